@@ -44,7 +44,7 @@ export function findFileHolders(disk: Disk, watched: WatchedFiles): SeenProcesse
   const blindness = whyBlind(disk);
   const wanted = new FilesOfRoot(disk, watched);
   // Where `/proc` is of another container, this process has another number there.
-  const self = Number(orNull(() => disk.readLink('/proc/self')) ?? process.pid);
+  const self = Number(orGone(null, () => disk.readLink('/proc/self')) ?? process.pid);
   for (const pid of listProcesses(disk)) {
     if (pid === self) continue;
     try {
@@ -86,7 +86,7 @@ export function mayBeNode({ name }: NamedProcess): boolean {
 }
 
 function listProcesses(disk: Disk): number[] {
-  const entries = orNull(() => disk.readDirectory('/proc')) ?? [];
+  const entries = orGone([], () => disk.readDirectory('/proc'));
   return entries.map(({ name }) => Number(name)).filter(Number.isSafeInteger);
 }
 

@@ -1,5 +1,5 @@
 import { RefusedError } from '../errors.js';
-import type { Disk, HeldAnswer, HeldBy } from './disk.js';
+import type { Disk, HeldAnswer } from './disk.js';
 import type { FileHolder, NamedProcess } from './file-holders.js';
 import { findFileHolders, mayBeNode } from './file-holders.js';
 import type { WatchedFiles } from './watched-files.js';
@@ -90,8 +90,8 @@ function obstacleByKernel(
   watched: WatchedFiles,
   hidden: string | null,
 ): Obstacle | null {
-  const { root, directory } = watched;
-  const written = askAboutRoot(disk, root);
+  const { directory } = watched;
+  const written = askAboutRoot(disk, watched);
   if (written.kind === 'held') {
     return inUse(
       `a process that is not seen from here has ${written.path} open: stop the node first`,
@@ -100,15 +100,11 @@ function obstacleByKernel(
   if (hidden === null) return null;
   if (written.kind === 'unknown') return unchecked(`${hidden}, and ${written.reason}`);
   if (directory === undefined) return null;
-  const answer = ask(disk, directory, 'anybody');
+  const answer = disk.whoHolds([...logFilesBelow(disk, directory, watched)], 'anybody');
   if (answer.kind === 'free') return null;
   const reason =
     answer.kind === 'held' ? `one of them reads ${answer.path}, a node maybe` : answer.reason;
   return unchecked(`${hidden}, and ${reason}`, answer.kind === 'held');
-}
-
-function ask(disk: Disk, directory: string, by: HeldBy): HeldAnswer {
-  return disk.whoHolds([...logFilesBelow(disk, directory)], by);
 }
 
 /** Answers about large log roots, which take long: when each was given, and until when it counts. */
@@ -118,11 +114,12 @@ const SHORT_MS = 20;
 /** So many times as long as it took, an answer about a whole log root counts: copies follow each other by the thousand. */
 const LASTS_TIMES = 10;
 
-function askAboutRoot(disk: Disk, root: string): HeldAnswer {
+function askAboutRoot(disk: Disk, watched: WatchedFiles): HeldAnswer {
+  const { root } = watched;
   const began = performance.now();
   const earlier = answered.get(root);
   if (earlier && began < earlier.until) return earlier.answer;
-  const answer = ask(disk, root, 'writers');
+  const answer = disk.whoHolds([...logFilesBelow(disk, root, watched)], 'writers');
   const ended = performance.now();
   const took = ended - began;
   const isLong = took > SHORT_MS && answer.kind === 'free';

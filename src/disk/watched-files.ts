@@ -22,22 +22,27 @@ export class FilesOfRoot {
   readonly #identities = new Set<string>();
   /** A node runs as the user that owns the files that it made. */
   readonly #owners = new Set<number>();
+  #hasAllOwners = false;
 
   constructor(disk: Disk, { root, directory }: WatchedFiles) {
     this.#disk = disk;
     this.#root = withSlash(disk.realPath(root));
     this.#owners.add(disk.stat(root).ownerId);
-    for (const name of disk.someNames(this.#root, MOST_ENTRIES)) this.#stat(this.#root + name);
-    for (const { name, kind, utf8 } of directory === undefined
-      ? []
-      : disk.readDirectory(directory)) {
+    if (directory === undefined) return;
+    for (const { name, kind, utf8 } of disk.readDirectory(directory)) {
       if (kind !== 'file' || !utf8) continue;
-      const identity = this.#stat(join(directory ?? '', name))?.identity;
-      if (identity !== undefined) this.#identities.add(identity);
+      const { identity, ownerId } = disk.lstat(join(directory, name));
+      this.#identities.add(identity);
+      this.#owners.add(ownerId);
     }
   }
 
   isOwner(user: number | null): boolean {
+    if (!this.#hasAllOwners) {
+      for (const name of this.#disk.someNames(this.#root, MOST_ENTRIES))
+        this.#stat(this.#root + name);
+      this.#hasAllOwners = true;
+    }
     return user !== null && this.#owners.has(user);
   }
 
@@ -63,12 +68,22 @@ export class FilesOfRoot {
   }
 }
 
-/** The log files in a directory of segments, or of one segment's files, and in those below it. */
-export function* logFilesBelow(disk: Disk, directory: string): Generator<string> {
-  for (const { name, kind, utf8 } of orNull(() => disk.readDirectory(directory)) ?? []) {
+/**
+ * The log files in a directory of segments, or of one segment's files, and in those below it.
+ *
+ * @throws StorageError if the log root or the copy cannot be listed: nobody was asked about their files then.
+ */
+export function* logFilesBelow(
+  disk: Disk,
+  directory: string,
+  watched: WatchedFiles,
+): Generator<string> {
+  const list = () => disk.readDirectory(directory);
+  const isWatched = directory === watched.root || directory === watched.directory;
+  for (const { name, kind, utf8 } of isWatched ? list() : (orNull(list) ?? [])) {
     const path = join(directory, name);
     if (isForeignDirectory(name)) continue;
-    if (kind === 'directory' && utf8) yield* logFilesBelow(disk, path);
+    if (kind === 'directory' && utf8) yield* logFilesBelow(disk, path, watched);
     else if (kind === 'file' && utf8 && name.endsWith(LOG_SUFFIX)) yield path;
   }
 }

@@ -203,6 +203,11 @@ class NamingDisk extends FaultyDisk {
     return fd;
   }
 
+  /** As on a host, wherever the tests run. */
+  override readLink(path: string): string {
+    return path === '/proc/self/ns/pid' ? 'pid:[4026531836]' : super.readLink(path);
+  }
+
   override whoHolds(paths: readonly string[], by: HeldBy): HeldAnswer {
     return this.#answer ?? super.whoHolds(paths, by);
   }

@@ -14,6 +14,11 @@ import {
   restoreAll,
   settle,
 } from '../../helpers/operations/settling.js';
+import {
+  expectNoNewLies,
+  givenCopy,
+  withoutManifests,
+} from '../../helpers/records/sidecar-lies.js';
 import { SeenBefore } from '../../helpers/disk/seen-before.js';
 import { readTree } from '../../helpers/disk/tree.js';
 import { sameAgain } from '../../helpers/disk/same-again.js';
@@ -71,6 +76,7 @@ describe.each(Object.entries(SCENARIOS))('%s', (_, { spec, kept }) => {
 
   test.each(FAULTS)('%s at any operation of settling loses nothing', (code, isMeant) => {
     const [before, after] = [untouched(), readTree(settledCopy().logRoot)];
+    const given = [givenCopy(prepare().directory)];
     let result: ReturnType<typeof settle> | null = null;
     const failures = forEachFailure(
       code,
@@ -84,7 +90,9 @@ describe.each(Object.entries(SCENARIOS))('%s', (_, { spec, kept }) => {
         expectReadable(copy, kept, where);
         if (isInQuarantine) expect(readTree(copy.logRoot), where).toEqual(before);
         expect(settle(nodeDisk, copy).error, where).toBeNull();
-        expect(readTree(copy.logRoot), where).toEqual(after);
+        // A manifest goes before its file changes; one that is absent is no damage.
+        expect(withoutManifests(readTree(copy.logRoot)), where).toEqual(withoutManifests(after));
+        expectNoNewLies(copy.directory, given, where);
         restoreAll(nodeDisk, copy);
         expect(readTree(copy.logRoot), where).toEqual(before);
       },
