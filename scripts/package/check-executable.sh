@@ -29,7 +29,7 @@ END
 chmod +x "$host/inside"
 inside() { "$host/inside" "$@"; }
 
-inside check fixtures
+inside check fixtures/cases
 inside --version --verbose | grep -q 'single executable'
 
 # The same bytes and the same exit code as the toolkit's files give.
