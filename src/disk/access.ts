@@ -4,7 +4,10 @@ import { FORMAT_MARKER, isCopyName, parseLogName } from '../format/layout/names.
 import type { Disk, FileStat } from './disk.js';
 
 /** Whose a file or a directory is, and who may read and write it. */
-export type Access = Pick<FileStat, 'ownerId' | 'groupId' | 'permissions'>;
+export interface Access extends Pick<FileStat, 'ownerId' | 'groupId' | 'permissions'> {
+  /** The file whose access control list goes with it. */
+  readonly model?: string;
+}
 
 /** Neighbours that are looked at, however many segments a log root has. */
 const MOST_NEIGHBOURS = 32;
@@ -15,7 +18,7 @@ const MOST_NEIGHBOURS = 32;
  */
 export function accessForFile(disk: Disk, path: string): Access | null {
   const replaced = ifThere(() => disk.lstat(path));
-  if (replaced?.kind === 'file') return replaced;
+  if (replaced?.kind === 'file') return { ...replaced, model: path };
   const directory = dirname(path);
   if (!isCopyName(basename(directory))) return null;
   const near =
@@ -23,7 +26,7 @@ export function accessForFile(disk: Disk, path: string): Access | null {
     logFileBeside(disk, directory) ??
     markerAbove(disk, directory);
   // Sealed files may have been made read-only; the next one is still to be written.
-  return near && { ...near.stat, permissions: near.stat.permissions | 0o600 };
+  return near && { ...near.stat, permissions: near.stat.permissions | 0o600, model: near.path };
 }
 
 /**
@@ -32,11 +35,13 @@ export function accessForFile(disk: Disk, path: string): Access | null {
  */
 export function accessForDirectory(disk: Disk, path: string): Access {
   const there = ifThere(() => disk.stat(path));
-  if (there) return there;
+  if (there) return { ...there, model: path };
   const near = logFileBeside(disk, path);
-  if (near) return disk.stat(dirname(near.path));
+  if (near) return { ...disk.stat(dirname(near.path)), model: dirname(near.path) };
   const parent = disk.stat(dirname(path));
-  return markerAbove(disk, path) ? parent : { ...parent, permissions: 0o700 };
+  return markerAbove(disk, path)
+    ? { ...parent, model: dirname(path) }
+    : { ...parent, permissions: 0o700 };
 }
 
 /** Gives an open file or directory the access, as far as this user may. */
@@ -47,8 +52,21 @@ export function giveAccess(disk: Disk, fd: number, due: Access): void {
     (isOwners && groupId === due.groupId) ||
     isPermitted(() => disk.changeOwner(fd, due.ownerId, due.groupId)) ||
     (!isOwners && isPermitted(() => disk.changeOwner(fd, ownerId, due.groupId)));
-  const wanted = hasGroup ? due.permissions : forAnyGroup(due.permissions);
-  if (wanted !== permissions) isPermitted(() => disk.changeMode(fd, wanted));
+  // Under an access control list the group's bits bound what its entries allow: without the list they would be the group's own.
+  const model = hasGroup && due.permissions & 0o070 ? due.model : undefined;
+  const isAlike = hasGroup && (model === undefined || copyList(disk, model, fd));
+  const wanted = isAlike ? due.permissions : forAnyGroup(due.permissions);
+  if (wanted !== permissions || model !== undefined) isPermitted(() => disk.changeMode(fd, wanted));
+}
+
+/** @returns whether the file has the model's list now; so it is where the file system has no such lists. */
+function copyList(disk: Disk, model: string, fd: number): boolean {
+  return isPermitted(() =>
+    orNull(
+      () => disk.copyAccessList(model, fd),
+      ({ code }) => code === 'ENOTSUP',
+    ),
+  );
 }
 
 /** What one group may do is not for another: that one may do what everybody may. */

@@ -21,6 +21,8 @@ export interface Disk {
   changeOwner(fd: number, ownerId: number, groupId: number): void;
   /** Permission bits, whatever the process's mask takes from new files. */
   changeMode(fd: number, mode: number): void;
+  /** Gives an open file the POSIX access control list of another, or none if that has none; where the system can be asked. */
+  copyAccessList(model: string, fd: number): void;
   sync(fd: number): void;
   /** Makes the names inside a directory durable. */
   syncDirectory(path: string): void;

@@ -1,8 +1,10 @@
 import * as fs from 'node:fs';
-import { getSystemErrorMap } from 'node:util';
+import { resolve } from 'node:path';
+import { getSystemErrorMap, getSystemErrorName } from 'node:util';
 import { StorageError } from '../errors.js';
 import type { DirectoryEntry, Disk, FileKind, FileStat, OpenMode } from './disk.js';
 import { askWhoHolds, isLocalFileSystem } from './held-files.js';
+import { askInterpreter, childProcess } from './interpreter.js';
 
 const { O_RDONLY, O_RDWR, O_WRONLY, O_CREAT, O_EXCL, O_NOFOLLOW, O_NONBLOCK } = fs.constants;
 
@@ -33,6 +35,7 @@ export const nodeDisk: Disk = {
   truncate: (fd, size) => attempt(fd, () => fs.ftruncateSync(fd, size)),
   changeOwner: (fd, ownerId, groupId) => attempt(fd, () => fs.fchownSync(fd, ownerId, groupId)),
   changeMode: (fd, mode) => attempt(fd, () => fs.fchmodSync(fd, mode)),
+  copyAccessList: (model, fd) => attempt(fd, () => copyAccessList(model, fd)),
   sync: (fd) => attempt(fd, () => fs.fsyncSync(fd)),
   syncDirectory: (path) =>
     attempt(path, () => {
@@ -61,14 +64,29 @@ export const nodeDisk: Disk = {
   makeDirectory: (path, permissions = 0o700) =>
     attempt(path, () => fs.mkdirSync(path, permissions)),
   removeDirectory: (path) => attempt(path, () => fs.rmdirSync(path)),
-  freeBytes: (path) =>
-    attempt(path, () => {
-      const { bavail, bsize } = fs.statfsSync(path);
-      return bavail * bsize;
-    }),
+  freeBytes: (path) => attempt(path, () => freeBytes(path)),
   isLocal: (path) => attempt(path, () => isLocalFileSystem(path)),
   whoHolds: (paths, by) => attempt(paths[0] ?? '', () => askWhoHolds(paths, by)),
 };
+
+/**
+ * Free blocks are counted in fragments, whose size Node.js does not tell. On local file systems it is that of a block; others
+ * (virtiofs, FUSE) have blocks hundreds of times as large.
+ */
+function freeBytes(path: string): number {
+  const { bavail, bsize } = fs.statfsSync(path);
+  if (process.platform !== 'linux' || isLocalFileSystem(path)) return bavail * bsize;
+  const { stdout } = childProcess().spawnSync('stat', ['-f', '-c', '%S', '--', path]);
+  return bavail * (Number(String(stdout)) || bsize);
+}
+
+function copyAccessList(model: string, fd: number): void {
+  const path = openPaths.get(fd);
+  if (process.platform !== 'linux' || path === undefined) return;
+  // The interpreter stays in the directory in which it was started.
+  const errno = -Number(askInterpreter('acl', [resolve(model), resolve(path)]));
+  if (errno < 0) throw Object.assign(new Error(path), { errno, code: getSystemErrorName(errno) });
+}
 
 /** A lease that somebody holds on a file makes who does not wait try again: it is soon given back, or taken away. */
 function openPatiently(path: string, flags: number, permissions: number): number {

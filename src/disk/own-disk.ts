@@ -1,7 +1,7 @@
 import type { Disk, FileStat } from './disk.js';
 
 /** What came into `Disk` and `FileStat` later: a program that brings its own may do without. */
-type LaterMethod = 'changeMode' | 'someNames' | 'isLocal' | 'whoHolds';
+type LaterMethod = 'changeMode' | 'copyAccessList' | 'someNames' | 'isLocal' | 'whoHolds';
 type LaterFact = 'birthNs' | 'permissions';
 type Statting = 'stat' | 'lstat' | 'fstat';
 
@@ -22,6 +22,7 @@ export function wholeDisk(disk: OwnDisk): Disk {
   const later: Pick<Disk, LaterMethod | Statting> = {
     // Such a disk gives every file the mode that it sees fit.
     changeMode: (fd, mode) => disk.changeMode?.(fd, mode),
+    copyAccessList: (model, fd) => disk.copyAccessList?.(model, fd),
     someNames: (path, count) =>
       disk.someNames?.(path, count) ??
       disk
@@ -49,8 +50,10 @@ export function wholeDisk(disk: OwnDisk): Disk {
 }
 
 function isWhole(disk: OwnDisk): disk is Disk {
-  const { changeMode, someNames, isLocal, whoHolds } = disk;
-  return [changeMode, someNames, isLocal, whoHolds].every((method) => method !== undefined);
+  const { changeMode, copyAccessList, someNames, isLocal, whoHolds } = disk;
+  return [changeMode, copyAccessList, someNames, isLocal, whoHolds].every(
+    (method) => method !== undefined,
+  );
 }
 
 function wholeStat(stat: OwnFileStat): FileStat {

@@ -231,6 +231,12 @@ export class FaultyDisk implements Disk {
     return this.#run({ name: 'isLocal', path }, () => nodeDisk.isLocal(path));
   }
 
+  copyAccessList(model: string, fd: number): void {
+    this.#run({ name: 'copyAccessList', path: this.#path(fd) }, () =>
+      nodeDisk.copyAccessList(model, fd),
+    );
+  }
+
   whoHolds(paths: readonly string[], by: HeldBy): HeldAnswer {
     const path = paths[0] ?? '';
     return this.#run({ name: 'whoHolds', path }, () => nodeDisk.whoHolds(paths, by));

@@ -1,0 +1,39 @@
+import { execFileSync, spawnSync } from 'node:child_process';
+import { cpSync, mkdirSync, symlinkSync, writeFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { describe, expect, test } from 'vitest';
+import { malachiAlone } from '../helpers/cli/cli.js';
+import { goldenRoot } from '../helpers/clusters/golden.js';
+import { logName } from '../helpers/clusters/log-files.js';
+import { tempDirectory } from '../helpers/disk/temp.js';
+
+const printed = (line: string): string =>
+  spawnSync('sh', ['-c', line], { encoding: 'utf8' }).stdout.trim();
+const listOf = (path: string): string =>
+  execFileSync('getfacl', ['-cnp', path], { encoding: 'utf8' });
+
+describe.each([
+  ['perl', printed('command -v perl')],
+  ['python3', printed('python3 -c "import sys; print(sys.executable)"')],
+])('on a host with %s alone, a file that is written anew', (name, program) => {
+  test.skipIf(program === '' || printed('command -v setfacl') === '').each([
+    ['keeps its access control list', 'u::rw,u:4242:r,g::-,o::-'],
+    ["gets none of its directory's default where it had none", 'u::rw,g::r,o::-'],
+  ])('%s', (_, list) => {
+    const place = tempDirectory();
+    const [copy, PATH] = [join(place, 'n1/events-r0-s0'), join(place, 'bin')];
+    mkdirSync(PATH);
+    symlinkSync(program, join(PATH, name));
+    symlinkSync(printed('command -v mkfifo'), join(PATH, 'mkfifo'));
+    cpSync(join(goldenRoot, 'sealed-with-index'), copy, { recursive: true });
+    const index = join(copy, logName(0, '.idx'));
+    writeFileSync(index, 'cut');
+    execFileSync('setfacl', ['--set', list, index]);
+    execFileSync('setfacl', ['-dm', 'u:4343:r', copy]);
+    const before = listOf(index);
+    expect(malachiAlone(['reindex', copy, '--apply'], { environment: { PATH } }).stdout).toContain(
+      'Rebuilt 1.',
+    );
+    expect(listOf(index)).toBe(before);
+  });
+});
