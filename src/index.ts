@@ -1,6 +1,6 @@
 /**
- * The library's face: the segment store, the rules a node judges by, and the planning of `seal_at` calls,
- * without the command line.
+ * The library's face: diagnosing, comparing and repairing clusters, the segment store, the rules a node judges by,
+ * and the planning of `seal_at` calls, without the command line.
  */
 export { InvalidInputError, MalachiError, RefusedError, StorageError } from './errors.js';
 export type { DirectoryEntry, FileKind, OpenMode } from './disk/disk.js';
@@ -62,3 +62,19 @@ export { readAnswer } from './operations/work/stream.js';
 export type { CopyToSeal } from './operations/settle/look-at-copy.js';
 export type { SealOptions } from './operations/settle/seal-at.js';
 export type { SealResult } from './operations/settle/seal-result.js';
+
+export type { ClusterOptions, ReadingOptions } from './library/cluster-options.js';
+export type { Problem } from './operations/work/problem.js';
+export type { Progress } from './operations/work/progress.js';
+export type { Diagnosis, DiagnosisStep } from './library/diagnose.js';
+export { diagnose } from './library/diagnose.js';
+export type { CopyDiagnosis, SegmentDiagnosis } from './policy/diagnosis/diagnose-segment.js';
+export type { ComparedSegment, Comparison, ComparisonEnd } from './operations/compare/compare.js';
+export { compare, compareStream } from './library/compare.js';
+export type {
+  RepairedCopy,
+  RepairedSegment,
+  RepairOutcome,
+} from './operations/repair/repair-answer.js';
+export type { Repair, RepairOptions } from './library/repair.js';
+export { repair } from './library/repair.js';

@@ -1,0 +1,98 @@
+import { isNodeName } from '../control-plane/copy-key.js';
+import { nodeDisk } from '../disk/node-disk.js';
+import { InvalidInputError } from '../errors.js';
+import { autoRunner } from '../jobs/auto-runner.js';
+import type { NodeRoot } from '../operations/nodes/nodes.js';
+import type { JobRunner } from '../operations/work/jobs.js';
+import type { Progress } from '../operations/work/progress.js';
+
+/** One path or name, or several. */
+export type OneOrMore = string | readonly string[];
+
+/** What `diagnose`, `compare` and `repair` all take. */
+export interface ClusterOptions {
+  /** Log roots, by the names that the control plane has for their nodes. */
+  readonly nodes?: Readonly<Record<string, string>>;
+  /** Files as `malachi metadata` writes them. Without one, nobody can tell whether a copy is complete. */
+  readonly metadata?: OneOrMore;
+  /** Only these segments; all by default. */
+  readonly segments?: OneOrMore;
+  /** Also take log roots whose `malachi.format` is not understood. */
+  readonly ignoreFormat?: boolean;
+  /** Threads that read; by default the caller's alone. */
+  readonly jobs?: number;
+  readonly progress?: Progress;
+}
+
+/** For what only reads: it can do with inventories in the place of log roots. */
+export interface ReadingOptions extends ClusterOptions {
+  /** Files that `malachi inventory --records` wrote on other hosts. */
+  readonly inventories?: OneOrMore;
+}
+
+interface Cluster {
+  readonly nodes: readonly NodeRoot[];
+  readonly inventories: readonly string[];
+  readonly metadata: readonly string[];
+  readonly segments?: readonly string[];
+  readonly ignoreFormat: boolean;
+}
+
+/** @throws InvalidInputError */
+export function clusterOf(options: ReadingOptions): Cluster {
+  const nodes = nodeRoots(options.nodes ?? {});
+  const inventories = listOf('inventories', options.inventories);
+  if (nodes.length + inventories.length === 0) {
+    throw new InvalidInputError('nodes: expected a log root, found none');
+  }
+  const segments = listOf('segments', options.segments);
+  // A filter that has left nothing must not turn into work on everything.
+  if (options.segments !== undefined && segments.length === 0) {
+    throw new InvalidInputError('segments: expected a name, found none: leave it out for all');
+  }
+  return {
+    nodes,
+    inventories,
+    metadata: listOf('metadata', options.metadata),
+    ...(segments.length > 0 && { segments }),
+    ignoreFormat: options.ignoreFormat === true,
+  };
+}
+
+export function runnerOf({ jobs = 1, progress }: ClusterOptions): JobRunner {
+  return autoRunner(nodeDisk, wholeNumber('jobs', jobs, 1), progress);
+}
+
+export function listOf(option: string, value: OneOrMore = []): string[] {
+  return [value].flat().map((element) => textOf(option, element));
+}
+
+/** An empty path is a variable that was not set, and would stand for the working directory. */
+export function textOf(option: string, value: unknown): string {
+  if (typeof value === 'string' && value !== '') return value;
+  const found = value === '' ? 'an empty one' : typeof value;
+  throw new InvalidInputError(`${option}: expected a path or a name, found ${found}`);
+}
+
+export function wholeNumber(option: string, value: number, least: number): number {
+  if (Number.isSafeInteger(value) && value >= least) return value;
+  throw new InvalidInputError(
+    `${option}: expected a whole number from ${least} on, found ${value}`,
+  );
+}
+
+function nodeRoots(roots: Readonly<Record<string, string>>): NodeRoot[] {
+  if (
+    typeof roots !== 'object' ||
+    Symbol.iterator in roots ||
+    !Object.keys(roots).every(isNodeName)
+  ) {
+    throw new InvalidInputError(
+      "nodes: expected log roots by the names of their nodes, such as { 'malachi@n1': '/mnt/n1' }",
+    );
+  }
+  return Object.entries(roots).map(([node, root]) => ({
+    node,
+    root: textOf(`nodes: ${node}`, root),
+  }));
+}

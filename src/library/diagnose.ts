@@ -1,0 +1,31 @@
+import { nodeDisk } from '../disk/node-disk.js';
+import type * as inner from '../operations/diagnose/diagnose.js';
+import type { Step } from '../policy/diagnosis/step.js';
+import type { ReadingOptions } from './cluster-options.js';
+import { clusterOf, runnerOf } from './cluster-options.js';
+
+export interface DiagnosisStep extends Step {
+  /** What to do, for a person. */
+  readonly what: string;
+}
+
+export interface Diagnosis extends inner.Diagnosis {
+  readonly steps: readonly DiagnosisStep[];
+}
+
+/**
+ * What is wrong with the copies of a cluster, and what to do in which order, as `malachi diagnose` tells it. Changes nothing.
+ *
+ * @throws InvalidInputError for bad options and documents. What cannot be read is among the answer's errors.
+ */
+export async function diagnose(options: ReadingOptions): Promise<Diagnosis> {
+  const operation = await import('../operations/diagnose/diagnose.js');
+  const { stepText } = await import('../report/diagnosis/step-text.js');
+  const answer = await operation.diagnose(
+    nodeDisk,
+    clusterOf(options),
+    runnerOf(options),
+    options.progress,
+  );
+  return { ...answer, steps: answer.steps.map((step) => ({ ...step, what: stepText(step) })) };
+}

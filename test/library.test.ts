@@ -1,0 +1,89 @@
+import { cpSync, existsSync, readFileSync, truncateSync, writeFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { expect, test } from 'vitest';
+import { compile } from '../scripts/released/compile.mjs';
+import { runProgram } from '../scripts/released/run-program.mjs';
+import type { RepairOptions } from '../src/index.js';
+import { compare, diagnose, repair } from '../src/index.js';
+import { malachi, parseAnswer } from './helpers/cli/cli.js';
+import { fixtures } from './helpers/clusters/golden.js';
+import { snapshotTree } from './helpers/clusters/log-files.js';
+import { tempDirectory } from './helpers/disk/temp.js';
+
+function threeNodes() {
+  const home = tempDirectory();
+  cpSync(join(fixtures, 'three-nodes'), home, { recursive: true });
+  const nodes = Object.fromEntries(
+    ['n1', 'n2', 'n3'].map((name) => [`malachi@${name}`, join(home, name)]),
+  );
+  const flags = Object.entries(nodes).flatMap((pair) => ['--node', pair.join('=')]);
+  const cluster = { nodes, metadata: join(home, 'metadata.json'), quarantine: join(home, 'kept') };
+  return { home, flags, cluster };
+}
+
+test('the example of the manual compiles against the built package, and prints what it says', () => {
+  const manual = readFileSync(join(fixtures, '../docs/programs.md'), 'utf8');
+  const [, example = ''] = /```ts\n(.*?)```/s.exec(manual) ?? [];
+  const { problems, emitted } = compile({ 'example.ts': example });
+  expect(problems).toEqual({ 'example.ts': [] });
+  const lines = example.match(/(?<=; \/\/ ).*\n/g) ?? [];
+  expect(lines).toHaveLength(5);
+  expect(runProgram(emitted['example.ts'] ?? '')).toBe(lines.join(''));
+});
+
+test('the built package shares its work among threads', async () => {
+  const { home, cluster } = threeNodes();
+  truncateSync(join(home, 'n1/bills-r0-s0', `${'0'.repeat(20)}.log`), 33 * 1024 * 1024);
+  const printed = runProgram(`
+    import { compare } from 'malachi-kit';
+    process.once('worker', () => console.log('a thread'));
+    const { segments } = await compare(${JSON.stringify({ ...cluster, jobs: 2 })});
+    console.log(segments.map(({ verdict }) => verdict).join());`);
+  const { segments } = await compare(cluster);
+  expect(printed).toBe(`a thread\n${segments.map(({ verdict }) => verdict).join()}\n`);
+});
+
+test('diagnose has the steps of the command, and a repair changes nothing until it is applied', async () => {
+  const { home, flags, cluster } = threeNodes();
+  const before = snapshotTree(home);
+  const { stdout } = malachi(['diagnose', ...flags, '--metadata', cluster.metadata, '--json']);
+  const { steps } = parseAnswer<{ steps: { what: string }[] }>(stdout);
+  expect((await diagnose(cluster)).steps).toMatchObject(steps.map(({ what }) => ({ what })));
+  expect(await repair(cluster)).toMatchObject({ applied: false, isDone: false });
+  expect(snapshotTree(home)).toEqual(before);
+
+  const listeners = process.listenerCount('exit');
+  expect(await repair({ ...cluster, apply: true })).toMatchObject({ applied: true, isDone: true });
+  expect(process.listenerCount('exit')).toBe(listeners);
+  expect(existsSync(cluster.quarantine)).toBe(true);
+  expect((await diagnose(cluster)).summary.isHealthy).toBe(true);
+  expect((await diagnose({ nodes: cluster.nodes })).summary.isHealthy).toBe(false);
+
+  const inventories = join(home, 'all.json');
+  writeFileSync(inventories, malachi(['inventory', '--records', ...flags]).stdout);
+  expect((await compare({ inventories, metadata: cluster.metadata })).summary.passed).toBe(true);
+});
+
+test('of two repairs at once in one program, one is refused', async () => {
+  const options = { ...threeNodes().cluster, apply: true };
+  const answers = await Promise.all([repair(options), repair(options)]);
+  expect(answers.map(({ summary }) => summary.refused > 0).sort()).toEqual([false, true]);
+  expect((await diagnose(options)).summary.isHealthy).toBe(true);
+});
+
+test.each<[Partial<RepairOptions>, RegExp]>([
+  [{ nodes: {} }, /^nodes: expected a log root/],
+  [{ nodes: ['n1', 'n2'] as never }, /^nodes: expected log roots by the names/],
+  [{ nodes: { 'malachi@n1': '' } }, /^nodes: malachi@n1: .* an empty one/],
+  [{ segments: [] }, /^segments: expected a name/],
+  [{ quarantine: '' }, /^quarantine: /],
+  [{ quarantine: false }, /gone for good/],
+  [{ out: 'spare' }, /^out: expected no apply/],
+  [{ jobs: 0 }, /^jobs: /],
+  [{ maxMend: 0 }, /would be mended/],
+])('%j is refused, and nothing changes', async (options, message) => {
+  const { cluster } = threeNodes();
+  const before = await compare(cluster);
+  await expect(repair({ ...cluster, apply: true, ...options })).rejects.toThrow(message);
+  expect(await compare(cluster)).toEqual(before);
+});
