@@ -42,6 +42,8 @@ export interface InventoryHead {
   readonly takenAt: bigint;
   /** Its name, as the log roots have it; `null` if none told it. */
   readonly cluster: string | null;
+  /** Where it was taken; `null` if it does not tell. */
+  readonly host: string | null;
   /** `null` if no records were read for it. */
   readonly rule: RecordsRule | null;
   readonly nodes: readonly InventoryNode[];
@@ -107,7 +109,9 @@ export function readInventoryHead(
   const cluster = root.has('cluster')
     ? root.field('cluster').nullable((told) => told.text('the name of a cluster'))
     : null;
-  return { name, takenAt, cluster, rule: hasRecords ? readRule(root) : null, nodes };
+  const { value: hostName } = root.field('host');
+  const host = typeof hostName === 'string' ? hostName : null;
+  return { name, takenAt, cluster, host, rule: hasRecords ? readRule(root) : null, nodes };
 }
 
 /** What was kept of the text has no lines: if it is no JSON, the text tells where. */

@@ -1,4 +1,5 @@
-import { cpSync, existsSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs';
+import { cpSync, existsSync, mkdirSync, readFileSync, utimesSync, writeFileSync } from 'node:fs';
+import { hostname } from 'node:os';
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
 import { encodeFrame } from '../../src/format/frame/frame.js';
@@ -80,7 +81,10 @@ test('from inventories: the same copies, and the damage on other hosts is said n
   const { status, stdout } = malachi(args, { cwd: incident });
   expect(status).toBe(1);
   const { overview } = readReport(readFileSync(out, 'utf8'));
-  expect(overview.nodes.map(({ source }) => source)).toEqual(Array(3).fill('an inventory'));
+  const takenAt = parseAnswer<{ taken_at: number }>(readFileSync(inventory, 'utf8')).taken_at;
+  expect(overview.nodes.map(({ source }) => source)).toEqual(
+    ['n1', 'n2', 'n3'].map((node) => ({ host: hostname(), root: join(incident, node), takenAt })),
+  );
   expect(overview.remarks.join('\n')).toContain('The damage of 3 copies is not mapped');
   expect(parseAnswer<{ unmapped: number }>(stdout).unmapped).toBe(3);
   const short = malachi(['report', '.', ...inputs.slice(-2), '--format', 'markdown'], {
@@ -152,4 +156,21 @@ test.each([
   const { status, stderr } = malachi(['report', ...args], { cwd: incident });
   expect(status).toBe(2);
   expect(stderr).toMatch(/^malachi: .*expected.*\n$/u);
+});
+
+test('it names the cluster, the hosts and the age of the metadata', () => {
+  const metadata = join(tempDirectory(), 'metadata.json');
+  cpSync(join(fixtures, 'three-nodes/metadata.json'), metadata);
+  const reportAt = (ageMinutes: number): string => {
+    const time = new Date(Date.now() - ageMinutes * 60_000);
+    utimesSync(metadata, time, time);
+    return malachi(['report', join(fixtures, 'three-nodes'), '--metadata', metadata, '--out', '-'])
+      .stdout;
+  };
+  const html = reportAt(190);
+  expect(html).toContain('<dt>Cluster</dt><dd>demo</dd>');
+  expect(html).toContain(`<dd>3 nodes, read on ${hostname()}</dd>`);
+  expect(html).toContain('metadata.json was written 3 hours before this report');
+  expect(reportAt(3 * 24 * 60 + 1)).toContain('3 days before this report');
+  expect(reportAt(-60)).toContain('by a clock that is ahead');
 });

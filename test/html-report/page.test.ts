@@ -1,4 +1,4 @@
-import { readFileSync, writeFileSync } from 'node:fs';
+import { cpSync, readFileSync, writeFileSync } from 'node:fs';
 import { createRequire } from 'node:module';
 import { join } from 'node:path';
 import { pathToFileURL } from 'node:url';
@@ -6,6 +6,8 @@ import type Axe from 'axe-core';
 import type { Browser, BrowserContextOptions, Page } from 'playwright-core';
 import { afterAll, beforeAll, expect, test } from 'vitest';
 import { pageFile } from '../../src/report/html/page-file.js';
+import { malachi } from '../helpers/cli/cli.js';
+import { fixtures } from '../helpers/clusters/golden.js';
 import type { MadeReport } from '../helpers/clusters/report-data.js';
 import { makeReport } from '../helpers/clusters/report-data.js';
 import { tempDirectory } from '../helpers/disk/temp.js';
@@ -64,6 +66,23 @@ describeInBrowser('the page of a report', () => {
       [7, 37, 17, 47, 27, 57].map((seq) => `orders-r0-s${seq}`),
     );
     expect(complaints).toEqual([]);
+  });
+
+  test('shows one lost record as one, with the whole ones behind it', async () => {
+    const home = tempDirectory();
+    cpSync(join(fixtures, 'incident'), home, { recursive: true });
+    for (const node of ['n1', 'n3']) {
+      cpSync(join(home, 'n2/orders-r0-s4'), join(home, node, 'orders-r0-s4'), { recursive: true });
+    }
+    malachi(['report', '.', '--metadata', 'metadata.json', '--out', 'report.html'], { cwd: home });
+    const { page } = await open(pathToFileURL(join(home, 'report.html')).href);
+    expect(await page.locator('.losses').innerText()).toContain('orders-r0-s4: offset 131,');
+    await page.locator('.grid').getByText('1 in no copy').click();
+    await page.waitForSelector('.track .lost');
+    const parts = await page
+      .locator('.bars li:first-child .track > span')
+      .evaluateAll((spans) => spans.map(({ className, style }) => `${className} ${style.width}`));
+    expect(parts).toEqual(['seal 100%', 'readable 44%', 'behind 52%', 'lost 4%']);
   });
 
   test('stands without script and style', async () => {

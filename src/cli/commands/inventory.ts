@@ -1,3 +1,4 @@
+import { hostname } from 'node:os';
 import { Command, InvalidArgumentError, Option } from 'commander';
 import { InvalidInputError } from '../../errors.js';
 import type { NodeRoot } from '../../operations/nodes/nodes.js';
@@ -107,7 +108,7 @@ async function writeRecords(context: Context, options: Options): Promise<void> {
     if (!isStarted) {
       const { cluster } = judgeClusters(disk, nodes);
       const version = packageVersion(disk);
-      await writer.write(page.start({ takenAt, cluster, version, ...rule }));
+      await writer.write(page.start({ takenAt, cluster, host: hostname(), version, ...rule }));
     }
     isStarted = true;
     await writer.write(page.part(part));

@@ -93,10 +93,10 @@ async function writeReport(
   const pieces = async (): Promise<Iterable<string>> => {
     if (options.format === 'html') {
       const { reportFile } = await import('../../report/html/report-file.js');
-      return reportFile(answer, nodes, facts);
+      return reportFile(answer, facts);
     }
     const { renderReportMarkdown } = await import('../../report/html/report-markdown.js');
-    return [renderReportMarkdown(answer.diagnosis)];
+    return [renderReportMarkdown(answer, facts.takenAt)];
   };
   if (place) await writeFile(context, place, withRecords, await pieces());
   if (options.json === true) {

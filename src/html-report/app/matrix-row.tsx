@@ -1,6 +1,7 @@
 import type { ComponentChildren, JSX } from 'preact';
 import type { CopyCell, Overview, SegmentRow } from '../data/model.js';
 import { digits } from '../data/text.js';
+import { SegmentText } from '../parts/findings.js';
 import { Mark } from '../parts/mark.js';
 import type { Place } from './place.js';
 
@@ -21,8 +22,7 @@ interface RowProps {
 
 export function MatrixRow(props: RowProps): JSX.Element {
   const { at, top, row, overview, focusedColumn, open, onOpen } = props;
-  const { nodes, segmentStates } = overview;
-  const state = segmentStates[row.state];
+  const { nodes } = overview;
   const cell = (
     column: number,
     node: string | null,
@@ -55,7 +55,7 @@ export function MatrixRow(props: RowProps): JSX.Element {
       style={{ transform: `translateY(${top}px)` }}
     >
       {cell(0, null, 'rowheader', <span>{row.name}</span>)}
-      {cell(1, null, 'gridcell', state && <Mark state={state} />)}
+      {cell(1, null, 'gridcell', <SegmentText row={row} overview={overview} />)}
       {cell(2, null, 'gridcell', row.length === null ? '–' : digits(row.length), 'number')}
       {nodes.map(({ name }, node) => {
         const copy = row.copies.find((one) => one.node === node);

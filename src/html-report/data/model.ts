@@ -23,6 +23,13 @@ export interface Overview {
   readonly takenAt: number;
   readonly toolVersion: string;
   readonly withRecords: boolean;
+  readonly cluster: string | null;
+  /** What the report rests on. */
+  readonly origin: readonly Fact[];
+  /** Which records cannot be had any more, one sentence each. */
+  readonly losses: readonly string[];
+  /** How many records are whole in no copy, of the segments that have such. */
+  readonly lostRecords: readonly { readonly segment: string; readonly records: Integer }[];
   readonly nodes: readonly ReportNode[];
   /** Of segments, the worst first. */
   readonly segmentStates: readonly State[];
@@ -40,10 +47,23 @@ export interface Overview {
   readonly remarks: readonly string[];
 }
 
+export interface Fact {
+  readonly name: string;
+  readonly text: string;
+}
+
+/** Where a node's files were read; `null` for what an inventory does not tell. */
+export interface NodeSource {
+  readonly host: string | null;
+  readonly root: string | null;
+  /** When its inventory was taken; `null` for a log root that was read for the report. */
+  readonly takenAt: Integer | null;
+}
+
 export interface ReportNode {
   readonly name: string;
-  /** The log root that it was read from; `null` for one that was not given. */
-  readonly source: string | null;
+  /** `null` for one that was not given. */
+  readonly source: NodeSource | null;
   readonly copies: number;
   /** Of these, copies that are not good. */
   readonly unsound: number;
@@ -115,8 +135,9 @@ export interface CopyDetails {
   readonly node: string;
   readonly path: string | null;
   readonly fenced: boolean | null;
-  readonly first: Integer | null;
-  readonly next: Integer | null;
+  /** The records that its node reads, and the whole ones that it does not get to. */
+  readonly readable: readonly OffsetRun[];
+  readonly behindDamage: readonly OffsetRun[];
   /** What it needs, in a sentence. */
   readonly need: string | null;
   /** Where copies disagree: over their records in order. */

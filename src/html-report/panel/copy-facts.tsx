@@ -1,5 +1,5 @@
 import type { ComponentChildren, JSX } from 'preact';
-import type { CopyCell, CopyDetails, Overview, SegmentRow } from '../data/model.js';
+import type { CopyCell, CopyDetails, OffsetRun, Overview, SegmentRow } from '../data/model.js';
 import { digits, offsets } from '../data/text.js';
 import { CopyText } from '../parts/findings.js';
 import { FileFacts } from './file-facts.js';
@@ -14,7 +14,7 @@ interface CopyProps {
 
 export function CopyFacts({ overview, row, copy, details, isOpen }: CopyProps): JSX.Element {
   const name = overview.nodes[copy.node]?.name ?? '';
-  const { need = null, first = null, next = null, fenced = null } = details ?? {};
+  const { need = null, readable = [], behindDamage = [], fenced = null } = details ?? {};
   const { path = null, digest = null, files = [] } = details ?? {};
   const isGood = overview.copyStates[copy.state]?.tone === 'good';
   return (
@@ -26,8 +26,9 @@ export function CopyFacts({ overview, row, copy, details, isOpen }: CopyProps): 
       <dl>
         <Fact name="Records">{copy.records === null ? 'not known' : digits(copy.records)}</Fact>
         <Fact name="Bytes">{copy.bytes === null ? 'not known' : digits(copy.bytes)}</Fact>
-        {first !== null && next !== null && BigInt(next) > BigInt(first) && (
-          <Fact name="Holds">{offsets(first, BigInt(next) - 1n)}</Fact>
+        {readable.length > 0 && <Fact name="Holds">{runsText(readable)}</Fact>}
+        {behindDamage.length > 0 && (
+          <Fact name="Also">{runsText(behindDamage)}, whole behind damage</Fact>
         )}
         {fenced !== null && <Fact name="Fenced">{fenced ? 'yes' : 'no'}</Fact>}
         {path !== null && (
@@ -46,6 +47,16 @@ export function CopyFacts({ overview, row, copy, details, isOpen }: CopyProps): 
       ))}
     </details>
   );
+}
+
+const SHOWN_RUNS = 5;
+
+function runsText(runs: readonly OffsetRun[]): string {
+  const text = runs
+    .slice(0, SHOWN_RUNS)
+    .map(({ first, last }) => offsets(first, last))
+    .join(', ');
+  return runs.length > SHOWN_RUNS ? `${text} and more` : text;
 }
 
 function Fact({

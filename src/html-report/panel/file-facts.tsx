@@ -45,7 +45,7 @@ function DamageMap({ damage }: { readonly damage: DamageDetails }): JSX.Element 
           <i key={at} class={KINDS[cell as keyof typeof KINDS]} />
         ))}
       </div>
-      <ul aria-hidden="true">
+      <ul class="legend" aria-hidden="true">
         {shown.map(([kind, bytes]) => (
           <li key={kind}>
             <i class={kind} /> {kind} {digits(bytes)}

@@ -1,5 +1,5 @@
 import type { JSX } from 'preact';
-import type { Integer, Overview, SegmentDetails, SegmentRow } from '../data/model.js';
+import type { Integer, OffsetRun, Overview, SegmentDetails, SegmentRow } from '../data/model.js';
 import { digits } from '../data/text.js';
 
 interface ChartProps {
@@ -8,60 +8,59 @@ interface ChartProps {
   readonly details: SegmentDetails | null;
 }
 
-interface Extent {
-  readonly first: bigint;
-  readonly next: bigint;
-}
+/** What a part of a bar can be, in the order in which they are painted. */
+const KINDS = {
+  readable: 'readable',
+  behind: 'whole behind damage',
+  differs: 'differs',
+  lost: 'whole in no copy',
+} as const;
 
 /** Where the records of each copy stand against the seal: a bar a copy, one scale of offsets for all. */
 export function SealChart({ overview, row, details }: ChartProps): JSX.Element | null {
-  const seal = row.length === null ? null : extent(row.start ?? 0n, row.length);
+  const seal = runOf(row.start, row.length);
   const bars = row.copies.map((copy) => {
     const name = overview.nodes[copy.node]?.name ?? '';
-    const known = details?.copies.find(({ node }) => node === name);
-    const { first = null, next = null } = known ?? {};
-    const held =
-      first !== null && next !== null
-        ? { first: BigInt(first), next: BigInt(next) }
-        : extent(row.start ?? 0n, copy.records ?? 0n);
-    return { name, held, copy, tone: overview.copyStates[copy.state]?.tone ?? 'unknown' };
+    const facts = details?.copies.find(({ node }) => node === name);
+    const runs: Record<keyof typeof KINDS, readonly OffsetRun[]> = {
+      readable: facts?.readable ?? runOf(row.start, copy.records),
+      behind: facts?.behindDamage ?? [],
+      differs: details?.differs.filter(({ nodes }) => nodes.includes(name)) ?? [],
+      // Of a copy that was not read nobody knows what it lacks.
+      lost: details && copy.records !== null ? details.lost : [],
+    };
+    const parts = Object.entries(runs).flatMap(([kind, list]) =>
+      list.map((run) => ({ ...run, kind })),
+    );
+    return { name, copy, parts };
   });
-  const all = [...bars.map(({ held }) => held), ...(seal ? [seal] : [])];
-  const from = all.reduce(
-    (least, { first }) => (first < least ? first : least),
-    all[0]?.first ?? 0n,
-  );
-  const to = all.reduce((most, { next }) => (next > most ? next : most), from);
-  if (to === from) return null;
-  const place = (offset: bigint): number => (Number(offset - from) / Number(to - from)) * 100;
-  const box = ({ first, next }: Extent): { left: string; width: string } => ({
-    left: `${place(first)}%`,
-    width: `${place(next) - place(first)}%`,
+  const allParts = bars.flatMap(({ parts }) => parts);
+  const ends = [...seal, ...allParts].flatMap(({ first, last }) => [BigInt(first), BigInt(last)]);
+  if (ends.length === 0) return null;
+  const from = ends.reduce((a, b) => (a < b ? a : b));
+  const to = ends.reduce((a, b) => (a > b ? a : b));
+  const share = (records: bigint): string => `${(Number(records) / Number(to - from + 1n)) * 100}%`;
+  const box = ({ first, last }: OffsetRun): { left: string; width: string } => ({
+    left: share(BigInt(first) - from),
+    width: share(BigInt(last) - BigInt(first) + 1n),
   });
-  const runs = (details?.differs ?? []).map(({ first, last, nodes }) => ({
-    nodes,
-    extent: { first: BigInt(first), next: BigInt(last) + 1n },
-  }));
   return (
     <figure class="seal-chart">
       <figcaption>
-        Records of each copy{seal ? ' against the seal' : ''}, offsets {digits(from)} to{' '}
-        {digits(to - 1n)}
+        Records of each copy{row.length === null ? '' : ' against the seal'}, offsets {digits(from)}{' '}
+        to {digits(to)}
       </figcaption>
-      <ul>
-        {bars.map(({ name, held, copy, tone }) => (
+      <ul class="bars">
+        {bars.map(({ name, copy, parts }) => (
           <li key={name}>
             <span class="name" title={name}>
               {name}
             </span>
             <span class="track" aria-hidden="true">
-              {seal && <span class="seal" style={box(seal)} />}
-              {held.next > held.first && <span class={`bar tone-${tone}`} style={box(held)} />}
-              {runs
-                .filter(({ nodes }) => nodes.includes(name))
-                .map(({ extent: run }) => (
-                  <span key={run.first} class="differs" style={box(run)} />
-                ))}
+              {seal[0] && <span class="seal" style={box(seal[0])} />}
+              {parts.map((part, at) => (
+                <span key={at} class={part.kind} style={box(part)} />
+              ))}
             </span>
             <span class="held">
               {copy.records === null ? '?' : digits(copy.records)}
@@ -70,11 +69,21 @@ export function SealChart({ overview, row, details }: ChartProps): JSX.Element |
           </li>
         ))}
       </ul>
+      <ul class="legend" aria-hidden="true">
+        {Object.entries(KINDS)
+          .filter(([kind]) => allParts.some((part) => part.kind === kind))
+          .map(([kind, words]) => (
+            <li key={kind}>
+              <i class={kind} /> {words}
+            </li>
+          ))}
+      </ul>
     </figure>
   );
 }
 
-function extent(start: Integer, records: Integer): Extent {
-  const first = BigInt(start);
-  return { first, next: first + BigInt(records) };
+/** None where there are no records, or their offsets are not known. */
+function runOf(first: Integer | null, records: Integer | null): OffsetRun[] {
+  if (first === null || records === null || BigInt(records) === 0n) return [];
+  return [{ first, last: BigInt(first) + BigInt(records) - 1n }];
 }

@@ -47,12 +47,13 @@ interface RowProps {
 }
 
 function FindingRow({ row, overview }: RowProps): JSX.Element {
-  const { nodes, segmentStates } = overview;
-  const state = segmentStates[row.state];
+  const { nodes } = overview;
   return (
     <tr id={row.name}>
       <th scope="row">{row.name}</th>
-      <td>{state && <Mark state={state} />}</td>
+      <td>
+        <SegmentText row={row} overview={overview} />
+      </td>
       <td class="number">{row.length === null ? '–' : digits(row.length)}</td>
       {nodes.map(({ name }, node) => {
         const copy = row.copies.find((one) => one.node === node);
@@ -61,6 +62,18 @@ function FindingRow({ row, overview }: RowProps): JSX.Element {
         );
       })}
     </tr>
+  );
+}
+
+/** What a segment needs, and how many of its records no copy has: far fewer, often, than its copies cannot read. */
+export function SegmentText({ row, overview }: RowProps): JSX.Element {
+  const state = overview.segmentStates[row.state];
+  const loss = overview.lostRecords.find(({ segment }) => segment === row.name);
+  return (
+    <>
+      {state && <Mark state={state} />}
+      {loss && <span class="held"> {digits(loss.records)} in no copy</span>}
+    </>
   );
 }
 

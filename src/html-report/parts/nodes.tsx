@@ -1,6 +1,6 @@
 import type { JSX } from 'preact';
-import type { ReportNode } from '../data/model.js';
-import { digits } from '../data/text.js';
+import type { NodeSource, ReportNode } from '../data/model.js';
+import { digits, utc } from '../data/text.js';
 
 export function Nodes({ nodes }: { readonly nodes: readonly ReportNode[] }): JSX.Element {
   return (
@@ -10,7 +10,9 @@ export function Nodes({ nodes }: { readonly nodes: readonly ReportNode[] }): JSX
         <thead>
           <tr>
             <th scope="col">Node</th>
-            <th scope="col">Read from</th>
+            <th scope="col">Host</th>
+            <th scope="col">Log root</th>
+            <th scope="col">Read</th>
             <th scope="col">Copies</th>
             <th scope="col">Not good</th>
           </tr>
@@ -19,7 +21,7 @@ export function Nodes({ nodes }: { readonly nodes: readonly ReportNode[] }): JSX
           {nodes.map(({ name, source, copies, unsound }) => (
             <tr key={name}>
               <th scope="row">{name}</th>
-              <td>{source === null ? 'not given' : <code>{source}</code>}</td>
+              {source === null ? <td colSpan={3}>not given</td> : <SourceCells {...source} />}
               <td class="number">{digits(copies)}</td>
               <td class="number">{digits(unsound)}</td>
             </tr>
@@ -27,5 +29,15 @@ export function Nodes({ nodes }: { readonly nodes: readonly ReportNode[] }): JSX
         </tbody>
       </table>
     </section>
+  );
+}
+
+function SourceCells({ host, root, takenAt }: NodeSource): JSX.Element {
+  return (
+    <>
+      <td>{host ?? 'not known'}</td>
+      <td>{root === null ? 'not known' : <code>{root}</code>}</td>
+      <td>{takenAt === null ? 'for this report' : `for an inventory, ${utc(Number(takenAt))}`}</td>
+    </>
   );
 }

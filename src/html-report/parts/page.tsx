@@ -12,10 +12,25 @@ export function Page({ overview }: { readonly overview: Overview }): JSX.Element
   return (
     <>
       <header>
-        <p class="product">malachi report</p>
+        <p class="product">malachi report{overview.cluster !== null && `: ${overview.cluster}`}</p>
         <h1>
           <Sign tone={overview.tone} /> {overview.headline}
         </h1>
+        {overview.losses.length > 0 && (
+          <ul class="losses" aria-label="Lost records">
+            {overview.losses.map((loss) => (
+              <li key={loss}>{loss}</li>
+            ))}
+          </ul>
+        )}
+        <dl class="origin">
+          {overview.origin.map(({ name, text }) => (
+            <div key={name}>
+              <dt>{name}</dt>
+              <dd>{text}</dd>
+            </div>
+          ))}
+        </dl>
         <p class="taken">
           Read on <time>{utc(overview.takenAt)}</time> by malachi {overview.toolVersion}.{' '}
           {overview.withRecords

@@ -1,3 +1,4 @@
+import type { InventoryHead } from '../../control-plane/inventory-head.js';
 import type { SegmentRecord } from '../../control-plane/segment-record.js';
 import type { Snapshot } from '../../control-plane/snapshot.js';
 import { compareUtf8 } from '../../control-plane/utf8-order.js';
@@ -109,6 +110,8 @@ export interface ListOptions {
   /** Nothing is done about what is found: see `checkNodeRoots`. */
   readonly onlyLooks?: boolean;
   readonly progress?: Progress | undefined;
+  /** Hears what the inventories say of themselves. */
+  readonly onInventories?: ((heads: readonly InventoryHead[]) => void) | undefined;
   /** Hears of each segment, before it is answered, what its copies on several hosts lack. */
   readonly onApart?: (segment: string, apart: ApartSegment) => void;
   /** Hears so of its copies on nodes outside of the replica set, by node: without it, these are not read. */
@@ -129,6 +132,7 @@ export async function listNodes(
   const { inventories = [], progress, onlyLooks = false } = options;
   checkNodeRoots(disk, roots, { ...ANY_FORMAT, onlyLooks });
   const recorded = openRecords(disk, inventories);
+  options.onInventories?.(recorded.inventories);
   if (!onlyLooks || inventories.length > 0) requireOneCluster(disk, roots, recorded.inventories);
   const names = new Set(roots.map(({ node }) => node));
   for (const { node } of recorded.nodes) {

@@ -19,6 +19,7 @@ import type { ApartSegment } from '../../policy/holdings/apart.js';
 import { readRestoringNote } from '../changes/work-notes.js';
 import type { ComparedSegment } from '../compare/compare.js';
 import { compareStream } from '../compare/compare.js';
+import type { ListOptions } from '../compare/compared-nodes.js';
 import { outsideLogRoots } from '../copies/log-root.js';
 import { readMetadata } from '../nodes/metadata.js';
 import type { NodeRoot } from '../nodes/nodes.js';
@@ -31,7 +32,7 @@ import { readAnswer } from '../work/stream.js';
 import { keptAlready } from './kept-already.js';
 import { tryMending } from './try-mending.js';
 
-export interface DiagnoseRequest {
+export interface DiagnoseRequest extends Pick<ListOptions, 'onInventories'> {
   readonly nodes: readonly NodeRoot[];
   /** Paths of inventories of records, of nodes whose log roots are on other hosts. */
   readonly inventories?: readonly string[];
@@ -96,6 +97,7 @@ export async function diagnose(
     ignoreFormat,
     inventories,
     refusesMisnamed: true,
+    onInventories: request.onInventories,
     progress,
     ...(wanted && { segments: wanted }),
     onApart: (segment: string, found: ApartSegment) => apart?.set(segment, found),

@@ -1,4 +1,5 @@
 import { dirname } from 'node:path';
+import type { InventoryHead } from '../../control-plane/inventory-head.js';
 import type { Disk } from '../../disk/disk.js';
 import { isDamage } from '../../format/scan/tail.js';
 import type { SegmentDiagnosis } from '../../policy/diagnosis/diagnose-segment.js';
@@ -10,6 +11,8 @@ import type { JobRunner } from '../work/jobs.js';
 import type { Progress } from '../work/progress.js';
 import { readAnswer } from '../work/stream.js';
 import { withoutRecords } from './mask-records.js';
+import type { Origin } from './origin.js';
+import { metadataOrigins, originOf } from './origin.js';
 import type { DamagedFile, ReportedSegment } from './reported-segment.js';
 import { healthySegment, unhealthySegment } from './reported-segment.js';
 
@@ -19,6 +22,7 @@ export interface ReportRequest extends DiagnoseRequest {
 }
 
 export interface Report {
+  readonly origin: Origin;
   readonly diagnosis: Diagnosis;
   /** Damaged copies that are not mapped: those past the limit, and those on other hosts. */
   readonly unmapped: number;
@@ -41,11 +45,22 @@ export async function report(
   const onCompared = (segment: ComparedSegment, healthy: boolean): void => {
     compared.push(healthy ? healthySegment(segment) : segment);
   };
-  const diagnosis = await diagnose(disk, { ...request, onCompared }, runner, progress);
+  const metadata = metadataOrigins(disk, request.metadata);
+  let inventories: readonly InventoryHead[] = [];
+  const onInventories = (heads: readonly InventoryHead[]): void => {
+    inventories = heads;
+  };
+  const diagnosis = await diagnose(
+    disk,
+    { ...request, onCompared, onInventories },
+    runner,
+    progress,
+  );
   const { chosen, unmapped } = chooseDamaged(diagnosis.segments, request);
   const damaged = await mapDamage(disk, chosen, request, runner);
   const segments = () => reportSegments(compared, diagnosis.segments, damaged);
-  return { diagnosis, unmapped, segments };
+  const origin = originOf(disk, request.nodes, inventories, metadata);
+  return { origin, diagnosis, unmapped, segments };
 }
 
 function* reportSegments(

@@ -40,6 +40,8 @@ export interface ReportedCopyDetails extends Pick<
   /** Nodes that have what it lacks. */
   readonly from: readonly string[];
   readonly directory: string | null;
+  /** Whole records that stand behind damage, where no reader reaches them. */
+  readonly behindDamage: readonly Stretch[];
   /** Its files that are damaged, with their maps and the bytes where the damage starts. */
   readonly damaged: readonly DamagedFile[];
   /** Whether every damaged file of it is among them. */
@@ -72,12 +74,16 @@ export function unhealthySegment(
     segment,
     control,
     need: copies[0]?.need ?? 'nothing',
-    copies: copies.map(({ node, state, status, records, need, from, directory }) => {
+    copies: copies.map((copy) => {
+      const { node, state, status, records, need, from, directory } = copy;
       const { bytes, fenced, firstOffset, nextOffset, digest, files } =
         facts.get(node) ?? unmeasured('unreadable');
       const damaged = directory === null ? null : damagedIn(directory);
       const mapped = damaged !== null || !isDamage(status);
-      const held = { fenced, firstOffset, nextOffset, digest, files };
+      const behindDamage = copy.behindDamage.flatMap(({ first, last, doubtful }) =>
+        doubtful ? [] : { first, last },
+      );
+      const held = { fenced, firstOffset, nextOffset, digest, files, behindDamage };
       const details = { need, from, directory, ...held, damaged: damaged ?? [], mapped };
       return { node, state, records, bytes: whole(bytes), details };
     }),

@@ -24,7 +24,7 @@ export function needOfStray(
 }
 
 /** Offsets of the records that a node reads in a copy. */
-export function readIn({ files }: CopyFacts): Stretch[] {
+export function readIn({ files }: Pick<CopyFacts, 'files'>): Stretch[] {
   return joined(
     files.flatMap(({ baseOffset, records }) =>
       records > 0 ? { first: baseOffset, last: baseOffset + BigInt(records) - 1n } : [],

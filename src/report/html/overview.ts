@@ -1,9 +1,11 @@
 import type { Overview } from '../../html-report/data/model.js';
 import type { Diagnosis } from '../../operations/diagnose/diagnose.js';
+import type { Origin } from '../../operations/report/origin.js';
 import { MAPPED_COPIES } from '../../operations/report/report.js';
 import { lossCount, lossSentences } from '../diagnosis/loss-text.js';
 import { ageSentence, shownStep, stepsTitle } from '../diagnosis/step-text.js';
 import { count, number } from '../words.js';
+import { originFacts } from './origin-text.js';
 import { copyStates, needStates } from './states.js';
 
 /** What the top of the page tells beside the diagnosis. */
@@ -19,9 +21,12 @@ export interface OverviewFacts extends Pick<
 
 /** Of a list of messages so many are shown. */
 const SHOWN_ERRORS = 10;
+/** Segments whose rows tell how many records are lost, the worst first. */
+const COUNTED_LOSSES = 5000;
 
 export function overviewOf(
   diagnosis: Diagnosis,
+  origin: Origin,
   { undetailed, unmapped, ...facts }: OverviewFacts,
 ): Overview {
   const { takenAt, steps, errors, segments } = diagnosis;
@@ -29,6 +34,15 @@ export function overviewOf(
   return {
     ...facts,
     ...headOf(diagnosis),
+    cluster: origin.cluster,
+    origin: originFacts(origin, facts.takenAt),
+    losses: lossSentences(segments),
+    lostRecords: segments
+      .flatMap(({ segment, lost }) => {
+        const records = lost.reduce((sum, { first, last }) => sum + last - first + 1n, 0n);
+        return records > 0n ? { segment, records } : [];
+      })
+      .slice(0, COUNTED_LOSSES),
     segmentStates: needStates,
     copyStates,
     stepsTitle: stepsTitle(steps),
@@ -38,8 +52,7 @@ export function overviewOf(
     }),
     remarks: [
       ...(takenAt === null ? [] : [ageSentence(takenAt)]),
-      ...lossSentences(segments),
-      ...placeSentences(diagnosis),
+      ...placeSentences(diagnosis, origin),
       ...errors.slice(0, SHOWN_ERRORS).map(({ message }) => `Not read: ${message}`),
       ...(hidden > 0 ? [`Not read: ${number(hidden)} more.`] : []),
       ...(undetailed > 0
@@ -60,9 +73,9 @@ export function unmappedSentence(copies: number): string {
 }
 
 /** Where the steps' commands are to be run: in a ticket nobody can tell what their paths are relative to. */
-export function placeSentences({ steps, directory }: Diagnosis): string[] {
+export function placeSentences({ steps, directory }: Diagnosis, origin: Origin): string[] {
   const isHere = steps.some(({ host, commands }) => host === null && commands.length > 0);
-  return isHere ? [`Commands without a host are to be run in ${directory}.`] : [];
+  return isHere ? [`Commands without a host are to be run in ${directory} on ${origin.host}.`] : [];
 }
 
 /** The one sentence that everybody reads. */

@@ -16,6 +16,7 @@ import { COPY_STATES } from '../../policy/diagnosis/copy-state.js';
 import type { Need } from '../../policy/diagnosis/need.js';
 import { NEEDS } from '../../policy/diagnosis/need.js';
 import { fileStem } from '../../format/layout/names.js';
+import { readIn } from '../../policy/diagnosis/stray-copies.js';
 import { doubtSentence } from '../diagnosis/loss-text.js';
 import { count, sentenceList } from '../words.js';
 import { findExplanation } from '../explanations/index.js';
@@ -67,7 +68,7 @@ export function detailsOf(
 
 function copyDetails({ node, details }: ReportedCopy): CopyDetails[] {
   if (!details) return [];
-  const { need, from, directory, fenced, firstOffset, nextOffset, digest } = details;
+  const { need, from, directory, fenced, behindDamage, digest } = details;
   const files = details.files.map(({ baseOffset, size, records, valid }): FileDetails => {
     const damaged = details.damaged.find((file) => file.baseOffset === baseOffset);
     const isKnown = details.mapped || valid === size;
@@ -86,8 +87,8 @@ function copyDetails({ node, details }: ReportedCopy): CopyDetails[] {
       node,
       path: directory,
       fenced,
-      first: firstOffset,
-      next: nextOffset,
+      readable: readIn(details),
+      behindDamage,
       need: needText(need, from),
       digest,
       files,

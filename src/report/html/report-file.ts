@@ -1,5 +1,5 @@
 import type { ReportNode, SegmentRow } from '../../html-report/data/model.js';
-import type { NodeRoot } from '../../operations/nodes/nodes.js';
+import type { NodeOrigin, Origin } from '../../operations/report/origin.js';
 import type { Step } from '../../policy/diagnosis/step.js';
 import type { Report } from '../../operations/report/report.js';
 import { DataBlocks } from './data-blocks.js';
@@ -18,11 +18,10 @@ export type ReportFacts = Pick<OverviewFacts, 'takenAt' | 'toolVersion' | 'withR
 
 /** The report as one HTML file, in pieces. */
 export function* reportFile(
-  { diagnosis, segments, unmapped }: Report,
-  given: readonly NodeRoot[],
+  { origin, diagnosis, segments, unmapped }: Report,
   facts: ReportFacts,
 ): Generator<string> {
-  const nodes = reportNodes(segments(), given, diagnosis.nodes);
+  const nodes = reportNodes(segments(), origin, diagnosis.nodes);
   const steps = stepsBySegment(diagnosis.steps);
   const names = nodes.map(({ name }) => name);
   const worst = diagnosis.segments.map(({ segment }) => segment);
@@ -47,7 +46,7 @@ export function* reportFile(
   ];
   const undetailed = Math.max(0, worst.length - DETAILED);
   const shownFacts = { ...facts, nodes, counts, words, findings, undetailed, unmapped };
-  yield* pageFile(overviewOf(diagnosis, shownFacts), data.finish());
+  yield* pageFile(overviewOf(diagnosis, origin, shownFacts), data.finish());
 }
 
 /** Numbers of the steps that concern each segment. */
@@ -62,16 +61,14 @@ function stepsBySegment(steps: readonly Step[]): Map<string, number[]> {
 /** The nodes that were given, in their order, and then those whose copies were not. */
 function reportNodes(
   segments: ReturnType<Report['segments']>,
-  given: readonly NodeRoot[],
+  origin: Origin,
   known: readonly string[],
 ): ReportNode[] {
-  const roots = new Map(given.map(({ node, root }) => [node, root]));
-  const nodes = new Map(
-    known.map((node) => [node, emptyNode(node, roots.get(node) ?? 'an inventory')]),
-  );
+  const origins = new Map(origin.nodes.map((one) => [one.node, one]));
+  const nodes = new Map(known.map((node) => [node, emptyNode(node, origins.get(node))]));
   for (const { copies } of segments) {
     for (const { node, state } of copies) {
-      const found = nodes.get(node) ?? emptyNode(node, null);
+      const found = nodes.get(node) ?? emptyNode(node);
       nodes.set(node, found);
       found.copies++;
       if (state !== 'good') found.unsound++;
@@ -82,7 +79,8 @@ function reportNodes(
 
 function emptyNode(
   name: string,
-  source: string | null,
+  origin?: NodeOrigin,
 ): { -readonly [K in keyof ReportNode]: ReportNode[K] } {
+  const source = origin ? { host: origin.host, root: origin.root, takenAt: origin.takenAt } : null;
   return { name, source, copies: 0, unsound: 0 };
 }

@@ -6,10 +6,10 @@ import type { ReportFacts } from './report-file.js';
 
 /** The report's data as JSON, in pieces. */
 export function* reportJson(
-  { diagnosis, segments, unmapped }: Report,
+  { origin, diagnosis, segments, unmapped }: Report,
   facts: ReportFacts,
 ): Generator<string> {
-  const page = new JsonPage<ReportedSegment, object>('report', facts, 'segments');
+  const page = new JsonPage<ReportedSegment, object>('report', { ...facts, origin }, 'segments');
   for (const segment of segments()) yield page.item(segment);
   const { steps, summary, errors } = diagnosis;
   yield page.end({ steps: steps.map(stepAnswer), unmapped, summary, errors });

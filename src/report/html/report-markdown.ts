@@ -1,15 +1,16 @@
-import type { Diagnosis } from '../../operations/diagnose/diagnose.js';
+import type { Report } from '../../operations/report/report.js';
 import { lossSentences } from '../diagnosis/loss-text.js';
 import { ageSentence, shownStep, stepsTitle, textBehind } from '../diagnosis/step-text.js';
 import { safeText } from '../safe-text.js';
 import { count, number } from '../words.js';
+import { originFacts } from './origin-text.js';
 import { headOf, placeSentences } from './overview.js';
 
 /** Of the copies so many are named; the others are counted. */
 const SHOWN_COPIES = 50;
 
 /** The findings and what to do, for a ticket that takes Markdown. */
-export function renderReportMarkdown(diagnosis: Diagnosis): string {
+export function renderReportMarkdown({ diagnosis, origin }: Report, now: number): string {
   const { takenAt, segments, steps, errors } = diagnosis;
   const rows = segments.flatMap(({ segment, control, copies }) =>
     copies
@@ -24,6 +25,9 @@ export function renderReportMarkdown(diagnosis: Diagnosis): string {
   const hidden = rows.length - SHOWN_COPIES;
   const parts = [
     `## ${headOf(diagnosis).headline}`,
+    originFacts(origin, now)
+      .map(({ name, text }) => `- ${name}: ${plain(text)}`)
+      .join('\n'),
     ...(takenAt === null ? [] : [ageSentence(takenAt)]),
     ...(rows.length > 0
       ? [
@@ -35,7 +39,7 @@ export function renderReportMarkdown(diagnosis: Diagnosis): string {
         ]
       : []),
     ...(hidden > 0 ? [`… and ${count(hidden, 'more copy', 'more copies')}.`] : []),
-    ...[...lossSentences(segments), ...placeSentences(diagnosis)].map(plain),
+    ...[...lossSentences(segments), ...placeSentences(diagnosis, origin)].map(plain),
     ...(steps.length > 0 ? [`${stepsTitle(steps)}:`] : []),
     ...steps.map((step) => {
       const shown = shownStep(step);

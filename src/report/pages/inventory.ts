@@ -8,6 +8,7 @@ export interface RecordsHead extends RangeRule {
   readonly takenAt: number;
   /** Its name; `null` if no log root tells it. */
   readonly cluster: string | null;
+  readonly host: string;
   /** Of the toolkit. */
   readonly version: string;
 }
@@ -20,8 +21,8 @@ export class InventoryPage {
   readonly #scan = new InventoryScan();
   #between = '';
 
-  start({ takenAt, cluster, version, rangeRecords, rangeBytes }: RecordsHead): string {
-    const head = { schema: RECORDS_SCHEMA, takenAt, cluster, version, algorithm: 'sha256' };
+  start({ takenAt, cluster, host, version, rangeRecords, rangeBytes }: RecordsHead): string {
+    const head = { schema: RECORDS_SCHEMA, takenAt, cluster, host, version, algorithm: 'sha256' };
     const text = jsonLine({ ...head, rangeRecords, rangeBytes });
     return this.#seen(`${text.slice(0, -1)},"nodes":[`);
   }

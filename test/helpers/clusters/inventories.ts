@@ -14,7 +14,13 @@ export async function writeRecords(
 ): Promise<string> {
   const nodes = [...roots].map(([node, root]) => ({ node, root }));
   const page = new InventoryPage();
-  let text = page.start({ takenAt: 1_700_000_000_000, cluster: null, version: '0.0.0', ...rule });
+  let text = page.start({
+    takenAt: 1_700_000_000_000,
+    cluster: null,
+    host: 'here',
+    version: '0.0.0',
+    ...rule,
+  });
   for await (const part of takeRecords(nodeDisk, nodes, { rule }, inProcessRunner(nodeDisk))) {
     text += page.part(part);
   }

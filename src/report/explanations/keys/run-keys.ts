@@ -62,7 +62,7 @@ export const runKeys: Readonly<Record<string, string>> = {
   goal_seconds: 'The time in which every file is to be checked once.',
   healthy: 'Segments of which no copy needs anything.',
   held_records: 'Records that the copy holds, or held before it was cut.',
-  host: 'The node on whose host commands are run; null where they are run here.',
+  host: 'The node on whose host commands are run; null where they are run here. In an inventory or a report: where the files were read.',
   in: 'The nodes and donors that have this version.',
   is_healthy: 'Nothing needs attention, and everything was looked at.',
   journal: 'What a scrub has seen since it last saved its state.',
@@ -101,6 +101,7 @@ export const runKeys: Readonly<Record<string, string>> = {
   obstacles: 'What keeps copies that were given from being read or changed.',
   oldest_check: 'When the file was checked that has waited longest.',
   open: 'Findings that no later check has found sound again.',
+  origin: 'What a report rests on: the cluster, its hosts and the metadata.',
   orphaned_fence:
     'Whether the copy is fenced on the primary of an active segment: see orphaned fence.',
   out: 'What was written, where it was asked for.',
@@ -175,4 +176,5 @@ export const runKeys: Readonly<Record<string, string>> = {
   whole_file: 'Whether all files are the same to the byte.',
   with_records: 'Whether keys and values of records are in it.',
   written: 'Whether the file was written; if not, it is as it was.',
+  written_at: 'When the file was written, in milliseconds since 1970.',
 };

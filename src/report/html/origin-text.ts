@@ -1,0 +1,39 @@
+import type { Fact } from '../../html-report/data/model.js';
+import { utc } from '../../html-report/data/text.js';
+import type { MetadataOrigin, Origin } from '../../operations/report/origin.js';
+import { count, sentenceList } from '../words.js';
+
+const SHOWN_HOSTS = 8;
+const MINUTE_MS = 60_000;
+
+/** @param now when the report is made, in milliseconds since the Unix epoch. */
+export function originFacts({ cluster, nodes, metadata }: Origin, now: number): Fact[] {
+  const hosts = [...new Set(nodes.map(({ node, host }) => host ?? `the host of ${node}`))];
+  const hidden = hosts.length - SHOWN_HOSTS;
+  const names = hidden > 0 ? [...hosts.slice(0, SHOWN_HOSTS), `${hidden} more`] : hosts;
+  return [
+    { name: 'Cluster', text: cluster ?? 'not known: no log root names it' },
+    { name: 'Hosts', text: `${count(nodes.length, 'node')}, read on ${sentenceList(names)}` },
+    { name: 'Metadata', text: metadataText(metadata, now) },
+  ];
+}
+
+/** A file that was copied is newer than what it says: its age is a lower bound. */
+function metadataText(files: readonly MetadataOrigin[], now: number): string {
+  const [oldest] = files.toSorted((a, b) => Number(a.writtenAt) - Number(b.writtenAt));
+  if (!oldest) return 'not given: nobody can tell whether the copies are complete';
+  if (oldest.writtenAt === null) return 'its age is not known: it came through a pipe';
+  const name =
+    files.length > 1 ? `${oldest.path}, the oldest of ${files.length} files,` : oldest.path;
+  const writtenAt = Number(oldest.writtenAt);
+  return `${name} was written ${ageText(now - writtenAt)} (${utc(writtenAt)}); if it is a copy, what it says is older`;
+}
+
+function ageText(ageMs: number): string {
+  const minutes = Math.trunc(ageMs / MINUTE_MS);
+  if (minutes < 0) return 'by a clock that is ahead';
+  if (minutes === 0) return 'less than a minute before this report';
+  const hours = Math.trunc(minutes / 60);
+  if (hours < 2) return `${count(minutes, 'minute')} before this report`;
+  return `${hours < 48 ? count(hours, 'hour') : count(Math.trunc(hours / 24), 'day')} before this report`;
+}
