@@ -64,3 +64,10 @@ for unit in "$work"/units/*.service; do
   # 20 is 2.0; more exposed than that fails.
   systemd-analyze security --no-pager --offline=true --threshold=20 "$unit" | tail -n 1
 done
+# What the manual has enabled comes back after a reboot.
+mkdir -p "$work/host/etc/systemd/system"
+cp deploy/systemd/malachi-* "$work/host/etc/systemd/system"
+for unit in malachi-metadata@n1.service malachi-scrub@n1.timer; do
+  systemctl --root "$work/host" enable "$unit"
+  [ "$(systemctl --root "$work/host" is-enabled "$unit")" = enabled ]
+done
