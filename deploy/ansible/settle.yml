@@ -17,8 +17,13 @@
     - name: Plan
       ansible.builtin.import_role: { name: malachi.kit.fleet, tasks_from: plan }
     - name: See whether they can be restarted
-      ansible.builtin.include_role: { name: malachi.kit.fleet, tasks_from: see-restart }
-      when: malachi_reads_before_restart | bool and malachi_turn in ['begun', 'due']
+      block:
+        - name: Read the files
+          ansible.builtin.include_role: { name: malachi.kit.fleet, tasks_from: see-restart }
+          when: malachi_reads_before_restart | bool and malachi_turn in ['begun', 'due']
+      rescue:
+        - name: Leave the node alone
+          ansible.builtin.include_role: { name: malachi.kit.fleet, tasks_from: leave-alone }
     - name: Take turns
       ansible.builtin.import_role: { name: malachi.kit.fleet, tasks_from: take-turns }
 

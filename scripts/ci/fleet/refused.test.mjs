@@ -32,6 +32,7 @@ test('no node is stopped whose restart would lose records, or that lacks more th
   assert.notEqual(run.status, 0);
   assert.match(run.text, /bills-r0-s4\S+: 6 whole records stand behind the damage/);
   assert.match(run.text, /1 copies are to be mended. Is the right volume mounted/);
+  assert.match(run.text, /Whole in no copy that was looked at: offset 78 of bills-r0-s4\./);
   assert.deepEqual(bed.nodeLog, []);
   assert.deepEqual(bed.compare().answer, before);
 });

@@ -1,4 +1,21 @@
 ---
+- name: See which records are whole nowhere
+  malachi.kit.run:
+    program: '{{ hostvars[malachi_seen | first].malachi_controller_program | default(malachi_controller_program) }}'
+    command: diagnose
+    options:
+      metadata: '{{ hostvars[malachi_seen | first].malachi_metadata | default(malachi_metadata) }}'
+      inventory: '{{ malachi_inventories }}'
+  register: malachi_diagnosis
+  when: malachi_unsound | length > 0
+  # The segments are named without it, too.
+  failed_when: false
+
+- name: Name what cannot be judged while nodes run
+  ansible.builtin.debug:
+    msg: "Not judged, for running nodes write to them: {{ malachi_moving | join(', ') }}."
+  when: malachi_judges_copies and malachi_moving | length > 0
+
 - name: Remove what was made for the time of the run
   ansible.builtin.file:
     path: '{{ malachi_scratch }}'
@@ -14,13 +31,10 @@
     fail_msg: "{{ malachi_left | select | join(' ') }}"
   vars:
     malachi_held_back: '{{ groups.malachi_held_back | default([]) }}'
-    malachi_unsound: >-
-      {{ malachi_result.answer.segments | default([]) | map(attribute='segment')
-         if malachi_expects_all_sound | default(false) and not ansible_check_mode else [] }}
-    malachi_reasons: "{{ malachi_failures | map('extract', hostvars, 'malachi_failure') | map('trim') }}"
+    malachi_reasons: "{{ malachi_failures | map('extract', hostvars, 'malachi_failure') | map('trim') | map('trim', '.') }}"
     malachi_left:
       - "{{ 'Not looked at, for they did not answer: ' ~ malachi_unseen | join(', ') ~ '.' if malachi_unseen }}"
       - "{{ 'Not stopped, for another replica of their segments is down: ' ~ malachi_held_back | join(', ') ~ '.' if malachi_held_back }}"
       - "{{ 'Failed: ' ~ malachi_failures | zip(malachi_reasons) | map('join', ': ') | join('; ') ~ '.' if malachi_failures }}"
       - "{{ 'Nodes that are down now: ' ~ malachi_left_down | join(', ') ~ '; no other was stopped after them.' if malachi_left_down }}"
-      - "{{ 'Copies do not agree of: ' ~ malachi_unsound | join(', ') ~ '.' if malachi_unsound }}"
+      - "{{ malachi_unsound | malachi.kit.what_is_left(malachi_diagnosis.answer | default({})) | join(' ') }}"

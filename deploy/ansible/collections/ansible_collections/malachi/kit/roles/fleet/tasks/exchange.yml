@@ -1,4 +1,11 @@
 ---
+- name: Remember which segments had findings before any node was restarted
+  ansible.builtin.set_fact:
+    malachi_first_findings: "{{ malachi_compared.answer.segments | map(attribute='segment') }}"
+  delegate_to: localhost
+  delegate_facts: true
+  run_once: true
+
 - name: Exchange what is whole
   block:
     - name: Give
@@ -13,17 +20,5 @@
       ansible.builtin.include_tasks: preview.yml
       when: malachi_suspects | length > 0
   rescue:
-    - name: Remove the pieces
-      ansible.builtin.file:
-        path: '{{ malachi_pieces_dir }}'
-        state: absent
-      changed_when: false
-      diff: false
-
-    - name: Remember why it failed
-      ansible.builtin.set_fact:
-        malachi_failure: "{{ ansible_failed_result.msg | default('a task failed') }}"
-
     - name: Leave the node alone
-      ansible.builtin.fail:
-        msg: '{{ malachi_failure }}'
+      ansible.builtin.include_tasks: leave-alone.yml

@@ -42,6 +42,15 @@
     - name: Start the node again
       when: (malachi_runs or malachi_was_stopped) and not ansible_check_mode
       block:
+        # While it is down, the followers seal the segment with all that they have.
+        - name: Keep it down where it would lead with a copy that was not mended
+          ansible.builtin.assert:
+            that: malachi_mended.answer.applied | default(false) and not malachi_risks
+            quiet: true
+            fail_msg: >-
+              it would lead {{ malachi_must_mend | join(', ') }} with a copy that is not mended. Do not start it: run this again
+          when: malachi_must_mend | default([]) | length > 0
+
         - name: Start it, and wait for it
           ansible.builtin.include_tasks: start.yml
       rescue:

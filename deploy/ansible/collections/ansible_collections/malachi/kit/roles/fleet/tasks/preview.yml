@@ -19,3 +19,15 @@
     malachi_doubtful: >-
       {{ malachi_mended.answer.segments | map(attribute='copies') | flatten
        | selectattr('outcome', 'in', ['incomplete', 'conflict', 'failed']) | map(attribute='directory') }}
+
+- name: Leave a node alone where a restart would cost records of an active segment
+  ansible.builtin.assert:
+    that: not malachi_risks
+    quiet: true
+    fail_msg: >-
+      not restarted, for {{ malachi_risks | join('; ') }}. Stop all nodes, and run this again
+  when: malachi_runs or malachi_was_stopped
+
+- name: Remember which copies have to be mended before the node leads them again
+  ansible.builtin.set_fact:
+    malachi_must_mend: '{{ malachi_compared.answer | malachi.kit.led_and_mended(malachi_mended.answer, malachi_node) }}'

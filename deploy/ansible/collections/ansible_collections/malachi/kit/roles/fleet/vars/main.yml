@@ -25,7 +25,8 @@ malachi_was_stopped: "{{ 'stopped' in malachi_state.stdout_lines }}"
 malachi_actions: "{{ malachi_plan.answer.actions | selectattr('replica', 'eq', malachi_node) }}"
 # A node that shares a segment with one that is down has to stay up.
 malachi_turn: >-
-  {{ 'begun' if malachi_was_stopped
+  {{ 'idle' if malachi_failure is defined
+  else 'begun' if malachi_was_stopped
   else 'idle' if not malachi_actions and not malachi_half_mended and malachi_mended.copies | default(0) == 0
     and not (ansible_check_mode and malachi_needed | default([]))
   else 'held_back' if malachi_runs and malachi_node in malachi_plan.answer.keep_up | default([])
@@ -38,6 +39,8 @@ malachi_suspects: >-
   {{ malachi_compared.answer.segments | default([]) | rejectattr('unlisted') | selectattr('copies', 'contains', malachi_node)
    | map(attribute='segment') | difference(malachi_half_settled) }}
 malachi_donors: "{{ malachi_needed | map(attribute='segment') | unique | intersect(malachi_suspects) }}"
+
+malachi_risks: '{{ malachi_compared.answer | malachi.kit.restart_risks(malachi_mended.answer, malachi_node) }}'
 
 # Copies that a run left half done when it was killed. Those that are half settled are in the plan; of those that are half
 # mended, the ones that seem to be whole are no suspects.
@@ -52,10 +55,17 @@ malachi_pieces_dir: '{{ malachi_work_dir }}/run/{{ malachi_scratch | basename }}
 malachi_left_down: >-
   {{ groups.malachi | map('extract', hostvars) | selectattr('malachi_is_down', 'defined')
    | map(attribute='inventory_hostname') }}
-# Hosts on which something failed while their node was stopped, with the reason.
+# Hosts on which something failed, or whose node was left alone, with the reason.
 malachi_failures: >-
   {{ groups.malachi | map('extract', hostvars) | selectattr('malachi_failure', 'defined')
    | map(attribute='inventory_hostname') }}
 
 # The last comparison, for tasks of the controller.
 malachi_result: "{{ (malachi_seen | map('extract', hostvars) | first | default({})).malachi_compared | default({}) }}"
+malachi_running_nodes: >-
+  {{ malachi_seen | difference(malachi_off + malachi_failures) | map('extract', hostvars, 'malachi_node') }}
+malachi_moving: >-
+  {{ malachi_result.answer | default({}) | malachi.kit.in_motion(malachi_running_nodes, malachi_first_findings | default([])) }}
+malachi_judges_copies: '{{ malachi_expects_all_sound | default(false) and not ansible_check_mode }}'
+malachi_unsound: >-
+  {{ malachi_result.answer.segments | default([]) | rejectattr('segment', 'in', malachi_moving) if malachi_judges_copies else [] }}
