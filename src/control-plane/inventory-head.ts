@@ -128,7 +128,7 @@ function readRest(name: string, source: ByteSource, rest: Uint8Array): JsonNode 
 
 function damaged(name: string, how: string): InvalidInputError {
   return new InvalidInputError(
-    `${name}: expected an inventory as it was written, but ${how}: copy it again`,
+    `${name}: expected an inventory as it was written, but ${how}: copy it again, byte for byte (sorting its keys changes it, too)`,
   );
 }
 

@@ -173,4 +173,7 @@ test('it names the cluster, the hosts and the age of the metadata', () => {
   expect(html).toContain('metadata.json was written 3 hours before this report');
   expect(reportAt(3 * 24 * 60 + 1)).toContain('3 days before this report');
   expect(reportAt(-60)).toContain('by a clock that is ahead');
+  const taken = `"taken_at": ${Date.now() - 20 * 60_000}, "ranges"`;
+  writeFileSync(metadata, readFileSync(metadata, 'utf8').replaceAll('"ranges"', taken));
+  expect(reportAt(0)).toContain('metadata.json was taken 20 minutes before this report');
 });

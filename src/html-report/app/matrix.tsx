@@ -79,7 +79,10 @@ export function Matrix({ overview, table, rows, open, openRow, onOpen }: MatrixP
     <div
       ref={scroller}
       class={nodes.length > WIDE_NODES ? 'grid narrow' : 'grid'}
-      style={{ '--nodes': String(nodes.length) }}
+      style={{
+        '--nodes': String(nodes.length),
+        '--state-width': overview.lostRecords.length > 0 ? '190px' : '118px',
+      }}
       role="grid"
       aria-label={`${digits(rows.length)} segments, and each node's copy`}
       aria-rowcount={rows.length + 1}

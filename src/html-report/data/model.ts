@@ -121,10 +121,9 @@ export interface OffsetRun {
   readonly last: Integer;
 }
 
-/** With the times of the records around it, in milliseconds since the Unix epoch. */
 export interface LostRun extends OffsetRun {
-  readonly before: Integer | null;
-  readonly after: Integer | null;
+  /** When, as far as the records around it tell. */
+  readonly written: string | null;
 }
 
 export interface DifferingRun extends OffsetRun {

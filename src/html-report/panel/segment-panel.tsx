@@ -1,8 +1,8 @@
 import type { JSX } from 'preact';
 import { Fragment } from 'preact';
 import { useEffect, useRef } from 'preact/hooks';
-import type { LostRun, Overview, SegmentDetails, SegmentRow } from '../data/model.js';
-import { counted, digits, offsets, utc } from '../data/text.js';
+import type { Overview, SegmentDetails, SegmentRow } from '../data/model.js';
+import { counted, digits, offsets } from '../data/text.js';
 import { Mark } from '../parts/mark.js';
 import { CopyFacts } from './copy-facts.js';
 import { SealChart } from './seal-chart.js';
@@ -67,7 +67,7 @@ export function SegmentPanel({ overview, row, details, node, onClose }: PanelPro
             {details.lost.map((run) => (
               <li key={String(run.first)}>
                 {offsets(run.first, run.last)}
-                {timesAround(run)}
+                {run.written !== null && `, written ${run.written}`}
               </li>
             ))}
           </ul>
@@ -113,13 +113,4 @@ function SealText({ row }: { readonly row: SegmentRow }): JSX.Element {
       {digits(bytes ?? 0)} bytes.
     </span>
   );
-}
-
-/** When the lost records were written, as far as the records beside them tell. */
-function timesAround({ before, after }: LostRun): string {
-  const times = [
-    ...(before === null ? [] : [`after ${utc(Number(before))}`]),
-    ...(after === null ? [] : [`before ${utc(Number(after))}`]),
-  ];
-  return times.length === 0 ? '' : `, written ${times.join(' and ')}`;
 }

@@ -36,9 +36,9 @@ export function Steps({ title, steps }: StepsProps): JSX.Element {
   );
 }
 
-/** What to do stands out; why, behind the first colon, does not. */
+/** What to do stands out; why, behind the first colon or sentence, does not. */
 function StepText({ text }: { readonly text: string }): JSX.Element {
-  const end = text.indexOf(': ') + 1;
+  const end = text.search(/(?<!^On \S+)[:.] /) + 1;
   return end === 0 ? (
     <h3>{text}</h3>
   ) : (

@@ -1,5 +1,6 @@
 import { documentText } from '../../control-plane/document-text.js';
 import { readSnapshot, type Snapshot, type SourceText } from '../../control-plane/snapshot.js';
+import { topicsOf } from '../../control-plane/topic-texts.js';
 import type { Disk } from '../../disk/disk.js';
 import { isMissing } from '../../disk/durable.js';
 import { readSmallFile } from '../../disk/file-source.js';
@@ -16,6 +17,17 @@ const NO_TEXT_FILE = new Set(['EISDIR', 'ENOTREG', 'EFBIG']);
  */
 export function readMetadata(disk: Disk, paths: readonly string[]): Snapshot {
   return readSnapshot(textsOf(disk, paths));
+}
+
+/** When the oldest topic of a file was taken from a node, in milliseconds since the Unix epoch; `null` unless each tells. */
+export function metadataTakenAt(disk: Disk, path: string): bigint | null {
+  let oldest = Infinity;
+  for (const topic of topicsOf(path, readBytes(disk, path))) {
+    const time = Number(topic.field('taken_at').value);
+    if (!(time > 0) || Number.isNaN(new Date(time).getTime())) return null;
+    oldest = Math.min(oldest, Math.trunc(time));
+  }
+  return oldest === Infinity ? null : BigInt(oldest);
 }
 
 function* textsOf(disk: Disk, paths: readonly string[]): Generator<SourceText<Uint8Array>> {

@@ -1,7 +1,7 @@
 import { hostname } from 'node:os';
 import type { InventoryHead } from '../../control-plane/inventory-head.js';
 import type { Disk } from '../../disk/disk.js';
-import { withNamedFile } from '../nodes/metadata.js';
+import { withNamedFile, metadataTakenAt } from '../nodes/metadata.js';
 import { atRealRoot } from '../nodes/nodes.js';
 import type { NodeRoot } from '../nodes/nodes.js';
 import { judgeClusters } from '../nodes/one-cluster.js';
@@ -27,6 +27,8 @@ export interface NodeOrigin {
 
 export interface MetadataOrigin {
   readonly path: string;
+  /** When it was taken from a node, if it tells that, as those of `malachi metadata` do. */
+  readonly takenAt: bigint | null;
   /** When the file was written, in milliseconds since the Unix epoch; `null` for what came through a pipe. */
   readonly writtenAt: bigint | null;
 }
@@ -36,7 +38,8 @@ export function metadataOrigins(disk: Disk, paths: readonly string[]): MetadataO
   return paths.map((path) => {
     const { mtimeNs, linkCount } = withNamedFile(path, () => disk.stat(path));
     // What comes through a pipe is kept in a file without a name.
-    return { path, writtenAt: linkCount === 0 ? null : mtimeNs / 1_000_000n };
+    const writtenAt = linkCount === 0 ? null : mtimeNs / 1_000_000n;
+    return { path, takenAt: metadataTakenAt(disk, path), writtenAt };
   });
 }
 

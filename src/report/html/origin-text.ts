@@ -18,15 +18,19 @@ export function originFacts({ cluster, nodes, metadata }: Origin, now: number): 
   ];
 }
 
-/** A file that was copied is newer than what it says: its age is a lower bound. */
 function metadataText(files: readonly MetadataOrigin[], now: number): string {
-  const [oldest] = files.toSorted((a, b) => Number(a.writtenAt) - Number(b.writtenAt));
+  const timeOf = ({ takenAt, writtenAt }: MetadataOrigin): bigint | null => takenAt ?? writtenAt;
+  if (files.some((file) => timeOf(file) === null))
+    return 'its age is not known: it came through a pipe';
+  const [oldest] = files.toSorted((a, b) => Number(timeOf(a)) - Number(timeOf(b)));
   if (!oldest) return 'not given: nobody can tell whether the copies are complete';
-  if (oldest.writtenAt === null) return 'its age is not known: it came through a pipe';
   const name =
     files.length > 1 ? `${oldest.path}, the oldest of ${files.length} files,` : oldest.path;
-  const writtenAt = Number(oldest.writtenAt);
-  return `${name} was written ${ageText(now - writtenAt)} (${utc(writtenAt)}); if it is a copy, what it says is older`;
+  const time = Number(timeOf(oldest));
+  const age = `${ageText(now - time)} (${utc(time)})`;
+  return oldest.takenAt === null
+    ? `${name} was written ${age}; what it says may be older`
+    : `${name} was taken ${age}`;
 }
 
 function ageText(ageMs: number): string {

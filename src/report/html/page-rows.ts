@@ -18,6 +18,7 @@ import { NEEDS } from '../../policy/diagnosis/need.js';
 import { fileStem } from '../../format/layout/names.js';
 import { readIn } from '../../policy/diagnosis/stray-copies.js';
 import { doubtSentence } from '../diagnosis/loss-text.js';
+import { writtenTimes } from '../timestamp.js';
 import { count, sentenceList } from '../words.js';
 import { findExplanation } from '../explanations/index.js';
 
@@ -59,8 +60,13 @@ export function detailsOf(
     sentences,
     steps,
     differs,
-    lost: lost.map(({ first, last, timestampBefore: before, timestampAfter: after }) => {
-      return { first, last, before, after };
+    lost: lost.map((run) => {
+      const times = writtenTimes(run);
+      return {
+        first: run.first,
+        last: run.last,
+        written: times.length > 0 ? sentenceList(times) : null,
+      };
     }),
     copies: copies.flatMap((copy) => copyDetails(copy)),
   };

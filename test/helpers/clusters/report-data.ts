@@ -158,7 +158,7 @@ function detailsOf(
     differs: state === 2 ? [] : [{ first: next - 900n, last: next - 1n, nodes: [names[1] ?? ''] }],
     lost:
       state === 0
-        ? [{ first: next - 40n, last: next - 38n, before: 1_700_000_000_000n, after: null }]
+        ? [{ first: next - 40n, last: next - 38n, written: 'after 2023-11-14T22:13:20.000Z' }]
         : [],
     copies: copies.map((copy): CopyDetails => {
       const isDamaged = copy.state === 0;
