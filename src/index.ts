@@ -16,14 +16,20 @@ export type { FrameKernel } from './format/kernel/frame-kernel.js';
 export { createKernel } from './format/kernel/create-kernel.js';
 export type { SegmentId } from './format/layout/names.js';
 export { fileStem, parseLogName, parseSegmentName, segmentName } from './format/layout/names.js';
-export type { Beyond, FoundFrame } from './format/scan/resync.js';
+export type { FramesBeyond as Beyond, FoundFrame } from './format/scan/resync.js';
 export { findFrames } from './format/scan/resync.js';
 export { beyondSteps, sealAtSteps } from './library/steps.js';
 export type { SidecarEntry, SidecarVerdict } from './format/sidecar/sidecar.js';
 export { decodeSidecar, SidecarBuilder, verifySidecar } from './format/sidecar/sidecar.js';
-export type { IntegrityVerdict, TailAction, TailClass, TailShape } from './format/scan/tail.js';
+export type {
+  OlderVerdict as IntegrityVerdict,
+  TailAction,
+  TailClass,
+  TailShape,
+} from './format/scan/tail.js';
 export { actionFor, readTailShape } from './format/scan/tail.js';
-export type { Halt, WalkOptions } from './format/scan/walk.js';
+export type { OlderHalt as Halt, NewerFault } from './format/scan/halt.js';
+export type { WalkOptions } from './format/scan/walk.js';
 export { runToEnd } from './format/scan/walk.js';
 export type { WalkResult } from './library/walk.js';
 export { classifyTail, integrityVerdict, walkSteps } from './library/walk.js';
@@ -49,9 +55,8 @@ export * as IntegrityProbe from './policy/integrity-probe.js';
 export * as OrphanedFence from './policy/orphaned-fence.js';
 export * as SealedOverrun from './policy/sealed-overrun.js';
 
-export type { FileReport } from './operations/reading/inspect-file.js';
+export type { FileReport, Inspection } from './library/inspect.js';
 export type {
-  Inspection,
   InspectionEnd,
   InspectOptions,
   InspectSummary,

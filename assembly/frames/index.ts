@@ -21,6 +21,8 @@ export let outOfSequence: i32 = 0;
 /** 0: none. */
 export let firstOutOfSequence: i32 = 0;
 export let entriesEnd: i32 = 0;
+/** Some frame has no key, and a value of less than 8 bytes. */
+export let hasEmpty: i32 = 0;
 
 /** Why `run` stopped: STOPS of wasm-kernel.ts in their order. */
 const NOT_WHOLE: i32 = 0;
@@ -44,6 +46,7 @@ export function run(
   expected: u64,
   limit: i32,
   parse: bool,
+  placed: bool,
   indexAt: i32,
   indexInterval: i32,
   hostFrom: i32,
@@ -56,6 +59,7 @@ export function run(
   let held = from;
   let looked = from;
   let stop: i32;
+  hasEmpty = 0;
   outOfSequence = 0;
   firstOutOfSequence = 0;
   for (;;) {
@@ -77,6 +81,8 @@ export function run(
       stop = BAD_CRC;
       if (u32At(frame + 6) != found) break;
     }
+    stop = NOT_WHOLE;
+    if (placed && u64At(payload) != expected) break;
     stop = BAD_PAYLOAD;
     if (parse && !parses(payload, next)) break;
     if (frame >= indexAt) {
@@ -91,6 +97,8 @@ export function run(
       if (outOfSequence == 0) firstOutOfSequence = frame;
       outOfSequence++;
     }
+    // Both lengths at once, as they lie in memory.
+    if ((load<u64>(payload, 17) & 0xf8ffffffffffffff) == 0) hasEmpty = 1;
     expected++;
     taken++;
     last = frame;

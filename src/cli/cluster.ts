@@ -15,6 +15,10 @@ const NAMED = {
     flag: '--quarantine',
     textsOf: ({ quarantine }: ClusterFile) => (quarantine === null ? [] : [quarantine]),
   },
+  release: {
+    flag: '--release',
+    textsOf: ({ release }: ClusterFile) => (release === null ? [] : [release]),
+  },
 } as const;
 type Named = keyof typeof NAMED;
 
@@ -27,7 +31,7 @@ export function addClusterOption(command: Command): void {
   command.addOption(
     new Option(
       '--cluster <file>',
-      'a file that names log roots, inventories, metadata and quarantine; options win over it',
+      'a file that names log roots, inventories, metadata, quarantine and release; options win over it',
     ).env('MALACHI_CLUSTER'),
   );
 }
@@ -87,6 +91,7 @@ function resolved(cluster: ClusterFile, directory: string): ClusterFile {
   const resolve = (path: string): string => (isAbsolute(path) ? path : join(directory, path));
   const { nodes, inventories, metadata, quarantine } = cluster;
   return {
+    ...cluster,
     nodes: new Map([...nodes].map(([node, root]) => [node, resolve(root)])),
     inventories: inventories.map(resolve),
     metadata: metadata.map(resolve),

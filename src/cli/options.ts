@@ -1,5 +1,6 @@
 import type { Command } from 'commander';
 import { InvalidArgumentError, Option } from 'commander';
+import type { Rules } from '../format/frame-format.js';
 
 /** Options that every command has. */
 export interface CommonOptions {
@@ -94,4 +95,19 @@ export function parseOffset(text: string): bigint {
     throw new InvalidArgumentError('Expected a whole number from 0 to 2^64-1.');
   }
   return offset;
+}
+
+export interface ReleaseOptions {
+  readonly release?: Rules;
+}
+
+export function releaseOption(): Option {
+  return new Option(
+    '--release <x.y>',
+    'the release of the nodes, whose rules changed with 0.26 (default: as the log root tells)',
+  ).argParser((text): Rules => {
+    const [, major, minor] = /^v?(\d+)\.(\d+)(?:\.\d+\S*)?$/.exec(text) ?? [];
+    if (minor === undefined) throw new InvalidArgumentError('Expected a release such as 0.28.');
+    return Number(major) > 0 || Number(minor) >= 26 ? 'newer' : 'older';
+  });
 }

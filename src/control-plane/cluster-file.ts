@@ -12,9 +12,11 @@ export interface ClusterFile {
   readonly inventories: readonly string[];
   readonly metadata: readonly string[];
   readonly quarantine: string | null;
+  /** Of its nodes. */
+  readonly release: string | null;
 }
 
-const KEYS = ['schema', 'nodes', 'inventories', 'metadata', 'quarantine'];
+const KEYS = ['schema', 'nodes', 'inventories', 'metadata', 'quarantine', 'release'];
 
 /**
  * Reads a file that names a cluster's log roots, inventories, metadata and quarantine once for all commands.
@@ -45,6 +47,7 @@ export function readClusterFile({ name, text }: SourceText): ClusterFile {
     nodes,
     inventories: pathsOf(root, 'inventories'),
     metadata: pathsOf(root, 'metadata'),
+    release: root.has('release') ? root.field('release').text('a release such as "0.28"') : null,
     quarantine: root.has('quarantine') ? root.field('quarantine').text('a path') : null,
   };
 }

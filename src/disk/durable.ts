@@ -69,7 +69,7 @@ export function makeDirectoryForOwner(disk: Disk, path: string, standsFor: strin
 }
 
 /** Creates a file with the bytes that `fill` writes, and makes them durable (not yet the name). */
-function fillNewFile(
+export function fillNewFile(
   disk: Disk,
   path: string,
   standsFor: string,

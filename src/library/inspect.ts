@@ -1,11 +1,39 @@
 import type { OwnDisk } from '../disk/own-disk.js';
 import { wholeDisk } from '../disk/own-disk.js';
-import type { Inspection, InspectionEnd, InspectOptions } from '../operations/inspect/inspect.js';
+import type { NewerFault, OlderHalt } from '../format/scan/halt.js';
+import { isNewerFault, olderWord } from '../format/scan/halt.js';
+import type { OlderVerdict } from '../format/scan/tail.js';
+import { olderVerdict } from '../format/scan/tail.js';
+import type { InspectionEnd, InspectOptions } from '../operations/inspect/inspect.js';
 import * as inner from '../operations/inspect/inspect.js';
-import type { FileReport } from '../operations/reading/inspect-file.js';
+import type { FileReport as ExactReport } from '../operations/reading/inspect-file.js';
 import type { Job } from '../operations/work/job-queue.js';
 import type { JobKind, JobRunner, Outcome } from '../operations/work/jobs.js';
 import type { AnswerStream } from '../operations/work/stream.js';
+import { mapAnswer } from '../operations/work/stream.js';
+
+/** The node's verdict on one file, and beside it what the bytes still hold. */
+export interface FileReport extends ExactReport {
+  readonly halt: OlderHalt;
+  readonly integrity: OlderVerdict | null;
+  /** Where nodes since 0.26 have a word of their own for what `halt` calls `bad_magic`. */
+  readonly fault?: NewerFault;
+}
+
+export interface Inspection extends InspectionEnd {
+  /** In the order of their paths. */
+  readonly files: readonly FileReport[];
+}
+
+function forPrograms(file: ExactReport): FileReport {
+  const { halt, integrity } = file;
+  return {
+    ...file,
+    halt: olderWord(halt),
+    integrity: olderVerdict(integrity),
+    ...(isNewerFault(halt) && { fault: halt }),
+  };
+}
 
 /** Runs jobs as a program wants them run, on a disk that it may bring. */
 interface OwnRunner {
@@ -29,13 +57,19 @@ function wholeRunner(runner: OwnRunner): JobRunner {
  * node's recovery would. Opens files for reading only and changes nothing. What cannot be answered is
  * among the errors and stops nothing else.
  */
-export function inspect(
+export async function inspect(
   disk: OwnDisk,
   paths: readonly string[],
   options?: InspectOptions,
   runner?: OwnRunner,
 ): Promise<Inspection> {
-  return inner.inspect(wholeDisk(disk), paths, options, runner && wholeRunner(runner));
+  const answer = await inner.inspect(
+    wholeDisk(disk),
+    paths,
+    options,
+    runner && wholeRunner(runner),
+  );
+  return { ...answer, files: answer.files.map(forPrograms) };
 }
 
 /** The same file by file, for any number of them: in the order of their paths, and at last the rest. */
@@ -45,5 +79,8 @@ export function inspectStream(
   options?: InspectOptions,
   runner?: OwnRunner,
 ): AnswerStream<FileReport, InspectionEnd> {
-  return inner.inspectStream(wholeDisk(disk), paths, options, runner && wholeRunner(runner));
+  return mapAnswer(
+    inner.inspectStream(wholeDisk(disk), paths, options, runner && wholeRunner(runner)),
+    forPrograms,
+  );
 }

@@ -3,7 +3,7 @@ import type { OwnDisk } from '../disk/own-disk.js';
 import { wholeDisk } from '../disk/own-disk.js';
 import type { FrameKernel } from '../format/kernel/frame-kernel.js';
 import type { ByteSource } from '../format/scan/byte-source.js';
-import type { Beyond, FoundFrame } from '../format/scan/resync.js';
+import type { FramesBeyond, FoundFrame } from '../format/scan/resync.js';
 import * as resync from '../format/scan/resync.js';
 import type { CopyToSeal } from '../operations/settle/look-at-copy.js';
 import type { SealOptions } from '../operations/settle/seal-at.js';
@@ -25,21 +25,21 @@ export function beyondSteps(
   nextOffset: bigint,
   onFrame?: OnFrame,
   kernel?: FrameKernel,
-): Generator<number, Beyond>;
+): Generator<number, FramesBeyond>;
 /** The same where it is not known which offset is the next: every frame counts as new. */
 export function beyondSteps(
   source: ByteSource,
   from: number,
   onFrame?: OnFrame,
   kernel?: FrameKernel,
-): Generator<number, Beyond>;
+): Generator<number, FramesBeyond>;
 export function beyondSteps(
   source: ByteSource,
   from: number,
   third?: bigint | OnFrame,
   fourth?: OnFrame | FrameKernel,
   fifth?: FrameKernel,
-): Generator<number, Beyond> {
+): Generator<number, FramesBeyond> {
   const [nextOffset, onFrame, kernel] =
     typeof third === 'bigint'
       ? [third, fourth as OnFrame | undefined, fifth]

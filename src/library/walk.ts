@@ -1,12 +1,15 @@
 import type { FrameKernel } from '../format/kernel/frame-kernel.js';
 import type { ByteSource } from '../format/scan/byte-source.js';
-import type { IntegrityVerdict, TailClass, TailShape } from '../format/scan/tail.js';
+import type { OlderHalt } from '../format/scan/halt.js';
+import { olderWord } from '../format/scan/halt.js';
+import type { OlderVerdict, TailClass, TailShape } from '../format/scan/tail.js';
 import * as tail from '../format/scan/tail.js';
-import type { Halt, WalkOptions } from '../format/scan/walk.js';
+import { olderVerdict } from '../format/scan/tail.js';
+import type { WalkOptions } from '../format/scan/walk.js';
 import * as walk from '../format/scan/walk.js';
 
 /** Why a walk ended: `limit` if its record limit did that before the file ended. */
-type End = Halt | 'limit';
+type End = OlderHalt | 'limit';
 
 export type WalkResult<Ended = End> = walk.WalkResult<Ended>;
 
@@ -16,12 +19,13 @@ export type WalkResult<Ended = End> = walk.WalkResult<Ended>;
  *
  * @throws StorageError if the source cannot be read: that is a storage failure, never damage.
  */
-export function walkSteps(
+export function* walkSteps(
   source: ByteSource,
   kernel: FrameKernel,
   options: WalkOptions,
 ): Generator<number, WalkResult> {
-  return walk.walkSteps(source, kernel, options);
+  const result = yield* walk.walkSteps(source, kernel, options);
+  return { ...result, halt: olderWord(result.halt) };
 }
 
 /** What the bytes past the last valid frame are. @throws RangeError if the walk did not come that far: `limit`. */
@@ -40,11 +44,11 @@ export function integrityVerdict(
   shape: TailShape,
   sealed: boolean,
   preallocates: boolean,
-): IntegrityVerdict | null {
-  return tail.integrityVerdict(reached(halt), shape, sealed, preallocates);
+): OlderVerdict | null {
+  return olderVerdict(tail.integrityVerdict(reached(halt), shape, sealed, preallocates));
 }
 
-function reached(halt: End): Halt {
+function reached(halt: End): OlderHalt {
   if (halt !== 'limit') return halt;
   throw new RangeError('a walk that ended at its record limit has not seen the tail');
 }

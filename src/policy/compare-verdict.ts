@@ -33,6 +33,19 @@ export interface ComparedFile {
   readonly valid: number;
   /** The first of them that carries another offset than its place has; absent if there is none. */
   readonly firstOutOfSequencePosition?: number;
+  /** The first of them whose checksum holds and that no reader can read; absent if there is none. */
+  readonly firstUnreadablePosition?: number;
+  /** Of a file of batches alone: what its records would take as record frames. */
+  readonly logicalBytes?: number;
+  /** Of a sealed file whose index tells of records that it does not have: the offset behind the last of them. */
+  readonly namedEnd?: bigint;
+}
+
+/** Whether verification passes frames of a file that readers do not get as the records that they are due. */
+export function hasFalseFrames(file: ComparedFile): boolean {
+  return (
+    file.firstOutOfSequencePosition !== undefined || file.firstUnreadablePosition !== undefined
+  );
 }
 
 /** What was measured is `null` for a copy that is missing or unreadable. */
@@ -53,6 +66,8 @@ export interface CopyFacts {
   /** Non-zero bytes behind the valid prefixes. */
   readonly trailing: number | null;
   readonly files: readonly ComparedFile[];
+  /** Offsets whose records were given up, and have empty ones in their places; absent if there are none. */
+  readonly filled?: readonly Stretch[];
   /** Whole records that no reader reaches; absent if there are none. */
   readonly behindDamage?: readonly UnreadStretch[];
 }
@@ -190,7 +205,7 @@ function minority(
 export function nodesOffSeal({ control, copies }: SegmentCopies): string[] {
   if (!control) return [];
   const isOff = (copy: CopyFacts): boolean =>
-    copy.files.some(({ firstOutOfSequencePosition: at }) => at !== undefined) ||
+    copy.files.some(hasFalseFrames) ||
     (control.state === 'sealed' &&
       (!holdsOffsets(copy, control) || BigInt(copy.bytes ?? 0) !== control.byteSize));
   return [...copies]

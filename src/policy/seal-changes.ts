@@ -48,7 +48,12 @@ export function sealChanges(
 
   const isCut = decision.outcome !== 'confirmed' && decision.outcome !== 'damaged';
   for (const { file, sizeBytes } of decision.keep) {
-    if (sizeBytes === file.sizeBytes) continue;
+    // A batch that is made anew of fewer records can take as many bytes.
+    if (
+      sizeBytes === file.sizeBytes &&
+      !(isCut && decision.fence && file.recordsBelowEnd < file.records)
+    )
+      continue;
     changes.push({ kind: 'cut', name: file.name, keepBytes: sizeBytes, sizeBytes });
   }
   for (const name of isCut && decision.fence ? namesPastEnd(decision, present) : []) {

@@ -1,4 +1,5 @@
 import { endOffset as endOf, type SealedSegment } from '../control-plane/segment-record.js';
+import type { FormatName } from '../format/frame-format.js';
 import type { TailClass } from '../format/scan/tail.js';
 
 /** What the control plane recorded of a sealed segment; settling brings a copy down to it. */
@@ -24,11 +25,17 @@ export interface ScannedLogFile {
   /** How many of its records lie below the seal's end, and the bytes that they take. */
   readonly recordsBelowEnd: number;
   readonly bytesBelowEnd: number;
+  readonly format: FormatName;
+  /** What its records, and those below the end, take as record frames: the seal's size is told in such bytes. */
+  readonly logicalBytes: number;
+  readonly logicalBytesBelowEnd: number;
   readonly classification: TailClass;
   /** Whole frames behind the first unreadable byte. */
   readonly framesBeyond: number;
   /** Where the first record is that carries another offset than its place has; absent if there is none. */
   readonly firstOutOfSequencePosition?: number;
+  /** And the first frame that verification takes and no reader does. */
+  readonly firstUnreadablePosition?: number;
 }
 
 export type SealOutcome =
@@ -82,7 +89,15 @@ export function decideSeal(
       const reason = `${file.name} has records of other offsets than their places have, from byte ${other} on`;
       return damaged(files, at, reason);
     }
+    const { firstUnreadablePosition: unreadable = Infinity } = file;
     reached += BigInt(file.recordsBelowEnd);
+    if (unreadable < (reached === endOffset ? file.bytesBelowEnd : Infinity)) {
+      return damaged(
+        files,
+        at,
+        `${file.name} has records that no reader can read, from byte ${unreadable} on`,
+      );
+    }
     if (reached === endOffset) return decideAtEnd(files, at, seal, dropRot);
     const isLast = at === files.length - 1;
     if (isDamaged(file, isLast)) {
@@ -106,7 +121,7 @@ function decideAtEnd(
   const early = past.find((file) => file.baseOffset < seal.endOffset);
   if (early) return misplaced(files, files.indexOf(early), seal.endOffset);
 
-  const keptBytes = kept.reduce((sum, file) => sum + file.bytesBelowEnd, 0);
+  const keptBytes = kept.reduce((sum, file) => sum + file.logicalBytesBelowEnd, 0);
   const keptRecords = Number(seal.endOffset - seal.startOffset);
   const heldRecords = files.reduce((sum, file) => sum + file.records, 0);
   if (BigInt(keptBytes) !== seal.byteSize) {
@@ -138,7 +153,7 @@ function decideAtEnd(
 
 function decideShort(files: readonly ScannedLogFile[], seal: Seal): SealDecision {
   const heldRecords = files.reduce((sum, file) => sum + file.records, 0);
-  const keptBytes = files.reduce((sum, file) => sum + file.validBytes, 0);
+  const keptBytes = files.reduce((sum, file) => sum + file.logicalBytes, 0);
   const length = seal.endOffset - seal.startOffset;
   if (BigInt(keptBytes) >= seal.byteSize) {
     const reason = `its ${heldRecords} records take ${keptBytes} bytes, the seal's ${length} take ${seal.byteSize}`;
@@ -176,7 +191,7 @@ function damaged(files: readonly ScannedLogFile[], last: number, reason: string)
   return {
     ...untouched('damaged', files, reason),
     heldRecords: readable.reduce((sum, file) => sum + file.records, 0),
-    keptBytes: readable.reduce((sum, file) => sum + file.bytesBelowEnd, 0),
+    keptBytes: readable.reduce((sum, file) => sum + file.logicalBytesBelowEnd, 0),
     fence: true,
   };
 }

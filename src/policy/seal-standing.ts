@@ -1,4 +1,6 @@
+import { FORMATS } from '../format/frame-format.js';
 import type { SettledClaim } from '../format/layout/markers.js';
+import { isDamage } from '../format/scan/tail.js';
 import type { ScannedLogFile, Seal, SealDecision } from './seal-decision.js';
 import { decideSeal } from './seal-decision.js';
 
@@ -74,6 +76,10 @@ export function standingOfRead(
   const decision = decideSeal(files, seal, false);
   const once = standingOnceSettled(decision, seal);
   if (once.standing !== 'good') return once;
+  // A node takes a file of batches with any damage for empty, wherever that is: it never settles such a copy.
+  if (files.some((file) => !FORMATS[file.format].countsBySize && isDamage(file.classification))) {
+    return { ...once, standing: 'damaged' };
+  }
   const isExact = decision.outcome !== 'confirmed' && changesNothing(decision);
   if (isExact) return once;
   return isSettledAt(claim, seal)
@@ -186,9 +192,11 @@ function isAbove(a: CopyAtSeal, b: CopyAtSeal): boolean {
 }
 
 /** By size, as plans tell which copies are due: an empty file past the end is no reason to settle a copy. */
-function changesNothing({ keep, remove }: SealDecision): boolean {
+function changesNothing({ keep, remove, keptBytes }: SealDecision): boolean {
+  const sizeOf = (file: ScannedLogFile): number =>
+    FORMATS[file.format].countsBySize ? file.sizeBytes : file.logicalBytes;
   return (
-    remove.every(({ sizeBytes }) => sizeBytes === 0) &&
-    keep.every(({ file, sizeBytes }) => sizeBytes === file.sizeBytes)
+    [...keep.map(({ file }) => file), ...remove].reduce((sum, file) => sum + sizeOf(file), 0) ===
+    keptBytes
   );
 }

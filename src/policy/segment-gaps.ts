@@ -1,5 +1,6 @@
+import { FORMATS } from '../format/frame-format.js';
+import type { FormatName } from '../format/frame-format.js';
 import type { Beyond } from '../format/scan/resync.js';
-import { MIN_FRAME_BYTES } from '../format/frame/frame.js';
 
 /*
  * The files of one log follow each other: a file's first offset is where the file before it ends. Where it is
@@ -33,6 +34,8 @@ export interface ScannedExtent {
   readonly nextOffset: bigint;
   readonly fileBytes: number;
   readonly validBytes: number;
+  /** Default: records. */
+  readonly format?: FormatName | null;
   /** The frames behind its damage; `null` for a file without damage, `NOT_LOOKED_FOR` for one that was not searched. */
   readonly beyond: Pick<Beyond, 'newFrames' | 'lastOffset' | 'endPosition'> | null;
 }
@@ -54,12 +57,14 @@ export function unreadExtent({
 }
 
 /** A damage holds no more records than its bytes have room for, behind the last frame that was found in it. */
-function lostUpTo({ nextOffset, fileBytes, validBytes, beyond }: ScannedExtent): bigint {
+function lostUpTo({ nextOffset, fileBytes, validBytes, beyond, format }: ScannedExtent): bigint {
   if (beyond === null) return nextOffset;
   const { lastOffset, endPosition } = beyond;
   const found = lastOffset !== null && lastOffset >= nextOffset ? lastOffset + 1n : nextOffset;
   const from = found === nextOffset ? validBytes : (endPosition ?? validBytes);
-  return found + BigInt(Math.ceil((fileBytes - from) / MIN_FRAME_BYTES));
+  return (
+    found + BigInt(Math.ceil((fileBytes - from) / FORMATS[format ?? 'record'].leastRecordBytes))
+  );
 }
 
 /** The gaps of one log, from its files in order. */

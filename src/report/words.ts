@@ -1,22 +1,7 @@
 import { stripVTControlCharacters } from 'node:util';
 import { safeText } from './safe-text.js';
-import type { Stretch } from '../policy/holdings/stretches.js';
 
-/** A whole number with its thousands set apart: `1,048,576`. (Intl takes 13 ms to start.) */
-export function number(value: number | bigint): string {
-  return value.toString().replace(/\B(?=(\d{3})+$)/g, ',');
-}
-
-/** A number and its noun: `1 record`, `3 records`. */
-export function count(value: number | bigint, noun: string, plural = `${noun}s`): string {
-  return `${number(value)} ${BigInt(value) === 1n ? noun : plural}`;
-}
-
-/** Joins what there is of a list of parts: `a, b and c`. */
-export function sentenceList(parts: readonly string[]): string {
-  const last = parts.at(-1) ?? '';
-  return parts.length < 2 ? last : `${parts.slice(0, -1).join(', ')} and ${last}`;
-}
+export { count, number, offsetsText, sentenceList } from '../policy/findings/counting.js';
 
 /** Shortens a text in its middle, where names differ least. */
 export function shorten(text: string, width: number): string {
@@ -85,9 +70,4 @@ export function bytesInUnits(bytes: number): string {
     unit++;
   }
   return `${unit === 0 ? Math.round(scaled) : scaled.toFixed(1)} ${UNITS[unit]}`;
-}
-
-/** `offset 7`, `offsets 7 to 9`. */
-export function offsetsText({ first, last }: Stretch): string {
-  return first === last ? `offset ${first}` : `offsets ${first} to ${last}`;
 }

@@ -1,12 +1,15 @@
 import type { Disk } from '../disk/disk.js';
+import { RefusedError } from '../errors.js';
+import { formatOf } from '../format/frame-format.js';
 import type { ByteSource } from '../format/scan/byte-source.js';
 import type { FrameKernel } from '../format/kernel/frame-kernel.js';
 import type { ScanState } from '../format/kernel/scan-state.js';
+import type { OlderHalt } from '../format/scan/halt.js';
+import { olderWord } from '../format/scan/halt.js';
 import type { SidecarBuilder } from '../format/sidecar/sidecar.js';
-import type { IntegrityVerdict, TailAction, TailClass, TailShape } from '../format/scan/tail.js';
-import { actionFor, integrityVerdict } from '../format/scan/tail.js';
+import type { OlderVerdict, TailAction, TailClass, TailShape } from '../format/scan/tail.js';
+import { actionFor, integrityVerdict, olderVerdict } from '../format/scan/tail.js';
 import { readLogFile } from '../format/scan/read-log-file.js';
-import type { Halt } from '../format/scan/walk.js';
 import { zerosReachEnd } from '../format/scan/walk.js';
 import { writeZeros } from './preallocation.js';
 
@@ -15,14 +18,14 @@ export interface RecoveryReport {
   readonly fileBytes: number;
   /** Where the last good frame ended. */
   readonly validBytes: number;
-  readonly halt: Halt;
+  readonly halt: OlderHalt;
   /** Records, offsets, and offsets out of sequence. */
   readonly state: ScanState;
   readonly shape: TailShape;
   readonly classification: TailClass;
   readonly action: TailAction;
   /** `null` for clean and blank. */
-  readonly integrity: IntegrityVerdict | null;
+  readonly integrity: OlderVerdict | null;
   readonly sealed: boolean;
   /** A preallocating store discards one window of the tail; this one has more than zeros behind it. */
   readonly discardLeavesData: boolean;
@@ -55,12 +58,12 @@ export function* recoveryScanSteps(
   return {
     fileBytes: source.size,
     validBytes,
-    halt,
+    halt: olderWord(halt),
     state,
     shape,
     classification,
     action,
-    integrity: integrityVerdict(halt, shape, sealed, preallocates),
+    integrity: olderVerdict(integrityVerdict(halt, shape, sealed, preallocates)),
     sealed,
     discardLeavesData: isPartial && !(yield* zerosReachEnd(source, kernel.window, zerosFrom)),
   };
@@ -99,4 +102,13 @@ function blankTail(disk: Disk, fd: number, position: number, writtenBytes: numbe
   ] as const) {
     writeZeros(disk, fd, position + from, Math.min(end, position + to));
   }
+}
+
+/** @throws RefusedError `EFORMAT` for a file of batches, which records that the store writes or cuts would damage. */
+export function requireRecords(source: ByteSource, path: string): void {
+  if (formatOf(source).name === 'record') return;
+  throw new RefusedError(
+    'EFORMAT',
+    `${path}: refused, it holds batches, and the store writes files of records alone`,
+  );
 }

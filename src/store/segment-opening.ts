@@ -4,7 +4,7 @@ import { statRegularFile } from '../disk/file-source.js';
 import { SidecarBuilder } from '../format/sidecar/sidecar.js';
 import { extendOrRestore } from './preallocation.js';
 import type { RecoveryReport } from './recovery.js';
-import { discardTail, recoveryScanSteps } from './recovery.js';
+import { discardTail, recoveryScanSteps, requireRecords } from './recovery.js';
 import { isSealed, removeCompanions } from './sealing.js';
 import type { SegmentFiles } from './segment-files.js';
 import type { StoreSettings } from './settings.js';
@@ -69,6 +69,7 @@ export function* recoverSegmentSteps(
     const { size } = statRegularFile(disk, fd, files.logPath);
     const sidecar = new SidecarBuilder(indexInterval);
     const source = new DescriptorSource(disk, fd, files.logPath, size);
+    requireRecords(source, files.logPath);
     const report = yield* recoveryScanSteps(source, {
       kernel: settings.kernel(),
       baseOffset: files.baseOffset,

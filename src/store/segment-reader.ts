@@ -2,6 +2,9 @@ import { isMissing } from '../disk/durable.js';
 import { FileSource } from '../disk/file-source.js';
 import { nodeDisk } from '../disk/node-disk.js';
 import type { OwnDisk } from '../disk/own-disk.js';
+import { RecordView } from '../format/batch/record-view.js';
+import { formatOf } from '../format/frame-format.js';
+import type { ByteSource } from '../format/scan/byte-source.js';
 import { FailureLatch } from './failure-latch.js';
 import type { ReadLimits, RecordPage } from './page.js';
 import { readPage } from './page.js';
@@ -13,6 +16,7 @@ export class SegmentReader {
   readonly #log: FileSource;
   readonly #sidecar: FileSource | null;
   readonly #latch: FailureLatch;
+  #view: ByteSource | null = null;
 
   private constructor(files: SegmentFiles, log: FileSource, sidecar: FileSource | null) {
     this.files = files;
@@ -44,7 +48,11 @@ export class SegmentReader {
    *   after an earlier failure.
    */
   read(fromOffset: bigint, limits?: ReadLimits): RecordPage {
-    return this.#latch.run(() => readPage(this.#log, this.#sidecar, fromOffset, limits));
+    return this.#latch.run(() => {
+      const view = (this.#view ??= formatOf(this.#log).view(this.#log, this.files.baseOffset));
+      const index = view instanceof RecordView ? view.indexFor(fromOffset) : this.#sidecar;
+      return readPage(view, index, fromOffset, limits);
+    });
   }
 
   /** May be called more than once. */

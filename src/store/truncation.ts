@@ -3,6 +3,7 @@ import { isThere, removeIfThere, replaceFile } from '../disk/durable.js';
 import { withFileSteps } from '../disk/file-source.js';
 import { SidecarBuilder } from '../format/sidecar/sidecar.js';
 import { walkSteps } from '../format/scan/walk.js';
+import { requireRecords } from './recovery.js';
 import { isSealed } from './sealing.js';
 import type { SegmentFiles } from './segment-files.js';
 import { manifestPath } from './segment-files.js';
@@ -32,6 +33,7 @@ export function* findCutSteps(
   const sidecar = new SidecarBuilder(settings.indexInterval);
   const recordLimit = Number(endOffset - baseOffset);
   return yield* withFileSteps(settings.disk, files.logPath, function* (source) {
+    requireRecords(source, files.logPath);
     const options = { baseOffset, parse: true, recordLimit, sidecar };
     const { state, validBytes } = yield* walkSteps(source, settings.kernel(), options);
     if (state.nextOffset < endOffset) return state.nextOffset;

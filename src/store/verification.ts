@@ -3,10 +3,9 @@ import { isMissing, replaceFile } from '../disk/durable.js';
 import { readSmallFile, withFileSteps } from '../disk/file-source.js';
 import type { SidecarVerdict } from '../format/sidecar/sidecar.js';
 import { SidecarBuilder, verifySidecar } from '../format/sidecar/sidecar.js';
-import type { IntegrityVerdict } from '../format/scan/tail.js';
-import { integrityVerdict } from '../format/scan/tail.js';
+import type { OlderVerdict } from '../format/scan/tail.js';
+import { integrityVerdict, olderVerdict } from '../format/scan/tail.js';
 import { readLogFile } from '../format/scan/read-log-file.js';
-import { walkSteps } from '../format/scan/walk.js';
 import { isSealed } from './sealing.js';
 import type { SegmentFiles } from './segment-files.js';
 import type { StoreSettings } from './settings.js';
@@ -24,7 +23,7 @@ export type VerifyResult =
       /** `null` without a sidecar, which is no damage. */
       readonly indexEntries: number | null;
     }
-  | { readonly kind: 'damaged'; readonly verdict: IntegrityVerdict }
+  | { readonly kind: 'damaged'; readonly verdict: OlderVerdict }
   | { readonly kind: 'bad_index'; readonly verdict: BadSidecar };
 
 export type BadSidecar = Extract<SidecarVerdict, { status: 'bad' }>;
@@ -50,7 +49,7 @@ export function* verifySteps(
     const { baseOffset } = files;
     const reading = yield* readLogFile(source, settings.kernel(), { baseOffset, parse: false });
     const { halt, validBytes, tail, state } = reading;
-    const damage = integrityVerdict(halt, tail, sealed, preallocBytes > 0);
+    const damage = olderVerdict(integrityVerdict(halt, tail, sealed, preallocBytes > 0));
     if (damage) return { kind: 'damaged', verdict: damage };
     const bytes = readSidecar(disk, files);
     const verdict = bytes && verifySidecar(bytes, source, validBytes);
@@ -83,7 +82,7 @@ export function* buildSidecarSteps(
   const sidecar = new SidecarBuilder(settings.indexInterval);
   return yield* withFileSteps(settings.disk, files.logPath, function* (source) {
     const { baseOffset } = files;
-    yield* walkSteps(source, settings.kernel(), { baseOffset, parse: true, sidecar });
+    yield* readLogFile(source, settings.kernel(), { baseOffset, parse: true, sidecar });
     return sidecar;
   });
 }

@@ -195,7 +195,7 @@ describe('exit codes', () => {
 
   test('4: a log root in a newer format, unless that is to be ignored', () => {
     const directory = copyOf(framesOf(0, 2));
-    writeFileSync(join(directory, '..', 'malachi.format'), 'format=2\n');
+    writeFileSync(join(directory, '..', 'malachi.format'), 'format=3\n');
     expect(malachi(['dump', directory]).status).toBe(4);
     expect(malachi(['dump', directory, '--ignore-format']).status).toBe(0);
   });

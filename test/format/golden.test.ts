@@ -2,6 +2,7 @@ import { existsSync, readFileSync } from 'node:fs';
 import { describe, expect, test } from 'vitest';
 import { memorySource } from '../../src/format/scan/byte-source.js';
 import { createKernel } from '../../src/format/kernel/create-kernel.js';
+import type { Halt } from '../../src/format/scan/halt.js';
 import { beyondSteps } from '../../src/format/scan/resync.js';
 import { SidecarBuilder, verifySidecar } from '../../src/format/sidecar/sidecar.js';
 import {
@@ -10,7 +11,6 @@ import {
   integrityVerdict,
   readTailShape,
 } from '../../src/format/scan/tail.js';
-import type { Halt } from '../../src/format/scan/walk.js';
 import { runToEnd, walkSteps } from '../../src/format/scan/walk.js';
 import type { ExpectedRecovery } from '../helpers/clusters/golden.js';
 import { goldenCases } from '../helpers/clusters/golden.js';

@@ -19,6 +19,9 @@ function file(base: number, records: number, more: Partial<ScannedLogFile> = {})
     bytesBelowEnd: recordsBelowEnd * RECORD_BYTES,
     classification: 'clean',
     framesBeyond: 0,
+    format: 'record',
+    logicalBytes: more.validBytes ?? validBytes,
+    logicalBytesBelowEnd: more.bytesBelowEnd ?? recordsBelowEnd * RECORD_BYTES,
     ...more,
   };
 }

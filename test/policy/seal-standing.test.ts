@@ -25,6 +25,9 @@ function file(records: number, more: Partial<ScannedLogFile> = {}): ScannedLogFi
     bytesBelowEnd: below * 10,
     classification: 'clean',
     framesBeyond: 0,
+    format: 'record',
+    logicalBytes: more.validBytes ?? records * 10,
+    logicalBytesBelowEnd: more.bytesBelowEnd ?? below * 10,
     ...more,
   };
 }

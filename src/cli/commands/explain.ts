@@ -41,7 +41,16 @@ export function explainCommand(context: Context): Command {
       const { explanations } = await import('../../report/explanations/index.js');
       const { renderExplanation, renderTerms } = await import('../../report/pages/explain.js');
       const found = words.length > 0 ? await lookUp(words.join(' ')) : null;
-      const terms = found ? [found] : explanations.flatMap((group) => group.terms);
+      const terms = (found ? [found] : explanations.flatMap((group) => group.terms)).map(
+        ({ term, aliases, summary, what, node, next }) => ({
+          term,
+          aliases,
+          summary,
+          what,
+          node,
+          next,
+        }),
+      );
       await tellAnswer(context, options, { terms }, (style) =>
         found ? renderExplanation(found, style) : renderTerms(style),
       );

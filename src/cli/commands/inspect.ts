@@ -4,16 +4,17 @@ import type { FileReport } from '../../operations/reading/inspect-file.js';
 import type { Page } from '../../report/answer-writer.js';
 import { tellProblems } from '../answer.js';
 import type { Context, RunnerOptions } from '../context.js';
-import type { CommonOptions } from '../options.js';
+import type { CommonOptions, ReleaseOptions } from '../options.js';
 import {
   addCommonOptions,
   addRunnerOptions,
   ignoreFormatOption,
   onlyFindingsOption,
   preallocOption,
+  releaseOption,
 } from '../options.js';
 
-interface Options extends CommonOptions, RunnerOptions {
+interface Options extends ReleaseOptions, CommonOptions, RunnerOptions {
   readonly preallocBytes: number;
   readonly map?: boolean;
   readonly hex?: boolean;
@@ -44,6 +45,7 @@ export function inspectCommand(context: Context): Command {
     )
     .argument('<path...>', 'a .log file, a segment directory or a log root')
     .addOption(preallocOption())
+    .addOption(releaseOption())
     .option('--map', 'draw each file on one line: good, damaged, recoverable, blank')
     .option('--hex', 'show the bytes around each damage')
     .addOption(onlyFindingsOption())
@@ -55,7 +57,12 @@ export function inspectCommand(context: Context): Command {
       const { writeWhileRead } = await import('../../report/answer-writer.js');
       const { disk, output } = context;
       const page = await pageFor(context, options);
-      const answer = inspectStream(disk, paths, options, context.runner(options));
+      const answer = inspectStream(
+        disk,
+        paths,
+        { ...options, rules: options.release },
+        context.runner(options),
+      );
       const end = await writeWhileRead(output, answer, page, (file) => {
         const isFinding = hasFinding(file);
         if (isFinding) context.raise(1);

@@ -2,7 +2,7 @@ import { Command } from 'commander';
 import type { LinkedFile } from '../../operations/changes/linked-files.js';
 import { count } from '../../report/words.js';
 import type { Context, RunnerOptions } from '../context.js';
-import type { CommonOptions } from '../options.js';
+import type { CommonOptions, ReleaseOptions } from '../options.js';
 import {
   addApplyOptions,
   addCommonOptions,
@@ -10,6 +10,7 @@ import {
   ignoreFormatOption,
   onlyFindingsOption,
   preallocOption,
+  releaseOption,
 } from '../options.js';
 import { maxRateOption, readerFor } from '../paced-reader.js';
 import { streamPlanned } from '../plan-first.js';
@@ -21,7 +22,7 @@ import {
   requireQuarantineOrYes,
 } from '../quarantine-options.js';
 
-interface Options extends CommonOptions, QuarantineOptions, RunnerOptions {
+interface Options extends ReleaseOptions, CommonOptions, QuarantineOptions, RunnerOptions {
   readonly preallocBytes: number;
   readonly discardRecoverable?: boolean;
   readonly onlyFindings?: boolean;
@@ -53,6 +54,7 @@ export function recoverCommand(context: Context): Command {
     )
     .argument('<path...>', "a log's last .log file, a segment directory or a log root")
     .addOption(preallocOption())
+    .addOption(releaseOption())
     .option('--discard-recoverable', 'also discard tails with whole records in them')
     .addOption(onlyFindingsOption())
     .addOption(maxRateOption())
@@ -64,6 +66,7 @@ export function recoverCommand(context: Context): Command {
       const { recoverStream } = await import('../../operations/recover/recover.js');
       const request = {
         discardRecoverable,
+        rules: options.release,
         assumeUnused: yes,
         preallocBytes: options.preallocBytes,
         ignoreFormat: options.ignoreFormat === true,

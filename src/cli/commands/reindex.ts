@@ -72,7 +72,7 @@ export function reindexCommand(context: Context): Command {
           return renderReindex(answer, context.call, style, view);
         },
         exitCodes: ({ summary }) =>
-          summary.damaged > 0 || (!apply && summary.rebuilt > 0) ? [1] : [],
+          summary.damaged + summary.lost_end > 0 || (!apply && summary.rebuilt > 0) ? [1] : [],
       });
     });
 }

@@ -29,6 +29,7 @@ interface Options extends CommonOptions, QuarantineOptions, RunnerOptions {
   readonly out?: string;
   readonly maxMend?: number;
   readonly healBits?: boolean;
+  readonly fillLost?: boolean;
   readonly splice?: boolean;
   readonly ignoreFormat?: boolean;
 }
@@ -74,7 +75,7 @@ export function repairCommand(context: Context): Command {
     .addOption(
       listOption(
         '--without <node>',
-        'level active segments though its copy is not at hand: it is lost for good, or among the donors; repeatable',
+        'level and fill though its copy is not at hand: it is lost for good, or among the donors; repeatable',
       ),
     )
     .option('--out <dir>', 'write good copies there, as a log root of their own, and change none')
@@ -91,6 +92,10 @@ export function repairCommand(context: Context): Command {
     .option(
       '--splice',
       'put a record together that every copy has damaged, at different bytes; such copies are "spliced"',
+    )
+    .option(
+      '--fill-lost',
+      'give up records that are whole nowhere: empty ones take their places, and all behind them stay readable; such copies are "filled"',
     )
     .addOption(ignoreFormatOption())
     .addHelpText('after', EXAMPLES)
@@ -110,7 +115,8 @@ export function repairCommand(context: Context): Command {
         isDue: ({ summary }) => mendsIn(summary) > 0,
         question: ({ summary }) => {
           const copies = count(mendsIn(summary), 'copy', 'copies');
-          return `Mend ${copies}, with their nodes stopped (${keptWords(options)})?`;
+          const filling = summary.filled > 0 ? ', giving up the lost records named above' : '';
+          return `Mend ${copies}${filling}, with their nodes stopped (${keptWords(options)})?`;
         },
         page: async (run) => {
           const { RepairPage } = await import('../../report/pages/repair.js');
@@ -150,7 +156,11 @@ function toRequest(options: Options): RepairRequest {
     donors: donor,
     prefer: options.prefer ?? null,
     without: options.without,
-    remaking: { healBits: options.healBits === true, splice: options.splice === true },
+    remaking: {
+      healBits: options.healBits === true,
+      splice: options.splice === true,
+      fillLost: options.fillLost === true,
+    },
     maxMend: options.maxMend ?? null,
     apply,
     quarantine: options.quarantine === false ? null : options.quarantine,

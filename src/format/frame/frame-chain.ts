@@ -1,6 +1,6 @@
 import type { ByteSource } from '../scan/byte-source.js';
+import type { Halt } from '../scan/halt.js';
 import { LoadedBytes, loadBytes } from '../scan/loaded-bytes.js';
-import type { Halt } from '../scan/walk.js';
 import { walkSteps } from '../scan/walk.js';
 import type { FrameKernel } from '../kernel/frame-kernel.js';
 import { FRAME_HEADER_BYTES } from './frame.js';

@@ -8,6 +8,10 @@ export function readU32(bytes: Uint8Array, at: number): number {
   );
 }
 
+export function readU64(bytes: Uint8Array, at: number): bigint {
+  return (BigInt(readU32(bytes, at)) << 32n) | BigInt(readU32(bytes, at + 4));
+}
+
 export function startsWithMagic(bytes: Uint8Array, at = 0): boolean {
   return (((bytes[at] ?? 0) << 8) | (bytes[at + 1] ?? 0)) === MAGIC;
 }
@@ -36,4 +40,9 @@ export function judgeFront(head: Uint8Array, remaining: number): FrontKind {
   }
   if (remaining >= 2 && head[0] === 0 && head[1] === 0) return 'zeros';
   return remaining < FRAME_HEADER_BYTES ? 'incomplete' : 'bad_magic';
+}
+
+/** The same as nodes since 0.26 judge it: a zero in front of less than a header is one of blank room. */
+export function judgeNewerFront(head: Uint8Array, remaining: number): FrontKind {
+  return remaining < FRAME_HEADER_BYTES && head[0] === 0 ? 'zeros' : judgeFront(head, remaining);
 }

@@ -59,6 +59,37 @@ export function* filledFrame({ offset, timestamp, bytes }: FilledRecord): Genera
   yield* rest();
 }
 
+/** Empty records, one behind the other, that share some bytes among them. */
+export interface Filling {
+  readonly firstOffset: bigint;
+  readonly records: number;
+  readonly bytes: number;
+  readonly timestamp: bigint;
+}
+
+/** Their frames, in pieces. The first ones take what does not divide evenly. */
+export function* filledFrames({
+  firstOffset,
+  records,
+  bytes,
+  timestamp,
+}: Filling): Generator<Uint8Array> {
+  for (let n = 0; n < records; n++) {
+    yield* filledFrame({
+      offset: firstOffset + BigInt(n),
+      timestamp,
+      bytes: shareOf(bytes, records, n, 1),
+    });
+  }
+}
+
+/** The bytes of some of those records, from the one with a number on. */
+export function shareOf(bytes: number, records: number, first: number, count: number): number {
+  return (
+    Math.floor(bytes / records) * count + Math.min(count, Math.max(0, (bytes % records) - first))
+  );
+}
+
 function* blanksAnd(blanks: number, zeros: number): Generator<Uint8Array> {
   const piece = Buffer.alloc(Math.min(blanks, PIECE_BYTES), BLANK);
   for (let left = blanks; left > 0; left -= PIECE_BYTES) {

@@ -19,6 +19,8 @@ export interface KernelJob {
   readonly windowLength: number;
   /** Whether a good checksum is not enough: inner lengths must lie inside the payload. */
   readonly parse: boolean;
+  /** Stop at a frame that does not carry the offset that is due, as at one that is not whole. */
+  readonly placed?: boolean;
   /** Stop in front of the record with this number in the file. */
   readonly recordLimit: number;
   /** Takes sidecar entries on the way. */
@@ -29,6 +31,8 @@ export interface KernelAnswer {
   readonly stop: KernelStop;
   /** Bytes of the window that good frames took. */
   readonly consumed: number;
+  /** False if each of them has a key, or a value of 8 bytes or more: none stands for a lost record then. */
+  readonly hasEmpty?: boolean;
 }
 
 /** Does the work on each byte of a file, inside one window of memory. Serves one file after another. */

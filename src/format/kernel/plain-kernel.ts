@@ -1,6 +1,6 @@
 import { crc32 } from '../frame/crc32.js';
 import { FRAME_HEADER_BYTES, KEY_LENGTH_AT, MIN_PAYLOAD_BYTES } from '../frame/frame.js';
-import { readU32, startsWithMagic } from '../frame/frame-header.js';
+import { readU32, startsWithMagic, readU64 } from '../frame/frame-header.js';
 import type { FrameKernel, KernelAnswer, KernelJob } from './frame-kernel.js';
 import { WINDOW_BYTES } from './frame-kernel.js';
 import { payloadParses } from '../frame/payload-parser.js';
@@ -28,6 +28,7 @@ export function runPlain(window: Uint8Array, job: KernelJob, from = 0): KernelAn
     if (length < MIN_PAYLOAD_BYTES || payloadAt + length > windowLength) break;
     const payload = window.subarray(payloadAt, payloadAt + length);
     if (crc32(payload) !== readU32(window, at + 6)) return { stop: 'bad_crc', consumed: at };
+    if (job.placed === true && readU64(payload, 0) !== state.nextOffset) break;
     if (parse && !payloadParses(payload)) return { stop: 'bad_payload', consumed: at };
     sidecar?.offer(payload, windowPosition + at);
     state.account(payload, windowPosition + at);

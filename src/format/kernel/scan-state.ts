@@ -1,9 +1,12 @@
-import { readU32 } from '../frame/frame-header.js';
+import { readU64 } from '../frame/frame-header.js';
 
 /** What the frames read so far add up to; a kernel advances it frame by frame. */
 export class ScanState {
   readonly baseOffset: bigint;
   records = 0;
+  /** Frames that are batches, and what their records would take as record frames. */
+  batches = 0;
+  batchedBytes = 0;
   /** Offsets that the first and the last payload carry; `null` before the first frame. */
   firstOffset: bigint | null = null;
   lastOffset: bigint | null = null;
@@ -23,7 +26,7 @@ export class ScanState {
 
   /** Takes one good frame whose payload begins with `payload` (8 bytes or more). */
   account(payload: Uint8Array, position: number): void {
-    const offset = (BigInt(readU32(payload, 0)) << 32n) | BigInt(readU32(payload, 4));
+    const offset = readU64(payload, 0);
     if (offset !== this.nextOffset) {
       this.outOfSequence++;
       this.firstOutOfSequencePosition ??= position;

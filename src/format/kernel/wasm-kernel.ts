@@ -1,5 +1,5 @@
 import { crc32, hasNativeCrc32 } from '../frame/crc32.js';
-import { readU32 } from '../frame/frame-header.js';
+import { readU64 } from '../frame/frame-header.js';
 import type { FrameKernel, KernelAnswer, KernelJob, KernelStop } from './frame-kernel.js';
 import { FRAME_HEADER_BYTES } from '../frame/frame.js';
 import { runPlain } from './plain-kernel.js';
@@ -27,6 +27,7 @@ interface KernelExports {
     expected: bigint,
     limit: number,
     parse: number,
+    placed: number,
     indexAt: number,
     indexInterval: number,
     hostFrom: number,
@@ -38,6 +39,7 @@ interface KernelExports {
   readonly lastFrame: WebAssembly.Global;
   readonly outOfSequence: WebAssembly.Global;
   readonly firstOutOfSequence: WebAssembly.Global;
+  readonly hasEmpty: WebAssembly.Global;
   readonly entriesEnd: WebAssembly.Global;
 }
 
@@ -87,6 +89,7 @@ class WasmKernel implements FrameKernel {
 
   run(job: KernelJob): KernelAnswer {
     let consumed = 0;
+    let hasEmpty = false;
     for (;;) {
       // Past 2^64-1 no offset is in sequence; the module's 64 bits would start again at zero.
       if (job.state.nextOffset + BigInt(this.window.length) >= U64_LIMIT) {
@@ -94,7 +97,8 @@ class WasmKernel implements FrameKernel {
       }
       const stop = this.#runFrom(job, consumed);
       consumed = this.#module.at.value - WINDOW_AT;
-      if (stop !== 'entries_full') return { stop, consumed };
+      hasEmpty ||= this.#module.hasEmpty.value !== 0;
+      if (stop !== 'entries_full') return { stop, consumed, hasEmpty };
     }
   }
 
@@ -119,6 +123,7 @@ class WasmKernel implements FrameKernel {
       state.nextOffset,
       Math.min(job.recordLimit - state.records, BEYOND_WINDOW),
       job.parse ? 1 : 0,
+      job.placed === true ? 1 : 0,
       sidecar ? clamp(sidecar.nextPosition - positionOfZero) : BEYOND_WINDOW,
       sidecar ? clamp(sidecar.interval) : BEYOND_WINDOW,
       hasNativeCrc32 ? NATIVE_FROM_BYTES : BEYOND_WINDOW,
@@ -141,8 +146,7 @@ class WasmKernel implements FrameKernel {
   }
 
   #offsetAt(frameAt: number): bigint {
-    const at = frameAt + FRAME_HEADER_BYTES;
-    return (BigInt(readU32(this.#bytes, at)) << 32n) | BigInt(readU32(this.#bytes, at + 4));
+    return readU64(this.#bytes, frameAt + FRAME_HEADER_BYTES);
   }
 }
 

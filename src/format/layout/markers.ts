@@ -1,5 +1,7 @@
 /** The newest `malachi.format` that the toolkit understands. */
-export const KNOWN_FORMAT = 1;
+export const KNOWN_FORMAT = 2;
+/** The format of a log root in which batches may stand, and the first release that reads one. */
+export const BATCH_ROOT = { format: 2, requires: '0.24.0' };
 
 /** Parses lines of `key=value`, each ended by a newline; `null` if a line is anything else. */
 export function parseKeyValues(text: string): Map<string, string> | null {
@@ -51,6 +53,17 @@ export function judgeFormat(text: string): FormatVerdict {
   const requires = pairs.get('requires') ?? null;
   if (BigInt(format) > BigInt(KNOWN_FORMAT)) return { kind: 'too_new', format, requires };
   return { kind: 'known', format: Number(format), requires };
+}
+
+/** The text of a `malachi.format` that lets batches stand in its log root, made of the one that it has. */
+export function raisedFormat(text: string): string {
+  const { format, requires } = BATCH_ROOT;
+  const writtenBy = parseEdited(text)?.get('written_by') ?? requires;
+  return renderKeyValues([
+    ['format', format],
+    ['written_by', writtenBy],
+    ['requires', requires],
+  ]);
 }
 
 /** What a `SETTLED` marker records of a copy whose records were found to be the seal's. */

@@ -40,3 +40,23 @@ export function isAllZero(bytes: Uint8Array): boolean {
   }
   return true;
 }
+
+/** The first bytes of a file, as a file of their own. */
+export function frontOf(source: ByteSource, bytes: number): ByteSource {
+  return {
+    size: Math.min(bytes, source.size),
+    readInto: (target, position) => source.readInto(target, position),
+  };
+}
+
+const PIECE_BYTES = 1024 * 1024;
+
+/** Reads a range in pieces of bounded size; a piece is overwritten by the next one. */
+export function* readPieces(source: ByteSource, from: number, to: number): Generator<Uint8Array> {
+  const buffer = Buffer.allocUnsafe(Math.min(PIECE_BYTES, Math.max(0, to - from)));
+  for (let at = from; at < to; at += buffer.length) {
+    const piece = buffer.subarray(0, Math.min(buffer.length, to - at));
+    source.readInto(piece, at);
+    yield piece;
+  }
+}

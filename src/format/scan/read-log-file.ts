@@ -1,18 +1,32 @@
+import { readBatchHead } from '../batch/batch-head.js';
+import { cutBatch } from '../batch/pack.js';
+import { readBatch } from '../batch/record-view.js';
+import type { FrameFormat } from '../frame-format.js';
+import { formatOf } from '../frame-format.js';
 import type { FrameKernel } from '../kernel/frame-kernel.js';
 import type { ScanState } from '../kernel/scan-state.js';
+import { FileContent } from '../sidecar/file-manifest.js';
 import type { ByteSource } from './byte-source.js';
+import { memorySource } from './byte-source.js';
+import type { Halt } from './halt.js';
+import type { Beyond, FoundFrame } from './resync.js';
+import { sumFrames } from './resync.js';
 import type { TailClass, TailShape } from './tail.js';
 import { classifyTail, readTailShape } from './tail.js';
-import type { Halt, WalkOptions } from './walk.js';
-import { walkSteps } from './walk.js';
+import type { WalkOptions, WalkResult } from './walk.js';
 
-export interface ReadLogFileOptions extends Omit<WalkOptions, 'recordLimit' | 'state' | 'from'> {
+export interface ReadLogFileOptions extends Omit<WalkOptions, 'recordLimit' | 'state'> {
   /** The recorded end of its segment; `null` or absent if there is none. */
   readonly endOffset?: bigint | null;
+  /** Default: the one that the file tells, by the rules of older nodes. */
+  readonly format?: FrameFormat;
 }
 
 /** What a log file holds, as far as its frames follow each other, and what stands behind them. Sizes in bytes. */
 export interface LogFileReading {
+  readonly format: FrameFormat;
+  /** What its records take as record frames: seals and copies are held against this, not against what is stored. */
+  readonly logicalBytes: number;
   /** Where the last good frame ended, and why no other one follows. */
   readonly validBytes: number;
   readonly halt: Halt;
@@ -26,7 +40,11 @@ export interface LogFileReading {
 
 export interface RecordsBelowEnd {
   readonly records: number;
+  readonly logicalBytes: number;
+  /** Of the frames that hold nothing else. */
   readonly bytes: number;
+  /** Where the end lies inside a batch: the batch of its records below it, which follows those bytes. */
+  readonly lastBatch: Uint8Array | null;
   /** How many of the first entries of the index that was asked for are theirs; 0 without one. */
   readonly indexEntries: number;
   /** The manifest of a file that holds them and nothing else; `null` unless the content was asked for. */
@@ -42,24 +60,76 @@ export interface RecordsBelowEnd {
 export function* readLogFile(
   source: ByteSource,
   kernel: FrameKernel,
-  { endOffset = null, ...options }: ReadLogFileOptions,
+  { endOffset = null, format = formatOf(source), ...options }: ReadLogFileOptions,
 ): Generator<number, LogFileReading> {
   const { baseOffset } = options;
   const recordLimit = endOffset === null ? Infinity : recordsUpTo(endOffset, baseOffset);
-  const below = yield* walkSteps(source, kernel, { ...options, recordLimit });
-  const { state, validBytes: bytes } = below;
-  const belowEnd = {
-    records: state.records,
-    bytes,
-    indexEntries: options.sidecar?.entries ?? 0,
-    manifest: options.content?.manifest(bytes) ?? null,
-  };
+  const front = yield* format.walk(source, kernel, { ...options, recordLimit });
+  const { state } = front;
+  const belowEnd = belowEndOf(source, front, recordLimit, options);
   const { halt, validBytes } =
-    below.halt === 'limit'
-      ? yield* walkSteps(source, kernel, { ...options, from: bytes, state })
-      : { halt: below.halt, validBytes: bytes };
-  const tail = readTailShape(source, validBytes);
-  return { validBytes, halt, state, tail, classification: classifyTail(halt, tail), belowEnd };
+    front.halt === 'limit'
+      ? yield* format.walk(source, kernel, { ...options, from: front.validBytes, state })
+      : front;
+  if (halt === 'limit') throw new RangeError('a walk without a limit ended at one');
+  const tail = readTailShape(source, validBytes, format.claim);
+  const logicalBytes = logicalBytesOf(state, validBytes);
+  return {
+    format,
+    logicalBytes,
+    validBytes,
+    halt,
+    state,
+    tail,
+    classification: classifyTail(halt, tail),
+    belowEnd,
+  };
+}
+
+/** Sums up the whole frames behind the good ones. Yields the position reached. */
+export function beyondOf(
+  source: ByteSource,
+  kernel: FrameKernel,
+  { format, validBytes, state }: LogFileReading,
+  onFrame?: (frame: FoundFrame) => void,
+): Generator<number, Beyond> {
+  return sumFrames(format.find(source, validBytes + 1, kernel), state.nextOffset, onFrame);
+}
+
+function logicalBytesOf({ batches, batchedBytes }: ScanState, validBytes: number): number {
+  return batches > 0 ? batchedBytes : validBytes;
+}
+
+function belowEndOf(
+  source: ByteSource,
+  { halt, state, validBytes: bytes }: WalkResult<Halt | 'limit'>,
+  recordLimit: number,
+  { sidecar, content }: Pick<WalkOptions, 'sidecar' | 'content'>,
+): RecordsBelowEnd {
+  const whole = {
+    records: state.records,
+    logicalBytes: logicalBytesOf(state, bytes),
+    bytes,
+    lastBatch: null,
+    indexEntries: sidecar?.entries ?? 0,
+    manifest: content?.manifest(bytes) ?? null,
+  };
+  const isInside = halt === 'limit' && state.records < recordLimit;
+  const batch = isInside ? readBatch(source, bytes, state.nextOffset) : null;
+  const lastBatch = batch && cutBatch(batch.entries, batch.head, 0, recordLimit - state.records);
+  const head = lastBatch && readBatchHead(memorySource(lastBatch), 0);
+  if (!head) return whole;
+  const contentBelow = content && Object.assign(new FileContent(), content);
+  contentBelow?.addBatch(head);
+  return {
+    records: recordLimit,
+    logicalBytes: whole.logicalBytes + head.logicalBytes,
+    bytes,
+    lastBatch,
+    indexEntries:
+      whole.indexEntries + Number(sidecar !== undefined && bytes >= sidecar.nextPosition),
+    manifest: contentBelow?.manifest(bytes + head.bytes) ?? null,
+  };
 }
 
 /** How many records a file has room for below an offset. */

@@ -6,10 +6,10 @@ import type { FrameKernel } from '../kernel/frame-kernel.js';
 import { createKernel } from '../kernel/create-kernel.js';
 
 /** The valid frames behind the first unreadable byte. Sizes and positions in bytes. */
-export interface Beyond {
+export interface FramesBeyond {
   readonly frames: number;
   /**
-   * Those of them that the file does not hold in front of the damage: their offset is the next one or above. The
+   * The records that the file does not hold in front of the damage: their offset is the next one or above. The
    * others are old versions of records that it holds.
    */
   readonly newFrames: number;
@@ -21,12 +21,19 @@ export interface Beyond {
   readonly endPosition: number | null;
 }
 
+export interface Beyond extends FramesBeyond {
+  /** The records in them: more than frames where these are batches. */
+  readonly records: number;
+}
+
 /** A whole frame found by resynchronising: it parses and its checksum holds. */
 export interface FoundFrame {
   readonly position: number;
   /** Bytes of the whole frame, header included. */
   readonly bytes: number;
   readonly offset: bigint;
+  /** Of a batch. */
+  readonly records?: number;
 }
 
 /**
@@ -36,26 +43,50 @@ export interface FoundFrame {
  * @param onFrame sees each frame.
  * @param kernel as for `findFrames`.
  */
-export function* beyondSteps(
+export function beyondSteps(
   source: ByteSource,
   from: number,
   nextOffset: bigint,
   onFrame?: (frame: FoundFrame) => void,
   kernel?: FrameKernel,
+): Generator<number, FramesBeyond> {
+  return sumUp(findFrames(source, from, kernel), nextOffset, onFrame);
+}
+
+/** The same of whatever a search finds. */
+export function* sumFrames(
+  search: Iterable<FoundFrame | number>,
+  nextOffset: bigint,
+  onFrame?: (frame: FoundFrame) => void,
 ): Generator<number, Beyond> {
+  let records = 0;
+  const frames = yield* sumUp(search, nextOffset, (frame) => {
+    records += frame.records ?? 1;
+    onFrame?.(frame);
+  });
+  return { ...frames, records };
+}
+
+function* sumUp(
+  search: Iterable<FoundFrame | number>,
+  nextOffset: bigint,
+  onFrame?: (frame: FoundFrame) => void,
+): Generator<number, FramesBeyond> {
   let frames = 0;
   let newFrames = 0;
   let bytes = 0;
   let first: FoundFrame | null = null;
   let last: FoundFrame | null = null;
-  for (const found of findFrames(source, from, kernel)) {
+  for (const found of search) {
     if (typeof found === 'number') {
       yield found;
       continue;
     }
     onFrame?.(found);
     frames++;
-    if (found.offset >= nextOffset) newFrames++;
+    const { records: count = 1 } = found;
+    newFrames +=
+      found.offset >= nextOffset ? count : Math.max(0, count - Number(nextOffset - found.offset));
     bytes += found.bytes;
     first ??= found;
     last = found;
@@ -66,7 +97,7 @@ export function* beyondSteps(
     bytes,
     firstPosition: first?.position ?? null,
     firstOffset: first?.offset ?? null,
-    lastOffset: last?.offset ?? null,
+    lastOffset: last && last.offset + BigInt((last.records ?? 1) - 1),
     endPosition: last && last.position + last.bytes,
   };
 }

@@ -2,7 +2,8 @@ import type { ByteSource } from './byte-source.js';
 import { readBytes } from './byte-source.js';
 import { FRAME_HEADER_BYTES } from '../frame/frame.js';
 import { readU32, startsWithMagic } from '../frame/frame-header.js';
-import type { Halt } from './walk.js';
+import type { FrameFault, Halt, OlderFault } from './halt.js';
+import { olderWord } from './halt.js';
 
 /** The tail is judged by its first bytes alone, as the system does (`classify_tail/2`). */
 export const TAIL_WINDOW_BYTES = 65536;
@@ -42,20 +43,38 @@ export type TailAction = 'none' | 'discard_tail' | 'preserve';
 
 /** What a scan found wrong, as the node reports it. */
 export interface IntegrityVerdict {
-  readonly reason: 'incomplete' | 'bad_magic' | 'bad_crc' | 'bad_payload';
+  readonly reason: 'incomplete' | FrameFault;
   readonly position: number;
   readonly unreadableBytes: number;
   readonly sealed: boolean;
 }
 
-export function readTailShape(source: ByteSource, validBytes: number): TailShape {
+/** How far the damaged frame at the front of a tail says that it reaches, of which so many bytes are written. */
+export type Claim = (window: Uint8Array, writtenBytes: number) => number;
+
+/** As nodes before 0.26 read it. */
+export const olderClaim: Claim = (window) =>
+  window.length >= FRAME_HEADER_BYTES && startsWithMagic(window)
+    ? FRAME_HEADER_BYTES + readU32(window, 2)
+    : 0;
+
+export function readTailShape(
+  source: ByteSource,
+  validBytes: number,
+  claim = olderClaim,
+): TailShape {
   const trailingBytes = source.size - validBytes;
   const windowBytes = Math.min(TAIL_WINDOW_BYTES, trailingBytes);
-  return tailShape(readBytes(source, validBytes, windowBytes), validBytes, trailingBytes);
+  return tailShape(readBytes(source, validBytes, windowBytes), validBytes, trailingBytes, claim);
 }
 
 /** @param window the first bytes of the tail, at most 65536. */
-export function tailShape(window: Uint8Array, position: number, trailingBytes: number): TailShape {
+export function tailShape(
+  window: Uint8Array,
+  position: number,
+  trailingBytes: number,
+  claim = olderClaim,
+): TailShape {
   let writtenBytes = window.length;
   while (writtenBytes > 0 && window[writtenBytes - 1] === 0) writtenBytes--;
   const zerosReachTheEnd = writtenBytes < window.length;
@@ -64,10 +83,7 @@ export function tailShape(window: Uint8Array, position: number, trailingBytes: n
     trailingBytes,
     writtenBytes,
     blankTailBytes: zerosReachTheEnd ? trailingBytes - writtenBytes : 0,
-    zerosStartInsideFrame:
-      window.length >= FRAME_HEADER_BYTES &&
-      startsWithMagic(window) &&
-      writtenBytes < FRAME_HEADER_BYTES + readU32(window, 2),
+    zerosStartInsideFrame: writtenBytes < claim(window, writtenBytes),
     zerosReachTheEnd,
   };
 }
@@ -82,9 +98,7 @@ export function classifyTail(halt: Halt, shape: TailShape): TailClass {
       return shape.trailingBytes === 0 ? 'clean' : 'torn';
     case 'blank':
       return 'blank';
-    case 'bad_magic':
-    case 'bad_crc':
-    case 'bad_payload':
+    default:
       return shape.zerosStartInsideFrame && shape.zerosReachTheEnd ? 'torn' : 'rot';
   }
 }
@@ -114,4 +128,13 @@ export function integrityVerdict(
     unreadableBytes: shape.trailingBytes - (preallocates ? shape.blankTailBytes : 0),
     sealed,
   };
+}
+
+/** The same in the words of `olderWord`. */
+export interface OlderVerdict extends IntegrityVerdict {
+  readonly reason: 'incomplete' | OlderFault;
+}
+
+export function olderVerdict(verdict: IntegrityVerdict | null): OlderVerdict | null {
+  return verdict && { ...verdict, reason: olderWord(verdict.reason) };
 }

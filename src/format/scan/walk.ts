@@ -1,19 +1,23 @@
+import { FILLED_FRONT_BYTES } from '../healing/filled-record.js';
+import { FilledRecords } from '../healing/filled-records.js';
 import type { ByteSource } from './byte-source.js';
 import { isAllZero, readBytes } from './byte-source.js';
 import { crc32 } from '../frame/crc32.js';
 import { FRAME_HEADER_BYTES } from '../frame/frame.js';
-import { judgeFront, readU32 } from '../frame/frame-header.js';
+import { judgeFront, readU32, judgeNewerFront, readU64 } from '../frame/frame-header.js';
 import type { FrameKernel } from '../kernel/frame-kernel.js';
 import { PayloadParser } from '../frame/payload-parser.js';
 import { ScanState } from '../kernel/scan-state.js';
 import type { FileContent } from '../sidecar/file-manifest.js';
 import type { SidecarBuilder } from '../sidecar/sidecar.js';
+import type { FrameFault, Halt } from './halt.js';
 
-/**
- * Why a walk ended: `eof` if the bytes ran out (at a frame's end or inside one), `blank` if nothing but
- * zeros is left, else the error of the frame it could not read.
- */
-export type Halt = 'eof' | 'blank' | 'bad_magic' | 'bad_crc' | 'bad_payload';
+/** A frame whose checksum holds, so that a node counts its records, and at which every reader stops. */
+export interface UnreadableFrame {
+  readonly position: number;
+  readonly firstOffset: bigint;
+  readonly records: number;
+}
 
 export interface WalkOptions {
   /** Offset of the first record that is read. */
@@ -24,6 +28,12 @@ export interface WalkOptions {
   readonly state?: ScanState;
   /** Recovery parses a payload whose checksum holds; verification does not. */
   readonly parse: boolean;
+  /** A frame has to carry the offset that is due, as for nodes since 0.26. */
+  readonly placed?: boolean;
+  /** Hears of frames that the walk takes and no reader does: of each such batch, and of the first such record. */
+  readonly onUnreadable?: (frame: UnreadableFrame) => void;
+  /** Is shown the frames that may be empty records in the places of lost ones. */
+  readonly filled?: FilledRecords;
   /** Stop in front of the record with this number in the file; default: none. */
   readonly recordLimit?: number;
   readonly sidecar?: SidecarBuilder;
@@ -66,7 +76,8 @@ export function* walkSteps(
   kernel: FrameKernel,
   options: WalkOptions,
 ): Generator<number, WalkResult<Halt | 'limit'>> {
-  const { state = new ScanState(options.baseOffset), parse, onValidBytes } = options;
+  const { state = new ScanState(options.baseOffset), placed = false, onValidBytes } = options;
+  let parse = options.parse || options.onUnreadable !== undefined;
   const { sidecar = null, recordLimit = Infinity } = options;
   const { window } = kernel;
   let position = options.from ?? 0;
@@ -74,23 +85,42 @@ export function* walkSteps(
     return { halt, validBytes: position, state };
   };
 
+  /** Whether the walk goes on at a frame that was refused, for it only does not parse. */
+  const passes = (fault: Halt): boolean => {
+    if (fault !== 'bad_payload' || options.parse) return false;
+    options.onUnreadable?.({ position, firstOffset: state.nextOffset, records: 1 });
+    parse = false;
+    return true;
+  };
   while (position < source.size) {
     const remaining = source.size - position;
     const windowLength = Math.min(window.length, remaining);
     source.readInto(window.subarray(0, windowLength), position);
-    const job = { state, windowPosition: position, windowLength, parse, recordLimit, sidecar };
-    const { stop, consumed } = kernel.run(job);
+    const job = {
+      state,
+      windowPosition: position,
+      windowLength,
+      parse,
+      placed,
+      recordLimit,
+      sidecar,
+    };
+    const { stop, consumed, hasEmpty = true } = kernel.run(job);
     if (consumed > 0) {
       const frames = window.subarray(0, consumed);
       onValidBytes?.(frames);
       options.onFrames?.(frames, position);
       options.content?.addFrames(frames);
+      if (hasEmpty) options.filled?.look(frames);
     }
     position += consumed;
     options.onReached?.(state.records, position);
     yield position;
     if (stop === 'limit') return ended(position < source.size ? 'limit' : 'eof');
-    if (stop !== 'not_whole') return ended(stop);
+    if (stop !== 'not_whole') {
+      if (passes(stop)) continue;
+      return ended(stop);
+    }
 
     const left = remaining - consumed;
     const headBytes = Math.min(FRAME_HEADER_BYTES, left);
@@ -98,15 +128,18 @@ export function* walkSteps(
       consumed + headBytes <= windowLength
         ? window.subarray(consumed, consumed + headBytes)
         : readBytes(source, position, headBytes);
-    const front = judgeFront(head, left);
+    const front = placed ? judgeNewerFront(head, left) : judgeFront(head, left);
     if (left === 0 || front === 'incomplete') return ended('eof');
     if (front === 'bad_magic') return ended('bad_magic');
     if (front === 'zeros') {
       return ended((yield* zerosReachEnd(source, window, position)) ? 'blank' : 'bad_magic');
     }
     if (consumed === 0) {
-      const answer = yield* checkLargeFrame(source, window, position, options, state);
-      if (typeof answer === 'string') return ended(answer);
+      const answer = yield* checkLargeFrame(source, window, position, { ...options, parse }, state);
+      if (typeof answer === 'string') {
+        if (passes(answer)) continue;
+        return ended(answer);
+      }
       position = answer;
       options.onReached?.(state.records, position);
     }
@@ -118,6 +151,16 @@ export function* walkSteps(
 export function runToEnd<T>(steps: Generator<unknown, T>): T {
   let step = steps.next();
   while (step.done !== true) step = steps.next();
+  return step.value;
+}
+
+/** Does stepwise work, and tells other positions than it does itself. */
+export function* reaching<T>(
+  steps: Generator<number, T>,
+  positionOf: (position: number) => number,
+): Generator<number, T> {
+  let step = steps.next();
+  for (; step.done !== true; step = steps.next()) yield positionOf(step.value);
   return step.value;
 }
 
@@ -143,8 +186,8 @@ function* checkLargeFrame(
   position: number,
   options: WalkOptions,
   state: ScanState,
-): Generator<number, 'bad_crc' | 'bad_payload' | number> {
-  const head = readBytes(source, position, FRAME_HEADER_BYTES + 8);
+): Generator<number, FrameFault | number> {
+  const head = readBytes(source, position, Math.min(FILLED_FRONT_BYTES, source.size - position));
   const length = readU32(head, 2);
   const parser = options.parse ? new PayloadParser(length) : null;
   const end = position + FRAME_HEADER_BYTES + length;
@@ -157,12 +200,15 @@ function* checkLargeFrame(
     yield at + piece.length;
   }
   if (checksum !== readU32(head, 6)) return 'bad_crc';
+  if (options.placed === true && readU64(head, FRAME_HEADER_BYTES) !== state.nextOffset)
+    return 'bad_offset';
   if (parser?.parses === false) return 'bad_payload';
   if (options.onValidBytes) yield* replay(source, window, position, end, options.onValidBytes);
   const payload = head.subarray(FRAME_HEADER_BYTES);
   options.sidecar?.offer(payload, position);
   state.account(payload, position);
   options.content?.addFrame(length, checksum);
+  options.filled?.look(head);
   return end;
 }
 

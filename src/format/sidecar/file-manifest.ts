@@ -1,3 +1,4 @@
+import type { BatchHead } from '../batch/batch-head.js';
 import { crc32 } from '../frame/crc32.js';
 import { crc32OfBoth } from '../frame/crc32-combine.js';
 import { FRAME_HEADER_BYTES } from '../frame/frame.js';
@@ -8,13 +9,14 @@ import { readU32 } from '../frame/frame-header.js';
  *
  *   "MLMF" | version u8 | format u8 | records u64 | logical bytes u64 | logical hash u32 | stored bytes u64 | crc u32
  *
- * The logical hash is the CRC-32 of all payloads in a row, the last field that of the 34 bytes before it. In a file of
+ * The logical hash is the CRC-32 of all payloads (of batches: all inflated entries) in a row, the last field that of the 34 bytes before it. In a file of
  * records the logical bytes are those of its frames.
  */
 export const FILE_MANIFEST_BYTES = 38;
 const MAGIC = 'MLMF';
 const VERSION = 1;
 const RECORD_FORMAT = 0;
+const BATCH_FORMAT = 1;
 
 /** The records of a file, frame by frame: their checksums are put together, and no payload is looked at again. */
 export class FileContent {
@@ -23,6 +25,7 @@ export class FileContent {
   bytes = 0;
   /** CRC-32 of their payloads in a row. */
   hash = 0;
+  format = RECORD_FORMAT;
 
   /** Takes whole frames, one behind the other. */
   addFrames(frames: Uint8Array): void {
@@ -41,17 +44,36 @@ export class FileContent {
     this.records++;
   }
 
+  addBatch({ entriesChecksum, entriesBytes, logicalBytes, records }: BatchHead): void {
+    this.hash = crc32OfBoth(this.hash, entriesChecksum, entriesBytes);
+    this.bytes += logicalBytes;
+    this.records += records;
+    this.format = BATCH_FORMAT;
+  }
+
   /** The manifest of a file of so many bytes that holds them. */
   manifest(storedBytes: number): Uint8Array {
     const bytes = Buffer.alloc(FILE_MANIFEST_BYTES);
     bytes.write(MAGIC, 'latin1');
     bytes.writeUInt8(VERSION, 4);
-    bytes.writeUInt8(RECORD_FORMAT, 5);
+    bytes.writeUInt8(this.format, 5);
     bytes.writeBigUInt64BE(BigInt(this.records), 6);
-    bytes.writeBigUInt64BE(BigInt(this.bytes), 14);
+    bytes.writeBigUInt64BE(BigInt.asUintN(64, BigInt(this.bytes)), 14);
     bytes.writeUInt32BE(this.hash, 22);
     bytes.writeBigUInt64BE(BigInt(storedBytes), 26);
     bytes.writeUInt32BE(crc32(bytes.subarray(0, 34)), 34);
     return bytes;
   }
+}
+
+/** The logical bytes that a manifest tells, if a node believes it of a file of this size; else `null`. */
+export function believedBytes(manifest: Buffer, storedBytes: number): number | null {
+  const isWhole =
+    manifest.length === FILE_MANIFEST_BYTES &&
+    manifest.toString('latin1', 0, 4) === MAGIC &&
+    manifest[4] === VERSION &&
+    manifest.readUInt32BE(34) === crc32(manifest.subarray(0, 34));
+  return isWhole && manifest.readBigUInt64BE(26) === BigInt(storedBytes)
+    ? Number(manifest.readBigUInt64BE(14))
+    : null;
 }

@@ -1,4 +1,3 @@
-import { MIN_FRAME_BYTES } from '../frame/frame.js';
 import { decodeSidecar } from './sidecar.js';
 
 /** No log file is as large: an entry behind that is damaged. */
@@ -14,11 +13,12 @@ export function endNamedBy(
   index: Uint8Array,
   nextOffset: bigint,
   validBytes: number,
+  leastRecordBytes: number,
 ): bigint | null {
   let end: bigint | null = null;
   const from = BigInt(validBytes);
   for (const { offset, position } of decodeSidecar(index)) {
-    const hasRoom = (offset - nextOffset) * BigInt(MIN_FRAME_BYTES) <= position - from;
+    const hasRoom = Number(offset - nextOffset) * leastRecordBytes <= position - from;
     const isBehind = offset >= nextOffset && position >= from && position < MOST_BYTES;
     if (isBehind && hasRoom && (end === null || offset >= end)) end = offset + 1n;
   }

@@ -1,3 +1,5 @@
+import { readBatchHead, startsWithBatchMagic } from '../batch/batch-head.js';
+import { SlidingWindow } from '../batch/sliding-window.js';
 import type { ByteSource } from '../scan/byte-source.js';
 import { readBytes } from '../scan/byte-source.js';
 import { crc32 } from '../frame/crc32.js';
@@ -134,6 +136,14 @@ function pointsAtFrame(
   const position = Number(entryPosition);
   const remaining = validBytes - position;
   const head = readBytes(source, position, Math.min(remaining, FRAME_HEADER_BYTES + 8));
+  if (startsWithBatchMagic(head)) {
+    const batch = readBatchHead(source, position);
+    if (batch?.offset !== offset || batch.bytes > remaining) return false;
+    return new SlidingWindow(
+      source,
+      Buffer.allocUnsafe(Math.min(batch.bytes, PIECE_BYTES)),
+    ).checksumHolds(position, batch);
+  }
   if (judgeFront(head, remaining) !== 'frame') return false;
   const carried = Buffer.from(head.buffer, head.byteOffset, head.length);
   if (carried.readBigUInt64BE(FRAME_HEADER_BYTES) !== offset) return false;

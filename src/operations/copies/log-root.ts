@@ -102,15 +102,16 @@ export function hasFormatMarker(entries: readonly DirectoryEntry[]): boolean {
   return entries.some((entry) => entry.name === FORMAT_MARKER);
 }
 
-interface FormatMarker {
+export interface FormatMarker {
   readonly path: string;
+  readonly text: string;
   readonly verdict: FormatVerdict;
   /** Its bytes are the text, without a mark in front, and not in UTF-16. */
   readonly isPlain: boolean;
 }
 
 /** Reads a log root's `malachi.format`; `null` if there is none. @throws RefusedError `EFORMAT` for a dangling link. */
-function readFormat(disk: Disk, root: string): FormatMarker | null {
+export function readFormat(disk: Disk, root: string): FormatMarker | null {
   const path = join(root, FORMAT_MARKER);
   let bytes: Buffer;
   try {
@@ -121,7 +122,7 @@ function readFormat(disk: Disk, root: string): FormatMarker | null {
     throw refusedFormat(root, `${FORMAT_MARKER} is a link to what is not there`);
   }
   const text = documentText(path, bytes);
-  return { path, verdict: judgeFormat(text), isPlain: bytes.equals(Buffer.from(text)) };
+  return { path, text, verdict: judgeFormat(text), isPlain: bytes.equals(Buffer.from(text)) };
 }
 
 /**
@@ -130,8 +131,7 @@ function readFormat(disk: Disk, root: string): FormatMarker | null {
  * @returns what keeps a node from starting there, although all can be read.
  * @throws RefusedError `EFORMAT` if it is above the known format, or is no marker.
  */
-export function checkFormat(disk: Disk, root: string): Problem[] {
-  const marker = readFormat(disk, root);
+export function checkFormat(disk: Disk, root: string, marker = readFormat(disk, root)): Problem[] {
   if (!marker) return [];
   const { verdict } = marker;
   if (verdict.kind === 'no_marker') {

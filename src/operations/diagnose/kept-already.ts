@@ -2,9 +2,9 @@ import { basename, join } from 'node:path';
 import type { Disk } from '../../disk/disk.js';
 import { withFile } from '../../disk/file-source.js';
 import { StorageError } from '../../errors.js';
+import { readPieces } from '../../format/scan/byte-source.js';
 import type { SegmentDiagnosis } from '../../policy/diagnosis/diagnose-segment.js';
 import { listCopyFiles } from '../copies/copy-files.js';
-import { readPieces } from '../quarantine/file-pieces.js';
 import type { Problem } from '../work/problem.js';
 import { keptCopies } from './kept-copies.js';
 

@@ -1,10 +1,15 @@
+import { basename } from 'node:path';
+import type { FrameFormat } from '../../format/frame-format.js';
+import { formatOf, storedPosition } from '../../format/frame-format.js';
+import { parseLogName } from '../../format/layout/names.js';
+import { sumFrames } from '../../format/scan/resync.js';
 import type { Progress } from '../work/progress.js';
 import type { Disk } from '../../disk/disk.js';
 import type { FileSource } from '../../disk/file-source.js';
 import { withFileSteps } from '../../disk/file-source.js';
 import { StorageError } from '../../errors.js';
 import type { ByteSource } from '../../format/scan/byte-source.js';
-import { readBytes } from '../../format/scan/byte-source.js';
+import { readBytes, frontOf } from '../../format/scan/byte-source.js';
 import { FRAME_HEADER_BYTES } from '../../format/frame/frame.js';
 import type { FrameRun } from '../../format/frame/frame-chain.js';
 import { readChain, recordsOf } from '../../format/frame/frame-chain.js';
@@ -12,7 +17,6 @@ import { createKernel } from '../../format/kernel/create-kernel.js';
 import type { FrameKernel } from '../../format/kernel/frame-kernel.js';
 import { withKernel } from '../../format/kernel/kernel-pool.js';
 import type { Beyond } from '../../format/scan/resync.js';
-import { beyondSteps } from '../../format/scan/resync.js';
 import type { StoredRecord } from '../../format/frame/stored-record.js';
 import type { IntegrityVerdict } from '../../format/scan/tail.js';
 import { integrityVerdict, readTailShape } from '../../format/scan/tail.js';
@@ -50,7 +54,7 @@ export interface FileDamage extends IntegrityVerdict {
 }
 
 /** Under a limit a file is read in steps of so many bytes: few records are wanted, and no more is read. */
-const LIMITED_WINDOW_BYTES = 64 * 1024;
+const LIMITED_WINDOW_BYTES = 60 * 1024;
 /** Under a limit valid frames are looked for behind a damage in so many bytes at most. */
 const SEARCHED_BYTES = 1024 * 1024;
 
@@ -69,9 +73,16 @@ export function dumpFileSteps(
 ): Generator<DumpStep, void> {
   const { limit, reverse, fromOffset } = options;
   const read = (kernel: FrameKernel): Generator<DumpStep, void> =>
-    withFileSteps(disk, target.path, function* (file) {
+    withFileSteps(disk, target.path, function* (stored) {
+      const format = formatOf(stored);
+      const file = format.view(stored, parseLogName(basename(target.path)));
       const start = seekRecord(disk, target, file, fromOffset);
-      const reach = forwardOnly(file.size, (bytes) => options.progress?.advance(bytes), start);
+      const advance = forwardOnly(
+        stored.size,
+        (bytes) => options.progress?.advance(bytes),
+        storedPosition(file, start),
+      );
+      const reach = (position: number): void => advance(storedPosition(file, position));
       /** In reverse the first half is to learn where records start, the second to read them, the last first. */
       const reachInPass = (position: number): void => reach(reverse ? position / 2 : position);
       let lastEnd: number | null = null;
@@ -84,7 +95,8 @@ export function dumpFileSteps(
           yield step;
         } else if ('halt' in step) {
           const mostSearched = Number.isFinite(limit) ? SEARCHED_BYTES : Infinity;
-          for (const told of endSteps(target, file, step, mostSearched)) {
+          const end = file === stored ? step : yield* storedEnd(stored, file, format, step, target);
+          for (const told of endSteps(target, stored, format, end, mostSearched)) {
             if (typeof told === 'number') reachInPass(told);
             yield told;
           }
@@ -113,20 +125,42 @@ function* forwardSteps(
   yield { ...(yield* readChain(source, kernel, start)), shownFrom: null };
 }
 
+/** Where, and why, the records of a view end in the file itself. */
+function* storedEnd(
+  file: ByteSource,
+  view: ByteSource,
+  format: FrameFormat,
+  end: ReadEnd,
+  target: FileTarget,
+): Generator<number, ReadEnd> {
+  const from = storedPosition(view, end.validBytes);
+  const next = {
+    baseOffset: nextAfter(end.lastOffset, target.baseOffset),
+    from,
+    parse: false,
+    recordLimit: 0,
+  };
+  const { halt } = yield* withKernel((kernel) => format.walk(file, kernel, next));
+  const shownFrom = end.shownFrom && storedPosition(view, end.shownFrom);
+  // A frame that verification takes there cannot be unpacked.
+  return { ...end, halt: halt === 'limit' ? 'bad_payload' : halt, validBytes: from, shownFrom };
+}
+
 /** What is to be said where records that follow each other end. */
 function* endSteps(
   target: FileTarget,
   file: FileSource,
+  format: FrameFormat,
   end: ReadEnd,
   mostSearched: number,
 ): Generator<DumpStep, void> {
-  const damage = yield* damageSteps(target, file, end, mostSearched);
+  const damage = yield* damageSteps(target, file, format, end, mostSearched);
   if (damage) yield { damage };
   if (end.shownFrom === null) yield { extent: extentFrom(target, file, end, damage) };
 }
 
 /** Where a frame starts with so many records from it to the end, as good as always; 0 if it is not known. */
-function seekBack(disk: Disk, target: FileTarget, file: FileSource, records: number): number {
+function seekBack(disk: Disk, target: FileTarget, file: ByteSource, records: number): number {
   if (!Number.isFinite(records)) return 0;
   const last = seekRecord(disk, target, file, LAST_RECORD);
   if (last === 0) return 0;
@@ -154,18 +188,23 @@ function nextAfter(lastOffset: bigint | null, baseOffset: bigint): bigint {
 function* damageSteps(
   { path, sealed, baseOffset }: FileTarget,
   file: FileSource,
+  format: FrameFormat,
   { halt, validBytes, lastOffset, shownFrom }: ReadEnd,
   mostSearched: number,
 ): Generator<number, FileDamage | null> {
-  const verdict = integrityVerdict(halt, readTailShape(file, validBytes), sealed, false);
+  const verdict = integrityVerdict(
+    halt,
+    readTailShape(file, validBytes, format.claim),
+    sealed,
+    false,
+  );
   if (!verdict) return null;
   const size = shownFrom ?? file.size;
-  const hidden: ByteSource = { size, readInto: file.readInto.bind(file) };
   const nextOffset = nextAfter(lastOffset, baseOffset);
   const beyond =
     size - validBytes > mostSearched
       ? null
-      : yield* beyondSteps(hidden, validBytes + 1, nextOffset);
+      : yield* sumFrames(format.find(frontOf(file, size), validBytes + 1), nextOffset);
   if (file.changed()) {
     const message = `${path} was written to while it was read: stop the node, or dump a copy of the file`;
     throw new StorageError('ECHANGED', path, message);

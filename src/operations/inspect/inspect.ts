@@ -1,6 +1,13 @@
 import { dirname } from 'node:path';
 import type { Disk } from '../../disk/disk.js';
 import type { TailClass } from '../../format/scan/tail.js';
+import { isDamage } from '../../format/scan/tail.js';
+import {
+  FILE_FINDINGS,
+  FILE_FINDING_KEYS,
+  findingsIn,
+} from '../../policy/findings/file-findings.js';
+import type { FileFindingKey } from '../../policy/findings/file-findings.js';
 import type { FileReport, InspectFileOptions } from '../reading/inspect-file.js';
 import type { FileTarget, TargetOptions } from '../copies/file-targets.js';
 import { fileJob, resolveTargets } from '../copies/file-targets.js';
@@ -12,16 +19,11 @@ import type { Problem } from '../work/problem.js';
 import type { AnswerStream } from '../work/stream.js';
 import { readAnswer } from '../work/stream.js';
 
-export interface InspectSummary extends Record<TailClass, number> {
+export interface InspectSummary extends Record<TailClass | FileFindingKey, number> {
   readonly files: number;
   readonly records: number;
   readonly fileBytes: number;
   readonly validBytes: number;
-  readonly badIndex: number;
-  readonly staleIndex: number;
-  readonly badManifest: number;
-  /** Files with records out of sequence. */
-  readonly outOfSequence: number;
   /** Places where files of a segment do not follow each other. */
   readonly gaps: number;
 }
@@ -68,9 +70,9 @@ export async function* inspectStream(
   options: InspectOptions = {},
   runner: JobRunner = inProcessRunner(disk),
 ): AnswerStream<FileReport, InspectionEnd> {
-  const { preallocBytes = 0, map = false, hex = false } = options;
+  const { preallocBytes = 0, map = false, hex = false, rules } = options;
   const targets = resolveTargets(disk, paths, options);
-  const jobOf = (target: FileTarget) => fileJob(disk, target, { preallocBytes, map, hex });
+  const jobOf = (target: FileTarget) => fileJob(disk, target, { preallocBytes, map, hex, rules });
   const gaps: SegmentGap[] = [];
   const findGaps = gapsOfDirectories((gap) => gaps.push(gap));
   const errors: Problem[] = [];
@@ -81,12 +83,10 @@ export async function* inspectStream(
     validBytes: 0,
     clean: 0,
     blank: 0,
-    torn: 0,
-    rot: 0,
-    badIndex: 0,
-    staleIndex: 0,
-    badManifest: 0,
-    outOfSequence: 0,
+    ...(Object.fromEntries(FILE_FINDING_KEYS.map((key) => [key, 0])) as Record<
+      FileFindingKey,
+      number
+    >),
   };
   for await (const [target, outcome] of runEach(runner, inspectJob, targets.files, jobOf)) {
     findGaps(target, outcome.ok ? outcome.value.report : null);
@@ -100,11 +100,8 @@ export async function* inspectStream(
     summary.records += report.records;
     summary.fileBytes += report.fileBytes;
     summary.validBytes += report.validBytes;
-    summary[report.classification]++;
-    if (report.index.status === 'bad') summary.badIndex++;
-    if (report.index.status === 'stale') summary.staleIndex++;
-    if (report.manifest.status === 'bad') summary.badManifest++;
-    if (report.offsets.outOfSequence > 0) summary.outOfSequence++;
+    if (!isDamage(report.classification)) summary[report.classification]++;
+    for (const key of FILE_FINDING_KEYS) if (FILE_FINDINGS[key].holds(report)) summary[key]++;
     yield report;
   }
   const all = [...targets.problems, ...errors];
@@ -128,14 +125,7 @@ function gapsOfDirectories(
   };
 }
 
-/** Whether a file needs attention: damage, a bad or stale index, a bad manifest, or offsets that are not in sequence. */
+/** Whether a file needs attention. */
 export function hasFinding(file: FileReport): boolean {
-  return (
-    file.classification === 'torn' ||
-    file.classification === 'rot' ||
-    file.index.status === 'bad' ||
-    file.index.status === 'stale' ||
-    file.manifest.status === 'bad' ||
-    file.offsets.outOfSequence > 0
-  );
+  return findingsIn(file).length > 0;
 }

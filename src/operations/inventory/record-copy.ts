@@ -1,6 +1,7 @@
 import type { Disk } from '../../disk/disk.js';
 import type { TailClass } from '../../format/scan/tail.js';
 import type { ComparedFile, CopyFacts } from '../../policy/compare-verdict.js';
+import { hasFalseFrames } from '../../policy/compare-verdict.js';
 import type { RangeRule } from '../../policy/holdings/held-range.js';
 import type { Holdings } from '../../policy/holdings/holdings.js';
 import { holdingsOf, NO_HOLDINGS } from '../../policy/holdings/holdings.js';
@@ -9,6 +10,8 @@ import type { Run } from '../../policy/repair/catalogue.js';
 import type { Stretch } from '../../policy/holdings/stretches.js';
 import { without } from '../../policy/holdings/stretches.js';
 import { listCopyFiles } from '../copies/copy-files.js';
+import { logRootOfCopy } from '../copies/log-root.js';
+import { takesBatches } from '../copies/root-release.js';
 import { claimOf } from '../copies/settled-marker.js';
 import type { CopyReading } from '../reading/copy-reading.js';
 import { unreadable } from '../reading/copy-reading.js';
@@ -75,7 +78,7 @@ export function* recordCopiesSteps(
       const same = known.find((one) => isSame(one.runs, runs));
       const holdings =
         same?.holdings ??
-        (at === 0 ? seenWhole(seen, runs) : null) ??
+        (at === 0 && !reading.facts.files.some(hasFalseFrames) ? seenWhole(seen, runs) : null) ??
         (yield* holdingsOf(runs, files.bytesOf, rule));
       if (!same) known.push({ runs, holdings });
       const log = recordedLog(reading, holdings);
@@ -102,7 +105,7 @@ function seenWhole(seen: RangeStream, runs: readonly Run[]): Holdings | null {
 /** What an inventory of sizes would say; of a copy that was read it is known. */
 function measure(disk: Disk, path: string, reading: CopyReading): Measured {
   const { facts, unfinished } = reading;
-  if (facts.fenced !== null) {
+  if (facts.fenced !== null && facts.files.every((file) => file.logicalBytes === undefined)) {
     const storedBytes = facts.files.reduce((sum, { size }) => sum + BigInt(size), 0n);
     return {
       storedBytes,
@@ -112,7 +115,15 @@ function measure(disk: Disk, path: string, reading: CopyReading): Measured {
     };
   }
   // What is wrong with the copy was found by who could not read it.
-  return orProblem(path, [], () => measureCopy(disk, listCopyFiles(disk, path))) ?? UNMEASURED;
+  return (
+    orProblem(path, [], () =>
+      measureCopy(
+        disk,
+        listCopyFiles(disk, path),
+        facts.fenced !== null || takesBatches(disk, logRootOfCopy(path)),
+      ),
+    ) ?? UNMEASURED
+  );
 }
 
 /** Of a copy that is there and was not read. */

@@ -101,6 +101,9 @@ function readFacts(log: JsonNode): CopyFacts {
     digest: digest === null ? null : log.field('digest').text('an MD5 digest'),
     trailing: log.field('trailing').nullable(readNumber),
     files: [...log.field('files').elements('an array of files')].map(readFile),
+    ...(log.has('filled') && {
+      filled: [...log.field('filled').elements('an array of offsets')].map(readStretch),
+    }),
     ...(log.has('behind_damage') && {
       behindDamage: [...log.field('behind_damage').elements('an array of offsets')].map((run) => {
         const discarded = run.field('discarded').boolean();
@@ -123,12 +126,16 @@ function readFile(file: JsonNode): ComparedFile {
     md5: file.field('md5').text('an MD5 digest'),
     records: readNumber(file.field('records')),
     valid: readNumber(file.field('valid')),
+    ...(file.has('logical_bytes') && { logicalBytes: readNumber(file.field('logical_bytes')) }),
+    ...(file.has(UNREADABLE) && { firstUnreadablePosition: readNumber(file.field(UNREADABLE)) }),
+    ...(file.has('named_end') && { namedEnd: file.field('named_end').u64() }),
     ...(file.has(OUT_OF_SEQUENCE) && {
       firstOutOfSequencePosition: readNumber(file.field(OUT_OF_SEQUENCE)),
     }),
   };
 }
 
+const UNREADABLE = 'first_unreadable_position';
 const OUT_OF_SEQUENCE = 'first_out_of_sequence_position';
 
 function readGap(gap: JsonNode): SegmentGap {
@@ -167,6 +174,7 @@ function scannedFiles(
   let bytesBefore = 0;
   return files.map((file, at): ScannedLogFile => {
     const { baseOffset, size, records, valid, firstOutOfSequencePosition: other } = file;
+    const { logicalBytes = valid, firstUnreadablePosition } = file;
     const node = nodes[at];
     const classification: TailClass = node
       ? oneOf(node.field('classification'), TAIL_CLASSES)
@@ -175,7 +183,9 @@ function scannedFiles(
     const isWhole = seal === null || seal.endOffset >= end;
     const recordsBelowEnd = isWhole ? records : Math.max(0, Number(seal.endOffset - baseOffset));
     const wanted = Number(seal?.byteSize ?? 0n) - bytesBefore;
-    const bytesBelowEnd = isWhole ? valid : bytesBelow(ranges, baseOffset, seal.endOffset, wanted);
+    const bytesBelowEnd = isWhole
+      ? logicalBytes
+      : bytesBelow(ranges, baseOffset, seal.endOffset, wanted);
     bytesBefore += bytesBelowEnd;
     return {
       name: fileStem(baseOffset) + LOG_SUFFIX,
@@ -184,7 +194,12 @@ function scannedFiles(
       records,
       validBytes: valid,
       recordsBelowEnd,
-      bytesBelowEnd,
+      // Where in a file of batches the end lies, an inventory does not tell.
+      bytesBelowEnd: file.logicalBytes === undefined ? bytesBelowEnd : valid,
+      format: file.logicalBytes === undefined ? 'record' : 'batch',
+      logicalBytes,
+      logicalBytesBelowEnd: bytesBelowEnd,
+      ...(firstUnreadablePosition !== undefined && { firstUnreadablePosition }),
       classification,
       framesBeyond: node ? readNumber(node.field('frames_beyond')) : 0,
       ...(other !== undefined && { firstOutOfSequencePosition: other }),

@@ -4,10 +4,12 @@ import type { Disk } from '../../disk/disk.js';
 import { StorageError } from '../../errors.js';
 import type { SettledClaim } from '../../format/layout/markers.js';
 import { isShardName, mayHoldCopies } from '../../format/layout/names.js';
+import { takesBatches } from '../copies/root-release.js';
+import { probeFile } from '../reading/probe.js';
 import { breathe } from '../work/breathe.js';
 import { isWithoutLog, unfinishedIn, type CopyFiles } from '../copies/copy-files.js';
 import { claimOf, readSettled } from '../copies/settled-marker.js';
-import { checkFormat, copiesBelow } from '../copies/log-root.js';
+import { checkFormat, copiesBelow, readFormat } from '../copies/log-root.js';
 import { checkNodeRoots, type NodeRoot } from '../nodes/nodes.js';
 import { orProblem, toProblem, type Problem } from '../work/problem.js';
 import { withProgress, type Progress } from '../work/progress.js';
@@ -94,13 +96,15 @@ async function measureNode(
   };
   let complete = true;
   try {
-    if (options.ignoreFormat !== true) errors.push(...checkFormat(disk, root));
+    const marker = options.ignoreFormat === true ? undefined : readFormat(disk, root);
+    if (marker) errors.push(...checkFormat(disk, root, marker));
+    const hasBatches = marker === undefined || takesBatches(disk, root, marker);
     await withProgress(progress, null, 'copies', async () => {
       for (const files of copiesBelow(disk, root, unlisted)) {
         await breathe();
         add(
           files.path,
-          orProblem(files.path, errors, () => measureCopy(disk, files)),
+          orProblem(files.path, errors, () => measureCopy(disk, files, hasBatches)),
         );
         progress?.advance(1);
       }
@@ -119,16 +123,18 @@ async function measureNode(
   return { node, root, complete, copies: [...found.values()].map(({ copy }) => copy), errors };
 }
 
-/** Sums the sizes of every `*.log`, as a node does, whether or not it is named as the log's files are. */
-export function measureCopy(disk: Disk, files: CopyFiles): MeasuredCopy {
+/**
+ * Sums the sizes of every `*.log`, as a node does, whether or not it is named as the log's files are.
+ *
+ * @param hasBatches some may be of batches, whose sizes tell nothing.
+ */
+export function measureCopy(disk: Disk, files: CopyFiles, hasBatches: boolean): MeasuredCopy {
   let storedBytes = 0n;
-  for (const { path } of [
-    ...files.logFiles,
-    ...files.problems.filter((one) => !isWithoutLog(one)),
-  ]) {
+  for (const file of [...files.logFiles, ...files.problems.filter((one) => !isWithoutLog(one))]) {
+    const { path } = file;
     const { kind, size } = disk.stat(path);
     if (kind !== 'file') throw new StorageError('ENOTREG', path, `${path} is no regular file`);
-    storedBytes += BigInt(size);
+    storedBytes += BigInt(hasBatches && 'baseOffset' in file ? probeFile(disk, file) : size);
   }
   const claim = readSettled(disk, files);
   return { storedBytes, fenced: files.fenced, ...claim, ...unfinishedIn(files) };

@@ -1,11 +1,12 @@
 import type { Disk } from '../../disk/disk.js';
 import { RefusedError, StorageError } from '../../errors.js';
-import type { CopyMend } from '../../policy/repair/mend-plan.js';
+import { hasBatches } from '../../policy/repair/mend-plan.js';
 import { applyChanges } from '../changes/apply-changes.js';
 import type { ChangeOptions, CopyWork, KeptEntry } from '../changes/change-copy.js';
 import { changeCopy } from '../changes/change-copy.js';
 import { writeRepairingNote } from '../changes/work-notes.js';
 import { listForChange } from '../copies/copy-directory.js';
+import { allowBatches } from '../copies/root-release.js';
 import { quarantineCopy } from '../quarantine/quarantine-entry.js';
 import type { PreparedMend } from './prepare.js';
 import { discardPrepared } from './prepare.js';
@@ -34,11 +35,14 @@ export function applyMend(
   let isBegun = false;
   const work: CopyWork = {
     keep: () => keep(disk, prepared, options),
-    note: (entry) => writeRepairingNote(disk, directory, entry),
+    note: (entry) => {
+      if (hasBatches(plan)) allowBatches(disk, logRoot);
+      writeRepairingNote(disk, directory, entry);
+    },
     change: () => {
       isBegun = true;
       applyChanges(disk, directory, changes);
-      requireMended(disk, plan);
+      requireMended(disk, prepared);
     },
   };
   try {
@@ -77,13 +81,19 @@ function unreadable(directory: string, error: StorageError): StorageError {
 }
 
 /** @throws StorageError if the copy's log files are not those of the plan. */
-function requireMended(disk: Disk, { directory, logRoot, files, byteSize }: CopyMend): void {
+function requireMended(disk: Disk, { plan, present, changes }: PreparedMend): void {
+  const { directory, logRoot, files, byteSize } = plan;
+  const sizes = new Map(present.map(({ name, sizeBytes }) => [name, sizeBytes]));
+  for (const change of changes) if (change.kind === 'replace') sizes.set(change.name, change.bytes);
   const logs = listForChange(disk, logRoot, directory).filter(({ kind }) => kind === 'log');
   const isAsPlanned =
     logs.length === files.length &&
-    files.every(({ name, bytes }, at) => logs[at]?.name === name && logs[at].sizeBytes === bytes);
-  const stored = logs.reduce((sum, { sizeBytes }) => sum + BigInt(sizeBytes), 0n);
-  if (isAsPlanned && (byteSize === null || stored === byteSize)) return;
+    files.every(
+      ({ name }, at) => logs[at]?.name === name && logs[at].sizeBytes === sizes.get(name),
+    );
+  const logicalBytes = files.reduce((sum, { bytes }) => sum + BigInt(bytes), 0n);
+  if (isAsPlanned && (byteSize === null || logicalBytes === byteSize)) return;
+  const stored = logs.reduce((sum, { sizeBytes }) => sum + sizeBytes, 0);
   const message = `${directory} is not as it was written: ${logs.length} log files of ${stored} bytes`;
   throw new StorageError('ECHANGED', directory, message);
 }

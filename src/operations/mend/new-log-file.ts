@@ -1,19 +1,23 @@
 import { createHash } from 'node:crypto';
+import { basename } from 'node:path';
 import type { Disk } from '../../disk/disk.js';
 import { createForOwner, writeFully } from '../../disk/durable.js';
-import type { FileSource } from '../../disk/file-source.js';
 import { withFile, withFileSteps } from '../../disk/file-source.js';
 import { RefusedError, StorageError } from '../../errors.js';
+import { FORMATS, recordsIn, storedAs } from '../../format/frame-format.js';
+import type { FormatName } from '../../format/frame-format.js';
+import { filledFrames } from '../../format/healing/filled-record.js';
 import { withKernel } from '../../format/kernel/kernel-pool.js';
-import { walkSteps } from '../../format/scan/walk.js';
+import { parseLogName } from '../../format/layout/names.js';
+import { readLogFile } from '../../format/scan/read-log-file.js';
 import { FileContent } from '../../format/sidecar/file-manifest.js';
 import { DEFAULT_INDEX_INTERVAL, SidecarBuilder } from '../../format/sidecar/sidecar.js';
 import type { MendFile, MendPiece } from '../../policy/repair/mend-plan.js';
-import { readPieces } from '../quarantine/file-pieces.js';
 import { withWholePieces } from '../quarantine/whole-pieces.js';
 
 /** What a log file was found to hold, read whole from the disk. */
 export interface VerifiedFile {
+  readonly storedBytes: number;
   /** SHA-256 of its bytes. */
   readonly sha256: string;
   /** The index that it is due. */
@@ -41,7 +45,7 @@ export function* writeLogFileSteps(
   try {
     let at = 0;
     for (const piece of file.pieces) {
-      for (const bytes of bytesOf(disk, piece)) {
+      for (const bytes of bytesOf(disk, piece, file.format)) {
         writeFully(disk, fd, bytes, at);
         written.update(bytes);
         at += bytes.length;
@@ -57,17 +61,11 @@ export function* writeLogFileSteps(
   throw new StorageError('EIO', path, `${path} was not read back as it was written`);
 }
 
-function* bytesOf(disk: Disk, piece: MendPiece): Generator<Uint8Array> {
-  if (piece.kind === 'bytes') {
-    yield piece.bytes;
-    return;
-  }
-  const { path, position, bytes } = piece;
-  yield* withFileSteps(withWholePieces(disk), path, function* (source: FileSource): Generator<
-    Uint8Array,
-    void
-  > {
-    yield* readPieces(source, position, position + bytes);
+function bytesOf(disk: Disk, piece: MendPiece, format: FormatName): Iterable<Uint8Array> {
+  if (piece.kind !== 'range')
+    return FORMATS[format].pack(piece.kind === 'bytes' ? [piece.bytes] : filledFrames(piece));
+  return withFileSteps(withWholePieces(disk), piece.path, function* (source) {
+    yield* storedAs(format, recordsIn(source, parseLogName(basename(piece.path))), piece);
   });
 }
 
@@ -89,7 +87,7 @@ export function* verifyLogFileSteps(
   const { size, walk } = yield* withFileSteps(disk, path, (source) =>
     withKernel(function* (kernel) {
       const options = { baseOffset, parse: true, sidecar, content, onValidBytes };
-      const steps = walkSteps(source, kernel, options);
+      const steps = readLogFile(source, kernel, options);
       for (let reached = 0; ;) {
         const step = steps.next();
         if (step.done === true) return { size: source.size, walk: step.value };
@@ -99,8 +97,9 @@ export function* verifyLogFileSteps(
     }),
   );
   const isWhole = walk.halt === 'eof' && walk.validBytes === size;
-  if (isWhole && size === bytes && walk.state.records === records) {
+  if (isWhole && walk.logicalBytes === bytes && walk.state.records === records) {
     return {
+      storedBytes: size,
       sha256: hash.digest('hex'),
       sidecar: sidecar.bytes(),
       manifest: content.manifest(size),

@@ -118,8 +118,8 @@ function* prepareFiles(
   };
   for (const file of files) {
     stays.add(file.name);
-    const { sha256, sidecar, manifest } = yield* prepareLogFile(disk, directory, file);
-    if (!file.kept) changes.push(replacing(file.name, file.bytes, sha256));
+    const { storedBytes, sha256, sidecar, manifest } = yield* prepareLogFile(disk, directory, file);
+    if (!file.kept) changes.push(replacing(file.name, storedBytes, sha256));
     const stem = fileStem(file.baseOffset);
     const index = stem + SIDECAR_SUFFIX;
     const seal = stem + SEALED_SUFFIX;
@@ -170,10 +170,10 @@ function requireAsSeen(disk: Disk, seen: readonly SeenFile[]): void {
   }
 }
 
-function isAsSeen(disk: Disk, { path, sizeBytes, mtimeNs, identity }: SeenFile): boolean {
+function isAsSeen(disk: Disk, { path, storedBytes, mtimeNs, identity }: SeenFile): boolean {
   try {
     const now = disk.stat(path);
-    return now.size === sizeBytes && now.mtimeNs === mtimeNs && now.identity === identity;
+    return now.size === storedBytes && now.mtimeNs === mtimeNs && now.identity === identity;
   } catch (error) {
     if (isMissing(error)) return false;
     throw error;

@@ -2,15 +2,16 @@ import { join } from 'node:path';
 import type { Disk } from '../../disk/disk.js';
 import { withFile } from '../../disk/file-source.js';
 import { RefusedError } from '../../errors.js';
+import { formatOf } from '../../format/frame-format.js';
 import { withKernel } from '../../format/kernel/kernel-pool.js';
 import type { ByteSource } from '../../format/scan/byte-source.js';
-import { isAllZero } from '../../format/scan/byte-source.js';
-import { runToEnd, walkSteps } from '../../format/scan/walk.js';
+import { isAllZero, readPieces } from '../../format/scan/byte-source.js';
+import { runToEnd } from '../../format/scan/walk.js';
 import type { CopyFileKind } from '../../format/layout/names.js';
 import { parseCopyFileName } from '../../format/layout/names.js';
 import type { PresentFile } from '../copies/copy-directory.js';
 import { writtenEnd } from '../../format/scan/written-end.js';
-import { digestPadded, digestRange, readPieces } from './file-pieces.js';
+import { digestPadded, digestRange } from './file-pieces.js';
 import { isWholePiece } from './quarantine-cover.js';
 import type { Manifest, ManifestFile } from './quarantine-manifest.js';
 
@@ -127,7 +128,7 @@ function stateOfPresent(
 /** How far a node reads the file: what it may have written since stands in front of that. */
 function readableBytes(source: ByteSource, { baseOffset }: PresentFile): number {
   const walk = withKernel((kernel) =>
-    walkSteps(source, kernel, { baseOffset: baseOffset ?? 0n, parse: true }),
+    formatOf(source).walk(source, kernel, { baseOffset: baseOffset ?? 0n, parse: true }),
   );
   return runToEnd(walk).validBytes;
 }

@@ -3,19 +3,10 @@ import { createHash } from 'node:crypto';
 import { writeFully } from '../../disk/durable.js';
 import type { Disk } from '../../disk/disk.js';
 import type { ByteSource } from '../../format/scan/byte-source.js';
+import { readPieces } from '../../format/scan/byte-source.js';
 
 const PIECE_BYTES = 1024 * 1024;
 const zeros = Buffer.alloc(PIECE_BYTES);
-
-/** Reads a range in pieces of bounded size; a piece is overwritten by the next one. */
-export function* readPieces(source: ByteSource, from: number, to: number): Generator<Uint8Array> {
-  const buffer = Buffer.allocUnsafe(Math.min(PIECE_BYTES, Math.max(0, to - from)));
-  for (let at = from; at < to; at += buffer.length) {
-    const piece = buffer.subarray(0, Math.min(buffer.length, to - at));
-    source.readInto(piece, at);
-    yield piece;
-  }
-}
 
 /** The digest of `keepBytes` bytes of a file followed by zeros up to `sizeBytes`. */
 export function digestPadded(source: ByteSource, keepBytes: number, sizeBytes: number): string {

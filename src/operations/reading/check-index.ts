@@ -3,8 +3,10 @@ import { readSmallFile } from '../../disk/file-source.js';
 import { StorageError } from '../../errors.js';
 import type { ByteSource } from '../../format/scan/byte-source.js';
 import { LOG_SUFFIX, SIDECAR_SUFFIX } from '../../format/layout/names.js';
+import type { LogFileReading } from '../../format/scan/read-log-file.js';
 import type { SidecarJudgement } from '../../format/sidecar/judge-sidecar.js';
 import { intervalOf, judgeSidecar } from '../../format/sidecar/judge-sidecar.js';
+import { endNamedBy } from '../../format/sidecar/named-end.js';
 import { DEFAULT_INDEX_INTERVAL, SidecarBuilder } from '../../format/sidecar/sidecar.js';
 
 /** Path of the sidecar index beside a `.log` file. */
@@ -48,4 +50,13 @@ export function judgeIndex(
   if (found !== 'large') return judgeSidecar(found, rebuilt, source, validBytes);
   const position = BigInt(validBytes);
   return { status: 'bad', entries: null, detail: 'trailing_bytes', position };
+}
+
+/** Behind the last record that an index tells of and that its file does not have; `null` if there is none. */
+export function endInIndex(
+  index: FoundIndex | null,
+  { state, validBytes, format }: LogFileReading,
+): bigint | null {
+  if (!(index instanceof Uint8Array)) return null;
+  return endNamedBy(index, state.nextOffset, validBytes, format.leastRecordBytes);
 }

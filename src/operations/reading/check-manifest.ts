@@ -3,18 +3,9 @@ import { isMissing } from '../../disk/durable.js';
 import { readSmallFile } from '../../disk/file-source.js';
 import { StorageError } from '../../errors.js';
 import { LOG_SUFFIX, MANIFEST_SUFFIX } from '../../format/layout/names.js';
+import { believedBytes } from '../../format/sidecar/file-manifest.js';
+import type { ManifestStatus } from '../../policy/findings/file-facts.js';
 import type { LogFile } from '../copies/copy-files.js';
-
-/**
- * What the manifest beside a file is worth:
- *
- * - `ok`: it says what the frames say
- * - `absent`: there is none, which is no damage
- * - `cache`: the file is not sealed, so that a node takes it for a mere hint, whatever it says
- * - `bad`: it is cut, or says something else than the frames
- * - `unchecked`: the frames are damaged, or it could not be read
- */
-export type ManifestStatus = 'ok' | 'absent' | 'cache' | 'bad' | 'unchecked';
 
 const LIMIT_BYTES = 65536;
 
@@ -41,7 +32,9 @@ export function findManifest(
 
 /** Whether a manifest says anything else than the one that the frames are due. */
 export function isBadManifest(found: Uint8Array | null, due: Uint8Array | null): boolean {
-  return found !== null && due !== null && Buffer.compare(found, due) !== 0;
+  if (found === null || due === null || Buffer.compare(found, due) === 0) return false;
+  // An empty file does not tell its format.
+  return [found, due].some((manifest) => believedBytes(Buffer.from(manifest), 0) !== 0);
 }
 
 /** @param isChecked it was read, and the frames are sound, so that `isBad` tells. */

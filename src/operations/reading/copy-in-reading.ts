@@ -35,6 +35,7 @@ export class CopyInReading {
   readonly #files: ComparedFile[] = [];
   readonly #scanned: ScannedLogFile[] = [];
   readonly #gaps: SegmentGap[] = [];
+  readonly #filled: Stretch[] = [];
   readonly #finder: GapFinder;
   #problems: readonly Problem[];
   #status: CopyStatus = 'ok';
@@ -85,7 +86,9 @@ export class CopyInReading {
     const { file, scanned, badIndex, digest, trailing, runs } = read;
     const { baseOffset, size: fileBytes, valid: validBytes, records } = file;
     const damage = damageOf(scanned);
-    this.#files.push(file);
+    const namedEnd = this.fileAt(at)?.sealed === true ? read.namedEnd : null;
+    this.#files.push(namedEnd === null ? file : { ...file, namedEnd });
+    for (const stretch of read.filled) this.#filled.push(stretch);
     this.#scanned.push(scanned);
     // A sidecar that is bad must not hide a later file's damage: it costs no record.
     if (!isDamage(this.#status)) this.#status = damage ?? (badIndex ? 'bad_index' : this.#status);
@@ -97,7 +100,7 @@ export class CopyInReading {
     const isLast = this.fileAt(at + 1) === undefined;
     const discarded = isLast && damage === 'torn' && this.fileAt(at)?.sealed !== true;
     for (const doubtful of [false, true]) {
-      const alike = runs.filter((run) => isDoubtful(run, fileBytes) === doubtful);
+      const alike = runs.filter((run) => isDoubtful(run, read.viewBytes) === doubtful);
       for (const found of foundFrom(this.#nextOffset, alike)) {
         this.#behindDamage.push({ ...found, discarded, doubtful });
       }
@@ -108,6 +111,7 @@ export class CopyInReading {
       nextOffset: this.#nextOffset,
       fileBytes,
       validBytes,
+      format: scanned.format,
       beyond: damage === null ? null : NOT_LOOKED_FOR,
     });
     const gap = this.#finder.next(extent);
@@ -121,13 +125,14 @@ export class CopyInReading {
       status: this.#status,
       fenced: this.#listing.fenced,
       records: sum(files, ({ records }) => records),
-      bytes: sum(files, ({ valid }) => valid),
+      bytes: sum(files, ({ valid, logicalBytes = valid }) => logicalBytes),
       firstOffset: files[0]?.baseOffset ?? null,
       nextOffset: this.#nextOffset,
       gaps: this.#gaps,
       digest: (this.digest ?? new Md5()).copy().digest(),
       trailing: this.#trailing,
       files,
+      ...(this.#filled.length > 0 && { filled: joined(this.#filled) }),
       ...(this.#behindDamage.length > 0 && { behindDamage: this.#behindDamage }),
     };
     try {

@@ -2,9 +2,9 @@ import type { Disk } from '../../disk/disk.js';
 import { withFileSteps } from '../../disk/file-source.js';
 import { StorageError } from '../../errors.js';
 import { withKernel } from '../../format/kernel/kernel-pool.js';
-import { beyondSteps } from '../../format/scan/resync.js';
-import { integrityVerdict, readTailShape } from '../../format/scan/tail.js';
-import { walkSteps } from '../../format/scan/walk.js';
+import { readLogFile } from '../../format/scan/read-log-file.js';
+import { sumFrames } from '../../format/scan/resync.js';
+import { isDamage } from '../../format/scan/tail.js';
 import type { FileExtent } from '../../policy/segment-gaps.js';
 import { extentOf, unreadExtent } from '../../policy/segment-gaps.js';
 import type { LogFile } from '../copies/copy-files.js';
@@ -22,14 +22,24 @@ export function* findExtentSteps(
   try {
     return yield* withFileSteps(disk, path, function* (source) {
       const start = seekRecord(disk, file, source, LAST_RECORD);
-      const { halt, validBytes, state } = yield* withKernel((kernel) =>
-        walkSteps(source, kernel, { baseOffset, from: start, parse: true }),
+      const reading = yield* withKernel((kernel) =>
+        readLogFile(source, kernel, { baseOffset, from: start, parse: true }),
       );
+      const { format, validBytes, state, classification } = reading;
       const { lastOffset } = state;
       const nextOffset = lastOffset === null ? baseOffset : lastOffset + 1n;
-      const damage = integrityVerdict(halt, readTailShape(source, validBytes), false, false);
-      const beyond = damage ? yield* beyondSteps(source, validBytes + 1, nextOffset) : null;
-      return extentOf({ path, baseOffset, nextOffset, fileBytes: source.size, validBytes, beyond });
+      const beyond = isDamage(classification)
+        ? yield* sumFrames(format.find(source, validBytes + 1), nextOffset)
+        : null;
+      return extentOf({
+        path,
+        baseOffset,
+        nextOffset,
+        fileBytes: source.size,
+        validBytes,
+        format: format.name,
+        beyond,
+      });
     });
   } catch (error) {
     if (!(error instanceof StorageError)) throw error;

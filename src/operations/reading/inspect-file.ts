@@ -1,21 +1,24 @@
-import { mayBeRecord } from './rotted-record.js';
+import { dirname } from 'node:path';
 import type { Disk } from '../../disk/disk.js';
 import type { FileSource } from '../../disk/file-source.js';
 import { withFileSteps } from '../../disk/file-source.js';
 import { StorageError } from '../../errors.js';
+import type { Rules } from '../../format/frame-format.js';
+import { formatOf, hasMagic } from '../../format/frame-format.js';
+import { FRAME_HEADER_BYTES } from '../../format/frame/frame.js';
+import { FilledRecords } from '../../format/healing/filled-records.js';
 import type { FrameKernel } from '../../format/kernel/frame-kernel.js';
 import { withKernel } from '../../format/kernel/kernel-pool.js';
-import type { Beyond } from '../../format/scan/resync.js';
-import { beyondSteps } from '../../format/scan/resync.js';
+import type { UnreadableFrame } from '../../format/scan/walk.js';
+import { reaching } from '../../format/scan/walk.js';
 import { FileContent } from '../../format/sidecar/file-manifest.js';
 import type { SidecarBuilder } from '../../format/sidecar/sidecar.js';
-import type { IntegrityVerdict, TailAction, TailClass, TailShape } from '../../format/scan/tail.js';
 import { actionFor, integrityVerdict } from '../../format/scan/tail.js';
-import { readLogFile } from '../../format/scan/read-log-file.js';
-import type { Halt } from '../../format/scan/walk.js';
+import { readLogFile, beyondOf } from '../../format/scan/read-log-file.js';
+import type { FileFacts, IndexReport } from '../../policy/findings/file-facts.js';
+import { rulesAround } from '../copies/root-release.js';
 import type { FoundIndex } from './check-index.js';
-import { builderLike, findIndex, judgeIndex, sidecarPath } from './check-index.js';
-import type { ManifestStatus } from './check-manifest.js';
+import { builderLike, findIndex, judgeIndex, sidecarPath, endInIndex } from './check-index.js';
 import { findManifest, isBadManifest, manifestPath, manifestStatus } from './check-manifest.js';
 import type { DamageView } from './damage-view.js';
 import { readDamageView } from './damage-view.js';
@@ -26,51 +29,15 @@ import type { Problem } from '../work/problem.js';
 import { orProblem } from '../work/problem.js';
 import { isDamage } from '../../format/scan/tail.js';
 
-/** How the payloads' offsets agree with base offset + position in the file. */
-export interface OffsetReport {
-  readonly first: bigint | null;
-  readonly last: bigint | null;
-  readonly outOfSequence: number;
-  readonly firstOutOfSequencePosition: number | null;
-}
-
-/** What a sidecar index is worth; `unchecked` where the frames are damaged or it could not be read. */
-export interface IndexReport {
-  readonly status: 'ok' | 'absent' | 'bad' | 'stale' | 'unchecked';
-  readonly entries: number | null;
-  readonly detail: 'trailing_bytes' | 'entry' | 'order' | 'first' | 'interval' | null;
-  readonly position: bigint | null;
-}
-
-/** The node's verdict on one file, and beside it what the bytes still hold. Sizes in bytes. */
-export interface FileReport {
-  readonly path: string;
-  readonly segment: string;
-  readonly baseOffset: bigint;
-  readonly sealed: boolean;
-  readonly fenced: boolean;
-  /** Settling found its records to be those of the seal: what is damaged stands behind them, and stays. */
-  readonly settled: boolean;
-  readonly fileBytes: number;
-  readonly validBytes: number;
-  readonly records: number;
-  readonly nextOffset: bigint;
-  readonly halt: Halt;
-  readonly classification: TailClass;
-  readonly action: TailAction;
-  readonly tail: TailShape;
-  /** The torn tail is written to the end of its record, whose checksum is wrong: it may have rotted, not been cut short. */
-  readonly mayBeRecord: boolean;
-  readonly integrity: IntegrityVerdict | null;
-  readonly beyond: Beyond | null;
-  readonly offsets: OffsetReport;
-  readonly index: IndexReport;
-  readonly manifest: { readonly status: ManifestStatus };
+/** The node's verdict on one file, and beside it what the bytes still hold, with the pictures that were asked for. */
+export interface FileReport extends FileFacts {
   readonly map?: FileMap;
   readonly hex?: DamageView;
 }
 
 export interface InspectFileOptions {
+  /** Whose rules count; default: the newest that the log root gives away. */
+  readonly rules?: Rules | undefined;
   /** Preallocation size that the node runs with, in bytes; 0 for none. */
   readonly preallocBytes: number;
   /** Add the picture of the file. */
@@ -98,8 +65,37 @@ export function inspectFileSteps(
   options: InspectFileOptions,
 ): Generator<number, InspectedFile> {
   return withFileSteps(disk, target.path, (source) =>
-    withKernel((kernel) => inspectSource(disk, source, kernel, target, options)),
+    withKernel(function* (kernel) {
+      const byRules = (rules: Rules) =>
+        inspectSource(disk, source, kernel, target, { ...options, rules });
+      const older = yield* byRules('older');
+      if (!rulesMayDiffer(older.report)) return older;
+      const newer = yield* reaching(byRules('newer'), () => source.size);
+      const isNewer = (options.rules ?? rulesAround(disk, dirname(target.path))) === 'newer';
+      return isNewer
+        ? withOther(newer, older.report, 'older')
+        : withOther(older, newer.report, 'newer');
+    }),
   );
+}
+
+/** Releases differ on records that do not parse or are out of place, and on tails of less than a header. */
+function rulesMayDiffer({ batches, halt, offsets, integrity, tail }: FileReport): boolean {
+  const isShortTail = integrity !== null && tail.writtenBytes < FRAME_HEADER_BYTES;
+  return batches === 0 && (halt === 'bad_payload' || offsets.outOfSequence > 0 || isShortTail);
+}
+
+function withOther(file: InspectedFile, other: FileReport, rules: Rules): InspectedFile {
+  const { halt, classification, action, records, validBytes } = other;
+  if (classification === file.report.classification && validBytes === file.report.validBytes)
+    return file;
+  return {
+    ...file,
+    report: {
+      ...file.report,
+      otherRules: { rules, halt, classification, action, records, validBytes },
+    },
+  };
 }
 
 function* inspectSource(
@@ -115,7 +111,13 @@ function* inspectSource(
   const builder = found && builderLike(found);
   const manifest = orProblem(manifestPath(target.path), problems, () => findManifest(disk, target));
   const content = manifest ? new FileContent() : undefined;
+  const format = formatOf(source, options.rules);
+  const unreadable: UnreadableFrame[] = [];
+  const filled = new FilledRecords();
   const reading = yield* readLogFile(source, kernel, {
+    format,
+    filled,
+    onUnreadable: (frame) => void unreadable.push(frame),
     baseOffset,
     parse: true,
     content,
@@ -125,14 +127,9 @@ function* inspectSource(
   const damaged = isDamage(classification);
   const map = options.map === true ? new FileMapBuilder(source.size, validBytes) : null;
   const beyond = damaged
-    ? yield* beyondSteps(
-        source,
-        validBytes + 1,
-        state.nextOffset,
-        (frame) => map?.recoverable(frame),
-        kernel,
-      )
+    ? yield* beyondOf(source, kernel, reading, (frame) => map?.recoverable(frame))
     : null;
+  const namedEnd = sealed && !damaged ? endInIndex(found, reading) : null;
   const index =
     builder && !damaged ? indexOf(target.path, found, builder, source, validBytes, problems) : null;
   const isManifestBad =
@@ -147,7 +144,13 @@ function* inspectSource(
     baseOffset,
     sealed,
     fenced: target.fenced,
-    settled: isSettled(target, state.nextOffset, validBytes),
+    settled: isSettled(target, state.nextOffset, reading.logicalBytes),
+    format:
+      validBytes > 0 || (beyond !== null && (beyond.frames > 0 || hasMagic(source)))
+        ? format.name
+        : null,
+    batches: state.batches,
+    logicalBytes: reading.logicalBytes,
     fileBytes: source.size,
     validBytes,
     records: state.records,
@@ -156,7 +159,7 @@ function* inspectSource(
     classification,
     action: actionFor(classification, sealed),
     tail,
-    mayBeRecord: classification === 'torn' && mayBeRecord(source, validBytes),
+    mayBeRecord: classification === 'torn' && format.mayBeRecord(source, validBytes),
     integrity: integrityVerdict(halt, tail, sealed, options.preallocBytes > 0),
     beyond,
     offsets: {
@@ -167,6 +170,9 @@ function* inspectSource(
     },
     index: index ?? indexReport(target.indexed ? 'unchecked' : 'absent', null),
     manifest: { status: manifestStatus(target, manifest !== null && !damaged, isManifestBad) },
+    unreadableBatches: unreadable,
+    ...(namedEnd !== null && { lostEnd: { first: state.nextOffset, last: namedEnd - 1n } }),
+    ...(filled.stretches.length > 0 && { filled: filled.stretches }),
     ...(map && { map: map.finish(classification, source) }),
     ...(options.hex === true && damaged && { hex: readDamageView(source, validBytes) }),
   };

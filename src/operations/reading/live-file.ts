@@ -1,7 +1,7 @@
 import type { Disk } from '../../disk/disk.js';
 import { withFileSteps } from '../../disk/file-source.js';
+import { FORMATS } from '../../format/frame-format.js';
 import { withKernel } from '../../format/kernel/kernel-pool.js';
-import { walkSteps } from '../../format/scan/walk.js';
 import { damageOf } from './copy-in-reading.js';
 import type { CopyFileReading } from './read-copy-file.js';
 
@@ -18,9 +18,13 @@ export function* asItStood(
 ): Generator<number, CopyFileReading | null> {
   const { file, scanned, trailing, runs } = read;
   if (damageOf(scanned) === null && trailing === 0) return read;
-  const next = { baseOffset: file.baseOffset, from: file.valid, parse: false, recordLimit: 1 };
+  const next = {
+    baseOffset: file.baseOffset + BigInt(file.records),
+    from: file.valid,
+    parse: false,
+  };
   const { validBytes } = yield* withFileSteps(disk, path, (source) =>
-    withKernel((kernel) => walkSteps(source, kernel, next)),
+    withKernel((kernel) => FORMATS[scanned.format].walk(source, kernel, next)),
   );
   if (validBytes === file.valid) return null;
   return {

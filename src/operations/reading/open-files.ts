@@ -1,6 +1,9 @@
+import { basename } from 'node:path';
 import type { Disk } from '../../disk/disk.js';
 import { FileSource } from '../../disk/file-source.js';
 import { StorageError } from '../../errors.js';
+import { recordsIn } from '../../format/frame-format.js';
+import { parseLogName } from '../../format/layout/names.js';
 import { BufferedSource } from '../../format/scan/buffered-source.js';
 import type { ByteSource } from '../../format/scan/byte-source.js';
 
@@ -34,7 +37,7 @@ export class OpenFiles {
     this.#paths = paths;
   }
 
-  /** The bytes of a file, by its number. @throws StorageError if it cannot be opened. */
+  /** The records of a file as record frames, by its number. @throws StorageError if it cannot be opened. */
   readonly bytesOf = (number: number): ByteSource => {
     const known = this.#open.get(number);
     if (known) {
@@ -46,7 +49,8 @@ export class OpenFiles {
     }
     if (this.#open.size >= OPEN_AT_MOST) this.#closeLongestUnused();
     const file = FileSource.open(this.#disk, this.#paths[number] ?? '');
-    const bytes = readingAhead(file);
+    const view = recordsIn(file, parseLogName(basename(file.path)));
+    const bytes = view === file ? readingAhead(file) : view;
     this.#open.set(number, { file, bytes });
     return bytes;
   };

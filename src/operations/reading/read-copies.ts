@@ -171,7 +171,7 @@ function* readInStep(
       if (copy !== lead && (!inStep.inStep.has(other) || other.changed())) continue;
       served.add(copy);
       const badIndex = (found !== null && read.badIndex) || isBadManifest(manifest, read.manifest);
-      copy.add(at, { ...read, badIndex });
+      copy.add(at, { ...read, badIndex, namedEnd: found === null ? null : read.namedEnd });
     }
     return { served, leadPath: path, bytes: source.size };
   } catch (error) {

@@ -1,19 +1,18 @@
 import { basename } from 'node:path';
+import { FORMATS, formatOf } from '../../format/frame-format.js';
 import { FileContent } from '../../format/sidecar/file-manifest.js';
 import { Md5 } from '../../format/digest/md5.js';
 import type { ByteSource } from '../../format/scan/byte-source.js';
 import { isAllZero } from '../../format/scan/byte-source.js';
-import { framesBehind } from '../../format/scan/frames-behind.js';
-import { beyondSteps } from '../../format/scan/resync.js';
-import { readLogFile } from '../../format/scan/read-log-file.js';
 import type { FrameKernel } from '../../format/kernel/frame-kernel.js';
 import type { ComparedFile } from '../../policy/compare-verdict.js';
-import type { Mark, Run } from '../../policy/repair/catalogue.js';
-import { RunCollector } from '../../policy/repair/catalogue.js';
-import { collectMisplaced } from '../../policy/repair/scan-runs.js';
+import type { Stretch } from '../../policy/holdings/stretches.js';
+import type { Run } from '../../policy/repair/catalogue.js';
+import { scanRuns } from '../../policy/repair/scan-runs.js';
 import type { ScannedLogFile } from '../../policy/seal-decision.js';
-import { builderLike, type FoundIndex, judgeIndex } from './check-index.js';
+import { builderLike, type FoundIndex, judgeIndex, endInIndex } from './check-index.js';
 import { isDamage } from '../../format/scan/tail.js';
+import { scannedOf } from './scan-log-file.js';
 
 /** A file of a copy, opened, and what reading it has to know. */
 export interface CopyFileToRead {
@@ -52,6 +51,11 @@ export interface CopyFileReading {
   readonly trailing: number;
   /** What is whole in it. */
   readonly runs: readonly Run[];
+  readonly filled: readonly Stretch[];
+  /** Size of the view in which the runs have their positions. */
+  readonly viewBytes: number;
+  /** By `endInIndex`. */
+  readonly namedEnd: bigint | null;
 }
 
 /**
@@ -63,76 +67,62 @@ export function* readCopyFile(
   source: ByteSource,
   { path, baseOffset, number, index, manifested, endOffset, before, onFrames }: CopyFileToRead,
 ): Generator<number, CopyFileReading> {
+  const format = formatOf(source);
   const whole = new Md5();
-  // The digests of a first file start as one; those of others are told apart where their copies are.
-  const soFar = before?.copy() ?? null;
+  // A first file that stores its records as they are has one digest for both.
+  const soFar = before?.copy() ?? (format === FORMATS.record ? null : new Md5());
   const sidecar = index && builderLike(index);
   const content = manifested ? new FileContent() : undefined;
-  const marks: Mark[] = [];
   onFrames?.begin(baseOffset);
-  const reading = yield* readLogFile(source, kernel, {
+  const scan = yield* scanRuns(source, kernel, {
+    number,
     baseOffset,
+    format,
     endOffset,
-    parse: false,
     content,
     ...(sidecar && { sidecar }),
-    onReached: (record, position) => marks.push({ record, position }),
-    onValidBytes: (bytes) => {
-      whole.update(bytes);
-      soFar?.update(bytes);
-      onFrames?.push(bytes);
+    onValidBytes: (bytes) => whole.update(bytes),
+    onRecords: (frames) => {
+      soFar?.update(frames);
+      onFrames?.push(frames);
     },
   });
+  const { stored, runs, filled, unreadablePosition } = scan;
+  const { validBytes, logicalBytes, classification, state } = stored;
   const digest = soFar ?? whole.copy();
-  const { validBytes, classification: tail, belowEnd } = reading;
-  const damaged = isDamage(tail);
+  const damaged = isDamage(classification);
   const trailing = yield* readTail(source, validBytes, whole);
-  const { records, nextOffset, firstOutOfSequencePosition: other } = reading.state;
-  const outOfSequence = other === null ? {} : { firstOutOfSequencePosition: other };
   const badIndex =
+    index !== null &&
     sidecar !== null &&
     !damaged &&
-    judgeIndex(index as FoundIndex, sidecar, source, validBytes).status === 'bad';
-  const beyond =
-    tail === 'torn'
-      ? yield* beyondSteps(source, validBytes + 1, nextOffset, undefined, kernel)
-      : null;
-  const collector = new RunCollector(number);
-  if (other !== null) {
-    yield* collectMisplaced(source, kernel, baseOffset, validBytes, collector);
-  }
-  if (damaged) {
-    for (const found of framesBehind(source, validBytes, nextOffset, kernel)) {
-      if (typeof found === 'number') yield found;
-      else collector.add(found, false);
-    }
-  }
-  const chain = { file: number, chain: true, firstOffset: baseOffset, records };
+    judgeIndex(index, sidecar, source, validBytes).status === 'bad';
   const { size } = source;
+  const flaws = {
+    ...(state.firstOutOfSequencePosition !== null && {
+      firstOutOfSequencePosition: state.firstOutOfSequencePosition,
+    }),
+    ...(unreadablePosition !== null && { firstUnreadablePosition: unreadablePosition }),
+  };
   return {
-    file: { baseOffset, size, md5: whole.digest(), records, valid: validBytes, ...outOfSequence },
-    scanned: {
-      name: basename(path),
+    file: {
       baseOffset,
-      sizeBytes: size,
-      records,
-      validBytes,
-      recordsBelowEnd: belowEnd.records,
-      bytesBelowEnd: belowEnd.bytes,
-      classification: tail,
-      framesBeyond: beyond?.frames ?? 0,
-      ...outOfSequence,
+      size,
+      md5: whole.digest(),
+      records: state.records,
+      valid: validBytes,
+      ...(scan.view !== source && { logicalBytes }),
+      ...flaws,
     },
+    scanned: { ...(yield* scannedOf(source, kernel, basename(path), stored)), ...flaws },
     badIndex,
+    namedEnd: endInIndex(index, stored),
     manifest: !damaged && content ? content.manifest(size) : null,
     digest,
     trailing,
-    runs: [
-      ...(records > 0 && other === null
-        ? [{ ...chain, position: 0, bytes: validBytes, marks }]
-        : []),
-      ...collector.runs,
-    ],
+    runs,
+    filled,
+    viewBytes: scan.view.size,
   };
 }
 

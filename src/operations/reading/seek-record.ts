@@ -1,6 +1,7 @@
 import type { Disk } from '../../disk/disk.js';
 import { withFile } from '../../disk/file-source.js';
 import { StorageError } from '../../errors.js';
+import { RecordView } from '../../format/batch/record-view.js';
 import type { ByteSource } from '../../format/scan/byte-source.js';
 import { seekByIndex } from '../../format/sidecar/index-seek.js';
 import type { LogFile } from '../copies/copy-files.js';
@@ -16,6 +17,7 @@ export function seekRecord(
   source: ByteSource,
   offset: bigint,
 ): number {
+  if (source instanceof RecordView) return source.seek(offset);
   if (!indexed || offset <= baseOffset) return 0;
   try {
     return withFile(disk, sidecarPath(path), (sidecar) =>

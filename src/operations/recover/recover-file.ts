@@ -13,6 +13,7 @@ import { changeCopy } from '../changes/change-copy.js';
 import type { PresentFile } from '../copies/copy-directory.js';
 import type { CopyPlace } from '../copies/copy-targets.js';
 import { listPlace, placeOf } from '../copies/copy-targets.js';
+import type { FileReport, InspectFileOptions } from '../reading/inspect-file.js';
 import type { Begun, BegunRecovery } from './begun-recovery.js';
 import { judgeBegun } from './begun-recovery.js';
 import type { FileExtent, ScannedExtent, SegmentGap } from '../../policy/segment-gaps.js';
@@ -23,7 +24,7 @@ import type { FileTarget } from '../copies/file-targets.js';
 import { quarantineCopy } from '../quarantine/quarantine-entry.js';
 import { writeRecoveringNote } from '../changes/work-notes.js';
 
-export interface RecoverLookOptions {
+export interface RecoverLookOptions extends Pick<InspectFileOptions, 'rules'> {
   /** Preallocation size that the node runs with, in bytes; 0 for none. */
   readonly preallocBytes: number;
   readonly discardRecoverable: boolean;
@@ -36,7 +37,7 @@ export interface RecoverOptions extends RecoverLookOptions, ChangeOptions {
 }
 
 /** What a restart makes of a log's last file, or has been made of it. Sizes in bytes. */
-export interface RecoveredFileReport {
+export interface RecoveredFileReport extends Pick<FileReport, 'format' | 'otherRules'> {
   readonly path: string;
   readonly segment: string;
   readonly baseOffset: bigint;
@@ -87,7 +88,7 @@ export function* lookAtLastFileSteps(
   requireLast(target, present);
   const { report } = yield* inspectFileSteps(disk, target, options);
   const { path, segment, baseOffset, sealed, classification, action, beyond, mayBeRecord } = report;
-  const { records, validBytes, fileBytes } = report;
+  const { records, validBytes, fileBytes, otherRules } = report;
   const decision = decideRecovery(
     {
       sealed,
@@ -99,7 +100,13 @@ export function* lookAtLastFileSteps(
     options,
   );
   const known = { path, segment, baseOffset, sealed, classification, action, beyond, mayBeRecord };
-  const sizes = { records, validBytes, fileBytes };
+  const sizes = {
+    format: report.format,
+    records,
+    validBytes,
+    fileBytes,
+    ...(otherRules && { otherRules }),
+  };
   const looked = { place, present, gaps: yield* gapsBefore(disk, target, present, report) };
   if (decision.kind === 'refused') {
     const refused = { outcome: 'refused', afterBytes: fileBytes, reason: decision.reason } as const;

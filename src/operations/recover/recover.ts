@@ -52,7 +52,7 @@ export async function* recoverStream(
   request: RecoverRequest,
   runner: JobRunner = inProcessRunner(disk),
 ): AnswerStream<RecoveredFileReport, RecoveryEnd> {
-  const { apply, preallocBytes, discardRecoverable } = request;
+  const { apply, preallocBytes, discardRecoverable, rules } = request;
   const targets = resolveTargets(disk, paths, request);
   const gaps: SegmentGap[] = [];
   const errors: Problem[] = [];
@@ -75,7 +75,7 @@ export async function* recoverStream(
       ? prepare(disk, last, request.quarantine, roots, errors)
       : { due: last, quarantine: null };
     const jobOf = (target: FileTarget) =>
-      fileJob(disk, target, { preallocBytes, discardRecoverable });
+      fileJob(disk, target, { preallocBytes, discardRecoverable, rules });
     for await (const [target, outcome] of runEach(runner, recoverJob, due, jobOf)) {
       if (!outcome.ok) {
         errors.push(outcome.problem);

@@ -10,19 +10,24 @@ import { FileContent } from '../../format/sidecar/file-manifest.js';
 import { DEFAULT_INDEX_INTERVAL, SidecarBuilder } from '../../format/sidecar/sidecar.js';
 import type { TailClass } from '../../format/scan/tail.js';
 import { readLogFile } from '../../format/scan/read-log-file.js';
-import { walkSteps } from '../../format/scan/walk.js';
 import type { FileChange } from '../../policy/copy-change.js';
+import type { ManifestStatus } from '../../policy/findings/file-facts.js';
 import { applyChanges } from '../changes/apply-changes.js';
 import type { ChangeOptions } from '../changes/change-copy.js';
 import { changeCopy } from '../changes/change-copy.js';
-import type { ManifestStatus } from '../reading/check-manifest.js';
 import {
   findManifest,
   isBadManifest,
   manifestPath,
   manifestStatus,
 } from '../reading/check-manifest.js';
-import { builderLike, findIndex, judgeIndex, sidecarPath } from '../reading/check-index.js';
+import {
+  builderLike,
+  findIndex,
+  judgeIndex,
+  sidecarPath,
+  endInIndex,
+} from '../reading/check-index.js';
 import { listPlace, placeOf } from '../copies/copy-targets.js';
 import type { FileTarget } from '../copies/file-targets.js';
 import type { WritableRoots } from '../changes/writable-roots.js';
@@ -44,8 +49,10 @@ export interface ReindexOptions extends ChangeOptions {
  * - `bad`: it points to a wrong place, or its entries do not ascend
  * - `missing`: a sealed file has none
  * - `damaged`: the file's records are damaged, so that none can be trusted
+ * - `lost_end`: it tells of records that the sealed file does not have any more, and is the proof of them
  */
-export type IndexState = 'ok' | 'other' | 'partial' | 'stale' | 'bad' | 'missing' | 'damaged';
+export type IndexState =
+  'ok' | 'other' | 'partial' | 'stale' | 'bad' | 'missing' | 'damaged' | 'lost_end';
 
 export interface ReindexedFile {
   readonly path: string;
@@ -84,7 +91,8 @@ export function* reindexFileSteps(
     (source) => judgeSteps(disk, target, source, options.indexInterval ?? DEFAULT_INDEX_INTERVAL),
   );
   const known = { path, segment, baseOffset, classification, state, entries, manifest };
-  if (state === 'damaged') return { ...known, rebuiltEntries: null, rebuilt: false };
+  if (state === 'damaged' || state === 'lost_end')
+    return { ...known, rebuiltEntries: null, rebuilt: false };
   const isIndexDue = state === 'other' ? options.indexInterval !== null : state !== 'ok';
   const changes: FileChange[] = [];
   const write = (at: string, bytes: Uint8Array): void =>
@@ -138,7 +146,7 @@ function judgeSteps(
 
 function* judgeSidecarSteps(
   disk: Disk,
-  { path, baseOffset }: FileTarget,
+  { path, baseOffset, sealed }: FileTarget,
   rebuilt: SidecarBuilder,
   source: FileSource,
   kernel: FrameKernel,
@@ -150,9 +158,10 @@ function* judgeSidecarSteps(
     return { state: 'ok', entries: rebuilt.entries };
   }
   const like = builderLike(found);
-  yield* walkSteps(source, kernel, { baseOffset, parse: true, sidecar: like });
+  const reading = yield* readLogFile(source, kernel, { baseOffset, parse: true, sidecar: like });
   const judgement = judgeIndex(found, like, source, validBytes);
   const { status, entries } = judgement;
+  if (sealed && endInIndex(found, reading) !== null) return { state: 'lost_end', entries };
   const state = status === 'ok' ? 'other' : status;
   return { state: status === 'stale' && judgement.detail === 'first' ? 'partial' : state, entries };
 }

@@ -98,6 +98,7 @@ function summarise(files: readonly ReindexedFile[], unsealed: number): ReindexAn
     bad: count('bad'),
     missing: count('missing'),
     damaged: count('damaged'),
+    lost_end: count('lost_end'),
     rebuilt: files.filter((file) => file.rebuilt).length,
     unsealed,
   };

@@ -11,13 +11,15 @@ export interface CopyCircumstances {
   readonly misplaced: number;
   /** A copy of the segment could not be read. */
   readonly isUnread: boolean;
+  /** Replicas whose copies are not at hand. */
+  readonly absent: readonly string[];
   readonly remaking: Remaking;
 }
 
 /** Why a copy is not whole and not to be mended, or what a mend gives up; for a person. */
 export function reasonOf(
   { outcome, mend, reason, records }: CopyJudgement,
-  { damage, nodeBehind, misplaced, isUnread, remaking }: CopyCircumstances,
+  { damage, nodeBehind, misplaced, isUnread, absent, remaking }: CopyCircumstances,
 ): string | null {
   if (mend && damage > 0) return cutReason(damage, nodeBehind, remaking);
   if (mend && misplaced > 0 && records === 0n) {
@@ -26,7 +28,11 @@ export function reasonOf(
   if (outcome === 'incomplete' && isUnread) {
     return 'a copy that cannot be read now may have what is missing';
   }
-  return reason;
+  if (outcome !== 'incomplete' || remaking.fillLost !== true) return reason;
+  if (absent.length === 0)
+    return 'not filled: the metadata leaves no room for empty records there: take it anew';
+  const options = absent.map((node) => `--without ${node}`).join(' ');
+  return `not filled: ${absent.join(', ')} may have what is missing. Give every copy, or add ${options}`;
 }
 
 /** None is added behind a copy's last whole record unasked: it may never have been acknowledged. */

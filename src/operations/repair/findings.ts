@@ -1,12 +1,14 @@
 import { createHash } from 'node:crypto';
-import { FRAME_HEADER_BYTES } from '../../format/frame/frame.js';
 import type { HealedBit } from '../../format/healing/heal-bits.js';
+import { readPieces } from '../../format/scan/byte-source.js';
+import type { Stretch } from '../../policy/holdings/stretches.js';
+import { countOffsets, joined } from '../../policy/holdings/stretches.js';
 import type { Catalogue } from '../../policy/repair/catalogue.js';
 import type { ChosenSpan } from '../../policy/repair/choice.js';
+import { isFilledSpan } from '../../policy/repair/fill-lost.js';
 import type { FileBytes } from '../../policy/repair/run-cursor.js';
-import { RunCursor } from '../../policy/repair/run-cursor.js';
+import { cursorAt, timestampAt } from '../../policy/repair/span-records.js';
 import type { Version } from '../../policy/repair/span.js';
-import { readPieces } from '../quarantine/file-pieces.js';
 
 /** Offsets whose records are whole nowhere, ends included, and the times (epoch ms) of the records around them. */
 export interface MissingRange {
@@ -45,6 +47,9 @@ export interface Findings {
   readonly conflictRecords: bigint;
   readonly healed: readonly HealedRecord[];
   readonly spliced: readonly SplicedRecord[];
+  /** Offsets that were given up, now or before, and have empty records in their places. */
+  readonly filled: readonly Stretch[];
+  readonly filledRecords: bigint;
 }
 
 /** So many conflicting offsets are shown one by one. */
@@ -81,7 +86,17 @@ export function findingsOf(
       conflicts.push({ offset, versions });
     }
   }
-  return { missing, conflicts, conflictRecords, ...madeOf(catalogue, chosen) };
+  const filled = joined(
+    chosen.filter(isFilledSpan).map(({ first, end }) => ({ first, last: end - 1n })),
+  );
+  return {
+    missing,
+    conflicts,
+    conflictRecords,
+    filled,
+    filledRecords: countOffsets(filled),
+    ...madeOf(catalogue, chosen),
+  };
 }
 
 function madeOf(
@@ -92,7 +107,7 @@ function madeOf(
   const spliced: SplicedRecord[] = [];
   for (const span of chosen) {
     const made = span.kind === 'known' ? span.version.made : undefined;
-    if (!made) continue;
+    if (!made || made.kind === 'filled') continue;
     const { first: offset } = span;
     if (made.kind === 'healed') {
       healed.push({ offset, path: files[made.file]?.path ?? '', ...made.flip });
@@ -105,25 +120,6 @@ function madeOf(
     spliced.push({ offset, blocks });
   }
   return { healed, spliced };
-}
-
-function timestampAt(
-  span: ChosenSpan | undefined,
-  offset: bigint,
-  bytesOf: FileBytes,
-): bigint | null {
-  if (span?.kind !== 'known' || offset < span.first || offset >= span.end) return null;
-  const { made } = span.version;
-  if (made) return Buffer.from(made.frame).readBigUInt64BE(FRAME_HEADER_BYTES + 8);
-  return cursorAt(span.version, offset, bytesOf)?.timestamp() ?? null;
-}
-
-function cursorAt(version: Version, offset: bigint, bytesOf: FileBytes): RunCursor | null {
-  const [holder] = version.holders;
-  if (!holder) return null;
-  const cursor = new RunCursor(holder.run, bytesOf);
-  cursor.seekOffset(offset);
-  return cursor;
 }
 
 function digestAt(version: Version, offset: bigint, bytesOf: FileBytes): string {

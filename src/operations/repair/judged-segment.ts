@@ -30,6 +30,8 @@ export const NOTHING_JUDGED: JudgedSegment = {
   conflictRecords: 0n,
   healed: [],
   spliced: [],
+  filled: [],
+  filledRecords: 0n,
   copies: [],
   problems: [],
 };

@@ -39,6 +39,7 @@ const SOUND: ReadonlySet<RepairOutcome> = new Set([
   'mended',
   'healed',
   'spliced',
+  'filled',
   'unsettled',
 ]);
 

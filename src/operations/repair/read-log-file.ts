@@ -2,19 +2,19 @@ import type { Disk } from '../../disk/disk.js';
 import type { FileSource } from '../../disk/file-source.js';
 import { withFileSteps } from '../../disk/file-source.js';
 import { StorageError } from '../../errors.js';
+import { formatOf } from '../../format/frame-format.js';
 import type { FrameKernel } from '../../format/kernel/frame-kernel.js';
 import { withKernel } from '../../format/kernel/kernel-pool.js';
 import type { ByteSource } from '../../format/scan/byte-source.js';
 import { TAIL_WINDOW_BYTES, isDamage } from '../../format/scan/tail.js';
+import { TolerantSource } from '../../format/scan/tolerant-source.js';
 import { writtenEnd } from '../../format/scan/written-end.js';
 import type { CatalogueFile, Run, UnfinishedWrite } from '../../policy/repair/catalogue.js';
 import type { ScannedRuns } from '../../policy/repair/scan-runs.js';
 import { scanRuns } from '../../policy/repair/scan-runs.js';
 import { findManifest, isBadManifest } from '../reading/check-manifest.js';
-import { builderLike, findIndex, judgeIndex } from '../reading/check-index.js';
-import { isUnfinished } from '../reading/rotted-record.js';
+import { builderLike, findIndex, judgeIndex, endInIndex } from '../reading/check-index.js';
 import { FileContent } from '../../format/sidecar/file-manifest.js';
-import { TolerantSource } from './tolerant-source.js';
 
 /** A log file that is to be read. */
 export interface FileToRead {
@@ -65,8 +65,22 @@ function* read(
   const sidecar = index ? builderLike(index) : undefined;
   const manifest = findManifest(disk, toRead);
   const content = manifest ? new FileContent() : undefined;
-  const scanned = yield* scanRuns(bytes, kernel, number, baseOffset, sidecar, content);
-  const { runs, records, validBytes, verdict } = scanned;
+  const format = formatOf(bytes);
+  const scan = yield* scanRuns(bytes, kernel, {
+    number,
+    baseOffset,
+    format,
+    content,
+    ...(sidecar && { sidecar }),
+  });
+  const { runs, stored, shown, view, filled } = scan;
+  const { validBytes } = stored;
+  // As far as both a node and a reader come.
+  const {
+    state,
+    logicalBytes,
+    classification: verdict,
+  } = scan.unreadablePosition === null ? stored : shown;
   const isDamaged = isDamage(verdict);
   // A sidecar that cannot be read is made anew like a bad one.
   const isIndexBad = (): boolean =>
@@ -79,22 +93,26 @@ function* read(
   if (opened.changed()) throw changed(path);
   const { firstError } = bytes;
   // Bytes that were never read cannot be vouched for, whatever the checksum says of what stands in for them.
-  const hole = runs.find((run) => bytes.hasHole(run.position, run.bytes));
+  const hole = view === bytes && runs.find((run) => bytes.hasHole(run.position, run.bytes));
   if (hole && firstError) throw firstError;
   return {
     file: {
       source,
       path,
-      sizeBytes: opened.size,
+      format: state.records + runs.length > 0 || view !== bytes ? format.name : null,
+      storedBytes: opened.size,
+      sizeBytes: view.size,
       mtimeNs,
       identity,
       baseOffset,
-      validBytes,
-      records,
+      validBytes: logicalBytes,
+      records: state.records,
+      filled,
+      namedEnd: sealed ? endInIndex(index, stored) : null,
       verdict,
       sealed,
       badIndex,
-      unfinished: unfinishedAt(bytes, scanned),
+      unfinished: unfinishedAt(bytes, scan),
     },
     runs,
     unread: firstError,
@@ -104,10 +122,13 @@ function* read(
 /** Whether the damage at a file's end is a write that did not finish. */
 function unfinishedAt(
   source: ByteSource,
-  { runs, validBytes, verdict }: ScannedRuns,
+  { runs, stored, unreadablePosition }: ScannedRuns,
 ): UnfinishedWrite | null {
-  const isLast = runs.every(({ position, bytes }) => position + bytes <= validBytes);
-  if (!isDamage(verdict) || !isLast || !isUnfinished(source, validBytes)) return null;
+  const { format, validBytes, logicalBytes, classification: verdict } = stored;
+  const isLast =
+    unreadablePosition === null &&
+    runs.every(({ position, bytes }) => position + bytes <= logicalBytes);
+  if (!isDamage(verdict) || !isLast || !format.isUnfinished(source, validBytes)) return null;
   // A node that preallocates looks no further.
   const written = writtenEnd(source, validBytes) - validBytes;
   return verdict === 'torn' && written <= TAIL_WINDOW_BYTES ? 'dropped' : 'left';

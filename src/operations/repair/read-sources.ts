@@ -127,7 +127,7 @@ class Reading implements Catalogue {
       const { file: read, runs, unread } = step.value;
       this.files.push(read);
       for (const run of runs) this.runs.push(run);
-      this.#bytes += read.sizeBytes;
+      this.#bytes += read.storedBytes;
       if (unread) this.problems.push(toProblem(file.path, unread));
     } catch (error) {
       if (error instanceof StorageError && error.code === 'ECHANGED') throw stillWritten(error);

@@ -10,6 +10,7 @@ export const REPAIR_OUTCOMES = [
   'mended',
   'healed',
   'spliced',
+  'filled',
   'short',
   'incomplete',
   'conflict',
@@ -79,8 +80,8 @@ export function emptySummary(): Record<RepairOutcome, number> {
 }
 
 /** Copies that are, or would be, written anew. */
-export function mendsIn({ mended, healed, spliced }: RepairEnd['summary']): number {
-  return mended + healed + spliced;
+export function mendsIn({ mended, healed, spliced, filled }: RepairEnd['summary']): number {
+  return mended + healed + spliced + filled;
 }
 
 export function copiesIn(summary: RepairEnd['summary']): number {
@@ -94,6 +95,7 @@ const CODE_OF: Readonly<Record<RepairOutcome, Code>> = {
   mended: 0,
   healed: 0,
   spliced: 0,
+  filled: 0,
   short: 1,
   incomplete: 1,
   conflict: 1,

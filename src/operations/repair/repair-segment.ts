@@ -1,8 +1,10 @@
 import type { Disk } from '../../disk/disk.js';
+import { TolerantSource } from '../../format/scan/tolerant-source.js';
 import type { Catalogue } from '../../policy/repair/catalogue.js';
 import type { ChosenSpan } from '../../policy/repair/choice.js';
 import { chooseVersions } from '../../policy/repair/choice.js';
 import { countMisplaced } from '../../policy/repair/copy-range.js';
+import { fillLost, isTakenBack, withoutOutweighed } from '../../policy/repair/fill-lost.js';
 import { NO_MARKERS, judgeCopy } from '../../policy/repair/judge-copy.js';
 import { withoutLures } from '../../policy/repair/lures.js';
 import { NO_REMAKING } from '../../policy/repair/made-record.js';
@@ -20,7 +22,6 @@ import { readSourcesSteps } from './read-sources.js';
 import type { RepairTask } from './repair-task.js';
 import type { RangedTarget, Target } from './target-ranges.js';
 import { absentNodes, withRanges } from './target-ranges.js';
-import { TolerantSource } from './tolerant-source.js';
 
 /** So many records are looked for in the damage at the end of copies. */
 const RECORDS_AT_END = 10_000n;
@@ -35,7 +36,7 @@ export function* judgeSegmentSteps(disk: Disk, task: RepairTask): Generator<numb
   );
   try {
     const catalogue = { ...read, runs: withoutLures(read, open.bytesOf) };
-    const bytesRead = read.files.reduce((sum, { sizeBytes }) => sum + sizeBytes, 0);
+    const bytesRead = read.files.reduce((sum, { storedBytes }) => sum + storedBytes, 0);
     const damagedBytesOf = aroundHoles(open.bytesOf);
     const absent = absentNodes(task, copies);
     const facts = { catalogue, copies, absent, bytesOf: open.bytesOf, damagedBytesOf };
@@ -44,7 +45,14 @@ export function* judgeSegmentSteps(disk: Disk, task: RepairTask): Generator<numb
     const isUnread = copies.some((copy) => copy.isUnread && !task.without.includes(copy.copy.node));
     // A record that is made up here may be whole in a copy that cannot be read now.
     const remaking = isUnread ? NO_REMAKING : task.remaking;
-    const chosen = yield* chooseSteps(catalogue, targets, { ...task, remaking }, bytes);
+    const found = yield* chooseSteps(catalogue, targets, { ...task, remaking }, bytes);
+    const isListed = task.seal !== null || task.activeFrom !== null;
+    const mayFill = remaking.fillLost === true && isListed && absent.length === 0;
+    const byteSize = task.seal && task.seal.byteSize;
+    const chosen =
+      mayFill || isTakenBack(found, catalogue)
+        ? fillLost(found, { catalogue, byteSize, bytesOf: open.bytesOf })
+        : found;
     const reached = withMade(targets, chosen);
     const span = spanOf(reached);
     return {
@@ -58,6 +66,7 @@ export function* judgeSegmentSteps(disk: Disk, task: RepairTask): Generator<numb
           reasonOf(judged, {
             damage,
             isUnread,
+            absent,
             misplaced: countMisplaced(catalogue, target.source),
             nodeBehind: whoHas(catalogue, range?.end ?? 0n),
             remaking: task.remaking,
@@ -107,13 +116,21 @@ function* chooseSteps(
   const cuts = [
     ...ranges.flatMap(({ start, end }) => [start, end]),
     ...catalogue.files.flatMap(({ baseOffset }) => baseOffset ?? []),
+    ...catalogue.files.flatMap(({ filled }) =>
+      filled.flatMap(({ first, last }) => [first, last + 1n]),
+    ),
   ];
   const steps = findVersions(catalogue.runs, startOffset, endOffset, cuts, bytesOf);
   let step = steps.next();
   for (; step.done !== true; step = steps.next()) yield bytesRead;
   const isWanted = ({ first, end }: ChosenSpan): boolean =>
     ranges.some((range) => range.start <= first && range.end >= end);
-  const versions = chooseVersions(step.value, catalogue, prefer, activeFrom !== null);
+  const versions = chooseVersions(
+    withoutOutweighed(step.value, catalogue, bytesOf),
+    catalogue,
+    prefer,
+    activeFrom !== null,
+  );
   const chosen = versions.filter(isWanted);
   if (!remaking.healBits && !remaking.splice) return chosen;
   const isOpen = targets.some((target) => isOpenAt(target, endOffset));

@@ -91,6 +91,10 @@ export async function* repairStream(
   checkPreferred(request);
   const snapshot = request.metadata.length > 0 ? readMetadata(disk, request.metadata) : null;
   checkGivenUp(request, snapshot);
+  if (request.remaking.fillLost === true && !snapshot)
+    throw new InvalidInputError(
+      '--fill-lost: expected --metadata, which tells whether all copies are given',
+    );
   refuseMisnamed(
     nodes.map(({ node }) => node),
     snapshot,

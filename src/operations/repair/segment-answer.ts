@@ -34,18 +34,15 @@ export function planOf(
     ),
     ...copies.flatMap((copy) => skippedAnswer(copy) ?? []),
   ];
-  const { absent, startOffset, endOffset, missing, conflicts, conflictRecords, healed, spliced } =
-    judged;
+  const { problems, ...findings } = judged;
   const control = record && {
     state: record.state,
     length: record.state === 'sealed' ? record.length : null,
   };
-  const findings = { missing, conflicts, conflictRecords, healed, spliced };
-  const head = { segment, control, absent, startOffset, endOffset, ...findings };
   return {
-    segment: { ...head, copies: answers.map(({ copy }) => copy) },
+    segment: { segment, control, ...findings, copies: answers.map(({ copy }) => copy) },
     mends: answers.map(({ mend }) => mend),
-    problems: judged.problems,
+    problems,
   };
 }
 

@@ -3,7 +3,9 @@ import type { Disk } from '../../disk/disk.js';
 import { createFile, isThere } from '../../disk/durable.js';
 import { readSmallFile } from '../../disk/file-source.js';
 import { CLUSTER_MARKER, FORMAT_MARKER } from '../../format/layout/names.js';
+import { hasBatches } from '../../policy/repair/mend-plan.js';
 import { makeNewDirectory } from '../changes/new-directory.js';
+import { allowBatches } from '../copies/root-release.js';
 import { writeFreshCopySteps } from '../mend/fresh-copy.js';
 import { breathe } from '../work/breathe.js';
 import type { Progress } from '../work/progress.js';
@@ -38,6 +40,7 @@ export async function writeOut(
       const bytes = readSmallFile(disk, marker, MARKER_LIMIT_BYTES);
       createFile(disk, join(directory, name), bytes, marker);
     }
+    if (mends.some(hasBatches)) allowBatches(disk, directory);
     for (const mend of mends) {
       const copy = { ...mend, directory: join(directory, mend.segment) };
       for (const bytes of writeFreshCopySteps(disk, copy, join(root, mend.segment))) {

@@ -1,3 +1,5 @@
+import { FORMATS, storedAs } from '../../format/frame-format.js';
+import type { FormatName } from '../../format/frame-format.js';
 import { FRAME_HEADER_BYTES } from '../../format/frame/frame.js';
 import { readU32 } from '../../format/frame/frame-header.js';
 import type { ByteSource } from '../../format/scan/byte-source.js';
@@ -78,14 +80,26 @@ export function* spansOf(
   }
 }
 
-/** What is written for a span, in pieces. */
-export type SpanWriter = (source: ByteSource, span: FrameSpan) => Iterable<Uint8Array>;
+/** What is written for a span of a file's view, in pieces; `source` has its bytes, mostly in memory. */
+export type SpanWriter = (
+  source: ByteSource,
+  span: FrameSpan,
+  view: ByteSource,
+  format: FormatName,
+) => Iterable<Uint8Array>;
 
-/** The frames' own bytes. */
+/** The frames as their file stores them. */
 export function* rawFrames(
   source: ByteSource,
-  { position, end }: FrameSpan,
+  { position, end, first, last }: FrameSpan,
+  view: ByteSource,
+  format: FormatName,
 ): Generator<Uint8Array> {
+  if (!FORMATS[format].countsBySize) {
+    const records = Number(last - first) + 1;
+    yield* storedAs(format, view, { position, bytes: end - position, firstOffset: first, records });
+    return;
+  }
   for (let at = position; at < end; at += SPAN_BYTES) {
     const length = Math.min(SPAN_BYTES, end - at);
     yield loadBytes(source, at, length).slice(at, length);

@@ -1,5 +1,6 @@
 import { basename, resolve } from 'node:path';
 import type { Disk } from '../../disk/disk.js';
+import { storedPosition } from '../../format/frame-format.js';
 import { LOG_SUFFIX, fileStem } from '../../format/layout/names.js';
 import type { FileExtent, SegmentGap } from '../../policy/segment-gaps.js';
 import { extentOf, gapsOf, unreadExtent } from '../../policy/segment-gaps.js';
@@ -142,10 +143,15 @@ async function find(
   namesFile: boolean,
   reach: (position: number) => void,
 ): Promise<FoundInFile & { readonly fileBytes: number }> {
-  const addDamage = (damage: { position: number; bytes: number }): void => {
-    ledger.addDamage(namesFile ? { path: file.path, ...damage } : damage);
-  };
   return file.read(async (source) => {
+    const addDamage = (shown: { position: number; bytes: number }): void => {
+      const position = storedPosition(source, shown.position);
+      const damage = {
+        position,
+        bytes: storedPosition(source, shown.position + shown.bytes) - position,
+      };
+      ledger.addDamage(namesFile ? { path: file.path, ...damage } : damage);
+    };
     const steps = findSteps(source, at, file.baseOffset, { runs, addDamage });
     const found = await runBreathing(steps, reach);
     ledger.addBlankTail(found.blankTailBytes);

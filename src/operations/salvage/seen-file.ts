@@ -1,6 +1,7 @@
 import type { Disk, FileStat } from '../../disk/disk.js';
 import { FileSource } from '../../disk/file-source.js';
 import { StorageError } from '../../errors.js';
+import { FORMATS, formatOf } from '../../format/frame-format.js';
 import type { HealedBit } from '../../format/healing/heal-bits.js';
 import { HealedSource } from '../../format/healing/healed-source.js';
 import type { ByteSource } from '../../format/scan/byte-source.js';
@@ -10,6 +11,8 @@ import type { InputFile } from './salvage-input.js';
 export class SeenFile {
   readonly path: string;
   readonly baseOffset: bigint | null;
+  /** Known once it was read. */
+  format = FORMATS.record;
   readonly #disk: Disk;
   #seen: FileStat | null = null;
   #healed: readonly HealedBit[] = [];
@@ -20,7 +23,7 @@ export class SeenFile {
     this.baseOffset = baseOffset;
   }
 
-  /** Opens it, hands its bytes to `use`, and closes it. @throws StorageError `ECHANGED` if it was written to. */
+  /** Opens it, hands its records as record frames to `use`, and closes it. @throws StorageError `ECHANGED` if it was written to. */
   async read<T>(use: (source: ByteSource) => Promise<T>): Promise<T> {
     const source = FileSource.open(this.#disk, this.path);
     try {
@@ -31,8 +34,10 @@ export class SeenFile {
         mtimeNs === this.#seen.mtimeNs &&
         identity === this.#seen.identity;
       if (!isSame) throw changed(this.path);
+      this.format = formatOf(source);
+      const view = this.format.view(source, this.baseOffset);
       const result = await use(
-        this.#healed.length === 0 ? source : new HealedSource(source, this.#healed),
+        this.#healed.length === 0 ? view : new HealedSource(view, this.#healed),
       );
       if (source.changed()) throw changed(this.path);
       return result;

@@ -5,7 +5,7 @@ import type { Piece } from '../../policy/sequence/longest-ascent.js';
 import type { OffsetRange, RunPart } from '../../policy/sequence/split-run.js';
 import { splitRun } from '../../policy/sequence/split-run.js';
 import { breathe } from '../work/breathe.js';
-import type { FrameSpan, SpanWriter } from './frame-span.js';
+import type { SpanWriter } from './frame-span.js';
 import { framesWithin, spansOf } from './frame-span.js';
 import type { OutOfSequenceFrame, SalvageLedger } from './ledger.js';
 import type { SeenFile } from './seen-file.js';
@@ -55,7 +55,8 @@ export async function writeFrames(
         enter(source, run, part, files.length > 1 ? file.path : null, ledger);
         if (part.reason !== null && !choice.keepAll) continue;
         for (const { source: loaded, span } of spansOf(source, run, part)) {
-          if (!(await writeSpan(loaded, span, writer, sink))) return false;
+          if (!(await writeSpan(writer(loaded, span, opened, file.format.name), sink)))
+            return false;
           ledger.addWritten(span.first, span.last, span.end - span.position);
           reach(bytesBefore + span.end - run.position);
         }
@@ -110,13 +111,8 @@ function enter(
   ledger.addOutOfSequence(Number(last - first) + 1, named);
 }
 
-async function writeSpan(
-  source: ByteSource,
-  span: FrameSpan,
-  writer: SpanWriter,
-  sink: SalvageSink,
-): Promise<boolean> {
-  for (const piece of writer(source, span)) {
+async function writeSpan(pieces: Iterable<Uint8Array>, sink: SalvageSink): Promise<boolean> {
+  for (const piece of pieces) {
     if (sink.isGone) return false;
     await sink.write(piece);
     await breathe();

@@ -2,18 +2,20 @@ import type { Hash } from 'node:crypto';
 import { createHash } from 'node:crypto';
 import type { Disk } from '../../disk/disk.js';
 import { StorageError } from '../../errors.js';
+import type { FrameFormat } from '../../format/frame-format.js';
 import { DamagedRecords } from '../../format/frame/damaged-record.js';
 import type { FrameKernel } from '../../format/kernel/frame-kernel.js';
 import type { ByteSource } from '../../format/scan/byte-source.js';
 import { BufferedSource } from '../../format/scan/buffered-source.js';
-import { framesBehind } from '../../format/scan/frames-behind.js';
 import { readLogFile } from '../../format/scan/read-log-file.js';
 import { zerosReachEnd } from '../../format/scan/walk.js';
-import { endNamedBy } from '../../format/sidecar/named-end.js';
+import type { UnreadableFrame } from '../../format/scan/walk.js';
+import { FileContent } from '../../format/sidecar/file-manifest.js';
 import type { DamagedStretch, SealedScan } from '../../policy/scrub/judge.js';
 import type { SegmentGap } from '../../policy/segment-gaps.js';
 import { extentOf, gapsOf, unreadExtent } from '../../policy/segment-gaps.js';
-import { builderLike, findIndex, judgeIndex } from '../reading/check-index.js';
+import { builderLike, findIndex, judgeIndex, endInIndex } from '../reading/check-index.js';
+import { findManifest, isBadManifest } from '../reading/check-manifest.js';
 import type { SealedFile } from './sealed-files.js';
 import { isDamage } from '../../format/scan/tail.js';
 
@@ -36,20 +38,38 @@ export function* scanSealedFile(
   const { path, baseOffset } = file;
   const found = file.indexed ? findIndex(disk, path, source.size) : null;
   const builder = found && builderLike(found);
+  const manifest = findManifest(disk, { ...file, sealed: file.marked });
+  const content = manifest ? new FileContent() : undefined;
   const hash = new PrefixHash(baselineBytes);
+  const unreadable: UnreadableFrame[] = [];
   const reading = yield* readLogFile(source, kernel, {
     baseOffset,
     parse: true,
+    content,
+    onUnreadable: (frame) => void (unreadable.length < MOST_DAMAGES && unreadable.push(frame)),
     onValidBytes: (bytes) => hash.update(bytes),
     ...(builder && { sidecar: builder }),
   });
-  const { validBytes, classification } = reading;
+  const { format, validBytes, classification } = reading;
   const { nextOffset, outOfSequence, firstOutOfSequencePosition } = reading.state;
   const isDamaged = isDamage(classification);
-  const behind = isDamaged ? yield* findDamages(source, kernel, validBytes, nextOffset) : null;
-  const extent = { path, baseOffset, nextOffset, fileBytes: source.size, validBytes };
+  const behind = isDamaged
+    ? yield* findDamages(source, kernel, format, validBytes, nextOffset)
+    : null;
+  const isManifestBad =
+    !isDamaged && content !== undefined && isBadManifest(manifest, content.manifest(source.size));
+  const extent = {
+    path,
+    baseOffset,
+    nextOffset,
+    fileBytes: source.size,
+    validBytes,
+    format: format.name,
+  };
   return {
     sizeBytes: source.size,
+    countsBySize: format.countsBySize,
+    unreadable,
     validBytes,
     nextOffset,
     classification,
@@ -59,9 +79,10 @@ export function* scanSealedFile(
     baselineDigest: hash.prefixDigest,
     outOfSequence,
     firstOutOfSequencePosition,
-    namedEnd: found instanceof Uint8Array ? endNamedBy(found, nextOffset, validBytes) : null,
+    namedEnd: endInIndex(found, reading),
     badIndex:
-      found && builder && !isDamaged ? badIndexOf(found, builder, source, validBytes) : null,
+      (found && builder && !isDamaged ? badIndexOf(found, builder, source, validBytes) : null) ??
+      (isManifestBad ? { detail: 'manifest', position: null } : null),
     gap: gapBehind(file, { ...extent, beyond: behind }),
   };
 }
@@ -100,6 +121,7 @@ interface Behind {
 function* findDamages(
   source: ByteSource,
   kernel: FrameKernel,
+  format: FrameFormat,
   from: number,
   nextOffset: bigint,
 ): Generator<number, Behind> {
@@ -121,16 +143,16 @@ function* findDamages(
     }
   };
   let last: { readonly offset: bigint; readonly end: number } | null = null;
-  for (const frame of framesBehind(source, from, nextOffset, kernel)) {
+  for (const frame of format.findBehind(source, from, nextOffset, kernel)) {
     if (typeof frame === 'number') {
       yield frame;
       continue;
     }
     addUpTo(frame.position);
     end = frame.position + frame.bytes;
-    offset = frame.offset + 1n;
+    offset = frame.offset + BigInt(frame.records ?? 1);
     if (frame.offset >= nextOffset) newFrames++;
-    last = { offset: frame.offset, end };
+    last = { offset: offset - 1n, end };
   }
   if (end === from || !(yield* zerosReachEnd(source, kernel.window, end))) addUpTo(source.size);
   return {

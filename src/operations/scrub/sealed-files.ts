@@ -24,6 +24,7 @@ export interface SealedFile extends FileIdentity {
   readonly segment: string;
   readonly baseOffset: bigint;
   readonly indexed: boolean;
+  readonly manifested: boolean;
   /** Its own `.sealed` marker is there: a node cuts off blank room before it makes that. */
   readonly marked: boolean;
   readonly sizeBytes: number;
@@ -129,8 +130,8 @@ export class SealedFiles {
   }
 }
 
-function factsOf({ path, baseOffset, indexed, sealed }: LogFile) {
-  return { path, baseOffset, indexed, marked: sealed };
+function factsOf({ path, baseOffset, indexed, manifested, sealed }: LogFile) {
+  return { path, baseOffset, indexed, manifested, marked: sealed };
 }
 
 /** Stands for a directory as long as it is there: device numbers change with a reboot, inodes are used again. */

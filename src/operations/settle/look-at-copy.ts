@@ -3,6 +3,7 @@ import type { Disk } from '../../disk/disk.js';
 import { isMissing, isThere } from '../../disk/durable.js';
 import { readSmallFile } from '../../disk/file-source.js';
 import { RefusedError } from '../../errors.js';
+import { FORMATS } from '../../format/frame-format.js';
 import type { SettlingMarker } from '../../format/layout/markers.js';
 import { RESTORING_MARKER, SETTLING_MARKER } from '../../format/layout/names.js';
 import type { FileChange } from '../../policy/copy-change.js';
@@ -12,9 +13,12 @@ import type { Seal, SealDecision } from '../../policy/seal-decision.js';
 import { decideSeal } from '../../policy/seal-decision.js';
 import type { PresentFile } from '../copies/copy-directory.js';
 import { isSameListing, listForChange } from '../copies/copy-directory.js';
+import { listCopyFiles } from '../copies/copy-files.js';
+import { probeFile } from '../reading/probe.js';
 import type { ScannedWithSidecars } from '../reading/scan-log-file.js';
 import { scanLogFileSteps } from '../reading/scan-log-file.js';
 import { readRestoringNote, readSettlingNote } from '../changes/work-notes.js';
+import type { Rewrite } from './rewrite.js';
 
 /** A copy that the control plane's seal is to be held against. */
 export interface CopyToSeal {
@@ -37,6 +41,8 @@ export interface LookedAt {
   readonly storedBytes: number;
   readonly decision: SealDecision;
   readonly changes: readonly FileChange[];
+  /** What stands for the cut of a file among them. */
+  readonly rewrite: Rewrite | null;
   /** What an earlier run was doing when it was cut short; `null` if its note is none, or not to be understood. */
   readonly unfinished: SettlingMarker | null;
   /** There is such a note, whatever it says. */
@@ -87,8 +93,19 @@ export function* lookSteps(
   requireSame(copy, present, listForChange(disk, logRoot, directory));
   const changes = sealChanges(decision, seal, withBytes(disk, directory, present), sidecarsOf);
   const storedBytes = storedBytesOf(present);
-  const looked = { present, storedBytes, decision, changes, unfinished, noted };
-  if (isOutOfDate(copy, looked)) throw planAgain(copy, storedBytes);
+  const inside = decision.outcome === 'trimmed' ? files[decision.keep.length - 1] : undefined;
+  const rewrite = inside?.lastBatch
+    ? {
+        name: inside.name,
+        keepBytes: inside.bytesBelowEnd - inside.lastBatch.length,
+        lastBatch: inside.lastBatch,
+      }
+    : null;
+  const probedBytes = files.every(({ format }) => FORMATS[format].countsBySize)
+    ? storedBytes
+    : listCopyFiles(disk, directory).logFiles.reduce((sum, file) => sum + probeFile(disk, file), 0);
+  const looked = { rewrite, present, storedBytes, decision, changes, unfinished, noted };
+  if (isOutOfDate(copy, looked, probedBytes)) throw planAgain(copy, probedBytes);
   return looked;
 }
 
@@ -145,8 +162,12 @@ export function requireSame(
  * Whether the copy is not as it was when this was planned. One that needs nothing, or that an earlier run of
  * this very plan has left half done, is no reason to stop.
  */
-function isOutOfDate({ plannedBytes, seal }: CopyToSeal, looked: LookedAt): boolean {
-  if (plannedBytes === null || plannedBytes === BigInt(looked.storedBytes)) return false;
+function isOutOfDate(
+  { plannedBytes, seal }: CopyToSeal,
+  looked: LookedAt,
+  probedBytes: number,
+): boolean {
+  if (plannedBytes === null || plannedBytes === BigInt(probedBytes)) return false;
   const { unfinished, changes } = looked;
   const isGoingOn =
     unfinished?.endOffset === seal.endOffset && unfinished.startOffset === seal.startOffset;

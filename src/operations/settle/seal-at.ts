@@ -1,6 +1,7 @@
 import type { Disk } from '../../disk/disk.js';
+import { attempt } from '../../disk/durable.js';
 import { MalachiError } from '../../errors.js';
-import { applyChanges } from '../changes/apply-changes.js';
+import { applyChanges, removeTemporaries } from '../changes/apply-changes.js';
 import type { ChangeOptions, CopyWork, KeptEntry } from '../changes/change-copy.js';
 import { changeCopy } from '../changes/change-copy.js';
 import type { CopyToSeal, LookedAt } from './look-at-copy.js';
@@ -8,6 +9,7 @@ import { lookSteps } from './look-at-copy.js';
 import { entryCovers } from '../quarantine/quarantine-cover.js';
 import type { EndangeredCopy } from '../quarantine/quarantine-entry.js';
 import { quarantineCopy } from '../quarantine/quarantine-entry.js';
+import { prepareRewrite } from './rewrite.js';
 import type { SealResult } from './seal-result.js';
 import { failedResult, resultOf } from './seal-result.js';
 import { writeSettlingNote } from '../changes/work-notes.js';
@@ -60,21 +62,36 @@ export function sealLookedAt(
 function apply(
   disk: Disk,
   copy: CopyToSeal,
-  { present, changes, unfinished, noted }: LookedAt,
+  { present, changes: planned, rewrite, unfinished, noted }: LookedAt,
   options: SealOptions,
 ): string | null {
   const { directory, seal } = copy;
+  let changes = planned;
   if (changes.length === 0 && !noted) return null;
   const judged = { ...copy, present };
-  const endangered = { ...judged, operation: 'settle', node: copy.replica, changes };
+  const endangered = { ...judged, operation: 'settle', node: copy.replica };
   const work: CopyWork = {
-    keep: () => keep(disk, endangered, unfinished?.quarantine ?? null, options.quarantine),
+    keep: () => {
+      const ready = rewrite && prepareRewrite(disk, directory, rewrite);
+      changes = planned.map((change) => (change.name === ready?.name ? ready : change));
+      return keep(
+        disk,
+        { ...endangered, changes },
+        unfinished?.quarantine ?? null,
+        options.quarantine,
+      );
+    },
     note: (quarantine) => {
       if (changes.length > 0) writeSettlingNote(disk, directory, { ...seal, quarantine });
     },
     change: () => applyChanges(disk, directory, changes),
   };
-  return changeCopy(disk, judged, work, options);
+  try {
+    return changeCopy(disk, judged, work, options);
+  } catch (error) {
+    if (rewrite && error instanceof MalachiError) attempt(() => removeTemporaries(disk, directory));
+    throw error;
+  }
 }
 
 function keep(

@@ -51,7 +51,7 @@ export function resultOf(
     outcome: decision.outcome,
     heldRecords: decision.heldRecords,
     droppedRecords: decision.droppedRecords,
-    droppedBytes: looked.storedBytes - keptBytes,
+    droppedBytes: Math.max(0, looked.storedBytes - keptBytes),
     byteSize: decision.keptBytes,
     changedFiles: looked.changes.length,
     fenced: decision.fence || present.some(({ kind }) => kind === 'fence'),
@@ -105,7 +105,13 @@ function orNull<T>(tell: () => T): T | null {
   }
 }
 
-function cutRange({ decision }: LookedAt): CutRange | null {
+function cutRange({ decision, rewrite }: LookedAt): CutRange | null {
+  if (rewrite)
+    return {
+      firstFile: rewrite.name,
+      position: rewrite.keepBytes,
+      lastFile: (decision.remove.at(-1) ?? rewrite).name,
+    };
   const shortened = decision.keep.filter(({ file, sizeBytes }) => sizeBytes < file.sizeBytes);
   const first = shortened[0]?.file ?? decision.remove[0];
   const last = decision.remove.at(-1) ?? shortened.at(-1)?.file;

@@ -15,3 +15,17 @@ export async function readAnswer<Item, Rest>(
     await use(value);
   }
 }
+
+/** The same answer with other items. Who stops reading it stops the work behind it. */
+export async function* mapAnswer<Item, Other, End>(
+  answer: AnswerStream<Item, End>,
+  map: (item: Item) => Other,
+): AnswerStream<Other, End> {
+  try {
+    let step = await answer.next();
+    for (; step.done !== true; step = await answer.next()) yield map(step.value);
+    return step.value;
+  } finally {
+    await answer.return(undefined as never);
+  }
+}

@@ -1,4 +1,5 @@
 import type { CopyFacts } from '../compare-verdict.js';
+import { hasFalseFrames } from '../compare-verdict.js';
 import type { SegmentStanding, Standing } from '../seal-standing.js';
 import { UNKNOWN_COPY } from '../seal-standing.js';
 import { isDamage } from '../../format/scan/tail.js';
@@ -60,7 +61,7 @@ export function stateOf(facts: StateFacts, node: string): ReplicaState {
 }
 
 function isOutOfSequence({ files }: CopyFacts): boolean {
-  return files.some((file) => file.firstOutOfSequencePosition !== undefined);
+  return files.some(hasFalseFrames);
 }
 
 /** Whether a copy refuses the writes that the control plane sends it, whatever else is wrong with it. */

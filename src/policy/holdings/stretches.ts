@@ -38,3 +38,7 @@ export function overlapping(stretches: readonly Stretch[], { first, last }: Stre
     };
   });
 }
+
+export function countOffsets(stretches: readonly Stretch[]): bigint {
+  return stretches.reduce((sum, { first, last }) => sum + last - first + 1n, 0n);
+}

@@ -1,5 +1,7 @@
+import type { FormatName } from '../../format/frame-format.js';
 import type { TailClass } from '../../format/scan/tail.js';
 import type { FoundFrame } from '../../format/scan/resync.js';
+import type { Stretch } from '../holdings/stretches.js';
 import type { SeenFile } from './mend-plan.js';
 
 /** Where in a run a record starts. */
@@ -33,10 +35,17 @@ export interface Source {
   readonly node: string | null;
 }
 
-/** A log file as it was read. Sizes in bytes. */
+/** A log file as it was read. Sizes and positions are those of its records as record frames, in bytes. */
 export interface CatalogueFile extends SeenFile {
   /** Number of its source. */
   readonly source: number;
+  /** `null` where nothing in it tells. */
+  readonly format: FormatName | null;
+  readonly sizeBytes: number;
+  /** Empty records in the places of lost ones. */
+  readonly filled: readonly Stretch[];
+  /** Of a sealed file whose index tells of records that it does not have: the offset behind the last of them. */
+  readonly namedEnd: bigint | null;
   /** By its name; `null` where that tells none. */
   readonly baseOffset: bigint | null;
   /** Where the chain of good frames ended, and how many they are. */
@@ -62,6 +71,16 @@ export interface Catalogue {
   readonly sources: readonly Source[];
   readonly files: readonly CatalogueFile[];
   readonly runs: readonly Run[];
+}
+
+/** The one format of a segment: what the copy's own files tell, else those of other nodes, which come before donors. */
+export function segmentFormat({ files }: Catalogue, source: number | null): FormatName {
+  const telling = files.filter(({ records }) => records > 0);
+  const file =
+    telling.find((one) => one.source === source) ??
+    telling[0] ??
+    files.find(({ format }) => format !== null);
+  return file?.format ?? 'record';
 }
 
 export function endOf(run: Pick<Run, 'firstOffset' | 'records'>): bigint {

@@ -22,9 +22,9 @@ export function reachOf(catalogue: Catalogue, sources: readonly number[]): bigin
   const reaches = (offset: bigint): void => {
     if (offset > reach) reach = offset;
   };
-  for (const { source, baseOffset, records } of files) {
+  for (const { source, baseOffset, records, namedEnd } of files) {
     if (!sources.includes(source) || baseOffset === null) continue;
-    reaches(baseOffset);
+    reaches(namedEnd ?? baseOffset);
     if (isOnlyCopy(catalogue, source)) reaches(baseOffset + BigInt(records));
   }
   for (const run of runs) {

@@ -1,11 +1,14 @@
 import { basename } from 'node:path';
+import { FORMATS } from '../../format/frame-format.js';
 import { SETTLED_MARKER } from '../../format/layout/names.js';
-import type { Catalogue } from './catalogue.js';
+import { isDamage } from '../../format/scan/tail.js';
+import type { Catalogue, CatalogueFile } from './catalogue.js';
 import type { ChosenSpan, KnownSpan } from './choice.js';
 import { firstBase, reachOf } from './copy-range.js';
 import type { CopyRange, Layout, Taken } from './layout.js';
 import { layOut } from './layout.js';
 import type { CopyMend, SeenFile } from './mend-plan.js';
+import type { Holder } from './span.js';
 
 /** The markers in a copy's directory. */
 export interface CopyMarkers {
@@ -39,9 +42,10 @@ export interface RecordedSeal {
 
 /**
  * A copy that is written anew, by the least certain of its records: `mended` where all of them were whole somewhere,
- * `healed` where a flipped bit was flipped back, `spliced` where one was put together from damaged versions.
+ * `healed` where a flipped bit was flipped back, `spliced` where one was put together from damaged versions,
+ * `filled` where it gets an empty record in the place of a lost one.
  */
-export type MendedOutcome = 'mended' | 'healed' | 'spliced';
+export type MendedOutcome = 'mended' | 'healed' | 'spliced' | 'filled';
 
 /** Outcomes that the bytes alone decide. */
 export type JudgedOutcome =
@@ -114,7 +118,7 @@ export function judgeCopy(
   const held = { records: end - start, bytes, taken: [], reason: null, mend: null };
   if (!isWhole(catalogue, copy, range, layout)) {
     const mend = mendOf(catalogue, copy, range, seal, layout);
-    return { ...held, outcome: mendedOutcome(known), taken: layout.taken, mend };
+    return { ...held, outcome: mendedOutcome(known, catalogue, copy), taken: layout.taken, mend };
   }
   if (range.isShort) return { ...held, outcome: 'short' };
   if (copy.settledByNode || !hasRecordsPast(catalogue, range)) return { ...held, outcome: 'whole' };
@@ -122,7 +126,14 @@ export function judgeCopy(
   return { ...held, outcome: 'unsettled', reason };
 }
 
-function mendedOutcome(spans: readonly KnownSpan[]): MendedOutcome {
+function mendedOutcome(
+  spans: readonly KnownSpan[],
+  { files }: Catalogue,
+  { source }: CopyToRepair,
+): MendedOutcome {
+  const isOwn = ({ run }: Holder): boolean => files[run.file]?.source === source;
+  if (spans.some(({ version }) => version.isFilled === true && !version.holders.some(isOwn)))
+    return 'filled';
   const kinds = new Set(spans.map(({ version }) => version.made?.kind));
   return kinds.has('spliced') ? 'spliced' : kinds.has('healed') ? 'healed' : 'mended';
 }
@@ -158,11 +169,15 @@ function heldOf(
 function isWhole(
   { files }: Catalogue,
   { exists, settled }: CopyToRepair,
-  { source, start, goesOn }: CopyRange,
+  { source, start, goesOn, isSeal }: CopyRange,
   layout: Layout,
 ): boolean {
   // The marker would vouch for what is written later.
   if (goesOn && settled) return false;
+  // A node takes a file of batches with any damage for empty, also where that stands behind the recorded end.
+  const isUncounted = ({ format, verdict }: CatalogueFile): boolean =>
+    format !== null && !FORMATS[format].countsBySize && isDamage(verdict);
+  if (isSeal && files.some((file) => file.source === source && isUncounted(file))) return false;
   const isEarlier = files.some(
     (file) => file.source === source && file.baseOffset !== null && file.baseOffset < start,
   );
@@ -209,6 +224,6 @@ function mendOf(
   };
 }
 
-function seenOf({ path, sizeBytes, mtimeNs, identity }: SeenFile): SeenFile {
-  return { path, sizeBytes, mtimeNs, identity };
+function seenOf({ path, storedBytes, mtimeNs, identity }: SeenFile): SeenFile {
+  return { path, storedBytes, mtimeNs, identity };
 }

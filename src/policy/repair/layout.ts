@@ -1,6 +1,8 @@
+import { FORMATS } from '../../format/frame-format.js';
 import { LOG_SUFFIX, fileStem } from '../../format/layout/names.js';
 import { isDamage } from '../../format/scan/tail.js';
 import type { Catalogue } from './catalogue.js';
+import { segmentFormat } from './catalogue.js';
 import type { KnownSpan } from './choice.js';
 import type { MendFile, MendPiece } from './mend-plan.js';
 import type { Holder } from './span.js';
@@ -57,6 +59,7 @@ export function layOut(catalogue: Catalogue, copy: CopyRange, spans: readonly Kn
   const parts = chooseHolders(catalogue, copy, spans);
   const bases = boundaries(catalogue, copy, parts);
   const ownFiles = new Map(filesOf(catalogue, copy.source).map((file) => [file.baseOffset, file]));
+  const format = segmentFormat(catalogue, copy.source);
   const files: PlannedFile[] = [];
   const taken: Taken[] = [];
   let at = 0;
@@ -67,7 +70,12 @@ export function layOut(catalogue: Catalogue, copy: CopyRange, spans: readonly Kn
     const own = parts.slice(from, at);
     const isLast = n === bases.length - 1;
     const file = planFile(catalogue, copy, base, own, isLast, ownFiles.get(base));
-    files.push(file);
+    // A copy can end inside a batch of the one that it is levelled with: that batch takes the place of the cut one.
+    const whole =
+      copy.goesOn && !FORMATS[format].countsBySize && !file.kept
+        ? fromOneRun(catalogue, own)
+        : null;
+    files.push({ ...file, format, pieces: whole ?? file.pieces });
     if (!file.kept) for (const part of own) addTaken(taken, catalogue, copy, part);
   }
   return { files, taken };
@@ -178,7 +186,7 @@ function planFile(
   parts: readonly Part[],
   isLast: boolean,
   own: NamedFile | undefined,
-): PlannedFile {
+): Omit<PlannedFile, 'format'> {
   const pieces: MendPiece[] = [];
   let bytes = 0;
   let records = 0;
@@ -207,6 +215,18 @@ function planFile(
   return { ...planned, sealed, badIndex, holds, kept };
 }
 
+/** The records of some parts as one piece, if one run has them all. */
+function fromOneRun(catalogue: Catalogue, parts: readonly Part[]): MendPiece[] | null {
+  const run = parts.at(-1)?.holder?.run;
+  const pieces: MendPiece[] = [];
+  for (const { span } of parts) {
+    const holder = span.version.holders.find((one) => one.run === run);
+    if (!holder) return null;
+    addPiece(pieces, catalogue, span, holder);
+  }
+  return pieces;
+}
+
 /** Whether a file whose first frames are those that it is to hold needs no change. */
 function holdsAll(
   { verdict, validBytes, sizeBytes, sealed, unfinished }: NamedFile,
@@ -228,7 +248,8 @@ function addPiece(
   { first, end, version: { bytes, made } }: KnownSpan,
   holder: Holder | null,
 ): void {
-  if (made) pieces.push({ kind: 'bytes', bytes: made.frame, firstOffset: first, records: 1 });
+  if (made?.kind === 'filled') pieces.push(made);
+  else if (made) pieces.push({ kind: 'bytes', bytes: made.frame, firstOffset: first, records: 1 });
   if (!holder) return;
   const { run, position } = holder;
   const path = files[run.file]?.path ?? '';

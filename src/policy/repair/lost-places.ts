@@ -10,7 +10,7 @@ export interface LostPlace extends DamagedPlace {
 }
 
 /** So many spans of known records may lie between a lost one and what tells its place. */
-const SPANS_PASSED = 256;
+export const SPANS_PASSED = 256;
 /** Among so many runs behind a damage is the one that ends it: others may stand in values. */
 const RUNS_PASSED = 4;
 

@@ -7,6 +7,8 @@ export interface Remaking {
   readonly healBits: boolean;
   /** Put a record together from copies that are damaged at different bytes. */
   readonly splice: boolean;
+  /** At last, put empty records in their places. */
+  readonly fillLost?: boolean;
 }
 
 /** Nothing is guessed. */

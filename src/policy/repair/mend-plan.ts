@@ -1,3 +1,6 @@
+import type { FormatName } from '../../format/frame-format.js';
+import type { Filling } from '../../format/healing/filled-record.js';
+
 /**
  * What one copy is to become, in words that the writing of it needs nothing else for: which log
  * files it will have, where the bytes of each come from, what goes, and what was read meanwhile.
@@ -21,12 +24,15 @@ export type MendPiece =
       readonly bytes: Uint8Array;
       readonly firstOffset: bigint;
       readonly records: number;
-    };
+    }
+  | ({ readonly kind: 'filled' } & Filling);
 
 /** One log file of the mended copy: its pieces follow each other, from the base offset on. */
 export interface MendFile {
   readonly name: string;
   readonly baseOffset: bigint;
+  readonly format: FormatName;
+  /** What its records take as record frames. */
   readonly bytes: number;
   readonly records: number;
   readonly pieces: readonly MendPiece[];
@@ -41,7 +47,7 @@ export interface MendFile {
 /** A file as it was when it was read, so that a change since is noticed. */
 export interface SeenFile {
   readonly path: string;
-  readonly sizeBytes: number;
+  readonly storedBytes: number;
   readonly mtimeNs: bigint;
   readonly identity: string;
 }
@@ -67,4 +73,9 @@ export interface CopyMend {
   readonly removes: readonly string[];
   /** Every file that a piece comes from, and every log file of the copy itself. */
   readonly seen: readonly SeenFile[];
+}
+
+/** Whether its log root has to say that batches may stand in it. */
+export function hasBatches({ files }: CopyMend): boolean {
+  return files.some(({ format }) => format === 'batch');
 }

@@ -1,72 +1,123 @@
+import { FORMATS, storedPosition } from '../../format/frame-format.js';
+import type { FrameFormat } from '../../format/frame-format.js';
 import { FRAME_HEADER_BYTES, MIN_FRAME_BYTES } from '../../format/frame/frame.js';
+import { FilledRecords } from '../../format/healing/filled-records.js';
 import type { FrameKernel } from '../../format/kernel/frame-kernel.js';
 import type { ByteSource } from '../../format/scan/byte-source.js';
 import { readBytes } from '../../format/scan/byte-source.js';
 import { framesBehind } from '../../format/scan/frames-behind.js';
+import type { LogFileReading, ReadLogFileOptions } from '../../format/scan/read-log-file.js';
 import { findFrames } from '../../format/scan/resync.js';
-import type { TailClass } from '../../format/scan/tail.js';
 import { readLogFile } from '../../format/scan/read-log-file.js';
-import type { FileContent } from '../../format/sidecar/file-manifest.js';
-import type { SidecarBuilder } from '../../format/sidecar/sidecar.js';
+import type { UnreadableFrame } from '../../format/scan/walk.js';
+import { reaching } from '../../format/scan/walk.js';
+import type { Stretch } from '../holdings/stretches.js';
 import type { Mark, Run } from './catalogue.js';
 import { RunCollector } from './catalogue.js';
 import { isDamage } from '../../format/scan/tail.js';
 
-/** What is whole in one file, and what a node would say of it. */
+/** What a node says of one file, and what is whole in it. */
 export interface ScannedRuns {
+  /** As verification reads it, which parses and inflates nothing. */
+  readonly stored: LogFileReading;
+  /** Its records as record frames, which is the file itself unless it holds batches; and as a reader of those reads it. */
+  readonly view: ByteSource;
+  readonly shown: LogFileReading;
+  /** At positions of the view. */
   readonly runs: readonly Run[];
-  readonly records: number;
-  readonly validBytes: number;
-  readonly verdict: TailClass;
+  /** Where in the file the first frame stands that verification takes and no reader does; `null` if there is none. */
+  readonly unreadablePosition: number | null;
+  /** Empty records in the places of lost ones. */
+  readonly filled: readonly Stretch[];
+}
+
+export interface FileToScan extends Pick<
+  ReadLogFileOptions,
+  'endOffset' | 'sidecar' | 'content' | 'onValidBytes'
+> {
+  /** The number that it is to have in runs. */
+  readonly number: number;
+  /** `null` if its name tells none: then all its records count by the offsets that they carry. */
+  readonly baseOffset: bigint | null;
+  readonly format: FrameFormat;
+  /** Sees the records of its good frames as record frames, in order and in pieces. */
+  readonly onRecords?: (frames: Uint8Array) => void;
 }
 
 /**
- * Finds every whole frame of a file: those of the chain that a walk reads, and behind it those that are found, which
- * count by the offset that they carry. So do frames of the chain that carry another offset than their place has: a
+ * Finds every whole record of a file: those of the chain that a walk reads, and behind it those that are found, which
+ * count by the offset that they carry. So do records of the chain that carry another offset than their place has: a
  * record is missing before them, or they are another segment's. Yields the position reached.
- *
- * @param file the number that the file is to have in the catalogue.
- * @param baseOffset offset of its first record; `null` if its name tells none: then all its records count by
- *   the offsets that they carry.
  */
 export function* scanRuns(
   source: ByteSource,
   kernel: FrameKernel,
-  file: number,
-  baseOffset: bigint | null,
-  sidecar?: SidecarBuilder,
-  content?: FileContent,
+  { number: file, baseOffset, onRecords, ...options }: FileToScan,
 ): Generator<number, ScannedRuns> {
+  const view = options.format.view(source, baseOffset);
+  const isOwnView = view === source;
+  const firstOffset = baseOffset ?? carriedOffset(view);
   const marks: Mark[] = [];
-  const firstOffset = baseOffset ?? carriedOffset(source);
-  const reading = yield* readLogFile(source, kernel, {
+  const onReached = (record: number, position: number): void =>
+    void marks.push({ record, position });
+  const filled = new FilledRecords();
+  const unparsed: UnreadableFrame[] = [];
+  const onValidBytes = (bytes: Uint8Array): void => {
+    options.onValidBytes?.(bytes);
+    onRecords?.(bytes);
+  };
+  const stored = yield* readLogFile(source, kernel, {
+    ...options,
     baseOffset: firstOffset,
-    parse: true,
-    onReached: (record, position) => marks.push({ record, position }),
-    content,
-    ...(sidecar && { sidecar }),
+    parse: false,
+    ...(isOwnView && {
+      onReached,
+      onValidBytes,
+      filled,
+      onUnreadable: (frame) => void unparsed.push(frame),
+    }),
   });
-  const { state, validBytes, classification: verdict } = reading;
-  const collector = new RunCollector(file);
-  const runs: Run[] = [];
-  const { records } = state;
-  if (state.outOfSequence > 0) {
-    yield* collectMisplaced(source, kernel, baseOffset, validBytes, collector);
-  } else if (records > 0) {
-    runs.push({ file, chain: true, firstOffset, records, position: 0, bytes: validBytes, marks });
+  let shown = stored;
+  if (!isOwnView || unparsed.length > 0) {
+    marks.length = 0;
+    const listeners = isOwnView ? {} : { filled, ...(onRecords && { onValidBytes: onRecords }) };
+    const steps = readLogFile(view, kernel, {
+      baseOffset: firstOffset,
+      parse: true,
+      format: FORMATS.record,
+      onReached,
+      ...listeners,
+    });
+    shown = yield* reaching(steps, () => stored.validBytes);
   }
-  if (isDamage(verdict)) {
+  const { state, validBytes: bytes } = shown;
+  const { records } = state;
+  const collector = new RunCollector(file);
+  const inFile = (position: number): number => storedPosition(view, position);
+  if (state.outOfSequence > 0)
+    yield* reaching(collectMisplaced(view, kernel, baseOffset, bytes, collector), inFile);
+  else if (records > 0)
+    collector.runs.push({ file, chain: true, firstOffset, records, position: 0, bytes, marks });
+  if (isDamage(shown.classification)) {
     const due = baseOffset === null ? (state.lastOffset ?? -1n) + 1n : state.nextOffset;
-    for (const found of framesBehind(source, validBytes, due, kernel)) {
-      if (typeof found === 'number') yield found;
-      else collector.add(found, false);
+    for (const frame of framesBehind(view, bytes, due, kernel)) {
+      if (typeof frame === 'number') yield inFile(frame);
+      else collector.add(frame, false);
     }
   }
-  return { runs: [...runs, ...collector.runs], records, validBytes, verdict };
+  const unreadablePosition = records < stored.state.records ? inFile(bytes) : null;
+  return {
+    stored,
+    view,
+    shown,
+    runs: collector.runs,
+    unreadablePosition,
+    filled: filled.stretches,
+  };
 }
 
 /** Takes the frames that a walk reads by the offsets that they carry, of which some have another place. */
-export function* collectMisplaced(
+function* collectMisplaced(
   source: ByteSource,
   kernel: FrameKernel,
   baseOffset: bigint | null,

@@ -1,3 +1,4 @@
+import type { Filling } from '../../format/healing/filled-record.js';
 import type { Run } from './catalogue.js';
 import type { MadeRecord } from './made-record.js';
 
@@ -11,8 +12,10 @@ export interface Holder {
 export interface Version {
   readonly bytes: number;
   readonly holders: readonly Holder[];
-  /** Of a record that nobody holds whole: the span's only one. */
-  readonly made?: MadeRecord;
+  /** Of what nobody holds whole: the span's only record, or empty ones in the places of all. */
+  readonly made?: MadeRecord | ({ readonly kind: 'filled' } & Filling);
+  /** Its records are empty ones in the places of lost ones, from now on or since an earlier repair. */
+  readonly isFilled?: boolean;
 }
 
 /** Offsets that the same runs hold in the same versions; without any version their records are whole nowhere. */

@@ -1,4 +1,5 @@
 import type { TailClass } from '../../format/scan/tail.js';
+import type { UnreadableFrame } from '../../format/scan/walk.js';
 import type { SegmentGap } from '../segment-gaps.js';
 import type { ScrubFinding } from './finding.js';
 import type { DueEnd } from './shortfall.js';
@@ -16,6 +17,9 @@ export interface DamagedStretch {
 /** What one read of a sealed file found. Sizes in bytes. */
 export interface SealedScan {
   readonly sizeBytes: number;
+  /** Its size can be held against a seal. */
+  readonly countsBySize: boolean;
+  readonly unreadable: readonly UnreadableFrame[];
   readonly validBytes: number;
   readonly nextOffset: bigint;
   readonly classification: TailClass;
@@ -61,6 +65,14 @@ export function judgeScan(
   const findings: ScrubFinding[] = isDamage(classification)
     ? damageFindings(scan, classification)
     : wholeFindings(scan, baseline, due?.endOffset ?? null);
+  for (const { position, firstOffset: offset, records } of scan.unreadable) {
+    findings.push({
+      kind: 'rot',
+      position,
+      offset,
+      detail: `the checksum of a batch holds, and its ${records} records cannot be read`,
+    });
+  }
   // Of a file that was cut, it says the same once more.
   const isChanged = findings.some(({ kind }) => kind === 'changed');
   const missing = isChanged ? null : due ? shortfallOf(scan, due) : lostEndOf(scan, marked);

@@ -23,6 +23,7 @@ export type DueEnd =
 /** What a read found of a file. Sizes in bytes. */
 interface FileEnd {
   readonly classification: TailClass;
+  readonly countsBySize: boolean;
   readonly sizeBytes: number;
   readonly validBytes: number;
   readonly nextOffset: bigint;
@@ -37,8 +38,8 @@ export function shortfallOf(file: FileEnd, due: DueEnd): ScrubFinding | null {
   const { classification, sizeBytes, validBytes, nextOffset } = file;
   const isWhole = !isDamage(classification);
   const endsEarly = isWhole && nextOffset < due.endOffset;
-  let reason = `the next segment begins at ${due.endOffset}`;
-  if (due.kind === 'seal') {
+  let reason = `${due.kind === 'seal' ? 'it is sealed' : 'the next segment begins'} at ${due.endOffset}`;
+  if (due.kind === 'seal' && file.countsBySize) {
     const { seal, bytesBefore } = due;
     const stored = BigInt(bytesBefore + (isWhole ? validBytes : sizeBytes));
     const { standing } = standingOfSize(stored, seal, null);

@@ -7,9 +7,11 @@ import type { CompareVerdict, CopyFacts } from '../../policy/compare-verdict.js'
 import { COMPARE_VERDICTS, passes } from '../../policy/compare-verdict.js';
 import type { CommandCall } from '../../policy/command-call.js';
 import { metadataCall } from '../../policy/command-call.js';
+import { givenUpIn, givenUpLines } from '../../policy/findings/given-up.js';
 import type { Page } from '../answer-writer.js';
 import { lookingLine, mendingLine, renderCall, settlingLine, withDonors } from '../command-line.js';
 import { renderNeeds, unreachedText, wantsSettling } from '../pages/seal-lines.js';
+import { safeText } from '../safe-text.js';
 import { renderPieces } from './piece-lines.js';
 import { closingLines, compareRemarks } from './closing.js';
 import type { Style } from '../style.js';
@@ -109,7 +111,11 @@ export function renderComparison(
     text += `${renderTable(COPY_COLUMNS, segments.flatMap(copyRows), style)}\n`;
   }
   text += renderNeeds(segments, style);
-  const lines = [...advice(answer), ...compareRemarks(answer)];
+  const lines = [
+    ...advice(answer),
+    ...compareRemarks(answer),
+    ...givenUpLines(segments.flatMap(givenUpIn)).map(safeText),
+  ];
   const width = proseColumns(style);
   for (const line of lines) text += `${wrap(line, width - 2).join('\n  ')}\n`;
   for (const line of nextLines(answer, call)) text += `${line}\n`;

@@ -1,8 +1,10 @@
+import { FILE_FINDINGS } from '../../policy/findings/file-findings.js';
+import type { Explanation } from '../../policy/findings/finding.js';
 import { asking } from './asking.js';
 import { comparing } from './comparing.js';
 import { copies, skips } from './copies.js';
 import { diagnosing } from './diagnosing.js';
-import type { Explanation, ExplanationGroup } from './explanation.js';
+import type { ExplanationGroup } from './explanation.js';
 import { heldKeys } from './keys/held-keys.js';
 import { plainWords } from './keys/plain-words.js';
 import { runKeys } from './keys/run-keys.js';
@@ -14,6 +16,7 @@ import { errorCodes, toolkit } from './toolkit.js';
 /** Every term, in the order in which an operator meets them. */
 export const explanations: readonly ExplanationGroup[] = [
   ...[
+    { title: 'What is found in a file', terms: Object.values(FILE_FINDINGS) },
     tails,
     halts,
     diagnosing,

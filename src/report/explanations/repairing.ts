@@ -49,6 +49,16 @@ export const repairing: ExplanationGroup = {
       next: '"malachi dump" the record at its offset, and look whether it makes sense.',
     },
     {
+      term: 'filled',
+      aliases: ['fill-lost', 'given up', 'filled_records'],
+      summary: 'a lost record was given up, and an empty one stands in its place',
+      what:
+        'With --fill-lost the place of a record that is whole nowhere takes one without key and value, which the header ' +
+        'malachi-repair pads to the lost size. All records behind it stay readable, and the copy is healthy.',
+      node: 'It serves the empty record as any other: code that parses every value may fail on it.',
+      next: 'Tell the readers the offsets. "malachi repair --donor" puts the real record back; "malachi restore" undoes it.',
+    },
+    {
       term: 'incomplete copy',
       aliases: ['missing records'],
       summary: 'a record is whole in no copy and no donor',
@@ -57,7 +67,7 @@ export const repairing: ExplanationGroup = {
         'stays a finding however often repair is run.',
       next:
         'Look for the records elsewhere (a backup, a quarantine entry, a replica that was not given) and give ' +
-        'them with --donor.',
+        'them with --donor. If none has them: see filled.',
     },
     {
       term: 'conflict',

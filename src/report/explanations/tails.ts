@@ -24,37 +24,6 @@ export const tails: ExplanationGroup = {
         'until it is settled: see surplus.',
     },
     {
-      term: 'torn',
-      aliases: ['torn tail'],
-      summary: 'a write that did not finish, at the end of the file',
-      what:
-        'The node died while it wrote. The file ends inside a record, or, in preallocated space, a record ' +
-        'gives out into zeros. Nobody was told that such a record is safe. But a rotted record, which was, can look the same: ' +
-        'where its length field grew, where it is the last one and ends in zeros, or where it is so large ' +
-        'that the node sees a part of it. Whole records may then stand behind it: see beyond.',
-      node: 'A restart discards the tail of a file that is not sealed, and all that stands behind it.',
-      next:
-        'Where inspect finds nothing beyond and gives no warning, nothing is lost by a restart, and "malachi recover --apply" ' +
-        'does the same with a quarantine. Where it says that the tail may be a rotted record: repair it, with --heal-bits ' +
-        'if no other copy has it. Where it finds records beyond: do not start the node on this file. "malachi repair --node ' +
-        'NAME=LOG_ROOT --node NAME=LOG_ROOT --metadata FILE" mends it from what is whole in any copy. Where there ' +
-        'is no other copy, "malachi salvage" gets the whole ones: see salvage for what to do with them.',
-    },
-    {
-      term: 'rot',
-      summary: 'a record that is there and is wrong, with good ones perhaps behind it',
-      what:
-        'Bytes changed after they were written: a checksum does not hold, or no record starts where one ' +
-        'should. The records before it are good, and those behind it often are.',
-      node:
-        'A restart keeps every byte, reads up to the damage, and refuses appends (damaged_tail). The records ' +
-        'behind the damage are not read.',
-      next:
-        '"malachi repair --node NAME=LOG_ROOT --node NAME=LOG_ROOT --metadata FILE" mends the copy from what is ' +
-        'whole in any of them, also where each is damaged at another place. Where there is no other copy, ' +
-        '"malachi salvage" gets what is whole: see salvage for what to do with it.',
-    },
-    {
       term: 'beyond',
       aliases: ['recoverable'],
       summary: 'whole records behind the first unreadable byte',
@@ -133,47 +102,38 @@ export const halts: ExplanationGroup = {
         'not rot.',
     },
     {
-      term: 'bad_index',
-      aliases: ['bad index', 'index', 'sidecar'],
-      summary: 'a sidecar index that points to a wrong place',
-      what:
-        'The .idx beside a sealed file lists where records stand. An entry points at no record with its offset, ' +
-        'the entries do not ascend, or the size is no multiple of 16. The records are good: the index is a hint ' +
-        'and has no checksum. reindex also tells missing ones and other ones (right, with another interval).',
-      node: 'It reads on from the start of the file where the index is wrong, which is slow, and reports it.',
-      next: '"malachi reindex PATH --apply" writes it anew.',
+      term: 'bad_offset',
+      summary: 'a whole frame carries another offset than the one that is due',
+      what: 'Nodes since 0.26 take that for damage. No checksum covers the offset of a batch, so it may have rotted.',
     },
     {
-      term: 'bad_manifest',
-      aliases: ['bad manifest', 'manifest'],
-      summary: 'a manifest that says something else than its file',
-      what:
-        'Nodes since 0.26 keep a .manifest beside each sealed .log: how many records it has, their bytes and a checksum. This one ' +
-        'is cut, or tells of other records. The records are good. Without a .sealed beside it a manifest is a mere ' +
-        'cache, and never wrong.',
-      node: 'It believes a manifest of the right size without reading the file, and so may take a copy for another than it is.',
-      next: '"malachi reindex PATH --apply" writes it anew.',
+      term: 'bad_length',
+      aliases: ['batch_too_large'],
+      summary: 'the lengths in the front of a batch cannot be right',
+      what: 'They deny each other, claim more than any batch has, or it counts no record.',
     },
     {
-      term: 'stale index',
-      aliases: ['stale_index', 'partial', 'partial index'],
-      summary: 'a sidecar index whose entries are right, and that lacks others',
-      what:
-        'A node lists the first record, then each one that starts an interval or more behind the last one listed. ' +
-        'No interval makes this index: it lacks the first record (reindex calls it partial), or others between or ' +
-        'behind its entries.',
-      node: 'It finds every record, and may read much more than it has to.',
-      next: '"malachi reindex PATH --apply" writes it anew.',
+      term: 'unknown_version',
+      aliases: ['bad_attributes', 'unknown_codec'],
+      summary: 'a whole batch of a kind that nodes up to 0.28 do not read',
+      what: 'Its version, attributes or codec are unknown. If a later release wrote it, this toolkit is too old for the file.',
     },
     {
-      term: 'out of sequence',
-      aliases: ['out_of_sequence'],
-      summary: 'records whose offsets are not one after the other',
+      term: 'batch',
+      aliases: ['batches', 'logical_bytes'],
+      summary: 'one frame for many records, compressed or not',
       what:
-        "A record's offset is its place: the file's first offset plus the number of records before it. These " +
-        'carry another one. The checksums hold, so they were written that way.',
-      node: 'It counts records by their place and does not compare.',
-      next: 'Compare the copy with the others: "malachi compare". Let a good copy replace it.',
+        'Nodes since 0.26 can store a segment so. Healthy copies may have other batches and sizes: what counts is their records, ' +
+        'and the logical bytes that these would take with a frame each.',
+    },
+    {
+      term: 'other_rules',
+      aliases: ['rules', 'release', 'older', 'newer'],
+      summary: 'what nodes before, or since, 0.26 make of the same file',
+      what:
+        'Newer nodes refuse a record at another offset than its place has, count one that does not parse, and read a tail of ' +
+        'less than a header otherwise. A log root of format 2, or with a manifest, has such a node.',
+      next: 'Say which release runs with --release, or in the cluster file.',
     },
     {
       term: 'gap',

@@ -1,4 +1,4 @@
-import type { Explanation } from '../explanations/explanation.js';
+import type { Explanation } from '../../policy/findings/finding.js';
 import { explanations } from '../explanations/index.js';
 import type { Style } from '../style.js';
 import { proseColumns } from '../style.js';

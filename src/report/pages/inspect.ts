@@ -2,6 +2,14 @@ import { dirname } from 'node:path';
 import type { FileReport } from '../../operations/reading/inspect-file.js';
 import type { InspectionEnd } from '../../operations/inspect/inspect.js';
 import { hasFinding } from '../../operations/inspect/inspect.js';
+import {
+  FILE_FINDINGS,
+  FILE_FINDING_KEYS,
+  findingsIn,
+} from '../../policy/findings/file-findings.js';
+import { wordOf } from '../../policy/findings/finding.js';
+import type { GivenUp } from '../../policy/findings/given-up.js';
+import { givenUpLines } from '../../policy/findings/given-up.js';
 import { renderHexView } from '../hex-view.js';
 import {
   paintState,
@@ -33,6 +41,7 @@ export class InspectionPage {
   readonly #rescues: () => string;
   readonly #tables: RootTables<FileReport>;
   readonly #mapped: FileReport[] = [];
+  readonly #givenUp: GivenUp[] = [];
   #findings = '';
   #wantsGoodCopy = false;
 
@@ -45,7 +54,9 @@ export class InspectionPage {
 
   item(file: FileReport): string {
     if (file.map) this.#mapped.push(file);
-    if (hasFinding(file)) {
+    for (const stretch of file.filled ?? [])
+      this.#givenUp.push({ segment: file.segment, ...stretch });
+    if (hasFinding(file) || file.otherRules) {
       this.#findings += `${renderFinding(file, this.#style, this.#rescues)}${hexView(file, this.#style)}\n`;
       this.#wantsGoodCopy ||= wantsGoodCopy(file);
     }
@@ -53,7 +64,9 @@ export class InspectionPage {
   }
 
   end(end: InspectionEnd): string {
-    const closing = wrap(closingLine(end, this.#style), proseColumns(this.#style)).join('\n');
+    const closing = [...givenUpLines(this.#givenUp).map(safeText), closingLine(end, this.#style)]
+      .flatMap((line) => wrap(line, proseColumns(this.#style)))
+      .join('\n');
     const repair = this.#wantsGoodCopy ? renderGoodCopyAdvice(this.#style) : '';
     const maps = renderMaps(this.#mapped, this.#style);
     const gaps = end.gaps.map((gap) => renderGap(gap, this.#style)).join('');
@@ -77,12 +90,11 @@ function rowOf(file: FileReport, style: Style): (Cell | string)[] {
   ];
 }
 
-function noteOf({ fenced, sealed, index, manifest, offsets }: FileReport, style: Style): Cell {
-  const findings = [
-    ...(index.status === 'bad' || index.status === 'stale' ? [`${index.status} index`] : []),
-    ...(manifest.status === 'bad' ? ['bad manifest'] : []),
-    ...(offsets.outOfSequence > 0 ? ['out of sequence'] : []),
-  ];
+function noteOf(file: FileReport, style: Style): Cell {
+  const { fenced, sealed } = file;
+  const findings = findingsIn(file)
+    .filter(({ counted }) => counted)
+    .map(wordOf);
   const marker = fenced ? ['fenced'] : sealed ? ['sealed'] : [];
   const text = [...marker, ...findings].join(', ');
   return findings.length > 0 ? { text, paint: style.chalk.red } : { text };
@@ -133,12 +145,10 @@ function closingLine({ summary, errors, gaps }: InspectionEnd, style: Style): st
     .filter((state) => summary[state] > 0)
     .map((state) => paintState(state, style)(`${number(summary[state])} ${state}`));
   const { red } = style.chalk;
-  const among = [
-    ...(summary.badIndex > 0 ? [red(`${number(summary.badIndex)} with a bad index`)] : []),
-    ...(summary.staleIndex > 0 ? [red(`${number(summary.staleIndex)} with a stale index`)] : []),
-    ...(summary.badManifest > 0 ? [red(`${number(summary.badManifest)} with a bad manifest`)] : []),
-    ...(summary.outOfSequence > 0 ? [red(`${number(summary.outOfSequence)} out of sequence`)] : []),
-  ];
+  const among = FILE_FINDING_KEYS.flatMap((key) => {
+    const { counted } = FILE_FINDINGS[key];
+    return counted && summary[key] > 0 ? red(`${number(summary[key])} ${counted}`) : [];
+  });
   const answered = `${count(summary.files, 'file')}, ${count(summary.records, 'record')}`;
   const failed = errors.length > 0 ? `; ${count(errors.length, 'path')} could not be answered` : '';
   const found = states.length > 0 ? `: ${sentenceList(states)}` : '';

@@ -2,9 +2,11 @@ import { countUndone } from '../../operations/work/problem.js';
 import type { RecoveryEnd } from '../../operations/recover/recover.js';
 import type { BegunRecovery } from '../../operations/recover/begun-recovery.js';
 import type { RecoveredFileReport } from '../../operations/recover/recover-file.js';
+import { tellOtherRules } from '../../policy/findings/damage.js';
+import { mayBeRecordText } from '../../policy/findings/torn.js';
 import type { ToldRun } from '../command-line.js';
 import { applyingLine, restoringLine } from '../command-line.js';
-import { MAY_BE_RECORD, paintState, renderGap } from './inspect-finding.js';
+import { paintState, renderGap } from './inspect-finding.js';
 import { RootTables } from './root-tables.js';
 import { salvageLine } from '../salvage-line.js';
 import { safeText } from '../safe-text.js';
@@ -71,8 +73,10 @@ function paragraphOf(
     wrap(words, proseColumns(style) - 2)
       .map((line) => `  ${line}\n`)
       .join('');
-  const begun = file.begun ? text(begunWords(file.begun, applied)) : '';
-  const title = `${style.chalk.bold(safeText(file.path))}\n${begun}`;
+  const notes = [...(file.begun ? [begunWords(file.begun, applied)] : []), ...tellOtherRules(file)]
+    .map(text)
+    .join('');
+  const title = `${style.chalk.bold(safeText(file.path))}\n${notes}`;
   switch (outcome) {
     case 'refused':
       // Else an error tells it.
@@ -89,12 +93,12 @@ function paragraphOf(
         quarantine === null
           ? ''
           : `  Kept in ${safeText(quarantine)}\n  To undo it: ${restoringLine([quarantine])}\n`;
-      const warning = file.mayBeRecord ? text(MAY_BE_RECORD) : '';
+      const warning = file.mayBeRecord ? text(mayBeRecordText(file)) : '';
       return `${title}${text(`${start}${lost}${forGood}`)}${warning}${kept}\n`;
     }
     case 'none':
     case 'extended':
-      return begun === '' ? '' : `${title}\n`;
+      return notes === '' ? '' : `${title}\n`;
   }
 }
 

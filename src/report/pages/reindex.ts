@@ -42,6 +42,7 @@ function rowOf(file: ReindexedFile, style: Style): (Cell | string)[] {
     stale: yellow,
     missing: yellow,
     bad: red,
+    lost_end: red,
   };
   const { segment, baseOffset, state, entries, manifest, rebuiltEntries, rebuilt } = file;
   const isManifestBad = manifest.status === 'bad';
@@ -57,7 +58,16 @@ function rowOf(file: ReindexedFile, style: Style): (Cell | string)[] {
   ];
 }
 
-const STATES = ['ok', 'other', 'partial', 'stale', 'bad', 'missing', 'damaged'] as const;
+const STATES = [
+  'ok',
+  'other',
+  'partial',
+  'stale',
+  'bad',
+  'missing',
+  'damaged',
+  'lost_end',
+] as const;
 
 function closing(
   { applied, summary, errors }: ReindexAnswer,
@@ -77,7 +87,11 @@ function closing(
   const would = summary.rebuilt > 0 ? ` ${rebuilt} would be rebuilt.` : '';
   const end = applied ? ` Rebuilt ${rebuilt}.` : would;
   const indexes = count(summary.files, 'index', 'indexes');
-  const line = `${start}${indexes}${outcome}${unsealed}${failed}.${end}`;
+  const proof =
+    summary.lost_end > 0
+      ? ' An index that tells of lost records stays, for it is the proof of them: malachi explain lost_end.'
+      : '';
+  const line = `${start}${indexes}${outcome}${unsealed}${failed}.${end}${proof}`;
   const isDue = !applied && !asks && summary.rebuilt > 0;
   const next = isDue ? `To do it:\n  ${applyingLine(call)}\n` : '';
   return `${wrap(line, proseColumns(style)).join('\n')}\n${next}`;

@@ -19,10 +19,13 @@ const ADVICE: Partial<Record<RepairOutcome, string>> = {
   spliced:
     'spliced: the records named above were put together from damaged versions, and passed their checksum. That can ' +
     'be wrong, if rarely: malachi explain spliced.',
+  filled:
+    'filled: readers get an empty record at each offset named above; tell whoever parses their values. A --donor that has the real one takes its place back.',
   incomplete:
     'incomplete: look for the missing records elsewhere (a backup, a quarantine entry, a replica not given) and ' +
     'give them with --donor. Without them these copies stay as they are, and this stays a finding. Where nothing else ' +
-    'is left, --heal-bits and --splice try to make them from what is damaged.',
+    'is left, --heal-bits and --splice try to make them from what is damaged; at last --fill-lost gives them up, ' +
+    'and keeps all behind them.',
   conflict:
     'conflict: the same offset holds different records, and how many copies agree does not tell which is right. ' +
     'Look at them with the commands above, and decide with --prefer NODE.',
@@ -100,7 +103,7 @@ function absentText({ absent, absentSegments }: ToldSegments): string {
 /** What is repaired is no reason to start a node: that may cost records of other segments, or of copies left as they are. */
 const BEFORE_START = 'Before a node is started, see what else there is to do:';
 
-const MENDS: ReadonlySet<RepairOutcome> = new Set(['mended', 'healed', 'spliced']);
+const MENDS: ReadonlySet<RepairOutcome> = new Set(['mended', 'healed', 'spliced', 'filled']);
 
 function summaryLine(
   { summary }: RepairEnd,

@@ -5,6 +5,7 @@ import type {
   RepairOutcome,
 } from '../../operations/repair/repair-answer.js';
 import type { BegunRepair } from '../../operations/repair/repair-task.js';
+import { givenUpLines } from '../../policy/findings/given-up.js';
 import type { ToldRun } from '../command-line.js';
 import { safeText } from '../safe-text.js';
 import { proseColumns, type Style } from '../style.js';
@@ -98,7 +99,7 @@ const IN_PART: ReadonlySet<RepairOutcome> = new Set(['short', 'unsettled', 'skip
 function painter(outcome: RepairOutcome, style: Style): (text: string) => string {
   const { green, yellow, red } = style.chalk;
   if (outcome === 'whole' || outcome === 'mended') return green;
-  if (outcome === 'healed' || outcome === 'spliced') return yellow;
+  if (outcome === 'healed' || outcome === 'spliced' || outcome === 'filled') return yellow;
   return IN_PART.has(outcome) ? yellow : red;
 }
 
@@ -121,6 +122,7 @@ function findingsText(
     ...conflictText(conflicts, conflictRecords),
     ...healedText(healed),
     ...splicedText(spliced),
+    ...givenUpLines(rest.filled.map((stretch) => ({ ...stretch, segment }))),
     ...copies.flatMap((copy) => {
       const { reason, outcome, begun } = copy;
       // The segment stands above.

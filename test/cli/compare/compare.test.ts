@@ -212,7 +212,7 @@ test('a segment whose directories cannot be named is said to be left out', () =>
 
 test('a root in a newer format is refused, unless that is to be ignored', () => {
   const { root, nodes } = cluster(3);
-  writeFileSync(join(root, 'b', 'malachi.format'), 'format=2\nrequires=0.30.0\n');
+  writeFileSync(join(root, 'b', 'malachi.format'), 'format=3\nrequires=0.30.0\n');
   const metadata = metadataFile(root, ['a', 'b', 'c']);
   const refused = compare(nodes, '--metadata', metadata);
   expect(refused.status).toBe(4);

@@ -170,7 +170,7 @@ describe('exit codes', () => {
   });
 
   test.each([
-    ['format=2\nwritten_by=1.0.0\nrequires=1.0.0\n', /asks for release 1\.0\.0/],
+    ['format=3\nwritten_by=1.0.0\nrequires=1.0.0\n', /asks for release 1\.0\.0/],
     ['nonsense', /no format marker/],
   ])('4: a log root of an unknown format %j', (marker, message) => {
     const root = tempCopy(join(fixtures, 'golden-cluster', 'n3'));

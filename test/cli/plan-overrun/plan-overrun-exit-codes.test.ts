@@ -223,7 +223,7 @@ describe('exit codes', () => {
 
   test('4: a log root of an unknown format, unless it is ignored', () => {
     const cluster = tempCopy(clusterRoot);
-    writeFileSync(join(cluster, 'n2/malachi.format'), 'format=2\nrequires=1.0.0\n');
+    writeFileSync(join(cluster, 'n2/malachi.format'), 'format=3\nrequires=1.0.0\n');
     const args = [...metadata, ...nodesOf(cluster), '--batch-size', '1000'];
     const { status, stderr, answer } = plan(...args);
     expect(status).toBe(4);

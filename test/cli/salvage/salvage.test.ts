@@ -182,7 +182,7 @@ describe('refused', () => {
 
   test('a log root in a newer format, unless that is to be ignored', () => {
     const { root, file } = logRoot();
-    writeFileSync(join(root, 'malachi.format'), 'format=2\n');
+    writeFileSync(join(root, 'malachi.format'), 'format=3\n');
     const args = ['salvage', file, '--out', join(tempDirectory(), LOG)];
     expect(malachi(args).status).toBe(4);
     expect(malachi([...args, '--ignore-format']).status).toBe(0);

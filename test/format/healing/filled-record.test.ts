@@ -3,7 +3,6 @@ import { join } from 'node:path';
 import fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
 import { decodePayload, encodeFrame } from '../../../src/format/frame/frame.js';
-import { readU32 } from '../../../src/format/frame/frame-header.js';
 import {
   FILLED_FRONT_BYTES,
   FILLED_HEADER,
@@ -71,14 +70,11 @@ test('a walk finds them, also where they are larger than what it holds in memory
   const large = filled(8n, 5000);
   const file = Buffer.concat([filled(0n, 70), other, filled(6n, 41), filled(7n, 90), large, other]);
   const source = memorySource(file);
-  const found = new FilledRecords(source);
-  const { onFrames, onReached } = found;
-  const options = { baseOffset: 0n, parse: true, onFrames, onReached };
+  const found = new FilledRecords();
+  const options = { baseOffset: 0n, parse: true, filled: found };
   runToEnd(walkSteps(source, createKernel(1024), options));
-  const others = 5;
-  expect(readU32(other, 2)).toBeGreaterThan(28);
   expect(found.stretches).toEqual([
-    { record: 0, records: 1, position: 0, bytes: 70 },
-    { record: 1 + others, records: 3, position: 70 + other.length, bytes: 41 + 90 + 5000 },
+    { first: 0n, last: 0n },
+    { first: 6n, last: 8n },
   ]);
 });

@@ -142,6 +142,7 @@ export function planNow(copy: MadeCopy, scenario: MendScenario): CopyMend {
       kept,
       sealed: !active || to !== end,
       badIndex: false,
+      format: 'record',
     };
   });
   const exists = existsSync(directory);
@@ -177,7 +178,7 @@ function oneByOne(from: number, to: number): MendPiece[] {
 
 function seen(path: string): SeenFile {
   const { size, mtimeNs, identity } = nodeDisk.stat(path);
-  return { path, sizeBytes: size, mtimeNs, identity };
+  return { path, storedBytes: size, mtimeNs, identity };
 }
 
 /** The copy's log files, by name. */

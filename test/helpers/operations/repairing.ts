@@ -2,6 +2,7 @@ import { existsSync, mkdirSync, readFileSync, readdirSync, rmSync, writeFileSync
 import { basename, join } from 'node:path';
 import type { Disk } from '../../../src/disk/disk.js';
 import { nodeDisk } from '../../../src/disk/node-disk.js';
+import { filledFrames } from '../../../src/format/healing/filled-record.js';
 import { runToEnd } from '../../../src/format/scan/walk.js';
 import { resolveDonors } from '../../../src/operations/repair/donors.js';
 import type { JudgedSegment } from '../../../src/operations/repair/judged-segment.js';
@@ -51,7 +52,9 @@ export function carryOut(mends: readonly CopyMend[]): void {
       const bytes = pieces.map((piece) =>
         piece.kind === 'bytes'
           ? piece.bytes
-          : readFileSync(piece.path).subarray(piece.position, piece.position + piece.bytes),
+          : piece.kind === 'filled'
+            ? Buffer.concat([...filledFrames(piece)])
+            : readFileSync(piece.path).subarray(piece.position, piece.position + piece.bytes),
       );
       return { path: join(directory, name), bytes: Buffer.concat(bytes) };
     }),

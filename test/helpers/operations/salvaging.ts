@@ -40,9 +40,9 @@ export async function salvage(
     nodeDisk,
     resolveSalvageInput(nodeDisk, path, {}),
     { includeOutOfSequence, range, healBits },
-    (source, span) => {
+    (source, span, ...file) => {
       frames.push(...framesOf(source, span));
-      return rawFrames(source, span);
+      return rawFrames(source, span, ...file);
     },
     { write: (piece) => void written.push(piece), isGone: false },
   );

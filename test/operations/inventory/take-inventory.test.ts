@@ -175,7 +175,7 @@ test('a log file that is none, and a dangling copy, are named', async () => {
 });
 
 test('a root of an unknown format is refused, and the other node is measured', async () => {
-  const newer = logRoot({ 'malachi.format': 'format=2\nrequires=9.0.0\n', [`a-r0-s0/${LOG}`]: 5 });
+  const newer = logRoot({ 'malachi.format': 'format=3\nrequires=9.0.0\n', [`a-r0-s0/${LOG}`]: 5 });
   const nodes = [
     { node: 'n1', root: newer },
     { node: 'n2', root: logRoot({ [`a-r0-s0/${LOG}`]: 5 }) },

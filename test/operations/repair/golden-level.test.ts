@@ -18,7 +18,6 @@ const NODES = ['n1', 'n2', 'n3'];
 
 interface Expected {
   readonly outcome: 'level' | 'differ';
-  readonly format: 'record' | 'batch';
   readonly changed: readonly string[];
   readonly ends_after: Record<string, number>;
 }
@@ -53,9 +52,8 @@ function stateOf(root: string): string[] {
 
 const statesIn = (place: string) => NODES.map((name) => stateOf(join(place, name)));
 
-/** Those that need an option of their own are below. */
 const cases = readdirSync(golden, { withFileTypes: true })
-  .filter((entry) => entry.isDirectory() && entry.name !== 'lost-everywhere')
+  .filter((entry) => entry.isDirectory())
   .map(({ name }) => {
     const text = readFileSync(join(golden, name, 'expected.json'), 'utf8');
     return { name, expected: JSON.parse(text) as Expected };
@@ -66,14 +64,9 @@ describe('copies of an active segment', () => {
     const place = tempDirectory();
     cpSync(join(golden, name, 'before'), place, { recursive: true });
     const before = statesIn(place);
-    const { status, answer } = repairIn(place, '--apply');
+    const isLost = name === 'lost-everywhere';
+    const { status, answer } = repairIn(place, '--apply', ...(isLost ? ['--fill-lost'] : []));
     const outcomes = answer.segments.flatMap(({ copies }) => copies.map(({ outcome }) => outcome));
-    if (expected.format === 'batch') {
-      // Until batches are understood, no log root that may have some is touched.
-      expect([status, outcomes]).toEqual([4, ['refused', 'refused', 'refused']]);
-      expect(statesIn(place)).toEqual(before);
-      return;
-    }
     if (expected.outcome === 'differ') {
       expect([status, outcomes]).toEqual([1, ['conflict', 'conflict', 'conflict']]);
       expect(statesIn(place)).toEqual(before);
@@ -83,7 +76,10 @@ describe('copies of an active segment', () => {
     for (const [at, node] of NODES.entries()) {
       const after = join(golden, name, 'after', node);
       const isChanged = expected.changed.includes(node);
-      expect([node, outcomes[at]]).toEqual([node, isChanged ? 'mended' : 'whole']);
+      expect([node, outcomes[at]]).toEqual([
+        node,
+        isLost ? 'filled' : isChanged ? 'mended' : 'whole',
+      ]);
       expect(existsSync(after)).toBe(isChanged);
       const wanted = isChanged ? stateOf(after) : before[at];
       expect([node, stateOf(join(place, node))]).toEqual([node, wanted]);

@@ -156,7 +156,7 @@ describe('restore', () => {
     ['is worked on', ({ logRoot }) => void lockLogRoot(nodeDisk, logRoot), 'ELOCKED'],
     [
       'has a format that is not known',
-      ({ logRoot }) => writeFileSync(join(logRoot, 'malachi.format'), 'format=2\n'),
+      ({ logRoot }) => writeFileSync(join(logRoot, 'malachi.format'), 'format=3\n'),
       'EFORMAT',
     ],
   ])('refuses a copy that %s', async (_, change, code) => {

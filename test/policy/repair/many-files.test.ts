@@ -12,7 +12,16 @@ function looksFor(count: number): number {
     offsets.map((baseOffset): CatalogueFile => {
       const path = `/n${source}/${baseOffset}`;
       const sizes = { sizeBytes: FRAME_BYTES, validBytes: FRAME_BYTES, records: 1 };
-      const facts = { verdict: 'clean', sealed: true, badIndex: false, unfinished: null } as const;
+      const facts = {
+        verdict: 'clean',
+        sealed: true,
+        badIndex: false,
+        format: 'record',
+        storedBytes: 0,
+        filled: [],
+        namedEnd: null,
+        unfinished: null,
+      } as const;
       const seen = { mtimeNs: 0n, identity: path };
       return { path, source, baseOffset, ...sizes, ...facts, ...seen };
     }),

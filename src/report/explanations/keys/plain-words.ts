@@ -21,6 +21,7 @@ export const plainWords: Readonly<Record<string, string>> = {
   other: 'The index is right, with other entries than a rebuild writes.',
   passed: 'Everything is as expected.',
   payload: 'What a record holds behind its header.',
+  record: 'A file with a frame for each record: see batch.',
   recover: 'What malachi recover does.',
   removed: 'The file goes.',
   replaced: 'The file is written anew.',

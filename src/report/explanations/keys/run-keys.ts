@@ -54,7 +54,8 @@ export const runKeys: Readonly<Record<string, string>> = {
   first_seen: 'When it was first found.',
   for: 'The node that lacks the records.',
   foreign: 'Segments whose directories cannot be told by name.',
-  format: 'How the new file is written: as a log, or as ndjson.',
+  format:
+    'Of a log file: record or batch. Of a salvage: whether it is written as a log, or as ndjson.',
   found: 'What was there instead.',
   from: 'Who has the records.',
   from_offset: 'The first offset that was asked for.',

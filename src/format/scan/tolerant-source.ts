@@ -1,5 +1,5 @@
 import { StorageError } from '../../errors.js';
-import type { ByteSource } from '../../format/scan/byte-source.js';
+import type { ByteSource } from './byte-source.js';
 
 /** The system reads no less than a page at a time. */
 const BLOCK_BYTES = 4096;

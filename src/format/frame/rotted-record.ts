@@ -1,13 +1,9 @@
-import {
-  FRAME_HEADER_BYTES,
-  MIN_FRAME_BYTES,
-  MIN_PAYLOAD_BYTES,
-} from '../../format/frame/frame.js';
-import { readU32, startsWithMagic } from '../../format/frame/frame-header.js';
-import { readStoredRecord } from '../../format/frame/stored-record.js';
-import type { ByteSource } from '../../format/scan/byte-source.js';
-import { readBytes } from '../../format/scan/byte-source.js';
-import { writtenEnd } from '../../format/scan/written-end.js';
+import { FRAME_HEADER_BYTES, MIN_FRAME_BYTES, MIN_PAYLOAD_BYTES } from './frame.js';
+import { readU32, startsWithMagic } from './frame-header.js';
+import { readStoredRecord } from './stored-record.js';
+import type { ByteSource } from '../scan/byte-source.js';
+import { readBytes } from '../scan/byte-source.js';
+import { writtenEnd } from '../scan/written-end.js';
 
 /** A record without headers, and with an empty value, ends in as many zeros. */
 const ZEROS_OF_A_RECORD = 8;

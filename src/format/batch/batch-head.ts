@@ -1,0 +1,148 @@
+import { crc32 } from '../frame/crc32.js';
+import { readU32 } from '../frame/frame-header.js';
+import type { ByteSource } from '../scan/byte-source.js';
+import { readBytes } from '../scan/byte-source.js';
+import type { Halt } from '../scan/halt.js';
+import { asZstdFrame } from './zstd.js';
+
+/*
+ * A batch frame, as nodes since 0.26 can store one for many records. Integers are big-endian and unsigned.
+ *
+ *    0 magic u16 = 0x4D42    2 base offset u64    10 crc u32    14 body length u32
+ *
+ * The checksum covers the body alone:
+ *
+ *   18 version u8           19 attributes u16     21 codec u8   22 count u32
+ *   26 first timestamp u64  34 greatest timestamp u64           42 inflated size u32
+ *   46 logical bytes u64    54 entries crc u32    58 size u32   62 payload
+ */
+
+export const BATCH_MAGIC = Buffer.from('MB');
+export const BATCH_HEADER_BYTES = 18;
+/** The header and the fixed fields of the body. */
+export const BATCH_FRONT_BYTES = 62;
+const FIXED_BODY_BYTES = BATCH_FRONT_BYTES - BATCH_HEADER_BYTES;
+const MOST_FRAME_BYTES = 269_484_094;
+const VERSION = 1;
+
+/** By their numbers. */
+export const CODECS = ['none', 'zstd'] as const;
+export type Codec = (typeof CODECS)[number];
+
+/** What the front of a batch says of its entries. */
+export interface BatchContent {
+  readonly records: number;
+  readonly firstTimestamp: bigint;
+  readonly greatestTimestamp: bigint;
+  /** What the same records take as record frames. */
+  readonly logicalBytes: number;
+}
+
+/** The front of a batch whose lengths fit each other and the file. Its checksum may not hold. */
+export interface BatchHead extends BatchContent {
+  /** Of the whole frame. */
+  readonly bytes: number;
+  readonly offset: bigint;
+  readonly checksum: number;
+  readonly codec: Codec;
+  readonly entriesBytes: number;
+  readonly entriesChecksum: number;
+  /** What is wrong with it even if its checksum holds. */
+  readonly fault: Halt | null;
+}
+
+export function startsWithBatchMagic(bytes: Uint8Array): boolean {
+  return bytes[0] === BATCH_MAGIC[0] && bytes[1] === BATCH_MAGIC[1];
+}
+
+/** Whether the two lengths in a front agree, which they do by no chance. */
+export function lengthsAgree(front: Uint8Array): boolean {
+  return (
+    front.length >= BATCH_FRONT_BYTES &&
+    readU32(front, 14) === FIXED_BODY_BYTES + readU32(front, 58)
+  );
+}
+
+/**
+ * Judges the front of the rest of a file; the order of the questions is the system's and matters.
+ *
+ * @param front the next 62 bytes, or all that are left.
+ * @param left bytes from there to the end of the file.
+ * @returns `blank` where zeros begin, whether or not they reach the end.
+ */
+export function judgeBatchFront(front: Uint8Array, left: number): BatchHead | Halt {
+  const hasMagic = startsWithBatchMagic(front);
+  if (hasMagic && left >= BATCH_HEADER_BYTES) {
+    const bytes = claimedBytes(front);
+    if (typeof bytes === 'string') return bytes;
+    return left < bytes ? 'eof' : headOf(front, bytes);
+  }
+  if (front[0] === 0 && (front[1] === 0 || left < BATCH_HEADER_BYTES)) return 'blank';
+  return hasMagic || left <= 1 ? 'eof' : 'bad_magic';
+}
+
+/** The head of the batch at a position of a file; `null` if none stands there. */
+export function readBatchHead(source: ByteSource, position: number): BatchHead | null {
+  const left = source.size - position;
+  if (left < BATCH_FRONT_BYTES) return null;
+  const head = judgeBatchFront(readBytes(source, position, BATCH_FRONT_BYTES), left);
+  return typeof head === 'string' ? null : head;
+}
+
+/** The size of the frame that a header tells, or why it tells none. */
+export function claimedBytes(front: Uint8Array): number | 'batch_too_large' | 'bad_length' {
+  const bytes = BATCH_HEADER_BYTES + readU32(front, 14);
+  if (bytes > MOST_FRAME_BYTES) return 'batch_too_large';
+  const isDenied = front.length >= BATCH_FRONT_BYTES && !lengthsAgree(front);
+  return bytes < BATCH_FRONT_BYTES || isDenied ? 'bad_length' : bytes;
+}
+
+function headOf(front: Uint8Array, bytes: number): BatchHead {
+  const view = new DataView(front.buffer, front.byteOffset, BATCH_FRONT_BYTES);
+  return {
+    bytes,
+    offset: view.getBigUint64(2),
+    checksum: view.getUint32(10),
+    codec: view.getUint8(21) === 0 ? 'none' : 'zstd',
+    records: view.getUint32(22),
+    firstTimestamp: view.getBigUint64(26),
+    greatestTimestamp: view.getBigUint64(34),
+    entriesBytes: view.getUint32(42),
+    logicalBytes: Number(view.getBigUint64(46)),
+    entriesChecksum: view.getUint32(54),
+    fault: faultOf(view),
+  };
+}
+
+function faultOf(front: DataView): Halt | null {
+  if (front.getUint8(18) !== VERSION) return 'unknown_version';
+  if (front.getUint16(19) !== 0) return 'bad_attributes';
+  if (front.getUint32(22) === 0) return 'bad_length';
+  return front.getUint8(21) < CODECS.length ? null : 'unknown_codec';
+}
+
+/** The frame of a batch of entries. */
+export function frameBatch(
+  offset: bigint,
+  entries: Buffer,
+  content: BatchContent,
+  codec: Codec,
+): Buffer {
+  const payload = codec === 'zstd' ? asZstdFrame(entries) : entries;
+  const frame = Buffer.alloc(BATCH_FRONT_BYTES + payload.length);
+  frame.set(BATCH_MAGIC);
+  frame.writeBigUInt64BE(offset, 2);
+  frame.writeUInt32BE(FIXED_BODY_BYTES + payload.length, 14);
+  frame.writeUInt8(VERSION, 18);
+  frame.writeUInt8(CODECS.indexOf(codec), 21);
+  frame.writeUInt32BE(content.records, 22);
+  frame.writeBigUInt64BE(content.firstTimestamp, 26);
+  frame.writeBigUInt64BE(content.greatestTimestamp, 34);
+  frame.writeUInt32BE(entries.length, 42);
+  frame.writeBigUInt64BE(BigInt(content.logicalBytes), 46);
+  frame.writeUInt32BE(crc32(entries), 54);
+  frame.writeUInt32BE(payload.length, 58);
+  frame.set(payload, BATCH_FRONT_BYTES);
+  frame.writeUInt32BE(crc32(frame.subarray(BATCH_HEADER_BYTES)), 10);
+  return frame;
+}

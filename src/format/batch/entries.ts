@@ -1,0 +1,174 @@
+import { crc32OfSuffix } from '../frame/crc32-combine.js';
+import { crc32 } from '../frame/crc32.js';
+import type { SegmentRecord } from '../frame/frame.js';
+import { FRAME_HEADER_BYTES, KEY_LENGTH_AT, MAGIC, MIN_FRAME_BYTES } from '../frame/frame.js';
+import { BATCH_FRONT_BYTES, BATCH_HEADER_BYTES } from './batch-head.js';
+import type { BatchContent, BatchHead } from './batch-head.js';
+import { inflate } from './zstd.js';
+
+/*
+ * The payload of a batch, inflated, is an entry for each record:
+ *
+ *   flags u8 (1: a tombstone) | key | value length u32 | value | timestamp u64 | header count u32 | count x ( name | value )
+ *
+ * A key, and a header's name and value, are `0` for none, or `1 | length u32 | bytes`.
+ */
+
+const MOST_ENTRIES_BYTES = 256 * 1024 * 1024;
+const MIN_ENTRY_BYTES = 18;
+/** Four bytes of zstd stand for 128 KiB at most. */
+const MOST_INFLATION = 32_768;
+
+/** Whether the sizes in a head can be those of any entries: asked before memory is taken for them. */
+export function isPossible({
+  bytes,
+  codec,
+  records,
+  entriesBytes,
+  logicalBytes,
+}: BatchHead): boolean {
+  const room = (bytes - BATCH_FRONT_BYTES) * (codec === 'zstd' ? MOST_INFLATION : 1);
+  return (
+    entriesBytes <= Math.min(room, MOST_ENTRIES_BYTES) &&
+    records * MIN_ENTRY_BYTES <= entriesBytes &&
+    records * MIN_FRAME_BYTES <= logicalBytes &&
+    // A header without name and value takes 2 bytes here, and 8 in a record's frame.
+    logicalBytes <= 4 * entriesBytes
+  );
+}
+
+/** Entries that are well formed, and what they sum up to. */
+export interface Entries extends BatchContent {
+  readonly bytes: Buffer;
+  /** Some record has no key and next to no value, as one in the place of a lost one. */
+  readonly hasEmpty: boolean;
+}
+
+/** The entries of a batch whose checksum holds; `null` if they cannot be read, or are not what its head says. */
+export function entriesOf(frame: Buffer, head: BatchHead): Entries | null {
+  if (!isPossible(head)) return null;
+  const payload = frame.subarray(BATCH_FRONT_BYTES);
+  const bytes = head.codec === 'zstd' ? inflate(payload, head.entriesBytes) : payload;
+  if (bytes?.length !== head.entriesBytes) return null;
+  const fixed = frame.subarray(BATCH_HEADER_BYTES, BATCH_FRONT_BYTES);
+  const checksum =
+    bytes === payload ? crc32OfSuffix(head.checksum, crc32(fixed), payload.length) : crc32(bytes);
+  const entries = checksum === head.entriesChecksum ? parseEntries(bytes) : null;
+  const isAsTold =
+    entries?.records === head.records &&
+    entries.logicalBytes === head.logicalBytes &&
+    entries.firstTimestamp === head.firstTimestamp &&
+    entries.greatestTimestamp === head.greatestTimestamp;
+  return isAsTold ? entries : null;
+}
+
+/** The first entries, one at least; `null` if they are malformed. */
+export function parseEntries(bytes: Buffer, mostRecords = Infinity): Entries | null {
+  const view = new DataView(bytes.buffer, bytes.byteOffset, bytes.length);
+  let at = 0;
+  let records = 0;
+  let logicalBytes = 0;
+  let hasEmpty = false;
+  let firstTimeAt = 0;
+  let greatestTimeAt = 0;
+  try {
+    for (; at < bytes.length && records < mostRecords; records++) {
+      if (view.getUint8(at) > 1) return null;
+      const keyBytes = textBytes(view, at + 1);
+      at += keyBytes < 0 ? 2 : 6 + keyBytes;
+      const valueBytes = view.getUint32(at);
+      at += 4 + valueBytes;
+      hasEmpty ||= keyBytes < 0 && valueBytes < 8;
+      logicalBytes += MIN_FRAME_BYTES + Math.max(0, keyBytes) + valueBytes;
+      if (records === 0) firstTimeAt = greatestTimeAt = at;
+      else if (isGreater(view, at, greatestTimeAt)) greatestTimeAt = at;
+      at += 12;
+      for (let texts = 2 * view.getUint32(at - 4); texts > 0; texts--) {
+        const length = textBytes(view, at);
+        at += length < 0 ? 1 : 5 + length;
+        logicalBytes += 4 + Math.max(0, length);
+      }
+    }
+  } catch (error) {
+    if (error instanceof RangeError) return null;
+    throw error;
+  }
+  if (at > bytes.length || records === 0) return null;
+  return {
+    bytes: bytes.subarray(0, at),
+    hasEmpty,
+    records,
+    logicalBytes,
+    firstTimestamp: view.getBigUint64(firstTimeAt),
+    greatestTimestamp: view.getBigUint64(greatestTimeAt),
+  };
+}
+
+/** Length of a key, a name or a header's value; -1 for none. @throws RangeError if it is malformed. */
+function textBytes(view: DataView, at: number): number {
+  const mark = view.getUint8(at);
+  if (mark > 1) throw new RangeError('neither a text nor none');
+  return mark === 0 ? -1 : view.getUint32(at + 1);
+}
+
+function isGreater(view: DataView, at: number, other: number): boolean {
+  const high = view.getUint32(at) - view.getUint32(other);
+  return high === 0 ? view.getUint32(at + 4) > view.getUint32(other + 4) : high > 0;
+}
+
+/** The same records as record frames. Tombstones are not told apart: healthy copies differ in that. */
+export function entriesAsFrames({ bytes, logicalBytes }: Entries, offset: bigint): Buffer {
+  // Both lie in one piece of memory, within which bytes are copied without an object for each field.
+  const memory = Buffer.alloc(logicalBytes + bytes.length);
+  memory.set(bytes, logicalBytes);
+  const { buffer } = memory;
+  const view = new DataView(buffer);
+  let at = logicalBytes;
+  let end = 0;
+  const copyField = (): void => {
+    const length = 4 + view.getUint32(at);
+    memory.copyWithin(end, at, at + length);
+    at += length;
+    end += length;
+  };
+  const copyText = (): void => {
+    if (memory[at++] === 1) copyField();
+    else end += 4;
+  };
+  for (let next = offset; at < memory.length; next++) {
+    const start = end;
+    const payload = start + FRAME_HEADER_BYTES;
+    end = payload + KEY_LENGTH_AT;
+    view.setUint8(end - 1, view.getUint8(++at));
+    copyText();
+    copyField();
+    view.setBigUint64(payload, next);
+    view.setBigUint64(payload + 8, view.getBigUint64(at));
+    const headers = view.getUint32(at + 8);
+    view.setUint32(end, headers);
+    at += 12;
+    end += 4;
+    for (let texts = 2 * headers; texts > 0; texts--) copyText();
+    view.setUint16(start, MAGIC);
+    view.setUint32(start + 2, end - payload);
+    view.setUint32(start + 6, crc32(new Uint8Array(buffer, payload, end - payload)));
+  }
+  return memory.subarray(0, logicalBytes);
+}
+
+const ZERO = Uint8Array.of(0);
+const ONE = Uint8Array.of(1);
+
+export function encodeEntry({ key, value, timestamp, headers }: SegmentRecord): Buffer {
+  const field = (bytes: Uint8Array): Uint8Array[] => {
+    const length = Buffer.allocUnsafe(4);
+    length.writeUInt32BE(bytes.length);
+    return [length, bytes];
+  };
+  const text = (bytes: Uint8Array | null): Uint8Array[] =>
+    bytes ? [ONE, ...field(bytes)] : [ZERO];
+  const fixed = Buffer.allocUnsafe(12);
+  fixed.writeUInt32BE(headers.length, fixed.writeBigUInt64BE(timestamp));
+  const texts = headers.flatMap((header) => [...text(header.key), ...text(header.value)]);
+  return Buffer.concat([ZERO, ...text(key), ...field(value), fixed, ...texts]);
+}

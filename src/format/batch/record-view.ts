@@ -1,0 +1,158 @@
+import { crc32 } from '../frame/crc32.js';
+import { MIN_FRAME_BYTES, FRAME_HEADER_BYTES } from '../frame/frame.js';
+import type { ByteSource } from '../scan/byte-source.js';
+import { memorySource, readBytes } from '../scan/byte-source.js';
+import { writtenEnd } from '../scan/written-end.js';
+import { SidecarBuilder } from '../sidecar/sidecar.js';
+import { BATCH_HEADER_BYTES, BATCH_MAGIC, readBatchHead } from './batch-head.js';
+import type { BatchHead } from './batch-head.js';
+import type { Entries } from './entries.js';
+import { entriesAsFrames, entriesOf } from './entries.js';
+import { cutBatch } from './pack.js';
+import { placedBatches } from './placed-batches.js';
+
+/** Stands for damage: zeros would read as room that was never written. */
+const FILLER = 0xa5;
+/** A damaged stretch is taken to have held no more than so many records for each of its bytes. */
+export const RECORDS_A_BYTE = 4;
+
+/** A stretch of the file: where it starts there and in the view, and the offset of the batch that it is. */
+interface Part {
+  readonly position: number;
+  readonly start: number;
+  readonly content: bigint | 'damage' | 'blank';
+}
+
+/**
+ * Shows a file of batches as the file of record frames that the same records make, so that all which works on records works on
+ * batches. What is damaged, or cannot be inflated, is damage there too. One batch is held inflated at a time.
+ */
+export class RecordView implements ByteSource {
+  readonly size: number;
+  readonly #source: ByteSource;
+  readonly #parts: Part[] = [];
+  #inflated: { readonly part: Part; readonly frames: Buffer | null } | null = null;
+
+  /** @param baseOffset `null` if the file's name tells none. */
+  constructor(source: ByteSource, baseOffset: bigint | null) {
+    this.#source = source;
+    let position = 0;
+    let start = 0;
+    let due = baseOffset;
+    const add = (content: Part['content'], storedBytes: number, shownBytes = storedBytes): void => {
+      if (shownBytes > 0) this.#parts.push({ position, start, content });
+      position += storedBytes;
+      start += shownBytes;
+    };
+    for (const batch of placedBatches(source, baseOffset)) {
+      const bytes = batch.position - position;
+      const lost = Math.min(due === null ? 0 : Number(batch.offset - due), bytes * RECORDS_A_BYTE);
+      // No node reads on at a batch that carries another offset than is due, so neither does a reader of the view.
+      const isBreak = baseOffset !== null && (batch.isMoved || batch.offset !== due);
+      add('damage', bytes, Math.max(bytes, lost * MIN_FRAME_BYTES, isBreak ? MIN_FRAME_BYTES : 0));
+      add(batch.offset, batch.bytes, batch.logicalBytes);
+      due = batch.offset + BigInt(batch.records);
+    }
+    add('damage', writtenEnd(source, position) - position);
+    // A single zero is no blank room in every release.
+    if (position < source.size) add('blank', 0, Math.max(2, source.size - position));
+    this.size = start;
+  }
+
+  readInto(target: Uint8Array, position: number): void {
+    for (let done = 0, at = this.#partAt(position); done < target.length; at++) {
+      const part = this.#parts[at];
+      if (!part) throw new RangeError('a read past the end of the view');
+      const from = position + done - part.start;
+      const length = Math.min(target.length - done, this.#endOf(at) - position - done);
+      const frames = this.#framesOf(part);
+      if (frames) frames.copy(target, done, from, from + length);
+      else target.fill(part.content === 'blank' ? 0 : FILLER, done, done + length);
+      done += length;
+    }
+  }
+
+  /** Where in the file the batch, or the damage, starts that is shown at a position. */
+  storedPosition(position: number): number {
+    return (
+      this.#parts[position < this.size ? this.#partAt(position) : -1]?.position ?? this.#source.size
+    );
+  }
+
+  /** Where the batch with an offset is shown, as far as batches follow each other from the file's start. */
+  seek(offset: bigint): number {
+    let position = 0;
+    for (const { content, start } of this.#parts) {
+      if (typeof content !== 'bigint' || content > offset) break;
+      position = start;
+    }
+    return position;
+  }
+
+  /** An index of the view with that one entry. */
+  indexFor(offset: bigint): ByteSource {
+    const index = new SidecarBuilder(1);
+    const position = this.seek(offset);
+    if (position > 0) index.offer(readBytes(this, position + FRAME_HEADER_BYTES, 8), position);
+    return memorySource(index.bytes());
+  }
+
+  /** The records that are shown from a position on, as batches: as they stand, where their bounds fit. */
+  *batches(position: number, firstOffset: bigint, records: number): Generator<Buffer> {
+    for (let done = 0, at = this.#partAt(position); done < records; at++) {
+      const part = this.#parts[at];
+      const batch = part && this.#read(part);
+      if (!batch) return;
+      const { frame, head, entries } = batch;
+      const skipped = Number(firstOffset - head.offset) + done;
+      const taken = Math.min(head.records - skipped, records - done);
+      if (skipped < 0 || taken < 1) return;
+      yield taken === head.records ? frame : cutBatch(entries, head, skipped, taken);
+      done += taken;
+    }
+  }
+
+  #framesOf(part: Part): Buffer | null {
+    if (this.#inflated?.part !== part) {
+      const batch = this.#read(part);
+      this.#inflated = { part, frames: batch && entriesAsFrames(batch.entries, batch.head.offset) };
+    }
+    return this.#inflated.frames;
+  }
+
+  #read({ position, content }: Part): ReadBatch | null {
+    return typeof content === 'bigint' ? readBatch(this.#source, position, content) : null;
+  }
+
+  #endOf(at: number): number {
+    return this.#parts[at + 1]?.start ?? this.size;
+  }
+
+  #partAt(position: number): number {
+    let low = 0;
+    for (let high = this.#parts.length - 1; low < high;) {
+      const middle = (low + high) >>> 1;
+      if (this.#endOf(middle) > position) high = middle;
+      else low = middle + 1;
+    }
+    return low;
+  }
+}
+
+interface ReadBatch {
+  readonly frame: Buffer;
+  readonly head: BatchHead;
+  readonly entries: Entries;
+}
+
+/** The batch at a position, with the offset that it is known to have; `null` if it is damaged or unreadable. */
+export function readBatch(source: ByteSource, position: number, offset: bigint): ReadBatch | null {
+  const head = readBatchHead(source, position);
+  if (!head) return null;
+  const frame = Buffer.allocUnsafe(head.bytes);
+  source.readInto(frame, position);
+  frame.writeBigUInt64BE(offset, BATCH_MAGIC.length);
+  const entries =
+    crc32(frame.subarray(BATCH_HEADER_BYTES)) === head.checksum ? entriesOf(frame, head) : null;
+  return entries && { frame, head: { ...head, offset }, entries };
+}

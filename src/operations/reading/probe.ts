@@ -1,0 +1,38 @@
+import type { Disk } from '../../disk/disk.js';
+import { withFile } from '../../disk/file-source.js';
+import { formatOf } from '../../format/frame-format.js';
+import { withKernel } from '../../format/kernel/kernel-pool.js';
+import { readLogFile } from '../../format/scan/read-log-file.js';
+import { isDamage } from '../../format/scan/tail.js';
+import { runToEnd } from '../../format/scan/walk.js';
+import { believedBytes } from '../../format/sidecar/file-manifest.js';
+import { verifySidecar } from '../../format/sidecar/sidecar.js';
+import type { LogFile } from '../copies/copy-files.js';
+import { findIndex } from './check-index.js';
+import { findManifest } from './check-manifest.js';
+
+/** What a node takes a log file for when it holds its copy against the seal: logical bytes, as it comes by them. */
+export function probeFile(
+  disk: Disk,
+  { path, baseOffset, sealed, indexed, manifested }: LogFile,
+): number {
+  // It believes a manifest of a file that is not sealed, too.
+  const manifest = findManifest(disk, { path, manifested, sealed: true });
+  const bytes = manifest && believedBytes(Buffer.from(manifest), disk.stat(path).size);
+  if (bytes !== null) return bytes;
+  return withFile(disk, path, (source) => {
+    const format = formatOf(source);
+    if (format.countsBySize) return source.size;
+    const reading = runToEnd(
+      withKernel((kernel) => readLogFile(source, kernel, { baseOffset, format, parse: false })),
+    );
+    const index = indexed ? findIndex(disk, path, source.size) : null;
+    // Whatever verification finds wrong makes the whole file count for nothing.
+    const isWrong =
+      isDamage(reading.classification) ||
+      (sealed && manifest !== null) ||
+      (index instanceof Uint8Array &&
+        verifySidecar(index, source, reading.validBytes).status === 'bad');
+    return isWrong ? 0 : reading.logicalBytes;
+  });
+}

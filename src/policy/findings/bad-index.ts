@@ -1,0 +1,28 @@
+import type { IndexReport } from './file-facts.js';
+import type { FileFinding } from './finding.js';
+
+export const badIndex: FileFinding = {
+  term: 'bad_index',
+  aliases: ['bad index', 'index', 'sidecar'],
+  summary: 'a sidecar index that points to a wrong place',
+  what:
+    'The .idx beside a sealed file lists where records stand. An entry points at no record with its offset, ' +
+    'the entries do not ascend, or the size is no multiple of 16. The records are good: the index is a hint ' +
+    'and has no checksum. reindex also tells missing ones and other ones (right, with another interval).',
+  node: 'It reads on from the start of the file where the index is wrong, which is slow, and reports it.',
+  next: '"malachi reindex PATH --apply" writes it anew.',
+  counted: 'with a bad index',
+  holds: ({ index, lostEnd }) => index.status === 'bad' && !lostEnd,
+  tell: ({ index }) => [`The sidecar index ${faultOf(index)}. ${ONLY_SLOWER}`],
+  remedy: () => 'reindex',
+};
+
+export const ONLY_SLOWER = 'Reads stay right without it, only slower.';
+
+function faultOf({ detail, position }: IndexReport): string {
+  if (detail === 'trailing_bytes')
+    return 'ends inside an entry, or holds more than an index of this file can';
+  const fault =
+    detail === 'order' ? 'does not stand behind the one before it' : 'points at no such record';
+  return `has an entry (position ${position}) that ${fault}`;
+}

@@ -1,0 +1,22 @@
+import type { Stretch } from '../holdings/stretches.js';
+
+/** A whole number with its thousands set apart: `1,048,576`. (Intl takes 13 ms to start.) */
+export function number(value: number | bigint): string {
+  return value.toString().replace(/\B(?=(\d{3})+$)/g, ',');
+}
+
+/** A number and its noun: `1 record`, `3 records`. */
+export function count(value: number | bigint, noun: string, plural = `${noun}s`): string {
+  return `${number(value)} ${BigInt(value) === 1n ? noun : plural}`;
+}
+
+/** `offset 7`, `offsets 7 to 9`. */
+export function offsetsText({ first, last }: Stretch): string {
+  return first === last ? `offset ${first}` : `offsets ${first} to ${last}`;
+}
+
+/** Joins what there is of a list of parts: `a, b and c`. */
+export function sentenceList(parts: readonly string[]): string {
+  const last = parts.at(-1) ?? '';
+  return parts.length < 2 ? last : `${parts.slice(0, -1).join(', ')} and ${last}`;
+}

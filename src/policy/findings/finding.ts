@@ -1,0 +1,36 @@
+import type { FileFacts } from './file-facts.js';
+
+/** One term of the toolkit, told to an operator. */
+export interface Explanation {
+  /** As the toolkit prints it. */
+  readonly term: string;
+  /** Other words that lead here. */
+  readonly aliases?: readonly string[];
+  /** What it is, in one line for a list. */
+  readonly summary: string;
+  /** What it is, in full. */
+  readonly what: string;
+  /** What a node does about it. */
+  readonly node?: string;
+  /** What an operator does about it. */
+  readonly next?: string;
+}
+
+/** A sentence; one that begins with this word is shown so that nobody overlooks it. */
+export const WARNING = 'WARNING';
+
+/** A kind of finding that one log file and its sidecars can show. */
+export interface FileFinding extends Explanation {
+  /** Behind a number of files: `2 with a bad index`. Not given where the files' state says it. */
+  readonly counted?: string;
+  holds(file: FileFacts): boolean;
+  /** What is wrong with this very file, in sentences. */
+  tell(file: FileFacts): string[];
+  /** The command that puts it right; `null` if none is needed. */
+  remedy(file: FileFacts): 'repair' | 'reindex' | null;
+}
+
+/** A term as it stands in a text or a table. */
+export function wordOf({ term }: Explanation): string {
+  return term.replaceAll('_', ' ');
+}

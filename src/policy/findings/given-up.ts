@@ -1,0 +1,38 @@
+import type { CopyFacts } from '../compare-verdict.js';
+import { groupBy } from '../group-by.js';
+import type { Stretch } from '../holdings/stretches.js';
+import { joined, countOffsets } from '../holdings/stretches.js';
+import { count, offsetsText, sentenceList } from './counting.js';
+
+/** Offsets of a segment that have empty records in the places of lost ones. */
+export interface GivenUp extends Stretch {
+  readonly segment: string;
+}
+
+export function givenUpIn({
+  segment,
+  copies,
+}: {
+  readonly segment: string;
+  readonly copies: ReadonlyMap<string, CopyFacts>;
+}): GivenUp[] {
+  return joined([...copies.values()].flatMap(({ filled = [] }) => filled)).map((stretch) => ({
+    segment,
+    ...stretch,
+  }));
+}
+
+const SHOWN = 10;
+
+/** One sentence on what was given up, however many copies tell of it; none if nothing was. */
+export function givenUpLines(givenUp: readonly GivenUp[]): string[] {
+  const all = [...groupBy(givenUp, ({ segment }) => segment)].flatMap(([segment, stretches]) =>
+    joined(stretches).map((stretch) => ({ segment, ...stretch })),
+  );
+  if (all.length === 0) return [];
+  const places = all.slice(0, SHOWN).map((place) => `${offsetsText(place)} of ${place.segment}`);
+  if (all.length > SHOWN) places.push('more that --json names');
+  return [
+    `Given up, and filled with ${count(countOffsets(all), 'empty record')}: ${sentenceList(places)}.`,
+  ];
+}

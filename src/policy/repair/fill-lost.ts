@@ -1,0 +1,205 @@
+import { readU32 } from '../../format/frame/frame-header.js';
+import { FRAME_HEADER_BYTES, MIN_FRAME_BYTES } from '../../format/frame/frame.js';
+import {
+  FILLED_FRONT_BYTES,
+  PLAIN_FILLED_BYTES,
+  isFilled,
+  shareOf,
+} from '../../format/healing/filled-record.js';
+import { readBytes } from '../../format/scan/byte-source.js';
+import { joined, overlapping } from '../holdings/stretches.js';
+import type { Catalogue } from './catalogue.js';
+import type { ChosenSpan } from './choice.js';
+import { LostPlaces, SPANS_PASSED } from './lost-places.js';
+import type { FileBytes } from './run-cursor.js';
+import { timestampAt } from './span-records.js';
+import type { Span, Version } from './span.js';
+
+/*
+ * Empty records in the places of those that are whole nowhere. Their bytes follow from the records around them and from the
+ * seal, never from the clock, the host or the order in which copies are given.
+ */
+
+/** More than any segment holds: such a hole comes from a file's wrong name. */
+const MOST_FILLED = 30_000_000;
+
+/** Tells which versions are such empty records, and drops them where somebody has the real ones. */
+export function withoutOutweighed(
+  spans: readonly Span[],
+  { files }: Catalogue,
+  bytesOf: FileBytes,
+): Span[] {
+  const filled = joined(files.flatMap((file) => file.filled));
+  return spans.map((span) => {
+    const mayBeFilled =
+      span.versions.length > 1 ||
+      overlapping(filled, { first: span.first, last: span.first }).length > 0;
+    if (!mayBeFilled) return span;
+    const real = span.versions.filter((version) => !areFilled(version, bytesOf));
+    // Hosts that filled alone, and knew different things of a place: any will do, if all take the same.
+    const [largest] = span.versions.toSorted((a, b) => b.bytes - a.bytes);
+    return {
+      ...span,
+      versions: real.length > 0 || !largest ? real : [{ ...largest, isFilled: true }],
+    };
+  });
+}
+
+function areFilled({ holders: [holder], bytes }: Version, bytesOf: FileBytes): boolean {
+  if (!holder) return false;
+  for (let at = 0; at < bytes;) {
+    const front = readBytes(
+      bytesOf(holder.run.file),
+      holder.position + at,
+      Math.min(FILLED_FRONT_BYTES, bytes - at),
+    );
+    if (!isFilled(front)) return false;
+    at += FRAME_HEADER_BYTES + readU32(front, 2);
+  }
+  return true;
+}
+
+export interface FillFacts {
+  readonly catalogue: Catalogue;
+  /** What the records have to take together; `null` where no seal tells. */
+  readonly byteSize: bigint | null;
+  readonly bytesOf: FileBytes;
+}
+
+/** Spans that follow each other and are to be filled, by their numbers. */
+interface Hole {
+  readonly from: number;
+  until: number;
+  readonly first: bigint;
+  end: bigint;
+}
+
+/**
+ * Fills what is missing. Where real records came back into some places that were filled together, the other empty ones take
+ * up the difference to the seal. Nothing is filled beside a conflict, or where the seal leaves no room.
+ */
+export function fillLost(spans: readonly ChosenSpan[], facts: FillFacts): readonly ChosenSpan[] {
+  const { catalogue, byteSize, bytesOf } = facts;
+  if (spans.some(({ kind }) => kind === 'conflict')) return spans;
+  const isMissing = ({ kind }: ChosenSpan): boolean => kind === 'missing';
+  const roomBeside = (isOpen: typeof isMissing): number =>
+    spans.reduce(
+      (room, span) => (span.kind !== 'known' || isOpen(span) ? room : room - span.version.bytes),
+      Number(byteSize),
+    );
+  const isResized = byteSize !== null && !spans.some(isMissing) && roomBeside(isMissing) !== 0;
+  const isOpen = isResized ? isFilledSpan : isMissing;
+  const holes = holesIn(spans, isOpen);
+  const records = holes.reduce((sum, hole) => sum + recordsOf(hole), 0);
+  const room = byteSize === null ? null : roomBeside(isOpen);
+  if (records > MOST_FILLED || (room !== null && room < records * MIN_FRAME_BYTES)) return spans;
+
+  const places = new LostPlaces(catalogue);
+  const measured = holes.map((hole) => ({
+    ...hole,
+    bytes: measure(hole, spans, places, catalogue),
+  }));
+  const filled = [...spans];
+  for (const hole of withSizes(measured, room)) {
+    const timestamp =
+      timestampAt(spans[hole.from - 1], hole.first - 1n, bytesOf) ??
+      timestampAt(spans[hole.until], hole.end, bytesOf) ??
+      0n;
+    for (const [n, span] of spans.slice(hole.from, hole.until).entries()) {
+      const { first, end } = span;
+      const bytes = shareOf(
+        hole.bytes,
+        recordsOf(hole),
+        Number(first - hole.first),
+        recordsOf(span),
+      );
+      const made = {
+        kind: 'filled',
+        firstOffset: first,
+        records: recordsOf(span),
+        bytes,
+        timestamp,
+      } as const;
+      filled[hole.from + n] = {
+        kind: 'known',
+        first,
+        end,
+        version: { bytes, holders: [], made, isFilled: true },
+      };
+    }
+  }
+  return filled;
+}
+
+export function isFilledSpan(span: ChosenSpan): boolean {
+  return span.kind === 'known' && span.version.isFilled === true;
+}
+
+function recordsOf({ first, end }: Pick<Span, 'first' | 'end'>): number {
+  return Number(end - first);
+}
+
+function holesIn(spans: readonly ChosenSpan[], isOpen: (span: ChosenSpan) => boolean): Hole[] {
+  const holes: Hole[] = [];
+  for (const [at, span] of spans.entries()) {
+    if (!isOpen(span)) continue;
+    const hole = holes.at(-1);
+    if (hole?.end === span.first) [hole.until, hole.end] = [at + 1, span.end];
+    else holes.push({ from: at, until: at + 1, first: span.first, end: span.end });
+  }
+  return holes;
+}
+
+/** The bytes between the whole records around a hole; the most, for damage takes bytes away sooner than it adds any. */
+function measure(
+  hole: Hole,
+  spans: readonly ChosenSpan[],
+  places: LostPlaces,
+  { files }: Catalogue,
+): number | null {
+  const records = recordsOf(hole);
+  const before = spans.slice(Math.max(0, hole.from - SPANS_PASSED), hole.from);
+  const sizes = places
+    .of(hole.first, hole.end, before, spans.slice(hole.until, hole.until + SPANS_PASSED))
+    // Only the frames of records take in their file what they count.
+    .filter((place) => place.records === records && files[place.file]?.format === 'record')
+    .map(({ position, end }) => end - position);
+  const bytes = Math.max(...sizes);
+  return bytes >= records * MIN_FRAME_BYTES ? bytes : null;
+}
+
+/** Each hole with its own size where that is known and the seal bears it out; the others share what is left. */
+function withSizes(
+  holes: readonly (Hole & { readonly bytes: number | null })[],
+  room: number | null,
+): (Hole & { readonly bytes: number })[] {
+  const open = holes.reduce((sum, hole) => sum + (hole.bytes === null ? recordsOf(hole) : 0), 0);
+  const left =
+    room === null
+      ? open * PLAIN_FILLED_BYTES
+      : holes.reduce((rest, { bytes }) => (bytes === null ? rest : rest - bytes), room);
+  const fits = open === 0 ? left === 0 : left >= open * MIN_FRAME_BYTES;
+  if (!fits && holes.length > 0)
+    return withSizes(
+      holes.map((hole) => ({ ...hole, bytes: null })),
+      room,
+    );
+  let shared = 0;
+  return holes.map((hole) => {
+    if (hole.bytes !== null) return { ...hole, bytes: hole.bytes };
+    const bytes = shareOf(left, open, shared, recordsOf(hole));
+    shared += recordsOf(hole);
+    return { ...hole, bytes };
+  });
+}
+
+/** Whether real records take back places that were filled, and nothing is missing: no consent is needed for that. */
+export function isTakenBack(spans: readonly ChosenSpan[], { files }: Catalogue): boolean {
+  const filled = joined(files.flatMap((file) => file.filled));
+  const wasFilled = ({ first, end }: ChosenSpan): boolean =>
+    overlapping(filled, { first, last: end - 1n }).length > 0;
+  return (
+    spans.every(({ kind }) => kind === 'known') &&
+    spans.some((span) => !isFilledSpan(span) && wasFilled(span))
+  );
+}

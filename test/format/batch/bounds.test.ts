@@ -1,0 +1,74 @@
+import { crc32 } from 'node:zlib';
+import { expect, test } from 'vitest';
+import { CODECS } from '../../../src/format/batch/batch-head.js';
+import { findBatches } from '../../../src/format/batch/find-batches.js';
+import { packBatches } from '../../../src/format/batch/pack.js';
+import { RecordView } from '../../../src/format/batch/record-view.js';
+import { asZstdFrame, inflate } from '../../../src/format/batch/zstd.js';
+import type { ByteSource } from '../../../src/format/scan/byte-source.js';
+import { memorySource, readBytes } from '../../../src/format/scan/byte-source.js';
+import { sumFrames } from '../../../src/format/scan/resync.js';
+import { runToEnd } from '../../../src/format/scan/walk.js';
+import { frames } from '../../helpers/clusters/copies.js';
+
+/** A zstd frame that claims a window, of blocks that each repeat one byte 128 KiB times. */
+function bomb(window: number, blocks: number): Buffer {
+  const block = (isLast: boolean) => [2 | Number(isLast), 0, 0x10, 7];
+  return Buffer.from([
+    0x28,
+    0xb5,
+    0x2f,
+    0xfd,
+    0,
+    window,
+    ...Array.from({ length: blocks }, (_, n) => block(n === blocks - 1)).flat(),
+  ]);
+}
+
+test('no memory is taken for what a payload only claims, or has beyond what its batch says', () => {
+  const before = process.memoryUsage().arrayBuffers;
+  const gibibyte = 20 << 3;
+  expect(inflate(bomb(gibibyte, 1), 131_072)).toEqual(Buffer.alloc(131_072, 7));
+  expect(inflate(bomb(gibibyte, 1), 256 * 2 ** 20)).toBeNull();
+  expect(inflate(bomb(gibibyte, 50_000), 1000)).toBeNull();
+  const claiming = asZstdFrame(Buffer.from('little'));
+  claiming.writeUInt32LE(200 * 2 ** 20, 5);
+  expect(inflate(claiming, 200 * 2 ** 20)).toBeNull();
+  expect(process.memoryUsage().arrayBuffers - before).toBeLessThan(8 * 2 ** 20);
+});
+
+test.each(CODECS)(
+  'whichever byte of a body lies under a good checksum, no other record is shown: %s',
+  (codec) => {
+    const records = frames(0, 3);
+    const whole = Buffer.concat([...packBatches([records], { codec, batchRecords: 3 })]);
+    const shown = (file: Buffer): Buffer => {
+      const view = new RecordView(memorySource(file), 0n);
+      return Buffer.from(readBytes(view, 0, view.size));
+    };
+    expect(shown(whole)).toEqual(records);
+    for (let at = 18; at < whole.length; at++) {
+      const file = Buffer.from(whole);
+      file.writeUInt8(file.readUInt8(at) ^ 0x0f, at);
+      file.writeUInt32BE(crc32(file.subarray(18)), 10);
+      expect(shown(file).includes('MQ'), `byte ${at}`).toBe(false);
+      expect(shown(file).length).toBeLessThan(4 * whole.length);
+    }
+  },
+);
+
+test('a file of nothing but fronts that claim all the rest is read a few times, not once for each', () => {
+  const whole = Buffer.concat([...packBatches([frames(0, 1)])]);
+  const file = Buffer.concat([Buffer.alloc(62 * 16_000, whole.subarray(0, 62)), whole]);
+  for (let at = 0; at < 62 * 16_000; at += 62) {
+    file.writeUInt32BE(file.length - at - 18, at + 14);
+    file.writeUInt32BE(file.length - at - 62, at + 58);
+  }
+  let bytes = 0;
+  const source: ByteSource = {
+    size: file.length,
+    readInto: (target, position) => void (bytes += file.copy(target, 0, position)),
+  };
+  expect(runToEnd(sumFrames(findBatches(source, 0), 0n)).frames).toBe(1);
+  expect(bytes).toBeLessThan(8 * file.length);
+});

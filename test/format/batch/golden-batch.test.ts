@@ -1,0 +1,126 @@
+import { cpSync, readFileSync, readdirSync, writeFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { describe, expect, test } from 'vitest';
+import { nodeDisk } from '../../../src/disk/node-disk.js';
+import { findBatches } from '../../../src/format/batch/find-batches.js';
+import { memorySource } from '../../../src/format/scan/byte-source.js';
+import { sumFrames } from '../../../src/format/scan/resync.js';
+import { isDamage } from '../../../src/format/scan/tail.js';
+import { runToEnd } from '../../../src/format/scan/walk.js';
+import { listCopyFiles } from '../../../src/operations/copies/copy-files.js';
+import { inspect } from '../../../src/operations/inspect/inspect.js';
+import { measureCopy } from '../../../src/operations/inventory/take-inventory.js';
+import { Log } from '../../../src/store/log/log.js';
+import { segmentFiles } from '../../../src/store/segment-files.js';
+import { SegmentReader } from '../../../src/store/segment-reader.js';
+import { parseLossless, runHere } from '../../helpers/cli/following.js';
+import { schemaFaults } from '../../helpers/cli/schema.js';
+import { fixtures } from '../../helpers/clusters/golden.js';
+import { tempDirectory } from '../../helpers/disk/temp.js';
+import { readTree } from '../../helpers/disk/tree.js';
+
+/** What the system's own store answered. */
+interface Expected extends Record<string, unknown> {
+  readonly beyond: { records: bigint; bytes: bigint } | null;
+  readonly unreadable_batches?: bigint[];
+}
+
+const golden = join(fixtures, 'golden-batch');
+const SAME = [
+  'base_offset',
+  'format',
+  'valid_bytes',
+  'records',
+  'batches',
+  'next_offset',
+  'halt',
+  'classification',
+  'logical_bytes',
+];
+const TAIL = [
+  'trailing_bytes',
+  'written_bytes',
+  'blank_tail_bytes',
+  'zeros_start_inside_frame',
+  'zeros_reach_the_end',
+];
+
+describe.each(readdirSync(golden))('%s', (name) => {
+  const directory = join(golden, name);
+  const expected = parseLossless<Expected>(readFileSync(join(directory, 'expected.json'), 'utf8'));
+  const some = (keys: string[]) => Object.fromEntries(keys.map((key) => [key, expected[key]]));
+  const { beyond, unreadable_batches: unreadable = [] } = expected;
+
+  test('is judged and probed as by the system', async () => {
+    const { stdout } = await runHere(['inspect', '--json', '--release', '0.28', directory]);
+    expect(schemaFaults(stdout)).toEqual([]);
+    const [file] = parseLossless<{ files: Expected[] }>(stdout).files;
+    expect(file).toMatchObject({
+      ...some(SAME),
+      tail: some(TAIL),
+      unreadable_batches: unreadable.map((position) => ({ position })),
+    });
+    expect(file?.beyond ?? { records: 0n, bytes: 0n }).toMatchObject({
+      records: beyond?.records ?? 0n,
+      bytes: beyond?.bytes ?? 0n,
+    });
+    for (const key of expected['classification'] === 'rot' ? [] : ['index', 'manifest']) {
+      if (key in expected) expect(file?.[key]).toMatchObject({ status: expected[key] });
+    }
+    expect(measureCopy(nodeDisk, listCopyFiles(nodeDisk, directory), true).storedBytes).toBe(
+      expected['probe'],
+    );
+  });
+
+  test.runIf(expected['format'] === 'batch' && unreadable.length === 0)(
+    'gives its records to dump, salvage and a reader',
+    async () => {
+      const isDamaged = isDamage(String(expected['classification']));
+      const dump = await runHere(['dump', '--format', 'ndjson', directory]);
+      expect([dump.exitCode, BigInt(dump.stdout.split('\n').length - 1)]).toEqual([
+        Number(isDamaged),
+        expected['records'],
+      ]);
+      const reader = SegmentReader.open(segmentFiles(directory, expected['base_offset'] as bigint));
+      const last = (expected['next_offset'] as bigint) - 1n;
+      if (last >= 0n) expect(reader.read(last).records.map(({ offset }) => offset)).toEqual([last]);
+      reader.close();
+
+      const out = join(tempDirectory(), 'piece.log');
+      await runHere(['salvage', directory, '--out', out]);
+      const { records } = runToEnd(sumFrames(findBatches(memorySource(readFileSync(out)), 0), 0n));
+      // Its neighbours tell the offset of the batch whose own has rotted.
+      const placed = name === 'rot-base-offset' ? 1n : 0n;
+      expect(BigInt(records)).toBe(
+        (expected['records'] as bigint) + (beyond?.records ?? 0n) + placed,
+      );
+    },
+  );
+});
+
+test('where the releases differ, the log root tells whose rules count, and the others are named', async () => {
+  const root = tempDirectory();
+  cpSync(join(golden, 'record-torn-one-byte-prealloc'), join(root, 'a-r0-s0'), { recursive: true });
+  const look = async () => (await inspect(nodeDisk, [join(root, 'a-r0-s0')])).files[0];
+  expect(await look()).toMatchObject({
+    action: 'preserve',
+    otherRules: { rules: 'newer', action: 'discard_tail' },
+  });
+  cpSync(join(golden, 'sealed-records'), join(root, 'b-r0-s0'), { recursive: true });
+  expect(await look()).toMatchObject({
+    action: 'discard_tail',
+    otherRules: { rules: 'older', action: 'preserve' },
+  });
+  const cluster = join(tempDirectory(), 'cluster.json');
+  writeFileSync(cluster, '{"release": "0.22"}');
+  const { stdout } = await runHere(['recover', root, '--cluster', cluster]);
+  expect(stdout).toContain('Judged as nodes before 0.26 do. Those since call it torn');
+});
+
+test('the store writes into no file of batches', () => {
+  const directory = tempDirectory();
+  cpSync(join(golden, 'torn-payload'), directory, { recursive: true });
+  const before = readTree(directory);
+  expect(() => Log.open(directory)).toThrow(/it holds batches/);
+  expect(readTree(directory)).toEqual(before);
+});

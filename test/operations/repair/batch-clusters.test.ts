@@ -1,0 +1,142 @@
+import { existsSync, mkdirSync, readdirSync, rmSync, writeFileSync } from 'node:fs';
+import { dirname, join } from 'node:path';
+import { expect, test } from 'vitest';
+import { nodeDisk } from '../../../src/disk/node-disk.js';
+import { packBatches } from '../../../src/format/batch/pack.js';
+import { encodeFrame } from '../../../src/format/frame/frame.js';
+import { isFilled } from '../../../src/format/healing/filled-record.js';
+import { listCopyFiles } from '../../../src/operations/copies/copy-files.js';
+import { takesBatches } from '../../../src/operations/copies/root-release.js';
+import { segmentFiles } from '../../../src/store/segment-files.js';
+import { SegmentReader } from '../../../src/store/segment-reader.js';
+import { runHere } from '../../helpers/cli/following.js';
+import { logName, writeLog } from '../../helpers/clusters/log-files.js';
+import { SEGMENT, writeActive, writeSealed } from '../../helpers/clusters/repair-files.js';
+import { NODES } from '../../helpers/clusters/snapshots.js';
+import { frames } from '../../helpers/clusters/copies.js';
+import { tempDirectory } from '../../helpers/disk/temp.js';
+import { readTree } from '../../helpers/disk/tree.js';
+import type { Random } from '../../helpers/records/random.js';
+import { randomFrom } from '../../helpers/records/random.js';
+
+const CLUSTERS = Number(process.env['REPAIR_CLUSTERS'] ?? 60);
+const FIRST = Number(process.env['REPAIR_FIRST'] ?? 1);
+
+/** Writes a copy in batches and files of its own bounds; a file in two has one batch damaged. @returns the offsets left whole. */
+function writeBatches(random: Random, directory: string, records: number): number[] {
+  const whole: number[] = [];
+  mkdirSync(directory);
+  for (let at = 0; at < records;) {
+    const [base, end] = [at, Math.min(records, at + 1 + random(30))];
+    const hit = random(2) === 0 ? base + random(end - base) : -1;
+    const file: Buffer[] = [];
+    while (at < end) {
+      const next = Math.min(end, at + 1 + random(6));
+      const batch = Buffer.concat([
+        ...packBatches([frames(at, next)], { codec: random(2) ? 'zstd' : 'none', batchRecords: 9 }),
+      ]);
+      const isHit = at <= hit && hit < next;
+      const byte = random(random(3) ? 62 : batch.length);
+      if (isHit) batch.writeUInt8(batch.readUInt8(byte) ^ (1 << random(8)), byte);
+      file.push(isHit && random(6) === 0 ? batch.subarray(0, 1 + byte) : batch);
+      for (; at < next; at++) if (!isHit) whole.push(at);
+    }
+    if (end < records) writeFileSync(join(directory, logName(base, '.sealed')), '');
+    else file.push(Buffer.alloc(random(2) * 300));
+    writeLog(directory, base, Buffer.concat(file));
+  }
+  return whole;
+}
+
+/** The frames of the records that a reader gets. */
+function recordsOf(directory: string): Buffer[] {
+  return listCopyFiles(nodeDisk, directory).logFiles.flatMap(({ baseOffset }) => {
+    const reader = SegmentReader.open(segmentFiles(directory, baseOffset));
+    const { records } = reader.read(baseOffset);
+    reader.close();
+    return records.map((record) => Buffer.from(encodeFrame(record)));
+  });
+}
+
+test(
+  'copies whose batches have other bounds, damaged in every field, end alike with all that was whole in any',
+  { timeout: 1000 * CLUSTERS },
+  async () => {
+    for (let seed = FIRST; seed < FIRST + CLUSTERS; seed++) {
+      const random = randomFrom(seed);
+      const place = tempDirectory();
+      const written = 8 + random(40);
+      const length = random(2) ? written - random(6) : null;
+      const copies = NODES.map((node) => join(place, node, SEGMENT));
+      const whole = copies.flatMap((copy, at) => {
+        const isMissing = at > 0 && random(8) === 0;
+        mkdirSync(dirname(copy));
+        writeFileSync(
+          join(dirname(copy), 'malachi.format'),
+          `format=${isMissing ? 1 : 2}\nrequires=0.24.0\n`,
+        );
+        return isMissing
+          ? []
+          : writeBatches(random, copy, at > 0 && random(2) ? 1 + random(written) : written);
+      });
+      const metadata = [
+        '--metadata',
+        length === null ? writeActive(place) : writeSealed(place, 0, length),
+      ];
+      const nodes = NODES.flatMap((node) => ['--node', `${node}=${join(place, node)}`]);
+      const run = async (...words: string[]) => {
+        const { exitCode, stdout, stderr } = await runHere(words);
+        return { exitCode, stdout, what: `seed ${seed}, ${words[0]}: ${stdout}${stderr}` };
+      };
+      const inventory = join(place, 'inventory.json');
+      writeFileSync(inventory, (await run('inventory', '--records', ...nodes)).stdout);
+      const verdictOf = async (...given: string[]) =>
+        /"verdict": "\w+"/.exec(
+          (await run('compare', '--json', ...given, ...metadata)).stdout,
+        )?.[0];
+      expect(await verdictOf('--inventory', inventory), `seed ${seed}`).toBe(
+        await verdictOf(...nodes),
+      );
+
+      const stateOf = () => copies.map((copy) => existsSync(copy) && readTree(copy));
+      const before = stateOf();
+      const quarantine = join(place, 'quarantine');
+      const changing = [...nodes, ...metadata, '--quarantine', quarantine, '--apply', '--yes'];
+      const repair = await run('repair', '--fill-lost', ...changing);
+      expect(repair.exitCode, repair.what).toBeLessThan(2);
+      await run('settle', '--all', ...changing);
+      await run('recover', ...copies, '--quarantine', quarantine, '--apply');
+      for (const command of ['compare', 'diagnose', 'plan-overrun', 'repair']) {
+        const { exitCode, what } = await run(command, ...nodes, ...metadata);
+        expect(exitCode, what + repair.what).toBe(0);
+      }
+      for (const copy of copies) {
+        const records = recordsOf(copy);
+        const isOwn = (offset: number): boolean =>
+          records[offset]?.equals(frames(offset, offset + 1)) === true;
+        expect(
+          whole.filter((offset) => offset < (length ?? written) && !isOwn(offset)),
+          repair.what,
+        ).toEqual([]);
+        expect(
+          records.filter(
+            (record, offset) => !isOwn(offset) && !isFilled(record) && record.length > 39,
+          ),
+          repair.what,
+        ).toEqual([]);
+        expect((await run('inspect', '--json', copy)).stdout, repair.what).not.toContain(
+          '"format": "record"',
+        );
+        expect(takesBatches(nodeDisk, dirname(copy))).toBe(true);
+      }
+      if (existsSync(quarantine))
+        await run(
+          'restore',
+          ...readdirSync(quarantine).map((name) => join(quarantine, name)),
+          '--apply',
+        );
+      expect(stateOf(), `seed ${seed}`).toEqual(before);
+      rmSync(place, { recursive: true });
+    }
+  },
+);

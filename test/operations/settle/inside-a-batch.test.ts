@@ -1,0 +1,70 @@
+import { readFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { expect, test } from 'vitest';
+import { nodeDisk } from '../../../src/disk/node-disk.js';
+import { packBatches } from '../../../src/format/batch/pack.js';
+import { RecordView, readBatch } from '../../../src/format/batch/record-view.js';
+import { memorySource } from '../../../src/format/scan/byte-source.js';
+import { frames, makeCopy } from '../../helpers/clusters/copies.js';
+import type { MadeCopy } from '../../helpers/clusters/copies.js';
+import { fixtures } from '../../helpers/clusters/golden.js';
+import { logName, writeLog } from '../../helpers/clusters/log-files.js';
+import { forEachCrash } from '../../helpers/disk/crashes.js';
+import { tempDirectory } from '../../helpers/disk/temp.js';
+import { readTree } from '../../helpers/disk/tree.js';
+import { restoreAll, settle } from '../../helpers/operations/settling.js';
+
+const batches = (from: number, to: number): Buffer =>
+  Buffer.concat([...packBatches([frames(from, to)], { codec: 'zstd', batchRecords: 3 })]);
+
+function prepare(): MadeCopy {
+  const copy = makeCopy(tempDirectory(), {
+    end: 4,
+    files: [
+      { base: 0, records: 8, sealed: true },
+      { base: 8, records: 1 },
+    ],
+  });
+  writeLog(copy.directory, 0, batches(0, 8));
+  writeLog(copy.directory, 8, batches(8, 9));
+  return { ...copy, plannedBytes: BigInt(frames(0, 9).length) };
+}
+
+test('a seal inside a batch leaves a batch of the same codec, whenever the work is killed, and can be undone', () => {
+  const copy = prepare();
+  const before = readTree(copy.logRoot);
+  expect(settle(nodeDisk, copy)).toMatchObject({
+    outcome: 'trimmed',
+    droppedRecords: 5,
+    byteSize: frames(0, 4).length,
+  });
+  expect(readFileSync(join(copy.directory, logName(0)))).toEqual(batches(0, 4));
+  const after = readTree(copy.logRoot);
+  const crashes = forEachCrash<MadeCopy>({
+    prepare,
+    root: ({ root }) => root,
+    work: (disk, one) => settle(disk, one),
+    check: (one, where) => {
+      expect([batches(0, 8), batches(0, 4)], where).toContainEqual(
+        readFileSync(join(one.directory, logName(0))),
+      );
+      expect(settle(nodeDisk, one).error, where).toBeNull();
+      expect(readTree(one.logRoot), where).toEqual(after);
+      restoreAll(nodeDisk, one);
+      expect(readTree(one.logRoot), where).toEqual(before);
+    },
+  });
+  expect(crashes).toBeGreaterThan(200);
+});
+
+test('tombstones stay what they are', () => {
+  const file = readFileSync(join(fixtures, 'golden-batch/tombstone-and-empty', logName(0)));
+  const entriesIn = (frame: Buffer): Buffer =>
+    readBatch(memorySource(frame), 0, 0n)?.entries.bytes ?? Buffer.alloc(0);
+  const view = new RecordView(memorySource(file), 0n);
+  const records = Array.from({ length: file.readUInt32BE(22) }, (_, n) =>
+    [...view.batches(0, BigInt(n), 1)].map(entriesIn),
+  ).flat();
+  expect(records.map((entry) => entry[0])).toContain(1);
+  expect(Buffer.concat(records)).toEqual(entriesIn(file));
+});

@@ -1,0 +1,105 @@
+import { readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { crc32 } from 'node:zlib';
+import { expect, test } from 'vitest';
+import { nodeDisk } from '../../src/disk/node-disk.js';
+import { inspect } from '../../src/operations/inspect/inspect.js';
+import {
+  FILE_FINDINGS,
+  FILE_FINDING_KEYS,
+  findingsIn,
+} from '../../src/policy/findings/file-findings.js';
+import type { FileFindingKey } from '../../src/policy/findings/file-findings.js';
+import { wordOf } from '../../src/policy/findings/finding.js';
+import { findExplanation } from '../../src/report/explanations/index.js';
+import { malachi } from '../helpers/cli/cli.js';
+import { logName } from '../helpers/clusters/log-files.js';
+import { tempDirectory } from '../helpers/disk/temp.js';
+
+interface Proof {
+  /** The one file that is changed, and how. Each of the six frames of a log is as large as the others. */
+  readonly suffix: string;
+  readonly change: (bytes: Buffer, frameBytes: number) => Buffer;
+  readonly hasBatches?: boolean;
+  /** Reads stay right, and no node objects. */
+  readonly isHarmless?: boolean;
+}
+
+const withChecksum = (bytes: Buffer, at: number, from: number, to: number): Buffer => {
+  bytes.writeUInt32BE(crc32(bytes.subarray(from, to)), at);
+  return bytes;
+};
+
+const PROOFS: Record<FileFindingKey, Proof> = {
+  torn: { suffix: '.log', change: (bytes) => bytes.subarray(0, -9) },
+  rot: { suffix: '.log', change: (bytes) => bytes.fill(1, 36, 37) },
+  unreadableFrame: {
+    suffix: '.log',
+    hasBatches: true,
+    change: (bytes, size) => withChecksum(bytes.fill(9, 62, 63), 10, 18, size),
+  },
+  lostEnd: { suffix: '.log', change: (bytes, size) => bytes.fill(0, 4 * size) },
+  badIndex: { suffix: '.idx', change: (bytes) => bytes.fill(1, 31, 32) },
+  staleIndex: { suffix: '.idx', isHarmless: true, change: (bytes) => bytes.subarray(0, 32) },
+  badManifest: { suffix: '.manifest', hasBatches: true, change: (bytes) => bytes.subarray(1) },
+  outOfSequence: {
+    suffix: '.log',
+    change: (bytes, size) =>
+      withChecksum(bytes.fill(9, size + 17, size + 18), size + 6, size + 10, 2 * size),
+  },
+};
+
+test.each(FILE_FINDING_KEYS)(
+  '%s is found alone, in its words, and its remedy ends it',
+  async (key) => {
+    const { suffix, change, hasBatches = false, isHarmless = false } = PROOFS[key];
+    const kind = FILE_FINDINGS[key];
+    const cwd = tempDirectory();
+    const form = {
+      fenced: true,
+      index_interval: 60,
+      ...(hasBatches && { batches: { records: 1 } }),
+    };
+    const segment = {
+      topic: 't',
+      range: 0,
+      segment: 0,
+      state: 'sealed',
+      length: 6,
+      replica_set: ['a', 'b'],
+      records: [{ count: 6, value: 'v{offset}' }],
+      copies: { a: form, b: form },
+    };
+    const nodes = ['a', 'b'].map((name) => ({ name, path: name }));
+    writeFileSync(
+      join(cwd, 'spec.json'),
+      JSON.stringify({ cluster: { name: 'c', nodes, segments: [segment] } }),
+    );
+    const run = (line: string) => malachi(line.split(' '), { cwd });
+    run('fixture spec.json --out c');
+    const given = '--node a=c/a --node b=c/b --metadata c/metadata.json';
+    const findings = async () =>
+      (await inspect(nodeDisk, [join(cwd, 'c/a')])).files.flatMap(findingsIn);
+    const statuses = () =>
+      ['compare', 'diagnose', 'repair', 'scrub --state state'].map((command) => {
+        rmSync(join(cwd, 'state'), { force: true });
+        return run(`${command} ${given}`).status;
+      });
+    expect([await findings(), statuses()]).toEqual([[], [0, 0, 0, 0]]);
+
+    const path = join(cwd, 'c/a/t-r0-s0', logName(0, suffix));
+    const sound = readFileSync(path);
+    writeFileSync(path, change(Buffer.from(sound), sound.length / 6));
+    expect([await findings(), statuses()]).toEqual([[kind], Array(4).fill(Number(!isHarmless))]);
+    const { stdout } = run('inspect c/a');
+    expect(stdout).toContain(`\n${wordOf(kind)} c/a/t-r0-s0/`);
+    expect(findExplanation(wordOf(kind))).toBe(kind);
+
+    run('reindex c/a --apply');
+    if (!stdout.includes('Next: malachi reindex')) {
+      expect(await findings()).toEqual([kind]);
+      run(`repair ${given} --apply`);
+    }
+    expect([await findings(), statuses()]).toEqual([[], [0, 0, 0, 0]]);
+  },
+);
