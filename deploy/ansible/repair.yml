@@ -23,7 +23,6 @@
       ansible.builtin.import_role: { name: malachi.kit.fleet, tasks_from: plan }
     - name: Exchange what is whole
       ansible.builtin.include_role: { name: malachi.kit.fleet, tasks_from: exchange }
-      when: not ansible_check_mode
     - name: Take turns
       ansible.builtin.import_role: { name: malachi.kit.fleet, tasks_from: take-turns }
 

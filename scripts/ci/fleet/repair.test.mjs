@@ -1,5 +1,5 @@
 import assert from 'node:assert/strict';
-import { existsSync, readdirSync } from 'node:fs';
+import { existsSync, readdirSync, truncateSync } from 'node:fs';
 import { join } from 'node:path';
 import { after, before, test } from 'node:test';
 import { Bed, HOSTS } from './bed.mjs';
@@ -63,6 +63,14 @@ test('a host on which a repair fails is started again and named, and the others 
   );
   const left = readdirSync(bed.home).filter((name) => name.startsWith('malachi-'));
   assert.deepEqual([left, existsSync(join(work, 'run'))], [[], false]);
+});
+
+test('a check names a host that needs no records of others', async () => {
+  bed.reset('n4');
+  truncateSync(join(bed.home, 'n2/data/bills-r0-s3/00000000000000000065.idx'), 11);
+  const check = await bed.play('repair', ['--check']);
+  assert.equal(check.status, 0, check.text);
+  assert.match(check.text, /\[n2\] => .*\n.*would be stopped, to mend copies of bills-r0-s3\./);
 });
 
 test('a host that is down is named, and the others are answered', async () => {

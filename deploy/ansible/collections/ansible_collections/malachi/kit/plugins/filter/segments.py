@@ -46,10 +46,9 @@ def restart_risks(comparison, repair, node):
     return risks
 
 
-def led_and_mended(comparison, repair, node):
-    """Active segments that the node must not lead before that repair is done."""
-    copies = own_copies(repair, node)
-    return [name for name in led_by(comparison, node) if copies.get(name, {}).get("outcome") == "mended"]
+def mended_on(repair, node):
+    """Names of the segments whose copies on the node a repair mends."""
+    return [name for name, copy in own_copies(repair, node).items() if copy["outcome"] == "mended"]
 
 
 def in_motion(comparison, running, earlier):
@@ -97,4 +96,4 @@ class FilterModule:
 
     def filters(self):
         """By their names."""
-        return {one.__name__: one for one in (restart_risks, led_and_mended, in_motion, what_is_left)}
+        return {one.__name__: one for one in (led_by, restart_risks, mended_on, in_motion, what_is_left)}

@@ -10,15 +10,16 @@
   block:
     - name: Give
       ansible.builtin.include_tasks: give.yml
-      when: malachi_given | length > 0
+      when: malachi_given | length > 0 and not ansible_check_mode
 
     - name: Receive
       ansible.builtin.include_tasks: receive.yml
-      when: malachi_needed | length > 0
+      when: malachi_needed | length > 0 and not ansible_check_mode
 
     - name: See what can be mended
       ansible.builtin.include_tasks: preview.yml
-      when: malachi_suspects | length > 0
+      # A check brings no pieces, and without them a dry run would call incomplete what can be mended.
+      when: malachi_suspects | length > 0 and not (ansible_check_mode and malachi_needed)
   rescue:
     - name: Leave the node alone
       ansible.builtin.include_tasks: leave-alone.yml

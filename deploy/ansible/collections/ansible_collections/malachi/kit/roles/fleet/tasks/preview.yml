@@ -30,4 +30,6 @@
 
 - name: Remember which copies have to be mended before the node leads them again
   ansible.builtin.set_fact:
-    malachi_must_mend: '{{ malachi_compared.answer | malachi.kit.led_and_mended(malachi_mended.answer, malachi_node) }}'
+    malachi_must_mend: >-
+      {{ malachi_compared.answer | malachi.kit.led_by(malachi_node)
+       | intersect(malachi_mended.answer | malachi.kit.mended_on(malachi_node)) }}
