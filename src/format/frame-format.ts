@@ -149,9 +149,13 @@ export function formatOf(source: ByteSource, rules: Rules = 'older'): FrameForma
 }
 
 /** The records of a file of either format, as record frames. Bad blocks elsewhere in the file keep none from being read. */
-export function recordsIn(source: ByteSource, baseOffset: bigint | null): ByteSource {
+export function recordsIn(
+  source: ByteSource,
+  baseOffset: bigint | null,
+  format?: FrameFormat,
+): ByteSource {
   const tolerant = new TolerantSource(source);
-  const view = formatOf(tolerant).view(tolerant, baseOffset);
+  const view = (format ?? formatOf(tolerant)).view(tolerant, baseOffset);
   return view === tolerant ? source : view;
 }
 

@@ -20,7 +20,8 @@ import { readRecordedCopies } from '../inventory/recorded-copy.js';
 import type { RecordedTexts } from '../inventory/recorded-texts.js';
 import type { CopyReading } from '../reading/copy-reading.js';
 import { OpenFiles } from '../reading/open-files.js';
-import { readCopiesSteps } from '../reading/read-copies.js';
+import { readCopiesSteps, runsOf } from '../reading/read-copies.js';
+import { sumUpCopy } from '../reading/sum-up-copy.js';
 
 export interface CopyToCompare {
   readonly node: string;
@@ -75,16 +76,17 @@ export function* compareCopiesSteps(
   const recorded = readRecordedCopies(disk, texts, places, seal);
   const paths = copies.flatMap(({ from }) => (typeof from === 'string' ? from : []));
   const read = yield* readCopiesSteps(disk, { paths, endOffset: seal && seal.endOffset });
-  const files = new OpenFiles(disk, read.paths);
+  const files = new OpenFiles(disk);
+  const bytesOf = files.of(read.files);
   try {
     let next = 0;
     const held = copies.map(({ node, from, root, isStray }, at) => {
       const copy = recorded[at];
-      const number = copy ? -1 : next++;
-      const reading = copy?.reading ?? read.readings[number];
+      const own = copy ? undefined : read.copies[next++];
+      const reading = copy?.reading ?? (own && sumUpCopy(disk, own));
       if (!reading) throw new RangeError('a copy was not read');
       const directory = typeof from === 'string' ? from : join(root ?? '', copy?.directory ?? '');
-      const runs = read.runs[number] ?? [];
+      const runs = own ? runsOf(own) : [];
       return { node, root, isStray, reading, directory, holdings: copy?.holdings, runs };
     });
     const readings = held.map(({ reading }) => reading);
@@ -92,7 +94,7 @@ export function* compareCopiesSteps(
     const readable = held.filter(({ reading }) => reading.scanned !== null);
     if (!rule) {
       const replicas = readable.filter(({ isStray }) => !isStray);
-      const differs = isSame ? [] : yield* differByRecords(replicas, files.bytesOf);
+      const differs = isSame ? [] : yield* differByRecords(replicas, bytesOf);
       return { readings, differs, apart: null };
     }
     if (isSame && absent.length === 0) {
@@ -108,7 +110,7 @@ export function* compareCopiesSteps(
     }
     const digested: (CopyToFill & PlacedCopy & KnownCopy & { readonly directory: string })[] = [];
     for (const { runs, ...copy } of readable) {
-      const holdings = copy.holdings ?? (yield* holdingsOf(runs, files.bytesOf, rule));
+      const holdings = copy.holdings ?? (yield* holdingsOf(runs, bytesOf, rule));
       const due = copy.isStray ? NOTHING_DUE : offsetsDue(copy.reading.facts, holdings, seal);
       digested.push({ ...copy, ...holdings, ...due });
     }

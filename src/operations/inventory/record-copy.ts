@@ -16,7 +16,8 @@ import { claimOf } from '../copies/settled-marker.js';
 import type { CopyReading } from '../reading/copy-reading.js';
 import { unreadable } from '../reading/copy-reading.js';
 import { OpenFiles } from '../reading/open-files.js';
-import { readCopiesSteps } from '../reading/read-copies.js';
+import { readCopiesSteps, runsOf } from '../reading/read-copies.js';
+import { sumUpCopy } from '../reading/sum-up-copy.js';
 import type { Problem } from '../work/problem.js';
 import { orProblem } from '../work/problem.js';
 import type { CopyInventory } from './take-inventory.js';
@@ -68,21 +69,21 @@ export function* recordCopiesSteps(
 ): Generator<number, CopyRecorded[]> {
   const seen = new RangeStream(rule);
   const read = yield* readCopiesSteps(disk, { paths, endOffset: null, live: true, onFrames: seen });
-  const files = new OpenFiles(disk, read.paths);
+  const files = new OpenFiles(disk);
   try {
     const known: { readonly runs: readonly Run[]; readonly holdings: Holdings }[] = [];
     const copies: CopyRecorded[] = [];
-    for (const [at, path] of paths.entries()) {
-      const reading = read.readings[at] ?? unreadable([]);
-      const runs = read.runs[at] ?? [];
+    for (const [at, copy] of read.copies.entries()) {
+      const reading = sumUpCopy(disk, copy);
+      const runs = reading.scanned ? runsOf(copy) : [];
       const same = known.find((one) => isSame(one.runs, runs));
       const holdings =
         same?.holdings ??
         (at === 0 && !reading.facts.files.some(hasFalseFrames) ? seenWhole(seen, runs) : null) ??
-        (yield* holdingsOf(runs, files.bytesOf, rule));
+        (yield* holdingsOf(runs, files.of(read.files), rule));
       if (!same) known.push({ runs, holdings });
       const log = recordedLog(reading, holdings);
-      copies.push({ ...measure(disk, path, reading), log, errors: reading.problems });
+      copies.push({ ...measure(disk, copy.path, reading), log, errors: reading.problems });
     }
     return copies;
   } finally {

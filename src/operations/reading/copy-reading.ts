@@ -1,6 +1,5 @@
 import type { SettledClaim } from '../../format/layout/markers.js';
 import type { CopyFacts } from '../../policy/compare-verdict.js';
-import type { Run } from '../../policy/repair/catalogue.js';
 import type { ScannedLogFile } from '../../policy/seal-decision.js';
 import type { Problem } from '../work/problem.js';
 
@@ -13,14 +12,6 @@ export interface CopyReading extends SettledClaim {
   readonly scanned: readonly ScannedLogFile[] | null;
   /** The command of the toolkit that was cut short while it changed the copy, if one was. */
   readonly unfinished?: string;
-}
-
-/** The copies of one segment that were read together. */
-export interface CopiesRead {
-  readonly readings: readonly CopyReading[];
-  /** By copy, what is whole in it; files count by their place in `paths`. Copies that are the same share runs. */
-  readonly runs: readonly (readonly Run[])[];
-  readonly paths: readonly string[];
 }
 
 export function unreadable(problems: readonly Problem[]): CopyReading {

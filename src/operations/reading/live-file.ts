@@ -2,7 +2,7 @@ import type { Disk } from '../../disk/disk.js';
 import { withFileSteps } from '../../disk/file-source.js';
 import { FORMATS } from '../../format/frame-format.js';
 import { withKernel } from '../../format/kernel/kernel-pool.js';
-import { damageOf } from './copy-in-reading.js';
+import { isDamage } from '../../format/scan/tail.js';
 import type { CopyFileReading } from './read-copy-file.js';
 
 /**
@@ -16,20 +16,21 @@ export function* asItStood(
   path: string,
   read: CopyFileReading,
 ): Generator<number, CopyFileReading | null> {
-  const { file, scanned, trailing, runs } = read;
-  if (damageOf(scanned) === null && trailing === 0) return read;
+  const { scanned, readable, digests, runs } = read;
+  if (!isDamage(scanned.classification)) return read;
   const next = {
-    baseOffset: file.baseOffset + BigInt(file.records),
-    from: file.valid,
+    baseOffset: scanned.baseOffset + BigInt(scanned.records),
+    from: scanned.validBytes,
     parse: false,
   };
   const { validBytes } = yield* withFileSteps(disk, path, (source) =>
     withKernel((kernel) => FORMATS[scanned.format].walk(source, kernel, next)),
   );
-  if (validBytes === file.valid) return null;
+  if (validBytes === scanned.validBytes) return null;
   return {
     ...read,
-    trailing: 0,
+    digests: digests && { ...digests, trailing: 0 },
+    readable: { ...readable, verdict: 'blank', unfinished: null },
     scanned: { ...scanned, classification: 'blank', framesBeyond: 0 },
     runs: runs.filter(({ chain }) => chain),
   };

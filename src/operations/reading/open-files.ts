@@ -1,11 +1,11 @@
-import { basename } from 'node:path';
 import type { Disk } from '../../disk/disk.js';
 import { FileSource } from '../../disk/file-source.js';
 import { StorageError } from '../../errors.js';
-import { recordsIn } from '../../format/frame-format.js';
-import { parseLogName } from '../../format/layout/names.js';
+import { recordsIn, FORMATS } from '../../format/frame-format.js';
 import { BufferedSource } from '../../format/scan/buffered-source.js';
 import type { ByteSource } from '../../format/scan/byte-source.js';
+import type { CatalogueFile } from '../../policy/repair/catalogue.js';
+import type { FileBytes } from '../../policy/repair/run-cursor.js';
 
 const OPEN_AT_MOST = 64;
 
@@ -25,45 +25,54 @@ function readingAhead(file: ByteSource): ByteSource {
   };
 }
 
-/** Files that are read in turn: few enough are open at the same time, whoever has waited longest is closed. */
+type KnownFile = Pick<CatalogueFile, 'path' | 'format' | 'baseOffset' | 'sizeBytes' | 'likeness'>;
+
+/** Files that are looked into once more: each is opened when that happens, and whoever has waited longest is closed. */
 export class OpenFiles {
   readonly #disk: Disk;
-  readonly #paths: readonly string[];
-  readonly #open = new Map<number, { readonly file: FileSource; readonly bytes: ByteSource }>();
+  readonly #open = new Map<string, { readonly file: FileSource; readonly bytes: ByteSource }>();
 
-  /** @param paths the files, by their numbers. */
-  constructor(disk: Disk, paths: readonly string[]) {
+  constructor(disk: Disk) {
     this.#disk = disk;
-    this.#paths = paths;
   }
 
-  /** The records of a file as record frames, by its number. @throws StorageError if it cannot be opened. */
-  readonly bytesOf = (number: number): ByteSource => {
-    const known = this.#open.get(number);
-    if (known) {
-      if (this.#open.size > OPEN_AT_MOST / 2) {
-        this.#open.delete(number);
-        this.#open.set(number, known);
-      }
-      return known.bytes;
-    }
-    if (this.#open.size >= OPEN_AT_MOST) this.#closeLongestUnused();
-    const file = FileSource.open(this.#disk, this.#paths[number] ?? '');
-    const view = recordsIn(file, parseLogName(basename(file.path)));
-    const bytes = view === file ? readingAhead(file) : view;
-    this.#open.set(number, { file, bytes });
-    return bytes;
-  };
+  /** The records of files that were read before, as record frames, by the files' numbers. */
+  of(files: ReadonlyMap<number, KnownFile>): FileBytes {
+    return (number) => {
+      const file = files.get(number);
+      if (!file) throw new RangeError(`no file ${number} was read`);
+      const { sizeBytes: size, likeness = null } = file;
+      return {
+        size,
+        likeness,
+        readInto: (target, position) => this.#bytesOf(file).readInto(target, position),
+      };
+    };
+  }
 
   close(): void {
     for (const { file } of this.#open.values()) file.close();
     this.#open.clear();
   }
 
-  #closeLongestUnused(): void {
-    const [first] = this.#open;
-    if (!first) return;
-    first[1].file.close();
-    this.#open.delete(first[0]);
+  #bytesOf({ path, format, baseOffset }: KnownFile): ByteSource {
+    const known = this.#open.get(path);
+    if (known) {
+      if (this.#open.size > OPEN_AT_MOST / 2) {
+        this.#open.delete(path);
+        this.#open.set(path, known);
+      }
+      return known.bytes;
+    }
+    const [oldest] = this.#open;
+    if (oldest && this.#open.size >= OPEN_AT_MOST) {
+      oldest[1].file.close();
+      this.#open.delete(oldest[0]);
+    }
+    const file = FileSource.open(this.#disk, path);
+    const view = recordsIn(file, baseOffset, FORMATS[format ?? 'record']);
+    const bytes = view === file ? readingAhead(file) : view;
+    this.#open.set(path, { file, bytes });
+    return bytes;
   }
 }

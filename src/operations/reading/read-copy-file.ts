@@ -1,23 +1,28 @@
 import { basename } from 'node:path';
-import { FORMATS, formatOf } from '../../format/frame-format.js';
-import { FileContent } from '../../format/sidecar/file-manifest.js';
+import { StorageError } from '../../errors.js';
 import { Md5 } from '../../format/digest/md5.js';
-import type { ByteSource } from '../../format/scan/byte-source.js';
-import { isAllZero } from '../../format/scan/byte-source.js';
+import { formatOf } from '../../format/frame-format.js';
 import type { FrameKernel } from '../../format/kernel/frame-kernel.js';
-import type { ComparedFile } from '../../policy/compare-verdict.js';
-import type { Stretch } from '../../policy/holdings/stretches.js';
-import type { Run } from '../../policy/repair/catalogue.js';
+import type { ByteSource } from '../../format/scan/byte-source.js';
+import { TAIL_WINDOW_BYTES, isDamage } from '../../format/scan/tail.js';
+import { writtenEnd } from '../../format/scan/written-end.js';
+import { FileContent } from '../../format/sidecar/file-manifest.js';
+import type { CatalogueFile, Run, UnfinishedWrite } from '../../policy/repair/catalogue.js';
+import type { ScannedRuns } from '../../policy/repair/scan-runs.js';
 import { scanRuns } from '../../policy/repair/scan-runs.js';
 import type { ScannedLogFile } from '../../policy/seal-decision.js';
-import { builderLike, type FoundIndex, judgeIndex, endInIndex } from './check-index.js';
-import { isDamage } from '../../format/scan/tail.js';
+import type { SeenFile } from '../../policy/repair/mend-plan.js';
+import type { FoundIndex } from './check-index.js';
+import { builderLike, endInIndex, judgeIndex } from './check-index.js';
+import { Digester } from './digester.js';
+import type { FileDigests } from './digester.js';
 import { scannedOf } from './scan-log-file.js';
 
-/** A file of a copy, opened, and what reading it has to know. */
+/** A file of a copy or a donor, opened, and what reading it has to know. */
 export interface CopyFileToRead {
   readonly path: string;
-  readonly baseOffset: bigint;
+  /** `null` where its name tells none. */
+  readonly baseOffset: bigint | null;
   /** The number that it is to have in runs. */
   readonly number: number;
   /** Its sidecar, if it has one. */
@@ -26,8 +31,8 @@ export interface CopyFileToRead {
   readonly manifested: boolean;
   /** The recorded end of its segment, if there is one. */
   readonly endOffset: bigint | null;
-  /** The digest of the copy's files before it; `null` for the first file. */
-  readonly before: Md5 | null;
+  /** The digest of the copy's files before it; `null` for the first file, `none` if no digests are wanted. */
+  readonly before: Md5 | null | 'none';
   /** Sees its good frames on the way. */
   readonly onFrames: FrameListener | null;
 }
@@ -39,41 +44,34 @@ export interface FrameListener {
   push(frames: Uint8Array): void;
 }
 
+/** What the bytes of a file hold: the same for all files that have these bytes. */
 export interface CopyFileReading {
-  readonly file: ComparedFile;
+  /** As a node verifies it. */
   readonly scanned: ScannedLogFile;
-  readonly badIndex: boolean;
-  /** The manifest that it is due; `null` where its frames are damaged, or that was not asked for. */
-  readonly manifest: Uint8Array | null;
-  /** Of the copy's valid prefixes up to and with this file's. */
-  readonly digest: Md5;
-  /** Bytes behind the valid ones that are not zero. */
-  readonly trailing: number;
+  /** As far as both a node and a reader come. */
+  readonly readable: Omit<CatalogueFile, keyof SeenFile | 'source' | 'sealed'>;
   /** What is whole in it. */
   readonly runs: readonly Run[];
-  readonly filled: readonly Stretch[];
-  /** Size of the view in which the runs have their positions. */
-  readonly viewBytes: number;
-  /** By `endInIndex`. */
-  readonly namedEnd: bigint | null;
+  /** The manifest that it is due; `null` where its frames are damaged, or that was not asked for. */
+  readonly manifest: Uint8Array | null;
+  readonly digests: FileDigests | null;
 }
 
 /**
- * Reads a file of a copy as verification does, from its first byte to its last. Memory does not grow with the file.
- * Yields the position reached, now and then.
+ * Reads a file of a copy from its first byte to its last, for whoever compares, repairs or diagnoses. Memory does not grow
+ * with the file. Yields the position reached, now and then.
  */
 export function* readCopyFile(
   kernel: FrameKernel,
-  source: ByteSource,
+  file: ByteSource,
   { path, baseOffset, number, index, manifested, endOffset, before, onFrames }: CopyFileToRead,
 ): Generator<number, CopyFileReading> {
-  const format = formatOf(source);
-  const whole = new Md5();
-  // A first file that stores its records as they are has one digest for both.
-  const soFar = before?.copy() ?? (format === FORMATS.record ? null : new Md5());
+  const format = formatOf(file);
+  const digester = before === 'none' ? null : new Digester(file, format, before);
+  const source = digester?.source ?? file;
   const sidecar = index && builderLike(index);
   const content = manifested ? new FileContent() : undefined;
-  onFrames?.begin(baseOffset);
+  if (baseOffset !== null) onFrames?.begin(baseOffset);
   const scan = yield* scanRuns(source, kernel, {
     number,
     baseOffset,
@@ -81,70 +79,57 @@ export function* readCopyFile(
     endOffset,
     content,
     ...(sidecar && { sidecar }),
-    onValidBytes: (bytes) => whole.update(bytes),
+    onValidBytes: (bytes) => digester?.addStored(bytes),
+    onWalked: (stored) => digester?.beginTail(stored),
     onRecords: (frames) => {
-      soFar?.update(frames);
+      digester?.addRecords(frames);
       onFrames?.push(frames);
     },
   });
-  const { stored, runs, filled, unreadablePosition } = scan;
-  const { validBytes, logicalBytes, classification, state } = stored;
-  const digest = soFar ?? whole.copy();
-  const damaged = isDamage(classification);
-  const trailing = yield* readTail(source, validBytes, whole);
+  const { stored, shown, view, runs, filled, unreadablePosition } = scan;
+  const isDamaged = isDamage(stored.classification);
+  // A sidecar that cannot be read is made anew like a bad one.
   const badIndex =
     index !== null &&
     sidecar !== null &&
-    !damaged &&
-    judgeIndex(index, sidecar, source, validBytes).status === 'bad';
-  const { size } = source;
-  const flaws = {
-    ...(state.firstOutOfSequencePosition !== null && {
-      firstOutOfSequencePosition: state.firstOutOfSequencePosition,
-    }),
-    ...(unreadablePosition !== null && { firstUnreadablePosition: unreadablePosition }),
-  };
+    !isDamaged &&
+    (index instanceof StorageError ||
+      judgeIndex(index, sidecar, source, stored.validBytes).status === 'bad');
+  const { state, logicalBytes, classification } = unreadablePosition === null ? stored : shown;
   return {
-    file: {
-      baseOffset,
-      size,
-      md5: whole.digest(),
-      records: state.records,
-      valid: validBytes,
-      ...(scan.view !== source && { logicalBytes }),
-      ...flaws,
+    scanned: {
+      ...(yield* scannedOf(source, kernel, basename(path), stored)),
+      ...(unreadablePosition !== null && { firstUnreadablePosition: unreadablePosition }),
     },
-    scanned: { ...(yield* scannedOf(source, kernel, basename(path), stored)), ...flaws },
-    badIndex,
-    namedEnd: endInIndex(index, stored),
-    manifest: !damaged && content ? content.manifest(size) : null,
-    digest,
-    trailing,
+    readable: {
+      format: runs.length > 0 || view !== source ? format.name : null,
+      baseOffset,
+      sizeBytes: view.size,
+      validBytes: logicalBytes,
+      records: state.records,
+      verdict: classification,
+      filled,
+      badIndex,
+      namedEnd: endInIndex(index, stored),
+      unfinished: unfinishedAt(source, scan),
+    },
     runs,
-    filled,
-    viewBytes: scan.view.size,
+    manifest: !isDamaged && content ? content.manifest(source.size) : null,
+    digests: digester && (yield* digester.finish()),
   };
 }
 
-const PIECE_BYTES = 256 * 1024;
-
-/** Takes the bytes behind the valid ones into the file's digest. @returns how many are not zero. */
-function* readTail(source: ByteSource, from: number, whole: Md5): Generator<number, number> {
-  const buffer = Buffer.alloc(Math.min(PIECE_BYTES, source.size - from));
-  let written = 0;
-  for (let at = from; at < source.size; at += buffer.length) {
-    const piece = buffer.subarray(0, Math.min(buffer.length, source.size - at));
-    source.readInto(piece, at);
-    whole.update(piece);
-    if (!isAllZero(piece)) written += countWritten(piece);
-    yield at + piece.length;
-  }
-  return written;
-}
-
-/** Bytes that are not zero. An iterator would take thirty times as long. */
-function countWritten(bytes: Uint8Array): number {
-  let written = 0;
-  for (let at = 0; at < bytes.length; at++) if (bytes[at] !== 0) written++;
-  return written;
+/** Whether the damage at a file's end is a write that did not finish. */
+function unfinishedAt(
+  source: ByteSource,
+  { runs, stored, unreadablePosition }: ScannedRuns,
+): UnfinishedWrite | null {
+  const { format, validBytes, logicalBytes, classification } = stored;
+  const isLast =
+    unreadablePosition === null &&
+    runs.every(({ position, bytes }) => position + bytes <= logicalBytes);
+  if (!isDamage(classification) || !isLast || !format.isUnfinished(source, validBytes)) return null;
+  // A node that preallocates looks no further.
+  const written = writtenEnd(source, validBytes) - validBytes;
+  return classification === 'torn' && written <= TAIL_WINDOW_BYTES ? 'dropped' : 'left';
 }

@@ -12,7 +12,7 @@ import { NOTHING_BESIDE } from '../copies/file-targets.js';
 import { checkFormat, logRootAround } from '../copies/log-root.js';
 import { MANIFEST_NAME, readManifest } from '../quarantine/quarantine-manifest.js';
 import { isPieceOfLog } from '../quarantine/whole-pieces.js';
-import type { FileToRead } from './read-log-file.js';
+import type { FileToRead } from '../reading/read-in-step.js';
 
 /** Files that records may be taken from, and that are never changed. */
 export interface Donor {

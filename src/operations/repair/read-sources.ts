@@ -1,21 +1,21 @@
 import type { Disk } from '../../disk/disk.js';
-import { RefusedError, StorageError } from '../../errors.js';
+import { RefusedError } from '../../errors.js';
 import { REPAIRING_MARKER } from '../../format/layout/names.js';
 import type { Catalogue, CatalogueFile, Run, Source } from '../../policy/repair/catalogue.js';
 import type { CopyMarkers } from '../../policy/repair/judge-copy.js';
 import { NO_MARKERS } from '../../policy/repair/judge-copy.js';
 import { listWithNotes } from '../copies/copy-directory.js';
-import { listCopyFiles } from '../copies/copy-files.js';
 import { requireEnded } from '../copies/copy-targets.js';
 import { readSettled } from '../copies/settled-marker.js';
+import type { CopiesRead, ReadCopy } from '../reading/read-copies.js';
+import type { AskedFile, ReadFile } from '../reading/read-in-step.js';
+import { readInStep } from '../reading/read-in-step.js';
 import type { Problem } from '../work/problem.js';
 import { orProblem, toProblem } from '../work/problem.js';
-import type { FileToRead } from './read-log-file.js';
-import { readLogFileSteps } from './read-log-file.js';
 import type { RepairTask, TaskCopy } from './repair-task.js';
 
 /** A copy as it was read. */
-export interface ReadCopy {
+export interface SourceCopy {
   readonly copy: TaskCopy;
   /** Its number among the sources; `null` if there is nothing of it. */
   readonly source: number | null;
@@ -28,29 +28,66 @@ export interface ReadCopy {
 
 export interface ReadSources {
   readonly catalogue: Catalogue;
-  readonly copies: readonly ReadCopy[];
+  readonly copies: readonly SourceCopy[];
   /** Donors' files that could not be read, and places of any file that were read around. */
   readonly problems: readonly Problem[];
 }
 
+/** The directories of the copies that can be read. */
+export function readablePaths({ copies }: RepairTask): string[] {
+  return copies.flatMap(({ directory, exists, obstacle }) =>
+    exists && !obstacle ? directory : [],
+  );
+}
+
 /**
- * Reads every file of the copies and donors of a segment once. Yields the bytes that were read so far.
+ * Puts together what the copies of a segment hold, and reads its donors. Yields the position reached in those.
  *
- * @throws RefusedError `ECHANGED` if one is written to meanwhile: without it, others could get what it disproves.
+ * @throws RefusedError `ECHANGED` if a file was written to meanwhile: without it, others could get what it disproves.
  */
-export function* readSourcesSteps(disk: Disk, task: RepairTask): Generator<number, ReadSources> {
-  const reading = new Reading(disk);
-  const copies: ReadCopy[] = [];
-  for (const copy of task.copies) copies.push(yield* readCopySteps(disk, reading, copy));
+export function* gatherSourcesSteps(
+  disk: Disk,
+  task: RepairTask,
+  read: CopiesRead,
+): Generator<number, ReadSources> {
+  const gathering = new Gathering();
+  const copies = task.copies.map((copy) =>
+    sourceCopy(
+      disk,
+      gathering,
+      copy,
+      read.copies.find(({ path }) => path === copy.directory),
+    ),
+  );
+  const problems = gathering.problems;
   for (const { name, files } of task.donors) {
-    const source = reading.addSource(name, null);
-    const { length: filesBefore } = reading.files;
-    const { length: runsBefore } = reading.runs;
-    for (const file of files) yield* reading.readSteps(file, source, reading.problems);
-    const isRead = reading.files.length > filesBefore;
-    if (isRead && reading.runs.length === runsBefore) reading.problems.push(withoutRecords(name));
+    const source = gathering.addSource(name, null);
+    const { length: filesBefore } = gathering.files;
+    const { length: runsBefore } = gathering.runs;
+    const onRead = (file: ReadFile): void => {
+      // One that was read already, by whatever name, counts once.
+      if (!gathering.identities.has(file.file.identity))
+        gathering.add({ ...file, file: { ...file.file, likeness: null } }, source);
+    };
+    for (const file of files) {
+      const asked: AskedFile = {
+        ...file,
+        number: 0,
+        before: 'none',
+        onFrames: null,
+        onRead,
+        onFailed: (problem) => problems.push(problem),
+      };
+      yield* readInStep(disk, [asked], { endOffset: null, tolerant: true });
+    }
+    if (gathering.files.length > filesBefore && gathering.runs.length === runsBefore)
+      problems.push(withoutRecords(name));
   }
-  return { catalogue: reading, copies, problems: reading.problems };
+  const changed = [...read.copies.flatMap(({ failures }) => failures), ...problems].find(
+    ({ code }) => code === 'ECHANGED',
+  );
+  if (changed) throw new RefusedError(changed.code, changed.message);
+  return { catalogue: gathering, copies, problems };
 }
 
 /** It may be a file of another kind, or damaged all over. */
@@ -59,27 +96,29 @@ function withoutRecords(donor: string): Problem {
   return { path: donor, code: 'ENORECORD', message, exitCode: 1 };
 }
 
-function* readCopySteps(disk: Disk, reading: Reading, copy: TaskCopy): Generator<number, ReadCopy> {
-  const { node, directory, exists, obstacle } = copy;
+function sourceCopy(
+  disk: Disk,
+  gathering: Gathering,
+  copy: TaskCopy,
+  read: ReadCopy | undefined,
+): SourceCopy {
+  const { node, directory, obstacle } = copy;
   const nothing = { copy, source: null, markers: NO_MARKERS, isUnread: obstacle !== null };
-  if (!exists || obstacle) return { ...nothing, problem: obstacle };
+  if (!read) return { ...nothing, problem: obstacle };
+  const { listing, files, failures } = read;
   const problems: Problem[] = [];
-  const listing = orProblem(directory, problems, () => listCopyFiles(disk, directory));
-  if (!listing) return { ...nothing, problem: problems[0] ?? null, isUnread: true };
-  orProblem(directory, problems, () => {
-    requireChangeable(disk, copy);
-  });
-  const claim = orProblem(directory, problems, () => readSettled(disk, listing));
-  const source = reading.addSource(node, node);
-  const unread: Problem[] = [];
-  for (const file of listing.logFiles) yield* reading.readSteps(file, source, unread);
-  const problem = problems[0] ?? unread[0] ?? null;
+  orProblem(directory, problems, () => requireChangeable(disk, copy));
+  const claim = listing && orProblem(directory, problems, () => readSettled(disk, listing));
+  const problem = problems[0] ?? failures[0] ?? null;
+  if (!listing) return { ...nothing, problem, isUnread: true };
+  const source = gathering.addSource(node, node);
+  for (const file of files) gathering.add(file, source);
   const markers = {
     fenced: listing.fenced,
     settled: listing.settledMarker,
     settledByNode: claim?.settledByNode === true,
   };
-  return { copy, source, markers, problem, isUnread: unread.length > 0 };
+  return { copy, source, markers, problem, isUnread: failures.length > 0 };
 }
 
 /** @throws RefusedError `ELINK`, `EBADNAME`, or `EUNFINISHED` where other work was cut short. */
@@ -93,45 +132,21 @@ function requireChangeable(disk: Disk, { logRoot, directory, skipped }: TaskCopy
   );
 }
 
-function stillWritten({ code, message }: StorageError): RefusedError {
-  return new RefusedError(code, message);
-}
-
-class Reading implements Catalogue {
+class Gathering implements Catalogue {
   readonly sources: Source[] = [];
   readonly files: CatalogueFile[] = [];
   readonly runs: Run[] = [];
   readonly problems: Problem[] = [];
-  readonly #disk: Disk;
-  readonly #identities = new Set<string>();
-  #bytes = 0;
-
-  constructor(disk: Disk) {
-    this.#disk = disk;
-  }
+  readonly identities = new Set<string>();
 
   addSource(name: string, node: string | null): number {
     return this.sources.push({ name, node }) - 1;
   }
 
-  /** Reads a file; a donor's that was read already, by whatever name, counts once. */
-  *readSteps(file: FileToRead, source: number, problems: Problem[]): Generator<number, void> {
-    try {
-      const isDonor = this.sources[source]?.node === null;
-      const { identity } = this.#disk.stat(file.path);
-      if (isDonor && this.#identities.has(identity)) return;
-      this.#identities.add(identity);
-      const steps = readLogFileSteps(this.#disk, file, this.files.length, source);
-      let step = steps.next();
-      for (; step.done !== true; step = steps.next()) yield this.#bytes + step.value;
-      const { file: read, runs, unread } = step.value;
-      this.files.push(read);
-      for (const run of runs) this.runs.push(run);
-      this.#bytes += read.storedBytes;
-      if (unread) this.problems.push(toProblem(file.path, unread));
-    } catch (error) {
-      if (error instanceof StorageError && error.code === 'ECHANGED') throw stillWritten(error);
-      problems.push(toProblem(file.path, error));
-    }
+  add({ file, runs, unread }: ReadFile, source: number): void {
+    const number = this.files.push({ ...file, source }) - 1;
+    for (const run of runs) this.runs.push({ ...run, file: number });
+    this.identities.add(file.identity);
+    if (unread) this.problems.push(toProblem(file.path, unread));
   }
 }

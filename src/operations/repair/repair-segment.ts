@@ -1,5 +1,6 @@
 import type { Disk } from '../../disk/disk.js';
 import { TolerantSource } from '../../format/scan/tolerant-source.js';
+import { reaching } from '../../format/scan/walk.js';
 import type { Catalogue } from '../../policy/repair/catalogue.js';
 import type { ChosenSpan } from '../../policy/repair/choice.js';
 import { chooseVersions } from '../../policy/repair/choice.js';
@@ -11,14 +12,16 @@ import { NO_REMAKING } from '../../policy/repair/made-record.js';
 import { remakeLost } from '../../policy/repair/remake.js';
 import type { FileBytes } from '../../policy/repair/run-cursor.js';
 import { findVersions } from '../../policy/repair/versions.js';
+import type { CopiesRead } from '../reading/read-copies.js';
+import { readCopiesSteps } from '../reading/read-copies.js';
 import { reasonOf } from './copy-reason.js';
 import { whoHas } from './damage-at-end.js';
 import { findingsOf } from './findings.js';
 import type { JudgedSegment } from './judged-segment.js';
 import { NOTHING_JUDGED } from './judged-segment.js';
 import { OpenFiles } from '../reading/open-files.js';
-import type { ReadCopy } from './read-sources.js';
-import { readSourcesSteps } from './read-sources.js';
+import type { SourceCopy } from './read-sources.js';
+import { gatherSourcesSteps, readablePaths } from './read-sources.js';
 import type { RepairTask } from './repair-task.js';
 import type { RangedTarget, Target } from './target-ranges.js';
 import { absentNodes, withRanges } from './target-ranges.js';
@@ -29,58 +32,76 @@ const RECORDS_AT_END = 10_000n;
 /** Reads all copies and donors of a segment, and judges what each copy needs. Yields the bytes read so far. */
 export function* judgeSegmentSteps(disk: Disk, task: RepairTask): Generator<number, JudgedSegment> {
   if (task.copies.every(({ skipped }) => skipped !== null)) return NOTHING_JUDGED;
-  const { catalogue: read, copies, problems } = yield* readSourcesSteps(disk, task);
-  const open = new OpenFiles(
-    disk,
-    read.files.map(({ path }) => path),
-  );
+  const read = yield* readCopiesSteps(disk, {
+    paths: readablePaths(task),
+    endOffset: null,
+    tolerant: true,
+    undigested: true,
+  });
+  const files = new OpenFiles(disk);
   try {
-    const catalogue = { ...read, runs: withoutLures(read, open.bytesOf) };
-    const bytesRead = read.files.reduce((sum, { storedBytes }) => sum + storedBytes, 0);
-    const damagedBytesOf = aroundHoles(open.bytesOf);
-    const absent = absentNodes(task, copies);
-    const facts = { catalogue, copies, absent, bytesOf: open.bytesOf, damagedBytesOf };
-    const targets = withRanges(task, targetsOf(task, copies), facts);
-    const bytes = { bytesOf: open.bytesOf, damagedBytesOf, bytesRead };
-    const isUnread = copies.some((copy) => copy.isUnread && !task.without.includes(copy.copy.node));
-    // A record that is made up here may be whole in a copy that cannot be read now.
-    const remaking = isUnread ? NO_REMAKING : task.remaking;
-    const found = yield* chooseSteps(catalogue, targets, { ...task, remaking }, bytes);
-    const isListed = task.seal !== null || task.activeFrom !== null;
-    const mayFill = remaking.fillLost === true && isListed && absent.length === 0;
-    const byteSize = task.seal && task.seal.byteSize;
-    const chosen =
-      mayFill || isTakenBack(found, catalogue)
-        ? fillLost(found, { catalogue, byteSize, bytesOf: open.bytesOf })
-        : found;
-    const reached = withMade(targets, chosen);
-    const span = spanOf(reached);
-    return {
-      ...span,
-      absent,
-      ...findingsOf(catalogue, chosen, open.bytesOf),
-      copies: reached.map(({ replica, directory, target, range, damage, problem }) => {
-        const judged = target && judgeCopy(catalogue, target, range, task.seal, chosen);
-        const reason =
-          judged &&
-          reasonOf(judged, {
-            damage,
-            isUnread,
-            absent,
-            misplaced: countMisplaced(catalogue, target.source),
-            nodeBehind: whoHas(catalogue, range?.end ?? 0n),
-            remaking: task.remaking,
-          });
-        return { replica, directory, judgement: judged && { ...judged, reason }, problem };
-      }),
-      problems,
-    };
+    return yield* judgeReadSteps(disk, task, read, files);
   } finally {
-    open.close();
+    files.close();
   }
 }
 
-function targetsOf({ segment, out }: RepairTask, copies: readonly ReadCopy[]): Target[] {
+/** The same of copies that were read. */
+export function* judgeReadSteps(
+  disk: Disk,
+  task: RepairTask,
+  read: CopiesRead,
+  files: OpenFiles,
+): Generator<number, JudgedSegment> {
+  const bytesRead = [...read.files.values()].reduce((sum, { storedBytes }) => sum + storedBytes, 0);
+  const {
+    catalogue: all,
+    copies,
+    problems,
+  } = yield* reaching(gatherSourcesSteps(disk, task, read), (position) => bytesRead + position);
+  const bytesOf = files.of(new Map(all.files.entries()));
+  const catalogue = { ...all, runs: withoutLures(all, bytesOf) };
+  const damagedBytesOf = aroundHoles(bytesOf);
+  const absent = absentNodes(task, copies);
+  const facts = { catalogue, copies, absent, bytesOf, damagedBytesOf };
+  const targets = withRanges(task, targetsOf(task, copies), facts);
+  const bytes = { bytesOf, damagedBytesOf, bytesRead };
+  const isUnread = copies.some((copy) => copy.isUnread && !task.without.includes(copy.copy.node));
+  // A record that is made up here may be whole in a copy that cannot be read now.
+  const remaking = isUnread ? NO_REMAKING : task.remaking;
+  const found = yield* chooseSteps(catalogue, targets, { ...task, remaking }, bytes);
+  const isListed = task.seal !== null || task.activeFrom !== null;
+  const mayFill = remaking.fillLost === true && isListed && absent.length === 0;
+  const byteSize = task.seal && task.seal.byteSize;
+  const chosen =
+    mayFill || isTakenBack(found, catalogue)
+      ? fillLost(found, { catalogue, byteSize, bytesOf })
+      : found;
+  const reached = withMade(targets, chosen);
+  const span = spanOf(reached);
+  return {
+    ...span,
+    absent,
+    ...findingsOf(catalogue, chosen, bytesOf),
+    copies: reached.map(({ replica, directory, target, range, damage, problem }) => {
+      const judged = target && judgeCopy(catalogue, target, range, task.seal, chosen);
+      const reason =
+        judged &&
+        reasonOf(judged, {
+          damage,
+          isUnread,
+          absent,
+          misplaced: countMisplaced(catalogue, target.source),
+          nodeBehind: whoHas(catalogue, range?.end ?? 0n),
+          remaking: task.remaking,
+        });
+      return { replica, directory, judgement: judged && { ...judged, reason }, problem };
+    }),
+    problems,
+  };
+}
+
+function targetsOf({ segment, out }: RepairTask, copies: readonly SourceCopy[]): Target[] {
   if (out) {
     const nothing = { exists: false, ...NO_MARKERS, source: null };
     const target = { node: '', segment, ...out, ...nothing };
@@ -147,14 +168,7 @@ function* chooseSteps(
 function aroundHoles(bytesOf: FileBytes): FileBytes {
   const sources = new Map<number, TolerantSource>();
   return (file) => {
-    const known =
-      sources.get(file) ??
-      new TolerantSource({
-        size: bytesOf(file).size,
-        readInto: (target, position) => {
-          bytesOf(file).readInto(target, position);
-        },
-      });
+    const known = sources.get(file) ?? new TolerantSource(bytesOf(file));
     sources.set(file, known);
     return known;
   };

@@ -8,7 +8,7 @@ import { levelEnd, levelRange } from '../../policy/repair/level.js';
 import type { FileBytes } from '../../policy/repair/run-cursor.js';
 import { damageAtEnd, fillDamage } from './damage-at-end.js';
 import type { JudgedCopy } from './judged-segment.js';
-import type { ReadCopy } from './read-sources.js';
+import type { SourceCopy } from './read-sources.js';
 import type { RepairTask } from './repair-task.js';
 
 export interface Target extends Pick<JudgedCopy, 'replica' | 'directory' | 'problem'> {
@@ -24,7 +24,7 @@ export interface RangedTarget extends Target {
 
 interface ReadFacts {
   readonly catalogue: Catalogue;
-  readonly copies: readonly ReadCopy[];
+  readonly copies: readonly SourceCopy[];
   /** By `absentNodes`. */
   readonly absent: readonly string[];
   readonly bytesOf: FileBytes;
@@ -35,7 +35,7 @@ interface ReadFacts {
 /** The replicas whose copies are not at hand, and may have what no other has; without those that were given up. */
 export function absentNodes(
   { absent, without }: RepairTask,
-  copies: readonly ReadCopy[],
+  copies: readonly SourceCopy[],
 ): string[] {
   const unread = copies.filter(({ copy, isUnread }) => isUnread && copy.skipped === null);
   const nodes = [...absent, ...unread.map(({ copy }) => copy.node)];

@@ -2,6 +2,7 @@ import type { FormatName } from '../../format/frame-format.js';
 import type { TailClass } from '../../format/scan/tail.js';
 import type { FoundFrame } from '../../format/scan/resync.js';
 import type { Stretch } from '../holdings/stretches.js';
+import type { Likeness } from './likeness.js';
 import type { SeenFile } from './mend-plan.js';
 
 /** Where in a run a record starts. */
@@ -42,6 +43,7 @@ export interface CatalogueFile extends SeenFile {
   /** `null` where nothing in it tells. */
   readonly format: FormatName | null;
   readonly sizeBytes: number;
+  readonly likeness?: Likeness | null;
   /** Empty records in the places of lost ones. */
   readonly filled: readonly Stretch[];
   /** Of a sealed file whose index tells of records that it does not have: the offset behind the last of them. */

@@ -3,9 +3,15 @@ import { readBytes } from '../../format/scan/byte-source.js';
 import { FRAME_HEADER_BYTES } from '../../format/frame/frame.js';
 import { readU32 } from '../../format/frame/frame-header.js';
 import type { Run } from './catalogue.js';
+import type { Likeness } from './likeness.js';
+import { areAlike } from './likeness.js';
 
 /** Gives the bytes of a catalogue's file, by its number; small reads that go forward cost little. */
-export type FileBytes = (file: number) => ByteSource;
+export type FileBytes = (file: number) => KnownSource;
+
+export interface KnownSource extends ByteSource {
+  readonly likeness?: Likeness | null;
+}
 
 /** Goes through the records of a run, from header to header: that they are whole is known. */
 export class RunCursor {
@@ -20,7 +26,7 @@ export class RunCursor {
     this.#position = run.position;
   }
 
-  get source(): ByteSource {
+  get source(): KnownSource {
     return this.#bytesOf(this.run.file);
   }
 
@@ -101,14 +107,19 @@ const theirs = Buffer.allocUnsafe(PIECE_BYTES);
 
 /** Whether two ranges of as many bytes hold the same. */
 export function rangesEqual(
-  a: ByteSource,
+  a: KnownSource,
   aPosition: number,
-  b: ByteSource,
+  b: KnownSource,
   bPosition: number,
   bytes: number,
 ): boolean {
   for (let at = 0; at < bytes; at += PIECE_BYTES) {
     const length = Math.min(PIECE_BYTES, bytes - at);
+    if (
+      aPosition === bPosition &&
+      areAlike(a.likeness ?? null, b.likeness ?? null, aPosition + at, length)
+    )
+      continue;
     a.readInto(mine.subarray(0, length), aPosition + at);
     b.readInto(theirs.subarray(0, length), bPosition + at);
     if (mine.compare(theirs, 0, length, 0, length) !== 0) return false;

@@ -40,6 +40,8 @@ export interface FileToScan extends Pick<
   /** `null` if its name tells none: then all its records count by the offsets that they carry. */
   readonly baseOffset: bigint | null;
   readonly format: FrameFormat;
+  /** Hears where its good frames end, before anything behind them is searched. */
+  readonly onWalked?: (stored: LogFileReading) => void;
   /** Sees the records of its good frames as record frames, in order and in pieces. */
   readonly onRecords?: (frames: Uint8Array) => void;
 }
@@ -52,7 +54,7 @@ export interface FileToScan extends Pick<
 export function* scanRuns(
   source: ByteSource,
   kernel: FrameKernel,
-  { number: file, baseOffset, onRecords, ...options }: FileToScan,
+  { number: file, baseOffset, onRecords, onWalked, ...options }: FileToScan,
 ): Generator<number, ScannedRuns> {
   const view = options.format.view(source, baseOffset);
   const isOwnView = view === source;
@@ -77,6 +79,7 @@ export function* scanRuns(
       onUnreadable: (frame) => void unparsed.push(frame),
     }),
   });
+  onWalked?.(stored);
   let shown = stored;
   if (!isOwnView || unparsed.length > 0) {
     marks.length = 0;

@@ -6,6 +6,7 @@ import { runToEnd } from '../../../src/format/scan/walk.js';
 import { readCopiesSteps } from '../../../src/operations/reading/read-copies.js';
 import { inspect } from '../../../src/operations/inspect/inspect.js';
 import { takeInventory } from '../../../src/operations/inventory/take-inventory.js';
+import { sumUpCopy } from '../../../src/operations/reading/sum-up-copy.js';
 import { malachi } from '../../helpers/cli/cli.js';
 import { frames, makeCopy } from '../../helpers/clusters/copies.js';
 import { tempDirectory } from '../../helpers/disk/temp.js';
@@ -32,10 +33,8 @@ describe.each(['00000000000000000005.idx', '00000000000000000005.sealed'])('%s a
 
   test('compare names it, and compares the records', () => {
     const { directory, path } = copyWith();
-    const { readings } = runToEnd(
-      readCopiesSteps(nodeDisk, { paths: [directory], endOffset: null }),
-    );
-    expect(readings).toMatchObject([
+    const { copies } = runToEnd(readCopiesSteps(nodeDisk, { paths: [directory], endOffset: null }));
+    expect(copies.map((copy) => sumUpCopy(nodeDisk, copy))).toMatchObject([
       { facts: { status: 'ok', records: 5 }, problems: [{ path, code: 'ENOLOG' }] },
     ]);
   });

@@ -8,6 +8,7 @@ import { StorageError } from '../../../src/errors.js';
 import { runToEnd } from '../../../src/format/scan/walk.js';
 import type { CopyReading } from '../../../src/operations/reading/copy-reading.js';
 import { readCopiesSteps } from '../../../src/operations/reading/read-copies.js';
+import { sumUpCopy } from '../../../src/operations/reading/sum-up-copy.js';
 import type { CopyFacts } from '../../../src/policy/compare-verdict.js';
 import { damagedFile } from '../../helpers/records/arbitraries.js';
 import { makeDamagedCluster, SEGMENT } from '../../helpers/clusters/damaged-cluster.js';
@@ -21,7 +22,9 @@ const read = (directory: string, disk: Disk = nodeDisk): CopyReading =>
   readTogether([directory], disk)[0] as CopyReading;
 
 const readTogether = (paths: readonly string[], disk: Disk = nodeDisk): readonly CopyReading[] =>
-  runToEnd(readCopiesSteps(disk, { paths, endOffset: null })).readings;
+  runToEnd(readCopiesSteps(disk, { paths, endOffset: null })).copies.map((copy) =>
+    sumUpCopy(disk, copy),
+  );
 
 const facts = (directory: string): CopyFacts => read(directory).facts;
 

@@ -1,0 +1,147 @@
+import { basename } from 'node:path';
+import type { Disk } from '../../disk/disk.js';
+import { Md5 } from '../../format/digest/md5.js';
+import { FORMATS } from '../../format/frame-format.js';
+import { isDamage } from '../../format/scan/tail.js';
+import type { ComparedFile, CopyStatus, UnreadStretch } from '../../policy/compare-verdict.js';
+import { isDoubtful } from '../../policy/holdings/doubtful.js';
+import type { Stretch } from '../../policy/holdings/stretches.js';
+import { joined } from '../../policy/holdings/stretches.js';
+import type { Run } from '../../policy/repair/catalogue.js';
+import { endOf } from '../../policy/repair/catalogue.js';
+import type { FileExtent } from '../../policy/segment-gaps.js';
+import { NOT_LOOKED_FOR, extentOf, gapsOf } from '../../policy/segment-gaps.js';
+import { isWithoutLog, unfinishedIn } from '../copies/copy-files.js';
+import { readSettled } from '../copies/settled-marker.js';
+import { orProblem, toProblem } from '../work/problem.js';
+import type { CopyReading } from './copy-reading.js';
+import { unreadable } from './copy-reading.js';
+import type { FileDigests } from './digester.js';
+import type { ReadCopy } from './read-copies.js';
+import type { ReadFile } from './read-in-step.js';
+
+/** What a copy holds, from its files as they were read with their digests: as an inventory tells it too. */
+export function sumUpCopy(
+  disk: Disk,
+  { path, listing, files: read, failures }: ReadCopy,
+): CopyReading {
+  const errors = read.flatMap(({ unread, unreadIndex }) => unread ?? unreadIndex ?? []);
+  const problems = [...failures, ...errors.map((error) => toProblem(path, error))].slice(0, 1);
+  if (listing && !listing.problems.every(isWithoutLog)) return unreadable(listing.problems);
+  const claim =
+    listing && problems.length === 0
+      ? orProblem(path, problems, () => readSettled(disk, listing))
+      : null;
+  if (!listing || !claim) return unreadable(problems);
+
+  const files = read.map(comparedFile);
+  const last = read.at(-1);
+  const filled = joined(read.flatMap(({ file }) => file.filled));
+  const behindDamage = read.flatMap((file) => behindDamageIn(file, file === last));
+  const facts = {
+    status: statusOf(read),
+    fenced: listing.fenced,
+    records: sum(read, ({ scanned }) => scanned.records),
+    bytes: sum(read, ({ scanned }) => scanned.logicalBytes),
+    firstOffset: files[0]?.baseOffset ?? null,
+    nextOffset: last ? nextOffsetOf(last) : null,
+    gaps: gapsOf(basename(path), read.map(extentOfFile)),
+    digest: (last ? digestsOf(last).records.copy() : new Md5()).digest(),
+    trailing: sum(read, (file) => digestsOf(file).trailing),
+    files,
+    ...(filled.length > 0 && { filled }),
+    ...(behindDamage.length > 0 && { behindDamage }),
+  };
+  return {
+    facts,
+    problems: listing.problems,
+    scanned: read.map(({ scanned }) => scanned),
+    ...claim,
+    ...unfinishedIn(listing),
+  };
+}
+
+/** A sidecar that is bad must not hide a later file's damage: it costs no record. */
+function statusOf(files: readonly ReadFile[]): Exclude<CopyStatus, 'missing' | 'unreadable'> {
+  const damage = files.map(({ scanned }) => scanned.classification).find(isDamage);
+  if (damage) return damage;
+  if (files.length === 0) return 'empty';
+  return files.some(({ file }) => file.badIndex) ? 'bad_index' : 'ok';
+}
+
+function comparedFile(read: ReadFile): ComparedFile {
+  const {
+    baseOffset,
+    sizeBytes,
+    records,
+    validBytes,
+    format,
+    logicalBytes,
+    firstOutOfSequencePosition,
+    firstUnreadablePosition,
+  } = read.scanned;
+  const { namedEnd } = read.file;
+  return {
+    baseOffset,
+    size: sizeBytes,
+    md5: digestsOf(read).md5,
+    records,
+    valid: validBytes,
+    ...(!FORMATS[format].countsBySize && { logicalBytes }),
+    ...(firstOutOfSequencePosition !== undefined && { firstOutOfSequencePosition }),
+    ...(firstUnreadablePosition !== undefined && { firstUnreadablePosition }),
+    ...(namedEnd !== null && { namedEnd }),
+  };
+}
+
+function digestsOf({ digests }: ReadFile): FileDigests {
+  if (!digests) throw new RangeError('a copy was read without its digests');
+  return digests;
+}
+
+function nextOffsetOf({ scanned }: ReadFile): bigint {
+  return scanned.baseOffset + BigInt(scanned.records);
+}
+
+function extentOfFile(read: ReadFile): FileExtent {
+  const { baseOffset, sizeBytes: fileBytes, validBytes, format, classification } = read.scanned;
+  const beyond = isDamage(classification) ? NOT_LOOKED_FOR : null;
+  return extentOf({
+    path: read.file.path,
+    baseOffset,
+    nextOffset: nextOffsetOf(read),
+    fileBytes,
+    validBytes,
+    format,
+    beyond,
+  });
+}
+
+function behindDamageIn(read: ReadFile, isLast: boolean): UnreadStretch[] {
+  const { file, scanned, runs } = read;
+  // Of its log, a node recovers the last file alone.
+  const discarded = isLast && scanned.classification === 'torn' && !file.sealed;
+  return [false, true].flatMap((doubtful) => {
+    const alike = runs.filter((run) => isDoubtful(run, file.sizeBytes) === doubtful);
+    return foundFrom(nextOffsetOf(read), alike).map((stretch) => ({
+      ...stretch,
+      discarded,
+      doubtful,
+    }));
+  });
+}
+
+function sum(files: readonly ReadFile[], size: (file: ReadFile) => number): number {
+  return files.reduce((total, file) => total + size(file), 0);
+}
+
+/** Offsets of the records that were only found behind damage, from one on. */
+function foundFrom(next: bigint, runs: readonly Run[]): Stretch[] {
+  const found = runs.filter((run) => !run.chain && endOf(run) > next);
+  return joined(
+    found.map((run) => {
+      const first = run.firstOffset > next ? run.firstOffset : next;
+      return { first, last: endOf(run) - 1n };
+    }),
+  );
+}
