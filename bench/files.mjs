@@ -38,26 +38,28 @@ export function writeFile(path, size, next) {
   closeSync(file);
 }
 
+const values = noise(8 * MIB);
+
+/** So many records from an offset on, with values of `valueBytes` (4 MiB at most) without a pattern. */
+export function recordsFrom(first, count, valueBytes) {
+  return Array.from({ length: count }, (_, at) => {
+    const offset = first + BigInt(at);
+    const from = (Number(offset) * (valueBytes + 1)) % (4 * MIB);
+    const value = values.subarray(from, from + valueBytes);
+    return { offset, timestamp: 1_700_000_000_000n, key: null, value, headers: [] };
+  });
+}
+
+/** Their frames. */
+export function recordFrames(first, count, valueBytes) {
+  return Buffer.concat(recordsFrom(first, count, valueBytes).map((record) => encodeFrame(record)));
+}
+
 /** Writes records with values of `valueBytes`, offsets from 0, until the file has `size` bytes. */
 export function writeSegment(path, size, valueBytes) {
-  const values = noise(MIB + valueBytes);
-  let offset = 0n;
-  writeFile(path, size, () => {
-    const frames = [];
-    for (let bytes = 0; bytes < MIB; bytes += valueBytes + 39) {
-      const from = Number(offset % BigInt(MIB));
-      frames.push(
-        encodeFrame({
-          offset: offset++,
-          timestamp: 1_700_000_000_000n,
-          key: null,
-          value: values.subarray(from, from + valueBytes),
-          headers: [],
-        }),
-      );
-    }
-    return Buffer.concat(frames);
-  });
+  const count = Math.ceil(MIB / (valueBytes + 39));
+  let pieces = 0;
+  writeFile(path, size, () => recordFrames(BigInt(count * pieces++), count, valueBytes));
 }
 
 /** Measured runs of each side. */
@@ -84,7 +86,7 @@ function elapsedMs(work) {
   return performance.now() - start;
 }
 
-function median(values) {
+export function median(values) {
   return values.sort((a, b) => a - b)[values.length >> 1];
 }
 

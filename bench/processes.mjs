@@ -1,6 +1,7 @@
 // Runs the command line as a user does, and times it.
 import { spawnSync } from 'node:child_process';
 import { closeSync, copyFileSync, mkdirSync, openSync, writeFileSync } from 'node:fs';
+import { cpus } from 'node:os';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { encodeFrame } from '../dist/format/frame/frame.js';
@@ -8,17 +9,29 @@ import { MIB, compare, writeSegment } from './files.mjs';
 
 export const bin = fileURLToPath(new URL('../bin/malachi.js', import.meta.url));
 const LOG = '00000000000000000000.log';
-const PEAK = `
+export const MACHINE = `${cpus().length} x ${cpus()[0]?.model}, Node ${process.version}`;
+const USAGE = `
+  import { existsSync, readFileSync } from 'node:fs';
   import { isMainThread } from 'node:worker_threads';
-  if (isMainThread) process.on('exit', () => console.error(process.resourceUsage().maxRSS / 1024));`;
-const reporter = `--import=data:text/javascript,${encodeURIComponent(PEAK)}`;
+  if (isMainThread) process.on('exit', () => {
+    const { maxRSS, userCPUTime, systemCPUTime } = process.resourceUsage();
+    const told = (file, key) => existsSync(file) ? parseInt(readFileSync(file, 'utf8').split(key)[1]) : null;
+    console.error(JSON.stringify({
+      // On Linux, maxRSS begins at the size of the parent.
+      peakMib: (told('/proc/self/status', 'VmHWM:') ?? maxRSS) / 1024,
+      cpuSeconds: (userCPUTime + systemCPUTime) / 1e6,
+      readBytes: told('/proc/self/io', 'rchar:'),
+    }));
+  });`;
+const reporter = `--import=data:text/javascript,${encodeURIComponent(USAGE)}`;
 
 /** Runs Node to its end; findings (exit 1) are no failure. @param toFile where its output goes, or nowhere. */
 export function node(args, toFile = '/dev/null') {
   const stdout = openSync(toFile, 'w');
   try {
     const child = spawnSync(process.execPath, args, { stdio: ['ignore', stdout, 'pipe'] });
-    if (child.status > 1) throw new Error(`${args.join(' ')}: ${child.stderr.toString()}`);
+    if (child.status === null || child.status > 1)
+      throw new Error(`${args.join(' ')}: ${child.stderr.toString()}`);
     return child.stderr.toString();
   } finally {
     closeSync(stdout);
@@ -34,16 +47,17 @@ export function malachiAbreast(...calls) {
   if (stderr.length > 0) throw new Error(stderr.toString());
 }
 
-/** Peak resident size of a run over that of \`node -e 0\`, in MiB. */
+function usageOfNode(args) {
+  const lines = node([reporter, ...args]).trim();
+  return JSON.parse(lines.slice(lines.lastIndexOf('\n') + 1));
+}
+
+/** What a run has used, in all its threads: `cpuSeconds`, `peakMib`, and on Linux `readBytes`. */
+export const usageOf = (...args) => usageOfNode([bin, ...args]);
+
+/** Peak resident size of a run over that of `node -e 0`, in MiB. */
 export function peakMibOver(...args) {
-  const peak = (words) =>
-    Number(
-      node([reporter, ...words])
-        .trim()
-        .split('\n')
-        .at(-1),
-    );
-  return peak([bin, ...args]) - peak(['-e', '0']);
+  return usageOf(...args).peakMib - usageOfNode(['-e', '0']).peakMib;
 }
 
 /** How long the first takes over the second. */

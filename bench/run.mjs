@@ -2,7 +2,6 @@
 // figures are kept in bench/results.json. `npm run bench -- WORD…` measures the rows alone whose name has the words.
 // Takes 5 GiB of disk, and of memory to cache them; let the machine be idle.
 import { readFileSync, writeFileSync } from 'node:fs';
-import { cpus } from 'node:os';
 import {
   comparing,
   dumping,
@@ -13,6 +12,7 @@ import {
   starting,
 } from './commands.mjs';
 import { RUNS } from './files.mjs';
+import { MACHINE as machine } from './processes.mjs';
 import { scanning } from './scan.mjs';
 
 const resultsPath = new URL('./results.json', import.meta.url);
@@ -29,7 +29,6 @@ const shown = (value) => (value === undefined ? '' : value.toFixed(value < 10 ? 
 
 const rows = lastResults();
 const words = process.argv.slice(2).join(' ');
-const machine = `${cpus().length} x ${cpus()[0]?.model}, Node ${process.version}`;
 console.log(`${machine}, medians of ${RUNS} alternating runs`);
 console.log(`${'   now'} ${'  last'}  wanted`);
 let missed = 0;

@@ -1,0 +1,38 @@
+// Processor time and peak memory of each command over many small segments of three copies, as one table.
+// 300,000 segments take 7 GiB of disk and 2.7 million inodes.
+//
+// node bench/segments.mjs [SEGMENTS…]   (10000 30000 100000 300000)
+import { commandsOn, writeCluster } from './cluster.mjs';
+import { recordFrames, withDirectory } from './files.mjs';
+import { MACHINE, usageOf } from './processes.mjs';
+
+const RECORDS = 4;
+const given = process.argv.slice(2).map(Number);
+const sizes = given.length > 0 ? given.sort((a, b) => a - b) : [10_000, 30_000, 100_000, 300_000];
+const framesFrom = (offset) => recordFrames(offset, RECORDS, 64);
+const usages = {};
+
+withDirectory((directory) => {
+  for (const [at, to] of sizes.entries()) {
+    writeCluster(directory, { from: sizes[at - 1], to, records: RECORDS, framesFrom });
+    withDirectory((out) => {
+      for (const [name, args] of Object.entries(commandsOn(directory, out))) {
+        const usage = usageOf(...args);
+        (usages[name] ??= []).push(usage);
+        console.error(`${to} segments, ${name}: ${cell(usage)}`);
+      }
+    });
+  }
+});
+
+function cell({ cpuSeconds, peakMib }) {
+  return `${cpuSeconds.toFixed(1)} s, ${peakMib.toFixed(0)} MiB`;
+}
+
+const line = (cells) => console.log(`| ${cells.map((text) => text.padEnd(16)).join(' | ')} |`);
+console.log(`${MACHINE}; growth: time a segment in the last column over that in the first`);
+line(['segments', ...sizes.map((size) => size.toLocaleString('en')), 'growth']);
+for (const [name, row] of Object.entries(usages)) {
+  const growth = row.at(-1).cpuSeconds / sizes.at(-1) / (row[0].cpuSeconds / sizes[0]);
+  line([name, ...row.map(cell), growth.toFixed(2)]);
+}
