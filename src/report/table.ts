@@ -88,3 +88,22 @@ function toCell(cell: Cell | string): Cell {
     ? { text: safeText(cell) }
     : { ...cell, text: safeText(cell.text) };
 }
+
+/** A table that is shown after another one. It is held as text, which takes a fraction of the memory of its rows. */
+export class HeldTable {
+  readonly #table: Table;
+  #text: string | null = null;
+
+  constructor(columns: readonly Column[], style: Style) {
+    this.#table = new Table(columns, style);
+  }
+
+  add(row: Row): void {
+    this.#text = (this.#text ?? '') + this.#table.add(row);
+  }
+
+  /** The table and what is to stand below it; nothing if it has no row. */
+  end(below: string): string {
+    return this.#text === null ? '' : this.#text + this.#table.end() + below;
+  }
+}

@@ -111,6 +111,10 @@ async function pageFor(
   }
   const { ComparisonPage } = await import('../../report/compare/compare-page.js');
   const { stampOf } = await import('../../operations/quarantine/quarantine-name.js');
-  const detail = { copies: options.copies === true, run: stampOf(new Date()) };
+  const detail = {
+    copies: options.copies === true,
+    hasMetadata: options.metadata.length > 0,
+    run: stampOf(new Date()),
+  };
   return new ComparisonPage(detail, context.call, await context.style(options));
 }

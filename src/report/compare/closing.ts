@@ -1,4 +1,4 @@
-import type { Comparison } from '../../operations/compare/compare.js';
+import type { ComparedSegment, ComparisonEnd } from '../../operations/compare/compare.js';
 import type { CompareVerdict } from '../../policy/compare-verdict.js';
 import { COMPARE_VERDICTS, passes } from '../../policy/compare-verdict.js';
 import { gapText } from '../gap-text.js';
@@ -6,21 +6,57 @@ import { safeText } from '../safe-text.js';
 import type { Style } from '../style.js';
 import { proseColumns } from '../style.js';
 import { count, number, offsetsText, sentenceList, wrap } from '../words.js';
-import { groupBy } from '../../policy/group-by.js';
 
 /** Of a list so many names are shown to a person; a program gets all. */
 const SHOWN_NAMES = 10;
 
+/** What the lines below the tables tell of the segments, which are not kept themselves. */
+export class SegmentNotes {
+  readonly nodes = new Set<string>();
+  readonly gaps: string[] = [];
+  readonly differences: string[] = [];
+  /** Names of segments, by the node that has a stray copy, and by the replica that was not given. */
+  readonly strays = new Map<string, string[]>();
+  readonly missing = new Map<string, string[]>();
+  /** Segments whose copies agree on records that are not the recorded ones. */
+  offSeal = 0;
+  wantsSettling = false;
+
+  add(compared: ComparedSegment): void {
+    const { segment, copies, stray, notSupplied, verdict, offSeal, seal } = compared;
+    const nodesByGap = new Map<string, string[]>();
+    for (const [node, { gaps }] of copies) {
+      this.nodes.add(node);
+      for (const gap of gaps) append(nodesByGap, gapText(gap), node);
+    }
+    for (const [text, nodes] of nodesByGap) {
+      this.gaps.push(`${safeText(segment)}: ${text} In ${safeText(nodes.join(', '))}.`);
+    }
+    this.differences.push(...differsText(compared));
+    for (const node of stray) append(this.strays, node, segment);
+    for (const node of notSupplied) append(this.missing, node, segment);
+    if (passes(verdict) && offSeal.length > 0) this.offSeal++;
+    if (seal && seal.goodAfterSettle.length > 0) this.wantsSettling = true;
+  }
+}
+
+function append(lists: Map<string, string[]>, key: string, value: string): void {
+  const list = lists.get(key);
+  if (list) list.push(value);
+  else lists.set(key, [value]);
+}
+
 /** What the verdicts alone do not say: each thing once, with the segments that it is true of. */
-export function compareRemarks({ segments, skipped, summary }: Comparison): string[] {
-  const strays = gather(segments, ({ stray }) => stray);
-  const missing = gather(segments, ({ notSupplied }) => notSupplied);
+export function compareRemarks(
+  { skipped, summary }: ComparisonEnd,
+  { gaps, differences, strays, missing }: SegmentNotes,
+): string[] {
   const unsupplied = skipped.filter(({ reason }) => reason === 'replica_not_supplied');
   const foreign = skipped.filter(({ reason }) => reason === 'foreign_id');
   const namesOf = (list: typeof skipped): string => names(list.map(({ segment }) => segment));
   const lines = [
-    ...[...gapsOf(segments)].map(([text, nodes]) => `${text} In ${safeText(nodes.join(', '))}.`),
-    ...segments.flatMap(differsText),
+    ...gaps,
+    ...differences,
     ...[...strays].map(
       ([node, ids]) =>
         `${safeText(node)}: has a copy and is not of the replica set: ${names(ids)}.`,
@@ -45,7 +81,7 @@ export function compareRemarks({ segments, skipped, summary }: Comparison): stri
 /** Of one segment's differing places so many are shown to a person. */
 const SHOWN_RUNS = 3;
 
-function differsText({ segment, differs, copies }: Comparison['segments'][number]): string[] {
+function differsText({ segment, differs, copies }: ComparedSegment): string[] {
   if (differs.length === 0) return [];
   const shown = differs.slice(0, SHOWN_RUNS).map(({ first, last, nodes }) => {
     return `${offsetsText({ first, last })} (${nodes.length === copies.size ? 'all' : safeText(nodes.join(', '))})`;
@@ -53,32 +89,6 @@ function differsText({ segment, differs, copies }: Comparison['segments'][number
   const hidden = differs.length - SHOWN_RUNS;
   if (hidden > 0) shown.push(`${count(hidden, 'more place')}`);
   return [`${safeText(segment)}: the copies differ at ${sentenceList(shown)}.`];
-}
-
-/** The gaps of the copies, each once with the nodes whose copies have it. */
-function gapsOf(segments: Comparison['segments']): Map<string, string[]> {
-  const found = new Map<string, string[]>();
-  for (const { segment, copies } of segments) {
-    for (const [node, { gaps }] of copies) {
-      for (const gap of gaps) {
-        const text = `${safeText(segment)}: ${gapText(gap)}`;
-        found.set(text, [...(found.get(text) ?? []), node]);
-      }
-    }
-  }
-  return found;
-}
-
-/** The segments by the nodes that are named for them. */
-function gather(
-  segments: Comparison['segments'],
-  nodesOf: (segment: Comparison['segments'][number]) => readonly string[],
-): Map<string, string[]> {
-  const named = segments.flatMap((segment) =>
-    nodesOf(segment).map((node) => ({ node, name: segment.segment })),
-  );
-  const byNode = [...groupBy(named, ({ node }) => node)];
-  return new Map(byNode.map(([node, list]) => [node, list.map(({ name }) => name)]));
 }
 
 function names(list: readonly string[]): string {
@@ -89,7 +99,8 @@ function names(list: readonly string[]): string {
 
 /** The sum, and whether the comparison passed; if not, why. */
 export function closingLines(
-  answer: Comparison,
+  answer: ComparisonEnd,
+  notes: SegmentNotes,
   paint: (verdict: CompareVerdict) => (text: string) => string,
   style: Style,
 ): string {
@@ -100,19 +111,19 @@ export function closingLines(
   const states = parts.length > 0 ? `: ${sentenceList(parts)}` : '';
   const result = passed
     ? style.chalk.green('Passed.')
-    : `${style.chalk.red('Not passed')}: ${reasons(answer).join('; ')}.`;
+    : `${style.chalk.red('Not passed')}: ${reasons(answer, notes).join('; ')}.`;
   return [`${count(segments, 'segment')}${states}.`, `Control ${control}. ${result}`]
     .map((line) => `${wrap(line, proseColumns(style)).join('\n')}\n`)
     .join('');
 }
 
 /** Every reason for which a comparison does not pass. */
-function reasons({ segments, skipped, errors, summary }: Comparison): string[] {
-  const disagreeing = segments.filter(({ verdict }) => !passes(verdict)).length;
-  const offSeal = segments.filter(({ verdict, offSeal: nodes }) => {
-    return passes(verdict) && nodes.length > 0;
-  }).length;
-  const missing = new Set(segments.flatMap(({ notSupplied }) => notSupplied));
+function reasons(
+  { skipped, errors, summary }: ComparisonEnd,
+  { offSeal, missing }: SegmentNotes,
+): string[] {
+  const failing = COMPARE_VERDICTS.filter((verdict) => !passes(verdict));
+  const disagreeing = failing.reduce((sum, verdict) => sum + summary.verdicts[verdict], 0);
   const all = count(summary.segments, 'segment');
   return [
     ...(summary.control === 'unavailable' ? ['no metadata'] : []),
@@ -122,7 +133,7 @@ function reasons({ segments, skipped, errors, summary }: Comparison): string[] {
       ? [`${number(offSeal)} of ${all} agreeing on records that are not the recorded ones`]
       : []),
     ...(summary.gaps > 0 ? [`${count(summary.gaps, 'gap')} between files`] : []),
-    ...(missing.size > 0 ? [`replicas not given (${names([...missing])})`] : []),
+    ...(missing.size > 0 ? [`replicas not given (${names([...missing.keys()])})`] : []),
     ...(skipped.length > 0 ? [`${count(skipped.length, 'segment')} not compared`] : []),
     ...(errors.length > 0 ? [`${count(errors.length, 'path')} not read`] : []),
   ];

@@ -1,8 +1,4 @@
-import type {
-  ComparedSegment,
-  Comparison,
-  ComparisonEnd,
-} from '../../operations/compare/compare.js';
+import type { ComparedSegment, ComparisonEnd } from '../../operations/compare/compare.js';
 import type { CompareVerdict, CopyFacts } from '../../policy/compare-verdict.js';
 import { COMPARE_VERDICTS, passes } from '../../policy/compare-verdict.js';
 import type { CommandCall } from '../../policy/command-call.js';
@@ -10,14 +6,14 @@ import { metadataCall } from '../../policy/command-call.js';
 import { givenUpIn, givenUpLines } from '../../policy/findings/given-up.js';
 import type { Page } from '../answer-writer.js';
 import { lookingLine, mendingLine, renderCall, settlingLine, withDonors } from '../command-line.js';
-import { renderNeeds, unreachedText, wantsSettling } from '../pages/seal-lines.js';
+import { NeedsTable, unreachedText } from '../pages/seal-lines.js';
 import { safeText } from '../safe-text.js';
+import { HeldTable, Table } from '../table.js';
 import { renderPieces } from './piece-lines.js';
-import { closingLines, compareRemarks } from './closing.js';
+import { closingLines, compareRemarks, SegmentNotes } from './closing.js';
 import type { Style } from '../style.js';
 import { proseColumns } from '../style.js';
 import type { Column } from '../table.js';
-import { renderTable } from '../table.js';
 import { number, wrap } from '../words.js';
 
 const SEGMENT_COLUMNS: readonly Column[] = [
@@ -63,75 +59,65 @@ const ADVICE: Readonly<Record<CompareVerdict, string | null>> = {
 export interface CompareReportOptions {
   /** Also show a line for each copy. */
   readonly copies: boolean;
+  readonly hasMetadata: boolean;
   /** Names the files that hosts are to give each other, as no other answer does. */
   readonly run: string;
 }
 
-/** The answer for a person; what there is to say of all segments is only known at the end. */
+/** The answer for a person: a line a segment as they come, then what to do about each kind of disagreement, and a sum. */
 export class ComparisonPage implements Page<ComparedSegment, ComparisonEnd> {
-  readonly #segments: ComparedSegment[] = [];
   readonly #options: CompareReportOptions;
   readonly #call: CommandCall;
   readonly #style: Style;
+  readonly #copies: HeldTable;
+  readonly #needs: NeedsTable;
+  readonly #notes = new SegmentNotes();
+  readonly #givenUp: ReturnType<typeof givenUpIn> = [];
+  #segments: Table | null = null;
 
   constructor(options: CompareReportOptions, call: CommandCall, style: Style) {
     this.#options = options;
     this.#call = call;
     this.#style = style;
+    this.#copies = new HeldTable(COPY_COLUMNS, style);
+    this.#needs = new NeedsTable(style);
   }
 
   item(segment: ComparedSegment): string {
-    this.#segments.push(segment);
-    return '';
+    if (this.#options.copies) for (const row of copyRows(segment)) this.#copies.add(row);
+    this.#needs.add(segment);
+    this.#notes.add(segment);
+    this.#givenUp.push(...givenUpIn(segment));
+    this.#segments ??= new Table(SEGMENT_COLUMNS, this.#style);
+    return this.#segments.add(segmentRow(segment, this.#options.hasMetadata, this.#style));
   }
 
-  end(end: ComparisonEnd): string {
-    const answer = { segments: this.#segments, ...end };
-    return renderComparison(answer, this.#options, this.#call, this.#style);
+  end(answer: ComparisonEnd): string {
+    const style = this.#style;
+    const notes = this.#notes;
+    let text = this.#segments ? `${this.#segments.end()}\n` : '';
+    text += this.#copies.end('\n') + this.#needs.end();
+    const lines = [
+      ...advice(answer),
+      ...compareRemarks(answer, notes),
+      ...givenUpLines(this.#givenUp).map(safeText),
+    ];
+    for (const line of lines) text += `${wrap(line, proseColumns(style) - 2).join('\n  ')}\n`;
+    for (const line of nextLines(answer, notes, this.#call)) text += `${line}\n`;
+    text += renderPieces({ pieces: answer.pieces, run: this.#options.run }, this.#call, style);
+    const loud = unreachedText(answer.unreached, style);
+    if (loud !== '') text += `\n${loud}`;
+    const closing = closingLines(answer, notes, (verdict) => paintVerdict(verdict, style), style);
+    return `${text}${lines.length > 0 ? '\n' : ''}${closing}`;
   }
 }
 
-/** The answer for a person: a line a segment, what to do about each kind of disagreement, and a sum. */
-export function renderComparison(
-  answer: Comparison,
-  options: CompareReportOptions,
-  call: CommandCall,
-  style: Style,
-): string {
-  const { segments } = answer;
-  let text = '';
-  if (segments.length > 0) {
-    text += `${renderTable(
-      SEGMENT_COLUMNS,
-      segments.map((segment) => segmentRow(segment, answer, style)),
-      style,
-    )}\n`;
-  }
-  if (options.copies && segments.length > 0) {
-    text += `${renderTable(COPY_COLUMNS, segments.flatMap(copyRows), style)}\n`;
-  }
-  text += renderNeeds(segments, style);
-  const lines = [
-    ...advice(answer),
-    ...compareRemarks(answer),
-    ...givenUpLines(segments.flatMap(givenUpIn)).map(safeText),
-  ];
-  const width = proseColumns(style);
-  for (const line of lines) text += `${wrap(line, width - 2).join('\n  ')}\n`;
-  for (const line of nextLines(answer, call)) text += `${line}\n`;
-  text += renderPieces({ pieces: answer.pieces, run: options.run }, call, style);
-  const loud = unreachedText(answer.unreached, style);
-  if (loud !== '') text += `\n${loud}`;
-  const closing = closingLines(answer, (verdict) => paintVerdict(verdict, style), style);
-  return `${text}${lines.length > 0 ? '\n' : ''}${closing}`;
-}
-
-function segmentRow(segment: ComparedSegment, { summary }: Comparison, style: Style) {
+function segmentRow(segment: ComparedSegment, hasMetadata: boolean, style: Style) {
   const { verdict, control, copies, nodes } = segment;
   const counts = [...copies.values()].map(({ records }) => records?.toString() ?? '-');
   const state =
     control === null
-      ? summary.control === 'unavailable'
+      ? !hasMetadata
         ? '-'
         : segment.unlisted
           ? 'not listed'
@@ -171,26 +157,26 @@ function measured(value: CopyFacts['records']): string {
   return value === null ? '-' : number(value);
 }
 
-function advice({ segments }: Comparison): string[] {
-  return COMPARE_VERDICTS.filter((verdict) =>
-    segments.some((segment) => segment.verdict === verdict),
-  ).flatMap((verdict) => ADVICE[verdict] ?? []);
+function advice({ summary }: ComparisonEnd): string[] {
+  return COMPARE_VERDICTS.filter((verdict) => summary.verdicts[verdict] > 0).flatMap(
+    (verdict) => ADVICE[verdict] ?? [],
+  );
 }
 
-/** The commands to go on with, on lines of their own. */
 /** Verdicts that other copies' records may help. */
 const MENDABLE: readonly CompareVerdict[] = ['damaged', 'missing', 'empty', 'lagging', 'content'];
 
-function nextLines(answer: Comparison, call: CommandCall): string[] {
-  const { segments, unknownNodes, summary } = answer;
-  const nodes = [...new Set(segments.flatMap(({ copies }) => [...copies.keys()]))];
-  const taking = renderCall(metadataCall(nodes));
+/** The commands to go on with, on lines of their own. */
+function nextLines(answer: ComparisonEnd, notes: SegmentNotes, call: CommandCall): string[] {
+  const { unknownNodes, summary } = answer;
+  const isFound = (verdict: CompareVerdict): boolean => summary.verdicts[verdict] > 0;
+  const taking = renderCall(metadataCall([...notes.nodes]));
   const changing = withDonors(call, unknownNodes);
   const hasRoots = call.options?.some(({ flag }) => flag === '--node') === true;
-  const isDamaged = hasRoots && segments.some(({ verdict }) => DAMAGE.includes(verdict));
-  const isMendable = segments.some(({ verdict }) => MENDABLE.includes(verdict));
+  const isDamaged = hasRoots && DAMAGE.some(isFound);
+  const isMendable = MENDABLE.some(isFound);
   const mending = isMendable ? mendingLine(changing) : null;
-  const settling = wantsSettling(segments) ? settlingLine(changing) : null;
+  const settling = notes.wantsSettling ? settlingLine(changing) : null;
   return [
     ...(summary.control === 'unavailable'
       ? [`To take it from a node that runs, for --metadata:\n  ${taking}`]

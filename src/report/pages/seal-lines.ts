@@ -4,8 +4,8 @@ import type { Need } from '../../policy/diagnosis/need.js';
 import { NEEDS, needAtSeal } from '../../policy/diagnosis/need.js';
 import { safeText } from '../safe-text.js';
 import { proseColumns, type Style } from '../style.js';
-import type { Cell, Column } from '../table.js';
-import { renderTable } from '../table.js';
+import type { Column } from '../table.js';
+import { HeldTable } from '../table.js';
 import { count, number, wrap } from '../words.js';
 
 /** Of a list so many are shown to a person; a program gets all. */
@@ -57,27 +57,42 @@ const LEGEND: Partial<Record<Need, string>> = {
 };
 
 /** What each copy of a sealed segment needs whose copies are not all good, whatever the verdict is. */
-export function renderNeeds(segments: readonly ComparedSegment[], style: Style): string {
-  const needs = new Set<Need>();
-  const rows: (Cell | string)[][] = [];
-  for (const { segment, seal, control } of segments) {
+export class NeedsTable {
+  readonly #needs = new Set<Need>();
+  readonly #table: HeldTable;
+  readonly #style: Style;
+
+  constructor(style: Style) {
+    this.#table = new HeldTable(COLUMNS, style);
+    this.#style = style;
+  }
+
+  add({ segment, seal, control }: ComparedSegment): void {
     const length = control?.length ?? null;
-    if (!seal || length === null || seal.good.length === seal.copies.size) continue;
+    if (!seal || length === null || seal.good.length === seal.copies.size) return;
     for (const [node, copy] of seal.copies) {
       const need = needAtSeal(copy.standing, seal.reached);
-      needs.add(need);
+      this.#needs.add(need);
       const holds = copy.records === null ? '?' : number(copy.records);
-      const { green, yellow, red } = style.chalk;
+      const { green, yellow, red } = this.#style.chalk;
       const paint = need === 'nothing' ? green : need === 'settle' ? yellow : red;
       const standing = { text: copy.standing, paint };
-      rows.push([segment, node, `${holds}/${number(length)}`, standing, needText(need, seal)]);
+      this.#table.add([
+        segment,
+        node,
+        `${holds}/${number(length)}`,
+        standing,
+        needText(need, seal),
+      ]);
     }
   }
-  if (rows.length === 0) return '';
-  const legend = NEEDS.filter((need) => needs.has(need))
-    .flatMap((need) => LEGEND[need] ?? [])
-    .flatMap((text) => wrap(text, proseColumns(style) - 2).join('\n  '));
-  return `${renderTable(COLUMNS, rows, style)}${legend.map((line) => `${line}\n`).join('')}\n`;
+
+  end(): string {
+    const legend = NEEDS.filter((need) => this.#needs.has(need))
+      .flatMap((need) => LEGEND[need] ?? [])
+      .map((text) => `${wrap(text, proseColumns(this.#style) - 2).join('\n  ')}\n`);
+    return this.#table.end(`${legend.join('')}\n`);
+  }
 }
 
 function needText(need: Need, { good, goodAfterSettle }: SegmentStanding): string {
@@ -85,8 +100,4 @@ function needText(need: Need, { good, goodAfterSettle }: SegmentStanding): strin
   const [now] = good;
   const [later = ''] = goodAfterSettle;
   return `repair from ${now ?? later}`;
-}
-
-export function wantsSettling(segments: readonly ComparedSegment[]): boolean {
-  return segments.some(({ seal }) => (seal?.goodAfterSettle.length ?? 0) > 0);
 }

@@ -8,7 +8,7 @@ import { nodeDisk } from '../../../src/disk/node-disk.js';
 import { StorageError } from '../../../src/errors.js';
 import { compare } from '../../helpers/operations/comparing.js';
 import { inProcessRunner } from '../../../src/operations/work/jobs.js';
-import { renderComparison } from '../../../src/report/compare/compare-page.js';
+import { ComparisonPage } from '../../../src/report/compare/compare-page.js';
 import { framesOf, writeLog } from '../../helpers/clusters/log-files.js';
 import { tempDirectory } from '../../helpers/disk/temp.js';
 
@@ -93,11 +93,16 @@ describe('copies with the same gap, and as many records as the seal', () => {
       },
     ]);
   const style = { chalk: new Chalk({ level: 0 }), columns: 80 };
-  const shown = (answer: Awaited<ReturnType<typeof compare>>): string =>
-    renderComparison(answer, { copies: true, run: 'now' }, { name: 'compare' }, style).replaceAll(
-      /\n */g,
-      ' ',
-    );
+  const shown = (answer: Awaited<ReturnType<typeof compare>>): string => {
+    const options = {
+      copies: true,
+      hasMetadata: answer.summary.control !== 'unavailable',
+      run: 'now',
+    };
+    const page = new ComparisonPage(options, { name: 'compare' }, style);
+    const text = answer.segments.map((segment) => page.item(segment)).join('') + page.end(answer);
+    return text.replaceAll(/\n */g, ' ');
+  };
 
   test('are not at the seal', async () => {
     const sealed = { state: 'sealed', length: 10, byte_size: bytes, sealed_at: 1 };
