@@ -49,12 +49,7 @@ export const nodeDisk: Disk = {
   stat: (path) => attempt(path, () => toStat(fs.statSync(path, { bigint: true }))),
   lstat: (path) => attempt(path, () => toStat(fs.lstatSync(path, { bigint: true }))),
   fstat: (fd) => attempt(fd, () => toStat(fs.fstatSync(fd, { bigint: true }))),
-  readDirectory: (path) =>
-    attempt(path, () =>
-      listDirectory(path)
-        .sort((a, b) => Buffer.compare(a.name, b.name))
-        .map(toEntry),
-    ),
+  readDirectory: (path) => attempt(path, () => listAscii(path) ?? listAsBytes(path)),
   someNames: (path, count) => attempt(path, () => firstNames(path, count)),
   realPath: (path) => attempt(path, () => fs.realpathSync.native(path)),
   readLink: (path) => attempt(path, () => fs.readlinkSync(path)),
@@ -125,6 +120,28 @@ interface Kinded {
 interface ListedEntry {
   readonly name: Buffer;
   readonly kinded: Kinded;
+}
+
+const NOT_ASCII = /[\u0080-\uffff]/;
+
+/** The usual directory, without a buffer for each name; `null` for any other. */
+function listAscii(path: string): DirectoryEntry[] | null {
+  try {
+    const entries = fs.readdirSync(path, { withFileTypes: true });
+    if (entries.some(({ name }) => NOT_ASCII.test(name))) return null;
+    return entries
+      .map((entry) => ({ name: entry.name, kind: kindOf(entry), utf8: true }))
+      .sort((a, b) => (a.name < b.name ? -1 : 1));
+  } catch (error) {
+    if (isOfEntry(error)) return null;
+    throw error;
+  }
+}
+
+function listAsBytes(path: string): DirectoryEntry[] {
+  return listDirectory(path)
+    .sort((a, b) => Buffer.compare(a.name, b.name))
+    .map(toEntry);
 }
 
 function listDirectory(path: string): ListedEntry[] {

@@ -94,15 +94,21 @@ export interface SegmentId {
   readonly segment: bigint;
 }
 
+/** Neither `.` nor `..` is a topic. */
+const SEGMENT_NAME = /^(?!\.\.?-r\d+-s\d+$)([A-Za-z0-9._-]+)-r(0|[1-9]\d*)-s(0|[1-9]\d*)$/;
+
+export function isSegmentName(name: string): boolean {
+  return SEGMENT_NAME.test(name);
+}
+
 /**
  * Parses a segment's directory name `<topic>-r<range>-s<segment>` from the right, for a topic may hold
  * such a suffix itself. `null` for any other name; foreign ids (Base64 of an Erlang term) stay opaque.
  */
 export function parseSegmentName(name: string): SegmentId | null {
-  const match = /^([A-Za-z0-9._-]+)-r(0|[1-9]\d*)-s(0|[1-9]\d*)$/.exec(name);
+  const match = SEGMENT_NAME.exec(name);
   if (!match) return null;
   const [, topic = '', range = '', segment = ''] = match;
-  if (!isTopicName(topic)) return null;
   return { topic, range: BigInt(range), segment: BigInt(segment) };
 }
 
@@ -117,7 +123,7 @@ export function isTopicName(topic: string): boolean {
 
 /** Whether a directory of this name can be a copy of a segment. */
 export function isCopyName(name: string): boolean {
-  return parseSegmentName(name) !== null || isForeignName(name);
+  return isSegmentName(name) || isForeignName(name);
 }
 
 /** Whether a directory of this name in a log root can be a copy, or hold some: others are lost+found and the like. */

@@ -1,5 +1,6 @@
-import type { Disk } from '../../disk/disk.js';
+import type { Disk, DirectoryEntry } from '../../disk/disk.js';
 import { TEMPORARY_SUFFIX, isMissing } from '../../disk/durable.js';
+import { WORK_NOTES } from '../../format/layout/names.js';
 import type { CopyPlace } from '../copies/copy-targets.js';
 import { listWithNotes } from '../copies/copy-directory.js';
 import type { Problem } from '../work/problem.js';
@@ -45,12 +46,19 @@ function leftOversIn(disk: Disk, directory: string): string[] {
   try {
     return disk
       .readDirectory(directory)
-      .filter(({ name, kind }) => {
-        return kind === 'file' && (name.endsWith(READY_SUFFIX) || name.endsWith(TEMPORARY_SUFFIX));
-      })
+      .filter(isLeftOver)
       .map(({ name }) => name);
   } catch (error) {
     if (isMissing(error)) return [];
     throw error;
   }
+}
+
+function isLeftOver({ name, kind }: DirectoryEntry): boolean {
+  return kind === 'file' && (name.endsWith(READY_SUFFIX) || name.endsWith(TEMPORARY_SUFFIX));
+}
+
+/** Whether an entry of a copy's directory tells of a run that was cut short. */
+export function isTraceOfWork(entry: DirectoryEntry): boolean {
+  return WORK_NOTES.has(entry.name) || isLeftOver(entry);
 }

@@ -21,6 +21,7 @@ import type { RecordedTexts } from '../inventory/recorded-texts.js';
 import type { CopyReading } from '../reading/copy-reading.js';
 import { OpenFiles } from '../reading/open-files.js';
 import { readCopiesSteps, runsOf } from '../reading/read-copies.js';
+import type { CopiesToRead } from '../reading/read-copies.js';
 import { sumUpCopy } from '../reading/sum-up-copy.js';
 
 export interface CopyToCompare {
@@ -33,7 +34,7 @@ export interface CopyToCompare {
   readonly isStray: boolean;
 }
 
-export interface CopiesToCompare {
+export interface CopiesToCompare extends Pick<CopiesToRead, 'early'> {
   readonly copies: readonly CopyToCompare[];
   /** Nodes that should have a copy and have none. */
   readonly absent: readonly Pick<CopyToCompare, 'node' | 'root'>[];
@@ -69,13 +70,13 @@ interface PlacedCopy extends HeldAndDue {
 /** Reads the copies of a segment and finds where they differ. Yields how many bytes were read, now and then. */
 export function* compareCopiesSteps(
   disk: Disk,
-  { copies, absent, seal, rule, tellsLost }: CopiesToCompare,
+  { copies, early, absent, seal, rule, tellsLost }: CopiesToCompare,
   texts: RecordedTexts,
 ): Generator<number, CopiesCompared> {
   const places = copies.map(({ from }) => (typeof from === 'string' ? null : from));
   const recorded = readRecordedCopies(disk, texts, places, seal);
   const paths = copies.flatMap(({ from }) => (typeof from === 'string' ? from : []));
-  const read = yield* readCopiesSteps(disk, { paths, endOffset: seal && seal.endOffset });
+  const read = yield* readCopiesSteps(disk, { paths, early, endOffset: seal && seal.endOffset });
   const files = new OpenFiles(disk);
   const bytesOf = files.of(read.files);
   try {

@@ -10,7 +10,7 @@ import type { SegmentPiece } from '../../policy/holdings/piece-calls.js';
 import { sealOf } from '../../policy/seal-decision.js';
 import type { UnreachedSegment } from '../../policy/seal-standing.js';
 import { unreachedSegment } from '../../policy/seal-standing.js';
-import { copyBytes } from '../copies/copy-files.js';
+import { listEarly } from '../copies/copy-files.js';
 import type { NodeRoot } from '../nodes/nodes.js';
 import {
   isUnlisted,
@@ -24,6 +24,7 @@ import type { Job } from '../work/job-queue.js';
 import type { JobRunner, Outcome } from '../work/jobs.js';
 import { runEach, runEachHere } from '../work/jobs.js';
 import type { Problem } from '../work/problem.js';
+import { totalBytes } from '../work/progress.js';
 import type { AnswerStream } from '../work/stream.js';
 import type { CopiesCompared, CopiesToCompare } from './compare-copies.js';
 import { compareJob } from './compare-job.js';
@@ -191,8 +192,8 @@ function* chooseSegments(
 
 function jobFor(disk: Disk, { name, input }: ChosenSegment): Job<CopiesToCompare> {
   const paths = input.copies.flatMap(({ from }) => (typeof from === 'string' ? from : []));
-  const bytes = paths.reduce((sum, path) => sum + copyBytes(disk, path), 0);
-  return { path: paths[0] ?? name, bytes, input };
+  const early = paths.map((path) => listEarly(disk, path));
+  return { path: paths[0] ?? name, bytes: totalBytes(early), input: { early, ...input } };
 }
 
 /** No copy, or a directory without anything in it that means something: one that is nobody's replica was left over. */

@@ -7,18 +7,17 @@ import { InvalidInputError } from '../../errors.js';
 import type { CopyFacts } from '../../policy/compare-verdict.js';
 import type { ApartSegment } from '../../policy/holdings/apart.js';
 import type { RangeRule } from '../../policy/holdings/held-range.js';
+import { RootListing } from '../copies/root-listing.js';
 import type { RecordedNodes } from '../inventory/open-records.js';
 import { openRecords } from '../inventory/open-records.js';
 import type { RecordedPlace } from '../inventory/recorded-places.js';
 import { ANY_FORMAT } from '../inventory/take-inventory.js';
-import type { NodeListing } from '../nodes/node-copies.js';
-import { listNodeSteps } from '../nodes/node-copies.js';
 import { checkNodeRoots, type NodeRoot } from '../nodes/nodes.js';
 import { requireOneCluster } from '../nodes/one-cluster.js';
 import type { Copies } from '../nodes/segment-targets.js';
 import { isUnlisted } from '../nodes/segment-targets.js';
 import type { Problem } from '../work/problem.js';
-import { runListing, type Progress } from '../work/progress.js';
+import type { Progress } from '../work/progress.js';
 
 /** One node whose copies are compared. */
 export interface ComparedNode {
@@ -32,18 +31,20 @@ export interface ComparedNode {
   readonly problems: readonly Problem[];
 }
 
+type ListedNode = ComparedNode & { readonly copies: RootListing };
+
 /** The nodes that were given; there may be hundreds, so that none is looked at where another is wanted. */
 export class ComparedNodes {
   readonly nodes: readonly ComparedNode[];
   /** How inventories digested their records; `null` without an inventory. */
   readonly rule: RangeRule | null;
-  readonly #listings: readonly NodeListing[];
+  readonly #listings: readonly ListedNode[];
   readonly #recorded: RecordedNodes;
   readonly #numbers: ReadonlyMap<string, number>;
 
   constructor(
     nodes: readonly ComparedNode[],
-    listings: readonly NodeListing[],
+    listings: readonly ListedNode[],
     recorded: RecordedNodes,
   ) {
     this.nodes = nodes;
@@ -62,7 +63,7 @@ export class ComparedNodes {
 
   /** Every segment that one of them has a copy of, in any order. */
   *segments(): Generator<string, void> {
-    for (const { copies } of this.#listings) yield* copies.keys();
+    for (const { copies } of this.#listings) yield* copies.segments();
     yield* this.#recorded.places.segments();
   }
 
@@ -142,14 +143,12 @@ export async function listNodes(
     }
     names.add(node);
   }
-  const listings: NodeListing[] = [];
-  const nodes: ComparedNode[] = [];
-  for (const root of roots) {
-    const listing = await runListing(listNodeSteps(disk, root, options), progress);
-    listings.push(listing);
-    nodes.push({ ...listing, root: root.root });
+  const listings: ListedNode[] = [];
+  for (const { node, root } of roots) {
+    const copies = await RootListing.of(disk, root, options, progress);
+    listings.push({ node, root, copies, complete: copies.complete, problems: copies.problems });
   }
-  nodes.push(...recorded.nodes);
+  const nodes = [...listings, ...recorded.nodes];
   // Which was given first is not known where one came from a log root and the other from an inventory.
   if (roots.length > 0 && recorded.nodes.length > 0) {
     nodes.sort((a, b) => compareUtf8(a.node, b.node));

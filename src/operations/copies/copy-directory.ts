@@ -1,5 +1,5 @@
 import { basename, join } from 'node:path';
-import type { Disk } from '../../disk/disk.js';
+import type { Disk, DirectoryEntry } from '../../disk/disk.js';
 import { RefusedError } from '../../errors.js';
 import type { CopyFileName } from '../../format/layout/names.js';
 import {
@@ -29,38 +29,36 @@ export interface CopyListing {
 }
 
 /**
- * Lists the files of the log in a copy that is to be changed, and notes of the toolkit's. Other files are none of its,
- * and are left out.
+ * Refuses a copy that cannot be changed safely. Files that are neither the log's nor notes of the toolkit's do not count.
  *
- * @param root the log root in which the copy must lie, links resolved.
- * @throws RefusedError `ELINK` if the directory or a file of the log is not really there but a link (or no
- *   regular file), `EBADNAME` if a `.log` file is not named by its first offset.
+ * @returns the names of the notes in it.
+ * @throws RefusedError `ELINK` if a file of the log is a link, or no regular file,
+ *   `EBADNAME` if a `.log` file is not named by its first offset.
  */
+export function requireOwnFiles(directory: string, entries: readonly DirectoryEntry[]): string[] {
+  for (const { name, kind } of entries) {
+    const isOwn = parseCopyFileName(name) !== null || WORK_NOTES.has(name);
+    if (isOwn ? kind === 'file' : !isTakenForLog(name)) continue;
+    const refused = `${join(directory, name)}: refused, expected`;
+    if (!isOwn)
+      throw new RefusedError('EBADNAME', `${refused} a name like <20 digits>${LOG_SUFFIX}`);
+    const found = kind === 'other' ? 'special file' : kind;
+    throw new RefusedError('ELINK', `${refused} a regular file, found a ${found}`);
+  }
+  return entries.map(({ name }) => name).filter((name) => WORK_NOTES.has(name));
+}
+
+/** Lists a copy that is to be changed, with what tells later that its files are still the same. @throws RefusedError */
 export function listWithNotes(disk: Disk, root: string, directory: string): CopyListing {
   requireRealDirectory(disk, root, directory);
-  const present: PresentFile[] = [];
-  const notes: string[] = [];
-  for (const { name } of disk.readDirectory(directory)) {
-    const path = join(directory, name);
+  const entries = disk.readDirectory(directory);
+  const notes = requireOwnFiles(directory, entries);
+  const present = entries.flatMap(({ name }): PresentFile[] => {
     const parsed = parseCopyFileName(name);
-    if (!parsed) {
-      if (isTakenForLog(name)) {
-        const expected = `a name like <20 digits>${LOG_SUFFIX}`;
-        throw new RefusedError('EBADNAME', `${path}: refused, expected ${expected}`);
-      }
-      if (!WORK_NOTES.has(name)) continue;
-    }
-    const { kind, size, mtimeNs, identity, linkCount } = disk.lstat(path);
-    if (kind !== 'file') {
-      const found = kind === 'other' ? 'special file' : kind;
-      throw new RefusedError(
-        'ELINK',
-        `${path}: refused, expected a regular file, found a ${found}`,
-      );
-    }
-    if (parsed) present.push({ ...parsed, name, sizeBytes: size, mtimeNs, identity, linkCount });
-    else notes.push(name);
-  }
+    if (!parsed) return [];
+    const { size, mtimeNs, identity, linkCount } = disk.lstat(join(directory, name));
+    return [{ name, sizeBytes: size, mtimeNs, identity, linkCount, ...parsed }];
+  });
   return { present, notes };
 }
 
@@ -69,7 +67,8 @@ export function listForChange(disk: Disk, root: string, directory: string): read
   return listWithNotes(disk, root, directory).present;
 }
 
-function requireRealDirectory(disk: Disk, root: string, directory: string): void {
+/** @param root links resolved. @throws RefusedError `ELINK` if the copy does not really lie in it. */
+export function requireRealDirectory(disk: Disk, root: string, directory: string): void {
   const found = disk.realPath(directory);
   const isBelow = found.startsWith(root.endsWith('/') ? root : `${root}/`);
   if (disk.lstat(directory).kind !== 'directory' || !isBelow) {

@@ -14,7 +14,9 @@ import {
   parseLogName,
 } from '../../format/layout/names.js';
 import type { Problem } from '../work/problem.js';
-import { badName, toProblem } from '../work/problem.js';
+import { badName, toProblem, orProblem } from '../work/problem.js';
+
+const NOTES = [...WORK_NOTES];
 
 /** One `.log` file of a copy and what stands beside it. */
 export interface LogFile {
@@ -31,6 +33,8 @@ export interface LogFile {
 /** One replica's copy of one segment, as a directory listing shows it. */
 export interface CopyFiles {
   readonly path: string;
+  /** All that is in its directory. */
+  readonly entries: readonly DirectoryEntry[];
   /** In the order of their base offsets. */
   readonly logFiles: readonly LogFile[];
   /** The `SEALED` marker is there: the log is fenced as a whole. */
@@ -44,29 +48,21 @@ export interface CopyFiles {
 }
 
 /** Lists a copy's directory; opens none of its files. @throws StorageError if it cannot be listed. */
-export function listCopyFiles(disk: Disk, path: string): CopyFiles {
-  return copyFilesOf(path, disk.readDirectory(path));
-}
-
-/** Bytes of a copy's files, for progress; what keeps it from being listed is told when it is read. */
-export function copyBytes(disk: Disk, path: string): number {
-  try {
-    const { logFiles } = listCopyFiles(disk, path);
-    return logFiles.reduce((sum, file) => sum + disk.stat(file.path).size, 0);
-  } catch {
-    return 0;
-  }
-}
-
-export function copyFilesOf(path: string, entries: readonly DirectoryEntry[]): CopyFiles {
+export function listCopyFiles(
+  disk: Disk,
+  path: string,
+  entries: readonly DirectoryEntry[] = disk.readDirectory(path),
+): CopyFiles {
   const names = new Set(entries.map((entry) => entry.name));
   const logFiles: LogFile[] = [];
   const problems: Problem[] = [];
   for (const { name } of entries) {
+    if (!isTakenForLog(name)) {
+      const log = logOf(name);
+      if (log !== null && !names.has(log)) problems.push(withoutLog(join(path, name), log));
+      continue;
+    }
     const filePath = join(path, name);
-    const log = logOf(name);
-    if (log !== null && !names.has(log)) problems.push(withoutLog(filePath, log));
-    if (!isTakenForLog(name)) continue;
     const baseOffset = parseLogName(name);
     if (baseOffset === null) {
       problems.push(toProblem(filePath, badName(filePath, `<20 digits>${LOG_SUFFIX}`)));
@@ -83,12 +79,34 @@ export function copyFilesOf(path: string, entries: readonly DirectoryEntry[]): C
   }
   return {
     path,
+    entries,
     logFiles,
     fenced: names.has(FENCE_MARKER),
     settledMarker: names.has(SETTLED_MARKER),
-    unfinished: [...WORK_NOTES].find(([note]) => names.has(note))?.[1] ?? null,
+    unfinished: NOTES.find(([note]) => names.has(note))?.[1] ?? null,
     problems,
   };
+}
+
+/** A copy's directory when its job was queued, which may be hours before it is read. */
+export interface EarlyListing {
+  readonly entries: readonly DirectoryEntry[];
+  /** The directory's, just before: while these stay, no entry has come or gone. */
+  readonly identity: string;
+  readonly mtimeNs: bigint;
+  /** Of its log files: for progress, and for sharing out. */
+  readonly bytes: number;
+}
+
+/** `null` if it cannot be listed: why is told when it is read. */
+export function listEarly(disk: Disk, path: string): EarlyListing | null {
+  return orProblem(path, [], () => {
+    const { identity, mtimeNs } = disk.stat(path);
+    const entries = disk.readDirectory(path);
+    const logs = entries.filter(({ name }) => isTakenForLog(name));
+    const bytes = logs.reduce((sum, { name }) => sum + disk.stat(`${path}/${name}`).size, 0);
+    return { entries, identity, mtimeNs, bytes };
+  });
 }
 
 /** For an inventory, which can have a million copies: the key is there only where it says something. */

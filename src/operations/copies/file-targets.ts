@@ -18,16 +18,11 @@ import {
   parseLogName,
 } from '../../format/layout/names.js';
 import type { SettledMarker } from '../../format/layout/markers.js';
+import { copiesBelow } from './root-listing.js';
 import { readSettled } from './settled-marker.js';
 import type { CopyFiles, LogFile } from './copy-files.js';
-import { copyFilesOf } from './copy-files.js';
-import {
-  checkFormat,
-  hasFormatMarker,
-  copiesBelow,
-  isCopyDirectory,
-  logRootOfCopy,
-} from './log-root.js';
+import { listCopyFiles } from './copy-files.js';
+import { checkFormat, hasFormatMarker, isCopyDirectory, logRootOfCopy } from './log-root.js';
 import type { Job } from '../work/job-queue.js';
 import type { Problem } from '../work/problem.js';
 import type { OrderedSource } from './target-order.js';
@@ -132,20 +127,22 @@ function* targetsBelow(
   const isRoot = hasFormatMarker(entries);
   if (isCopyDirectory(name, entries) && !isRoot) {
     if (!ignoreFormat) checkFormat(disk, logRootOfCopy(absolute));
-    yield* targetsOf(disk, copyFilesOf(path, entries), problems);
+    yield* targetsOf(disk, listCopyFiles(disk, path, entries), name, problems);
     return;
   }
   if (!ignoreFormat) checkFormat(disk, isShardName(name) ? dirname(absolute) : path);
   const problemsBefore = problems.length;
   let isEmpty = true;
-  for (const copy of copiesBelow(disk, path, problems, entries)) {
+  for (const entry of copiesBelow(disk, path, problems, entries)) {
     isEmpty = false;
-    yield* targetsOf(disk, copy, problems);
+    const directory = join(entry.parent, entry.name);
+    const copy = orProblem(directory, problems, () => listCopyFiles(disk, directory));
+    if (copy) yield* targetsOf(disk, copy, entry.name, problems);
   }
   if (isRoot || !isEmpty) return;
-  const strays = copyFilesOf(path, entries);
+  const strays = listCopyFiles(disk, path, entries);
   if (strays.problems.length > 0) {
-    yield* targetsOf(disk, strays, problems);
+    yield* targetsOf(disk, strays, name, problems);
     return;
   }
   const roots = logRootsBelow(disk, path);
@@ -164,11 +161,15 @@ function* targetsBelow(
 
 const NOT_SETTLED = { settled: null };
 
-function* targetsOf(disk: Disk, copy: CopyFiles, problems: Problem[]): Generator<FileTarget> {
+function* targetsOf(
+  disk: Disk,
+  copy: CopyFiles,
+  segment: string,
+  problems: Problem[],
+): Generator<FileTarget> {
   problems.push(...copy.problems);
-  const segment = basename(resolve(copy.path));
   const { settled } = orProblem(copy.path, problems, () => readSettled(disk, copy)) ?? NOT_SETTLED;
-  for (const file of copy.logFiles) yield { ...file, segment, fenced: copy.fenced, settled };
+  for (const file of copy.logFiles) yield { segment, fenced: copy.fenced, settled, ...file };
 }
 
 export function fileJob<O>(

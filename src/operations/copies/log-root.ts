@@ -1,92 +1,22 @@
 import { dirname, join, basename } from 'node:path';
 import type { DirectoryEntry, Disk } from '../../disk/disk.js';
 import { documentText } from '../../control-plane/document-text.js';
-import { compareUtf8 } from '../../control-plane/utf8-order.js';
 import { isMissing, isThere } from '../../disk/durable.js';
 import { readSmallFile } from '../../disk/file-source.js';
-import { StorageError } from '../../errors.js';
 import type { FormatVerdict } from '../../format/layout/markers.js';
 import { KNOWN_FORMAT, judgeFormat } from '../../format/layout/markers.js';
 import {
   FENCE_MARKER,
   FORMAT_MARKER,
-  isForeignDirectory,
   isForeignName,
   isShardName,
-  mayHoldCopies,
   parseLogName,
   parseSegmentName,
 } from '../../format/layout/names.js';
-import type { CopyFiles } from './copy-files.js';
-import { copyFilesOf } from './copy-files.js';
 import type { Problem } from '../work/problem.js';
-import { badName, orProblem, refusedFormat } from '../work/problem.js';
+import { refusedFormat } from '../work/problem.js';
 
 const MARKER_LIMIT_BYTES = 65536;
-
-/**
- * Lists the segment directories below a root and below its `shard_<n>` directories, one at a time, in the order
- * of the paths of what is in them. A directory counts as one if its name is a segment's, or if it holds one of
- * a log's files or a `SEALED` marker.
- *
- * @param problems gets the directories that could not be listed.
- * @param entries the root's, if they are known.
- * @throws StorageError if the root itself cannot be listed.
- */
-export function copiesBelow(
-  disk: Disk,
-  root: string,
-  problems: Problem[],
-  entries: readonly DirectoryEntry[] = disk.readDirectory(root),
-): Generator<CopyFiles> {
-  return copiesAmong(disk, root, entries, problems, true);
-}
-
-function* copiesAmong(
-  disk: Disk,
-  directory: string,
-  entries: readonly DirectoryEntry[],
-  problems: Problem[],
-  isTop: boolean,
-): Generator<CopyFiles> {
-  const isRoot =
-    !isTop || hasFormatMarker(entries) || entries.some(({ name }) => mayHoldCopies(name));
-  const inPathOrder = entries.toSorted((a, b) => compareUtf8(`${a.name}/`, `${b.name}/`));
-  for (const entry of inPathOrder) {
-    const path = join(directory, entry.name);
-    if (!mayBeDirectory(disk, entry, path)) continue;
-    // What no node would list there need not be readable; of another directory nobody knows what is in it.
-    const isNobodys = isForeignDirectory(entry.name) || (isRoot && !mayHoldCopies(entry.name));
-    const listed = orProblem(path, isNobodys ? [] : problems, () => {
-      if (!entry.utf8) throw badName(path, 'a segment directory, in UTF-8');
-      if (entry.kind === 'link') requireTarget(disk, path);
-      return disk.readDirectory(path);
-    });
-    if (listed === null) continue;
-    if (isTop && isShardName(entry.name)) yield* copiesAmong(disk, path, listed, problems, false);
-    else if (isCopyDirectory(entry.name, listed)) yield copyFilesOf(path, listed);
-  }
-}
-
-function requireTarget(disk: Disk, path: string): void {
-  try {
-    disk.stat(path);
-  } catch (error) {
-    if (!isMissing(error)) throw error;
-    const message = `${path}: a link to ${disk.readLink(path)}, which is not there`;
-    throw new StorageError('ENOENT', path, message);
-  }
-}
-
-function mayBeDirectory(disk: Disk, entry: DirectoryEntry, path: string): boolean {
-  if (entry.kind === 'directory') return true;
-  if (entry.kind !== 'link' || !entry.utf8) return false;
-  try {
-    return disk.stat(path).kind === 'directory';
-  } catch {
-    return parseSegmentName(entry.name) !== null;
-  }
-}
 
 /** Whether a directory of this name and content is one replica's copy of a segment. */
 export function isCopyDirectory(name: string, entries: readonly DirectoryEntry[]): boolean {

@@ -1,10 +1,11 @@
 import { basename } from 'node:path';
 import type { Disk } from '../../disk/disk.js';
 import type { RangeRule } from '../../policy/holdings/held-range.js';
-import { copyBytes } from '../copies/copy-files.js';
-import type { NodeListing } from '../nodes/node-copies.js';
+import { listEarly } from '../copies/copy-files.js';
+import { RootListing } from '../copies/root-listing.js';
 import type { Job } from '../work/job-queue.js';
 import type { JobRunner } from '../work/jobs.js';
+import { totalBytes } from '../work/progress.js';
 import type { CopiesToRecord, CopyRecorded, CopyRecords } from './record-copy.js';
 import { unreadCopy } from './record-copy.js';
 import { recordJob } from './record-job.js';
@@ -18,11 +19,11 @@ const MOST_HELD_BYTES = 64 * 1024 ** 3;
 /** Reads the copies of a segment on all nodes together, for most are the same; and holds those of later nodes. */
 export class ReadAhead {
   readonly #disk: Disk;
-  readonly #listings: readonly NodeListing[];
+  readonly #listings: readonly RootListing[];
   readonly #held = new Map<string, CopyRecorded>();
   #heldBytes = 0;
 
-  constructor(disk: Disk, listings: readonly NodeListing[]) {
+  constructor(disk: Disk, listings: readonly RootListing[]) {
     this.#disk = disk;
     this.#listings = listings;
   }
@@ -63,19 +64,22 @@ export class ReadAhead {
     rule: RangeRule,
     begun: CopiesToRecord['paths'][],
   ): Generator<Job<CopiesToRecord>> {
-    for (const [segment, path] of this.#listings[at]?.copies ?? []) {
-      if (path === null) continue;
-      const bytes = copyBytes(this.#disk, path);
+    const [listing, ...later] = this.#listings.slice(at);
+    for (const segment of listing?.segments() ?? []) {
+      const path = listing?.get(segment);
+      if (!path) continue;
       const paths = [path];
       begun.push(paths);
       if (this.#held.has(path)) continue;
-      for (const { copies } of this.#listings.slice(at + 1)) {
+      const early = [listEarly(this.#disk, path)];
+      const bytes = totalBytes(early);
+      for (const copies of later) {
         const other = copies.get(segment);
         if (!other || bytes < WORTH_HOLDING_BYTES || this.#heldBytes >= MOST_HELD_BYTES) continue;
         this.#heldBytes += bytes;
         paths.push(other);
       }
-      yield { path, bytes: bytes * paths.length, input: { paths, rule } };
+      yield { path, bytes: bytes * paths.length, input: { paths, early, rule } };
     }
   }
 }

@@ -17,6 +17,7 @@ import type { CopyReading } from '../reading/copy-reading.js';
 import { unreadable } from '../reading/copy-reading.js';
 import { OpenFiles } from '../reading/open-files.js';
 import { readCopiesSteps, runsOf } from '../reading/read-copies.js';
+import type { CopiesToRead } from '../reading/read-copies.js';
 import { sumUpCopy } from '../reading/sum-up-copy.js';
 import type { Problem } from '../work/problem.js';
 import { orProblem } from '../work/problem.js';
@@ -53,9 +54,7 @@ export interface CopyRecords extends CopyRecorded {
   readonly shard: bigint | null;
 }
 
-export interface CopiesToRecord {
-  /** Directories of copies of one segment. */
-  readonly paths: readonly string[];
+export interface CopiesToRecord extends Pick<CopiesToRead, 'paths' | 'early'> {
   readonly rule: RangeRule;
 }
 
@@ -65,10 +64,16 @@ export interface CopiesToRecord {
  */
 export function* recordCopiesSteps(
   disk: Disk,
-  { paths, rule }: CopiesToRecord,
+  { paths, early, rule }: CopiesToRecord,
 ): Generator<number, CopyRecorded[]> {
   const seen = new RangeStream(rule);
-  const read = yield* readCopiesSteps(disk, { paths, endOffset: null, live: true, onFrames: seen });
+  const read = yield* readCopiesSteps(disk, {
+    paths,
+    early,
+    endOffset: null,
+    live: true,
+    onFrames: seen,
+  });
   const files = new OpenFiles(disk);
   try {
     const known: { readonly runs: readonly Run[]; readonly holdings: Holdings }[] = [];

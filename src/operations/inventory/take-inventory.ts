@@ -1,17 +1,17 @@
 import { basename, dirname } from 'node:path';
-import type { MeasuredCopy, NodeCopies } from '../../control-plane/inventory.js';
+import type { MeasuredCopy } from '../../control-plane/inventory.js';
 import type { Disk } from '../../disk/disk.js';
 import { StorageError } from '../../errors.js';
 import type { SettledClaim } from '../../format/layout/markers.js';
-import { isShardName, mayHoldCopies } from '../../format/layout/names.js';
-import { takesBatches } from '../copies/root-release.js';
+import { isShardName } from '../../format/layout/names.js';
+import { RootListing } from '../copies/root-listing.js';
+import type { RootOptions } from '../copies/root-listing.js';
 import { probeFile } from '../reading/probe.js';
 import { breathe } from '../work/breathe.js';
-import { isWithoutLog, unfinishedIn, type CopyFiles } from '../copies/copy-files.js';
-import { claimOf, readSettled } from '../copies/settled-marker.js';
-import { checkFormat, copiesBelow, readFormat } from '../copies/log-root.js';
+import { isWithoutLog, unfinishedIn, type CopyFiles, listCopyFiles } from '../copies/copy-files.js';
+import { readSettled } from '../copies/settled-marker.js';
 import { checkNodeRoots, type NodeRoot } from '../nodes/nodes.js';
-import { orProblem, toProblem, type Problem } from '../work/problem.js';
+import { orProblem, type Problem } from '../work/problem.js';
 import { withProgress, type Progress } from '../work/progress.js';
 
 /** A root of an unknown format is refused by itself, beside the answers for the others. */
@@ -37,11 +37,6 @@ export interface NodeInventory {
   readonly errors: readonly Problem[];
 }
 
-export interface InventoryOptions {
-  /** Also read log roots whose `malachi.format` is not understood. */
-  readonly ignoreFormat?: boolean;
-}
-
 /**
  * Measures the copies in each node's log root. It lists directories, asks for sizes and reads the toolkit's
  * own markers: no segment file is opened. What cannot be measured is among a node's errors and stops nothing.
@@ -51,76 +46,49 @@ export interface InventoryOptions {
 export async function takeInventory(
   disk: Disk,
   nodes: readonly NodeRoot[],
-  options: InventoryOptions,
+  options: RootOptions,
   progress?: Progress,
 ): Promise<NodeInventory[]> {
   checkNodeRoots(disk, nodes, { ...ANY_FORMAT, onlyLooks: true });
   const inventories: NodeInventory[] = [];
-  for (const node of nodes) inventories.push(await measureNode(disk, node, options, progress));
+  for (const { node, root } of nodes) {
+    const copies: CopyInventory[] = [];
+    const { complete, errors } = await measureRoot(
+      disk,
+      root,
+      options,
+      progress,
+      (segment, copy, path) => {
+        copies.push({ segment, shard: shardOf(path), ...(copy ?? UNMEASURED) });
+      },
+    );
+    inventories.push({ node, root, complete, copies, errors });
+  }
   return inventories;
 }
 
-/** The inventory as the plan takes it. */
-export function toNodeCopies({ node, complete, copies }: NodeInventory): NodeCopies {
-  const measured = copies.map((copy): [string, MeasuredCopy | null] => {
-    const { segment, storedBytes, fenced, unfinished } = copy;
-    const isMeasured = storedBytes !== null && fenced !== null;
-    return [
-      segment,
-      isMeasured
-        ? { storedBytes, fenced, ...claimOf(copy), ...(unfinished && { unfinished }) }
-        : null,
-    ];
-  });
-  return { node, complete, copies: new Map(measured) };
-}
-
-async function measureNode(
+/** Measures the copies of one root. @param take gets each; `null` for one that could not be measured. */
+export async function measureRoot(
   disk: Disk,
-  { node, root }: NodeRoot,
-  options: InventoryOptions,
+  root: string,
+  options: RootOptions,
   progress: Progress | undefined,
-): Promise<NodeInventory> {
-  const errors: Problem[] = [];
-  const unlisted: Problem[] = [];
-  const found = new Map<string, { path: string; copy: CopyInventory }>();
-  const add = (path: string, measured: MeasuredCopy | null): void => {
-    const segment = basename(path);
-    const shard = shardOf(path);
-    const other = found.get(segment);
-    const copy = { segment, shard, ...(other ? UNMEASURED : (measured ?? UNMEASURED)) };
-    found.set(segment, { path, copy });
-    if (!other) return;
-    const message = `${path}: expected one copy of a segment on a node, found another at ${other.path}`;
-    errors.push(toProblem(path, new StorageError('EDUPLICATE', path, message)));
-  };
-  let complete = true;
-  try {
-    const marker = options.ignoreFormat === true ? undefined : readFormat(disk, root);
-    if (marker) errors.push(...checkFormat(disk, root, marker));
-    const hasBatches = marker === undefined || takesBatches(disk, root, marker);
-    await withProgress(progress, null, 'copies', async () => {
-      for (const files of copiesBelow(disk, root, unlisted)) {
-        await breathe();
-        add(
-          files.path,
-          orProblem(files.path, errors, () => measureCopy(disk, files, hasBatches)),
-        );
-        progress?.advance(1);
-      }
-    });
-  } catch (error) {
-    errors.push(toProblem(root, error));
-    complete = false;
-  }
-  for (const problem of unlisted) {
-    const name = basename(problem.path);
-    if (!mayHoldCopies(name)) continue;
-    errors.push(problem);
-    if (isShardName(name)) complete = false;
-    else add(problem.path, null);
-  }
-  return { node, root, complete, copies: [...found.values()].map(({ copy }) => copy), errors };
+  take: (segment: string, copy: MeasuredCopy | null, directory: string) => void,
+): Promise<Pick<NodeInventory, 'complete' | 'errors'>> {
+  const listing = await RootListing.of(disk, root, options);
+  const errors = [...listing.problems];
+  const wanted = new Set(options.segments);
+  await withProgress(progress, null, 'copies', async () => {
+    for (const segment of listing.segments()) {
+      if (wanted.size > 0 && !wanted.has(segment)) continue;
+      const path = listing.directoryOf(segment);
+      const measure = () => measureCopy(disk, listCopyFiles(disk, path), listing.mayHoldBatches);
+      take(segment, listing.obstacleOf(segment) ? null : orProblem(path, errors, measure), path);
+      progress?.advance(1);
+      await breathe();
+    }
+  });
+  return { complete: listing.complete, errors };
 }
 
 /**

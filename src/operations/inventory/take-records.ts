@@ -1,15 +1,14 @@
 import type { Disk } from '../../disk/disk.js';
 import type { RangeRule } from '../../policy/holdings/held-range.js';
-import type { NodeListing } from '../nodes/node-copies.js';
-import { listNodeSteps } from '../nodes/node-copies.js';
+import { RootListing } from '../copies/root-listing.js';
+import type { RootOptions } from '../copies/root-listing.js';
 import { checkNodeRoots, type NodeRoot } from '../nodes/nodes.js';
 import type { JobRunner } from '../work/jobs.js';
 import type { Problem } from '../work/problem.js';
-import { runListing, type Progress } from '../work/progress.js';
+import type { Progress } from '../work/progress.js';
 import { ReadAhead } from './read-ahead.js';
 import type { CopyRecords } from './record-copy.js';
 import { unreadCopy } from './record-copy.js';
-import type { InventoryOptions } from './take-inventory.js';
 import { ANY_FORMAT } from './take-inventory.js';
 
 /** Of each node first its name, then its copies, and at last what was wrong with the listing. */
@@ -18,7 +17,7 @@ export type RecordsPart =
   | { readonly kind: 'copy'; readonly copy: CopyRecords }
   | { readonly kind: 'node_end'; readonly complete: boolean; readonly errors: readonly Problem[] };
 
-export interface RecordsOptions extends InventoryOptions {
+export interface RecordsOptions extends RootOptions {
   readonly rule: RangeRule;
   readonly progress?: Progress | undefined;
 }
@@ -36,9 +35,9 @@ export async function* takeRecords(
   runner: JobRunner,
 ): AsyncGenerator<RecordsPart, void> {
   checkNodeRoots(disk, nodes, { ...ANY_FORMAT, onlyLooks: true });
-  const listings: NodeListing[] = [];
+  const listings: RootListing[] = [];
   for (const node of nodes) {
-    listings.push(await runListing(listNodeSteps(disk, node, options), options.progress));
+    listings.push(await RootListing.of(disk, node.root, options, options.progress));
   }
   const ahead = new ReadAhead(disk, listings);
   for (const [at, node] of nodes.entries()) {
@@ -46,8 +45,8 @@ export async function* takeRecords(
     const listing = listings[at];
     if (!listing) continue;
     for await (const copy of ahead.copiesOf(at, options.rule, runner)) yield { kind: 'copy', copy };
-    for (const [segment, path] of listing.copies) {
-      if (path !== null) continue;
+    for (const segment of listing.segments()) {
+      if (!listing.obstacleOf(segment)) continue;
       yield { kind: 'copy', copy: { segment, shard: null, ...unreadCopy([]) } };
     }
     yield { kind: 'node_end', complete: listing.complete, errors: listing.problems };

@@ -1,29 +1,24 @@
 import { renderCopyKey, type CopyKey } from '../../control-plane/copy-key.js';
 import { readInventory, type NodeCopies } from '../../control-plane/inventory.js';
+import type { MeasuredCopy } from '../../control-plane/inventory.js';
 import type { Snapshot } from '../../control-plane/snapshot.js';
 import type { Disk } from '../../disk/disk.js';
 import { withFile } from '../../disk/file-source.js';
 import { InvalidInputError } from '../../errors.js';
 import { planOverrun, refuseNodes, type OverrunPlan } from '../../policy/overrun-plan.js';
+import type { RootOptions } from '../copies/root-listing.js';
+import { problemsOf } from '../copies/root-listing.js';
 import { readMetadata, withNamedFile } from '../nodes/metadata.js';
-import { problemsOf } from '../nodes/node-copies.js';
 import { checkNodeRoots, type NodeRoot } from '../nodes/nodes.js';
 import { requireOneCluster } from '../nodes/one-cluster.js';
 import type { Problem } from '../work/problem.js';
 import type { Progress } from '../work/progress.js';
-import {
-  ANY_FORMAT,
-  takeInventory,
-  toNodeCopies,
-  type InventoryOptions,
-} from '../inventory/take-inventory.js';
+import { ANY_FORMAT, measureRoot } from '../inventory/take-inventory.js';
 
-export interface PlanInputs extends InventoryOptions {
+export interface PlanInputs extends RootOptions {
   /** Paths of metadata snapshots. */
   readonly metadata: readonly string[];
   readonly nodes: readonly NodeRoot[];
-  /** Names of segments; all if there are none. */
-  readonly segments?: readonly string[];
   /** Paths of inventories that were taken on other hosts. */
   readonly inventories: readonly string[];
   readonly batchSize: number;
@@ -78,8 +73,16 @@ export async function planFromInputs(
     [...inputs.nodes, ...known].map(({ node }) => node),
   );
 
-  const taken = await takeInventory(disk, inputs.nodes, inputs, progress);
-  const supplied = [...taken.map(toNodeCopies), ...known].map((node) =>
+  const taken: (NodeCopies & { readonly errors: readonly Problem[] })[] = [];
+  for (const { node, root } of inputs.nodes) {
+    const copies = new Map<string, MeasuredCopy | null>();
+    const end = await measureRoot(disk, root, inputs, progress, (segment, copy) => {
+      // The metadata's string serves all nodes: there may be a million copies.
+      copies.set(all.byName.get(segment)?.name ?? segment, copy);
+    });
+    taken.push({ node, copies, ...end });
+  }
+  const supplied = [...taken, ...known].map((node) =>
     snapshot === all ? node : { ...node, copies: listedCopies(node, snapshot) },
   );
   const failed = new Set(inputs.failed.map(renderCopyKey));

@@ -2,7 +2,7 @@ import type { Disk } from '../../disk/disk.js';
 import { StorageError } from '../../errors.js';
 import { reaching } from '../../format/scan/walk.js';
 import type { Run } from '../../policy/repair/catalogue.js';
-import type { CopyFiles } from '../copies/copy-files.js';
+import type { CopyFiles, EarlyListing } from '../copies/copy-files.js';
 import { listCopyFiles } from '../copies/copy-files.js';
 import type { Problem } from '../work/problem.js';
 import { orProblem } from '../work/problem.js';
@@ -13,6 +13,8 @@ import { readInStep } from './read-in-step.js';
 export interface CopiesToRead extends InStepOptions {
   /** Their directories. */
   readonly paths: readonly string[];
+  /** What was in them when the job was queued, as far as they were listed then. */
+  readonly early?: readonly (EarlyListing | null)[] | undefined;
   /** Leave out the digests, which only a comparison needs. */
   readonly undigested?: boolean;
   /** Sees the good frames of the first copy's files on the way; a file begins anew where they were another's. */
@@ -42,9 +44,9 @@ export interface CopiesRead {
  */
 export function* readCopiesSteps(
   disk: Disk,
-  { paths, undigested = false, onFrames, ...options }: CopiesToRead,
+  { paths, early = [], undigested = false, onFrames, ...options }: CopiesToRead,
 ): Generator<number, CopiesRead> {
-  const copies = listCopies(disk, paths);
+  const copies = listCopies(disk, paths, early);
   const files = new Map<number, ReadFile['file']>();
   let doneBytes = 0;
   for (let at = 0; ; at++) {
@@ -74,13 +76,20 @@ export function* readCopiesSteps(
   }
 }
 
-function listCopies(disk: Disk, paths: readonly string[]): ReadCopy[] {
+function listCopies(
+  disk: Disk,
+  paths: readonly string[],
+  early: readonly (EarlyListing | null)[],
+): ReadCopy[] {
   const byIdentity = new Map<string, string>();
   return paths.map((path) => {
     const failures: Problem[] = [];
     const listing = orProblem(path, failures, () => {
-      const files = listCopyFiles(disk, path);
-      const { identity } = disk.stat(path);
+      const { identity, mtimeNs } = disk.stat(path);
+      const unchanged = early.find(
+        (then) => then?.identity === identity && then.mtimeNs === mtimeNs,
+      );
+      const files = listCopyFiles(disk, path, unchanged?.entries);
       const other = byIdentity.get(identity) ?? path;
       byIdentity.set(identity, other);
       if (other === path) return files;

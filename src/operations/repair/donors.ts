@@ -1,18 +1,15 @@
 import { basename, dirname, join, resolve } from 'node:path';
 import type { Disk } from '../../disk/disk.js';
 import { isMissing, isThere } from '../../disk/durable.js';
-import { InvalidInputError } from '../../errors.js';
-import {
-  isShardName,
-  isTakenForLog,
-  parseLogName,
-  parseSegmentName,
-} from '../../format/layout/names.js';
+import { InvalidInputError, StorageError } from '../../errors.js';
+import { isTakenForLog, parseLogName, parseSegmentName } from '../../format/layout/names.js';
 import { NOTHING_BESIDE } from '../copies/file-targets.js';
 import { checkFormat, logRootAround } from '../copies/log-root.js';
+import { copiesBelow, problemsOf } from '../copies/root-listing.js';
 import { MANIFEST_NAME, readManifest } from '../quarantine/quarantine-manifest.js';
 import { isPieceOfLog } from '../quarantine/whole-pieces.js';
 import type { FileToRead } from '../reading/read-in-step.js';
+import type { Problem } from '../work/problem.js';
 
 /** Files that records may be taken from, and that are never changed. */
 export interface Donor {
@@ -55,11 +52,11 @@ export function checkDonorFormat(disk: Disk, name: string): void {
 
 /** The copies of these segments in a log root, below its shards too. */
 function copiesIn(disk: Disk, logRoot: string, segments: ReadonlySet<string>): string[] {
-  const namesIn = (directory: string) => disk.readDirectory(directory).map(({ name }) => name);
-  const shards = namesIn(logRoot).filter(isShardName);
-  return [logRoot, ...shards.map((shard) => join(logRoot, shard))].flatMap((directory) =>
-    namesIn(directory).flatMap((name) => (segments.has(name) ? join(directory, name) : [])),
-  );
+  const problems: Problem[] = [];
+  const copies = [...copiesBelow(disk, logRoot, problems)].filter(({ name }) => segments.has(name));
+  const [problem] = problemsOf([...segments], problems);
+  if (problem) throw new StorageError(problem.code, problem.path, problem.message);
+  return copies.map(({ parent, name }) => join(parent, name));
 }
 
 function kindOf(disk: Disk, path: string): string {

@@ -1,6 +1,7 @@
 import type { Disk } from '../../disk/disk.js';
 import type { CopyMend } from '../../policy/repair/mend-plan.js';
-import { clearLeftOvers } from '../changes/left-overs.js';
+import { clearLeftOvers, isTraceOfWork } from '../changes/left-overs.js';
+import { listEarly } from '../copies/copy-files.js';
 import type { ApplyMendOptions } from '../mend/apply.js';
 import type { BegunMend } from '../mend/finish.js';
 import { endBegunMend, lookAtBegunMend } from '../mend/finish.js';
@@ -28,6 +29,7 @@ export function* endBegun(
   const ended = (segment: string, copy: TaskCopy): TaskCopy => {
     const { directory, logRoot, exists, skipped, obstacle, barred } = copy;
     if (!exists || skipped !== null || obstacle) return copy;
+    if (copy.early?.entries.some(isTraceOfWork) === false) return copy;
     const problems: Problem[] = [];
     const begun = orProblem(directory, problems, () => {
       const place = { directory, logRoot, segment };
@@ -37,9 +39,10 @@ export function* endBegun(
       return found;
     });
     const [problem] = problems;
-    if (!problem) return { ...copy, begun: begun && tellBegun(begun) };
+    if (!problem)
+      return { ...copy, early: listEarly(disk, directory), begun: begun && tellBegun(begun) };
     const unended: BegunRepair = { entry: null, outcome: 'dropped', reason: problem.message };
-    return { ...copy, begun: unended, barred: barred ?? problem };
+    return { ...copy, early: null, begun: unended, barred: barred ?? problem };
   };
   for (const task of tasks) {
     yield { ...task, copies: task.copies.map((copy) => ended(task.segment, copy)) };

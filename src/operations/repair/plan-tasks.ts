@@ -8,9 +8,9 @@ import { nearest } from '../../policy/nearest.js';
 import type { RecordedSeal } from '../../policy/repair/judge-copy.js';
 import type { Remaking } from '../../policy/repair/made-record.js';
 import type { NodeGate } from '../changes/node-gates.js';
-import type { NodeListing } from '../nodes/node-copies.js';
+import { listEarly } from '../copies/copy-files.js';
+import { RootListing } from '../copies/root-listing.js';
 import { isUnlisted, segmentNames } from '../nodes/segment-targets.js';
-import type { Problem } from '../work/problem.js';
 import { toProblem } from '../work/problem.js';
 import type { Donor } from './donors.js';
 import { resolveDonors } from './donors.js';
@@ -20,7 +20,7 @@ import type { RepairTask, TaskCopy } from './repair-task.js';
 export interface NodeToRepair {
   readonly gate: NodeGate;
   /** `null` where it cannot be read. */
-  readonly listing: NodeListing | null;
+  readonly listing: RootListing | null;
 }
 
 export interface TaskInputs {
@@ -46,6 +46,7 @@ export function planTasks(disk: Disk, inputs: TaskInputs): Iterable<RepairTask> 
   const names = chooseNames(inputs);
   const known = new Set(names);
   return tasksOf(
+    disk,
     names,
     inputs,
     inputs.donors.flatMap((name) => resolveDonors(disk, name, known)),
@@ -54,21 +55,22 @@ export function planTasks(disk: Disk, inputs: TaskInputs): Iterable<RepairTask> 
 
 /** Each is made when it is its turn. */
 function* tasksOf(
+  disk: Disk,
   names: readonly string[],
   inputs: TaskInputs,
   donors: readonly Donor[],
 ): Generator<RepairTask, void> {
-  for (const name of names) yield taskOf(name, inputs, donors);
+  for (const name of names) yield taskOf(disk, name, inputs, donors);
 }
 
 function chooseNames({ nodes, snapshot, segments }: TaskInputs): string[] {
   const listings = nodes.flatMap(({ listing }) => listing ?? []);
   const given = new Set(nodes.map(({ gate }) => gate.node));
-  const held = listings.flatMap(({ copies }) => [...copies.keys()]);
+  const held = listings.flatMap((listing) => [...listing.segments()]);
   const all = [...segmentNames(held, snapshot)].filter((name) => {
     const replicaSet = snapshot?.byName.get(name)?.replicaSet ?? [];
     return (
-      replicaSet.some((node) => given.has(node)) || listings.some(({ copies }) => copies.has(name))
+      replicaSet.some((node) => given.has(node)) || listings.some((listing) => listing.has(name))
     );
   });
   if (segments.length === 0) return all;
@@ -84,6 +86,7 @@ function chooseNames({ nodes, snapshot, segments }: TaskInputs): string[] {
 }
 
 function taskOf(
+  disk: Disk,
   segment: string,
   { nodes, snapshot, without, prefer, remaking, out }: TaskInputs,
   donors: readonly Donor[],
@@ -97,7 +100,7 @@ function taskOf(
     activeFrom: record?.state === 'active' ? record.startOffset : null,
     absent: record?.replicaSet.filter((node) => !given.includes(node)) ?? [],
     without,
-    copies: nodes.flatMap((node) => copyOf(segment, node, record, unlisted) ?? []),
+    copies: nodes.flatMap((node) => copyOf(disk, segment, node, record, unlisted) ?? []),
     donors: donors.filter((donor) => donor.segment === segment),
     prefer,
     remaking,
@@ -113,6 +116,7 @@ function sealOf(record: SegmentRecord): RecordedSeal | null {
 
 /** A node's copy, if it holds or should hold one. */
 function copyOf(
+  disk: Disk,
   segment: string,
   { gate, listing }: NodeToRepair,
   record: SegmentRecord | null,
@@ -121,31 +125,28 @@ function copyOf(
   const { node, realRoot } = gate;
   // Without metadata, a root that cannot be listed may have a copy of everything.
   const isReplica = record ? record.replicaSet.includes(node) : listing?.complete !== true;
-  const found = listing?.copies.get(segment);
-  if (found === undefined && !isReplica) return null;
-  const directory = found ?? join(realRoot, segment);
-  const copy = { node, logRoot: realRoot, directory, exists: found !== undefined };
-  const obstacle = obstacleOf(directory, gate, listing, found);
+  const exists = listing?.has(segment) === true;
+  if (!exists && !isReplica) return null;
+  const directory = listing?.get(segment) ?? join(realRoot, segment);
+  const obstacle = listing
+    ? listing.obstacleOf(segment)
+    : gate.obstacle && toProblem(directory, gate.obstacle);
+  const early = exists && !obstacle ? listEarly(disk, directory) : null;
   const skipped = unlisted
     ? 'the metadata does not list it'
     : record && !isReplica
       ? 'the node is not of its replica set'
       : null;
   const barred = gate.readable && gate.obstacle ? toProblem(directory, gate.obstacle) : null;
-  return { ...copy, skipped, obstacle, barred, begun: null };
-}
-
-function obstacleOf(
-  directory: string,
-  { obstacle, readable }: NodeGate,
-  listing: NodeListing | null,
-  found: string | null | undefined,
-): Problem | null {
-  if (obstacle && !readable) return toProblem(directory, obstacle);
-  // A copy that is there and cannot be listed, or one that may be where nothing could be listed.
-  const isUnknown = found === null || (found === undefined && listing?.complete === false);
-  const [first] = listing?.problems ?? [];
-  return isUnknown && first
-    ? (listing?.problems.find(({ path }) => path === directory) ?? first)
-    : null;
+  return {
+    node,
+    logRoot: realRoot,
+    directory,
+    exists,
+    early,
+    skipped,
+    obstacle,
+    barred,
+    begun: null,
+  };
 }

@@ -4,7 +4,8 @@ import { REPAIRING_MARKER } from '../../format/layout/names.js';
 import type { Catalogue, CatalogueFile, Run, Source } from '../../policy/repair/catalogue.js';
 import type { CopyMarkers } from '../../policy/repair/judge-copy.js';
 import { NO_MARKERS } from '../../policy/repair/judge-copy.js';
-import { listWithNotes } from '../copies/copy-directory.js';
+import { requireOwnFiles, requireRealDirectory } from '../copies/copy-directory.js';
+import type { CopyFiles } from '../copies/copy-files.js';
 import { requireEnded } from '../copies/copy-targets.js';
 import { readSettled } from '../copies/settled-marker.js';
 import type { CopiesRead, ReadCopy } from '../reading/read-copies.js';
@@ -107,7 +108,7 @@ function sourceCopy(
   if (!read) return { ...nothing, problem: obstacle };
   const { listing, files, failures } = read;
   const problems: Problem[] = [];
-  orProblem(directory, problems, () => requireChangeable(disk, copy));
+  orProblem(directory, problems, () => requireChangeable(disk, copy, listing));
   const claim = listing && orProblem(directory, problems, () => readSettled(disk, listing));
   const problem = problems[0] ?? failures[0] ?? null;
   if (!listing) return { ...nothing, problem, isUnread: true };
@@ -122,9 +123,15 @@ function sourceCopy(
 }
 
 /** @throws RefusedError `ELINK`, `EBADNAME`, or `EUNFINISHED` where other work was cut short. */
-function requireChangeable(disk: Disk, { logRoot, directory, skipped }: TaskCopy): void {
+function requireChangeable(
+  disk: Disk,
+  { logRoot, directory, skipped }: TaskCopy,
+  listing: CopyFiles | null,
+): void {
   if (skipped !== null) return;
-  const { notes } = listWithNotes(disk, logRoot, directory);
+  requireRealDirectory(disk, logRoot, directory);
+  if (!listing) return;
+  const notes = requireOwnFiles(directory, listing.entries);
   // What a repair has begun was looked at before.
   requireEnded(
     directory,

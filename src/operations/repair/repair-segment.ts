@@ -34,6 +34,7 @@ export function* judgeSegmentSteps(disk: Disk, task: RepairTask): Generator<numb
   if (task.copies.every(({ skipped }) => skipped !== null)) return NOTHING_JUDGED;
   const read = yield* readCopiesSteps(disk, {
     paths: readablePaths(task),
+    early: task.copies.map(({ early }) => early),
     endOffset: null,
     tolerant: true,
     undigested: true,

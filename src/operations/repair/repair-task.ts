@@ -1,5 +1,6 @@
 import type { RecordedSeal } from '../../policy/repair/judge-copy.js';
 import type { Remaking } from '../../policy/repair/made-record.js';
+import type { EarlyListing } from '../copies/copy-files.js';
 import type { Problem } from '../work/problem.js';
 import type { Donor } from './donors.js';
 
@@ -11,6 +12,8 @@ export interface TaskCopy {
   /** Where it is, or is to be. */
   readonly directory: string;
   readonly exists: boolean;
+  /** `null` if it is to be listed when it is read. */
+  readonly early: EarlyListing | null;
   /** Why it is only read and not judged; `null` if it is to be repaired. */
   readonly skipped: string | null;
   /** What stands in the way of reading it. */

@@ -5,11 +5,11 @@ import { InvalidInputError, RefusedError } from '../../errors.js';
 import { nodesPastLimit } from '../../policy/repair/mend-limit.js';
 import type { Remaking } from '../../policy/repair/made-record.js';
 import { openGates } from '../changes/node-gates.js';
+import { sizeOf } from '../copies/file-targets.js';
+import { RootListing } from '../copies/root-listing.js';
 import type { ApplyMendOptions } from '../mend/apply.js';
-import { listCopyFiles } from '../copies/copy-files.js';
 import { emptyRoots } from '../nodes/empty-roots.js';
 import { readMetadata } from '../nodes/metadata.js';
-import { listNodeSteps } from '../nodes/node-copies.js';
 import { checkNodeRoots, type NodeRoot } from '../nodes/nodes.js';
 import { refuseMisnamed } from '../nodes/segment-targets.js';
 import { ofClusterAround, requireOneCluster } from '../nodes/one-cluster.js';
@@ -19,7 +19,7 @@ import type { JobRunner } from '../work/jobs.js';
 import { runEach } from '../work/jobs.js';
 import type { Problem } from '../work/problem.js';
 import type { Progress } from '../work/progress.js';
-import { runListing } from '../work/progress.js';
+import { totalBytes } from '../work/progress.js';
 import type { AnswerStream } from '../work/stream.js';
 import { readAnswer } from '../work/stream.js';
 import { checkDonorFormat } from './donors.js';
@@ -110,9 +110,10 @@ export async function* repairStream(
     listener.reading?.(open.reading);
     const listed: NodeToRepair[] = [];
     for (const gate of open.gates.values()) {
-      const root = { node: gate.node, root: gate.realRoot };
-      const steps = gate.readable ? listNodeSteps(disk, root, request) : null;
-      listed.push({ gate, listing: steps && (await runListing(steps, listener.progress)) });
+      const listing = gate.readable
+        ? await RootListing.of(disk, gate.realRoot, request, listener.progress)
+        : null;
+      listed.push({ gate, listing });
     }
     const due = planTasks(disk, { ...request, nodes: listed, snapshot });
     const mending = { quarantine, assumeUnused: yes };
@@ -196,21 +197,9 @@ async function* carryOut(
 
 /** Size for the progress line; what cannot be listed is answered when it is read. */
 function jobFor(disk: Disk, task: RepairTask): Job<RepairTask> {
-  let bytes = 0;
-  const paths = task.copies.flatMap(({ directory, exists }) => {
-    try {
-      return exists ? listCopyFiles(disk, directory).logFiles.map(({ path }) => path) : [];
-    } catch {
-      return [];
-    }
-  });
-  for (const path of [...paths, ...task.donors.flatMap(({ files }) => files.map((f) => f.path))]) {
-    try {
-      bytes += disk.stat(path).size;
-    } catch {
-      continue;
-    }
-  }
+  const donated = task.donors.flatMap(({ files }) => files);
+  const ofCopies = totalBytes(task.copies.map(({ early }) => early));
+  const bytes = donated.reduce((sum, file) => sum + sizeOf(disk, file), ofCopies);
   return { path: task.segment, bytes, input: task };
 }
 

@@ -1,10 +1,10 @@
-import { basename } from 'node:path';
+import { basename, join } from 'node:path';
 import type { Disk } from '../../disk/disk.js';
 import { isMissing } from '../../disk/durable.js';
 import { mayHoldCopies } from '../../format/layout/names.js';
 import type { CopyFiles } from '../copies/copy-files.js';
 import { listCopyFiles } from '../copies/copy-files.js';
-import { copiesBelow } from '../copies/log-root.js';
+import { copiesBelow } from '../copies/root-listing.js';
 import type { Problem } from '../work/problem.js';
 import { orProblem, toProblem } from '../work/problem.js';
 import type { SealedFile, SealedFiles, UnsealedFile } from './sealed-files.js';
@@ -42,9 +42,12 @@ export function* listSealed(
   const odd: CopyFiles[] = [];
   const present = new Set<string>();
   try {
-    for (const copy of copiesBelow(disk, node.root, unlisted)) {
+    for (const { parent, name } of copiesBelow(disk, node.root, unlisted)) {
+      const path = join(parent, name);
+      const copy = orProblem(path, unread, () => listCopyFiles(disk, path));
+      if (!copy) continue;
       if (copy.problems.length > 0) odd.push(copy);
-      if (snapshot && copy.logFiles.length > 0) present.add(basename(copy.path));
+      if (snapshot && copy.logFiles.length > 0) present.add(name);
       const found = filesOf(sealed, copy, unread);
       if (!found) continue;
       if (found.unsealed) add(listing.unsealed, found.unsealed);

@@ -1,8 +1,9 @@
 import { join } from 'node:path';
 import type { Disk } from '../../disk/disk.js';
 import { isMissing } from '../../disk/durable.js';
-import { isShardName, parseSegmentName, segmentName } from '../../format/layout/names.js';
+import { parseSegmentName, segmentName } from '../../format/layout/names.js';
 import { listCopyFiles } from '../copies/copy-files.js';
+import { copiesBelow } from '../copies/root-listing.js';
 
 /**
  * What the names of a node's segments tell of each other without metadata: the control plane begins a segment only once it
@@ -10,20 +11,18 @@ import { listCopyFiles } from '../copies/copy-files.js';
  */
 export class SegmentNames {
   readonly #disk: Disk;
-  /** The log root, and the shards in it. */
-  readonly #places: readonly string[];
+  /** The log root, or the shards in it. */
+  readonly #places = new Set<string>();
   /** The last segment of each range. */
   readonly #last = new Map<string, bigint>();
 
   /** @throws StorageError */
   constructor(disk: Disk, root: string) {
     this.#disk = disk;
-    const names = disk.readDirectory(root).map(({ name }) => name);
-    const shards = names.filter(isShardName).map((name) => join(root, name));
-    this.#places = [root, ...shards];
-    for (const name of names) this.#take(name);
-    for (const shard of shards) {
-      for (const { name } of listIfThere(disk, shard)) this.#take(name);
+    // What cannot be listed is told by whoever goes through the copies.
+    for (const { parent, name } of copiesBelow(disk, root, [])) {
+      this.#places.add(parent);
+      this.#take(name);
     }
   }
 
@@ -55,14 +54,5 @@ export class SegmentNames {
     if (!id) return;
     const range = `${id.topic} ${id.range}`;
     if (id.segment > (this.#last.get(range) ?? -1n)) this.#last.set(range, id.segment);
-  }
-}
-
-/** What keeps a shard from being listed is told by whoever goes through its copies. */
-function listIfThere(disk: Disk, path: string): ReturnType<Disk['readDirectory']> {
-  try {
-    return disk.readDirectory(path);
-  } catch {
-    return [];
   }
 }

@@ -1,15 +1,19 @@
 import { renderCopyKey } from '../../control-plane/copy-key.js';
+import type { NodeCopies } from '../../control-plane/inventory.js';
 import { parsePlan, type PlannedAction } from '../../control-plane/plan-document.js';
 import { endOffset } from '../../control-plane/segment-record.js';
 import type { Snapshot } from '../../control-plane/snapshot.js';
 import { compareUtf8 } from '../../control-plane/utf8-order.js';
 import type { Disk } from '../../disk/disk.js';
-import { InvalidInputError, MalachiError, RefusedError } from '../../errors.js';
-import type { LocatedCopies } from './locate-copies.js';
+import { InvalidInputError, MalachiError, RefusedError, StorageError } from '../../errors.js';
+import type { CopyName } from '../../policy/orphaned-fence.js';
 import type { CopyAtSeal, UnreachedSegment } from '../../policy/seal-standing.js';
 import { sealOf } from '../../policy/seal-decision.js';
 import { standingOnceSettled } from '../../policy/seal-standing.js';
 import { findUnreached } from '../../policy/unreached-segments.js';
+import type { NodeGate } from '../changes/node-gates.js';
+import { RootListing } from '../copies/root-listing.js';
+import { ANY_FORMAT } from '../inventory/take-inventory.js';
 import type { CopyToSeal } from './look-at-copy.js';
 import type { SealResult } from './seal-result.js';
 import { readSettlingNote } from '../changes/work-notes.js';
@@ -56,33 +60,35 @@ export interface SettleWork {
   readonly errors: readonly Problem[];
 }
 
-type Located = ReadonlyMap<string, LocatedCopies>;
+type Gates = ReadonlyMap<string, NodeGate>;
+
+/** A copy that is to be settled, before it is looked for. */
+type DueCopy = Omit<CopyToSeal, 'logRoot' | 'directory'>;
 
 /**
  * The copies of a saved plan that are on the given nodes; those on others are left to their hosts.
  *
  * @throws InvalidInputError for a bad document, and for a plan with nothing for any of the given nodes.
  */
-export function workFromPlan(
+export async function workFromPlan(
   disk: Disk,
   planPath: string,
   metadata: readonly string[],
-  located: Located,
-): SettleWork {
+  gates: Gates,
+): Promise<SettleWork> {
   const plan = parsePlan({ name: planPath, text: readText(disk, planPath) });
-  const elsewhere = copiesElsewhere(plan.actions, located);
-  if (plan.actions.length > 0 && !plan.actions.some(({ replica }) => located.has(replica))) {
+  const elsewhere = copiesElsewhere(plan.actions, gates);
+  if (plan.actions.length > 0 && !plan.actions.some(({ replica }) => gates.has(replica))) {
     const planned = elsewhere.map(({ replica }) => replica).join(', ');
-    const given = [...located.keys()].map((node) => JSON.stringify(node)).join(', ');
+    const given = [...gates.keys()].map((node) => JSON.stringify(node)).join(', ');
     throw new InvalidInputError(
       `${planPath}: expected a --node that the plan is for (${planned}), found ${given}`,
     );
   }
   const snapshot = metadata.length > 0 ? readMetadata(disk, metadata) : null;
-  const items = plan.actions.flatMap((action): WorkItem[] => {
-    const item = itemOf(action, located);
-    if (!item) return [];
-    return [{ ...item, obstacle: (snapshot && disagreement(action, snapshot)) ?? item.obstacle }];
+  const own = plan.actions.filter(({ replica }) => gates.has(replica));
+  const items = (await locate(disk, gates, own.map(plannedCopy))).map(({ copy, obstacle }) => {
+    return { copy, obstacle: (snapshot && disagreement(copy, snapshot)) ?? obstacle };
   });
   const { nextAfter, remaining } = plan;
   return {
@@ -97,10 +103,10 @@ export function workFromPlan(
   };
 }
 
-function copiesElsewhere(actions: readonly PlannedAction[], located: Located): CopiesOfNode[] {
+function copiesElsewhere(actions: readonly PlannedAction[], gates: Gates): CopiesOfNode[] {
   const copies = new Map<string, number>();
   for (const { replica } of actions) {
-    if (!located.has(replica)) copies.set(replica, (copies.get(replica) ?? 0) + 1);
+    if (!gates.has(replica)) copies.set(replica, (copies.get(replica) ?? 0) + 1);
   }
   return [...copies]
     .map(([replica, count]) => ({ replica, copies: count }))
@@ -119,25 +125,26 @@ export interface BatchOptions {
 export async function workFromInputs(
   disk: Disk,
   inputs: PlanInputs,
-  located: Located,
+  gates: Gates,
   { all, dropRot, progress }: BatchOptions,
 ): Promise<SettleWork> {
   const everything = { ...inputs, batchSize: Number.MAX_SAFE_INTEGER };
   const { snapshot, supplied, answer } = await planFromInputs(disk, everything, progress);
   const failed = new Set(inputs.failed.map(renderCopyKey));
-  const unfinished = unfinishedItems(disk, snapshot, located).filter(
-    ({ copy }) => !failed.has(keyOf(copy)),
+  const noted = notedCopies(snapshot, supplied, gates).filter((copy) => !failed.has(keyOf(copy)));
+  const unfinished = (await locate(disk, gates, noted)).filter(({ copy }) =>
+    isUnfinished(disk, copy),
   );
   const begun = new Set(unfinished.map(({ copy }) => keyOf(copy)));
-  const due = answer.actions.filter((action) => !begun.has(keyOf(action)));
-  const own = due.flatMap((action) => itemOf(action, located) ?? []);
-  if (dropRot) {
-    for (const { replica, segment } of answer.confirmed) {
-      const item = sealedItem(snapshot, located.get(replica), segment);
-      if (item) own.push(item);
-    }
-  }
-  const batch = all ? own : own.slice(0, inputs.batchSize);
+  const own = [
+    ...answer.actions.filter((action) => begun.size === 0 || !begun.has(keyOf(action))),
+    ...(dropRot ? answer.confirmed : []),
+  ].filter(({ replica }) => gates.has(replica));
+  const due = (all ? own : own.slice(0, inputs.batchSize)).flatMap(
+    (copy: PlannedAction | CopyName) =>
+      'storedBytes' in copy ? plannedCopy(copy) : sealedCopy(snapshot, copy),
+  );
+  const batch = await locate(disk, gates, due);
   const last = batch.at(-1);
   return {
     items: [...unfinished, ...batch],
@@ -176,53 +183,51 @@ function waitingSegments({ skipped }: PlanAnswer): number {
   return new Set(waiting.map(({ segment }) => segment)).size;
 }
 
-function itemOf(action: PlannedAction, located: Located): WorkItem | null {
-  const copies = located.get(action.replica);
-  if (!copies) return null;
+function plannedCopy(action: PlannedAction): DueCopy {
   const { replica, segment, startOffset, endOffset, recordedBytes, storedBytes } = action;
-  return {
-    copy: {
-      replica,
-      segment,
-      logRoot: copies.gate.realRoot,
-      directory: copies.directoryOf(segment),
-      seal: { startOffset, endOffset, byteSize: recordedBytes },
-      plannedBytes: storedBytes,
-    },
-    obstacle: copies.obstacleFor(segment),
-  };
+  const seal = { startOffset, endOffset, byteSize: recordedBytes };
+  return { replica, segment, seal, plannedBytes: storedBytes };
 }
 
-/** A copy of a segment that the metadata calls sealed, whatever its size. */
-function sealedItem(
-  snapshot: Snapshot,
-  copies: LocatedCopies | undefined,
-  segment: string,
-): WorkItem | null {
+/** The copy, whatever its size, if the metadata calls its segment sealed. */
+function sealedCopy(snapshot: Snapshot, { replica, segment }: CopyName): DueCopy[] {
   const listed = snapshot.byName.get(segment);
-  if (listed?.state !== 'sealed' || !copies) return null;
-  return {
-    copy: {
-      replica: copies.gate.node,
-      segment,
-      logRoot: copies.gate.realRoot,
-      directory: copies.directoryOf(segment),
-      seal: sealOf(listed),
-      plannedBytes: null,
-    },
-    obstacle: copies.obstacleFor(segment),
-  };
+  if (listed?.state !== 'sealed') return [];
+  return [{ replica, segment, seal: sealOf(listed), plannedBytes: null }];
 }
 
-function unfinishedItems(disk: Disk, snapshot: Snapshot, located: Located): WorkItem[] {
-  const items: WorkItem[] = [];
-  for (const copies of located.values()) {
-    for (const segment of copies.unfinished()) {
-      const item = sealedItem(snapshot, copies, segment);
-      if (item && isUnfinished(disk, item.copy)) items.push(item);
+/** The copies in which a settle that was cut short has left its note. */
+function notedCopies(snapshot: Snapshot, supplied: readonly NodeCopies[], gates: Gates): DueCopy[] {
+  const noted: DueCopy[] = [];
+  for (const { node: replica, copies } of supplied) {
+    if (gates.get(replica)?.obstacle !== null) continue;
+    for (const [segment, copy] of copies) {
+      if (copy?.unfinished === 'settle') noted.push(...sealedCopy(snapshot, { replica, segment }));
     }
   }
-  return items;
+  return noted;
+}
+
+/** Finds the directories of copies on the given nodes, and what stands in the way of working on each. */
+async function locate(disk: Disk, gates: Gates, copies: readonly DueCopy[]): Promise<WorkItem[]> {
+  const items = new Map<DueCopy, WorkItem>();
+  for (const { node, realRoot: logRoot, obstacle } of gates.values()) {
+    const own = copies.filter(({ replica }) => replica === node);
+    if (own.length === 0) continue;
+    const listing = await RootListing.of(disk, logRoot, ANY_FORMAT);
+    for (const due of own) {
+      const copy = { logRoot, directory: listing.directoryOf(due.segment), ...due };
+      const problem = listing.obstacleOf(due.segment);
+      items.set(due, { copy, obstacle: obstacle ?? (problem && errorOf(problem)) });
+    }
+  }
+  return copies.flatMap((copy) => items.get(copy) ?? []);
+}
+
+function errorOf({ code, path, message }: Problem): MalachiError {
+  return code === 'EDUPLICATE'
+    ? new RefusedError(code, message)
+    : new StorageError(code, path, message);
 }
 
 /** A note that cannot be read, or not be understood, is told of or dropped once the copy itself is looked at. */
@@ -237,16 +242,18 @@ function isUnfinished(disk: Disk, { directory, seal }: CopyToSeal): boolean {
 }
 
 /** Why a planned action must not be carried out, by metadata that is newer than the plan. */
-function disagreement(action: PlannedAction, snapshot: Snapshot): RefusedError | null {
-  const { segment, replica } = action;
+function disagreement(
+  { segment, replica, seal }: DueCopy,
+  snapshot: Snapshot,
+): RefusedError | null {
   const listed = snapshot.byName.get(segment);
   const found = !listed
     ? 'does not list the segment'
     : listed.state === 'active'
       ? 'calls it active'
-      : listed.startOffset !== action.startOffset || endOffset(listed) !== action.endOffset
+      : listed.startOffset !== seal.startOffset || endOffset(listed) !== seal.endOffset
         ? `has it sealed from ${listed.startOffset} to ${endOffset(listed)}`
-        : listed.byteSize !== action.recordedBytes
+        : listed.byteSize !== seal.byteSize
           ? `records ${listed.byteSize} bytes`
           : !listed.replicaSet.includes(replica)
             ? `does not name ${replica} in its replica set`
@@ -254,8 +261,8 @@ function disagreement(action: PlannedAction, snapshot: Snapshot): RefusedError |
   if (found === null) return null;
   return new RefusedError(
     'EOUTDATED',
-    `${segment}: refused, planned as sealed from ${action.startOffset} to ${action.endOffset} with ` +
-      `${action.recordedBytes} bytes, the metadata ${found}: plan again`,
+    `${segment}: refused, planned as sealed from ${seal.startOffset} to ${seal.endOffset} with ` +
+      `${seal.byteSize} bytes, the metadata ${found}: plan again`,
   );
 }
 

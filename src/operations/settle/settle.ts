@@ -2,8 +2,8 @@ import type { Disk } from '../../disk/disk.js';
 import type { FileHolder, NamedProcess } from '../../disk/file-holders.js';
 import type { SealOutcome } from '../../policy/seal-decision.js';
 import type { UnreachedSegment } from '../../policy/seal-standing.js';
+import type { NodeGate } from '../changes/node-gates.js';
 import { breathe } from '../work/breathe.js';
-import { LocatedCopies } from './locate-copies.js';
 import type { LinkedListener } from '../changes/linked-files.js';
 import { clearLeftOvers } from '../changes/left-overs.js';
 import { linkedFiles } from '../changes/linked-files.js';
@@ -90,11 +90,7 @@ export async function settle(
   try {
     listener.unseen(open.unseen);
     listener.reading?.(open.reading);
-    const located = new Map<string, LocatedCopies>();
-    for (const [node, gate] of open.gates) {
-      located.set(node, await LocatedCopies.find(disk, gate, listener.progress));
-    }
-    const work = await planWork(disk, request, located, listener.progress);
+    const work = await planWork(disk, request, open.gates, listener.progress);
     const results = await sealAll(disk, work, { ...request, quarantine }, listener);
     const { nextAfter, remaining, measured, waiting, findings } = work;
     const errors = [...work.errors];
@@ -112,12 +108,12 @@ export async function settle(
 function planWork(
   disk: Disk,
   { plan, inputs, all, dropRot }: SettleRequest,
-  located: ReadonlyMap<string, LocatedCopies>,
+  gates: ReadonlyMap<string, NodeGate>,
   progress: Progress | undefined,
-): SettleWork | Promise<SettleWork> {
+): Promise<SettleWork> {
   return plan === null
-    ? workFromInputs(disk, inputs, located, { all, dropRot, progress })
-    : workFromPlan(disk, plan, inputs.metadata, located);
+    ? workFromInputs(disk, inputs, gates, { all, dropRot, progress })
+    : workFromPlan(disk, plan, inputs.metadata, gates);
 }
 
 async function sealAll(

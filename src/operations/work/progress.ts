@@ -1,5 +1,3 @@
-import { runBreathing } from './breathe.js';
-
 /** What work is counted in. */
 export type ProgressUnit = 'bytes' | 'copies' | 'cases' | 'topics';
 
@@ -19,8 +17,8 @@ export interface Progress {
 }
 
 /** Bytes of work in all, as far as is known. */
-export function totalBytes(items: readonly { readonly bytes: number }[]): number {
-  return items.reduce((sum, { bytes }) => sum + bytes, 0);
+export function totalBytes(items: readonly ({ readonly bytes: number } | null)[]): number {
+  return items.reduce((sum, item) => (item ? sum + item.bytes : sum), 0);
 }
 
 /** Does work between the beginning and the end of its progress, however it ends. */
@@ -57,18 +55,4 @@ export function forwardOnly(
     advance(now - reached);
     reached = now;
   };
-}
-
-/** Runs a listing of copies, which yields how many it has found so far. */
-export function runListing<T>(
-  steps: Generator<number, T>,
-  progress: Progress | undefined,
-): Promise<T> {
-  let seen = 0;
-  return withProgress(progress, null, 'copies', () =>
-    runBreathing(steps, (found) => {
-      progress?.advance(found - seen);
-      seen = found;
-    }),
-  );
 }

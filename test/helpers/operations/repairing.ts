@@ -26,7 +26,7 @@ export function judgeCluster(
     .map(([node, logRoot]) => {
       const directory = join(logRoot, segment);
       const exists = existsSync(directory);
-      const place = { node, logRoot, directory, exists };
+      const place = { node, logRoot, directory, exists, early: null };
       return { ...place, skipped: null, obstacle: null, barred: null, begun: null };
     })
     .filter(({ exists }) => exists || seal !== null);

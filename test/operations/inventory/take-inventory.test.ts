@@ -4,7 +4,7 @@ import { expect, test } from 'vitest';
 import type { Disk } from '../../../src/disk/disk.js';
 import { nodeDisk } from '../../../src/disk/node-disk.js';
 import { StorageError } from '../../../src/errors.js';
-import { takeInventory, toNodeCopies } from '../../../src/operations/inventory/take-inventory.js';
+import { takeInventory } from '../../../src/operations/inventory/take-inventory.js';
 import { clusterCopies, clusterRoot, expectedCluster } from '../../helpers/clusters/cluster.js';
 import { tempDirectory } from '../../helpers/disk/temp.js';
 
@@ -44,7 +44,13 @@ test('the golden cluster’s copies, in shards and beside them', async () => {
   }));
   const inventories = await takeInventory(nodeDisk, roots, {});
   expect(inventories.flatMap(({ errors }) => errors)).toEqual([]);
-  expect(inventories.map(toNodeCopies)).toEqual(clusterCopies());
+  const bySegment = inventories.map(({ node, complete, copies }) => {
+    const named = copies.map(
+      (copy) => [copy.segment, { ...copy, segment: undefined, shard: undefined }] as const,
+    );
+    return { node, complete, copies: new Map(named) };
+  });
+  expect(bySegment).toEqual(clusterCopies());
   const [n1] = inventories;
   const shards = n1?.copies.filter(({ segment }) => /^(gone-r0-s0|Z-r0-s[04])$/.test(segment));
   expect(shards?.map(({ segment, shard }) => [segment, shard])).toEqual([

@@ -12,7 +12,7 @@ import { inspect } from '../../../src/operations/inspect/inspect.js';
 import { inProcessRunner } from '../../../src/operations/work/jobs.js';
 import { planFromInputs } from '../../../src/operations/planning/plan-overrun.js';
 import type { Progress } from '../../../src/operations/work/progress.js';
-import { forwardOnly, runListing, withProgress } from '../../../src/operations/work/progress.js';
+import { forwardOnly, withProgress } from '../../../src/operations/work/progress.js';
 import { reindex } from '../../../src/operations/reindex/reindex.js';
 import { rawFrames } from '../../../src/operations/salvage/frame-span.js';
 import { resolveSalvageInput } from '../../../src/operations/salvage/salvage-input.js';
@@ -212,16 +212,4 @@ test('work that fails ends its progress too', async () => {
   };
   await expect(withProgress(progress, 3, 'cases', failing)).rejects.toThrow('failed');
   expect(heard).toMatchObject([{ total: 3, unit: 'cases', done: 0, ended: true }]);
-});
-
-test('a listing advances by what it found since', async () => {
-  function* listing(): Generator<number, string> {
-    yield 2;
-    yield 2;
-    yield 5;
-    return 'listed';
-  }
-  const { progress, heard } = listener();
-  expect(await runListing(listing(), progress)).toBe('listed');
-  expect(heard).toMatchObject([{ total: null, unit: 'copies', done: 5, ended: true }]);
 });

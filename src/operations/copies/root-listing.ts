@@ -1,0 +1,197 @@
+import { basename, dirname, join } from 'node:path';
+import { compareUtf8 } from '../../control-plane/utf8-order.js';
+import type { DirectoryEntry, Disk } from '../../disk/disk.js';
+import { isMissing } from '../../disk/durable.js';
+import { StorageError } from '../../errors.js';
+import {
+  isCopyName,
+  isForeignDirectory,
+  isSegmentName,
+  isShardName,
+  mayHoldCopies,
+} from '../../format/layout/names.js';
+import { breathe } from '../work/breathe.js';
+import type { Problem } from '../work/problem.js';
+import { badName, orProblem, toProblem } from '../work/problem.js';
+import type { Progress } from '../work/progress.js';
+import { withProgress } from '../work/progress.js';
+import { checkFormat, hasFormatMarker, isCopyDirectory, readFormat } from './log-root.js';
+import { takesBatches } from './root-release.js';
+
+/** A copy's directory: its name, and the log root or shard that it lies in. */
+interface CopyEntry {
+  readonly parent: string;
+  readonly name: string;
+}
+
+/**
+ * The copies below a root and below its `shard_<n>` directories, in the order of the paths of what is in them. A directory
+ * with a segment's name is one, and is not looked into: `listCopyFiles` does that. Another is one if it holds a log's file
+ * or a `SEALED` marker.
+ *
+ * @param problems gets the directories that could not be listed, and links that lead nowhere.
+ * @param entries the root's, if they are known.
+ * @throws StorageError if the root itself cannot be listed.
+ */
+export function* copiesBelow(
+  disk: Disk,
+  parent: string,
+  problems: Problem[],
+  entries: readonly DirectoryEntry[] = disk.readDirectory(parent),
+  isShard = false,
+): Generator<CopyEntry> {
+  const isRoot =
+    isShard || hasFormatMarker(entries) || entries.some(({ name }) => mayHoldCopies(name));
+  for (const entry of entries.toSorted((a, b) => compareUtf8(`${a.name}/`, `${b.name}/`))) {
+    const { name, kind } = entry;
+    if (kind === 'directory' && isSegmentName(name)) {
+      yield { parent, name };
+      continue;
+    }
+    const path = join(parent, name);
+    if (!mayBeDirectory(disk, entry, path)) continue;
+    // What no node would list there need not be readable; of another directory nobody knows what is in it.
+    const isNobodys = isForeignDirectory(name) || (isRoot && !mayHoldCopies(name));
+    const content = orProblem(path, isNobodys ? [] : problems, () => {
+      if (!entry.utf8) throw badName(path, 'a segment directory, in UTF-8');
+      if (kind === 'link') requireTarget(disk, path);
+      return disk.readDirectory(path);
+    });
+    if (content === null) continue;
+    if (!isShard && isShardName(name)) yield* copiesBelow(disk, path, problems, content, true);
+    else if (isCopyDirectory(name, content)) yield { parent, name };
+  }
+}
+
+function requireTarget(disk: Disk, path: string): void {
+  try {
+    disk.stat(path);
+  } catch (error) {
+    if (!isMissing(error)) throw error;
+    const message = `${path}: a link to ${disk.readLink(path)}, which is not there`;
+    throw new StorageError('ENOENT', path, message);
+  }
+}
+
+function mayBeDirectory(disk: Disk, entry: DirectoryEntry, path: string): boolean {
+  if (entry.kind === 'directory') return true;
+  if (entry.kind !== 'link' || !entry.utf8) return false;
+  try {
+    return disk.stat(path).kind === 'directory';
+  } catch {
+    return isSegmentName(entry.name);
+  }
+}
+
+export interface RootOptions {
+  /** Also list log roots whose `malachi.format` is not understood. */
+  readonly ignoreFormat?: boolean;
+  /** Names of segments that alone are looked at: what is wrong with copies of others is not told; none for all. */
+  readonly segments?: readonly string[];
+}
+
+/** The copies of a log root by the names of their segments. It keeps no more of each than where it lies. */
+export class RootListing {
+  readonly root: string;
+  /** Whether every directory that can hold copies was listed: only then a copy that is not here is missing. */
+  complete = true;
+  /** What could not be listed, copies that are there twice, and a format that is not understood. */
+  problems: Problem[] = [];
+  /** False where its format marker rules them out. */
+  mayHoldBatches = true;
+  readonly #parents = new Map<string, string>();
+  readonly #obstacles = new Map<string, Problem>();
+
+  private constructor(root: string) {
+    this.root = root;
+  }
+
+  static async of(
+    disk: Disk,
+    root: string,
+    { ignoreFormat = false, segments = [] }: RootOptions,
+    progress?: Progress,
+  ): Promise<RootListing> {
+    const listing = new RootListing(root);
+    const unlisted: Problem[] = [];
+    try {
+      if (!ignoreFormat) {
+        const marker = readFormat(disk, root);
+        listing.problems.push(...checkFormat(disk, root, marker));
+        listing.mayHoldBatches = takesBatches(disk, root, marker);
+      }
+      await withProgress(progress, null, 'copies', async () => {
+        for (const copy of copiesBelow(disk, root, unlisted)) {
+          listing.#add(copy);
+          progress?.advance(1);
+          await breathe();
+        }
+      });
+    } catch (error) {
+      listing.problems.push(toProblem(root, error));
+      listing.complete = false;
+    }
+    for (const problem of unlisted) {
+      if (mayHoldCopies(basename(problem.path))) listing.#addObstacle(problem);
+    }
+    listing.problems = problemsOf(segments, listing.problems);
+    return listing;
+  }
+
+  /** In the order of their directories' paths. */
+  segments(): Iterable<string> {
+    return this.#parents.keys();
+  }
+
+  has(segment: string): boolean {
+    return this.#parents.has(segment);
+  }
+
+  /** The directory of a segment's copy; `null` for one that is there and has an obstacle. */
+  get(segment: string): string | null | undefined {
+    if (!this.has(segment)) return undefined;
+    return this.#obstacles.has(segment) ? null : this.directoryOf(segment);
+  }
+
+  /** The directory of a segment's copy, whether or not it is there. */
+  directoryOf(segment: string): string {
+    return join(this.#parents.get(segment) ?? this.root, segment);
+  }
+
+  /** Why it is not known which directory is a segment's copy, or whether there is one. */
+  obstacleOf(segment: string): Problem | null {
+    if (this.has(segment) || this.complete) return this.#obstacles.get(segment) ?? null;
+    const isWide = ({ path }: Problem) => path === this.root || isShardName(basename(path));
+    return this.problems.find(isWide) ?? null;
+  }
+
+  #add({ parent, name }: CopyEntry): void {
+    if (!this.has(name)) {
+      this.#parents.set(name, parent);
+      return;
+    }
+    const path = join(parent, name);
+    const message = `${path}: expected one copy of a segment in a log root, found another at ${this.directoryOf(name)}`;
+    this.#addObstacle(toProblem(path, new StorageError('EDUPLICATE', path, message)));
+  }
+
+  /** @param problem of a shard or of a copy. */
+  #addObstacle(problem: Problem): void {
+    const name = basename(problem.path);
+    this.problems.push(problem);
+    if (isShardName(name)) {
+      this.complete = false;
+      return;
+    }
+    this.#parents.set(name, dirname(problem.path));
+    this.#obstacles.set(name, problem);
+  }
+}
+
+/** Those that are not of copies of other segments alone. */
+export function problemsOf(segments: readonly string[], problems: readonly Problem[]): Problem[] {
+  return problems.filter(({ path }) => {
+    const copy = [path, dirname(path)].map((one) => basename(one)).find(isCopyName);
+    return segments.length === 0 || copy === undefined || segments.includes(copy);
+  });
+}
