@@ -33,7 +33,7 @@ export interface LogFile {
 /** One replica's copy of one segment, as a directory listing shows it. */
 export interface CopyFiles {
   readonly path: string;
-  /** All that is in its directory. */
+  /** What in its directory is the log's, or a note of the toolkit's. */
   readonly entries: readonly DirectoryEntry[];
   /** In the order of their base offsets. */
   readonly logFiles: readonly LogFile[];
@@ -79,7 +79,9 @@ export function listCopyFiles(
   }
   return {
     path,
-    entries,
+    entries: entries.filter(
+      ({ name }) => isTakenForLog(name) || WORK_NOTES.has(name) || parseCopyFileName(name),
+    ),
     logFiles,
     fenced: names.has(FENCE_MARKER),
     settledMarker: names.has(SETTLED_MARKER),
