@@ -1,10 +1,12 @@
 import { dirname } from 'node:path';
 import type { Disk } from '../../disk/disk.js';
 import { isThere, makeDirectoryForOwner } from '../../disk/durable.js';
+import { withFile } from '../../disk/file-source.js';
 import { RefusedError } from '../../errors.js';
 import { runToEnd } from '../../format/scan/walk.js';
 import { FailureLatch } from '../failure-latch.js';
 import { fencePath, isFenced, sealFileSteps } from '../fence.js';
+import { requireRecords } from '../recovery.js';
 import type { LogOptions, RollRule } from './log-options.js';
 import { rollRule } from './log-options.js';
 import type { LogPage } from './log-page.js';
@@ -93,6 +95,10 @@ export class Log {
     const files = listSegmentFiles(disk, directory);
     const last = files.at(-1);
     if (last) {
+      // A file that was just begun does not tell the format of its log.
+      const before = files.at(-2);
+      if (before)
+        withFile(disk, before.logPath, (source) => requireRecords(source, before.logPath));
       const { store, report } = yield* SegmentStore.recoverSteps(last, options);
       return { log: new Log(directory, options, files, store, fenced), report };
     }
