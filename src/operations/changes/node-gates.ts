@@ -2,12 +2,11 @@ import { basename, dirname } from 'node:path';
 import type { Disk } from '../../disk/disk.js';
 import type { FileHolder, NamedProcess } from '../../disk/file-holders.js';
 import { requireUnused } from '../../disk/in-use.js';
-import type { LogRootLock } from '../../disk/lock.js';
-import { lockLogRoot } from '../../disk/lock.js';
 import { MalachiError } from '../../errors.js';
 import { isShardName } from '../../format/layout/names.js';
 import { checkFormat } from '../copies/log-root.js';
 import type { NodeRoot } from '../nodes/nodes.js';
+import { WritableRoots } from './writable-roots.js';
 
 /** Whether a node's log root may be worked on, and what stands in the way. */
 export interface NodeGate extends NodeRoot {
@@ -37,14 +36,11 @@ export interface OpenGates {
 
 /** Opens the way to each node's log root; one that is barred bars no other. */
 export function openGates(disk: Disk, nodes: readonly NodeRoot[], options: GateOptions): OpenGates {
-  const locks = new Map<string, LogRootLock>();
+  const locks = new WritableRoots(disk);
   const unseen = new Map<number, NamedProcess>();
   const reading = new Map<number, FileHolder>();
   const gates = new Map<string, NodeGate>();
-  const release = (): void => {
-    for (const lock of locks.values()) lock.release();
-    locks.clear();
-  };
+  const release = (): void => locks.release();
   for (const { node, root } of nodes) {
     let realRoot = root;
     let obstacle: MalachiError | null = null;
@@ -54,8 +50,7 @@ export function openGates(disk: Disk, nodes: readonly NodeRoot[], options: GateO
       if (!options.ignoreFormat) checkFormat(disk, lockedRoot(realRoot));
       readable = true;
       if (options.apply) {
-        const lockRoot = lockedRoot(realRoot);
-        if (!locks.has(lockRoot)) locks.set(lockRoot, lockLogRoot(disk, lockRoot));
+        locks.lock(lockedRoot(realRoot));
         const beside = requireUnused(disk, { root: realRoot }, options.assumeUnused);
         for (const found of beside.unseen) unseen.set(found.pid, found);
         for (const found of beside.reading) reading.set(found.pid, found);

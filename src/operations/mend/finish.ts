@@ -1,8 +1,7 @@
-import { basename, isAbsolute, join } from 'node:path';
+import { join } from 'node:path';
 import type { Disk } from '../../disk/disk.js';
 import { isMissing } from '../../disk/durable.js';
 import { withFile } from '../../disk/file-source.js';
-import { MalachiError } from '../../errors.js';
 import { MANIFEST_SUFFIX } from '../../format/layout/names.js';
 import type { FileChange } from '../../policy/copy-change.js';
 import { READY_SUFFIX, applyChanges } from '../changes/apply-changes.js';
@@ -14,8 +13,8 @@ import { listForChange } from '../copies/copy-directory.js';
 import type { CopyPlace } from '../copies/copy-targets.js';
 import { fileStates, requireWholeEntry } from '../quarantine/copy-state.js';
 import { digestRange } from '../quarantine/file-pieces.js';
-import type { Manifest, ManifestFile } from '../quarantine/quarantine-manifest.js';
-import { readManifest } from '../quarantine/quarantine-manifest.js';
+import { isOfEntry, readNotedEntry } from '../quarantine/noted-entry.js';
+import type { ManifestFile } from '../quarantine/quarantine-manifest.js';
 
 /** What became, or is to become, of a repair that was cut short. */
 export type BegunMend =
@@ -41,14 +40,11 @@ export function lookAtBegunMend(disk: Disk, place: CopyPlace): BegunMend {
   const entry = readRepairingNote(disk, place.directory);
   if (entry === null) return { kind: 'none' };
   const drop = (reason: string): BegunMend => ({ kind: 'drop', entry: entry || null, reason });
-  if (entry === '') return drop('nothing was kept of what it replaced');
-  const isInPlace = isAbsolute(entry) && !entry.startsWith(join(place.logRoot, '/'));
-  if (!isInPlace || !isThisPath(disk, entry)) return drop('its quarantine entry is not there');
+  const noted = readNotedEntry(disk, entry, place, 'repair');
+  if (noted.kind === 'doubted') return drop(noted.reason);
+  const { manifest } = noted;
+  if (manifest.logRoot !== place.logRoot) return drop('its quarantine entry is of another copy');
   try {
-    const manifest = readManifest(disk, entry);
-    if (!isOf(manifest, place)) {
-      return drop('its quarantine entry is of another copy');
-    }
     requireWholeEntry(disk, entry, manifest);
     const present = listForChange(disk, place.logRoot, place.directory);
     const states = fileStates(disk, entry, manifest, present, true);
@@ -64,7 +60,7 @@ export function lookAtBegunMend(disk: Disk, place: CopyPlace): BegunMend {
     if (!unready) return { kind: 'finish', entry, present, changes };
     return drop(`${unready.name} does not stand ready any more`);
   } catch (error) {
-    if (!(error instanceof MalachiError) || isOfSystem(error)) throw error;
+    if (!isOfEntry(error)) throw error;
     return drop(error.message);
   }
 }
@@ -89,26 +85,6 @@ export function endBegunMend(
   changeCopy(disk, { logRoot, directory, present }, work, options);
 }
 
-function isOf(manifest: Manifest, { directory, logRoot, segment }: CopyPlace): boolean {
-  return (
-    manifest.operation === 'repair' &&
-    manifest.directory === directory &&
-    manifest.logRoot === logRoot &&
-    manifest.segment === segment &&
-    basename(directory) === segment
-  );
-}
-
-/** Whether no link leads to another place than the path says. */
-function isThisPath(disk: Disk, path: string): boolean {
-  try {
-    return disk.realPath(path) === path;
-  } catch (error) {
-    if (isMissing(error)) return false;
-    throw error;
-  }
-}
-
 function changeFor({ name, after }: ManifestFile, isThere: boolean): FileChange | null {
   if (after) return { kind: 'replace', name, readyName: name + READY_SUFFIX, ...after };
   return isThere ? { kind: 'remove', name } : null;
@@ -127,9 +103,4 @@ function isReady(disk: Disk, directory: string, change: FileChange): boolean {
     if (isMissing(error)) return false;
     throw error;
   }
-}
-
-/** The system failed, which says nothing about what is on the disk. */
-function isOfSystem(error: MalachiError): boolean {
-  return error.exitCode === 3 && !isMissing(error);
 }

@@ -1,16 +1,14 @@
-import { basename, isAbsolute, join } from 'node:path';
+import { join } from 'node:path';
 import type { Disk } from '../../disk/disk.js';
 import { withFile } from '../../disk/file-source.js';
 import { MalachiError } from '../../errors.js';
 import type { FileChange } from '../../policy/copy-change.js';
 import { writtenEnd } from '../../format/scan/written-end.js';
 import { digestRange } from './file-pieces.js';
+import { readNotedEntry } from './noted-entry.js';
 import type { EndangeredCopy } from './quarantine-entry.js';
 import { requireKeepable, stateAfter } from './quarantine-entry.js';
 import type { KeptPiece, ManifestFile } from './quarantine-manifest.js';
-import { readManifest } from './quarantine-manifest.js';
-import { isEntryName } from './quarantine-name.js';
-import { resolveQuarantine } from './quarantine-place.js';
 
 /**
  * Whether an entry, noted by a run that was cut short, keeps all that these changes will take, and leads to
@@ -19,10 +17,9 @@ import { resolveQuarantine } from './quarantine-place.js';
  */
 export function entryCovers(disk: Disk, entry: string, copy: EndangeredCopy): boolean {
   try {
-    if (!isAbsolute(entry) || !isEntryName(basename(entry))) return false;
-    if (resolveQuarantine(disk, entry, [copy.logRoot]) !== entry) return false;
-    const { directory, files } = readManifest(disk, entry);
-    if (directory !== copy.directory) return false;
+    const noted = readNotedEntry(disk, entry, copy, copy.operation);
+    if (noted.kind === 'doubted') return false;
+    const { files } = noted.manifest;
     requireKeepable(copy);
     const listed = new Map(files.map((file) => [file.name, file]));
     const changeOf = new Map(copy.changes.map((change) => [change.name, change]));

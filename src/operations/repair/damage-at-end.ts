@@ -1,6 +1,6 @@
 import { isDamage } from '../../format/scan/tail.js';
 import type { Catalogue } from '../../policy/repair/catalogue.js';
-import { endOf, holds } from '../../policy/repair/catalogue.js';
+import { endOf, holds, fileAt, ownerOf } from '../../policy/repair/catalogue.js';
 import type { CopyRange } from '../../policy/repair/layout.js';
 import type { FileBytes } from '../../policy/repair/run-cursor.js';
 import { RunCursor } from '../../policy/repair/run-cursor.js';
@@ -33,7 +33,7 @@ export function damageAtEnd(
 /** A copy that has the record at an offset whole, read from its file's start. */
 export function whoHas({ files, runs, sources }: Catalogue, offset: bigint): string | null {
   const run = runs.find((one) => one.chain && holds(one, offset));
-  return run ? (sources[files[run.file]?.source ?? -1]?.node ?? null) : null;
+  return run ? ownerOf({ files, sources }, run).node : null;
 }
 
 /**
@@ -48,7 +48,7 @@ export function fillDamage(
   bytesOf: FileBytes,
 ): { readonly end: bigint; readonly damage: number } {
   const preferred = runs.filter(({ file }) => {
-    return prefer !== null && sources[files[file]?.source ?? -1]?.name === prefer;
+    return prefer !== null && sources[fileAt(files, file).source]?.name === prefer;
   });
   let left = damage;
   let offset = end;

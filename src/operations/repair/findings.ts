@@ -4,6 +4,7 @@ import { readPieces } from '../../format/scan/byte-source.js';
 import type { Stretch } from '../../policy/holdings/stretches.js';
 import { countOffsets, joined } from '../../policy/holdings/stretches.js';
 import type { Catalogue } from '../../policy/repair/catalogue.js';
+import { fileAt, ownerOf } from '../../policy/repair/catalogue.js';
 import type { ChosenSpan } from '../../policy/repair/choice.js';
 import { isFilledSpan } from '../../policy/repair/fill-lost.js';
 import type { FileBytes } from '../../policy/repair/run-cursor.js';
@@ -110,10 +111,10 @@ function madeOf(
     if (!made || made.kind === 'filled') continue;
     const { first: offset } = span;
     if (made.kind === 'healed') {
-      healed.push({ offset, path: files[made.file]?.path ?? '', ...made.flip });
+      healed.push({ offset, path: fileAt(files, made.file).path, ...made.flip });
       continue;
     }
-    const paths = made.files.map((file) => files[file]?.path ?? '');
+    const paths = made.files.map((file) => fileAt(files, file).path);
     const blocks = made.blocks.map(({ at, bytes, from }) => {
       return { at, bytes, paths: from.flatMap((version) => paths[version] ?? []) };
     });
@@ -135,6 +136,6 @@ function digestAt(version: Version, offset: bigint, bytesOf: FileBytes): string 
 }
 
 function namesOf({ files, sources }: Catalogue, { holders }: Version): string[] {
-  const names = holders.map(({ run }) => sources[files[run.file]?.source ?? -1]?.name ?? '');
+  const names = holders.map(({ run }) => ownerOf({ files, sources }, run).name);
   return [...new Set(names)];
 }

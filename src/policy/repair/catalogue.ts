@@ -85,6 +85,23 @@ export function segmentFormat({ files }: Catalogue, source: number | null): Form
   return file?.format ?? 'record';
 }
 
+/** A file by its number, as runs have it. */
+export function fileAt(files: Catalogue['files'], number: number): CatalogueFile {
+  const file = files[number];
+  if (!file) throw new RangeError(`the catalogue has no file ${number}`);
+  return file;
+}
+
+/** Whose a run is. */
+export function ownerOf(
+  { files, sources }: Pick<Catalogue, 'files' | 'sources'>,
+  run: Run,
+): Source {
+  const source = sources[fileAt(files, run.file).source];
+  if (!source) throw new RangeError(`file ${run.file} of the catalogue is nobody's`);
+  return source;
+}
+
 export function endOf(run: Pick<Run, 'firstOffset' | 'records'>): bigint {
   return run.firstOffset + BigInt(run.records);
 }

@@ -1,4 +1,5 @@
 import type { Catalogue } from './catalogue.js';
+import { fileAt } from './catalogue.js';
 import type { Holder, Span, Version } from './span.js';
 
 /** Offsets of which one version is known to be the right one. */
@@ -39,7 +40,7 @@ export function chooseVersions(
   goesOn: boolean,
 ): ChosenSpan[] {
   const { sources, files } = catalogue;
-  const sourceOf = ({ run }: Holder): number => files[run.file]?.source ?? -1;
+  const sourceOf = ({ run }: Holder): number => fileAt(files, run.file).source;
   const isPreferred = (holder: Holder): boolean => {
     return prefer !== null && sources[sourceOf(holder)]?.name === prefer;
   };

@@ -1,5 +1,5 @@
 import type { Catalogue } from './catalogue.js';
-import { endOf } from './catalogue.js';
+import { endOf, fileAt } from './catalogue.js';
 
 /** The offset of the first of the copies' files by their names; `null` if there is none. */
 export function firstBase({ files }: Catalogue, sources: readonly number[]): bigint | null {
@@ -46,7 +46,7 @@ export function countMisplaced({ files, runs }: Catalogue, source: number | null
 
 function isOnlyCopy({ files, runs, sources }: Catalogue, source: number): boolean {
   return !runs.some(({ chain, file }) => {
-    const other = files[file]?.source ?? source;
+    const other = fileAt(files, file).source;
     return chain && other !== source && sources[other]?.node !== null;
   });
 }

@@ -2,7 +2,7 @@ import { FORMATS } from '../../format/frame-format.js';
 import { LOG_SUFFIX, fileStem } from '../../format/layout/names.js';
 import { isDamage } from '../../format/scan/tail.js';
 import type { Catalogue } from './catalogue.js';
-import { segmentFormat } from './catalogue.js';
+import { segmentFormat, fileAt } from './catalogue.js';
 import type { KnownSpan } from './choice.js';
 import type { MendFile, MendPiece } from './mend-plan.js';
 import type { Holder } from './span.js';
@@ -87,7 +87,7 @@ function chooseHolders(
   { source }: CopyRange,
   spans: readonly KnownSpan[],
 ): Part[] {
-  const sourceOf = ({ run }: Holder): number => files[run.file]?.source ?? -1;
+  const sourceOf = ({ run }: Holder): number => fileAt(files, run.file).source;
   let before: Holder | null = null;
   return spans.flatMap((span): Part[] => {
     const { holders, made } = span.version;
@@ -252,7 +252,7 @@ function addPiece(
   else if (made) pieces.push({ kind: 'bytes', bytes: made.frame, firstOffset: first, records: 1 });
   if (!holder) return;
   const { run, position } = holder;
-  const path = files[run.file]?.path ?? '';
+  const path = fileAt(files, run.file).path;
   const records = Number(end - first);
   const last = pieces.at(-1);
   if (last?.kind === 'range' && last.path === path && last.position + last.bytes === position) {

@@ -1,5 +1,5 @@
 import type { Catalogue } from './catalogue.js';
-import { endOf } from './catalogue.js';
+import { endOf, fileAt } from './catalogue.js';
 import { firstBase, reachOf } from './copy-range.js';
 import type { CopyRange } from './layout.js';
 
@@ -50,7 +50,7 @@ function goOn(
   const { files, runs } = catalogue;
   const reach = reachOf(catalogue, copies);
   let end = reach > start ? reach : start;
-  const chains = runs.filter(({ chain, file }) => chain && isTaken(files[file]?.source ?? -1));
+  const chains = runs.filter(({ chain, file }) => chain && isTaken(fileAt(files, file).source));
   chains.sort((a, b) => (a.firstOffset < b.firstOffset ? -1 : 1));
   for (const run of chains) if (run.firstOffset <= end && endOf(run) > end) end = endOf(run);
   return end;
