@@ -1,4 +1,4 @@
-import { basename, isAbsolute } from 'node:path';
+import { basename, isAbsolute, join } from 'node:path';
 import type { Disk } from '../../disk/disk.js';
 import { isMissing, isThere } from '../../disk/durable.js';
 import { MalachiError } from '../../errors.js';
@@ -31,6 +31,7 @@ export function readNotedEntry(
     const isInPlace =
       isAbsolute(entry) &&
       isEntryName(basename(entry)) &&
+      !entry.startsWith(join(copy.logRoot, '/')) &&
       isThere(disk, entry) &&
       resolveQuarantine(disk, entry, [copy.logRoot]) === entry;
     if (!isInPlace) return doubted('its quarantine entry is not there');
