@@ -71,7 +71,7 @@ export type { SealResult } from './operations/settle/seal-result.js';
 export type { ClusterOptions, ReadingOptions } from './library/cluster-options.js';
 export type { Problem } from './operations/work/problem.js';
 export type { Progress } from './operations/work/progress.js';
-export type { Diagnosis, DiagnosisStep } from './library/diagnose.js';
+export type { Diagnosis, DiagnosisStep, DiagnoseOptions } from './library/diagnose.js';
 export { diagnose } from './library/diagnose.js';
 export type { CopyDiagnosis, SegmentDiagnosis } from './policy/diagnosis/diagnose-segment.js';
 export type { ComparedSegment, Comparison, ComparisonEnd } from './operations/compare/compare.js';

@@ -48,3 +48,19 @@ function compareStarts({ record: a }: PlacedSegment, { record: b }: PlacedSegmen
   if (a.startOffset !== b.startOffset) return a.startOffset < b.startOffset ? -1 : 1;
   return 0;
 }
+
+/** By the sealed segment in front of them, offsets that lie between two segments of a range, ends included. */
+export function unownedOffsets(
+  segments: readonly SegmentRecord[],
+): Map<string, { readonly first: bigint; readonly last: bigint }> {
+  return new Map(
+    segments.flatMap((segment, at) => {
+      const next = segments[at + 1];
+      if (segment.state !== 'sealed' || !next || !isSameRange(segment, next)) return [];
+      const first = segment.startOffset + segment.length;
+      return first < next.startOffset
+        ? [[segment.name, { first, last: next.startOffset - 1n }]]
+        : [];
+    }),
+  );
+}

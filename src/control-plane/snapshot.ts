@@ -1,6 +1,6 @@
 import { InvalidInputError } from '../errors.js';
 import { compareSegmentIds } from './copy-key.js';
-import { refuseOverlaps } from './offset-ranges.js';
+import { refuseOverlaps, unownedOffsets } from './offset-ranges.js';
 import type { ForeignSegment, SegmentRecord } from './segment-record.js';
 import { readTopics, type PlacedSegment, type ReplicaSets } from './topic-answer.js';
 import { topicsOf } from './topic-texts.js';
@@ -13,6 +13,8 @@ export interface Snapshot {
   readonly foreign: readonly ForeignSegment[];
   /** Every node that some replica set names, also of segments that were left out. */
   readonly nodes: ReadonlySet<string>;
+  /** Offsets that lie between two segments of a range, by the one in front of them; absent if there are none. */
+  readonly unowned?: ReturnType<typeof unownedOffsets>;
 }
 
 export interface SourceText<Text = string> {
@@ -53,7 +55,14 @@ export function readSnapshot(sources: Iterable<SourceText<string | Uint8Array>>)
   const segments = all.map(({ record }) => record).sort(compareSegmentIds);
   const byName = new Map<string, SegmentRecord>();
   for (const segment of segments) byName.set(segment.name, segment);
-  return { segments, byName, foreign: [...foreign.values()], nodes };
+  const unowned = unownedOffsets(segments);
+  return {
+    segments,
+    byName,
+    foreign: [...foreign.values()],
+    nodes,
+    ...(unowned.size > 0 && { unowned }),
+  };
 }
 
 function merge(placed: Map<string, PlacedSegment>, segment: PlacedSegment): void {

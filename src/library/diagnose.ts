@@ -9,6 +9,9 @@ export interface DiagnosisStep extends Step {
   readonly what: string;
 }
 
+export interface DiagnoseOptions
+  extends ReadingOptions, Pick<inner.DiagnoseRequest, 'running' | 'without' | 'wholeCopies'> {}
+
 export interface Diagnosis extends inner.Diagnosis {
   readonly steps: readonly DiagnosisStep[];
 }
@@ -18,12 +21,13 @@ export interface Diagnosis extends inner.Diagnosis {
  *
  * @throws InvalidInputError for bad options and documents. What cannot be read is among the answer's errors.
  */
-export async function diagnose(options: ReadingOptions): Promise<Diagnosis> {
+export async function diagnose(options: DiagnoseOptions): Promise<Diagnosis> {
   const operation = await import('../operations/diagnose/diagnose.js');
   const { stepText } = await import('../report/diagnosis/step-text.js');
+  const { running, without, wholeCopies } = options;
   const answer = await operation.diagnose(
     nodeDisk,
-    clusterOf(options),
+    { ...clusterOf(options), running, without, wholeCopies },
     runnerOf(options),
     options.progress,
   );

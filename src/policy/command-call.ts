@@ -45,7 +45,7 @@ export function metadataCall(
 ): CommandCall {
   const [first = METADATA_FILE, ...others] = given;
   // What a pipe gave is no file that can be written anew.
-  const out = others.length > 0 || first.startsWith('/dev/') ? METADATA_FILE : first;
+  const out = others.length > 0 || isPipePath(first) ? METADATA_FILE : first;
   const host = nodes.map(hostOf).find((name) => name !== null) ?? 'NODE';
   const url = `http://${host}:${DASHBOARD_PORT}`;
   return {
@@ -58,6 +58,16 @@ export function metadataCall(
 }
 
 /** What stands behind the `@` of a node's name, if that can be a host's. */
-function hostOf(node: string): string | null {
+export function hostOf(node: string): string | null {
   return /^[^@]+@([A-Za-z0-9][A-Za-z0-9._-]*)$/.exec(node)?.[1] ?? null;
+}
+
+/** One option for each value. */
+export function optionsOf(flag: string, values: Iterable<string>): GivenOption[] {
+  return [...values].map((value) => ({ flag, value }));
+}
+
+/** Whether a path is one that shells give for a pipe. */
+export function isPipePath(path: string): boolean {
+  return /^\/(?:dev\/stdin$|dev\/fd\/|proc\/self\/fd\/)/.test(path);
 }

@@ -68,6 +68,8 @@ export interface CopyFacts {
   readonly files: readonly ComparedFile[];
   /** Offsets whose records were given up, and have empty ones in their places; absent if there are none. */
   readonly filled?: readonly Stretch[];
+  /** Its only flaw is a write that did not finish, at its very end, which a restart drops; absent otherwise. */
+  readonly unfinishedWrite?: true;
   /** Whole records that no reader reaches; absent if there are none. */
   readonly behindDamage?: readonly UnreadStretch[];
 }
@@ -198,14 +200,17 @@ function minority(
 }
 
 /**
- * The nodes whose readable records are not those of the metadata: they carry other offsets than their places, or they
- * are not the seal's: another number, or as many at other offsets or in other bytes. A copy that could not be read is
+ * The nodes whose readable records are not those of the metadata: they carry other offsets than their places, begin
+ * elsewhere than the segment, or are not the seal's: another number, or as many at other offsets or in other bytes. A copy that could not be read is
  * none of them.
  */
 export function nodesOffSeal({ control, copies }: SegmentCopies): string[] {
   if (!control) return [];
   const isOff = (copy: CopyFacts): boolean =>
     copy.files.some(hasFalseFrames) ||
+    (control.state === 'active' &&
+      copy.firstOffset !== null &&
+      copy.firstOffset !== control.startOffset) ||
     (control.state === 'sealed' &&
       (!holdsOffsets(copy, control) || BigInt(copy.bytes ?? 0) !== control.byteSize));
   return [...copies]

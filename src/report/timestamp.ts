@@ -25,6 +25,8 @@ export function writtenTimes({
   timestampBefore: before,
   timestampAfter: after,
 }: Pick<LostRecords, 'timestampBefore' | 'timestampAfter'>): string[] {
+  // Producers set the times: those that run backwards tell nothing.
+  if (before !== null && after !== null && after < before) return [];
   return [
     ...(before === null ? [] : [`after ${timeText(before)}`]),
     ...(after === null ? [] : [`before ${timeText(after)}`]),

@@ -7,17 +7,9 @@ import { malachi, parseAnswer } from '../helpers/cli/cli.js';
 import { fixtures } from '../helpers/clusters/golden.js';
 import { tempCopy, tempDirectory } from '../helpers/disk/temp.js';
 
-interface Answer {
-  segments: { segment: string; copies: { node: string; state: string; need: string }[] }[];
-  steps: {
-    kind: string;
-    host: string | null;
-    commands: string[];
-    nodes: string[];
-    loses?: object[];
-  }[];
-  summary: { segments: bigint; healthy: bigint; is_healthy: boolean };
-}
+import type { Diagnosis } from '../helpers/cli/diagnosing.js';
+
+type Answer = Diagnosis & { summary: { segments: bigint; healthy: bigint } };
 
 const inputs = ['n1', 'n2', 'n3'].flatMap((node) => ['--node', `malachi@${node}=${node}`]);
 
@@ -66,6 +58,7 @@ test('nodes on other hosts, from their inventories: the same copies, and what to
         copies.map(({ node, state }) => `${segment} ${node} ${state}`),
       )
       .sort();
+  const taking = ['n1', 'n2', 'n3'].map((node) => `inventory malachi@${node}`);
   const there = run(inventories);
   expect(there.status).toBe(1);
   expect(statesOf(there)).toEqual(statesOf(run(inputs)));
@@ -78,9 +71,11 @@ test('nodes on other hosts, from their inventories: the same copies, and what to
     'repair malachi@n3',
     'settle malachi@n3',
     'settle malachi@n1',
+    ...taking,
+    'diagnose null',
     'start null',
     'seal null',
-    'inventory null',
+    ...taking,
     'check null',
   ]);
 });
@@ -98,7 +93,10 @@ test('a copy that the metadata does not list, and rot behind an end: each gets w
   expect(settling()).toEqual([expect.not.stringContaining('--drop-rot')]);
   const log = join(cwd, 'n1', 'orders-r0-s0', '00000000000000000000.log');
   appendFileSync(log, 'no record starts like this, and it is no torn one either');
-  expect(settling()).toEqual([expect.stringContaining(' --drop-rot --apply')]);
+  expect(settling()).toEqual([
+    expect.stringContaining('.json --segment orders-r0-s0 --all --drop-rot --apply'),
+    expect.not.stringContaining('--drop-rot'),
+  ]);
 });
 
 test('a record that no copy has: what was kept lies in no log root, and other sources come before a start', () => {
@@ -113,20 +111,27 @@ test('a record that no copy has: what was kept lies in no log root, and other so
   const nodes = roots.flatMap((root) => ['--node', root]);
   const args = ['diagnose', '--json', ...nodes, '--metadata', '../metadata.json'];
   const { steps } = parseAnswer<Answer>(malachi(args, { cwd: join(cwd, 'n1') }).stdout);
-  expect(steps.map(({ kind }) => kind)).toEqual(['keep', 'heal', 'repair', 'start', 'check']);
+  expect(steps.map(({ kind }) => kind)).toEqual([
+    'keep',
+    'heal',
+    'repair',
+    'fill',
+    'start',
+    'check',
+  ]);
   const [keep, heal, repair] = steps;
   expect(keep?.commands[0]).toMatch(
     /^mkdir -p \.\.\/malachi-kept\/\d{8}T\d{6}\.\d{3}Z\/malachi@n1 /,
   );
   expect(heal?.commands[0]).toMatch(/ --heal-bits --splice$/);
-  expect(repair?.commands[0]).toMatch(/ --quarantine \.\.\/malachi-quarantine --apply$/);
+  expect(repair?.commands[0]).toMatch(/ --quarantine \.\.\/malachi-quarantine .* --apply$/);
   const alone = malachi(['diagnose', '--node', 'malachi@n1=n1', '--metadata', 'metadata.json'], {
     cwd,
   });
   expect(alone.stdout).toContain('21 records are whole in no copy that was given.');
 });
 
-test('a start that costs records says which; what was kept before it stays, and gives them back', () => {
+test('filling saves what a start would cost; what was kept before one stays, and gives them back', () => {
   const cwd = tempCopy(join(fixtures, 'three-nodes'));
   const directories = ['n1', 'n2', 'n3'].map((node) => join(cwd, node, 'bills-r0-s2'));
   for (const directory of directories) {
@@ -142,10 +147,9 @@ test('a start that costs records says which; what was kept before it stays, and 
   const steps = (): Answer['steps'] =>
     parseAnswer<Answer>(malachi([...args, '--json'], { cwd }).stdout).steps;
   const start = steps().find(({ kind }) => kind === 'start');
-  const lost = { segment: 'bills-r0-s2', first: 54, last: 64 };
-  expect(start?.loses).toEqual(['n1', 'n2', 'n3'].map((n) => ({ ...lost, node: `malachi@${n}` })));
+  expect(start?.loses).toEqual([]);
   expect(malachi(args, { cwd }).stdout.replaceAll(/\s+/g, ' ')).toContain(
-    'discard: offsets 54 to 64 of bills-r0-s2 on malachi@n1, malachi@n2 and malachi@n3.',
+    '1 record is lost; this keeps the 11 behind it.',
   );
 
   const keep = (): string[] => steps().find(({ kind }) => kind === 'keep')?.commands ?? [];
@@ -184,13 +188,13 @@ test('a damaged last record of a log that goes on comes from the copy that has i
   });
   const there = ['diagnose', '--json', ...inventories, '--metadata', 'metadata.json'];
   const apart = parseAnswer<Answer>(malachi(there, { cwd }).stdout).steps;
-  const piece = /orders-r0-s7\.189-189\.malachi@n3\.\w+\.\w+\.log/;
+  const piece = /orders-r0-s7\.180-189\.malachi@n3\.\w+\.\w+\.log/;
   const salvaging = apart.filter(({ kind }) => kind === 'salvage').flatMap((step) => step.commands);
   expect(salvaging.join()).toMatch(piece);
   for (const { kind, commands, host } of apart) {
     if (kind !== 'repair' || host === 'malachi@n3') continue;
     const line = commands.find((one) => one.includes(segment));
-    expect(line).toMatch(/ --donor (\S+) --prefer \1 --apply$/);
+    expect(line).toMatch(/ --donor \S+( --without \S+){2} --apply$/);
     expect(line).toMatch(piece);
   }
   expect(apart.find(({ kind }) => kind === 'start')?.loses).toEqual([]);

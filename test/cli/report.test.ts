@@ -143,7 +143,7 @@ test('findings as Markdown, whatever the names are', () => {
   expect(status).toBe(1);
   expect(stdout).toMatch(/^## 1 of 1 segment needs/u);
   expect(stdout).toContain('| `events-r0-s0` | `` `a`\\|<b>\\u202e `` | ? | missing |');
-  expect(stdout).toContain('with the nodes stopped until they are started here:');
+  expect(stdout).toContain('before a node is started, diagnose again');
   expect(stdout).not.toContain('\u202e');
 });
 

@@ -5,10 +5,13 @@ import { inventoryOption, metadataOption, nodeOption, noteEmptyRoots } from '../
 import type { ClusterOptions } from '../named-roots.js';
 import { givenCluster } from '../named-roots.js';
 import type { CommonOptions } from '../options.js';
-import { addCommonOptions, addRunnerOptions, ignoreFormatOption } from '../options.js';
+import { addCommonOptions, addRunnerOptions, ignoreFormatOption, listOption } from '../options.js';
 
 interface Options extends CommonOptions, RunnerOptions, ClusterOptions {
   readonly copies?: boolean;
+  readonly running?: boolean;
+  readonly without: readonly string[];
+  readonly wholeCopies?: boolean;
   readonly ignoreFormat?: boolean;
 }
 
@@ -41,18 +44,48 @@ export function diagnoseCommand(context: Context): Command {
     .addOption(nodeOption())
     .addOption(inventoryOption())
     .addOption(metadataOption())
+    .option(
+      '--running',
+      'all nodes run, also if that is not seen from here: copies of active segments may lag',
+    )
+    .addOption(
+      listOption(
+        '--without <node>',
+        'its disk is lost for good: do without its copies; repeatable',
+      ),
+    )
+    .option(
+      '--whole-copies',
+      "with inventories: hosts get each other's whole copies, not only the records that they lack",
+    )
     .option('--copies', 'show each copy, also where many are alike')
     .addOption(ignoreFormatOption());
   return addRunnerOptions(addCommonOptions(command))
     .addHelpText('after', EXAMPLES)
     .action(async (directory: string | undefined, options: Options) => {
       const { disk, output } = context;
-      const { metadata, copies = false, ignoreFormat = false } = options;
+      const {
+        metadata,
+        running,
+        without,
+        wholeCopies,
+        copies = false,
+        ignoreFormat = false,
+      } = options;
       const { nodes, inputs } = await givenCluster(context, directory, options);
       const { diagnose } = await import('../../operations/diagnose/diagnose.js');
       const answer = await diagnose(
         disk,
-        { nodes, inventories: options.inventory, metadata, ignoreFormat, inputs },
+        {
+          nodes,
+          inventories: options.inventory,
+          metadata,
+          ignoreFormat,
+          inputs,
+          running,
+          without,
+          wholeCopies,
+        },
         context.runner(options),
         context.progress(options),
       );

@@ -1,9 +1,13 @@
 import { hostname } from 'node:os';
 import { Command, InvalidArgumentError, Option } from 'commander';
+import { withFile } from '../../disk/file-source.js';
 import { InvalidInputError } from '../../errors.js';
+import { readBytes } from '../../format/scan/byte-source.js';
 import type { NodeRoot } from '../../operations/nodes/nodes.js';
 import { atRealRoot } from '../../operations/nodes/nodes.js';
+import { orProblem } from '../../operations/work/problem.js';
 import { DEFAULT_RANGE_RULE, MAX_RANGE_RECORDS } from '../../policy/holdings/held-range.js';
+import type { ResultSink } from '../../report/result-writer.js';
 import { tellProblems } from '../answer.js';
 import type { Context, RunnerOptions } from '../context.js';
 import { nodeOption, noteClusters, noteEmptyRoots, requireNodes } from '../nodes.js';
@@ -15,6 +19,7 @@ import { packageVersion } from '../version.js';
 interface Options extends CommonOptions, RunnerOptions {
   readonly node: readonly NodeRoot[];
   readonly records?: boolean;
+  readonly out?: string;
   readonly rangeRecords?: number;
   readonly maxRate?: number;
   readonly ignoreFormat?: boolean;
@@ -50,15 +55,54 @@ export function inventoryCommand(context: Context): Command {
       ).argParser(rangeRecords),
     )
     .addOption(maxRateOption('with --records: '))
+    .option(
+      '--out <file>',
+      'write it there, whole or not at all, in the place of an earlier inventory',
+    )
     .addOption(ignoreFormatOption())
     .addHelpText('after', EXAMPLES)
     .action(async (options: Options) => {
       requireNodes(options.node);
       const write = options.records === true ? writeRecords : writeSizes;
-      await write(context, options);
+      if (options.out === undefined) await write(context, options, context.output);
+      else
+        await intoFile(context, options.out, options.node, (sink) => write(context, options, sink));
       noteEmptyRoots(context, options.node);
       noteClusters(context, options.node);
     });
+}
+
+/** An inventory names its schema within so many bytes. */
+const HEAD_BYTES = 64;
+
+async function intoFile(
+  context: Context,
+  path: string,
+  nodes: readonly NodeRoot[],
+  write: (sink: ResultSink) => Promise<void>,
+): Promise<void> {
+  const { NewFile } = await import('../../operations/output/new-file.js');
+  const { checkOutputPlace } = await import('../../operations/output/output-place.js');
+  const { disk } = context;
+  const logRoots = nodes.map((node) => atRealRoot(disk, node).root);
+  const head = orProblem(path, [], () =>
+    withFile(disk, path, (source) => readBytes(source, 0, Math.min(source.size, HEAD_BYTES))),
+  );
+  const replace = Buffer.from(head ?? []).includes('"malachi.inventory/');
+  const file = new NewFile(disk, checkOutputPlace(disk, path, { logRoots, replace }));
+  const forget = context.onInterrupt(() => file.discard());
+  try {
+    await write({
+      readerGone: false,
+      result: (text) => Promise.resolve(file.write(Buffer.from(text))),
+    });
+    file.finish();
+  } catch (error) {
+    file.discard();
+    throw error;
+  } finally {
+    forget();
+  }
 }
 
 function rangeRecords(text: string): number {
@@ -67,7 +111,11 @@ function rangeRecords(text: string): number {
   throw new InvalidArgumentError(`Expected a whole number from 1 to ${MAX_RANGE_RECORDS}.`);
 }
 
-async function writeSizes(context: Context, { node: nodes, ...options }: Options): Promise<void> {
+async function writeSizes(
+  context: Context,
+  { node: nodes, ...options }: Options,
+  sink: ResultSink,
+): Promise<void> {
   for (const name of ['rangeRecords', 'maxRate'] as const) {
     if (options[name] === undefined) continue;
     const flag = name === 'maxRate' ? '--max-rate' : '--range-records';
@@ -80,11 +128,11 @@ async function writeSizes(context: Context, { node: nodes, ...options }: Options
   const { judgeClusters } = await import('../../operations/nodes/one-cluster.js');
   const { cluster } = judgeClusters(disk, nodes);
   const { renderJson } = await import('../../report/json.js');
-  await context.output.result(renderJson('inventory', { takenAt, cluster, nodes: inventories }));
+  await sink.result(renderJson('inventory', { takenAt, cluster, nodes: inventories }));
   for (const { errors } of inventories) tellProblems(context, errors);
 }
 
-async function writeRecords(context: Context, options: Options): Promise<void> {
+async function writeRecords(context: Context, options: Options, sink: ResultSink): Promise<void> {
   const { takeRecords } = await import('../../operations/inventory/take-records.js');
   const { InventoryPage } = await import('../../report/pages/inventory.js');
   const { judgeClusters } = await import('../../operations/nodes/one-cluster.js');
@@ -102,7 +150,7 @@ async function writeRecords(context: Context, options: Options): Promise<void> {
   const nodes = options.node.map((given) => atRealRoot(context.disk, given));
   const parts = takeRecords(disk, nodes, { ...options, rule, progress }, runner);
   const page = new InventoryPage();
-  const writer = new ResultWriter(output);
+  const writer = new ResultWriter(sink);
   let isStarted = false;
   for await (const part of parts) {
     if (!isStarted) {
@@ -117,7 +165,7 @@ async function writeRecords(context: Context, options: Options): Promise<void> {
       tellProblems(context, part.copy.errors);
     }
     if (part.kind === 'node_end') tellProblems(context, part.errors);
-    if (output.readerGone) return;
+    if (sink.readerGone) return;
   }
   await writer.write(page.end());
   await writer.flush();

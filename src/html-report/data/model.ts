@@ -73,6 +73,8 @@ export interface Step {
   readonly text: string;
   /** As they are typed, in order. */
   readonly commands: readonly string[];
+  /** Commands that a person decides on, and when to take each. */
+  readonly choices?: readonly Pick<Step, 'text' | 'commands'>[];
   /** Numbers of the steps that must be done before, from 1. */
   readonly after: readonly number[];
 }

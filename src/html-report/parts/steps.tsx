@@ -17,22 +17,32 @@ export function Steps({ title, steps }: StepsProps): JSX.Element {
           <li key={at} id={`step-${at + 1}`}>
             <StepText text={step.text} />
             {step.after.length > 0 && <p class="after">After {stepNames(step.after)}.</p>}
-            {step.commands.length > 0 && (
-              <pre class="commands">
-                <code>
-                  {step.commands.map((command, line) => (
-                    <Fragment key={line}>
-                      {line > 0 && '\n'}
-                      <Command text={command} />
-                    </Fragment>
-                  ))}
-                </code>
-              </pre>
-            )}
+            {step.commands.length > 0 && <Commands lines={step.commands} />}
+            {step.choices?.map(({ text, commands }) => (
+              <Fragment key={text}>
+                <p>{text}</p>
+                <Commands lines={commands} />
+              </Fragment>
+            ))}
           </li>
         ))}
       </ol>
     </section>
+  );
+}
+
+function Commands({ lines }: { readonly lines: readonly string[] }): JSX.Element {
+  return (
+    <pre class="commands">
+      <code>
+        {lines.map((command, line) => (
+          <Fragment key={line}>
+            {line > 0 && '\n'}
+            <Command text={command} />
+          </Fragment>
+        ))}
+      </code>
+    </pre>
   );
 }
 

@@ -1,20 +1,14 @@
 import { join } from 'node:path';
 import type { Disk } from '../../disk/disk.js';
-import { isDamage } from '../../format/scan/tail.js';
 import { contentOf, type CopyStatus } from '../../policy/compare-verdict.js';
-import type { ApartSegment, HeldAndDue } from '../../policy/holdings/apart.js';
-import { chainOf, findLost } from '../../policy/holdings/apart.js';
-import { recordsInDamagedEnd } from '../../policy/holdings/damaged-end.js';
+import type { ApartSegment } from '../../policy/holdings/apart.js';
 import { differByRanges } from '../../policy/holdings/differ-by-ranges.js';
 import { differByRecords } from '../../policy/holdings/differ-by-records.js';
 import type { DifferingRun } from '../../policy/holdings/differing-run.js';
 import type { RangeRule } from '../../policy/holdings/held-range.js';
-import type { Holdings } from '../../policy/holdings/holdings.js';
-import { holdingsOf, NO_HOLDINGS } from '../../policy/holdings/holdings.js';
-import { offsetsDue } from '../../policy/holdings/offsets-due.js';
-import type { CopyToFill } from '../../policy/holdings/pieces.js';
-import { planPieces } from '../../policy/holdings/pieces.js';
-import type { Seal } from '../../policy/seal-decision.js';
+import { holdingsOf } from '../../policy/holdings/holdings.js';
+import type { ApartAim, DigestedCopy } from '../../policy/holdings/plan-apart.js';
+import { planApart } from '../../policy/holdings/plan-apart.js';
 import type { RecordedPlace } from '../inventory/recorded-places.js';
 import { readRecordedCopies } from '../inventory/recorded-copy.js';
 import type { RecordedTexts } from '../inventory/recorded-texts.js';
@@ -34,12 +28,10 @@ export interface CopyToCompare {
   readonly isStray: boolean;
 }
 
-export interface CopiesToCompare extends Pick<CopiesToRead, 'early'> {
+export interface CopiesToCompare extends ApartAim, Pick<CopiesToRead, 'early'> {
   readonly copies: readonly CopyToCompare[];
-  /** Nodes that should have a copy and have none. */
-  readonly absent: readonly Pick<CopyToCompare, 'node' | 'root'>[];
-  /** What the metadata records of their segment, if it is sealed. */
-  readonly seal: Seal | null;
+  /** Their nodes run, and may append while they are read. */
+  readonly live: boolean;
   /** How inventories digested their records; `null` where none is given. */
   readonly rule: RangeRule | null;
   /** Whether to tell what is lost even where all copies are the same. */
@@ -54,29 +46,21 @@ export interface CopiesCompared {
   readonly apart: ApartSegment | null;
 }
 
-interface KnownCopy {
-  readonly reading: CopyReading;
-  readonly isStray: boolean;
-  /** Of one from an inventory. */
-  readonly holdings: Holdings | undefined;
-}
-
-interface PlacedCopy extends HeldAndDue {
-  readonly node: string;
-  readonly root: string | null;
-  readonly directory: string | null;
-}
-
 /** Reads the copies of a segment and finds where they differ. Yields how many bytes were read, now and then. */
 export function* compareCopiesSteps(
   disk: Disk,
-  { copies, early, absent, seal, rule, tellsLost }: CopiesToCompare,
+  { copies, early, absent, seal, levelFrom, live, rule, tellsLost }: CopiesToCompare,
   texts: RecordedTexts,
 ): Generator<number, CopiesCompared> {
   const places = copies.map(({ from }) => (typeof from === 'string' ? null : from));
   const recorded = readRecordedCopies(disk, texts, places, seal);
   const paths = copies.flatMap(({ from }) => (typeof from === 'string' ? from : []));
-  const read = yield* readCopiesSteps(disk, { paths, early, endOffset: seal && seal.endOffset });
+  const read = yield* readCopiesSteps(disk, {
+    paths,
+    early,
+    live,
+    endOffset: seal && seal.endOffset,
+  });
   const files = new OpenFiles(disk);
   const bytesOf = files.of(read.files);
   try {
@@ -98,63 +82,29 @@ export function* compareCopiesSteps(
       const differs = isSame ? [] : yield* differByRecords(replicas, bytesOf);
       return { readings, differs, apart: null };
     }
-    if (isSame && absent.length === 0) {
-      if (!tellsLost) return { readings, differs: [], apart: null };
-      const alike = readable.map((copy): PlacedCopy => {
-        const { facts } = copy.reading;
-        const { firstOffset, nextOffset, gaps } = facts;
-        const chain = { ranges: chainOf(firstOffset, nextOffset, gaps), doubtful: [] };
-        const due = copy.isStray ? NOTHING_DUE : offsetsDue(facts, NO_HOLDINGS, seal);
-        return { ...copy, ...due, ...(copy.holdings ?? chain) };
+    if (isSame && absent.length === 0 && !tellsLost) return { readings, differs: [], apart: null };
+    const digested: DigestedCopy[] = [];
+    // Copies that are the same have the same ranges.
+    let shared = isSame ? readable.find(({ holdings }) => holdings)?.holdings : undefined;
+    for (const { runs, reading, holdings: recorded, ...copy } of readable) {
+      const holdings = recorded ?? shared ?? (yield* holdingsOf(runs, bytesOf, rule));
+      if (isSame) shared = holdings;
+      digested.push({
+        ...copy,
+        ...holdings,
+        facts: reading.facts,
+        lastFile: reading.scanned?.at(-1),
       });
-      return { readings, differs: [], apart: { copies: lossesOf(alike), pieces: [] } };
     }
-    const digested: (CopyToFill & PlacedCopy & KnownCopy & { readonly directory: string })[] = [];
-    for (const { runs, ...copy } of readable) {
-      const holdings = copy.holdings ?? (yield* holdingsOf(runs, bytesOf, rule));
-      const due = copy.isStray ? NOTHING_DUE : offsetsDue(copy.reading.facts, holdings, seal);
-      digested.push({ ...copy, ...holdings, ...due });
-    }
-    const lacking = absent.map((copy) => {
-      const due = { start: seal?.startOffset ?? 0n, end: seal?.endOffset ?? 0n, guessed: 0n };
-      return { ...copy, directory: null, ...NO_HOLDINGS, ...due };
-    });
-    const known = digested.map((copy) => {
-      const { facts, scanned } = copy.reading;
-      const last = scanned?.at(-1);
-      if (seal || copy.isStray || !isDamage(last?.classification)) return copy;
-      const open = recordsInDamagedEnd(copy, facts, last, digested);
-      // What was found behind the last record that can be read may be a part of a damaged one's value.
-      const openFrom = facts.nextOffset ?? copy.end;
-      // Damage is room for one of them in any case.
-      const guessed = open > 0n ? open - 1n : copy.guessed;
-      return { ...copy, end: copy.end + open, openFrom, guessed };
-    });
-    const all = [...known, ...lacking];
-    const strays = new Set(digested.flatMap(({ node, isStray }) => (isStray ? node : [])));
-    const due = planPieces(all).filter((piece) => !strays.has(piece.for));
-    const pieces = due.map((piece) => {
-      const { directory = '', root = null } =
-        digested.find(({ node }) => node === piece.from) ?? {};
-      return { ...piece, directory, fromRoot: root };
-    });
     return {
       readings,
-      differs: differByRanges(digested.filter(({ isStray }) => !isStray)),
-      apart: { copies: lossesOf(all), pieces },
+      differs: isSame ? [] : differByRanges(digested.filter(({ isStray }) => !isStray)),
+      apart: planApart(digested, { absent, seal, levelFrom }),
     };
   } finally {
     files.close();
   }
 }
-
-function lossesOf(copies: readonly PlacedCopy[]): ApartSegment['copies'] {
-  return findLost(copies).map(({ copy: { node, root, directory }, ...found }) => {
-    return { node, root, directory, ...found };
-  });
-}
-
-const NOTHING_DUE = { start: 0n, end: 0n, guessed: 0n };
 
 const UNDAMAGED: readonly CopyStatus[] = ['ok', 'bad_index', 'empty'];
 

@@ -11,6 +11,7 @@ import { sealOf } from '../../policy/seal-decision.js';
 import type { UnreachedSegment } from '../../policy/seal-standing.js';
 import { unreachedSegment } from '../../policy/seal-standing.js';
 import { listEarly } from '../copies/copy-files.js';
+import { emptyRoots } from '../nodes/empty-roots.js';
 import type { NodeRoot } from '../nodes/nodes.js';
 import {
   isUnlisted,
@@ -129,7 +130,10 @@ export async function* compareStream(
     tally.add(segment);
     yield segment;
   }
-  const summary = tally.summary(skipped.length === 0 && errors.length === 0);
+  // Log roots without anything that a node writes may be volumes that are not mounted.
+  const isMounted =
+    given.segments().next().done !== true || emptyRoots(disk, roots).length < roots.length;
+  const summary = tally.summary(isMounted && skipped.length === 0 && errors.length === 0);
   const topics = topicDocuments(failing, snapshot?.nodes ?? []);
   return {
     skipped,
@@ -157,7 +161,7 @@ interface ChosenSegment {
 function* chooseSegments(
   given: ComparedNodes,
   snapshot: Snapshot | null,
-  { segments, onApart, onStray }: ListOptions,
+  { segments, onApart, onStray, live = false }: ListOptions,
   skip: (segment: UncomparedSegment) => void,
 ): Generator<ChosenSegment> {
   const wanted = segments && new Set(segments);
@@ -178,11 +182,15 @@ function* chooseSegments(
       return from === null ? [] : [{ node, from, root, isStray: !expected.includes(copy) }];
     });
     const seal = record?.state === 'sealed' ? sealOf(record) : null;
-    const absent = seal ? expected.filter((node) => isAbsent(node, name)) : [];
+    const levelFrom = onApart && record?.state === 'active' ? record.startOffset : null;
+    const absent =
+      seal || levelFrom !== null ? expected.filter((node) => isAbsent(node, name)) : [];
     const input = {
       copies,
       absent: absent.map(({ node, root }) => ({ node, root })),
       seal,
+      levelFrom,
+      live,
       rule: given.rule,
       tellsLost: onApart !== undefined,
     };

@@ -110,10 +110,12 @@ export interface ListOptions {
   readonly refusesMisnamed?: boolean;
   /** Nothing is done about what is found: see `checkNodeRoots`. */
   readonly onlyLooks?: boolean;
+  /** Nodes run: a file that grows while it is read counts as it stood. */
+  readonly live?: boolean;
   readonly progress?: Progress | undefined;
   /** Hears what the inventories say of themselves. */
   readonly onInventories?: ((heads: readonly InventoryHead[]) => void) | undefined;
-  /** Hears of each segment, before it is answered, what its copies on several hosts lack. */
+  /** Hears of each segment, before it is answered, what its copies on several hosts lack to be whole and level. */
   readonly onApart?: (segment: string, apart: ApartSegment) => void;
   /** Hears so of its copies on nodes outside of the replica set, by node: without it, these are not read. */
   readonly onStray?: (segment: string, copies: ReadonlyMap<string, CopyFacts>) => void;

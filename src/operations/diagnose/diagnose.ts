@@ -1,51 +1,37 @@
-import { join, relative } from 'node:path';
+import { join, relative, resolve } from 'node:path';
+import { compareSegmentIds } from '../../control-plane/copy-key.js';
 import type { Snapshot } from '../../control-plane/snapshot.js';
 import type { Disk } from '../../disk/disk.js';
 import { isThere } from '../../disk/durable.js';
+import { InvalidInputError } from '../../errors.js';
 import { RESTORING_MARKER, parseSegmentName } from '../../format/layout/names.js';
+import type { SegmentId } from '../../format/layout/names.js';
 import type { GivenOption } from '../../policy/command-call.js';
 import type { ComparedFacts, SegmentDiagnosis } from '../../policy/diagnosis/diagnose-segment.js';
-import {
-  compareGravity,
-  diagnoseSegment,
-  isHealthy,
-} from '../../policy/diagnosis/diagnose-segment.js';
-import type { BegunRestore } from '../../policy/diagnosis/finishing.js';
+import { compareGravity, diagnoseSegment } from '../../policy/diagnosis/diagnose-segment.js';
+import type { KeptRecords } from '../../policy/diagnosis/keeping.js';
 import { mendingApart } from '../../policy/diagnosis/mending-apart.js';
-import { startOrderOf } from '../../policy/diagnosis/start-order.js';
+import type { Unlisted, BegunRestore } from '../../policy/diagnosis/step-inputs.js';
 import type { Step } from '../../policy/diagnosis/step.js';
 import { planSteps } from '../../policy/diagnosis/steps.js';
-import type { ApartSegment } from '../../policy/holdings/apart.js';
+import { countOffsets } from '../../policy/holdings/stretches.js';
 import { readRestoringNote } from '../changes/work-notes.js';
-import type { ComparedSegment } from '../compare/compare.js';
-import { compareStream } from '../compare/compare.js';
-import type { ListOptions } from '../compare/compared-nodes.js';
 import { outsideLogRoots } from '../copies/log-root.js';
 import { readMetadata } from '../nodes/metadata.js';
 import type { NodeRoot } from '../nodes/nodes.js';
 import { stampOf } from '../quarantine/quarantine-name.js';
 import type { JobRunner } from '../work/jobs.js';
 import type { Problem } from '../work/problem.js';
-import { toProblem } from '../work/problem.js';
+import { toProblem, orProblem } from '../work/problem.js';
 import type { Progress } from '../work/progress.js';
-import { readAnswer } from '../work/stream.js';
 import { keptAlready } from './kept-already.js';
+import { keptCopies } from './kept-copies.js';
+import { SecondLook } from './second-look.js';
+import type { DiagnoseRequest, Survey } from './survey.js';
+import { survey } from './survey.js';
 import { tryMending } from './try-mending.js';
 
-export interface DiagnoseRequest extends Pick<ListOptions, 'onInventories'> {
-  readonly nodes: readonly NodeRoot[];
-  /** Paths of inventories of records, of nodes whose log roots are on other hosts. */
-  readonly inventories?: readonly string[];
-  /** Paths. */
-  readonly metadata: readonly string[];
-  readonly ignoreFormat: boolean;
-  /** Names of the segments to diagnose; all if not given. */
-  readonly segments?: readonly string[];
-  /** How the commands of the steps name the nodes and the metadata; with `--node` and `--metadata` if not given. */
-  readonly inputs?: readonly GivenOption[];
-  /** Hears of each segment that was compared, in the order of their ids. */
-  readonly onCompared?: (segment: ComparedSegment, healthy: boolean) => void;
-}
+export type { DiagnoseRequest } from './survey.js';
 
 export interface Diagnosis {
   /** The nodes whose copies were given. */
@@ -56,6 +42,14 @@ export interface Diagnosis {
   readonly takenAt: bigint | null;
   /** Those that something is to be done about, the worst first. */
   readonly segments: readonly SegmentDiagnosis[];
+  /** Nodes that run, and those that the others are to do without. */
+  readonly running: readonly string[];
+  readonly without: readonly string[];
+  /** Active segments whose copies end at different offsets, as those of running nodes do. They count as healthy. */
+  readonly lagging: readonly string[];
+  /** Offsets whose records were given up, and have empty ones in their places. */
+  readonly filled: Survey['filled'];
+  readonly kept: readonly KeptRecords[];
   /** What to do, in this order. */
   readonly steps: readonly Step[];
   readonly summary: DiagnosisSummary;
@@ -84,106 +78,114 @@ export async function diagnose(
   runner: JobRunner,
   progress?: Progress,
 ): Promise<Diagnosis> {
-  const { nodes, inventories = [], metadata, ignoreFormat, segments: wanted } = request;
+  const { nodes, metadata, ignoreFormat, without = [] } = request;
   const snapshot = metadata.length > 0 ? readMetadata(disk, metadata) : null;
-  const apart = inventories.length > 0 ? new Map<string, ApartSegment>() : null;
-  const given = new Set(nodes.map(({ node }) => node));
-  /** Nodes with a copy, and those that lack one. */
-  const holding = new Set<string>();
-  const lacking = new Set<string>();
-  const unhealthy: ComparedFacts[] = [];
-  const strays = new Map<string, ComparedFacts['strays']>();
-  const options = {
-    ignoreFormat,
-    inventories,
-    refusesMisnamed: true,
-    onInventories: request.onInventories,
-    progress,
-    ...(wanted && { segments: wanted }),
-    onApart: (segment: string, found: ApartSegment) => apart?.set(segment, found),
-    onStray: (segment: string, found: ComparedFacts['strays']) => {
-      strays.set(segment, found);
-      for (const node of found.keys()) given.add(node);
-    },
-  };
-  const compared = await readAnswer(
-    compareStream(disk, nodes, snapshot, options, runner),
-    (segment) => {
-      const facts = factsOf(segment, snapshot, strays.get(segment.segment));
-      strays.delete(segment.segment);
-      const healthy = isHealthy(facts);
-      request.onCompared?.(segment, healthy);
-      for (const [node, { status }] of segment.copies) {
-        given.add(node);
-        if (status === 'missing') lacking.add(node);
-        else holding.add(node);
-      }
-      if (!healthy) unhealthy.push(facts);
-      else apart?.delete(segment.segment);
-    },
-  );
-  // Only where all bytes are here can be tried what their records come to.
   const outside = outsideOf(disk, nodes);
-  const trying = { nodes, metadata, ignoreFormat, outside, segments: unhealthy };
+  const problems: Problem[] = [];
+  // Where each host does its own steps, copies are kept beside its log root.
+  const places = new Set([
+    outside,
+    ...nodes.map(({ root }) => relative('.', join(root, '..')) || '.'),
+  ]);
+  const copiesKept = keptCopies(disk, [...places], problems);
+  const cluster = await survey(disk, request, { snapshot, kept: copiesKept, runner, progress });
+  const { compared, apart, running } = cluster;
+  const unknown = without.find(
+    (node) => snapshot?.nodes.has(node) !== true || cluster.nodes.has(node),
+  );
+  if (unknown !== undefined) {
+    throw new InvalidInputError(
+      `--without ${unknown}: expected a node that the metadata names, and that is not given`,
+    );
+  }
+
+  const look = new SecondLook(disk, nodes, runner);
+  const unhealthy = [...cluster.unhealthy];
+  const lagging: string[] = [];
+  for (const facts of cluster.lagging) {
+    if (await look.keepsUp(facts)) lagging.push(facts.segment);
+    else unhealthy.push(facts);
+  }
+  const kept: KeptRecords[] = [];
+  for (const facts of cluster.onceKept) {
+    kept.push(...(await look.keptRecords(facts, copiesKept.get(facts.segment) ?? [], problems)));
+  }
+
+  // Only where all bytes are here can be tried what their records come to.
+  const trying = {
+    nodes,
+    metadata,
+    ignoreFormat,
+    without,
+    running,
+    kept: copiesKept,
+    segments: unhealthy,
+  };
   const mended =
     apart || unhealthy.length === 0 ? null : await tryMending(disk, trying, runner, progress);
   const segments = unhealthy
     .map((facts) => {
       const known = apart?.get(facts.segment);
-      const tried = mended?.segments.get(facts.segment) ?? null;
-      const mending = known ? mendingApart(facts, known) : tried;
-      return diagnoseSegment(facts, mending);
+      return diagnoseSegment(
+        facts,
+        known ? mendingApart(facts, known) : (mended?.segments.get(facts.segment) ?? null),
+      );
     })
     .sort(compareGravity);
-  const errors = [...compared.errors, ...(mended?.errors ?? [])];
   const steps = planSteps(segments, {
+    ...cluster,
     inputs: request.inputs ?? inputsOf(request),
     metadata,
-    startOrder: startOrderOf([...given], segments),
+    without,
+    wholeCopies: request.wholeCopies === true,
     overLimit: mended?.overLimit ?? [],
-    emptyNodes: [...lacking].filter((node) => !holding.has(node)),
     restoring: apart ? new Map() : restoringIn(disk, segments),
     strangers: compared.unknownNodes,
-    isPart: wanted !== undefined,
-    ofOtherTopics: ofOtherTopics(segments, snapshot),
+    isPart: request.segments !== undefined,
+    unlisted: whyUnlisted(unhealthy, snapshot),
     outside,
-    keptAlready: apart ? new Set() : keptAlready(disk, outside, segments, errors),
+    kept,
+    keptAlready: apart ? new Set() : keptAlready(disk, copiesKept, segments),
     run: stampOf(new Date()),
     mendingOptions: mended?.options ?? new Map(),
-    apart,
   });
+  const errors = unique([...compared.errors, ...(mended?.errors ?? []), ...problems]);
   const total = compared.summary.segments;
-  const summary = {
-    segments: total,
-    healthy: total - segments.length,
-    lostRecords: segments.reduce((sum, { lost }) => sum + recordsIn(lost), 0n),
-    isHealthy:
-      snapshot !== null &&
-      total > 0 &&
-      segments.length + compared.skipped.length + errors.length === 0,
-  };
   return {
-    nodes: [...given],
+    nodes: [...cluster.nodes.keys()],
     directory: disk.realPath('.'),
     takenAt: compared.takenAt,
     segments,
+    running,
+    without,
+    lagging,
+    filled: cluster.filled,
+    kept,
     steps,
-    summary,
-    errors: unique(errors),
+    summary: {
+      segments: total,
+      healthy: total - segments.length,
+      lostRecords: countOffsets(segments.flatMap(({ lost }) => lost)),
+      isHealthy: total > 0 && steps.length + compared.skipped.length + errors.length === 0,
+    },
+    errors,
   };
 }
 
-function ofOtherTopics(
-  segments: readonly SegmentDiagnosis[],
+function whyUnlisted(
+  segments: readonly ComparedFacts[],
   snapshot: Snapshot | null,
-): Set<string> {
-  const names = segments.map(({ segment }) => segment);
-  if (!snapshot) return new Set();
-  const topics = new Set(snapshot.segments.map(({ topic }) => topic));
-  return new Set(
-    names.filter((name) => {
-      const id = parseSegmentName(name);
-      return id !== null && !topics.has(id.topic);
+): Map<string, Unlisted> {
+  // They come in the order of their ids, so that the last of a topic and of a range stays.
+  const newest = new Map<string, SegmentId>();
+  for (const id of snapshot?.segments ?? [])
+    newest.set(id.topic, id).set(`${id.topic}/${id.range}`, id);
+  return new Map(
+    segments.flatMap(({ segment, unlisted }): [string, Unlisted][] => {
+      const id = unlisted ? parseSegmentName(segment) : null;
+      if (!id) return [];
+      const last = newest.get(`${id.topic}/${id.range}`) ?? newest.get(id.topic);
+      return [[segment, !last ? 'topic' : compareSegmentIds(id, last) > 0 ? 'newer' : 'older']];
     }),
   );
 }
@@ -213,18 +215,9 @@ function begunRestore(disk: Disk, directory: string): BegunRestore | null {
 
 /** The working directory, or the nearest one above it that lies in no log root. */
 function outsideOf(disk: Disk, nodes: readonly NodeRoot[]): string {
-  const roots = nodes.flatMap(({ root }) => (isThere(disk, root) ? root : []));
+  const roots = nodes.flatMap(({ root }) => orProblem(root, [], () => disk.realPath(root)) ?? []);
   const start = disk.realPath('.');
   return relative(start, outsideLogRoots(disk, start, roots)) || '.';
-}
-
-function factsOf(
-  segment: ComparedSegment,
-  snapshot: Snapshot | null,
-  strays: ComparedFacts['strays'] = new Map(),
-): ComparedFacts {
-  const record = snapshot?.byName.get(segment.segment);
-  return { ...segment, strays, primary: record?.primary ?? null };
 }
 
 function inputsOf({
@@ -241,10 +234,13 @@ function inputsOf({
   ];
 }
 
-function recordsIn(lost: SegmentDiagnosis['lost']): bigint {
-  return lost.reduce((sum, { first, last }) => sum + last - first + 1n, 0n);
-}
-
 function unique(problems: readonly Problem[]): Problem[] {
-  return [...new Map(problems.map((problem) => [problem.message, problem])).values()];
+  return [
+    ...new Map(
+      problems.map((problem) => [
+        problem.message.replace(problem.path, resolve(problem.path)),
+        problem,
+      ]),
+    ).values(),
+  ];
 }

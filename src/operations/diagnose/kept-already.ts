@@ -5,23 +5,18 @@ import { StorageError } from '../../errors.js';
 import { readPieces } from '../../format/scan/byte-source.js';
 import type { SegmentDiagnosis } from '../../policy/diagnosis/diagnose-segment.js';
 import { listCopyFiles } from '../copies/copy-files.js';
-import type { Problem } from '../work/problem.js';
-import { keptCopies } from './kept-copies.js';
 
 /**
  * Finds the copies whose log files an earlier diagnosis had kept as they are: kept once more, they would fill the disk.
  *
- * @param outside the directory in no log root from which that was run.
+ * @param kept by `keptCopies`.
  * @returns their directories.
  */
 export function keptAlready(
   disk: Disk,
-  outside: string,
+  kept: ReadonlyMap<string, readonly string[]>,
   segments: readonly SegmentDiagnosis[],
-  problems: Problem[],
 ): Set<string> {
-  const names = segments.map(({ segment }) => segment);
-  const kept = keptCopies(disk, outside, names, problems);
   const directories = segments.flatMap(({ segment, copies }) => {
     const places = kept.get(segment) ?? [];
     return copies.flatMap(({ directory }) => {

@@ -1,4 +1,4 @@
-import { join } from 'node:path';
+import { join, basename } from 'node:path';
 import type { Disk } from '../../disk/disk.js';
 import { isThere } from '../../disk/durable.js';
 import { KEPT_DIRECTORY } from '../../policy/diagnosis/keeping.js';
@@ -9,13 +9,12 @@ import { orProblem } from '../work/problem.js';
 /**
  * Finds the copies that earlier diagnoses had kept, before a start could cost them records.
  *
- * @param outside the directory in no log root from which they were run.
+ * @param places directories in which they may have made theirs.
  * @returns by segment, the directories.
  */
 export function keptCopies(
   disk: Disk,
-  outside: string,
-  segments: readonly string[],
+  places: readonly string[],
   problems: Problem[],
 ): Map<string, string[]> {
   const found = new Map<string, string[]>();
@@ -25,16 +24,17 @@ export function keptCopies(
         return kind === 'directory' ? join(directory, name) : [];
       }),
     ) ?? [];
-  const kept = join(outside, KEPT_DIRECTORY);
-  if (segments.length === 0 || !isThere(disk, kept)) return found;
-  for (const node of below(kept).flatMap(below)) {
-    for (const segment of segments) {
-      const directory = join(node, segment);
-      const hasLog =
-        isThere(disk, directory) &&
-        orProblem(directory, problems, () => listCopyFiles(disk, directory).logFiles.length > 0);
-      if (hasLog === true) found.set(segment, [...(found.get(segment) ?? []), directory]);
-    }
+  const kept = places
+    .map((place) => join(place, KEPT_DIRECTORY))
+    .filter((path) => orProblem(path, [], () => isThere(disk, path)) === true);
+  for (const directory of kept.flatMap(below).flatMap(below).flatMap(below)) {
+    const segment = basename(directory);
+    const hasLog = orProblem(
+      directory,
+      problems,
+      () => listCopyFiles(disk, directory).logFiles.length > 0,
+    );
+    if (hasLog === true) found.set(segment, [...(found.get(segment) ?? []), directory]);
   }
   return found;
 }

@@ -1,17 +1,22 @@
 import type { Disk } from '../../disk/disk.js';
 import type { GivenOption } from '../../policy/command-call.js';
-import type { ComparedFacts, MendingOfSegment } from '../../policy/diagnosis/diagnose-segment.js';
+import type {
+  ComparedFacts,
+  MendingOfSegment,
+  MendingOfCopy,
+} from '../../policy/diagnosis/diagnose-segment.js';
+import { joined } from '../../policy/holdings/stretches.js';
 import { NO_REMAKING } from '../../policy/repair/made-record.js';
 import type { NodeNeeds } from '../../policy/repair/mend-limit.js';
 import type { NodeRoot } from '../nodes/nodes.js';
 import { groupBy } from '../../policy/group-by.js';
 import type { RepairedSegment } from '../repair/repair-answer.js';
+import { nodeToPrefer } from '../repair/repair-answer.js';
 import type { RepairRequest } from '../repair/repair.js';
 import { repair } from '../repair/repair.js';
 import type { JobRunner } from '../work/jobs.js';
 import type { Problem } from '../work/problem.js';
 import type { Progress } from '../work/progress.js';
-import { keptCopies } from './kept-copies.js';
 
 export interface TriedMending {
   /** By segment, what its records come to, put together. */
@@ -27,9 +32,12 @@ export interface MendingRequest {
   /** Paths. */
   readonly metadata: readonly string[];
   readonly ignoreFormat: boolean;
-  readonly segments: readonly Pick<ComparedFacts, 'segment' | 'copies' | 'strays'>[];
-  /** Where copies may have been kept: a directory in no log root. */
-  readonly outside: string;
+  readonly without: readonly string[];
+  /** Nodes that run: that their copies cannot be changed now says nothing of them. */
+  readonly running: readonly string[];
+  readonly segments: readonly Pick<ComparedFacts, 'segment'>[];
+  /** By segment, the directories of copies that were kept before. */
+  readonly kept: ReadonlyMap<string, readonly string[]>;
 }
 
 /** Finds out what repairing segments would come to: from the nodes' copies and, where those lack records, from kept ones. */
@@ -64,58 +72,36 @@ export async function tryMending(
     errors.push(...again.errors);
   };
 
-  const cut = request.segments.flatMap(({ segment, copies, strays }) => {
-    const prefer = whoGoesOn(answers.get(segment), copies, strays);
-    return prefer === null ? [] : { segment, prefer };
+  const cut = first.segments.flatMap((answer) => {
+    const prefer = nodeToPrefer(answer);
+    return prefer === null ? [] : { segment: answer.segment, prefer };
   });
   for (const [prefer, due] of groupBy(cut, (one) => one.prefer)) {
     const preferring = [{ flag: '--prefer', value: prefer }];
     await retry(new Map(due.map(({ segment }) => [segment, preferring])), { prefer });
   }
 
-  const lacking = first.segments.flatMap(({ segment, missing }) =>
-    missing.length > 0 ? segment : [],
+  const kept = new Map(
+    first.segments.flatMap(({ segment, missing }) => {
+      const donors = request.kept.get(segment);
+      return donors && missing.length > 0 ? [[segment, donors] as const] : [];
+    }),
   );
-  const kept = keptCopies(disk, request.outside, lacking, errors);
   if (kept.size > 0) {
     const giving = [...kept].map(([segment, donors]) => {
       return [segment, donors.map((value) => ({ flag: '--donor', value }))] as const;
     });
     await retry(new Map(giving), { donors: [...kept.values()].flat() });
   }
-  return { segments: mendingsOf(answers), overLimit, options, errors };
-}
-
-/**
- * The node whose copy goes on where repairing would cut damage off others, since no metadata tells their end: what stood
- * there was written. `null` if none that is whole does, or copies differ in records: preferring it must decide nothing else.
- */
-function whoGoesOn(
-  repaired: RepairedSegment | undefined,
-  copies: ComparedFacts['copies'],
-  strays: ComparedFacts['strays'],
-): string | null {
-  if (!repaired || repaired.control?.state === 'sealed' || repaired.conflictRecords > 0n)
-    return null;
-  const cut = repaired.copies.filter(
-    ({ outcome, reason }) => outcome === 'mended' && reason !== null,
+  const segments = new Map(
+    [...answers].map(([name, segment]) => [name, mendingOf(segment, request.running)]),
   );
-  const endOf = (node: string | null): bigint =>
-    (copies.get(node ?? '') ?? strays.get(node ?? ''))?.nextOffset ?? 0n;
-  // Nobody judges what a node is to delete, but its records are as good as others.
-  const isWhole = (node: string | null): boolean => strays.get(node ?? '')?.status === 'ok';
-  const [most] = repaired.copies
-    .filter(({ outcome, replica }) => outcome === 'whole' || isWhole(replica))
-    .sort((a, b) => Number(endOf(b.replica) - endOf(a.replica)));
-  return most && cut.some(({ replica }) => endOf(replica) < endOf(most.replica))
-    ? most.replica
-    : null;
+  return { segments, overLimit, options, errors };
 }
 
 const DRY_RUN = {
   donors: [],
   prefer: null,
-  without: [],
   maxMend: null,
   apply: false,
   quarantine: null,
@@ -126,15 +112,31 @@ const DRY_RUN = {
 
 const ALONE = { onInterrupt: () => () => undefined, unseen: () => undefined };
 
-function mendingsOf(segments: ReadonlyMap<string, RepairedSegment>): Map<string, MendingOfSegment> {
-  return new Map([...segments].map(([name, segment]) => [name, mendingOf(segment)]));
-}
-
-function mendingOf({ copies, missing, conflictRecords }: RepairedSegment): MendingOfSegment {
-  const byNode = copies.flatMap(({ replica, outcome, records, taken, directory, reason }) => {
-    if (replica === null) return [];
-    const from = [...new Set(taken.map((one) => one.from))];
-    return [[replica, { outcome, records, from, directory, reason }] as const];
-  });
-  return { copies: new Map(byNode), lost: missing, unsure: [], conflictRecords };
+function mendingOf(segment: RepairedSegment, running: readonly string[]): MendingOfSegment {
+  const { copies, missing, conflicts, conflictRecords, endOffset } = segment;
+  const byNode = copies.flatMap(
+    ({ replica, outcome, records, taken, directory, reason, error }) => {
+      if (replica === null) return [];
+      const from = [...new Set(taken.map((one) => one.from))];
+      const copy: MendingOfCopy = { outcome, records, from, directory, reason };
+      const isBusy =
+        running.includes(replica) && (error?.code === 'EINUSE' || error?.code === 'ECHANGED');
+      return [
+        [replica, isBusy ? { ...copy, outcome: 'skipped' as const, reason: null } : copy] as const,
+      ];
+    },
+  );
+  const listed = conflicts.map(({ offset }) => ({ first: offset, last: offset }));
+  // Only the first are listed: the others are behind them.
+  const isCut = endOffset !== null && conflictRecords > listed.length;
+  const rest = isCut ? listed.slice(-1).map(({ first }) => ({ first, last: endOffset - 1n })) : [];
+  const differing = joined([...listed, ...rest]);
+  return {
+    copies: new Map(byNode),
+    lost: missing,
+    unsure: [],
+    conflictRecords,
+    differing,
+    notKnown: [],
+  };
 }

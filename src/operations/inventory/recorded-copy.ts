@@ -104,6 +104,8 @@ function readFacts(log: JsonNode): CopyFacts {
     ...(log.has('filled') && {
       filled: [...log.field('filled').elements('an array of offsets')].map(readStretch),
     }),
+    ...(log.has('unfinished_write') &&
+      log.field('unfinished_write').boolean() && { unfinishedWrite: true }),
     ...(log.has('behind_damage') && {
       behindDamage: [...log.field('behind_damage').elements('an array of offsets')].map((run) => {
         const discarded = run.field('discarded').boolean();

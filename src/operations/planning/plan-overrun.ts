@@ -109,6 +109,7 @@ function onlySegments(snapshot: Snapshot, names: readonly string[]): Snapshot {
     byName: new Map(segments.map((segment) => [segment.name, segment])),
     foreign: [],
     nodes: snapshot.nodes,
+    ...(snapshot.unowned && { unowned: snapshot.unowned }),
   };
 }
 

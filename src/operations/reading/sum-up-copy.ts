@@ -38,6 +38,10 @@ export function sumUpCopy(
   const last = read.at(-1);
   const filled = joined(read.flatMap(({ file }) => file.filled));
   const behindDamage = read.flatMap((file) => behindDamageIn(file, file === last));
+  const isUnfinished =
+    last?.file.unfinished === 'dropped' &&
+    !last.file.sealed &&
+    ['ok', 'empty'].includes(statusOf(read.slice(0, -1)));
   const facts = {
     status: statusOf(read),
     fenced: listing.fenced,
@@ -50,6 +54,7 @@ export function sumUpCopy(
     trailing: sum(read, (file) => digestsOf(file).trailing),
     files,
     ...(filled.length > 0 && { filled }),
+    ...(isUnfinished && { unfinishedWrite: true as const }),
     ...(behindDamage.length > 0 && { behindDamage }),
   };
   return {

@@ -23,7 +23,7 @@ export function reasonOf(
 ): string | null {
   if (mend && damage > 0) return cutReason(damage, nodeBehind, remaking);
   if (mend && misplaced > 0 && records === 0n) {
-    return `${misplaced} records are cut off: none carries an offset that belongs here`;
+    return `mending cuts off ${misplaced} records: none carries an offset that belongs here`;
   }
   if (outcome === 'incomplete' && isUnread) {
     return 'a copy that cannot be read now may have what is missing';
@@ -37,7 +37,7 @@ export function reasonOf(
 
 /** None is added behind a copy's last whole record unasked: it may never have been acknowledged. */
 function cutReason(bytes: number, node: string | null, { healBits }: Remaking): string {
-  const cut = `${bytes} bytes of damage behind its last whole record are cut off`;
+  const cut = `mending cuts off ${bytes} bytes of damage behind its last whole record`;
   if (node !== null) {
     return `${cut}: --prefer ${node} takes the records that stood there from it, where they are whole`;
   }

@@ -38,6 +38,8 @@ export interface RepairedCopy {
   /** A repair of it that was cut short, and what becomes, or would become, of that. */
   readonly begun: BegunRepair | null;
   readonly reason: string | null;
+  /** A node that has whole what stood in the damage that mending cuts off: `--prefer` takes it from there. */
+  readonly prefer?: string;
   readonly error: Problem | null;
 }
 
@@ -62,7 +64,7 @@ export interface RepairEnd {
   readonly foreign: readonly string[];
   /** Nodes on which more is to be mended than may be without a question. */
   readonly overLimit: readonly NodeNeeds[];
-  /** In which order to start the nodes. */
+  /** The given nodes. Once their copies are level, any order of starting them is as good. */
   readonly startOrder: readonly string[];
   readonly summary: Readonly<Record<RepairOutcome, number>>;
   /** Files that could not be read, or were read around a place that could not. */
@@ -116,4 +118,9 @@ export function exitCodesOf(segment: RepairedSegment): Code[] {
 function isLevel({ control, absent, copies }: RepairedSegment): boolean {
   if (control?.state !== 'active' || absent.length === 0) return true;
   return new Set(copies.flatMap(({ records }) => records ?? [])).size < 2;
+}
+
+/** The node to prefer, so that no record is cut off that it has whole; `null` if there is none, or that would decide a conflict. */
+export function nodeToPrefer({ copies, conflictRecords }: RepairedSegment): string | null {
+  return conflictRecords > 0n ? null : (copies.flatMap(({ prefer }) => prefer ?? [])[0] ?? null);
 }

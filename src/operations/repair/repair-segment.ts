@@ -86,6 +86,8 @@ export function* judgeReadSteps(
     ...findingsOf(catalogue, chosen, bytesOf),
     copies: reached.map(({ replica, directory, target, range, damage, problem }) => {
       const judged = target && judgeCopy(catalogue, target, range, task.seal, chosen);
+      const nodeBehind = judged?.mend && range && damage > 0 ? whoHas(catalogue, range.end) : null;
+      const prefer = nodeBehind !== null && { prefer: nodeBehind };
       const reason =
         judged &&
         reasonOf(judged, {
@@ -93,10 +95,10 @@ export function* judgeReadSteps(
           isUnread,
           absent,
           misplaced: countMisplaced(catalogue, target.source),
-          nodeBehind: whoHas(catalogue, range?.end ?? 0n),
+          nodeBehind,
           remaking: task.remaking,
         });
-      return { replica, directory, judgement: judged && { ...judged, reason }, problem };
+      return { replica, directory, judgement: judged && { ...judged, reason, ...prefer }, problem };
     }),
     problems,
   };

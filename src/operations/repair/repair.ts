@@ -24,7 +24,7 @@ import type { AnswerStream } from '../work/stream.js';
 import { readAnswer } from '../work/stream.js';
 import { checkDonorFormat } from './donors.js';
 import { endBegun, mendAll } from './mend-copies.js';
-import { MendNeeds, NodeStandings } from './node-answers.js';
+import { MendNeeds } from './node-answers.js';
 import type { NodeToRepair } from './plan-tasks.js';
 import { planTasks } from './plan-tasks.js';
 import type { RepairAnswer, RepairedSegment, RepairEnd } from './repair-answer.js';
@@ -125,18 +125,16 @@ export async function* repairStream(
     const isWritten = changes || out !== null;
     const done = isWritten ? carryOut(disk, request, planned, needs, mending, listener) : planned;
     const summary = emptySummary();
-    const standings = new NodeStandings(nodes, snapshot);
     const errors = listed.flatMap((node) => node.listing?.problems ?? []);
     for await (const { segment, problems } of done) {
       for (const { outcome } of segment.copies) summary[outcome]++;
-      standings.add(segment);
       errors.push(...problems);
       yield segment;
     }
     return {
       foreign: snapshot?.foreign.map(({ label }) => label) ?? [],
       overLimit: out === null ? nodesPastLimit(needs.nodes, request.maxMend) : [],
-      startOrder: standings.startOrder(),
+      startOrder: request.nodes.map(({ node }) => node),
       summary,
       errors: unique([...errors, ...leftOvers]),
     };

@@ -74,7 +74,7 @@ function* reportSegments(
     if ('need' in segment) yield segment;
     else if (diagnosis) {
       yield unhealthySegment(segment, diagnosis, (directory) => damaged.get(directory) ?? null);
-    }
+    } else yield healthySegment(segment);
   }
 }
 

@@ -6,6 +6,7 @@ import type { Snapshot } from '../../control-plane/snapshot.js';
 import { compareUtf8 } from '../../control-plane/utf8-order.js';
 import type { Disk } from '../../disk/disk.js';
 import { InvalidInputError, MalachiError, RefusedError, StorageError } from '../../errors.js';
+import type { Stretch } from '../../policy/holdings/stretches.js';
 import type { CopyName } from '../../policy/orphaned-fence.js';
 import type { CopyAtSeal, UnreachedSegment } from '../../policy/seal-standing.js';
 import { sealOf } from '../../policy/seal-decision.js';
@@ -33,6 +34,8 @@ export interface PlanFindings {
   /** Copies below their recorded size, and fences of segments without an end; `null` with a saved plan. */
   readonly shortCopies: number | null;
   readonly orphanedFences: number | null;
+  /** Offsets behind the ends of segments that the metadata, if it is given, gives to no other segment. */
+  readonly unowned: readonly (Stretch & { readonly segment: string })[];
   /** Copies of a saved plan that are on nodes which are not given, by node. */
   readonly elsewhere: readonly CopiesOfNode[];
 }
@@ -97,10 +100,14 @@ export async function workFromPlan(
     remaining: Number(remaining),
     measured: null,
     waiting: 0,
-    findings: { shortCopies: null, orphanedFences: null, elsewhere },
+    findings: { shortCopies: null, orphanedFences: null, unowned: unownedIn(snapshot), elsewhere },
     unreached: null,
     errors: [],
   };
+}
+
+function unownedIn(snapshot: Snapshot | null): PlanFindings['unowned'] {
+  return [...(snapshot?.unowned ?? [])].map(([segment, offsets]) => ({ segment, ...offsets }));
 }
 
 function copiesElsewhere(actions: readonly PlannedAction[], gates: Gates): CopiesOfNode[] {
@@ -155,6 +162,7 @@ export async function workFromInputs(
     findings: {
       shortCopies: answer.short.length,
       orphanedFences: answer.orphanedFences.length,
+      unowned: unownedIn(snapshot),
       elsewhere: [],
     },
     unreached: (results) => {

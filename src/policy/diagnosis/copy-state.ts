@@ -1,4 +1,4 @@
-import type { CopyFacts } from '../compare-verdict.js';
+import type { CopyFacts, ControlFacts, CopyStatus } from '../compare-verdict.js';
 import { hasFalseFrames } from '../compare-verdict.js';
 import type { SegmentStanding, Standing } from '../seal-standing.js';
 import { UNKNOWN_COPY } from '../seal-standing.js';
@@ -27,6 +27,7 @@ export type ReplicaState = Exclude<CopyState, 'stray'>;
 
 /** What of a segment its copies' states are told by. */
 export interface StateFacts {
+  readonly control: ControlFacts | null;
   /** `null` for a copy that was not given. */
   readonly copies: ReadonlyMap<string, CopyFacts | null>;
   /** `null` where no seal is recorded. */
@@ -50,7 +51,16 @@ export function stateOf(facts: StateFacts, node: string): ReplicaState {
     return copy.status === 'bad_index' ? 'bad_index' : 'good';
   }
   if (copy.status === 'missing' || copy.status === 'empty') return 'missing';
-  if (hasLeft || copy.gaps.length > 0 || isOutOfSequence(copy)) return 'damaged';
+  if ((hasLeft && !copy.unfinishedWrite) || copy.gaps.length > 0 || isOutOfSequence(copy))
+    return 'damaged';
+  if (
+    facts.control &&
+    copy.firstOffset !== null &&
+    copy.firstOffset !== facts.control.startOffset
+  ) {
+    return copy.firstOffset > facts.control.startOffset ? 'short' : 'damaged';
+  }
+  if (copy.files.at(-1)?.namedEnd !== undefined) return 'damaged';
   if (isOrphanedFence(facts, node)) return 'orphaned_fence';
   if (copy.status === 'bad_index') return 'bad_index';
   const reached = [...copies.values()].some((other) => {
@@ -67,4 +77,9 @@ function isOutOfSequence({ files }: CopyFacts): boolean {
 /** Whether a copy refuses the writes that the control plane sends it, whatever else is wrong with it. */
 export function isOrphanedFence({ copies, seal, primary }: StateFacts, node: string): boolean {
   return seal === null && node === primary && copies.get(node)?.fenced === true;
+}
+
+/** Whether a copy was given, and is more than an empty directory. */
+export function hasLogFile({ status }: { readonly status: CopyStatus | null }): boolean {
+  return status !== null && status !== 'missing' && status !== 'empty';
 }

@@ -5,8 +5,10 @@ import type {
   CopyStatus,
   UnreadStretch,
 } from '../compare-verdict.js';
-import { passes } from '../compare-verdict.js';
+import type { NotKnown } from '../holdings/apart.js';
+import type { DifferingRun } from '../holdings/differing-run.js';
 import type { Stretch } from '../holdings/stretches.js';
+import { joined, overlapping, without } from '../holdings/stretches.js';
 import type { JudgedOutcome } from '../repair/judge-copy.js';
 import type { SegmentStanding } from '../seal-standing.js';
 import type { CopyState, ReplicaState } from './copy-state.js';
@@ -38,6 +40,9 @@ export interface ComparedFacts {
   /** Replicas whose nodes were not given. */
   readonly notSupplied: readonly string[];
   readonly offSeal: readonly string[];
+  readonly differs: readonly DifferingRun[];
+  /** Offsets behind its seal that the metadata gives to no segment. */
+  readonly unowned: Stretch | null;
   readonly seal: SegmentStanding | null;
   /** By node, the command that was cut short while it changed its copy. */
   readonly unfinished: ReadonlyMap<string, string>;
@@ -61,8 +66,10 @@ export interface MendingOfSegment {
   readonly lost: readonly LostRecords[];
   /** Offsets whose records are only whole where they may be part of another one's value: repairing tells. */
   readonly unsure: readonly Stretch[];
-  /** Records of which copies hold different versions. */
+  /** Records of which copies hold different versions, and offsets among which these are. */
   readonly conflictRecords: bigint;
+  readonly differing: readonly Stretch[];
+  readonly notKnown: readonly NotKnown[];
 }
 
 export interface CopyDiagnosis {
@@ -99,51 +106,18 @@ export function losesDamage({ need, reason }: CopyDiagnosis): boolean {
 }
 
 /** A segment that something is to be done about. */
-export interface SegmentDiagnosis {
+export interface SegmentDiagnosis extends Omit<MendingOfSegment, 'copies'> {
   readonly segment: string;
   readonly control: ControlFacts | null;
   readonly verdict: CompareVerdict;
   /** The worst first. */
   readonly copies: readonly CopyDiagnosis[];
-  readonly lost: readonly LostRecords[];
-  /** Offsets whose records are only whole where they may be part of another one's value: repairing tells. */
-  readonly unsure: readonly Stretch[];
-  readonly conflictRecords: bigint;
-}
-
-/** Whether there is nothing to do for any copy of a segment, as far as comparing them tells. */
-export function isHealthy(facts: ComparedFacts): boolean {
-  const { verdict, copies, notSupplied, offSeal, seal, unlisted } = facts;
-  return (
-    (passes(verdict) || isRightlyEmpty(facts)) &&
-    !unlisted &&
-    notSupplied.length === 0 &&
-    offSeal.length === 0 &&
-    facts.unfinished.size === 0 &&
-    [...facts.strays.values()].every((stray) => {
-      const held = [...copies.values()].flatMap(readIn);
-      return needOfStray(stray, facts.control, held) === 'nothing';
-    }) &&
-    [...copies].every(([node, { gaps }]) => gaps.length === 0 && isGood(facts, node)) &&
-    (seal === null || seal.good.length === seal.copies.size || hasNoRecords(facts))
-  );
-}
-
-/** A segment was sealed before its first record: a directory without a log file holds all of it. */
-function isRightlyEmpty(facts: ComparedFacts): boolean {
-  return facts.verdict === 'empty' && facts.control?.state === 'sealed' && hasNoRecords(facts);
-}
-
-function isGood(facts: ComparedFacts, node: string): boolean {
-  return hasNoRecords(facts) || stateOf(facts, node) === 'good';
-}
-
-/** Nothing is recorded and nobody holds any: a directory that is not there is no loss. */
-function hasNoRecords({ control, copies }: ComparedFacts): boolean {
-  const isDue = control?.state === 'sealed' && control.length > 0n;
-  return (
-    !isDue && [...copies.values()].every(({ status }) => status === 'missing' || status === 'empty')
-  );
+  /** The node that leads it, if it is active. */
+  readonly primary: string | null;
+  /** Records that other replicas have and the primary lacks: a start costs them, unless the copies are levelled first. */
+  readonly atRisk: readonly Stretch[];
+  /** Records behind its seal whose offsets the metadata gives to no segment. */
+  readonly unowned: readonly Stretch[];
 }
 
 /** The one judgement of a segment over all its copies, from which every advice is made. */
@@ -154,7 +128,15 @@ export function diagnoseSegment(
   const { segment, control, verdict, notSupplied } = facts;
   const all = new Map<string, CopyFacts | null>(facts.copies);
   for (const node of notSupplied) all.set(node, null);
-  const { lost = [], unsure = [], conflictRecords = 0n } = mending ?? {};
+  const {
+    lost = [],
+    unsure = [],
+    conflictRecords = 0n,
+    differing = [],
+    notKnown = [],
+  } = mending ?? {};
+  const present = joined([...facts.copies.values()].flatMap(readIn));
+  const unowned = facts.unowned ? overlapping(present, facts.unowned) : [];
   const copies = [...all].map(([node, copy]): CopyDiagnosis => {
     const held = { ...facts, copies: all };
     const state = stateOf(held, node);
@@ -165,26 +147,50 @@ export function diagnoseSegment(
     const records = standing ? standing.records : own === null ? null : BigInt(own);
     const unlisted = state === 'missing' ? 'nothing' : 'look';
     const unfinished = facts.unfinished.get(node) ?? null;
-    const due = facts.unlisted ? unlisted : needOf(state, mended, facts.seal, conflictRecords);
-    const need = unfinished === null ? due : 'finish';
+    const due = facts.unlisted ? unlisted : needOf(state, mended, facts, conflictRecords);
+    const need =
+      unfinished !== null ? 'finish' : due === 'settle' && unowned.length > 0 ? 'retake' : due;
     const status = copy?.status ?? null;
     const { from = [], directory = null, reason = null } = mended ?? {};
     const swept = facts.unlisted && state !== 'missing';
     const known = { swept, orphanedFence, keepsRot: standing?.keepsRot ?? false, unfinished };
     // Repairing tells whether the others are there, and changes nothing if not.
-    const readable = readableOf(copy, unsure.length > 0 ? null : mended);
+    const readable = readableOf(copy, unsure.length > 0 ? null : mended, control);
     const { behindDamage = [] } = copy ?? {};
     const told = { from, directory, readable, behindDamage, reason };
     return { node, records, state, status, need, ...known, ...told };
   });
   const held = copies.flatMap(({ readable }) => readable);
   for (const [node, copy] of facts.strays) {
-    const need = conflictRecords > 0n ? 'keep' : needOfStray(copy, control, held);
+    const need = conflictRecords > 0n ? 'keep' : needOfStray(copy, facts, held);
     const directory = mending?.copies.get(node)?.directory ?? null;
     copies.push({ ...strayCopy(copy), node, need, directory });
   }
   copies.sort((a, b) => rankOf(a) - rankOf(b));
-  return { segment, control, verdict, copies, lost, unsure, conflictRecords };
+  const primary = control?.state === 'active' ? facts.primary : null;
+  const atRisk = primary === null ? [] : lackedBy(facts.copies.get(primary), facts);
+  const findings = { lost, unsure, conflictRecords, differing, notKnown, atRisk, unowned };
+  return { segment, control, primary, verdict, copies, ...findings };
+}
+
+/** Records that other replicas read, and that are nowhere in a copy; none if that is not known. */
+function lackedBy(copy: CopyFacts | undefined, { copies }: ComparedFacts): Stretch[] {
+  if (!copy || copy.status === 'unreadable') return [];
+  const spared = copy.behindDamage?.filter(({ discarded }) => !discarded) ?? [];
+  const own = joined([...readIn(copy), ...spared]);
+  return joined([...copies.values()].flatMap(readIn)).flatMap((stretch) => without(stretch, own));
+}
+
+/** The worst of all cases: the primary begins the segment anew, and no other node fills it. */
+export function lacksPrimary({ copies, primary, atRisk }: SegmentDiagnosis): boolean {
+  return (
+    atRisk.length > 0 && copies.some(({ node, state }) => node === primary && state === 'missing')
+  );
+}
+
+/** Offsets of the records that are whole in copies, behind damage too. */
+export function wholeIn(copies: readonly CopyDiagnosis[]): Stretch[] {
+  return joined(copies.flatMap(({ readable, behindDamage }) => [...readable, ...behindDamage]));
 }
 
 function strayCopy(copy: CopyFacts): Omit<CopyDiagnosis, 'node' | 'need' | 'directory'> {
@@ -203,8 +209,12 @@ function strayCopy(copy: CopyFacts): Omit<CopyDiagnosis, 'node' | 'need' | 'dire
   };
 }
 
-function readableOf(copy: CopyFacts | null, mended: MendingOfCopy | null): Stretch[] {
-  const { firstOffset: first = null } = copy ?? {};
+function readableOf(
+  copy: CopyFacts | null,
+  mended: MendingOfCopy | null,
+  control: ControlFacts | null,
+): Stretch[] {
+  const first = control?.startOffset ?? copy?.firstOffset ?? null;
   if (mended?.outcome === 'mended' && mended.records !== null && first !== null) {
     return mended.records > 0n ? [{ first, last: first + mended.records - 1n }] : [];
   }
@@ -214,7 +224,7 @@ function readableOf(copy: CopyFacts | null, mended: MendingOfCopy | null): Stret
 function needOf(
   state: ReplicaState,
   mending: MendingOfCopy | null,
-  seal: SegmentStanding | null,
+  facts: ComparedFacts,
   conflictRecords: bigint,
 ): Need {
   if (state === 'unknown') return 'look';
@@ -234,22 +244,23 @@ function needOf(
     case 'stale':
       return 'look';
     default:
-      return needOfState(state, seal);
+      return needOfState(state, facts);
   }
 }
 
 /** What a copy needs where nobody has put the records of all copies together. */
-function needOfState(state: ReplicaState, seal: SegmentStanding | null): Need {
+function needOfState(state: ReplicaState, { control, seal }: ComparedFacts): Need {
   switch (state) {
     case 'orphaned_fence':
       return 'seal';
     case 'behind':
-      return 'backfill';
+      // Without metadata nobody knows whether the others have too much.
+      return control ? 'repair' : 'keep';
     case 'bad_index':
       return 'repair';
     default:
       if (seal) return needAtSeal(state, seal.reached);
-      return state === 'missing' ? 'backfill' : needAtSeal(state, true);
+      return state === 'missing' && !control ? 'backfill' : needAtSeal(state, true);
   }
 }
 
@@ -257,8 +268,8 @@ function rankOf({ state, need }: CopyDiagnosis): number {
   return NEEDS.indexOf(need) * COPY_STATES.length + COPY_STATES.indexOf(state);
 }
 
-/** The worst first: by what its worst copy needs, then by how it is. */
+/** The worst first: a primary without a copy, then by what the worst copy needs, then by how it is. */
 export function compareGravity(a: SegmentDiagnosis, b: SegmentDiagnosis): number {
   const gravity = ({ copies: [worst] }: SegmentDiagnosis): number => (worst ? rankOf(worst) : 0);
-  return gravity(a) - gravity(b);
+  return Number(lacksPrimary(b)) - Number(lacksPrimary(a)) || gravity(a) - gravity(b);
 }

@@ -1,46 +1,23 @@
 import type { GivenOption } from '../command-call.js';
 import { callWords } from '../command-call.js';
-import { groupBy } from '../group-by.js';
-import type { ApartSegment } from '../holdings/apart.js';
-import { metadataToCopy, optionsThere, piecesDirectory } from '../holdings/piece-calls.js';
+import { metadataToCopy, piecesDirectory } from '../holdings/piece-calls.js';
+import type { BegunRestore, StepInputs } from './step-inputs.js';
+import { byHost, optionsOn, sharedOptions, rootOf } from './step-inputs.js';
 import type { DueCopy, StepList } from './step.js';
-import { rootOf } from './steps-apart.js';
-
-/** What is known of the quarantine entry from which a copy was being restored. */
-export type BegunRestore =
-  | { readonly kind: 'there'; readonly entry: string }
-  /** Nothing can end that restore: its note, by its path, says what nobody can do any more. */
-  | { readonly kind: 'gone'; readonly entry: string; readonly note: string }
-  | { readonly kind: 'unreadable'; readonly reason: string };
-
-export interface FinishInputs {
-  /** The options that name the nodes and the metadata, as a command takes them. */
-  readonly inputs: readonly GivenOption[];
-  /** Paths; none if nobody knows what was recorded. */
-  readonly metadata: readonly string[];
-  /** By the copy's directory, where it was being restored. */
-  readonly restoring: ReadonlyMap<string, BegunRestore>;
-  /** By segment, where copies are on other hosts: what is to be done to them, is done there. */
-  readonly apart: ReadonlyMap<string, ApartSegment> | null;
-}
 
 /** Adds what ends the work that was cut short: the same command again, where the copies are. */
 export function addFinishing(
   steps: StepList,
   unfinished: readonly DueCopy[],
-  { inputs, metadata, apart, restoring }: FinishInputs,
+  plan: StepInputs,
 ): void {
-  const hosts = apart
-    ? groupBy(unfinished, ({ copy }) => copy.node)
-    : new Map([[null, unfinished]]);
-  const shared = metadata.map((value) => ({ flag: '--metadata', value }));
-  for (const [host, due] of hosts) {
-    const root = host === null || !apart ? null : rootOf(host, apart);
+  const { restoring } = plan;
+  for (const [host, due] of byHost(unfinished, plan)) {
     if (host !== null) {
-      const commands = [['mkdir', '-p', piecesDirectory(root)]];
-      steps.addFor('copy', due, { host, commands, files: metadataToCopy(shared) });
+      const commands = [['mkdir', '-p', piecesDirectory(rootOf(host, plan))]];
+      steps.addFor('copy', due, { host, commands, files: metadataToCopy(sharedOptions(plan)) });
     }
-    const given = host === null ? inputs : optionsThere(host, root, shared);
+    const given = optionsOn(host, plan);
     const commands = due.flatMap((one) => finishing(one, given, restoring));
     const each = new Map(commands.map((words) => [words.join(' '), words]));
     const obstacles = due.flatMap(({ copy }) => obstacleTo(restoring.get(copy.directory ?? '')));
@@ -61,7 +38,7 @@ function obstacleTo(restore: BegunRestore | undefined): string[] {
 function finishing(
   { segment, copy: { unfinished, directory } }: DueCopy,
   inputs: readonly GivenOption[],
-  restoring: FinishInputs['restoring'],
+  restoring: StepInputs['restoring'],
 ): string[][] {
   const apply = { flag: '--apply' };
   const named = [...inputs, { flag: '--segment', value: segment }];

@@ -1,5 +1,8 @@
 import { join } from 'node:path';
+import { callWords, optionsOf } from '../command-call.js';
 import { groupBy } from '../group-by.js';
+import type { Stretch } from '../holdings/stretches.js';
+import { hasLogFile } from './copy-state.js';
 import type { SegmentDiagnosis } from './diagnose-segment.js';
 import type { StartLoss } from './start-losses.js';
 import type { DueCopy } from './step.js';
@@ -11,17 +14,42 @@ export const KEPT_DIRECTORY = 'malachi-kept';
 export function copiesToKeep(
   segments: readonly SegmentDiagnosis[],
   losses: readonly StartLoss[],
+  united: ReadonlySet<SegmentDiagnosis>,
 ): DueCopy[] {
   const losing = new Set(losses.map(({ segment, node }) => `${segment} ${node}`));
-  return segments.flatMap(({ segment, copies, unsure }) =>
-    copies
-      .filter(({ node, need, status }) => {
-        if (status === 'missing' || status === 'empty') return false;
-        const isIncomplete = need === 'keep' || need === 'decide';
-        return isIncomplete || unsure.length > 0 || losing.has(`${segment} ${node}`);
-      })
-      .map((copy) => ({ segment, copy })),
-  );
+  return segments.flatMap((diagnosis) => {
+    const { segment, control, copies, notKnown } = diagnosis;
+    // Copies of an active segment that could not be held against each other may be two histories.
+    const isOpen =
+      united.has(diagnosis) ||
+      (control?.state === 'active' && notKnown.length > 0) ||
+      copies.some(({ need, swept }) => need === 'decide' || (need === 'keep' && !swept));
+    return copies
+      .filter((copy) => hasLogFile(copy) && copy.status !== 'unreadable')
+      .filter(({ node, need }) => isOpen || need === 'keep' || losing.has(`${segment} ${node}`))
+      .map((copy) => ({ segment, copy }));
+  });
+}
+
+/** Records of a kept copy that the cluster does not have, or has others in the place of. */
+export interface KeptRecords {
+  readonly segment: string;
+  /** Of the kept copy. */
+  readonly directory: string;
+  readonly offsets: readonly Stretch[];
+  /** The segment is active, and ends before some of them: they were cut off. */
+  readonly isCut: boolean;
+}
+
+/** The command line that prints a copy's whole records from the first to the last of some offsets, or writes them as a log. */
+export function recordWords(directory: string, offsets: readonly Stretch[], out = '-'): string[] {
+  const options = [
+    ...offsets.slice(0, 1).map(({ first }) => ({ flag: '--from-offset', value: `${first}` })),
+    ...offsets.slice(-1).map(({ last }) => ({ flag: '--to-offset', value: `${last}` })),
+    ...optionsOf('--format', out === '-' ? ['ndjson'] : []),
+    { flag: '--out', value: out },
+  ];
+  return callWords({ name: 'salvage', operands: [directory], options });
 }
 
 export interface KeepingPlace {
@@ -31,8 +59,15 @@ export interface KeepingPlace {
   readonly run: string;
 }
 
-/** Copies byte for byte, so that nothing which a node discards is gone. */
-export function keepCommands(due: readonly DueCopy[], { outside, run }: KeepingPlace): string[][] {
+/** A link alone keeps nothing. Typed once more after a start, it must not put the poorer copy in the place of the better one. */
+const COPYING = ['cp', '-a', '-L', '-n'];
+
+/** Copies byte for byte, so that nothing which a node discards is gone. @param program one that moves them instead. */
+export function keepCommands(
+  due: readonly DueCopy[],
+  { outside, run }: KeepingPlace,
+  program: readonly string[] = COPYING,
+): string[][] {
   const kept = due.flatMap(({ copy: { node, directory } }) =>
     directory === null ? [] : { node, directory },
   );
@@ -43,9 +78,7 @@ export function keepCommands(due: readonly DueCopy[], { outside, run }: KeepingP
     ['mkdir', '-p', ...[...byNode.keys()].map(placeOf)],
     ...[...byNode].map(([node, copies]) => {
       const directories = copies.map(({ directory }) => directory);
-      // A link alone keeps nothing. Typed once more after a start, it must not put the poorer copy in the place of the
-      // better one.
-      return ['cp', '-a', '-L', '-n', ...directories, `${placeOf(node)}/`];
+      return [...program, ...directories, `${placeOf(node)}/`];
     }),
   ];
 }

@@ -1,21 +1,32 @@
+import { hasFalseFrames, passes } from '../compare-verdict.js';
 import type { ApartSegment } from '../holdings/apart.js';
-import { joined } from '../holdings/stretches.js';
+import { joined, countOffsets } from '../holdings/stretches.js';
 import { UNKNOWN_COPY } from '../seal-standing.js';
+import { stateOf } from './copy-state.js';
 import type { ComparedFacts, MendingOfCopy, MendingOfSegment } from './diagnose-segment.js';
-import { isDamage } from '../../format/scan/tail.js';
 
 /**
  * What putting the records of all copies together would make of each, where the copies are on several hosts: told from
  * who holds which offsets, not from the bytes.
  */
 export function mendingApart(facts: ComparedFacts, apart: ApartSegment): MendingOfSegment {
-  const { pieces } = apart;
-  const differing = pieces.filter(({ reason }) => reason === 'differs');
-  const copies = apart.copies.map(({ node, directory, due, lost }) => {
+  const { pieces, notKnown } = apart;
+  const differing = joined(
+    pieces.flatMap(({ reason, firstOffset: first, lastOffset: last }) =>
+      reason === 'differs' ? { first, last } : [],
+    ),
+  );
+  const copies = apart.copies.map(({ node, directory, due, lost, cutsDamage }) => {
     const from = [...new Set(pieces.flatMap((piece) => (piece.for === node ? piece.from : [])))];
-    const outcome = differing.length > 0 ? 'conflict' : outcomeOf(facts, node, lost.length > 0);
+    const outcome =
+      differing.length > 0
+        ? 'conflict'
+        : lost.length > 0
+          ? 'incomplete'
+          : outcomeOf(facts, node, from.length > 0);
     const records = outcome === 'mended' ? due : null;
-    return [node, { outcome, records, from, directory, reason: null }] as const;
+    const reason = cutsDamage ? 'damage behind its last whole record would be cut off' : null;
+    return [node, { outcome, records, from, directory, reason }] as const;
   });
   return {
     copies: new Map(copies),
@@ -23,25 +34,32 @@ export function mendingApart(facts: ComparedFacts, apart: ApartSegment): Mending
       return { ...stretch, timestampBefore: null, timestampAfter: null };
     }),
     unsure: joined(apart.copies.flatMap(({ unsure }) => unsure)),
-    conflictRecords: differing.reduce((sum, { records }) => sum + BigInt(records), 0n),
+    conflictRecords: countOffsets(differing),
+    differing,
+    notKnown,
   };
 }
 
 function outcomeOf(
-  { copies, seal }: ComparedFacts,
+  facts: ComparedFacts,
   node: string,
-  lacksLost: boolean,
+  getsPieces: boolean,
 ): MendingOfCopy['outcome'] {
-  if (lacksLost) return 'incomplete';
-  if (seal) {
-    const { standing, records } = seal.copies.get(node) ?? UNKNOWN_COPY;
-    if (standing === 'good' || standing === 'good_after_settle') return 'whole';
-    // As many records as the seal has, and they are others.
-    if (standing === 'damaged' && records === null) return 'conflict';
-    // Nothing is to be put together: what its node fetches is the whole of another copy.
-    return seal.reached && standing !== 'damaged' ? 'backfilled' : 'mended';
+  const { seal } = facts;
+  if (!seal) {
+    const isFlawed =
+      stateOf(facts, node) === 'damaged' || facts.copies.get(node)?.status === 'bad_index';
+    return getsPieces || isFlawed ? 'mended' : 'whole';
   }
-  const copy = copies.get(node);
-  const isDamaged = isDamage(copy?.status);
-  return isDamaged || (copy?.gaps.length ?? 0) > 0 ? 'mended' : 'whole';
+  const { standing, records } = seal.copies.get(node) ?? UNKNOWN_COPY;
+  if (standing === 'good' || standing === 'good_after_settle') return 'whole';
+  // As many records as the seal has, in every copy, and they are others.
+  if (
+    records === null &&
+    passes(facts.verdict) &&
+    !facts.copies.get(node)?.files.some(hasFalseFrames)
+  )
+    return 'conflict';
+  // Nothing is to be put together: what its node fetches is the whole of another copy.
+  return seal.reached && standing === 'missing' ? 'backfilled' : 'mended';
 }

@@ -11,7 +11,7 @@ import type { Standing } from '../seal-standing.js';
  * - `repair`: every record that it lacks is whole somewhere
  * - `settle`: it has more than the recorded end
  * - `seal`: the control plane has to seal its segment
- * - `backfill`: its node fills it from another one when it starts
+ * - `backfill`: of a sealed segment, its node fetches it from another one when it starts
  * - `nothing`
  */
 export const NEEDS = [

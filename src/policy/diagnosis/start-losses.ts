@@ -2,6 +2,7 @@ import type { UnreadStretch } from '../compare-verdict.js';
 import type { Stretch } from '../holdings/stretches.js';
 import { joined, without } from '../holdings/stretches.js';
 import type { CopyDiagnosis, SegmentDiagnosis } from './diagnose-segment.js';
+import { wholeIn } from './diagnose-segment.js';
 import { withinSeal } from './stray-copies.js';
 
 /** Whole records that a copy holds, and no longer once the nodes were started. */
@@ -12,32 +13,38 @@ export interface StartLoss extends Stretch {
 
 /**
  * Tells what a start of the nodes costs, once all is done that can be done before. A node discards a torn end with all that
- * stands behind it; and the one that leads a log which goes on gives the others what it has itself, in the place of what
- * they have: that is the first to start which has a copy. What the control plane does not list for it, a node deletes.
+ * stands behind it. Of an active segment only the primary's records last, whichever node starts first: new ones take the
+ * offsets of what the others have beyond. What the control plane does not list for it, a node deletes.
+ *
+ * @param united segments whose replicas all get every record that one of them has, by filling or by a decision.
  */
 export function startLosses(
   segments: readonly SegmentDiagnosis[],
-  startOrder: readonly string[],
+  united: ReadonlySet<SegmentDiagnosis>,
 ): StartLoss[] {
-  return segments.flatMap(({ segment, copies: all, control, unsure }) => {
+  return segments.flatMap((diagnosis) => {
+    const { segment, control, primary, unsure } = diagnosis;
     const isSealed = control?.state === 'sealed';
-    const copies = all.map((copy) => ({ ...copy, unread: unreadIn(copy, unsure.length === 0) }));
-    const listed = copies.filter(({ swept }) => !swept);
-    const leader = startOrder
-      .flatMap((node) => listed.find((copy) => copy.node === node) ?? [])
-      .find(({ status }) => status !== null && status !== 'missing');
-    const keepers = listed.filter((copy) => isSealed || copy === leader);
+    if (isSealed && united.has(diagnosis)) return [];
+    const copies = diagnosis.copies.map((copy) => ({
+      ...copy,
+      unread: unreadIn(copy, unsure.length === 0),
+    }));
+    const replicas = copies.filter(({ swept }) => !swept);
+    const leader = replicas.find(({ node }) => node === primary);
+    // Where the primary stays away, the segment is sealed at the highest end of the others.
+    const keepers = leader ? [leader] : replicas;
+    const left = united.has(diagnosis)
+      ? joined(wholeIn(replicas).map(({ last }) => ({ first: 0n, last })))
+      : joined(keepers.flatMap(keptBy));
     return copies.flatMap((copy) => {
-      const { node, need, readable, unread } = copy;
-      const stays = keepers.includes(copy);
-      const endangered = stays
+      const { node, readable, unread } = copy;
+      const endangered = keepers.includes(copy)
         ? unread.filter(({ discarded }) => discarded)
         : [...readable, ...unread];
-      // Of a version that differs nobody else has another one.
-      const left = (stays && need === 'decide' ? [copy] : keepers).flatMap(keptBy);
-      const held = joined(isSealed ? withinSeal(endangered, control) : endangered);
-      const lost = held.flatMap((stretch) => without(stretch, joined(left)));
-      return lost.map((stretch) => ({ segment, node, ...stretch }));
+      return joined(isSealed ? withinSeal(endangered, control) : endangered)
+        .flatMap((stretch) => without(stretch, left))
+        .map((stretch) => ({ segment, node, ...stretch }));
     });
   });
 }

@@ -3,79 +3,62 @@ import type { CopyDiagnosis, SegmentDiagnosis } from './diagnose-segment.js';
 import type { Need } from './need.js';
 import type { StartLoss } from './start-losses.js';
 
-/**
- * What there is to do, in the order in which it is done:
- *
- * - `retake`: take the metadata anew, where all copies agree with each other, and not with it: the others rest on it
- * - `metadata`: say what the control plane recorded
- * - `look`: give the log roots or inventories of other nodes, or mend what keeps copies from being read
- * - `finish`: end what was cut short; only then it can be told what else is to be done
- * - `volume`: see whether the right volume is mounted where very much is missing
- * - `keep`: copy what may be the last of some records, before a node that starts discards it
- * - `heal`: look elsewhere for records that are whole in no copy, or try to make them from what is damaged
- * - `salvage`: get the records out of a copy that a copy on another host lacks
- * - `copy`: bring a host what its commands name: such records, and the metadata
- * - `repair`, `settle`: what `malachi` does with the nodes stopped
- * - `decide`: say which of two versions of a record is right
- * - `start`: start the nodes in this order; they fill what is left
- * - `diagnose`: instead, where only some segments were looked at: look at all, before a node is started
- * - `seal`: what only the control plane can do
- * - `inventory`: take the inventories of other hosts again
- * - `check`: diagnose again
- */
+/** What there is to do, in the order in which it is done; `malachi explain` tells of each. */
 export const STEP_KINDS = [
   'retake',
   'metadata',
+  'stop',
   'look',
   'finish',
   'volume',
+  'rescue',
   'keep',
-  'heal',
   'salvage',
   'copy',
-  'repair',
-  'settle',
-  'decide',
-  'start',
-  'diagnose',
-  'seal',
-  'inventory',
-  'check',
-] as const;
-export type StepKind = (typeof STEP_KINDS)[number];
-
-const BEFORE_START: readonly StepKind[] = [
-  'metadata',
-  'look',
-  'volume',
-  'keep',
+  'unpack',
   'heal',
   'repair',
-  'settle',
   'decide',
-  'retake',
-];
+  'settle',
+  'fill',
+  'inventory',
+  'diagnose',
+  'start',
+  'seal',
+  'check',
+] as const;
 
-/** Which steps must be done before, where there are such. */
-const AFTER: Readonly<Record<StepKind, readonly StepKind[]>> = {
+export type StepKind = (typeof STEP_KINDS)[number];
+
+const BEFORE_CHANGE: readonly StepKind[] = ['retake', 'volume', 'keep', 'copy', 'unpack'];
+
+/** Which of the earlier steps must be done before; for a kind that is not here, all but the same on other hosts. */
+const AFTER: Readonly<Partial<Record<StepKind, readonly StepKind[]>>> = {
+  retake: [],
   metadata: [],
-  look: [],
+  look: ['stop'],
   finish: ['retake', 'copy'],
   volume: [],
+  rescue: [],
   keep: [],
-  heal: ['retake', 'keep'],
   salvage: [],
   copy: ['retake', 'salvage'],
-  repair: ['retake', 'volume', 'heal', 'copy'],
+  unpack: ['copy'],
+  heal: BEFORE_CHANGE,
+  repair: [...BEFORE_CHANGE, 'heal'],
+  decide: [...BEFORE_CHANGE, 'repair'],
   settle: ['retake', 'copy', 'repair'],
-  decide: ['retake', 'copy', 'repair'],
-  retake: [],
-  start: BEFORE_START,
-  seal: ['start', 'diagnose'],
-  inventory: ['start', 'seal'],
-  diagnose: [...BEFORE_START, 'inventory'],
-  check: STEP_KINDS.filter((kind) => kind !== 'check'),
+  seal: ['start'],
 };
+
+/** Commands that a person decides on: they are never among those that are run as they stand. */
+export interface Choice extends Pick<Step, 'host' | 'commands'> {
+  /** When to take it, for a person. One that takes commands on several hosts stands once for each. */
+  readonly when: string;
+}
+
+/** Why a step is due, where its kind has several reasons. */
+export type StepCause = 'outdated' | 'unowned' | 'not_known' | 'running';
 
 export interface Step {
   /** From 1. */
@@ -87,7 +70,14 @@ export interface Step {
   readonly commands: readonly (readonly string[])[];
   /** What to copy to the host: files of this one, and `NODE:PATH` of others. */
   readonly files?: readonly string[];
-  /** Whom it concerns; for `start` in this order. */
+  /** What to copy from the host once its commands have run, and to where on this one. */
+  readonly fetch?: { readonly from: string; readonly to: string };
+  readonly choices?: readonly Choice[];
+  readonly cause?: StepCause;
+  /** Of filling: how many records are given up, and how many whole ones behind them can be read again. */
+  readonly lostRecords?: bigint;
+  readonly keptRecords?: bigint;
+  /** Whom it concerns. */
   readonly nodes: readonly string[];
   readonly segments: readonly string[];
   /** What keeps copies that were given from being read or changed, for a person. */
@@ -110,9 +100,25 @@ export interface DueCopy {
 export class StepList {
   readonly all: Step[] = [];
 
-  add(kind: StepKind, step: Pick<Step, 'nodes' | 'segments'> & Partial<Step>): void {
-    const after = this.all.filter((step) => AFTER[kind].includes(step.kind)).map((s) => s.number);
-    this.all.push({ host: null, commands: [], after, ...step, kind, number: this.all.length + 1 });
+  add(kind: StepKind, step: Partial<Step>): void {
+    const lastOther = this.all.findLastIndex((earlier) => earlier.kind !== kind);
+    const after = this.all
+      .filter((earlier, at) => AFTER[kind]?.includes(earlier.kind) ?? at <= lastOther)
+      .map(({ number }) => number);
+    this.all.push({
+      host: null,
+      commands: [],
+      nodes: [],
+      segments: [],
+      after,
+      ...step,
+      kind,
+      number: this.all.length + 1,
+    });
+  }
+
+  has(...kinds: readonly StepKind[]): boolean {
+    return this.all.some(({ kind }) => kinds.includes(kind));
   }
 
   /** Adds a step for some copies, if there are any. */
@@ -127,11 +133,6 @@ export class StepList {
 /** Those of which no copy is unknown: one that was not given, or could not be read, may have what the others lack. */
 export function fullyKnown(segments: readonly SegmentDiagnosis[]): SegmentDiagnosis[] {
   return segments.filter(({ copies }) => copies.every(({ need }) => need !== 'look'));
-}
-
-/** Whether records that a copy should hold are whole in none: one that its node deletes should hold none. */
-export function isLacking({ need, swept }: CopyDiagnosis): boolean {
-  return need === 'keep' && !swept;
 }
 
 /** Why copies cannot be read or changed, each reason once. */
@@ -159,11 +160,6 @@ export function copiesWhere(
   );
 }
 
-/** The option without which settling vouches for a copy, and leaves the rot behind its end where it is. */
-export function droppingRot(due: readonly DueCopy[]): GivenOption[] {
-  return due.some(({ copy }) => copy.keepsRot) ? [{ flag: '--drop-rot' }] : [];
-}
-
 /** Of more segments than these a command line names none, and works on all. */
 const NAMED_SEGMENTS = 20;
 
@@ -174,12 +170,7 @@ export function namedSegments(due: readonly DueCopy[], each = false): GivenOptio
   return names.map((value) => ({ flag: '--segment', value }));
 }
 
-/** The segments to settle. Of others it would cut what may be wanted yet: where copies differ, or records are lacking. */
-export function settledSegments(
-  past: readonly DueCopy[],
-  segments: readonly SegmentDiagnosis[],
-): GivenOption[] {
-  const isOpen = ({ need }: CopyDiagnosis): boolean =>
-    need === 'keep' || need === 'decide' || need === 'look';
-  return namedSegments(past, copiesWhere(segments, isOpen).length > 0);
+/** The copies that their nodes are to have. */
+export function replicasOf(segments: readonly SegmentDiagnosis[]): DueCopy[] {
+  return copiesWhere(segments, ({ swept }) => !swept);
 }

@@ -1,112 +1,181 @@
-import { join } from 'node:path';
-import type { GivenOption } from '../command-call.js';
-import { callWords, metadataCall } from '../command-call.js';
+import { callWords, optionsOf } from '../command-call.js';
 import { groupBy } from '../group-by.js';
-import type { NodeNeeds } from '../repair/mend-limit.js';
-import { limitThatPasses } from '../repair/mend-limit.js';
-import type { CopyDiagnosis, SegmentDiagnosis } from './diagnose-segment.js';
-import { losesDamage } from './diagnose-segment.js';
-import { copiesToKeep, keepCommands } from './keeping.js';
-import { startLosses } from './start-losses.js';
-import type { DueCopy, Step } from './step.js';
 import {
-  copiesThatNeed,
-  copiesWhere,
-  droppingRot,
-  fullyKnown,
-  isLacking,
-  namedSegments,
-  obstaclesTo,
-  settledSegments,
-  StepList,
-} from './step.js';
-import type { FinishInputs } from './finishing.js';
+  addAbsent,
+  addInventories,
+  addListing,
+  diagnosing,
+  takingMetadata,
+} from './asking-steps.js';
+import type { CopyDiagnosis, SegmentDiagnosis } from './diagnose-segment.js';
+import { copiesToKeep, keepCommands, recordWords } from './keeping.js';
+import { addMending, unitedSegments } from './mending-steps.js';
+import type { Need } from './need.js';
+import { startLosses } from './start-losses.js';
+import { APPLY, byHost, keepingOn, optionsOn } from './step-inputs.js';
+import type { StepInputs } from './step-inputs.js';
+import type { Step, StepKind } from './step.js';
+import { copiesThatNeed, copiesWhere, obstaclesTo, StepList } from './step.js';
 import { addFinishing } from './finishing.js';
-import { addStepsApart } from './steps-apart.js';
 
-/** What the steps are planned from, beside the segments. */
-export interface StepInputs extends FinishInputs {
-  /** The nodes whose copies are given, in the order in which to start them. */
-  readonly startOrder: readonly string[];
-  /** Nodes on which so much is to be mended that it has to be meant. */
-  readonly overLimit: readonly NodeNeeds[];
-  /** Nodes that should have copies, and have none at all. */
-  readonly emptyNodes: readonly string[];
-  /** Given nodes that no replica set has. */
-  readonly strangers: readonly string[];
-  /** Only some segments were looked at: what a start does to the others is not known. */
-  readonly isPart: boolean;
-  /** Names of segments whose whole topic the metadata does not have: what was recorded of them is still to be given. */
-  readonly ofOtherTopics: ReadonlySet<string>;
-  /** A directory in no log root: the working directory, if that is one. */
-  readonly outside: string;
-  /** Directories of copies that were kept before, as they are now. */
-  readonly keptAlready: ReadonlySet<string>;
-  /** Names what this diagnosis has kept. */
-  readonly run: string;
-  /** By segment, options that repairing it takes: what was kept of it before, or whose records to prefer. */
-  readonly mendingOptions: ReadonlyMap<string, readonly GivenOption[]>;
-}
-
-/** Plans the way to a healthy cluster; empty if it is one. */
+/** Plans the way to a healthy cluster; empty if it is one. Where something is not known yet, it ends in another diagnosis. */
 export function planSteps(all: readonly SegmentDiagnosis[], plan: StepInputs): Step[] {
   const steps = new StepList();
-  const { inputs, metadata, startOrder, overLimit, emptyNodes, apart } = plan;
-  // From any node that runs: all know the same.
-  const taking = { commands: [callWords(metadataCall(startOrder, metadata))] };
-  if (metadata.length === 0) steps.add('metadata', { nodes: [], segments: [], ...taking });
-  if (all.length === 0 && metadata.length > 0) return [];
-  let segments = all.filter(({ segment }) => !plan.ofOtherTopics.has(segment));
-  steps.addFor('retake', copiesThatNeed(segments, 'retake'), taking);
-  const isUnlisted = ({ control }: SegmentDiagnosis): boolean =>
-    metadata.length > 0 && control === null;
-  steps.addFor('metadata', copiesThatNeed(all.filter(isUnlisted), 'look'), taking);
-  const listed = segments.filter((segment) => !isUnlisted(segment));
-  const notGiven = copiesWhere(listed, ({ status }) => status === null);
-  steps.addFor('look', notGiven);
-  const unread = copiesWhere(segments, isUnread);
-  steps.addFor('look', unread, { obstacles: obstaclesTo(unread) });
+  const again = (kind: StepKind, flags: readonly string[] = []): Step[] => {
+    if (steps.all.some((step) => step.kind !== 'look')) addInventories(steps, plan);
+    steps.add(kind, diagnosing(steps, flags, plan));
+    return steps.all;
+  };
+  const asNow = plan.running.length === plan.nodes.size ? ['--running'] : [];
+  const newer = all.filter(({ segment }) => plan.unlisted.get(segment) === 'newer');
+  if (newer.length > 0) {
+    addListing(steps, newer, true, plan);
+    return again('diagnose', asNow);
+  }
+  let segments = all.filter(({ segment }) => plan.unlisted.get(segment) !== 'topic');
+  if (hindersWork(segments, plan)) {
+    steps.add('retake', { cause: 'running', commands: takingMetadata(plan) });
+    steps.add('stop', { nodes: plan.running });
+    addAbsent(steps, segments, plan);
+    return again('diagnose');
+  }
+  addQuestions(steps, all, plan);
+
   const unfinished = copiesThatNeed(segments, 'finish');
-  const check = [callWords({ name: 'diagnose', options: inputs })];
   if (unfinished.length > 0) {
     addFinishing(steps, unfinished, plan);
-    if (!unfinished.some(({ copy }) => isStuck(copy, plan))) {
-      if (apart) steps.add('inventory', { nodes: [], segments: [] });
-      steps.add('check', { nodes: [], segments: [], commands: check });
-      return steps.all;
-    }
+    if (!unfinished.some(({ copy }) => isStuck(copy, plan))) return again('check');
     // What cannot be ended here is no reason to leave the others.
     segments = segments.filter((segment) => copiesThatNeed([segment], 'finish').length === 0);
   }
-  const suspicious = new Set([...overLimit.map(({ node }) => node), ...emptyNodes]);
-  if (suspicious.size > 0) steps.add('volume', { nodes: [...suspicious], segments: [] });
-  const loses = startLosses(segments, startOrder);
-  const kept = copiesToKeep(segments, loses).filter(
+  const suspicious = new Set([...plan.overLimit.map(({ node }) => node), ...plan.emptyNodes]);
+  if (suspicious.size > 0) steps.add('volume', { nodes: [...suspicious] });
+  addRescue(steps, plan);
+  if (all.length + steps.all.length === 0) return [];
+
+  const united = new Set(unitedSegments(segments, plan));
+  const loses = startLosses(segments, united);
+  const endangered = copiesToKeep(segments, loses, united).filter(
     ({ copy }) => !plan.keptAlready.has(copy.directory ?? ''),
   );
-  if (apart) {
-    const format = inputs.filter(({ flag }) => flag === '--ignore-format');
-    const shared = [...metadata.map((value) => ({ flag: '--metadata', value })), ...format];
-    addStepsApart(steps, segments, { apart, kept, run: plan.run, emptyNodes, shared });
-  } else addStepsHere(steps, segments, kept, plan);
-  // What a start costs the others, or a copy that could not be read, only the next diagnosis can tell.
-  const isUnclear = plan.isPart || unread.length > 0 || segments.length < all.length;
-  if (isUnclear) {
-    const after = steps.all.map(({ number }) => number);
-    if (apart) steps.add('inventory', { nodes: [], segments: [], after });
-    steps.add('diagnose', { nodes: [], segments: [], commands: check });
-  } else if (segments.length > 0) {
-    const unseen = [...new Set(notGiven.map(({ copy }) => copy.node))];
-    steps.add('start', { nodes: startOrder, segments: [], loses, unseen });
+  for (const [host, due] of byHost(endangered, plan)) {
+    steps.addFor('keep', due, { host, commands: keepCommands(due, keepingOn(host, plan)) });
   }
+  addMending(steps, segments, plan);
+
+  // What a start costs the others, or a copy that was not read, only the next diagnosis can tell.
+  const isAllSeen =
+    !plan.isPart &&
+    plan.metadata.length > 0 &&
+    !steps.has('look') &&
+    segments.length === all.length;
+  if (!isAllSeen) {
+    again('diagnose', asNow);
+    addSealing(steps, plan.isPart ? segments : [], plan);
+    return steps.all;
+  }
+  // Whether hosts that worked alone have come to the same end, and what a person has chosen, has to be seen first.
+  const isOpen =
+    steps.has('decide', 'rescue') || (plan.apart !== null && steps.has('repair', 'settle', 'fill'));
+  if (isOpen) again('diagnose', plan.apart ? ['--whole-copies'] : []);
+  const nodes = [...plan.nodes.keys()].filter((node) => !plan.running.includes(node));
+  if (nodes.length > 0)
+    steps.add('start', {
+      nodes,
+      loses,
+      unseen: plan.without,
+      ...(isOpen && { cause: 'not_known' }),
+    });
+  addSealing(steps, segments, plan);
+  return again('check', ['--running']);
+}
+
+const CHANGES: ReadonlySet<Need> = new Set(['finish', 'keep', 'decide', 'repair', 'settle']);
+
+/** Whether a node runs whose copy is to be changed, or that writes on in a segment of which one is. */
+function hindersWork(segments: readonly SegmentDiagnosis[], { running }: StepInputs): boolean {
+  return segments.some(({ control, copies }) => {
+    const due = copies.filter(({ need }) => CHANGES.has(need));
+    const concerned = control?.state === 'active' && due.length > 0 ? copies : due;
+    return concerned.some(({ node }) => running.includes(node));
+  });
+}
+
+/** Asks for what is lacking or in doubt. */
+function addQuestions(
+  steps: StepList,
+  segments: readonly SegmentDiagnosis[],
+  plan: StepInputs,
+): void {
+  const commands = takingMetadata(plan);
+  if (plan.metadata.length === 0) steps.add('metadata', { commands });
+  for (const [isUnowned, group] of groupBy(segments, ({ unowned }) => unowned.length > 0)) {
+    steps.addFor('retake', copiesThatNeed(group, 'retake'), {
+      commands,
+      ...(isUnowned && { cause: 'unowned' }),
+    });
+  }
+  const unmeasured = segments.filter(({ notKnown }) =>
+    notKnown.some(({ what }) => what === 'byte_size'),
+  );
+  steps.addFor('retake', copiesThatNeed(unmeasured, 'settle'), { commands, cause: 'not_known' });
+  addListing(
+    steps,
+    segments.filter(({ segment }) => plan.unlisted.has(segment)),
+    false,
+    plan,
+  );
+  addAbsent(steps, segments, plan);
+  const unread = copiesWhere(segments, isUnread);
+  steps.addFor('look', unread, { obstacles: obstaclesTo(unread) });
+}
+
+/** Offers what can be done with records that a start has cut off, and that a kept copy still has. */
+function addRescue(steps: StepList, plan: StepInputs): void {
+  for (const [segment, kept] of groupBy(
+    plan.kept.filter(({ isCut }) => isCut),
+    (one) => one.segment,
+  )) {
+    const directories = kept.map(({ directory }) => directory);
+    const options = [
+      ...optionsOn(null, plan),
+      ...optionsOf('--segment', [segment]),
+      ...optionsOf('--donor', directories),
+      ...optionsOf('--without', plan.without),
+      APPLY,
+    ];
+    const back = {
+      when: 'To put back those that follow on its end, with the nodes stopped and nothing written since',
+      host: null,
+      commands: [callWords({ name: 'repair', options })],
+    };
+    const aside = {
+      when: 'Once they are produced again, or given up',
+      host: null,
+      commands: directories.map((directory) => ['mv', directory, `${directory}.done`]),
+    };
+    const commands = kept.map(({ directory, offsets }) => recordWords(directory, offsets));
+    steps.add('rescue', {
+      segments: [segment],
+      commands,
+      choices: plan.apart ? [aside] : [back, aside],
+    });
+  }
+}
+
+function addSealing(
+  steps: StepList,
+  segments: readonly SegmentDiagnosis[],
+  plan: StepInputs,
+): void {
+  const choices = [
+    { when: 'Once the nodes run, to see the seal', host: null, commands: takingMetadata(plan) },
+  ];
   steps.addFor(
     'seal',
     copiesWhere(segments, ({ orphanedFence }) => orphanedFence),
+    { choices },
   );
-  if (isUnclear) return steps.all;
-  if (apart) steps.add('inventory', { nodes: [], segments: [] });
-  steps.add('check', { nodes: [], segments: [], commands: check });
-  return steps.all;
 }
 
 /** Whether no command ends what was cut short in a copy. */
@@ -118,74 +187,4 @@ function isStuck({ directory }: CopyDiagnosis, { restoring }: StepInputs): boole
 function isUnread({ need, status, swept }: CopyDiagnosis): boolean {
   // One that the metadata does not list is to be looked at because of that.
   return need === 'look' && (swept ? status === 'unreadable' : status !== null);
-}
-
-/** What is done where all log roots are at hand. */
-function addStepsHere(
-  steps: StepList,
-  segments: readonly SegmentDiagnosis[],
-  kept: readonly DueCopy[],
-  { inputs, overLimit, outside, run, mendingOptions, strangers }: StepInputs,
-): void {
-  // A quarantine inside a log root is refused.
-  const place = { flag: '--quarantine', value: join(outside, 'malachi-quarantine') };
-  const isNamed = inputs.some(({ cluster }) => cluster !== undefined);
-  const places = outside === '.' || isNamed ? [] : [place];
-  const apply = [...places, { flag: '--apply' }];
-  steps.addFor('keep', kept, { commands: keepCommands(kept, { outside, run }) });
-
-  const lost = copiesWhere(fullyKnown(segments), (copy) => isLacking(copy) || losesDamage(copy));
-  const making = [{ flag: '--heal-bits' }, { flag: '--splice' }];
-  const ownOptions = (due: readonly DueCopy[]): GivenOption[] =>
-    [...new Set(due.map(({ segment }) => segment))].flatMap(
-      (name) => mendingOptions.get(name) ?? [],
-    );
-  const donors = ownOptions(lost).filter(({ flag }) => flag === '--donor');
-  const healing = [...inputs, ...namedSegments(lost), ...donors, ...places, ...making];
-  steps.addFor('heal', lost, { commands: [callWords({ name: 'repair', options: healing })] });
-
-  const mendable = copiesThatNeed(segments, 'repair');
-  const limit = limitThatPasses(overLimit);
-  const optionsOf = ({ segment }: DueCopy): string => JSON.stringify(mendingOptions.get(segment));
-  const groups = [...groupBy(mendable, optionsOf).values()];
-  const commands = groups.map((due) => {
-    // Whose records to prefer is to be said of none but those segments.
-    const named = namedSegments(due, groups.length > 1 || ownOptions(due).length > 0);
-    const options = [...inputs, ...named, ...ownOptions(due), ...limit, ...apply];
-    return callWords({ name: 'repair', options });
-  });
-  steps.addFor('repair', mendable, { commands });
-
-  const past = copiesThatNeed(segments, 'settle');
-  const isPartial = copiesWhere(segments, ({ status }) => status === null).length > 0;
-  const partial = isPartial ? [{ flag: '--partial' }] : [];
-  const settling = [
-    ...withoutNodes(inputs, strangers),
-    ...settledSegments(past, segments),
-    { flag: '--all' },
-    ...partial,
-    ...droppingRot(past),
-    ...apply,
-  ];
-  steps.addFor('settle', past, { commands: [callWords({ name: 'settle', options: settling })] });
-
-  const conflicting = copiesThatNeed(segments, 'decide');
-  const naming = [...inputs, ...namedSegments(conflicting)];
-  steps.addFor('decide', conflicting, {
-    commands: [callWords({ name: 'repair', options: naming })],
-  });
-}
-
-/** Settling refuses a node that no replica set has, for its name may be a slip. */
-function withoutNodes(
-  inputs: readonly GivenOption[],
-  nodes: readonly string[],
-): readonly GivenOption[] {
-  if (nodes.length === 0) return inputs;
-  return inputs.flatMap((option) => {
-    const { flag, value = '' } = option;
-    if (flag !== '--node') return option;
-    // Where one stands on the command line, those of a cluster's file do not count.
-    return nodes.some((node) => value.startsWith(`${node}=`)) ? [] : { flag, value };
-  });
 }

@@ -1,4 +1,5 @@
-import type { ControlFacts, CopyFacts } from '../compare-verdict.js';
+import type { ControlFacts, CopyFacts, SegmentCopies } from '../compare-verdict.js';
+import { hasFalseFrames, contentOf } from '../compare-verdict.js';
 import type { Stretch } from '../holdings/stretches.js';
 import { joined, without } from '../holdings/stretches.js';
 import type { Need } from './need.js';
@@ -11,7 +12,7 @@ import type { Need } from './need.js';
  */
 export function needOfStray(
   copy: CopyFacts,
-  control: ControlFacts | null,
+  { control, copies }: SegmentCopies,
   held: readonly Stretch[],
 ): Need {
   const others = joined(held);
@@ -20,7 +21,12 @@ export function needOfStray(
   if (sealed && !sealStretch(sealed).some(isWanted)) return 'nothing';
   if (copy.status === 'unreadable') return 'look';
   const own = [...readIn(copy), ...(copy.behindDamage ?? [])];
-  return (sealed ? withinSeal(own, sealed) : own).some(isWanted) ? 'keep' : 'nothing';
+  if (sealed) return withinSeal(own, sealed).some(isWanted) ? 'keep' : 'nothing';
+  // Of an active segment it may hold another history.
+  const isCopy =
+    copy.status === 'ok' &&
+    [...copies.values()].some((other) => contentOf(other) === contentOf(copy));
+  return own.length > 0 && !isCopy ? 'keep' : 'nothing';
 }
 
 /** Offsets of the records that a node reads in a copy. */
@@ -30,6 +36,11 @@ export function readIn({ files }: Pick<CopyFacts, 'files'>): Stretch[] {
       records > 0 ? { first: baseOffset, last: baseOffset + BigInt(records) - 1n } : [],
     ),
   );
+}
+
+/** The same without files whose records do not all carry the offsets of their places. */
+export function readInPlace({ files }: CopyFacts): Stretch[] {
+  return readIn({ files: files.filter((file) => !hasFalseFrames(file)) });
 }
 
 type Sealed = Pick<Extract<ControlFacts, { state: 'sealed' }>, 'startOffset' | 'length'>;

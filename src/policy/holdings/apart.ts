@@ -1,4 +1,3 @@
-import type { SegmentGap } from '../segment-gaps.js';
 import type { Piece } from './pieces.js';
 import type { Stretch } from './stretches.js';
 import { joined, without } from './stretches.js';
@@ -16,12 +15,25 @@ export interface ApartCopy {
   readonly lost: readonly Stretch[];
   /** Those that are only whole where they may be part of another record's value. */
   readonly unsure: readonly Stretch[];
+  /** Damage stands behind its last whole record, and no copy tells what was written there. */
+  readonly cutsDamage: boolean;
+}
+
+/**
+ * What inventories leave open of some offsets, for a digest is over all records of a range together:
+ *
+ * - `same_records`: whether copies that hold different parts of a range agree in the records that they share
+ * - `byte_size`: whether the records take the recorded bytes, where the seal ends inside a range of every copy that reaches it
+ */
+export interface NotKnown extends Stretch {
+  readonly what: 'same_records' | 'byte_size';
 }
 
 export interface ApartSegment {
   readonly copies: readonly ApartCopy[];
   /** What to copy between hosts, so that each copy can be mended. */
   readonly pieces: readonly PieceOfCopy[];
+  readonly notKnown: readonly NotKnown[];
 }
 
 export interface PieceOfCopy extends Piece {
@@ -60,15 +72,4 @@ export function findLost<T extends HeldAndDue>(
     const unsure = without(all, sure).flatMap((stretch) => without(stretch, lost));
     return { copy, due: end - start - guessed, lost, unsure };
   });
-}
-
-/** What a copy without damage holds, by its files' names and lengths alone. */
-export function chainOf(
-  firstOffset: bigint | null,
-  nextOffset: bigint | null,
-  gaps: readonly SegmentGap[],
-): Stretch[] {
-  if (firstOffset === null || nextOffset === null || nextOffset <= firstOffset) return [];
-  const missing = joined(gaps.filter(({ kind }) => kind === 'missing'));
-  return without({ first: firstOffset, last: nextOffset - 1n }, missing);
 }

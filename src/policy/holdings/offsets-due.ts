@@ -24,5 +24,9 @@ export function offsetsDue(
   const sure = joined(ranges).flatMap((stretch) => without(stretch, doubtful));
   let sureEnd = nextOffset ?? start;
   for (const { last } of sure) if (last >= sureEnd && last < end) sureEnd = last + 1n;
-  return { start, end, guessed: end - sureEnd };
+  // The index of a sealed file may tell of records that the file has lost.
+  const { namedEnd = start } = files.at(-1) ?? {};
+  return namedEnd > end
+    ? { start, end: namedEnd, guessed: 0n }
+    : { start, end, guessed: end - sureEnd };
 }

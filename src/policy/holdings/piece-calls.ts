@@ -1,6 +1,6 @@
 import { basename, join } from 'node:path';
 import type { CommandCall, GivenOption } from '../command-call.js';
-import { callWords } from '../command-call.js';
+import { callWords, isPipePath } from '../command-call.js';
 import type { ApartSegment } from './apart.js';
 
 export type SegmentPiece = ApartSegment['pieces'][number] & { readonly segment: string };
@@ -20,7 +20,7 @@ export interface CopyToMend extends NamedPieces {
   readonly segment: string;
 }
 
-const UNKNOWN_ROOT = 'LOG_ROOT';
+export const UNKNOWN_ROOT = 'LOG_ROOT';
 
 /** A place on a node's host for what no node may read or delete: outside of its log root, wherever commands run. */
 function besideRoot(root: string | null, name: string): string {
@@ -34,8 +34,12 @@ export function piecesDirectory(root: string | null): string {
 
 /** A name that no node reads, and that tells what is in the file, and from whom: others may have other versions. */
 function fileOf({ segment, firstOffset, lastOffset, from }: SegmentPiece, run: string): string {
-  const node = from.replaceAll(/[^\w.@-]/g, '_');
-  return `${segment}.${firstOffset}-${lastOffset}.${node}.${run}.log`;
+  return `${segment}.${firstOffset}-${lastOffset}.${fileWord(from)}.${run}.log`;
+}
+
+/** A node's name as a part of a file's. */
+export function fileWord(node: string): string {
+  return node.replaceAll(/[^\w.@-]/g, '_');
 }
 
 function salvagedFile(piece: SegmentPiece, run: string): string {
@@ -80,7 +84,7 @@ function metadataIn(shared: readonly GivenOption[]): string[] {
 /** Names for files of several directories in one. */
 function namesThere(paths: readonly string[]): string[] {
   // What a pipe gave has no name that says what it is.
-  const names = paths.map((path) => (path.startsWith('/dev/') ? 'metadata.json' : basename(path)));
+  const names = paths.map((path) => (isPipePath(path) ? 'metadata.json' : basename(path)));
   return names.map((name, at) => (names.indexOf(name) === at ? name : `${at + 1}-${name}`));
 }
 

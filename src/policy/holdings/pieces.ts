@@ -30,6 +30,8 @@ export interface CopyToFill extends Holdings {
   readonly end: bigint;
   /** From here on, what it should hold is only known from others; not given if nothing is. */
   readonly openFrom?: bigint;
+  /** Records that it has, and is to get all the same: only its own host can hold them against another's. */
+  readonly unchecked?: readonly Stretch[];
 }
 
 interface Holder extends CopyToFill {
@@ -53,7 +55,8 @@ export function planPieces(copies: readonly CopyToFill[]): Piece[] {
   });
   const versions = findOtherVersions(holders);
   return holders.flatMap((copy) => {
-    const { start, end, sure } = copy;
+    const { start, end, unchecked = [] } = copy;
+    const sure = copy.sure.flatMap((stretch) => without(stretch, unchecked));
     const lacking = end > start ? without({ first: start, last: end - 1n }, sure) : [];
     const others = holders.filter((other) => other !== copy);
     const differing = versions.flatMap(({ node, from, first, last }) => {

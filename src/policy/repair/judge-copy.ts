@@ -59,6 +59,8 @@ export interface CopyJudgement {
   readonly taken: readonly Taken[];
   /** Why it is not whole and not to be mended, or what a mend gives up; for a person. */
   readonly reason: string | null;
+  /** A node that has whole what stood in the damage that mending cuts off: `--prefer` takes it from there. */
+  readonly prefer?: string;
   readonly mend: CopyMend | null;
 }
 

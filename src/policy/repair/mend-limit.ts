@@ -11,7 +11,7 @@ export interface NodeNeeds {
 }
 
 /** So many copies may be mended on a node, whatever part of its segments they are. */
-const ALWAYS_ALLOWED = 10;
+export const ALWAYS_ALLOWED = 10;
 const ALLOWED_PART = 0.2;
 
 /**

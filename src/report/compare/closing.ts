@@ -111,13 +111,15 @@ export function closingLines(
   const states = parts.length > 0 ? `: ${sentenceList(parts)}` : '';
   const result = passed
     ? style.chalk.green('Passed.')
-    : `${style.chalk.red('Not passed')}: ${reasons(answer, notes).join('; ')}.`;
+    : `${style.chalk.red('Not passed')}: ${reasons(answer, notes).join('; ') || ALL_EMPTY}.`;
   return [`${count(segments, 'segment')}${states}.`, `Control ${control}. ${result}`]
     .map((line) => `${wrap(line, proseColumns(style)).join('\n')}\n`)
     .join('');
 }
 
-/** Every reason for which a comparison does not pass. */
+const ALL_EMPTY = 'every log root is empty, and may be a volume that is not mounted';
+
+/** Every other reason for which a comparison does not pass. */
 function reasons(
   { skipped, errors, summary }: ComparisonEnd,
   { offSeal, missing }: SegmentNotes,

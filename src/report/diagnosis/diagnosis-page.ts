@@ -8,7 +8,15 @@ import { proseColumns } from '../style.js';
 import { count, number, wrap } from '../words.js';
 import { renderCopies } from './copy-table.js';
 import { lossCount, lossSentences } from './loss-text.js';
-import { ageSentence, shownStep, stepAnswer, stepsTitle, textBehind } from './step-text.js';
+import { remarksOf } from './remarks.js';
+import {
+  ageSentence,
+  shownStep,
+  stepAnswer,
+  stepsTitle,
+  textBehind,
+  HOW_TO_START,
+} from './step-text.js';
 
 export interface DiagnosisView {
   /** A row for each copy, however many they are. */
@@ -23,17 +31,37 @@ export function renderDiagnosis(answer: Diagnosis, view: DiagnosisView, style: S
     ageText(answer, style),
     renderCopies(segments, view.copies, style),
     renderLosses(segments, style),
+    paragraphs([...remarksOf(answer), ...leaveToStart(answer)], style),
     renderSteps(steps, style),
   ]
     .filter((part) => part !== '')
     .join('');
 }
 
-function headline({ summary, segments, errors }: Diagnosis, { chalk }: Style): string {
+function leaveToStart({ summary, running }: Diagnosis): string[] {
+  return summary.isHealthy && running.length === 0
+    ? [`If the nodes are stopped, start them ${HOW_TO_START}.`]
+    : [];
+}
+
+function paragraphs(texts: readonly string[], style: Style, indent = ''): string {
+  return texts
+    .flatMap((text) => wrap(safeText(text), proseColumns(style) - indent.length))
+    .map((line) => `${indent}${line}\n`)
+    .join('');
+}
+
+function headline({ summary, segments, steps, kept, errors }: Diagnosis, { chalk }: Style): string {
   const total = count(summary.segments, 'segment');
+  if (segments.length === 0 && kept.length > 0)
+    return chalk.yellow(`The copies of ${total} agree, but kept ones have other records.`);
   if (summary.isHealthy) return chalk.green(`Healthy: ${total}, nothing to do.`);
   if (segments.length === 0) {
     if (summary.segments === 0) return chalk.red('No copy was found, so nothing can be said.');
+    if (steps.some(({ kind }) => kind === 'volume'))
+      return chalk.red('A log root is empty: whether it had records is not known.');
+    if (errors.length === 0 && steps.length > 0)
+      return chalk.yellow(`No damage in ${total}; whether all records are there is not known.`);
     return chalk.yellow(`Nothing is wrong in ${total}${besides(errors)}.`);
   }
   const verb = segments.length === 1 ? 'needs' : 'need';
@@ -56,10 +84,8 @@ function ageText({ takenAt, segments }: Diagnosis, style: Style): string {
 
 /** Which records cannot be had any more; empty if there are none. */
 export function renderLosses(segments: readonly SegmentDiagnosis[], style: Style): string {
-  const lines = lossSentences(segments).flatMap((line) =>
-    wrap(safeText(line), proseColumns(style)),
-  );
-  return lines.length === 0 ? '' : `${lines.join('\n')}\n\n`;
+  const text = paragraphs(lossSentences(segments), style);
+  return text === '' ? '' : `${text}\n`;
 }
 
 /** What to do, in its order; empty if there is nothing. */
@@ -75,14 +101,25 @@ function renderStep(step: Step, steps: number, style: Style): string {
   const indent = ' '.repeat(`${steps}. `.length);
   const lines = wrap(safeText(textBehind(step, shown)), proseColumns(style) - indent.length);
   const prose = lines.map((line, n) => (n === 0 ? `${at}. `.padEnd(indent.length) : indent) + line);
-  return `${[...prose, ...commands.map((line) => `${indent}  ${line}`)].join('\n')}\n`;
+  const typed = (all: readonly string[]): string =>
+    all.map((line) => `${indent}  ${line}\n`).join('');
+  const choices = shown.choices.map(
+    (choice) => paragraphs([choice.text], style, indent) + typed(choice.commands),
+  );
+  return `${prose.join('\n')}\n${typed(commands)}${choices.join('')}`;
 }
 
 export function renderDiagnosisJson(answer: Diagnosis): string {
-  const { takenAt, segments, steps, summary, errors } = answer;
+  const { takenAt, segments, running, without, lagging, filled, kept, steps, summary, errors } =
+    answer;
   return renderJson('diagnose', {
     takenAt,
     segments,
+    running,
+    without,
+    lagging,
+    filled,
+    kept,
     steps: steps.map(stepAnswer),
     summary,
     errors,

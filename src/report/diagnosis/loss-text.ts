@@ -1,6 +1,7 @@
 import type { Diagnosis } from '../../operations/diagnose/diagnose.js';
 import type { SegmentDiagnosis } from '../../policy/diagnosis/diagnose-segment.js';
-import { losesDamage } from '../../policy/diagnosis/diagnose-segment.js';
+import { losesDamage, lacksPrimary } from '../../policy/diagnosis/diagnose-segment.js';
+import type { NotKnown } from '../../policy/holdings/apart.js';
 import type { Stretch } from '../../policy/holdings/stretches.js';
 import { writtenTimes } from '../timestamp.js';
 import { count, number, offsetsText, sentenceList } from '../words.js';
@@ -21,9 +22,18 @@ export function lossSentences(segments: readonly SegmentDiagnosis[]): string[] {
   const cuts = segments.flatMap(({ segment, copies }) =>
     copies
       .filter(losesDamage)
-      .map(({ node, reason }) => `${segment} on ${node}: ${reason ?? 'damage is cut off'}.`),
+      .map(({ node, reason }) => `${segment} on ${node}: ${reason ?? 'damage would be cut off'}.`),
   );
+  const risks = segments.filter(({ atRisk }) => atRisk.length > 0);
+  const unowned = segments.filter((segment) => segment.unowned.length > 0);
   const shown = [
+    ...risks.slice(0, SHOWN_LOSSES).map(riskSentence),
+    ...unowned
+      .slice(0, SHOWN_LOSSES)
+      .map(
+        (one) =>
+          `In no segment of the metadata: ${stretchesText(one.unowned)}, behind the end of ${one.segment}.`,
+      ),
     ...losses.slice(0, SHOWN_LOSSES).map((loss) => {
       const times = writtenTimes(loss);
       const written = times.length > 0 ? `, written ${sentenceList(times)}` : '';
@@ -32,8 +42,43 @@ export function lossSentences(segments: readonly SegmentDiagnosis[]): string[] {
     ...doubts.slice(0, SHOWN_LOSSES).map((doubt) => doubtSentence(doubt.segment, doubt)),
     ...cuts.slice(0, SHOWN_LOSSES),
   ];
-  const hidden = losses.length + doubts.length + cuts.length - shown.length;
-  return hidden > 0 ? [...shown, `And ${number(hidden)} more: see --json.`] : shown;
+  const hidden =
+    risks.length + unowned.length + losses.length + doubts.length + cuts.length - shown.length;
+  return [
+    ...shown,
+    ...(hidden > 0 ? [`And ${number(hidden)} more: see --json.`] : []),
+    ...notKnownSentences(segments),
+  ];
+}
+
+function riskSentence(diagnosis: SegmentDiagnosis): string {
+  const { segment, primary, atRisk } = diagnosis;
+  return lacksPrimary(diagnosis)
+    ? `DO NOT START ${primary} yet: it is the primary of ${segment} and has no copy. It would begin the segment anew, and readers would lose ${stretchesText(atRisk)}.`
+    : `At risk until the copies are level: ${stretchesText(atRisk)} of ${segment}, which its primary, ${primary}, lacks.`;
+}
+
+const OPEN_QUESTIONS: Readonly<Record<NotKnown['what'], string>> = {
+  same_records: 'agree in all records that they share',
+  byte_size: 'have the recorded size up to the seal',
+};
+
+function notKnownSentences(segments: readonly SegmentDiagnosis[]): string[] {
+  return Object.entries(OPEN_QUESTIONS).flatMap(([what, question]) => {
+    const names = segments.flatMap(({ segment, notKnown }) =>
+      notKnown.some((open) => open.what === what) ? segment : [],
+    );
+    const which =
+      names.length > SHOWN_LOSSES ? count(names.length, 'segment') : sentenceList(names);
+    return names.length > 0
+      ? `Not known from inventories: whether the copies of ${which} ${question}.`
+      : [];
+  });
+}
+
+export function stretchesText(stretches: readonly Stretch[]): string {
+  const more = stretches.length > SHOWN_LOSSES ? ['more'] : [];
+  return sentenceList([...stretches.slice(0, SHOWN_LOSSES).map(offsetsText), ...more]);
 }
 
 /** How many records cannot be had, as far as the given copies tell; empty if there are none. */

@@ -1,4 +1,5 @@
-import type { Step, StepKind } from '../../policy/diagnosis/step.js';
+import type { Step, StepKind, StepCause } from '../../policy/diagnosis/step.js';
+import { number } from '../../policy/findings/counting.js';
 import { groupBy } from '../../policy/group-by.js';
 import { renderWords } from '../command-line.js';
 import { rfc3339 } from '../timestamp.js';
@@ -12,48 +13,94 @@ type Words = Readonly<Record<'nodes' | 'segments' | 'at' | 'files', string>> & {
   readonly obstacles: string | null;
 };
 
-/** What each kind of step is, in a sentence. */
-const TEXT_OF: Readonly<Record<StepKind, (words: Words) => string>> = {
+export const HOW_TO_START = 'in any order, and wait for none to be ready';
+
+const RETAKE = 'Take the metadata anew from a node that runs';
+const BEGIN_AGAIN =
+  'If it says something else then, begin again with malachi diagnose: the other steps rest on it.';
+const NO_NODE = 'If none runs: malachi explain retake.';
+
+/** What each kind of step is, in a sentence or two. */
+const TEXT_OF: Readonly<Record<StepKind, (words: Words, step: Step) => string>> = {
+  retake: ({ segments }, { cause }) => retakeText(segments, cause),
   metadata: ({ segments }) =>
     segments === ''
-      ? 'Take the metadata from a node that runs, and add --metadata metadata.json: without it nobody knows whether the ' +
-        'copies are complete.'
-      : `Find out why the metadata does not list ${segments}: take it anew from a node that runs, and diagnose with that. ` +
-        'If they are not listed then, nodes that start delete the copies: move away what is wanted.',
-  look: ({ nodes, segments, obstacles }) =>
+      ? `Take the metadata from a node that runs: without it nobody knows whether the copies are complete. ${NO_NODE}`
+      : `Find out why the metadata does not list ${segments}: take it anew from a node that runs. Nodes delete the copies that it does not list.`,
+  stop: ({ nodes }) => `Stop ${nodes}: no copy is changed under a node that runs.`,
+  look: ({ nodes, segments, obstacles }, step) =>
     obstacles === null
-      ? `Give the copies of ${segments} on ${nodes} too.`
+      ? `Take an inventory (correct the log root if it is elsewhere)${fetchText(step)}. Its copies may have records that no other has: a start would put them at risk.`
       : `Mend what keeps the copies of ${segments} on ${nodes} from being read or changed${obstacles}.`,
   finish: ({ segments, at, obstacles }) =>
     `Finish what was cut short on ${segments}${at}: what else there is to do can only be told then.` +
     (obstacles === null ? '' : ` In the way${obstacles}.`),
   volume: ({ nodes }) =>
-    `See whether the right volume is mounted for ${nodes}: all copies there are missing, or very many are damaged.`,
-  keep: ({ segments }) =>
-    `Keep the copies of ${segments}: a start may discard the last of some records.`,
-  heal: ({ segments }) =>
-    `Look for the lost or damaged records of ${segments} in backups and quarantine entries, and give these to malachi repair with ` +
-    '--donor.',
+    `See whether the right volume is mounted for ${nodes}: all copies there are missing, or very many are damaged. If it is, go on; if not, mount it and begin again.`,
+  rescue: ({ segments }) =>
+    `Rescue the records of ${segments} that only kept copies still have: this prints them.`,
+  keep: ({ segments }) => `Keep the copies of ${segments}: they may have the last of some records.`,
   salvage: ({ nodes }) => `Get out the records that are needed on ${nodes}.`,
   copy: ({ files }) => `Make this directory, and copy into it ${files}.`,
-  repair: ({ segments, at }) => `Repair ${segments}${at} from what is whole in any copy.`,
-  settle: ({ segments, at }) => `Settle ${segments}${at} at the recorded end.`,
-  decide: ({ segments }) =>
-    `Decide which records of ${segments} are right: copies hold different ones, or not the recorded ones. This names them; look at them with ` +
-    'the commands that this prints, then add --prefer NODE --apply.',
-  retake: ({ segments }) =>
-    `Take the metadata anew from a node that runs: all copies of ${segments} agree with each other, and not with it. ` +
-    'If it says something else then, begin again with malachi diagnose: the other steps rest on it.',
-  start: ({ nodes }) => `Start ${nodes}.`,
-  seal: ({ segments, nodes }) =>
-    `Have the control plane seal ${segments}: its primary, ${nodes}, is fenced and refuses writes.`,
-  inventory: () => 'Take new inventories on the other hosts, with malachi inventory --records.',
+  unpack: ({ nodes }) => `Unpack the copies of ${nodes}, to repair with all at hand.`,
+  heal: ({ segments }) =>
+    `Look for the lost or damaged records of ${segments} in backups and quarantine entries, and give these to malachi repair with ` +
+    '--donor. This tries what can be made of the damaged ones; with --apply it writes them. If none is found, go on.',
+  repair: ({ segments, at }) =>
+    `Repair ${segments}${at} from what is whole in any copy, so that all are level.`,
+  decide: ({ segments }, { cause }) =>
+    (cause === 'not_known'
+      ? `Only if a repair of ${segments} told of a conflict, decide whose records stay: `
+      : `Decide whose records of ${segments} stay: copies hold different ones at the same offsets, and `) +
+    "both may have been acknowledged. This names them, and shows each node's record by record. Produce those that go again afterwards.",
+  settle: ({ segments, at }, { commands }) =>
+    `Settle ${segments}${at} at the recorded end.` +
+    (commands.some((words) => words.includes('--drop-rot'))
+      ? ' With --drop-rot, damaged bytes behind that end go into the quarantine too.'
+      : ''),
+  fill: ({ segments }, step) =>
+    `Give up what is still whole nowhere of ${segments}: ${fillNumbers(step)}. Readers get an empty record for each that cannot be healed or spliced.`,
+  inventory: (_, step) => `Take a new inventory${fetchText(step)}.`,
   diagnose: () =>
-    'Before a node is started, diagnose all segments: what a start costs cannot be told yet.',
+    'Before a node is started, diagnose again: what a start costs cannot be told yet.',
+  start: (_, { nodes, cause }) =>
+    (cause === 'not_known' ? 'If that names steps, follow those instead. Else start ' : 'Start ') +
+    (nodes.length === 1 ? `${nodes.join()}.` : `the nodes, ${HOW_TO_START}.`),
+  seal: ({ segments, nodes }, step) =>
+    `Let the control plane seal ${segments}: ` +
+    (step.segments.length === 1
+      ? `its primary, ${nodes}, is fenced`
+      : `the primary's copy of each, on ${nodes}, is fenced`) +
+    ' and refuses writes. Its healing does that by itself: malachi explain seal.',
   check: () => 'See that all is well.',
 };
 
-const TRIES = 'This tries what can be made of the damaged ones; with --apply it writes them.';
+function retakeText(segments: string, cause: StepCause | undefined): string {
+  switch (cause) {
+    case 'running':
+      return 'Take the metadata now, while a node runs.';
+    case 'outdated':
+      return `${RETAKE}: it is older than the files, for it ends before ${segments}. Nothing else can be told until then. ${NO_NODE}`;
+    case 'unowned':
+      return `${RETAKE}: behind the end of ${segments}, copies hold records whose offsets it gives to no segment. ${BEGIN_AGAIN}`;
+    case 'not_known':
+      return `${RETAKE}: no copy of ${segments} ends where it says, and whether its size is right is not known. ${BEGIN_AGAIN}`;
+    case undefined:
+      return `${RETAKE}: all copies of ${segments} agree with each other, and not with it. ${BEGIN_AGAIN}`;
+  }
+}
+
+function fetchText({ fetch }: Step): string {
+  return fetch ? `, and copy it to where you diagnose, as ${fetch.to}` : '';
+}
+
+function fillNumbers({ lostRecords, keptRecords, cause }: Step): string {
+  if (!lostRecords) return 'whether any record is lost is not known, the repair has told';
+  const lost = `${cause === 'not_known' ? 'at least ' : ''}${count(lostRecords, 'record is', 'records are')} lost`;
+  return keptRecords
+    ? `${lost}; this keeps the ${number(keptRecords)} behind ${lostRecords === 1n ? 'it' : 'them'}`
+    : lost;
+}
 
 /** What to do in a step; a person is told behind which other steps. */
 export function stepText(step: Step): string {
@@ -61,17 +108,19 @@ export function stepText(step: Step): string {
   const named = (list: readonly string[], noun: string): string => {
     return list.length <= SHOWN ? sentenceList(list) : count(list.length, noun);
   };
-  const who = kind === 'start' ? nodesInOrder(nodes) : named(nodes, 'node');
+  const who = named(nodes, 'node');
   const at = host === null ? ` on ${who}` : '';
-  const text = TEXT_OF[kind]({
-    nodes: who,
-    segments: named(segments, 'segment'),
-    files: namedFiles(files),
-    obstacles: obstacles ? obstacleText(obstacles) : null,
-    at,
-  });
-  const isTried = kind === 'heal' && step.commands.length > 0;
-  const told = [text, ...(isTried ? [TRIES] : []), ...costSentences(step)].join(' ');
+  const text = TEXT_OF[kind](
+    {
+      nodes: who,
+      segments: named(segments, 'segment'),
+      files: namedFiles(files),
+      obstacles: obstacles ? obstacleText(obstacles) : null,
+      at,
+    },
+    step,
+  );
+  const told = [text, ...costSentences(step)].join(' ');
   return host === null ? told : `On ${host}: ${told[0]?.toLowerCase()}${told.slice(1)}`;
 }
 
@@ -87,18 +136,9 @@ function someOf(texts: readonly string[]): string {
   return `${texts.slice(0, SHOWN).join('; ')}${more}`;
 }
 
-function nodesInOrder(nodes: readonly string[]): string {
-  return nodes.length === 1 ? (nodes[0] ?? '') : `${nodes.join(', ')}, in this order`;
-}
-
 /** What a start costs, which offsets on which node. */
 function costSentences({ loses = [], unseen = [] }: Step): string[] {
-  const unknown =
-    unseen.length > 0
-      ? [
-          `What ${sentenceList(unseen)} alone may have is not known, and can be lost by that: no copy from there was given.`,
-        ]
-      : [];
+  const unknown = withoutSentences(unseen);
   if (loses.length === 0) return unknown;
   const alike = groupBy(loses, (loss) => `${offsetsText(loss)} of ${loss.segment}`);
   const told = [...alike].map(
@@ -108,6 +148,14 @@ function costSentences({ loses = [], unseen = [] }: Step): string[] {
     `THIS LOSES whole records, which the nodes discard: ${someOf(told)}. From then on only the ` +
       'copies that were kept have them.',
     ...unknown,
+  ];
+}
+
+/** Of nodes that the others do without; none if there are none. */
+export function withoutSentences(nodes: readonly string[]): string[] {
+  if (nodes.length === 0) return [];
+  return [
+    `What ${sentenceList(nodes)} alone had is not known. Diagnose with the log root of such a node, also an empty one, before it is started.`,
   ];
 }
 
@@ -130,15 +178,20 @@ export interface ShownStep {
   readonly text: string;
   /** Command lines. */
   readonly commands: readonly string[];
+  readonly choices: readonly Pick<ShownStep, 'text' | 'commands'>[];
 }
 
 export function shownStep(step: Step): ShownStep {
-  const { number, after, commands } = step;
+  const { after, commands, choices = [] } = step;
   const hidden = commands.length - SHOWN_COMMANDS;
   const more = `These are the first ${SHOWN_COMMANDS} of ${commands.length} commands; malachi diagnose --json has all.`;
   return {
-    number,
+    number: step.number,
     after,
+    choices: choices.map((choice) => ({
+      text: `${choice.when}${choice.host === null ? '' : `, on ${choice.host}`}:`,
+      commands: choice.commands.map(renderWords),
+    })),
     text: hidden > 0 ? `${stepText(step)} ${more}` : stepText(step),
     commands: commands.slice(0, SHOWN_COMMANDS).map(renderWords),
   };
@@ -148,19 +201,35 @@ export function shownStep(step: Step): ShownStep {
 export function textBehind({ kind }: Step, { text, after }: ShownStep): string {
   // The last one waits for all, as anybody expects.
   if (after.length === 0 || kind === 'check') return text;
-  return `After ${sentenceList(after.map(String))}: ${text[0]?.toLowerCase()}${text.slice(1)}`;
+  const [first = 0] = after;
+  const isRun = after.length > 2 && after.every((step, at) => step === first + at);
+  const earlier = isRun
+    ? `${first} to ${first + after.length - 1}`
+    : sentenceList(after.map(String));
+  return `After ${earlier}: ${text[0]?.toLowerCase()}${text.slice(1)}`;
 }
 
 /** The same step for a program, with its sentence and its command lines as they are typed. */
 export function stepAnswer(step: Step): object {
-  return { ...step, what: stepText(step), commands: step.commands.map(renderWords) };
+  const choices = step.choices?.map((choice) => ({
+    ...choice,
+    commands: choice.commands.map(renderWords),
+  }));
+  return {
+    ...step,
+    what: stepText(step),
+    commands: step.commands.map(renderWords),
+    ...(choices && { choices }),
+  };
 }
 
 /** What stands above the steps: what they rest on is that no node runs before its turn. */
 export function stepsTitle(steps: readonly Step[]): string {
   const has = (wanted: StepKind): boolean => steps.some(({ kind }) => kind === wanted);
   if (has('start')) return 'What to do, with the nodes stopped until they are started here';
-  return has('diagnose') ? 'What to do, with the nodes stopped' : 'What to do';
+  return has('repair') || has('settle') || has('fill')
+    ? 'What to do, with the nodes stopped'
+    : 'What to do';
 }
 
 /** From when inventories are, the oldest of which was taken then (ms since 1970). */

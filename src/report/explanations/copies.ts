@@ -55,15 +55,16 @@ export const copies: ExplanationGroup = {
       term: 'backfill',
       summary: 'a node fills its copy from another replica',
       what:
-        'A node that lacks records of a segment in whose replica set it is fetches them from a replica that has ' +
-        'them. A copy that is not there at all is fetched as a whole. A fence does not stop it.',
+        'A node that lacks records of a sealed segment in whose replica set it is fetches them from a replica that has ' +
+        'them. A copy that is not there at all is fetched as a whole. A fence does not stop it. Nothing fills ' +
+        'the primary of an active segment.',
       next:
         'See with "malachi diagnose" that another copy is good and that a start costs no other segment anything. Keep ' +
         'the good copy until the backfill is done.',
     },
     {
       term: 'seal_at',
-      aliases: ['seal at', 'sealed at', 'settle', 'seal'],
+      aliases: ['seal at', 'sealed at', 'settle'],
       summary: "the node's call that ends a copy at the recorded length; settle does the same",
       what:
         'It gives up what a copy holds past the end of its segment, and fences the copy. A plan is a list of such ' +
@@ -154,7 +155,7 @@ export const copies: ExplanationGroup = {
         'written to disk and never recorded.',
       node: 'The primary refuses appends, so that writes to this range fail.',
       next:
-        'It is for the control plane to seal the segment, or to move the range on. The toolkit reports it and ' +
+        'It is for the control plane to seal the segment: see seal. The toolkit reports it and ' +
         'removes no fence.',
     },
   ],

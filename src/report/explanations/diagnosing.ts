@@ -26,8 +26,8 @@ export const diagnosing: ExplanationGroup = {
       term: 'behind',
       summary: 'a copy of an active segment that ends before another one',
       what: 'That is usual where nodes stopped while records were written.',
-      node: 'It gets the other records from the node that leads the log.',
-      next: 'Start the nodes in the order that diagnose names: the one with most records first.',
+      node: 'A follower catches up. A primary does not: it gives new records the offsets of those that the others have beyond.',
+      next: 'Level the copies before any node starts, with the repair that diagnose names.',
     },
     {
       term: 'unknown',
@@ -36,13 +36,13 @@ export const diagnosing: ExplanationGroup = {
       what: 'Nothing can be said of it. It may be the best copy there is.',
       next:
         'Give its node with --node, or what "malachi inventory --records" wrote on its host with --inventory. Where ' +
-        'an error names the copy, mend the cause.',
+        'an error names the copy, mend the cause. If its disk is lost for good: diagnose --without NODE.',
     },
     {
       term: 'keep',
       summary: 'a copy that may hold the last of some records',
       what:
-        'Some records of the segment are whole in no copy, or a node that starts earlier has fewer, or the control plane ' +
+        'Some records of the segment are whole in no copy, or copies hold different ones, or the control plane ' +
         'does not list the copy for its node. A node that starts may discard what is left, and deletes what is not listed.',
       next:
         'Copy its directory out of the log root, as diagnose says, before any node starts. Where records are lacking ' +
@@ -51,36 +51,39 @@ export const diagnosing: ExplanationGroup = {
     {
       term: 'decide',
       summary: 'copies hold different records at the same offset',
-      what: 'Each version is whole, so no checksum tells which is right. See conflict.',
-      next: 'Look at both with "malachi dump", then "malachi repair --prefer NODE".',
+      what: 'Each version is whole, and both may have been acknowledged: neither a checksum nor a majority tells which is right.',
+      node: 'A seal and one scrub can delete one of them for good, so both are kept before any node starts.',
+      next:
+        'Read both with the commands of the step, and take one of its choices, the same on every host. Records at other offsets ' +
+        'stay, whichever node has them. Produce the replaced ones again: see rescue.',
     },
     {
       term: 'retake',
-      summary: 'all copies agree with each other, and not with the metadata',
+      aliases: ['outdated', 'unowned'],
+      summary: 'the metadata does not fit the files',
       what:
-        'The records that were recorded take another number of bytes than those that every copy holds. Most likely the ' +
-        'metadata is old, or was changed.',
-      next: `Take it anew from a node that runs, and diagnose with that: "${METADATA_LINE}".`,
+        'It ends before the newest segment (outdated), gives the offsets of some records to no segment (unowned), or records ' +
+        'another size than every copy has. Most likely it is old, or was changed.',
+      next:
+        `Take it anew from a node that runs, and diagnose with that alone: "${METADATA_LINE}". If none runs, take the newest ` +
+        'file that the service malachi-metadata has kept in /var/lib/malachi-metadata on any host. If none fits, copy every log ' +
+        'root aside, keep producers away, start the nodes, take the metadata and stop them: repair takes what that start has ' +
+        'discarded from those copies, with --donor.',
+    },
+    {
+      term: 'not_known',
+      aliases: ['not known', 'same_records'],
+      summary: 'what inventories cannot tell',
+      what:
+        'An inventory has one digest and one size for a range of records. Of copies that hold different parts of a range it does ' +
+        'not tell whether they agree (same_records), nor what the records take up to a seal inside it (byte_size).',
+      next: 'Follow the steps: repair and settle read the bytes on each host, and new inventories tell before the start.',
     },
     {
       term: 'finish',
       summary: 'a copy on which a command of the toolkit was cut short',
       what: 'A note in it says which: settle, restore, recover or repair. It may be half changed.',
       next: 'Run the command again, as diagnose says. It ends the work, or undoes it.',
-    },
-    {
-      term: 'step',
-      aliases: ['steps', 'volume', 'heal', 'copy', 'start', 'inventory', 'diagnose', 'check'],
-      summary: 'one thing to do on the way to a healthy cluster',
-      what:
-        'diagnose names them in their order: retake (the metadata, where all copies deny it), metadata (say what the control plane recorded), look (give other ' +
-        'copies), volume (is the right one mounted?), keep, heal (records that are whole in no copy), salvage ' +
-        '(records that another host needs), copy (bring a host what its commands name), repair, settle, decide, start ' +
-        '(the nodes, in this order), seal (by the control plane), inventory (take those of other hosts again), diagnose (all ' +
-        'segments, where only some were looked at), check.',
-      next:
-        'Run the commands as they stand, on the host that is named if there is one. A step that waits for another one ' +
-        'says so.',
     },
     {
       term: 'cluster file',

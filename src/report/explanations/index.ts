@@ -10,6 +10,7 @@ import { plainWords } from './keys/plain-words.js';
 import { runKeys } from './keys/run-keys.js';
 import { repairing } from './repairing.js';
 import { scrubbing } from './scrubbing.js';
+import { steps } from './steps.js';
 import { halts, tails } from './tails.js';
 import { errorCodes, toolkit } from './toolkit.js';
 
@@ -20,6 +21,7 @@ export const explanations: readonly ExplanationGroup[] = [
     tails,
     halts,
     diagnosing,
+    steps,
     copies,
     skips,
     comparing,

@@ -3,6 +3,7 @@ import type { Diagnosis } from '../../operations/diagnose/diagnose.js';
 import type { Origin } from '../../operations/report/origin.js';
 import { MAPPED_COPIES } from '../../operations/report/report.js';
 import { lossCount, lossSentences } from '../diagnosis/loss-text.js';
+import { remarksOf } from '../diagnosis/remarks.js';
 import { ageSentence, shownStep, stepsTitle } from '../diagnosis/step-text.js';
 import { count, number } from '../words.js';
 import { originFacts } from './origin-text.js';
@@ -36,7 +37,7 @@ export function overviewOf(
     ...headOf(diagnosis),
     cluster: origin.cluster,
     origin: originFacts(origin, facts.takenAt),
-    losses: lossSentences(segments),
+    losses: [...lossSentences(segments), ...remarksOf(diagnosis)],
     lostRecords: segments
       .flatMap(({ segment, lost }) => {
         const records = lost.reduce((sum, { first, last }) => sum + last - first + 1n, 0n);
@@ -47,8 +48,8 @@ export function overviewOf(
     copyStates,
     stepsTitle: stepsTitle(steps),
     steps: steps.map((step) => {
-      const { text, commands, after } = shownStep(step);
-      return { text, commands, after };
+      const { text, commands, choices, after } = shownStep(step);
+      return { text, commands, choices, after };
     }),
     remarks: [
       ...(takenAt === null ? [] : [ageSentence(takenAt)]),

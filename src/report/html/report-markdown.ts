@@ -1,5 +1,6 @@
 import type { Report } from '../../operations/report/report.js';
 import { lossSentences } from '../diagnosis/loss-text.js';
+import { remarksOf } from '../diagnosis/remarks.js';
 import { ageSentence, shownStep, stepsTitle, textBehind } from '../diagnosis/step-text.js';
 import { safeText } from '../safe-text.js';
 import { count, number } from '../words.js';
@@ -39,13 +40,20 @@ export function renderReportMarkdown({ diagnosis, origin }: Report, now: number)
         ]
       : []),
     ...(hidden > 0 ? [`… and ${count(hidden, 'more copy', 'more copies')}.`] : []),
-    ...[...lossSentences(segments), ...placeSentences(diagnosis, origin)].map(plain),
+    ...[
+      ...lossSentences(segments),
+      ...remarksOf(diagnosis),
+      ...placeSentences(diagnosis, origin),
+    ].map(plain),
     ...(steps.length > 0 ? [`${stepsTitle(steps)}:`] : []),
     ...steps.map((step) => {
       const shown = shownStep(step);
       const text = `${shown.number}. ${plain(textBehind(step, shown))}`;
-      const { commands } = shown;
-      return commands.length === 0 ? text : `${text}\n\n${indented(fenced(commands.join('\n')))}`;
+      const choices = shown.choices.flatMap((choice) => [
+        plain(choice.text),
+        ...typed(choice.commands),
+      ]);
+      return [text, ...[...typed(shown.commands), ...choices].map(indented)].join('\n\n');
     }),
     ...errors.map(({ message }) => `Not read: ${plain(message)}`),
   ];
@@ -62,6 +70,10 @@ function code(text: string): string {
 /** Text in which nothing is markup. */
 function plain(text: string): string {
   return safeText(text).replace(/[\\`*_{}[\]<>#|~&]/g, '\\$&');
+}
+
+function typed(commands: readonly string[]): string[] {
+  return commands.length === 0 ? [] : [fenced(commands.join('\n'))];
 }
 
 function fenced(lines: string): string {

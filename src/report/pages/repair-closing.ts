@@ -1,6 +1,9 @@
 import { dirname } from 'node:path';
 import type { RepairEnd, RepairOutcome } from '../../operations/repair/repair-answer.js';
 import { REPAIR_OUTCOMES, mendsIn } from '../../operations/repair/repair-answer.js';
+import type { CommandCall, GivenOption } from '../../policy/command-call.js';
+import { optionsOf } from '../../policy/command-call.js';
+import { groupBy } from '../../policy/group-by.js';
 import type { ToldRun } from '../command-line.js';
 import { limitThatPasses } from '../../policy/repair/mend-limit.js';
 import { applyingLine, diagnosingLine, restoringLine } from '../command-line.js';
@@ -44,6 +47,8 @@ export interface ToldSegments {
   /** Nodes whose copies of active segments are not at hand, and how many these segments are. */
   readonly absent: Set<string>;
   absentSegments: number;
+  /** By `nodeToPrefer`. */
+  readonly preferences: { readonly segment: string; readonly node: string }[];
   /** Quarantine entries. */
   readonly entries: string[];
 }
@@ -84,7 +89,28 @@ export function renderRepairClosing(end: RepairEnd, told: ToldSegments, run: Tol
   if (mendsIn(summary) === 0) return text + next;
   if (asks) return text;
   const condition = overLimit.length > 0 ? ', if it is' : '';
-  return `${text}To do it${condition}:\n  ${applyingLine(call, limitThatPasses(overLimit))}\n`;
+  const lines = applyingLines(call, limitThatPasses(overLimit), told);
+  return `${text}To do it${condition}:\n${lines.map((line) => `  ${line}\n`).join('')}`;
+}
+
+/** With the preference that the text recommends; for its segments alone where it would decide something in others. */
+function applyingLines(
+  call: CommandCall,
+  limit: readonly GivenOption[],
+  { preferences, differ }: ToldSegments,
+): string[] {
+  const isGiven = call.options?.some(({ flag }) => flag === '--prefer') === true;
+  const byNode = groupBy(isGiven ? [] : preferences, ({ node }) => node);
+  if (byNode.size <= 1 && !differ)
+    return [applyingLine(call, [...limit, ...optionsOf('--prefer', byNode.keys())])];
+  const preferring = [...byNode].map(([node, due]) => {
+    const segments = optionsOf(
+      '--segment',
+      due.map(({ segment }) => segment),
+    );
+    return applyingLine(call, [...limit, ...segments, ...optionsOf('--prefer', [node])]);
+  });
+  return [...preferring, applyingLine(call, limit)];
 }
 
 /** A copy that is not at hand may be the longest: levelling the others does not help against it. */
@@ -101,7 +127,7 @@ function absentText({ absent, absentSegments }: ToldSegments): string {
 }
 
 /** What is repaired is no reason to start a node: that may cost records of other segments, or of copies left as they are. */
-const BEFORE_START = 'Before a node is started, see what else there is to do:';
+export const BEFORE_START = 'Before a node is started, see what else there is to do:';
 
 const MENDS: ReadonlySet<RepairOutcome> = new Set(['mended', 'healed', 'spliced', 'filled']);
 

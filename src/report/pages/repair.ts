@@ -4,6 +4,7 @@ import type {
   RepairEnd,
   RepairOutcome,
 } from '../../operations/repair/repair-answer.js';
+import { nodeToPrefer } from '../../operations/repair/repair-answer.js';
 import type { BegunRepair } from '../../operations/repair/repair-task.js';
 import { givenUpLines } from '../../policy/findings/given-up.js';
 import type { ToldRun } from '../command-line.js';
@@ -44,6 +45,7 @@ export class RepairPage {
     absent: new Set(),
     absentSegments: 0,
     entries: [],
+    preferences: [],
   };
 
   constructor(run: ToldRun) {
@@ -53,6 +55,8 @@ export class RepairPage {
   item(segment: RepairedSegment): string {
     const { applied, style } = this.#run;
     this.#told.segments++;
+    const node = nodeToPrefer(segment);
+    if (node !== null) this.#told.preferences.push({ segment: segment.segment, node });
     this.#told.differ ||= segment.conflictRecords > 0n;
     const isRead = segment.copies.some(({ records }) => records !== null);
     if (segment.control?.state === 'active' && segment.absent.length > 0 && isRead) {

@@ -1,5 +1,6 @@
 import { dirname } from 'node:path';
 import type { SettleAnswer } from '../../operations/settle/settle.js';
+import { offsetsText } from '../../policy/findings/counting.js';
 import type { SealOutcome } from '../../policy/seal-decision.js';
 import type { CommandCall } from '../../policy/command-call.js';
 import type { RunView } from '../command-line.js';
@@ -9,7 +10,10 @@ import {
   nextBatchLine,
   readingLine,
   restoringLine,
+  METADATA_LINE,
+  diagnosingLine,
 } from '../command-line.js';
+import { BEFORE_START } from './repair-closing.js';
 import { unreachedText } from './seal-lines.js';
 import { safeText } from '../safe-text.js';
 import { proseColumns, type Style } from '../style.js';
@@ -44,12 +48,18 @@ export function renderSettlingClosing(
     goes && keepsNothing && !applied ? ' Nothing is kept: the cut is gone for good.' : '';
   let text =
     unreachedText(answer.unreached ?? [], style) +
+    unownedText(answer, style) +
     paragraph(`${summary}${lost}`, style) +
     leftText(answer, call, style);
-  if (!asks) text += sizesText(answer, call, style);
+  if (!asks && (!applied || answer.remaining > 0)) text += sizesText(answer, call, style);
   if (!applied && isDue && !asks) text += `To do it:\n  ${applyingLine(call)}\n`;
   if (!applied) return text;
-  return text + undoText(answer, style) + nextText(answer, call, isDue);
+  return (
+    text +
+    undoText(answer, style) +
+    nextText(answer, call, isDue) +
+    (answer.remaining > 0 ? '' : `${BEFORE_START}\n  ${diagnosingLine(call)}\n`)
+  );
 }
 
 /** What a dry run only announces; the other outcomes are what was found, whether or not it is applied. */
@@ -68,6 +78,20 @@ function summaryLine(
   const left =
     remaining > 0 ? `; ${count(remaining, 'copy is', 'copies are')} left for a later batch` : '';
   return `${head}: ${sentenceList(parts)}${left}.`;
+}
+
+function unownedText({ unowned, results, applied }: SettleAnswer, style: Style): string {
+  const trimmed = new Set(
+    results.flatMap(({ outcome, segment }) => (outcome === 'trimmed' ? segment : [])),
+  );
+  const places = unowned
+    .filter(({ segment }) => trimmed.has(segment))
+    .map((gap) => `${offsetsText(gap)}, behind ${safeText(gap.segment)}`);
+  if (places.length === 0) return '';
+  const text =
+    `WARNING: in no segment of the metadata: ${places.join('; ')}. The records there ${applied ? 'were' : 'would be'} cut, and no ` +
+    'other segment has them. See that the metadata is right:';
+  return `${paragraph(text, style)}  ${METADATA_LINE}\n`;
 }
 
 function undoText({ results }: SettleAnswer, style: Style): string {

@@ -117,6 +117,11 @@ test('a segment that no node holds is missing; with no record due it is benign',
     status: 1,
     answer: { segments: [{ verdict: 'missing', nodes: ['a', 'b', 'c'] }] },
   });
+  // A node has run on it: it is no volume that is not mounted.
+  writeFileSync(
+    join(root, 'a', 'malachi.format'),
+    'format=1\nwritten_by=0.25.0\nrequires=0.12.0\n',
+  );
   const active = { state: 'active', length: null, byte_size: null, sealed_at: null };
   expect(compare(nodes, '--metadata', metadataFile(root, ['a', 'b', 'c'], active))).toMatchObject({
     status: 0,

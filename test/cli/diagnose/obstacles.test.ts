@@ -41,5 +41,15 @@ test.each<[string, (copy: string, cwd: string) => void, string]>([
 
 test('copies that were not given are asked for, and nothing is said to be in their way', () => {
   const { steps } = diagnose(join(fixtures, 'incident'), threeNodes.slice(0, 4));
-  expect(steps[0]?.what).toBe('Give the copies of 8 segments on malachi@n3 too.');
+  expect(steps[0]).toMatchObject({
+    kind: 'look',
+    host: 'malachi@n3',
+    fetch: { to: 'malachi@n3.json' },
+  });
+  expect(steps[0]).not.toHaveProperty('obstacles');
+  expect(steps[0]?.commands[0]).toContain(
+    `inventory --records --node malachi@n3=${join(fixtures, 'incident', 'n3')} --out `,
+  );
+  expect(steps.at(-1)?.commands[0]).toMatch(/^malachi diagnose .* --inventory malachi@n3.json$/);
+  expect(steps.map(({ kind }) => kind)).not.toContain('start');
 });

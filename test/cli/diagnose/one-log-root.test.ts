@@ -19,7 +19,7 @@ test('without metadata it is that of this host, which the next command asks', ()
   expect(status).toBe(1);
   expect(stderr).toContain(`log root of malachi@${hostname()};`);
   expect(stdout).toContain(
-    `  malachi metadata --url http://${hostname()}:4041 --out metadata.json\n`,
+    `  malachi metadata --url http://${hostname()}:4041 --out ../metadata.json\n`,
   );
 });
 

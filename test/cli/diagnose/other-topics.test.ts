@@ -1,4 +1,13 @@
-import { copyFileSync, cpSync, lstatSync, mkdirSync, renameSync, symlinkSync } from 'node:fs';
+import {
+  copyFileSync,
+  cpSync,
+  lstatSync,
+  mkdirSync,
+  renameSync,
+  symlinkSync,
+  readFileSync,
+  writeFileSync,
+} from 'node:fs';
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
 import { diagnose } from '../../helpers/cli/diagnosing.js';
@@ -34,6 +43,11 @@ test('a copy that is kept is there byte for byte, also where a link stands for i
   cpSync(join(cwd, 'n2', 'bills-r0-s1'), unlisted, { recursive: true });
   renameSync(unlisted, join(cwd, 'volume', 'bills-r0-s9'));
   symlinkSync('../volume/bills-r0-s9', unlisted);
+  // It has expired: the metadata has a later one.
+  const metadata = join(cwd, 'metadata.json');
+  writeFileSync(metadata, readFileSync(metadata, 'utf8').replace(/("seq": ?)2/, '$110'));
+  for (const node of ['n1', 'n2', 'n3'])
+    renameSync(join(cwd, node, 'bills-r0-s2'), join(cwd, node, 'bills-r0-s10'));
   const keep = diagnose(cwd).steps.find(({ kind }) => kind === 'keep');
   expect(keep?.commands).toHaveLength(2);
   for (const line of keep?.commands ?? []) await follow(line, cwd);

@@ -21,7 +21,7 @@ function takeFromThird(cwd: string, wanted: number): void {
   writeFileSync(metadata, JSON.stringify(recorded));
 }
 
-test('the last copy of some records, on a node outside of the replica set: it is kept, and its end is named', () => {
+test('the last copy of some records, on a node outside of the replica set: it is kept, and filling takes them from it', () => {
   const cwd = tempCopy(join(fixtures, 'incident'));
   // What is behind the damage of n3 is whole nowhere else.
   for (const node of ['n1', 'n2']) {
@@ -36,9 +36,10 @@ test('the last copy of some records, on a node outside of the replica set: it is
   const [keep] = steps;
   expect(keep).toMatchObject({ kind: 'keep', segments: ['orders-r0-s5'] });
   expect(keep?.nodes).toContain('malachi@n3');
-  expect(steps.find(({ kind }) => kind === 'start')?.loses).toEqual([
-    { segment: 'orders-r0-s5', node: 'malachi@n3', first: 159, last: 164 },
-  ]);
+  expect(steps.find(({ kind }) => kind === 'fill')?.what).toContain(
+    '1 record is lost; this keeps the 6 behind it',
+  );
+  expect(steps.find(({ kind }) => kind === 'start')?.loses).toEqual([]);
 });
 
 test('of a log that goes on, such a copy gives what the others have lost at their end', () => {

@@ -78,7 +78,8 @@ test('a segment: how each copy is, and what to do about it', () => {
 });
 
 test('a command by its name: what it does, and not only what a key of that name is', () => {
-  for (const command of ['settle', 'seal']) {
+  expect(malachi(['explain', 'seal']).stdout).toMatch(/^seal: the control plane /);
+  for (const command of ['settle', 'seal_at']) {
     expect(malachi(['explain', command]).stdout).toMatch(/^seal_at: /);
   }
 });

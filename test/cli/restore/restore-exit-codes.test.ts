@@ -68,6 +68,7 @@ describe('settle', () => {
     shortCopies: 0,
     orphanedFences: 0,
     elsewhere: [],
+    unowned: [],
     unreached: [],
     results: [{ ...RESULT, outcome }],
     summary: {} as SettleAnswer['summary'],

@@ -1,19 +1,37 @@
 import { malachi, parseAnswer } from './cli.js';
 
+interface Offsets {
+  first: bigint | number;
+  last: bigint | number;
+}
+
 /** What tests look at of an answer of `diagnose`. */
 export interface Diagnosis {
   segments: {
     segment: string;
+    lost: Offsets[];
+    unsure: Offsets[];
+    at_risk: Offsets[];
+    not_known: (Offsets & { what: string })[];
     copies: { node: string; state: string; need: string; directory: string | null }[];
   }[];
+  running: string[];
+  lagging: string[];
+  filled: (Offsets & { segment: string })[];
+  kept: { directory: string; offsets: Offsets[] }[];
   steps: {
     kind: string;
+    cause?: string;
+    host: string | null;
     commands: string[];
+    choices?: { when: string; host: string | null; commands: string[] }[];
+    files?: string[];
+    fetch?: { from: string; to: string };
     nodes: string[];
     segments: string[];
     after: bigint[];
     what: string;
-    loses?: { segment: string; node: string; first: number; last: number }[];
+    loses?: (Offsets & { segment: string; node: string })[];
   }[];
   summary: { is_healthy: boolean };
 }

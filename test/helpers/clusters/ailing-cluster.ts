@@ -1,17 +1,7 @@
-import {
-  cpSync,
-  existsSync,
-  mkdirSync,
-  readFileSync,
-  readdirSync,
-  rmSync,
-  writeFileSync,
-} from 'node:fs';
+import { existsSync, mkdirSync, readFileSync, readdirSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { STARTS, makeRecords, writeCopy } from './damaged-cluster.js';
-import { runNode, wholeRecords } from './node-run.js';
 import type { Random } from '../records/random.js';
-import { wholeFrames } from '../operations/repairing.js';
 
 /** A segment of a cluster, and the records that were written to it once. */
 export interface AilingSegment {
@@ -19,6 +9,8 @@ export interface AilingSegment {
   readonly start: bigint;
   /** The frames of its records; those past a seal are nobody's. */
   truth: readonly Buffer[];
+  /** Another history, from the same start. */
+  rival?: readonly Buffer[];
   state: 'sealed' | 'active';
   /** The first is the primary; none if the metadata does not list the segment. */
   replicaSet: readonly string[];
@@ -94,12 +86,12 @@ export function writeMetadata({ directory, segments }: AilingCluster): void {
   writeFileSync(join(directory, 'metadata.json'), topic);
 }
 
-/** Numbers of the records that stand whole in some copy; with `alsoKept`, or in what was kept of one. */
+/** The records of either history that stand whole in the log roots, or in what was kept of them. */
 export function heldRecords(
   { directory, roots }: AilingCluster,
-  segment: AilingSegment,
-  alsoKept: boolean,
-): number[] {
+  { name, start, truth, rival = [] }: AilingSegment,
+  where: 'roots' | 'kept',
+): { offset: bigint; frame: Buffer }[] {
   // Here, or beside the log root on the node's host.
   const kept = [...roots].flatMap(([node, root]) =>
     [directory, join(root, '..')].flatMap((outside) => {
@@ -107,30 +99,12 @@ export function heldRecords(
       return existsSync(place) ? readdirSync(place).map((run) => join(place, run, node)) : [];
     }),
   );
-  const places = [...roots.values(), ...(alsoKept ? kept : [])];
-  const files = places.flatMap((place) => filesIn(join(place, segment.name)));
-  return segment.truth.flatMap((frame, n) => (files.some((file) => file.includes(frame)) ? n : []));
-}
-
-/**
- * Offsets at which some copy has a whole frame that is none of the log's: where the record itself is whole nowhere, such
- * a lure is all there is to see.
- */
-export function luredOffsets(
-  { roots }: AilingCluster,
-  { name, start, truth }: AilingSegment,
-): Set<bigint> {
-  const lured = new Set<bigint>();
-  for (const root of roots.values()) {
-    const directory = join(root, name);
-    const files = existsSync(directory) ? readdirSync(directory) : [];
-    for (const file of files.filter((one) => one.endsWith('.log'))) {
-      for (const { offset, bytes } of wholeFrames(join(directory, file))) {
-        if (truth[Number(offset - start)]?.equals(bytes) !== true) lured.add(offset);
-      }
-    }
-  }
-  return lured;
+  const files = (where === 'kept' ? kept : [...roots.values()]).flatMap((place) =>
+    filesIn(join(place, name)),
+  );
+  return [...truth.entries(), ...rival.entries()].flatMap(([n, frame]) =>
+    files.some((file) => file.includes(frame)) ? { offset: start + BigInt(n), frame } : [],
+  );
 }
 
 function filesIn(directory: string): Buffer[] {
@@ -140,41 +114,18 @@ function filesIn(directory: string): Buffer[] {
     .map((name) => readFileSync(join(directory, name)));
 }
 
-/**
- * Plays the start of nodes, one after the other: of a log that goes on the first one with a copy leads it, and the others
- * get what it has; of a sealed one those that are short of the seal are filled from one that is not. Copies that the control
- * plane does not list are deleted.
- */
-export function startNodes({ roots, segments }: AilingCluster, order: readonly string[]): void {
-  for (const { name, state, truth, replicaSet } of segments) {
-    const placeOf = (node: string): string => join(roots.get(node) ?? '', name);
-    const strays = order.filter((node) => !replicaSet.includes(node));
-    for (const node of strays) rmSync(placeOf(node), { recursive: true, force: true });
-    const places = order.filter((node) => replicaSet.includes(node)).map(placeOf);
-    for (const place of places) if (existsSync(place)) runNode(place, { appends: false });
-    const isSealed = state === 'sealed';
-    const from = places.find((place) =>
-      isSealed ? holdsAll(place, truth) : filesIn(place).length > 0,
-    );
-    if (from === undefined) continue;
-    for (const place of places) {
-      const isFull = isSealed && holdsAll(place, truth);
-      if (place !== from && !isFull) fill(place, from);
-    }
-  }
-}
-
-function holdsAll(place: string, truth: readonly Buffer[]): boolean {
-  if (!existsSync(place)) return false;
-  const held = wholeRecords(place);
-  return truth.every((frame) => held.some((other) => other.equals(frame)));
-}
-
-/** Copies another node's log. A fence is a node's own, and stays. */
-function fill(place: string, from: string): void {
-  mkdirSync(place, { recursive: true });
-  for (const file of readdirSync(place)) if (file !== 'SEALED') rmSync(join(place, file));
-  for (const file of readdirSync(from)) {
-    if (file !== 'SEALED') cpSync(join(from, file), join(place, file));
+/** Gives one replica of some active segments other records from an offset on, as a start on uneven copies does. */
+export function splitHistories(random: Random, { roots, segments }: AilingCluster): void {
+  for (const segment of segments) {
+    const { name, state, start, truth, replicaSet } = segment;
+    const root = roots.get(replicaSet[0] ?? '');
+    if (state !== 'active' || root === undefined || random(3) > 0) continue;
+    const shared = random(truth.length);
+    segment.rival = [
+      ...truth.slice(0, shared),
+      ...makeRecords(random, start + BigInt(shared), 1 + random(5)),
+    ];
+    rmSync(join(root, name), { recursive: true, force: true });
+    writeCopy(random, join(root, name), start, segment.rival);
   }
 }

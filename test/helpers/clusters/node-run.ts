@@ -49,9 +49,9 @@ export function orRefused<T>(use: () => T): T | null {
 const HEADER_BYTES = 10;
 
 /** The frames that a node reads in a copy. */
-export function wholeRecords(directory: string): Buffer[] {
+export function wholeRecords(directory: string, names = readdirSync(directory)): Buffer[] {
   const records: Buffer[] = [];
-  for (const name of readdirSync(directory)) {
+  for (const name of names) {
     const baseOffset = parseLogName(name);
     if (baseOffset === null) continue;
     const bytes = readFileSync(join(directory, name));

@@ -1,186 +1,208 @@
 import { cpSync, rmSync, writeFileSync } from 'node:fs';
 import { basename, join } from 'node:path';
-import { inspect } from 'node:util';
-import { expect, test } from 'vitest';
+import { expect, test, onTestFinished } from 'vitest';
+import { DEFAULT_RANGE_RULE } from '../../../src/policy/holdings/held-range.js';
 import type { AilingCluster } from '../../helpers/clusters/ailing-cluster.js';
 import {
   heldRecords,
-  luredOffsets,
   makeAilingCluster,
-  startNodes,
   takeCopiesAway,
-  writeMetadata,
+  splitHistories,
 } from '../../helpers/clusters/ailing-cluster.js';
 import { writeRecords } from '../../helpers/clusters/inventories.js';
-import { follow, parseLossless, runHere } from '../../helpers/cli/following.js';
-import { wholeRecords } from '../../helpers/clusters/node-run.js';
+import { follow, parseLossless } from '../../helpers/cli/following.js';
+import { runActive, runNodes } from '../../helpers/clusters/node-model.js';
 import { randomFrom } from '../../helpers/records/random.js';
 import { tempDirectory } from '../../helpers/disk/temp.js';
 
-const CLUSTERS = Number(process.env['DIAGNOSE_CLUSTERS'] ?? 15);
-const FIRST = Number(process.env['DIAGNOSE_FIRST'] ?? 1);
+import type { Diagnosis } from '../../helpers/cli/diagnosing.js';
+import type { Random } from '../../helpers/records/random.js';
 
-interface Diagnosis {
-  segments: {
-    segment: string;
-    lost: { first: bigint; last: bigint }[];
-    unsure: { first: bigint; last: bigint }[];
-    conflict_records: bigint;
-    copies: { node: string; state: string; need: string }[];
-  }[];
-  steps: {
-    kind: string;
-    host: string | null;
-    commands: string[];
-    files?: string[];
-    nodes: string[];
-    segments: string[];
-    loses?: { segment: string; node: string; first: bigint; last: bigint }[];
-  }[];
-  summary: { is_healthy: boolean };
-}
+const CLUSTERS = Number(process.env['DIAGNOSE_CLUSTERS'] ?? 30);
+const FIRST = Number(process.env['DIAGNOSE_FIRST'] ?? 1);
+const MOST_ROUNDS = 3;
 
 /** Whether all log roots are at hand, or each is on a host of its own. */
 type Place = 'here' | 'apart';
+type Step = Diagnosis['steps'][number];
 
-async function diagnose({ directory, roots }: AilingCluster, place: Place): Promise<Diagnosis> {
-  const file = join(directory, `${place}.json`);
-  const inventories: string[] = [];
-  if (place === 'apart') {
-    for (const [node, root] of roots) {
-      inventories.push(await writeRecords(join(directory, `${node}.json`), [[node, root]]));
-    }
-    writeFileSync(file, JSON.stringify({ inventories, metadata: ['metadata.json'] }));
+/** Somebody who types the steps as they stand, and takes a choice at random. */
+class Operator {
+  readonly answers: Diagnosis[] = [];
+  /** Segments for which one node's records were chosen. */
+  readonly decided = new Set<string>();
+  readonly #cluster: AilingCluster;
+  readonly #random: Random;
+  #told = '';
+
+  constructor(cluster: AilingCluster, random: Random) {
+    this.#cluster = cluster;
+    this.#random = random;
   }
-  const cluster = place === 'apart' ? file : join(directory, 'cluster.json');
-  const { stdout, stderr } = await runHere(['diagnose', '--json', '--cluster', cluster]);
-  expect(stdout, stderr).not.toBe('');
-  return parseLossless<Diagnosis>(stdout);
-}
 
-/** Follows the steps to the letter. Nothing that some copy held may be gone after any of them. */
-async function followSteps(cluster: AilingCluster, { steps }: Diagnosis, what: string) {
-  const before = cluster.segments.map((segment) => heldRecords(cluster, segment, true));
-  for (const { kind, commands, files = [], nodes, segments, loses = [] } of steps) {
-    for (const line of commands) {
-      const { exitCode, stderr } = await follow(line, cluster.directory);
-      expect(exitCode, `${what}: ${line}\n${stderr}`).toBeLessThan(2);
+  /** All that was typed and printed. */
+  get transcript(): string {
+    return this.#told.replaceAll(`${this.#cluster.directory}/`, '');
+  }
+
+  async begin(place: Place): Promise<Diagnosis> {
+    const { directory, roots } = this.#cluster;
+    const file = join(directory, place === 'here' ? 'cluster.json' : 'apart.json');
+    if (place === 'apart') {
+      const inventories: string[] = [];
+      const rule = { ...DEFAULT_RANGE_RULE, ...(this.#random(2) === 0 && { rangeRecords: 8 }) };
+      for (const [node, root] of roots) {
+        inventories.push(await writeRecords(join(directory, `${node}.json`), [[node, root]], rule));
+      }
+      writeFileSync(file, JSON.stringify({ inventories, metadata: ['metadata.json'] }));
     }
-    const place = commands[0]?.split(' ').at(-1) ?? '';
+    return this.#diagnose(`malachi diagnose --cluster ${file}`);
+  }
+
+  /** Follows steps, and those of the diagnoses among them, until the nodes may be started. */
+  async untilStart({ steps }: Diagnosis, round = 1): Promise<void> {
+    for (const step of steps) {
+      if (step.kind === 'start') return;
+      if (step.kind === 'diagnose') {
+        expect(round, `steps come again for ever\n${this.transcript}`).toBeLessThanOrEqual(
+          MOST_ROUNDS,
+        );
+        return this.untilStart(await this.#diagnose(step.commands.join()), round + 1);
+      }
+      await this.take(step);
+    }
+  }
+
+  async take({ kind, segments, commands, files = [], fetch, choices = [] }: Step): Promise<void> {
+    const printed = await this.#type(commands);
     for (const file of files) {
       const path = file.replace(/^malachi@n\d:/, '');
-      cpSync(path, join(place, basename(path)));
+      cpSync(path, join(commands.join().split(' ').at(-1) ?? '', basename(path)));
     }
-    if (kind === 'start') {
-      const standing = cluster.segments.map((segment) => heldRecords(cluster, segment, false));
-      startNodes(cluster, nodes);
-      for (const [at, segment] of cluster.segments.entries()) {
-        const left = new Set(heldRecords(cluster, segment, false));
-        const lost = standing[at]?.filter((n) => !left.has(n)) ?? [];
-        const isNamed = (n: number): boolean =>
-          loses.some(({ segment: of, first, last }) => {
-            const offset = segment.start + BigInt(n);
-            return of === segment.name && first <= offset && offset <= last;
-          });
-        const unnamed = lost.filter((n) => !isNamed(n));
-        expect(unnamed, `${what}: lost of ${segment.name} by a start, and not named`).toEqual([]);
-      }
+    if (fetch) cpSync(fetch.from, fetch.to);
+    if (choices.length === 0) return;
+    if (kind === 'decide') {
+      if (!printed.includes('conflict')) return;
+      this.decided.add(segments.join());
     }
-    if (kind === 'seal') seal(cluster, segments);
-    for (const [at, segment] of cluster.segments.entries()) {
-      const held = new Set(heldRecords(cluster, segment, true));
-      const gone = before[at]?.filter((n) => !held.has(n) && n < segment.truth.length);
-      expect(gone, `${what}: lost of ${segment.name} by ${kind}`).toEqual([]);
+    const chosen = choices[this.#random(choices.length)]?.when;
+    await this.#type(choices.flatMap((choice) => (choice.when === chosen ? choice.commands : [])));
+  }
+
+  async #type(lines: readonly string[]): Promise<string> {
+    const before = this.#told.length;
+    for (const line of lines) {
+      const { exitCode, stdout, stderr } = await follow(line, this.#cluster.directory);
+      this.#told += `$ ${line}\n${stdout}${stderr}`;
+      if (exitCode > 1) expect.fail(`exit ${exitCode}: ${stderr}\n${this.transcript}`);
     }
+    return this.#told.slice(before);
+  }
+
+  async #diagnose(line: string): Promise<Diagnosis> {
+    const { stdout, stderr } = await follow(`${line} --json`, this.#cluster.directory);
+    expect(stdout, stderr).not.toBe('');
+    const answer = parseLossless<Diagnosis>(stdout);
+    this.#told += `$ ${line}\n${needsIn(answer).join('\n')}\n`;
+    this.answers.push(answer);
+    return answer;
   }
 }
 
-/** Plays the control plane: it seals a segment at what its primary has. */
-function seal(cluster: AilingCluster, names: readonly string[]): void {
-  for (const segment of cluster.segments) {
-    if (!names.includes(segment.name)) continue;
-    const primary = join(cluster.roots.get(segment.replicaSet[0] ?? '') ?? '', segment.name);
-    segment.truth = segment.truth.slice(0, wholeRecords(primary).length);
-    segment.state = 'sealed';
-  }
-  writeMetadata(cluster);
+function needsIn({ segments }: Diagnosis): string[] {
+  return segments.map(
+    ({ segment, copies }) =>
+      `${segment}: ${copies.map(({ node, state, need }) => `${node} ${state} ${need}`).join(', ')}`,
+  );
 }
 
-/** What is left is named exactly: no record that some copy holds, and none left out that none does. */
-function expectNamed(cluster: AilingCluster, left: Diagnosis['segments'][number], what: string) {
-  const segment = cluster.segments.find(({ name }) => name === left.segment);
-  if (!segment) throw new Error(`${left.segment} is none of the cluster's`);
-  const told = `${what}: ${inspect(left, { depth: 4, breakLength: 2000 })}`;
-  // Nobody but a person can tell which of two records is right, or whether the metadata is.
-  if (left.copies.some(({ need }) => need === 'decide' || need === 'retake')) return;
-  const { start, truth, state } = segment;
-  const held = new Set(heldRecords(cluster, segment, false));
-  const missing = truth.flatMap((_, n) => (held.has(n) ? [] : start + BigInt(n)));
-  const offsetsIn = (runs: Diagnosis['segments'][number]['unsure']): bigint[] =>
-    runs.flatMap(({ first, last }) =>
-      Array.from({ length: Number(last - first + 1n) }, (_, n) => first + BigInt(n)),
-    );
-  // Of those that it says to be unsure of, each may be whole or not.
-  const unsure = offsetsIn(left.unsure).filter((offset) => missing.includes(offset));
-  const named = [...offsetsIn(left.lost), ...unsure].sort((a, b) => (a < b ? -1 : 1));
-  expect(named.length, told).toBeGreaterThan(0);
-  // From a whole frame on that is none of the log's, nobody can tell which record is lost: one that was cut out makes
-  // all behind it stand at other places than their offsets', and a value may hold what looks like a record.
-  const lures = [...luredOffsets(cluster, segment)];
-  const isTold = (offset: bigint): boolean => lures.every((lure) => offset < lure);
-  // Of a log that goes on nobody knows where it ended.
-  const wanted = missing.filter((offset) => state === 'sealed' || named.includes(offset));
-  const end = start + BigInt(truth.length);
-  expect(
-    named.filter((offset) => offset < end && isTold(offset)),
-    told,
-  ).toEqual(wanted.filter(isTold));
+function hasStrayToKeep(answers: readonly Diagnosis[], name: string): boolean {
+  const copies = answers.flatMap(
+    ({ segments }) => segments.find(({ segment }) => segment === name)?.copies ?? [],
+  );
+  return copies.some(({ state, need }) => state === 'stray' && need === 'keep');
 }
 
-/** Follows the steps for a random cluster, and whatever comes of them. @returns whether that leads to a healthy one. */
-async function followToTheEnd(seed: number, place: Place, isReassigned = false): Promise<boolean> {
+/** Follows the steps for a random cluster, runs its nodes, and accounts for every record that was whole in some copy. */
+async function followToTheEnd(seed: number, place: Place, isReassigned = false): Promise<void> {
   const random = randomFrom(seed);
   const cluster = makeAilingCluster(random, tempDirectory());
   if (isReassigned) takeCopiesAway(random, cluster);
-  const what = `seed ${seed}`;
-  const first = await diagnose(cluster, place);
-  await followSteps(cluster, first, what);
-  let last = await diagnose(cluster, place);
-  if (first.steps.some(({ kind }) => kind === 'seal')) {
-    // What the control plane decided meanwhile may be work again.
-    await followSteps(cluster, last, `${what}, once sealed`);
-    last = await diagnose(cluster, place);
+  splitHistories(random, cluster);
+  const before = new Map(
+    cluster.segments.map((segment) => [segment, heldRecords(cluster, segment, 'roots')]),
+  );
+  // What is kept, and got out for a choice, goes below the working directory.
+  const home = process.cwd();
+  process.chdir(cluster.directory);
+  onTestFinished(() => process.chdir(home));
+  const operator = new Operator(cluster, random);
+  await operator.untilStart(await operator.begin(place));
+  const losses = operator.answers.flatMap(({ steps }) => steps.flatMap(({ loses = [] }) => loses));
+  const ends = runNodes(random, cluster);
+  const last = await operator.begin(place);
+  const { transcript, decided } = operator;
+
+  for (const [segment, { reads, acknowledged }] of ends) {
+    const { name, start, replicaSet } = segment;
+    const [read = []] = reads;
+    for (const other of reads)
+      expect(
+        Buffer.concat(other).equals(Buffer.concat(read)),
+        `copies of ${name} differ\n${transcript}`,
+      ).toBe(true);
+    expect(read.slice(read.length - acknowledged.length)).toEqual(acknowledged);
+    const kept = heldRecords(cluster, segment, 'kept');
+    for (const { offset, frame } of before.get(segment) ?? []) {
+      if (read[Number(offset - start)]?.equals(frame) === true) continue;
+      const isNamed =
+        replicaSet.length === 0 ||
+        decided.has(name) ||
+        // Of another history outside of the replica set, inventories tell no offsets: the copy is named, and kept.
+        (place === 'apart' &&
+          segment.rival !== undefined &&
+          hasStrayToKeep(operator.answers, name)) ||
+        [...losses, ...last.filled].some(
+          (loss) => loss.segment === name && loss.first <= offset && offset <= loss.last,
+        );
+      expect(isNamed, `${offset} of ${name} went unnamed\n${transcript}`).toBe(true);
+      expect(
+        kept.some((record) => record.frame === frame),
+        `${offset} of ${name} was not kept\n${transcript}`,
+      ).toBe(true);
+    }
   }
-  expect(last.summary.is_healthy, what).toBe(last.segments.length === 0);
-  for (const left of last.segments) expectNamed(cluster, left, what);
+  // The seals that the model played are not in the metadata.
+  const left = last.segments.filter(({ copies }) => copies[0]?.need !== 'seal');
+  expect(needsIn({ ...last, segments: left }), `not healthy\n${transcript}`).toEqual([]);
   rmSync(cluster.directory, { recursive: true });
-  return last.summary.is_healthy;
 }
 
-async function followMany(place: Place, isReassigned = false): Promise<void> {
-  const ends = new Set<boolean>();
-  for (let seed = FIRST; seed < FIRST + CLUSTERS; seed++) {
-    ends.add(await followToTheEnd(seed, place, isReassigned));
-  }
-  expect(ends.size).toBe(2);
-}
-
-test('the steps lead to a healthy cluster, or name exactly what no copy holds', async () => {
-  await followMany('here');
-});
-
-test('so they do where each node is on a host of its own', async () => {
-  await followMany('apart');
-});
-
-test.each<Place>(['here', 'apart'])(
-  'nor is a record lost where the control plane took copies from nodes: %s',
-  async (place) => {
-    await followMany(place, true);
+test.each(Array.from({ length: CLUSTERS }, (_, n) => FIRST + n))(
+  'after the steps, a start, writes and a seal, every whole record is read or named: cluster %i',
+  async (seed) => {
+    await followToTheEnd(seed, seed % 2 === 0 ? 'here' : 'apart', seed % 3 === 0);
   },
 );
 
-test('nor where these have records that a repair takes for sure only once it reads them', async () => {
+test.each([
+  ['a primary that is behind', [2, 4, 3], null, ['01ab', '0123', '012b']],
+  ['a primary without a copy', [0, 4, 4], null, ['ab', '01', '01']],
+  ['a longer primary that comes late', [4, 2, 3], 'n0', ['012', '012', '012']],
+  ['level copies', [3, 3, 3], null, ['012ab', '012ab', '012ab']],
+])('the model does as nodes do with %s', (_, ends, late, expected) => {
+  const copies = ends.map((length, n) => {
+    return {
+      node: `n${n}`,
+      takesWrites: true,
+      records: Array.from({ length }, (_, at) => Buffer.from(`${at}`)),
+    };
+  });
+  const { reads } = runActive(copies, [Buffer.from('a'), Buffer.from('b')], late);
+  expect(reads.map((records) => records.join(''))).toEqual(expected);
+});
+
+test('no record goes unnamed that a node outside of the replica set has behind damage', async () => {
   await followToTheEnd(2016, 'apart', true);
 });
 
@@ -200,10 +222,12 @@ test.each<[string, number, Place]>([
 
 test('a second round runs as it stands beside what the first has left', async () => {
   const cluster = makeAilingCluster(randomFrom(3015), tempDirectory());
-  const first = await diagnose(cluster, 'apart');
-  const steps = first.steps.filter(({ kind }) => kind === 'salvage' || kind === 'copy');
+  const operator = new Operator(cluster, randomFrom(1));
+  const { steps } = await operator.begin('apart');
   expect(steps.map(({ kind }) => kind)).toContain('salvage');
-  await followSteps(cluster, { ...first, steps }, 'cut short');
-  await followSteps(cluster, await diagnose(cluster, 'apart'), 'again');
-  expect((await diagnose(cluster, 'apart')).summary.is_healthy).toBe(true);
+  for (const step of steps)
+    if (step.kind === 'salvage' || step.kind === 'copy') await operator.take(step);
+  await operator.untilStart(await operator.begin('apart'));
+  runNodes(randomFrom(1), cluster);
+  expect((await operator.begin('apart')).summary.is_healthy).toBe(true);
 });

@@ -51,5 +51,5 @@ test('where digests cannot tell, an inventory claims none', async () => {
   const short = Buffer.concat([framesOf(0, 9), framesOf(9, 10, 'other')]);
   const [here, apart] = await diagnoseShort(short);
   expect(here).toEqual(['malachi@n2 decide', 'malachi@n1 decide']);
-  expect(apart).toEqual(['malachi@n2 backfill', 'malachi@n1 nothing']);
+  expect(apart).toEqual(['malachi@n2 repair', 'malachi@n1 nothing']);
 });

@@ -89,7 +89,7 @@ describe('records at other places than their offsets', () => {
     const cluster = clusterOf([{}, { damage: () => frames(20, 60) }]);
     const judged = judgeCluster(cluster, null);
     expect(judged.missing).toEqual([]);
-    expect(judged.copies[1]?.judgement?.reason).toContain('40 records are cut off');
+    expect(judged.copies[1]?.judgement?.reason).toContain('mending cuts off 40 records');
     expect(mended(cluster, judged)).toEqual([truth, Buffer.alloc(0)]);
   });
 });

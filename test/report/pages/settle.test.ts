@@ -48,6 +48,7 @@ function answerWith(results: SealResult[], more: Partial<SettleAnswer> = {}): Se
     shortCopies: 0,
     orphanedFences: 0,
     elsewhere: [],
+    unowned: [],
     unreached: [],
     summary: {
       trimmed: count('trimmed'),

@@ -1,0 +1,133 @@
+import { join } from 'node:path';
+import type { Disk } from '../../disk/disk.js';
+import { isThere } from '../../disk/durable.js';
+import { findFileHolders } from '../../disk/file-holders.js';
+import { isShardName } from '../../format/layout/names.js';
+import type { CopyFacts } from '../../policy/compare-verdict.js';
+import type { ComparedFacts } from '../../policy/diagnosis/diagnose-segment.js';
+import type { KeptRecords } from '../../policy/diagnosis/keeping.js';
+import { readIn, readInPlace } from '../../policy/diagnosis/stray-copies.js';
+import { joined, overlapping, without } from '../../policy/holdings/stretches.js';
+import type { CopiesCompared } from '../compare/compare-copies.js';
+import { compareJob } from '../compare/compare-job.js';
+import type { NodeRoot } from '../nodes/nodes.js';
+import type { JobRunner } from '../work/jobs.js';
+import type { Problem } from '../work/problem.js';
+import { orProblem } from '../work/problem.js';
+
+/** A follower of a node that runs may be so many records behind what another copy had a moment ago. */
+const USUAL_LAG = 4096n;
+
+/** The given nodes that are seen to run: a node's process, or one that writes, has a file of the log root open. */
+export function runningNodes(disk: Disk, nodes: readonly NodeRoot[]): string[] {
+  return nodes.flatMap(({ node, root }) => {
+    const holders = orProblem(root, [], () => findFileHolders(disk, { root }).holders) ?? [];
+    return holders.some(({ role }) => role === 'node' || role === 'writer') ? node : [];
+  });
+}
+
+/** Reads single copies of this host once more, where comparing has left a question. */
+export class SecondLook {
+  readonly #disk: Disk;
+  readonly #roots: ReadonlyMap<string, string>;
+  readonly #runner: JobRunner;
+  readonly #shards = new Map<string, string[]>();
+
+  constructor(disk: Disk, nodes: readonly NodeRoot[], runner: JobRunner) {
+    this.#disk = disk;
+    this.#roots = new Map(nodes.map(({ node, root }) => [node, root]));
+    this.#runner = runner;
+  }
+
+  /**
+   * Whether the copies of running nodes keep up. They were read one after the other, so that any may seem behind; by now the
+   * primary must have all that another had. Of an inventory, taken at a time of its own, that cannot be told.
+   */
+  async keepsUp({ segment, copies, primary }: ComparedFacts): Promise<boolean> {
+    const end = [...copies.values()]
+      .flatMap(({ nextOffset }) => nextOffset ?? [])
+      .reduce((a, b) => (a > b ? a : b));
+    for (const [node, copy] of copies) {
+      const least = node === primary ? end : end - USUAL_LAG;
+      const reaches = ({ nextOffset }: CopyFacts): boolean =>
+        nextOffset !== null && nextOffset >= least;
+      const directory = reaches(copy) ? undefined : this.#directoryOf(node, segment);
+      if (directory === undefined) continue;
+      const { readings } = await this.#compare([directory], []);
+      if (!readings.some(({ facts }) => reaches(facts))) return false;
+    }
+    return true;
+  }
+
+  /** What kept copies have, and a segment whose copies agree does not. */
+  async keptRecords(
+    { segment, copies, control }: ComparedFacts,
+    kept: readonly string[],
+    problems: Problem[],
+  ): Promise<KeptRecords[]> {
+    const present = [...copies.keys()]
+      .flatMap((node) => this.#directoryOf(node, segment) ?? [])
+      .slice(0, 1);
+    const held = joined([...copies.values()].flatMap(readIn));
+    const records: KeptRecords[] = [];
+    for (const directory of kept) {
+      const {
+        readings: [reading],
+        differs,
+      } = await this.#compare([directory, ...present], problems);
+      if (!reading) continue;
+      const { facts } = reading;
+      const whole = joined([
+        ...readInPlace(facts),
+        ...(facts.behindDamage ?? []).filter(({ doubtful }) => !doubtful),
+      ]);
+      const lacking = whole.flatMap((stretch) => without(stretch, held));
+      const offsets = joined([...lacking, ...differs.flatMap((run) => overlapping(whole, run))]);
+      const isCut = control?.state === 'active' && lacking.length > 0;
+      if (offsets.length > 0) records.push({ segment, directory, offsets, isCut });
+    }
+    return records;
+  }
+
+  #directoryOf(node: string, segment: string): string | undefined {
+    const root = this.#roots.get(node);
+    if (root === undefined) return undefined;
+    const shards =
+      this.#shards.get(root) ??
+      this.#disk
+        .readDirectory(root)
+        .map(({ name }) => name)
+        .filter(isShardName);
+    this.#shards.set(root, shards);
+    return ['', ...shards]
+      .map((shard) => join(root, shard, segment))
+      .find((path) => isThere(this.#disk, path));
+  }
+
+  async #compare(
+    directories: readonly string[],
+    problems: Problem[],
+  ): Promise<Omit<CopiesCompared, 'apart'>> {
+    const copies = directories.map((from) => ({ node: from, from, root: null, isStray: false }));
+    const input = {
+      copies,
+      absent: [],
+      seal: null,
+      levelFrom: null,
+      live: true,
+      rule: null,
+      tellsLost: false,
+    };
+    for await (const outcome of this.#runner.run(compareJob, [
+      { path: directories.join(', '), bytes: 0, input },
+    ])) {
+      problems.push(
+        ...(outcome.ok
+          ? outcome.value.readings.flatMap((reading) => reading.problems)
+          : [outcome.problem]),
+      );
+      if (outcome.ok) return outcome.value;
+    }
+    return { readings: [], differs: [] };
+  }
+}

@@ -1,0 +1,185 @@
+import { resolve } from 'node:path';
+import type { InventoryHead } from '../../control-plane/inventory-head.js';
+import type { Snapshot } from '../../control-plane/snapshot.js';
+import type { Disk } from '../../disk/disk.js';
+import type { GivenOption } from '../../policy/command-call.js';
+import { passes } from '../../policy/compare-verdict.js';
+import type { ComparedFacts } from '../../policy/diagnosis/diagnose-segment.js';
+import { isHealthy, onlyLags } from '../../policy/diagnosis/health.js';
+import type { GivenNode, StepInputs } from '../../policy/diagnosis/step-inputs.js';
+import type { ApartSegment } from '../../policy/holdings/apart.js';
+import { DEFAULT_RANGE_RULE } from '../../policy/holdings/held-range.js';
+import type { Stretch } from '../../policy/holdings/stretches.js';
+import { joined } from '../../policy/holdings/stretches.js';
+import { standingOfSegment } from '../../policy/seal-standing.js';
+import type { ComparisonEnd } from '../compare/compare.js';
+import { compareStream } from '../compare/compare.js';
+import type { ListOptions } from '../compare/compared-nodes.js';
+import type { ComparedSegment } from '../compare/compared-segment.js';
+import { emptyRoots } from '../nodes/empty-roots.js';
+import type { NodeRoot } from '../nodes/nodes.js';
+import type { JobRunner } from '../work/jobs.js';
+import type { Progress } from '../work/progress.js';
+import { readAnswer } from '../work/stream.js';
+import { runningNodes } from './second-look.js';
+
+export interface DiagnoseRequest extends Pick<ListOptions, 'onInventories'> {
+  readonly nodes: readonly NodeRoot[];
+  /** Paths of inventories of records, of nodes whose log roots are on other hosts. */
+  readonly inventories?: readonly string[];
+  /** Paths. */
+  readonly metadata: readonly string[];
+  readonly ignoreFormat: boolean;
+  /** Names of the segments to diagnose; all if not given. */
+  readonly segments?: readonly string[];
+  /** All nodes run, whether or not that can be seen from here. */
+  readonly running?: boolean | undefined;
+  /** Nodes whose copies are lost for good: the others are to do without them. */
+  readonly without?: readonly string[] | undefined;
+  /** Hosts are to get each other's whole copies, not only the records that they lack. */
+  readonly wholeCopies?: boolean | undefined;
+  /** How the commands of the steps name the nodes and the metadata; with `--node` and `--metadata` if not given. */
+  readonly inputs?: readonly GivenOption[];
+  /** Hears of each segment that was compared, in the order of their ids. */
+  readonly onCompared?: (segment: ComparedSegment, healthy: boolean) => void;
+}
+
+/** What comparing all copies came to. Of healthy segments next to nothing is held. */
+export interface Survey extends Pick<
+  StepInputs,
+  'nodes' | 'absent' | 'running' | 'emptyNodes' | 'apart' | 'rangeRecords'
+> {
+  readonly compared: ComparisonEnd;
+  readonly unhealthy: readonly ComparedFacts[];
+  /** Active segments whose copies differ in their ends alone, while their nodes run. */
+  readonly lagging: readonly ComparedFacts[];
+  /** Segments whose given copies agree, and of which others were kept. */
+  readonly onceKept: readonly ComparedFacts[];
+  readonly filled: readonly (Stretch & { readonly segment: string })[];
+}
+
+interface Surroundings {
+  readonly snapshot: Snapshot | null;
+  readonly kept: ReadonlyMap<string, readonly string[]>;
+  readonly runner: JobRunner;
+  readonly progress: Progress | undefined;
+}
+
+/** Compares the copies of every segment, and sorts out those that need nothing. */
+export async function survey(
+  disk: Disk,
+  request: DiagnoseRequest,
+  { snapshot, kept, runner, progress }: Surroundings,
+): Promise<Survey> {
+  const { nodes: roots, inventories = [], without = [], ignoreFormat, segments } = request;
+  const seenRunning = request.running === true ? [] : runningNodes(disk, roots);
+  const runs = (node: string): boolean => request.running === true || seenRunning.includes(node);
+  const apart = inventories.length > 0 ? new Map<string, ApartSegment>() : null;
+  const heads: InventoryHead[] = [];
+  const presence = new Presence();
+  const unhealthy: ComparedFacts[] = [];
+  const lagging: ComparedFacts[] = [];
+  const onceKept: ComparedFacts[] = [];
+  const filled: Survey['filled'][number][] = [];
+  const strays = new Map<string, ComparedFacts['strays']>();
+  const options: ListOptions = {
+    ignoreFormat,
+    inventories,
+    refusesMisnamed: true,
+    live: roots.some(({ node }) => runs(node)),
+    progress,
+    ...(segments && { segments }),
+    onInventories: (read) => {
+      heads.push(...read);
+      request.onInventories?.(read);
+    },
+    onApart: (name, segment) => apart?.set(name, segment),
+    onStray: (name, copies) => strays.set(name, copies),
+  };
+  const compared = await readAnswer(
+    compareStream(disk, roots, snapshot, options, runner),
+    (segment) => {
+      const { segment: name, copies } = segment;
+      const facts: ComparedFacts = {
+        ...withoutReplicas(segment, without),
+        strays: strays.get(name) ?? new Map(),
+        primary: snapshot?.byName.get(name)?.primary ?? null,
+        unowned: snapshot?.unowned?.get(name) ?? null,
+      };
+      strays.delete(name);
+      const healthy = isHealthy(facts);
+      request.onCompared?.(segment, healthy);
+      presence.add(facts, healthy);
+      const lags = !healthy && [...copies.keys()].every(runs) && onlyLags(facts, apart?.get(name));
+      if (healthy) apart?.delete(name);
+      else (lags ? lagging : unhealthy).push(facts);
+      if (kept.has(name) && (healthy || lags || passes(facts.verdict))) onceKept.push(facts);
+      for (const stretch of joined([...copies.values()].flatMap((copy) => copy.filled ?? []))) {
+        filled.push({ segment: name, ...stretch });
+      }
+    },
+  );
+
+  const nodes = new Map<string, GivenNode>(
+    roots.map(({ node, root }) => [node, { root: resolve(root), inventory: null }]),
+  );
+  for (const { name, nodes: listed } of heads) {
+    for (const { node, root } of listed) nodes.set(node, { root, inventory: name });
+  }
+  const wanted = [
+    ...unhealthy.flatMap(({ notSupplied }) => notSupplied),
+    ...compared.skipped.flatMap(({ segment }) => snapshot?.byName.get(segment)?.replicaSet ?? []),
+  ];
+  const rangeRecords = heads[0]?.rule?.rangeRecords ?? null;
+  return {
+    compared,
+    unhealthy,
+    lagging,
+    onceKept,
+    filled,
+    apart,
+    nodes,
+    absent: [...new Set(wanted)].filter((node) => !without.includes(node)).sort(),
+    running: [...nodes.keys()].filter(runs),
+    emptyNodes: presence.emptyNodes(emptyRoots(disk, roots), segments !== undefined),
+    rangeRecords: Number(rangeRecords) === DEFAULT_RANGE_RULE.rangeRecords ? null : rangeRecords,
+  };
+}
+
+/** A segment as if its replica set did not have some nodes, unless it has no others. */
+function withoutReplicas(segment: ComparedSegment, nodes: readonly string[]): ComparedSegment {
+  const { notSupplied, seal, copies } = segment;
+  if (nodes.length === 0 || copies.size === 0) return segment;
+  return {
+    ...segment,
+    notSupplied: notSupplied.filter((node) => !nodes.includes(node)),
+    seal:
+      seal &&
+      standingOfSegment(new Map([...seal.copies].filter(([node]) => !nodes.includes(node)))),
+  };
+}
+
+/** Which nodes have any copy at all. */
+class Presence {
+  readonly #holding = new Set<string>();
+  /** By node, whether a copy that it lacks is known to have records. */
+  readonly #lacking = new Map<string, boolean>();
+
+  add({ copies }: ComparedFacts, healthy: boolean): void {
+    for (const [node, { status }] of copies) {
+      if (status === 'missing')
+        this.#lacking.set(node, !healthy || this.#lacking.get(node) === true);
+      else this.#holding.add(node);
+    }
+  }
+
+  /** Those whose volumes may not be mounted. @param bare log roots without anything that a node writes. */
+  emptyNodes(bare: readonly NodeRoot[], isPart: boolean): string[] {
+    const isAllEmpty = this.#holding.size === 0 && !isPart;
+    return [...this.#lacking].flatMap(([node, hasRecords]) => {
+      const isSuspect =
+        isAllEmpty || (hasRecords && !isPart) || bare.some((root) => root.node === node);
+      return isSuspect && !this.#holding.has(node) ? node : [];
+    });
+  }
+}

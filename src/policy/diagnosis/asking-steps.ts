@@ -1,0 +1,159 @@
+import { join } from 'node:path';
+import { callWords, hostOf, metadataCall, optionsOf, isPipePath } from '../command-call.js';
+import { groupBy } from '../group-by.js';
+import { UNKNOWN_ROOT, fileWord, piecesDirectory } from '../holdings/piece-calls.js';
+import type { SegmentDiagnosis } from './diagnose-segment.js';
+import { keepCommands } from './keeping.js';
+import type { StepInputs } from './step-inputs.js';
+import { byHost, keepingOn, withNodesWritten } from './step-inputs.js';
+import type { Step } from './step.js';
+import { StepList, copiesWhere } from './step.js';
+
+/*
+ * Steps that bring in what a diagnosis lacks: the metadata, and what other hosts hold.
+ */
+
+/** The file that metadata is taken into: the one that was given, if it can be written anew. */
+function metadataFile({ metadata, outside }: StepInputs): string {
+  const [file, ...others] = metadata;
+  return file === undefined || others.length > 0 || isPipePath(file)
+    ? join(outside, 'metadata.json')
+    : file;
+}
+
+/** Takes the metadata from any node that runs: all know the same. */
+export function takingMetadata(plan: StepInputs): string[][] {
+  return [callWords(metadataCall([...plan.running, ...plan.nodes.keys()], [metadataFile(plan)]))];
+}
+
+/** Asks for metadata that lists some segments, and offers the way on for those that were deleted. */
+export function addListing(
+  steps: StepList,
+  segments: readonly SegmentDiagnosis[],
+  isOutdated: boolean,
+  plan: StepInputs,
+): void {
+  const copies = copiesWhere(segments, ({ status }) => status !== 'missing');
+  // One that has expired holds up nothing: it is kept, and its node deletes it.
+  const blocking = copies.filter(({ segment }) => plan.unlisted.get(segment) !== 'older');
+  const choices = [...byHost(blocking, plan)].map(([host, due]) => ({
+    when: 'Only if new metadata does not list them either, for they were deleted on purpose',
+    host,
+    commands: keepCommands(due, { ...keepingOn(host, plan), run: `${plan.run}.unlisted` }, ['mv']),
+  }));
+  const step = { commands: takingMetadata(plan), choices };
+  if (isOutdated) steps.addFor('retake', copies, { ...step, cause: 'outdated' });
+  else steps.addFor('metadata', copies, step);
+}
+
+/** Asks for an inventory of each node that was not given. */
+export function addAbsent(
+  steps: StepList,
+  segments: readonly SegmentDiagnosis[],
+  plan: StepInputs,
+): void {
+  const due = groupBy(
+    copiesWhere(segments, ({ status }) => status === null),
+    ({ copy }) => copy.node,
+  );
+  for (const node of plan.absent) {
+    const roots = new Map([[node, likelyRoot(node, plan)]]);
+    const names = due.get(node)?.map(({ segment }) => segment) ?? [];
+    steps.add('look', {
+      ...takingInventory(roots, inventoryFile(node, plan), plan),
+      segments: names,
+    });
+  }
+}
+
+/** Has the given inventories taken anew. */
+export function addInventories(steps: StepList, plan: StepInputs): void {
+  for (const [file, nodes] of groupBy([...plan.nodes], ([, { inventory }]) => inventory)) {
+    if (file === null) continue;
+    const roots = new Map(nodes.map(([node, { root }]) => [node, root ?? UNKNOWN_ROOT]));
+    steps.add('inventory', takingInventory(roots, file, plan));
+  }
+}
+
+function takingInventory(
+  roots: ReadonlyMap<string, string>,
+  to: string,
+  plan: StepInputs,
+): Partial<Step> {
+  const [[host, root] = ['', null]] = roots;
+  const from = join(piecesDirectory(root), `${fileWord(host)}.json`);
+  const options = [
+    { flag: '--records' },
+    ...optionsOf(
+      '--node',
+      [...roots].map((pair) => pair.join('=')),
+    ),
+    ...optionsOf('--range-records', plan.rangeRecords === null ? [] : [`${plan.rangeRecords}`]),
+    ...plan.inputs.filter(({ flag }) => flag === '--ignore-format'),
+    { flag: '--out', value: from },
+  ];
+  return {
+    host,
+    nodes: [...roots.keys()],
+    commands: [callWords({ name: 'inventory', options })],
+    fetch: { from, to },
+  };
+}
+
+function inventoryFile(node: string, { outside }: StepInputs): string {
+  return join(outside, `${fileWord(node)}.json`);
+}
+
+/** Hosts are mostly set up alike: where a given node has its log root, with the other's name for its own. */
+function likelyRoot(node: string, { nodes }: StepInputs): string {
+  for (const [known, { root }] of nodes) {
+    const names = new Map([
+      [hostOf(known), hostOf(node)],
+      [known, node],
+    ]);
+    if (root !== null)
+      return root
+        .split('/')
+        .map((name) => names.get(name) ?? name)
+        .join('/');
+  }
+  return UNKNOWN_ROOT;
+}
+
+/** The next diagnosis, with all that the steps so far have brought in. */
+export function diagnosing(
+  steps: StepList,
+  flags: readonly string[],
+  plan: StepInputs,
+): Partial<Step> {
+  const file = metadataFile(plan);
+  // Old and new metadata together would contradict each other.
+  const isReplaced = steps.has('metadata', 'retake') && plan.metadata.join() !== file;
+  const inputs = isReplaced
+    ? [
+        ...plan.inputs.filter(({ flag }) => flag !== '--metadata'),
+        ...optionsOf('--metadata', [file]),
+      ]
+    : plan.inputs;
+  const asked = steps.has('look') ? plan.absent : [];
+  const commandsWithout = (lost: readonly string[]): string[][] => {
+    const files = asked
+      .filter((node) => !lost.includes(node))
+      .map((node) => inventoryFile(node, plan));
+    const options = [
+      ...(files.length > 0 ? withNodesWritten(inputs) : inputs),
+      ...optionsOf('--inventory', files),
+      ...optionsOf('--without', [...plan.without, ...lost]),
+      ...flags.map((flag) => ({ flag })),
+    ];
+    return [callWords({ name: 'diagnose', options })];
+  };
+  const choices = asked.map((node) => {
+    return {
+      when: `Instead, if the disk of ${node} is lost for good`,
+      host: null,
+      commands: commandsWithout([node]),
+    };
+  });
+  return { commands: commandsWithout([]), ...(choices.length > 0 && { choices }) };
+}

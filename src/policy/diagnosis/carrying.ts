@@ -1,0 +1,131 @@
+import { basename, dirname, join } from 'node:path';
+import { groupBy } from '../group-by.js';
+import type { SegmentPiece } from '../holdings/piece-calls.js';
+import { fileWord, filesToCopy, piecesDirectory, salvagingWords } from '../holdings/piece-calls.js';
+import { hasLogFile } from './copy-state.js';
+import type { SegmentDiagnosis } from './diagnose-segment.js';
+import { losesDamage } from './diagnose-segment.js';
+import type { StepInputs } from './step-inputs.js';
+import { rootOf, sharedOptions } from './step-inputs.js';
+import type { DueCopy } from './step.js';
+import { StepList, copiesThatNeed, copiesWhere, fullyKnown, replicasOf } from './step.js';
+
+/*
+ * What goes from host to host. Mostly pieces do: the records that a copy lacks. Where inventories cannot tell what a repair
+ * comes to, each host gets the others' whole copies, and repairs as if all log roots were there: from the same bytes all come
+ * to the same end.
+ */
+
+/** Whether hosts get each other's whole copies of a segment. */
+export function goesWhole(
+  diagnosis: SegmentDiagnosis,
+  { apart, wholeCopies }: StepInputs,
+): boolean {
+  const { control, copies, lost, unsure, conflictRecords } = diagnosis;
+  if (!apart || !control || fullyKnown([diagnosis]).length === 0) return false;
+  if (lost.length + unsure.length > 0 || conflictRecords > 0n || copies.some(losesDamage))
+    return true;
+  return wholeCopies && copies.some(({ need }) => need === 'repair' || need === 'settle');
+}
+
+/** The pieces that a copy gets. */
+export function piecesFor({ segment, copy }: DueCopy, { apart }: StepInputs): SegmentPiece[] {
+  const { pieces = [] } = apart?.get(segment) ?? {};
+  return pieces.flatMap((piece) => (piece.for === copy.node ? { ...piece, segment } : []));
+}
+
+/** The log root on a host into which another node's copies are unpacked. */
+export function guestRoot(host: string, node: string, plan: StepInputs): string {
+  return join(piecesDirectory(rootOf(host, plan)), `${fileWord(host)}.${plan.run}`, fileWord(node));
+}
+
+/** One node's whole copy on its way to another. */
+interface Archive extends Pick<SegmentPiece, 'segment' | 'from' | 'for' | 'directory'> {
+  readonly name: string;
+}
+
+function archivesOf({ segment, copies }: SegmentDiagnosis, { run }: StepInputs): Archive[] {
+  return copies.filter(hasLogFile).flatMap(({ node: from, directory }) => {
+    if (directory === null) return [];
+    const name = `${segment}.${fileWord(from)}.${run}.tar.gz`;
+    const takers = copies.filter(({ node, swept }) => !swept && node !== from);
+    return takers.map(({ node }) => ({ segment, from, for: node, directory, name }));
+  });
+}
+
+/** Adds the steps that bring each host the files that its commands name. */
+export function addCarrying(
+  steps: StepList,
+  segments: readonly SegmentDiagnosis[],
+  plan: StepInputs,
+): void {
+  const { run } = plan;
+  const whole = segments.filter((segment) => goesWhole(segment, plan));
+  const others = segments.filter((segment) => !goesWhole(segment, plan));
+  const mendable = copiesThatNeed(others, 'repair');
+  const pieces = mendable.flatMap((due) => piecesFor(due, plan));
+  const archives = whole.flatMap((segment) => archivesOf(segment, plan));
+  const placeOn = (host: string, name = ''): string =>
+    join(piecesDirectory(rootOf(host, plan)), name);
+
+  for (const [host, parcels] of groupBy([...pieces, ...archives], ({ from }) => from)) {
+    const packed = new Map(
+      archives.filter(({ from }) => from === host).map(({ name, directory }) => [name, directory]),
+    );
+    steps.add('salvage', {
+      host,
+      nodes: [...new Set(parcels.map((parcel) => parcel.for))],
+      segments: [...new Set(parcels.map(({ segment }) => segment))],
+      commands: [
+        ...salvagingWords({ pieces: pieces.filter(({ from }) => from === host), run }),
+        ...(packed.size > 0 ? [['mkdir', '-p', placeOn(host)]] : []),
+        ...[...packed].map(([name, copy]) => [
+          'tar',
+          '-czhf',
+          placeOn(host, name),
+          '-C',
+          dirname(copy),
+          basename(copy),
+        ]),
+      ],
+    });
+  }
+  const past = copiesWhere(
+    others,
+    ({ state, need }) => need === 'settle' || state === 'good_after_settle',
+  );
+  for (const [host, due] of groupBy(
+    [...mendable, ...replicasOf(whole), ...past],
+    ({ copy }) => copy.node,
+  )) {
+    const files = [
+      ...filesToCopy(
+        { pieces: pieces.filter((piece) => piece.for === host), run },
+        sharedOptions(plan),
+      ),
+      ...archives
+        .filter((archive) => archive.for === host)
+        .map(({ from, name }) => `${from}:${placeOn(from, name)}`),
+    ];
+    if (files.length > 0)
+      steps.addFor('copy', due, { host, commands: [['mkdir', '-p', placeOn(host)]], files });
+  }
+  for (const [host, own] of groupBy(archives, (archive) => archive.for)) {
+    const nodes = [...new Set(own.map(({ from }) => from))];
+    steps.add('unpack', {
+      host,
+      nodes,
+      segments: [...new Set(own.map(({ segment }) => segment))],
+      commands: [
+        ['mkdir', '-p', ...nodes.map((node) => guestRoot(host, node, plan))],
+        ...own.map(({ from, name }) => [
+          'tar',
+          '-xzf',
+          placeOn(host, name),
+          '-C',
+          guestRoot(host, from, plan),
+        ]),
+      ],
+    });
+  }
+}

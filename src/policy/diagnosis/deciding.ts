@@ -1,0 +1,138 @@
+import { join } from 'node:path';
+import { callWords, optionsOf } from '../command-call.js';
+import { count } from '../findings/counting.js';
+import { fileWord } from '../holdings/piece-calls.js';
+import type { Stretch } from '../holdings/stretches.js';
+import { countOffsets, joined, overlapping, without } from '../holdings/stretches.js';
+import { guestRoot } from './carrying.js';
+import { hasLogFile } from './copy-state.js';
+import type { CopyDiagnosis, SegmentDiagnosis } from './diagnose-segment.js';
+import { wholeIn } from './diagnose-segment.js';
+import { recordWords, keepCommands } from './keeping.js';
+import { FILLING, repairCommands } from './repair-commands.js';
+import { APPLY, keepingOn, byHost } from './step-inputs.js';
+import type { StepInputs } from './step-inputs.js';
+import type { Choice } from './step.js';
+import { StepList, replicasOf, copiesWhere } from './step.js';
+
+/**
+ * Shows each node's records where they differ, and offers the commands for each node's.
+ *
+ * @param fills records may be lost too, without whose places no copy can be written.
+ */
+export function addDecision(
+  steps: StepList,
+  diagnosis: SegmentDiagnosis,
+  fills: boolean,
+  plan: StepInputs,
+): void {
+  const { segment, copies, differing, notKnown, lost } = diagnosis;
+  const replicas = replicasOf([diagnosis]);
+  const hosts = repairCommands(replicas, [diagnosis], [], plan);
+  const [first] = hosts;
+  if (!first) return;
+  const holders = copies.filter(hasLogFile);
+  const parties = holders.filter((copy) => partsIn(copy, differing).length > 0);
+  const candidates = parties.length > 0 ? parties : holders;
+  const directoryOn = (host: string | null, { node, directory }: CopyDiagnosis): string =>
+    host === null || host === node
+      ? (directory ?? segment)
+      : join(guestRoot(host, node, plan), segment);
+  const price =
+    lost.length > 0 ? count(countOffsets(lost), 'lost record') : 'any that is whole nowhere';
+
+  // No repair changes a copy that its node is to delete: left there, it would differ for ever.
+  const strays = [
+    ...byHost(
+      copiesWhere([diagnosis], ({ swept }) => swept),
+      plan,
+    ),
+  ].map(([host, due]) => {
+    return {
+      host,
+      commands: keepCommands(due, { ...keepingOn(host, plan), run: `${plan.run}.stray` }, ['mv']),
+    };
+  });
+
+  const choices = candidates.flatMap((chosen) => {
+    const when = `To keep the records of ${chosen.node}${fills ? `, and give up ${price}` : ''}`;
+    const repairs = hosts.map(({ host, due }): Choice => {
+      const donor = join(
+        keepingOn(host, plan).outside,
+        'malachi-pieces',
+        `chosen.${fileWord(host ?? 'here')}.${plan.run}`,
+        fileWord(chosen.node),
+      );
+      const salvaging = piecesToPrefer(chosen, holders, differing).map(({ copy, offsets }, at) =>
+        recordWords(directoryOn(host, copy), offsets, join(donor, `piece-${at + 1}.log`)),
+      );
+      const isGathered = salvaging.length > 0;
+      const how = [
+        ...optionsOf('--donor', isGathered ? [donor] : []),
+        { flag: '--prefer', value: isGathered ? donor : chosen.node },
+        ...(fills ? FILLING : []),
+        APPLY,
+      ];
+      const repairing = repairCommands(due, [diagnosis], how, plan).flatMap(
+        ({ commands }) => commands,
+      );
+      return {
+        when,
+        host,
+        commands: [...(isGathered ? [['mkdir', '-p', donor]] : []), ...salvaging, ...repairing],
+      };
+    });
+    return [...repairs, ...strays.map((moving) => ({ when, ...moving }))];
+  });
+  const offsets = differing.length > 0 ? differing : joined(notKnown);
+  steps.addFor('decide', replicas, {
+    host: first.host,
+    commands: [
+      ...first.commands,
+      ...candidates.map((copy) => showingWords(directoryOn(first.host, copy), copy, offsets)),
+    ],
+    choices,
+    ...(differing.length === 0 && { cause: 'not_known' }),
+  });
+}
+
+function partsIn(copy: CopyDiagnosis, offsets: readonly Stretch[]): Stretch[] {
+  const whole = wholeIn([copy]);
+  return offsets.flatMap((stretch) => overlapping(whole, stretch));
+}
+
+/**
+ * To prefer a node decides nothing where it has no record, or two behind a damage. Then one version of each is got out first:
+ * its own that is in sequence, else the next copy's. None where the node's name will do.
+ */
+function piecesToPrefer(
+  chosen: CopyDiagnosis,
+  holders: readonly CopyDiagnosis[],
+  differing: readonly Stretch[],
+): { readonly copy: CopyDiagnosis; readonly offsets: readonly Stretch[] }[] {
+  if (differing.length === 0)
+    return chosen.behindDamage.length > 0 ? [{ copy: chosen, offsets: [] }] : [];
+  if (differing.every((stretch) => without(stretch, chosen.readable).length === 0)) return [];
+  let open = differing;
+  return [chosen, ...holders].flatMap((copy) => {
+    const parts = partsIn(copy, open);
+    open = open.flatMap((stretch) => without(stretch, parts));
+    return parts.map((part) => ({ copy, offsets: [part] }));
+  });
+}
+
+/** As a table where a reader gets to all of them; behind damage they have to be searched for. */
+function showingWords(
+  directory: string,
+  { status }: CopyDiagnosis,
+  offsets: readonly Stretch[],
+): string[] {
+  const [first, last] = [offsets[0]?.first, offsets.at(-1)?.last];
+  if (status !== 'ok' || first === undefined || last === undefined)
+    return recordWords(directory, offsets);
+  const options = [
+    { flag: '--from-offset', value: `${first}` },
+    { flag: '--limit', value: `${last - first + 1n}` },
+  ];
+  return callWords({ name: 'dump', operands: [directory], options });
+}

@@ -1,0 +1,118 @@
+import type { GivenOption } from '../command-call.js';
+import { callWords, optionsOf } from '../command-call.js';
+import { groupBy } from '../group-by.js';
+import { mendingCall } from '../holdings/piece-calls.js';
+import { ALWAYS_ALLOWED } from '../repair/mend-limit.js';
+import { goesWhole, guestRoot, piecesFor } from './carrying.js';
+import { hasLogFile } from './copy-state.js';
+import type { CopyDiagnosis, SegmentDiagnosis } from './diagnose-segment.js';
+import { APPLY, byHost, optionsOn, rootOf, sharedOptions } from './step-inputs.js';
+import type { StepInputs } from './step-inputs.js';
+import type { DueCopy, Step } from './step.js';
+import { namedSegments } from './step.js';
+
+export const REMAKING: readonly GivenOption[] = [{ flag: '--heal-bits' }, { flag: '--splice' }];
+export const FILLING: readonly GivenOption[] = [...REMAKING, { flag: '--fill-lost' }];
+
+/** What is typed on one host, and the copies that it is for. */
+export interface HostCommands extends Pick<Step, 'host' | 'commands'> {
+  readonly due: readonly DueCopy[];
+}
+
+/**
+ * The command lines that repair copies, by host.
+ *
+ * @param segments those of the copies.
+ * @param how options beside those that say what to work on.
+ */
+export function repairCommands(
+  copies: readonly DueCopy[],
+  segments: readonly SegmentDiagnosis[],
+  how: readonly GivenOption[],
+  plan: StepInputs,
+): HostCommands[] {
+  const byName = new Map(segments.map((segment) => [segment.segment, segment]));
+  return [...byHost(copies, plan)].map(([host, due]) => {
+    const calls =
+      host === null
+        ? callsHere(
+            due,
+            how.some((option) => option !== APPLY),
+            plan,
+          )
+        : due.flatMap((one) => {
+            const segment = byName.get(one.segment);
+            return segment ? [callThere(one, segment, plan)] : [];
+          });
+    return {
+      host,
+      due,
+      commands: calls.map((options) =>
+        callWords({ name: 'repair', options: [...options, ...how] }),
+      ),
+    };
+  });
+}
+
+/** @param isSpecial what is asked for is to be done to these segments and to no other. */
+function callsHere(
+  copies: readonly DueCopy[],
+  isSpecial: boolean,
+  plan: StepInputs,
+): GivenOption[][] {
+  const ownOptions = ({ segment }: DueCopy) => plan.mendingOptions.get(segment) ?? [];
+  const groups = [...groupBy(copies, (due) => JSON.stringify(ownOptions(due))).values()];
+  return groups.map((due) => {
+    const own = due.slice(0, 1).flatMap(ownOptions);
+    return [
+      ...optionsOn(null, plan),
+      ...namedSegments(due, isSpecial || groups.length > 1 || own.length > 0),
+      ...own,
+      ...optionsOf('--without', plan.without),
+      ...limitFor(due, plan),
+    ];
+  });
+}
+
+/** A repair refuses to mend many copies of a node, or any in an empty log root, unless that is meant. */
+function limitFor(due: readonly DueCopy[], { overLimit, emptyNodes }: StepInputs): GivenOption[] {
+  const counts = [...groupBy(due, ({ copy }) => copy.node)].flatMap(([node, { length }]) =>
+    length > ALWAYS_ALLOWED || emptyNodes.includes(node) ? length : [],
+  );
+  if (counts.length + overLimit.length === 0) return [];
+  const segments = new Set(due.map(({ segment }) => segment)).size;
+  return optionsOf('--max-mend', [`${Math.max(segments, ...overLimit.map(({ mends }) => mends))}`]);
+}
+
+function callThere(due: DueCopy, diagnosis: SegmentDiagnosis, plan: StepInputs): GivenOption[] {
+  const { segment, copies, control } = diagnosis;
+  const { node: host } = due.copy;
+  const others = copies.filter(({ node }) => node !== host);
+  const doWithout = (absent: readonly CopyDiagnosis[]): GivenOption[] =>
+    optionsOf('--without', [
+      ...absent.flatMap(({ node, swept }) => (swept ? [] : node)),
+      ...plan.without,
+    ]);
+  const limit = limitFor([due], plan);
+  if (goesWhole(diagnosis, plan)) {
+    const guests = others
+      .filter(hasLogFile)
+      .map(({ node }) => `${node}=${guestRoot(host, node, plan)}`);
+    return [
+      ...optionsOn(host, plan),
+      ...optionsOf('--node', guests),
+      ...namedSegments([due]),
+      ...doWithout(others.filter((copy) => !hasLogFile(copy))),
+      ...limit,
+    ];
+  }
+  const copy = {
+    node: host,
+    root: rootOf(host, plan),
+    segment,
+    pieces: piecesFor(due, plan),
+    run: plan.run,
+  };
+  const { options = [] } = mendingCall(copy, sharedOptions(plan));
+  return [...options, ...(control?.state === 'active' ? doWithout(others) : []), ...limit];
+}

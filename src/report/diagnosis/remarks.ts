@@ -1,0 +1,43 @@
+import type { Diagnosis } from '../../operations/diagnose/diagnose.js';
+import { count } from '../../policy/findings/counting.js';
+import { givenUpLines } from '../../policy/findings/given-up.js';
+import { sentenceList } from '../words.js';
+import { stretchesText } from './loss-text.js';
+import { withoutSentences } from './step-text.js';
+
+const SHOWN_KEPT = 3;
+
+/** What is worth knowing of a cluster, healthy or not: a sentence or two each. */
+export function remarksOf({
+  running,
+  without,
+  lagging,
+  takenAt,
+  filled,
+  kept,
+  steps,
+}: Diagnosis): string[] {
+  const remarks = givenUpLines(filled);
+  for (const { directory, offsets } of kept.slice(0, SHOWN_KEPT)) {
+    remarks.push(`${directory} has records that the cluster does not: ${stretchesText(offsets)}.`);
+  }
+  if (kept.length > SHOWN_KEPT)
+    remarks.push(
+      `--json names ${count(kept.length - SHOWN_KEPT, 'more such copy', 'more such copies')}.`,
+    );
+  if (kept.length > 0 && steps.length === 0)
+    remarks.push('To get them out: malachi explain rescue.');
+  if (running.length > 0) remarks.push(`Running: ${sentenceList(running)}.`);
+  if (lagging.length > 0) {
+    const doubt =
+      takenAt === null
+        ? ''
+        : ' Whether they agree in their last records is not known from inventories.';
+    remarks.push(
+      `The copies of ${count(lagging.length, 'active segment')} end at different offsets, as is usual while nodes write.${doubt}`,
+    );
+  }
+  return steps.some(({ kind }) => kind === 'start')
+    ? remarks
+    : [...remarks, ...withoutSentences(without)];
+}

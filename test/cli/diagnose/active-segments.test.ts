@@ -1,0 +1,137 @@
+import { closeSync, openSync, appendFileSync, readFileSync, truncateSync } from 'node:fs';
+import { describe, expect, onTestFinished, test } from 'vitest';
+import { diagnose, threeNodes } from '../../helpers/cli/diagnosing.js';
+import {
+  NODES,
+  RECORD_BYTES,
+  SmallCluster,
+  kindsOf,
+  recordsOf,
+} from '../../helpers/cli/small-cluster.js';
+
+describe.each(['log roots', 'inventories'])('from %s', (source) => {
+  const inputsOf = (cluster: SmallCluster): string[] =>
+    source === 'log roots' ? threeNodes : cluster.inventories();
+
+  test('a primary without a copy is the worst, and is levelled before a start in any order', () => {
+    const cluster = new SmallCluster();
+    cluster.write('n1', 1, null);
+    for (const node of NODES) cluster.write(node, 0, recordsOf(0, 9));
+    const inputs = inputsOf(cluster);
+    const [worst] = diagnose(cluster.cwd, inputs).segments;
+    expect(worst).toMatchObject({ segment: 't-r0-s1', at_risk: [{ first: 10, last: 19 }] });
+    expect(worst?.copies[0]).toMatchObject({ node: 'malachi@n1', need: 'repair' });
+    expect(cluster.text('diagnose', inputs)).toMatch(
+      /DO NOT START malachi@n1 .* start the nodes, in any order, and wait for none to be ready/,
+    );
+  });
+
+  test('a write that did not finish is nothing to do', () => {
+    const cluster = new SmallCluster();
+    appendFileSync(cluster.log('n1', 1), recordsOf(20, 21).subarray(0, 25));
+    expect(diagnose(cluster.cwd, inputsOf(cluster))).toMatchObject({
+      steps: [],
+      summary: { is_healthy: true },
+    });
+  });
+
+  test('a last record that has rotted in every copy is looked for', () => {
+    const cluster = new SmallCluster();
+    for (const node of NODES)
+      appendFileSync(cluster.log(node, 1), recordsOf(20, 21).fill(1, 40, 41));
+    expect(kindsOf(diagnose(cluster.cwd, inputsOf(cluster)))).toContain('heal');
+  });
+
+  test('copies that all begin behind the start have lost what was before', () => {
+    const cluster = new SmallCluster();
+    for (const node of NODES) cluster.write(node, 1, recordsOf(14, 20), 14);
+    const inputs = inputsOf(cluster);
+    expect(cluster.text('diagnose', inputs)).toContain(
+      '4 records are lost; this keeps the 6 behind them',
+    );
+    expect(cluster.text('compare', inputs)).toContain('Not passed');
+  });
+
+  test('log roots that are all empty are not healthy', () => {
+    const cluster = new SmallCluster();
+    cluster.record(null);
+    for (const node of NODES) for (const segment of [0, 1]) cluster.write(node, segment, null);
+    const inputs = inputsOf(cluster);
+    const { steps, summary } = diagnose(cluster.cwd, inputs);
+    expect([steps[0]?.kind, steps[0]?.nodes.length, summary.is_healthy]).toEqual([
+      'volume',
+      3,
+      false,
+    ]);
+    expect(cluster.text('compare', inputs)).toContain('Not passed');
+  });
+
+  test('while nodes run, a follower may lag, and may not hold other records', () => {
+    const cluster = new SmallCluster();
+    cluster.write('n2', 1, recordsOf(10, 18));
+    const running = () => diagnose(cluster.cwd, [...inputsOf(cluster), '--running']);
+    expect(running()).toMatchObject({ lagging: ['t-r0-s1'], summary: { is_healthy: true } });
+    cluster.write('n3', 1, recordsOf(10, 20, 'new'));
+    expect(kindsOf(running()).slice(0, 2)).toEqual(['retake', 'stop']);
+  });
+});
+
+test('nodes are seen to run; a primary that stays behind is a finding all the same', () => {
+  const cluster = new SmallCluster();
+  cluster.write('n2', 1, recordsOf(10, 18));
+  const files = NODES.map((node) => openSync(cluster.log(node, 1), 'a'));
+  onTestFinished(() => files.forEach(closeSync));
+  expect(cluster.text('diagnose')).toMatch(
+    /^Healthy: .* Running: malachi@n1, malachi@n2 and malachi@n3/,
+  );
+  truncateSync(cluster.log('n1', 1), 9 * RECORD_BYTES);
+  expect(kindsOf(diagnose(cluster.cwd))).toEqual(['retake', 'stop', 'diagnose']);
+});
+
+test.each([
+  ['n1', 'new'],
+  ['n2', 'old'],
+])('two histories are kept and shown, and that of %s can be chosen', (node, word) => {
+  const cluster = new SmallCluster();
+  const historyOf = (text: string): Buffer =>
+    Buffer.concat([recordsOf(10, 18), recordsOf(18, 20, text)]);
+  cluster.write('n1', 1, historyOf('new'));
+  const answer = diagnose(cluster.cwd);
+  expect(kindsOf(answer)).toEqual(['keep', 'decide', 'diagnose', 'start', 'check']);
+  const [keep, decide] = answer.steps;
+  cluster.type(keep?.commands);
+  expect(cluster.type(decide?.commands)).toMatch(/new 18.*new 19.*old 18.*old 19/s);
+  cluster.type(decide?.choices?.find(({ when }) => when.endsWith(node))?.commands);
+  for (const replica of NODES)
+    expect(readFileSync(cluster.log(replica, 1))).toEqual(historyOf(word));
+  const { summary, kept } = diagnose(cluster.cwd);
+  expect([summary.is_healthy, kept[0]?.offsets]).toEqual([true, [{ first: 18, last: 19 }]]);
+});
+
+test.each([
+  ['put back', 0, 22],
+  ['given up', 1, 20],
+])('records that only a kept copy has are told of until they are %s', (_, choice, end) => {
+  const cluster = new SmallCluster();
+  cluster.write('malachi-kept/earlier/malachi@n2', 1, recordsOf(10, 22));
+  const {
+    steps: [rescue],
+    summary,
+  } = diagnose(cluster.cwd);
+  expect([rescue?.kind, summary.is_healthy]).toEqual(['rescue', false]);
+  expect(cluster.type(rescue?.commands)).toMatch(/old 20.*old 21/s);
+  cluster.type(rescue?.choices?.[choice]?.commands);
+  expect(cluster.text('diagnose')).toMatch(/^Healthy/);
+  expect(readFileSync(cluster.log('n1', 1))).toEqual(recordsOf(10, end));
+});
+
+test('copies are levelled without one only once that is given up', () => {
+  const cluster = new SmallCluster();
+  cluster.write('n1', 1, recordsOf(10, 18));
+  const asking = diagnose(cluster.cwd, threeNodes.slice(0, 4));
+  expect(kindsOf(asking)).not.toContain('repair');
+  const again = asking.steps.at(-1)?.choices?.[0]?.commands;
+  cluster.type(/malachi repair .*/.exec(cluster.type(again)) ?? []);
+  expect(readFileSync(cluster.log('n1', 1))).toEqual(recordsOf(10, 20));
+  expect(cluster.type(again)).toMatch(/^Healthy.*What malachi@n3 alone had is not known/s);
+});

@@ -1,0 +1,130 @@
+import { appendFileSync, mkdirSync, readFileSync, renameSync, writeFileSync } from 'node:fs';
+import { basename, join, resolve } from 'node:path';
+import { expect, test } from 'vitest';
+import { fileStem } from '../../../src/format/layout/names.js';
+import { parseAnswer } from '../../helpers/cli/cli.js';
+import type { Diagnosis } from '../../helpers/cli/diagnosing.js';
+import { NODES, SmallCluster, recordsOf } from '../../helpers/cli/small-cluster.js';
+import { runNode, wholeRecords } from '../../helpers/clusters/node-run.js';
+import { tempDirectory } from '../../helpers/disk/temp.js';
+
+/** Three hosts that have their disks at the same path: only that of the host which is worked on is there. */
+class Hosts {
+  /** As the manual writes it: `n1$ malachi …`. */
+  readonly typed: string[] = [];
+  readonly #cluster: SmallCluster;
+  readonly #disks = tempDirectory();
+  readonly #home = join(tempDirectory(), 'malachi');
+
+  constructor(cluster: SmallCluster) {
+    this.#cluster = cluster;
+    for (const host of NODES) {
+      mkdirSync(join(this.#disks, host));
+      renameSync(join(cluster.cwd, host), join(this.#disks, host, 'data'));
+    }
+    renameSync(join(cluster.cwd, 'metadata.json'), join(this.#disks, 'n1', 'metadata.json'));
+  }
+
+  /** Diagnoses on n1, and follows the steps and those of later diagnoses. @returns the last one. */
+  follow(
+    line = `malachi diagnose --node malachi@n1=${this.#home}/data --metadata metadata.json`,
+    round = 1,
+  ): Diagnosis {
+    expect(round).toBeLessThan(5);
+    const answer = parseAnswer<Diagnosis>(this.#type(null, [`${line} --json`]));
+    for (const { kind, host, commands, files = [], fetch, choices = [] } of answer.steps) {
+      if (kind === 'diagnose') return this.follow(commands.join(), round + 1);
+      expect(kind).not.toBe('start');
+      this.#type(host, commands);
+      for (const file of files) {
+        const [path = '', from = null] = file.split(':').reverse();
+        this.#copy(from, path, host, join('malachi-pieces', basename(path)));
+      }
+      if (fetch) this.#copy(host, fetch.from, null, fetch.to);
+      for (const choice of choices)
+        if (choice.when.includes('malachi@n2')) this.#type(choice.host, choice.commands);
+    }
+    return answer;
+  }
+
+  /** The records that each host's node reads in a copy. */
+  read(segment: string): Buffer[][] {
+    return NODES.map((host) => wholeRecords(join(this.#disks, host, 'data', segment)));
+  }
+
+  /** Has the nodes start and take a record, which the last has not got yet. @returns what diagnose says then. */
+  run(): string {
+    for (const host of NODES) {
+      const copy = join(this.#disks, host, 'data', 't-r0-s1');
+      runNode(copy, { appends: false });
+      if (host !== 'n3') appendFileSync(join(copy, `${fileStem(10n)}.log`), recordsOf(20, 21));
+    }
+    const inventories = ['malachi@n2', 'malachi@n3'].map((node) => {
+      this.#type(node, [`malachi inventory --records --node ${node}=data --out now.json`]);
+      this.#copy(node, 'now.json', null, `${node}.json`);
+      return `--inventory ${node}.json`;
+    });
+    return this.#type(null, [
+      `malachi diagnose --node malachi@n1=${this.#home}/data --metadata metadata.json ${inventories.join(' ')} --running`,
+    ]);
+  }
+
+  #type(node: string | null, lines: readonly string[]): string {
+    for (const line of lines) {
+      const shown = line.replaceAll(this.#home, '/var/lib/malachi').replace(' --json', '');
+      this.typed.push(`${node?.slice(-2) ?? 'n1'}$ ${shown}`);
+    }
+    return this.#on(node, () => this.#cluster.type(lines, this.#home));
+  }
+
+  #copy(from: string | null, source: string, to: string | null, target: string): void {
+    const bytes = this.#on(from, () => readFileSync(resolve(this.#home, source)));
+    this.#on(to, () => writeFileSync(resolve(this.#home, target), bytes));
+  }
+
+  #on<T>(node: string | null, work: () => T): T {
+    const disk = join(this.#disks, node?.slice(-2) ?? 'n1');
+    renameSync(disk, this.#home);
+    try {
+      return work();
+    } finally {
+      renameSync(this.#home, disk);
+    }
+  }
+}
+
+test('the night of the manual: from one log root to a cluster that runs', () => {
+  const cluster = new SmallCluster();
+  for (const node of NODES) cluster.write(node, 0, recordsOf(0, 10).fill(1, 220, 230));
+  cluster.write('n1', 1, recordsOf(10, 18));
+  cluster.write('n3', 1, recordsOf(10, 20).subarray(0, -30));
+  const hosts = new Hosts(cluster);
+  expect(hosts.follow()).toMatchObject({
+    summary: { is_healthy: true },
+    filled: [{ segment: 't-r0-s0', first: 3, last: 3 }],
+  });
+  for (const records of hosts.read('t-r0-s0'))
+    expect(Buffer.concat(records.slice(4))).toEqual(recordsOf(4, 10));
+  for (const records of hosts.read('t-r0-s1'))
+    expect(Buffer.concat(records)).toEqual(recordsOf(10, 20));
+  expect(hosts.run()).toMatch(/^Healthy/);
+
+  const manual = readFileSync(new URL('../../../docs/bad-night.md', import.meta.url), 'utf8');
+  const shown = manual.match(/^n\d\$ malachi (?!metadata).*/gm) ?? [];
+  expect(shown.length).toBeGreaterThan(4);
+  for (const line of shown) expect(hosts.typed).toContain(line);
+});
+
+test('two histories that no inventory shows are found before a start, and never mixed', () => {
+  const cluster = new SmallCluster();
+  cluster.write('n1', 1, Buffer.concat([recordsOf(10, 17), recordsOf(17, 19, 'new')]));
+  const hosts = new Hosts(cluster);
+  expect(hosts.follow()).toMatchObject({
+    steps: [],
+    kept: expect.arrayContaining([
+      expect.objectContaining({ offsets: [{ first: 17, last: 18 }] }),
+    ]) as unknown,
+  });
+  for (const records of hosts.read('t-r0-s1'))
+    expect(Buffer.concat(records)).toEqual(recordsOf(10, 20));
+});

@@ -1,0 +1,90 @@
+import { readFileSync } from 'node:fs';
+import { expect, test } from 'vitest';
+import { STEP_KINDS } from '../../../src/policy/diagnosis/step.js';
+import { findExplanation } from '../../../src/report/explanations/index.js';
+import { writtenTimes } from '../../../src/report/timestamp.js';
+import { malachi } from '../../helpers/cli/cli.js';
+import { diagnose, threeNodes } from '../../helpers/cli/diagnosing.js';
+import {
+  NODES,
+  RECORD_BYTES,
+  SmallCluster,
+  kindsOf,
+  recordsOf,
+} from '../../helpers/cli/small-cluster.js';
+
+test('metadata that is older than the files is taken anew in the place of the old, and nothing else is said', () => {
+  const cluster = new SmallCluster();
+  for (const node of NODES) cluster.write(node, 2, recordsOf(20, 22));
+  cluster.write('n2', 0, null);
+  cluster.type(['cp metadata.json more.json']);
+  const answer = diagnose(cluster.cwd, [...threeNodes, '--metadata', 'more.json']);
+  expect(kindsOf(answer)).toEqual(['retake', 'diagnose']);
+  expect(answer.steps[1]?.commands).toEqual([
+    `malachi diagnose ${threeNodes.join(' ')} --metadata metadata.json`,
+  ]);
+});
+
+test('an empty directory that is left over is nothing, and a deleted topic can be moved away', () => {
+  const cluster = new SmallCluster();
+  cluster.type(['mkdir n2/old-r0-s0', 'cp -r n1/t-r0-s0 n1/gone-r0-s0']);
+  const [step] = diagnose(cluster.cwd).steps;
+  expect(step?.segments).toEqual(['gone-r0-s0']);
+  cluster.type(step?.choices?.[0]?.commands);
+  expect(cluster.text('diagnose')).toMatch(/^Healthy/);
+});
+
+test('records whose offsets belong to no segment are cut by no step, and by settle with a warning', () => {
+  const cluster = new SmallCluster();
+  cluster.record({ length: 8, byte_size: 8 * RECORD_BYTES });
+  for (const inputs of [threeNodes, cluster.inventories()]) {
+    const { steps } = diagnose(cluster.cwd, inputs);
+    expect(steps[0]).toMatchObject({ kind: 'retake', cause: 'unowned' });
+    expect(steps.flatMap(({ commands }) => commands).join()).not.toContain('--apply');
+  }
+  expect(cluster.text('settle', [...threeNodes, '--segment', 't-r0-s0'])).toContain(
+    'in no segment of the metadata: offsets 8 to 9, behind t-r0-s0',
+  );
+  expect(cluster.text('settle', [...threeNodes, '--apply'])).toMatch(
+    /were cut.* Before a node is started.* malachi diagnose /,
+  );
+});
+
+test('a size that inventories leave open is not known, and the metadata is asked for as from log roots', () => {
+  const cluster = new SmallCluster();
+  for (const node of NODES) cluster.write(node, 0, recordsOf(0, 12));
+  cluster.record({ byte_size: 10 * RECORD_BYTES + 1 });
+  const { segments, steps } = diagnose(cluster.cwd, cluster.inventories());
+  expect(segments[0]?.not_known).toEqual([{ what: 'byte_size', first: 0, last: 9 }]);
+  expect([steps[0]?.kind, diagnose(cluster.cwd).steps[0]?.kind]).toEqual(['retake', 'retake']);
+});
+
+test('a segment of which no copy is left is filled by choice alone', () => {
+  const cluster = new SmallCluster();
+  for (const node of NODES) cluster.write(node, 0, null);
+  const fill = diagnose(cluster.cwd).steps.find(({ kind }) => kind === 'fill');
+  expect(fill?.commands).toEqual([]);
+  cluster.type(fill?.choices?.[0]?.commands);
+  expect(cluster.text('diagnose')).toMatch(/^Healthy.* Given up, and filled with 10 empty records/);
+});
+
+test("repair's command has the preference that its text recommends", () => {
+  const cluster = new SmallCluster();
+  cluster.write('n1', 1, recordsOf(10, 20).fill(1, 580, 582));
+  const told = cluster.type([`malachi repair ${threeNodes.join(' ')}`]);
+  cluster.type(/malachi repair .* --prefer malachi@n2 --apply/.exec(told) ?? []);
+  expect(readFileSync(cluster.log('n1', 1))).toEqual(recordsOf(10, 20));
+});
+
+test.each(['metadata.json', 'n1/n1.json'])('an inventory is not written to %s', (out) => {
+  const { cwd } = new SmallCluster();
+  expect(malachi(['inventory', '--node', 'malachi@n1=n1', '--out', out], { cwd }).status).toBe(4);
+});
+
+test('times that run backwards say nothing of when a lost record was written', () => {
+  expect(writtenTimes({ timestampBefore: 1_700_000_000_000n, timestampAfter: 0n })).toEqual([]);
+});
+
+test('every step is explained', () => {
+  expect(STEP_KINDS.filter((kind) => !findExplanation(kind)?.next)).toEqual([]);
+});

@@ -1,0 +1,112 @@
+import { cpSync, existsSync, readFileSync, readdirSync, rmSync } from 'node:fs';
+import { join, basename } from 'node:path';
+import { parseLogName } from '../../../src/format/layout/names.js';
+import type { Random } from '../records/random.js';
+import type { AilingCluster, AilingSegment } from './ailing-cluster.js';
+import { runNode, wholeRecords } from './node-run.js';
+
+/*
+ * A model of the nodes. The first of a replica set leads, whoever starts first and whoever holds most. A longer follower
+ * acknowledges new records without storing them. A segment is sealed at its primary's end, or, where the followers are up
+ * without it, at the highest of theirs. Healing cuts longer copies to the seal, and fills shorter ones.
+ */
+
+/** A copy as its node has opened it. */
+export interface ModelCopy {
+  readonly node: string;
+  /** What it reads, from the segment's start up to the first damage or hole. */
+  readonly records: readonly Buffer[];
+  readonly takesWrites: boolean;
+}
+
+/** What became of a segment. */
+export interface ModelEnd {
+  /** What readers get of each replica. */
+  readonly reads: readonly (readonly Buffer[])[];
+  readonly acknowledged: readonly Buffer[];
+}
+
+/**
+ * Starts the nodes of an active segment, writes to it, and seals it.
+ *
+ * @param copies the primary's first.
+ * @param late a node that comes up only after the others have given it up.
+ */
+export function runActive(
+  copies: readonly ModelCopy[],
+  writes: readonly Buffer[],
+  late: string | null,
+): ModelEnd {
+  const logs = copies.map(({ records }) => [...records]);
+  const [lead = [], ...followers] = logs;
+  const failsOver = copies[0]?.node === late && followers.length > copies.length / 2;
+  const acknowledged = failsOver || copies[0]?.takesWrites !== true ? [] : writes;
+  for (const record of acknowledged) {
+    lead.push(record);
+    for (const log of followers) log.push(...lead.slice(log.length));
+  }
+  const sealed = failsOver ? followers.reduce((a, b) => (b.length > a.length ? b : a)) : lead;
+  return {
+    acknowledged,
+    reads: logs.map((log) => [...log, ...sealed.slice(log.length)].slice(0, sealed.length)),
+  };
+}
+
+/**
+ * Starts the nodes of a cluster in a random order. On disk they drop torn ends, delete what is not listed, and fetch sealed
+ * copies that are missing; writes and seals are played on what they then read.
+ */
+export function runNodes(
+  random: Random,
+  { roots, segments }: AilingCluster,
+): Map<AilingSegment, ModelEnd> {
+  const nodes = [...roots.keys()];
+  const late = nodes[random(nodes.length + 1)] ?? null;
+  return new Map(
+    segments.map((segment) => {
+      const { name, state, start, truth, replicaSet } = segment;
+      const placeOf = (node: string): string => join(roots.get(node) ?? '', name);
+      for (const node of nodes) {
+        if (!replicaSet.includes(node)) rmSync(placeOf(node), { recursive: true, force: true });
+      }
+      const open = (): ModelCopy[] =>
+        replicaSet.map((node) => openCopy(node, placeOf(node), start));
+      const writes = Array.from({ length: 1 + random(3) }, (_, n) => Buffer.from(`new ${n}`));
+      if (state === 'active') return [segment, runActive(open(), writes, late)];
+      const source = open().find(({ records }) => records.length >= truth.length);
+      for (const place of replicaSet.map(placeOf)) {
+        if (source && logsIn(place).length === 0)
+          cpSync(placeOf(source.node), place, { recursive: true });
+      }
+      return [
+        segment,
+        { acknowledged: [], reads: open().map(({ records }) => records.slice(0, truth.length)) },
+      ];
+    }),
+  );
+}
+
+function logsIn(directory: string): string[] {
+  return existsSync(directory)
+    ? readdirSync(directory)
+        .filter((name) => name.endsWith('.log'))
+        .sort()
+    : [];
+}
+
+function openCopy(node: string, directory: string, start: bigint): ModelCopy {
+  if (logsIn(directory).length > 0) runNode(directory, { appends: false });
+  const records: Buffer[] = [];
+  for (const name of logsIn(directory)) {
+    if (parseLogName(name) !== start + BigInt(records.length))
+      return { node, records, takesWrites: false };
+    // A node ignores the index of a file that is not sealed.
+    const stem = join(directory, basename(name, '.log'));
+    if (!existsSync(`${stem}.sealed`)) rmSync(`${stem}.idx`, { force: true });
+    const frames = wholeRecords(directory, [name]);
+    records.push(...frames);
+    const tail = readFileSync(join(directory, name)).subarray(Buffer.concat(frames).length);
+    if (tail.some((byte) => byte !== 0)) return { node, records, takesWrites: false };
+  }
+  return { node, records, takesWrites: !existsSync(join(directory, 'SEALED')) };
+}
