@@ -2,6 +2,7 @@
 // figures are kept in bench/results.json. `npm run bench -- WORD…` measures the rows alone whose name has the words.
 // Takes 5 GiB of disk, and of memory to cache them; let the machine be idle.
 import { readFileSync, writeFileSync } from 'node:fs';
+import { batching } from './batches.mjs';
 import {
   comparing,
   dumping,
@@ -35,6 +36,7 @@ let missed = 0;
 for (const suite of [
   starting,
   scanning,
+  batching,
   dumping,
   sharing,
   comparing,

@@ -5,9 +5,11 @@ import { join } from 'node:path';
 import { withFile } from '../dist/disk/file-source.js';
 import { nodeDisk } from '../dist/disk/node-disk.js';
 import { createKernel } from '../dist/format/kernel/create-kernel.js';
+import { readLogFile } from '../dist/format/scan/read-log-file.js';
+import { FileContent } from '../dist/format/sidecar/file-manifest.js';
 import { beyondSteps } from '../dist/format/scan/resync.js';
 import { SidecarBuilder } from '../dist/format/sidecar/sidecar.js';
-import { runToEnd, walkSteps } from '../dist/format/scan/walk.js';
+import { runToEnd } from '../dist/format/scan/walk.js';
 import {
   MIB,
   compare,
@@ -20,13 +22,18 @@ import {
 
 const kernel = createKernel();
 
-function walk(path) {
+/** As `inspect` reads a file. @param options more of those of the reader. */
+export function scan(path, options) {
   const result = withFile(nodeDisk, path, (source) =>
     runToEnd(
-      walkSteps(source, kernel, {
+      readLogFile(source, kernel, {
         baseOffset: 0n,
         parse: true,
         sidecar: new SidecarBuilder(4096),
+        onUnreadable: () => {
+          throw new Error(`${path} has a frame that cannot be read`);
+        },
+        ...options,
       }),
     ),
   );
@@ -36,7 +43,7 @@ function walk(path) {
 }
 
 function resync(path) {
-  withFile(nodeDisk, path, (source) => runToEnd(beyondSteps(source, 1)));
+  withFile(nodeDisk, path, (source) => runToEnd(beyondSteps(source, 1, 0n)));
 }
 
 function repeated(...bytes) {
@@ -51,12 +58,18 @@ function overlapping() {
   return repeated(...candidate);
 }
 
-const scans = [64, 1024, 65536].map((valueBytes) => ({
+const scans = [64, 1024, 65536, MIB].map((valueBytes) => ({
   name: `scan, values of ${valueBytes} bytes`,
   make: (path) => writeSegment(path, 256 * MIB, valueBytes),
-  run: walk,
-  atLeast: { 64: 0.6, 1024: 0.8, 65536: 0.95 }[valueBytes],
+  run: scan,
+  atLeast: { 64: 0.7, 1024: 0.9, 65536: 1 }[valueBytes],
 }));
+
+const hashed = {
+  name: 'scan, with the content hash of a manifest, values of 64 bytes',
+  make: scans[0].make,
+  run: (path) => scan(path, { content: new FileContent() }),
+};
 
 const resyncs = [
   {
@@ -85,7 +98,7 @@ const resyncs = [
 ].map((row) => ({ ...row, run: resync }));
 
 export function* scanning() {
-  for (const { name, make, run, atLeast } of [...scans, ...resyncs]) {
+  for (const { name, make, run, atLeast } of [...scans, hashed, ...resyncs]) {
     yield {
       name: `${name}: rate over one pass of the checksum`,
       atLeast,

@@ -11,7 +11,7 @@ function remainder(byteTimes4: u32, zeros: i32): u32 {
  * at the 16 bytes in front of `address`. Half of the bytes are loaded singly, half are shifted out of words: that
  * keeps both the loading and the computing units of a processor busy.
  */
-export function checksum(address: i32, length: i32): u32 {
+export function tableChecksum(address: i32, length: i32): u32 {
   const end = address + length;
   const odd = length & 15;
   let next = address + odd;

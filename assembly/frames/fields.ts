@@ -18,7 +18,7 @@ export function u64At(address: i32): u64 {
  * Where the field at `at` ends (a u32 length and its bytes), or 0 if that is past `end`. May look at the 4 bytes
  * behind `end`.
  */
-function fieldEnd(at: i32, end: i32): i32 {
+export function fieldEnd(at: i32, end: i32): i32 {
   const length = <i64>u32At(at);
   return length > <i64>(end - at - 4) ? 0 : at + 4 + <i32>length;
 }

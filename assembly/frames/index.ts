@@ -1,16 +1,14 @@
-import { holdAbreast, lookedAt } from './abreast';
-import { checksum } from './checksum';
 import { HEADER_BYTES, MAGIC, MIN_PAYLOAD_BYTES, parses, u32At, u64At } from './fields';
+import { checksum } from './fold';
 import { ENTRIES, ENTRIES_END } from './memory';
+import { holdTogether, lookedAt } from './together';
 
 /*
  * Checks frames where they lie in memory, faster than one checksum call a frame can. `npm run build:wasm` compiles it.
  */
 export { checksum };
+export { plainBatchesEnd } from './batches';
 export { prepare } from './memory';
-
-/** Checksum of `length` bytes at `address` by the host, which is faster on long payloads. */
-declare function hostChecksum(address: i32, length: i32): u32;
 
 // What `run` leaves behind for the host, each for the last call alone.
 /** Where the last good frame ends, and where it starts. */
@@ -37,7 +35,6 @@ const ENTRIES_FULL: i32 = 4;
  * @param position in the file, of address 0.
  * @param expected offset that the next frame should carry.
  * @param indexAt address from which on a frame is indexed.
- * @param hostFrom payload length from which on the host checks.
  */
 export function run(
   from: i32,
@@ -49,7 +46,6 @@ export function run(
   placed: bool,
   indexAt: i32,
   indexInterval: i32,
-  hostFrom: i32,
 ): i32 {
   let frame = from;
   let taken = 0;
@@ -72,15 +68,11 @@ export function run(
     if (length < MIN_PAYLOAD_BYTES || length > <u32>(end - payload)) break;
     const next = payload + <i32>length;
     if (frame >= looked) {
-      if (holdAbreast(frame, end)) held = lookedAt;
-      looked = max(lookedAt, next);
+      if (holdTogether(frame, end, MAGIC, HEADER_BYTES, 2, 6)) held = lookedAt;
+      looked = lookedAt;
     }
-    if (frame >= held) {
-      const found =
-        length >= <u32>hostFrom ? hostChecksum(payload, length) : checksum(payload, length);
-      stop = BAD_CRC;
-      if (u32At(frame + 6) != found) break;
-    }
+    stop = BAD_CRC;
+    if (frame >= held && u32At(frame + 6) != checksum(payload, length)) break;
     stop = NOT_WHOLE;
     if (placed && u64At(payload) != expected) break;
     stop = BAD_PAYLOAD;

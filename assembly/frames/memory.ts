@@ -10,19 +10,14 @@ export const MASKS: i32 = 16384;
 export const INITIALS: i32 = 16416;
 /** A block of 16 bytes that is made of a payload's odd ones. */
 export const ODD_BLOCK: i32 = 16480;
-/** 8 vectors: byte j of the remainders of 0x00 to 0x0F, for j = 0 to 3; the same of 0x00, 0x10 to 0xF0. */
-export const NIBBLES: i32 = 16512;
-/** Of 16 frames that are checked side by side: where each ends, and its payload's length; u32. */
-export const ENDS: i32 = 16640;
-export const LENGTHS: i32 = 16704;
-/** A block of each of them, where some begin in it; and the addresses of these, u32. */
-export const ROWS: i32 = 16768;
-export const ROW_ADDRESSES: i32 = 17024;
-/** The same blocks byte by byte: the first byte of each frame's block, the second… */
-export const COLUMNS: i32 = 17088;
+/** The 300 vectors that a long text is folded into. */
+export const RING: i32 = 16512;
+/** Of up to 2048 frames that are checked together: 16 bytes behind the magic, and their address. */
+export const HEADERS: i32 = 24576;
+export const HEADERS_END: i32 = 65536;
 /** Up to 2048 sidecar entries of 16 bytes; then the window. */
-export const ENTRIES: i32 = 32768;
-export const ENTRIES_END: i32 = 65536;
+export const ENTRIES: i32 = 65536;
+export const ENTRIES_END: i32 = 98304;
 
 export function prepare(): void {
   for (let byte = 0; byte < 256; byte++) {
@@ -46,12 +41,5 @@ export function prepare(): void {
     while (load<u8>(REMAINDERS + byte * 4, 3) != initial >>> 24) byte--;
     initial = ((initial ^ load<u32>(REMAINDERS + byte * 4)) << 8) | byte;
     store<u32>(INITIALS + r * 4, initial);
-  }
-  for (let n = 0; n < 16; n++) {
-    for (let j = 0; j < 4; j++) {
-      store<u8>(NIBBLES + j * 16 + n, load<u8>(REMAINDERS + n * 4 + j));
-      store<u8>(NIBBLES + j * 16 + n, load<u8>(REMAINDERS + n * 64 + j), 64);
-    }
-    store<u32>(ROW_ADDRESSES + n * 4, ROWS + n * 16);
   }
 }

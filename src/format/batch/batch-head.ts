@@ -3,6 +3,7 @@ import { readU32 } from '../frame/frame-header.js';
 import type { ByteSource } from '../scan/byte-source.js';
 import { readBytes } from '../scan/byte-source.js';
 import type { Halt } from '../scan/halt.js';
+import type { SlidingWindow } from '../scan/sliding-window.js';
 import { asZstdFrame } from './zstd.js';
 
 /*
@@ -21,7 +22,7 @@ export const BATCH_MAGIC = Buffer.from('MB');
 export const BATCH_HEADER_BYTES = 18;
 /** The header and the fixed fields of the body. */
 export const BATCH_FRONT_BYTES = 62;
-const FIXED_BODY_BYTES = BATCH_FRONT_BYTES - BATCH_HEADER_BYTES;
+export const FIXED_BODY_BYTES = BATCH_FRONT_BYTES - BATCH_HEADER_BYTES;
 const MOST_FRAME_BYTES = 269_484_094;
 const VERSION = 1;
 
@@ -49,6 +50,24 @@ export interface BatchHead extends BatchContent {
   readonly entriesChecksum: number;
   /** What is wrong with it even if its checksum holds. */
   readonly fault: Halt | null;
+}
+
+/** What a batch adds to its file. */
+export type BatchSums = Pick<
+  BatchHead,
+  'bytes' | 'records' | 'logicalBytes' | 'entriesBytes' | 'entriesChecksum'
+>;
+
+/** Those of a batch in memory whose lengths are known to be true. */
+export function sumsAt(view: DataView, at: number): BatchSums & Pick<BatchHead, 'checksum'> {
+  return {
+    bytes: BATCH_HEADER_BYTES + view.getUint32(at + 14),
+    checksum: view.getUint32(at + 10),
+    records: view.getUint32(at + 22),
+    entriesBytes: view.getUint32(at + 42),
+    logicalBytes: view.getUint32(at + 50),
+    entriesChecksum: view.getUint32(at + 54),
+  };
 }
 
 export function startsWithBatchMagic(bytes: Uint8Array): boolean {
@@ -145,4 +164,14 @@ export function frameBatch(
   frame.set(payload, BATCH_FRONT_BYTES);
   frame.writeUInt32BE(crc32(frame.subarray(BATCH_HEADER_BYTES)), 10);
   return frame;
+}
+
+export function batchHolds(window: SlidingWindow, position: number, head: BatchHead): boolean {
+  let checksum = 0;
+  let uncovered = BATCH_HEADER_BYTES;
+  for (const piece of window.pieces(position, head.bytes)) {
+    checksum = crc32(piece.subarray(uncovered), checksum);
+    uncovered = Math.max(0, uncovered - piece.length);
+  }
+  return checksum === head.checksum;
 }

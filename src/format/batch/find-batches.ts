@@ -8,9 +8,10 @@ import {
   BATCH_HEADER_BYTES,
   BATCH_MAGIC,
   judgeBatchFront,
+  batchHolds,
 } from './batch-head.js';
 import type { BatchHead } from './batch-head.js';
-import { SlidingWindow } from './sliding-window.js';
+import { SlidingWindow } from '../scan/sliding-window.js';
 
 export interface PlacedBatch extends BatchHead {
   readonly position: number;
@@ -65,7 +66,7 @@ export class BatchSearch {
         head.checksum
       );
     }
-    const holds = this.#window.checksumHolds(position, head);
+    const holds = batchHolds(this.#window, position, head);
     if (!holds) this.#wastedBytes += head.bytes;
     return holds;
   }

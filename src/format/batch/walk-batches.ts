@@ -1,13 +1,22 @@
+import { crc32OfBoth } from '../frame/crc32-combine.js';
 import type { FrameKernel } from '../kernel/frame-kernel.js';
 import { ScanState } from '../kernel/scan-state.js';
 import type { ByteSource } from '../scan/byte-source.js';
 import type { Halt } from '../scan/halt.js';
 import type { WalkOptions, WalkResult } from '../scan/walk.js';
 import { zerosReachEnd } from '../scan/walk.js';
-import { BATCH_FRONT_BYTES, BATCH_MAGIC, judgeBatchFront } from './batch-head.js';
-import type { BatchHead } from './batch-head.js';
+import {
+  BATCH_FRONT_BYTES,
+  BATCH_MAGIC,
+  judgeBatchFront,
+  BATCH_HEADER_BYTES,
+  FIXED_BODY_BYTES,
+  batchHolds,
+  sumsAt,
+} from './batch-head.js';
+import type { BatchHead, BatchSums } from './batch-head.js';
 import { entriesAsFrames, entriesOf } from './entries.js';
-import { SlidingWindow } from './sliding-window.js';
+import { SlidingWindow } from '../scan/sliding-window.js';
 
 /** As `walkSteps`, over batches. A record limit ends it in front of the batch that reaches past it. */
 export function* walkBatches(
@@ -18,6 +27,8 @@ export function* walkBatches(
   const { state = new ScanState(options.baseOffset), recordLimit = Infinity, from = 0 } = options;
   const window = new SlidingWindow(source, kernel.window);
   let position = from;
+  /** Up to here the batches are judged one by one. */
+  let lookedAt = from;
   let toldPosition = from;
   const ended = (halt: Halt | 'limit'): WalkResult<Halt | 'limit'> => ({
     halt,
@@ -25,21 +36,55 @@ export function* walkBatches(
     state,
   });
   while (position < source.size) {
+    if (position - toldPosition >= kernel.window.length) yield (toldPosition = position);
     const left = source.size - position;
     const head = judgeBatchFront(window.bytes(position, Math.min(left, BATCH_FRONT_BYTES)), left);
     if (head === 'blank') {
       return ended((yield* zerosReachEnd(source, kernel.window, position)) ? 'blank' : 'bad_magic');
     }
     if (typeof head === 'string') return ended(head);
-    if (!window.checksumHolds(position, head)) return ended('bad_crc');
+    if (position >= lookedAt && head.codec === 'none' && head.bytes <= kernel.window.length) {
+      const bytes = window.from(position, head.bytes);
+      const takenBytes = takePlainBatches(kernel, bytes, position, state, options);
+      position += takenBytes;
+      if (takenBytes > 0) continue;
+      // Else each of many odd batches could cost a look at all behind it.
+      lookedAt = position + bytes.length;
+    }
+    if (!batchHolds(window, position, head)) return ended('bad_crc');
     if (head.fault) return ended(head.fault);
     if (head.offset !== state.nextOffset) return ended('bad_offset');
     if (state.records + head.records > recordLimit) return ended('limit');
     takeBatch(window.bytes(position, head.bytes), head, position, state, options);
     position += head.bytes;
-    if (position - toldPosition >= kernel.window.length) yield (toldPosition = position);
   }
   return ended('eof');
+}
+
+/** Takes the batches at the front of a piece of the kernel's window that need no closer look. @returns their bytes. */
+function takePlainBatches(
+  kernel: FrameKernel,
+  bytes: Buffer,
+  position: number,
+  state: ScanState,
+  { recordLimit = Infinity, sidecar, content, onValidBytes }: WalkOptions,
+): number {
+  const start = bytes.byteOffset - kernel.window.byteOffset;
+  const end = kernel.plainBatchesEnd(start, start + bytes.length) - start;
+  const view = new DataView(bytes.buffer, bytes.byteOffset, end);
+  let at = 0;
+  while (at < end && view.getBigUint64(at + BATCH_MAGIC.length) === state.nextOffset) {
+    const batch = sumsAt(view, at);
+    const fixed = kernel.checksum(start + at + BATCH_HEADER_BYTES, FIXED_BODY_BYTES);
+    if (crc32OfBoth(fixed, batch.entriesChecksum, batch.entriesBytes) !== batch.checksum) break;
+    if (state.records + batch.records > recordLimit) break;
+    sidecar?.offer(bytes, position + at, at + BATCH_MAGIC.length);
+    content?.addBatch(batch);
+    count(state, batch);
+    at += batch.bytes;
+  }
+  if (at > 0) onValidBytes?.(bytes.subarray(0, at));
+  return at;
 }
 
 function takeBatch(
@@ -56,11 +101,15 @@ function takeBatch(
     else if (entries.hasEmpty) options.filled?.look(entriesAsFrames(entries, offset));
   }
   options.onValidBytes?.(frame);
-  options.sidecar?.offer(frame.subarray(BATCH_MAGIC.length), position);
+  options.sidecar?.offer(frame, position, BATCH_MAGIC.length);
   options.content?.addBatch(head);
-  state.firstOffset ??= offset;
+  count(state, head);
+}
+
+function count(state: ScanState, { records, logicalBytes }: BatchSums): void {
+  state.firstOffset ??= state.nextOffset;
   state.records += records;
   state.lastOffset = state.nextOffset - 1n;
   state.batches++;
-  state.batchedBytes += head.logicalBytes;
+  state.batchedBytes += logicalBytes;
 }

@@ -35,16 +35,37 @@ function bytePowers(): Uint32Array {
   return table;
 }
 
+/** For each of the powers that was needed: its products with the 16 values of each of a checksum's 8 half bytes. */
+const products = new Array<DataView | undefined>(4 * 256);
+
+function productsOf(power: number): DataView {
+  powers ??= bytePowers();
+  const table = new DataView(new ArrayBuffer(8 * 16 * 4));
+  for (let n = 0; n < 8 * 16; n++) {
+    table.setUint32(n * 4, multiply(powers[power] ?? 0, (n & 15) << ((n >> 4) * 4)), true);
+  }
+  return table;
+}
+
+/** The content hash of a file takes one for each record. */
+function timesPower(power: number, checksum: number): number {
+  const table = (products[power] ??= productsOf(power));
+  let product = 0;
+  for (let bit = 0; bit < 32; bit += 4) {
+    product ^= table.getInt32(bit * 16 + ((checksum >>> bit) & 15) * 4, true);
+  }
+  return product;
+}
+
 /**
  * Checksum of the last `suffixBytes` bytes (0 to 2^32-1) of a text, from the checksums of the text as a
  * whole and of the part in front of them.
  */
 export function crc32OfSuffix(whole: number, prefix: number, suffixBytes: number): number {
-  powers ??= bytePowers();
-  let shifted = prefix;
-  for (let row = 0, rest = suffixBytes; rest > 0; row++, rest = Math.floor(rest / 256)) {
-    const digit = rest % 256;
-    if (digit > 0) shifted = multiply(powers[row * 256 + digit] ?? 0, shifted);
+  let shifted = prefix | 0;
+  for (let row = 0, rest = suffixBytes; rest > 0; row++, rest >>>= 8) {
+    const digit = rest & 255;
+    if (digit > 0) shifted = timesPower(row * 256 + digit, shifted);
   }
   return (whole ^ shifted) >>> 0;
 }

@@ -50,6 +50,12 @@ export interface FrameKernel {
    * @returns the place, or, if there is none, the first one whose header is not whole in the window.
    */
   findCandidate(at: number, end: number, room: number): number;
+  /**
+   * Where the batches from `at` on end that need no closer look: uncompressed, with a good checksum, and with the entries
+   * that their fronts tell of, none of which may stand for a lost record. Their offsets and the checksums of their entries
+   * are not looked at. It may answer less, down to `at`.
+   */
+  plainBatchesEnd(at: number, end: number): number;
   /** CRC-32 of a piece of the window. */
   checksum(at: number, length: number): number;
 }

@@ -1,4 +1,3 @@
-import { crc32, hasNativeCrc32 } from '../frame/crc32.js';
 import { readU64 } from '../frame/frame-header.js';
 import type { FrameKernel, KernelAnswer, KernelJob, KernelStop } from './frame-kernel.js';
 import { FRAME_HEADER_BYTES } from '../frame/frame.js';
@@ -6,16 +5,13 @@ import { runPlain } from './plain-kernel.js';
 import { FRAME_KERNEL_WASM } from './frame-kernel-wasm.js';
 
 const PAGE_BYTES = 65536;
-const ENTRIES_AT = 32768;
-const WINDOW_AT = 65536;
+const ENTRIES_AT = 65536;
+const WINDOW_AT = 98304;
 /** The module may look at so many bytes behind the window. */
 const READ_PAST_BYTES = 4;
 /** Farther than any window reaches. */
 const BEYOND_WINDOW = 0x3fff_ffff;
 const U64_LIMIT = 2n ** 64n;
-
-/** Payloads of this many bytes or more are checked by zlib, which then is faster in spite of its call. */
-const NATIVE_FROM_BYTES = 2048;
 
 /** What the module exports; addresses and counts are i32, offsets and positions i64, room f64. */
 interface KernelExports {
@@ -30,10 +26,10 @@ interface KernelExports {
     placed: number,
     indexAt: number,
     indexInterval: number,
-    hostFrom: number,
   ): number;
   findCandidate(at: number, end: number, room: number): number;
   checksum(at: number, length: number): number;
+  plainBatchesEnd(at: number, end: number): number;
   readonly at: WebAssembly.Global;
   readonly records: WebAssembly.Global;
   readonly lastFrame: WebAssembly.Global;
@@ -62,11 +58,7 @@ export function createWasmKernel(windowBytes: number): FrameKernel | null {
       initial: Math.ceil((WINDOW_AT + windowBytes + READ_PAST_BYTES) / PAGE_BYTES),
     });
     const bytes = Buffer.from(memory.buffer);
-    const hostChecksum = (at: number, length: number) => crc32(bytes.subarray(at, at + length));
-    const instance = new WebAssembly.Instance(compiled, {
-      env: { memory },
-      index: { hostChecksum },
-    });
+    const instance = new WebAssembly.Instance(compiled, { env: { memory } });
     const module = instance.exports as unknown as KernelExports;
     module.prepare();
     return new WasmKernel(module, bytes, windowBytes);
@@ -108,8 +100,11 @@ class WasmKernel implements FrameKernel {
   }
 
   checksum(at: number, length: number): number {
-    if (length >= NATIVE_FROM_BYTES) return crc32(this.window.subarray(at, at + length));
     return this.#module.checksum(WINDOW_AT + at, length) >>> 0;
+  }
+
+  plainBatchesEnd(at: number, end: number): number {
+    return this.#module.plainBatchesEnd(WINDOW_AT + at, WINDOW_AT + end) - WINDOW_AT;
   }
 
   #runFrom(job: KernelJob, from: number): KernelStop | 'entries_full' {
@@ -126,7 +121,6 @@ class WasmKernel implements FrameKernel {
       job.placed === true ? 1 : 0,
       sidecar ? clamp(sidecar.nextPosition - positionOfZero) : BEYOND_WINDOW,
       sidecar ? clamp(sidecar.interval) : BEYOND_WINDOW,
-      hasNativeCrc32 ? NATIVE_FROM_BYTES : BEYOND_WINDOW,
     );
     const records = module.records.value;
     if (records > 0) {

@@ -4,6 +4,7 @@ import { FRAME_HEADER_BYTES, MIN_FRAME_BYTES } from '../frame/frame.js';
 import { readU32 } from '../frame/frame-header.js';
 import type { FrameKernel } from '../kernel/frame-kernel.js';
 import { createKernel } from '../kernel/create-kernel.js';
+import { SlidingWindow } from './sliding-window.js';
 
 /** The valid frames behind the first unreadable byte. Sizes and positions in bytes. */
 export interface FramesBeyond {
@@ -116,12 +117,12 @@ export function* findFrames(
   kernel: FrameKernel = createKernel(),
 ): Generator<FoundFrame | number, void> {
   const { window } = kernel;
-  const check = new CandidateCheck(source, from);
+  const file = new SlidingWindow(source, window);
+  const check = new CandidateCheck(file, from);
   let position = from;
   while (position + MIN_FRAME_BYTES <= source.size) {
     const room = source.size - position;
-    const end = Math.min(window.length, room);
-    source.readInto(window.subarray(0, end), position);
+    const end = file.slideTo(position);
     let at = kernel.findCandidate(0, end, room);
     while (at + FRAME_HEADER_BYTES <= end) {
       const length = readU32(window, at + 2);

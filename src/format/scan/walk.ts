@@ -11,6 +11,7 @@ import { ScanState } from '../kernel/scan-state.js';
 import type { FileContent } from '../sidecar/file-manifest.js';
 import type { SidecarBuilder } from '../sidecar/sidecar.js';
 import type { FrameFault, Halt } from './halt.js';
+import { SlidingWindow } from './sliding-window.js';
 
 /** A frame whose checksum holds, so that a node counts its records, and at which every reader stops. */
 export interface UnreadableFrame {
@@ -80,6 +81,7 @@ export function* walkSteps(
   let parse = options.parse || options.onUnreadable !== undefined;
   const { sidecar = null, recordLimit = Infinity } = options;
   const { window } = kernel;
+  const file = new SlidingWindow(source, window);
   let position = options.from ?? 0;
   const ended = (halt: Halt | 'limit'): WalkResult<Halt | 'limit'> => {
     return { halt, validBytes: position, state };
@@ -94,8 +96,7 @@ export function* walkSteps(
   };
   while (position < source.size) {
     const remaining = source.size - position;
-    const windowLength = Math.min(window.length, remaining);
-    source.readInto(window.subarray(0, windowLength), position);
+    const windowLength = file.slideTo(position);
     const job = {
       state,
       windowPosition: position,
@@ -123,25 +124,23 @@ export function* walkSteps(
     }
 
     const left = remaining - consumed;
-    const headBytes = Math.min(FRAME_HEADER_BYTES, left);
-    const head =
-      consumed + headBytes <= windowLength
-        ? window.subarray(consumed, consumed + headBytes)
-        : readBytes(source, position, headBytes);
+    if (left === 0) break;
+    const head = readBytes(file, position, Math.min(FRAME_HEADER_BYTES, left));
     const front = placed ? judgeNewerFront(head, left) : judgeFront(head, left);
-    if (left === 0 || front === 'incomplete') return ended('eof');
+    if (front === 'incomplete') return ended('eof');
     if (front === 'bad_magic') return ended('bad_magic');
     if (front === 'zeros') {
       return ended((yield* zerosReachEnd(source, window, position)) ? 'blank' : 'bad_magic');
     }
     if (consumed === 0) {
-      const answer = yield* checkLargeFrame(source, window, position, { ...options, parse }, state);
+      const answer = yield* checkLargeFrame(file, position, { ...options, parse }, state);
       if (typeof answer === 'string') {
         if (passes(answer)) continue;
         return ended(answer);
       }
       position = answer;
       options.onReached?.(state.records, position);
+      yield position;
     }
   }
   return ended('eof');
@@ -181,49 +180,42 @@ export function* zerosReachEnd(
 
 /** Checks a frame that does not fit in the window, piece by piece; answers where it ends if it is good. */
 function* checkLargeFrame(
-  source: ByteSource,
-  window: Uint8Array,
+  file: SlidingWindow,
   position: number,
   options: WalkOptions,
   state: ScanState,
 ): Generator<number, FrameFault | number> {
-  const head = readBytes(source, position, Math.min(FILLED_FRONT_BYTES, source.size - position));
+  const head = readBytes(file, position, Math.min(FILLED_FRONT_BYTES, file.size - position));
   const length = readU32(head, 2);
   const parser = options.parse ? new PayloadParser(length) : null;
   const end = position + FRAME_HEADER_BYTES + length;
   let checksum = 0;
-  for (let at = position + FRAME_HEADER_BYTES; at < end; at += window.length) {
-    const piece = window.subarray(0, Math.min(window.length, end - at));
-    source.readInto(piece, at);
-    checksum = crc32(piece, checksum);
-    parser?.push(piece);
-    yield at + piece.length;
+  let at = position;
+  let whole: Uint8Array | null = null;
+  for (const piece of file.pieces(position, end - position)) {
+    const covered = piece.subarray(Math.max(0, position + FRAME_HEADER_BYTES - at));
+    checksum = crc32(covered, checksum);
+    parser?.push(covered);
+    if (piece.length === end - position) whole = piece;
+    yield (at += piece.length);
   }
   if (checksum !== readU32(head, 6)) return 'bad_crc';
   if (options.placed === true && readU64(head, FRAME_HEADER_BYTES) !== state.nextOffset)
     return 'bad_offset';
   if (parser?.parses === false) return 'bad_payload';
-  if (options.onValidBytes) yield* replay(source, window, position, end, options.onValidBytes);
+  if (whole) {
+    options.onValidBytes?.(whole);
+    options.onFrames?.(whole, position);
+  } else if (options.onValidBytes) {
+    for (const piece of file.pieces(position, end - position)) {
+      options.onValidBytes(piece);
+      yield end;
+    }
+  }
   const payload = head.subarray(FRAME_HEADER_BYTES);
   options.sidecar?.offer(payload, position);
   state.account(payload, position);
   options.content?.addFrame(length, checksum);
   options.filled?.look(head);
   return end;
-}
-
-/** Shows the bytes of a large frame once it is known to be good. */
-function* replay(
-  source: ByteSource,
-  window: Uint8Array,
-  from: number,
-  end: number,
-  show: (bytes: Uint8Array) => void,
-): Generator<number, void> {
-  for (let at = from; at < end; at += window.length) {
-    const piece = window.subarray(0, Math.min(window.length, end - at));
-    source.readInto(piece, at);
-    show(piece);
-    yield at + piece.length;
-  }
 }

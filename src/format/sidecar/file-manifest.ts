@@ -1,8 +1,7 @@
-import type { BatchHead } from '../batch/batch-head.js';
+import type { BatchSums } from '../batch/batch-head.js';
 import { crc32 } from '../frame/crc32.js';
 import { crc32OfBoth } from '../frame/crc32-combine.js';
 import { FRAME_HEADER_BYTES } from '../frame/frame.js';
-import { readU32 } from '../frame/frame-header.js';
 
 /*
  * The manifest that nodes since 0.26 keep beside each sealed file: what it holds, so that nobody has to read it.
@@ -29,10 +28,10 @@ export class FileContent {
 
   /** Takes whole frames, one behind the other. */
   addFrames(frames: Uint8Array): void {
+    const view = new DataView(frames.buffer, frames.byteOffset, frames.length);
     for (let at = 0; at < frames.length;) {
-      const head = frames.subarray(at, at + FRAME_HEADER_BYTES);
-      const payloadBytes = readU32(head, 2);
-      this.addFrame(payloadBytes, readU32(head, 6));
+      const payloadBytes = view.getUint32(at + 2);
+      this.addFrame(payloadBytes, view.getUint32(at + 6));
       at += FRAME_HEADER_BYTES + payloadBytes;
     }
   }
@@ -44,7 +43,7 @@ export class FileContent {
     this.records++;
   }
 
-  addBatch({ entriesChecksum, entriesBytes, logicalBytes, records }: BatchHead): void {
+  addBatch({ entriesChecksum, entriesBytes, logicalBytes, records }: BatchSums): void {
     this.hash = crc32OfBoth(this.hash, entriesChecksum, entriesBytes);
     this.bytes += logicalBytes;
     this.records += records;

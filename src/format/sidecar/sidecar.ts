@@ -1,5 +1,5 @@
-import { readBatchHead, startsWithBatchMagic } from '../batch/batch-head.js';
-import { SlidingWindow } from '../batch/sliding-window.js';
+import { readBatchHead, startsWithBatchMagic, batchHolds } from '../batch/batch-head.js';
+import { SlidingWindow } from '../scan/sliding-window.js';
 import type { ByteSource } from '../scan/byte-source.js';
 import { readBytes } from '../scan/byte-source.js';
 import { crc32 } from '../frame/crc32.js';
@@ -27,7 +27,7 @@ export interface SidecarEntry {
 export class SidecarBuilder {
   /** Least distance in bytes between the starts of two indexed frames. */
   readonly interval: number;
-  #bytes = Buffer.alloc(1024);
+  #bytes = Buffer.alloc(4 * SIDECAR_ENTRY_BYTES);
   #length = 0;
   #nextPosition = 0;
 
@@ -41,12 +41,14 @@ export class SidecarBuilder {
     return this.#nextPosition;
   }
 
-  /** Offers one good frame: `payload` begins with its offset, `position` is where the frame starts. */
-  offer(payload: Uint8Array, position: number): void {
+  /** Offers one good frame: `bytes` have its offset at `offsetAt`, `position` is where the frame starts. */
+  offer(bytes: Uint8Array, position: number, offsetAt = 0): void {
     if (position < this.#nextPosition) return;
     this.#makeRoom(SIDECAR_ENTRY_BYTES);
-    this.#bytes.set(payload.subarray(0, 8), this.#length);
-    this.#bytes.writeBigUInt64BE(BigInt(position), this.#length + 8);
+    this.#bytes.writeUInt32BE(readU32(bytes, offsetAt), this.#length);
+    this.#bytes.writeUInt32BE(readU32(bytes, offsetAt + 4), this.#length + 4);
+    this.#bytes.writeUInt32BE(Math.floor(position / 2 ** 32), this.#length + 8);
+    this.#bytes.writeUInt32BE(position >>> 0, this.#length + 12);
     this.#length += SIDECAR_ENTRY_BYTES;
     this.#nextPosition = position + this.interval;
   }
@@ -139,10 +141,11 @@ function pointsAtFrame(
   if (startsWithBatchMagic(head)) {
     const batch = readBatchHead(source, position);
     if (batch?.offset !== offset || batch.bytes > remaining) return false;
-    return new SlidingWindow(
+    const window = new SlidingWindow(
       source,
       Buffer.allocUnsafe(Math.min(batch.bytes, PIECE_BYTES)),
-    ).checksumHolds(position, batch);
+    );
+    return batchHolds(window, position, batch);
   }
   if (judgeFront(head, remaining) !== 'frame') return false;
   const carried = Buffer.from(head.buffer, head.byteOffset, head.length);

@@ -50,7 +50,37 @@ test('checksums of 0 to 5000 bytes at every alignment are the reference’s', ()
   }
 });
 
-test('frames of every payload length around the hand-over to zlib hold', () => {
+test('checksums of texts that are folded are the reference’s', () => {
+  const kernel = wasmKernel(300_000);
+  const random = randomFrom(300);
+  kernel.window.set(randomBytes(random, 300_000));
+  const edges = [9600, 14_400, 19_200].flatMap((bytes) =>
+    [-16, -1, 0, 1, 3, 16].map((n) => bytes + n),
+  );
+  for (const length of [...edges, ...Array.from({ length: 100 }, () => random(290_000))]) {
+    const at = random(64);
+    expect(kernel.checksum(at, length)).toBe(
+      referenceCrc32(kernel.window.subarray(at, at + length)),
+    );
+  }
+});
+
+test('frames that are checked together stay as they are, and the same fault in two hides neither', () => {
+  const value = Buffer.alloc(61, 7);
+  const frames = Array.from({ length: 5000 }, (_, n) =>
+    encodeFrame({ offset: BigInt(n), timestamp: 1n, key: null, value, headers: [] }),
+  );
+  const kernel = wasmKernel(500_000);
+  for (const records of [[0, 1], [5, 53], [2047, 2048], [2048, 4095], [4999], []]) {
+    const file = Buffer.concat(frames);
+    for (const record of records) file[record * 100 + 50] = 6;
+    const { state } = walk(file, kernel, { baseOffset: 0n, parse: true }, 4096);
+    expect(state.records).toBe(records[0] ?? 5000);
+    expect(file.equals(kernel.window)).toBe(true);
+  }
+});
+
+test('frames of every payload length hold', () => {
   const frames: Uint8Array[] = [];
   for (let length = 0; length < 5000; length += length < 60 ? 1 : 13) {
     const value = randomBytes(randomFrom(length), length);
@@ -62,7 +92,7 @@ test('frames of every payload length around the hand-over to zlib hold', () => {
   expect([halt, state.records, state.outOfSequence]).toEqual(['eof', frames.length, 0]);
 });
 
-test('of frames that are checked side by side, a wrong bit is found where it is', () => {
+test('of frames that are checked together, a wrong bit is found where it is', () => {
   const random = randomFrom(16);
   const kernel = wasmKernel(64 * 1024);
   for (const [least, most] of [

@@ -1,0 +1,60 @@
+import { fieldEnd, u32At, u64At } from './fields';
+import { holdTogether, lookedAt } from './together';
+
+/*
+ * The usual batch, and no other: src/format/batch has the layout, and judges whatever is not taken here.
+ */
+const MAGIC: u32 = 0x424d;
+const HEADER_BYTES: i32 = 18;
+const FRONT_BYTES: i32 = 62;
+/** Version 1, no attributes and no codec, as a little-endian load reads them. */
+const PLAIN: u32 = 1;
+const MIN_ENTRY_BYTES: i32 = 18;
+const MIN_FRAME_BYTES: i32 = 39;
+
+/** Where the uncompressed batches from `from` on end whose checksums hold, and whose entries are what their fronts say. */
+export function plainBatchesEnd(from: i32, end: i32): i32 {
+  let frame = from;
+  while (frame + FRONT_BYTES <= end && load<u16>(frame) == MAGIC && load<u32>(frame, 18) == PLAIN) {
+    const entries = frame + FRONT_BYTES;
+    const bytes = u32At(frame + 58);
+    if (bytes > <u32>(end - entries) || u32At(frame + 42) != bytes) break;
+    if (u32At(frame + 14) != bytes + <u32>(FRONT_BYTES - HEADER_BYTES)) break;
+    if (!areAsTold(frame, entries + <i32>bytes)) break;
+    frame = entries + <i32>bytes;
+  }
+  while (from < frame && holdTogether(from, frame, MAGIC, HEADER_BYTES, 14, 10)) from = lookedAt;
+  return from;
+}
+
+/** Also false where an entry has no key and next to no value: it may stand for a lost record. */
+function areAsTold(frame: i32, end: i32): bool {
+  let at = frame + FRONT_BYTES;
+  let records: u32 = 0;
+  let logicalBytes = 0;
+  let greatest: u64 = 0;
+  for (; end - at >= MIN_ENTRY_BYTES; records++) {
+    const start = at;
+    if ((load<u16>(at) & 0xfefe) != 0) return false;
+    const hasKey = load<u8>(at, 1) == 1;
+    at += 2;
+    if (hasKey) at = fieldEnd(at, end);
+    if (at != 0) at = fieldEnd(at, end);
+    if (at == 0 || end - at < 12 || (!hasKey && at - start < 14)) return false;
+    const timestamp = u64At(at);
+    if (records == 0 && timestamp != u64At(frame + 26)) return false;
+    greatest = max(greatest, timestamp);
+    at += 12;
+    for (let texts = <u64>u32At(at - 4) * 2; texts > 0; texts--) {
+      const mark = load<u8>(at++);
+      if (at > end || mark > 1) return false;
+      if (mark == 1) at = fieldEnd(at, end);
+      if (at == 0) return false;
+      // A record's frame has no mark, and a length in any case.
+      logicalBytes += mark == 1 ? -1 : 3;
+    }
+    logicalBytes += at - start + MIN_FRAME_BYTES - MIN_ENTRY_BYTES - (hasKey ? 4 : 0);
+  }
+  if (at != end || records == 0 || records != u32At(frame + 22)) return false;
+  return greatest == u64At(frame + 34) && <u64>logicalBytes == u64At(frame + 46);
+}

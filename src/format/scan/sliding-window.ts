@@ -1,0 +1,74 @@
+import type { ByteSource } from './byte-source.js';
+
+/** A frame that is larger than the window is held whole up to this size: that of the largest batch that nodes take by default. */
+const MOST_HELD_BYTES = 16 * 1024 * 1024;
+
+/** Reads a file forwards through one piece of memory, each byte once. As a source it reads only what it does not have. */
+export class SlidingWindow implements ByteSource {
+  readonly size: number;
+  readonly #source: ByteSource;
+  readonly #memory: Buffer;
+  #start = 0;
+  #end = 0;
+  /** What was last asked for that the memory has no room for. */
+  #large: { readonly position: number; readonly bytes: Buffer } | null = null;
+
+  constructor(source: ByteSource, memory: Uint8Array) {
+    this.size = source.size;
+    this.#source = source;
+    this.#memory = Buffer.from(memory.buffer, memory.byteOffset, memory.length);
+  }
+
+  /** Fills the memory with the file from a position on. @returns how many bytes that are. */
+  slideTo(position: number): number {
+    const keptBytes = this.#bytesFrom(position);
+    const length = Math.min(this.size - position, this.#memory.length);
+    if (keptBytes > 0) this.#memory.copyWithin(0, position - this.#start, this.#end - this.#start);
+    this.#start = position;
+    this.#end = position + keptBytes;
+    if (keptBytes < length)
+      this.#source.readInto(this.#memory.subarray(keptBytes, length), this.#end);
+    this.#end = position + length;
+    return length;
+  }
+
+  /** Leaves the memory as it is. */
+  readInto(target: Uint8Array, position: number): void {
+    const keptBytes = Math.min(target.length, this.#bytesFrom(position));
+    const at = position - this.#start;
+    if (keptBytes > 0) this.#memory.copy(target, 0, at, at + keptBytes);
+    if (keptBytes < target.length)
+      this.#source.readInto(target.subarray(keptBytes), position + keptBytes);
+  }
+
+  /** All that is in memory from a position on, and so many bytes at least if it has room for them. */
+  from(position: number, length: number): Buffer {
+    if (this.#bytesFrom(position) < length) this.slideTo(position);
+    return this.#memory.subarray(position - this.#start, this.#end - this.#start);
+  }
+
+  /** Bytes of the file, which hold until the next call. */
+  bytes(position: number, length: number): Buffer {
+    if (length <= this.#memory.length) return this.from(position, length).subarray(0, length);
+    const last = this.#large;
+    if (last?.position === position && last.bytes.length === length) return last.bytes;
+    const hasRoom = last !== null && last.bytes.buffer.byteLength >= length;
+    const bytes = Buffer.from(hasRoom ? last.bytes.buffer : new ArrayBuffer(length), 0, length);
+    this.#large = null;
+    this.readInto(bytes, position);
+    this.#large = { position, bytes };
+    return bytes;
+  }
+
+  /** The same in bounded memory, whatever length a frame claims. What comes in one piece is not read a second time. */
+  *pieces(position: number, length: number): Generator<Buffer, void> {
+    const pieceBytes = length <= MOST_HELD_BYTES ? length : this.#memory.length;
+    for (let at = 0; at < length; at += pieceBytes) {
+      yield this.bytes(position + at, Math.min(pieceBytes, length - at));
+    }
+  }
+
+  #bytesFrom(position: number): number {
+    return position < this.#start ? 0 : Math.max(0, this.#end - position);
+  }
+}
