@@ -4,6 +4,7 @@ import { writeFileSync } from 'node:fs';
 import { fileURLToPath } from 'node:url';
 import { build } from 'vite';
 import { htmlReport } from './html-report.mjs';
+import { quickSpreads } from './quick-spreads.mjs';
 import { commit } from './source.mjs';
 
 const root = fileURLToPath(new URL('..', import.meta.url));
@@ -70,7 +71,7 @@ function bundle(name, entry, manualChunks) {
     logLevel: 'error',
     // Names stay, so that the trace of an unexpected error can be read.
     esbuild: { minifyIdentifiers: false, minifySyntax: true, minifyWhitespace: true },
-    plugins: [htmlReport(), withoutPrograms],
+    plugins: [htmlReport(), withoutPrograms, quickSpreads],
     ssr: { noExternal: true },
     build: {
       ssr: true,
