@@ -1,5 +1,6 @@
 /** Rooms that capabilities share; every other room of src/operations stands alone. */
-const SHARED = 'work|nodes|copies|reading|changes|quarantine|inventory|planning|mend|output';
+const SHARED =
+  'work|nodes|copies|reading|judging|changes|quarantine|inventory|planning|mend|output';
 
 /** A room, and what it may import beside itself. Imports run down this list, never up. */
 const FLOORS = [

@@ -1,6 +1,6 @@
 import { join } from 'node:path';
 import type { Disk } from '../../disk/disk.js';
-import { contentOf, type CopyStatus } from '../../policy/compare-verdict.js';
+import { contentOf, type CopyStatus, hasFalseFrames } from '../../policy/compare-verdict.js';
 import type { ApartSegment } from '../../policy/holdings/apart.js';
 import { differByRanges } from '../../policy/holdings/differ-by-ranges.js';
 import { differByRecords } from '../../policy/holdings/differ-by-records.js';
@@ -12,6 +12,8 @@ import { planApart } from '../../policy/holdings/plan-apart.js';
 import type { RecordedPlace } from '../inventory/recorded-places.js';
 import { readRecordedCopies } from '../inventory/recorded-copy.js';
 import type { RecordedTexts } from '../inventory/recorded-texts.js';
+import type { ForeseenMending, MendingQuestion } from '../judging/foresee-mending.js';
+import { foreseeMendingSteps } from '../judging/foresee-mending.js';
 import type { CopyReading } from '../reading/copy-reading.js';
 import { OpenFiles } from '../reading/open-files.js';
 import { readCopiesSteps, runsOf } from '../reading/read-copies.js';
@@ -36,6 +38,8 @@ export interface CopiesToCompare extends ApartAim, Pick<CopiesToRead, 'early'> {
   readonly rule: RangeRule | null;
   /** Whether to tell what is lost even where all copies are the same. */
   readonly tellsLost: boolean;
+  /** Given where all log roots are here, and it is asked how the copies can be mended. */
+  readonly question?: MendingQuestion;
 }
 
 export interface CopiesCompared {
@@ -44,12 +48,14 @@ export interface CopiesCompared {
   readonly differs: readonly DifferingRun[];
   /** What its copies on several hosts lack, and who has it; `null` where all log roots are here, or nobody asks. */
   readonly apart: ApartSegment | null;
+  /** The answer to the question, unless the copies plainly need nothing. */
+  readonly mending?: ForeseenMending;
 }
 
 /** Reads the copies of a segment and finds where they differ. Yields how many bytes were read, now and then. */
 export function* compareCopiesSteps(
   disk: Disk,
-  { copies, early, absent, seal, levelFrom, live, rule, tellsLost }: CopiesToCompare,
+  { copies, early, absent, seal, levelFrom, live, rule, tellsLost, question }: CopiesToCompare,
   texts: RecordedTexts,
 ): Generator<number, CopiesCompared> {
   const places = copies.map(({ from }) => (typeof from === 'string' ? null : from));
@@ -59,6 +65,7 @@ export function* compareCopiesSteps(
     paths,
     early,
     live,
+    tolerant: question !== undefined,
     endOffset: seal && seal.endOffset,
   });
   const files = new OpenFiles(disk);
@@ -80,7 +87,14 @@ export function* compareCopiesSteps(
     if (!rule) {
       const replicas = readable.filter(({ isStray }) => !isStray);
       const differs = isSame ? [] : yield* differByRecords(replicas, bytesOf);
-      return { readings, differs, apart: null };
+      if (!question || (isSame && arePlain(readings, question)))
+        return { readings, differs, apart: null };
+      return {
+        readings,
+        differs,
+        apart: null,
+        mending: yield* foreseeMendingSteps(disk, question, read, files),
+      };
     }
     if (isSame && absent.length === 0 && !tellsLost) return { readings, differs: [], apart: null };
     const digested: DigestedCopy[] = [];
@@ -116,5 +130,28 @@ function areEqual(readings: readonly CopyReading[]): boolean {
       UNDAMAGED.includes(facts.status) &&
       one !== undefined &&
       contentOf(facts) === contentOf(one.facts),
+  );
+}
+
+/** Whether equal copies are all there, hold what is recorded and nothing else, and carry no mark that asks for a look. */
+function arePlain(
+  readings: readonly CopyReading[],
+  { copies, absent, seal, activeFrom }: MendingQuestion,
+): boolean {
+  const isPlain = ({ facts, unfinished, settled, settledByNode = false }: CopyReading): boolean =>
+    facts.status === 'ok' &&
+    unfinished === undefined &&
+    facts.gaps.length === 0 &&
+    facts.files.every((file) => file.size === file.valid && !hasFalseFrames(file)) &&
+    (seal
+      ? facts.firstOffset === seal.startOffset &&
+        facts.nextOffset === seal.endOffset &&
+        facts.bytes === Number(seal.byteSize)
+      : facts.firstOffset === activeFrom && !facts.fenced && !settled && !settledByNode);
+  return (
+    absent.length === 0 &&
+    readings.length === copies.length &&
+    copies.every(({ skipped }) => skipped === null) &&
+    readings.every(isPlain)
   );
 }

@@ -7,18 +7,12 @@ import type { CompareSummary } from '../../policy/compare-summary.js';
 import { ComparisonTally } from '../../policy/compare-summary.js';
 import type { CopyFacts } from '../../policy/compare-verdict.js';
 import type { SegmentPiece } from '../../policy/holdings/piece-calls.js';
-import { sealOf } from '../../policy/seal-decision.js';
 import type { UnreachedSegment } from '../../policy/seal-standing.js';
 import { unreachedSegment } from '../../policy/seal-standing.js';
 import { listEarly } from '../copies/copy-files.js';
 import { emptyRoots } from '../nodes/empty-roots.js';
 import type { NodeRoot } from '../nodes/nodes.js';
-import {
-  isUnlisted,
-  refuseMisnamed,
-  segmentNames,
-  unknownNodes,
-} from '../nodes/segment-targets.js';
+import { isUnlisted, refuseMisnamed, unknownNodes } from '../nodes/segment-targets.js';
 import type { CopyReading } from '../reading/copy-reading.js';
 import { unmeasured, unreadable } from '../reading/copy-reading.js';
 import type { Job } from '../work/job-queue.js';
@@ -27,24 +21,16 @@ import { runEach, runEachHere } from '../work/jobs.js';
 import type { Problem } from '../work/problem.js';
 import { totalBytes } from '../work/progress.js';
 import type { AnswerStream } from '../work/stream.js';
+import type { ChosenSegment, UncomparedSegment } from './choose-segments.js';
+import { chooseSegments, isAbsent } from './choose-segments.js';
 import type { CopiesCompared, CopiesToCompare } from './compare-copies.js';
 import { compareJob } from './compare-job.js';
-import type { ComparedNode, ComparedNodes, ListOptions } from './compared-nodes.js';
+import type { ComparedNode, ListOptions } from './compared-nodes.js';
 import { listNodes } from './compared-nodes.js';
 import type { ComparedSegment } from './compared-segment.js';
 import { isSound, judgeCompared } from './compared-segment.js';
 
 export type { ComparedSegment } from './compared-segment.js';
-
-/**
- * A segment that was not compared. `replica_not_supplied`: no node of its replica set was given;
- * `foreign_id`: the metadata lists it, and its directories cannot be named.
- */
-export interface UncomparedSegment {
-  readonly segment: string;
-  readonly reason: 'replica_not_supplied' | 'foreign_id';
-  readonly stray: readonly string[];
-}
 
 /** A piece, and the log root of the node that lacks it, on its host; `null` where an inventory does not tell. */
 export type PlacedPiece = SegmentPiece & { readonly logRoot: string | null };
@@ -112,6 +98,8 @@ export async function* compareStream(
     const stray = chosen.stray.map(({ node }) => node);
     const readings = readingsOf(name, expected, input, outcome);
     const { differs, apart } = outcome.ok ? outcome.value : NOTHING_FOUND;
+    if (outcome.ok && outcome.value.mending)
+      options.mending?.onForeseen(name, outcome.value.mending);
     if (apart) options.onApart?.(name, apart);
     for (const piece of apart?.pieces ?? []) {
       const { root = null } = expected.find(({ node }) => node === piece.for) ?? {};
@@ -147,57 +135,6 @@ export async function* compareStream(
   };
 }
 
-interface ChosenSegment {
-  readonly name: string;
-  readonly record: SegmentRecord | null;
-  /** The given nodes that are to have a copy. */
-  readonly expected: readonly ComparedNode[];
-  /** Those that have one all the same. */
-  readonly stray: readonly ComparedNode[];
-  readonly input: CopiesToCompare;
-}
-
-/** Every segment of which a node that is to have a copy was given; the others go to `skip`. */
-function* chooseSegments(
-  given: ComparedNodes,
-  snapshot: Snapshot | null,
-  { segments, onApart, onStray, live = false }: ListOptions,
-  skip: (segment: UncomparedSegment) => void,
-): Generator<ChosenSegment> {
-  const wanted = segments && new Set(segments);
-  for (const name of segmentNames(given.segments(), snapshot)) {
-    if (wanted?.has(name) === false) continue;
-    const record = snapshot?.byName.get(name) ?? null;
-    const expected = given.expected(name, record, snapshot);
-    const stray = given.holders(name).filter((node) => !expected.includes(node));
-    const read = onStray ? [...expected, ...stray] : expected;
-    if (read.length === 0) {
-      const names = stray.map(({ node }) => node);
-      skip({ segment: name, reason: 'replica_not_supplied', stray: names });
-      continue;
-    }
-    const copies = read.flatMap((copy) => {
-      const { node, root } = copy;
-      const from = copy.copies.get(name) ?? null;
-      return from === null ? [] : [{ node, from, root, isStray: !expected.includes(copy) }];
-    });
-    const seal = record?.state === 'sealed' ? sealOf(record) : null;
-    const levelFrom = onApart && record?.state === 'active' ? record.startOffset : null;
-    const absent =
-      seal || levelFrom !== null ? expected.filter((node) => isAbsent(node, name)) : [];
-    const input = {
-      copies,
-      absent: absent.map(({ node, root }) => ({ node, root })),
-      seal,
-      levelFrom,
-      live,
-      rule: given.rule,
-      tellsLost: onApart !== undefined,
-    };
-    yield { name, record, expected, stray, input };
-  }
-}
-
 function jobFor(disk: Disk, { name, input }: ChosenSegment): Job<CopiesToCompare> {
   const paths = input.copies.flatMap(({ from }) => (typeof from === 'string' ? from : []));
   const early = paths.map((path) => listEarly(disk, path));
@@ -231,10 +168,6 @@ function readingsOf(
     return [node.node, (outcome.ok && outcome.value.readings[at]) || unreadable(problems)];
   });
   return new Map(readings);
-}
-
-function isAbsent({ copies, complete }: ComparedNode, name: string): boolean {
-  return !copies.has(name) && complete;
 }
 
 function unreadCopy(node: ComparedNode, name: string): CopyReading {

@@ -12,6 +12,7 @@ import type { RecordedNodes } from '../inventory/open-records.js';
 import { openRecords } from '../inventory/open-records.js';
 import type { RecordedPlace } from '../inventory/recorded-places.js';
 import { ANY_FORMAT } from '../inventory/take-inventory.js';
+import type { ForeseenMending } from '../judging/foresee-mending.js';
 import { checkNodeRoots, type NodeRoot } from '../nodes/nodes.js';
 import { requireOneCluster } from '../nodes/one-cluster.js';
 import type { Copies } from '../nodes/segment-targets.js';
@@ -117,6 +118,13 @@ export interface ListOptions {
   readonly onInventories?: ((heads: readonly InventoryHead[]) => void) | undefined;
   /** Hears of each segment, before it is answered, what its copies on several hosts lack to be whole and level. */
   readonly onApart?: (segment: string, apart: ApartSegment) => void;
+  /** Asks, where all log roots are here, how the copies of each segment can be mended. */
+  readonly mending?: {
+    readonly without: readonly string[];
+    /** By segment, the directories of copies that were kept before. */
+    readonly kept: ReadonlyMap<string, readonly string[]>;
+    readonly onForeseen: (segment: string, mending: ForeseenMending) => void;
+  };
   /** Hears so of its copies on nodes outside of the replica set, by node: without it, these are not read. */
   readonly onStray?: (segment: string, copies: ReadonlyMap<string, CopyFacts>) => void;
 }

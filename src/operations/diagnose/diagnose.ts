@@ -15,8 +15,10 @@ import type { Unlisted, BegunRestore } from '../../policy/diagnosis/step-inputs.
 import type { Step } from '../../policy/diagnosis/step.js';
 import { planSteps } from '../../policy/diagnosis/steps.js';
 import { countOffsets } from '../../policy/holdings/stretches.js';
+import { MendNeeds, nodesPastLimit } from '../../policy/repair/mend-limit.js';
 import { readRestoringNote } from '../changes/work-notes.js';
 import { outsideLogRoots } from '../copies/log-root.js';
+import { emptyRoots } from '../nodes/empty-roots.js';
 import { readMetadata } from '../nodes/metadata.js';
 import type { NodeRoot } from '../nodes/nodes.js';
 import { stampOf } from '../quarantine/quarantine-name.js';
@@ -29,7 +31,6 @@ import { keptCopies } from './kept-copies.js';
 import { SecondLook } from './second-look.js';
 import type { DiagnoseRequest, Survey } from './survey.js';
 import { survey } from './survey.js';
-import { tryMending } from './try-mending.js';
 
 export type { DiagnoseRequest } from './survey.js';
 
@@ -68,7 +69,7 @@ export interface DiagnosisSummary {
 /**
  * Finds out what is wrong with the copies of a cluster, and what to do, in which order. Changes nothing.
  *
- * Compares the copies of every segment; of those that are not healthy, asks what repairing them would come to.
+ * Each copy is read once: for comparing it, and for what mending it would come to.
  *
  * @throws InvalidInputError for bad inputs.
  */
@@ -78,7 +79,7 @@ export async function diagnose(
   runner: JobRunner,
   progress?: Progress,
 ): Promise<Diagnosis> {
-  const { nodes, metadata, ignoreFormat, without = [] } = request;
+  const { nodes, metadata, without = [] } = request;
   const snapshot = metadata.length > 0 ? readMetadata(disk, metadata) : null;
   const outside = outsideOf(disk, nodes);
   const problems: Problem[] = [];
@@ -111,24 +112,23 @@ export async function diagnose(
     kept.push(...(await look.keptRecords(facts, copiesKept.get(facts.segment) ?? [], problems)));
   }
 
-  // Only where all bytes are here can be tried what their records come to.
-  const trying = {
-    nodes,
-    metadata,
-    ignoreFormat,
-    without,
-    running,
-    kept: copiesKept,
-    segments: unhealthy,
-  };
-  const mended =
-    apart || unhealthy.length === 0 ? null : await tryMending(disk, trying, runner, progress);
+  const mendings = new Map(
+    unhealthy.flatMap(({ segment }) => {
+      const mending = cluster.mendings.get(segment);
+      return mending ? [[segment, mending] as const] : [];
+    }),
+  );
+  const needs = new MendNeeds(emptyRoots(disk, nodes));
+  for (const mending of mendings.values()) {
+    for (const [node, counts] of mending.counted) needs.add(node, counts);
+    problems.push(...mending.problems);
+  }
   const segments = unhealthy
     .map((facts) => {
       const known = apart?.get(facts.segment);
       return diagnoseSegment(
         facts,
-        known ? mendingApart(facts, known) : (mended?.segments.get(facts.segment) ?? null),
+        known ? mendingApart(facts, known) : (mendings.get(facts.segment) ?? null),
       );
     })
     .sort(compareGravity);
@@ -138,7 +138,7 @@ export async function diagnose(
     metadata,
     without,
     wholeCopies: request.wholeCopies === true,
-    overLimit: mended?.overLimit ?? [],
+    overLimit: nodesPastLimit(needs.nodes, null),
     restoring: apart ? new Map() : restoringIn(disk, segments),
     strangers: compared.unknownNodes,
     isPart: request.segments !== undefined,
@@ -147,9 +147,11 @@ export async function diagnose(
     kept,
     keptAlready: apart ? new Set() : keptAlready(disk, copiesKept, segments),
     run: stampOf(new Date()),
-    mendingOptions: mended?.options ?? new Map(),
+    mendingOptions: new Map(
+      [...mendings].flatMap(([name, { options }]) => (options.length > 0 ? [[name, options]] : [])),
+    ),
   });
-  const errors = unique([...compared.errors, ...(mended?.errors ?? []), ...problems]);
+  const errors = unique([...compared.errors, ...problems]);
   const total = compared.summary.segments;
   return {
     nodes: [...cluster.nodes.keys()],

@@ -16,6 +16,7 @@ import type { ComparisonEnd } from '../compare/compare.js';
 import { compareStream } from '../compare/compare.js';
 import type { ListOptions } from '../compare/compared-nodes.js';
 import type { ComparedSegment } from '../compare/compared-segment.js';
+import type { ForeseenMending } from '../judging/foresee-mending.js';
 import { emptyRoots } from '../nodes/empty-roots.js';
 import type { NodeRoot } from '../nodes/nodes.js';
 import type { JobRunner } from '../work/jobs.js';
@@ -51,6 +52,8 @@ export interface Survey extends Pick<
 > {
   readonly compared: ComparisonEnd;
   readonly unhealthy: readonly ComparedFacts[];
+  /** By segment, what its records come to, where all log roots are here. */
+  readonly mendings: ReadonlyMap<string, ForeseenMending>;
   /** Active segments whose copies differ in their ends alone, while their nodes run. */
   readonly lagging: readonly ComparedFacts[];
   /** Segments whose given copies agree, and of which others were kept. */
@@ -82,6 +85,7 @@ export async function survey(
   const onceKept: ComparedFacts[] = [];
   const filled: Survey['filled'][number][] = [];
   const strays = new Map<string, ComparedFacts['strays']>();
+  const mendings = new Map<string, ForeseenMending>();
   const options: ListOptions = {
     ignoreFormat,
     inventories,
@@ -93,6 +97,7 @@ export async function survey(
       heads.push(...read);
       request.onInventories?.(read);
     },
+    mending: { without, kept, onForeseen: (name, mending) => mendings.set(name, mending) },
     onApart: (name, segment) => apart?.set(name, segment),
     onStray: (name, copies) => strays.set(name, copies),
   };
@@ -111,7 +116,7 @@ export async function survey(
       request.onCompared?.(segment, healthy);
       presence.add(facts, healthy);
       const lags = !healthy && [...copies.keys()].every(runs) && onlyLags(facts, apart?.get(name));
-      if (healthy) apart?.delete(name);
+      if (healthy) (apart ?? mendings).delete(name);
       else (lags ? lagging : unhealthy).push(facts);
       if (kept.has(name) && (healthy || lags || passes(facts.verdict))) onceKept.push(facts);
       for (const stretch of joined([...copies.values()].flatMap((copy) => copy.filled ?? []))) {
@@ -134,6 +139,7 @@ export async function survey(
   return {
     compared,
     unhealthy,
+    mendings,
     lagging,
     onceKept,
     filled,

@@ -11,7 +11,7 @@ import type { Problem } from '../work/problem.js';
 import { orProblem } from '../work/problem.js';
 import type { Progress } from '../work/progress.js';
 import type { RepairedCopy } from './repair-answer.js';
-import type { BegunRepair, RepairTask, TaskCopy } from './repair-task.js';
+import type { BegunRepair, RepairTask, TaskCopy } from '../judging/repair-task.js';
 import type { PlannedSegment } from './segment-answer.js';
 
 /**

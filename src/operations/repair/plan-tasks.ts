@@ -1,20 +1,20 @@
 import { join } from 'node:path';
 import type { SegmentRecord } from '../../control-plane/segment-record.js';
-import { endOffset } from '../../control-plane/segment-record.js';
 import type { Snapshot } from '../../control-plane/snapshot.js';
 import type { Disk } from '../../disk/disk.js';
 import { InvalidInputError } from '../../errors.js';
 import { nearest } from '../../policy/nearest.js';
-import type { RecordedSeal } from '../../policy/repair/judge-copy.js';
 import type { Remaking } from '../../policy/repair/made-record.js';
+import { sealOf } from '../../policy/seal-decision.js';
 import type { NodeGate } from '../changes/node-gates.js';
 import { listEarly } from '../copies/copy-files.js';
 import { RootListing } from '../copies/root-listing.js';
+import { whySkipped } from '../judging/repair-task.js';
 import { isUnlisted, segmentNames } from '../nodes/segment-targets.js';
 import { toProblem } from '../work/problem.js';
-import type { Donor } from './donors.js';
-import { resolveDonors } from './donors.js';
-import type { RepairTask, TaskCopy } from './repair-task.js';
+import type { Donor } from '../judging/donors.js';
+import { resolveDonors } from '../judging/donors.js';
+import type { RepairTask, TaskCopy } from '../judging/repair-task.js';
 
 /** A node whose copies are to be repaired, and what is in its log root. */
 export interface NodeToRepair {
@@ -96,7 +96,7 @@ function taskOf(
   const given = nodes.map(({ gate }) => gate.node);
   return {
     segment,
-    seal: record && sealOf(record),
+    seal: record?.state === 'sealed' ? sealOf(record) : null,
     activeFrom: record?.state === 'active' ? record.startOffset : null,
     absent: record?.replicaSet.filter((node) => !given.includes(node)) ?? [],
     without,
@@ -106,12 +106,6 @@ function taskOf(
     remaking,
     out: out === null ? null : { logRoot: out, directory: join(out, segment) },
   };
-}
-
-function sealOf(record: SegmentRecord): RecordedSeal | null {
-  if (record.state !== 'sealed') return null;
-  const { startOffset, byteSize } = record;
-  return { startOffset, endOffset: endOffset(record), byteSize };
 }
 
 /** A node's copy, if it holds or should hold one. */
@@ -132,11 +126,7 @@ function copyOf(
     ? listing.obstacleOf(segment)
     : gate.obstacle && toProblem(directory, gate.obstacle);
   const early = exists && !obstacle ? listEarly(disk, directory) : null;
-  const skipped = unlisted
-    ? 'the metadata does not list it'
-    : record && !isReplica
-      ? 'the node is not of its replica set'
-      : null;
+  const skipped = whySkipped(unlisted, record !== null && !isReplica);
   const barred = gate.readable && gate.obstacle ? toProblem(directory, gate.obstacle) : null;
   return {
     node,

@@ -2,8 +2,8 @@ import type { JudgedOutcome } from '../../policy/repair/judge-copy.js';
 import type { Taken } from '../../policy/repair/layout.js';
 import type { NodeNeeds } from '../../policy/repair/mend-limit.js';
 import type { Problem } from '../work/problem.js';
-import type { Findings } from './findings.js';
-import type { BegunRepair } from './repair-task.js';
+import type { Findings } from '../judging/findings.js';
+import type { BegunRepair } from '../judging/repair-task.js';
 
 export const REPAIR_OUTCOMES = [
   'whole',

@@ -2,7 +2,7 @@ import type { Snapshot } from '../../control-plane/snapshot.js';
 import type { Disk } from '../../disk/disk.js';
 import type { FileHolder, NamedProcess } from '../../disk/file-holders.js';
 import { InvalidInputError, RefusedError } from '../../errors.js';
-import { nodesPastLimit } from '../../policy/repair/mend-limit.js';
+import { nodesPastLimit, countsAgainstLimit, MendNeeds } from '../../policy/repair/mend-limit.js';
 import type { Remaking } from '../../policy/repair/made-record.js';
 import { openGates } from '../changes/node-gates.js';
 import { sizeOf } from '../copies/file-targets.js';
@@ -22,15 +22,14 @@ import type { Progress } from '../work/progress.js';
 import { totalBytes } from '../work/progress.js';
 import type { AnswerStream } from '../work/stream.js';
 import { readAnswer } from '../work/stream.js';
-import { checkDonorFormat } from './donors.js';
+import { checkDonorFormat } from '../judging/donors.js';
 import { endBegun, mendAll } from './mend-copies.js';
-import { MendNeeds } from './node-answers.js';
 import type { NodeToRepair } from './plan-tasks.js';
 import { planTasks } from './plan-tasks.js';
 import type { RepairAnswer, RepairedSegment, RepairEnd } from './repair-answer.js';
 import { emptySummary } from './repair-answer.js';
 import { repairJob } from './repair-job.js';
-import type { RepairTask } from './repair-task.js';
+import type { RepairTask } from '../judging/repair-task.js';
 import type { PlannedSegment } from './segment-answer.js';
 import { planOf } from './segment-answer.js';
 import { writeOut } from './write-out.js';
@@ -167,7 +166,10 @@ async function* planSegments(
   const jobOf = (task: RepairTask) => jobFor(disk, task);
   for await (const [task, outcome] of runEach(runner, repairJob, tasks, jobOf)) {
     const plan = planOf(task, snapshot?.byName.get(task.segment) ?? null, outcome);
-    needs.add(plan);
+    for (const [at, { replica, outcome }] of plan.segment.copies.entries()) {
+      if (replica === null || outcome === 'skipped') continue;
+      needs.add(replica, countsAgainstLimit(plan.mends[at], task.activeFrom !== null));
+    }
     yield plan;
   }
 }

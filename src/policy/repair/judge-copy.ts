@@ -2,6 +2,7 @@ import { basename } from 'node:path';
 import { FORMATS } from '../../format/frame-format.js';
 import { SETTLED_MARKER } from '../../format/layout/names.js';
 import { isDamage } from '../../format/scan/tail.js';
+import type { Seal } from '../seal-decision.js';
 import type { Catalogue, CatalogueFile } from './catalogue.js';
 import type { ChosenSpan, KnownSpan } from './choice.js';
 import { firstBase, reachOf } from './copy-range.js';
@@ -33,13 +34,6 @@ export interface CopyToRepair extends CopyMarkers {
   readonly source: number | null;
 }
 
-/** What the metadata records of a sealed segment. */
-export interface RecordedSeal {
-  readonly startOffset: bigint;
-  readonly endOffset: bigint;
-  readonly byteSize: bigint;
-}
-
 /**
  * A copy that is written anew, by the least certain of its records: `mended` where all of them were whole somewhere,
  * `healed` where a flipped bit was flipped back, `spliced` where one was put together from damaged versions,
@@ -68,7 +62,7 @@ export interface CopyJudgement {
 export function rangeOf(
   catalogue: Catalogue,
   { source, fenced }: CopyToRepair,
-  seal: RecordedSeal | null,
+  seal: Seal | null,
 ): CopyRange | null {
   const plain = { source, goesOn: false, isShort: false, leavesUnfinished: false };
   if (seal) {
@@ -94,7 +88,7 @@ export function judgeCopy(
   catalogue: Catalogue,
   copy: CopyToRepair,
   range: CopyRange | null,
-  seal: RecordedSeal | null,
+  seal: Seal | null,
   chosen: readonly ChosenSpan[],
 ): CopyJudgement {
   if (!range) return skipped('it has no log file, and no metadata says what it should hold');
@@ -197,7 +191,7 @@ function mendOf(
   { files }: Catalogue,
   { node, segment, logRoot, directory, exists, settled, source }: CopyToRepair,
   { start, end, fence, goesOn }: CopyRange,
-  seal: RecordedSeal | null,
+  seal: Seal | null,
   layout: Layout,
 ): CopyMend {
   const own = files.filter((file) => file.source === source);

@@ -1,4 +1,5 @@
 import type { GivenOption } from '../command-call.js';
+import type { CopyMend } from './mend-plan.js';
 
 /** What one node's log root needs. */
 export interface NodeNeeds {
@@ -8,6 +9,41 @@ export interface NodeNeeds {
   readonly mends: number;
   /** Its log root has neither a copy nor `malachi.format`. */
   readonly isEmpty: boolean;
+}
+
+/** After a hard stop most copies of active segments lack a few records: that tells nothing of the volume. */
+export function countsAgainstLimit(mend: CopyMend | null | undefined, isActive: boolean): boolean {
+  return mend ? !(isActive && mend.exists) : false;
+}
+
+/** Counts what is to be mended on each node. */
+export class MendNeeds {
+  readonly #needs = new Map<string, NodeNeeds>();
+  readonly #emptyNodes: ReadonlySet<string>;
+
+  /** @param empty those whose log roots hold nothing. */
+  constructor(empty: readonly { readonly node: string }[]) {
+    this.#emptyNodes = new Set(empty.map(({ node }) => node));
+  }
+
+  /** Takes a copy that was judged. */
+  add(node: string, counts: boolean): void {
+    const needs = this.#needs.get(node) ?? {
+      node,
+      segments: 0,
+      mends: 0,
+      isEmpty: this.#emptyNodes.has(node),
+    };
+    this.#needs.set(node, {
+      ...needs,
+      segments: needs.segments + 1,
+      mends: needs.mends + Number(counts),
+    });
+  }
+
+  get nodes(): NodeNeeds[] {
+    return [...this.#needs.values()];
+  }
 }
 
 /** So many copies may be mended on a node, whatever part of its segments they are. */

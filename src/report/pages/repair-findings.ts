@@ -1,10 +1,6 @@
-import type {
-  Conflict,
-  HealedRecord,
-  MissingRange,
-  SplicedRecord,
-} from '../../operations/repair/findings.js';
+import type { Conflict, HealedRecord, SplicedRecord } from '../../operations/judging/findings.js';
 import type { RepairedCopy } from '../../operations/repair/repair-answer.js';
+import type { LostRecords } from '../../policy/diagnosis/diagnose-segment.js';
 import { renderCall } from '../command-line.js';
 import { writtenTimes } from '../timestamp.js';
 import { count, number, offsetsText, sentenceList } from '../words.js';
@@ -18,7 +14,7 @@ const SHOWN_DIGEST = 12;
  *
  * @param isAll whether every copy could be read.
  */
-export function missingText(missing: readonly MissingRange[], isAll: boolean): string[] {
+export function missingText(missing: readonly LostRecords[], isAll: boolean): string[] {
   if (missing.length === 0) return [];
   const records = missing.reduce((sum, { first, last }) => sum + last - first + 1n, 0n);
   const lines = missing

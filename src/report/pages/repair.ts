@@ -5,7 +5,7 @@ import type {
   RepairOutcome,
 } from '../../operations/repair/repair-answer.js';
 import { nodeToPrefer } from '../../operations/repair/repair-answer.js';
-import type { BegunRepair } from '../../operations/repair/repair-task.js';
+import type { BegunRepair } from '../../operations/judging/repair-task.js';
 import { givenUpLines } from '../../policy/findings/given-up.js';
 import type { ToldRun } from '../command-line.js';
 import { safeText } from '../safe-text.js';

@@ -4,19 +4,19 @@ import type { Disk } from '../../../src/disk/disk.js';
 import { nodeDisk } from '../../../src/disk/node-disk.js';
 import { filledFrames } from '../../../src/format/healing/filled-record.js';
 import { runToEnd } from '../../../src/format/scan/walk.js';
-import { resolveDonors } from '../../../src/operations/repair/donors.js';
-import type { JudgedSegment } from '../../../src/operations/repair/judged-segment.js';
-import { judgeSegmentSteps } from '../../../src/operations/repair/repair-segment.js';
-import type { RecordedSeal } from '../../../src/policy/repair/judge-copy.js';
+import { resolveDonors } from '../../../src/operations/judging/donors.js';
+import type { JudgedSegment } from '../../../src/operations/judging/judged-segment.js';
+import { judgeSegmentSteps } from '../../../src/operations/judging/judge-segment.js';
 import type { CopyMend } from '../../../src/policy/repair/mend-plan.js';
 import { NO_REMAKING } from '../../../src/policy/repair/made-record.js';
+import type { Seal } from '../../../src/policy/seal-decision.js';
 import type { DamagedCluster } from '../clusters/damaged-cluster.js';
 import { naiveFrames } from '../records/naive-resync.js';
 
 /** Judges the one segment of a cluster. */
 export function judgeCluster(
   cluster: DamagedCluster,
-  seal: RecordedSeal | null,
+  seal: Seal | null,
   prefer: string | null = null,
   disk: Disk = nodeDisk,
   remaking = NO_REMAKING,

@@ -1,6 +1,7 @@
 import { createHash } from 'node:crypto';
 import type { HealedBit } from '../../format/healing/heal-bits.js';
 import { readPieces } from '../../format/scan/byte-source.js';
+import type { LostRecords } from '../../policy/diagnosis/diagnose-segment.js';
 import type { Stretch } from '../../policy/holdings/stretches.js';
 import { countOffsets, joined } from '../../policy/holdings/stretches.js';
 import type { Catalogue } from '../../policy/repair/catalogue.js';
@@ -10,14 +11,6 @@ import { isFilledSpan } from '../../policy/repair/fill-lost.js';
 import type { FileBytes } from '../../policy/repair/run-cursor.js';
 import { cursorAt, timestampAt } from '../../policy/repair/span-records.js';
 import type { Version } from '../../policy/repair/span.js';
-
-/** Offsets whose records are whole nowhere, ends included, and the times (epoch ms) of the records around them. */
-export interface MissingRange {
-  readonly first: bigint;
-  readonly last: bigint;
-  readonly timestampBefore: bigint | null;
-  readonly timestampAfter: bigint | null;
-}
 
 export interface Conflict {
   readonly offset: bigint;
@@ -42,7 +35,7 @@ export interface SplicedRecord {
 
 /** Why records of a segment are not known, or not as sure as others. */
 export interface Findings {
-  readonly missing: readonly MissingRange[];
+  readonly missing: readonly LostRecords[];
   /** The first of them, in order. */
   readonly conflicts: readonly Conflict[];
   readonly conflictRecords: bigint;
@@ -62,7 +55,7 @@ export function findingsOf(
   chosen: readonly ChosenSpan[],
   bytesOf: FileBytes,
 ): Findings {
-  const missing: MissingRange[] = [];
+  const missing: LostRecords[] = [];
   const conflicts: Conflict[] = [];
   let conflictRecords = 0n;
   for (const [at, span] of chosen.entries()) {

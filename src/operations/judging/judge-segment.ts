@@ -1,4 +1,5 @@
 import type { Disk } from '../../disk/disk.js';
+import { RefusedError } from '../../errors.js';
 import { TolerantSource } from '../../format/scan/tolerant-source.js';
 import { reaching } from '../../format/scan/walk.js';
 import type { Catalogue } from '../../policy/repair/catalogue.js';
@@ -14,14 +15,15 @@ import type { FileBytes } from '../../policy/repair/run-cursor.js';
 import { findVersions } from '../../policy/repair/versions.js';
 import type { CopiesRead } from '../reading/read-copies.js';
 import { readCopiesSteps } from '../reading/read-copies.js';
+import type { Problem } from '../work/problem.js';
 import { reasonOf } from './copy-reason.js';
 import { whoHas } from './damage-at-end.js';
 import { findingsOf } from './findings.js';
 import type { JudgedSegment } from './judged-segment.js';
 import { NOTHING_JUDGED } from './judged-segment.js';
 import { OpenFiles } from '../reading/open-files.js';
-import type { SourceCopy } from './read-sources.js';
-import { gatherSourcesSteps, readablePaths } from './read-sources.js';
+import type { SourceCopy } from './gather-sources.js';
+import { gatherSourcesSteps, readablePaths } from './gather-sources.js';
 import type { RepairTask } from './repair-task.js';
 import type { RangedTarget, Target } from './target-ranges.js';
 import { absentNodes, withRanges } from './target-ranges.js';
@@ -41,13 +43,22 @@ export function* judgeSegmentSteps(disk: Disk, task: RepairTask): Generator<numb
   });
   const files = new OpenFiles(disk);
   try {
-    return yield* judgeReadSteps(disk, task, read, files);
+    refuseChanged(read.copies.flatMap(({ failures }) => failures));
+    const judged = yield* judgeReadSteps(disk, task, read, files);
+    refuseChanged(judged.problems);
+    return judged;
   } finally {
     files.close();
   }
 }
 
-/** The same of copies that were read. */
+/** Without a file that was written to meanwhile, others could get what it disproves. */
+function refuseChanged(problems: readonly Problem[]): void {
+  const problem = problems.find(({ code }) => code === 'ECHANGED');
+  if (problem) throw new RefusedError(problem.code, problem.message);
+}
+
+/** Judges what each copy needs, from what was read of all. */
 export function* judgeReadSteps(
   disk: Disk,
   task: RepairTask,

@@ -1,5 +1,4 @@
 import type { Disk } from '../../disk/disk.js';
-import { RefusedError } from '../../errors.js';
 import { REPAIRING_MARKER } from '../../format/layout/names.js';
 import type { Catalogue, CatalogueFile, Run, Source } from '../../policy/repair/catalogue.js';
 import type { CopyMarkers } from '../../policy/repair/judge-copy.js';
@@ -43,8 +42,6 @@ export function readablePaths({ copies }: RepairTask): string[] {
 
 /**
  * Puts together what the copies of a segment hold, and reads its donors. Yields the position reached in those.
- *
- * @throws RefusedError `ECHANGED` if a file was written to meanwhile: without it, others could get what it disproves.
  */
 export function* gatherSourcesSteps(
   disk: Disk,
@@ -84,10 +81,6 @@ export function* gatherSourcesSteps(
     if (gathering.files.length > filesBefore && gathering.runs.length === runsBefore)
       problems.push(withoutRecords(name));
   }
-  const changed = [...read.copies.flatMap(({ failures }) => failures), ...problems].find(
-    ({ code }) => code === 'ECHANGED',
-  );
-  if (changed) throw new RefusedError(changed.code, changed.message);
   return { catalogue: gathering, copies, problems };
 }
 

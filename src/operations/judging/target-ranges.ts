@@ -8,7 +8,7 @@ import { levelEnd, levelRange } from '../../policy/repair/level.js';
 import type { FileBytes } from '../../policy/repair/run-cursor.js';
 import { damageAtEnd, fillDamage } from './damage-at-end.js';
 import type { JudgedCopy } from './judged-segment.js';
-import type { SourceCopy } from './read-sources.js';
+import type { SourceCopy } from './gather-sources.js';
 import type { RepairTask } from './repair-task.js';
 
 export interface Target extends Pick<JudgedCopy, 'replica' | 'directory' | 'problem'> {
