@@ -33,7 +33,7 @@ export interface ChosenSegment {
 export function* chooseSegments(
   given: ComparedNodes,
   snapshot: Snapshot | null,
-  { segments, onApart, onStray, mending, live = false }: ListOptions,
+  { segments, onApart, onStray, onDamaged, mending, live = false }: ListOptions,
   skip: (segment: UncomparedSegment) => void,
 ): Generator<ChosenSegment> {
   const wanted = segments && new Set(segments);
@@ -64,6 +64,7 @@ export function* chooseSegments(
       levelFrom,
       live,
       rule: given.rule,
+      drawn: onDamaged !== undefined,
       tellsLost: onApart !== undefined,
     };
     const segment = { name, record, expected, stray, input };

@@ -38,6 +38,8 @@ export interface CopiesToCompare extends ApartAim, Pick<CopiesToRead, 'early'> {
   readonly rule: RangeRule | null;
   /** Whether to tell what is lost even where all copies are the same. */
   readonly tellsLost: boolean;
+  /** Make pictures of damaged files. */
+  readonly drawn?: boolean;
   /** Given where all log roots are here, and it is asked how the copies can be mended. */
   readonly question?: MendingQuestion;
 }
@@ -55,7 +57,18 @@ export interface CopiesCompared {
 /** Reads the copies of a segment and finds where they differ. Yields how many bytes were read, now and then. */
 export function* compareCopiesSteps(
   disk: Disk,
-  { copies, early, absent, seal, levelFrom, live, rule, tellsLost, question }: CopiesToCompare,
+  {
+    copies,
+    early,
+    absent,
+    seal,
+    levelFrom,
+    live,
+    rule,
+    tellsLost,
+    question,
+    drawn = false,
+  }: CopiesToCompare,
   texts: RecordedTexts,
 ): Generator<number, CopiesCompared> {
   const places = copies.map(({ from }) => (typeof from === 'string' ? null : from));
@@ -65,6 +78,7 @@ export function* compareCopiesSteps(
     paths,
     early,
     live,
+    drawn,
     tolerant: question !== undefined,
     endOffset: seal && seal.endOffset,
   });

@@ -107,7 +107,10 @@ export async function* compareStream(
     }
     const others = options.onStray ? readingsOf(name, chosen.stray, input, outcome) : NO_READINGS;
     if (others.size > 0) options.onStray?.(name, factsIn(others));
-    for (const { problems } of [...readings.values(), ...others.values()]) errors.push(...problems);
+    for (const [node, { problems, damaged }] of [...readings, ...others]) {
+      errors.push(...problems);
+      if (damaged) options.onDamaged?.(name, node, damaged);
+    }
     if (record === null && [...readings.values()].every(isNothing)) continue;
     const unlisted = isUnlisted(name, snapshot);
     const found = { segment: name, record, unlisted, supplied, readings, stray, differs };

@@ -17,6 +17,7 @@ import { checkNodeRoots, type NodeRoot } from '../nodes/nodes.js';
 import { requireOneCluster } from '../nodes/one-cluster.js';
 import type { Copies } from '../nodes/segment-targets.js';
 import { isUnlisted } from '../nodes/segment-targets.js';
+import type { DamagedFile } from '../reading/damaged-file.js';
 import type { Problem } from '../work/problem.js';
 import type { Progress } from '../work/progress.js';
 
@@ -125,6 +126,9 @@ export interface ListOptions {
     readonly kept: ReadonlyMap<string, readonly string[]>;
     readonly onForeseen: (segment: string, mending: ForeseenMending) => void;
   };
+  /** Is shown the damaged files of each copy that is here. */
+  readonly onDamaged?:
+    ((segment: string, node: string, files: readonly DamagedFile[]) => void) | undefined;
   /** Hears so of its copies on nodes outside of the replica set, by node: without it, these are not read. */
   readonly onStray?: (segment: string, copies: ReadonlyMap<string, CopyFacts>) => void;
 }

@@ -24,7 +24,7 @@ import type { Progress } from '../work/progress.js';
 import { readAnswer } from '../work/stream.js';
 import { runningNodes } from './second-look.js';
 
-export interface DiagnoseRequest extends Pick<ListOptions, 'onInventories'> {
+export interface DiagnoseRequest extends Pick<ListOptions, 'onInventories' | 'onDamaged'> {
   readonly nodes: readonly NodeRoot[];
   /** Paths of inventories of records, of nodes whose log roots are on other hosts. */
   readonly inventories?: readonly string[];
@@ -98,6 +98,7 @@ export async function survey(
       request.onInventories?.(read);
     },
     mending: { without, kept, onForeseen: (name, mending) => mendings.set(name, mending) },
+    onDamaged: request.onDamaged,
     onApart: (name, segment) => apart?.set(name, segment),
     onStray: (name, copies) => strays.set(name, copies),
   };

@@ -2,6 +2,7 @@ import type { SettledClaim } from '../../format/layout/markers.js';
 import type { CopyFacts } from '../../policy/compare-verdict.js';
 import type { ScannedLogFile } from '../../policy/seal-decision.js';
 import type { Problem } from '../work/problem.js';
+import type { DamagedFile } from './damaged-file.js';
 
 /** What reading one copy of a segment came to. */
 export interface CopyReading extends SettledClaim {
@@ -12,6 +13,8 @@ export interface CopyReading extends SettledClaim {
   readonly scanned: readonly ScannedLogFile[] | null;
   /** The command of the toolkit that was cut short while it changed the copy, if one was. */
   readonly unfinished?: string;
+  /** Pictures of its damaged files, where they were asked for and it has any. */
+  readonly damaged?: readonly DamagedFile[];
 }
 
 export function unreadable(problems: readonly Problem[]): CopyReading {

@@ -1,7 +1,7 @@
 import type { ByteSource } from '../../format/scan/byte-source.js';
-import { isAllZero, readBytes } from '../../format/scan/byte-source.js';
 import type { FoundFrame } from '../../format/scan/resync.js';
 import type { TailClass } from '../../format/scan/tail.js';
+import { writtenEnd } from '../../format/scan/written-end.js';
 
 /** A picture of a file: bytes of each kind in all, and a character for each of its equal parts. */
 export interface FileMap {
@@ -17,7 +17,6 @@ export interface FileMap {
 }
 
 const CELLS = 48;
-const PIECE_BYTES = 65536;
 
 /** Draws the map while the file is scanned, in memory that does not grow with the file. */
 export class FileMapBuilder {
@@ -41,7 +40,8 @@ export class FileMapBuilder {
   }
 
   finish(tail: TailClass, source: ByteSource): FileMap {
-    const blankFrom = tail === 'blank' ? this.#validBytes : this.#zerosFrom(source);
+    const blankFrom =
+      tail === 'blank' ? this.#validBytes : writtenEnd(source, this.#recoverableEnd);
     const damagedBytes = blankFrom - this.#validBytes - this.#recoverableBytes;
     return {
       damagedBytes,
@@ -71,21 +71,5 @@ export class FileMapBuilder {
       const to = Math.min(end, (cell + 1) * cellBytes);
       this.#recoverableInCell[cell] = (this.#recoverableInCell[cell] ?? 0) + Math.max(0, to - from);
     }
-  }
-
-  /** Where the zeros at the end of the file begin; never inside a frame that was found whole. */
-  #zerosFrom(source: ByteSource): number {
-    let end = this.#size;
-    while (end > this.#recoverableEnd) {
-      const start = Math.max(this.#recoverableEnd, end - PIECE_BYTES);
-      const piece = readBytes(source, start, end - start);
-      if (!isAllZero(piece)) {
-        let written = piece.length;
-        while (piece[written - 1] === 0) written--;
-        return start + written;
-      }
-      end = start;
-    }
-    return end;
   }
 }

@@ -29,6 +29,7 @@ export function* asItStood(
   if (validBytes === scanned.validBytes) return null;
   return {
     ...read,
+    damage: null,
     digests: digests && { ...digests, trailing: 0 },
     readable: { ...readable, verdict: 'blank', unfinished: null },
     scanned: { ...scanned, classification: 'blank', framesBeyond: 0 },

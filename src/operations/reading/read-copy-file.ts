@@ -14,6 +14,8 @@ import type { ScannedLogFile } from '../../policy/seal-decision.js';
 import type { SeenFile } from '../../policy/repair/mend-plan.js';
 import type { FoundIndex } from './check-index.js';
 import { builderLike, endInIndex, judgeIndex } from './check-index.js';
+import type { DamagedFile } from './damaged-file.js';
+import { drawDamage } from './damaged-file.js';
 import { Digester } from './digester.js';
 import type { FileDigests } from './digester.js';
 import { scannedOf } from './scan-log-file.js';
@@ -33,6 +35,8 @@ export interface CopyFileToRead {
   readonly endOffset: bigint | null;
   /** The digest of the copy's files before it; `null` for the first file, `none` if no digests are wanted. */
   readonly before: Md5 | null | 'none';
+  /** A picture of it is wanted if it is damaged. */
+  readonly drawn: boolean;
   /** Sees its good frames on the way. */
   readonly onFrames: FrameListener | null;
 }
@@ -54,6 +58,7 @@ export interface CopyFileReading {
   readonly runs: readonly Run[];
   /** The manifest that it is due; `null` where its frames are damaged, or that was not asked for. */
   readonly manifest: Uint8Array | null;
+  readonly damage: DamagedFile | null;
   readonly digests: FileDigests | null;
 }
 
@@ -64,7 +69,17 @@ export interface CopyFileReading {
 export function* readCopyFile(
   kernel: FrameKernel,
   file: ByteSource,
-  { path, baseOffset, number, index, manifested, endOffset, before, onFrames }: CopyFileToRead,
+  {
+    path,
+    baseOffset,
+    number,
+    index,
+    manifested,
+    endOffset,
+    before,
+    drawn,
+    onFrames,
+  }: CopyFileToRead,
 ): Generator<number, CopyFileReading> {
   const format = formatOf(file);
   const digester = before === 'none' ? null : new Digester(file, format, before);
@@ -115,6 +130,7 @@ export function* readCopyFile(
     },
     runs,
     manifest: !isDamaged && content ? content.manifest(source.size) : null,
+    damage: drawn && isDamaged ? yield* drawDamage(source, kernel, path, scan) : null,
     digests: digester && (yield* digester.finish()),
   };
 }

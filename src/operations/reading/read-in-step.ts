@@ -32,7 +32,7 @@ export interface AskedFile
 }
 
 /** Files that are the same share their runs, which have the number of one of them. */
-export interface ReadFile extends Pick<CopyFileReading, 'scanned' | 'runs' | 'digests'> {
+export interface ReadFile extends Pick<CopyFileReading, 'scanned' | 'runs' | 'digests' | 'damage'> {
   readonly file: Omit<CatalogueFile, 'source'>;
   /** What the system said of a part of it, or of its index, that could not be read. */
   readonly unread: StorageError | null;
@@ -46,6 +46,8 @@ export interface InStepOptions {
   readonly live?: boolean;
   /** Read around blocks that the system fails on. */
   readonly tolerant?: boolean;
+  /** Make pictures of damaged files. */
+  readonly drawn?: boolean;
 }
 
 interface OpenedFile extends AskedFile {
@@ -132,7 +134,7 @@ function* readAndAnswer(
   disk: Disk,
   lead: OpenedFile,
   others: readonly OpenedFile[],
-  { endOffset, live = false, tolerant = false }: InStepOptions,
+  { endOffset, live = false, tolerant = false, drawn = false }: InStepOptions,
 ): Generator<number, OpenedFile[]> {
   const { path, source } = lead;
   const around = tolerant ? new TolerantSource(source) : null;
@@ -150,7 +152,7 @@ function* readAndAnswer(
   const onFrames = [lead, ...others].find((file) => file.onFrames)?.onFrames ?? null;
   const manifested = [lead, ...others].some(({ manifest }) => manifest !== null);
   let reading: CopyFileReading | null = yield* withKernel((kernel) =>
-    readCopyFile(kernel, inStep, { ...lead, manifested, endOffset, onFrames }),
+    readCopyFile(kernel, inStep, { ...lead, manifested, endOffset, drawn, onFrames }),
   );
   yield* inStep.finish();
   if (source.changed()) reading = live ? yield* asItStood(disk, path, reading) : null;
@@ -161,7 +163,7 @@ function* readAndAnswer(
       `${path} was written to while it was read: stop the node, or work on copies of the files`,
     );
   const unread = around && around.firstError;
-  const { scanned, readable, runs, digests } = reading;
+  const { scanned, readable, runs, digests, damage } = reading;
   // Positions of runs are those in the file.
   const isStored = scanned.format === 'record';
   // Bytes that were never read cannot be vouched for, whatever the checksum says of what stands in for them.
@@ -190,6 +192,11 @@ function* readAndAnswer(
       scanned,
       runs,
       digests,
+      damage: damage && {
+        ...damage,
+        path,
+        integrity: damage.integrity && { ...damage.integrity, sealed },
+      },
       unread,
       unreadIndex: index instanceof StorageError && readable.badIndex ? index : null,
     });

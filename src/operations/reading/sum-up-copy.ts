@@ -35,6 +35,7 @@ export function sumUpCopy(
   if (!listing || !claim) return unreadable(problems);
 
   const files = read.map(comparedFile);
+  const damaged = read.flatMap(({ damage }) => damage ?? []);
   const last = read.at(-1);
   const filled = joined(read.flatMap(({ file }) => file.filled));
   const behindDamage = read.flatMap((file) => behindDamageIn(file, file === last));
@@ -62,6 +63,7 @@ export function sumUpCopy(
     problems: listing.problems,
     scanned: read.map(({ scanned }) => scanned),
     ...claim,
+    ...(damaged.length > 0 && { damaged }),
     ...unfinishedIn(listing),
   };
 }

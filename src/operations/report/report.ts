@@ -1,4 +1,4 @@
-import { dirname } from 'node:path';
+import { basename, join } from 'node:path';
 import type { InventoryHead } from '../../control-plane/inventory-head.js';
 import type { Disk } from '../../disk/disk.js';
 import { isDamage } from '../../format/scan/tail.js';
@@ -6,14 +6,13 @@ import type { SegmentDiagnosis } from '../../policy/diagnosis/diagnose-segment.j
 import type { ComparedSegment } from '../compare/compare.js';
 import type { Diagnosis, DiagnoseRequest } from '../diagnose/diagnose.js';
 import { diagnose } from '../diagnose/diagnose.js';
-import { inspectStream } from '../inspect/inspect.js';
+import type { DamagedFile } from '../reading/damaged-file.js';
 import type { JobRunner } from '../work/jobs.js';
 import type { Progress } from '../work/progress.js';
-import { readAnswer } from '../work/stream.js';
 import { withoutRecords } from './mask-records.js';
 import type { Origin } from './origin.js';
 import { metadataOrigins, originOf } from './origin.js';
-import type { DamagedFile, ReportedSegment } from './reported-segment.js';
+import type { ReportedSegment } from './reported-segment.js';
 import { healthySegment, unhealthySegment } from './reported-segment.js';
 
 export interface ReportRequest extends DiagnoseRequest {
@@ -30,7 +29,7 @@ export interface Report {
   readonly segments: () => Iterable<ReportedSegment>;
 }
 
-/** Damaged copies that are mapped, the worst first: the map of each takes another reading of it. */
+/** Damaged copies that are mapped, the worst first: each makes the page larger. */
 export const MAPPED_COPIES = 2000;
 
 /** Diagnoses a cluster, and gathers beside it what a report shows of every segment. Changes nothing. */
@@ -50,14 +49,19 @@ export async function report(
   const onInventories = (heads: readonly InventoryHead[]): void => {
     inventories = heads;
   };
+  const drawn = new Map<string, readonly DamagedFile[]>();
+  const onDamaged = (segment: string, node: string, files: readonly DamagedFile[]): void => {
+    const masked = (file: DamagedFile): DamagedFile =>
+      file.hex ? { ...file, hex: withoutRecords(file.hex) } : file;
+    drawn.set(`${segment}/${node}`, request.withRecords ? files : files.map(masked));
+  };
   const diagnosis = await diagnose(
     disk,
-    { ...request, onCompared, onInventories },
+    { ...request, onCompared, onInventories, onDamaged },
     runner,
     progress,
   );
-  const { chosen, unmapped } = chooseDamaged(diagnosis.segments, request);
-  const damaged = await mapDamage(disk, chosen, request, runner);
+  const { damaged, unmapped } = chooseDamaged(diagnosis.segments, drawn);
   const segments = () => reportSegments(compared, diagnosis.segments, damaged);
   const origin = originOf(disk, request.nodes, inventories, metadata);
   return { origin, diagnosis, unmapped, segments };
@@ -78,37 +82,23 @@ function* reportSegments(
   }
 }
 
-/** Directories of the damaged copies that are mapped. Those of an inventory are on another host. */
+/** By directory, the damaged files of the copies that are mapped. Those of an inventory are on another host. */
 function chooseDamaged(
   segments: readonly SegmentDiagnosis[],
-  { nodes }: ReportRequest,
-): { readonly chosen: readonly string[]; readonly unmapped: number } {
-  const here = new Set(nodes.map(({ node }) => node));
-  const damaged = segments.flatMap(({ copies }) => copies.filter(({ status }) => isDamage(status)));
-  const chosen = damaged
-    .flatMap(({ node, directory }) => (here.has(node) && directory !== null ? directory : []))
-    .slice(0, MAPPED_COPIES);
-  return { chosen, unmapped: damaged.length - chosen.length };
-}
-
-/** Looks at damaged copies once more. @returns their damaged files, by directory; none for a copy without any. */
-async function mapDamage(
-  disk: Disk,
-  chosen: readonly string[],
-  { ignoreFormat, withRecords }: ReportRequest,
-  runner: JobRunner,
-): Promise<Map<string, DamagedFile[]>> {
-  const found = new Map<string, DamagedFile[]>(chosen.map((directory) => [directory, []]));
-  const options = { map: true, hex: true, ignoreFormat };
-  await readAnswer(inspectStream(disk, chosen, options, runner), (file) => {
-    if (file.integrity === null) return;
-    const { path, baseOffset, classification, integrity, beyond, map, hex } = file;
-    const shown = hex && !withRecords ? withoutRecords(hex) : hex;
-    const view = { ...(map && { map }), ...(shown && { hex: shown }) };
-    const directory = dirname(path);
-    const files = found.get(directory) ?? [];
-    const facts = { path, baseOffset, classification, integrity, beyond };
-    found.set(directory, [...files, { ...facts, ...view }]);
-  });
-  return found;
+  drawn: ReadonlyMap<string, readonly DamagedFile[]>,
+) {
+  const damaged = new Map<string, readonly DamagedFile[]>();
+  let unmapped = 0;
+  for (const { segment, copies } of segments) {
+    for (const { node, directory } of copies.filter(({ status }) => isDamage(status))) {
+      const files = drawn.get(`${segment}/${node}`);
+      if (!files || directory === null || damaged.size === MAPPED_COPIES) unmapped++;
+      else
+        damaged.set(
+          directory,
+          files.map((file) => ({ ...file, path: join(directory, basename(file.path)) })),
+        );
+    }
+  }
+  return { damaged, unmapped };
 }

@@ -6,8 +6,8 @@ import type { DifferingRun } from '../../policy/holdings/differing-run.js';
 import type { Stretch } from '../../policy/holdings/stretches.js';
 import type { ComparedSegment } from '../compare/compare.js';
 import { unmeasured } from '../reading/copy-reading.js';
-import type { FileReport } from '../reading/inspect-file.js';
 import { isDamage } from '../../format/scan/tail.js';
+import type { DamagedFile } from '../reading/damaged-file.js';
 
 /** A segment with its copies as they were judged; what is wrong, only where something is. */
 export interface ReportedSegment {
@@ -47,11 +47,6 @@ export interface ReportedCopyDetails extends Pick<
   /** Whether every damaged file of it is among them. */
   readonly mapped: boolean;
 }
-
-export type DamagedFile = Pick<
-  FileReport,
-  'path' | 'baseOffset' | 'classification' | 'integrity' | 'beyond' | 'map' | 'hex'
->;
 
 export function healthySegment({ segment, control, copies }: ComparedSegment): ReportedSegment {
   return {

@@ -1,11 +1,8 @@
 import { basename } from 'node:path';
 import { fileStem } from '../../format/layout/names.js';
+import type { DamagedFile } from '../../operations/reading/damaged-file.js';
 import type { Report } from '../../operations/report/report.js';
-import type {
-  DamagedFile,
-  ReportedCopy,
-  ReportedSegment,
-} from '../../operations/report/reported-segment.js';
+import type { ReportedCopy, ReportedSegment } from '../../operations/report/reported-segment.js';
 import type { CopyState } from '../../policy/diagnosis/copy-state.js';
 import { findExplanation } from '../explanations/index.js';
 import { safeText } from '../safe-text.js';

@@ -7,11 +7,8 @@ import type {
   SegmentDetails,
   SegmentRow,
 } from '../../html-report/data/model.js';
-import type {
-  DamagedFile,
-  ReportedCopy,
-  ReportedSegment,
-} from '../../operations/report/reported-segment.js';
+import type { DamagedFile } from '../../operations/reading/damaged-file.js';
+import type { ReportedCopy, ReportedSegment } from '../../operations/report/reported-segment.js';
 import { COPY_STATES } from '../../policy/diagnosis/copy-state.js';
 import type { Need } from '../../policy/diagnosis/need.js';
 import { NEEDS } from '../../policy/diagnosis/need.js';
