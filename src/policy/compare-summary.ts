@@ -1,10 +1,6 @@
-import type {
-  CompareVerdict,
-  CopyFacts,
-  SegmentCopies,
-  SegmentJudgement,
-} from './compare-verdict.js';
+import type { CompareVerdict, SegmentCopies, SegmentJudgement } from './compare-verdict.js';
 import { COMPARE_VERDICTS, contentOf, fileLayout, passes } from './compare-verdict.js';
+import type { CopyHolding } from './holdings/copy-holding.js';
 
 export interface JudgedSegment extends SegmentCopies, SegmentJudgement {
   readonly offSeal: readonly string[];
@@ -84,7 +80,7 @@ export class ComparisonTally {
 }
 
 /** A copy that could not be read equals no other. */
-function allEqual(copies: readonly CopyFacts[], trait: (copy: CopyFacts) => string): boolean {
+function allEqual(copies: readonly CopyHolding[], trait: (copy: CopyHolding) => string): boolean {
   const [first] = copies;
   return copies.every(
     (copy) =>

@@ -2,13 +2,15 @@ import fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
 import type { CompareSummary } from '../../src/policy/compare-summary.js';
 import { ComparisonTally } from '../../src/policy/compare-summary.js';
-import type { ControlFacts, CopyFacts, SegmentCopies } from '../../src/policy/compare-verdict.js';
+import type { ControlFacts, SegmentCopies } from '../../src/policy/compare-verdict.js';
+import type { CopyHolding, MeasuredHolding } from '../../src/policy/holdings/copy-holding.js';
+import { unmeasured } from '../../src/policy/holdings/copy-holding.js';
 import type { SegmentGap } from '../../src/policy/segment-gaps.js';
 import { COMPARE_VERDICTS, judgeSegment, nodesOffSeal } from '../../src/policy/compare-verdict.js';
 
 const BYTES = 41;
 
-function copyWith(records: number, changes: Partial<CopyFacts> = {}): CopyFacts {
+function copyWith(records: number, changes: Partial<MeasuredHolding> = {}): CopyHolding {
   const bytes = records * BYTES;
   const digest = `records 1 to ${records}`;
   const file = { baseOffset: 0n, size: bytes, md5: digest, records, valid: bytes };
@@ -27,18 +29,8 @@ function copyWith(records: number, changes: Partial<CopyFacts> = {}): CopyFacts 
   };
 }
 
-const nothing = {
-  fenced: null,
-  records: null,
-  bytes: null,
-  firstOffset: null,
-  nextOffset: null,
-  digest: null,
-  trailing: null,
-  files: [],
-};
-const missing = copyWith(0, { ...nothing, status: 'missing' });
-const unreadable = copyWith(0, { ...nothing, status: 'unreadable' });
+const missing = unmeasured('missing');
+const unreadable = unmeasured('unreadable');
 const empty = copyWith(0, { status: 'empty', digest: 'none', files: [] });
 const torn = copyWith(3, { status: 'torn', trailing: 7 });
 const active: ControlFacts = { state: 'active', startOffset: 0n, length: null, byteSize: null };
@@ -52,10 +44,10 @@ const sealed = (length: number): ControlFacts => ({
 /** Copies by node: a, b, c… */
 function segment(
   control: ControlFacts | null,
-  copies: readonly CopyFacts[],
+  copies: readonly CopyHolding[],
   unlisted = false,
 ): SegmentCopies {
-  const named = copies.map((copy, at): [string, CopyFacts] => ['abcdef'.charAt(at), copy]);
+  const named = copies.map((copy, at): [string, CopyHolding] => ['abcdef'.charAt(at), copy]);
   return { control, unlisted, copies: new Map(named) };
 }
 
@@ -64,7 +56,7 @@ const judge = (...of: Parameters<typeof segment>): [string, string] => {
   return [verdict, nodes.join('')];
 };
 
-const otherFiles = (records: number): CopyFacts => {
+const otherFiles = (records: number): CopyHolding => {
   const copy = copyWith(records);
   return { ...copy, files: copy.files.map((file) => ({ ...file, md5: 'with a blank tail' })) };
 };
@@ -86,7 +78,7 @@ const elsewhere = copyWith(3, { firstOffset: 5n, nextOffset: 8n });
 describe('one verdict a segment, the first that holds', () => {
   const other = copyWith(3, { digest: 'other records' });
   const garbage = copyWith(3, { trailing: 1 });
-  test.each<[string, string, ControlFacts | null, CopyFacts[]]>([
+  test.each<[string, string, ControlFacts | null, CopyHolding[]]>([
     ['damaged', 'b', sealed(3), [copyWith(3), torn, missing]],
     ['damaged', 'a', sealed(3), [copyWith(3, { status: 'bad_index' }), copyWith(3)]],
     ['damaged', 'c', null, [copyWith(3), missing, unreadable]],

@@ -1,7 +1,9 @@
 import { join } from 'node:path';
 import type { Disk } from '../../disk/disk.js';
-import { contentOf, type CopyStatus, hasFalseFrames } from '../../policy/compare-verdict.js';
+import { contentOf } from '../../policy/compare-verdict.js';
 import type { ApartSegment } from '../../policy/holdings/apart.js';
+import type { CopyStatus } from '../../policy/holdings/copy-holding.js';
+import { hasFalseFrames } from '../../policy/holdings/copy-holding.js';
 import { differByRanges } from '../../policy/holdings/differ-by-ranges.js';
 import { differByRecords } from '../../policy/holdings/differ-by-records.js';
 import type { DifferingRun } from '../../policy/holdings/differing-run.js';

@@ -5,7 +5,8 @@ import { topicDocuments } from '../../control-plane/topic-document.js';
 import type { Disk } from '../../disk/disk.js';
 import type { CompareSummary } from '../../policy/compare-summary.js';
 import { ComparisonTally } from '../../policy/compare-summary.js';
-import type { CopyFacts } from '../../policy/compare-verdict.js';
+import type { CopyHolding } from '../../policy/holdings/copy-holding.js';
+import { unmeasured } from '../../policy/holdings/copy-holding.js';
 import type { SegmentPiece } from '../../policy/holdings/piece-calls.js';
 import type { UnreachedSegment } from '../../policy/seal-standing.js';
 import { unreachedSegment } from '../../policy/seal-standing.js';
@@ -14,7 +15,7 @@ import { emptyRoots } from '../nodes/empty-roots.js';
 import type { NodeRoot } from '../nodes/nodes.js';
 import { isUnlisted, refuseMisnamed, unknownNodes } from '../nodes/segment-targets.js';
 import type { CopyReading } from '../reading/copy-reading.js';
-import { unmeasured, unreadable } from '../reading/copy-reading.js';
+import { unreadable } from '../reading/copy-reading.js';
 import type { Job } from '../work/job-queue.js';
 import type { JobRunner, Outcome } from '../work/jobs.js';
 import { runEach, runEachHere } from '../work/jobs.js';
@@ -154,7 +155,7 @@ function isNothing({ facts, problems, settled, unfinished }: CopyReading): boole
 const NOTHING_FOUND = { differs: [], apart: null };
 const NO_READINGS: ReadonlyMap<string, CopyReading> = new Map();
 
-function factsIn(readings: ReadonlyMap<string, CopyReading>): Map<string, CopyFacts> {
+function factsIn(readings: ReadonlyMap<string, CopyReading>): Map<string, CopyHolding> {
   return new Map([...readings].map(([node, { facts }]) => [node, facts]));
 }
 

@@ -4,8 +4,8 @@ import type { Snapshot } from '../../control-plane/snapshot.js';
 import { compareUtf8 } from '../../control-plane/utf8-order.js';
 import type { Disk } from '../../disk/disk.js';
 import { InvalidInputError } from '../../errors.js';
-import type { CopyFacts } from '../../policy/compare-verdict.js';
 import type { ApartSegment } from '../../policy/holdings/apart.js';
+import type { CopyHolding } from '../../policy/holdings/copy-holding.js';
 import type { RangeRule } from '../../policy/holdings/held-range.js';
 import { RootListing } from '../copies/root-listing.js';
 import type { RecordedNodes } from '../inventory/open-records.js';
@@ -130,7 +130,7 @@ export interface ListOptions {
   readonly onDamaged?:
     ((segment: string, node: string, files: readonly DamagedFile[]) => void) | undefined;
   /** Hears so of its copies on nodes outside of the replica set, by node: without it, these are not read. */
-  readonly onStray?: (segment: string, copies: ReadonlyMap<string, CopyFacts>) => void;
+  readonly onStray?: (segment: string, copies: ReadonlyMap<string, CopyHolding>) => void;
 }
 
 /**

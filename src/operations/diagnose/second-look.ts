@@ -3,10 +3,10 @@ import type { Disk } from '../../disk/disk.js';
 import { isThere } from '../../disk/durable.js';
 import { findFileHolders } from '../../disk/file-holders.js';
 import { isShardName } from '../../format/layout/names.js';
-import type { CopyFacts } from '../../policy/compare-verdict.js';
 import type { ComparedFacts } from '../../policy/diagnosis/diagnose-segment.js';
 import type { KeptRecords } from '../../policy/diagnosis/keeping.js';
 import { readIn, readInPlace } from '../../policy/diagnosis/stray-copies.js';
+import type { CopyHolding } from '../../policy/holdings/copy-holding.js';
 import { joined, overlapping, without } from '../../policy/holdings/stretches.js';
 import type { CopiesCompared } from '../compare/compare-copies.js';
 import { compareJob } from '../compare/compare-job.js';
@@ -49,7 +49,7 @@ export class SecondLook {
       .reduce((a, b) => (a > b ? a : b));
     for (const [node, copy] of copies) {
       const least = node === primary ? end : end - USUAL_LAG;
-      const reaches = ({ nextOffset }: CopyFacts): boolean =>
+      const reaches = ({ nextOffset }: CopyHolding): boolean =>
         nextOffset !== null && nextOffset >= least;
       const directory = reaches(copy) ? undefined : this.#directoryOf(node, segment);
       if (directory === undefined) continue;

@@ -113,7 +113,10 @@ export async function survey(
         unowned: snapshot?.unowned?.get(name) ?? null,
       };
       strays.delete(name);
-      const healthy = isHealthy(facts);
+      const mends = [...(mendings.get(name)?.copies.values() ?? [])];
+      const isLevel =
+        facts.control?.state !== 'active' || mends.every(({ outcome }) => outcome !== 'mended');
+      const healthy = isHealthy(facts) && isLevel;
       request.onCompared?.(segment, healthy);
       presence.add(facts, healthy);
       const lags = !healthy && [...copies.keys()].every(runs) && onlyLags(facts, apart?.get(name));

@@ -1,7 +1,7 @@
 import type { Disk } from '../../disk/disk.js';
 import type { TailClass } from '../../format/scan/tail.js';
-import type { ComparedFile, CopyFacts } from '../../policy/compare-verdict.js';
-import { hasFalseFrames } from '../../policy/compare-verdict.js';
+import type { ComparedFile, CopyHolding } from '../../policy/holdings/copy-holding.js';
+import { hasFalseFrames } from '../../policy/holdings/copy-holding.js';
 import type { RangeRule } from '../../policy/holdings/held-range.js';
 import type { Holdings } from '../../policy/holdings/holdings.js';
 import { holdingsOf, NO_HOLDINGS } from '../../policy/holdings/holdings.js';
@@ -25,11 +25,12 @@ import type { CopyInventory } from './take-inventory.js';
 import { measureCopy, UNMEASURED } from './take-inventory.js';
 
 /** What an inventory says of a copy whose files were read: all that comparing it asks of them. */
-export interface RecordedLog extends CopyFacts, Holdings {
-  readonly files: readonly RecordedFile[];
-  /** Offsets between the ranges. */
-  readonly missing: readonly Stretch[];
-}
+export type RecordedLog = CopyHolding &
+  Holdings & {
+    readonly files: readonly RecordedFile[];
+    /** Offsets between the ranges. */
+    readonly missing: readonly Stretch[];
+  };
 
 export interface RecordedFile extends ComparedFile {
   readonly classification: TailClass;

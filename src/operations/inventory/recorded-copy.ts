@@ -8,9 +8,9 @@ import type { Disk } from '../../disk/disk.js';
 import { fileStem, LOG_SUFFIX } from '../../format/layout/names.js';
 import type { TailClass } from '../../format/scan/tail.js';
 import { TAIL_CLASSES } from '../../format/scan/tail.js';
-import type { ComparedFile, CopyFacts } from '../../policy/compare-verdict.js';
-import { COPY_STATUSES } from '../../policy/compare-verdict.js';
 import { bytesBelow } from '../../policy/holdings/bytes-below.js';
+import { unmeasured, COPY_STATUSES } from '../../policy/holdings/copy-holding.js';
+import type { ComparedFile, CopyHolding } from '../../policy/holdings/copy-holding.js';
 import type { HeldRange } from '../../policy/holdings/held-range.js';
 import type { Holdings } from '../../policy/holdings/holdings.js';
 import type { Stretch } from '../../policy/holdings/stretches.js';
@@ -88,18 +88,19 @@ function readRecordedCopy(
   };
 }
 
-function readFacts(log: JsonNode): CopyFacts {
-  const { value: digest } = log.field('digest');
+function readFacts(log: JsonNode): CopyHolding {
+  const status = oneOf(log.field('status'), COPY_STATUSES);
+  if (status === 'missing' || status === 'unreadable') return unmeasured(status);
   return {
-    status: oneOf(log.field('status'), COPY_STATUSES),
-    fenced: log.field('fenced').nullable((fenced) => fenced.boolean()),
-    records: log.field('records').nullable(readNumber),
-    bytes: log.field('bytes').nullable(readNumber),
+    status,
+    fenced: log.field('fenced').boolean(),
+    records: readNumber(log.field('records')),
+    bytes: readNumber(log.field('bytes')),
     firstOffset: log.field('first_offset').nullable((offset) => offset.u64()),
     nextOffset: log.field('next_offset').nullable((offset) => offset.u64()),
     gaps: [...log.field('gaps').elements('an array of gaps')].map(readGap),
-    digest: digest === null ? null : log.field('digest').text('an MD5 digest'),
-    trailing: log.field('trailing').nullable(readNumber),
+    digest: log.field('digest').text('an MD5 digest'),
+    trailing: readNumber(log.field('trailing')),
     files: [...log.field('files').elements('an array of files')].map(readFile),
     ...(log.has('filled') && {
       filled: [...log.field('filled').elements('an array of offsets')].map(readStretch),

@@ -1,12 +1,13 @@
 import type { SettledClaim } from '../../format/layout/markers.js';
-import type { CopyFacts } from '../../policy/compare-verdict.js';
+import { unmeasured } from '../../policy/holdings/copy-holding.js';
+import type { CopyHolding } from '../../policy/holdings/copy-holding.js';
 import type { ScannedLogFile } from '../../policy/seal-decision.js';
 import type { Problem } from '../work/problem.js';
 import type { DamagedFile } from './damaged-file.js';
 
 /** What reading one copy of a segment came to. */
 export interface CopyReading extends SettledClaim {
-  readonly facts: CopyFacts;
+  readonly facts: CopyHolding;
   /** Why the copy is `unreadable`; and what else is wrong in its directory. */
   readonly problems: readonly Problem[];
   /** The same files as the seal is held against; `null` if the copy could not be read. */
@@ -19,11 +20,4 @@ export interface CopyReading extends SettledClaim {
 
 export function unreadable(problems: readonly Problem[]): CopyReading {
   return { facts: unmeasured('unreadable'), problems, scanned: null, settled: null };
-}
-
-/** What is known of a copy that was not read. */
-export function unmeasured(status: 'unreadable' | 'missing'): CopyFacts {
-  const nothing = { fenced: null, records: null, bytes: null, digest: null, trailing: null };
-  const offsets = { firstOffset: null, nextOffset: null, gaps: [] };
-  return { status, ...nothing, ...offsets, files: [] };
 }

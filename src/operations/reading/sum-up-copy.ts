@@ -3,7 +3,11 @@ import type { Disk } from '../../disk/disk.js';
 import { Md5 } from '../../format/digest/md5.js';
 import { FORMATS } from '../../format/frame-format.js';
 import { isDamage } from '../../format/scan/tail.js';
-import type { ComparedFile, CopyStatus, UnreadStretch } from '../../policy/compare-verdict.js';
+import type {
+  ComparedFile,
+  CopyStatus,
+  UnreadStretch,
+} from '../../policy/holdings/copy-holding.js';
 import { isDoubtful } from '../../policy/holdings/doubtful.js';
 import type { Stretch } from '../../policy/holdings/stretches.js';
 import { joined } from '../../policy/holdings/stretches.js';

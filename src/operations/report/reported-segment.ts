@@ -1,11 +1,12 @@
-import type { ControlFacts, CopyFacts } from '../../policy/compare-verdict.js';
+import type { ControlFacts } from '../../policy/compare-verdict.js';
 import type { CopyState } from '../../policy/diagnosis/copy-state.js';
 import type { LostRecords, SegmentDiagnosis } from '../../policy/diagnosis/diagnose-segment.js';
 import type { Need } from '../../policy/diagnosis/need.js';
+import type { CopyHolding } from '../../policy/holdings/copy-holding.js';
+import { unmeasured } from '../../policy/holdings/copy-holding.js';
 import type { DifferingRun } from '../../policy/holdings/differing-run.js';
 import type { Stretch } from '../../policy/holdings/stretches.js';
 import type { ComparedSegment } from '../compare/compare.js';
-import { unmeasured } from '../reading/copy-reading.js';
 import { isDamage } from '../../format/scan/tail.js';
 import type { DamagedFile } from '../reading/damaged-file.js';
 
@@ -33,7 +34,7 @@ export interface ReportedCopy {
 }
 
 export interface ReportedCopyDetails extends Pick<
-  CopyFacts,
+  CopyHolding,
   'fenced' | 'firstOffset' | 'nextOffset' | 'digest' | 'files'
 > {
   readonly need: Need;

@@ -1,27 +1,14 @@
-import type { CopyFacts, ControlFacts, CopyStatus } from '../compare-verdict.js';
-import { hasFalseFrames } from '../compare-verdict.js';
-import type { SegmentStanding, Standing } from '../seal-standing.js';
+import type { ControlFacts } from '../compare-verdict.js';
+import { COPY_FINDINGS } from '../findings/copy-findings.js';
+import { isMeasured, hasFalseFrames } from '../holdings/copy-holding.js';
+import type { CopyHolding, CopyStatus } from '../holdings/copy-holding.js';
+import type { SegmentStanding } from '../seal-standing.js';
 import { UNKNOWN_COPY } from '../seal-standing.js';
 import { isDamage } from '../../format/scan/tail.js';
 
-/**
- * What one copy is, the worst first. `behind`, `orphaned_fence`, `stray` and `bad_index` stand beside the standings to a
- * seal: a copy of a log that goes on which ends before another one; one that is fenced on the primary of such a
- * log; one on a node outside of the replica set; one whose records are good, and whose sidecar index is not.
- */
-export const COPY_STATES = [
-  'damaged',
-  'missing',
-  'short',
-  'orphaned_fence',
-  'unknown',
-  'behind',
-  'stray',
-  'bad_index',
-  'good_after_settle',
-  'good',
-] as const satisfies readonly (Standing | 'orphaned_fence' | 'behind' | 'stray' | 'bad_index')[];
-export type CopyState = (typeof COPY_STATES)[number];
+export type CopyState = keyof typeof COPY_FINDINGS;
+/** The worst first. */
+export const COPY_STATES = Object.keys(COPY_FINDINGS) as CopyState[];
 /** What a copy of the replica set is. */
 export type ReplicaState = Exclude<CopyState, 'stray'>;
 
@@ -29,7 +16,7 @@ export type ReplicaState = Exclude<CopyState, 'stray'>;
 export interface StateFacts {
   readonly control: ControlFacts | null;
   /** `null` for a copy that was not given. */
-  readonly copies: ReadonlyMap<string, CopyFacts | null>;
+  readonly copies: ReadonlyMap<string, CopyHolding | null>;
   /** `null` where no seal is recorded. */
   readonly seal: SegmentStanding | null;
   /** The node that writes go to; `null` if that is not known, or there is none any more. */
@@ -46,7 +33,7 @@ export function stateOf(facts: StateFacts, node: string): ReplicaState {
     const { standing, records } = seal.copies.get(node) ?? UNKNOWN_COPY;
     if (standing !== 'good') return standing;
     // Settling has vouched for the records, and damaged bytes, or more records, stand behind them.
-    const hasMore = records !== null && BigInt(copy.records ?? 0) > records;
+    const hasMore = records !== null && isMeasured(copy) && copy.records > records;
     if (hasLeft || hasMore) return 'good_after_settle';
     return copy.status === 'bad_index' ? 'bad_index' : 'good';
   }
@@ -61,6 +48,9 @@ export function stateOf(facts: StateFacts, node: string): ReplicaState {
     return copy.firstOffset > facts.control.startOffset ? 'short' : 'damaged';
   }
   if (copy.files.at(-1)?.namedEnd !== undefined) return 'damaged';
+  // Blank room in front of the last file counts into the size that is recorded at the seal, which no copy has then.
+  if (facts.control && copy.files.slice(0, -1).some(({ size, valid }) => size > valid))
+    return 'damaged';
   if (isOrphanedFence(facts, node)) return 'orphaned_fence';
   if (copy.status === 'bad_index') return 'bad_index';
   const reached = [...copies.values()].some((other) => {
@@ -70,7 +60,7 @@ export function stateOf(facts: StateFacts, node: string): ReplicaState {
   return reached ? 'behind' : 'good';
 }
 
-function isOutOfSequence({ files }: CopyFacts): boolean {
+function isOutOfSequence({ files }: CopyHolding): boolean {
   return files.some(hasFalseFrames);
 }
 

@@ -1,11 +1,6 @@
-import type {
-  CompareVerdict,
-  ControlFacts,
-  CopyFacts,
-  CopyStatus,
-  UnreadStretch,
-} from '../compare-verdict.js';
+import type { CompareVerdict, ControlFacts } from '../compare-verdict.js';
 import type { NotKnown } from '../holdings/apart.js';
+import type { CopyHolding, CopyStatus, UnreadStretch } from '../holdings/copy-holding.js';
 import type { DifferingRun } from '../holdings/differing-run.js';
 import type { Stretch } from '../holdings/stretches.js';
 import { joined, overlapping, without } from '../holdings/stretches.js';
@@ -34,9 +29,9 @@ export interface ComparedFacts {
   readonly unlisted: boolean;
   readonly primary: string | null;
   readonly verdict: CompareVerdict;
-  readonly copies: ReadonlyMap<string, CopyFacts>;
+  readonly copies: ReadonlyMap<string, CopyHolding>;
   /** Copies on nodes outside of the replica set. */
-  readonly strays: ReadonlyMap<string, CopyFacts>;
+  readonly strays: ReadonlyMap<string, CopyHolding>;
   /** Replicas whose nodes were not given. */
   readonly notSupplied: readonly string[];
   readonly offSeal: readonly string[];
@@ -126,7 +121,7 @@ export function diagnoseSegment(
   mending: MendingOfSegment | null,
 ): SegmentDiagnosis {
   const { segment, control, verdict, notSupplied } = facts;
-  const all = new Map<string, CopyFacts | null>(facts.copies);
+  const all = new Map<string, CopyHolding | null>(facts.copies);
   for (const node of notSupplied) all.set(node, null);
   const {
     lost = [],
@@ -174,7 +169,7 @@ export function diagnoseSegment(
 }
 
 /** Records that other replicas read, and that are nowhere in a copy; none if that is not known. */
-function lackedBy(copy: CopyFacts | undefined, { copies }: ComparedFacts): Stretch[] {
+function lackedBy(copy: CopyHolding | undefined, { copies }: ComparedFacts): Stretch[] {
   if (!copy || copy.status === 'unreadable') return [];
   const spared = copy.behindDamage?.filter(({ discarded }) => !discarded) ?? [];
   const own = joined([...readIn(copy), ...spared]);
@@ -193,7 +188,7 @@ export function wholeIn(copies: readonly CopyDiagnosis[]): Stretch[] {
   return joined(copies.flatMap(({ readable, behindDamage }) => [...readable, ...behindDamage]));
 }
 
-function strayCopy(copy: CopyFacts): Omit<CopyDiagnosis, 'node' | 'need' | 'directory'> {
+function strayCopy(copy: CopyHolding): Omit<CopyDiagnosis, 'node' | 'need' | 'directory'> {
   return {
     records: copy.records === null ? null : BigInt(copy.records),
     state: 'stray',
@@ -210,7 +205,7 @@ function strayCopy(copy: CopyFacts): Omit<CopyDiagnosis, 'node' | 'need' | 'dire
 }
 
 function readableOf(
-  copy: CopyFacts | null,
+  copy: CopyHolding | null,
   mended: MendingOfCopy | null,
   control: ControlFacts | null,
 ): Stretch[] {
@@ -230,7 +225,8 @@ function needOf(
   if (state === 'unknown') return 'look';
   switch (mending?.outcome) {
     case 'mended':
-      return 'repair';
+      // It has every record: settling writes its sidecars anew, too.
+      return state === 'good_after_settle' && mending.from.length === 0 ? 'settle' : 'repair';
     case 'unsettled':
       return 'settle';
     case 'backfilled':

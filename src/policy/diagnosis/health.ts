@@ -1,6 +1,8 @@
-import type { CompareVerdict, CopyFacts } from '../compare-verdict.js';
+import type { CompareVerdict } from '../compare-verdict.js';
 import { judgeSegment, passes } from '../compare-verdict.js';
 import type { ApartSegment } from '../holdings/apart.js';
+import type { CopyHolding } from '../holdings/copy-holding.js';
+import { isMeasured } from '../holdings/copy-holding.js';
 import { minorityOf } from '../minority.js';
 import { hasLogFile, stateOf } from './copy-state.js';
 import type { ComparedFacts } from './diagnose-segment.js';
@@ -27,8 +29,11 @@ export function isHealthy(facts: ComparedFacts): boolean {
 /** A write that did not finish, at the end of a log that goes on, is no damage: nobody was promised it. */
 function verdictOnceRestarted(facts: ComparedFacts): CompareVerdict {
   if (facts.seal || facts.verdict !== 'damaged') return facts.verdict;
-  const copies = [...facts.copies].map(([node, copy]): [string, CopyFacts] => {
-    return [node, copy.unfinishedWrite ? { ...copy, status: 'ok', trailing: 0 } : copy];
+  const copies = [...facts.copies].map(([node, copy]): [string, CopyHolding] => {
+    return [
+      node,
+      isMeasured(copy) && copy.unfinishedWrite ? { ...copy, status: 'ok', trailing: 0 } : copy,
+    ];
   });
   return judgeSegment({ ...facts, copies: new Map(copies) }).verdict;
 }
@@ -40,7 +45,7 @@ function isGood(facts: ComparedFacts, node: string): boolean {
 /** Nothing is recorded and nobody holds any: a directory that is not there is no loss. */
 function hasNoRecords({ control, copies }: ComparedFacts): boolean {
   const isDue = control?.state === 'sealed' && control.length > 0n;
-  const isBlank = ({ status, records, unfinishedWrite }: CopyFacts): boolean =>
+  const isBlank = ({ status, records, unfinishedWrite }: CopyHolding): boolean =>
     control?.state === 'active' && records === 0 && (status === 'ok' || unfinishedWrite === true);
   return !isDue && [...copies.values()].every((copy) => !hasLogFile(copy) || isBlank(copy));
 }

@@ -1,5 +1,6 @@
-import { hasFalseFrames, passes } from '../compare-verdict.js';
+import { passes } from '../compare-verdict.js';
 import type { ApartSegment } from '../holdings/apart.js';
+import { hasFalseFrames } from '../holdings/copy-holding.js';
 import { joined, countOffsets } from '../holdings/stretches.js';
 import { UNKNOWN_COPY } from '../seal-standing.js';
 import { stateOf } from './copy-state.js';

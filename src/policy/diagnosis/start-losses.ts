@@ -1,4 +1,4 @@
-import type { UnreadStretch } from '../compare-verdict.js';
+import type { UnreadStretch } from '../holdings/copy-holding.js';
 import type { Stretch } from '../holdings/stretches.js';
 import { joined, without } from '../holdings/stretches.js';
 import type { CopyDiagnosis, SegmentDiagnosis } from './diagnose-segment.js';

@@ -1,5 +1,7 @@
-import type { ControlFacts, CopyFacts, SegmentCopies } from '../compare-verdict.js';
-import { hasFalseFrames, contentOf } from '../compare-verdict.js';
+import type { ControlFacts, SegmentCopies } from '../compare-verdict.js';
+import { contentOf } from '../compare-verdict.js';
+import type { CopyHolding } from '../holdings/copy-holding.js';
+import { hasFalseFrames } from '../holdings/copy-holding.js';
 import type { Stretch } from '../holdings/stretches.js';
 import { joined, without } from '../holdings/stretches.js';
 import type { Need } from './need.js';
@@ -11,7 +13,7 @@ import type { Need } from './need.js';
  * @param held what can be read in the copies of the replica set, once they are repaired.
  */
 export function needOfStray(
-  copy: CopyFacts,
+  copy: CopyHolding,
   { control, copies }: SegmentCopies,
   held: readonly Stretch[],
 ): Need {
@@ -30,7 +32,7 @@ export function needOfStray(
 }
 
 /** Offsets of the records that a node reads in a copy. */
-export function readIn({ files }: Pick<CopyFacts, 'files'>): Stretch[] {
+export function readIn({ files }: Pick<CopyHolding, 'files'>): Stretch[] {
   return joined(
     files.flatMap(({ baseOffset, records }) =>
       records > 0 ? { first: baseOffset, last: baseOffset + BigInt(records) - 1n } : [],
@@ -39,7 +41,7 @@ export function readIn({ files }: Pick<CopyFacts, 'files'>): Stretch[] {
 }
 
 /** The same without files whose records do not all carry the offsets of their places. */
-export function readInPlace({ files }: CopyFacts): Stretch[] {
+export function readInPlace({ files }: CopyHolding): Stretch[] {
   return readIn({ files: files.filter((file) => !hasFalseFrames(file)) });
 }
 

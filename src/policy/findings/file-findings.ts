@@ -1,13 +1,13 @@
-import { badIndex } from './bad-index.js';
-import { badManifest } from './bad-manifest.js';
+import { badIndex } from './files/bad-index.js';
+import { badManifest } from './files/bad-manifest.js';
 import type { FileFacts } from './file-facts.js';
 import type { FileFinding } from './finding.js';
-import { lostEnd } from './lost-end.js';
-import { outOfSequence } from './out-of-sequence.js';
-import { rot } from './rot.js';
-import { staleIndex } from './stale-index.js';
-import { torn } from './torn.js';
-import { unreadableFrame } from './unreadable-frame.js';
+import { lostEnd } from './files/lost-end.js';
+import { outOfSequence } from './files/out-of-sequence.js';
+import { rot } from './files/rot.js';
+import { staleIndex } from './files/stale-index.js';
+import { torn } from './files/torn.js';
+import { unreadableFrame } from './files/unreadable-frame.js';
 
 /** Every kind, the gravest first, by the key under which summaries count it. */
 export const FILE_FINDINGS = {

@@ -1,5 +1,5 @@
-import type { CopyFacts } from '../compare-verdict.js';
 import { groupBy } from '../group-by.js';
+import type { CopyHolding } from '../holdings/copy-holding.js';
 import type { Stretch } from '../holdings/stretches.js';
 import { joined, countOffsets } from '../holdings/stretches.js';
 import { count, offsetsText, sentenceList } from './counting.js';
@@ -14,7 +14,7 @@ export function givenUpIn({
   copies,
 }: {
   readonly segment: string;
-  readonly copies: ReadonlyMap<string, CopyFacts>;
+  readonly copies: ReadonlyMap<string, CopyHolding>;
 }): GivenUp[] {
   return joined([...copies.values()].flatMap(({ filled = [] }) => filled)).map((stretch) => ({
     segment,

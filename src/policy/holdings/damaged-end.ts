@@ -1,5 +1,5 @@
-import type { CopyFacts } from '../compare-verdict.js';
 import type { ScannedLogFile } from '../seal-decision.js';
+import type { CopyHolding } from './copy-holding.js';
 import type { CopyToFill } from './pieces.js';
 import { without } from './stretches.js';
 
@@ -12,7 +12,7 @@ import { without } from './stretches.js';
  */
 export function recordsInDamagedEnd(
   copy: CopyToFill,
-  { nextOffset, trailing }: CopyFacts,
+  { nextOffset, trailing }: CopyHolding,
   lastFile: ScannedLogFile | undefined,
   others: readonly CopyToFill[],
 ): bigint {

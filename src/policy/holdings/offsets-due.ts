@@ -1,7 +1,7 @@
 import { MIN_FRAME_BYTES } from '../../format/frame/frame.js';
-import type { CopyFacts } from '../compare-verdict.js';
 import type { Seal } from '../seal-decision.js';
 import type { HeldAndDue } from './apart.js';
+import type { CopyHolding } from './copy-holding.js';
 import type { Holdings } from './holdings.js';
 import { joined, without } from './stretches.js';
 
@@ -10,7 +10,7 @@ import { joined, without } from './stretches.js';
  * own last record, for those behind it may never have been acknowledged.
  */
 export function offsetsDue(
-  { firstOffset, nextOffset, files }: CopyFacts,
+  { firstOffset, nextOffset, files }: CopyHolding,
   { ranges, doubtful }: Holdings,
   seal: Seal | null,
 ): Pick<HeldAndDue, 'start' | 'end' | 'guessed'> {

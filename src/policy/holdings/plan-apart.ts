@@ -1,9 +1,9 @@
 import { isDamage } from '../../format/scan/tail.js';
-import type { CopyFacts } from '../compare-verdict.js';
 import { readInPlace } from '../diagnosis/stray-copies.js';
 import type { ScannedLogFile, Seal } from '../seal-decision.js';
 import type { ApartCopy, ApartSegment, HeldAndDue } from './apart.js';
 import { findLost } from './apart.js';
+import type { CopyHolding } from './copy-holding.js';
 import { recordsInDamagedEnd } from './damaged-end.js';
 import type { Holdings } from './holdings.js';
 import { NO_HOLDINGS } from './holdings.js';
@@ -20,7 +20,7 @@ export interface DigestedCopy extends Holdings {
   readonly directory: string;
   /** Its node is not of the replica set: others may take records from it, and it is owed none. */
   readonly isStray: boolean;
-  readonly facts: CopyFacts;
+  readonly facts: CopyHolding;
   readonly lastFile: ScannedLogFile | undefined;
 }
 

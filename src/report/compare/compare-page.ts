@@ -1,9 +1,10 @@
 import type { ComparedSegment, ComparisonEnd } from '../../operations/compare/compare.js';
-import type { CompareVerdict, CopyFacts } from '../../policy/compare-verdict.js';
+import type { CompareVerdict } from '../../policy/compare-verdict.js';
 import { COMPARE_VERDICTS, passes } from '../../policy/compare-verdict.js';
 import type { CommandCall } from '../../policy/command-call.js';
 import { metadataCall } from '../../policy/command-call.js';
 import { givenUpIn, givenUpLines } from '../../policy/findings/given-up.js';
+import type { CopyHolding } from '../../policy/holdings/copy-holding.js';
 import type { Page } from '../answer-writer.js';
 import { lookingLine, mendingLine, renderCall, settlingLine, withDonors } from '../command-line.js';
 import { NeedsTable, unreachedText } from '../pages/seal-lines.js';
@@ -153,7 +154,7 @@ function copyRows({ segment, copies, control, offSeal }: ComparedSegment): strin
   ]);
 }
 
-function measured(value: CopyFacts['records']): string {
+function measured(value: CopyHolding['records']): string {
   return value === null ? '-' : number(value);
 }
 

@@ -3,7 +3,7 @@ import { fileStem } from '../../format/layout/names.js';
 import type { DamagedFile } from '../../operations/reading/damaged-file.js';
 import type { Report } from '../../operations/report/report.js';
 import type { ReportedCopy, ReportedSegment } from '../../operations/report/reported-segment.js';
-import type { CopyState } from '../../policy/diagnosis/copy-state.js';
+import { COPY_FINDINGS } from '../../policy/findings/copy-findings.js';
 import { findExplanation } from '../explanations/index.js';
 import { safeText } from '../safe-text.js';
 import type { Style } from '../style.js';
@@ -43,25 +43,12 @@ function headOf({ segment, control }: ReportedSegment): string {
 
 type Told = Pick<ReportedCopy, 'records'> & { readonly length: bigint | null };
 
-const STATES: Readonly<Record<CopyState, (held: string) => string>> = {
-  damaged: (held) => `damaged after ${held}`,
-  missing: () => 'missing',
-  short: (held) => `ends after ${held}`,
-  orphaned_fence: (held) => `${held}, and it is fenced, though writes go to it`,
-  unknown: () => 'not given, or not to be read',
-  behind: (held) => `${held}, and another copy has more`,
-  stray: (held) => `${held}, and its node, which is not of the replica set, deletes it`,
-  bad_index: (held) => `${held}, and a damaged index`,
-  good_after_settle: (held) => `${held}, and more behind the recorded end`,
-  good: (held) => `good, ${held}`,
-};
-
 function copyText({ state, records, details }: ReportedCopy, { control }: ReportedSegment): string {
   const length = control?.length ?? null;
   const held = heldText({ records, length });
   const from = details?.need === 'repair' || details?.need === 'backfill' ? details.from : [];
   const rest = from.length > 0 ? `; the rest is on ${sentenceList(from)}` : '';
-  return `${STATES[state](held)}${rest}.`;
+  return `${COPY_FINDINGS[state].story(held)}${rest}.`;
 }
 
 function heldText({ records, length }: Told): string {

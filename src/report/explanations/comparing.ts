@@ -12,13 +12,6 @@ export const comparing: ExplanationGroup = {
       next: '"malachi inspect" the copy that is named, then settle or recover it.',
     },
     {
-      term: 'missing',
-      summary: 'a node has no directory for the segment',
-      what: 'The node is in the replica set, and the copy is not there.',
-      node: 'It fills the copy from another one once it runs.',
-      next: 'See whether a volume is not mounted. "malachi diagnose" tells what to do before the node is started.',
-    },
-    {
       term: 'empty',
       summary: 'a copy has no log file',
       what: 'The directory is there and holds no record.',
@@ -93,14 +86,6 @@ export const comparing: ExplanationGroup = {
         'At least one copy is not at the seal of its segment, or the metadata do not list a segment. "Control ok" ' +
         'says that there is none of that; the copies may still differ from each other.',
       next: 'The table "not at the seal" and the verdicts name the copies.',
-    },
-    {
-      term: 'stray',
-      summary: 'a copy on a node outside the replica set',
-      what:
-        'It does not count for the verdict. Its records do where the copies of the replica set lack them: repair takes ' +
-        'them, and diagnose has the copy kept.',
-      node: 'It deletes the directory once the control plane does not list it there.',
     },
     {
       term: 'unreadable',

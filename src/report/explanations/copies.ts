@@ -40,18 +40,6 @@ export const copies: ExplanationGroup = {
       next: '"malachi plan-overrun" lists such copies, "malachi settle" cuts and fences them.',
     },
     {
-      term: 'short',
-      aliases: ['short copy', 'under-filled'],
-      summary: 'a copy that lacks records which others have',
-      what:
-        'Of a sealed segment: its log files take fewer bytes than the control plane recorded, or it has no files at all. ' +
-        'Of an active one: it ends before another copy, and is not levelled while a copy is not at hand.',
-      node: 'It fills a copy of a sealed segment from another replica once it runs (a backfill). Of an active one it does not.',
-      next:
-        'Nothing is to be cut. Mend it with the nodes stopped: "malachi repair --node NAME=LOG_ROOT --node NAME=LOG_ROOT ' +
-        '--metadata FILE". Or let the node do it, once "malachi diagnose" says that a start costs nothing.',
-    },
-    {
       term: 'backfill',
       summary: 'a node fills its copy from another replica',
       what:
@@ -99,15 +87,6 @@ export const copies: ExplanationGroup = {
       next: 'Nothing; "malachi settle --drop-rot" also gives up the bytes behind the end.',
     },
     {
-      term: 'damaged',
-      summary: 'settle: damage below the end; compare: a copy that cannot be trusted',
-      what:
-        'For settle, the copy has rot, a gap, or whole records behind a tear below the recorded end, or its ' +
-        'records are not those of the seal. Nothing was cut. For compare, a copy is torn or rotten, has a bad ' +
-        'index, or could not be read.',
-      next: 'Have it filled from a good copy. Where there is none, "malachi salvage" gets what is whole.',
-    },
-    {
       term: 'finished',
       summary: 'of a recovery that was cut short: this run goes on with it',
       what:
@@ -145,18 +124,6 @@ export const copies: ExplanationGroup = {
       summary: 'outcome of settle: the copy changed since it was planned',
       what: 'Its files are not what the plan saw. Nothing was done to it.',
       next: 'Make sure that the node is stopped, and plan again.',
-    },
-    {
-      term: 'orphaned fence',
-      aliases: ['orphaned_fences', 'orphaned_fence', 'orphan'],
-      summary: 'the primary of an active segment is fenced',
-      what:
-        'The primary has a SEALED marker, and the control plane takes the segment for active: the seal was ' +
-        'written to disk and never recorded.',
-      node: 'The primary refuses appends, so that writes to this range fail.',
-      next:
-        'It is for the control plane to seal the segment: see seal. The toolkit reports it and ' +
-        'removes no fence.',
     },
   ],
 };

@@ -3,41 +3,8 @@ import type { ExplanationGroup } from './explanation.js';
 
 /** What `diagnose` calls copies, and what they need. */
 export const diagnosing: ExplanationGroup = {
-  title: 'States and needs of diagnose (see also damaged, missing, short, orphaned fence)',
+  title: 'What diagnose says that a copy needs',
   terms: [
-    {
-      term: 'good',
-      summary: 'a copy that holds what it should',
-      what:
-        'Of a sealed segment it holds the records that the control plane recorded, and nothing else that is its ' +
-        'business. Others can be filled from it.',
-      next: 'Nothing. Keep it until the other copies are good too.',
-    },
-    {
-      term: 'good_after_settle',
-      aliases: ['past the seal'],
-      summary: 'a copy that has every record of the seal, and more behind them',
-      what:
-        'Records past the recorded end were never acknowledged; preallocated zeros, a torn or a damaged tail may ' +
-        'stand there too.',
-      next: '"malachi settle" brings it down to its recorded end, and keeps what it cuts.',
-    },
-    {
-      term: 'behind',
-      summary: 'a copy of an active segment that ends before another one',
-      what: 'That is usual where nodes stopped while records were written.',
-      node: 'A follower catches up. A primary does not: it gives new records the offsets of those that the others have beyond.',
-      next: 'Level the copies before any node starts, with the repair that diagnose names.',
-    },
-    {
-      term: 'unknown',
-      aliases: ['look'],
-      summary: 'a copy that was not given, or could not be read',
-      what: 'Nothing can be said of it. It may be the best copy there is.',
-      next:
-        'Give its node with --node, or what "malachi inventory --records" wrote on its host with --inventory. Where ' +
-        'an error names the copy, mend the cause. If its disk is lost for good: diagnose --without NODE.',
-    },
     {
       term: 'keep',
       summary: 'a copy that may hold the last of some records',

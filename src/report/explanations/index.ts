@@ -1,3 +1,4 @@
+import { COPY_FINDINGS } from '../../policy/findings/copy-findings.js';
 import { FILE_FINDINGS } from '../../policy/findings/file-findings.js';
 import type { Explanation } from '../../policy/findings/finding.js';
 import { asking } from './asking.js';
@@ -20,6 +21,10 @@ export const explanations: readonly ExplanationGroup[] = [
     { title: 'What is found in a file', terms: Object.values(FILE_FINDINGS) },
     tails,
     halts,
+    {
+      title: 'What a copy is (see also bad_index)',
+      terms: Object.values(COPY_FINDINGS).filter((kind) => !('holds' in kind)),
+    },
     diagnosing,
     steps,
     copies,

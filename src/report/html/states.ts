@@ -1,8 +1,8 @@
 import type { State, Tone } from '../../html-report/data/model.js';
-import type { CopyState } from '../../policy/diagnosis/copy-state.js';
-import { COPY_STATES } from '../../policy/diagnosis/copy-state.js';
 import type { Need } from '../../policy/diagnosis/need.js';
 import { NEEDS } from '../../policy/diagnosis/need.js';
+import { COPY_FINDINGS } from '../../policy/findings/copy-findings.js';
+import { wordOf } from '../../policy/findings/finding.js';
 
 type Shown = readonly [tone: Tone, meaning: string, word?: string];
 
@@ -28,23 +28,14 @@ const NEEDS_SHOWN: Readonly<Record<Need, Shown>> = {
   nothing: ['good', 'Every copy holds the same records, those that are recorded.', 'nothing to do'],
 };
 
-const COPIES_SHOWN: Readonly<Record<CopyState, Shown>> = {
-  damaged: ['bad', 'Records in it are damaged, or are others than the recorded ones.'],
-  missing: ['bad', 'It has no log file.'],
-  short: ['bad', 'It ends before the recorded end.'],
-  orphaned_fence: ['work', 'It refuses appends, and the segment is still to be written to.'],
-  unknown: ['unknown', 'It was not given, or could not be read.'],
-  behind: ['work', 'The segment is written to, and another copy has more.'],
-  stray: ['work', 'Its node is not of the replica set, and deletes it once it runs.'],
-  bad_index: ['work', 'Its records are good, and its sidecar index is not.'],
-  good_after_settle: ['work', 'It holds the records of the seal, and more behind them.'],
-  good: ['good', 'It holds its records.'],
-};
-
 /** What segments need, the gravest first. */
 export const needStates = NEEDS.map((need) => stateOf(need, NEEDS_SHOWN[need]));
 /** What copies are, the worst first. */
-export const copyStates = COPY_STATES.map((state) => stateOf(state, COPIES_SHOWN[state]));
+export const copyStates = Object.values(COPY_FINDINGS).map((kind): State => ({
+  word: wordOf(kind),
+  tone: kind.tone,
+  meaning: kind.meaning,
+}));
 
 function stateOf(name: string, [tone, meaning, word = name.replaceAll('_', ' ')]: Shown): State {
   return { word, tone, meaning };

@@ -1,6 +1,6 @@
 import { dirname } from 'node:path';
 import type { FileReport } from '../../operations/reading/inspect-file.js';
-import { hasRecordsBehind, tellOtherRules } from '../../policy/findings/damage.js';
+import { hasRecordsBehind, tellOtherRules } from '../../policy/findings/files/damage.js';
 import { findingsIn } from '../../policy/findings/file-findings.js';
 import { WARNING, wordOf } from '../../policy/findings/finding.js';
 import type { SegmentGap } from '../../policy/segment-gaps.js';

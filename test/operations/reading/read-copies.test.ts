@@ -9,7 +9,7 @@ import { runToEnd } from '../../../src/format/scan/walk.js';
 import type { CopyReading } from '../../../src/operations/reading/copy-reading.js';
 import { readCopiesSteps } from '../../../src/operations/reading/read-copies.js';
 import { sumUpCopy } from '../../../src/operations/reading/sum-up-copy.js';
-import type { CopyFacts } from '../../../src/policy/compare-verdict.js';
+import type { CopyHolding } from '../../../src/policy/holdings/copy-holding.js';
 import { damagedFile } from '../../helpers/records/arbitraries.js';
 import { makeDamagedCluster, SEGMENT } from '../../helpers/clusters/damaged-cluster.js';
 import { goldenCases } from '../../helpers/clusters/golden.js';
@@ -26,7 +26,7 @@ const readTogether = (paths: readonly string[], disk: Disk = nodeDisk): readonly
     sumUpCopy(disk, copy),
   );
 
-const facts = (directory: string): CopyFacts => read(directory).facts;
+const facts = (directory: string): CopyHolding => read(directory).facts;
 
 /** What a copy's files say without the code under test. */
 function expectPlain(directory: string): void {

@@ -1,6 +1,6 @@
-import type { Beyond } from '../../format/scan/resync.js';
-import { count, number } from './counting.js';
-import type { FileFacts } from './file-facts.js';
+import type { Beyond } from '../../../format/scan/resync.js';
+import { count, number } from '../counting.js';
+import type { FileFacts } from '../file-facts.js';
 
 /** Where the good frames of a torn or rotten file end, and what is whole behind that. */
 export function tellDamage({ integrity, beyond, records }: FileFacts): string[] {

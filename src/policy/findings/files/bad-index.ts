@@ -1,7 +1,7 @@
-import type { IndexReport } from './file-facts.js';
-import type { FileFinding } from './finding.js';
+import type { IndexReport } from '../file-facts.js';
+import type { FileFinding, CopyFinding } from '../finding.js';
 
-export const badIndex: FileFinding = {
+export const badIndex: FileFinding & CopyFinding = {
   term: 'bad_index',
   aliases: ['bad index', 'index', 'sidecar'],
   summary: 'a sidecar index that points to a wrong place',
@@ -11,6 +11,9 @@ export const badIndex: FileFinding = {
     'and has no checksum. reindex also tells missing ones and other ones (right, with another interval).',
   node: 'It reads on from the start of the file where the index is wrong, which is slow, and reports it.',
   next: '"malachi reindex PATH --apply" writes it anew.',
+  tone: 'work',
+  meaning: 'Its records are good, and its sidecar index is not.',
+  story: (records) => `${records}, and a damaged index`,
   counted: 'with a bad index',
   holds: ({ index, lostEnd }) => index.status === 'bad' && !lostEnd,
   tell: ({ index }) => [`The sidecar index ${faultOf(index)}. ${ONLY_SLOWER}`],

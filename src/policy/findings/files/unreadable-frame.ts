@@ -1,5 +1,5 @@
-import { count, number, offsetsText } from './counting.js';
-import type { FileFinding } from './finding.js';
+import { count, number, offsetsText } from '../counting.js';
+import type { FileFinding } from '../finding.js';
 
 export const unreadableFrame: FileFinding = {
   term: 'unreadable_frame',

@@ -1,5 +1,5 @@
 import { tellDamage, tellPreserved } from './damage.js';
-import type { FileFinding } from './finding.js';
+import type { FileFinding } from '../finding.js';
 
 export const rot: FileFinding = {
   term: 'rot',

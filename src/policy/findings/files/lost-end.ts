@@ -1,5 +1,5 @@
-import { offsetsText } from './counting.js';
-import type { FileFinding } from './finding.js';
+import { offsetsText } from '../counting.js';
+import type { FileFinding } from '../finding.js';
 
 export const lostEnd: FileFinding = {
   term: 'lost_end',

@@ -1,4 +1,4 @@
-import type { FileFinding } from './finding.js';
+import type { FileFinding } from '../finding.js';
 
 export const badManifest: FileFinding = {
   term: 'bad_manifest',

@@ -1,6 +1,6 @@
 import { ONLY_SLOWER } from './bad-index.js';
-import { count } from './counting.js';
-import type { FileFinding } from './finding.js';
+import { count } from '../counting.js';
+import type { FileFinding } from '../finding.js';
 
 export const staleIndex: FileFinding = {
   term: 'stale index',

@@ -1,5 +1,5 @@
-import { count, number } from './counting.js';
-import type { FileFinding } from './finding.js';
+import { count, number } from '../counting.js';
+import type { FileFinding } from '../finding.js';
 
 export const outOfSequence: FileFinding = {
   term: 'out of sequence',

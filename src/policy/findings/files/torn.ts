@@ -1,7 +1,7 @@
-import { count } from './counting.js';
+import { count } from '../counting.js';
 import { hasRecordsBehind, tellDamage, tellPreserved } from './damage.js';
-import type { FileFacts } from './file-facts.js';
-import type { FileFinding } from './finding.js';
+import type { FileFacts } from '../file-facts.js';
+import type { FileFinding } from '../finding.js';
 
 export const torn: FileFinding = {
   term: 'torn',

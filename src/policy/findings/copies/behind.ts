@@ -1,0 +1,12 @@
+import type { CopyFinding } from '../finding.js';
+
+export const behindCopy: CopyFinding = {
+  term: 'behind',
+  summary: 'a copy of an active segment that ends before another one',
+  what: 'That is usual where nodes stopped while records were written.',
+  node: 'A follower catches up. A primary does not: it gives new records the offsets of those that the others have beyond.',
+  next: 'Level the copies before any node starts, with the repair that diagnose names.',
+  tone: 'work',
+  meaning: 'The segment is written to, and another copy has more.',
+  story: (records) => `${records}, and another copy has more`,
+};
