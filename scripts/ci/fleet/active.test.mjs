@@ -1,5 +1,5 @@
 import assert from 'node:assert/strict';
-import { readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { readFileSync, rmSync, statSync, truncateSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { after, before, test } from 'node:test';
 import { Bed } from './bed.mjs';
@@ -30,4 +30,12 @@ test('a primary whose active copy could not be mended stays down, until a run ha
   assert.equal(run.status, 0, run.text);
   assert.deepEqual(bed.nodeLog.at(-1), ['n1', 'start']);
   assert.deepEqual(readFileSync(logOf('n1')), whole);
+});
+
+test('a primary that holds less than its followers is not restarted', async () => {
+  bed.reset('n1');
+  truncateSync(logOf('n1'), statSync(logOf('n1')).size * 0.8);
+  const run = await bed.play('repair');
+  assert.match(run.text, /Failed: n1: [^"]*less than a follower[^"]*not level: bills-r0-s4;/);
+  assert.deepEqual(bed.nodeLog, []);
 });

@@ -80,7 +80,11 @@ def what_is_left(segments, diagnosis):
     sentences = [
         ("Whole in no copy that was looked at: %s.", lost),
         ("Copies do not agree of: %s.", others),
-        ("Active, and not level: %s; start no node of these before malachi diagnose says so.", active),
+        (
+            "Active, and not level: %s; before a node is started, run inventory.yml, and follow what"
+            " malachi diagnose says of its inventories.",
+            active,
+        ),
         ("Not in the metadata, and left alone: %s; take it anew.", unlisted),
     ]
     return [text % ", ".join(names) for text, names in sentences if names]

@@ -25,7 +25,7 @@
     that: not malachi_risks
     quiet: true
     fail_msg: >-
-      not restarted, for {{ malachi_risks | join('; ') }}. Stop all nodes, and run this again
+      not restarted, for {{ malachi_risks | join('; ') }}. Stop all nodes, and level the copies
   when: malachi_runs or malachi_was_stopped
 
 - name: Remember which copies have to be mended before the node leads them again
