@@ -1,4 +1,4 @@
-import { cpSync, existsSync, readFileSync, truncateSync, writeFileSync } from 'node:fs';
+import { cpSync, existsSync, readFileSync, rmSync, truncateSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
 import { compile } from '../scripts/released/compile.mjs';
@@ -6,6 +6,7 @@ import { runProgram } from '../scripts/released/run-program.mjs';
 import type { RepairOptions } from '../src/index.js';
 import { compare, diagnose, repair } from '../src/index.js';
 import { malachi, parseAnswer } from './helpers/cli/cli.js';
+import { readReport } from './helpers/cli/report-file.js';
 import { fixtures } from './helpers/clusters/golden.js';
 import { snapshotTree } from './helpers/clusters/log-files.js';
 import { tempDirectory } from './helpers/disk/temp.js';
@@ -62,6 +63,32 @@ test('diagnose has the steps of the command, and a repair changes nothing until 
   const inventories = join(home, 'all.json');
   writeFileSync(inventories, malachi(['inventory', '--records', ...flags]).stdout);
   expect((await compare({ inventories, metadata: cluster.metadata })).summary.passed).toBe(true);
+});
+
+test('a record that is whole nowhere is given up only when asked, and a report names it from then on', async () => {
+  const { home, flags, cluster } = threeNodes();
+  for (const node of ['n2', 'n3']) {
+    rmSync(join(home, node, 'bills-r0-s0'), { recursive: true });
+    cpSync(join(home, 'n1/bills-r0-s0'), join(home, node, 'bills-r0-s0'), { recursive: true });
+  }
+  const options = { ...cluster, apply: true };
+  expect(await repair(options)).toMatchObject({ isDone: false, summary: { incomplete: 3 } });
+  expect(await repair({ ...options, fillLost: true })).toMatchObject({
+    isDone: true,
+    summary: { filled: 3 },
+  });
+  const { status, stdout } = malachi([
+    'report',
+    ...flags,
+    '--metadata',
+    cluster.metadata,
+    '--running',
+    '--out',
+    '-',
+  ]);
+  const { losses, remarks } = readReport(stdout).overview;
+  expect([status, losses]).toEqual([0, [expect.stringContaining('offset 4')]]);
+  expect(remarks).toContain('Running: malachi@n1, malachi@n2 and malachi@n3.');
 });
 
 test('of two repairs at once in one program, one is refused', async () => {

@@ -1,8 +1,8 @@
 import { nodeDisk } from '../disk/node-disk.js';
 import type * as inner from '../operations/diagnose/diagnose.js';
 import type { Step } from '../policy/diagnosis/step.js';
-import type { ReadingOptions } from './cluster-options.js';
-import { clusterOf, runnerOf } from './cluster-options.js';
+import type { OneOrMore, ReadingOptions } from './cluster-options.js';
+import { clusterOf, listOf, runnerOf } from './cluster-options.js';
 
 export interface DiagnosisStep extends Step {
   /** What to do, for a person. */
@@ -10,7 +10,10 @@ export interface DiagnosisStep extends Step {
 }
 
 export interface DiagnoseOptions
-  extends ReadingOptions, Pick<inner.DiagnoseRequest, 'running' | 'without' | 'wholeCopies'> {}
+  extends ReadingOptions, Pick<inner.DiagnoseRequest, 'running' | 'wholeCopies'> {
+  /** Nodes whose copies are lost for good: the others are to do without them. */
+  readonly without?: OneOrMore;
+}
 
 export interface Diagnosis extends inner.Diagnosis {
   readonly steps: readonly DiagnosisStep[];
@@ -24,7 +27,8 @@ export interface Diagnosis extends inner.Diagnosis {
 export async function diagnose(options: DiagnoseOptions): Promise<Diagnosis> {
   const operation = await import('../operations/diagnose/diagnose.js');
   const { stepText } = await import('../report/diagnosis/step-text.js');
-  const { running, without, wholeCopies } = options;
+  const { running, wholeCopies } = options;
+  const without = listOf('without', options.without);
   const answer = await operation.diagnose(
     nodeDisk,
     { ...clusterOf(options), running, without, wholeCopies },

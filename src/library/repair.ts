@@ -26,6 +26,8 @@ export interface RepairOptions extends ClusterOptions {
   readonly healBits?: boolean;
   /** Put a record together that every copy has damaged at different bytes. */
   readonly splice?: boolean;
+  /** Put an empty record in the place of one that is whole nowhere, so that those behind it can be read. */
+  readonly fillLost?: boolean;
   /** Most copies to mend on one node without `yes`. */
   readonly maxMend?: number;
   /** Go on past `maxMend`, and where it cannot be checked that the nodes are stopped. */
@@ -92,7 +94,11 @@ function requestOf(options: RepairOptions): RepairRequest {
     donors: listOf('donors', options.donors),
     without: listOf('without', options.without),
     prefer: prefer ?? null,
-    remaking: { healBits: options.healBits === true, splice: options.splice === true },
+    remaking: {
+      healBits: options.healBits === true,
+      splice: options.splice === true,
+      fillLost: options.fillLost === true,
+    },
     maxMend: maxMend === undefined ? null : wholeNumber('maxMend', maxMend, 0),
     quarantine: quarantine === false ? null : textOf('quarantine', quarantine),
     out: out === undefined ? null : textOf('out', out),

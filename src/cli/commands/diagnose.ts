@@ -1,17 +1,16 @@
 import { Command } from 'commander';
 import { tellProblems } from '../answer.js';
 import type { Context, RunnerOptions } from '../context.js';
+import type { DiagnosisOptions } from '../diagnosis-options.js';
+import { addDiagnosisOptions } from '../diagnosis-options.js';
 import { inventoryOption, metadataOption, nodeOption, noteEmptyRoots } from '../nodes.js';
 import type { ClusterOptions } from '../named-roots.js';
 import { givenCluster } from '../named-roots.js';
 import type { CommonOptions } from '../options.js';
-import { addCommonOptions, addRunnerOptions, ignoreFormatOption, listOption } from '../options.js';
+import { addCommonOptions, addRunnerOptions, ignoreFormatOption } from '../options.js';
 
-interface Options extends CommonOptions, RunnerOptions, ClusterOptions {
+interface Options extends CommonOptions, RunnerOptions, ClusterOptions, DiagnosisOptions {
   readonly copies?: boolean;
-  readonly running?: boolean;
-  readonly without: readonly string[];
-  readonly wholeCopies?: boolean;
   readonly ignoreFormat?: boolean;
 }
 
@@ -44,23 +43,9 @@ export function diagnoseCommand(context: Context): Command {
     .addOption(nodeOption())
     .addOption(inventoryOption())
     .addOption(metadataOption())
-    .option(
-      '--running',
-      'all nodes run, also if that is not seen from here: copies of active segments may lag',
-    )
-    .addOption(
-      listOption(
-        '--without <node>',
-        'its disk is lost for good: do without its copies; repeatable',
-      ),
-    )
-    .option(
-      '--whole-copies',
-      "with inventories: hosts get each other's whole copies, not only the records that they lack",
-    )
     .option('--copies', 'show each copy, also where many are alike')
     .addOption(ignoreFormatOption());
-  return addRunnerOptions(addCommonOptions(command))
+  return addRunnerOptions(addCommonOptions(addDiagnosisOptions(command)))
     .addHelpText('after', EXAMPLES)
     .action(async (directory: string | undefined, options: Options) => {
       const { disk, output } = context;

@@ -7,6 +7,8 @@ import { ResultWriter } from '../../report/result-writer.js';
 import { safeText } from '../../report/safe-text.js';
 import { tellProblems } from '../answer.js';
 import type { Context, RunnerOptions } from '../context.js';
+import type { DiagnosisOptions } from '../diagnosis-options.js';
+import { addDiagnosisOptions } from '../diagnosis-options.js';
 import type { ClusterOptions } from '../named-roots.js';
 import { givenCluster } from '../named-roots.js';
 import { inventoryOption, metadataOption, nodeOption, noteEmptyRoots } from '../nodes.js';
@@ -14,7 +16,7 @@ import type { CommonOptions } from '../options.js';
 import { addCommonOptions, addRunnerOptions, ignoreFormatOption } from '../options.js';
 import { packageVersion } from '../version.js';
 
-interface Options extends CommonOptions, RunnerOptions, ClusterOptions {
+interface Options extends CommonOptions, RunnerOptions, ClusterOptions, DiagnosisOptions {
   readonly out?: string;
   readonly force?: boolean;
   readonly format: 'html' | 'markdown';
@@ -61,7 +63,7 @@ export function reportCommand(context: Context): Command {
     .addOption(inventoryOption())
     .addOption(metadataOption())
     .addOption(ignoreFormatOption());
-  return addRunnerOptions(addCommonOptions(command))
+  return addRunnerOptions(addCommonOptions(addDiagnosisOptions(command)))
     .addHelpText('after', EXAMPLES)
     .action((directory: string | undefined, options: Options) =>
       writeReport(context, directory, options),
@@ -75,6 +77,7 @@ async function writeReport(
 ): Promise<void> {
   const { disk, output } = context;
   const { metadata, out, ignoreFormat = false, withRecords = false } = options;
+  const { running, without, wholeCopies } = options;
   checkOptions(options);
   const { nodes, inputs } = await givenCluster(context, directory, options);
   const { report } = await import('../../operations/report/report.js');
@@ -83,7 +86,17 @@ async function writeReport(
   const facts = { takenAt: Date.now(), toolVersion: packageVersion(disk), withRecords };
   const answer = await report(
     disk,
-    { nodes, inventories: options.inventory, metadata, ignoreFormat, inputs, withRecords },
+    {
+      nodes,
+      inventories: options.inventory,
+      metadata,
+      ignoreFormat,
+      inputs,
+      withRecords,
+      running,
+      without,
+      wholeCopies,
+    },
     context.runner(options),
     context.progress(options),
   );

@@ -1,10 +1,11 @@
+import { BATCH_MAGIC } from '../../format/batch/batch-head.js';
 import { MAGIC } from '../../format/frame/frame.js';
 import type { DamageView } from '../reading/damage-view.js';
 
 /** Stands for a byte that is not shown. */
 export const HIDDEN_BYTE = '··';
 
-const MAGIC_HEX = MAGIC.toString(16);
+const MAGICS = [MAGIC.toString(16), BATCH_MAGIC.toString('hex')];
 
 /**
  * The view with every byte hidden that may be part of a key or a value. Behind a damage nobody knows which those are,
@@ -12,10 +13,10 @@ const MAGIC_HEX = MAGIC.toString(16);
  */
 export function withoutRecords(view: DamageView): DamageView {
   const due = (view.position - view.start) * 2;
-  const startsFrame = view.bytes.startsWith(MAGIC_HEX, due);
+  const magic = MAGICS.find((hex) => view.bytes.startsWith(hex, due));
   const bytes = view.bytes.match(/../g) ?? [];
   const shown = bytes.map((byte, at) => {
-    const isMagic = startsFrame && at * 2 >= due && at * 2 < due + MAGIC_HEX.length;
+    const isMagic = magic !== undefined && at * 2 >= due && at * 2 < due + magic.length;
     return byte === '00' || isMagic ? byte : HIDDEN_BYTE;
   });
   return { ...view, bytes: shown.join('') };

@@ -8,15 +8,12 @@ import { withoutSentences } from './step-text.js';
 const SHOWN_KEPT = 3;
 
 /** What is worth knowing of a cluster, healthy or not: a sentence or two each. */
-export function remarksOf({
-  running,
-  without,
-  lagging,
-  takenAt,
-  filled,
-  kept,
-  steps,
-}: Diagnosis): string[] {
+export function remarksOf(diagnosis: Diagnosis): string[] {
+  return [...pastLossRemarks(diagnosis), ...nodeRemarks(diagnosis)];
+}
+
+/** Records that were given up, or that only a kept copy still has. */
+export function pastLossRemarks({ filled, kept, steps }: Diagnosis): string[] {
   const remarks = givenUpLines(filled);
   for (const { directory, offsets } of kept.slice(0, SHOWN_KEPT)) {
     remarks.push(`${directory} has records that the cluster does not: ${stretchesText(offsets)}.`);
@@ -27,6 +24,12 @@ export function remarksOf({
     );
   if (kept.length > 0 && steps.length === 0)
     remarks.push('To get them out: malachi explain rescue.');
+  return remarks;
+}
+
+/** Nodes that run, and those that are done without. */
+export function nodeRemarks({ running, without, lagging, takenAt, steps }: Diagnosis): string[] {
+  const remarks: string[] = [];
   if (running.length > 0) remarks.push(`Running: ${sentenceList(running)}.`);
   if (lagging.length > 0) {
     const doubt =

@@ -3,7 +3,7 @@ import type { Diagnosis } from '../../operations/diagnose/diagnose.js';
 import type { Origin } from '../../operations/report/origin.js';
 import { MAPPED_COPIES } from '../../operations/report/report.js';
 import { lossCount, lossSentences } from '../diagnosis/loss-text.js';
-import { remarksOf } from '../diagnosis/remarks.js';
+import { nodeRemarks, pastLossRemarks } from '../diagnosis/remarks.js';
 import { ageSentence, shownStep, stepsTitle } from '../diagnosis/step-text.js';
 import { count, number } from '../words.js';
 import { originFacts } from './origin-text.js';
@@ -37,7 +37,7 @@ export function overviewOf(
     ...headOf(diagnosis),
     cluster: origin.cluster,
     origin: originFacts(origin, facts.takenAt),
-    losses: [...lossSentences(segments), ...remarksOf(diagnosis)],
+    losses: [...lossSentences(segments), ...pastLossRemarks(diagnosis)],
     lostRecords: segments
       .flatMap(({ segment, lost }) => {
         const records = lost.reduce((sum, { first, last }) => sum + last - first + 1n, 0n);
@@ -53,6 +53,7 @@ export function overviewOf(
     }),
     remarks: [
       ...(takenAt === null ? [] : [ageSentence(takenAt)]),
+      ...nodeRemarks(diagnosis),
       ...placeSentences(diagnosis, origin),
       ...errors.slice(0, SHOWN_ERRORS).map(({ message }) => `Not read: ${message}`),
       ...(hidden > 0 ? [`Not read: ${number(hidden)} more.`] : []),

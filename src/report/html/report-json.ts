@@ -11,6 +11,16 @@ export function* reportJson(
 ): Generator<string> {
   const page = new JsonPage<ReportedSegment, object>('report', { ...facts, origin }, 'segments');
   for (const segment of segments()) yield page.item(segment);
-  const { steps, summary, errors } = diagnosis;
-  yield page.end({ steps: steps.map(stepAnswer), unmapped, summary, errors });
+  const { running, without, lagging, filled, kept, steps, summary, errors } = diagnosis;
+  yield page.end({
+    running,
+    without,
+    lagging,
+    filled,
+    kept,
+    steps: steps.map(stepAnswer),
+    unmapped,
+    summary,
+    errors,
+  });
 }
