@@ -34,9 +34,13 @@ export interface PlanAnswer extends OverrunPlan {
   readonly errors: readonly Problem[];
 }
 
-export interface PlannedFrom {
+interface Measured {
   readonly snapshot: Snapshot;
   readonly supplied: readonly NodeCopies[];
+  readonly errors: readonly Problem[];
+}
+
+export interface PlannedFrom extends Measured {
   readonly answer: PlanAnswer;
 }
 
@@ -51,6 +55,24 @@ export async function planFromInputs(
   inputs: PlanInputs,
   progress?: Progress,
 ): Promise<PlannedFrom> {
+  const measured = await measureInputs(disk, inputs, progress);
+  return { ...measured, answer: planMeasured(measured, inputs) };
+}
+
+export function planMeasured(
+  { snapshot, supplied, errors }: Measured,
+  inputs: PlanInputs,
+): PlanAnswer {
+  const failed = new Set(inputs.failed.map(renderCopyKey));
+  return { ...planOverrun(snapshot, supplied, { ...inputs, failed }), errors };
+}
+
+/** What a plan is made from. @throws as `planFromInputs` */
+export async function measureInputs(
+  disk: Disk,
+  inputs: PlanInputs,
+  progress?: Progress,
+): Promise<Measured> {
   if (inputs.metadata.length === 0) {
     throw new InvalidInputError(
       'expected a --metadata, found none: "malachi metadata" takes it from a running node',
@@ -85,14 +107,11 @@ export async function planFromInputs(
   const supplied = [...taken, ...known].map((node) =>
     snapshot === all ? node : { ...node, copies: listedCopies(node, snapshot) },
   );
-  const failed = new Set(inputs.failed.map(renderCopyKey));
-  const plan = planOverrun(snapshot, supplied, { ...inputs, failed });
   const errors = [
     ...taken.flatMap((node) => node.errors),
     ...given.flatMap(({ problems }) => problems),
   ];
-  const told = problemsOf(inputs.segments ?? [], errors);
-  return { snapshot, supplied, answer: { ...plan, errors: told } };
+  return { snapshot, supplied, errors: problemsOf(inputs.segments ?? [], errors) };
 }
 
 /** The metadata of the named segments; its nodes are all that there are. */

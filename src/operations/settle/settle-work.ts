@@ -19,7 +19,12 @@ import type { CopyToSeal } from './look-at-copy.js';
 import type { SealResult } from './seal-result.js';
 import { readSettlingNote } from '../changes/work-notes.js';
 import { readMetadata, readText } from '../nodes/metadata.js';
-import { planFromInputs, type PlanAnswer, type PlanInputs } from '../planning/plan-overrun.js';
+import {
+  type PlanAnswer,
+  type PlanInputs,
+  measureInputs,
+  planMeasured,
+} from '../planning/plan-overrun.js';
 import type { Problem } from '../work/problem.js';
 import type { Progress } from '../work/progress.js';
 
@@ -135,16 +140,20 @@ export async function workFromInputs(
   gates: Gates,
   { all, dropRot, progress }: BatchOptions,
 ): Promise<SettleWork> {
-  const everything = { ...inputs, batchSize: Number.MAX_SAFE_INTEGER };
-  const { snapshot, supplied, answer } = await planFromInputs(disk, everything, progress);
+  const measured = await measureInputs(disk, inputs, progress);
+  const { snapshot, supplied } = measured;
   const failed = new Set(inputs.failed.map(renderCopyKey));
   const noted = notedCopies(snapshot, supplied, gates).filter((copy) => !failed.has(keyOf(copy)));
   const unfinished = (await locate(disk, gates, noted)).filter(({ copy }) =>
     isUnfinished(disk, copy),
   );
   const begun = new Set(unfinished.map(({ copy }) => keyOf(copy)));
+  // Where some actions are not for this run, the batch is chosen from all.
+  const plansAll = all || begun.size > 0 || supplied.length > gates.size;
+  const batchSize = plansAll ? Number.MAX_SAFE_INTEGER : inputs.batchSize;
+  const answer = planMeasured(measured, { ...inputs, batchSize });
   const own = [
-    ...answer.actions.filter((action) => begun.size === 0 || !begun.has(keyOf(action))),
+    ...answer.actions.filter((action) => !begun.has(keyOf(action))),
     ...(dropRot ? answer.confirmed : []),
   ].filter(({ replica }) => gates.has(replica));
   const due = (all ? own : own.slice(0, inputs.batchSize)).flatMap(
@@ -156,7 +165,7 @@ export async function workFromInputs(
   return {
     items: [...unfinished, ...batch],
     nextAfter: last ? keyOf(last.copy) : null,
-    remaining: own.length - batch.length,
+    remaining: answer.remaining + own.length - batch.length,
     measured: answer.measured,
     waiting: inputs.partial ? 0 : waitingSegments(answer),
     findings: {
