@@ -6,8 +6,8 @@ import { crc32 } from 'node:zlib';
 import { packBatches } from '../dist/format/batch/pack.js';
 import { inflate } from '../dist/format/batch/zstd.js';
 import { encodeFrame } from '../dist/format/frame/frame.js';
-import { MIB, noise, withDirectory, writeSegment } from './files.mjs';
-import { malachi, newLog, timeOver } from './processes.mjs';
+import { MIB, noise, processorMs, withDirectory, writeSegment } from './files.mjs';
+import { newLog, timeOver, usageOf } from './processes.mjs';
 import { scan } from './scan.mjs';
 
 const FRONT_BYTES = 62;
@@ -21,6 +21,7 @@ function scanOverRecords(directory, valueBytes) {
   return timeOver(
     () => scan(records),
     () => scan(batches),
+    processorMs,
   );
 }
 
@@ -59,12 +60,15 @@ function dumpOverParts(directory, valueBytes) {
   const packed = compressed(directory, batchesOf(frames));
   writeFileSync(records, Buffer.concat(frames));
   writeFileSync(batches, Buffer.concat(packed));
-  const dump = (path) => malachi('dump', path, '--format', 'ndjson');
-  const parts = () => {
+  const dumpMs = (path) => usageOf('dump', path, '--format', 'ndjson').cpuSeconds * 1000;
+  const inflateAll = () => {
     for (const frame of packed) inflate(frame.subarray(FRONT_BYTES), frame.readUInt32BE(42));
-    dump(records);
   };
-  return timeOver(parts, () => dump(batches));
+  return timeOver(
+    () => processorMs(inflateAll) + dumpMs(records),
+    () => dumpMs(batches),
+    (measure) => measure(),
+  );
 }
 
 export function* batching() {

@@ -86,16 +86,24 @@ function elapsedMs(work) {
   return performance.now() - start;
 }
 
+/** For work in this process: what else runs on the machine does not count. */
+export function processorMs(work) {
+  const start = process.cpuUsage();
+  work();
+  const { user, system } = process.cpuUsage(start);
+  return (user + system) / 1000;
+}
+
 export function median(values) {
   return values.sort((a, b) => a - b)[values.length >> 1];
 }
 
 /** Medians of alternating runs in this process, after one run of each that warms caches and compilers. */
-export function compare(first, second) {
+export function compare(first, second, timeOf = elapsedMs) {
   const times = { first: [], second: [] };
   for (let run = -1; run < RUNS; run++) {
-    const firstMs = elapsedMs(first);
-    const secondMs = elapsedMs(second);
+    const firstMs = timeOf(first);
+    const secondMs = timeOf(second);
     if (run < 0) continue;
     times.first.push(firstMs);
     times.second.push(secondMs);

@@ -61,8 +61,8 @@ export function peakMibOver(...args) {
 }
 
 /** How long the first takes over the second. */
-export function timeOver(first, second) {
-  const { firstMs, secondMs } = compare(first, second);
+export function timeOver(first, second, timeOf) {
+  const { firstMs, secondMs } = compare(first, second, timeOf);
   return firstMs / secondMs;
 }
 

@@ -15,6 +15,7 @@ import {
   compare,
   limitPass,
   noise,
+  processorMs,
   withDirectory,
   writeFile,
   writeSegment,
@@ -109,6 +110,7 @@ export function* scanning() {
           const { firstMs, secondMs } = compare(
             () => run(path),
             () => limitPass(path),
+            processorMs,
           );
           return secondMs / firstMs;
         }),

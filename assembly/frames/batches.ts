@@ -15,16 +15,17 @@ const MIN_FRAME_BYTES: i32 = 39;
 /** Where the uncompressed batches from `from` on end whose checksums hold, and whose entries are what their fronts say. */
 export function plainBatchesEnd(from: i32, end: i32): i32 {
   let frame = from;
-  while (frame + FRONT_BYTES <= end && load<u16>(frame) == MAGIC && load<u32>(frame, 18) == PLAIN) {
-    const entries = frame + FRONT_BYTES;
-    const bytes = u32At(frame + 58);
-    if (bytes > <u32>(end - entries) || u32At(frame + 42) != bytes) break;
-    if (u32At(frame + 14) != bytes + <u32>(FRONT_BYTES - HEADER_BYTES)) break;
-    if (!areAsTold(frame, entries + <i32>bytes)) break;
-    frame = entries + <i32>bytes;
+  while (holdTogether(frame, end, MAGIC, HEADER_BYTES, 14, 10)) {
+    while (frame < lookedAt) {
+      const next = frame + HEADER_BYTES + <i32>u32At(frame + 14);
+      const bytes = next - frame - FRONT_BYTES;
+      if (bytes < 0 || load<u32>(frame, 18) != PLAIN) return frame;
+      if (u32At(frame + 42) != <u32>bytes || u32At(frame + 58) != <u32>bytes) return frame;
+      if (!areAsTold(frame, next)) return frame;
+      frame = next;
+    }
   }
-  while (from < frame && holdTogether(from, frame, MAGIC, HEADER_BYTES, 14, 10)) from = lookedAt;
-  return from;
+  return frame;
 }
 
 /** Also false where an entry has no key and next to no value: it may stand for a lost record. */

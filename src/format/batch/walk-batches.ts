@@ -30,11 +30,10 @@ export function* walkBatches(
   /** Up to here the batches are judged one by one. */
   let lookedAt = from;
   let toldPosition = from;
-  const ended = (halt: Halt | 'limit'): WalkResult<Halt | 'limit'> => ({
-    halt,
-    validBytes: position,
-    state,
-  });
+  const ended = (halt: Halt | 'limit'): WalkResult<Halt | 'limit'> => {
+    if (position > from) state.lastOffset = state.nextOffset - 1n;
+    return { halt, validBytes: position, state };
+  };
   while (position < source.size) {
     if (position - toldPosition >= kernel.window.length) yield (toldPosition = position);
     const left = source.size - position;
@@ -109,7 +108,6 @@ function takeBatch(
 function count(state: ScanState, { records, logicalBytes }: BatchSums): void {
   state.firstOffset ??= state.nextOffset;
   state.records += records;
-  state.lastOffset = state.nextOffset - 1n;
   state.batches++;
   state.batchedBytes += logicalBytes;
 }
