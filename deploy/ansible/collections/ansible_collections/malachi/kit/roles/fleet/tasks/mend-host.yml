@@ -7,7 +7,7 @@
   vars:
     malachi_due_segments: >-
       {{ (malachi_needed | default([]) + malachi_actions) | map(attribute='segment') | list
-       | union(malachi_mended.answer | default({}) | malachi.kit.mended_on(malachi_node))
+       | union(malachi_mendable)
        | union(malachi_half_mended) | unique | sort }}
   when: ansible_check_mode
   changed_when: true

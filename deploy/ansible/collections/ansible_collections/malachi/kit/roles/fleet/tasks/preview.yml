@@ -32,4 +32,4 @@
   ansible.builtin.set_fact:
     malachi_must_mend: >-
       {{ malachi_compared.answer | malachi.kit.led_by(malachi_node)
-       | intersect(malachi_mended.answer | malachi.kit.mended_on(malachi_node)) }}
+       | intersect(malachi_mendable) }}

@@ -40,6 +40,8 @@ malachi_suspects: >-
    | map(attribute='segment') | difference(malachi_half_settled) }}
 malachi_donors: "{{ malachi_needed | map(attribute='segment') | unique | intersect(malachi_suspects) }}"
 
+# By the last repair on this host, dry or not: the segments that it mends, and what a restart would still cost.
+malachi_mendable: '{{ malachi_mended.answer | default({}) | malachi.kit.mended_on(malachi_node) }}'
 malachi_risks: '{{ malachi_compared.answer | malachi.kit.restart_risks(malachi_mended.answer, malachi_node) }}'
 
 # Copies that a run left half done when it was killed. Those that are half settled are in the plan; of those that are half
