@@ -1,20 +1,21 @@
-import { basename } from 'node:path';
+import { basename, join } from 'node:path';
 import type { Disk } from '../../disk/disk.js';
-import { isMissing } from '../../disk/durable.js';
+import { isMissing, replaceFile } from '../../disk/durable.js';
 import type { FileSource } from '../../disk/file-source.js';
 import { withFileSteps } from '../../disk/file-source.js';
-import { StorageError } from '../../errors.js';
+import { StorageError, MalachiError } from '../../errors.js';
 import { withKernel } from '../../format/kernel/kernel-pool.js';
 import type { FrameKernel } from '../../format/kernel/frame-kernel.js';
+import { reaching } from '../../format/scan/walk.js';
 import { FileContent } from '../../format/sidecar/file-manifest.js';
 import { DEFAULT_INDEX_INTERVAL, SidecarBuilder } from '../../format/sidecar/sidecar.js';
 import type { TailClass } from '../../format/scan/tail.js';
 import { readLogFile } from '../../format/scan/read-log-file.js';
-import type { FileChange } from '../../policy/copy-change.js';
 import type { ManifestStatus } from '../../policy/findings/file-facts.js';
-import { applyChanges } from '../changes/apply-changes.js';
+import { removeTemporaries } from '../changes/apply-changes.js';
 import type { ChangeOptions } from '../changes/change-copy.js';
 import { changeCopy } from '../changes/change-copy.js';
+import { sizeOf } from '../copies/file-targets.js';
 import {
   findManifest,
   isBadManifest,
@@ -69,21 +70,64 @@ export interface ReindexedFile {
   readonly rebuilt: boolean;
 }
 
+/** What is to be written, by the names of the files. */
+type Sidecars = Map<string, Uint8Array>;
+
 /**
- * Rebuilds the sidecar of a file if that is due and its records are intact, or tells whether it is. Reads in
- * steps, which can be ended at any of them.
+ * Rebuilds the sidecars of files of one copy where that is due and their records are intact, or tells whether it is. Reads in
+ * steps, which can be ended at any of them, and yields the bytes read so far.
  *
+ * @param onFailed hears of a file that cannot be read, or whose sidecar cannot be written: that stops no other.
  * @throws RefusedError if the copy is not to be touched; StorageError.
  */
-export function* reindexFileSteps(
+export function* reindexFilesSteps(
   disk: Disk,
-  target: FileTarget,
+  targets: readonly [FileTarget, ...FileTarget[]],
   roots: Pick<WritableRoots, 'lock'>,
   options: ReindexOptions,
-): Generator<number, ReindexedFile> {
-  const place = placeOf(disk, target);
+  onFailed: (path: string, error: unknown) => void,
+): Generator<number, ReindexedFile[]> {
+  const place = placeOf(disk, targets[0]);
   if (options.apply) roots.lock(place.logRoot);
   const { present } = listPlace(disk, place);
+  const plans = new Map<ReindexedFile, Sidecars>();
+  let doneBytes = 0;
+  for (const target of targets) {
+    try {
+      plans.set(...(yield* reaching(planSteps(disk, target, options), (at) => doneBytes + at)));
+    } catch (error) {
+      onFailed(target.path, error);
+    }
+    doneBytes += sizeOf(disk, target);
+  }
+  const due = new Map([...plans].filter(([file]) => file.rebuilt));
+  const fail = (file: ReindexedFile, error: unknown): void => {
+    if (plans.delete(file)) onFailed(file.path, error);
+  };
+  const change = (): void => {
+    removeTemporaries(disk, place.directory);
+    for (const [file, sidecars] of due) {
+      try {
+        for (const [name, bytes] of sidecars) replaceFile(disk, join(place.directory, name), bytes);
+      } catch (error) {
+        fail(file, error);
+      }
+    }
+  };
+  try {
+    if (options.apply && due.size > 0) changeCopy(disk, { ...place, present }, { change }, options);
+  } catch (error) {
+    if (!(error instanceof MalachiError)) throw error;
+    for (const file of due.keys()) fail(file, error);
+  }
+  return [...plans.keys()];
+}
+
+function* planSteps(
+  disk: Disk,
+  target: FileTarget,
+  options: ReindexOptions,
+): Generator<number, [ReindexedFile, Sidecars]> {
   const { path, segment, baseOffset } = target;
   const { classification, rebuilt, state, entries, manifest, dueManifest } = yield* withFileSteps(
     disk,
@@ -91,19 +135,14 @@ export function* reindexFileSteps(
     (source) => judgeSteps(disk, target, source, options.indexInterval ?? DEFAULT_INDEX_INTERVAL),
   );
   const known = { path, segment, baseOffset, classification, state, entries, manifest };
+  const sidecars: Sidecars = new Map();
   if (state === 'damaged' || state === 'lost_end')
-    return { ...known, rebuiltEntries: null, rebuilt: false };
+    return [{ ...known, rebuiltEntries: null, rebuilt: false }, sidecars];
   const isIndexDue = state === 'other' ? options.indexInterval !== null : state !== 'ok';
-  const changes: FileChange[] = [];
-  const write = (at: string, bytes: Uint8Array): void =>
-    void changes.push({ kind: 'write', name: basename(at), bytes });
-  if (isIndexDue) write(sidecarPath(path), rebuilt.bytes());
-  if (manifest.status === 'bad' && dueManifest) write(manifestPath(path), dueManifest);
-  if (changes.length > 0 && options.apply) {
-    const change = (): void => applyChanges(disk, place.directory, changes);
-    changeCopy(disk, { ...place, present }, { change }, options);
-  }
-  return { ...known, rebuiltEntries: rebuilt.entries, rebuilt: changes.length > 0 };
+  if (isIndexDue) sidecars.set(basename(sidecarPath(path)), rebuilt.bytes());
+  if (manifest.status === 'bad' && dueManifest)
+    sidecars.set(basename(manifestPath(path)), dueManifest);
+  return [{ ...known, rebuiltEntries: rebuilt.entries, rebuilt: sidecars.size > 0 }, sidecars];
 }
 
 interface Judged {

@@ -3,13 +3,13 @@ import type { Disk } from '../../disk/disk.js';
 import { placeOf } from '../copies/copy-targets.js';
 import type { FileTarget, TargetOptions } from '../copies/file-targets.js';
 import { resolveTargets, sizeOf } from '../copies/file-targets.js';
-import { runFiled } from '../work/jobs.js';
+import { runBreathing } from '../work/breathe.js';
 import type { Problem } from '../work/problem.js';
-import { orProblem } from '../work/problem.js';
+import { orProblem, toProblem } from '../work/problem.js';
 import type { Progress } from '../work/progress.js';
-import { totalBytes, withProgress } from '../work/progress.js';
+import { totalBytes, withProgress, forwardOnly } from '../work/progress.js';
 import type { IndexState, ReindexedFile, ReindexOptions } from './reindex-file.js';
-import { reindexFileSteps } from './reindex-file.js';
+import { reindexFilesSteps } from './reindex-file.js';
 import { clearLeftOvers } from '../changes/left-overs.js';
 import { WritableRoots } from '../changes/writable-roots.js';
 
@@ -43,22 +43,23 @@ export async function reindex(
   const found = [...targets.files];
   const errors: Problem[] = [...targets.problems];
   const files: ReindexedFile[] = [];
-  const due = found
-    .filter(({ sealed, fenced, indexed }) => sealed || fenced || indexed)
-    .map((target) => ({ target, bytes: sizeOf(disk, target) }));
+  const due = found.filter(({ sealed, fenced, indexed }) => sealed || fenced || indexed);
+  const groups = inGroups(disk, due);
+  const onFailed = (path: string, error: unknown) => void errors.push(toProblem(path, error));
   const roots = new WritableRoots(disk);
   request.onLock(() => roots.release());
   const { progress } = request;
   try {
-    await withProgress(progress, totalBytes(due), 'bytes', async () => {
-      for (const { target, bytes } of due) {
-        const outcome = await runFiled(
-          { path: target.path, bytes },
-          () => reindexFileSteps(disk, target, roots, request),
-          (more) => progress?.advance(more),
-        );
-        if (outcome.ok) files.push(outcome.value);
-        else errors.push(outcome.problem);
+    await withProgress(progress, totalBytes(groups), 'bytes', async () => {
+      for (const { members, bytes } of groups) {
+        const reach = forwardOnly(bytes, (more) => progress?.advance(more));
+        try {
+          const steps = reindexFilesSteps(disk, members, roots, request, onFailed);
+          for (const file of await runBreathing(steps, reach)) files.push(file);
+        } catch (error) {
+          for (const { path } of members) onFailed(path, error);
+        }
+        reach(bytes);
       }
     });
     clearAll(disk, found, request, roots, errors);
@@ -67,6 +68,32 @@ export async function reindex(
   }
   const unsealed = found.length - due.length;
   return { applied: request.apply, files, errors, summary: summarise(files, unsealed) };
+}
+
+/** The sidecars of about so many bytes of log files wait in memory at most. */
+const GROUP_BYTES = 1024 ** 3;
+
+/** Files of one copy, for which it is listed and changed once. */
+interface Group {
+  readonly members: [FileTarget, ...FileTarget[]];
+  bytes: number;
+}
+
+function inGroups(disk: Disk, targets: readonly FileTarget[]): Group[] {
+  const groups: Group[] = [];
+  for (const target of targets) {
+    const bytes = sizeOf(disk, target);
+    const last = groups.at(-1);
+    if (
+      last &&
+      last.bytes < GROUP_BYTES &&
+      dirname(last.members[0].path) === dirname(target.path)
+    ) {
+      last.members.push(target);
+      last.bytes += bytes;
+    } else groups.push({ members: [target], bytes });
+  }
+  return groups;
 }
 
 /** Looks for what killed runs left in every copy, also where no index is due. */

@@ -4,7 +4,7 @@ import { clearLeftOvers } from '../../../src/operations/changes/left-overs.js';
 import { placeOf } from '../../../src/operations/copies/copy-targets.js';
 import { resolveTargets } from '../../../src/operations/copies/file-targets.js';
 import type { ReindexedFile } from '../../../src/operations/reindex/reindex-file.js';
-import { reindexFileSteps } from '../../../src/operations/reindex/reindex-file.js';
+import { reindexFilesSteps } from '../../../src/operations/reindex/reindex-file.js';
 import { withoutProcesses } from '../disk/quiet-disk.js';
 import type { CopyInRoot } from './recovering.js';
 
@@ -19,7 +19,13 @@ export function reindexCopy(
   const target = [...resolveTargets(quiet, [directory], {}).files].at(-1);
   if (!target) throw new Error(`${directory} has no file`);
   const options = { apply, indexInterval, assumeUnused: false };
-  const report = runToEnd(reindexFileSteps(quiet, target, { lock: () => undefined }, options));
+  const errors: unknown[] = [];
+  const [report] = runToEnd(
+    reindexFilesSteps(quiet, [target], { lock: () => undefined }, options, (_, error) =>
+      errors.push(error),
+    ),
+  );
+  if (!report) throw errors[0];
   if (apply) clearLeftOvers(quiet, placeOf(quiet, target), options, []);
   return report;
 }

@@ -1,14 +1,15 @@
-import { utimesSync } from 'node:fs';
+import { utimesSync, writeFileSync } from 'node:fs';
 import { basename, join } from 'node:path';
 import { expect, test } from 'vitest';
 import type { Disk } from '../../../src/disk/disk.js';
 import { nodeDisk } from '../../../src/disk/node-disk.js';
 import { isSegmentName } from '../../../src/format/layout/names.js';
 import { runToEnd } from '../../../src/format/scan/walk.js';
-import { listEarly } from '../../../src/operations/copies/copy-files.js';
+import { listEarly, listCopyFiles } from '../../../src/operations/copies/copy-files.js';
 import { diagnose } from '../../../src/operations/diagnose/diagnose.js';
 import { takeInventory } from '../../../src/operations/inventory/take-inventory.js';
 import { readCopiesSteps } from '../../../src/operations/reading/read-copies.js';
+import { reindex } from '../../../src/operations/reindex/reindex.js';
 import { repair } from '../../../src/operations/repair/repair.js';
 import { inProcessRunner } from '../../../src/operations/work/jobs.js';
 import { fixtures } from '../../helpers/clusters/golden.js';
@@ -61,4 +62,28 @@ test('a file that comes while the job of its copy waits is read too', () => {
   writeLog(path, 2, framesOf(2, 4));
   const { copies } = runToEnd(readCopiesSteps(nodeDisk, { paths: [path], early, endOffset: null }));
   expect(copies[0]?.files).toHaveLength(2);
+});
+
+test('reindex lists a copy of many files no more often than a copy of two', async () => {
+  const listingsWith = async (files: number): Promise<number> => {
+    const copy = join(tempDirectory(), 'events-r0-s0');
+    for (let n = 0; n < files; n++) writeLog(copy, n, framesOf(n, n + 1));
+    writeFileSync(join(copy, 'SEALED'), '');
+    let listings = 0;
+    const readDirectory = (path: string) => {
+      if (path === copy) listings++;
+      return nodeDisk.readDirectory(path);
+    };
+    const request = {
+      apply: true,
+      assumeUnused: true,
+      indexInterval: null,
+      onLock: () => undefined,
+    };
+    const { summary } = await reindex({ ...nodeDisk, readDirectory }, [copy], request);
+    expect(summary.rebuilt).toBe(files);
+    expect(listCopyFiles(nodeDisk, copy).logFiles.every(({ indexed }) => indexed)).toBe(true);
+    return listings;
+  };
+  expect(await listingsWith(12)).toBe(await listingsWith(2));
 });
