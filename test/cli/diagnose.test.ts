@@ -116,6 +116,7 @@ test('a record that no copy has: what was kept lies in no log root, and other so
     'heal',
     'repair',
     'fill',
+    'diagnose',
     'start',
     'check',
   ]);

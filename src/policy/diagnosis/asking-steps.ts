@@ -155,5 +155,10 @@ export function diagnosing(
       commands: commandsWithout([node]),
     };
   });
+  // That this host's node runs says nothing of the others.
+  if (asked.length > 0 && plan.running.length > 0 && !steps.has('stop')) {
+    const commands = commandsWithout([]).map((words) => [...words, '--running']);
+    choices.unshift({ when: 'Instead, if all nodes run', host: null, commands });
+  }
   return { commands: commandsWithout([]), ...(choices.length > 0 && { choices }) };
 }

@@ -58,7 +58,7 @@ export function addMending(
 
   const damaged = [...known].filter(
     ({ control, lost, copies }) =>
-      (control !== null || !plan.apart) && (lost.length > 0 || copies.some(losesDamage)),
+      (control !== null && lost.length > 0) || copies.some(losesDamage),
   );
   // Each host would tell the same.
   const samples = plan.apart

@@ -31,7 +31,7 @@ export function startLosses(
       unread: unreadIn(copy, unsure.length === 0),
     }));
     const replicas = copies.filter(({ swept }) => !swept);
-    const leader = replicas.find(({ node }) => node === primary);
+    const leader = replicas.find(({ node, state }) => node === primary && state !== 'unknown');
     // Where the primary stays away, the segment is sealed at the highest end of the others.
     const keepers = leader ? [leader] : replicas;
     const left = united.has(diagnosis)

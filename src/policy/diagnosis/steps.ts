@@ -26,7 +26,7 @@ export function planSteps(all: readonly SegmentDiagnosis[], plan: StepInputs): S
     steps.add(kind, diagnosing(steps, flags, plan));
     return steps.all;
   };
-  const asNow = plan.running.length === plan.nodes.size ? ['--running'] : [];
+  const asNow = plan.running.length === plan.nodes.size + plan.absent.length ? ['--running'] : [];
   const newer = all.filter(({ segment }) => plan.unlisted.get(segment) === 'newer');
   if (newer.length > 0) {
     addListing(steps, newer, true, plan);
@@ -74,9 +74,9 @@ export function planSteps(all: readonly SegmentDiagnosis[], plan: StepInputs): S
     addSealing(steps, plan.isPart ? segments : [], plan);
     return steps.all;
   }
-  // Whether hosts that worked alone have come to the same end, and what a person has chosen, has to be seen first.
+  // What a person has chosen, whether the seal had room for filling, and whether hosts came to one end is seen first.
   const isOpen =
-    steps.has('decide', 'rescue') || (plan.apart !== null && steps.has('repair', 'settle', 'fill'));
+    steps.has('decide', 'rescue', 'fill') || (plan.apart !== null && steps.has('repair', 'settle'));
   if (isOpen) again('diagnose', plan.apart ? ['--whole-copies'] : []);
   const nodes = [...plan.nodes.keys()].filter((node) => !plan.running.includes(node));
   if (nodes.length > 0)
@@ -95,7 +95,7 @@ const CHANGES: ReadonlySet<Need> = new Set(['finish', 'keep', 'decide', 'repair'
 /** Whether a node runs whose copy is to be changed, or that writes on in a segment of which one is. */
 function hindersWork(segments: readonly SegmentDiagnosis[], { running }: StepInputs): boolean {
   return segments.some(({ control, copies }) => {
-    const due = copies.filter(({ need }) => CHANGES.has(need));
+    const due = copies.filter(({ need, swept }) => !swept && CHANGES.has(need));
     const concerned = control?.state === 'active' && due.length > 0 ? copies : due;
     return concerned.some(({ node }) => running.includes(node));
   });

@@ -90,11 +90,12 @@ export function lossCount({ segments, summary }: Pick<Diagnosis, 'segments' | 's
 }
 
 /** Which copies are known, if others may have what these lack. */
-function unknownCopies({ copies }: SegmentDiagnosis): string | null {
+function unknownCopies({ control, copies }: SegmentDiagnosis): string | null {
   if (copies.some(({ status, need }) => need === 'look' && status !== null)) {
     return 'that could be read';
   }
-  return copies.some(({ status }) => status === null) ? 'that was given' : null;
+  // Without metadata nobody knows who else has one.
+  return control === null || copies.some(({ status }) => status === null) ? 'that was given' : null;
 }
 
 /** Of records that only stand where they may be part of another one's value. */

@@ -27,7 +27,8 @@ const TEXT_OF: Readonly<Record<StepKind, (words: Words, step: Step) => string>> 
     segments === ''
       ? `Take the metadata from a node that runs: without it nobody knows whether the copies are complete. ${NO_NODE}`
       : `Find out why the metadata does not list ${segments}: take it anew from a node that runs. Nodes delete the copies that it does not list.`,
-  stop: ({ nodes }) => `Stop ${nodes}: no copy is changed under a node that runs.`,
+  stop: ({ nodes }) =>
+    `Stop ${nodes}, and every other node that runs: no copy is changed under a node that runs.`,
   look: ({ nodes, segments, obstacles }, step) =>
     obstacles === null
       ? `Take an inventory (correct the log root if it is elsewhere)${fetchText(step)}. Its copies may have records that no other has: a start would put them at risk.`

@@ -84,6 +84,9 @@ test('nodes are seen to run; a primary that stays behind is a finding all the sa
   expect(cluster.text('diagnose')).toMatch(
     /^Healthy: .* Running: malachi@n1, malachi@n2 and malachi@n3/,
   );
+  const again = diagnose(cluster.cwd, ['n1']).steps.at(-1);
+  expect(again?.commands[0]).not.toContain('--running');
+  expect(again?.choices?.[0]?.commands[0]).toMatch(/ --running$/);
   truncateSync(cluster.log('n1', 1), 9 * RECORD_BYTES);
   expect(kindsOf(diagnose(cluster.cwd))).toEqual(['retake', 'stop', 'diagnose']);
 });
