@@ -6,12 +6,10 @@ import { expect, test } from 'vitest';
 import { malachi, parseAnswer } from '../helpers/cli/cli.js';
 import { fixtures } from '../helpers/clusters/golden.js';
 import { tempCopy, tempDirectory } from '../helpers/disk/temp.js';
-
 import type { Diagnosis } from '../helpers/cli/diagnosing.js';
+import { threeNodes as inputs } from '../helpers/cli/diagnosing.js';
 
 type Answer = Diagnosis & { summary: { segments: bigint; healthy: bigint } };
-
-const inputs = ['n1', 'n2', 'n3'].flatMap((node) => ['--node', `malachi@${node}=${node}`]);
 
 test('an incident: what each copy needs, and the steps', () => {
   const args = ['diagnose', '--json', ...inputs, '--metadata', 'metadata.json'];
@@ -278,24 +276,4 @@ test('copies that agree, and not with the metadata: nobody is asked to decide be
   const { stdout } = malachi(['repair', ...args, '--segment', 'bills-r0-s2'], { cwd });
   expect(stdout).toContain('1081');
   expect(stdout).not.toContain('--prefer');
-});
-
-test('work that was cut short comes first, and is ended by the same command', () => {
-  const cwd = tempCopy(join(fixtures, 'incident'));
-  const entry = tempDirectory();
-  const notes = { SETTLING: 'n1', RESTORING: 'n2', RECOVERING: 'n3', REPAIRING: 'n1' };
-  for (const [at, [note, node]] of Object.entries(notes).entries()) {
-    writeFileSync(join(cwd, node, `orders-r0-s${at}`, note), note === 'RESTORING' ? entry : '');
-  }
-  const args = ['diagnose', '--json', ...inputs, '--metadata', 'metadata.json'];
-  const { steps, segments } = parseAnswer<Answer>(malachi(args, { cwd }).stdout);
-  const begun = segments.flatMap(({ copies }) => copies.filter(({ need }) => need === 'finish'));
-  expect(begun).toHaveLength(4);
-  expect(steps.map(({ kind }) => kind)).toEqual(['finish', 'check']);
-  expect(steps[0]?.commands.map((line) => line.replace(/ --node.* metadata.json/, ''))).toEqual([
-    'malachi repair --segment orders-r0-s3 --apply',
-    'malachi settle --segment orders-r0-s0 --all --apply',
-    `malachi restore ${entry} --apply`,
-    `malachi recover ${join(cwd, 'n3', 'orders-r0-s2')} --apply`,
-  ]);
 });

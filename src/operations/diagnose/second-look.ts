@@ -84,7 +84,14 @@ export class SecondLook {
       const lacking = whole.flatMap((stretch) => without(stretch, held));
       const offsets = joined([...lacking, ...differs.flatMap((run) => overlapping(whole, run))]);
       const isCut = control?.state === 'active' && lacking.length > 0;
-      if (offsets.length > 0) records.push({ segment, directory, offsets, isCut });
+      const last = held.at(-1)?.last;
+      const end = last === undefined ? control?.startOffset : last + 1n;
+      const followsEnd =
+        isCut &&
+        end !== undefined &&
+        offsets[0]?.first === end &&
+        overlapping(readInPlace(facts), { first: end, last: end }).length > 0;
+      if (offsets.length > 0) records.push({ segment, directory, offsets, isCut, followsEnd });
     }
     return records;
   }

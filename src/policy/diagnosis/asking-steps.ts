@@ -6,8 +6,8 @@ import type { SegmentDiagnosis } from './diagnose-segment.js';
 import { keepCommands } from './keeping.js';
 import type { StepInputs } from './step-inputs.js';
 import { byHost, keepingOn, withNodesWritten } from './step-inputs.js';
-import type { Step } from './step.js';
-import { StepList, copiesWhere } from './step.js';
+import type { Step, StepList } from './step.js';
+import { copiesWhere } from './step.js';
 
 /*
  * Steps that bring in what a diagnosis lacks: the metadata, and what other hosts hold.

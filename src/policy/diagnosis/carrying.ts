@@ -7,8 +7,8 @@ import type { SegmentDiagnosis } from './diagnose-segment.js';
 import { losesDamage } from './diagnose-segment.js';
 import type { StepInputs } from './step-inputs.js';
 import { rootOf, sharedOptions } from './step-inputs.js';
-import type { DueCopy } from './step.js';
-import { StepList, copiesThatNeed, copiesWhere, fullyKnown, replicasOf } from './step.js';
+import type { DueCopy, StepList } from './step.js';
+import { copiesThatNeed, copiesWhere, fullyKnown, replicasOf } from './step.js';
 
 /*
  * What goes from host to host. Mostly pieces do: the records that a copy lacks. Where inventories cannot tell what a repair

@@ -12,8 +12,8 @@ import { recordWords, keepCommands } from './keeping.js';
 import { FILLING, repairCommands } from './repair-commands.js';
 import { APPLY, keepingOn, byHost } from './step-inputs.js';
 import type { StepInputs } from './step-inputs.js';
-import type { Choice } from './step.js';
-import { StepList, replicasOf, copiesWhere } from './step.js';
+import type { Choice, StepList } from './step.js';
+import { replicasOf, copiesWhere } from './step.js';
 
 /**
  * Shows each node's records where they differ, and offers the commands for each node's.
@@ -31,7 +31,13 @@ export function addDecision(
   const hosts = repairCommands(replicas, [diagnosis], [], plan);
   const [first] = hosts;
   if (!first) return;
-  const holders = copies.filter(hasLogFile);
+  // What counts is what each has now: the repair that would give it more has not come about.
+  const holders = copies.filter(hasLogFile).map((copy) => {
+    const recorded = plan.apart?.get(segment)?.copies.find(({ node }) => node === copy.node);
+    return recorded ? { ...copy, readable: recorded.held } : copy;
+  });
+  // Once pieces have failed, inventories may not show all that differs.
+  const disputed = plan.apart && plan.wholeCopies ? wholeIn(holders) : differing;
   const parties = holders.filter((copy) => partsIn(copy, differing).length > 0);
   const candidates = parties.length > 0 ? parties : holders;
   const directoryOn = (host: string | null, { node, directory }: CopyDiagnosis): string =>
@@ -63,13 +69,15 @@ export function addDecision(
         `chosen.${fileWord(host ?? 'here')}.${plan.run}`,
         fileWord(chosen.node),
       );
-      const salvaging = piecesToPrefer(chosen, holders, differing).map(({ copy, offsets }, at) =>
+      const salvaging = piecesToPrefer(chosen, holders, disputed).map(({ copy, offsets }, at) =>
         recordWords(directoryOn(host, copy), offsets, join(donor, `piece-${at + 1}.log`)),
       );
       const isGathered = salvaging.length > 0;
+      const isDonor = host !== null && plan.strangers.includes(chosen.node);
+      const source = isDonor ? guestRoot(host, chosen.node, plan) : chosen.node;
       const how = [
         ...optionsOf('--donor', isGathered ? [donor] : []),
-        { flag: '--prefer', value: isGathered ? donor : chosen.node },
+        { flag: '--prefer', value: isGathered ? donor : source },
         ...(fills ? FILLING : []),
         APPLY,
       ];
@@ -110,9 +118,9 @@ function piecesToPrefer(
   holders: readonly CopyDiagnosis[],
   differing: readonly Stretch[],
 ): { readonly copy: CopyDiagnosis; readonly offsets: readonly Stretch[] }[] {
-  if (differing.length === 0)
-    return chosen.behindDamage.length > 0 ? [{ copy: chosen, offsets: [] }] : [];
-  if (differing.every((stretch) => without(stretch, chosen.readable).length === 0)) return [];
+  const isSound = chosen.status === 'ok' && chosen.state !== 'damaged';
+  if (isSound && differing.every((stretch) => without(stretch, chosen.readable).length === 0))
+    return [];
   let open = differing;
   return [chosen, ...holders].flatMap((copy) => {
     const parts = partsIn(copy, open);

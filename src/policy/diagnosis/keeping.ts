@@ -39,6 +39,8 @@ export interface KeptRecords {
   readonly offsets: readonly Stretch[];
   /** The segment is active, and ends before some of them: they were cut off. */
   readonly isCut: boolean;
+  /** They follow on its end, and nothing was written in their place: a repair can put them back. */
+  readonly followsEnd: boolean;
 }
 
 /** The command line that prints a copy's whole records from the first to the last of some offsets, or writes them as a log. */

@@ -12,15 +12,8 @@ import type { HostCommands } from './repair-commands.js';
 import { repairCommands, FILLING, REMAKING } from './repair-commands.js';
 import { APPLY, byHost, optionsOn, withNodesWritten } from './step-inputs.js';
 import type { StepInputs } from './step-inputs.js';
-import type { Choice, DueCopy } from './step.js';
-import {
-  StepList,
-  copiesThatNeed,
-  copiesWhere,
-  fullyKnown,
-  namedSegments,
-  replicasOf,
-} from './step.js';
+import type { Choice, DueCopy, StepList } from './step.js';
+import { copiesThatNeed, copiesWhere, fullyKnown, namedSegments, replicasOf } from './step.js';
 import { withinSeal } from './stray-copies.js';
 
 /** Segments whose replicas end alike once a person has chosen between their records, or the lost ones are given up. */

@@ -95,12 +95,16 @@ function callThere(due: DueCopy, diagnosis: SegmentDiagnosis, plan: StepInputs):
     ]);
   const limit = limitFor([due], plan);
   if (goesWhole(diagnosis, plan)) {
-    const guests = others
-      .filter(hasLogFile)
-      .map(({ node }) => `${node}=${guestRoot(host, node, plan)}`);
+    const guests = others.filter(hasLogFile).map(({ node }) => {
+      const root = guestRoot(host, node, plan);
+      // A name that no replica set has would be taken for a slip.
+      return plan.strangers.includes(node)
+        ? { flag: '--donor', value: root }
+        : { flag: '--node', value: `${node}=${root}` };
+    });
     return [
       ...optionsOn(host, plan),
-      ...optionsOf('--node', guests),
+      ...guests,
       ...namedSegments([due]),
       ...doWithout(others.filter((copy) => !hasLogFile(copy))),
       ...limit,

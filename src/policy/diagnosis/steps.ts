@@ -137,15 +137,16 @@ function addRescue(steps: StepList, plan: StepInputs): void {
     (one) => one.segment,
   )) {
     const directories = kept.map(({ directory }) => directory);
+    const donor = kept.find(({ followsEnd }) => followsEnd)?.directory;
     const options = [
       ...optionsOn(null, plan),
       ...optionsOf('--segment', [segment]),
-      ...optionsOf('--donor', directories),
+      ...optionsOf('--donor', donor === undefined ? [] : [donor]),
       ...optionsOf('--without', plan.without),
       APPLY,
     ];
     const back = {
-      when: 'To put back those that follow on its end, with the nodes stopped and nothing written since',
+      when: 'To put back those that follow on its end, with the nodes stopped',
       host: null,
       commands: [callWords({ name: 'repair', options })],
     };
@@ -158,7 +159,7 @@ function addRescue(steps: StepList, plan: StepInputs): void {
     steps.add('rescue', {
       segments: [segment],
       commands,
-      choices: plan.apart ? [aside] : [back, aside],
+      choices: plan.apart || donor === undefined ? [aside] : [back, aside],
     });
   }
 }

@@ -9,6 +9,8 @@ export interface ApartCopy {
   readonly root: string | null;
   /** On its own host; `null` for a copy that is not there. */
   readonly directory: string | null;
+  /** Offsets of the records that are whole in it now. */
+  readonly held: readonly Stretch[];
   /** Records that it holds for sure once it is mended. */
   readonly due: bigint;
   /** Those of them that no copy has whole. */

@@ -60,9 +60,11 @@ export function planApart(
   const all = [...bounded, ...absent.map((copy) => ({ ...copy, ...missing }))];
   const byNode = new Map(copies.map((copy) => [copy.node, copy]));
   return {
-    copies: findLost(all).map(({ copy: { node, root, directory, cutsDamage }, ...losses }) => {
-      return { node, root, directory, cutsDamage, ...losses };
-    }),
+    copies: findLost(all).map(
+      ({ copy: { node, root, directory, ranges, cutsDamage }, ...losses }) => {
+        return { node, root, directory, held: joined(ranges), cutsDamage, ...losses };
+      },
+    ),
     pieces: planPieces(all).flatMap((piece) => {
       const giver = byNode.get(piece.from);
       if (!giver || byNode.get(piece.for)?.isStray === true) return [];

@@ -3,7 +3,7 @@ import { join } from 'node:path';
 import { expect, test } from 'vitest';
 import { diagnose, threeNodes } from '../../helpers/cli/diagnosing.js';
 import { fixtures } from '../../helpers/clusters/golden.js';
-import { tempCopy } from '../../helpers/disk/temp.js';
+import { tempCopy, tempDirectory } from '../../helpers/disk/temp.js';
 
 test.each<[string, (copy: string, cwd: string) => void, string]>([
   [
@@ -52,4 +52,23 @@ test('copies that were not given are asked for, and nothing is said to be in the
   );
   expect(steps.at(-1)?.commands[0]).toMatch(/^malachi diagnose .* --inventory malachi@n3.json$/);
   expect(steps.map(({ kind }) => kind)).not.toContain('start');
+});
+
+test('work that was cut short comes first, and is ended by the same command', () => {
+  const cwd = tempCopy(join(fixtures, 'incident'));
+  const entry = tempDirectory();
+  const notes = { SETTLING: 'n1', RESTORING: 'n2', RECOVERING: 'n3', REPAIRING: 'n1' };
+  for (const [at, [note, node]] of Object.entries(notes).entries()) {
+    writeFileSync(join(cwd, node, `orders-r0-s${at}`, note), note === 'RESTORING' ? entry : '');
+  }
+  const { steps, segments } = diagnose(cwd);
+  const begun = segments.flatMap(({ copies }) => copies.filter(({ need }) => need === 'finish'));
+  expect(begun).toHaveLength(4);
+  expect(steps.map(({ kind }) => kind)).toEqual(['finish', 'check']);
+  expect(steps[0]?.commands.map((line) => line.replace(/ --node.* metadata.json/, ''))).toEqual([
+    'malachi repair --segment orders-r0-s3 --apply',
+    'malachi settle --segment orders-r0-s0 --all --apply',
+    `malachi restore ${entry} --apply`,
+    `malachi recover ${join(cwd, 'n3', 'orders-r0-s2')} --apply`,
+  ]);
 });

@@ -100,7 +100,7 @@ export function heldRecords(
     }),
   );
   const files = (where === 'kept' ? kept : [...roots.values()]).flatMap((place) =>
-    filesIn(join(place, name)),
+    [name, `${name}.done`].flatMap((copy) => filesIn(join(place, copy))),
   );
   return [...truth.entries(), ...rival.entries()].flatMap(([n, frame]) =>
     files.some((file) => file.includes(frame)) ? { offset: start + BigInt(n), frame } : [],

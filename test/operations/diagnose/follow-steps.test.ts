@@ -1,120 +1,21 @@
-import { cpSync, rmSync, writeFileSync } from 'node:fs';
-import { basename, join } from 'node:path';
+import { rmSync } from 'node:fs';
 import { expect, test, onTestFinished } from 'vitest';
-import { DEFAULT_RANGE_RULE } from '../../../src/policy/holdings/held-range.js';
-import type { AilingCluster } from '../../helpers/clusters/ailing-cluster.js';
+import { Operator, needsIn } from '../../helpers/cli/operator.js';
+import type { Place } from '../../helpers/cli/operator.js';
 import {
   heldRecords,
   makeAilingCluster,
   takeCopiesAway,
   splitHistories,
 } from '../../helpers/clusters/ailing-cluster.js';
-import { writeRecords } from '../../helpers/clusters/inventories.js';
-import { follow, parseLossless } from '../../helpers/cli/following.js';
 import { runActive, runNodes } from '../../helpers/clusters/node-model.js';
 import { randomFrom } from '../../helpers/records/random.js';
 import { tempDirectory } from '../../helpers/disk/temp.js';
 
 import type { Diagnosis } from '../../helpers/cli/diagnosing.js';
-import type { Random } from '../../helpers/records/random.js';
 
 const CLUSTERS = Number(process.env['DIAGNOSE_CLUSTERS'] ?? 30);
 const FIRST = Number(process.env['DIAGNOSE_FIRST'] ?? 1);
-const MOST_ROUNDS = 3;
-
-/** Whether all log roots are at hand, or each is on a host of its own. */
-type Place = 'here' | 'apart';
-type Step = Diagnosis['steps'][number];
-
-/** Somebody who types the steps as they stand, and takes a choice at random. */
-class Operator {
-  readonly answers: Diagnosis[] = [];
-  /** Segments for which one node's records were chosen. */
-  readonly decided = new Set<string>();
-  readonly #cluster: AilingCluster;
-  readonly #random: Random;
-  #told = '';
-
-  constructor(cluster: AilingCluster, random: Random) {
-    this.#cluster = cluster;
-    this.#random = random;
-  }
-
-  /** All that was typed and printed. */
-  get transcript(): string {
-    return this.#told.replaceAll(`${this.#cluster.directory}/`, '');
-  }
-
-  async begin(place: Place): Promise<Diagnosis> {
-    const { directory, roots } = this.#cluster;
-    const file = join(directory, place === 'here' ? 'cluster.json' : 'apart.json');
-    if (place === 'apart') {
-      const inventories: string[] = [];
-      const rule = { ...DEFAULT_RANGE_RULE, ...(this.#random(2) === 0 && { rangeRecords: 8 }) };
-      for (const [node, root] of roots) {
-        inventories.push(await writeRecords(join(directory, `${node}.json`), [[node, root]], rule));
-      }
-      writeFileSync(file, JSON.stringify({ inventories, metadata: ['metadata.json'] }));
-    }
-    return this.#diagnose(`malachi diagnose --cluster ${file}`);
-  }
-
-  /** Follows steps, and those of the diagnoses among them, until the nodes may be started. */
-  async untilStart({ steps }: Diagnosis, round = 1): Promise<void> {
-    for (const step of steps) {
-      if (step.kind === 'start') return;
-      if (step.kind === 'diagnose') {
-        expect(round, `steps come again for ever\n${this.transcript}`).toBeLessThanOrEqual(
-          MOST_ROUNDS,
-        );
-        return this.untilStart(await this.#diagnose(step.commands.join()), round + 1);
-      }
-      await this.take(step);
-    }
-  }
-
-  async take({ kind, segments, commands, files = [], fetch, choices = [] }: Step): Promise<void> {
-    const printed = await this.#type(commands);
-    for (const file of files) {
-      const path = file.replace(/^malachi@n\d:/, '');
-      cpSync(path, join(commands.join().split(' ').at(-1) ?? '', basename(path)));
-    }
-    if (fetch) cpSync(fetch.from, fetch.to);
-    if (choices.length === 0) return;
-    if (kind === 'decide') {
-      if (!printed.includes('conflict')) return;
-      this.decided.add(segments.join());
-    }
-    const chosen = choices[this.#random(choices.length)]?.when;
-    await this.#type(choices.flatMap((choice) => (choice.when === chosen ? choice.commands : [])));
-  }
-
-  async #type(lines: readonly string[]): Promise<string> {
-    const before = this.#told.length;
-    for (const line of lines) {
-      const { exitCode, stdout, stderr } = await follow(line, this.#cluster.directory);
-      this.#told += `$ ${line}\n${stdout}${stderr}`;
-      if (exitCode > 1) expect.fail(`exit ${exitCode}: ${stderr}\n${this.transcript}`);
-    }
-    return this.#told.slice(before);
-  }
-
-  async #diagnose(line: string): Promise<Diagnosis> {
-    const { stdout, stderr } = await follow(`${line} --json`, this.#cluster.directory);
-    expect(stdout, stderr).not.toBe('');
-    const answer = parseLossless<Diagnosis>(stdout);
-    this.#told += `$ ${line}\n${needsIn(answer).join('\n')}\n`;
-    this.answers.push(answer);
-    return answer;
-  }
-}
-
-function needsIn({ segments }: Diagnosis): string[] {
-  return segments.map(
-    ({ segment, copies }) =>
-      `${segment}: ${copies.map(({ node, state, need }) => `${node} ${state} ${need}`).join(', ')}`,
-  );
-}
 
 function hasStrayToKeep(answers: readonly Diagnosis[], name: string): boolean {
   const copies = answers.flatMap(
@@ -138,6 +39,18 @@ async function followToTheEnd(seed: number, place: Place, isReassigned = false):
   onTestFinished(() => process.chdir(home));
   const operator = new Operator(cluster, random);
   await operator.untilStart(await operator.begin(place));
+  if (operator.isRefused) {
+    // A frame in a damaged value stands for a record that is lost: the copies stay as they were.
+    const left = operator.answers.at(-1)?.segments.map(({ segment }) => segment);
+    const sealed = cluster.segments.filter(
+      ({ name, state }) => state === 'sealed' && left?.includes(name),
+    );
+    expect(sealed.some(({ truth }) => Buffer.concat(truth).includes('a lure'))).toBe(true);
+    for (const segment of sealed)
+      expect(heldRecords(cluster, segment, 'roots')).toEqual(before.get(segment));
+    console.info(`cluster ${seed}: not started, for its records do not add up to a seal`);
+    return;
+  }
   const losses = operator.answers.flatMap(({ steps }) => steps.flatMap(({ loses = [] }) => loses));
   const ends = runNodes(random, cluster);
   const last = await operator.begin(place);
@@ -202,14 +115,22 @@ test.each([
   expect(reads.map((records) => records.join(''))).toEqual(expected);
 });
 
-test('no record goes unnamed that a node outside of the replica set has behind damage', async () => {
-  await followToTheEnd(2016, 'apart', true);
-});
+test.each<[string, number, Place]>([
+  ['records behind damage', 2016, 'apart'],
+  ['another history', 204, 'here'],
+  ['a name that no replica set has', 423, 'apart'],
+])(
+  'no record goes unnamed where a node outside of the replica set has %s',
+  async (_, seed, place) => {
+    await followToTheEnd(seed, place, true);
+  },
+);
 
 test.each<[string, number, Place]>([
   ['damage behind a file with a bad index, the same on all nodes', 1133, 'apart'],
   ['a frame in a value of the first node that has the offset of a record', 10138, 'here'],
   ['such a frame, on hosts of their own', 10138, 'apart'],
+  ['two versions of a record in one copy', 86, 'here'],
   ['a record behind a damaged one that has lost bytes', 10046, 'apart'],
   ['a frame in a value that could be salvaged in the place of a record', 3015, 'apart'],
   ['a damaged end whose records may be parts of a value elsewhere', 20013, 'apart'],

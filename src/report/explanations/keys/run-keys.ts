@@ -59,6 +59,8 @@ export const runKeys: Readonly<Record<string, string>> = {
   first_file: 'The file in which a cut begins.',
   first_seen: 'When it was first found.',
   for: 'The node that lacks the records.',
+  follows_end:
+    'The kept records follow on the end of the active segment: a repair can put them back.',
   foreign: 'Segments whose directories cannot be told by name.',
   format:
     'Of a log file: record or batch. Of a salvage: whether it is written as a log, or as ndjson.',
