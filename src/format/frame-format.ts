@@ -9,7 +9,8 @@ import {
 } from './batch/batch-head.js';
 import { findBatches } from './batch/find-batches.js';
 import { packBatches } from './batch/pack.js';
-import { RecordView, RECORDS_A_BYTE } from './batch/record-view.js';
+import { RECORDS_A_BYTE } from './batch/placed-batches.js';
+import { RecordView } from './batch/record-view.js';
 import { walkBatches } from './batch/walk-batches.js';
 import { startsWithMagic } from './frame/frame-header.js';
 import { FRAME_HEADER_BYTES, MIN_FRAME_BYTES } from './frame/frame.js';

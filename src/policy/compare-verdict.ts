@@ -1,4 +1,4 @@
-import type { CopyHolding, CopyStatus } from './holdings/copy-holding.js';
+import type { CopyHolding, CopyStatus, ComparedFile } from './holdings/copy-holding.js';
 import { hasFalseFrames, isMeasured } from './holdings/copy-holding.js';
 import { minorityOf } from './minority.js';
 
@@ -61,6 +61,11 @@ export interface SegmentJudgement {
 
 const DAMAGED: readonly CopyStatus[] = ['torn', 'rot', 'bad_index', 'unreadable'];
 
+/** Of a batch that cannot be unpacked nobody can say whether it is the same as another. */
+function hasNoDigest(file: ComparedFile): boolean {
+  return file.logicalBytes !== undefined && file.firstUnreadablePosition !== undefined;
+}
+
 /** Compares the copies of one segment. */
 export function judgeSegment(segment: SegmentCopies): SegmentJudgement {
   const { control, copies } = segment;
@@ -68,7 +73,7 @@ export function judgeSegment(segment: SegmentCopies): SegmentJudgement {
     [...copies].filter(([, copy]) => test(copy)).map(([node]) => node);
   const all = [...copies.keys()];
 
-  const damaged = where(({ status }) => DAMAGED.includes(status));
+  const damaged = where(({ status, files }) => DAMAGED.includes(status) || files.some(hasNoDigest));
   if (damaged.length > 0) return { verdict: 'damaged', nodes: damaged };
   const garbage = where((copy) => isMeasured(copy) && copy.trailing > 0);
   if (garbage.length > 0) return { verdict: 'trailing_garbage', nodes: garbage };

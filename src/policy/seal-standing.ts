@@ -169,6 +169,8 @@ export function unreachedSegment(
 ): UnreachedSegment | null {
   if (reached || unknown.length === copies.size) return null;
   const length = seal.endOffset - seal.startOffset;
+  // One that has them all, and damage behind them.
+  if (best?.records === length) return null;
   return { segment, length, byteSize: seal.byteSize, best, unknown };
 }
 

@@ -38,8 +38,9 @@ given up for what is only found behind damage. The others are named.
 
 A log holds the frames byte for byte, one behind the other; inspect calls it
 clean. Where records are missing the others keep the offsets that they carry,
-and inspect says that they are out of sequence. A log's file is named by its
-first offset: the answer tells the name.
+and inspect says that they are out of sequence (of batches: damaged). It is a
+good --donor all the same. A log's file is named by its first offset: the answer
+tells the name.
 
 Exit codes:
   0 the file was whole; with --to-offset: every record of the piece was

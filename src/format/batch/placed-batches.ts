@@ -1,9 +1,31 @@
+import { crc32 } from '../frame/crc32.js';
+import { readU32 } from '../frame/frame-header.js';
 import type { ByteSource } from '../scan/byte-source.js';
+import { isAllZero, readBytes } from '../scan/byte-source.js';
 import { runToEnd } from '../scan/walk.js';
-import { readBatchHead } from './batch-head.js';
+import {
+  BATCH_FRONT_BYTES,
+  BATCH_HEADER_BYTES,
+  lengthsAgree,
+  readBatchHead,
+  startsWithBatchMagic,
+} from './batch-head.js';
+import type { BatchHead } from './batch-head.js';
 import { isPossible } from './entries.js';
 import { BatchSearch } from './find-batches.js';
 import type { PlacedBatch } from './find-batches.js';
+
+/** A damaged stretch is taken to have held no more than so many records for each of its bytes. */
+export const RECORDS_A_BYTE = 4;
+/** No batch that was skipped or written twice leaves an offset so far from the one that is due. */
+const FAR = 2n ** 20n;
+
+/** What stands in front of a batch, and tells of its offset. */
+type Before =
+  /** A batch that is believed, or the file's start. */
+  | { readonly kind: 'whole'; readonly due: bigint }
+  /** Damage from a position on, where that offset was due. */
+  | { readonly kind: 'damage'; readonly due: bigint; readonly position: number };
 
 /**
  * The batches of a file, before and behind damage, at the offsets that they can be believed to have. No checksum covers a
@@ -17,33 +39,105 @@ export function* placedBatches(
 ): Generator<PlacedBatch & { readonly isMoved: boolean }> {
   const search = new BatchSearch(source);
   let position = 0;
-  /** The offset that is due there, if the batch before tells. */
-  let due = baseOffset;
-  let lowest = baseOffset ?? 0n;
-  let head = readBatchHead(source, 0);
-  for (;;) {
-    const next = head && readBatchHead(source, position + head.bytes);
-    const isLinked = head !== null && next?.offset === head.offset + BigInt(head.records);
-    // Between two that it fits, its checksum can wait until its records are asked for.
-    if (!head || head.fault || !(isLinked || search.holds(position, head))) {
-      // What looks like a batch inside of one whose length is borne out is part of a value.
-      const isBounded = head !== null && (next !== null || position + head.bytes === source.size);
-      const behind: PlacedBatch | null = runToEnd(
-        search.next(position + (head && isBounded ? head.bytes : 1)),
-      );
+  let before: Before = { kind: 'whole', due: baseOffset ?? 0n };
+  const damageHere = (): Before =>
+    before.kind === 'damage' ? before : { kind: 'damage', due: before.due, position };
+  for (let head = readBatchHead(source, 0); ;) {
+    const next: BatchHead | null = head && readBatchHead(source, position + head.bytes);
+    // Where the next one goes on from it, its checksum can wait until its records are asked for.
+    if (!head || head.fault || !(next?.offset === endOf(head) || search.holds(position, head))) {
+      before = damageHere();
+      const behind = batchBehind(source, search, position);
       if (!behind) return;
-      [head, position, due] = [behind, behind.position, null];
+      [head, position] = [behind, behind.position];
       continue;
     }
-    const isAlone = baseOffset === null || (due === null && next === null && head.offset >= lowest);
-    const fitsBetween = due !== null && next?.offset === due + BigInt(head.records);
+    const batch: PlacedBatch = { ...head, position };
     const offset: bigint | null =
-      head.offset === due || fitsBetween ? due : isLinked || isAlone ? head.offset : null;
+      believedOffset(source, before, batch, next) ?? (baseOffset === null ? head.offset : null);
     if (offset !== null && isPossible(head))
-      yield { ...head, offset, position, isMoved: offset !== head.offset };
-    due = offset === null ? null : offset + BigInt(head.records);
-    lowest = due ?? lowest;
+      yield { ...batch, offset, isMoved: offset !== head.offset };
+    before = offset === null ? damageHere() : { kind: 'whole', due: offset + BigInt(head.records) };
     position += head.bytes;
     head = next;
+  }
+}
+
+function endOf({ offset, records }: BatchHead): bigint {
+  return offset + BigInt(records);
+}
+
+function believedOffset(
+  source: ByteSource,
+  before: Before,
+  batch: PlacedBatch,
+  next: BatchHead | null,
+): bigint | null {
+  const { offset, position, bytes, records } = batch;
+  const { due } = before;
+  if (offset === due || next?.offset === endOf(batch)) return offset;
+  if (before.kind === 'whole') {
+    const hasRotted = position > 0 && isOneBit(offset ^ due) && (offset ^ due) >= FAR;
+    return hasRotted || next?.offset === due + BigInt(records) ? due : null;
+  }
+  // A damaged batch mostly still tells how many records it had.
+  const damaged = readBatchHead(source, before.position);
+  const isAdjacent = damaged !== null && before.position + damaged.bytes === position;
+  const told = isAdjacent ? due + BigInt(damaged.records) : null;
+  if (offset === told) return offset;
+  if (next)
+    return readBatchHead(source, position + bytes + next.bytes)?.offset ===
+      endOf(batch) + BigInt(next.records)
+      ? offset
+      : null;
+  const hasRoom = offset > due && offset - due <= (position - before.position) * RECORDS_A_BYTE;
+  const isDenied = isAdjacent && told !== null && isOneBit(offset ^ told);
+  return hasRoom && (!isDenied || holdsWithCount(source, before.position, damaged, offset - due))
+    ? offset
+    : null;
+}
+
+function isOneBit(bits: bigint): boolean {
+  return (bits & (bits - 1n)) === 0n;
+}
+
+/** Whether it is the count of a damaged batch that has rotted, from this one. */
+function holdsWithCount(
+  source: ByteSource,
+  position: number,
+  head: BatchHead,
+  count: bigint,
+): boolean {
+  const frame = Buffer.from(readBytes(source, position, head.bytes).buffer);
+  frame.writeUInt32BE(Number(count), 22);
+  return crc32(frame.subarray(BATCH_HEADER_BYTES)) === head.checksum;
+}
+
+/** The first whole batch behind a damaged one. What looks like a batch inside of that one is part of a value. */
+function batchBehind(
+  source: ByteSource,
+  search: BatchSearch,
+  position: number,
+): PlacedBatch | null {
+  const front = readBytes(source, position, Math.min(BATCH_FRONT_BYTES, source.size - position));
+  const ends = [
+    BATCH_HEADER_BYTES + readU32(front, 14),
+    BATCH_FRONT_BYTES + readU32(front, 58),
+  ].map((bytes) => position + bytes);
+  const claimedEnd =
+    lengthsAgree(front) || startsWithBatchMagic(front) ? Math.max(...ends) : position;
+  for (let from = position + 1; ;) {
+    const batch = runToEnd(search.next(from));
+    if (!batch || ends.includes(batch.position)) return batch;
+    // Behind a value stand a time and a count; batches of the log lead on past the damaged one, or to the file's end.
+    from = batch.position;
+    for (
+      let head: BatchHead | null = batch;
+      head && from < claimedEnd;
+      head = readBatchHead(source, from)
+    )
+      from += head.bytes;
+    const behind = readBytes(source, from, Math.min(BATCH_HEADER_BYTES, source.size - from));
+    if (from >= claimedEnd || isAllZero(behind) || startsWithBatchMagic(behind)) return batch;
   }
 }

@@ -13,8 +13,8 @@ import { placedBatches } from './placed-batches.js';
 
 /** Stands for damage: zeros would read as room that was never written. */
 const FILLER = 0xa5;
-/** A damaged stretch is taken to have held no more than so many records for each of its bytes. */
-export const RECORDS_A_BYTE = 4;
+/** The view has room for so many lost records for each damaged byte, where a batch behind them tells that there were. */
+const MOST_LOST_A_BYTE = 64;
 
 /** A stretch of the file: where it starts there and in the view, and the offset of the batch that it is. */
 interface Part {
@@ -46,7 +46,10 @@ export class RecordView implements ByteSource {
     };
     for (const batch of placedBatches(source, baseOffset)) {
       const bytes = batch.position - position;
-      const lost = Math.min(due === null ? 0 : Number(batch.offset - due), bytes * RECORDS_A_BYTE);
+      const lost = Math.min(
+        due === null ? 0 : Number(batch.offset - due),
+        bytes * MOST_LOST_A_BYTE,
+      );
       // No node reads on at a batch that carries another offset than is due, so neither does a reader of the view.
       const isBreak = baseOffset !== null && (batch.isMoved || batch.offset !== due);
       add('damage', bytes, Math.max(bytes, lost * MIN_FRAME_BYTES, isBreak ? MIN_FRAME_BYTES : 0));

@@ -76,3 +76,13 @@ export function believedBytes(manifest: Buffer, storedBytes: number): number | n
     ? Number(manifest.readBigUInt64BE(14))
     : null;
 }
+
+/** The records that a whole manifest counts, if it is of a file that was longer than these valid bytes; else `null`. */
+export function recordsOfLonger(bytes: Uint8Array, validBytes: number): bigint | null {
+  const manifest = Buffer.from(bytes);
+  const storedBytes =
+    manifest.length === FILE_MANIFEST_BYTES ? Number(manifest.readBigUInt64BE(26)) : 0;
+  return storedBytes > validBytes && believedBytes(manifest, storedBytes) !== null
+    ? manifest.readBigUInt64BE(6)
+    : null;
+}

@@ -1,3 +1,4 @@
+import type { FormatName } from '../../format/frame-format.js';
 import type { CopyJudgement } from '../../policy/repair/judge-copy.js';
 import type { Remaking } from '../../policy/repair/made-record.js';
 
@@ -13,14 +14,18 @@ export interface CopyCircumstances {
   readonly isUnread: boolean;
   /** Replicas whose copies are not at hand. */
   readonly absent: readonly string[];
+  readonly format: FormatName;
   readonly remaking: Remaking;
 }
 
 /** Why a copy is not whole and not to be mended, or what a mend gives up; for a person. */
 export function reasonOf(
   { outcome, mend, reason, records }: CopyJudgement,
-  { damage, nodeBehind, misplaced, isUnread, absent, remaking }: CopyCircumstances,
+  { damage, nodeBehind, misplaced, isUnread, absent, format, remaking }: CopyCircumstances,
 ): string | null {
+  if (mend && damage > 0 && nodeBehind === null && format === 'batch') {
+    return 'what stands behind its last sound batch is cut off: a damaged batch, or one whose offset nothing bears out';
+  }
   if (mend && damage > 0) return cutReason(damage, nodeBehind, remaking);
   if (mend && misplaced > 0 && records === 0n) {
     return `mending cuts off ${misplaced} records: none carries an offset that belongs here`;

@@ -3,6 +3,7 @@ import { RefusedError } from '../../errors.js';
 import { TolerantSource } from '../../format/scan/tolerant-source.js';
 import { reaching } from '../../format/scan/walk.js';
 import type { Catalogue } from '../../policy/repair/catalogue.js';
+import { segmentFormat } from '../../policy/repair/catalogue.js';
 import type { ChosenSpan } from '../../policy/repair/choice.js';
 import { chooseVersions } from '../../policy/repair/choice.js';
 import { countMisplaced } from '../../policy/repair/copy-range.js';
@@ -105,6 +106,7 @@ export function* judgeReadSteps(
           damage,
           isUnread,
           absent,
+          format: segmentFormat(catalogue, target.source),
           misplaced: countMisplaced(catalogue, target.source),
           nodeBehind,
           remaking: task.remaking,

@@ -2,8 +2,9 @@ import type { Disk } from '../../disk/disk.js';
 import { isMissing } from '../../disk/durable.js';
 import { readSmallFile } from '../../disk/file-source.js';
 import { StorageError } from '../../errors.js';
+import { ScanState } from '../../format/kernel/scan-state.js';
 import { LOG_SUFFIX, MANIFEST_SUFFIX } from '../../format/layout/names.js';
-import { believedBytes } from '../../format/sidecar/file-manifest.js';
+import { believedBytes, recordsOfLonger } from '../../format/sidecar/file-manifest.js';
 import type { ManifestStatus } from '../../policy/findings/file-facts.js';
 import type { LogFile } from '../copies/copy-files.js';
 
@@ -46,4 +47,14 @@ export function manifestStatus(
   if (!manifested) return 'absent';
   if (!sealed) return 'cache';
   return !isChecked ? 'unchecked' : isBad ? 'bad' : 'ok';
+}
+
+/** Behind the last record that a manifest counts and that its file does not have; `null` if there is none. */
+export function endInManifest(
+  manifest: Uint8Array | null,
+  { baseOffset, records }: Pick<ScanState, 'baseOffset' | 'records'>,
+  validBytes: number,
+): bigint | null {
+  const counted = manifest && recordsOfLonger(manifest, validBytes);
+  return counted !== null && counted > records ? baseOffset + counted : null;
 }

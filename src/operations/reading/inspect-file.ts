@@ -19,7 +19,13 @@ import type { FileFacts, IndexReport } from '../../policy/findings/file-facts.js
 import { rulesAround } from '../copies/root-release.js';
 import type { FoundIndex } from './check-index.js';
 import { builderLike, findIndex, judgeIndex, sidecarPath, endInIndex } from './check-index.js';
-import { findManifest, isBadManifest, manifestPath, manifestStatus } from './check-manifest.js';
+import {
+  findManifest,
+  isBadManifest,
+  manifestPath,
+  manifestStatus,
+  endInManifest,
+} from './check-manifest.js';
 import type { DamageView } from './damage-view.js';
 import { readDamageView } from './damage-view.js';
 import type { FileMap } from './file-map.js';
@@ -129,7 +135,10 @@ function* inspectSource(
   const beyond = damaged
     ? yield* beyondOf(source, kernel, reading, (frame) => map?.recoverable(frame))
     : null;
-  const namedEnd = sealed && !damaged ? endInIndex(found, reading) : null;
+  const namedEnd =
+    sealed && !damaged
+      ? (endInManifest(manifest, state, validBytes) ?? endInIndex(found, reading))
+      : null;
   const index =
     builder && !damaged ? indexOf(target.path, found, builder, source, validBytes, problems) : null;
   const isManifestBad =

@@ -14,7 +14,7 @@ import type { Problem } from '../work/problem.js';
 import { toProblem } from '../work/problem.js';
 import type { FoundIndex } from './check-index.js';
 import { findIndex } from './check-index.js';
-import { findManifest, isBadManifest } from './check-manifest.js';
+import { findManifest, isBadManifest, endInManifest } from './check-manifest.js';
 import { asItStood } from './live-file.js';
 import type { CopyFileReading, CopyFileToRead } from './read-copy-file.js';
 import { readCopyFile } from './read-copy-file.js';
@@ -185,7 +185,9 @@ function* readAndAnswer(
       // Views are known to be the same only where all of their files is: a family of their own.
       likeness: isStored ? likeness : { family: -1 - lead.number, deviations: [] },
       badIndex: (index !== null && readable.badIndex) || isBadManifest(manifest, reading.manifest),
-      namedEnd: index !== null && sealed ? readable.namedEnd : null,
+      namedEnd:
+        endInManifest(manifest, scanned, scanned.validBytes) ??
+        (index !== null && sealed ? readable.namedEnd : null),
     };
     onRead({
       file,

@@ -21,6 +21,7 @@ import {
   isBadManifest,
   manifestPath,
   manifestStatus,
+  endInManifest,
 } from '../reading/check-manifest.js';
 import {
   builderLike,
@@ -167,7 +168,7 @@ function judgeSteps(
     const found = findManifest(disk, target);
     const content = found ? new FileContent() : undefined;
     const options = { baseOffset, parse: true, sidecar: rebuilt, content };
-    const { validBytes, classification } = yield* readLogFile(source, kernel, options);
+    const { validBytes, classification, state } = yield* readLogFile(source, kernel, options);
     if (source.changed()) {
       const message = `${target.path} was written to while it was read: stop the node`;
       throw new StorageError('ECHANGED', target.path, message);
@@ -179,7 +180,11 @@ function judgeSteps(
     const known = { classification, rebuilt, manifest, dueManifest };
     if (isDamaged) return { ...known, state: 'damaged', entries: null };
     const judged = yield* judgeSidecarSteps(disk, target, rebuilt, source, kernel, validBytes);
-    return { ...known, ...judged };
+    return {
+      ...known,
+      ...judged,
+      ...(endInManifest(found, state, validBytes) !== null && { state: 'lost_end' }),
+    };
   });
 }
 

@@ -6,7 +6,7 @@ import type { OffsetRange, RunPart } from '../../policy/sequence/split-run.js';
 import { splitRun } from '../../policy/sequence/split-run.js';
 import { breathe } from '../work/breathe.js';
 import type { SpanWriter } from './frame-span.js';
-import { framesWithin, spansOf } from './frame-span.js';
+import { framesWithin, spansOf, rawFrames } from './frame-span.js';
 import type { OutOfSequenceFrame, SalvageLedger } from './ledger.js';
 import type { SeenFile } from './seen-file.js';
 
@@ -55,9 +55,13 @@ export async function writeFrames(
         enter(source, run, part, files.length > 1 ? file.path : null, ledger);
         if (part.reason !== null && !choice.keepAll) continue;
         for (const { source: loaded, span } of spansOf(source, run, part)) {
-          if (!(await writeSpan(writer(loaded, span, opened, file.format.name), sink)))
-            return false;
-          ledger.addWritten(span.first, span.last, span.end - span.position);
+          const bytes = await writeSpan(writer(loaded, span, opened, file.format.name), sink);
+          if (bytes === null) return false;
+          ledger.addWritten(
+            span.first,
+            span.last,
+            writer === rawFrames ? bytes : span.end - span.position,
+          );
           reach(bytesBefore + span.end - run.position);
         }
       }
@@ -111,11 +115,14 @@ function enter(
   ledger.addOutOfSequence(Number(last - first) + 1, named);
 }
 
-async function writeSpan(pieces: Iterable<Uint8Array>, sink: SalvageSink): Promise<boolean> {
+/** @returns the bytes that were written; `null` if the sink had enough. */
+async function writeSpan(pieces: Iterable<Uint8Array>, sink: SalvageSink): Promise<number | null> {
+  let bytes = 0;
   for (const piece of pieces) {
-    if (sink.isGone) return false;
+    if (sink.isGone) return null;
+    bytes += piece.length;
     await sink.write(piece);
     await breathe();
   }
-  return true;
+  return bytes;
 }

@@ -15,7 +15,7 @@ import type { DamagedStretch, SealedScan } from '../../policy/scrub/judge.js';
 import type { SegmentGap } from '../../policy/segment-gaps.js';
 import { extentOf, gapsOf, unreadExtent } from '../../policy/segment-gaps.js';
 import { builderLike, findIndex, judgeIndex, endInIndex } from '../reading/check-index.js';
-import { findManifest, isBadManifest } from '../reading/check-manifest.js';
+import { findManifest, isBadManifest, endInManifest } from '../reading/check-manifest.js';
 import type { SealedFile } from './sealed-files.js';
 import { isDamage } from '../../format/scan/tail.js';
 
@@ -79,7 +79,7 @@ export function* scanSealedFile(
     baselineDigest: hash.prefixDigest,
     outOfSequence,
     firstOutOfSequencePosition,
-    namedEnd: endInIndex(found, reading),
+    namedEnd: endInManifest(manifest, reading.state, validBytes) ?? endInIndex(found, reading),
     badIndex:
       (found && builder && !isDamaged ? badIndexOf(found, builder, source, validBytes) : null) ??
       (isManifestBad ? { detail: 'manifest', position: null } : null),

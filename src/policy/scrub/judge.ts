@@ -106,7 +106,10 @@ function lostEndOf(scan: SealedScan, marked: boolean): ScrubFinding | null {
   const found = { kind: 'gaps', position: validBytes, offset: nextOffset } as const;
   if (namedEnd !== null) {
     const lost = `offsets ${nextOffset} to ${namedEnd - 1n} or more`;
-    return { ...found, detail: `${lost} are missing at its end: its index tells of them` };
+    return {
+      ...found,
+      detail: `${lost} are missing at its end: its index tells of them, or its manifest`,
+    };
   }
   if (!marked || classification !== 'blank') return null;
   const zeros = `${sizeBytes - validBytes} zeros stand at its end`;

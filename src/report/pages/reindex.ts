@@ -89,7 +89,7 @@ function closing(
   const indexes = count(summary.files, 'index', 'indexes');
   const proof =
     summary.lost_end > 0
-      ? ' An index that tells of lost records stays, for it is the proof of them: malachi explain lost_end.'
+      ? ' A sidecar that tells of lost records stays, for it is the proof of them: malachi explain lost_end.'
       : '';
   const line = `${start}${indexes}${outcome}${unsealed}${failed}.${end}${proof}`;
   const isDue = !applied && !asks && summary.rebuilt > 0;

@@ -1,0 +1,54 @@
+import { cpSync, truncateSync } from 'node:fs';
+import { join } from 'node:path';
+import { expect, test } from 'vitest';
+import { packBatches } from '../../../src/format/batch/pack.js';
+import { placedBatches } from '../../../src/format/batch/placed-batches.js';
+import { memorySource } from '../../../src/format/scan/byte-source.js';
+import { runHere } from '../../helpers/cli/following.js';
+import { frames } from '../../helpers/clusters/copies.js';
+import { fixtures } from '../../helpers/clusters/golden.js';
+import { frameAt, logName } from '../../helpers/clusters/log-files.js';
+import { tempDirectory } from '../../helpers/disk/temp.js';
+
+type Change = (batch: Buffer) => Buffer;
+
+const packed = (records: Uint8Array): Buffer => Buffer.concat([...packBatches([records])]);
+const flip =
+  (byte: number, mask = 4): Change =>
+  (batch) =>
+    batch.fill(batch.readUInt8(byte) ^ mask, byte, byte + 1);
+const [lowOffset, highOffset, count, payload] = [flip(9), flip(3), flip(25), flip(70)];
+/** A batch at 16 whose one value is a batch that would go on from there. */
+const nesting = (): Buffer => packed(frameAt(16, packed(frames(17, 21))));
+
+test.each<[string, Record<number, Change>, number[]]>([
+  ['a rotted offset between two that agree', { 8: lowOffset }, [0, 4, 8, 12, 16]],
+  ['a last offset that is far off by one bit', { 16: highOffset }, [0, 4, 8, 12, 16]],
+  ['a last offset that a skipped batch would explain', { 16: lowOffset }, [0, 4, 8, 12]],
+  ['an offset that the damaged batch in front denies', { 12: payload, 16: lowOffset }, [0, 4, 8]],
+  ['one that its rotted count only seems to deny', { 12: flip(25, 1) }, [0, 4, 8, 16]],
+  ['one for which the damage has no room', { 12: count, 16: highOffset }, [0, 4, 8]],
+  [
+    'one that the next but one bears out',
+    { 4: (batch) => batch.fill(0), 12: lowOffset },
+    [0, 8, 12, 16],
+  ],
+  ['a batch in a value behind a rotted magic', { 16: () => flip(1)(nesting()) }, [0, 4, 8, 12]],
+  ['behind a rotted length', { 16: () => flip(16)(nesting()) }, [0, 4, 8, 12]],
+  ['in a write that did not finish', { 16: () => nesting().subarray(0, -5) }, [0, 4, 8, 12]],
+])('of five batches with %s, none is believed at a wrong offset', (_, changes, believed) => {
+  const file = [0, 4, 8, 12, 16].map((first) =>
+    (changes[first] ?? ((batch) => batch))(packed(frames(first, first + 4))),
+  );
+  const batches = [...placedBatches(memorySource(Buffer.concat(file)), 0n)];
+  expect(batches.map(({ offset }) => Number(offset))).toEqual(believed);
+});
+
+test('a manifest alone proves that a sealed file lost its end, and stays', async () => {
+  const copy = join(tempDirectory(), 'events-r0-s0');
+  cpSync(join(fixtures, 'golden-batch/sealed-with-manifest'), copy, { recursive: true });
+  truncateSync(join(copy, logName(0)), 234);
+  truncateSync(join(copy, logName(0, '.idx')), 16);
+  expect((await runHere(['reindex', copy, '--apply'])).exitCode).toBe(1);
+  expect((await runHere(['inspect', copy])).stdout).toContain('lost at its end: offsets 3 to 7');
+});
