@@ -67,7 +67,7 @@ export function addDecision(
         keepingOn(host, plan).outside,
         'malachi-pieces',
         `chosen.${fileWord(host ?? 'here')}.${plan.run}`,
-        fileWord(chosen.node),
+        `${segment}.${fileWord(chosen.node)}`,
       );
       const salvaging = piecesToPrefer(chosen, holders, disputed).map(({ copy, offsets }, at) =>
         recordWords(directoryOn(host, copy), offsets, join(donor, `piece-${at + 1}.log`)),

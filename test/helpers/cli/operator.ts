@@ -23,6 +23,7 @@ export class Operator {
   readonly #random: Random;
   /** A repair goes on refusing records that do not add up to their seal, so that no start is due. */
   isRefused = false;
+  readonly #tried = new Set<string>();
   #told = '';
 
   constructor(cluster: AilingCluster, random: Random) {
@@ -79,7 +80,11 @@ export class Operator {
       if (!printed.includes('conflict')) return;
       this.decided.add(segments.join());
     }
-    const chosen = choices[this.#random(choices.length)]?.when;
+    // Where a step comes again, the choice that was taken has not helped.
+    const untried = choices.filter(({ when }) => !this.#tried.has(`${segments.join()} ${when}`));
+    const open = untried.length > 0 ? untried : choices;
+    const chosen = open[this.#random(open.length)]?.when;
+    this.#tried.add(`${segments.join()} ${chosen}`);
     await this.#type(choices.flatMap((choice) => (choice.when === chosen ? choice.commands : [])));
   }
 

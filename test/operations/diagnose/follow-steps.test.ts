@@ -131,6 +131,7 @@ test.each<[string, number, Place]>([
   ['a frame in a value of the first node that has the offset of a record', 10138, 'here'],
   ['such a frame, on hosts of their own', 10138, 'apart'],
   ['two versions of a record in one copy', 86, 'here'],
+  ['two segments to decide on', 898, 'here'],
   ['a record behind a damaged one that has lost bytes', 10046, 'apart'],
   ['a frame in a value that could be salvaged in the place of a record', 3015, 'apart'],
   ['a damaged end whose records may be parts of a value elsewhere', 20013, 'apart'],
