@@ -38,6 +38,7 @@ export function* placedBatches(
   baseOffset: bigint | null,
 ): Generator<PlacedBatch & { readonly isMoved: boolean }> {
   const search = new BatchSearch(source);
+  let doubles: ReadonlySet<string> | undefined;
   let position = 0;
   let before: Before = { kind: 'whole', due: baseOffset ?? 0n };
   const damageHere = (): Before =>
@@ -53,14 +54,35 @@ export function* placedBatches(
       continue;
     }
     const batch: PlacedBatch = { ...head, position };
+    const believed: bigint | null = believedOffset(source, before, batch, next);
+    // A write that went to the wrong place leaves a whole batch twice: that is no rot of its offset.
+    const isTwin: boolean =
+      believed !== null &&
+      believed !== head.offset &&
+      (doubles ??= doubledOffsets(source)).has(keyOf(head));
     const offset: bigint | null =
-      believedOffset(source, before, batch, next) ?? (baseOffset === null ? head.offset : null);
+      (isTwin ? null : believed) ?? (baseOffset === null ? head.offset : null);
     if (offset !== null && isPossible(head))
       yield { ...batch, offset, isMoved: offset !== head.offset };
     before = offset === null ? damageHere() : { kind: 'whole', due: offset + BigInt(head.records) };
     position += head.bytes;
     head = next;
   }
+}
+
+const keyOf = ({ offset, checksum }: BatchHead): string => `${offset} ${checksum}`;
+
+function doubledOffsets(source: ByteSource): Set<string> {
+  const search = new BatchSearch(source);
+  const [seen, doubles] = [new Set<string>(), new Set<string>()];
+  for (
+    let from = 0, batch;
+    (batch = runToEnd(search.next(from)));
+    from = batch.position + batch.bytes
+  ) {
+    (seen.has(keyOf(batch)) ? doubles : seen).add(keyOf(batch));
+  }
+  return doubles;
 }
 
 function endOf({ offset, records }: BatchHead): bigint {
@@ -77,8 +99,9 @@ function believedOffset(
   const { due } = before;
   if (offset === due || next?.offset === endOf(batch)) return offset;
   if (before.kind === 'whole') {
-    const hasRotted = position > 0 && isOneBit(offset ^ due) && (offset ^ due) >= FAR;
-    return hasRotted || next?.offset === due + BigInt(records) ? due : null;
+    const isBorneOut =
+      next?.offset === due + BigInt(records) || (position > 0 && (offset ^ due) >= FAR);
+    return isBorneOut && isOneBit(offset ^ due) ? due : null;
   }
   // A damaged batch mostly still tells how many records it had.
   const damaged = readBatchHead(source, before.position);

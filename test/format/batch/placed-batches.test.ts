@@ -23,6 +23,7 @@ const nesting = (): Buffer => packed(frameAt(16, packed(frames(17, 21))));
 
 test.each<[string, Record<number, Change>, number[]]>([
   ['a rotted offset between two that agree', { 8: lowOffset }, [0, 4, 8, 12, 16]],
+  ['one written in the place of another', { 8: () => packed(frames(0, 4)) }, [0, 4, 12, 16]],
   ['a last offset that is far off by one bit', { 16: highOffset }, [0, 4, 8, 12, 16]],
   ['a last offset that a skipped batch would explain', { 16: lowOffset }, [0, 4, 8, 12]],
   ['an offset that the damaged batch in front denies', { 12: payload, 16: lowOffset }, [0, 4, 8]],
