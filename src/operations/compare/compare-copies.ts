@@ -158,7 +158,9 @@ function arePlain(
     facts.status === 'ok' &&
     unfinished === undefined &&
     facts.gaps.length === 0 &&
-    facts.files.every((file) => file.size === file.valid && !hasFalseFrames(file)) &&
+    facts.files.every(
+      (file) => file.size === file.valid && file.namedEnd === undefined && !hasFalseFrames(file),
+    ) &&
     (seal
       ? facts.firstOffset === seal.startOffset &&
         facts.nextOffset === seal.endOffset &&

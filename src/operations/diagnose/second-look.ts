@@ -10,6 +10,7 @@ import type { CopyHolding } from '../../policy/holdings/copy-holding.js';
 import { joined, overlapping, without } from '../../policy/holdings/stretches.js';
 import type { CopiesCompared } from '../compare/compare-copies.js';
 import { compareJob } from '../compare/compare-job.js';
+import { isWithoutLog } from '../copies/copy-files.js';
 import type { NodeRoot } from '../nodes/nodes.js';
 import type { JobRunner } from '../work/jobs.js';
 import type { Problem } from '../work/problem.js';
@@ -130,7 +131,9 @@ export class SecondLook {
     ])) {
       problems.push(
         ...(outcome.ok
-          ? outcome.value.readings.flatMap((reading) => reading.problems)
+          ? outcome.value.readings.flatMap((reading) =>
+              reading.problems.filter((one) => !isWithoutLog(one)),
+            )
           : [outcome.problem]),
       );
       if (outcome.ok) return outcome.value;

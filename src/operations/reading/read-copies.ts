@@ -6,6 +6,7 @@ import type { CopyFiles, EarlyListing } from '../copies/copy-files.js';
 import { listCopyFiles } from '../copies/copy-files.js';
 import type { Problem } from '../work/problem.js';
 import { orProblem } from '../work/problem.js';
+import { withLostFiles } from './lost-files.js';
 import type { FrameListener } from './read-copy-file.js';
 import type { AskedFile, InStepOptions, ReadFile } from './read-in-step.js';
 import { readInStep } from './read-in-step.js';
@@ -55,7 +56,10 @@ export function* readCopiesSteps(
       if (!file) return [];
       const number = at * copies.length + place;
       const onRead = (read: ReadFile): void => {
-        copy.files.push(read);
+        const { listing } = copy;
+        copy.files.push(
+          listing?.logFiles.at(-1) === file ? withLostFiles(disk, listing, read) : read,
+        );
         files.set(number, read.file);
       };
       const before = undigested ? 'none' : (copy.files.at(-1)?.digests?.records ?? null);

@@ -4,6 +4,7 @@ import { groupBy } from '../group-by.js';
 import type { Stretch } from '../holdings/stretches.js';
 import { hasLogFile } from './copy-state.js';
 import type { SegmentDiagnosis } from './diagnose-segment.js';
+import { losesDamage } from './diagnose-segment.js';
 import type { StartLoss } from './start-losses.js';
 import type { DueCopy } from './step.js';
 
@@ -26,7 +27,13 @@ export function copiesToKeep(
       copies.some(({ need, swept }) => need === 'decide' || (need === 'keep' && !swept));
     return copies
       .filter((copy) => hasLogFile(copy) && copy.status !== 'unreadable')
-      .filter(({ node, need }) => isOpen || need === 'keep' || losing.has(`${segment} ${node}`))
+      .filter(
+        (copy) =>
+          isOpen ||
+          copy.need === 'keep' ||
+          losesDamage(copy) ||
+          losing.has(`${segment} ${copy.node}`),
+      )
       .map((copy) => ({ segment, copy }));
   });
 }

@@ -65,9 +65,14 @@ export function addMending(
     const isForAll = isUnexplained(segment, plan) || (needy.length > 0 && goesWhole(segment, plan));
     return isForAll ? replicasOf([segment]) : needy;
   });
-  for (const { due, ...step } of repairCommands(mendable, segments, [APPLY], plan))
-    steps.addFor('repair', due, step);
-
+  // What can be healed of a damaged end is not to be cut off.
+  const healable = new Set(damaged.map(({ segment }) => segment));
+  for (const heals of [true, false]) {
+    const copies = mendable.filter(({ segment }) => healable.has(segment) === heals);
+    const how = heals ? [...REMAKING, APPLY] : [APPLY];
+    for (const { due, ...step } of repairCommands(copies, segments, how, plan))
+      steps.addFor('repair', due, step);
+  }
   const united = unitedSegments(segments, plan);
   for (const segment of united) {
     if (segment.conflictRecords > 0n || isUnexplained(segment, plan))

@@ -21,6 +21,7 @@ export interface CopyToMend extends NamedPieces {
 }
 
 export const UNKNOWN_ROOT = 'LOG_ROOT';
+const PIECES = 'malachi-pieces';
 
 /** A place on a node's host for what no node may read or delete: outside of its log root, wherever commands run. */
 function besideRoot(root: string | null, name: string): string {
@@ -29,7 +30,12 @@ function besideRoot(root: string | null, name: string): string {
 
 /** The directory on a node's host for all that its commands name: pieces, and the metadata. */
 export function piecesDirectory(root: string | null): string {
-  return besideRoot(root, 'malachi-pieces');
+  return besideRoot(root, PIECES);
+}
+
+/** Whether a path leads to what was brought from another host. */
+export function isCarried(path: string): boolean {
+  return path.split('/').includes(PIECES);
 }
 
 /** A name that no node reads, and that tells what is in the file, and from whom: others may have other versions. */

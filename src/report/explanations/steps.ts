@@ -38,7 +38,7 @@ export const steps: ExplanationGroup = {
         'diagnose looks in the directory that it runs in, and beside the log roots.',
       next:
         '"malachi salvage KEPT_COPY --from-offset A --to-offset B --format ndjson --out=-" prints them, to be produced ' +
-        'again. Then rename or remove the kept copy.',
+        'again; of those past a seal, only their producers know whether they were acknowledged. Then rename or remove the kept copy.',
     },
     {
       term: 'copy',

@@ -4,6 +4,7 @@ import { REPAIR_OUTCOMES, mendsIn } from '../../operations/repair/repair-answer.
 import type { CommandCall, GivenOption } from '../../policy/command-call.js';
 import { optionsOf } from '../../policy/command-call.js';
 import { groupBy } from '../../policy/group-by.js';
+import { isCarried } from '../../policy/holdings/piece-calls.js';
 import type { ToldRun } from '../command-line.js';
 import { limitThatPasses } from '../../policy/repair/mend-limit.js';
 import { applyingLine, diagnosingLine, restoringLine } from '../command-line.js';
@@ -84,7 +85,7 @@ export function renderRepairClosing(end: RepairEnd, told: ToldSegments, run: Tol
     .flatMap((paragraph) => wrap(paragraph, proseColumns(style)))
     .map((line) => `${safeText(line)}\n`)
     .join('');
-  const next = told.areNew ? '' : `${BEFORE_START}\n  ${diagnosingLine(call)}\n`;
+  const next = told.areNew ? '' : nextText(call);
   if (applied) return text + undoText(told) + next;
   if (mendsIn(summary) === 0) return text + next;
   if (asks) return text;
@@ -128,6 +129,16 @@ function absentText({ absent, absentSegments }: ToldSegments): string {
 
 /** What is repaired is no reason to start a node: that may cost records of other segments, or of copies left as they are. */
 export const BEFORE_START = 'Before a node is started, see what else there is to do:';
+
+/** Copies that were brought from other hosts tell nothing of what stands there now. */
+function nextText(call: CommandCall): string {
+  const hasGuests = call.options?.some(
+    ({ flag, value = '' }) => flag === '--node' && isCarried(value),
+  );
+  if (hasGuests)
+    return "The other hosts' own copies are as they were. Start no node: go on with the\nsteps of the diagnosis.\n";
+  return `${BEFORE_START}\n  ${diagnosingLine(call)}\n`;
+}
 
 const MENDS: ReadonlySet<RepairOutcome> = new Set(['mended', 'healed', 'spliced', 'filled']);
 

@@ -1,0 +1,51 @@
+import { spawnSync } from 'node:child_process';
+import { readFileSync, writeFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { expect, test } from 'vitest';
+import { bin, malachi, parseAnswer } from '../../helpers/cli/cli.js';
+import { frames } from '../../helpers/clusters/copies.js';
+import { encodeIndex, logName } from '../../helpers/clusters/log-files.js';
+import { activeCluster } from '../../helpers/operations/levelling.js';
+
+const GIVEN = ['diagnose', '.', '--metadata', 'topics.json', '--json'];
+
+/** Types the steps up to the start. @returns the first answer, and how a diagnosis ends afterwards. */
+function followIn(cwd: string) {
+  const answer = parseAnswer<{ segments: object[]; steps: { kind: string; commands: string[] }[] }>(
+    malachi(GIVEN, { cwd }).stdout,
+  );
+  const lines = answer.steps.flatMap(({ commands }) => commands);
+  const { status } = spawnSync(
+    'sh',
+    ['-c', [`malachi() { "$0" "${bin}" "$@"; }`, ...lines].join('\n'), process.execPath],
+    { cwd },
+  );
+  return { answer, status };
+}
+
+test('records of a last file that is gone are named lost by its index, and the steps come to an end', () => {
+  const { place, directory } = activeCluster(...[1, 2, 3].map(() => [{ from: 0, to: 6 }]));
+  writeFileSync(
+    join(directory('n1'), logName(6, '.idx')),
+    encodeIndex([
+      { offset: 6n, position: 0n },
+      { offset: 9n, position: 170n },
+    ]),
+  );
+  expect(followIn(place)).toMatchObject({
+    answer: { segments: [{ lost: [{ first: 6, last: 9 }] }] },
+    status: 0,
+  });
+});
+
+test('a last record with one flipped bit is healed by the steps, not cut off', () => {
+  const damage = (bytes: Buffer): Buffer =>
+    bytes.fill(bytes.readUInt8(bytes.length - 1) ^ 1, bytes.length - 1);
+  const { place, directory } = activeCluster(
+    [{ from: 0, to: 6, damage }],
+    [{ from: 0, to: 5 }],
+    [{ from: 0, to: 5 }],
+  );
+  expect(followIn(place).status).toBe(0);
+  expect(readFileSync(join(directory('n3'), logName(0)))).toEqual(frames(0, 6));
+});
