@@ -114,3 +114,8 @@ test.each<[Partial<RepairOptions>, RegExp]>([
   await expect(repair({ ...cluster, apply: true, ...options })).rejects.toThrow(message);
   expect(await compare(cluster)).toEqual(before);
 });
+
+test('repair refuses an option that it does not know', async () => {
+  const options = { nodes: { a: tempDirectory() }, segment: 'events-r0-s0', apply: true };
+  await expect(repair(options)).rejects.toThrow(/^segment: expected one of the options/);
+});

@@ -63,7 +63,17 @@ export async function repair(options: RepairOptions): Promise<Repair> {
   return { ...answer, applied, isDone: isDone(answer, applied), unseenProcesses };
 }
 
+const KNOWN: readonly string[] = [
+  ...(['nodes', 'metadata', 'segments', 'ignoreFormat', 'jobs', 'progress', 'apply'] as const),
+  ...(['out', 'quarantine', 'donors', 'prefer', 'without', 'healBits', 'splice'] as const),
+  ...(['fillLost', 'maxMend', 'yes'] as const),
+] satisfies (keyof RepairOptions)[];
+
 function requestOf(options: RepairOptions): RepairRequest {
+  // A mistyped `segments` must not turn into work on everything.
+  const unknown = Object.keys(options).find((key) => !KNOWN.includes(key));
+  if (unknown !== undefined)
+    throw new InvalidInputError(`${unknown}: expected one of the options ${KNOWN.join(', ')}`);
   const { out, prefer, maxMend, quarantine = './malachi-quarantine' } = options;
   const {
     nodes,
