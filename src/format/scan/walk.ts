@@ -1,5 +1,5 @@
 import { FILLED_FRONT_BYTES } from '../healing/filled-record.js';
-import { FilledRecords } from '../healing/filled-records.js';
+import type { FilledRecords } from '../healing/filled-records.js';
 import type { ByteSource } from './byte-source.js';
 import { isAllZero, readBytes } from './byte-source.js';
 import { crc32 } from '../frame/crc32.js';

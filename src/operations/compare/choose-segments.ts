@@ -7,7 +7,7 @@ import { whySkipped } from '../judging/repair-task.js';
 import { isUnlisted, segmentNames } from '../nodes/segment-targets.js';
 import type { CopiesToCompare } from './compare-copies.js';
 import type { ComparedNode, ListOptions } from './compared-nodes.js';
-import { ComparedNodes } from './compared-nodes.js';
+import type { ComparedNodes } from './compared-nodes.js';
 
 /**
  * A segment that was not compared. `replica_not_supplied`: no node of its replica set was given;

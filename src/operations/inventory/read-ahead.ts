@@ -2,7 +2,7 @@ import { basename } from 'node:path';
 import type { Disk } from '../../disk/disk.js';
 import type { RangeRule } from '../../policy/holdings/held-range.js';
 import { listEarly } from '../copies/copy-files.js';
-import { RootListing } from '../copies/root-listing.js';
+import type { RootListing } from '../copies/root-listing.js';
 import type { Job } from '../work/job-queue.js';
 import type { JobRunner } from '../work/jobs.js';
 import { totalBytes } from '../work/progress.js';

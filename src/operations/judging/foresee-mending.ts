@@ -6,7 +6,7 @@ import type { Stretch } from '../../policy/holdings/stretches.js';
 import { joined } from '../../policy/holdings/stretches.js';
 import { NO_REMAKING } from '../../policy/repair/made-record.js';
 import { countsAgainstLimit } from '../../policy/repair/mend-limit.js';
-import { OpenFiles } from '../reading/open-files.js';
+import type { OpenFiles } from '../reading/open-files.js';
 import type { CopiesRead } from '../reading/read-copies.js';
 import type { Problem } from '../work/problem.js';
 import { orProblem } from '../work/problem.js';

@@ -2,7 +2,7 @@ import type { Disk } from '../../disk/disk.js';
 import { isMissing } from '../../disk/durable.js';
 import { readSmallFile } from '../../disk/file-source.js';
 import { StorageError } from '../../errors.js';
-import { ScanState } from '../../format/kernel/scan-state.js';
+import type { ScanState } from '../../format/kernel/scan-state.js';
 import { LOG_SUFFIX, MANIFEST_SUFFIX } from '../../format/layout/names.js';
 import { believedBytes, recordsOfLonger } from '../../format/sidecar/file-manifest.js';
 import type { ManifestStatus } from '../../policy/findings/file-facts.js';

@@ -1,6 +1,6 @@
 import { basename } from 'node:path';
 import { StorageError } from '../../errors.js';
-import { Md5 } from '../../format/digest/md5.js';
+import type { Md5 } from '../../format/digest/md5.js';
 import { formatOf } from '../../format/frame-format.js';
 import type { FrameKernel } from '../../format/kernel/frame-kernel.js';
 import type { ByteSource } from '../../format/scan/byte-source.js';

@@ -8,7 +8,7 @@ import type { Remaking } from '../../policy/repair/made-record.js';
 import { sealOf } from '../../policy/seal-decision.js';
 import type { NodeGate } from '../changes/node-gates.js';
 import { listEarly } from '../copies/copy-files.js';
-import { RootListing } from '../copies/root-listing.js';
+import type { RootListing } from '../copies/root-listing.js';
 import { whySkipped } from '../judging/repair-task.js';
 import { isUnlisted, segmentNames } from '../nodes/segment-targets.js';
 import { toProblem } from '../work/problem.js';
