@@ -16,7 +16,7 @@ const scan = `
   withFile(nodeDisk, process.argv[1], (source) => {
     const options = { baseOffset: 0n, parse: true, sidecar: new SidecarBuilder(4096) };
     const walk = runToEnd(walkSteps(source, createKernel(), options));
-    const beyond = runToEnd(beyondSteps(source, walk.validBytes + 1));
+    const beyond = runToEnd(beyondSteps(source, walk.validBytes + 1, 0n));
     console.error(walk.halt + ', ' + walk.state.records + ' records, beyond ' + beyond.frames);
   });`;
 const report = 'process.on("exit", () => console.log(process.resourceUsage().maxRSS / 1024));';
