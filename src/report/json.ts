@@ -5,6 +5,29 @@ export function renderJson(command: string, answer: object): string {
   return `${jsonText({ schema: schemaOf(command), ...answer }, '')}\n`;
 }
 
+/** The same text in pieces, for an answer with long lists at any depth. */
+export function* jsonPieces(command: string, answer: object): Generator<string> {
+  yield* piecesOf({ schema: schemaOf(command), ...answer }, '');
+  yield '\n';
+}
+
+function* piecesOf(value: unknown, indent: string): Generator<string> {
+  const isList = Array.isArray(value);
+  const isSplit =
+    value instanceof Object && Object.values(value).some((part) => isList || Array.isArray(part));
+  if (!isSplit) {
+    yield jsonText(value, indent);
+    return;
+  }
+  let front = isList ? '[' : '{';
+  for (const [key, part] of isList ? value.entries() : fieldsOf(value)) {
+    yield `${front}\n${indent}${STEP}${isList ? '' : `${key}: `}`;
+    yield* piecesOf(part, indent + STEP);
+    front = ',';
+  }
+  yield `\n${indent}${isList ? ']' : '}'}`;
+}
+
 /**
  * The one document of a `--json` answer, in pieces, around a list whose items come one at a time.
  *

@@ -127,8 +127,13 @@ async function writeSizes(
   const inventories = await takeInventory(disk, nodes, options, context.progress(options));
   const { judgeClusters } = await import('../../operations/nodes/one-cluster.js');
   const { cluster } = judgeClusters(disk, nodes);
-  const { renderJson } = await import('../../report/json.js');
-  await sink.result(renderJson('inventory', { takenAt, cluster, nodes: inventories }));
+  const { jsonPieces } = await import('../../report/json.js');
+  const { ResultWriter } = await import('../../report/result-writer.js');
+  const writer = new ResultWriter(sink);
+  for (const piece of jsonPieces('inventory', { takenAt, cluster, nodes: inventories })) {
+    if (writer.add(piece)) await writer.flush();
+  }
+  await writer.flush();
   for (const { errors } of inventories) tellProblems(context, errors);
 }
 
