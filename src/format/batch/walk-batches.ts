@@ -69,7 +69,7 @@ function takePlainBatches(
   { recordLimit = Infinity, sidecar, content, onValidBytes }: WalkOptions,
 ): number {
   const start = bytes.byteOffset - kernel.window.byteOffset;
-  const end = kernel.plainBatchesEnd(start, start + bytes.length) - start;
+  const end = (kernel.plainBatchesEnd?.(start, start + bytes.length) ?? start) - start;
   const view = new DataView(bytes.buffer, bytes.byteOffset, end);
   let at = 0;
   while (at < end && view.getBigUint64(at + BATCH_MAGIC.length) === state.nextOffset) {

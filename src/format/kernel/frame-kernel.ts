@@ -53,9 +53,9 @@ export interface FrameKernel {
   /**
    * Where the batches from `at` on end that need no closer look: uncompressed, with a good checksum, and with the entries
    * that their fronts tell of, none of which may stand for a lost record. Their offsets and the checksums of their entries
-   * are not looked at. It may answer less, down to `at`.
+   * are not looked at. It may answer less, down to `at`. With a kernel that lacks it, every batch gets the closer look.
    */
-  plainBatchesEnd(at: number, end: number): number;
+  plainBatchesEnd?(at: number, end: number): number;
   /** CRC-32 of a piece of the window. */
   checksum(at: number, length: number): number;
 }

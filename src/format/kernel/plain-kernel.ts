@@ -12,7 +12,6 @@ export function createPlainKernel(windowBytes = WINDOW_BYTES): FrameKernel {
     window,
     run: (job) => runPlain(window, job),
     findCandidate: (at, end, room) => findPlain(window, at, end, room),
-    plainBatchesEnd: (at) => at,
     checksum: (at, length) => crc32(window.subarray(at, at + length)),
   };
 }

@@ -48,7 +48,7 @@ test('the kernel takes ordinary batches', () => {
   for (let seed = 1; seed <= 50; seed++) {
     const file = Buffer.concat(batchesOf(randomFrom(seed), 8));
     kernel.window.set(file);
-    expect(kernel.plainBatchesEnd(0, file.length)).toBe(file.length);
+    expect(kernel.plainBatchesEnd?.(0, file.length)).toBe(file.length);
   }
 });
 
