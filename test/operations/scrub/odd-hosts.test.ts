@@ -112,6 +112,12 @@ describe('a journal with a bit that flipped', () => {
     expect(key).toHaveLength(16);
     expect(readFileSync(state)).toEqual(before);
     const journal = readFileSync(`${state}.journal`);
+    const lastBreak = journal.lastIndexOf('\n', -2);
+    // A line break is in both entries that it parts.
+    const lastWhole = (at: number) => {
+      if (at === lastBreak) return 101;
+      return at < lastBreak ? 103 : 102;
+    };
     fc.assert(
       fc.property(fc.nat(journal.length - 1), fc.nat(7), (at, bit) => {
         const damaged = Buffer.from(journal);
@@ -126,9 +132,9 @@ describe('a journal with a bit that flipped', () => {
         expect(store.keptAside).toMatchObject({ part: 'journal' });
         expect(readFileSync(store.keptAside?.path ?? '')).toEqual(damaged);
         const { checkedFiles = 0 } = store.state.counters.get('malachi@n1') ?? {};
-        expect(checkedFiles).toBeGreaterThanOrEqual(102);
+        expect(checkedFiles).toBe(lastWhole(at));
       }),
-      { numRuns: 100 },
+      { numRuns: 100, examples: [[lastBreak, 0]] },
     );
   });
 });
