@@ -83,7 +83,7 @@ test('a shell’s pattern stands for all of its files, and the directory behind 
   copyFileSync(join(cwd, 'topics/0.json'), join(cwd, 'topics/again.json'));
   const plain = inShell('malachi diagnose . --metadata metadata.json --json', cwd);
   const many = inShell('malachi diagnose --metadata topics/*.json . --json', cwd);
-  const command = /--metadata [^"]*?\.json(?= --segment| --partial|"| --apply)/g;
+  const command = /--metadata [^"]*?\.json(?= --segment| --partial|"| --apply| --running)/g;
   expect(many.status).toBe(plain.status);
   expect(many.stdout.replaceAll(command, '')).toBe(plain.stdout.replaceAll(command, ''));
 });

@@ -108,7 +108,8 @@ describe('the note of a restore that was cut short', () => {
     expect(count).toBe(8);
     expect(finish).toMatchObject({ kind: 'finish', segments: [SEGMENT], commands: [] });
     expect(finish?.obstacles).toEqual([expect.stringContaining(note)]);
-    expect(kinds).toEqual(['finish', 'repair', 'settle', 'diagnose', 'seal']);
+    // What a start does to that segment is not known: none is proposed, nor the seal that would follow it.
+    expect(kinds).toEqual(['finish', 'repair', 'settle', 'diagnose']);
   });
 });
 
