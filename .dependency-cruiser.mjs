@@ -2,8 +2,9 @@
 const SHARED =
   'work|nodes|copies|reading|judging|changes|quarantine|inventory|planning|mend|output';
 
-/** A room, and what it may import beside itself. Imports run down this list, never up. */
+/** A room, and what it may import beside itself and `basics`. Imports run down this list, never up. */
 const FLOORS = [
+  ['basics', []],
   ['html-report', []],
   ['errors.ts', []],
   ['disk', ['errors.ts', 'format']],
@@ -30,7 +31,7 @@ export default {
       name: `${room}-imports-downwards`,
       severity: 'error',
       from: { path: `^src/${room}` },
-      to: { path: '^src/', pathNot: `^src/(${[room, ...below].join('|')})` },
+      to: { path: '^src/', pathNot: `^src/(${[room, 'basics', ...below].join('|')})` },
     })),
     {
       name: 'report-takes-no-part-in-the-work',

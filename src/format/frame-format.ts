@@ -1,3 +1,4 @@
+import type { Steps } from '../basics/steps.js';
 import {
   BATCH_FRONT_BYTES,
   BATCH_HEADER_BYTES,
@@ -42,7 +43,7 @@ export interface FrameFormat {
     source: ByteSource,
     kernel: FrameKernel,
     options: WalkOptions,
-  ) => Generator<number, WalkResult<Halt | 'limit'>>;
+  ) => Steps<WalkResult<Halt | 'limit'>>;
   readonly claim: Claim;
   /** A node holds such a file against a seal by its size; else by the logical bytes of its frames, if nothing in it is damaged. */
   readonly countsBySize: boolean;

@@ -1,4 +1,5 @@
 import pLimit from 'p-limit';
+import { sumOf } from '../basics/lists.js';
 import { nodeDisk } from '../disk/node-disk.js';
 import type { Job, JobQueue } from '../operations/work/job-queue.js';
 import type { JobKind, Outcome } from '../operations/work/jobs.js';
@@ -78,7 +79,7 @@ export async function* runInPool<I, O>(
     if (batches.size === 0) return true;
     const bytes = totalBytes([...batches]);
     if (jobsIn(batches) < abreast) {
-      const undone = hands.reduce((sum, hand) => sum + totalBytes([...hand.batches]), 0);
+      const undone = sumOf(hands, (hand) => totalBytes([...hand.batches]));
       return bytes < (undone + queue.waitingBytes) / hands.length;
     }
     // Towards the end a thread has less ahead, so that all end at about the same time.

@@ -1,3 +1,4 @@
+import type { Steps } from '../basics/steps.js';
 import type { OwnDisk } from '../disk/own-disk.js';
 import { wholeDisk } from '../disk/own-disk.js';
 import type { NewerFault, OlderHalt } from '../format/scan/halt.js';
@@ -41,7 +42,7 @@ interface OwnRunner {
 }
 
 interface OwnJobKind<I, O> extends Omit<JobKind<I, O>, 'load'> {
-  load(): Promise<(disk: OwnDisk, input: I) => Generator<number, O>>;
+  load(): Promise<(disk: OwnDisk, input: I) => Steps<O>>;
 }
 
 function wholeRunner(runner: OwnRunner): JobRunner {

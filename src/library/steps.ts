@@ -1,4 +1,5 @@
 /** Functions of the package that take their arguments in the form of any release. */
+import type { Steps } from '../basics/steps.js';
 import type { OwnDisk } from '../disk/own-disk.js';
 import { wholeDisk } from '../disk/own-disk.js';
 import type { FrameKernel } from '../format/kernel/frame-kernel.js';
@@ -25,21 +26,21 @@ export function beyondSteps(
   nextOffset: bigint,
   onFrame?: OnFrame,
   kernel?: FrameKernel,
-): Generator<number, FramesBeyond>;
+): Steps<FramesBeyond>;
 /** The same where it is not known which offset is the next: every frame counts as new. */
 export function beyondSteps(
   source: ByteSource,
   from: number,
   onFrame?: OnFrame,
   kernel?: FrameKernel,
-): Generator<number, FramesBeyond>;
+): Steps<FramesBeyond>;
 export function beyondSteps(
   source: ByteSource,
   from: number,
   third?: bigint | OnFrame,
   fourth?: OnFrame | FrameKernel,
   fifth?: FrameKernel,
-): Generator<number, FramesBeyond> {
+): Steps<FramesBeyond> {
   const [nextOffset, onFrame, kernel] =
     typeof third === 'bigint'
       ? [third, fourth as OnFrame | undefined, fifth]
@@ -52,6 +53,6 @@ export function sealAtSteps(
   disk: OwnDisk,
   copy: CopyToSeal,
   options: SealOptions,
-): Generator<number, SealResult> {
+): Steps<SealResult> {
   return settle.sealAtSteps(wholeDisk(disk), copy, options);
 }

@@ -1,3 +1,4 @@
+import type { Steps } from '../basics/steps.js';
 import type { FrameKernel } from '../format/kernel/frame-kernel.js';
 import type { ByteSource } from '../format/scan/byte-source.js';
 import type { OlderHalt } from '../format/scan/halt.js';
@@ -23,7 +24,7 @@ export function* walkSteps(
   source: ByteSource,
   kernel: FrameKernel,
   options: WalkOptions,
-): Generator<number, WalkResult> {
+): Steps<WalkResult> {
   const result = yield* walk.walkSteps(source, kernel, options);
   return { ...result, halt: olderWord(result.halt) };
 }

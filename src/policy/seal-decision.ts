@@ -1,3 +1,4 @@
+import { sumOf } from '../basics/lists.js';
 import { endOffset as endOf, type SealedSegment } from '../control-plane/segment-record.js';
 import type { FormatName } from '../format/frame-format.js';
 import type { TailClass } from '../format/scan/tail.js';
@@ -121,9 +122,9 @@ function decideAtEnd(
   const early = past.find((file) => file.baseOffset < seal.endOffset);
   if (early) return misplaced(files, files.indexOf(early), seal.endOffset);
 
-  const keptBytes = kept.reduce((sum, file) => sum + file.logicalBytesBelowEnd, 0);
+  const keptBytes = sumOf(kept, (file) => file.logicalBytesBelowEnd);
   const keptRecords = Number(seal.endOffset - seal.startOffset);
-  const heldRecords = files.reduce((sum, file) => sum + file.records, 0);
+  const heldRecords = sumOf(files, (file) => file.records);
   if (BigInt(keptBytes) !== seal.byteSize) {
     const reason = `its records up to the end take ${keptBytes} bytes, the seal's take ${seal.byteSize}`;
     return { ...untouched('damaged', files, reason), heldRecords, keptBytes };
@@ -152,8 +153,8 @@ function decideAtEnd(
 }
 
 function decideShort(files: readonly ScannedLogFile[], seal: Seal): SealDecision {
-  const heldRecords = files.reduce((sum, file) => sum + file.records, 0);
-  const keptBytes = files.reduce((sum, file) => sum + file.logicalBytes, 0);
+  const heldRecords = sumOf(files, (file) => file.records);
+  const keptBytes = sumOf(files, (file) => file.logicalBytes);
   const length = seal.endOffset - seal.startOffset;
   if (BigInt(keptBytes) >= seal.byteSize) {
     const reason = `its ${heldRecords} records take ${keptBytes} bytes, the seal's ${length} take ${seal.byteSize}`;
@@ -190,8 +191,8 @@ function damaged(files: readonly ScannedLogFile[], last: number, reason: string)
   const readable = files.slice(0, last + 1);
   return {
     ...untouched('damaged', files, reason),
-    heldRecords: readable.reduce((sum, file) => sum + file.records, 0),
-    keptBytes: readable.reduce((sum, file) => sum + file.logicalBytesBelowEnd, 0),
+    heldRecords: sumOf(readable, (file) => file.records),
+    keptBytes: sumOf(readable, (file) => file.logicalBytesBelowEnd),
     fence: true,
   };
 }

@@ -1,4 +1,5 @@
 import { join } from 'node:path';
+import type { Steps } from '../basics/steps.js';
 import type { Disk } from '../disk/disk.js';
 import { isThere } from '../disk/durable.js';
 import { FENCE_MARKER } from '../format/layout/names.js';
@@ -22,10 +23,7 @@ export function isFenced(disk: Disk, directory: string): boolean {
  *
  * @throws StorageError
  */
-export function* sealFileSteps(
-  files: SegmentFiles,
-  settings: ScanSettings,
-): Generator<number, void> {
+export function* sealFileSteps(files: SegmentFiles, settings: ScanSettings): Steps<void> {
   const sidecar = yield* buildSidecarSteps(files, settings);
   writeSeal(settings.disk, files, sidecar.bytes());
 }

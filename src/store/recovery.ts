@@ -1,3 +1,4 @@
+import type { Steps } from '../basics/steps.js';
 import type { Disk } from '../disk/disk.js';
 import { RefusedError } from '../errors.js';
 import { formatOf } from '../format/frame-format.js';
@@ -48,7 +49,7 @@ export interface RecoveryScanOptions {
 export function* recoveryScanSteps(
   source: ByteSource,
   options: RecoveryScanOptions,
-): Generator<number, RecoveryReport> {
+): Steps<RecoveryReport> {
   const { kernel, baseOffset, sealed, preallocates, sidecar } = options;
   const reading = yield* readLogFile(source, kernel, { baseOffset, parse: true, sidecar });
   const { halt, validBytes, state, tail: shape, classification } = reading;

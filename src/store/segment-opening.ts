@@ -1,3 +1,4 @@
+import type { Steps } from '../basics/steps.js';
 import { DescriptorSource } from '../disk/descriptor-source.js';
 import { createFile, isThere } from '../disk/durable.js';
 import { statRegularFile } from '../disk/file-source.js';
@@ -60,7 +61,7 @@ export interface RecoveredFile {
 export function* recoverSegmentSteps(
   files: SegmentFiles,
   settings: StoreSettings,
-): Generator<number, RecoveredFile> {
+): Steps<RecoveredFile> {
   const { disk, preallocBytes, indexInterval } = settings;
   const sealed = isSealed(disk, files);
   const fd = disk.open(files.logPath, sealed ? 'read' : 'write');

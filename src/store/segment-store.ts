@@ -1,3 +1,4 @@
+import type { Steps } from '../basics/steps.js';
 import { DescriptorSource } from '../disk/descriptor-source.js';
 import type { Disk } from '../disk/disk.js';
 import { writeFully } from '../disk/durable.js';
@@ -93,7 +94,7 @@ export class SegmentStore {
   static *recoverSteps(
     files: SegmentFiles,
     options?: SegmentStoreOptions,
-  ): Generator<number, RecoveredSegment> {
+  ): Steps<RecoveredSegment> {
     const settings = storeSettings(options);
     const { segment, report } = yield* recoverSegmentSteps(files, settings);
     return { store: new SegmentStore(files, settings, segment), report };

@@ -1,3 +1,4 @@
+import type { Steps } from '../basics/steps.js';
 import type { Disk } from '../disk/disk.js';
 import { isThere, removeIfThere, replaceFile } from '../disk/durable.js';
 import { withFileSteps } from '../disk/file-source.js';
@@ -28,7 +29,7 @@ export function* findCutSteps(
   files: SegmentFiles,
   endOffset: bigint,
   settings: ScanSettings,
-): Generator<number, Cut | bigint> {
+): Steps<Cut | bigint> {
   const { baseOffset } = files;
   const sidecar = new SidecarBuilder(settings.indexInterval);
   const recordLimit = Number(endOffset - baseOffset);

@@ -1,3 +1,4 @@
+import type { Steps } from '../basics/steps.js';
 import type { Disk } from '../disk/disk.js';
 import { isMissing, replaceFile } from '../disk/durable.js';
 import { readSmallFile, withFileSteps } from '../disk/file-source.js';
@@ -39,10 +40,7 @@ export type ScanSettings = Pick<
  *
  * @throws StorageError
  */
-export function* verifySteps(
-  files: SegmentFiles,
-  settings: ScanSettings,
-): Generator<number, VerifyResult> {
+export function* verifySteps(files: SegmentFiles, settings: ScanSettings): Steps<VerifyResult> {
   const { disk, preallocBytes } = settings;
   const sealed = isSealed(disk, files);
   return yield* withFileSteps(disk, files.logPath, function* (source) {
@@ -64,10 +62,7 @@ export function* verifySteps(
  *
  * @returns how many entries it has. @throws StorageError
  */
-export function* rebuildIndexSteps(
-  files: SegmentFiles,
-  settings: ScanSettings,
-): Generator<number, number> {
+export function* rebuildIndexSteps(files: SegmentFiles, settings: ScanSettings): Steps<number> {
   const { disk } = settings;
   const sidecar = yield* buildSidecarSteps(files, settings);
   replaceFile(disk, files.sidecarPath, sidecar.bytes());
@@ -78,7 +73,7 @@ export function* rebuildIndexSteps(
 export function* buildSidecarSteps(
   files: SegmentFiles,
   settings: ScanSettings,
-): Generator<number, SidecarBuilder> {
+): Steps<SidecarBuilder> {
   const sidecar = new SidecarBuilder(settings.indexInterval);
   return yield* withFileSteps(settings.disk, files.logPath, function* (source) {
     const { baseOffset } = files;

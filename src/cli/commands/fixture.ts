@@ -1,4 +1,5 @@
 import { Command } from 'commander';
+import { sumOf } from '../../basics/lists.js';
 import { tellAnswer } from '../answer.js';
 import type { Context } from '../context.js';
 import type { CommonOptions } from '../options.js';
@@ -45,7 +46,7 @@ export function fixtureCommand(context: Context): Command {
         (cleanUp) => context.onInterrupt(cleanUp),
         (directory) => makeFixture(disk, directory, spec),
       );
-      const bytes = files.reduce((sum, file) => sum + file.bytes, 0);
+      const bytes = sumOf(files, (file) => file.bytes);
       const summary = { copies: spec.copies.length, files: files.length, bytes };
       await tellAnswer(context, options, { out: options.out, files, summary }, async (style) => {
         const { renderFixture } = await import('../../report/pages/fixture.js');

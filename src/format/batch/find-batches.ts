@@ -1,3 +1,4 @@
+import type { Steps } from '../../basics/steps.js';
 import { PrefixChecksums } from '../frame/prefix-checksums.js';
 import type { ByteSource } from '../scan/byte-source.js';
 import { PageCache } from '../scan/page-cache.js';
@@ -36,7 +37,7 @@ export class BatchSearch {
   }
 
   /** The first one from a position on. Yields the position reached. */
-  *next(from: number): Generator<number, PlacedBatch | null> {
+  *next(from: number): Steps<PlacedBatch | null> {
     const { size } = this.#source;
     for (let position = from; position + BATCH_FRONT_BYTES <= size;) {
       const bytes = this.#window.from(position, BATCH_FRONT_BYTES);

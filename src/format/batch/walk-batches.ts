@@ -1,3 +1,4 @@
+import type { Steps } from '../../basics/steps.js';
 import { crc32OfBoth } from '../frame/crc32-combine.js';
 import type { FrameKernel } from '../kernel/frame-kernel.js';
 import { ScanState } from '../kernel/scan-state.js';
@@ -23,7 +24,7 @@ export function* walkBatches(
   source: ByteSource,
   kernel: FrameKernel,
   options: WalkOptions,
-): Generator<number, WalkResult<Halt | 'limit'>> {
+): Steps<WalkResult<Halt | 'limit'>> {
   const { state = new ScanState(options.baseOffset), recordLimit = Infinity, from = 0 } = options;
   const window = new SlidingWindow(source, kernel.window);
   let position = from;

@@ -1,3 +1,4 @@
+import type { Steps } from '../../basics/steps.js';
 import type { ByteSource } from '../scan/byte-source.js';
 import { crc32OfSuffix } from './crc32-combine.js';
 import { crc32 } from './crc32.js';
@@ -46,7 +47,7 @@ export class PrefixChecksums {
     from: number,
     piece: Uint8Array,
     maxEntries = MAX_ENTRIES,
-  ): Generator<number, PrefixChecksums> {
+  ): Steps<PrefixChecksums> {
     const start = from - (from % PAGE_BYTES);
     let stepBytes = PAGE_BYTES;
     while ((source.size - start) / stepBytes > maxEntries) stepBytes *= 2;

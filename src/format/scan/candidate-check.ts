@@ -1,3 +1,4 @@
+import type { Steps } from '../../basics/steps.js';
 import type { ByteSource } from './byte-source.js';
 import { crc32 } from '../frame/crc32.js';
 import { FRAME_HEADER_BYTES, KEY_LENGTH_AT } from '../frame/frame.js';
@@ -82,7 +83,7 @@ export class CandidateCheck {
   }
 
   /** The payload's checksum, by reading it, or by making the table. Yields now and then. */
-  *checksum(position: number, length: number): Generator<number, number> {
+  *checksum(position: number, length: number): Steps<number> {
     const payloadAt = position + FRAME_HEADER_BYTES;
     if (length > SHORT_BYTES && !this.#mayRead(position, length)) {
       this.#prefixes = yield* PrefixChecksums.build(
@@ -106,7 +107,7 @@ export class CandidateCheck {
   }
 
   /** Follows a long list of headers, known to have at least 8 bytes for each. Yields now and then. */
-  *headersParse(position: number, length: number): Generator<number, boolean> {
+  *headersParse(position: number, length: number): Steps<boolean> {
     const listAt = this.#headerListAt(position, length);
     if (listAt === null) return false;
     const fields = this.#pages.u32(listAt) * 2;

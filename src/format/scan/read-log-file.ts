@@ -1,3 +1,4 @@
+import type { Steps } from '../../basics/steps.js';
 import { readBatchHead } from '../batch/batch-head.js';
 import { cutBatch } from '../batch/pack.js';
 import { readBatch } from '../batch/record-view.js';
@@ -61,7 +62,7 @@ export function* readLogFile(
   source: ByteSource,
   kernel: FrameKernel,
   { endOffset = null, format = formatOf(source), ...options }: ReadLogFileOptions,
-): Generator<number, LogFileReading> {
+): Steps<LogFileReading> {
   const { baseOffset } = options;
   const recordLimit = endOffset === null ? Infinity : recordsUpTo(endOffset, baseOffset);
   const front = yield* format.walk(source, kernel, { ...options, recordLimit });
@@ -92,7 +93,7 @@ export function beyondOf(
   kernel: FrameKernel,
   { format, validBytes, state }: LogFileReading,
   onFrame?: (frame: FoundFrame) => void,
-): Generator<number, Beyond> {
+): Steps<Beyond> {
   return sumFrames(format.find(source, validBytes + 1, kernel), state.nextOffset, onFrame);
 }
 

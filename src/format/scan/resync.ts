@@ -1,3 +1,4 @@
+import type { Steps } from '../../basics/steps.js';
 import type { ByteSource } from './byte-source.js';
 import { CandidateCheck } from './candidate-check.js';
 import { FRAME_HEADER_BYTES, MIN_FRAME_BYTES } from '../frame/frame.js';
@@ -50,7 +51,7 @@ export function beyondSteps(
   nextOffset: bigint,
   onFrame?: (frame: FoundFrame) => void,
   kernel?: FrameKernel,
-): Generator<number, FramesBeyond> {
+): Steps<FramesBeyond> {
   return sumUp(findFrames(source, from, kernel), nextOffset, onFrame);
 }
 
@@ -59,7 +60,7 @@ export function* sumFrames(
   search: Iterable<FoundFrame | number>,
   nextOffset: bigint,
   onFrame?: (frame: FoundFrame) => void,
-): Generator<number, Beyond> {
+): Steps<Beyond> {
   let records = 0;
   const frames = yield* sumUp(search, nextOffset, (frame) => {
     records += frame.records ?? 1;
@@ -72,7 +73,7 @@ function* sumUp(
   search: Iterable<FoundFrame | number>,
   nextOffset: bigint,
   onFrame?: (frame: FoundFrame) => void,
-): Generator<number, FramesBeyond> {
+): Steps<FramesBeyond> {
   let frames = 0;
   let newFrames = 0;
   let bytes = 0;

@@ -1,3 +1,4 @@
+import type { Steps } from '../../basics/steps.js';
 import type { ByteSource } from './byte-source.js';
 import { readBytes, readPieces } from './byte-source.js';
 
@@ -34,7 +35,7 @@ export class TappedSource implements ByteSource {
   }
 
   /** Reads what nobody has. Yields the position reached. */
-  *finish(): Generator<number, void> {
+  *finish(): Steps<void> {
     const pieces = readPieces(this, this.reached, this.size);
     while (pieces.next().done !== true) yield this.reached;
   }

@@ -1,3 +1,4 @@
+import type { Steps } from '../../basics/steps.js';
 import { FILLED_FRONT_BYTES } from '../healing/filled-record.js';
 import type { FilledRecords } from '../healing/filled-records.js';
 import type { ByteSource } from './byte-source.js';
@@ -65,18 +66,18 @@ export function walkSteps(
   source: ByteSource,
   kernel: FrameKernel,
   options: WalkOptions & { readonly recordLimit?: never },
-): Generator<number, WalkResult>;
+): Steps<WalkResult>;
 /** The same, to a record limit: `limit` if that ended the walk before the file did. */
 export function walkSteps(
   source: ByteSource,
   kernel: FrameKernel,
   options: WalkOptions,
-): Generator<number, WalkResult<Halt | 'limit'>>;
+): Steps<WalkResult<Halt | 'limit'>>;
 export function* walkSteps(
   source: ByteSource,
   kernel: FrameKernel,
   options: WalkOptions,
-): Generator<number, WalkResult<Halt | 'limit'>> {
+): Steps<WalkResult<Halt | 'limit'>> {
   const { state = new ScanState(options.baseOffset), placed = false, onValidBytes } = options;
   let parse = options.parse || options.onUnreadable !== undefined;
   const { sidecar = null, recordLimit = Infinity } = options;
@@ -154,10 +155,7 @@ export function runToEnd<T>(steps: Generator<unknown, T>): T {
 }
 
 /** Does stepwise work, and tells other positions than it does itself. */
-export function* reaching<T>(
-  steps: Generator<number, T>,
-  positionOf: (position: number) => number,
-): Generator<number, T> {
+export function* reaching<T>(steps: Steps<T>, positionOf: (position: number) => number): Steps<T> {
   let step = steps.next();
   for (; step.done !== true; step = steps.next()) yield positionOf(step.value);
   return step.value;
@@ -168,7 +166,7 @@ export function* zerosReachEnd(
   source: ByteSource,
   window: Uint8Array,
   from: number,
-): Generator<number, boolean> {
+): Steps<boolean> {
   for (let at = from; at < source.size; at += window.length) {
     const piece = window.subarray(0, Math.min(window.length, source.size - at));
     source.readInto(piece, at);
@@ -184,7 +182,7 @@ function* checkLargeFrame(
   position: number,
   options: WalkOptions,
   state: ScanState,
-): Generator<number, FrameFault | number> {
+): Steps<FrameFault | number> {
   const head = readBytes(file, position, Math.min(FILLED_FRONT_BYTES, file.size - position));
   const length = readU32(head, 2);
   const parser = options.parse ? new PayloadParser(length) : null;

@@ -1,3 +1,4 @@
+import type { Steps } from '../../basics/steps.js';
 import type { ByteSource } from './byte-source.js';
 import { isAllZero } from './byte-source.js';
 import { runToEnd } from './walk.js';
@@ -10,7 +11,7 @@ export function writtenEnd(source: ByteSource, from: number): number {
 }
 
 /** The same in steps. It looks from the file's end; what it yields goes forward, by as many bytes as it has looked at. */
-export function* writtenEndSteps(source: ByteSource, from: number): Generator<number, number> {
+export function* writtenEndSteps(source: ByteSource, from: number): Steps<number> {
   for (let end = source.size; end > from; end = Math.max(from, end - PIECE_BYTES)) {
     const start = Math.max(from, end - PIECE_BYTES);
     const piece = new Uint8Array(end - start);

@@ -1,4 +1,5 @@
 import { join } from 'node:path';
+import type { Steps } from '../../basics/steps.js';
 import type { Disk } from '../../disk/disk.js';
 import { contentOf } from '../../policy/compare-verdict.js';
 import type { ApartSegment } from '../../policy/holdings/apart.js';
@@ -72,7 +73,7 @@ export function* compareCopiesSteps(
     drawn = false,
   }: CopiesToCompare,
   texts: RecordedTexts,
-): Generator<number, CopiesCompared> {
+): Steps<CopiesCompared> {
   const places = copies.map(({ from }) => (typeof from === 'string' ? null : from));
   const recorded = readRecordedCopies(disk, texts, places, seal);
   const paths = copies.flatMap(({ from }) => (typeof from === 'string' ? from : []));

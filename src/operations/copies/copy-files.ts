@@ -1,4 +1,5 @@
 import { join } from 'node:path';
+import { sumOf } from '../../basics/lists.js';
 import type { DirectoryEntry, Disk } from '../../disk/disk.js';
 import {
   fileStem,
@@ -106,7 +107,7 @@ export function listEarly(disk: Disk, path: string): EarlyListing | null {
     const { identity, mtimeNs } = disk.stat(path);
     const entries = disk.readDirectory(path);
     const logs = entries.filter(({ name }) => isTakenForLog(name));
-    const bytes = logs.reduce((sum, { name }) => sum + disk.stat(`${path}/${name}`).size, 0);
+    const bytes = sumOf(logs, ({ name }) => disk.stat(`${path}/${name}`).size);
     return { entries, identity, mtimeNs, bytes };
   });
 }

@@ -1,4 +1,5 @@
 import { basename } from 'node:path';
+import type { Steps } from '../../basics/steps.js';
 import type { FrameFormat } from '../../format/frame-format.js';
 import { formatOf, storedPosition } from '../../format/frame-format.js';
 import { parseLogName } from '../../format/layout/names.js';
@@ -132,7 +133,7 @@ function* storedEnd(
   format: FrameFormat,
   end: ReadEnd,
   target: FileTarget,
-): Generator<number, ReadEnd> {
+): Steps<ReadEnd> {
   const from = storedPosition(view, end.validBytes);
   const next = {
     baseOffset: nextAfter(end.lastOffset, target.baseOffset),
@@ -191,7 +192,7 @@ function* damageSteps(
   format: FrameFormat,
   { halt, validBytes, lastOffset, shownFrom }: ReadEnd,
   mostSearched: number,
-): Generator<number, FileDamage | null> {
+): Steps<FileDamage | null> {
   const verdict = integrityVerdict(
     halt,
     readTailShape(file, validBytes, format.claim),

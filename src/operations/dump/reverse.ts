@@ -1,3 +1,4 @@
+import type { Steps } from '../../basics/steps.js';
 import type { ByteSource } from '../../format/scan/byte-source.js';
 import type { ChainEnd, FrameRun } from '../../format/frame/frame-chain.js';
 import { readChain, recordsOf } from '../../format/frame/frame-chain.js';
@@ -57,7 +58,7 @@ function* readStarts(
   kernel: FrameKernel,
   from: number,
   until: number,
-): Generator<number, Starts> {
+): Steps<Starts> {
   const starts: number[] = [];
   const chain = readChain(source, kernel, from);
   for (;;) {

@@ -1,3 +1,4 @@
+import type { Steps } from '../../basics/steps.js';
 import type { Disk } from '../../disk/disk.js';
 import type { TailClass } from '../../format/scan/tail.js';
 import type { ComparedFile, CopyHolding } from '../../policy/holdings/copy-holding.js';
@@ -66,7 +67,7 @@ export interface CopiesToRecord extends Pick<CopiesToRead, 'paths' | 'early'> {
 export function* recordCopiesSteps(
   disk: Disk,
   { paths, early, rule }: CopiesToRecord,
-): Generator<number, CopyRecorded[]> {
+): Steps<CopyRecorded[]> {
   const seen = new RangeStream(rule);
   const read = yield* readCopiesSteps(disk, {
     paths,

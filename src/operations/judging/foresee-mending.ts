@@ -1,4 +1,5 @@
 import { join, relative } from 'node:path';
+import type { Steps } from '../../basics/steps.js';
 import type { Disk } from '../../disk/disk.js';
 import type { GivenOption } from '../../policy/command-call.js';
 import type { MendingOfCopy, MendingOfSegment } from '../../policy/diagnosis/diagnose-segment.js';
@@ -43,7 +44,7 @@ export function* foreseeMendingSteps(
   question: MendingQuestion,
   read: CopiesRead,
   files: OpenFiles,
-): Generator<number, ForeseenMending> {
+): Steps<ForeseenMending> {
   const copies = question.copies.map((copy) => {
     const logRoot = orProblem(copy.logRoot, [], () => disk.realPath(copy.logRoot)) ?? copy.logRoot;
     const place = join(logRoot, relative(copy.logRoot, copy.directory));

@@ -1,3 +1,4 @@
+import type { Steps } from '../../basics/steps.js';
 import type { Disk } from '../../disk/disk.js';
 import { REPAIRING_MARKER } from '../../format/layout/names.js';
 import type { Catalogue, CatalogueFile, Run, Source } from '../../policy/repair/catalogue.js';
@@ -47,7 +48,7 @@ export function* gatherSourcesSteps(
   disk: Disk,
   task: RepairTask,
   read: CopiesRead,
-): Generator<number, ReadSources> {
+): Steps<ReadSources> {
   const gathering = new Gathering();
   const copies = task.copies.map((copy) =>
     sourceCopy(

@@ -1,3 +1,4 @@
+import type { Steps } from '../../basics/steps.js';
 import type { Disk } from '../../disk/disk.js';
 import { RefusedError } from '../../errors.js';
 import { TolerantSource } from '../../format/scan/tolerant-source.js';
@@ -33,7 +34,7 @@ import { absentNodes, withRanges } from './target-ranges.js';
 const RECORDS_AT_END = 10_000n;
 
 /** Reads all copies and donors of a segment, and judges what each copy needs. Yields the bytes read so far. */
-export function* judgeSegmentSteps(disk: Disk, task: RepairTask): Generator<number, JudgedSegment> {
+export function* judgeSegmentSteps(disk: Disk, task: RepairTask): Steps<JudgedSegment> {
   if (task.copies.every(({ skipped }) => skipped !== null)) return NOTHING_JUDGED;
   const read = yield* readCopiesSteps(disk, {
     paths: readablePaths(task),
@@ -65,7 +66,7 @@ export function* judgeReadSteps(
   task: RepairTask,
   read: CopiesRead,
   files: OpenFiles,
-): Generator<number, JudgedSegment> {
+): Steps<JudgedSegment> {
   const bytesRead = [...read.files.values()].reduce((sum, { storedBytes }) => sum + storedBytes, 0);
   const {
     catalogue: all,
@@ -146,7 +147,7 @@ function* chooseSteps(
   targets: readonly RangedTarget[],
   { activeFrom, prefer, remaking }: RepairTask,
   { bytesOf, damagedBytesOf, bytesRead }: SegmentBytes,
-): Generator<number, ChosenSpan[]> {
+): Steps<ChosenSpan[]> {
   const ranges = targets.flatMap(({ range }) => range ?? []);
   const { startOffset, endOffset } = spanOf(targets);
   if (startOffset === null || endOffset === null) return [];

@@ -1,3 +1,4 @@
+import { sumOf } from '../../basics/lists.js';
 import type { Disk } from '../../disk/disk.js';
 import { RefusedError, StorageError } from '../../errors.js';
 import { hasBatches } from '../../policy/repair/mend-plan.js';
@@ -93,7 +94,7 @@ function requireMended(disk: Disk, { plan, present, changes }: PreparedMend): vo
     );
   const logicalBytes = files.reduce((sum, { bytes }) => sum + BigInt(bytes), 0n);
   if (isAsPlanned && (byteSize === null || logicalBytes === byteSize)) return;
-  const stored = logs.reduce((sum, { sizeBytes }) => sum + sizeBytes, 0);
+  const stored = sumOf(logs, ({ sizeBytes }) => sizeBytes);
   const message = `${directory} is not as it was written: ${logs.length} log files of ${stored} bytes`;
   throw new StorageError('ECHANGED', directory, message);
 }

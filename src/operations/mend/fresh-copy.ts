@@ -1,4 +1,5 @@
 import { join } from 'node:path';
+import type { Steps } from '../../basics/steps.js';
 import type { Disk } from '../../disk/disk.js';
 import { createFile, makeDirectoryForOwner } from '../../disk/durable.js';
 import {
@@ -21,7 +22,7 @@ export function* writeFreshCopySteps(
   disk: Disk,
   { directory, files, fence }: CopyMend,
   standsFor: string,
-): Generator<number, void> {
+): Steps<void> {
   const create = (name: string, bytes: Uint8Array): void =>
     createFile(disk, join(directory, name), bytes, join(standsFor, name));
   const nothing = new Uint8Array(0);

@@ -1,5 +1,6 @@
 import { createHash } from 'node:crypto';
 import { basename } from 'node:path';
+import type { Steps } from '../../basics/steps.js';
 import type { Disk } from '../../disk/disk.js';
 import { createForOwner, writeFully } from '../../disk/durable.js';
 import { withFile, withFileSteps } from '../../disk/file-source.js';
@@ -39,7 +40,7 @@ export function* writeLogFileSteps(
   path: string,
   standsFor: string,
   file: MendFile,
-): Generator<number, VerifiedFile> {
+): Steps<VerifiedFile> {
   const written = createHash('sha256');
   const fd = createForOwner(disk, path, standsFor);
   try {
@@ -79,7 +80,7 @@ export function* verifyLogFileSteps(
   disk: Disk,
   path: string,
   { baseOffset, bytes, records }: Pick<MendFile, 'baseOffset' | 'bytes' | 'records'>,
-): Generator<number, VerifiedFile> {
+): Steps<VerifiedFile> {
   const hash = createHash('sha256');
   const sidecar = new SidecarBuilder(DEFAULT_INDEX_INTERVAL);
   const content = new FileContent();

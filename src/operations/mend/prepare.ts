@@ -1,4 +1,5 @@
 import { dirname, join } from 'node:path';
+import type { Steps } from '../../basics/steps.js';
 import type { Disk } from '../../disk/disk.js';
 import {
   attempt,
@@ -46,7 +47,7 @@ const BLOCK_BYTES = 4096;
  *
  * @throws RefusedError `ELINK`, `EBADNAME`; `EOUTDATED` if the copy or a source has changed since it was read. @throws StorageError
  */
-export function* prepareMendSteps(disk: Disk, plan: CopyMend): Generator<number, PreparedMend> {
+export function* prepareMendSteps(disk: Disk, plan: CopyMend): Steps<PreparedMend> {
   requireAsSeen(disk, plan.seen);
   const { directory } = plan;
   try {
@@ -106,7 +107,7 @@ function* prepareFiles(
   disk: Disk,
   { directory, files, removes, fence }: CopyMend,
   present: readonly PresentFile[],
-): Generator<number, FileChange[]> {
+): Steps<FileChange[]> {
   const there = new Map(present.map((file) => [file.name, file]));
   const stays = new Set<string>();
   const changes: FileChange[] = [];
@@ -146,11 +147,7 @@ function* prepareFiles(
   return changes;
 }
 
-function prepareLogFile(
-  disk: Disk,
-  directory: string,
-  file: MendFile,
-): Generator<number, VerifiedFile> {
+function prepareLogFile(disk: Disk, directory: string, file: MendFile): Steps<VerifiedFile> {
   const path = join(directory, file.name);
   return file.kept
     ? verifyLogFileSteps(disk, path, file)

@@ -1,4 +1,5 @@
 import { join } from 'node:path';
+import { sumOf } from '../../basics/lists.js';
 import type { Disk } from '../../disk/disk.js';
 import { attempt, isThere, replaceFile } from '../../disk/durable.js';
 import { withFile } from '../../disk/file-source.js';
@@ -47,7 +48,7 @@ export function quarantineCopy(
 ): string {
   requireKeepable(copy);
   const plans = planFiles(disk, copy);
-  const keptBytes = plans.reduce((sum, plan) => sum + plan.keepTo - plan.leftBytes, 0);
+  const keptBytes = sumOf(plans, (plan) => plan.keepTo - plan.leftBytes);
   const neededBytes = keptBytes + MANIFEST_BYTES + MANIFEST_BYTES_PER_FILE * plans.length;
   makeQuarantine(disk, quarantine);
   requireSpace(disk, quarantine, neededBytes);

@@ -1,5 +1,6 @@
 import { basename, dirname, join, resolve } from 'node:path';
 import { stringify } from 'lossless-json';
+import { sumOf } from '../../basics/lists.js';
 import { parseJson, type JsonNode } from '../../control-plane/json-node.js';
 import type { Disk } from '../../disk/disk.js';
 import { isMissing, isThere } from '../../disk/durable.js';
@@ -164,7 +165,7 @@ function requireFilesOnce(root: JsonNode, { files, toByte, fromByte }: Manifest)
     throw root.field('files').error('each file once');
   }
   const logs = files.filter(({ name }) => parseCopyFileName(name)?.kind === 'log');
-  const logBytes = logs.reduce((sum, { before }) => sum + (before?.bytes ?? 0), 0);
+  const logBytes = sumOf(logs, ({ before }) => before?.bytes ?? 0);
   if (toByte !== logBytes) throw root.field('to_byte').error(`the log files' ${logBytes} bytes`);
   if (fromByte > toByte) throw root.field('from_byte').error(`at most ${toByte}`);
 }

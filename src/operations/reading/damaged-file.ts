@@ -1,3 +1,4 @@
+import type { Steps } from '../../basics/steps.js';
 import type { FrameKernel } from '../../format/kernel/frame-kernel.js';
 import type { ByteSource } from '../../format/scan/byte-source.js';
 import { beyondOf } from '../../format/scan/read-log-file.js';
@@ -26,7 +27,7 @@ export function* drawDamage(
   kernel: FrameKernel,
   path: string,
   { stored, view, runs }: ScannedRuns,
-): Generator<number, DamagedFile> {
+): Steps<DamagedFile> {
   const { validBytes, halt, tail, classification, state } = stored;
   const map = new FileMapBuilder(source.size, validBytes);
   const onFrame = (frame: FoundFrame): void => map.recoverable(frame);

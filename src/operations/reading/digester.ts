@@ -1,3 +1,4 @@
+import type { Steps } from '../../basics/steps.js';
 import { Md5 } from '../../format/digest/md5.js';
 import { FORMATS } from '../../format/frame-format.js';
 import type { FrameFormat } from '../../format/frame-format.js';
@@ -49,7 +50,7 @@ export class Digester {
   }
 
   /** Yields the position reached. */
-  *finish(): Generator<number, FileDigests> {
+  *finish(): Steps<FileDigests> {
     yield* this.source.finish();
     const zeros: ByteSource = { size: this.#blankBytes, readInto: (target) => target.fill(0) };
     for (const piece of readPieces(zeros, 0, zeros.size)) {

@@ -1,3 +1,4 @@
+import type { Steps } from '../../basics/steps.js';
 import type { Disk } from '../../disk/disk.js';
 import { withFileSteps } from '../../disk/file-source.js';
 import { StorageError } from '../../errors.js';
@@ -17,7 +18,7 @@ import { LAST_RECORD, seekRecord } from './seek-record.js';
 export function* findExtentSteps(
   disk: Disk,
   file: Pick<LogFile, 'path' | 'baseOffset' | 'indexed'>,
-): Generator<number, FileExtent> {
+): Steps<FileExtent> {
   const { path, baseOffset } = file;
   try {
     return yield* withFileSteps(disk, path, function* (source) {

@@ -1,4 +1,5 @@
 import { dirname } from 'node:path';
+import type { Steps } from '../../basics/steps.js';
 import type { Disk } from '../../disk/disk.js';
 import type { FileSource } from '../../disk/file-source.js';
 import { withFileSteps } from '../../disk/file-source.js';
@@ -69,7 +70,7 @@ export function inspectFileSteps(
   disk: Disk,
   target: FileTarget,
   options: InspectFileOptions,
-): Generator<number, InspectedFile> {
+): Steps<InspectedFile> {
   return withFileSteps(disk, target.path, (source) =>
     withKernel(function* (kernel) {
       const byRules = (rules: Rules) =>
@@ -110,7 +111,7 @@ function* inspectSource(
   kernel: FrameKernel,
   target: FileTarget,
   options: InspectFileOptions,
-): Generator<number, InspectedFile> {
+): Steps<InspectedFile> {
   const { baseOffset, sealed } = target;
   const problems: Problem[] = [];
   const found = target.indexed ? findIndex(disk, target.path, source.size) : null;

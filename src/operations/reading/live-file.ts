@@ -1,3 +1,4 @@
+import type { Steps } from '../../basics/steps.js';
 import type { Disk } from '../../disk/disk.js';
 import { withFileSteps } from '../../disk/file-source.js';
 import { FORMATS } from '../../format/frame-format.js';
@@ -15,7 +16,7 @@ export function* asItStood(
   disk: Disk,
   path: string,
   read: CopyFileReading,
-): Generator<number, CopyFileReading | null> {
+): Steps<CopyFileReading | null> {
   const { scanned, readable, digests, runs } = read;
   if (!isDamage(scanned.classification)) return read;
   const next = {

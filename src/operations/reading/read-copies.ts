@@ -1,3 +1,4 @@
+import type { Steps } from '../../basics/steps.js';
 import type { Disk } from '../../disk/disk.js';
 import { StorageError } from '../../errors.js';
 import { reaching } from '../../format/scan/walk.js';
@@ -46,7 +47,7 @@ export interface CopiesRead {
 export function* readCopiesSteps(
   disk: Disk,
   { paths, early = [], undigested = false, onFrames, ...options }: CopiesToRead,
-): Generator<number, CopiesRead> {
+): Steps<CopiesRead> {
   const copies = listCopies(disk, paths, early);
   const files = new Map<number, ReadFile['file']>();
   let doneBytes = 0;

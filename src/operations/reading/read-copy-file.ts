@@ -1,4 +1,5 @@
 import { basename } from 'node:path';
+import type { Steps } from '../../basics/steps.js';
 import { StorageError } from '../../errors.js';
 import type { Md5 } from '../../format/digest/md5.js';
 import { formatOf } from '../../format/frame-format.js';
@@ -80,7 +81,7 @@ export function* readCopyFile(
     drawn,
     onFrames,
   }: CopyFileToRead,
-): Generator<number, CopyFileReading> {
+): Steps<CopyFileReading> {
   const format = formatOf(file);
   const digester = before === 'none' ? null : new Digester(file, format, before);
   const source = digester?.source ?? file;

@@ -1,3 +1,4 @@
+import type { Steps } from '../../basics/steps.js';
 import type { Disk } from '../../disk/disk.js';
 import { FileSource } from '../../disk/file-source.js';
 import { StorageError } from '../../errors.js';
@@ -72,7 +73,7 @@ export function* readInStep(
   files: readonly AskedFile[],
   options: InStepOptions,
   looks = 0,
-): Generator<number, number> {
+): Steps<number> {
   const opened = files.flatMap((file) => open(disk, file) ?? []);
   const changing: AskedFile[] = [];
   let doneBytes = 0;
@@ -135,7 +136,7 @@ function* readAndAnswer(
   lead: OpenedFile,
   others: readonly OpenedFile[],
   { endOffset, live = false, tolerant = false, drawn = false }: InStepOptions,
-): Generator<number, OpenedFile[]> {
+): Steps<OpenedFile[]> {
   const { path, source } = lead;
   const around = tolerant ? new TolerantSource(source) : null;
   // One that was read in step before is known against the others already.

@@ -1,3 +1,4 @@
+import type { Steps } from '../../basics/steps.js';
 import type { Disk } from '../../disk/disk.js';
 import type { FileSource } from '../../disk/file-source.js';
 import { withFileSteps } from '../../disk/file-source.js';
@@ -43,10 +44,7 @@ export interface LogFileToScan {
  *
  * @throws StorageError if it cannot be read, or (`ECHANGED`) was written to meanwhile.
  */
-export function scanLogFileSteps(
-  disk: Disk,
-  file: LogFileToScan,
-): Generator<number, ScannedWithSidecars> {
+export function scanLogFileSteps(disk: Disk, file: LogFileToScan): Steps<ScannedWithSidecars> {
   return withFileSteps(disk, file.path, (source) =>
     withKernel((kernel) => scan(source, kernel, file)),
   );
@@ -56,7 +54,7 @@ function* scan(
   source: FileSource,
   kernel: FrameKernel,
   { path, name, baseOffset, endOffset, manifested }: LogFileToScan,
-): Generator<number, ScannedWithSidecars> {
+): Steps<ScannedWithSidecars> {
   const content = manifested ? new FileContent() : undefined;
   const sidecar = new SidecarBuilder(DEFAULT_INDEX_INTERVAL);
   const unreadable: number[] = [];
@@ -90,7 +88,7 @@ export function* scannedOf(
   kernel: FrameKernel,
   name: string,
   reading: LogFileReading,
-): Generator<number, ScannedLogFile> {
+): Steps<ScannedLogFile> {
   const { validBytes, logicalBytes, classification, belowEnd } = reading;
   const { baseOffset, records, firstOutOfSequencePosition } = reading.state;
   return {

@@ -1,4 +1,5 @@
 import { basename, dirname, join } from 'node:path';
+import type { Steps } from '../../basics/steps.js';
 import type { Disk } from '../../disk/disk.js';
 import { RefusedError } from '../../errors.js';
 import { RECOVERING_MARKER } from '../../format/layout/names.js';
@@ -82,7 +83,7 @@ export function* lookAtLastFileSteps(
   disk: Disk,
   target: FileTarget,
   options: RecoverLookOptions,
-): Generator<number, LookedAtLast> {
+): Steps<LookedAtLast> {
   const place = placeOf(disk, target);
   const { present, notes } = listPlace(disk, place);
   requireLast(target, present);
@@ -130,7 +131,7 @@ function* gapsBefore(
   target: FileTarget,
   present: readonly PresentFile[],
   report: ScannedExtent,
-): Generator<number, SegmentGap[]> {
+): Steps<SegmentGap[]> {
   if (target.alone === true) return [];
   const extents: FileExtent[] = [];
   const sidecars = present.filter(({ kind }) => kind === 'sidecar');

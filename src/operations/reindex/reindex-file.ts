@@ -1,4 +1,5 @@
 import { basename, join } from 'node:path';
+import type { Steps } from '../../basics/steps.js';
 import type { Disk } from '../../disk/disk.js';
 import { isMissing, replaceFile } from '../../disk/durable.js';
 import type { FileSource } from '../../disk/file-source.js';
@@ -87,7 +88,7 @@ export function* reindexFilesSteps(
   roots: Pick<WritableRoots, 'lock'>,
   options: ReindexOptions,
   onFailed: (path: string, error: unknown) => void,
-): Generator<number, ReindexedFile[]> {
+): Steps<ReindexedFile[]> {
   const place = placeOf(disk, targets[0]);
   if (options.apply) roots.lock(place.logRoot);
   const { present } = listPlace(disk, place);
@@ -128,7 +129,7 @@ function* planSteps(
   disk: Disk,
   target: FileTarget,
   options: ReindexOptions,
-): Generator<number, [ReindexedFile, Sidecars]> {
+): Steps<[ReindexedFile, Sidecars]> {
   const { path, segment, baseOffset } = target;
   const { classification, rebuilt, state, entries, manifest, dueManifest } = yield* withFileSteps(
     disk,
@@ -161,7 +162,7 @@ function judgeSteps(
   target: FileTarget,
   source: FileSource,
   interval: number,
-): Generator<number, Judged> {
+): Steps<Judged> {
   return withKernel(function* (kernel) {
     const rebuilt = new SidecarBuilder(interval);
     const { baseOffset } = target;
@@ -195,7 +196,7 @@ function* judgeSidecarSteps(
   source: FileSource,
   kernel: FrameKernel,
   validBytes: number,
-): Generator<number, Pick<Judged, 'state' | 'entries'>> {
+): Steps<Pick<Judged, 'state' | 'entries'>> {
   const found = findIndex(disk, path, source.size);
   if (found instanceof StorageError && isMissing(found)) return { state: 'missing', entries: null };
   if (found instanceof Uint8Array && rebuilt.hasBytes(found)) {

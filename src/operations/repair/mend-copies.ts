@@ -1,3 +1,4 @@
+import { sumOf } from '../../basics/lists.js';
 import type { Disk } from '../../disk/disk.js';
 import type { CopyMend } from '../../policy/repair/mend-plan.js';
 import { clearLeftOvers, isTraceOfWork } from '../changes/left-overs.js';
@@ -67,7 +68,7 @@ export async function* mendAll(
   options: ApplyMendOptions,
   { progress, onInterrupt }: MendListener,
 ): AsyncGenerator<PlannedSegment, void> {
-  const bytes = planned.reduce((sum, { mends }) => sum + totalBytes(mends), 0);
+  const bytes = sumOf(planned, ({ mends }) => totalBytes(mends));
   const onBytes = (done: number): void => progress?.advance(done);
   progress?.begin(bytes, 'bytes');
   try {
@@ -86,7 +87,7 @@ interface MendListener {
 
 function totalBytes(mends: readonly (CopyMend | null)[]): number {
   const files = mends.flatMap((mend) => mend?.files ?? []);
-  return files.reduce((sum, { bytes }) => sum + bytes, 0);
+  return sumOf(files, ({ bytes }) => bytes);
 }
 
 /** Copies of one segment are mended together, for one may be the other's donor. */

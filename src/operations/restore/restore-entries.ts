@@ -1,3 +1,4 @@
+import { sumOf } from '../../basics/lists.js';
 import type { DirectoryEntry, Disk } from '../../disk/disk.js';
 import { isThere } from '../../disk/durable.js';
 import { lockLogRoot } from '../../disk/lock.js';
@@ -82,7 +83,7 @@ export async function restoreEntries(
 
 /** Bytes that an entry holds, all of which are read to check it. */
 function keptBytes({ files }: Manifest): number {
-  return files.reduce((sum, { before }) => sum + (before?.piece?.bytes ?? 0), 0);
+  return sumOf(files, ({ before }) => before?.piece?.bytes ?? 0);
 }
 
 /**

@@ -1,4 +1,5 @@
 import { basename, dirname, join, resolve } from 'node:path';
+import { sumOf } from '../../basics/lists.js';
 import type { Disk } from '../../disk/disk.js';
 import { isMissing, isThere, removeIfThere, replaceFileWith } from '../../disk/durable.js';
 import { withFile } from '../../disk/file-source.js';
@@ -83,7 +84,7 @@ export function restoreEntry(
     node,
     segment,
     directory,
-    restoredBytes: due.reduce((sum, file) => sum + lostBytes(file), 0),
+    restoredBytes: sumOf(due, (file) => lostBytes(file)),
     files: due.map((file) => describe(file, states.get(file))),
   };
 }
@@ -144,7 +145,7 @@ function requireRoom(
   const there = new Map(present.map(({ name, sizeBytes }) => [name, sizeBytes]));
   const more = ({ name, before }: ManifestFile): number =>
     Math.max(0, (before?.bytes ?? 0) - (there.get(name) ?? 0));
-  const neededBytes = due.reduce((sum, file) => sum + more(file), 0);
+  const neededBytes = sumOf(due, (file) => more(file));
   const freeBytes = neededBytes > 0 ? disk.freeBytes(directory) : 0;
   if (freeBytes >= neededBytes) return;
   const room = `${neededBytes} bytes are needed to put it back, ${freeBytes} are free`;

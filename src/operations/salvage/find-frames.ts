@@ -1,3 +1,4 @@
+import type { Steps } from '../../basics/steps.js';
 import { createKernel } from '../../format/kernel/create-kernel.js';
 import type { ByteSource } from '../../format/scan/byte-source.js';
 import { DamageSieve } from '../../format/scan/damage-sieve.js';
@@ -46,7 +47,7 @@ export function* findSteps(
   file: number,
   baseOffset: bigint | null,
   { runs, addDamage }: FramesSink,
-): Generator<number, FoundInFile> {
+): Steps<FoundInFile> {
   const kernel = createKernel();
   const sieve = new DamageSieve(source, 0, baseOffset ?? 0n);
   /** The offset that its place gives the next frame, while the frames so far carry theirs. */

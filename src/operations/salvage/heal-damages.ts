@@ -1,3 +1,4 @@
+import type { Steps } from '../../basics/steps.js';
 import type { HealedBit } from '../../format/healing/heal-bits.js';
 import { healStretch } from '../../format/healing/heal-stretch.js';
 import type { ByteSource } from '../../format/scan/byte-source.js';
@@ -12,7 +13,7 @@ export function* healDamages(
   source: ByteSource,
   runs: FrameRuns,
   base: bigint | null,
-): Generator<number, HealedBit[]> {
+): Steps<HealedBit[]> {
   const healed: HealedBit[] = [];
   let position = 0;
   let due = base;

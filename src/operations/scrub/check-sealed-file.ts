@@ -1,3 +1,4 @@
+import type { Steps } from '../../basics/steps.js';
 import type { Disk, FileStat } from '../../disk/disk.js';
 import { isMissing } from '../../disk/durable.js';
 import { StorageError } from '../../errors.js';
@@ -55,7 +56,7 @@ export function* checkSealedFile(
   sealed: SealedFiles,
   file: SealedFile,
   baseline: Baseline | null,
-): Generator<number, Checked> {
+): Steps<Checked> {
   const { disk, clock } = context;
   const first = yield* look(context, sealed, file, baseline);
   if (first.kind === 'skipped' || first.kind === 'failed') return first;
@@ -142,7 +143,7 @@ function* look(
   { names }: SealedFiles,
   file: SealedFile,
   baseline: Baseline | null,
-): Generator<number, Look> {
+): Steps<Look> {
   let reached = 0;
   let stampBefore = '';
   try {

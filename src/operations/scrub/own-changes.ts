@@ -1,4 +1,5 @@
 import { basename } from 'node:path';
+import type { Steps } from '../../basics/steps.js';
 import type { Disk } from '../../disk/disk.js';
 import { InvalidInputError, StorageError } from '../../errors.js';
 import type { Baseline } from '../../policy/scrub/judge.js';
@@ -41,7 +42,7 @@ export class OwnChanges {
     sealed: SealedFiles,
     file: SealedFile,
     { baseline, goodMs }: { readonly baseline: Baseline | null; readonly goodMs: number | null },
-  ): Generator<number, Checked> {
+  ): Steps<Checked> {
     const checked = yield* checkSealedFile(context, sealed, file, baseline);
     if (this.#quarantine === null || !hasChanged(checked)) return checked;
     try {

@@ -1,5 +1,6 @@
 import type { Hash } from 'node:crypto';
 import { createHash } from 'node:crypto';
+import type { Steps } from '../../basics/steps.js';
 import type { Disk } from '../../disk/disk.js';
 import { StorageError } from '../../errors.js';
 import type { FrameFormat } from '../../format/frame-format.js';
@@ -34,7 +35,7 @@ export function* scanSealedFile(
   file: SealedFile,
   kernel: FrameKernel,
   baselineBytes: number,
-): Generator<number, SealedScan> {
+): Steps<SealedScan> {
   const { path, baseOffset } = file;
   const found = file.indexed ? findIndex(disk, path, source.size) : null;
   const builder = found && builderLike(found);
@@ -124,7 +125,7 @@ function* findDamages(
   format: FrameFormat,
   from: number,
   nextOffset: bigint,
-): Generator<number, Behind> {
+): Steps<Behind> {
   const records = new DamagedRecords(new BufferedSource(source));
   const damages: DamagedStretch[] = [];
   let furtherDamages = 0;

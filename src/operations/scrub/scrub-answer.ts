@@ -1,4 +1,5 @@
 import { join } from 'node:path';
+import { sumOf } from '../../basics/lists.js';
 import type { FileRow, FileTable } from '../../policy/scrub/file-table.js';
 import type { OpenFinding, ScrubKind } from '../../policy/scrub/finding.js';
 import { SCRUB_KINDS } from '../../policy/scrub/finding.js';
@@ -84,7 +85,7 @@ export function answerOf(store: StateStore, run: RunFacts): ScrubAnswer {
   const findings = openFindings(store, run.tallies);
   const total = (
     key: 'filesKnown' | 'bytesKnown' | 'filesChecked' | 'bytesChecked' | 'neverChecked',
-  ) => nodes.reduce((sum, node) => sum + node[key], 0);
+  ) => sumOf(nodes, (node) => node[key]);
   const totalIfKnown = (
     key: 'filesUnsealed' | 'bytesUnsealed' | 'filesDoubtful' | 'copiesAbsent',
   ) =>

@@ -1,4 +1,5 @@
 import { join, relative, resolve } from 'node:path';
+import { sumOf } from '../../basics/lists.js';
 import type { Snapshot } from '../../control-plane/snapshot.js';
 import type { Disk } from '../../disk/disk.js';
 import { isThere } from '../../disk/durable.js';
@@ -110,7 +111,7 @@ export class ScrubRun {
         const candidate = await this.#turns.next();
         if (!isTotalKnown && this.#turns.isListed) {
           isTotalKnown = true;
-          progress?.know(this.#tallies.reduce((sum, { bytesKnown }) => sum + bytesKnown, 0));
+          progress?.know(sumOf(this.#tallies, ({ bytesKnown }) => bytesKnown));
         }
         this.#complete = candidate === null;
         if (!candidate || !(await this.#take(candidate))) return;

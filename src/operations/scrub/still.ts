@@ -1,4 +1,5 @@
 import { dirname } from 'node:path';
+import type { Steps } from '../../basics/steps.js';
 import type { Disk } from '../../disk/disk.js';
 import { isMissing } from '../../disk/durable.js';
 import type { Clock } from './clock.js';
@@ -20,7 +21,7 @@ export function lastChange(disk: Disk, path: string): bigint | null {
 }
 
 /** Sleeps until a change is so old that another one would have followed it. A clock that is wrong makes that no longer. */
-export function* sleepSince(clock: Clock, changeNs: bigint): Generator<number, void> {
+export function* sleepSince(clock: Clock, changeNs: bigint): Steps<void> {
   const age = clock.wallMs() - Number(changeNs / 1_000_000n);
   const untilMs = clock.nowMs() + STILL_AFTER_MS - Math.max(0, age);
   while (clock.nowMs() < untilMs) {

@@ -1,4 +1,6 @@
 import { join } from 'node:path';
+import { sumOf } from '../../basics/lists.js';
+import type { Steps } from '../../basics/steps.js';
 import type { Disk } from '../../disk/disk.js';
 import { isMissing, isThere } from '../../disk/durable.js';
 import { readSmallFile } from '../../disk/file-source.js';
@@ -54,11 +56,7 @@ export interface LookedAt {
  *
  * @throws RefusedError `EOUTDATED` if the copy has gone, was changed meanwhile, or is not as it was planned.
  */
-export function* lookSteps(
-  disk: Disk,
-  copy: CopyToSeal,
-  dropRot: boolean,
-): Generator<number, LookedAt> {
+export function* lookSteps(disk: Disk, copy: CopyToSeal, dropRot: boolean): Steps<LookedAt> {
   const { logRoot, directory, seal } = copy;
   const present = listOrStale(disk, copy);
   const unfinished = readSettlingNote(disk, directory);
@@ -118,7 +116,7 @@ function dueSidecars(file: ScannedWithSidecars, sizeBytes = file.sizeBytes): Due
 }
 
 function storedBytesOf(present: readonly PresentFile[]): number {
-  return present.reduce((sum, file) => sum + (file.kind === 'log' ? file.sizeBytes : 0), 0);
+  return sumOf(present, (file) => (file.kind === 'log' ? file.sizeBytes : 0));
 }
 
 function listOrStale(

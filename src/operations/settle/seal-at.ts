@@ -1,3 +1,4 @@
+import type { Steps } from '../../basics/steps.js';
 import type { Disk } from '../../disk/disk.js';
 import { attempt } from '../../disk/durable.js';
 import { MalachiError } from '../../errors.js';
@@ -32,7 +33,7 @@ export function* sealAtSteps(
   disk: Disk,
   copy: CopyToSeal,
   options: SealOptions,
-): Generator<number, SealResult> {
+): Steps<SealResult> {
   let looked: LookedAt;
   try {
     looked = yield* lookSteps(disk, copy, options.dropRot);

@@ -1,4 +1,5 @@
 import { join } from 'node:path';
+import { sumOf } from '../../basics/lists.js';
 import type { Disk } from '../../disk/disk.js';
 import { isThere } from '../../disk/durable.js';
 import { MalachiError } from '../../errors.js';
@@ -45,7 +46,7 @@ export function resultOf(
   quarantine: string | null,
 ): SealResult {
   const { decision, present } = looked;
-  const keptBytes = decision.keep.reduce((sum, { sizeBytes }) => sum + sizeBytes, 0);
+  const keptBytes = sumOf(decision.keep, ({ sizeBytes }) => sizeBytes);
   return {
     ...headOf(copy),
     outcome: decision.outcome,

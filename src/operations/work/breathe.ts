@@ -1,3 +1,4 @@
+import type { Steps } from '../../basics/steps.js';
 import { monotonicMs } from './monotonic.js';
 
 /** Other threads wait for this one that long at most. */
@@ -27,7 +28,7 @@ export async function breathe(): Promise<void> {
  * @param onPosition hears each position that the work yields.
  */
 export async function runBreathing<T>(
-  steps: Generator<number, T>,
+  steps: Steps<T>,
   onPosition?: (position: number) => void,
 ): Promise<T> {
   try {

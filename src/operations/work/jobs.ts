@@ -1,3 +1,4 @@
+import type { Steps } from '../../basics/steps.js';
 import type { Disk } from '../../disk/disk.js';
 import { runBreathing } from './breathe.js';
 import type { Job } from './job-queue.js';
@@ -8,7 +9,7 @@ import type { Progress } from './progress.js';
 import { forwardOnly } from './progress.js';
 
 /** Work on one file or one copy: plain data in, plain data out, so that a worker thread can do it. */
-export type JobSteps<Input, Output> = (disk: Disk, input: Input) => Generator<number, Output>;
+export type JobSteps<Input, Output> = (disk: Disk, input: Input) => Steps<Output>;
 
 /** A kind of job. A worker thread knows it by its name, from the table of all kinds. */
 export interface JobKind<Input, Output> {
@@ -38,7 +39,7 @@ export interface JobRunner {
 /** Runs work on one file or copy and files its expected error as data; then all its bytes count as done. */
 export async function runFiled<T>(
   { path, bytes }: Pick<Job<unknown>, 'path' | 'bytes'>,
-  steps: () => Generator<number, T>,
+  steps: () => Steps<T>,
   advance: (bytes: number) => void,
 ): Promise<Outcome<T>> {
   const reach = forwardOnly(bytes, advance);

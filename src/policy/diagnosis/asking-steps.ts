@@ -1,6 +1,6 @@
 import { join } from 'node:path';
 import { callWords, hostOf, metadataCall, optionsOf, isPipePath } from '../command-call.js';
-import { groupBy } from '../group-by.js';
+import { groupBy } from '../../basics/lists.js';
 import { UNKNOWN_ROOT, fileWord, piecesDirectory } from '../holdings/piece-calls.js';
 import type { SegmentDiagnosis } from './diagnose-segment.js';
 import { keepCommands } from './keeping.js';

@@ -1,5 +1,5 @@
 import { basename, dirname, join } from 'node:path';
-import { groupBy } from '../group-by.js';
+import { groupBy } from '../../basics/lists.js';
 import type { SegmentPiece } from '../holdings/piece-calls.js';
 import { fileWord, filesToCopy, piecesDirectory, salvagingWords } from '../holdings/piece-calls.js';
 import { hasLogFile } from './copy-state.js';

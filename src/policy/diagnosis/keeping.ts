@@ -1,6 +1,6 @@
 import { join } from 'node:path';
 import { callWords, optionsOf } from '../command-call.js';
-import { groupBy } from '../group-by.js';
+import { groupBy } from '../../basics/lists.js';
 import type { Stretch } from '../holdings/stretches.js';
 import { hasLogFile } from './copy-state.js';
 import type { SegmentDiagnosis } from './diagnose-segment.js';

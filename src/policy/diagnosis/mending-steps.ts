@@ -1,6 +1,6 @@
 import type { GivenOption } from '../command-call.js';
 import { callWords } from '../command-call.js';
-import { groupBy } from '../group-by.js';
+import { groupBy } from '../../basics/lists.js';
 import type { Stretch } from '../holdings/stretches.js';
 import { countOffsets, without } from '../holdings/stretches.js';
 import { addCarrying, goesWhole } from './carrying.js';

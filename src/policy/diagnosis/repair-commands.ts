@@ -1,6 +1,6 @@
 import type { GivenOption } from '../command-call.js';
 import { callWords, optionsOf } from '../command-call.js';
-import { groupBy } from '../group-by.js';
+import { groupBy } from '../../basics/lists.js';
 import { mendingCall } from '../holdings/piece-calls.js';
 import { ALWAYS_ALLOWED } from '../repair/mend-limit.js';
 import { goesWhole, guestRoot, piecesFor } from './carrying.js';

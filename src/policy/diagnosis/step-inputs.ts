@@ -1,7 +1,7 @@
 import { join } from 'node:path';
 import type { GivenOption } from '../command-call.js';
 import { optionsOf } from '../command-call.js';
-import { groupBy } from '../group-by.js';
+import { groupBy } from '../../basics/lists.js';
 import type { ApartSegment } from '../holdings/apart.js';
 import { optionsThere } from '../holdings/piece-calls.js';
 import type { NodeNeeds } from '../repair/mend-limit.js';

@@ -1,5 +1,5 @@
 import { callWords, optionsOf } from '../command-call.js';
-import { groupBy } from '../group-by.js';
+import { groupBy } from '../../basics/lists.js';
 import {
   addAbsent,
   addInventories,

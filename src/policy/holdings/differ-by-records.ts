@@ -1,3 +1,4 @@
+import type { Steps } from '../../basics/steps.js';
 import { minorityOf } from '../minority.js';
 import type { Run } from '../repair/catalogue.js';
 import { endOf } from '../repair/catalogue.js';
@@ -43,7 +44,7 @@ export function heldVersions({ versions }: Span, runs: ReadonlySet<Run>): Versio
 export function* differByRecords(
   copies: readonly CopyRuns[],
   bytesOf: FileBytes,
-): Generator<number, DifferingRun[]> {
+): Steps<DifferingRun[]> {
   const [one, ...others] = copies;
   const areOne = others.every(({ runs }) => {
     return runs.length === one?.runs.length && runs.every((run, at) => run === one.runs[at]);

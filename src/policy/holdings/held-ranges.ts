@@ -1,4 +1,6 @@
 import { createHash, hash } from 'node:crypto';
+import { sumOf } from '../../basics/lists.js';
+import type { Steps } from '../../basics/steps.js';
 import { readBytes } from '../../format/scan/byte-source.js';
 import type { Run } from '../repair/catalogue.js';
 import type { FileBytes } from '../repair/run-cursor.js';
@@ -14,10 +16,10 @@ export function* heldRanges(
   runs: readonly Run[],
   bytesOf: FileBytes,
   rule: RangeRule,
-): Generator<number, HeldRange[]> {
+): Steps<HeldRange[]> {
   const extent = extentOfRuns(runs);
   if (!extent) return [];
-  const records = runs.reduce((sum, run) => sum + run.records, 0);
+  const records = sumOf(runs, (run) => run.records);
   const builder = new RangeBuilder(bytesOf, rule, records);
   const own = new Set(runs);
   for (const span of yield* findVersions(runs, extent.first, extent.end, [], bytesOf)) {
@@ -62,7 +64,7 @@ class RangeBuilder {
   *add(
     { first, end }: Pick<Span, 'first' | 'end'>,
     { run: { file }, position }: Holder,
-  ): Generator<number, void> {
+  ): Steps<void> {
     const frames = new FrameEnds(this.#bytesOf(file), position);
     for (let offset = first; offset < end;) {
       const cellEnd = offset - (offset % this.#cellRecords) + this.#cellRecords;
@@ -83,7 +85,7 @@ class RangeBuilder {
   *addVersions(
     { first, end }: Pick<Span, 'first' | 'end'>,
     versions: readonly Version[],
-  ): Generator<number, void> {
+  ): Steps<void> {
     yield* this.#close();
     const cursors = versions.flatMap(({ holders: [holder] }) => {
       if (!holder) return [];
@@ -106,12 +108,12 @@ class RangeBuilder {
     }
   }
 
-  *finish(): Generator<number, HeldRange[]> {
+  *finish(): Steps<HeldRange[]> {
     yield* this.#close();
     return this.#ranges;
   }
 
-  *#close(): Generator<number, void> {
+  *#close(): Steps<void> {
     if (this.#count === 0) return;
     const from = Number(this.#first % this.#cellRecords);
     const held = { from, end: from + this.#count };
@@ -129,7 +131,7 @@ class RangeBuilder {
   }
 
   /** @param from in bytes from the start of the first record. */
-  *#digest(from: number, bytes: number): Generator<number, string> {
+  *#digest(from: number, bytes: number): Steps<string> {
     const pieces = this.#piecesOf(from, bytes);
     const first = pieces.next();
     if (first.done === true) return hash('sha256', '');

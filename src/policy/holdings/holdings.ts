@@ -1,3 +1,4 @@
+import type { Steps } from '../../basics/steps.js';
 import type { Run } from '../repair/catalogue.js';
 import type { FileBytes } from '../repair/run-cursor.js';
 import { doubtfulOffsets } from './doubtful.js';
@@ -20,7 +21,7 @@ export function* holdingsOf(
   runs: readonly Run[],
   bytesOf: FileBytes,
   rule: RangeRule,
-): Generator<number, Holdings> {
+): Steps<Holdings> {
   const ranges = yield* heldRanges(runs, bytesOf, rule);
   return { ranges, doubtful: doubtfulOffsets(runs, (file) => bytesOf(file).size) };
 }

@@ -1,3 +1,4 @@
+import { sumOf } from '../../basics/lists.js';
 import { MIN_FRAME_BYTES } from '../../format/frame/frame.js';
 import type { Seal } from '../seal-decision.js';
 import type { HeldAndDue } from './apart.js';
@@ -18,7 +19,7 @@ export function offsetsDue(
   const start = firstOffset ?? 0n;
   let end = nextOffset ?? start;
   // What was found at a higher offset than the copy ever had room for was part of a value.
-  const bytes = files.reduce((sum, { size }) => sum + size, 0);
+  const bytes = sumOf(files, ({ size }) => size);
   const most = start + BigInt(Math.ceil((2 * bytes) / MIN_FRAME_BYTES));
   for (const { last } of ranges) if (last >= end && last < most) end = last + 1n;
   const sure = joined(ranges).flatMap((stretch) => without(stretch, doubtful));

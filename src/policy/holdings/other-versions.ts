@@ -1,4 +1,4 @@
-import { groupBy } from '../group-by.js';
+import { groupBy } from '../../basics/lists.js';
 import { minorityOf } from '../minority.js';
 import type { ComparableStretch, CopyRanges } from './differ-by-ranges.js';
 import { comparableStretches } from './differ-by-ranges.js';

@@ -1,3 +1,4 @@
+import { sumOf } from '../../basics/lists.js';
 import type { HeldRange } from './held-range.js';
 import type { Holdings } from './holdings.js';
 import { findOtherVersions } from './other-versions.js';
@@ -140,10 +141,10 @@ function shareOf(range: HeldRange, wanted: number, { ranges }: CopyToFill): numb
   let records = Number(range.last - range.first + 1n);
   let { bytes } = range;
   const held = ranges.filter(({ first, last }) => first >= range.first && last <= range.last);
-  const heldRecords = held.reduce((sum, own) => sum + Number(own.last - own.first + 1n), 0);
+  const heldRecords = sumOf(held, (own) => Number(own.last - own.first + 1n));
   if (wanted <= records - heldRecords) {
     records -= heldRecords;
-    bytes -= held.reduce((sum, own) => sum + own.bytes, 0);
+    bytes -= sumOf(held, (own) => own.bytes);
   }
   return Math.max(0, Math.round((wanted / records) * bytes));
 }

@@ -1,3 +1,5 @@
+import { sumOf } from '../../basics/lists.js';
+import type { Steps } from '../../basics/steps.js';
 import type { RunCursor } from './run-cursor.js';
 import { rangesEqual } from './run-cursor.js';
 import type { Holder, Span } from './span.js';
@@ -17,7 +19,7 @@ export function* compareRuns(
   cursors: readonly RunCursor[],
   first: bigint,
   end: bigint,
-): Generator<number, Span[]> {
+): Steps<Span[]> {
   const spans = new SpanList();
   const [lead] = cursors;
   let offset = first;
@@ -26,7 +28,7 @@ export function* compareRuns(
     // What only one holds, or nobody, needs no look.
     const count = lead && cursors.length > 1 ? Math.min(left, lead.nextMark() - lead.record) : left;
     const groups = groupEqual(cursors, count);
-    yield groups.reduce((sum, { bytes }) => sum + bytes, 0);
+    yield sumOf(groups, ({ bytes }) => bytes);
     if (groups.length < 2 || count === 1) spans.add(offset, offset + BigInt(count), groups);
     else yield* compareRecords(groups, offset, count, spans);
     offset += BigInt(count);
@@ -40,7 +42,7 @@ function* compareRecords(
   first: bigint,
   count: number,
   spans: SpanList,
-): Generator<number, void> {
+): Steps<void> {
   for (const { cursors, holders } of groups) {
     cursors.forEach((cursor, n) => {
       cursor.jump(cursor.record - count, holders[n]?.position ?? 0);

@@ -1,3 +1,4 @@
+import { sumOf } from '../../basics/lists.js';
 import { readU32 } from '../../format/frame/frame-header.js';
 import { FRAME_HEADER_BYTES, MIN_FRAME_BYTES } from '../../format/frame/frame.js';
 import {
@@ -90,7 +91,7 @@ export function fillLost(spans: readonly ChosenSpan[], facts: FillFacts): readon
   const isResized = byteSize !== null && !spans.some(isMissing) && roomBeside(isMissing) !== 0;
   const isOpen = isResized ? isFilledSpan : isMissing;
   const holes = holesIn(spans, isOpen);
-  const records = holes.reduce((sum, hole) => sum + recordsOf(hole), 0);
+  const records = sumOf(holes, (hole) => recordsOf(hole));
   const room = byteSize === null ? null : roomBeside(isOpen);
   if (records > MOST_FILLED || (room !== null && room < records * MIN_FRAME_BYTES)) return spans;
 
@@ -173,7 +174,7 @@ function withSizes(
   holes: readonly (Hole & { readonly bytes: number | null })[],
   room: number | null,
 ): (Hole & { readonly bytes: number })[] {
-  const open = holes.reduce((sum, hole) => sum + (hole.bytes === null ? recordsOf(hole) : 0), 0);
+  const open = sumOf(holes, (hole) => (hole.bytes === null ? recordsOf(hole) : 0));
   const left =
     room === null
       ? open * PLAIN_FILLED_BYTES

@@ -1,3 +1,4 @@
+import type { Steps } from '../../basics/steps.js';
 import { FRAME_HEADER_BYTES, MIN_FRAME_BYTES } from '../../format/frame/frame.js';
 import { readU32 } from '../../format/frame/frame-header.js';
 import { healFrame } from '../../format/healing/heal-bits.js';
@@ -26,7 +27,7 @@ export function* remakeLost(
   catalogue: Catalogue,
   remaking: Remaking,
   bytesOf: FileBytes,
-): Generator<number, ChosenSpan[]> {
+): Steps<ChosenSpan[]> {
   const places = new LostPlaces(catalogue);
   const done: ChosenSpan[] = [];
   let left = MADE_AT_MOST;

@@ -1,3 +1,4 @@
+import type { Steps } from '../../basics/steps.js';
 import { FORMATS, storedPosition } from '../../format/frame-format.js';
 import type { FrameFormat } from '../../format/frame-format.js';
 import { FRAME_HEADER_BYTES, MIN_FRAME_BYTES } from '../../format/frame/frame.js';
@@ -55,7 +56,7 @@ export function* scanRuns(
   source: ByteSource,
   kernel: FrameKernel,
   { number: file, baseOffset, onRecords, onWalked, ...options }: FileToScan,
-): Generator<number, ScannedRuns> {
+): Steps<ScannedRuns> {
   const view = options.format.view(source, baseOffset);
   const isOwnView = view === source;
   const firstOffset = baseOffset ?? carriedOffset(view);
@@ -126,7 +127,7 @@ function* collectMisplaced(
   baseOffset: bigint | null,
   validBytes: number,
   collector: RunCollector,
-): Generator<number, void> {
+): Steps<void> {
   let place = baseOffset;
   for (const found of findFrames(source, 0, kernel)) {
     if (typeof found === 'number') {

@@ -1,3 +1,4 @@
+import type { Steps } from '../../basics/steps.js';
 import type { Run } from './catalogue.js';
 import { endOf } from './catalogue.js';
 import { compareRuns } from './compare-runs.js';
@@ -18,7 +19,7 @@ export function* findVersions(
   end: bigint,
   cuts: readonly bigint[],
   bytesOf: FileBytes,
-): Generator<number, Span[]> {
+): Steps<Span[]> {
   const inRange = runs.filter((run) => run.firstOffset < end && endOf(run) > start);
   inRange.sort((a, b) => compare(a.firstOffset, b.firstOffset) || a.file - b.file);
   const edges = edgesOf(inRange, start, end, cuts);

@@ -1,3 +1,4 @@
+import { larger, smaller } from '../../basics/bigints.js';
 import type { FrameRun } from './frame-runs.js';
 import type { Piece } from './longest-ascent.js';
 
@@ -49,12 +50,4 @@ export function splitRun(
       last: smaller(smaller(part.last, run.last), range.to ?? run.last),
     }))
     .filter((part) => part.first <= part.last);
-}
-
-function larger(a: bigint, b: bigint): bigint {
-  return a > b ? a : b;
-}
-
-function smaller(a: bigint, b: bigint): bigint {
-  return a < b ? a : b;
 }

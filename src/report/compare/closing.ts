@@ -1,3 +1,4 @@
+import { sumOf } from '../../basics/lists.js';
 import type { ComparedSegment, ComparisonEnd } from '../../operations/compare/compare.js';
 import type { CompareVerdict } from '../../policy/compare-verdict.js';
 import { COMPARE_VERDICTS, passes } from '../../policy/compare-verdict.js';
@@ -125,7 +126,7 @@ function reasons(
   { offSeal, missing }: SegmentNotes,
 ): string[] {
   const failing = COMPARE_VERDICTS.filter((verdict) => !passes(verdict));
-  const disagreeing = failing.reduce((sum, verdict) => sum + summary.verdicts[verdict], 0);
+  const disagreeing = sumOf(failing, (verdict) => summary.verdicts[verdict]);
   const all = count(summary.segments, 'segment');
   return [
     ...(summary.control === 'unavailable' ? ['no metadata'] : []),

@@ -1,6 +1,6 @@
 import type { PlacedPiece } from '../../operations/compare/compare.js';
 import type { CommandCall } from '../../policy/command-call.js';
-import { groupBy } from '../../policy/group-by.js';
+import { groupBy } from '../../basics/lists.js';
 import type { NamedPieces } from '../../policy/holdings/piece-calls.js';
 import {
   filesToCopy,

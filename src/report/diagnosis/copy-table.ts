@@ -1,6 +1,6 @@
 import type { CopyDiagnosis, SegmentDiagnosis } from '../../policy/diagnosis/diagnose-segment.js';
 import type { Need } from '../../policy/diagnosis/need.js';
-import { groupBy } from '../../policy/group-by.js';
+import { groupBy } from '../../basics/lists.js';
 import type { Style } from '../style.js';
 import type { Cell, Column } from '../table.js';
 import { renderTable } from '../table.js';

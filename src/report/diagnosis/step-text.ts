@@ -1,6 +1,6 @@
 import type { Step, StepKind, StepCause } from '../../policy/diagnosis/step.js';
 import { number } from '../../policy/findings/counting.js';
-import { groupBy } from '../../policy/group-by.js';
+import { groupBy } from '../../basics/lists.js';
 import { renderWords } from '../command-line.js';
 import { rfc3339 } from '../timestamp.js';
 import { count, offsetsText, sentenceList } from '../words.js';

@@ -1,3 +1,4 @@
+import { sumOf } from '../../basics/lists.js';
 import type { MetadataAnswer } from '../../operations/metadata/save-metadata.js';
 import type { CommandCall } from '../../policy/command-call.js';
 import { renderCall } from '../command-line.js';
@@ -13,7 +14,7 @@ const SHOWN_NAMES = 10;
 /** What was taken from a node, for a person. @param call this run, to make the next one of. */
 export function renderMetadata(answer: MetadataAnswer, call: CommandCall, style: Style): string {
   const { url, out, written, topics, errors } = answer;
-  const segments = topics.reduce((sum, topic) => sum + topic.segments, 0);
+  const segments = sumOf(topics, (topic) => topic.segments);
   const all = `${count(topics.length, 'topic')} with ${count(segments, 'segment')}`;
   const lines = written
     ? [`Written: ${out}, ${all}.`, `Taken from ${url}${timeOf(answer)}.`, ...remarks(answer)]

@@ -1,3 +1,4 @@
+import { sumOf } from '../../basics/lists.js';
 import type { MadeFile } from '../../operations/fixture/fixture.js';
 import { safeText } from '../safe-text.js';
 import type { Style } from '../style.js';
@@ -11,7 +12,7 @@ export function renderFixture(out: string, files: readonly MadeFile[], style: St
     { head: 'FILE', flexible: true },
     { head: 'BYTES', align: 'right' },
   ] as const;
-  const bytes = files.reduce((sum, file) => sum + file.bytes, 0);
+  const bytes = sumOf(files, (file) => file.bytes);
   const closing = `${count(files.length, 'file')}, ${count(bytes, 'byte')}.`;
   return `${style.chalk.bold(safeText(out))}\n${renderTable(columns, rows, style)}\n${closing}\n`;
 }

@@ -3,7 +3,7 @@ import type { RepairEnd, RepairOutcome } from '../../operations/repair/repair-an
 import { REPAIR_OUTCOMES, mendsIn } from '../../operations/repair/repair-answer.js';
 import type { CommandCall, GivenOption } from '../../policy/command-call.js';
 import { optionsOf } from '../../policy/command-call.js';
-import { groupBy } from '../../policy/group-by.js';
+import { groupBy } from '../../basics/lists.js';
 import { isCarried } from '../../policy/holdings/piece-calls.js';
 import type { ToldRun } from '../command-line.js';
 import { limitThatPasses } from '../../policy/repair/mend-limit.js';

@@ -1,3 +1,4 @@
+import { sumOf } from '../../basics/lists.js';
 import type { RestoreAnswer } from '../../operations/restore/restore-entries.js';
 import type { Restoration } from '../../operations/restore/restore.js';
 import type { CommandCall } from '../../policy/command-call.js';
@@ -47,7 +48,7 @@ function closing(
   asks: boolean,
 ): string {
   const due = results.filter(({ files }) => files.length > 0);
-  const bytes = due.reduce((sum, { restoredBytes }) => sum + restoredBytes, 0);
+  const bytes = sumOf(due, ({ restoredBytes }) => restoredBytes);
   const directories = new Set(due.map(({ directory }) => directory));
   const copies = `${count(directories.size, 'copy', 'copies')}, ${count(bytes, 'byte')} of log`;
   const failed =

@@ -1,4 +1,5 @@
 import { dirname } from 'node:path';
+import { sumOf } from '../../basics/lists.js';
 import type { SettleAnswer } from '../../operations/settle/settle.js';
 import { offsetsText } from '../../policy/findings/counting.js';
 import type { SealOutcome } from '../../policy/seal-decision.js';
@@ -154,7 +155,7 @@ function leftText(
     text += paragraph(line, style);
   }
   if (elsewhere.length > 0) {
-    const total = elsewhere.reduce((sum, { copies }) => sum + copies, 0);
+    const total = sumOf(elsewhere, ({ copies }) => copies);
     const nodes = elsewhere.map(({ replica, copies }) => `${number(copies)} on ${replica}`);
     const line =
       `${count(total, 'copy of the plan is on a node that is', 'copies of the plan are on nodes that are')} not given: ` +

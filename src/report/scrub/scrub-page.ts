@@ -1,3 +1,4 @@
+import { sumOf } from '../../basics/lists.js';
 import type { ScrubAnswer, ToldFinding } from '../../operations/scrub/scrub-answer.js';
 import { SCRUB_KINDS } from '../../policy/scrub/finding.js';
 import { safeText } from '../safe-text.js';
@@ -81,7 +82,7 @@ function nodesTotal(
   { nodes }: ScrubAnswer,
   key: 'filesUnsealed' | 'bytesUnsealed' | 'filesDoubtful' | 'copiesAbsent',
 ): number {
-  return nodes.reduce((sum, node) => sum + (node[key] ?? 0), 0);
+  return sumOf(nodes, (node) => node[key] ?? 0);
 }
 
 function ageLines({ oldestCheck, neverChecked }: ScrubAnswer): string[] {

@@ -1,4 +1,5 @@
 import { dirname } from 'node:path';
+import type { Steps } from '../../basics/steps.js';
 import type { Disk } from '../../disk/disk.js';
 import { isThere, makeDirectoryForOwner } from '../../disk/durable.js';
 import { withFile } from '../../disk/file-source.js';
@@ -84,7 +85,7 @@ export class Log {
    *
    * @throws RefusedError if the directory is fenced and has no file. @throws StorageError
    */
-  static *openSteps(directory: string, options: LogOptions = {}): Generator<number, OpenedLog> {
+  static *openSteps(directory: string, options: LogOptions = {}): Steps<OpenedLog> {
     const { disk } = storeSettings(options);
     rollRule(options);
     if (!isThere(disk, directory)) {
