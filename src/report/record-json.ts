@@ -6,7 +6,7 @@ import { isUtf8Throughout, textPieces } from '../format/frame/field-text.js';
 import type { StoredField, StoredRecord } from '../format/frame/stored-record.js';
 import { PIECE_BYTES, fieldPieces, storedHeaders } from '../format/frame/stored-record.js';
 import { isPlain, quoted } from './safe-text.js';
-import { rfc3339 } from './timestamp.js';
+import { rfc3339 } from '../basics/timestamp.js';
 
 /** How values are shown; `auto`: as text where they are text. */
 export const VALUE_FORMS = ['auto', 'utf8', 'hex', 'base64', 'none'] as const;

@@ -6,7 +6,7 @@ import { storedHeaders } from '../format/frame/stored-record.js';
 import type { ValueForm } from './record-json.js';
 import { safeText } from './safe-text.js';
 import type { Style } from './style.js';
-import { rfc3339 } from './timestamp.js';
+import { rfc3339 } from '../basics/timestamp.js';
 import { count } from './words.js';
 
 /** Of a longer field only the front is read and shown, with its length told. */

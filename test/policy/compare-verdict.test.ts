@@ -5,7 +5,7 @@ import { ComparisonTally } from '../../src/policy/compare-summary.js';
 import type { ControlFacts, SegmentCopies } from '../../src/policy/compare-verdict.js';
 import type { CopyHolding, MeasuredHolding } from '../../src/policy/holdings/copy-holding.js';
 import { unmeasured } from '../../src/policy/holdings/copy-holding.js';
-import type { SegmentGap } from '../../src/policy/segment-gaps.js';
+import type { SegmentGap } from '../../src/policy/findings/logs/gap.js';
 import { COMPARE_VERDICTS, judgeSegment, nodesOffSeal } from '../../src/policy/compare-verdict.js';
 
 const BYTES = 41;

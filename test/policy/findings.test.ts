@@ -4,12 +4,8 @@ import { crc32 } from 'node:zlib';
 import { expect, test } from 'vitest';
 import { nodeDisk } from '../../src/disk/node-disk.js';
 import { inspect } from '../../src/operations/inspect/inspect.js';
-import {
-  FILE_FINDINGS,
-  FILE_FINDING_KEYS,
-  findingsIn,
-} from '../../src/policy/findings/file-findings.js';
-import type { FileFindingKey } from '../../src/policy/findings/file-findings.js';
+import { FILE_FINDINGS, FILE_FINDING_KEYS, findingsIn } from '../../src/policy/findings/kinds.js';
+import type { FileFindingKey } from '../../src/policy/findings/kinds.js';
 import { wordOf } from '../../src/policy/findings/finding.js';
 import { findExplanation } from '../../src/report/explanations/index.js';
 import { malachi } from '../helpers/cli/cli.js';

@@ -2,16 +2,17 @@ import { dirname } from 'node:path';
 import type { Disk } from '../../disk/disk.js';
 import type { TailClass } from '../../format/scan/tail.js';
 import { isDamage } from '../../format/scan/tail.js';
-import {
-  FILE_FINDINGS,
-  FILE_FINDING_KEYS,
-  findingsIn,
-} from '../../policy/findings/file-findings.js';
-import type { FileFindingKey } from '../../policy/findings/file-findings.js';
+import { FILE_FINDINGS, FILE_FINDING_KEYS, findingsIn } from '../../policy/findings/kinds.js';
+import type { FileFindingKey } from '../../policy/findings/kinds.js';
 import type { FileReport, InspectFileOptions } from '../reading/inspect-file.js';
 import type { FileTarget, TargetOptions } from '../copies/file-targets.js';
 import { fileJob, resolveTargets } from '../copies/file-targets.js';
-import { extentOf, GapFinder, unreadExtent, type SegmentGap } from '../../policy/segment-gaps.js';
+import {
+  extentOf,
+  GapFinder,
+  unreadExtent,
+  type SegmentGap,
+} from '../../policy/findings/logs/gap.js';
 import { inspectJob } from './inspect-job.js';
 import type { JobRunner } from '../work/jobs.js';
 import { inProcessRunner, runEach } from '../work/jobs.js';

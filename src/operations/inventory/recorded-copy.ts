@@ -15,7 +15,7 @@ import type { HeldRange } from '../../policy/holdings/held-range.js';
 import type { Holdings } from '../../policy/holdings/holdings.js';
 import type { Stretch } from '../../policy/holdings/stretches.js';
 import type { ScannedLogFile, Seal } from '../../policy/seal-decision.js';
-import type { SegmentGap } from '../../policy/segment-gaps.js';
+import type { SegmentGap } from '../../policy/findings/logs/gap.js';
 import type { CopyReading } from '../reading/copy-reading.js';
 import { oneOf } from '../work/json-fields.js';
 import type { RecordedPlace } from './recorded-places.js';

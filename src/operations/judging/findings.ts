@@ -1,7 +1,7 @@
 import { createHash } from 'node:crypto';
 import type { HealedBit } from '../../format/healing/heal-bits.js';
 import { readPieces } from '../../format/scan/byte-source.js';
-import type { LostRecords } from '../../policy/diagnosis/diagnose-segment.js';
+import type { LostRecords } from '../../policy/findings/segment-facts.js';
 import type { Stretch } from '../../policy/holdings/stretches.js';
 import { countOffsets, joined } from '../../policy/holdings/stretches.js';
 import type { Catalogue } from '../../policy/repair/catalogue.js';

@@ -6,8 +6,8 @@ import { withKernel } from '../../format/kernel/kernel-pool.js';
 import { readLogFile } from '../../format/scan/read-log-file.js';
 import { sumFrames } from '../../format/scan/resync.js';
 import { isDamage } from '../../format/scan/tail.js';
-import type { FileExtent } from '../../policy/segment-gaps.js';
-import { extentOf, unreadExtent } from '../../policy/segment-gaps.js';
+import type { FileExtent } from '../../policy/findings/logs/gap.js';
+import { extentOf, unreadExtent } from '../../policy/findings/logs/gap.js';
 import type { LogFile } from '../copies/copy-files.js';
 import { LAST_RECORD, seekRecord } from './seek-record.js';
 

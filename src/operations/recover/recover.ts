@@ -1,6 +1,6 @@
 import { basename, dirname, resolve } from 'node:path';
 import type { Disk } from '../../disk/disk.js';
-import type { SegmentGap } from '../../policy/segment-gaps.js';
+import type { SegmentGap } from '../../policy/findings/logs/gap.js';
 import type { LinkedListener } from '../changes/linked-files.js';
 import { linkedFiles } from '../changes/linked-files.js';
 import { clearLeftOvers } from '../changes/left-overs.js';

@@ -1,7 +1,8 @@
 import type { ControlFacts } from '../../policy/compare-verdict.js';
 import type { CopyState } from '../../policy/diagnosis/copy-state.js';
-import type { LostRecords, SegmentDiagnosis } from '../../policy/diagnosis/diagnose-segment.js';
+import type { SegmentDiagnosis } from '../../policy/diagnosis/diagnose-segment.js';
 import type { Need } from '../../policy/diagnosis/need.js';
+import type { LostRecords } from '../../policy/findings/segment-facts.js';
 import type { CopyHolding } from '../../policy/holdings/copy-holding.js';
 import { unmeasured } from '../../policy/holdings/copy-holding.js';
 import type { DifferingRun } from '../../policy/holdings/differing-run.js';

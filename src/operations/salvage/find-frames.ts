@@ -6,8 +6,8 @@ import type { FoundFrame } from '../../format/scan/resync.js';
 import { findFrames } from '../../format/scan/resync.js';
 import { walkSteps } from '../../format/scan/walk.js';
 import { writtenEndSteps } from '../../format/scan/written-end.js';
-import type { ScannedExtent } from '../../policy/segment-gaps.js';
-import { NOT_LOOKED_FOR } from '../../policy/segment-gaps.js';
+import type { ScannedExtent } from '../../policy/findings/logs/gap.js';
+import { NOT_LOOKED_FOR } from '../../policy/findings/logs/gap.js';
 import type { FrameRuns } from '../../policy/sequence/frame-runs.js';
 
 /** Bytes between two good frames, or behind the last one, that are none. */

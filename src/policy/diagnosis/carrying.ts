@@ -1,10 +1,10 @@
 import { basename, dirname, join } from 'node:path';
 import { groupBy } from '../../basics/lists.js';
+import { losesDamage } from '../findings/segments/damage-cut-off.js';
 import type { SegmentPiece } from '../holdings/piece-calls.js';
 import { fileWord, filesToCopy, piecesDirectory, salvagingWords } from '../holdings/piece-calls.js';
 import { hasLogFile } from './copy-state.js';
 import type { SegmentDiagnosis } from './diagnose-segment.js';
-import { losesDamage } from './diagnose-segment.js';
 import type { StepInputs } from './step-inputs.js';
 import { rootOf, sharedOptions } from './step-inputs.js';
 import type { DueCopy, StepList } from './step.js';

@@ -1,10 +1,10 @@
 import type { ControlFacts } from '../compare-verdict.js';
-import { COPY_FINDINGS } from '../findings/copy-findings.js';
-import { isMeasured, hasFalseFrames } from '../holdings/copy-holding.js';
+import { orphanedFenceCopy } from '../findings/copies/orphaned-fence.js';
+import type { CopyFacts } from '../findings/copy-facts.js';
+import { COPY_FINDINGS } from '../findings/kinds.js';
 import type { CopyHolding, CopyStatus } from '../holdings/copy-holding.js';
 import type { SegmentStanding } from '../seal-standing.js';
 import { UNKNOWN_COPY } from '../seal-standing.js';
-import { isDamage } from '../../format/scan/tail.js';
 
 export type CopyState = keyof typeof COPY_FINDINGS;
 /** The worst first. */
@@ -23,50 +23,25 @@ export interface StateFacts {
   readonly primary: string | null;
 }
 
+const REPLICA_STATES = COPY_STATES.filter((state) => state !== 'stray');
+
 /** Tells what a node's copy is. */
-export function stateOf(facts: StateFacts, node: string): ReplicaState {
-  const { copies, seal } = facts;
-  const copy = copies.get(node) ?? null;
-  if (!copy || copy.status === 'unreadable') return 'unknown';
-  const hasLeft = isDamage(copy.status);
-  if (seal) {
-    const { standing, records } = seal.copies.get(node) ?? UNKNOWN_COPY;
-    if (standing !== 'good') return standing;
-    // Settling has vouched for the records, and damaged bytes, or more records, stand behind them.
-    const hasMore = records !== null && isMeasured(copy) && copy.records > records;
-    if (hasLeft || hasMore) return 'good_after_settle';
-    return copy.status === 'bad_index' ? 'bad_index' : 'good';
-  }
-  if (copy.status === 'missing' || copy.status === 'empty') return 'missing';
-  if ((hasLeft && !copy.unfinishedWrite) || copy.gaps.length > 0 || isOutOfSequence(copy))
-    return 'damaged';
-  if (
-    facts.control &&
-    copy.firstOffset !== null &&
-    copy.firstOffset !== facts.control.startOffset
-  ) {
-    return copy.firstOffset > facts.control.startOffset ? 'short' : 'damaged';
-  }
-  if (copy.files.at(-1)?.namedEnd !== undefined) return 'damaged';
-  // Blank room in front of the last file counts into the size that is recorded at the seal, which no copy has then.
-  if (facts.control && copy.files.slice(0, -1).some(({ size, valid }) => size > valid))
-    return 'damaged';
-  if (isOrphanedFence(facts, node)) return 'orphaned_fence';
-  if (copy.status === 'bad_index') return 'bad_index';
-  const reached = [...copies.values()].some((other) => {
-    // Where records stand at other places than theirs, these tell no end.
-    return other && !isOutOfSequence(other) && (other.nextOffset ?? 0n) > (copy.nextOffset ?? 0n);
-  });
-  return reached ? 'behind' : 'good';
+export function stateOf(segment: StateFacts, node: string): ReplicaState {
+  const facts = factsOf(segment, node);
+  return REPLICA_STATES.find((state) => COPY_FINDINGS[state].holdsOfCopy(facts)) ?? 'unknown';
 }
 
-function isOutOfSequence({ files }: CopyHolding): boolean {
-  return files.some(hasFalseFrames);
+function factsOf({ control, copies, seal, primary }: StateFacts, node: string): CopyFacts {
+  const copy = copies.get(node);
+  if (!copy || copy.status === 'unreadable') return { kind: 'unread' };
+  if (seal) return { kind: 'sealed', copy, atSeal: seal.copies.get(node) ?? UNKNOWN_COPY };
+  const startOffset = control && control.startOffset;
+  return { kind: 'unsealed', copy, startOffset, isPrimary: node === primary, copies };
 }
 
 /** Whether a copy refuses the writes that the control plane sends it, whatever else is wrong with it. */
-export function isOrphanedFence({ copies, seal, primary }: StateFacts, node: string): boolean {
-  return seal === null && node === primary && copies.get(node)?.fenced === true;
+export function isOrphanedFence(segment: StateFacts, node: string): boolean {
+  return orphanedFenceCopy.holdsOfCopy(factsOf(segment, node));
 }
 
 /** Whether a copy was given, and is more than an empty directory. */

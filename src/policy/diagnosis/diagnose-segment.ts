@@ -1,9 +1,11 @@
 import type { CompareVerdict, ControlFacts } from '../compare-verdict.js';
-import type { NotKnown } from '../holdings/apart.js';
-import type { CopyHolding, CopyStatus, UnreadStretch } from '../holdings/copy-holding.js';
+import type { CopyNeed, SegmentFacts, SegmentLosses } from '../findings/segment-facts.js';
+import { lackedBy, lacksPrimary } from '../findings/segments/at-risk.js';
+import { recordsAmong } from '../findings/segments/unowned.js';
+import type { CopyHolding, UnreadStretch } from '../holdings/copy-holding.js';
 import type { DifferingRun } from '../holdings/differing-run.js';
 import type { Stretch } from '../holdings/stretches.js';
-import { joined, overlapping, without } from '../holdings/stretches.js';
+import { joined } from '../holdings/stretches.js';
 import type { JudgedOutcome } from '../repair/judge-copy.js';
 import type { SegmentStanding } from '../seal-standing.js';
 import type { CopyState, ReplicaState } from './copy-state.js';
@@ -11,14 +13,6 @@ import { COPY_STATES, isOrphanedFence, stateOf } from './copy-state.js';
 import type { Need } from './need.js';
 import { NEEDS, needAtSeal } from './need.js';
 import { needOfStray, readIn } from './stray-copies.js';
-
-/** Offsets whose records are whole nowhere, ends included, and the times (epoch ms) of the records around them. */
-export interface LostRecords {
-  readonly first: bigint;
-  readonly last: bigint;
-  readonly timestampBefore: bigint | null;
-  readonly timestampAfter: bigint | null;
-}
 
 /** What comparing the copies of a segment came to. */
 export interface ComparedFacts {
@@ -56,25 +50,14 @@ export interface MendingOfCopy {
   readonly reason: string | null;
 }
 
-export interface MendingOfSegment {
+export interface MendingOfSegment extends SegmentLosses {
   readonly copies: ReadonlyMap<string, MendingOfCopy>;
-  readonly lost: readonly LostRecords[];
-  /** Offsets whose records are only whole where they may be part of another one's value: repairing tells. */
-  readonly unsure: readonly Stretch[];
-  /** Records of which copies hold different versions, and offsets among which these are. */
-  readonly conflictRecords: bigint;
-  readonly differing: readonly Stretch[];
-  readonly notKnown: readonly NotKnown[];
 }
 
-export interface CopyDiagnosis {
-  readonly node: string;
+export interface CopyDiagnosis extends CopyNeed {
   /** Records of the seal that can be read from its start on, or all of a log that goes on; `null` if not known. */
   readonly records: bigint | null;
   readonly state: CopyState;
-  /** What verification says of its bytes; `null` for a copy that was not given. */
-  readonly status: CopyStatus | null;
-  readonly need: Need;
   /** Its node deletes it once it runs, for the control plane does not list it there. */
   readonly swept: boolean;
   /** It is the primary's of a segment that goes on, and fenced: beside all else, the control plane has to seal that. */
@@ -91,28 +74,13 @@ export interface CopyDiagnosis {
   readonly readable: readonly Stretch[];
   /** Whole records that no reader reaches, as the copy stands now. */
   readonly behindDamage: readonly UnreadStretch[];
-  /** Why it cannot be mended as it is, or what repairing cuts off, for a person. */
-  readonly reason: string | null;
-}
-
-/** Whether repairing cuts off damage that may have been records, for nobody knows where the copy is to end. */
-export function losesDamage({ need, reason }: CopyDiagnosis): boolean {
-  return need === 'repair' && reason !== null;
 }
 
 /** A segment that something is to be done about. */
-export interface SegmentDiagnosis extends Omit<MendingOfSegment, 'copies'> {
-  readonly segment: string;
-  readonly control: ControlFacts | null;
+export interface SegmentDiagnosis extends SegmentFacts {
   readonly verdict: CompareVerdict;
   /** The worst first. */
   readonly copies: readonly CopyDiagnosis[];
-  /** The node that leads it, if it is active. */
-  readonly primary: string | null;
-  /** Records that other replicas have and the primary lacks: a start costs them, unless the copies are levelled first. */
-  readonly atRisk: readonly Stretch[];
-  /** Records behind its seal whose offsets the metadata gives to no segment. */
-  readonly unowned: readonly Stretch[];
 }
 
 /** The one judgement of a segment over all its copies, from which every advice is made. */
@@ -130,8 +98,7 @@ export function diagnoseSegment(
     differing = [],
     notKnown = [],
   } = mending ?? {};
-  const present = joined([...facts.copies.values()].flatMap(readIn));
-  const unowned = facts.unowned ? overlapping(present, facts.unowned) : [];
+  const unowned = facts.unowned ? recordsAmong(facts.unowned, facts.copies) : [];
   const copies = [...all].map(([node, copy]): CopyDiagnosis => {
     const held = { ...facts, copies: all };
     const state = stateOf(held, node);
@@ -163,24 +130,9 @@ export function diagnoseSegment(
   }
   copies.sort((a, b) => rankOf(a) - rankOf(b));
   const primary = control?.state === 'active' ? facts.primary : null;
-  const atRisk = primary === null ? [] : lackedBy(facts.copies.get(primary), facts);
+  const atRisk = primary === null ? [] : lackedBy(primary, facts.copies);
   const findings = { lost, unsure, conflictRecords, differing, notKnown, atRisk, unowned };
   return { segment, control, primary, verdict, copies, ...findings };
-}
-
-/** Records that other replicas read, and that are nowhere in a copy; none if that is not known. */
-function lackedBy(copy: CopyHolding | undefined, { copies }: ComparedFacts): Stretch[] {
-  if (!copy || copy.status === 'unreadable') return [];
-  const spared = copy.behindDamage?.filter(({ discarded }) => !discarded) ?? [];
-  const own = joined([...readIn(copy), ...spared]);
-  return joined([...copies.values()].flatMap(readIn)).flatMap((stretch) => without(stretch, own));
-}
-
-/** The worst of all cases: the primary begins the segment anew, and no other node fills it. */
-export function lacksPrimary({ copies, primary, atRisk }: SegmentDiagnosis): boolean {
-  return (
-    atRisk.length > 0 && copies.some(({ node, state }) => node === primary && state === 'missing')
-  );
 }
 
 /** Offsets of the records that are whole in copies, behind damage too. */

@@ -1,10 +1,10 @@
 import { join } from 'node:path';
 import { callWords, optionsOf } from '../command-call.js';
 import { groupBy } from '../../basics/lists.js';
+import { losesDamage } from '../findings/segments/damage-cut-off.js';
 import type { Stretch } from '../holdings/stretches.js';
 import { hasLogFile } from './copy-state.js';
 import type { SegmentDiagnosis } from './diagnose-segment.js';
-import { losesDamage } from './diagnose-segment.js';
 import type { StartLoss } from './start-losses.js';
 import type { DueCopy } from './step.js';
 

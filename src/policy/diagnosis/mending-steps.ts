@@ -1,13 +1,14 @@
 import type { GivenOption } from '../command-call.js';
 import { callWords } from '../command-call.js';
 import { groupBy } from '../../basics/lists.js';
+import { losesDamage } from '../findings/segments/damage-cut-off.js';
 import type { Stretch } from '../holdings/stretches.js';
 import { countOffsets, without } from '../holdings/stretches.js';
 import { addCarrying, goesWhole } from './carrying.js';
 import { hasLogFile } from './copy-state.js';
 import { addDecision } from './deciding.js';
 import type { SegmentDiagnosis } from './diagnose-segment.js';
-import { losesDamage, wholeIn } from './diagnose-segment.js';
+import { wholeIn } from './diagnose-segment.js';
 import type { HostCommands } from './repair-commands.js';
 import { repairCommands, FILLING, REMAKING } from './repair-commands.js';
 import { APPLY, byHost, optionsOn, withNodesWritten } from './step-inputs.js';

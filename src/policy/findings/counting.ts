@@ -20,3 +20,11 @@ export function sentenceList(parts: readonly string[]): string {
   const last = parts.at(-1) ?? '';
   return parts.length < 2 ? last : `${parts.slice(0, -1).join(', ')} and ${last}`;
 }
+
+/** Of a list so many are shown to a person; a program gets all. */
+export const SHOWN_LOSSES = 3;
+
+export function stretchesText(stretches: readonly Stretch[]): string {
+  const more = stretches.length > SHOWN_LOSSES ? ['more'] : [];
+  return sentenceList([...stretches.slice(0, SHOWN_LOSSES).map(offsetsText), ...more]);
+}

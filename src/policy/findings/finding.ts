@@ -34,12 +34,3 @@ export interface FileFinding extends Explanation {
 export function wordOf({ term }: Explanation): string {
   return term.replaceAll('_', ' ');
 }
-
-/** What a copy as a whole can be, beside its seal and the other copies. */
-export interface CopyFinding extends Explanation {
-  readonly tone: 'good' | 'work' | 'bad' | 'unknown';
-  /** In a sentence, for a legend. */
-  readonly meaning: string;
-  /** Of one copy, behind its node's name. @param records what it holds: `3 of 5 records`. */
-  story(records: string): string;
-}

@@ -1,4 +1,4 @@
-import type { SegmentGap } from '../segment-gaps.js';
+import type { SegmentGap } from '../findings/logs/gap.js';
 import type { Stretch } from './stretches.js';
 
 /**

@@ -1,6 +1,6 @@
 import type { TailClass } from '../../format/scan/tail.js';
 import type { UnreadableFrame } from '../../format/scan/walk.js';
-import type { SegmentGap } from '../segment-gaps.js';
+import type { SegmentGap } from '../findings/logs/gap.js';
 import type { ScrubFinding } from './finding.js';
 import type { DueEnd } from './shortfall.js';
 import { shortfallOf } from './shortfall.js';

@@ -2,7 +2,7 @@ import { sumOf } from '../../basics/lists.js';
 import type { ComparedSegment, ComparisonEnd } from '../../operations/compare/compare.js';
 import type { CompareVerdict } from '../../policy/compare-verdict.js';
 import { COMPARE_VERDICTS, passes } from '../../policy/compare-verdict.js';
-import { gapText } from '../gap-text.js';
+import { gapText } from '../../policy/findings/logs/gap.js';
 import { safeText } from '../safe-text.js';
 import type { Style } from '../style.js';
 import { proseColumns } from '../style.js';
@@ -28,7 +28,7 @@ export class SegmentNotes {
     const nodesByGap = new Map<string, string[]>();
     for (const [node, { gaps }] of copies) {
       this.nodes.add(node);
-      for (const gap of gaps) append(nodesByGap, gapText(gap), node);
+      for (const gap of gaps) append(nodesByGap, safeText(gapText(gap)), node);
     }
     for (const [text, nodes] of nodesByGap) {
       this.gaps.push(`${safeText(segment)}: ${text} In ${safeText(nodes.join(', '))}.`);

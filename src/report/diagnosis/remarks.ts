@@ -1,8 +1,7 @@
 import type { Diagnosis } from '../../operations/diagnose/diagnose.js';
-import { count } from '../../policy/findings/counting.js';
+import { count, stretchesText } from '../../policy/findings/counting.js';
 import { givenUpLines } from '../../policy/findings/given-up.js';
 import { sentenceList } from '../words.js';
-import { stretchesText } from './loss-text.js';
 import { withoutSentences } from './step-text.js';
 
 const SHOWN_KEPT = 3;

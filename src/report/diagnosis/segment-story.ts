@@ -3,7 +3,7 @@ import { fileStem } from '../../format/layout/names.js';
 import type { DamagedFile } from '../../operations/reading/damaged-file.js';
 import type { Report } from '../../operations/report/report.js';
 import type { ReportedCopy, ReportedSegment } from '../../operations/report/reported-segment.js';
-import { COPY_FINDINGS } from '../../policy/findings/copy-findings.js';
+import { COPY_FINDINGS } from '../../policy/findings/kinds.js';
 import { findExplanation } from '../explanations/index.js';
 import { safeText } from '../safe-text.js';
 import type { Style } from '../style.js';

@@ -2,7 +2,7 @@ import type { Step, StepKind, StepCause } from '../../policy/diagnosis/step.js';
 import { number } from '../../policy/findings/counting.js';
 import { groupBy } from '../../basics/lists.js';
 import { renderWords } from '../command-line.js';
-import { rfc3339 } from '../timestamp.js';
+import { rfc3339 } from '../../basics/timestamp.js';
 import { count, offsetsText, sentenceList } from '../words.js';
 
 /** Of a list so many are named to a person; a program gets all. */

@@ -1,3 +1,4 @@
+import { surplus } from '../../policy/findings/copies/good-after-settle.js';
 import type { ExplanationGroup } from './explanation.js';
 
 /** Copies of segments, and how they stand to what the control plane recorded. */
@@ -29,16 +30,7 @@ export const copies: ExplanationGroup = {
         'The control plane has recorded no end for it. Its copies may differ in length at any moment; settle and ' +
         'the plan leave them alone.',
     },
-    {
-      term: 'surplus',
-      aliases: ['overrun', 'sealed overrun', 'unsettled'],
-      summary: 'a copy that is larger than its sealed segment',
-      what:
-        'Its log files take more bytes than the control plane recorded: records past the end that were never ' +
-        'committed, a torn or a blank tail.',
-      node: 'It is reported as unsettled, and a repair may copy from it what the cluster never agreed on.',
-      next: '"malachi plan-overrun" lists such copies, "malachi settle" cuts and fences them.',
-    },
+    surplus,
     {
       term: 'backfill',
       summary: 'a node fills its copy from another replica',

@@ -26,7 +26,7 @@ export const diagnosing: ExplanationGroup = {
     },
     {
       term: 'retake',
-      aliases: ['outdated', 'unowned'],
+      aliases: ['outdated'],
       summary: 'the metadata does not fit the files',
       what:
         'It ends before the newest segment (outdated), gives the offsets of some records to no segment (unowned), or records ' +
@@ -36,15 +36,6 @@ export const diagnosing: ExplanationGroup = {
         'file that the service malachi-metadata has kept in /var/lib/malachi-metadata on any host. If none fits, copy every log ' +
         'root aside, keep producers away, start the nodes, take the metadata and stop them: repair takes what that start has ' +
         'discarded from those copies, with --donor.',
-    },
-    {
-      term: 'not_known',
-      aliases: ['not known', 'same_records'],
-      summary: 'what inventories cannot tell',
-      what:
-        'An inventory has one digest and one size for a range of records. Of copies that hold different parts of a range it does ' +
-        'not tell whether they agree (same_records), nor what the records take up to a seal inside it (byte_size).',
-      next: 'Follow the steps: repair and settle read the bytes on each host, and new inventories tell before the start.',
     },
     {
       term: 'finish',

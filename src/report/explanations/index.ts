@@ -1,6 +1,6 @@
-import { COPY_FINDINGS } from '../../policy/findings/copy-findings.js';
-import { FILE_FINDINGS } from '../../policy/findings/file-findings.js';
+import { FILE_FINDINGS, COPY_FINDINGS, SEGMENT_FINDINGS } from '../../policy/findings/kinds.js';
 import type { Explanation } from '../../policy/findings/finding.js';
+import { gaps } from '../../policy/findings/logs/gap.js';
 import { asking } from './asking.js';
 import { comparing } from './comparing.js';
 import { copies, skips } from './copies.js';
@@ -18,13 +18,14 @@ import { errorCodes, toolkit } from './toolkit.js';
 /** Every term, in the order in which an operator meets them. */
 export const explanations: readonly ExplanationGroup[] = [
   ...[
-    { title: 'What is found in a file', terms: Object.values(FILE_FINDINGS) },
+    { title: 'What is found in a file', terms: [...Object.values(FILE_FINDINGS), gaps] },
     tails,
     halts,
     {
       title: 'What a copy is (see also bad_index)',
       terms: Object.values(COPY_FINDINGS).filter((kind) => !('holds' in kind)),
     },
+    { title: 'What all copies of a segment show together', terms: Object.values(SEGMENT_FINDINGS) },
     diagnosing,
     steps,
     copies,

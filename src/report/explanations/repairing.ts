@@ -2,7 +2,7 @@ import type { ExplanationGroup } from './explanation.js';
 
 /** What `repair` makes of copies. */
 export const repairing: ExplanationGroup = {
-  title: 'Outcomes of repair (see also unsettled, refused, failed and stale)',
+  title: 'Outcomes of repair (see also conflict, unsettled, refused, failed and stale)',
   terms: [
     {
       term: 'mended',
@@ -68,14 +68,6 @@ export const repairing: ExplanationGroup = {
       next:
         'Look for the records elsewhere (a backup, a quarantine entry, a replica that was not given) and give ' +
         'them with --donor. If none has them: see filled.',
-    },
-    {
-      term: 'conflict',
-      summary: 'the same offset holds different records',
-      what:
-        'Two readings of one record differ, and both are whole. How many copies have the one or the other says ' +
-        'nothing about which is right, so nothing is written to the segment.',
-      next: 'Look at both with the commands that "malachi repair" prints, and decide with --prefer NODE.',
     },
     {
       term: 'skipped',

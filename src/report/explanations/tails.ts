@@ -136,19 +136,6 @@ export const halts: ExplanationGroup = {
       next: 'Say which release runs with --release, or in the cluster file.',
     },
     {
-      term: 'gap',
-      aliases: ['gaps', 'overlap', 'missing offsets'],
-      summary: 'files of a segment that do not follow each other',
-      what:
-        "A file's first offset, its name, is where the file before it ends. Here it is higher, and the offsets " +
-        'between are missing; or lower, and two files claim them (overlap). What a damaged file itself may have ' +
-        'held is its damage, and no gap.',
-      node: 'It opens each file by its name and does not compare.',
-      next:
-        'Is a file missing in the directory? Else "malachi compare" shows which copies hold all records: let a ' +
-        'good one replace this one.',
-    },
-    {
       term: 'not_above_last',
       aliases: ['stale frame'],
       summary: 'a record that salvage leaves out: its offset is not above the one before',

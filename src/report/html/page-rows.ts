@@ -14,9 +14,10 @@ import type { Need } from '../../policy/diagnosis/need.js';
 import { NEEDS } from '../../policy/diagnosis/need.js';
 import { fileStem } from '../../format/layout/names.js';
 import { readIn } from '../../policy/diagnosis/stray-copies.js';
-import { doubtSentence } from '../diagnosis/loss-text.js';
-import { writtenTimes } from '../timestamp.js';
-import { count, sentenceList } from '../words.js';
+import { tellConflict } from '../../policy/findings/segments/conflict.js';
+import { writtenTimes } from '../../policy/findings/segments/lost.js';
+import { doubtSentence } from '../../policy/findings/segments/unsure.js';
+import { sentenceList } from '../words.js';
 import { findExplanation } from '../explanations/index.js';
 
 /** @param nodes the names, in the order of the columns. */
@@ -49,9 +50,7 @@ export function detailsOf(
 ): SegmentDetails | null {
   if (lost === undefined) return null;
   const sentences = unsure.map((run) => doubtSentence(segment, run));
-  if (conflictRecords > 0n) {
-    sentences.push(`Copies hold different versions of ${count(conflictRecords, 'record')}.`);
-  }
+  sentences.push(...tellConflict(conflictRecords));
   return {
     name: segment,
     sentences,

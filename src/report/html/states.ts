@@ -1,7 +1,7 @@
 import type { State, Tone } from '../../html-report/data/model.js';
 import type { Need } from '../../policy/diagnosis/need.js';
 import { NEEDS } from '../../policy/diagnosis/need.js';
-import { COPY_FINDINGS } from '../../policy/findings/copy-findings.js';
+import { COPY_FINDINGS } from '../../policy/findings/kinds.js';
 import { wordOf } from '../../policy/findings/finding.js';
 
 type Shown = readonly [tone: Tone, meaning: string, word?: string];

@@ -5,7 +5,7 @@ import { renderCall } from '../command-line.js';
 import { safeText } from '../safe-text.js';
 import type { Style } from '../style.js';
 import { proseColumns } from '../style.js';
-import { rfc3339 } from '../timestamp.js';
+import { rfc3339 } from '../../basics/timestamp.js';
 import { count, sentenceList, wrap } from '../words.js';
 
 /** Of a list so many names are shown to a person; a program gets all. */

@@ -1,10 +1,10 @@
 import { dirname } from 'node:path';
 import type { FileReport } from '../../operations/reading/inspect-file.js';
 import { hasRecordsBehind, tellOtherRules } from '../../policy/findings/files/damage.js';
-import { findingsIn } from '../../policy/findings/file-findings.js';
+import { findingsIn } from '../../policy/findings/kinds.js';
 import { WARNING, wordOf } from '../../policy/findings/finding.js';
-import type { SegmentGap } from '../../policy/segment-gaps.js';
-import { gapText } from '../gap-text.js';
+import type { SegmentGap } from '../../policy/findings/logs/gap.js';
+import { gapText } from '../../policy/findings/logs/gap.js';
 import { renderCall } from '../command-line.js';
 import { safeText } from '../safe-text.js';
 import { salvageLine } from '../salvage-line.js';

@@ -2,11 +2,7 @@ import { dirname } from 'node:path';
 import type { FileReport } from '../../operations/reading/inspect-file.js';
 import type { InspectionEnd } from '../../operations/inspect/inspect.js';
 import { hasFinding } from '../../operations/inspect/inspect.js';
-import {
-  FILE_FINDINGS,
-  FILE_FINDING_KEYS,
-  findingsIn,
-} from '../../policy/findings/file-findings.js';
+import { FILE_FINDINGS, FILE_FINDING_KEYS, findingsIn } from '../../policy/findings/kinds.js';
 import { wordOf } from '../../policy/findings/finding.js';
 import type { GivenUp } from '../../policy/findings/given-up.js';
 import { givenUpLines } from '../../policy/findings/given-up.js';

@@ -1,8 +1,8 @@
 import type { Conflict, HealedRecord, SplicedRecord } from '../../operations/judging/findings.js';
 import type { RepairedCopy } from '../../operations/repair/repair-answer.js';
-import type { LostRecords } from '../../policy/diagnosis/diagnose-segment.js';
+import type { LostRecords } from '../../policy/findings/segment-facts.js';
+import { writtenTimes } from '../../policy/findings/segments/lost.js';
 import { renderCall } from '../command-line.js';
-import { writtenTimes } from '../timestamp.js';
 import { count, number, offsetsText, sentenceList } from '../words.js';
 
 /** Of a list so many are shown to a person; a program gets all. */

@@ -1,4 +1,5 @@
-import type { CopyFinding } from '../finding.js';
+import { hasFalseFrames } from '../../holdings/copy-holding.js';
+import type { UnsealedCopy, CopyFinding } from '../copy-facts.js';
 
 export const behindCopy: CopyFinding = {
   term: 'behind',
@@ -9,4 +10,14 @@ export const behindCopy: CopyFinding = {
   tone: 'work',
   meaning: 'The segment is written to, and another copy has more.',
   story: (records) => `${records}, and another copy has more`,
+  holdsOfCopy: (facts) =>
+    facts.kind === 'unsealed' && facts.copy.status !== 'bad_index' && endsBeforeAnother(facts),
 };
+
+function endsBeforeAnother({ copy, copies }: UnsealedCopy): boolean {
+  return [...copies.values()].some((other) => {
+    // Where records stand at other places than theirs, these tell no end.
+    if (!other || other.nextOffset === null || other.files.some(hasFalseFrames)) return false;
+    return copy.nextOffset === null ? other.nextOffset > 0n : other.nextOffset > copy.nextOffset;
+  });
+}

@@ -1,4 +1,7 @@
-import type { CopyFinding } from '../finding.js';
+import { isDamage } from '../../../format/scan/tail.js';
+import { hasFalseFrames } from '../../holdings/copy-holding.js';
+import type { UnsealedCopy, CopyFinding } from '../copy-facts.js';
+import { standingIn } from '../copy-facts.js';
 
 export const damagedCopy: CopyFinding = {
   term: 'damaged',
@@ -11,4 +14,18 @@ export const damagedCopy: CopyFinding = {
   tone: 'bad',
   meaning: 'Records in it are damaged, or are others than the recorded ones.',
   story: (records) => `damaged after ${records}`,
+  holdsOfCopy: (facts) =>
+    facts.kind === 'unsealed' ? isDamaged(facts) : standingIn(facts) === 'damaged',
 };
+
+function isDamaged({ copy, startOffset }: UnsealedCopy): boolean {
+  const { status, unfinishedWrite, gaps, files, firstOffset } = copy;
+  if (isDamage(status) && !unfinishedWrite) return true;
+  if (gaps.length > 0 || files.some(hasFalseFrames)) return true;
+  // One that starts late is short.
+  if (startOffset !== null && firstOffset !== null && firstOffset !== startOffset)
+    return firstOffset < startOffset;
+  if (files.at(-1)?.namedEnd !== undefined) return true;
+  // Blank room in front of the last file counts into the size that is recorded at the seal, which no copy has then.
+  return startOffset !== null && files.slice(0, -1).some(({ size, valid }) => size > valid);
+}

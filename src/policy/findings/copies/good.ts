@@ -1,4 +1,5 @@
-import type { CopyFinding } from '../finding.js';
+import { standingIn } from '../copy-facts.js';
+import type { CopyFinding } from '../copy-facts.js';
 
 export const goodCopy: CopyFinding = {
   term: 'good',
@@ -10,4 +11,5 @@ export const goodCopy: CopyFinding = {
   tone: 'good',
   meaning: 'It holds its records.',
   story: (records) => `good, ${records}`,
+  holdsOfCopy: (facts) => facts.kind === 'unsealed' || standingIn(facts) === 'good',
 };

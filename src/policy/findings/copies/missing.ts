@@ -1,4 +1,5 @@
-import type { CopyFinding } from '../finding.js';
+import { standingIn } from '../copy-facts.js';
+import type { CopyFinding } from '../copy-facts.js';
 
 export const missingCopy: CopyFinding = {
   term: 'missing',
@@ -9,4 +10,8 @@ export const missingCopy: CopyFinding = {
   tone: 'bad',
   meaning: 'It has no log file.',
   story: () => 'missing',
+  holdsOfCopy: (facts) =>
+    facts.kind === 'unsealed'
+      ? facts.copy.status === 'missing' || facts.copy.status === 'empty'
+      : standingIn(facts) === 'missing',
 };

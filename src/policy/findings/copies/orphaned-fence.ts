@@ -1,4 +1,4 @@
-import type { CopyFinding } from '../finding.js';
+import type { CopyFinding } from '../copy-facts.js';
 
 export const orphanedFenceCopy: CopyFinding = {
   term: 'orphaned fence',
@@ -14,4 +14,6 @@ export const orphanedFenceCopy: CopyFinding = {
   tone: 'work',
   meaning: 'It refuses appends, and the segment is still to be written to.',
   story: (records) => `${records}, and it is fenced, though writes go to it`,
+  holdsOfCopy: (facts) =>
+    facts.kind === 'unsealed' && facts.isPrimary && facts.copy.fenced === true,
 };

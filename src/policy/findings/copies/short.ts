@@ -1,4 +1,5 @@
-import type { CopyFinding } from '../finding.js';
+import { standingIn } from '../copy-facts.js';
+import type { CopyFinding } from '../copy-facts.js';
 
 export const shortCopy: CopyFinding = {
   term: 'short',
@@ -14,4 +15,13 @@ export const shortCopy: CopyFinding = {
   tone: 'bad',
   meaning: 'It ends before the recorded end.',
   story: (records) => `ends after ${records}`,
+  holdsOfCopy: (facts) =>
+    facts.kind === 'unsealed'
+      ? startsLate(facts.copy.firstOffset, facts.startOffset)
+      : standingIn(facts) === 'short',
 };
+
+/** Whether a copy is known to lack the first records of its segment. */
+export function startsLate(firstOffset: bigint | null, startOffset: bigint | null): boolean {
+  return firstOffset !== null && startOffset !== null && firstOffset > startOffset;
+}

@@ -1,6 +1,7 @@
-import type { CopyFinding } from '../finding.js';
+import type { CopyFinding } from '../copy-facts.js';
 
-export const strayCopy: CopyFinding = {
+/** A copy is that by where it lies, whatever it holds. */
+export const strayCopy: Omit<CopyFinding, 'holdsOfCopy'> = {
   term: 'stray',
   summary: 'a copy on a node outside the replica set',
   what:

@@ -1,4 +1,5 @@
-import type { CopyFinding } from '../finding.js';
+import { standingIn } from '../copy-facts.js';
+import type { CopyFinding } from '../copy-facts.js';
 
 export const unknownCopy: CopyFinding = {
   term: 'unknown',
@@ -11,4 +12,5 @@ export const unknownCopy: CopyFinding = {
   tone: 'unknown',
   meaning: 'It was not given, or could not be read.',
   story: () => 'not given, or not to be read',
+  holdsOfCopy: (facts) => facts.kind === 'unread' || standingIn(facts) === 'unknown',
 };

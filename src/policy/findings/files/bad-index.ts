@@ -1,5 +1,7 @@
+import { goodAfterSettleCopy } from '../copies/good-after-settle.js';
+import type { CopyFinding } from '../copy-facts.js';
 import type { IndexReport } from '../file-facts.js';
-import type { FileFinding, CopyFinding } from '../finding.js';
+import type { FileFinding } from '../finding.js';
 
 export const badIndex: FileFinding & CopyFinding = {
   term: 'bad_index',
@@ -18,6 +20,9 @@ export const badIndex: FileFinding & CopyFinding = {
   holds: ({ index, lostEnd }) => index.status === 'bad' && !lostEnd,
   tell: ({ index }) => [`The sidecar index ${faultOf(index)}. ${ONLY_SLOWER}`],
   remedy: () => 'reindex',
+  // Settling writes the index anew.
+  holdsOfCopy: (facts) =>
+    'copy' in facts && facts.copy.status === 'bad_index' && !goodAfterSettleCopy.holdsOfCopy(facts),
 };
 
 export const ONLY_SLOWER = 'Reads stay right without it, only slower.';

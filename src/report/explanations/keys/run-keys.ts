@@ -6,8 +6,6 @@ export const runKeys: Readonly<Record<string, string>> = {
   aliases: 'Other words for a term.',
   applied: 'Whether files were changed; false for a dry run.',
   at: 'The place of the byte in the record.',
-  at_risk:
-    'Records that other replicas have and the primary lacks: a start costs them unless the copies are levelled.',
   batch_size: 'Most copies that one plan holds.',
   before: 'The file behind a gap.',
   begun: 'Work of an earlier run that was cut short, and what becomes of it.',
@@ -93,7 +91,6 @@ export const runKeys: Readonly<Record<string, string>> = {
   log_name: 'The name that the new log file has to have.',
   log_root: 'The directory in which a node keeps its copies.',
   loses: 'Whole records that copies hold now, and that a start of the nodes costs.',
-  lost: 'Offsets whose records are whole in no copy.',
   lost_records: 'Records that are whole in no copy.',
   manifest: 'What the manifest is worth that nodes since 0.26 keep beside a sealed file.',
   mapped: 'Every damaged file of the copy has its map here.',
@@ -181,8 +178,6 @@ export const runKeys: Readonly<Record<string, string>> = {
   unreached: 'Segments whose seal no copy reaches.',
   unsealed: 'Files that need no index.',
   unseen: 'Nodes whose copies were not given, so that nobody can tell what a start costs them.',
-  unsure:
-    'Offsets whose records are only whole where they may be part of a value: repairing tells.',
   url: 'The node that was asked.',
   verdict: 'What comparing the copies came to: the first verdict that holds.',
   verdicts: 'How many segments got each verdict.',

@@ -1,5 +1,3 @@
-import type { LostRecords } from '../policy/diagnosis/diagnose-segment.js';
-
 /** The first millisecond that RFC 3339, whose years have four digits, cannot write: year 10000. */
 const END_MS = 253_402_300_800_000n;
 
@@ -18,21 +16,4 @@ export function rfc3339(epochMs: bigint): string | null {
   }
   const ms = time - second * 1000;
   return `${textOfSecond}${ms < 10 ? '00' : ms < 100 ? '0' : ''}${ms}Z`;
-}
-
-/** Between which times records were written that are lost, as far as that is known. */
-export function writtenTimes({
-  timestampBefore: before,
-  timestampAfter: after,
-}: Pick<LostRecords, 'timestampBefore' | 'timestampAfter'>): string[] {
-  // Producers set the times: those that run backwards tell nothing.
-  if (before !== null && after !== null && after < before) return [];
-  return [
-    ...(before === null ? [] : [`after ${timeText(before)}`]),
-    ...(after === null ? [] : [`before ${timeText(after)}`]),
-  ];
-}
-
-function timeText(epochMs: bigint): string {
-  return rfc3339(epochMs) ?? `${epochMs} ms since 1970`;
 }

@@ -1,11 +1,36 @@
-import { FORMATS } from '../format/frame-format.js';
-import type { FormatName } from '../format/frame-format.js';
-import type { Beyond } from '../format/scan/resync.js';
+import { basename } from 'node:path';
+import { FORMATS } from '../../../format/frame-format.js';
+import type { FormatName } from '../../../format/frame-format.js';
+import type { Beyond } from '../../../format/scan/resync.js';
+import type { Explanation } from '../finding.js';
 
 /*
  * The files of one log follow each other: a file's first offset is where the file before it ends. Where it is
  * not, records are missing between two files, or two files hold the same offsets.
  */
+export const gaps: Explanation = {
+  term: 'gap',
+  aliases: ['gaps', 'overlap', 'missing offsets'],
+  summary: 'files of a segment that do not follow each other',
+  what:
+    "A file's first offset, its name, is where the file before it ends. Here it is higher, and the offsets " +
+    'between are missing; or lower, and two files claim them (overlap). What a damaged file itself may have ' +
+    'held is its damage, and no gap.',
+  node: 'It opens each file by its name and does not compare.',
+  next:
+    'Is a file missing in the directory? Else "malachi compare" shows which copies hold all records: let a ' +
+    'good one replace this one.',
+};
+
+/** One sentence on a gap: which offsets, between which files. */
+export function gapText({ kind, first, last, after, before }: SegmentGap): string {
+  const offsets = first === last ? `Offset ${first} is` : `Offsets ${first} to ${last} are`;
+  const [one, other] = [after, before].map((path) => basename(path));
+  return kind === 'missing'
+    ? `${offsets} missing: no record of them stands in ${one} or ${other}, or between them.`
+    : `${offsets} claimed twice: ${other} starts before ${one} ends.`;
+}
+
 export interface SegmentGap {
   readonly segment: string;
   readonly kind: 'missing' | 'overlap';

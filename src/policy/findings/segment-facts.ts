@@ -1,0 +1,52 @@
+import type { ControlFacts } from '../compare-verdict.js';
+import type { Need } from '../diagnosis/need.js';
+import type { NotKnown } from '../holdings/apart.js';
+import type { CopyStatus } from '../holdings/copy-holding.js';
+import type { Stretch } from '../holdings/stretches.js';
+import type { Explanation } from './finding.js';
+
+/** Offsets whose records are whole nowhere, ends included, and the times (epoch ms) of the records around them. */
+export interface LostRecords {
+  readonly first: bigint;
+  readonly last: bigint;
+  readonly timestampBefore: bigint | null;
+  readonly timestampAfter: bigint | null;
+}
+
+/** What putting the records of all copies together leaves open. */
+export interface SegmentLosses {
+  readonly lost: readonly LostRecords[];
+  /** Offsets whose records are only whole where they may be part of another one's value: repairing tells. */
+  readonly unsure: readonly Stretch[];
+  /** Records of which copies hold different versions, and offsets among which these are. */
+  readonly conflictRecords: bigint;
+  readonly differing: readonly Stretch[];
+  readonly notKnown: readonly NotKnown[];
+}
+
+export interface SegmentFacts extends SegmentLosses {
+  readonly segment: string;
+  readonly control: ControlFacts | null;
+  readonly copies: readonly CopyNeed[];
+  /** The node that leads it, if it is active. */
+  readonly primary: string | null;
+  /** Records that other replicas have and the primary lacks: a start costs them, unless the copies are levelled first. */
+  readonly atRisk: readonly Stretch[];
+  /** Records behind its seal whose offsets the metadata gives to no segment. */
+  readonly unowned: readonly Stretch[];
+}
+
+export interface CopyNeed {
+  readonly node: string;
+  /** What verification says of its bytes; `null` for a copy that was not given. */
+  readonly status: CopyStatus | null;
+  readonly need: Need;
+  /** Why it cannot be mended as it is, or what repairing cuts off, for a person. */
+  readonly reason: string | null;
+}
+
+/** What only all copies of a segment together show. */
+export interface SegmentFinding extends Explanation {
+  /** A sentence for each case of it; none where it does not hold. */
+  tell(segments: readonly SegmentFacts[]): string[];
+}

@@ -1,0 +1,32 @@
+import type { NotKnown } from '../../holdings/apart.js';
+import { SHOWN_LOSSES, count, sentenceList } from '../counting.js';
+import type { SegmentFacts, SegmentFinding } from '../segment-facts.js';
+
+export const openQuestions: SegmentFinding = {
+  term: 'not_known',
+  aliases: ['not known', 'same_records'],
+  summary: 'what inventories cannot tell',
+  what:
+    'An inventory has one digest and one size for a range of records. Of copies that hold different parts of a range it does ' +
+    'not tell whether they agree (same_records), nor what the records take up to a seal inside it (byte_size).',
+  next: 'Follow the steps: repair and settle read the bytes on each host, and new inventories tell before the start.',
+  tell: notKnownSentences,
+};
+
+const OPEN_QUESTIONS: Readonly<Record<NotKnown['what'], string>> = {
+  same_records: 'agree in all records that they share',
+  byte_size: 'have the recorded size up to the seal',
+};
+
+function notKnownSentences(segments: readonly SegmentFacts[]): string[] {
+  return Object.entries(OPEN_QUESTIONS).flatMap(([what, question]) => {
+    const names = segments.flatMap(({ segment, notKnown }) =>
+      notKnown.some((open) => open.what === what) ? segment : [],
+    );
+    const which =
+      names.length > SHOWN_LOSSES ? count(names.length, 'segment') : sentenceList(names);
+    return names.length > 0
+      ? `Not known from inventories: whether the copies of ${which} ${question}.`
+      : [];
+  });
+}
