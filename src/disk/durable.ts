@@ -125,6 +125,16 @@ export function isMissing(error: unknown): boolean {
   return error instanceof StorageError && (error.code === 'ENOENT' || error.code === 'ENOTDIR');
 }
 
+/** What `look` gives; `null` if what it looks at is not there. */
+export function unlessMissing<T>(look: () => T): T | null {
+  try {
+    return look();
+  } catch (error) {
+    if (isMissing(error)) return null;
+    throw error;
+  }
+}
+
 /** @returns whether there was anything to remove. */
 export function removeIfThere(disk: Disk, path: string): boolean {
   try {

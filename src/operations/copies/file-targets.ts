@@ -18,7 +18,7 @@ import {
   parseLogName,
 } from '../../format/layout/names.js';
 import type { SettledMarker } from '../../format/layout/markers.js';
-import { copiesBelow } from './root-listing.js';
+import { copyFilesBelow } from './root-listing.js';
 import { readSettled } from './settled-marker.js';
 import type { CopyFiles, LogFile } from './copy-files.js';
 import { listCopyFiles } from './copy-files.js';
@@ -133,13 +133,14 @@ function* targetsBelow(
   if (!ignoreFormat) checkFormat(disk, isShardName(name) ? dirname(absolute) : path);
   const problemsBefore = problems.length;
   let isEmpty = true;
-  for (const entry of copiesBelow(disk, path, problems, entries)) {
+  for (const copy of copyFilesBelow(disk, path, problems, entries)) {
     isEmpty = false;
-    const directory = join(entry.parent, entry.name);
-    const copy = orProblem(directory, problems, () => listCopyFiles(disk, directory));
-    if (copy) yield* targetsOf(disk, copy, entry.name, problems);
+    yield* targetsOf(disk, copy, basename(copy.path), problems);
   }
-  if (isRoot || !isEmpty) return;
+  const hasUnlistedCopy = problems
+    .slice(problemsBefore)
+    .some(({ path }) => isCopyName(basename(path)));
+  if (isRoot || !isEmpty || hasUnlistedCopy) return;
   const strays = listCopyFiles(disk, path, entries);
   if (strays.problems.length > 0) {
     yield* targetsOf(disk, strays, name, problems);

@@ -15,6 +15,8 @@ import type { Problem } from '../work/problem.js';
 import { badName, orProblem, toProblem } from '../work/problem.js';
 import type { Progress } from '../work/progress.js';
 import { withProgress } from '../work/progress.js';
+import type { CopyFiles } from './copy-files.js';
+import { listCopyFiles } from './copy-files.js';
 import { checkFormat, hasFormatMarker, isCopyDirectory, readFormat } from './log-root.js';
 import { takesBatches } from './root-release.js';
 
@@ -60,6 +62,20 @@ export function* copiesBelow(
     if (content === null) continue;
     if (!isShard && isShardName(name)) yield* copiesBelow(disk, path, problems, content, true);
     else if (isCopyDirectory(name, content)) yield { parent, name };
+  }
+}
+
+/** The same copies with their files, one by one: for roots of any size, whose nodes may be running. */
+export function* copyFilesBelow(
+  disk: Disk,
+  root: string,
+  problems: Problem[],
+  entries?: readonly DirectoryEntry[],
+): Generator<CopyFiles> {
+  for (const { parent, name } of copiesBelow(disk, root, problems, entries)) {
+    const path = join(parent, name);
+    const copy = orProblem(path, problems, () => listCopyFiles(disk, path));
+    if (copy) yield copy;
   }
 }
 

@@ -5,35 +5,21 @@ import type { FileSource } from '../../disk/file-source.js';
 import { withFileSteps } from '../../disk/file-source.js';
 import { StorageError } from '../../errors.js';
 import type { Rules } from '../../format/frame-format.js';
-import { formatOf, hasMagic } from '../../format/frame-format.js';
 import { FRAME_HEADER_BYTES } from '../../format/frame/frame.js';
 import { FilledRecords } from '../../format/healing/filled-records.js';
 import type { FrameKernel } from '../../format/kernel/frame-kernel.js';
 import { withKernel } from '../../format/kernel/kernel-pool.js';
-import type { UnreadableFrame } from '../../format/scan/walk.js';
 import { reaching } from '../../format/scan/walk.js';
-import { FileContent } from '../../format/sidecar/file-manifest.js';
-import type { SidecarBuilder } from '../../format/sidecar/sidecar.js';
-import { actionFor, integrityVerdict } from '../../format/scan/tail.js';
-import { readLogFile, beyondOf } from '../../format/scan/read-log-file.js';
-import type { FileFacts, IndexReport } from '../../policy/findings/file-facts.js';
+import { beyondOf } from '../../format/scan/read-log-file.js';
+import type { FileFacts } from '../../policy/findings/file-facts.js';
 import { rulesAround } from '../copies/root-release.js';
-import type { FoundIndex } from './check-index.js';
-import { builderLike, findIndex, judgeIndex, sidecarPath, endInIndex } from './check-index.js';
-import {
-  findManifest,
-  isBadManifest,
-  manifestPath,
-  manifestStatus,
-  endInManifest,
-} from './check-manifest.js';
 import type { DamageView } from './damage-view.js';
 import { readDamageView } from './damage-view.js';
+import { examineFile } from './examine-file.js';
 import type { FileMap } from './file-map.js';
 import { FileMapBuilder } from './file-map.js';
 import type { FileTarget } from '../copies/file-targets.js';
 import type { Problem } from '../work/problem.js';
-import { orProblem } from '../work/problem.js';
 import { isDamage } from '../../format/scan/tail.js';
 
 /** The node's verdict on one file, and beside it what the bytes still hold, with the pictures that were asked for. */
@@ -112,116 +98,34 @@ function* inspectSource(
   target: FileTarget,
   options: InspectFileOptions,
 ): Steps<InspectedFile> {
-  const { baseOffset, sealed } = target;
-  const problems: Problem[] = [];
-  const found = target.indexed ? findIndex(disk, target.path, source.size) : null;
-  const builder = found && builderLike(found);
-  const manifest = orProblem(manifestPath(target.path), problems, () => findManifest(disk, target));
-  const content = manifest ? new FileContent() : undefined;
-  const format = formatOf(source, options.rules);
-  const unreadable: UnreadableFrame[] = [];
   const filled = new FilledRecords();
-  const reading = yield* readLogFile(source, kernel, {
-    format,
-    filled,
-    onUnreadable: (frame) => void unreadable.push(frame),
-    baseOffset,
-    parse: true,
-    content,
-    ...(builder && { sidecar: builder }),
-  });
-  const { halt, validBytes, state, tail, classification } = reading;
-  const damaged = isDamage(classification);
-  const map = options.map === true ? new FileMapBuilder(source.size, validBytes) : null;
-  const beyond = damaged
-    ? yield* beyondOf(source, kernel, reading, (frame) => map?.recoverable(frame))
-    : null;
-  const namedEnd =
-    sealed && !damaged
-      ? (endInManifest(manifest, state, validBytes) ?? endInIndex(found, reading))
-      : null;
-  const index =
-    builder && !damaged ? indexOf(target.path, found, builder, source, validBytes, problems) : null;
-  const isManifestBad =
-    !damaged && content !== undefined && isBadManifest(manifest, content.manifest(source.size));
-  const hasBadSidecar = index?.status === 'bad' || index?.status === 'stale' || isManifestBad;
-  const isSuspect = damaged || hasBadSidecar;
-  if (isSuspect && source.changed()) throw changed(target.path);
-
-  const report: FileReport = {
-    path: target.path,
-    segment: target.segment,
-    baseOffset,
-    sealed,
-    fenced: target.fenced,
-    settled: isSettled(target, state.nextOffset, reading.logicalBytes),
-    format:
-      validBytes > 0 || (beyond !== null && (beyond.frames > 0 || hasMagic(source)))
-        ? format.name
-        : null,
-    batches: state.batches,
-    logicalBytes: reading.logicalBytes,
-    fileBytes: source.size,
-    validBytes,
-    records: state.records,
-    nextOffset: state.nextOffset,
-    halt,
-    classification,
-    action: actionFor(classification, sealed),
-    tail,
-    mayBeRecord: classification === 'torn' && format.mayBeRecord(source, validBytes),
-    integrity: integrityVerdict(halt, tail, sealed, options.preallocBytes > 0),
-    beyond,
-    offsets: {
-      first: state.firstOffset,
-      last: state.lastOffset,
-      outOfSequence: state.outOfSequence,
-      firstOutOfSequencePosition: state.firstOutOfSequencePosition,
+  const newMap = (validBytes: number) =>
+    options.map === true ? new FileMapBuilder(source.size, validBytes) : null;
+  let map: FileMapBuilder | null | undefined;
+  const { facts, problems } = yield* examineFile(disk, source, kernel, target, {
+    rules: options.rules,
+    preallocates: options.preallocBytes > 0,
+    listeners: { filled },
+    lookBehind: (reading) => {
+      map = newMap(reading.validBytes);
+      return beyondOf(source, kernel, reading, (frame) => map?.recoverable(frame));
     },
-    index: index ?? indexReport(target.indexed ? 'unchecked' : 'absent', null),
-    manifest: { status: manifestStatus(target, manifest !== null && !damaged, isManifestBad) },
-    unreadableBatches: unreadable,
-    ...(namedEnd !== null && { lostEnd: { first: state.nextOffset, last: namedEnd - 1n } }),
+  });
+  const { classification, validBytes, index, manifest } = facts;
+  const isDamaged = isDamage(classification);
+  const hasBadSidecar =
+    index.status === 'bad' || index.status === 'stale' || manifest.status === 'bad';
+  if ((isDamaged || hasBadSidecar) && source.changed()) throw changed(target.path);
+  map ??= newMap(validBytes);
+  const report: FileReport = Object.assign(facts, {
     ...(filled.stretches.length > 0 && { filled: filled.stretches }),
     ...(map && { map: map.finish(classification, source) }),
-    ...(options.hex === true && damaged && { hex: readDamageView(source, validBytes) }),
-  };
+    ...(options.hex === true && isDamaged && { hex: readDamageView(source, validBytes) }),
+  });
   return { report, problems };
-}
-
-function indexOf(
-  path: string,
-  found: FoundIndex,
-  builder: SidecarBuilder,
-  source: FileSource,
-  validBytes: number,
-  problems: Problem[],
-): IndexReport | null {
-  const verdict = orProblem(sidecarPath(path), problems, () =>
-    judgeIndex(found, builder, source, validBytes),
-  );
-  // It leads no read astray, as one that is absent does not: verification passes it.
-  if (verdict?.status === 'stale' && verdict.entries === 0) return indexReport('ok', 0);
-  return verdict && { detail: null, position: null, ...verdict };
-}
-
-function indexReport(status: IndexReport['status'], entries: number | null): IndexReport {
-  return { status, entries, detail: null, position: null };
 }
 
 function changed(path: string): StorageError {
   const message = `${path} was written to while it was read: stop the node, or look at a copy of the file`;
   return new StorageError('ECHANGED', path, message);
-}
-
-/** Whether the copy's `SETTLED` marker still vouches for the file: it ends where the marker says. */
-function isSettled(
-  { settled = null, baseOffset }: FileTarget,
-  nextOffset: bigint,
-  validBytes: number,
-): boolean {
-  if (settled?.endOffset !== nextOffset) return false;
-  const isWholeLog = baseOffset === settled.endOffset - settled.records;
-  const bytes = BigInt(validBytes);
-  return isWholeLog ? bytes === settled.byteSize : bytes < settled.byteSize;
 }

@@ -1,16 +1,17 @@
 import type { Steps } from '../../basics/steps.js';
 import type { Disk, FileStat } from '../../disk/disk.js';
-import { isMissing } from '../../disk/durable.js';
+import { isMissing, unlessMissing } from '../../disk/durable.js';
 import { StorageError } from '../../errors.js';
 import type { FrameKernel } from '../../format/kernel/frame-kernel.js';
-import type { ScrubFinding } from '../../policy/scrub/finding.js';
-import { isSameFinding } from '../../policy/scrub/finding.js';
-import type { Baseline, SealedScan } from '../../policy/scrub/judge.js';
-import { judgeScan } from '../../policy/scrub/judge.js';
+import { reaching } from '../../format/scan/walk.js';
+import { findingsInSealed } from '../../policy/findings/in-sealed-file.js';
+import { unreadableAt } from '../../policy/findings/logs/unreadable.js';
+import type { SealedRead } from '../../policy/findings/logs/unstable.js';
+import { instabilityOf, restsOnFileAlone } from '../../policy/findings/logs/unstable.js';
+import type { Baseline } from '../../policy/findings/sealed-facts.js';
 import { sidecarPath } from '../reading/check-index.js';
 import type { Problem } from '../work/problem.js';
 import { toProblem } from '../work/problem.js';
-import type { DueEnd } from '../../policy/scrub/shortfall.js';
 import { BriefSource } from './brief-source.js';
 import type { Clock } from './clock.js';
 import { scanSealedFile } from './scan-sealed-file.js';
@@ -19,8 +20,6 @@ import { lastChange, sleepSince } from './still.js';
 
 /** What a writer is in the middle of is over by the second look. */
 const SECOND_LOOK_AFTER_MS = 20;
-/** What the system says when the medium is at fault, and not the permission or the process. */
-const MEDIUM_CODES = new Set(['EIO', 'EBADMSG', 'EUCLEAN', 'EREMOTEIO', 'ENODATA']);
 
 export interface CheckContext {
   /** Reads at a pace. */
@@ -36,16 +35,16 @@ export type Unchecked =
   /** It could not be looked at, and nothing is known of its bytes. */
   | { readonly kind: 'failed'; readonly problem: Problem };
 
-export type Checked =
-  | Unchecked
-  | {
-      readonly kind: 'checked';
-      readonly findings: readonly ScrubFinding[];
-      /** `null` if it could not be read to its end. */
-      readonly scan: SealedScan | null;
-      /** Why it could not be. */
-      readonly problem: Problem | null;
-    };
+export interface CheckedFile extends SealedRead {
+  readonly kind: 'checked';
+  /** Why it could not be read to its end. */
+  readonly problem: Problem | null;
+}
+
+export type CheckOutcome = Unchecked | CheckedFile;
+
+export const GONE: Unchecked = { kind: 'skipped', reason: 'gone' };
+export const GROWING: Unchecked = { kind: 'skipped', reason: 'growing' };
 
 /**
  * Checks one sealed file of a node that may be running. Before anything is called a finding, the directory is looked
@@ -53,149 +52,82 @@ export type Checked =
  */
 export function* checkSealedFile(
   context: CheckContext,
-  sealed: SealedFiles,
+  files: SealedFiles,
   file: SealedFile,
   baseline: Baseline | null,
-): Steps<Checked> {
+): Steps<CheckOutcome> {
   const { disk, clock } = context;
-  const first = yield* look(context, sealed, file, baseline);
-  if (first.kind === 'skipped' || first.kind === 'failed') return first;
-  if (first.kind === 'read' && first.findings.length === 0) return sound(first.scan);
+  const first = yield* look(context, files, file, baseline);
+  if (first.kind !== 'checked' || first.findings.length === 0) return first;
 
   const isShort = first.findings.some(({ kind }) => kind === 'short');
   const changeBefore = isShort ? lastChange(disk, file.path) : null;
   if (changeBefore !== null) yield* sleepSince(clock, changeBefore);
   clock.sleepMs(SECOND_LOOK_AFTER_MS);
-  const again = sealed.lookAgain(file);
-  if (!again) return { kind: 'skipped', reason: 'gone' };
-  if (!again.copy.equals(file.copy)) return { kind: 'skipped', reason: 'growing' };
-  const second = yield* look(context, sealed, again, baseline);
-  if (second.kind === 'skipped' || second.kind === 'failed') return second;
+  const fileNow = files.lookAgain(file);
+  if (!fileNow) return GONE;
+  if (!fileNow.copy.equals(file.copy)) return GROWING;
+  const second = yield* look(context, files, fileNow, baseline);
+  if (second.kind !== 'checked') return second;
   const isStill = !isShort || lastChange(disk, file.path) === changeBefore;
-  if (first.stamp !== second.stamp || !isStill) return { kind: 'skipped', reason: 'growing' };
-  if (first.kind === 'unreadable' && second.kind === 'unreadable') return unreadable(second);
+  if (first.stamp !== second.stamp || !isStill) return GROWING;
 
-  // What stands next to the file may have come or gone, and says nothing of its bytes.
-  const steady = (look: Look & { readonly findings: readonly ScrubFinding[] }) =>
-    look.findings.filter(({ kind }) => kind !== 'gaps' && kind !== 'short');
-  if (first.kind === 'read' && second.kind === 'read') {
-    const isSame =
-      first.scan.digest.equals(second.scan.digest) &&
-      isSameList(steady(first), steady(second)) &&
-      first.scan.classification === second.scan.classification;
-    if (isSame) {
-      const stillNext = sealed.lookAgain(file)?.next?.path === again.next?.path;
-      const findings = stillNext
-        ? second.findings.filter(({ kind }) => kind !== 'short' || isShort)
-        : steady(second);
-      return { kind: 'checked', findings, scan: second.scan, problem: null };
-    }
-  }
-  const detail = `two reads differ: ${tell(first)}; then ${tell(second)}`;
-  const finding = { kind: 'unstable', position: null, offset: null, detail } as const;
-  return { kind: 'checked', findings: [finding], scan: null, problem: null };
+  const instability = instabilityOf(first, second);
+  if (instability) return { kind: 'checked', findings: [instability], facts: null, problem: null };
+  if (!second.facts) return second;
+  const findings =
+    nextPathOf(files.lookAgain(file)) === nextPathOf(fileNow)
+      ? second.findings.filter(({ kind }) => kind !== 'short' || isShort)
+      : second.findings.filter(restsOnFileAlone);
+  return { ...second, findings };
 }
 
-function sound(scan: SealedScan): Checked {
-  return { kind: 'checked', findings: [], scan, problem: null };
+function nextPathOf(file: SealedFile | null): string | null {
+  return file?.end?.kind === 'next_file' ? file.end.path : null;
 }
 
-function unreadable({ finding, problem }: Look & { readonly kind: 'unreadable' }): Checked {
-  return { kind: 'checked', findings: [finding], scan: null, problem };
+interface Look extends CheckedFile {
+  /** Tells a file that was written to, or took the place of another, as far as its times do. */
+  readonly stamp: string | null;
 }
-
-function isSameList(a: readonly ScrubFinding[], b: readonly ScrubFinding[]): boolean {
-  return (
-    a.length === b.length &&
-    a.every((one, at) => {
-      const other = b[at];
-      return other !== undefined && isSameFinding(one, other);
-    })
-  );
-}
-
-function tell(look: Look): string {
-  if (look.kind !== 'read') return look.kind;
-  return (
-    look.findings.map(({ kind, position }) => `${kind} at ${position ?? '?'}`).join(', ') || 'sound'
-  );
-}
-
-type Look =
-  | (Checked & { readonly kind: 'skipped' | 'failed' })
-  | {
-      readonly kind: 'read';
-      readonly findings: readonly ScrubFinding[];
-      readonly scan: SealedScan;
-      /** Tells a file that was written to, or took the place of another, as far as its times do. */
-      readonly stamp: string;
-    }
-  | {
-      readonly kind: 'unreadable';
-      readonly finding: ScrubFinding;
-      readonly findings: readonly ScrubFinding[];
-      readonly problem: Problem;
-      readonly stamp: string;
-    };
 
 function* look(
   { disk, kernel }: CheckContext,
   { names }: SealedFiles,
   file: SealedFile,
   baseline: Baseline | null,
-): Steps<Look> {
-  let reached = 0;
-  let stampBefore = '';
+): Steps<Unchecked | Look> {
+  let position = 0;
+  let stamp: string | null = null;
   try {
-    stampBefore = stampOf(disk, file);
+    stamp = stampOf(disk, file);
     const source = new BriefSource(disk, file.path);
-    const steps = scanSealedFile(disk, source, file, kernel, baseline?.validBytes ?? 0);
-    let step = steps.next();
-    for (; step.done !== true; step = steps.next()) {
-      reached = step.value;
-      yield reached;
-    }
-    const scan = step.value;
-    const stamp = stampOf(disk, file);
+    const scan = yield* reaching(
+      scanSealedFile(disk, source, kernel, file, baseline),
+      (at) => (position = at),
+    );
     // A path can lead to another file from one call to the next.
-    if (stamp !== stampBefore || source.opened.identity !== identityOf(stamp)) {
-      return { kind: 'skipped', reason: 'growing' };
-    }
-    const due = file.due ?? endByNext(names.startOfNext(file.segment));
-    const findings = judgeScan(scan, baseline, due, file.marked);
-    return { kind: 'read', findings, scan, stamp };
+    if (stampOf(disk, file) !== stamp || !stamp.startsWith(stampOfStat(source.opened)))
+      return GROWING;
+    const facts = { end: file.end ?? names.endOf(file.segment), ...scan };
+    return { kind: 'checked', findings: findingsInSealed(facts), facts, problem: null, stamp };
   } catch (error) {
-    if (isMissing(error)) return { kind: 'skipped', reason: 'gone' };
+    if (isMissing(error)) return GONE;
     if (!(error instanceof StorageError)) throw error;
-    if (error.code === 'ECHANGED') return { kind: 'skipped', reason: 'growing' };
+    if (error.code === 'ECHANGED') return GROWING;
     const problem = toProblem(file.path, error);
-    if (!MEDIUM_CODES.has(error.code)) return { kind: 'failed', problem };
-    const finding = {
-      kind: 'unreadable',
-      position: reached,
-      offset: null,
-      detail: `${error.code} when it is read, at this byte or less than 1 MiB behind it`,
-    } as const;
-    return { kind: 'unreadable', finding, findings: [finding], problem, stamp: stampBefore };
+    const finding = unreadableAt(position, error.code);
+    if (!finding) return { kind: 'failed', problem };
+    return { kind: 'checked', findings: [finding], facts: null, problem, stamp };
   }
 }
 
-function endByNext(endOffset: bigint | null): DueEnd | null {
-  return endOffset === null ? null : { kind: 'next_segment', endOffset };
+function stampOf(disk: Disk, { path, indexed }: SealedFile): string {
+  const log = stampOfStat(disk.stat(path));
+  const index = indexed && unlessMissing(() => disk.stat(sidecarPath(path)));
+  return index ? `${log} ${stampOfStat(index)}` : log;
 }
 
-function stampOf(disk: Disk, file: SealedFile): string {
-  const of = ({ identity, size, mtimeNs }: FileStat): string => `${identity} ${size} ${mtimeNs}`;
-  const log = of(disk.stat(file.path));
-  if (!file.indexed) return log;
-  try {
-    return `${log} ${of(disk.stat(sidecarPath(file.path)))}`;
-  } catch (error) {
-    if (isMissing(error)) return `${log} none`;
-    throw error;
-  }
-}
-
-function identityOf(stamp: string): string {
-  return stamp.slice(0, stamp.indexOf(' '));
+function stampOfStat({ identity, size, mtimeNs }: FileStat): string {
+  return `${identity} ${size} ${mtimeNs}`;
 }

@@ -1,8 +1,15 @@
 import type { NodeRoot } from '../nodes/nodes.js';
 import type { Problem } from '../work/problem.js';
 import { shortDigest } from '../../policy/scrub/file-key.js';
-import type { UnsealedFiles } from './list-sealed.js';
 import type { SealedFiles } from './sealed-files.js';
+
+/** Files that are not sealed, as far as is known. */
+interface UnsealedFiles {
+  files: number;
+  bytes: number;
+  /** Those that no metadata says to be written to: they may well be sealed. */
+  doubtful: number;
+}
 
 /** What one run knows of one node. */
 export class NodeTally {

@@ -2,11 +2,11 @@ import { basename } from 'node:path';
 import type { Steps } from '../../basics/steps.js';
 import type { Disk } from '../../disk/disk.js';
 import { InvalidInputError, StorageError } from '../../errors.js';
-import type { Baseline } from '../../policy/scrub/judge.js';
+import type { Baseline } from '../../policy/findings/sealed-facts.js';
 import type { Manifest } from '../quarantine/quarantine-manifest.js';
 import { entriesAt, readManifest } from '../quarantine/quarantine-manifest.js';
 import { toProblem } from '../work/problem.js';
-import type { CheckContext, Checked } from './check-sealed-file.js';
+import type { CheckContext, CheckOutcome, CheckedFile } from './check-sealed-file.js';
 import { checkSealedFile } from './check-sealed-file.js';
 import type { SealedFile, SealedFiles } from './sealed-files.js';
 
@@ -42,7 +42,7 @@ export class OwnChanges {
     sealed: SealedFiles,
     file: SealedFile,
     { baseline, goodMs }: { readonly baseline: Baseline | null; readonly goodMs: number | null },
-  ): Steps<Checked> {
+  ): Steps<CheckOutcome> {
     const checked = yield* checkSealedFile(context, sealed, file, baseline);
     if (this.#quarantine === null || !hasChanged(checked)) return checked;
     try {
@@ -60,7 +60,7 @@ export class OwnChanges {
   }
 }
 
-function hasChanged(checked: Checked): checked is Checked & { readonly kind: 'checked' } {
+function hasChanged(checked: CheckOutcome): checked is CheckedFile {
   return checked.kind === 'checked' && checked.findings.some(({ kind }) => kind === 'changed');
 }
 

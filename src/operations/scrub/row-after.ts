@@ -1,10 +1,8 @@
+import { spoilsFrames } from '../../policy/findings/in-sealed-file.js';
 import type { FileRow } from '../../policy/scrub/file-table.js';
-import type { ScrubKind } from '../../policy/scrub/finding.js';
-import type { Checked } from './check-sealed-file.js';
+import type { CheckedFile } from './check-sealed-file.js';
 import type { SealedFile } from './sealed-files.js';
 
-/** Findings that leave a file's frames as good as they were. */
-const SOUND_FRAMES = new Set<ScrubKind>(['bad_index', 'gaps', 'short']);
 const NO_DIGEST = Buffer.alloc(32);
 
 /**
@@ -15,14 +13,13 @@ export function rowAfter(
   file: SealedFile,
   node: number,
   before: FileRow | null,
-  { findings, scan }: Checked & { readonly kind: 'checked' },
+  { findings, facts }: CheckedFile,
   { nowMs, turn }: { readonly nowMs: number; readonly turn: number },
 ): FileRow {
-  const framesHold = findings.every(({ kind }) => SOUND_FRAMES.has(kind));
-  const seen =
-    framesHold && scan
-      ? { digest: scan.digest, validBytes: scan.validBytes }
+  const baseline =
+    facts && !findings.some(spoilsFrames)
+      ? { digest: facts.digest, validBytes: facts.file.validBytes }
       : { digest: before?.digest ?? NO_DIGEST, validBytes: before?.validBytes ?? null };
   const goodMs = findings.length === 0 ? nowMs : (before?.goodMs ?? null);
-  return { ...seen, checkedMs: nowMs, goodMs, copy: file.copy, turn, node };
+  return { ...baseline, checkedMs: nowMs, goodMs, copy: file.copy, turn, node };
 }

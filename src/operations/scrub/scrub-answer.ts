@@ -1,8 +1,8 @@
 import { join } from 'node:path';
 import { sumOf } from '../../basics/lists.js';
+import { SCRUB_KINDS } from '../../policy/findings/in-sealed-file.js';
 import type { FileRow, FileTable } from '../../policy/scrub/file-table.js';
-import type { OpenFinding, ScrubKind } from '../../policy/scrub/finding.js';
-import { SCRUB_KINDS } from '../../policy/scrub/finding.js';
+import type { OpenFinding } from '../../policy/scrub/open-finding.js';
 import type { PassEstimate } from '../../policy/scrub/pass-estimate.js';
 import { estimatePass } from '../../policy/scrub/pass-estimate.js';
 import type { NodeCounters } from '../../policy/scrub/counters.js';
@@ -63,7 +63,7 @@ export interface ScrubAnswer extends Extent {
   readonly findings: readonly ToldFinding[];
   readonly skipped: readonly SkippedFile[];
   readonly errors: readonly Problem[];
-  readonly summary: Readonly<Record<ScrubKind, number>> & { readonly open: number };
+  readonly summary: Readonly<Record<string, number>> & { readonly open: number };
   readonly state: { readonly path: string; readonly keptAside: KeptAside | null };
 }
 
@@ -94,7 +94,7 @@ export function answerOf(store: StateStore, run: RunFacts): ScrubAnswer {
     }, 0);
   const counts = Object.fromEntries(
     SCRUB_KINDS.map((kind) => [kind, findings.filter((one) => one.kind === kind).length]),
-  ) as Record<ScrubKind, number>;
+  );
   return {
     startedAt: time(run.startedMs),
     elapsedMs: Math.round(run.elapsedMs),

@@ -5,7 +5,7 @@ import type { Disk } from '../../disk/disk.js';
 import { isThere } from '../../disk/durable.js';
 import { createKernel } from '../../format/kernel/create-kernel.js';
 import { keyOfPath } from '../../policy/scrub/file-key.js';
-import { keepOpen } from '../../policy/scrub/finding.js';
+import { keepOpen } from '../../policy/scrub/open-finding.js';
 import { MAX_READ_BYTES, Pace } from '../../policy/scrub/pace.js';
 import type { NodeCounters } from '../../policy/scrub/counters.js';
 import { countMore } from '../../policy/scrub/counters.js';
@@ -14,7 +14,8 @@ import type { NodeRoot } from '../nodes/nodes.js';
 import { breathe, turn } from '../work/breathe.js';
 import type { Progress } from '../work/progress.js';
 import { forwardOnly, withProgress } from '../work/progress.js';
-import type { CheckContext, Checked, Unchecked } from './check-sealed-file.js';
+import type { CheckContext, CheckOutcome, Unchecked, CheckedFile } from './check-sealed-file.js';
+import { GROWING } from './check-sealed-file.js';
 import type { Clock } from './clock.js';
 import { NodeTally } from './node-tally.js';
 import { checkOutputFile } from './output-file.js';
@@ -181,7 +182,7 @@ export class ScrubRun {
   }
 
   /** @returns `null` if the time was over before it was done. */
-  async #checkOne({ sealed }: NodeTally, file: SealedFile): Promise<Checked | null> {
+  async #checkOne({ sealed }: NodeTally, file: SealedFile): Promise<CheckOutcome | null> {
     const advance = forwardOnly(file.sizeBytes, (bytes) => this.#request.progress?.advance(bytes));
     const before = knownRow(this.#store.state.table, file);
     const path = resolve(file.path);
@@ -204,7 +205,7 @@ export class ScrubRun {
       advance(step.value);
       await breathe();
       if (this.#isTimeOver()) {
-        steps.return({ kind: 'skipped', reason: 'growing' });
+        steps.return(GROWING);
         return null;
       }
     }
@@ -231,7 +232,7 @@ export class ScrubRun {
   }
 
   /** Files what came out of one file. */
-  #file(tally: NodeTally, file: SealedFile, checked: Checked & { readonly kind: 'checked' }): void {
+  #file(tally: NodeTally, file: SealedFile, checked: CheckedFile): void {
     const { table, findings } = this.#store.state;
     const key = file.key.toString('hex');
     const node = tally.node.node;

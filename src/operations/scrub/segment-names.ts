@@ -1,7 +1,9 @@
 import { join } from 'node:path';
 import type { Disk } from '../../disk/disk.js';
-import { isMissing } from '../../disk/durable.js';
+import { unlessMissing } from '../../disk/durable.js';
 import { parseSegmentName, segmentName } from '../../format/layout/names.js';
+import type { SegmentId } from '../../format/layout/names.js';
+import type { ExpectedEnd } from '../../policy/findings/sealed-facts.js';
 import { listCopyFiles } from '../copies/copy-files.js';
 import { copiesBelow } from '../copies/root-listing.js';
 
@@ -22,37 +24,35 @@ export class SegmentNames {
     // What cannot be listed is told by whoever goes through the copies.
     for (const { parent, name } of copiesBelow(disk, root, [])) {
       this.#places.add(parent);
-      this.#take(name);
+      const id = parseSegmentName(name);
+      if (id && !this.#hasLater(id)) this.#last.set(rangeOf(id), id.segment);
     }
   }
 
   /** Whether the node has a later segment of the same range. */
   hasLater(segment: string): boolean {
     const id = parseSegmentName(segment);
-    return id !== null && (this.#last.get(`${id.topic} ${id.range}`) ?? 0n) > id.segment;
+    return id !== null && this.#hasLater(id);
   }
 
-  /** The first offset of the segment behind this one, as far as the node has a copy of it; else `null`. @throws StorageError */
-  startOfNext(segment: string): bigint | null {
-    if (!this.hasLater(segment)) return null;
+  /** Where the segment behind this one begins, as far as the node has a copy of it; else `null`. @throws StorageError */
+  endOf(segment: string): ExpectedEnd | null {
     const id = parseSegmentName(segment);
-    if (!id) return null;
+    if (!id || !this.#hasLater(id)) return null;
     const name = segmentName({ ...id, segment: id.segment + 1n });
     for (const place of this.#places) {
-      try {
-        const [first] = listCopyFiles(this.#disk, join(place, name)).logFiles;
-        if (first) return first.baseOffset;
-      } catch (error) {
-        if (!isMissing(error)) throw error;
-      }
+      const first = unlessMissing(() => listCopyFiles(this.#disk, join(place, name)))?.logFiles[0];
+      if (first) return { kind: 'next_segment', endOffset: first.baseOffset };
     }
     return null;
   }
 
-  #take(name: string): void {
-    const id = parseSegmentName(name);
-    if (!id) return;
-    const range = `${id.topic} ${id.range}`;
-    if (id.segment > (this.#last.get(range) ?? -1n)) this.#last.set(range, id.segment);
+  #hasLater(id: SegmentId): boolean {
+    const last = this.#last.get(rangeOf(id));
+    return last !== undefined && last > id.segment;
   }
+}
+
+function rangeOf({ topic, range }: SegmentId): string {
+  return `${topic} ${range}`;
 }

@@ -1,4 +1,5 @@
 import { dirname, join } from 'node:path';
+import { itemAt } from '../../basics/lists.js';
 import type { Disk } from '../../disk/disk.js';
 import { isMissing } from '../../disk/durable.js';
 import { fileStem, LOG_SUFFIX } from '../../format/layout/names.js';
@@ -9,9 +10,9 @@ import type { ScrubState } from '../../policy/scrub/state-format.js';
 import { breathe } from '../work/breathe.js';
 import { toProblem } from '../work/problem.js';
 import type { Unchecked } from './check-sealed-file.js';
+import { GONE } from './check-sealed-file.js';
 import type { Clock } from './clock.js';
 import { findRow } from './known-row.js';
-import type { Listing } from './list-sealed.js';
 import { listSealed } from './list-sealed.js';
 import type { NodeTally } from './node-tally.js';
 import type { SealedFile } from './sealed-files.js';
@@ -117,18 +118,9 @@ export class Turns {
     const { table, findings } = state;
     for (const [number, tally] of tallies.entries()) {
       const pause = (): void => clock.sleepMs(LISTING_SETTLES_MS);
-      const listing: Listing = {
-        problems: tally.problems,
-        complete: true,
-        unsealed: { files: 0, bytes: 0, doubtful: 0 },
-        absent: null,
-        pause,
-      };
       let directory = '';
       let copy = 0;
-      for (const file of listSealed(disk, tally.sealed, listing)) {
-        tally.filesKnown++;
-        tally.bytesKnown += file.sizeBytes;
+      for (const file of listSealed(disk, tally, pause)) {
         const row = findRow(table, file);
         if (row >= 0) table.markSeen(row, true);
         if (dirname(file.relativePath) !== directory) {
@@ -141,9 +133,6 @@ export class Turns {
         this.#waiting.add({ suspect, turn, tie, copy, baseOffset });
         yield;
       }
-      tally.complete = listing.complete;
-      tally.unsealed = listing.unsealed;
-      tally.copiesAbsent = listing.absent;
       this.#around.onListed(tally);
     }
   }
@@ -151,15 +140,15 @@ export class Turns {
   #look({ copy, suspect, baseOffset }: WaitingFile): Candidate {
     const name = this.#copies.get(copy);
     const blank = name.indexOf(' ');
-    const tally = this.#around.tallies[Number(name.slice(0, blank))] as NodeTally;
+    const tally = itemAt(this.#around.tallies, Number(name.slice(0, blank)));
     const directory = join(tally.node.root, name.slice(blank + 1));
     const path = join(directory, fileStem(baseOffset) + LOG_SUFFIX);
     const told = { tally, path, suspect };
     try {
       const file = this.#filesOf(copy, tally, directory).get(baseOffset);
-      return { ...told, found: file ?? { kind: 'skipped', reason: 'gone' } };
+      return { ...told, found: file ?? GONE };
     } catch (error) {
-      if (isMissing(error)) return { ...told, found: { kind: 'skipped', reason: 'gone' } };
+      if (isMissing(error)) return { ...told, found: GONE };
       return { ...told, found: { kind: 'failed', problem: toProblem(path, error) } };
     }
   }

@@ -1,4 +1,5 @@
 import type { FileFacts } from './file-facts.js';
+import type { Flaw, SealedFacts } from './sealed-facts.js';
 
 /** One term of the toolkit, told to an operator. */
 export interface Explanation {
@@ -19,8 +20,18 @@ export interface Explanation {
 /** A sentence; one that begins with this word is shown so that nobody overlooks it. */
 export const WARNING = 'WARNING';
 
+/** A kind of finding that a scrub tells. */
+export interface SealedFinding extends Explanation {
+  /** The kind that it is counted under, if not its own: states and alerts have these words. */
+  readonly scrubbedAs?: 'rot' | 'bad_index' | 'gaps';
+  /** The frames are not as they were written, so that later checks are not to be held against them. */
+  readonly spoilsFrames?: true;
+  /** Its cases in a sealed file. Where a `FileFinding` leaves this out, there is one if it holds, in the words of `tell`. */
+  flaws?(facts: SealedFacts): Flaw[];
+}
+
 /** A kind of finding that one log file and its sidecars can show. */
-export interface FileFinding extends Explanation {
+export interface FileFinding extends SealedFinding {
   /** Behind a number of files: `2 with a bad index`. Not given where the files' state says it. */
   readonly counted?: string;
   holds(file: FileFacts): boolean;

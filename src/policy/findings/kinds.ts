@@ -17,6 +17,10 @@ import { rot } from './files/rot.js';
 import { staleIndex } from './files/stale-index.js';
 import { torn } from './files/torn.js';
 import { unreadableFrame } from './files/unreadable-frame.js';
+import { changedFile } from './logs/changed.js';
+import { gaps } from './logs/gap.js';
+import { unreadableFile } from './logs/unreadable.js';
+import { unstableFile } from './logs/unstable.js';
 import { recordsAtRisk } from './segments/at-risk.js';
 import { conflictingRecords } from './segments/conflict.js';
 import { damageCutOff } from './segments/damage-cut-off.js';
@@ -39,6 +43,15 @@ export const FILE_FINDINGS = {
   staleIndex,
   badManifest,
   outOfSequence,
+};
+
+/** In a sealed file that is held against its past, its end and its neighbour, and is read twice. */
+export const LOG_FINDINGS = {
+  changed: changedFile,
+  short: shortCopy,
+  gaps,
+  unstable: unstableFile,
+  unreadable: unreadableFile,
 };
 
 /** Every state of a copy, the worst first: it is in the first that holds. */

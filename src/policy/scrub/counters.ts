@@ -1,14 +1,16 @@
-import type { OpenFinding, ScrubKind } from './finding.js';
-import { isSameFinding } from './finding.js';
+import type { OpenFinding } from './open-finding.js';
+import { isSameFinding } from './open-finding.js';
 
 /** What a node's scrubs have done in all. */
 export interface NodeCounters {
   readonly checkedBytes: number;
   readonly checkedFiles: number;
-  readonly findings: Readonly<Partial<Record<ScrubKind, number>>>;
+  readonly findings: Readonly<Record<string, number>>;
   /** When a run last came to its end and could read all that it wanted to; ms since the Unix epoch. */
   readonly lastSuccessMs: number | null;
 }
+
+const NEVER = 0;
 
 export const NO_COUNTERS: NodeCounters = {
   checkedBytes: 0,
@@ -27,7 +29,7 @@ export function countMore(
   const findings = { ...counters.findings };
   for (const finding of open) {
     if (known.some((one) => isSameFinding(one, finding))) continue;
-    findings[finding.kind] = (findings[finding.kind] ?? 0) + 1;
+    findings[finding.kind] = timesFound({ findings }, finding.kind) + 1;
   }
   const { checkedBytes, checkedFiles } = counters;
   return {
@@ -36,4 +38,9 @@ export function countMore(
     checkedFiles: checkedFiles + 1,
     findings,
   };
+}
+
+/** A kind has no entry until it is first found. */
+export function timesFound({ findings }: Pick<NodeCounters, 'findings'>, kind: string): number {
+  return findings[kind] ?? NEVER;
 }

@@ -1,9 +1,9 @@
 import { crc32 } from '../../format/frame/crc32.js';
+import { SCRUB_KINDS } from '../findings/in-sealed-file.js';
 import { KEY_BYTES } from './file-key.js';
 import { ROW_BYTES } from './file-table.js';
 import type { NodeCounters } from './counters.js';
-import type { OpenFinding } from './finding.js';
-import { SCRUB_KINDS } from './finding.js';
+import type { OpenFinding } from './open-finding.js';
 import { toJson, tryJson } from './state-json.js';
 import type { ScrubState } from './state-format.js';
 

@@ -3,7 +3,7 @@ import type { ExplanationGroup } from './explanation.js';
 
 /** The verdicts of `compare`. */
 export const comparing: ExplanationGroup = {
-  title: 'Verdicts of compare (the first that holds; see also damaged)',
+  title: 'Verdicts of compare (the first that holds; see also damaged, unreadable)',
   terms: [
     {
       term: 'trailing_garbage',
@@ -86,16 +86,6 @@ export const comparing: ExplanationGroup = {
         'At least one copy is not at the seal of its segment, or the metadata do not list a segment. "Control ok" ' +
         'says that there is none of that; the copies may still differ from each other.',
       next: 'The table "not at the seal" and the verdicts name the copies.',
-    },
-    {
-      term: 'unreadable',
-      summary: 'a copy, or for scrub a file, that could not be read as a whole',
-      what:
-        'The system failed on it, or it is no copy that can be read: compare then calls it damaged. For scrub, the ' +
-        'device failed to read a sealed file, twice.',
-      next:
-        'Mend the cause that the error names, and compare again. Where the device fails (EIO): look at the ' +
-        "system's log, and move the copy to another device before it gets worse.",
     },
     {
       term: 'unavailable',

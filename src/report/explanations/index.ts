@@ -1,6 +1,10 @@
-import { FILE_FINDINGS, COPY_FINDINGS, SEGMENT_FINDINGS } from '../../policy/findings/kinds.js';
+import {
+  FILE_FINDINGS,
+  COPY_FINDINGS,
+  SEGMENT_FINDINGS,
+  LOG_FINDINGS,
+} from '../../policy/findings/kinds.js';
 import type { Explanation } from '../../policy/findings/finding.js';
-import { gaps } from '../../policy/findings/logs/gap.js';
 import { asking } from './asking.js';
 import { comparing } from './comparing.js';
 import { copies, skips } from './copies.js';
@@ -10,20 +14,21 @@ import { heldKeys } from './keys/held-keys.js';
 import { plainWords } from './keys/plain-words.js';
 import { runKeys } from './keys/run-keys.js';
 import { repairing } from './repairing.js';
-import { scrubbing } from './scrubbing.js';
 import { steps } from './steps.js';
 import { halts, tails } from './tails.js';
 import { errorCodes, toolkit } from './toolkit.js';
 
+const inFiles = Object.values<Explanation>({ ...FILE_FINDINGS, ...LOG_FINDINGS });
+
 /** Every term, in the order in which an operator meets them. */
 export const explanations: readonly ExplanationGroup[] = [
   ...[
-    { title: 'What is found in a file', terms: [...Object.values(FILE_FINDINGS), gaps] },
+    { title: 'What is found in a file', terms: inFiles },
     tails,
     halts,
     {
-      title: 'What a copy is (see also bad_index)',
-      terms: Object.values(COPY_FINDINGS).filter((kind) => !('holds' in kind)),
+      title: 'What a copy is (see also bad_index, short)',
+      terms: Object.values(COPY_FINDINGS).filter((kind) => !inFiles.includes(kind)),
     },
     { title: 'What all copies of a segment show together', terms: Object.values(SEGMENT_FINDINGS) },
     diagnosing,
@@ -32,7 +37,6 @@ export const explanations: readonly ExplanationGroup[] = [
     skips,
     comparing,
     repairing,
-    scrubbing,
     asking,
     toolkit,
     errorCodes,

@@ -57,6 +57,27 @@ export const toolkit: ExplanationGroup = {
         "may take the damaged file's place, under the name of its first offset, while the node is stopped.",
     },
     {
+      term: 'scrub',
+      aliases: ['scrub state', 'open finding'],
+      summary: 'looks for damage in sealed files before a reader does',
+      what:
+        'malachi scrub reads the sealed files of a node that may be running, the longest unchecked first, and ' +
+        'remembers what it saw in its state file. A finding stays open, with exit code 1, until a check finds ' +
+        'the file sound again or gone. A state that is cut, damaged or of another version is kept beside under ' +
+        'a name that ends in .unusable-N, and a new one is begun.',
+      node: 'It looks at its files when it starts, and not again.',
+      next: 'Run it from a timer; docs/scrub.md has one, with alerts and what to do for each finding.',
+    },
+    {
+      term: 'growing',
+      aliases: ['gone'],
+      summary: 'a file that was written to, replaced or deleted while it was read',
+      what:
+        'A running node rolls, backfills and deletes its files. A scrub that meets one in the middle of that has no ' +
+        'finding: it skips the file, and comes back to it in the next run.',
+      next: 'Nothing.',
+    },
+    {
       term: 'lock',
       aliases: ['malachi-toolkit.lock'],
       summary: 'one writing run of the toolkit on a log root at a time',

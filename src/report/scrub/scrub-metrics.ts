@@ -1,6 +1,7 @@
 import type { ScrubAnswer } from '../../operations/scrub/scrub-answer.js';
-import { SCRUB_KINDS } from '../../policy/scrub/finding.js';
+import { SCRUB_KINDS } from '../../policy/findings/in-sealed-file.js';
 import type { NodeCounters } from '../../policy/scrub/counters.js';
+import { timesFound } from '../../policy/scrub/counters.js';
 
 /** What of the end of a run is no part of its answer. */
 export interface RunEnd {
@@ -33,9 +34,7 @@ export function renderScrubMetrics(
   type Node = (typeof nodes)[number];
   const each = (value: (node: Node) => number | null): Sample[] =>
     nodes.map((node) => [node.labels, value(node)]);
-  const byKind = (
-    value: (node: Node, kind: (typeof SCRUB_KINDS)[number]) => number | null,
-  ): Sample[] =>
+  const byKind = (value: (node: Node, kind: string) => number | null): Sample[] =>
     nodes.flatMap((node) =>
       SCRUB_KINDS.map((kind): Sample => [{ ...node.labels, kind }, value(node, kind)]),
     );
@@ -56,7 +55,7 @@ export function renderScrubMetrics(
     counter(
       'findings_total',
       'Findings that were new.',
-      byKind(({ counters }, kind) => counters.findings[kind] ?? 0),
+      byKind(({ counters }, kind) => timesFound(counters, kind)),
     ),
     gauge(
       'oldest_check_timestamp_seconds',

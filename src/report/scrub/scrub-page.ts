@@ -1,6 +1,5 @@
 import { sumOf } from '../../basics/lists.js';
 import type { ScrubAnswer, ToldFinding } from '../../operations/scrub/scrub-answer.js';
-import { SCRUB_KINDS } from '../../policy/scrub/finding.js';
 import { safeText } from '../safe-text.js';
 import { proseColumns, type Style } from '../style.js';
 import { bytesInUnits, count, number, sentenceList, wrap } from '../words.js';
@@ -39,9 +38,9 @@ function findingText(finding: ToldFinding, style: Style): string {
 
 function summaryLine(answer: ScrubAnswer): string {
   const { summary, filesChecked, bytesChecked, filesKnown, bytesKnown, complete } = answer;
-  const kinds = SCRUB_KINDS.filter((kind) => summary[kind] > 0).map(
-    (kind) => `${number(summary[kind])} ${kind}`,
-  );
+  const kinds = Object.entries(summary)
+    .filter(([kind, cases]) => kind !== 'open' && cases > 0)
+    .map(([kind, cases]) => `${number(cases)} ${kind}`);
   const others = nodesTotal(answer, 'filesUnsealed') > 0 ? ' in the others' : '';
   const open = kinds.length === 0 ? `No finding is open${others}` : `Open: ${sentenceList(kinds)}`;
   const ended = complete ? '' : '; the time was over before the others had their turn';

@@ -87,7 +87,7 @@ test('what was seen is known after a reboot that gave the devices other numbers'
       return Reflect.get(target, key).bind(target) as unknown;
     },
   });
-  expect((await scrubbed(root, state, { disk: rebooted })).summary.changed).toBe(1);
+  expect((await scrubbed(root, state, { disk: rebooted })).summary['changed']).toBe(1);
 });
 
 describe('a journal with a bit that flipped', () => {

@@ -91,7 +91,7 @@ describe('changed', () => {
     expect(findings).toMatchObject([{ path: files[0], kind: 'changed' }]);
     expect(summary).toMatchObject({ changed: 1, open: 1 });
     // It stays open: what was seen when all was well is not forgotten.
-    expect((await scrubbed(root, state)).summary.changed).toBe(1);
+    expect((await scrubbed(root, state)).summary['changed']).toBe(1);
     const accept = [files[0] ?? ''];
     expect((await scrubbed(root, state, { accept })).summary.open).toBe(0);
     expect((await scrubbed(root, state)).summary.open).toBe(0);
@@ -112,7 +112,7 @@ describe('changed', () => {
     truncateSync(files[1] ?? '', 3 * FRAME);
     const next = join(root, 'shard_1', 'events-r0-s1');
     writeLog(next, 9, framesOf(9, 10));
-    expect((await scrubbed(root, state)).summary.changed).toBe(1);
+    expect((await scrubbed(root, state)).summary['changed']).toBe(1);
     renameSync(join(next, logName(9)), join(next, logName(8)));
     expect((await scrubbed(root, state)).summary.open).toBe(0);
   });
@@ -129,7 +129,7 @@ describe('changed', () => {
     expect(answer).toMatchObject({ filesChecked: 4, findings: [] });
     // What was appended is part of what must not change from now on.
     truncateSync(files[1] ?? '', 5 * FRAME);
-    expect((await scrubbed(root, state)).summary.changed).toBe(1);
+    expect((await scrubbed(root, state)).summary['changed']).toBe(1);
   });
 });
 
@@ -159,7 +159,7 @@ test('a file that goes away closes its finding; one that is only not sealed any 
   const { root, state, files } = place(2);
   flip(files[0] ?? '', 20);
   flip(files[3] ?? '', 20);
-  expect((await scrubbed(root, state)).summary.rot).toBe(2);
+  expect((await scrubbed(root, state)).summary['rot']).toBe(2);
   rmSync(join(dirname(files[3] ?? ''), 'SEALED'));
   rmSync(dirname(files[0] ?? ''), { recursive: true });
   expect((await scrubbed(root, state)).findings).toMatchObject([{ path: files[3] }]);

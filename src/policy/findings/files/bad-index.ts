@@ -2,6 +2,7 @@ import { goodAfterSettleCopy } from '../copies/good-after-settle.js';
 import type { CopyFinding } from '../copy-facts.js';
 import type { IndexReport } from '../file-facts.js';
 import type { FileFinding } from '../finding.js';
+import { provesLoss } from './lost-end.js';
 
 export const badIndex: FileFinding & CopyFinding = {
   term: 'bad_index',
@@ -17,9 +18,14 @@ export const badIndex: FileFinding & CopyFinding = {
   meaning: 'Its records are good, and its sidecar index is not.',
   story: (records) => `${records}, and a damaged index`,
   counted: 'with a bad index',
-  holds: ({ index, lostEnd }) => index.status === 'bad' && !lostEnd,
+  holds: (file) => file.index.status === 'bad' && !provesLoss(file),
   tell: ({ index }) => [`The sidecar index ${faultOf(index)}. ${ONLY_SLOWER}`],
   remedy: () => 'reindex',
+  flaws: ({ file, end }) => {
+    const { status, detail, position } = file.index;
+    if (status !== 'bad' || detail === null || provesLoss(file, end)) return [];
+    return [{ position: Number(position), offset: null, detail }];
+  },
   // Settling writes the index anew.
   holdsOfCopy: (facts) =>
     'copy' in facts && facts.copy.status === 'bad_index' && !goodAfterSettleCopy.holdsOfCopy(facts),

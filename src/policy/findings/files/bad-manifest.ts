@@ -1,4 +1,5 @@
 import type { FileFinding } from '../finding.js';
+import { provesLoss } from './lost-end.js';
 
 export const badManifest: FileFinding = {
   term: 'bad_manifest',
@@ -11,9 +12,14 @@ export const badManifest: FileFinding = {
   node: 'It believes a manifest of the right size without reading the file, and so may take a copy for another than it is.',
   next: '"malachi reindex PATH --apply" writes it anew.',
   counted: 'with a bad manifest',
-  holds: ({ manifest, lostEnd }) => manifest.status === 'bad' && !lostEnd,
+  holds: (file) => file.manifest.status === 'bad' && !provesLoss(file),
   tell: () => [
     'The manifest beside it says something else than its records. A node believes it without reading these.',
   ],
   remedy: () => 'reindex',
+  scrubbedAs: 'bad_index',
+  flaws: ({ file, end }) =>
+    file.manifest.status === 'bad' && !provesLoss(file, end)
+      ? [{ position: null, offset: null, detail: 'manifest' }]
+      : [],
 };

@@ -1,6 +1,7 @@
 import type { Beyond } from '../../../format/scan/resync.js';
 import { count, number } from '../counting.js';
 import type { FileFacts } from '../file-facts.js';
+import type { Flaw, SealedFacts } from '../sealed-facts.js';
 
 /** Where the good frames of a torn or rotten file end, and what is whole behind that. */
 export function tellDamage({ integrity, beyond, records }: FileFacts): string[] {
@@ -50,4 +51,12 @@ function oldVersions({ records, newFrames }: Beyond): string {
   const are = old === records ? (old === 1 ? 'It is' : 'They are') : `${number(old)} of them are`;
   const versions = old === 1 ? 'an old version of a record' : 'old versions of records';
   return ` ${are.replace(/^1 of them are/, '1 of them is')} ${versions} that the file holds in front of it.`;
+}
+
+/** Each stretch of a sealed file that holds no whole record. */
+export function damageFlaws({ damages, furtherDamages }: SealedFacts): Flaw[] {
+  return damages.map(({ position, bytes, offset }, at) => {
+    const more = at === damages.length - 1 && furtherDamages > 0 ? `; ${furtherDamages} more` : '';
+    return { position, offset, detail: `${bytes} bytes hold no whole record${more}` };
+  });
 }

@@ -1,5 +1,8 @@
 import { offsetsText } from '../counting.js';
+import type { FileFacts } from '../file-facts.js';
 import type { FileFinding } from '../finding.js';
+import { changesIn } from '../logs/changed.js';
+import type { ExpectedEnd, SealedFacts } from '../sealed-facts.js';
 
 export const lostEnd: FileFinding = {
   term: 'lost_end',
@@ -19,4 +22,25 @@ export const lostEnd: FileFinding = {
         ]
       : [],
   remedy: () => 'repair',
+  scrubbedAs: 'gaps',
+  flaws: (facts) => {
+    // Where its end or its past is known, other kinds say the same better.
+    const detail = facts.end || changesIn(facts).length > 0 ? null : signOfLoss(facts);
+    const { validBytes: position, nextOffset: offset } = facts.file;
+    return detail === null ? [] : [{ position, offset, detail }];
+  },
 };
+
+function signOfLoss({ file, marked }: SealedFacts): string | null {
+  if (file.lostEnd) {
+    const { first, last } = file.lostEnd;
+    return `offsets ${first} to ${last} or more are missing at its end: its index tells of them, or its manifest`;
+  }
+  if (!marked || file.classification !== 'blank') return null;
+  return `${file.fileBytes - file.validBytes} zeros stand at its end, which sealing cuts off: records stood there`;
+}
+
+/** Whether sidecars tell of records that the file is to have: then they are the proof of a loss, and not to be made anew. */
+export function provesLoss(file: FileFacts, end: ExpectedEnd | null = null): boolean {
+  return file.lostEnd !== undefined && (end === null || file.nextOffset < end.endOffset);
+}

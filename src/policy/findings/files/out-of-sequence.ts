@@ -19,4 +19,10 @@ export const outOfSequence: FileFinding = {
           `${count(records, 'record')} out of sequence, the first at byte ${number(position)}: the payload carries another offset than its place in the file says.`,
         ],
   remedy: () => 'repair',
+  scrubbedAs: 'gaps',
+  flaws: ({ file }) => {
+    const { outOfSequence: records, firstOutOfSequencePosition: position } = file.offsets;
+    const detail = `${records} records carry another offset than their place in the file has`;
+    return outOfSequence.holds(file) ? [{ position, offset: null, detail }] : [];
+  },
 };

@@ -1,4 +1,4 @@
-import { tellDamage, tellPreserved } from './damage.js';
+import { tellDamage, tellPreserved, damageFlaws } from './damage.js';
 import type { FileFinding } from '../finding.js';
 
 export const rot: FileFinding = {
@@ -17,4 +17,7 @@ export const rot: FileFinding = {
   holds: ({ classification }) => classification === 'rot',
   tell: (file) => [...tellDamage(file), tellPreserved(file)],
   remedy: ({ settled }) => (settled ? null : 'repair'),
+  spoilsFrames: true,
+  // Of a torn file the first damage alone is the tear.
+  flaws: (facts) => damageFlaws(facts).slice(rot.holds(facts.file) ? 0 : 1),
 };

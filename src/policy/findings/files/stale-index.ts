@@ -22,4 +22,8 @@ export const staleIndex: FileFinding = {
     return [`The sidecar index is stale: ${lack}. ${ONLY_SLOWER}`];
   },
   remedy: () => 'reindex',
+  scrubbedAs: 'bad_index',
+  // One that lacks what was appended after it was made is no cause for an alert: a backfill does that.
+  flaws: ({ file }) =>
+    file.index.detail === 'first' ? [{ position: 0, offset: null, detail: 'first' }] : [],
 };

@@ -1,5 +1,5 @@
 import { count } from '../counting.js';
-import { hasRecordsBehind, tellDamage, tellPreserved } from './damage.js';
+import { hasRecordsBehind, tellDamage, tellPreserved, damageFlaws } from './damage.js';
 import type { FileFacts } from '../file-facts.js';
 import type { FileFinding } from '../finding.js';
 
@@ -22,6 +22,8 @@ export const torn: FileFinding = {
   holds: ({ classification }) => classification === 'torn',
   tell: (file) => [...tellDamage(file), ...tellRestart(file)],
   remedy: (file) => (hasRecordsBehind(file) || (file.sealed && !file.settled) ? 'repair' : null),
+  spoilsFrames: true,
+  flaws: (facts) => (torn.holds(facts.file) ? damageFlaws(facts).slice(0, 1) : []),
 };
 
 /** Of a torn tail that is written to the end of its record. */

@@ -18,4 +18,11 @@ export const unreadableFrame: FileFinding = {
       return `${count(file.unreadableBatches.length, 'frame')} with a good checksum cannot be read, the first at byte ${number(position)}: ${offsets}. A node finds nothing wrong, and every reader stops there.`;
     }),
   remedy: () => 'repair',
+  scrubbedAs: 'rot',
+  flaws: ({ file }) =>
+    file.unreadableBatches.map(({ position, firstOffset, records }) => ({
+      position,
+      offset: firstOffset,
+      detail: `the checksum of a batch holds, and its ${records} records cannot be read`,
+    })),
 };

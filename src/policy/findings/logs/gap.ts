@@ -2,13 +2,13 @@ import { basename } from 'node:path';
 import { FORMATS } from '../../../format/frame-format.js';
 import type { FormatName } from '../../../format/frame-format.js';
 import type { Beyond } from '../../../format/scan/resync.js';
-import type { Explanation } from '../finding.js';
+import type { SealedFinding } from '../finding.js';
 
 /*
  * The files of one log follow each other: a file's first offset is where the file before it ends. Where it is
  * not, records are missing between two files, or two files hold the same offsets.
  */
-export const gaps: Explanation = {
+export const gaps: SealedFinding = {
   term: 'gap',
   aliases: ['gaps', 'overlap', 'missing offsets'],
   summary: 'files of a segment that do not follow each other',
@@ -20,6 +20,15 @@ export const gaps: Explanation = {
   next:
     'Is a file missing in the directory? Else "malachi compare" shows which copies hold all records: let a ' +
     'good one replace this one.',
+  flaws: ({ file, end }) => {
+    if (end?.kind !== 'next_file') return [];
+    const next = unreadExtent({ path: end.path, baseOffset: end.endOffset });
+    return gapsOf(file.segment, [extentOf(file), next]).map(({ kind, first, last, before }) => {
+      const what = kind === 'missing' ? 'missing in front of' : 'also in';
+      const detail = `offsets ${first} to ${last} are ${what} ${basename(before)}`;
+      return { position: file.validBytes, offset: first, detail };
+    });
+  },
 };
 
 /** One sentence on a gap: which offsets, between which files. */

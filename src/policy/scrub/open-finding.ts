@@ -1,27 +1,4 @@
-/**
- * What a check of a sealed file finds:
- *
- * - `torn`, `rot`: its frames, as a node's verdict has it
- * - `bad_index`: its frames hold, its sidecar index does not
- * - `changed`: its frames hold, and are not the ones that were there before
- * - `short`: the copy ends in front of its recorded end, or takes fewer bytes than are recorded
- * - `gaps`: offsets are missing in front of the next file, or are in both, or are not what a record's place says
- * - `unstable`: two reads of bytes that nobody wrote to differ
- * - `unreadable`: the device cannot read it
- */
-export const SCRUB_KINDS = [
-  ...(['torn', 'rot', 'bad_index', 'changed', 'short', 'gaps', 'unstable', 'unreadable'] as const),
-];
-export type ScrubKind = (typeof SCRUB_KINDS)[number];
-
-export interface ScrubFinding {
-  readonly kind: ScrubKind;
-  /** The byte where it starts, as far as that is known. */
-  readonly position: number | null;
-  /** Offset of the record there. */
-  readonly offset: bigint | null;
-  readonly detail: string;
-}
+import type { ScrubFinding } from '../findings/sealed-facts.js';
 
 /** A finding that no check has found gone. Times in ms since the Unix epoch. */
 export interface OpenFinding extends ScrubFinding {
