@@ -21,8 +21,6 @@ const INSPECT = [
   'cli/commands/inspect',
   'operations/inspect/inspect',
   'operations/reading/inspect-file',
-  'report/answer-writer',
-  'report/json',
 ].map(source);
 /** What `inspect` needs to answer in text. */
 const TEXT = ['report/pages/inspect', 'report/style', 'operations/output/output-place'].map(source);

@@ -1,15 +1,7 @@
-import type { Command } from 'commander';
-import type { Context } from './context.js';
+import type { CommandSpec } from './command.js';
 
-/**
- * Builds one command; the modules are loaded one by one, so that a short run loads little.
- *
- * @param wholeProgram builds the program with every command, for what tells about all of them.
- */
-export type CommandBuilder = (context: Context, wholeProgram: () => Promise<Command>) => Command;
-
-/** Every command, in the order in which an operator meets them. */
-export const commandTable: Readonly<Record<string, () => Promise<CommandBuilder>>> = {
+/** Every command, in the order in which an operator meets them. They are loaded one by one, so that a short run loads little. */
+export const commandTable: Readonly<Record<string, () => Promise<CommandSpec>>> = {
   diagnose: async () => (await import('./commands/diagnose.js')).diagnoseCommand,
   report: async () => (await import('./commands/report.js')).reportCommand,
   inspect: async () => (await import('./commands/inspect.js')).inspectCommand,

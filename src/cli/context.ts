@@ -7,6 +7,7 @@ import type { Output } from '../report/output.js';
 import type { CommandCall } from '../policy/command-call.js';
 import { ProgressLine } from '../report/progress.js';
 import type { Style } from '../report/style.js';
+import type { ProgressOptions, RunnerOptions } from './options/common.js';
 
 /** 0 nothing needs attention, 1 findings, 2 invalid input, 3 the system failed, 4 refused for safety. */
 export type ExitCode = 0 | 1 | 2 | 3 | 4;
@@ -60,8 +61,8 @@ export class Context {
   }
 
   /** The process exits with the largest code that applies. */
-  raise(code: ExitCode): void {
-    if (code > this.#exitCode) this.#exitCode = code;
+  raise(...codes: readonly ExitCode[]): void {
+    for (const code of codes) if (code > this.#exitCode) this.#exitCode = code;
   }
 
   get exitCode(): ExitCode {
@@ -69,12 +70,12 @@ export class Context {
   }
 
   /** Registers what must be put right before an interrupted process exits. @returns takes it back. */
-  onInterrupt(cleanUp: () => void): () => void {
+  readonly onInterrupt = (cleanUp: () => void): (() => void) => {
     this.#interrupted.push(cleanUp);
     return () => {
       this.#interrupted.splice(this.#interrupted.indexOf(cleanUp), 1);
     };
-  }
+  };
 
   /** Cleans up after an interrupt, the latest first. */
   interrupt(): void {
@@ -103,7 +104,7 @@ export class Context {
   /** The progress line, where there is a terminal for it; one for all the work of the command. */
   progress(options: ProgressOptions): Progress | undefined {
     const { stderr } = process;
-    if (!stderr.isTTY || options.quiet === true || !options.progress) return undefined;
+    if (!stderr.isTTY || options.quiet || !options.showsProgress) return undefined;
     if (!this.#progress) {
       const line = new ProgressLine(stderr);
       this.#progress = line;
@@ -131,14 +132,4 @@ export class Context {
     const workers = this.#keptPipes.size > 0 ? 1 : (options.jobs ?? availableParallelism());
     return autoRunner(this.disk, workers, this.progress(options));
   }
-}
-
-export interface ProgressOptions {
-  readonly progress: boolean;
-  readonly quiet?: boolean;
-}
-
-export interface RunnerOptions extends ProgressOptions {
-  /** Worker threads; the number of cores if not given. */
-  readonly jobs?: number;
 }

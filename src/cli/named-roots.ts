@@ -3,14 +3,9 @@ import { InvalidInputError } from '../errors.js';
 import type { NodeRoot } from '../operations/nodes/nodes.js';
 import type { GivenOption } from '../policy/command-call.js';
 import { inputsOf } from '../report/command-line.js';
-import { safeText } from '../report/safe-text.js';
 import type { Context } from './context.js';
-
-export interface ClusterOptions {
-  readonly node: readonly NodeRoot[];
-  readonly inventory: readonly string[];
-  readonly metadata: readonly string[];
-}
+import type { ClusterOptions } from './options/nodes.js';
+import { snapshotOf } from './options/nodes.js';
 
 export interface GivenCluster {
   readonly nodes: readonly NodeRoot[];
@@ -29,8 +24,8 @@ export async function givenCluster(
   options: ClusterOptions,
 ): Promise<GivenCluster> {
   const named = directory === undefined ? [] : await noteNamedRoots(context, directory, options);
-  const nodes = [...options.node, ...named];
-  if (nodes.length + options.inventory.length === 0) {
+  const nodes = [...options.nodes, ...named];
+  if (nodes.length + options.inventories.length === 0) {
     throw new InvalidInputError(
       `expected a log root, found none: on a node's own host, malachi ${context.call.name} LOG_ROOT will do; MALACHI_LOG_DATA_DIR names it`,
     );
@@ -46,17 +41,14 @@ async function noteNamedRoots(
   { metadata }: ClusterOptions,
 ): Promise<NodeRoot[]> {
   const { namedRoot, namedRootsBelow } = await import('../operations/nodes/named-roots.js');
-  const { readMetadata } = await import('../operations/nodes/metadata.js');
-  const snapshot = metadata.length > 0 ? readMetadata(disk, metadata) : null;
+  const snapshot = await snapshotOf(disk, metadata);
   const own = namedRoot(disk, directory, snapshot, hostname());
   if (own) {
-    output.note(
-      safeText(`Taken for the log root of ${own.node}; if it is another's: --node NAME=LOG_ROOT.`),
-    );
+    output.note(`Taken for the log root of ${own.node}; if it is another's: --node NAME=LOG_ROOT.`);
     return [own];
   }
   const roots = namedRootsBelow(disk, directory, snapshot);
   const names = roots.map(({ node, root }) => `${node} is ${root}`).join(', ');
-  output.note(safeText(`Nodes are named as their directories are: ${names}.`));
+  output.note(`Nodes are named as their directories are: ${names}.`);
   return roots;
 }

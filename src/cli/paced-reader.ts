@@ -1,25 +1,25 @@
-import { Option } from 'commander';
 import type { Disk } from '../disk/disk.js';
 import type { JobRunner } from '../operations/work/jobs.js';
 import { LEAST_RATE } from '../policy/scrub/pace.js';
-import type { Context, RunnerOptions } from './context.js';
-import { parseBytes } from './units.js';
+import type { Context } from './context.js';
+import type { RunnerOptions } from './options/common.js';
+import type { TypedOption } from './options/kinds.js';
+import { parsedOption } from './options/kinds.js';
+import { parseBytes } from './options/parsers.js';
 
 /** For commands that read whole log roots beside a running node. */
-export function maxRateOption(where = ''): Option {
-  return new Option(
-    '--max-rate <size>',
-    `${where}most bytes to read in any second, such as 50MiB (default: no limit)`,
-  ).argParser(parseBytes(LEAST_RATE));
+export function maxRateOption(condition = ''): TypedOption<number | null> {
+  const description = `${condition}most bytes to read in any second, such as 50MiB (default: no limit)`;
+  return parsedOption('--max-rate <size>', description, parseBytes(LEAST_RATE));
 }
 
 /** Who reads the files. At a bounded rate one file is read after the other. */
 export async function readerFor(
   context: Context,
-  options: RunnerOptions & { readonly maxRate?: number },
+  options: RunnerOptions & { readonly maxRate: number | null },
 ): Promise<{ readonly disk: Disk; readonly runner: JobRunner }> {
   const { disk } = context;
-  if (options.maxRate === undefined) return { disk, runner: context.runner(options) };
+  if (options.maxRate === null) return { disk, runner: context.runner(options) };
   const { pacedDisk } = await import('../operations/scrub/paced-disk.js');
   const { systemClock } = await import('../operations/scrub/clock.js');
   const { inProcessRunner } = await import('../operations/work/jobs.js');

@@ -3,11 +3,12 @@ import { Command, CommanderError } from 'commander';
 import { InvalidInputError } from '../errors.js';
 import { nearest } from '../policy/nearest.js';
 import { safeText } from '../report/safe-text.js';
-import { addClusterOption, applyCluster } from './cluster.js';
+import { applyCluster } from './cluster.js';
 import { commandTable } from './command-table.js';
+import { ToolkitCommand } from './command.js';
 import type { Context } from './context.js';
 import { documentsOf, withNames } from './documents.js';
-import type { CommonOptions } from './options.js';
+import type { AnswerOptions } from './options/common.js';
 import { packageVersion } from './version.js';
 
 /** For whoever is called at night, and knows none of the commands. */
@@ -15,11 +16,15 @@ const BEGINNING = `Something is wrong? This tells what, and what to do. It chang
   malachi diagnose --node NAME=LOG_ROOT --node NAME=LOG_ROOT --metadata FILE
 `;
 
+/** They tell of all commands. */
+const OVERVIEWS = ['help', 'completion'];
+
 /** The program with the commands that these arguments have a use for: the one that they name, or all. */
-export async function buildProgram(context: Context, argv: readonly string[]): Promise<Command> {
-  const wanted = argv.find((argument) => Object.hasOwn(commandTable, argument));
-  if (wanted !== undefined && argv[0] !== 'help') return assemble(context, [wanted]);
-  return buildWholeProgram(context);
+export function buildProgram(context: Context, argv: readonly string[]): Promise<Command> {
+  const name = argv.find((word) => word === 'help' || Object.hasOwn(commandTable, word));
+  return name === undefined || OVERVIEWS.includes(name)
+    ? buildWholeProgram(context)
+    : assemble(context, [name]);
 }
 
 /** The program with every command. */
@@ -38,10 +43,10 @@ async function assemble(context: Context, names: readonly string[]): Promise<Com
     .hook('preAction', async (_, command) => {
       if (command.args.includes('')) throw emptyWord(command, 'argument');
       context.call = { ...context.call, name: command.name(), operands: command.args };
-      if (command.opts<CommonOptions>().quiet === true) context.output.silence();
+      if (command.opts<Partial<AnswerOptions>>().quiet === true) context.output.silence();
       await context.keepPipes(documentsOf(context.call));
       await applyCluster(context, command);
-      nameDocuments(context, command.opts<CommonOptions>());
+      nameDocuments(context, command.opts<Partial<AnswerOptions>>());
     });
   program.on('option:version', () => {
     // As commander's own; that one would read the package's manifest on every run.
@@ -49,12 +54,9 @@ async function assemble(context: Context, names: readonly string[]): Promise<Com
     program.configureOutput().writeOut?.(`${version}\n`);
     throw new CommanderError(0, 'commander.version', version);
   });
-  for (const name of names) {
-    const build = await commandTable[name]?.();
-    if (!build) continue;
-    const command = build(context, () => buildWholeProgram(context));
-    addClusterOption(command);
-    program.addCommand(command);
+  for (const [name, load] of Object.entries(commandTable)) {
+    if (names.includes(name))
+      program.addCommand(new ToolkitCommand(name, await load(), context, program));
   }
   program.addCommand(helpCommand(program));
   for (const command of program.commands) noteOptions(context, command);
@@ -68,7 +70,7 @@ async function assemble(context: Context, names: readonly string[]): Promise<Com
 }
 
 /** Commands that are proposed name what came through a pipe as if it lay in a file. */
-function nameDocuments(context: Context, { json = false }: CommonOptions): void {
+function nameDocuments(context: Context, { json = false }: Partial<AnswerOptions>): void {
   const { call, made } = withNames(context.disk, context.call, (path) => context.isPipe(path));
   context.call = call;
   if (made.length === 0 || json) return;

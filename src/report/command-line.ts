@@ -1,24 +1,6 @@
 import type { CommandCall, GivenOption } from '../policy/command-call.js';
 import { callWords, metadataCall } from '../policy/command-call.js';
-import type { Style } from './style.js';
 import { shellWord } from './words.js';
-
-/** What a dry run's text has to know of the run beside its answer. */
-export interface RunView {
-  /** A question follows, instead of the command that would do it. */
-  readonly asks?: boolean;
-  /** There is no quarantine: what is cut would be gone for good. */
-  readonly keepsNothing?: boolean;
-}
-
-/** A run whose answer is told, and how. */
-export interface ToldRun {
-  readonly applied: boolean;
-  /** This run, to make the next one of. */
-  readonly call: CommandCall;
-  readonly style: Style;
-  readonly view: RunView;
-}
 
 /** The command line that makes a call: one line, ready to paste. */
 export function renderCall(call: CommandCall): string {

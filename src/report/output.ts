@@ -53,11 +53,11 @@ export class Output {
     }
   }
 
-  /** A note for a person, on one line of stderr, told once; left out under `--quiet`. */
+  /** A note for a person, on one line of stderr, safe for a terminal and told once; left out under `--quiet`. */
   note(text: string): void {
     if (this.#quiet || this.#noted.has(text)) return;
     this.#noted.add(text);
-    this.#stderr.write(`${text}\n`);
+    this.#stderr.write(`${safeText(text)}\n`);
   }
 
   /** An error, on one line of stderr, safe for a terminal. */

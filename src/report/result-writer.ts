@@ -48,3 +48,12 @@ export class ResultWriter {
     await this.#output.result(batch);
   }
 }
+
+export async function writePieces(sink: ResultSink, pieces: Iterable<string>): Promise<void> {
+  const writer = new ResultWriter(sink);
+  for (const piece of pieces) {
+    if (sink.readerGone) return;
+    if (writer.add(piece)) await writer.flush();
+  }
+  await writer.flush();
+}

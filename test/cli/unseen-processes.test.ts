@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
+import { noteUnseen } from '../../src/cli/change-notes.js';
 import type { Context } from '../../src/cli/context.js';
-import { noteUnseen } from '../../src/cli/plan-first.js';
 
 /** The notes for this many processes. */
 function notes(processes: number): string[] {

@@ -2,13 +2,29 @@ import { InvalidInputError, MalachiError } from '../../errors.js';
 import type { Access } from '../../operations/metadata/access.js';
 import { askLine, canAsk } from '../confirm.js';
 import type { Context } from '../context.js';
+import type { ValuesOf } from '../options/kinds.js';
+import { parsedOption, textOption } from '../options/kinds.js';
 import { readSecret } from './secrets.js';
 
-/** Options that say who asks a node. */
-export interface AccessOptions {
-  readonly user?: string;
-  readonly passwordFile?: string;
-  readonly tokenFile?: string;
+/** Who asks a node. */
+export const ACCESS_OPTIONS = {
+  user: textOption('--user <name>', 'who logs in'),
+  passwordFile: textOption(
+    '--password-file <file>',
+    'the password, on one line; - for stdin',
+  ).conflicts('tokenFile'),
+  tokenFile: textOption('--token-file <file>', 'the token of a login, instead of one').conflicts(
+    'user',
+  ),
+  // Only so that nothing repeats what was given by mistake.
+  password: parsedOption('--password [text]', '', refuseSecret).hideHelp(),
+  token: parsedOption('--token [text]', '', refuseSecret).hideHelp(),
+};
+
+function refuseSecret(): never {
+  throw new InvalidInputError(
+    'expected no secret on the command line, where everybody on this host can read it: give --password-file FILE or --token-file FILE',
+  );
 }
 
 /** What it says is never repeated where it could hold a password. */
@@ -28,16 +44,19 @@ export function checkedUrl(text: string): string {
   return url.href.replace(/\/+$/, '');
 }
 
-export async function accessOf(context: Context, options: AccessOptions): Promise<Access> {
+export async function accessOf(
+  context: Context,
+  options: ValuesOf<typeof ACCESS_OPTIONS>,
+): Promise<Access> {
   const { user, passwordFile, tokenFile } = options;
-  if (tokenFile !== undefined) {
+  if (tokenFile !== null) {
     return { kind: 'token', token: await readSecret(context, '--token-file', tokenFile) };
   }
-  if (user === undefined) {
-    if (passwordFile === undefined) return { kind: 'none' };
+  if (user === null) {
+    if (passwordFile === null) return { kind: 'none' };
     throw new InvalidInputError('--password-file: expected --user beside it, found none');
   }
-  if (passwordFile === undefined && !canAsk()) {
+  if (passwordFile === null && !canAsk()) {
     throw new InvalidInputError('--user: expected --password-file beside it, found none');
   }
   const password = await readSecret(context, '--password-file', passwordFile ?? '-');

@@ -1,108 +1,88 @@
-import { Command } from 'commander';
+import { Argument } from 'commander';
+import { InvalidInputError } from '../../errors.js';
 import { parseSegmentName } from '../../format/layout/names.js';
+import { nearest } from '../../policy/nearest.js';
 import { inputsOf } from '../../report/command-line.js';
-import { tellAnswer, tellProblems } from '../answer.js';
-import type { Context, RunnerOptions } from '../context.js';
-import type { ClusterOptions } from '../named-roots.js';
-import { inventoryOption, metadataOption, nodeOption } from '../nodes.js';
-import type { CommonOptions } from '../options.js';
-import { addCommonOptions, addRunnerOptions } from '../options.js';
+import { tellProblems, printAnswer, wholeAnswer } from '../answer.js';
+import type { CommandSpec } from '../command.js';
+import type { Context } from '../context.js';
+import { RUNNER_OPTIONS } from '../options/common.js';
+import type { ValuesOf } from '../options/kinds.js';
+import { CLUSTER_OPTIONS } from '../options/nodes.js';
 
-const EXAMPLES = `
-Examples:
-  $ malachi explain                    every term, in one line each
-  $ malachi explain rot                what it is, what a node does, what to do
-  $ malachi explain orphaned fence
-  $ malachi explain orders-r0-s4 --cluster cluster.json     a segment on all nodes
-  $ malachi explain --json | jq '.terms[].term'
+const OPTIONS = { ...RUNNER_OPTIONS, ...CLUSTER_OPTIONS };
+type Options = ValuesOf<typeof OPTIONS>;
 
-Exit codes:
-  0 explained; a segment is healthy   1 something is to be done for a segment
-  2 an unknown term or segment        3 a copy could not be read`;
+export const explainCommand: CommandSpec<typeof OPTIONS> = {
+  summary: 'tell what a term means, or how a segment is, and what to do about it',
+  description:
+    'Explains the words that the toolkit prints. Without a term, lists them. Of a segment it tells how each of its ' +
+    'copies is; where they are, --cluster or --node says.',
+  argument: new Argument(
+    '[term...]',
+    'a state, a verdict, an outcome, an error code, a key; or a segment',
+  ),
+  options: OPTIONS,
+  examples: [
+    '$ malachi explain                    every term, in one line each',
+    '$ malachi explain rot                what it is, what a node does, what to do',
+    '$ malachi explain orphaned fence',
+    '$ malachi explain orders-r0-s4 --cluster cluster.json     a segment on all nodes',
+    "$ malachi explain --json | jq '.terms[].term'",
+  ],
+  exitCodes: {
+    0: 'explained; a segment is healthy',
+    1: 'something is to be done for a segment',
+    2: 'an unknown term or segment',
+    3: 'a copy could not be read',
+  },
+  run: runExplain,
+};
 
-interface Options extends CommonOptions, RunnerOptions, ClusterOptions {}
-
-export function explainCommand(context: Context): Command {
-  return addRunnerOptions(addCommonOptions(new Command('explain')))
-    .summary('tell what a term means, or how a segment is, and what to do about it')
-    .description(
-      'Explains the words that the toolkit prints. Without a term, lists them. Of a segment it tells how each of its ' +
-        'copies is; where they are, --cluster or --node says.',
-    )
-    .argument('[term...]', 'a state, a verdict, an outcome, an error code, a key; or a segment')
-    .addOption(nodeOption())
-    .addOption(inventoryOption())
-    .addOption(metadataOption())
-    .addHelpText('after', EXAMPLES)
-    .action(async (words: string[], options: Options) => {
-      const [name = ''] = words;
-      if (words.length === 1 && parseSegmentName(name))
-        return explainSegment(context, name, options);
-      const { explanations } = await import('../../report/explanations/index.js');
-      const { renderExplanation, renderTerms } = await import('../../report/pages/explain.js');
-      const found = words.length > 0 ? await lookUp(words.join(' ')) : null;
-      const terms = (found ? [found] : explanations.flatMap((group) => group.terms)).map(
-        ({ term, aliases, summary, what, node, next }) => ({
-          term,
-          aliases,
-          summary,
-          what,
-          node,
-          next,
-        }),
-      );
-      await tellAnswer(context, options, { terms }, (style) =>
-        found ? renderExplanation(found, style) : renderTerms(style),
-      );
-    });
+async function runExplain(context: Context, options: Options, words: string[]): Promise<void> {
+  const word = words.join(' ');
+  if (words.length === 1 && parseSegmentName(word)) return explainSegment(context, options, word);
+  const { explainedWords, explanations, findExplanation } =
+    await import('../../report/explanations/index.js');
+  const { renderExplanation, renderTerms, termsDocument } =
+    await import('../../report/pages/explain.js');
+  if (words.length === 0) {
+    const answer = wholeAnswer(explanations, renderTerms, (groups) =>
+      termsDocument(groups.flatMap(({ terms }) => terms)),
+    );
+    await printAnswer(context, options, answer);
+    return;
+  }
+  const term = findExplanation(word);
+  if (!term) {
+    const guess = nearest(word, explainedWords());
+    const hint = guess === null ? 'malachi explain lists the terms' : `did you mean ${guess}?`;
+    throw new InvalidInputError(`unknown term '${word}' (${hint})`);
+  }
+  const answer = wholeAnswer(term, renderExplanation, () => termsDocument([term]));
+  await printAnswer(context, options, answer);
 }
 
 /** @throws InvalidInputError if nobody has such a segment, or no node is named. */
-async function explainSegment(context: Context, name: string, options: Options): Promise<void> {
-  const { node: nodes, inventory: inventories, metadata } = options;
-  const { InvalidInputError } = await import('../../errors.js');
-  if (nodes.length + inventories.length === 0) {
+async function explainSegment(context: Context, options: Options, name: string): Promise<void> {
+  if (options.nodes.length + options.inventories.length === 0) {
     throw new InvalidInputError(
       `${name}: expected --cluster FILE or --node to say where its copies are`,
     );
   }
   const { report } = await import('../../operations/report/report.js');
-  const answer = await report(
-    context.disk,
-    {
-      nodes,
-      inventories,
-      metadata,
-      ignoreFormat: false,
-      segments: [name],
-      inputs: inputsOf(context.call),
-      withRecords: false,
-    },
-    context.runner(options),
-    context.progress(options),
-  );
+  const inputs = inputsOf(context.call);
+  const request = { ...options, inputs, segments: [name], ignoreFormat: false, withRecords: false };
+  const runner = context.runner(options);
+  const answer = await report(context.disk, request, runner, context.progress(options));
   const { diagnosis } = answer;
   if (diagnosis.summary.segments === 0) {
     throw new InvalidInputError(`${name}: expected a segment that a given node holds`);
   }
   if (!diagnosis.summary.isHealthy) context.raise(1);
-  const { renderDiagnosisJson } = await import('../../report/diagnosis/diagnosis-page.js');
+  const { diagnosisDocument } = await import('../../report/diagnosis/diagnosis-page.js');
   const { renderStory } = await import('../../report/diagnosis/segment-story.js');
-  await context.output.result(
-    options.json
-      ? renderDiagnosisJson(diagnosis)
-      : renderStory(answer, await context.style(options)),
-  );
+  const story = wholeAnswer(answer, renderStory, () => diagnosisDocument(diagnosis));
+  await printAnswer(context, options, story);
   tellProblems(context, diagnosis.errors);
-}
-
-async function lookUp(word: string) {
-  const { explainedWords, findExplanation } = await import('../../report/explanations/index.js');
-  const found = findExplanation(word);
-  if (found) return found;
-  const { nearest } = await import('../../policy/nearest.js');
-  const { InvalidInputError } = await import('../../errors.js');
-  const meant = nearest(word, explainedWords());
-  const hint = meant === null ? 'malachi explain lists the terms' : `did you mean ${meant}?`;
-  throw new InvalidInputError(`unknown term '${word}' (${hint})`);
 }

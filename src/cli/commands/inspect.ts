@@ -1,86 +1,67 @@
-import { Command } from 'commander';
-import type { InspectionEnd } from '../../operations/inspect/inspect.js';
-import type { FileReport } from '../../operations/reading/inspect-file.js';
-import type { Page } from '../../report/answer-writer.js';
-import { tellProblems } from '../answer.js';
-import type { Context, RunnerOptions } from '../context.js';
-import type { CommonOptions, ReleaseOptions } from '../options.js';
+import { Argument } from 'commander';
+import { tellProblems, printAnswer, streamedAnswer } from '../answer.js';
+import type { CommandSpec } from '../command.js';
+import type { Context } from '../context.js';
 import {
-  addCommonOptions,
-  addRunnerOptions,
-  ignoreFormatOption,
+  IGNORE_FORMAT,
+  RESTART_OPTIONS,
+  RUNNER_OPTIONS,
   onlyFindingsOption,
-  preallocOption,
-  releaseOption,
-} from '../options.js';
+} from '../options/common.js';
+import type { ValuesOf } from '../options/kinds.js';
+import { flagOption } from '../options/kinds.js';
 
-interface Options extends ReleaseOptions, CommonOptions, RunnerOptions {
-  readonly preallocBytes: number;
-  readonly map?: boolean;
-  readonly hex?: boolean;
-  readonly onlyFindings?: boolean;
-  readonly ignoreFormat?: boolean;
-}
+const OPTIONS = {
+  ...RESTART_OPTIONS,
+  map: flagOption('--map', 'draw each file on one line: good, damaged, recoverable, blank'),
+  hex: flagOption('--hex', 'show the bytes around each damage'),
+  onlyFindings: onlyFindingsOption('files'),
+  ignoreFormat: IGNORE_FORMAT,
+  ...RUNNER_OPTIONS,
+};
+type Options = ValuesOf<typeof OPTIONS>;
 
-const EXAMPLES = `
-A lone file may have any name that ends in .log: where the name does not tell
-the first offset, the first record does.
+export const inspectCommand: CommandSpec<typeof OPTIONS> = {
+  summary: 'tell what segment files hold and what a node would do to them',
+  description:
+    'Reads segment files as a node does on recovery, and shows beside its verdict what the bytes ' +
+    'still hold. Nothing is changed.',
+  argument: new Argument('<path...>', 'a .log file, a segment directory or a log root'),
+  options: OPTIONS,
+  notes: [
+    'A lone file may have any name that ends in .log: where the name does not tell the first offset, the first ' +
+      'record does.',
+  ],
+  examples: [
+    '$ malachi inspect /var/lib/malachi/data                  every copy below a log root',
+    '$ malachi inspect data/events-r0-s3 --map --hex          one copy, with pictures',
+    '$ malachi inspect data/*/00000000000000000000.log --json | jq .summary',
+  ],
+  exitCodes: {
+    0: 'all clean or blank',
+    1: 'torn, rot, a bad or stale index, wrong offsets, gaps',
+    2: 'invalid input',
+    3: 'a file could not be read',
+    4: 'an unknown log root format',
+  },
+  run: runInspect,
+};
 
-Examples:
-  $ malachi inspect /var/lib/malachi/data                  every copy below a log root
-  $ malachi inspect data/events-r0-s3 --map --hex          one copy, with pictures
-  $ malachi inspect data/*/00000000000000000000.log --json | jq .summary
-
-Exit codes:
-  0 all clean or blank   1 torn, rot, a bad or stale index, wrong offsets, gaps
-  2 invalid input        3 a file could not be read
-  4 an unknown log root format`;
-
-export function inspectCommand(context: Context): Command {
-  const command = new Command('inspect')
-    .summary('tell what segment files hold and what a node would do to them')
-    .description(
-      'Reads segment files as a node does on recovery, and shows beside its verdict what the bytes ' +
-        'still hold. Nothing is changed.',
-    )
-    .argument('<path...>', 'a .log file, a segment directory or a log root')
-    .addOption(preallocOption())
-    .addOption(releaseOption())
-    .option('--map', 'draw each file on one line: good, damaged, recoverable, blank')
-    .option('--hex', 'show the bytes around each damage')
-    .addOption(onlyFindingsOption())
-    .addOption(ignoreFormatOption());
-  return addRunnerOptions(addCommonOptions(command))
-    .addHelpText('after', EXAMPLES)
-    .action(async (paths: string[], options: Options) => {
-      const { inspectStream, hasFinding } = await import('../../operations/inspect/inspect.js');
-      const { writeWhileRead } = await import('../../report/answer-writer.js');
-      const { disk, output } = context;
-      const page = await pageFor(context, options);
-      const answer = inspectStream(
-        disk,
-        paths,
-        { ...options, rules: options.release },
-        context.runner(options),
-      );
-      const end = await writeWhileRead(output, answer, page, (file) => {
-        const isFinding = hasFinding(file);
-        if (isFinding) context.raise(1);
-        return isFinding || options.onlyFindings !== true;
-      });
-      if (end && end.gaps.length > 0) context.raise(1);
-      tellProblems(context, end?.errors ?? []);
-    });
-}
-
-async function pageFor(
-  context: Context,
-  options: Options,
-): Promise<Page<FileReport, InspectionEnd>> {
-  if (options.json) {
-    const { JsonPage } = await import('../../report/json.js');
-    return new JsonPage('inspect', {}, 'files');
-  }
-  const { InspectionPage } = await import('../../report/pages/inspect.js');
-  return new InspectionPage(await context.style(options), await context.rescues());
+async function runInspect(context: Context, options: Options, paths: string[]): Promise<void> {
+  const { inspectStream, hasFinding } = await import('../../operations/inspect/inspect.js');
+  const request = { ...options, rules: options.release ?? undefined };
+  const stream = inspectStream(context.disk, paths, request, context.runner(options));
+  const answer = streamedAnswer(stream, {
+    list: 'files',
+    page: async ({ style }) => {
+      const { InspectionPage } = await import('../../report/pages/inspect.js');
+      return new InspectionPage(style, await context.rescues());
+    },
+    isShown: (file) => !options.onlyFindings || hasFinding(file),
+    exitCodes: (file) => [hasFinding(file) ? 1 : 0],
+  });
+  const end = await printAnswer(context, options, answer);
+  if (!end) return;
+  if (end.gaps.length > 0) context.raise(1);
+  tellProblems(context, end.errors);
 }

@@ -1,114 +1,109 @@
 import { dirname, resolve } from 'node:path';
-import { Command, Option } from 'commander';
 import { InvalidInputError, StorageError } from '../../errors.js';
-import type { NodeRoot } from '../../operations/nodes/nodes.js';
 import type { ScrubAnswer } from '../../operations/scrub/scrub-answer.js';
 import { LEAST_RATE } from '../../policy/scrub/pace.js';
-import { safeText } from '../../report/safe-text.js';
+import { renderJson } from '../../report/json.js';
 import { tellProblems } from '../answer.js';
-import type { Context, ExitCode, ProgressOptions } from '../context.js';
-import { metadataOption, nodeOption, noteEmptyRoots, requireNodes } from '../nodes.js';
-import type { CommonOptions } from '../options.js';
-import { addCommonOptions, addProgressOption, ignoreFormatOption } from '../options.js';
-import { parseBytes, parseSeconds } from '../units.js';
+import type { CommandSpec } from '../command.js';
+import type { Context, ExitCode } from '../context.js';
+import { noteUnknownNodes, noteEmptyRoots } from '../notes.js';
+import { IGNORE_FORMAT, PROGRESS_OPTIONS } from '../options/common.js';
+import type { ValuesOf } from '../options/kinds.js';
+import {
+  defaultOption,
+  listOption,
+  parsedOption,
+  requiredOption,
+  textOption,
+} from '../options/kinds.js';
+import { METADATA, NODES, snapshotOf, requireNodes } from '../options/nodes.js';
+import { parseBytes, parseSeconds } from '../options/parsers.js';
 import { packageVersion } from '../version.js';
 
-interface Options extends CommonOptions, ProgressOptions {
-  readonly node: readonly NodeRoot[];
-  readonly metadata: readonly string[];
-  readonly state?: string;
-  readonly maxRate: number;
-  readonly maxTime?: number;
-  readonly goal: number;
-  readonly metrics?: string;
-  readonly accept?: readonly string[];
-  readonly quarantine?: string;
-  readonly ignoreFormat?: boolean;
-}
+const OPTIONS = {
+  nodes: NODES,
+  metadata: METADATA,
+  statePath: requiredOption(
+    '--state <file>',
+    'where to remember what was seen; made if it is not there',
+  ),
+  bytesPerSecond: defaultOption(
+    '--max-rate <size>',
+    'most bytes to read in any second',
+    parseBytes(LEAST_RATE),
+    '50MiB',
+  ),
+  maxTimeMs: parsedOption(
+    '--max-time <time>',
+    'end after this time (default: when all is checked)',
+    (text) => parseSeconds(text) * 1000,
+  ),
+  goalSeconds: defaultOption(
+    '--goal <time>',
+    'tell if the rate cannot check all files in this time',
+    parseSeconds,
+    '30d',
+  ),
+  metrics: textOption(
+    '--metrics <file.prom>',
+    "write metrics for a node exporter's textfile collector",
+  ),
+  accept: listOption(
+    '--accept <file>',
+    'take this file, or all files of this directory, as they are now, though they changed',
+    resolve,
+  ),
+  quarantine: textOption(
+    '--quarantine <dir>',
+    'where settle, repair and recover kept what they cut: what they changed is no finding',
+  ),
+  ignoreFormat: IGNORE_FORMAT,
+  ...PROGRESS_OPTIONS,
+};
+type Options = ValuesOf<typeof OPTIONS>;
 
-const DEFAULT_RATE = 50 * 2 ** 20;
-const DEFAULT_GOAL_SECONDS = 30 * 86400;
+export const scrubCommand: CommandSpec<typeof OPTIONS> = {
+  summary: 'look for damage in sealed files, also of a running node, at a bounded rate',
+  description:
+    'Reads the sealed files of a node, the longest unchecked first, and remembers what was seen. ' +
+    'Nothing of the node is changed. Made to be run by a timer.',
+  options: OPTIONS,
+  notes: [
+    'A file is sealed if it has a .sealed marker or a later file beside it, if its directory is fenced (SEALED), ' +
+      'if the node has a later segment of its range, or if the metadata says so. Without --metadata the last ' +
+      'segment of each range may be left out: the answer says how much was not checked. A file that grows, goes ' +
+      'away or is replaced while it is read is no finding. A finding stays open until a check finds the file sound ' +
+      'again or gone. A sealed copy that lacks records at its end is a finding too. Suspect files come first, then ' +
+      'those that were never checked, then the longest unchecked.',
+  ],
+  examples: [
+    '$ malachi scrub --node malachi@n1=/var/lib/malachi/data \\',
+    '    --state /var/lib/malachi-scrub/n1.state',
+    '$ malachi scrub --node malachi@n1=data --state n1.state --max-rate 20MiB \\',
+    '    --max-time 30m --metadata topics.json --metrics n1.prom',
+    "$ malachi scrub … --json | jq '.findings[] | {path, kind, position, offset}'",
+  ],
+  exitCodes: {
+    0: 'no finding is open; the run may have ended at --max-time',
+    1: 'a finding is open; or no sealed file was found; or the state was unusable',
+    2: 'invalid input',
+    3: 'a file could not be read, or the state not be written',
+    4: 'another run has the state, a place in a log root, an unknown format',
+    143: 'ended by SIGTERM, with the state written',
+  },
+  run: runScrub,
+};
 
-const EXAMPLES = `
-A file is sealed if it has a .sealed marker or a later file beside it, if its
-directory is fenced (SEALED), if the node has a later segment of its range, or
-if the metadata says so. Without --metadata the last segment of each range may
-be left out: the answer says how much was not checked. A file that grows, goes
-away or is replaced while it is read is no finding. A finding stays open until a
-check finds the file sound again or gone. A sealed copy that lacks records at
-its end is a finding too. Suspect files come first, then those that were never
-checked, then the longest unchecked.
-
-Examples:
-  $ malachi scrub --node malachi@n1=/var/lib/malachi/data \\
-      --state /var/lib/malachi-scrub/n1.state
-  $ malachi scrub --node malachi@n1=data --state n1.state --max-rate 20MiB \\
-      --max-time 30m --metadata topics.json --metrics n1.prom
-  $ malachi scrub … --json | jq '.findings[] | {path, kind, position, offset}'
-
-Exit codes:
-  0 no finding is open; the run may have ended at --max-time
-  1 a finding is open; or no sealed file was found; or the state was unusable
-  2 invalid input   3 a file could not be read, or the state not be written
-  4 another run has the state, a place in a log root, an unknown format
-  143 ended by SIGTERM, with the state written`;
-
-export function scrubCommand(context: Context): Command {
-  const command = new Command('scrub')
-    .summary('look for damage in sealed files, also of a running node, at a bounded rate')
-    .description(
-      'Reads the sealed files of a node, the longest unchecked first, and remembers what was seen. ' +
-        'Nothing of the node is changed. Made to be run by a timer.',
-    )
-    .addOption(nodeOption())
-    .addOption(metadataOption())
-    .requiredOption('--state <file>', 'where to remember what was seen; made if it is not there')
-    .addOption(
-      new Option('--max-rate <size>', 'most bytes to read in any second')
-        .argParser(parseBytes(LEAST_RATE))
-        .default(DEFAULT_RATE, '50MiB'),
-    )
-    .addOption(
-      new Option(
-        '--max-time <time>',
-        'end after this time (default: when all is checked)',
-      ).argParser(parseSeconds),
-    )
-    .addOption(
-      new Option('--goal <time>', 'tell if the rate cannot check all files in this time')
-        .argParser(parseSeconds)
-        .default(DEFAULT_GOAL_SECONDS, '30d'),
-    )
-    .option('--metrics <file.prom>', "write metrics for a node exporter's textfile collector")
-    .addOption(
-      new Option(
-        '--accept <file>',
-        'take this file, or all files of this directory, as they are now, though they changed; repeatable',
-      )
-        .argParser((path: string, before: readonly string[] = []) => [...before, resolve(path)])
-        .default([], 'none'),
-    )
-    .option(
-      '--quarantine <dir>',
-      'where settle, repair and recover kept what they cut: what they changed is no finding',
-    )
-    .addOption(ignoreFormatOption());
-  return addProgressOption(addCommonOptions(command))
-    .addHelpText('after', EXAMPLES)
-    .action((options: Options) => scrub(context, options));
-}
-
-async function scrub(context: Context, options: Options): Promise<void> {
+async function runScrub(context: Context, options: Options): Promise<void> {
   const { disk, output } = context;
-  const { node: nodes, state: statePath = '', metrics } = options;
+  const { nodes, statePath, metrics } = options;
   requireNodes(nodes);
-  const { readMetadata } = await import('../../operations/nodes/metadata.js');
   const { ScrubRun } = await import('../../operations/scrub/scrub.js');
   const { systemClock } = await import('../../operations/scrub/clock.js');
   const { checkOutputFile, writeMetrics } = await import('../../operations/scrub/output-file.js');
   const { renderScrubMetrics } = await import('../../report/scrub/scrub-metrics.js');
-  const snapshot = options.metadata.length > 0 ? readMetadata(disk, options.metadata) : null;
-  if (metrics !== undefined) {
+  const snapshot = await snapshotOf(disk, options.metadata);
+  if (metrics !== null) {
     if (!metrics.endsWith('.prom')) {
       const message = `--metrics: expected a name that ends in .prom, found ${JSON.stringify(metrics)}`;
       throw new InvalidInputError(message);
@@ -117,15 +112,9 @@ async function scrub(context: Context, options: Options): Promise<void> {
   }
   const render = await rendererFor(context, options);
   const run = new ScrubRun(disk, {
-    nodes,
+    ...options,
     snapshot,
-    statePath,
-    bytesPerSecond: options.maxRate,
-    maxTimeMs: options.maxTime === undefined ? null : options.maxTime * 1000,
-    goalSeconds: options.goal,
-    accept: options.accept ?? [],
-    quarantine: options.quarantine,
-    ignoreFormat: options.ignoreFormat === true,
+    quarantine: options.quarantine ?? undefined,
     clock: systemClock,
     progress: context.progress(options),
   });
@@ -145,7 +134,7 @@ async function scrub(context: Context, options: Options): Promise<void> {
       }
     };
     orTold(() => run.close(), false);
-    if (metrics === undefined) return answer;
+    if (metrics === null) return answer;
     orTold(() => {
       const view = { exitCode: code, version: packageVersion(disk), endedMs: Date.now() };
       const text = renderScrubMetrics(answer, (name) => run.counters(name), view);
@@ -166,16 +155,12 @@ async function scrub(context: Context, options: Options): Promise<void> {
   const answer = end(context.exitCode);
 
   noteEmptyRoots(context, nodes);
-  if (snapshot) {
-    const { unknownNodeText } = await import('../../policy/overrun-plan.js');
-    for (const { node } of nodes) {
-      if (!snapshot.nodes.has(node)) output.note(safeText(unknownNodeText(snapshot, node)));
-    }
-  }
+  const names = nodes.map(({ node }) => node);
+  if (snapshot) await noteUnknownNodes(context, snapshot, names);
   const { keptAside } = answer.state;
   if (keptAside) output.error(`${statePath}: ${keptText(keptAside)}`);
   for (const { node, root, filesKnown } of answer.nodes) {
-    if (filesKnown === 0) output.note(safeText(`${node}: no sealed file was found below ${root}`));
+    if (filesKnown === 0) output.note(`${node}: no sealed file was found below ${root}`);
   }
   tellProblems(context, answer.errors);
 }
@@ -198,10 +183,7 @@ async function rendererFor(
   context: Context,
   options: Options,
 ): Promise<(answer: ScrubAnswer) => string> {
-  if (options.json) {
-    const { renderJson } = await import('../../report/json.js');
-    return (answer) => renderJson('scrub', answer);
-  }
+  if (options.json) return (answer) => renderJson('scrub', answer);
   const { renderScrub } = await import('../../report/scrub/scrub-page.js');
   const style = await context.style(options);
   return (answer) => renderScrub(answer, style);

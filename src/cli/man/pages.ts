@@ -1,19 +1,22 @@
 import type { Command } from 'commander';
-import type { ExitMeaning, Note } from './guide.js';
-import { guideOf } from './guide.js';
+import { ToolkitCommand } from '../command.js';
+import type { Guide, GuideNote } from '../guide.js';
 import { argument, literal, prose, syntax, tagged } from './mdoc.js';
 
 /** A manual page, by the name of its file. */
 export type Pages = ReadonlyMap<string, string>;
 
-/** What an exit code means where a command says nothing closer. */
-const EXIT_CODES: readonly ExitMeaning[] = [
-  { code: 0, meaning: 'nothing needs attention' },
-  { code: 1, meaning: 'findings: damage, disagreement, work that is left' },
-  { code: 2, meaning: 'invalid input' },
-  { code: 3, meaning: 'the system failed: the answer is not complete' },
-  { code: 4, meaning: 'refused for safety' },
-];
+/** Of the program itself, and of `help`. */
+const PLAIN_GUIDE: Guide = {
+  examples: [],
+  exitCodes: {
+    0: 'nothing needs attention',
+    1: 'findings: damage, disagreement, work that is left',
+    2: 'invalid input',
+    3: 'the system failed: the answer is not complete',
+    4: 'refused for safety',
+  },
+};
 
 const FILES: readonly (readonly [string, string])[] = [
   ['malachi.format', 'Marks a log root, and tells the format that its node writes.'],
@@ -47,13 +50,17 @@ function programPage(head: Head): string {
     section('DESCRIPTION', prose(program.description()), '.Pp', 'The commands:', tagged(commands)),
     section('OPTIONS', options(program)),
     section('FILES', files()),
-    section('EXIT STATUS', exitStatus(EXIT_CODES)),
+    section('EXIT STATUS', exitStatus(PLAIN_GUIDE.exitCodes)),
     section('SEE ALSO', seeAlso(program.commands.map(pageName))),
   ]);
 }
 
 function commandPage(head: Head, command: Command): string {
-  const { notes, examples, exitCodes } = guideOf(command);
+  const {
+    notes = [],
+    examples,
+    exitCodes,
+  } = command instanceof ToolkitCommand ? command.guide : PLAIN_GUIDE;
   const parts = command.registeredArguments.map((part) => {
     const name = `${part.name()}${part.variadic ? '...' : ''}`;
     return { text: part.required ? `<${name}>` : `[${name}]`, description: part.description };
@@ -76,7 +83,7 @@ function commandPage(head: Head, command: Command): string {
     ),
     section('OPTIONS', options(command)),
     section('FILES', files()),
-    section('EXIT STATUS', exitStatus(exitCodes.length > 0 ? exitCodes : EXIT_CODES)),
+    section('EXIT STATUS', exitStatus(exitCodes)),
     ...(examples.length > 0 ? [section('EXAMPLES', literal(examples))] : []),
     section('SEE ALSO', seeAlso(['malachi'])),
   ]);
@@ -107,8 +114,8 @@ function options(command: Command): string {
   );
 }
 
-function exitStatus(codes: readonly ExitMeaning[]): string {
-  return tagged(codes.map(({ code, meaning }) => [String(code), sentence(meaning)]));
+function exitStatus(codes: Guide['exitCodes']): string {
+  return tagged(Object.entries(codes).map(([code, meaning]) => [code, sentence(meaning)]));
 }
 
 function files(): string {
@@ -120,8 +127,8 @@ function seeAlso(names: readonly string[]): string {
   return sorted.map((name, n) => `.Xr ${name} 1${n < sorted.length - 1 ? ' ,' : ''}`).join('\n');
 }
 
-function renderNote(note: Note): string {
-  return note.kind === 'literal' ? literal(note.lines) : `.Pp\n${prose(note.text)}`;
+function renderNote(note: GuideNote): string {
+  return typeof note === 'string' ? `.Pp\n${prose(note)}` : literal(note);
 }
 
 function pageName(command: Command): string {

@@ -1,7 +1,6 @@
 import type { Diagnosis } from '../../operations/diagnose/diagnose.js';
 import type { SegmentDiagnosis } from '../../policy/diagnosis/diagnose-segment.js';
 import type { Step } from '../../policy/diagnosis/step.js';
-import { renderJson } from '../json.js';
 import { safeText } from '../safe-text.js';
 import type { Style } from '../style.js';
 import { proseColumns } from '../style.js';
@@ -109,10 +108,10 @@ function renderStep(step: Step, steps: number, style: Style): string {
   return `${prose.join('\n')}\n${typed(commands)}${choices.join('')}`;
 }
 
-export function renderDiagnosisJson(answer: Diagnosis): string {
+export function diagnosisDocument(answer: Diagnosis): object {
   const { takenAt, segments, running, without, lagging, filled, kept, steps, summary, errors } =
     answer;
-  return renderJson('diagnose', {
+  return {
     takenAt,
     segments,
     running,
@@ -123,5 +122,5 @@ export function renderDiagnosisJson(answer: Diagnosis): string {
     steps: steps.map(stepAnswer),
     summary,
     errors,
-  });
+  };
 }

@@ -5,14 +5,14 @@ import type { Report } from '../../operations/report/report.js';
 import type { ReportedCopy, ReportedSegment } from '../../operations/report/reported-segment.js';
 import { COPY_FINDINGS } from '../../policy/findings/kinds.js';
 import { findExplanation } from '../explanations/index.js';
+import type { RunView } from '../page.js';
 import { safeText } from '../safe-text.js';
-import type { Style } from '../style.js';
 import { proseColumns } from '../style.js';
 import { count, number, sentenceList, wrap } from '../words.js';
 import { renderLosses, renderSteps } from './diagnosis-page.js';
 
 /** One segment over all nodes: what is broken where, what is still whole, who has the rest, and what to do. */
-export function renderStory({ diagnosis, segments }: Report, style: Style): string {
+export function renderStory({ diagnosis, segments }: Report, { style }: RunView): string {
   const [segment] = segments();
   if (!segment) throw new RangeError('no segment to tell of');
   const copies = segment.copies.flatMap((copy) => [

@@ -1,9 +1,8 @@
 import { sumOf } from '../../basics/lists.js';
 import type { MetadataAnswer } from '../../operations/metadata/save-metadata.js';
-import type { CommandCall } from '../../policy/command-call.js';
 import { renderCall } from '../command-line.js';
+import type { RunView } from '../page.js';
 import { safeText } from '../safe-text.js';
-import type { Style } from '../style.js';
 import { proseColumns } from '../style.js';
 import { rfc3339 } from '../../basics/timestamp.js';
 import { count, sentenceList, wrap } from '../words.js';
@@ -11,8 +10,8 @@ import { count, sentenceList, wrap } from '../words.js';
 /** Of a list so many names are shown to a person; a program gets all. */
 const SHOWN_NAMES = 10;
 
-/** What was taken from a node, for a person. @param call this run, to make the next one of. */
-export function renderMetadata(answer: MetadataAnswer, call: CommandCall, style: Style): string {
+/** What was taken from a node, for a person. */
+export function renderMetadata(answer: MetadataAnswer, { call, style }: RunView): string {
   const { url, out, written, topics, errors } = answer;
   const segments = sumOf(topics, (topic) => topic.segments);
   const all = `${count(topics.length, 'topic')} with ${count(segments, 'segment')}`;

@@ -1,12 +1,12 @@
 import { LosslessNumber, stringify } from 'lossless-json';
 import type { CaseReport, CheckAnswer } from '../../operations/check/check.js';
 import type { Difference } from '../../policy/json-containment.js';
+import type { RunView } from '../page.js';
 import { safeText } from '../safe-text.js';
-import type { Style } from '../style.js';
 import { count, number, sentenceList } from '../words.js';
 
 /** The answer for a person: what failed, and a closing line. */
-export function renderCheck({ cases, summary }: CheckAnswer, style: Style): string {
+export function renderCheck({ cases, summary }: CheckAnswer, { style }: RunView): string {
   let text = '';
   for (const one of cases) {
     if (one.status !== 'failed') continue;

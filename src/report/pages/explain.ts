@@ -1,5 +1,6 @@
 import type { Explanation } from '../../policy/findings/finding.js';
-import { explanations } from '../explanations/index.js';
+import type { ExplanationGroup } from '../explanations/explanation.js';
+import type { RunView } from '../page.js';
 import type { Style } from '../style.js';
 import { proseColumns } from '../style.js';
 import { wrap } from '../words.js';
@@ -7,7 +8,10 @@ import { wrap } from '../words.js';
 const INDENT = '  ';
 
 /** One term in full, wrapped at the terminal's width. */
-export function renderExplanation({ term, summary, ...texts }: Explanation, style: Style): string {
+export function renderExplanation(
+  { term, summary, ...texts }: Explanation,
+  { style }: RunView,
+): string {
   const { bold, dim } = style.chalk;
   const part = (head: string, text: string | undefined): string =>
     text === undefined ? '' : `\n${dim(head)}\n${paragraph(text, style)}`;
@@ -20,9 +24,9 @@ export function renderExplanation({ term, summary, ...texts }: Explanation, styl
 }
 
 /** Every term with its summary. */
-export function renderTerms(style: Style): string {
+export function renderTerms(groups: readonly ExplanationGroup[], { style }: RunView): string {
   let text = '';
-  for (const { title, terms } of explanations) {
+  for (const { title, terms } of groups) {
     const width = Math.max(...terms.map(({ term }) => term.length)) + 2;
     text += `${style.chalk.bold(title)}\n`;
     for (const { term, summary } of terms) {
@@ -38,4 +42,12 @@ function paragraph(text: string, style: Style): string {
   return wrap(text, proseColumns(style) - INDENT.length)
     .map((line) => `${INDENT}${line}\n`)
     .join('');
+}
+
+/** The terms for a program: their words, without what else a kind of finding has. */
+export function termsDocument(explanations: readonly Explanation[]): object {
+  const terms = explanations.map(({ term, aliases, summary, what, node, next }) => {
+    return { term, aliases, summary, what, node, next };
+  });
+  return { terms };
 }

@@ -1,12 +1,15 @@
 import { sumOf } from '../../basics/lists.js';
 import type { MadeFile } from '../../operations/fixture/fixture.js';
+import type { RunView } from '../page.js';
 import { safeText } from '../safe-text.js';
-import type { Style } from '../style.js';
 import { renderTable } from '../table.js';
 import { count, number } from '../words.js';
 
 /** What was made, for a person. */
-export function renderFixture(out: string, files: readonly MadeFile[], style: Style): string {
+export function renderFixture(
+  { out, files }: { readonly out: string; readonly files: readonly MadeFile[] },
+  { style }: RunView,
+): string {
   const rows = files.map(({ path, bytes }) => [path, number(bytes)]);
   const columns = [
     { head: 'FILE', flexible: true },

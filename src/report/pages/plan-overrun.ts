@@ -3,6 +3,7 @@ import { measuredNothing, type PlanAnswer } from '../../operations/planning/plan
 import type { SkipReason } from '../../policy/skipped-copies.js';
 import type { CommandCall } from '../../policy/command-call.js';
 import { nextBatchLine, readingLine, settlingLine } from '../command-line.js';
+import type { RunView } from '../page.js';
 import type { Style } from '../style.js';
 import { proseColumns } from '../style.js';
 import { unreachedText } from './seal-lines.js';
@@ -43,7 +44,7 @@ const REASONS: Readonly<Record<SkipReason, string>> = {
 };
 
 /** The answer for a person: the batch and its cursor, then what it leaves out and why. */
-export function renderPlan(plan: PlanAnswer, call: CommandCall, style: Style): string {
+export function renderPlan(plan: PlanAnswer, { call, style }: RunView): string {
   const sections = [
     unreachedText(plan.unreached, style),
     renderBatch(plan, call, style),

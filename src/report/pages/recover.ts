@@ -4,8 +4,8 @@ import type { BegunRecovery } from '../../operations/recover/begun-recovery.js';
 import type { RecoveredFileReport } from '../../operations/recover/recover-file.js';
 import { tellOtherRules } from '../../policy/findings/files/damage.js';
 import { mayBeRecordText } from '../../policy/findings/files/torn.js';
-import type { ToldRun } from '../command-line.js';
 import { applyingLine, restoringLine } from '../command-line.js';
+import type { ChangeView } from '../page.js';
 import { paintState, renderGap } from './inspect-finding.js';
 import { RootTables } from './root-tables.js';
 import { salvageLine } from '../salvage-line.js';
@@ -26,13 +26,13 @@ const COLUMNS: readonly Column[] = [
 
 /** The answer for a person: what becomes of each file, what is refused and why, and how to go on. */
 export class RecoveryPage {
-  readonly #run: ToldRun;
+  readonly #run: ChangeView;
   readonly #rescues: () => string;
   readonly #tables: RootTables<RecoveredFileReport>;
   #paragraphs = '';
 
   /** @param rescues gives a directory for salvaged files. */
-  constructor(run: ToldRun, rescues: () => string) {
+  constructor(run: ChangeView, rescues: () => string) {
     this.#run = run;
     this.#rescues = rescues;
     this.#tables = new RootTables(COLUMNS, (file) => rowOf(file, run.style), run.style);
@@ -65,7 +65,7 @@ function rowOf(file: RecoveredFileReport, style: Style): (Cell | string)[] {
 
 function paragraphOf(
   file: RecoveredFileReport,
-  { applied, style, view }: ToldRun,
+  { applied, style, keepsNothing }: ChangeView,
   rescues: () => string,
 ): string {
   const { outcome, reason, quarantine, validBytes, fileBytes, beyond } = file;
@@ -88,7 +88,7 @@ function paragraphOf(
       const goes = `${count(fileBytes - validBytes, 'byte')} from byte ${number(validBytes)} on`;
       const start = applied ? `Discarded ${goes}.` : `Would discard ${goes}.`;
       const lost = lostRecords(beyond, applied);
-      const forGood = view.keepsNothing ? ' Nothing is kept: what is cut is gone for good.' : '';
+      const forGood = keepsNothing ? ' Nothing is kept: what is cut is gone for good.' : '';
       const kept =
         quarantine === null
           ? ''
@@ -132,7 +132,7 @@ function lostRecords(beyond: RecoveredFileReport['beyond'], applied: boolean): s
 
 function closing(
   { summary, errors }: RecoveryEnd,
-  { applied, call, style, view }: ToldRun,
+  { applied, call, style, asks }: ChangeView,
 ): string {
   const parts = (['none', 'discarded', 'extended', 'preserved', 'refused'] as const)
     .filter((outcome) => summary[outcome] > 0)
@@ -142,9 +142,9 @@ function closing(
   const undone = countUndone(errors);
   const failed = undone > 0 ? `; ${count(undone, 'path')} could not be done` : '';
   const outcome = parts.length > 0 ? `: ${sentenceList(parts)}` : '';
-  const start = applied || view.asks ? '' : 'Dry run, nothing was changed. ';
+  const start = applied || asks ? '' : 'Dry run, nothing was changed. ';
   const line = `${start}${count(summary.files, 'last file')}${outcome}${failed}.`;
-  const isDue = !applied && !view.asks && summary.due > 0;
+  const isDue = !applied && !asks && summary.due > 0;
   const next = isDue ? `To do it:\n  ${applyingLine(call)}\n` : '';
   return `${wrap(line, proseColumns(style)).join('\n')}\n${next}`;
 }

@@ -2,8 +2,8 @@ import type { ReindexedFile } from '../../operations/reindex/reindex-file.js';
 import type { ReindexAnswer } from '../../operations/reindex/reindex.js';
 import { countUndone } from '../../operations/work/problem.js';
 import type { CommandCall } from '../../policy/command-call.js';
-import type { RunView } from '../command-line.js';
 import { applyingLine } from '../command-line.js';
+import type { RunView } from '../page.js';
 import { RootTables } from './root-tables.js';
 import { proseColumns, type Style } from '../style.js';
 import type { Cell, Column } from '../table.js';
@@ -17,17 +17,9 @@ const COLUMNS: readonly Column[] = [
   { head: 'REBUILT', align: 'right' },
 ];
 
-/**
- * The answer for a person: how each sidecar stands, and how to go on.
- *
- * @param call this run, to make the next one of.
- */
-export function renderReindex(
-  answer: ReindexAnswer,
-  call: CommandCall,
-  style: Style,
-  view: RunView = {},
-): string {
+/** The answer for a person: how each sidecar stands, and how to go on. */
+export function renderReindex(answer: ReindexAnswer, view: RunView): string {
+  const { call, style } = view;
   const table = new RootTables(COLUMNS, (file: ReindexedFile) => rowOf(file, style), style);
   const tables = answer.files.map((file) => table.add(file)).join('') + table.end();
   return tables + closing(answer, call, style, view);

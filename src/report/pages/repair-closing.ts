@@ -5,9 +5,9 @@ import type { CommandCall, GivenOption } from '../../policy/command-call.js';
 import { optionsOf } from '../../policy/command-call.js';
 import { groupBy } from '../../basics/lists.js';
 import { isCarried } from '../../policy/holdings/piece-calls.js';
-import type { ToldRun } from '../command-line.js';
 import { limitThatPasses } from '../../policy/repair/mend-limit.js';
 import { applyingLine, diagnosingLine, restoringLine } from '../command-line.js';
+import type { ChangeView } from '../page.js';
 import { safeText } from '../safe-text.js';
 import { proseColumns } from '../style.js';
 import { count, number, sentenceList, wrap } from '../words.js';
@@ -54,10 +54,9 @@ export interface ToldSegments {
   readonly entries: string[];
 }
 
-export function renderRepairClosing(end: RepairEnd, told: ToldSegments, run: ToldRun): string {
+export function renderRepairClosing(end: RepairEnd, told: ToldSegments, run: ChangeView): string {
   const { summary, overLimit, foreign } = end;
-  const { applied, call, style, view } = run;
-  const { asks = false, keepsNothing = false } = view;
+  const { applied, call, style, asks = false, keepsNothing } = run;
   const paragraphs = [summaryLine(end, told, applied, asks)];
   if (!applied && keepsNothing && mendsIn(summary) > 0) {
     paragraphs.push('Nothing is kept: what is replaced is gone for good.');

@@ -7,7 +7,7 @@ import type {
 import { nodeToPrefer } from '../../operations/repair/repair-answer.js';
 import type { BegunRepair } from '../../operations/judging/repair-task.js';
 import { givenUpLines } from '../../policy/findings/given-up.js';
-import type { ToldRun } from '../command-line.js';
+import type { ChangeView } from '../page.js';
 import { safeText } from '../safe-text.js';
 import { proseColumns, type Style } from '../style.js';
 import type { Cell, Column } from '../table.js';
@@ -34,7 +34,7 @@ const COLUMNS: readonly Column[] = [
 
 /** For a person only what is not whole is shown copy by copy. */
 export class RepairPage {
-  readonly #run: ToldRun;
+  readonly #run: ChangeView;
   readonly #rows: (Cell | string)[][] = [];
   readonly #findings: string[] = [];
   readonly #told: ToldSegments = {
@@ -48,7 +48,7 @@ export class RepairPage {
     preferences: [],
   };
 
-  constructor(run: ToldRun) {
+  constructor(run: ChangeView) {
     this.#run = run;
   }
 

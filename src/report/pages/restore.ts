@@ -2,8 +2,8 @@ import { sumOf } from '../../basics/lists.js';
 import type { RestoreAnswer } from '../../operations/restore/restore-entries.js';
 import type { Restoration } from '../../operations/restore/restore.js';
 import type { CommandCall } from '../../policy/command-call.js';
-import type { RunView } from '../command-line.js';
 import { applyingLine } from '../command-line.js';
+import type { RunView } from '../page.js';
 import { safeText } from '../safe-text.js';
 import type { Style } from '../style.js';
 import type { Column } from '../table.js';
@@ -16,16 +16,10 @@ const COLUMNS: readonly Column[] = [
   { head: 'BYTES THEN', align: 'right' },
 ];
 
-/**
- * The answer for a person: for each entry which files change, and what they then have.
- *
- * @param call this run, to make the next one of.
- */
+/** The answer for a person: for each entry which files change, and what they then have. */
 export function renderRestoration(
   answer: RestoreAnswer,
-  call: CommandCall,
-  style: Style,
-  { asks = false }: RunView = {},
+  { call, style, asks = false }: RunView,
 ): string {
   const sections = answer.results.map((copy) => renderCopy(copy, style));
   return [...sections, closing(answer, call, asks)].join('\n');

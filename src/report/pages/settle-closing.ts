@@ -4,7 +4,6 @@ import type { SettleAnswer } from '../../operations/settle/settle.js';
 import { offsetsText } from '../../policy/findings/counting.js';
 import type { SealOutcome } from '../../policy/seal-decision.js';
 import type { CommandCall } from '../../policy/command-call.js';
-import type { RunView } from '../command-line.js';
 import {
   applyingLine,
   checkingLine,
@@ -14,6 +13,7 @@ import {
   METADATA_LINE,
   diagnosingLine,
 } from '../command-line.js';
+import type { RunView } from '../page.js';
 import { BEFORE_START } from './repair-closing.js';
 import { unreachedText } from './seal-lines.js';
 import { safeText } from '../safe-text.js';

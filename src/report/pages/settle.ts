@@ -2,8 +2,7 @@ import { parseLogName } from '../../format/layout/names.js';
 import type { SealResult } from '../../operations/settle/seal-result.js';
 import type { SettleAnswer } from '../../operations/settle/settle.js';
 import type { SealOutcome } from '../../policy/seal-decision.js';
-import type { CommandCall } from '../../policy/command-call.js';
-import type { RunView } from '../command-line.js';
+import type { RunView } from '../page.js';
 import { renderSettlingClosing } from './settle-closing.js';
 import { safeText } from '../safe-text.js';
 import { proseColumns, type Style } from '../style.js';
@@ -27,18 +26,9 @@ function painter(outcome: SealOutcome, style: Style): (text: string) => string {
   return outcome === 'short' || outcome === 'stale' ? yellow : red;
 }
 
-/**
- * The answer for a person: a table with where each cut begins and ends, what is not settled and why, and how to
- * go on.
- *
- * @param call this run, to make the next one of.
- */
-export function renderSettling(
-  answer: SettleAnswer,
-  call: CommandCall,
-  style: Style,
-  view: RunView = {},
-): string {
+/** The answer for a person: a table with where each cut begins and ends, what is not settled and why, and how to go on. */
+export function renderSettling(answer: SettleAnswer, view: RunView): string {
+  const { call, style } = view;
   const { results } = answer;
   const closing = renderSettlingClosing(answer, call, style, view);
   if (results.length === 0) return closing;

@@ -1,6 +1,6 @@
 import { describe, expect, test } from 'vitest';
 import { commandTable } from '../../../src/cli/command-table.js';
-import { guideOf } from '../../../src/cli/man/guide.js';
+import { ToolkitCommand } from '../../../src/cli/command.js';
 import { manualPages } from '../../../src/cli/man/pages.js';
 import { manualProgram } from '../../../src/cli/man/program.js';
 
@@ -29,7 +29,7 @@ test('there is a page for the program and for every command', () => {
   }
 });
 
-const commands = program.commands.filter((command) => command.name() !== 'help');
+const commands = program.commands.filter((command) => command instanceof ToolkitCommand);
 
 describe.each(commands.map((command) => [command.name(), command] as const))(
   'malachi-%s.1',
@@ -65,13 +65,12 @@ describe.each(commands.map((command) => [command.name(), command] as const))(
         for (const word of guide.toLowerCase().split(/\s+/)) {
           if (!/^(examples:|codes:|[0-4])$/.test(word)) expect(text).toContain(word);
         }
-        const { examples, exitCodes } = guideOf(command);
+        const { examples, exitCodes } = command.guide;
         expect(examples.length).toBeGreaterThan(0);
-        const codes = exitCodes.map(({ code }) => code);
-        expect(codes).toEqual([...new Set(codes)].sort((a, b) => a - b));
+        const codes = Object.keys(exitCodes).map(Number);
         expect(codes).toEqual(expect.arrayContaining([0, 2]));
         expect(codes.includes(143)).toBe(text.includes('143'));
-        for (const { code } of exitCodes) expect(page).toMatch(new RegExp(`^\\.It ${code}$`, 'm'));
+        for (const code of codes) expect(page).toMatch(new RegExp(`^\\.It ${code}$`, 'm'));
       },
     );
   },

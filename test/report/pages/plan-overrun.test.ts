@@ -35,7 +35,7 @@ test('the golden cluster fits 80 columns, offsets above 2^53 and all', () => {
     batchSize: 64,
     after: null,
   });
-  const lines = renderPlan({ ...plan, errors: [] }, call, style).split('\n');
+  const lines = renderPlan({ ...plan, errors: [] }, { call, style }).split('\n');
   const prose = lines.filter((line) => !line.startsWith('  malachi '));
   expect(Math.max(...prose.map((line) => line.length))).toBeLessThanOrEqual(80);
   expect(lines).toContain('Unsettled: 68 copies above the recorded size');
@@ -66,19 +66,19 @@ test('the next cursor is one word of a shell, whatever the node is called', () =
     actions: [action],
     nextAfter,
   };
-  expect(renderPlan(plan, call, style)).toContain(
+  expect(renderPlan(plan, { call, style })).toContain(
     "This batch holds 1, and leaves 1. The next one:\n  malachi plan-overrun --node 'o'\\''neil@n1=/x' --after 'events-r0-s1/o'\\''neil@n1'\n" +
       "To settle them, first as a dry run:\n  malachi settle --node 'o'\\''neil@n1=/x'\n",
   );
 });
 
 test('nothing to say is one line; what could not be measured is in it', () => {
-  expect(renderPlan({ ...nothing, measured: 3 }, call, style)).toBe(
+  expect(renderPlan({ ...nothing, measured: 3 }, { call, style })).toBe(
     '3 copies held against a seal.\nOnly sizes were looked at: a copy of the recorded size can be damaged. To read\n' +
       'the records:\n  malachi inspect /x --only-findings\n',
   );
   const problem = { path: '/x', code: 'EACCES', message: 'no', exitCode: 3 } as const;
-  expect(renderPlan({ ...nothing, errors: [problem] }, call, style)).toBe(
+  expect(renderPlan({ ...nothing, errors: [problem] }, { call, style })).toBe(
     '0 copies held against a seal; 1 path could not be measured.\n',
   );
 });
@@ -89,7 +89,7 @@ test('each reason to skip is explained once', () => {
     replica: reason === 'failed' ? 'n1' : null,
     reason,
   }));
-  const text = renderPlan({ ...nothing, skipped }, call, style);
+  const text = renderPlan({ ...nothing, skipped }, { call, style });
   expect(text).toContain('a-r0-s1/n1  failed\n');
   expect(text.match(/^active: /gm)).toHaveLength(1);
   expect(text.match(/^failed: /gm)).toHaveLength(1);
@@ -101,7 +101,7 @@ test('of very many rows the first are shown, and the number of the others', () =
     replica: null,
     reason: 'active' as const,
   }));
-  const text = renderPlan({ ...nothing, skipped }, call, style);
+  const text = renderPlan({ ...nothing, skipped }, { call, style });
   expect(text).toContain('a-r0-s999 ');
   expect(text).not.toContain('a-r0-s1000 ');
   expect(text).toContain('… and 199,001 more, all of them in --json\n');

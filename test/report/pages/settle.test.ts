@@ -75,7 +75,7 @@ describe('what settle tells a person', () => {
       best: { ...best, records: null },
       unknown: ['n9'],
     };
-    const text = renderSettling(answerWith([], { unreached: [lost, bySize] }), call, style);
+    const text = renderSettling(answerWith([], { unreached: [lost, bySize] }), { call, style });
     expect(text.split('\n').slice(0, 7)).toEqual([
       'NO COPY REACHES THE SEAL of events-r0-s3: the best one, on malachi@n1, has 7 of',
       '8 records.',
@@ -88,7 +88,7 @@ describe('what settle tells a person', () => {
   });
 
   test('says of each copy how much goes, and from which file to which, in 80 columns', () => {
-    const text = renderSettling(answerWith([trimmed]), call, style);
+    const text = renderSettling(answerWith([trimmed]), { call, style });
     const row = text.split('\n').find((line) => line.startsWith('events-r0-s1'));
     expect(row?.split(/ {2,}/)).toEqual([
       'events-r0-s1/malachi@n3',
@@ -106,12 +106,12 @@ describe('what settle tells a person', () => {
   });
 
   test('a dry run ends with the command that does it; one that would do nothing does not', () => {
-    expect(renderSettling(answerWith([trimmed]), call, style)).toContain(
+    expect(renderSettling(answerWith([trimmed]), { call, style })).toContain(
       "To do it:\n  malachi settle --metadata 'my topics.json' --node malachi@n1=/mnt/n1 --apply\n",
     );
     const idle = answerWith([{ ...trimmed, changedFiles: 0 }]);
-    expect(renderSettling(idle, call, style)).not.toContain('To do it');
-    expect(renderSettling(answerWith([]), call, style)).toBe(
+    expect(renderSettling(idle, { call, style })).not.toContain('To do it');
+    expect(renderSettling(answerWith([]), { call, style })).toBe(
       'Nothing to settle.\nOf the copies only the sizes were looked at: one of the recorded size can be\n' +
         "damaged. To read the records:\n  malachi compare --metadata 'my topics.json' --node malachi@n1=/mnt/n1\n",
     );
@@ -126,7 +126,7 @@ describe('what settle tells a person', () => {
     });
     const options = [...inputs, { flag: '--after', value: 'a-r0-s0/n' }, { flag: '--apply' }];
     const appliedCall = { ...call, options };
-    const text = renderSettling(applied, appliedCall, style);
+    const text = renderSettling(applied, { call: appliedCall, style });
     const wanted = [
       '1 copy: 1 trimmed; 7 copies are left for a later batch.',
       '2 segments wait for a replica whose node is not given: give it, or add',
@@ -148,7 +148,7 @@ describe('what settle tells a person', () => {
     const applied = answerWith([trimmed], { applied: true, remaining: 7, measured: null });
     const options = [{ flag: '--plan', value: 'plan.json' }, { flag: '--apply' }];
     const followed = { name: 'settle', options };
-    const text = renderSettling(applied, followed, style);
+    const text = renderSettling(applied, { call: followed, style });
     expect(text).toContain(
       'To check it:\n  malachi settle --plan plan.json\n' +
         'For the next batch, plan again with --after events-r0-s1/malachi@n3.\n',
@@ -157,11 +157,11 @@ describe('what settle tells a person', () => {
 
   test('the undo of many entries is one line for the whole quarantine', () => {
     const results = [1, 2, 3, 4].map((n) => ({ ...trimmed, quarantine: `/q/entry-${n}` }));
-    const many = renderSettling(answerWith(results, { applied: true }), call, style);
+    const many = renderSettling(answerWith(results, { applied: true }), { call, style });
     expect(many).toContain(
       'kept in /q, in 4 entries. To undo it, and whatever else is kept\nthere:\n  malachi restore /q\n',
     );
-    const few = renderSettling(answerWith(results.slice(1), { applied: true }), call, style);
+    const few = renderSettling(answerWith(results.slice(1), { applied: true }), { call, style });
     expect(few).toContain('\n  malachi restore /q/entry-2 /q/entry-3 /q/entry-4\n');
   });
 
@@ -175,8 +175,7 @@ describe('what settle tells a person', () => {
           { replica: 'malachi@n3', copies: 1 },
         ],
       }),
-      call,
-      style,
+      { call, style },
     );
     expect(text.split('\n')).toEqual([
       'Nothing to settle.',
@@ -193,11 +192,11 @@ describe('what settle tells a person', () => {
   });
 
   test('a dry run says what would be, and that without a quarantine it is gone for good', () => {
-    const dry = renderSettling(answerWith([trimmed]), call, style, { keepsNothing: true });
+    const dry = renderSettling(answerWith([trimmed]), { call, style, keepsNothing: true });
     expect(dry).toContain(
       'Dry run, nothing was changed: 1 copy: 1 would be trimmed. Nothing is kept: the\ncut is gone for good.\n',
     );
-    const asking = renderSettling(answerWith([trimmed]), call, style, { asks: true });
+    const asking = renderSettling(answerWith([trimmed]), { call, style, asks: true });
     expect(asking).not.toContain('To do it');
     expect(asking).toContain('1 copy: 1 would be trimmed.\n');
     expect(asking).not.toContain('Dry run');
@@ -209,8 +208,10 @@ describe('what settle tells a person', () => {
     const reason = 'x.log is rot below the recorded end';
     const text = renderSettling(
       answerWith([{ ...trimmed, replica, outcome: 'damaged', cut: null, reason }]),
-      { ...call, options: [...inputs, { flag: '--node', value: `${replica}=/mnt` }] },
-      style,
+      {
+        call: { ...call, options: [...inputs, { flag: '--node', value: `${replica}=/mnt` }] },
+        style,
+      },
     );
     expect(text).toContain('damaged events-r0-s1/malachi@\\u001b[2Jn\n  x.log is rot below');
     expect(text).not.toContain('\u001b');
@@ -231,7 +232,7 @@ test('restore says of each file what becomes of it', () => {
   } as const;
   const dry = { applied: false, results: [copy], unfinished: [], errors: [] };
   expect(
-    renderRestoration(dry, { name: 'restore', operands: ['/q/e'] }, style).split('\n'),
+    renderRestoration(dry, { call: { name: 'restore', operands: ['/q/e'] }, style }).split('\n'),
   ).toEqual([
     '/q/e',
     'of /mnt/n1/events-r0-s1',
@@ -250,7 +251,7 @@ test('restore says of each file what becomes of it', () => {
     unfinished: [],
     errors: [],
   };
-  expect(renderRestoration(done, { name: 'restore' }, style)).toContain(
+  expect(renderRestoration(done, { call: { name: 'restore' }, style })).toContain(
     'Restored 1 copy, 41 bytes of log.',
   );
 });

@@ -1,0 +1,32 @@
+import type { FileHolder, NamedProcess } from '../disk/file-holders.js';
+import type { LinkedFile } from '../operations/changes/linked-files.js';
+import { count, sentenceList } from '../policy/findings/counting.js';
+import { Context } from './context.js';
+
+/** Processes that are named where very many could not be seen. */
+const NAMED_PROCESSES = 3;
+
+/** Notes, in one line, what may have a file open without it being seen. */
+export function noteUnseen({ output }: Context, processes: readonly NamedProcess[]): void {
+  if (processes.length === 0) return;
+  const names = processes.slice(0, NAMED_PROCESSES).map(({ pid, name }) => `${pid} (${name})`);
+  const more = processes.length - names.length;
+  const list = sentenceList(more > 0 ? [...names, `${more} more`] : names);
+  const noun = processes.length === 1 ? 'Process' : 'Processes';
+  output.note(`${noun} ${list} could not be checked for open files.`);
+}
+
+/** Notes who reads files that are to be changed; that keeps nobody from the work. */
+export function noteReading({ output }: Context, processes: readonly FileHolder[]): void {
+  for (const { pid, name, path } of processes) {
+    output.note(`Process ${pid} (${name}) reads ${path}: it may find files changed.`);
+  }
+}
+
+/** A backup of hard links is none of a file that is cut in place. */
+export function noteLinked({ output }: Context, { path, linkCount }: LinkedFile): void {
+  output.note(
+    `${path} has ${count(linkCount - 1, 'other name')} (hard links): they share its bytes, so the cut changes them too. ` +
+      'Where such a link is a backup, copy the file first.',
+  );
+}

@@ -1,0 +1,40 @@
+import { Command } from 'commander';
+import type { Argument } from 'commander';
+import { addClusterOption } from './cluster.js';
+import { Context } from './context.js';
+import type { Guide } from './guide.js';
+import { guideText } from './guide.js';
+import type { OptionTable, ValuesOf } from './options/kinds.js';
+import { readOptions } from './options/kinds.js';
+
+/** All that there is to say of a command: its parser, help, completions and manual page are made of this. */
+export interface CommandSpec<Table extends OptionTable = OptionTable> extends Guide {
+  readonly summary: string;
+  readonly description: string;
+  readonly argument?: Argument;
+  readonly options: Table;
+  /** @param operand the argument's value: a list where it takes several. */
+  run(
+    context: Context,
+    options: ValuesOf<Table>,
+    operand: unknown,
+    program: Command,
+  ): Promise<void>;
+}
+
+export class ToolkitCommand extends Command {
+  readonly guide: Guide;
+
+  constructor(name: string, spec: CommandSpec, context: Context, program: Command) {
+    super(name);
+    this.guide = spec;
+    this.summary(spec.summary).description(spec.description);
+    if (spec.argument) this.addArgument(spec.argument);
+    for (const option of Object.values(spec.options)) this.addOption(option);
+    addClusterOption(this);
+    this.addHelpText('after', () => guideText(spec, this.createHelp()));
+    this.action((operand: unknown) =>
+      spec.run(context, readOptions(spec.options, this.opts()), operand, program),
+    );
+  }
+}

@@ -1,0 +1,68 @@
+import { InvalidArgumentError } from 'commander';
+import type { Rules } from '../../format/frame-format.js';
+
+const BYTE_UNITS: Readonly<Record<string, number>> = {
+  '': 1,
+  B: 1,
+  KiB: 2 ** 10,
+  MiB: 2 ** 20,
+  GiB: 2 ** 30,
+  TiB: 2 ** 40,
+};
+const SECOND_UNITS: Readonly<Record<string, number>> = { s: 1, m: 60, h: 3600, d: 86400 };
+
+/** Parses a size such as `50MiB`, in bytes. */
+export function parseBytes(least: number): (text: string) => number {
+  const expected = `Expected a size such as 50MiB (B, KiB, MiB, GiB or TiB), ${least} bytes or more.`;
+  return (text) => parse(text, BYTE_UNITS, least, expected);
+}
+
+/** Parses a time such as `30m`, in seconds. */
+export function parseSeconds(text: string): number {
+  return parse(text, SECOND_UNITS, 1, 'Expected a time such as 90s, 30m, 12h or 30d.');
+}
+
+function parse(
+  text: string,
+  units: Readonly<Record<string, number>>,
+  least: number,
+  expected: string,
+): number {
+  const name = text.replace(/^\d+/, '');
+  const unit = Object.hasOwn(units, name) ? units[name] : undefined;
+  const amount = unit === undefined ? NaN : Number.parseInt(text, 10) * unit;
+  if (!Number.isSafeInteger(amount) || amount < least) throw new InvalidArgumentError(expected);
+  return amount;
+}
+
+/** Parses a whole number of an option; digits only, so that `1e3`, `0x10` and `-1` are refused. */
+export function wholeNumber(
+  least: number,
+  most = Number.MAX_SAFE_INTEGER,
+): (text: string) => number {
+  return (text) => {
+    const number = Number(text);
+    if (!/^\d+$/.test(text) || number < least || number > most) {
+      const limit = most === Number.MAX_SAFE_INTEGER ? '2^53-1' : most;
+      throw new InvalidArgumentError(`Expected a whole number from ${least} to ${limit}.`);
+    }
+    return number;
+  };
+}
+
+const MAX_U64 = 0xffff_ffff_ffff_ffffn;
+
+/** Parses an offset of an option. */
+export function parseOffset(text: string): bigint {
+  const offset = /^\d{1,20}$/.test(text) ? BigInt(text) : null;
+  if (offset === null || offset > MAX_U64) {
+    throw new InvalidArgumentError('Expected a whole number from 0 to 2^64-1.');
+  }
+  return offset;
+}
+
+export function parseRelease(text: string): Rules {
+  const release = /^v?(\d+)\.(\d+)(?:\.\d+\S*)?$/.exec(text);
+  if (!release) throw new InvalidArgumentError('Expected a release such as 0.28.');
+  return Number(release[1]) > 0 || Number(release[2]) >= 26 ? 'newer' : 'older';
+}

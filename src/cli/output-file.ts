@@ -1,0 +1,36 @@
+import { InvalidInputError } from '../errors.js';
+import type { OutputPlace } from '../operations/output/output-place.js';
+import type { ResultSink } from '../report/result-writer.js';
+import { Context } from './context.js';
+
+/** Writes the file of `--out`: whole, or after an error or an interrupt not at all. */
+export async function withNewFile<Result>(
+  context: Context,
+  place: OutputPlace,
+  write: (sink: ResultSink) => Promise<Result>,
+  permissions?: number,
+): Promise<Result> {
+  const { NewFile } = await import('../operations/output/new-file.js');
+  const file = new NewFile(context.disk, place, permissions);
+  const release = context.onInterrupt(() => file.discard());
+  try {
+    const result = await write({
+      readerGone: false,
+      result: (part) =>
+        Promise.resolve(file.write(typeof part === 'string' ? Buffer.from(part) : part)),
+    });
+    file.finish();
+    return result;
+  } catch (error) {
+    file.discard();
+    throw error;
+  } finally {
+    release();
+  }
+}
+
+/** @throws InvalidInputError if both the output and the answer would go to stdout. */
+export function requireOneOnStdout(out: string | null, json: boolean): void {
+  if (out === '-' && json)
+    throw new InvalidInputError('--json: expected a file for --out beside it, found - (stdout)');
+}
