@@ -1,140 +1,188 @@
 import { join } from 'node:path';
+import { itemAt } from '../../basics/lists.js';
 import type { Steps } from '../../basics/steps.js';
 import type { Disk } from '../../disk/disk.js';
 import { contentOf } from '../../policy/compare-verdict.js';
-import type { ApartSegment } from '../../policy/holdings/apart.js';
 import type { CopyStatus } from '../../policy/holdings/copy-holding.js';
-import { hasFalseFrames } from '../../policy/holdings/copy-holding.js';
+import { hasFalseFrames, isMeasured } from '../../policy/holdings/copy-holding.js';
 import { differByRanges } from '../../policy/holdings/differ-by-ranges.js';
 import { differByRecords } from '../../policy/holdings/differ-by-records.js';
 import type { DifferingRun } from '../../policy/holdings/differing-run.js';
 import type { RangeRule } from '../../policy/holdings/held-range.js';
 import { holdingsOf } from '../../policy/holdings/holdings.js';
-import type { ApartAim, DigestedCopy } from '../../policy/holdings/plan-apart.js';
-import { planApart } from '../../policy/holdings/plan-apart.js';
-import type { RecordedPlace } from '../inventory/recorded-places.js';
+import type { Holdings } from '../../policy/holdings/holdings.js';
+import type { DistantCopy } from '../../policy/holdings/mending-by-digests.js';
+import { mendingByDigests } from '../../policy/holdings/mending-by-digests.js';
+import type { Giver } from '../../policy/holdings/pieces.js';
+import type { Mending } from '../../policy/judge/mending.js';
+import type { Aim } from '../../policy/judge/question.js';
+import { sourceFor, whySkipped } from '../../policy/judge/question.js';
 import { readRecordedCopies } from '../inventory/recorded-copy.js';
+import type { RecordedCopy } from '../inventory/recorded-copy.js';
 import type { RecordedTexts } from '../inventory/recorded-texts.js';
-import type { ForeseenMending, MendingQuestion } from '../judging/foresee-mending.js';
+import type { MendingQuestion } from '../judging/foresee-mending.js';
 import { foreseeMendingSteps } from '../judging/foresee-mending.js';
 import type { CopyReading } from '../reading/copy-reading.js';
 import { OpenFiles } from '../reading/open-files.js';
-import { readCopiesSteps, runsOf } from '../reading/read-copies.js';
-import type { CopiesToRead } from '../reading/read-copies.js';
+import { readCopiesSteps, runsOf, tailOf } from '../reading/read-copies.js';
+import type { CopiesToRead, ReadCopy } from '../reading/read-copies.js';
 import { sumUpCopy } from '../reading/sum-up-copy.js';
+import type { Problem } from '../work/problem.js';
+import type { CopyToCompare } from './copy-location.js';
+import { directoriesOf, unreadAt } from './copy-location.js';
 
-export interface CopyToCompare {
-  readonly node: string;
-  /** Its directory, or where an inventory has it. */
-  readonly from: string | RecordedPlace;
-  /** The node's log root, where that is known. */
-  readonly root: string | null;
-  /** Its node is not of the replica set: others may take records from it, and it is owed none. */
-  readonly isStray: boolean;
-}
-
-export interface CopiesToCompare extends ApartAim, Pick<CopiesToRead, 'early'> {
+export interface CopiesToCompare extends Pick<CopiesToRead, 'early' | 'live' | 'drawn'> {
+  readonly segment: string;
   readonly copies: readonly CopyToCompare[];
-  /** Their nodes run, and may append while they are read. */
-  readonly live: boolean;
+  readonly aim: Aim;
   /** How inventories digested their records; `null` where none is given. */
   readonly rule: RangeRule | null;
-  /** Whether to tell what is lost even where all copies are the same. */
-  readonly tellsLost: boolean;
-  /** Make pictures of damaged files. */
-  readonly drawn?: boolean;
-  /** Given where all log roots are here, and it is asked how the copies can be mended. */
-  readonly question?: MendingQuestion;
+  /** Given where it is asked how the copies can be mended; those on several hosts are judged anyway, for their pieces. */
+  readonly judging?: Pick<MendingQuestion, 'kept'> & { readonly isUnlisted: boolean };
 }
 
 export interface CopiesCompared {
+  /** In the order of the copies. */
   readonly readings: readonly CopyReading[];
   /** Where those differ that could be read. */
   readonly differs: readonly DifferingRun[];
-  /** What its copies on several hosts lack, and who has it; `null` where all log roots are here, or nobody asks. */
-  readonly apart: ApartSegment | null;
-  /** The answer to the question, unless the copies plainly need nothing. */
-  readonly mending?: ForeseenMending;
+  /** Absent where nobody asks, or the copies plainly need nothing. */
+  readonly mending?: Mending;
+  /** What judging has met. */
+  readonly problems?: readonly Problem[];
+}
+
+interface LoadedCopy extends CopyToCompare {
+  readonly reading: CopyReading;
+  readonly skipped: string | null;
+  /** What its files hold, or what an inventory says of it. */
+  readonly files: ReadCopy | null;
+  readonly entry: RecordedCopy | null;
 }
 
 /** Reads the copies of a segment and finds where they differ. Yields how many bytes were read, now and then. */
 export function* compareCopiesSteps(
   disk: Disk,
-  {
-    copies,
-    early,
-    absent,
-    seal,
-    levelFrom,
-    live,
-    rule,
-    tellsLost,
-    question,
-    drawn = false,
-  }: CopiesToCompare,
+  request: CopiesToCompare,
   texts: RecordedTexts,
 ): Steps<CopiesCompared> {
-  const places = copies.map(({ from }) => (typeof from === 'string' ? null : from));
-  const recorded = readRecordedCopies(disk, texts, places, seal);
-  const paths = copies.flatMap(({ from }) => (typeof from === 'string' ? from : []));
-  const read = yield* readCopiesSteps(disk, {
-    paths,
-    early,
-    live,
-    drawn,
-    tolerant: question !== undefined,
-    endOffset: seal && seal.endOffset,
+  const { segment, aim, rule, judging } = request;
+  const places = request.copies.map(({ place }) =>
+    place.kind === 'inventory' ? place.entry : null,
+  );
+  const entries = readRecordedCopies(disk, texts, places, aim.seal);
+  const segmentRead = yield* readCopiesSteps(disk, {
+    ...request,
+    paths: directoriesOf(request.copies),
+    tolerant: judging !== undefined && !rule,
+    endOffset: aim.seal && aim.seal.endOffset,
   });
-  const files = new OpenFiles(disk);
-  const bytesOf = files.of(read.files);
+  let next = 0;
+  const copies = request.copies.map((copy, at): LoadedCopy => {
+    const { node, root, place, isStray } = copy;
+    const entry = itemAt(entries, at);
+    const files = place.kind === 'directory' ? itemAt(segmentRead.copies, next++) : null;
+    const reading = entry?.reading ?? (files ? sumUpCopy(disk, files) : unreadAt(place, []));
+    return {
+      node,
+      root,
+      place,
+      isStray,
+      reading,
+      files,
+      entry,
+      skipped: whySkipped(judging?.isUnlisted === true, isStray),
+    };
+  });
+  const readings = copies.map(({ reading }) => reading);
+  const isSame = areEqual(readings);
+  if (isSame && (!judging || arePlain(copies, aim))) return { readings, differs: [] };
+  // Without metadata nobody knows who should have one.
+  const isListed = aim.seal !== null || aim.activeFrom !== null;
+  const parties = copies.filter(({ place }) => isListed || place.kind !== 'missing');
+  const openFiles = new OpenFiles(disk);
+  const bytesOf = openFiles.of(segmentRead.files);
   try {
-    let next = 0;
-    const held = copies.map(({ node, from, root, isStray }, at) => {
-      const copy = recorded[at];
-      const own = copy ? undefined : read.copies[next++];
-      const reading = copy?.reading ?? (own && sumUpCopy(disk, own));
-      if (!reading) throw new RangeError('a copy was not read');
-      const directory = typeof from === 'string' ? from : join(root ?? '', copy?.directory ?? '');
-      const runs = own ? runsOf(own) : [];
-      return { node, root, isStray, reading, directory, holdings: copy?.holdings, runs };
-    });
-    const readings = held.map(({ reading }) => reading);
-    const isSame = areEqual(readings);
-    const readable = held.filter(({ reading }) => reading.scanned !== null);
-    if (!rule) {
-      const replicas = readable.filter(({ isStray }) => !isStray);
-      const differs = isSame ? [] : yield* differByRecords(replicas, bytesOf);
-      if (!question || (isSame && arePlain(readings, question)))
-        return { readings, differs, apart: null };
+    if (rule) {
+      // Copies that are the same have the same ranges.
+      const twin = isSame ? entries.find((entry) => entry !== null)?.holdings : undefined;
+      const distantCopies: DistantCopy[] = [];
+      for (const copy of parties) {
+        const { root, entry, files, reading } = copy;
+        let digests = entry && { ...entry.holdings, directory: join(root ?? '.', entry.directory) };
+        if (files && reading.scanned) {
+          const { ranges, doubtful } = twin ?? (yield* holdingsOf(runsOf(files), bytesOf, rule));
+          digests = { ranges, doubtful, ...tailOf(files, openFiles), directory: files.path };
+        }
+        distantCopies.push(distantCopy(copy, digests));
+      }
+      const replicas = distantCopies.flatMap(({ content }, at) =>
+        typeof content === 'string' || itemAt(parties, at).isStray ? [] : content,
+      );
       return {
         readings,
-        differs,
-        apart: null,
-        mending: yield* foreseeMendingSteps(disk, question, read, files),
+        differs: differByRanges(replicas),
+        mending: mendingByDigests(distantCopies, aim),
       };
     }
-    if (isSame && absent.length === 0 && !tellsLost) return { readings, differs: [], apart: null };
-    const digested: DigestedCopy[] = [];
-    // Copies that are the same have the same ranges.
-    let shared = isSame ? readable.find(({ holdings }) => holdings)?.holdings : undefined;
-    for (const { runs, reading, holdings: recorded, ...copy } of readable) {
-      const holdings = recorded ?? shared ?? (yield* holdingsOf(runs, bytesOf, rule));
-      if (isSame) shared = holdings;
-      digested.push({
-        ...copy,
-        ...holdings,
-        facts: reading.facts,
-        lastFile: reading.scanned?.at(-1),
-      });
-    }
+    const replicas = copies.flatMap(({ node, isStray, files, reading }) =>
+      files && reading.scanned && !isStray ? { node, reading, runs: runsOf(files) } : [],
+    );
+    const differs = areEqual(replicas.map(({ reading }) => reading))
+      ? []
+      : yield* differByRecords(replicas, bytesOf);
+    if (!judging) return { readings, differs };
+    const question = {
+      ...aim,
+      segment,
+      kept: judging.kept,
+      copies: parties.flatMap((copy) => localCopy(copy, segment)),
+    };
     return {
       readings,
-      differs: isSame ? [] : differByRanges(digested.filter(({ isStray }) => !isStray)),
-      apart: planApart(digested, { absent, seal, levelFrom }),
+      differs,
+      ...(yield* foreseeMendingSteps(disk, question, segmentRead, openFiles)),
     };
   } finally {
-    files.close();
+    openFiles.close();
   }
+}
+
+function localCopy(
+  { node, root, place, skipped }: LoadedCopy,
+  segment: string,
+): MendingQuestion['copies'] {
+  if (root === null) return [];
+  const exists = place.kind === 'directory';
+  const obstacle = place.kind === 'unreadable' ? place.obstacle : null;
+  return [
+    {
+      node,
+      logRoot: root,
+      directory: exists ? place.path : join(root, segment),
+      exists,
+      obstacle,
+      skipped,
+    },
+  ];
+}
+
+function distantCopy(
+  copy: LoadedCopy,
+  digests: Pick<Giver, keyof Holdings | 'directory'> | null,
+): DistantCopy {
+  const { node, root, skipped } = copy;
+  const { facts, scanned, settled, settledByNode = false } = copy.reading;
+  const head = {
+    node,
+    skipped,
+    fenced: facts.fenced === true,
+    settled: settled !== null || settledByNode,
+    settledByNode,
+  };
+  return isMeasured(facts) && scanned && digests
+    ? { ...head, content: { node, root, facts, scanned, role: sourceFor(copy).role, ...digests } }
+    : { ...head, content: facts.status === 'missing' ? 'missing' : 'unreadable' };
 }
 
 const UNDAMAGED: readonly CopyStatus[] = ['ok', 'bad_index', 'empty'];
@@ -151,10 +199,7 @@ function areEqual(readings: readonly CopyReading[]): boolean {
 }
 
 /** Whether equal copies are all there, hold what is recorded and nothing else, and carry no mark that asks for a look. */
-function arePlain(
-  readings: readonly CopyReading[],
-  { copies, absent, seal, activeFrom }: MendingQuestion,
-): boolean {
+function arePlain(copies: readonly LoadedCopy[], { absent, seal, activeFrom }: Aim): boolean {
   const isPlain = ({ facts, unfinished, settled, settledByNode = false }: CopyReading): boolean =>
     facts.status === 'ok' &&
     unfinished === undefined &&
@@ -169,8 +214,6 @@ function arePlain(
       : facts.firstOffset === activeFrom && !facts.fenced && !settled && !settledByNode);
   return (
     absent.length === 0 &&
-    readings.length === copies.length &&
-    copies.every(({ skipped }) => skipped === null) &&
-    readings.every(isPlain)
+    copies.every(({ skipped, reading }) => skipped === null && isPlain(reading))
   );
 }

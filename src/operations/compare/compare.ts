@@ -1,3 +1,4 @@
+import { itemAt } from '../../basics/lists.js';
 import type { SegmentRecord } from '../../control-plane/segment-record.js';
 import type { Snapshot } from '../../control-plane/snapshot.js';
 import type { TopicDocument } from '../../control-plane/topic-document.js';
@@ -5,9 +6,9 @@ import { topicDocuments } from '../../control-plane/topic-document.js';
 import type { Disk } from '../../disk/disk.js';
 import type { CompareSummary } from '../../policy/compare-summary.js';
 import { ComparisonTally } from '../../policy/compare-summary.js';
-import type { CopyHolding } from '../../policy/holdings/copy-holding.js';
-import { unmeasured } from '../../policy/holdings/copy-holding.js';
 import type { SegmentPiece } from '../../policy/holdings/piece-calls.js';
+import type { Mending } from '../../policy/judge/mending.js';
+import { NO_MENDING } from '../../policy/judge/mending.js';
 import type { UnreachedSegment } from '../../policy/seal-standing.js';
 import { unreachedSegment } from '../../policy/seal-standing.js';
 import { listEarly } from '../copies/copy-files.js';
@@ -15,21 +16,22 @@ import { emptyRoots } from '../nodes/empty-roots.js';
 import type { NodeRoot } from '../nodes/nodes.js';
 import { isUnlisted, refuseMisnamed, unknownNodes } from '../nodes/segment-targets.js';
 import type { CopyReading } from '../reading/copy-reading.js';
-import { unreadable } from '../reading/copy-reading.js';
 import type { Job } from '../work/job-queue.js';
-import type { JobRunner, Outcome } from '../work/jobs.js';
+import type { JobRunner } from '../work/jobs.js';
 import { runEach, runEachHere } from '../work/jobs.js';
 import type { Problem } from '../work/problem.js';
 import { totalBytes } from '../work/progress.js';
 import type { AnswerStream } from '../work/stream.js';
+import { mapAnswer } from '../work/stream.js';
 import type { ChosenSegment, UncomparedSegment } from './choose-segments.js';
-import { chooseSegments, isAbsent } from './choose-segments.js';
+import { chooseSegments } from './choose-segments.js';
 import type { CopiesCompared, CopiesToCompare } from './compare-copies.js';
 import { compareJob } from './compare-job.js';
-import type { ComparedNode, ListOptions } from './compared-nodes.js';
+import type { ListOptions } from './compared-nodes.js';
 import { listNodes } from './compared-nodes.js';
 import type { ComparedSegment } from './compared-segment.js';
 import { isSound, judgeCompared } from './compared-segment.js';
+import { directoriesOf, unreadAt } from './copy-location.js';
 
 export type { ComparedSegment } from './compared-segment.js';
 
@@ -67,13 +69,30 @@ export interface Comparison extends ComparisonEnd {
  * @throws InvalidInputError for a node given twice, for a root that is missing or under two names, for an inventory
  *   that cannot be compared, and if no replica set has any of the nodes.
  */
-export async function* compareStream(
+export function compareStream(
+  ...request: Parameters<typeof examineStream>
+): AnswerStream<ComparedSegment, ComparisonEnd> {
+  return mapAnswer(examineStream(...request), ({ segment }) => segment);
+}
+
+/** A compared segment, and all else that reading its copies has told. */
+export interface ExaminedSegment {
+  readonly segment: ComparedSegment;
+  /** By node, stray ones too. */
+  readonly readings: ReadonlyMap<string, CopyReading>;
+  readonly mending: Mending;
+  /** What judging has met. */
+  readonly problems: readonly Problem[];
+}
+
+/** The comparison for who goes on from it. */
+export async function* examineStream(
   disk: Disk,
   roots: readonly NodeRoot[],
   snapshot: Snapshot | null,
   options: ListOptions,
   runner: JobRunner,
-): AnswerStream<ComparedSegment, ComparisonEnd> {
+): AnswerStream<ExaminedSegment, ComparisonEnd> {
   const given = await listNodes(disk, roots, options);
   const names = given.nodes.map(({ node }) => node);
   if (options.refusesMisnamed === true) refuseMisnamed(names, snapshot);
@@ -87,40 +106,39 @@ export async function* compareStream(
   const pieces: PlacedPiece[] = [];
   const failing: SegmentRecord[] = [];
   const tally = new ComparisonTally(snapshot !== null);
-  const supplied = new Set(names);
   const due = chooseSegments(given, snapshot, options, (other) => skipped.push(other));
   const jobOf = (segment: ChosenSegment) => jobFor(disk, segment);
   const outcomes =
     roots.length > 0
       ? runEach(runner, compareJob, due, jobOf)
       : runEachHere(disk, compareJob, due, jobOf);
-  for await (const [chosen, outcome] of outcomes) {
-    const { name, record, expected, input } = chosen;
-    const stray = chosen.stray.map(({ node }) => node);
-    const readings = readingsOf(name, expected, input, outcome);
-    const { differs, apart } = outcome.ok ? outcome.value : NOTHING_FOUND;
-    if (outcome.ok && outcome.value.mending)
-      options.mending?.onForeseen(name, outcome.value.mending);
-    if (apart) options.onApart?.(name, apart);
-    for (const piece of apart?.pieces ?? []) {
-      const { root = null } = expected.find(({ node }) => node === piece.for) ?? {};
+  for await (const [{ record, stray, input }, outcome] of outcomes) {
+    const { segment: name, copies, aim } = input;
+    const result: CopiesCompared = outcome.ok
+      ? outcome.value
+      : { readings: copies.map(({ place }) => unreadAt(place, [outcome.problem])), differs: [] };
+    const { differs, mending = NO_MENDING, problems = [] } = result;
+    const readings = new Map(copies.map(({ node }, at) => [node, itemAt(result.readings, at)]));
+    for (const reading of result.readings) errors.push(...reading.problems);
+    for (const piece of mending.pieces) {
+      const { root = null } = copies.find(({ node }) => node === piece.for) ?? {};
       pieces.push({ segment: name, ...piece, logRoot: root });
     }
-    const others = options.onStray ? readingsOf(name, chosen.stray, input, outcome) : NO_READINGS;
-    if (others.size > 0) options.onStray?.(name, factsIn(others));
-    for (const [node, { problems, damaged }] of [...readings, ...others]) {
-      errors.push(...problems);
-      if (damaged) options.onDamaged?.(name, node, damaged);
-    }
-    if (record === null && [...readings.values()].every(isNothing)) continue;
-    const unlisted = isUnlisted(name, snapshot);
-    const found = { segment: name, record, unlisted, supplied, readings, stray, differs };
-    const segment = judgeCompared(found);
-    const lost = input.seal && segment.seal && unreachedSegment(name, input.seal, segment.seal);
+    if (record === null && result.readings.every(isNothing)) continue;
+    const segment = judgeCompared({
+      segment: name,
+      record,
+      unlisted: isUnlisted(name, snapshot),
+      notSupplied: aim.absent,
+      readings,
+      stray,
+      differs,
+    });
+    const lost = aim.seal && segment.seal && unreachedSegment(name, aim.seal, segment.seal);
     if (lost) unreached.push(lost);
     if (record && !isSound(segment)) failing.push(record);
     tally.add(segment);
-    yield segment;
+    yield { segment, readings, mending, problems };
   }
   // Log roots without anything that a node writes may be volumes that are not mounted.
   const isMounted =
@@ -139,10 +157,10 @@ export async function* compareStream(
   };
 }
 
-function jobFor(disk: Disk, { name, input }: ChosenSegment): Job<CopiesToCompare> {
-  const paths = input.copies.flatMap(({ from }) => (typeof from === 'string' ? from : []));
+function jobFor(disk: Disk, { input }: ChosenSegment): Job<CopiesToCompare> {
+  const paths = directoriesOf(input.copies);
   const early = paths.map((path) => listEarly(disk, path));
-  return { path: paths[0] ?? name, bytes: totalBytes(early), input: { early, ...input } };
+  return { path: paths[0] ?? input.segment, bytes: totalBytes(early), input: { early, ...input } };
 }
 
 /** No copy, or a directory without anything in it that means something: one that is nobody's replica was left over. */
@@ -150,31 +168,4 @@ function isNothing({ facts, problems, settled, unfinished }: CopyReading): boole
   if (facts.status === 'missing') return true;
   const isMarked = facts.fenced === true || settled !== null || unfinished !== undefined;
   return facts.status === 'empty' && problems.length === 0 && !isMarked;
-}
-
-const NOTHING_FOUND = { differs: [], apart: null };
-const NO_READINGS: ReadonlyMap<string, CopyReading> = new Map();
-
-function factsIn(readings: ReadonlyMap<string, CopyReading>): Map<string, CopyHolding> {
-  return new Map([...readings].map(([node, { facts }]) => [node, facts]));
-}
-
-function readingsOf(
-  name: string,
-  expected: readonly ComparedNode[],
-  { copies }: CopiesToCompare,
-  outcome: Outcome<CopiesCompared>,
-): ReadonlyMap<string, CopyReading> {
-  const problems = outcome.ok ? [] : [outcome.problem];
-  const readings = expected.map((node): [string, CopyReading] => {
-    const at = copies.findIndex((copy) => copy.node === node.node);
-    if (at < 0) return [node.node, unreadCopy(node, name)];
-    return [node.node, (outcome.ok && outcome.value.readings[at]) || unreadable(problems)];
-  });
-  return new Map(readings);
-}
-
-function unreadCopy(node: ComparedNode, name: string): CopyReading {
-  if (!isAbsent(node, name)) return unreadable([]);
-  return { ...unreadable([]), facts: unmeasured('missing') };
 }

@@ -4,20 +4,16 @@ import type { Snapshot } from '../../control-plane/snapshot.js';
 import { compareUtf8 } from '../../control-plane/utf8-order.js';
 import type { Disk } from '../../disk/disk.js';
 import { InvalidInputError } from '../../errors.js';
-import type { ApartSegment } from '../../policy/holdings/apart.js';
-import type { CopyHolding } from '../../policy/holdings/copy-holding.js';
 import type { RangeRule } from '../../policy/holdings/held-range.js';
 import { RootListing } from '../copies/root-listing.js';
 import type { RecordedNodes } from '../inventory/open-records.js';
 import { openRecords } from '../inventory/open-records.js';
 import type { RecordedPlace } from '../inventory/recorded-places.js';
 import { ANY_FORMAT } from '../inventory/take-inventory.js';
-import type { ForeseenMending } from '../judging/foresee-mending.js';
 import { checkNodeRoots, type NodeRoot } from '../nodes/nodes.js';
 import { requireOneCluster } from '../nodes/one-cluster.js';
 import type { Copies } from '../nodes/segment-targets.js';
 import { isUnlisted } from '../nodes/segment-targets.js';
-import type { DamagedFile } from '../reading/damaged-file.js';
 import type { Problem } from '../work/problem.js';
 import type { Progress } from '../work/progress.js';
 
@@ -117,20 +113,14 @@ export interface ListOptions {
   readonly progress?: Progress | undefined;
   /** Hears what the inventories say of themselves. */
   readonly onInventories?: ((heads: readonly InventoryHead[]) => void) | undefined;
-  /** Hears of each segment, before it is answered, what its copies on several hosts lack to be whole and level. */
-  readonly onApart?: (segment: string, apart: ApartSegment) => void;
-  /** Asks, where all log roots are here, how the copies of each segment can be mended. */
-  readonly mending?: {
+  /** Asks how the copies of each segment can be mended; those outside of its replica set are read then, too. */
+  readonly judging?: {
     readonly without: readonly string[];
     /** By segment, the directories of copies that were kept before. */
     readonly kept: ReadonlyMap<string, readonly string[]>;
-    readonly onForeseen: (segment: string, mending: ForeseenMending) => void;
   };
-  /** Is shown the damaged files of each copy that is here. */
-  readonly onDamaged?:
-    ((segment: string, node: string, files: readonly DamagedFile[]) => void) | undefined;
-  /** Hears so of its copies on nodes outside of the replica set, by node: without it, these are not read. */
-  readonly onStray?: (segment: string, copies: ReadonlyMap<string, CopyHolding>) => void;
+  /** Make pictures of the damaged files that are here. */
+  readonly drawn?: boolean;
 }
 
 /**

@@ -27,15 +27,16 @@ export interface ComparedSegment extends JudgedSegment {
 }
 
 /** What was found out of one segment. */
-export interface SegmentFindings extends Pick<ComparedSegment, 'segment' | 'stray' | 'differs'> {
+export interface SegmentFindings extends Pick<
+  ComparedSegment,
+  'segment' | 'stray' | 'differs' | 'notSupplied'
+> {
   /** `null` without metadata, or if the metadata does not list it. */
   readonly record: SegmentRecord | null;
   /** Whether the metadata is known not to list it. */
   readonly unlisted: boolean;
-  /** By node, each that is to have a copy and was given. */
+  /** By node, each that was given. */
   readonly readings: ReadonlyMap<string, CopyReading>;
-  /** Every given node. */
-  readonly supplied: ReadonlySet<string>;
 }
 
 /** Whether the copies that were given hold the same records, those of the seal. */
@@ -45,8 +46,9 @@ export function isSound({ verdict, offSeal, copies }: ComparedSegment): boolean 
 }
 
 export function judgeCompared(found: SegmentFindings): ComparedSegment {
-  const { segment, record, unlisted, readings, supplied, stray, differs } = found;
-  const copies = new Map([...readings].map(([node, { facts }]) => [node, facts]));
+  const { segment, record, unlisted, notSupplied, stray, differs } = found;
+  const readings = [...found.readings].filter(([node]) => !stray.includes(node));
+  const copies = new Map(readings.map(([node, { facts }]) => [node, facts]));
   const control = record && controlFacts(record);
   const judged = { control, unlisted, copies };
   const { verdict, nodes } = judgeSegment(judged);
@@ -73,9 +75,9 @@ export function judgeCompared(found: SegmentFindings): ComparedSegment {
     seal: sealed && standingOfSegment(atSeal),
     differs,
     unfinished: new Map(
-      [...readings].flatMap(([node, { unfinished: name }]) => (name ? [[node, name]] : [])),
+      readings.flatMap(([node, { unfinished: name }]) => (name ? [[node, name]] : [])),
     ),
-    notSupplied: record?.replicaSet.filter((replica) => !supplied.has(replica)) ?? [],
+    notSupplied,
     copies,
   };
 }

@@ -10,12 +10,12 @@ import type { GivenOption } from '../../policy/command-call.js';
 import type { ComparedFacts, SegmentDiagnosis } from '../../policy/diagnosis/diagnose-segment.js';
 import { compareGravity, diagnoseSegment } from '../../policy/diagnosis/diagnose-segment.js';
 import type { KeptRecords } from '../../policy/diagnosis/keeping.js';
-import { mendingApart } from '../../policy/diagnosis/mending-apart.js';
 import type { Unlisted, BegunRestore } from '../../policy/diagnosis/step-inputs.js';
 import type { Step } from '../../policy/diagnosis/step.js';
 import { planSteps } from '../../policy/diagnosis/steps.js';
 import { countOffsets } from '../../policy/holdings/stretches.js';
-import { MendNeeds, nodesPastLimit } from '../../policy/repair/mend-limit.js';
+import { NO_MENDING } from '../../policy/judge/mending.js';
+import { MendNeeds, nodesPastLimit, countsAgainstLimit } from '../../policy/repair/mend-limit.js';
 import { readRestoringNote } from '../changes/work-notes.js';
 import { outsideLogRoots } from '../copies/log-root.js';
 import { emptyRoots } from '../nodes/empty-roots.js';
@@ -90,7 +90,7 @@ export async function diagnose(
   ]);
   const copiesKept = keptCopies(disk, [...places], problems);
   const cluster = await survey(disk, request, { snapshot, kept: copiesKept, runner, progress });
-  const { compared, apart, running } = cluster;
+  const { compared, isApart, mendings, running } = cluster;
   const unknown = without.find(
     (node) => snapshot?.nodes.has(node) !== true || cluster.nodes.has(node),
   );
@@ -112,26 +112,18 @@ export async function diagnose(
     kept.push(...(await look.keptRecords(facts, copiesKept.get(facts.segment) ?? [], problems)));
   }
 
-  const mendings = new Map(
-    unhealthy.flatMap(({ segment }) => {
-      const mending = cluster.mendings.get(segment);
-      return mending ? [[segment, mending] as const] : [];
-    }),
-  );
   const needs = new MendNeeds(emptyRoots(disk, nodes));
-  for (const mending of mendings.values()) {
-    for (const [node, counts] of mending.counted) needs.add(node, counts);
-    problems.push(...mending.problems);
-  }
-  const segments = unhealthy
-    .map((facts) => {
-      const known = apart?.get(facts.segment);
-      return diagnoseSegment(
-        facts,
-        known ? mendingApart(facts, known) : (mendings.get(facts.segment) ?? null),
-      );
-    })
-    .sort(compareGravity);
+  const segments = unhealthy.map((facts) => {
+    const mending = mendings.get(facts.segment) ?? NO_MENDING;
+    for (const [node, { outcome }] of mending.copies) {
+      const mend =
+        outcome === 'mended' ? { exists: facts.copies.get(node)?.status !== 'missing' } : null;
+      if (outcome !== 'skipped')
+        needs.add(node, countsAgainstLimit(mend, facts.control?.state === 'active'));
+    }
+    return diagnoseSegment(facts, mending);
+  });
+  segments.sort(compareGravity);
   const steps = planSteps(segments, {
     ...cluster,
     inputs: request.inputs ?? inputsOf(request),
@@ -139,19 +131,16 @@ export async function diagnose(
     without,
     wholeCopies: request.wholeCopies === true,
     overLimit: nodesPastLimit(needs.nodes, null),
-    restoring: apart ? new Map() : restoringIn(disk, segments),
+    restoring: isApart ? new Map() : restoringIn(disk, segments),
     strangers: compared.unknownNodes,
     isPart: request.segments !== undefined,
     unlisted: whyUnlisted(unhealthy, snapshot),
     outside,
     kept,
-    keptAlready: apart ? new Set() : keptAlready(disk, copiesKept, segments),
+    keptAlready: isApart ? new Set() : keptAlready(disk, copiesKept, segments),
     run: stampOf(new Date()),
-    mendingOptions: new Map(
-      [...mendings].flatMap(([name, { options }]) => (options.length > 0 ? [[name, options]] : [])),
-    ),
   });
-  const errors = unique([...compared.errors, ...problems]);
+  const errors = unique([...compared.errors, ...problems, ...cluster.problems]);
   const total = compared.summary.segments;
   return {
     nodes: [...cluster.nodes.keys()],

@@ -1,15 +1,18 @@
-import { join } from 'node:path';
+import { join, basename } from 'node:path';
+import { itemAt } from '../../basics/lists.js';
 import type { Disk } from '../../disk/disk.js';
 import { isThere } from '../../disk/durable.js';
 import { findFileHolders } from '../../disk/file-holders.js';
 import { isShardName } from '../../format/layout/names.js';
 import type { ComparedFacts } from '../../policy/diagnosis/diagnose-segment.js';
 import type { KeptRecords } from '../../policy/diagnosis/keeping.js';
-import { readIn, readInPlace } from '../../policy/diagnosis/stray-copies.js';
 import type { CopyHolding } from '../../policy/holdings/copy-holding.js';
+import { readIn, readInPlace } from '../../policy/holdings/copy-holding.js';
 import { joined, overlapping, without } from '../../policy/holdings/stretches.js';
+import { aimOf } from '../../policy/judge/question.js';
 import type { CopiesCompared } from '../compare/compare-copies.js';
 import { compareJob } from '../compare/compare-job.js';
+import type { CopyToCompare } from '../compare/copy-location.js';
 import { isWithoutLog } from '../copies/copy-files.js';
 import type { NodeRoot } from '../nodes/nodes.js';
 import type { JobRunner } from '../work/jobs.js';
@@ -112,19 +115,16 @@ export class SecondLook {
       .find((path) => isThere(this.#disk, path));
   }
 
-  async #compare(
-    directories: readonly string[],
-    problems: Problem[],
-  ): Promise<Omit<CopiesCompared, 'apart'>> {
-    const copies = directories.map((from) => ({ node: from, from, root: null, isStray: false }));
+  async #compare(directories: readonly string[], problems: Problem[]): Promise<CopiesCompared> {
+    const copies = directories.map((path): CopyToCompare => {
+      return { node: path, root: null, place: { kind: 'directory', path }, isStray: false };
+    });
     const input = {
+      segment: basename(itemAt(directories, 0)),
       copies,
-      absent: [],
-      seal: null,
-      levelFrom: null,
+      aim: aimOf(null, [], []),
       live: true,
       rule: null,
-      tellsLost: false,
     };
     for await (const outcome of this.#runner.run(compareJob, [
       { path: directories.join(', '), bytes: 0, input },

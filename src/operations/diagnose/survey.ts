@@ -7,24 +7,24 @@ import { passes } from '../../policy/compare-verdict.js';
 import type { ComparedFacts } from '../../policy/diagnosis/diagnose-segment.js';
 import { isHealthy, onlyLags } from '../../policy/diagnosis/health.js';
 import type { GivenNode, StepInputs } from '../../policy/diagnosis/step-inputs.js';
-import type { ApartSegment } from '../../policy/holdings/apart.js';
 import { DEFAULT_RANGE_RULE } from '../../policy/holdings/held-range.js';
 import type { Stretch } from '../../policy/holdings/stretches.js';
 import { joined } from '../../policy/holdings/stretches.js';
+import type { Mending } from '../../policy/judge/mending.js';
 import { standingOfSegment } from '../../policy/seal-standing.js';
-import type { ComparisonEnd } from '../compare/compare.js';
-import { compareStream } from '../compare/compare.js';
+import type { ComparisonEnd, ExaminedSegment } from '../compare/compare.js';
+import { examineStream } from '../compare/compare.js';
 import type { ListOptions } from '../compare/compared-nodes.js';
 import type { ComparedSegment } from '../compare/compared-segment.js';
-import type { ForeseenMending } from '../judging/foresee-mending.js';
 import { emptyRoots } from '../nodes/empty-roots.js';
 import type { NodeRoot } from '../nodes/nodes.js';
 import type { JobRunner } from '../work/jobs.js';
+import type { Problem } from '../work/problem.js';
 import type { Progress } from '../work/progress.js';
 import { readAnswer } from '../work/stream.js';
 import { runningNodes } from './second-look.js';
 
-export interface DiagnoseRequest extends Pick<ListOptions, 'onInventories' | 'onDamaged'> {
+export interface DiagnoseRequest extends Pick<ListOptions, 'onInventories' | 'drawn'> {
   readonly nodes: readonly NodeRoot[];
   /** Paths of inventories of records, of nodes whose log roots are on other hosts. */
   readonly inventories?: readonly string[];
@@ -42,18 +42,18 @@ export interface DiagnoseRequest extends Pick<ListOptions, 'onInventories' | 'on
   /** How the commands of the steps name the nodes and the metadata; with `--node` and `--metadata` if not given. */
   readonly inputs?: readonly GivenOption[];
   /** Hears of each segment that was compared, in the order of their ids. */
-  readonly onCompared?: (segment: ComparedSegment, healthy: boolean) => void;
+  readonly onCompared?: (segment: ExaminedSegment, healthy: boolean) => void;
 }
 
 /** What comparing all copies came to. Of healthy segments next to nothing is held. */
 export interface Survey extends Pick<
   StepInputs,
-  'nodes' | 'absent' | 'running' | 'emptyNodes' | 'apart' | 'rangeRecords'
+  'nodes' | 'absent' | 'running' | 'emptyNodes' | 'isApart' | 'mendings' | 'rangeRecords'
 > {
   readonly compared: ComparisonEnd;
   readonly unhealthy: readonly ComparedFacts[];
-  /** By segment, what its records come to, where all log roots are here. */
-  readonly mendings: ReadonlyMap<string, ForeseenMending>;
+  /** What judging those has met. */
+  readonly problems: readonly Problem[];
   /** Active segments whose copies differ in their ends alone, while their nodes run. */
   readonly lagging: readonly ComparedFacts[];
   /** Segments whose given copies agree, and of which others were kept. */
@@ -77,15 +77,14 @@ export async function survey(
   const { nodes: roots, inventories = [], without = [], ignoreFormat, segments } = request;
   const seenRunning = request.running === true ? [] : runningNodes(disk, roots);
   const runs = (node: string): boolean => request.running === true || seenRunning.includes(node);
-  const apart = inventories.length > 0 ? new Map<string, ApartSegment>() : null;
+  const problems: Problem[] = [];
   const heads: InventoryHead[] = [];
   const presence = new Presence();
   const unhealthy: ComparedFacts[] = [];
   const lagging: ComparedFacts[] = [];
   const onceKept: ComparedFacts[] = [];
   const filled: Survey['filled'][number][] = [];
-  const strays = new Map<string, ComparedFacts['strays']>();
-  const mendings = new Map<string, ForeseenMending>();
+  const mendings = new Map<string, Mending>();
   const options: ListOptions = {
     ignoreFormat,
     inventories,
@@ -97,31 +96,31 @@ export async function survey(
       heads.push(...read);
       request.onInventories?.(read);
     },
-    mending: { without, kept, onForeseen: (name, mending) => mendings.set(name, mending) },
-    onDamaged: request.onDamaged,
-    onApart: (name, segment) => apart?.set(name, segment),
-    onStray: (name, copies) => strays.set(name, copies),
+    judging: { without, kept },
+    drawn: request.drawn === true,
   };
   const compared = await readAnswer(
-    compareStream(disk, roots, snapshot, options, runner),
-    (segment) => {
+    examineStream(disk, roots, snapshot, options, runner),
+    (examination) => {
+      const { segment, readings, mending } = examination;
       const { segment: name, copies } = segment;
       const facts: ComparedFacts = {
         ...withoutReplicas(segment, without),
-        strays: strays.get(name) ?? new Map(),
+        strays: new Map(
+          [...readings].flatMap(([node, { facts }]) => (copies.has(node) ? [] : [[node, facts]])),
+        ),
         primary: snapshot?.byName.get(name)?.primary ?? null,
         unowned: snapshot?.unowned?.get(name) ?? null,
       };
-      strays.delete(name);
-      const mends = [...(mendings.get(name)?.copies.values() ?? [])];
-      const isLevel =
-        facts.control?.state !== 'active' || mends.every(({ outcome }) => outcome !== 'mended');
-      const healthy = isHealthy(facts) && isLevel;
-      request.onCompared?.(segment, healthy);
+      const healthy = isHealthy(facts, mending);
+      request.onCompared?.(examination, healthy);
       presence.add(facts, healthy);
-      const lags = !healthy && [...copies.keys()].every(runs) && onlyLags(facts, apart?.get(name));
-      if (healthy) (apart ?? mendings).delete(name);
-      else (lags ? lagging : unhealthy).push(facts);
+      const lags = !healthy && [...copies.keys()].every(runs) && onlyLags(facts, mending);
+      if (!healthy) {
+        (lags ? lagging : unhealthy).push(facts);
+        mendings.set(name, mending);
+        problems.push(...examination.problems);
+      }
       if (kept.has(name) && (healthy || lags || passes(facts.verdict))) onceKept.push(facts);
       for (const stretch of joined([...copies.values()].flatMap((copy) => copy.filled ?? []))) {
         filled.push({ segment: name, ...stretch });
@@ -147,7 +146,8 @@ export async function survey(
     lagging,
     onceKept,
     filled,
-    apart,
+    problems,
+    isApart: inventories.length > 0,
     nodes,
     absent: [...new Set(wanted)].filter((node) => !without.includes(node)).sort(),
     running: [...nodes.keys()].filter(runs),

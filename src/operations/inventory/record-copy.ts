@@ -17,7 +17,7 @@ import { claimOf } from '../copies/settled-marker.js';
 import type { CopyReading } from '../reading/copy-reading.js';
 import { unreadable } from '../reading/copy-reading.js';
 import { OpenFiles } from '../reading/open-files.js';
-import { readCopiesSteps, runsOf } from '../reading/read-copies.js';
+import { readCopiesSteps, runsOf, tailOf } from '../reading/read-copies.js';
 import type { CopiesToRead } from '../reading/read-copies.js';
 import { sumUpCopy } from '../reading/sum-up-copy.js';
 import type { Problem } from '../work/problem.js';
@@ -89,7 +89,10 @@ export function* recordCopiesSteps(
         (at === 0 && !reading.facts.files.some(hasFalseFrames) ? seenWhole(seen, runs) : null) ??
         (yield* holdingsOf(runs, files.of(read.files), rule));
       if (!same) known.push({ runs, holdings });
-      const log = recordedLog(reading, holdings);
+      const log = recordedLog(reading, {
+        ...holdings,
+        ...(reading.scanned && tailOf(copy, files)),
+      });
       copies.push({ ...measure(disk, copy.path, reading), log, errors: reading.problems });
     }
     return copies;

@@ -1,4 +1,5 @@
 import { join } from 'node:path';
+import { itemAt } from '../../basics/lists.js';
 import { readSettled } from '../../control-plane/inventory.js';
 import { readProblems } from '../../control-plane/inventory-head.js';
 import type { JsonNode } from '../../control-plane/json-node.js';
@@ -6,14 +7,14 @@ import { parseJson } from '../../control-plane/json-node.js';
 import { decodeUtf8 } from '../../control-plane/document-text.js';
 import type { Disk } from '../../disk/disk.js';
 import { fileStem, LOG_SUFFIX } from '../../format/layout/names.js';
-import type { TailClass } from '../../format/scan/tail.js';
 import { TAIL_CLASSES } from '../../format/scan/tail.js';
-import { bytesBelow } from '../../policy/holdings/bytes-below.js';
 import { unmeasured, COPY_STATUSES } from '../../policy/holdings/copy-holding.js';
 import type { ComparedFile, CopyHolding } from '../../policy/holdings/copy-holding.js';
 import type { HeldRange } from '../../policy/holdings/held-range.js';
-import type { Holdings } from '../../policy/holdings/holdings.js';
+import type { Holdings, LogTail } from '../../policy/holdings/holdings.js';
+import { sizeWithin } from '../../policy/holdings/size-bounds.js';
 import type { Stretch } from '../../policy/holdings/stretches.js';
+import type { SizeBounds } from '../../policy/judge/evidence.js';
 import type { ScannedLogFile, Seal } from '../../policy/seal-decision.js';
 import type { SegmentGap } from '../../policy/findings/logs/gap.js';
 import type { CopyReading } from '../reading/copy-reading.js';
@@ -83,7 +84,7 @@ function readRecordedCopy(
       ...readSettled(copy),
       ...(copy.has('unfinished') && { unfinished: copy.field('unfinished').text('a command') }),
     },
-    holdings: { ranges, doubtful },
+    holdings: { ranges, doubtful, ...(log.has('tail') && { tail: readTail(log.field('tail')) }) },
     directory,
   };
 }
@@ -115,6 +116,16 @@ function readFacts(log: JsonNode): CopyHolding {
         return { ...readStretch(run), discarded, doubtful };
       }),
     }),
+  };
+}
+
+function readTail(tail: JsonNode): LogTail {
+  return {
+    sealed: tail.object('the end of its last file, an object').field('sealed').boolean(),
+    damagedBytes: readNumber(tail.field('damaged_bytes')),
+    unfinished: tail
+      .field('unfinished')
+      .nullable((word) => oneOf(word, ['dropped', 'left'] as const)),
   };
 }
 
@@ -178,17 +189,17 @@ function scannedFiles(
   return files.map((file, at): ScannedLogFile => {
     const { baseOffset, size, records, valid, firstOutOfSequencePosition: other } = file;
     const { logicalBytes = valid, firstUnreadablePosition } = file;
-    const node = nodes[at];
-    const classification: TailClass = node
-      ? oneOf(node.field('classification'), TAIL_CLASSES)
-      : 'clean';
+    const node = itemAt(nodes, at);
+    const classification = oneOf(node.field('classification'), TAIL_CLASSES);
     const end = baseOffset + BigInt(records);
     const isWhole = seal === null || seal.endOffset >= end;
     const recordsBelowEnd = isWhole ? records : Math.max(0, Number(seal.endOffset - baseOffset));
-    const wanted = Number(seal?.byteSize ?? 0n) - bytesBefore;
     const bytesBelowEnd = isWhole
       ? logicalBytes
-      : bytesBelow(ranges, baseOffset, seal.endOffset, wanted);
+      : nearestTo(
+          Number(seal.byteSize) - bytesBefore,
+          sizeWithin(ranges, baseOffset, seal.endOffset),
+        );
     bytesBefore += bytesBelowEnd;
     return {
       name: fileStem(baseOffset) + LOG_SUFFIX,
@@ -204,8 +215,13 @@ function scannedFiles(
       logicalBytesBelowEnd: bytesBelowEnd,
       ...(firstUnreadablePosition !== undefined && { firstUnreadablePosition }),
       classification,
-      framesBeyond: node ? readNumber(node.field('frames_beyond')) : 0,
+      framesBeyond: readNumber(node.field('frames_beyond')),
       ...(other !== undefined && { firstOutOfSequencePosition: other }),
     };
   });
+}
+
+/** A copy is taken to fit its seal unless its ranges show otherwise; the judge tells that this is not known. */
+function nearestTo(bytes: number, { least, most }: SizeBounds): number {
+  return Math.min(Math.max(bytes, least), most);
 }

@@ -1,9 +1,11 @@
 import type { Steps } from '../../basics/steps.js';
 import type { Disk } from '../../disk/disk.js';
 import { REPAIRING_MARKER } from '../../format/layout/names.js';
-import type { Catalogue, CatalogueFile, Run, Source } from '../../policy/repair/catalogue.js';
-import type { CopyMarkers } from '../../policy/repair/judge-copy.js';
-import { NO_MARKERS } from '../../policy/repair/judge-copy.js';
+import type { Source } from '../../policy/judge/outline.js';
+import type { Question, CopyMarkers } from '../../policy/judge/question.js';
+import { sourceFor, NO_MARKERS } from '../../policy/judge/question.js';
+import type { Catalogue, CatalogueFile, Run } from '../../policy/repair/catalogue.js';
+import type { CopyToRepair } from '../../policy/repair/plan-repair.js';
 import { requireOwnFiles, requireRealDirectory } from '../copies/copy-directory.js';
 import type { CopyFiles } from '../copies/copy-files.js';
 import { requireEnded } from '../copies/copy-targets.js';
@@ -15,20 +17,14 @@ import type { Problem } from '../work/problem.js';
 import { orProblem, toProblem } from '../work/problem.js';
 import type { RepairTask, TaskCopy } from './repair-task.js';
 
-/** A copy as it was read. */
-export interface SourceCopy {
-  readonly copy: TaskCopy;
-  /** Its number among the sources; `null` if there is nothing of it. */
-  readonly source: number | null;
-  readonly markers: CopyMarkers;
+interface SourceCopy extends CopyToRepair {
   /** Why it cannot be judged or changed. */
   readonly problem: Problem | null;
-  /** It may have records that nobody knows of. */
-  readonly isUnread: boolean;
 }
 
-export interface ReadSources {
+export interface ReadSources extends Pick<Question, 'unread'> {
   readonly catalogue: Catalogue;
+  /** Those that are to be repaired. */
   readonly copies: readonly SourceCopy[];
   /** Donors' files that could not be read, and places of any file that were read around. */
   readonly problems: readonly Problem[];
@@ -50,17 +46,21 @@ export function* gatherSourcesSteps(
   read: CopiesRead,
 ): Steps<ReadSources> {
   const gathering = new Gathering();
-  const copies = task.copies.map((copy) =>
-    sourceCopy(
+  const copies = task.copies.flatMap((copy) => {
+    const { node, logRoot, directory, exists, skipped } = copy;
+    const state = addCopy(
       disk,
       gathering,
       copy,
-      read.copies.find(({ path }) => path === copy.directory),
-    ),
-  );
-  const problems = gathering.problems;
+      read.copies.find(({ path }) => path === directory),
+    );
+    return skipped === null
+      ? { node, segment: task.segment, logRoot, directory, exists, ...state }
+      : [];
+  });
+  const { problems, unread } = gathering;
   for (const { name, files } of task.donors) {
-    const source = gathering.addSource(name, null);
+    const source = gathering.addSource({ name, role: 'donor' });
     const { length: filesBefore } = gathering.files;
     const { length: runsBefore } = gathering.runs;
     const onRead = (file: ReadFile): void => {
@@ -82,7 +82,7 @@ export function* gatherSourcesSteps(
     if (gathering.files.length > filesBefore && gathering.runs.length === runsBefore)
       problems.push(withoutRecords(name));
   }
-  return { catalogue: gathering, copies, problems };
+  return { catalogue: gathering, copies, unread, problems };
 }
 
 /** It may be a file of another kind, or damaged all over. */
@@ -91,29 +91,32 @@ function withoutRecords(donor: string): Problem {
   return { path: donor, code: 'ENORECORD', message, exitCode: 1 };
 }
 
-function sourceCopy(
+function addCopy(
   disk: Disk,
   gathering: Gathering,
   copy: TaskCopy,
   read: ReadCopy | undefined,
-): SourceCopy {
-  const { node, directory, obstacle } = copy;
-  const nothing = { copy, source: null, markers: NO_MARKERS, isUnread: obstacle !== null };
+): CopyMarkers & Pick<SourceCopy, 'source' | 'problem'> {
+  const { directory, obstacle } = copy;
+  const owner = sourceFor(copy);
+  if (read ? read.failures.length > 0 : obstacle) gathering.unread.push(owner);
+  const nothing = { source: null, ...NO_MARKERS };
   if (!read) return { ...nothing, problem: obstacle };
   const { listing, files, failures } = read;
   const problems: Problem[] = [];
   orProblem(directory, problems, () => requireChangeable(disk, copy, listing));
   const claim = listing && orProblem(directory, problems, () => readSettled(disk, listing));
   const problem = problems[0] ?? failures[0] ?? null;
-  if (!listing) return { ...nothing, problem, isUnread: true };
-  const source = gathering.addSource(node, node);
+  if (!listing) return { ...nothing, problem };
+  const source = gathering.addSource(owner);
   for (const file of files) gathering.add(file, source);
-  const markers = {
+  return {
+    source,
+    problem,
     fenced: listing.fenced,
     settled: listing.settledMarker,
     settledByNode: claim?.settledByNode === true,
   };
-  return { copy, source, markers, problem, isUnread: failures.length > 0 };
 }
 
 /** @throws RefusedError `ELINK`, `EBADNAME`, or `EUNFINISHED` where other work was cut short. */
@@ -138,10 +141,11 @@ class Gathering implements Catalogue {
   readonly files: CatalogueFile[] = [];
   readonly runs: Run[] = [];
   readonly problems: Problem[] = [];
+  readonly unread: Source[] = [];
   readonly identities = new Set<string>();
 
-  addSource(name: string, node: string | null): number {
-    return this.sources.push({ name, node }) - 1;
+  addSource(source: Source): number {
+    return this.sources.push(source) - 1;
   }
 
   add({ file, runs, unread }: ReadFile, source: number): void {

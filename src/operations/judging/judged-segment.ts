@@ -1,12 +1,12 @@
-import type { CopyJudgement } from '../../policy/repair/judge-copy.js';
+import type { CopyRepair } from '../../policy/repair/plan-repair.js';
 import type { Problem } from '../work/problem.js';
-import type { Findings } from './findings.js';
+import type { Findings } from '../../policy/repair/span-findings.js';
 
 /** One copy, and what was found of it. */
 export interface JudgedCopy {
   readonly replica: string | null;
   readonly directory: string;
-  readonly judgement: CopyJudgement | null;
+  readonly judgement: CopyRepair | null;
   /** Why it was not judged. */
   readonly problem: Problem | null;
 }

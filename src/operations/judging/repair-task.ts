@@ -1,5 +1,5 @@
+import type { Aim } from '../../policy/judge/question.js';
 import type { Remaking } from '../../policy/repair/made-record.js';
-import type { Seal } from '../../policy/seal-decision.js';
 import type { EarlyListing } from '../copies/copy-files.js';
 import type { Problem } from '../work/problem.js';
 import type { Donor } from './donors.js';
@@ -37,25 +37,12 @@ export interface BegunRepair {
 }
 
 /** One segment that is to be judged: plain data, for a worker thread. */
-export interface RepairTask {
+export interface RepairTask extends Aim {
   readonly segment: string;
-  readonly seal: Seal | null;
-  /** The first offset of a segment that goes on by the metadata; else `null`. */
-  readonly activeFrom: bigint | null;
-  /** Nodes of its replica set that are not given. */
-  readonly absent: readonly string[];
-  /** Nodes without whose copies the others are to do, as far as these are not at hand. */
-  readonly without: readonly string[];
   readonly copies: readonly TaskCopy[];
   readonly donors: readonly Donor[];
   readonly prefer: string | null;
   readonly remaking: Remaking;
   /** The directory of a new copy that is to be written, instead of changing the given ones. */
   readonly out: { readonly logRoot: string; readonly directory: string } | null;
-}
-
-/** Why a copy is only read and not judged; `null` if it is to be repaired. */
-export function whySkipped(isUnlisted: boolean, isStray: boolean): string | null {
-  if (isUnlisted) return 'the metadata does not list it';
-  return isStray ? 'the node is not of its replica set' : null;
 }

@@ -5,7 +5,7 @@ import { recordsIn, FORMATS } from '../../format/frame-format.js';
 import { BufferedSource } from '../../format/scan/buffered-source.js';
 import type { ByteSource } from '../../format/scan/byte-source.js';
 import type { CatalogueFile } from '../../policy/repair/catalogue.js';
-import type { FileBytes } from '../../policy/repair/run-cursor.js';
+import type { FileBytes, KnownSource } from '../../policy/repair/run-cursor.js';
 
 const OPEN_AT_MOST = 64;
 
@@ -41,12 +41,16 @@ export class OpenFiles {
     return (number) => {
       const file = files.get(number);
       if (!file) throw new RangeError(`no file ${number} was read`);
-      const { sizeBytes: size, likeness = null } = file;
-      return {
-        size,
-        likeness,
-        readInto: (target, position) => this.#bytesOf(file).readInto(target, position),
-      };
+      return this.sourceOf(file);
+    };
+  }
+
+  sourceOf(file: KnownFile): KnownSource {
+    const { sizeBytes: size, likeness = null } = file;
+    return {
+      size,
+      likeness,
+      readInto: (target, position) => this.#bytesOf(file).readInto(target, position),
     };
   }
 

@@ -1,13 +1,17 @@
 import type { Steps } from '../../basics/steps.js';
 import type { Disk } from '../../disk/disk.js';
 import { StorageError } from '../../errors.js';
+import { isDamage } from '../../format/scan/tail.js';
 import { reaching } from '../../format/scan/walk.js';
+import type { Holdings } from '../../policy/holdings/holdings.js';
 import type { Run } from '../../policy/repair/catalogue.js';
+import { writtenBehind } from '../../policy/repair/catalogue.js';
 import type { CopyFiles, EarlyListing } from '../copies/copy-files.js';
 import { listCopyFiles } from '../copies/copy-files.js';
 import type { Problem } from '../work/problem.js';
 import { orProblem } from '../work/problem.js';
 import { withLostFiles } from './lost-files.js';
+import { OpenFiles } from './open-files.js';
 import type { FrameListener } from './read-copy-file.js';
 import type { AskedFile, InStepOptions, ReadFile } from './read-in-step.js';
 import { readInStep } from './read-in-step.js';
@@ -112,4 +116,13 @@ function listCopies(
 /** What is whole in a copy. */
 export function runsOf({ files }: ReadCopy): Run[] {
   return files.flatMap(({ runs }) => runs);
+}
+
+/** What stands behind the last record of a copy, if anything does. */
+export function tailOf({ files }: ReadCopy, openFiles: OpenFiles): Pick<Holdings, 'tail'> {
+  const lastFile = files.at(-1);
+  if (!lastFile || lastFile.file.verdict === 'clean') return {};
+  const { file, runs } = lastFile;
+  const damagedBytes = isDamage(file.verdict) ? writtenBehind(runs, openFiles.sourceOf(file)) : 0;
+  return { tail: { sealed: file.sealed, damagedBytes, unfinished: file.unfinished } };
 }

@@ -11,8 +11,8 @@ import type {
 import { isDoubtful } from '../../policy/holdings/doubtful.js';
 import type { Stretch } from '../../policy/holdings/stretches.js';
 import { joined } from '../../policy/holdings/stretches.js';
+import { endOf } from '../../policy/judge/outline.js';
 import type { Run } from '../../policy/repair/catalogue.js';
-import { endOf } from '../../policy/repair/catalogue.js';
 import type { FileExtent } from '../../policy/findings/logs/gap.js';
 import { NOT_LOOKED_FOR, extentOf, gapsOf } from '../../policy/findings/logs/gap.js';
 import { isWithoutLog, unfinishedIn } from '../copies/copy-files.js';

@@ -3,13 +3,12 @@ import type { SegmentRecord } from '../../control-plane/segment-record.js';
 import type { Snapshot } from '../../control-plane/snapshot.js';
 import type { Disk } from '../../disk/disk.js';
 import { InvalidInputError } from '../../errors.js';
+import { aimOf, whySkipped } from '../../policy/judge/question.js';
 import { nearest } from '../../policy/nearest.js';
 import type { Remaking } from '../../policy/repair/made-record.js';
-import { sealOf } from '../../policy/seal-decision.js';
 import type { NodeGate } from '../changes/node-gates.js';
 import { listEarly } from '../copies/copy-files.js';
 import type { RootListing } from '../copies/root-listing.js';
-import { whySkipped } from '../judging/repair-task.js';
 import { isUnlisted, segmentNames } from '../nodes/segment-targets.js';
 import { toProblem } from '../work/problem.js';
 import type { Donor } from '../judging/donors.js';
@@ -96,10 +95,7 @@ function taskOf(
   const given = nodes.map(({ gate }) => gate.node);
   return {
     segment,
-    seal: record?.state === 'sealed' ? sealOf(record) : null,
-    activeFrom: record?.state === 'active' ? record.startOffset : null,
-    absent: record?.replicaSet.filter((node) => !given.includes(node)) ?? [],
-    without,
+    ...aimOf(record, given, without),
     copies: nodes.flatMap((node) => copyOf(disk, segment, node, record, unlisted) ?? []),
     donors: donors.filter((donor) => donor.segment === segment),
     prefer,

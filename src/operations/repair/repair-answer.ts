@@ -1,8 +1,8 @@
-import type { JudgedOutcome } from '../../policy/repair/judge-copy.js';
 import type { Taken } from '../../policy/repair/layout.js';
 import type { NodeNeeds } from '../../policy/repair/mend-limit.js';
+import type { CopyRepair } from '../../policy/repair/plan-repair.js';
 import type { Problem } from '../work/problem.js';
-import type { Findings } from '../judging/findings.js';
+import type { Findings } from '../../policy/repair/span-findings.js';
 import type { BegunRepair } from '../judging/repair-task.js';
 
 export const REPAIR_OUTCOMES = [
@@ -19,7 +19,7 @@ export const REPAIR_OUTCOMES = [
   'refused',
   'failed',
   'stale',
-] as const satisfies readonly (JudgedOutcome | 'refused' | 'failed' | 'stale')[];
+] as const satisfies readonly (CopyRepair['outcome'] | 'refused' | 'failed' | 'stale')[];
 export type RepairOutcome = (typeof REPAIR_OUTCOMES)[number];
 
 export interface RepairedCopy {

@@ -3,7 +3,7 @@ import type { InventoryHead } from '../../control-plane/inventory-head.js';
 import type { Disk } from '../../disk/disk.js';
 import { isDamage } from '../../format/scan/tail.js';
 import type { SegmentDiagnosis } from '../../policy/diagnosis/diagnose-segment.js';
-import type { ComparedSegment } from '../compare/compare.js';
+import type { ComparedSegment, ExaminedSegment } from '../compare/compare.js';
 import type { Diagnosis, DiagnoseRequest } from '../diagnose/diagnose.js';
 import { diagnose } from '../diagnose/diagnose.js';
 import type { DamagedFile } from '../reading/damaged-file.js';
@@ -41,23 +41,23 @@ export async function report(
 ): Promise<Report> {
   /** Of a healthy segment little is kept: there are many. */
   const compared: (ReportedSegment | ComparedSegment)[] = [];
-  const onCompared = (segment: ComparedSegment, healthy: boolean): void => {
+  const drawn = new Map<string, readonly DamagedFile[]>();
+  const masked = (file: DamagedFile): DamagedFile =>
+    file.hex && !request.withRecords ? { ...file, hex: withoutRecords(file.hex) } : file;
+  const onCompared = ({ segment, readings }: ExaminedSegment, healthy: boolean): void => {
     compared.push(healthy ? healthySegment(segment) : segment);
+    for (const [node, { damaged }] of readings) {
+      if (damaged) drawn.set(`${segment.segment}/${node}`, damaged.map(masked));
+    }
   };
   const metadata = metadataOrigins(disk, request.metadata);
   let inventories: readonly InventoryHead[] = [];
   const onInventories = (heads: readonly InventoryHead[]): void => {
     inventories = heads;
   };
-  const drawn = new Map<string, readonly DamagedFile[]>();
-  const onDamaged = (segment: string, node: string, files: readonly DamagedFile[]): void => {
-    const masked = (file: DamagedFile): DamagedFile =>
-      file.hex ? { ...file, hex: withoutRecords(file.hex) } : file;
-    drawn.set(`${segment}/${node}`, request.withRecords ? files : files.map(masked));
-  };
   const diagnosis = await diagnose(
     disk,
-    { ...request, onCompared, onInventories, onDamaged },
+    { ...request, onCompared, onInventories, drawn: true },
     runner,
     progress,
   );

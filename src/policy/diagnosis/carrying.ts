@@ -6,7 +6,7 @@ import { fileWord, filesToCopy, piecesDirectory, salvagingWords } from '../holdi
 import { hasLogFile } from './copy-state.js';
 import type { SegmentDiagnosis } from './diagnose-segment.js';
 import type { StepInputs } from './step-inputs.js';
-import { rootOf, sharedOptions } from './step-inputs.js';
+import { rootOf, sharedOptions, mendingFor } from './step-inputs.js';
 import type { DueCopy, StepList } from './step.js';
 import { copiesThatNeed, copiesWhere, fullyKnown, replicasOf } from './step.js';
 
@@ -17,20 +17,20 @@ import { copiesThatNeed, copiesWhere, fullyKnown, replicasOf } from './step.js';
  */
 
 /** Whether hosts get each other's whole copies of a segment. */
-export function goesWhole(
-  diagnosis: SegmentDiagnosis,
-  { apart, wholeCopies }: StepInputs,
-): boolean {
+export function goesWhole(diagnosis: SegmentDiagnosis, plan: StepInputs): boolean {
   const { control, copies, lost, unsure, conflictRecords } = diagnosis;
-  if (!apart || !control || fullyKnown([diagnosis]).length === 0) return false;
+  if (!plan.isApart || !control || fullyKnown([diagnosis]).length === 0) return false;
   if (lost.length + unsure.length > 0 || conflictRecords > 0n || copies.some(losesDamage))
     return true;
-  return wholeCopies && copies.some(({ need }) => need === 'repair' || need === 'settle');
+  // Which of two versions outweighs the other, a repair can tell only with all copies before it.
+  if (mendingFor(diagnosis.segment, plan).pieces.some(({ reason }) => reason === 'differs'))
+    return true;
+  return plan.wholeCopies && copies.some(({ need }) => need === 'repair' || need === 'settle');
 }
 
 /** The pieces that a copy gets. */
-export function piecesFor({ segment, copy }: DueCopy, { apart }: StepInputs): SegmentPiece[] {
-  const { pieces = [] } = apart?.get(segment) ?? {};
+export function piecesFor({ segment, copy }: DueCopy, plan: StepInputs): SegmentPiece[] {
+  const { pieces } = mendingFor(segment, plan);
   return pieces.flatMap((piece) => (piece.for === copy.node ? { ...piece, segment } : []));
 }
 

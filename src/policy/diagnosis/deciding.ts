@@ -10,7 +10,7 @@ import type { CopyDiagnosis, SegmentDiagnosis } from './diagnose-segment.js';
 import { wholeIn } from './diagnose-segment.js';
 import { recordWords, keepCommands } from './keeping.js';
 import { FILLING, repairCommands } from './repair-commands.js';
-import { APPLY, keepingOn, byHost } from './step-inputs.js';
+import { APPLY, keepingOn, byHost, mendingFor } from './step-inputs.js';
 import type { StepInputs } from './step-inputs.js';
 import type { Choice, StepList } from './step.js';
 import { replicasOf, copiesWhere } from './step.js';
@@ -33,11 +33,11 @@ export function addDecision(
   if (!first) return;
   // What counts is what each has now: the repair that would give it more has not come about.
   const holders = copies.filter(hasLogFile).map((copy) => {
-    const recorded = plan.apart?.get(segment)?.copies.find(({ node }) => node === copy.node);
+    const recorded = mendingFor(segment, plan).copies.get(copy.node);
     return recorded ? { ...copy, readable: recorded.held } : copy;
   });
   // Once pieces have failed, inventories may not show all that differs.
-  const disputed = plan.apart && plan.wholeCopies ? wholeIn(holders) : differing;
+  const disputed = plan.isApart && plan.wholeCopies ? wholeIn(holders) : differing;
   const parties = holders.filter((copy) => partsIn(copy, differing).length > 0);
   const candidates = parties.length > 0 ? parties : holders;
   const directoryOn = (host: string | null, { node, directory }: CopyDiagnosis): string =>

@@ -1,18 +1,19 @@
 import type { CompareVerdict, ControlFacts } from '../compare-verdict.js';
-import type { CopyNeed, SegmentFacts, SegmentLosses } from '../findings/segment-facts.js';
+import type { CopyNeed, SegmentFacts } from '../findings/segment-facts.js';
 import { lackedBy, lacksPrimary } from '../findings/segments/at-risk.js';
 import { recordsAmong } from '../findings/segments/unowned.js';
 import type { CopyHolding, UnreadStretch } from '../holdings/copy-holding.js';
+import { readIn } from '../holdings/copy-holding.js';
 import type { DifferingRun } from '../holdings/differing-run.js';
 import type { Stretch } from '../holdings/stretches.js';
 import { joined } from '../holdings/stretches.js';
-import type { JudgedOutcome } from '../repair/judge-copy.js';
+import type { Mending, MendingOfCopy } from '../judge/mending.js';
 import type { SegmentStanding } from '../seal-standing.js';
 import type { CopyState, ReplicaState } from './copy-state.js';
 import { COPY_STATES, isOrphanedFence, stateOf } from './copy-state.js';
 import type { Need } from './need.js';
 import { NEEDS, needAtSeal } from './need.js';
-import { needOfStray, readIn } from './stray-copies.js';
+import { needOfStray } from './stray-copies.js';
 
 /** What comparing the copies of a segment came to. */
 export interface ComparedFacts {
@@ -35,23 +36,6 @@ export interface ComparedFacts {
   readonly seal: SegmentStanding | null;
   /** By node, the command that was cut short while it changed its copy. */
   readonly unfinished: ReadonlyMap<string, string>;
-}
-
-/** What putting the records of all copies together would make of one copy. */
-export interface MendingOfCopy {
-  readonly outcome: JudgedOutcome | 'refused' | 'failed' | 'stale' | 'backfilled';
-  /** Records that it holds, or would hold then; `null` if it was not read. */
-  readonly records: bigint | null;
-  /** From whom it would take records. */
-  readonly from: readonly string[];
-  /** Where it is, on its own host; `null` for one on another host that is not there. */
-  readonly directory: string | null;
-  /** Why it is not whole and cannot be mended, for a person. */
-  readonly reason: string | null;
-}
-
-export interface MendingOfSegment extends SegmentLosses {
-  readonly copies: ReadonlyMap<string, MendingOfCopy>;
 }
 
 export interface CopyDiagnosis extends CopyNeed {
@@ -84,26 +68,17 @@ export interface SegmentDiagnosis extends SegmentFacts {
 }
 
 /** The one judgement of a segment over all its copies, from which every advice is made. */
-export function diagnoseSegment(
-  facts: ComparedFacts,
-  mending: MendingOfSegment | null,
-): SegmentDiagnosis {
+export function diagnoseSegment(facts: ComparedFacts, mending: Mending): SegmentDiagnosis {
   const { segment, control, verdict, notSupplied } = facts;
   const all = new Map<string, CopyHolding | null>(facts.copies);
   for (const node of notSupplied) all.set(node, null);
-  const {
-    lost = [],
-    unsure = [],
-    conflictRecords = 0n,
-    differing = [],
-    notKnown = [],
-  } = mending ?? {};
+  const { lost, unsure, conflictRecords, differing, notKnown } = mending;
   const unowned = facts.unowned ? recordsAmong(facts.unowned, facts.copies) : [];
   const copies = [...all].map(([node, copy]): CopyDiagnosis => {
     const held = { ...facts, copies: all };
     const state = stateOf(held, node);
     const orphanedFence = isOrphanedFence(held, node);
-    const mended = mending?.copies.get(node) ?? null;
+    const mended = mending.copies.get(node) ?? null;
     const standing = facts.seal?.copies.get(node);
     const own = copy?.records ?? null;
     const records = standing ? standing.records : own === null ? null : BigInt(own);
@@ -117,7 +92,8 @@ export function diagnoseSegment(
     const swept = facts.unlisted && state !== 'missing';
     const known = { swept, orphanedFence, keepsRot: standing?.keepsRot ?? false, unfinished };
     // Repairing tells whether the others are there, and changes nothing if not.
-    const readable = readableOf(copy, unsure.length > 0 ? null : mended, control);
+    const readable =
+      mended?.outcome === 'mended' && unsure.length === 0 ? mended.due : copy ? readIn(copy) : [];
     const { behindDamage = [] } = copy ?? {};
     const told = { from, directory, readable, behindDamage, reason };
     return { node, records, state, status, need, ...known, ...told };
@@ -125,7 +101,7 @@ export function diagnoseSegment(
   const held = copies.flatMap(({ readable }) => readable);
   for (const [node, copy] of facts.strays) {
     const need = conflictRecords > 0n ? 'keep' : needOfStray(copy, facts, held);
-    const directory = mending?.copies.get(node)?.directory ?? null;
+    const directory = mending.copies.get(node)?.directory ?? null;
     copies.push({ ...strayCopy(copy), node, need, directory });
   }
   copies.sort((a, b) => rankOf(a) - rankOf(b));
@@ -156,18 +132,6 @@ function strayCopy(copy: CopyHolding): Omit<CopyDiagnosis, 'node' | 'need' | 'di
   };
 }
 
-function readableOf(
-  copy: CopyHolding | null,
-  mended: MendingOfCopy | null,
-  control: ControlFacts | null,
-): Stretch[] {
-  const first = control?.startOffset ?? copy?.firstOffset ?? null;
-  if (mended?.outcome === 'mended' && mended.records !== null && first !== null) {
-    return mended.records > 0n ? [{ first, last: first + mended.records - 1n }] : [];
-  }
-  return copy ? readIn(copy) : [];
-}
-
 function needOf(
   state: ReplicaState,
   mending: MendingOfCopy | null,
@@ -181,15 +145,11 @@ function needOf(
       return state === 'good_after_settle' && mending.from.length === 0 ? 'settle' : 'repair';
     case 'unsettled':
       return 'settle';
-    case 'backfilled':
-      return 'backfill';
     case 'incomplete':
       return 'keep';
     case 'conflict':
       return conflictRecords > 0n ? 'decide' : 'retake';
     case 'refused':
-    case 'failed':
-    case 'stale':
       return 'look';
     default:
       return needOfState(state, facts);

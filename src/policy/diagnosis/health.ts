@@ -1,16 +1,17 @@
 import type { CompareVerdict } from '../compare-verdict.js';
 import { judgeSegment, passes } from '../compare-verdict.js';
-import type { ApartSegment } from '../holdings/apart.js';
 import type { CopyHolding } from '../holdings/copy-holding.js';
-import { isMeasured } from '../holdings/copy-holding.js';
-import { minorityOf } from '../minority.js';
+import { isMeasured, readIn } from '../holdings/copy-holding.js';
+import type { Mending } from '../judge/mending.js';
 import { hasLogFile, stateOf } from './copy-state.js';
 import type { ComparedFacts } from './diagnose-segment.js';
-import { needOfStray, readIn } from './stray-copies.js';
+import { needOfStray } from './stray-copies.js';
 
-/** Whether there is nothing to do for any copy of a segment, as far as comparing them tells. */
-export function isHealthy(facts: ComparedFacts): boolean {
+/** Whether there is nothing to do for any copy of a segment. */
+export function isHealthy(facts: ComparedFacts, mending: Mending): boolean {
   const { copies, notSupplied, offSeal, seal, unlisted } = facts;
+  const mends = [...mending.copies.values()].some(({ outcome }) => outcome === 'mended');
+  if (facts.control?.state === 'active' && mends) return false;
   return (
     (passes(verdictOnceRestarted(facts)) || hasNoRecords(facts)) &&
     !unlisted &&
@@ -50,25 +51,15 @@ function hasNoRecords({ control, copies }: ComparedFacts): boolean {
   return !isDue && [...copies.values()].every((copy) => !hasLogFile(copy) || isBlank(copy));
 }
 
-/**
- * Whether the copies of an active segment differ in nothing but how far they reach, as those of running nodes do.
- *
- * @param apart where inventories tell of them: their ranges differ wherever their ends do.
- */
-export function onlyLags(facts: ComparedFacts, apart: ApartSegment | undefined): boolean {
-  const { control, copies, differs, notSupplied, unfinished } = facts;
+/** Whether the copies of an active segment differ in nothing but how far they reach, as those of running nodes do. */
+export function onlyLags(facts: ComparedFacts, mending: Mending): boolean {
+  const { control, copies, notSupplied, unfinished } = facts;
   if (control?.state !== 'active' || notSupplied.length + unfinished.size > 0) return false;
+  const outcomes = [...copies.keys()].map((node) => mending.copies.get(node)?.outcome);
   const states = [...copies.keys()].map((node) => stateOf(facts, node));
-  if (!states.includes('behind') || states.some((state) => state !== 'good' && state !== 'behind'))
-    return false;
-  if (apart) return apart.pieces.every(({ reason }) => reason !== 'differs');
-  const byReach = (offset: bigint): string => {
-    const reaches = [...copies].map(
-      ([node, { nextOffset: end }]) => [node, Number(end !== null && end > offset)] as const,
-    );
-    return minorityOf(new Map(reaches)).join();
-  };
-  return differs.every(({ first, last, nodes }) =>
-    [first, last].every((offset) => byReach(offset) === nodes.join()),
+  return (
+    outcomes.every((outcome) => outcome === 'whole' || outcome === 'mended') &&
+    states.includes('behind') &&
+    states.every((state) => state === 'good' || state === 'behind')
   );
 }

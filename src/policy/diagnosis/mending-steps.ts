@@ -48,14 +48,14 @@ export function addMending(
   const segments = all.filter(
     (segment) => segment.control?.state !== 'active' || known.has(segment),
   );
-  if (plan.apart) addCarrying(steps, segments, plan);
+  if (plan.isApart) addCarrying(steps, segments, plan);
 
   const damaged = [...known].filter(
     ({ control, lost, copies }) =>
       (control !== null && lost.length > 0) || copies.some(losesDamage),
   );
   // Each host would tell the same.
-  const samples = plan.apart
+  const samples = plan.isApart
     ? damaged.flatMap((segment) => replicasOf([segment]).slice(0, 1))
     : replicasOf(damaged);
   for (const { due, ...step } of repairCommands(samples, damaged, REMAKING, plan))

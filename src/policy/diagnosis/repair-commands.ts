@@ -6,7 +6,7 @@ import { ALWAYS_ALLOWED } from '../repair/mend-limit.js';
 import { goesWhole, guestRoot, piecesFor } from './carrying.js';
 import { hasLogFile } from './copy-state.js';
 import type { CopyDiagnosis, SegmentDiagnosis } from './diagnose-segment.js';
-import { APPLY, byHost, optionsOn, rootOf, sharedOptions } from './step-inputs.js';
+import { APPLY, byHost, optionsOn, rootOf, sharedOptions, mendingFor } from './step-inputs.js';
 import type { StepInputs } from './step-inputs.js';
 import type { DueCopy, Step } from './step.js';
 import { namedSegments } from './step.js';
@@ -60,7 +60,7 @@ function callsHere(
   isSpecial: boolean,
   plan: StepInputs,
 ): GivenOption[][] {
-  const ownOptions = ({ segment }: DueCopy) => plan.mendingOptions.get(segment) ?? [];
+  const ownOptions = ({ segment }: DueCopy) => mendingFor(segment, plan).options;
   const groups = [...groupBy(copies, (due) => JSON.stringify(ownOptions(due))).values()];
   return groups.map((due) => {
     const own = due.slice(0, 1).flatMap(ownOptions);

@@ -2,8 +2,9 @@ import { join } from 'node:path';
 import type { GivenOption } from '../command-call.js';
 import { optionsOf } from '../command-call.js';
 import { groupBy } from '../../basics/lists.js';
-import type { ApartSegment } from '../holdings/apart.js';
 import { optionsThere } from '../holdings/piece-calls.js';
+import type { Mending } from '../judge/mending.js';
+import { NO_MENDING } from '../judge/mending.js';
 import type { NodeNeeds } from '../repair/mend-limit.js';
 import type { KeepingPlace, KeptRecords } from './keeping.js';
 import type { DueCopy } from './step.js';
@@ -56,10 +57,9 @@ export interface StepInputs extends KeepingPlace {
   /** Directories of copies that were kept before, as they are now. */
   readonly keptAlready: ReadonlySet<string>;
   readonly kept: readonly KeptRecords[];
-  /** By segment, options that repairing it takes: what was kept of it before, or whose records to prefer. */
-  readonly mendingOptions: ReadonlyMap<string, readonly GivenOption[]>;
-  /** By segment, where copies are on other hosts: what is to be done to them, is done there. */
-  readonly apart: ReadonlyMap<string, ApartSegment> | null;
+  readonly mendings: ReadonlyMap<string, Mending>;
+  /** Copies are on other hosts: what is to be done to them, is done there. */
+  readonly isApart: boolean;
   /** Hosts get each other's whole copies of every segment to mend, not only the records that they lack. */
   readonly wholeCopies: boolean;
 }
@@ -69,9 +69,13 @@ export const APPLY: GivenOption = { flag: '--apply' };
 /** Copies by the node on whose host they are changed; `null` for this host, where all log roots are here. */
 export function byHost(
   due: readonly DueCopy[],
-  { apart }: StepInputs,
+  { isApart }: StepInputs,
 ): Map<string | null, DueCopy[]> {
-  return groupBy(due, ({ copy }) => (apart ? copy.node : null));
+  return groupBy(due, ({ copy }) => (isApart ? copy.node : null));
+}
+
+export function mendingFor(segment: string, { mendings }: StepInputs): Mending {
+  return mendings.get(segment) ?? NO_MENDING;
 }
 
 export function rootOf(node: string, { nodes }: StepInputs): string | null {

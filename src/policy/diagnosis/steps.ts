@@ -76,8 +76,8 @@ export function planSteps(all: readonly SegmentDiagnosis[], plan: StepInputs): S
   }
   // What a person has chosen, whether the seal had room for filling, and whether hosts came to one end is seen first.
   const isOpen =
-    steps.has('decide', 'rescue', 'fill') || (plan.apart !== null && steps.has('repair', 'settle'));
-  if (isOpen) again('diagnose', plan.apart ? ['--whole-copies'] : []);
+    steps.has('decide', 'rescue', 'fill') || (plan.isApart && steps.has('repair', 'settle'));
+  if (isOpen) again('diagnose', plan.isApart ? ['--whole-copies'] : []);
   const nodes = [...plan.nodes.keys()].filter((node) => !plan.running.includes(node));
   if (nodes.length > 0)
     steps.add('start', {
@@ -159,7 +159,7 @@ function addRescue(steps: StepList, plan: StepInputs): void {
     steps.add('rescue', {
       segments: [segment],
       commands,
-      choices: plan.apart || donor === undefined ? [aside] : [back, aside],
+      choices: plan.isApart || donor === undefined ? [aside] : [back, aside],
     });
   }
 }

@@ -1,7 +1,7 @@
 import type { ControlFacts, SegmentCopies } from '../compare-verdict.js';
 import { contentOf } from '../compare-verdict.js';
 import type { CopyHolding } from '../holdings/copy-holding.js';
-import { hasFalseFrames } from '../holdings/copy-holding.js';
+import { readIn } from '../holdings/copy-holding.js';
 import type { Stretch } from '../holdings/stretches.js';
 import { joined, without } from '../holdings/stretches.js';
 import type { Need } from './need.js';
@@ -29,20 +29,6 @@ export function needOfStray(
     copy.status === 'ok' &&
     [...copies.values()].some((other) => contentOf(other) === contentOf(copy));
   return own.length > 0 && !isCopy ? 'keep' : 'nothing';
-}
-
-/** Offsets of the records that a node reads in a copy. */
-export function readIn({ files }: Pick<CopyHolding, 'files'>): Stretch[] {
-  return joined(
-    files.flatMap(({ baseOffset, records }) =>
-      records > 0 ? { first: baseOffset, last: baseOffset + BigInt(records) - 1n } : [],
-    ),
-  );
-}
-
-/** The same without files whose records do not all carry the offsets of their places. */
-export function readInPlace({ files }: CopyHolding): Stretch[] {
-  return readIn({ files: files.filter((file) => !hasFalseFrames(file)) });
 }
 
 type Sealed = Pick<Extract<ControlFacts, { state: 'sealed' }>, 'startOffset' | 'length'>;

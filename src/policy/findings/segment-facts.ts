@@ -1,6 +1,5 @@
 import type { ControlFacts } from '../compare-verdict.js';
 import type { Need } from '../diagnosis/need.js';
-import type { NotKnown } from '../holdings/apart.js';
 import type { CopyStatus } from '../holdings/copy-holding.js';
 import type { Stretch } from '../holdings/stretches.js';
 import type { Explanation } from './finding.js';
@@ -11,6 +10,17 @@ export interface LostRecords {
   readonly last: bigint;
   readonly timestampBefore: bigint | null;
   readonly timestampAfter: bigint | null;
+}
+
+/**
+ * What inventories leave open of some offsets, for a digest is over all records of a range together:
+ *
+ * - `same_records`: whether copies whose digests cannot be held against each other agree in the records that they share
+ * - `byte_size`: whether the records take the recorded bytes, where whole ranges do not add up to the seal's offsets
+ * - `damaged_end`: whether another copy's records fill the damage at the end of one, where no metadata tells that end
+ */
+export interface NotKnown extends Stretch {
+  readonly what: 'same_records' | 'byte_size' | 'damaged_end';
 }
 
 /** What putting the records of all copies together leaves open. */

@@ -1,5 +1,6 @@
 import type { SegmentGap } from '../findings/logs/gap.js';
 import type { Stretch } from './stretches.js';
+import { joined } from './stretches.js';
 
 /**
  * What reading one copy came to. `torn`, `rot` and `bad_index` are refused by verification; `unreadable`
@@ -96,4 +97,18 @@ export interface UnreadStretch extends Stretch {
   readonly discarded: boolean;
   /** They may be part of a damaged record's value, and none of the log's. */
   readonly doubtful: boolean;
+}
+
+/** Offsets of the records that a node reads in a copy. */
+export function readIn({ files }: Pick<CopyHolding, 'files'>): Stretch[] {
+  return joined(
+    files.flatMap(({ baseOffset, records }) =>
+      records > 0 ? { first: baseOffset, last: baseOffset + BigInt(records) - 1n } : [],
+    ),
+  );
+}
+
+/** The same without files whose records do not all carry the offsets of their places. */
+export function readInPlace({ files }: Pick<CopyHolding, 'files'>): Stretch[] {
+  return readIn({ files: files.filter((file) => !hasFalseFrames(file)) });
 }

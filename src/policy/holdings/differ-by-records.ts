@@ -1,9 +1,10 @@
 import type { Steps } from '../../basics/steps.js';
+import type { Span } from '../judge/choice.js';
+import { endOf } from '../judge/outline.js';
 import { minorityOf } from '../minority.js';
 import type { Run } from '../repair/catalogue.js';
-import { endOf } from '../repair/catalogue.js';
 import type { FileBytes } from '../repair/run-cursor.js';
-import type { Span, Version } from '../repair/span.js';
+import type { Version } from '../repair/span.js';
 import { findVersions } from '../repair/versions.js';
 import type { DifferingRun } from './differing-run.js';
 import { DifferingRuns } from './differing-run.js';
@@ -29,7 +30,7 @@ export function extentOfRuns(
 }
 
 /** What a copy holds at the offsets of a span: what its chain has there, or else what was found behind damage. */
-export function heldVersions({ versions }: Span, runs: ReadonlySet<Run>): Version[] {
+export function heldVersions({ versions }: Span<Version>, runs: ReadonlySet<Run>): Version[] {
   const inChain = versions.filter(({ holders }) =>
     holders.some(({ run }) => run.chain && runs.has(run)),
   );

@@ -1,5 +1,5 @@
+import { stretchOf } from '../judge/outline.js';
 import type { Run } from '../repair/catalogue.js';
-import { endOf } from '../repair/catalogue.js';
 import type { Stretch } from './stretches.js';
 import { joined } from './stretches.js';
 
@@ -19,5 +19,5 @@ export function isDoubtful({ chain, position, bytes }: Run, fileBytes: number): 
 /** Offsets of such frames. @param sizeOf bytes of a file, by its number. */
 export function doubtfulOffsets(runs: readonly Run[], sizeOf: (file: number) => number): Stretch[] {
   const doubtful = runs.filter((run) => isDoubtful(run, sizeOf(run.file)));
-  return joined(doubtful.map((run) => ({ first: run.firstOffset, last: endOf(run) - 1n })));
+  return joined(doubtful.map(stretchOf));
 }

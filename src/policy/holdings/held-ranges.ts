@@ -2,9 +2,10 @@ import { createHash, hash } from 'node:crypto';
 import { sumOf } from '../../basics/lists.js';
 import type { Steps } from '../../basics/steps.js';
 import { readBytes } from '../../format/scan/byte-source.js';
+import type { SpanBounds } from '../judge/choice.js';
 import type { Run } from '../repair/catalogue.js';
 import type { FileBytes } from '../repair/run-cursor.js';
-import type { Holder, Span, Version } from '../repair/span.js';
+import type { Holder, Version } from '../repair/span.js';
 import { findVersions } from '../repair/versions.js';
 import { extentOfRuns, heldVersions } from './differ-by-records.js';
 import { FrameEnds } from './frame-ends.js';
@@ -61,10 +62,7 @@ class RangeBuilder {
     this.#ends = new Float64Array(Math.min(rule.rangeRecords, records));
   }
 
-  *add(
-    { first, end }: Pick<Span, 'first' | 'end'>,
-    { run: { file }, position }: Holder,
-  ): Steps<void> {
+  *add({ first, end }: SpanBounds, { run: { file }, position }: Holder): Steps<void> {
     const frames = new FrameEnds(this.#bytesOf(file), position);
     for (let offset = first; offset < end;) {
       const cellEnd = offset - (offset % this.#cellRecords) + this.#cellRecords;
@@ -82,10 +80,7 @@ class RangeBuilder {
   }
 
   /** Each offset of which a copy has several versions is a range of its own. */
-  *addVersions(
-    { first, end }: Pick<Span, 'first' | 'end'>,
-    versions: readonly Version[],
-  ): Steps<void> {
+  *addVersions({ first, end }: SpanBounds, versions: readonly Version[]): Steps<void> {
     yield* this.#close();
     const cursors = versions.flatMap(({ holders: [holder] }) => {
       if (!holder) return [];

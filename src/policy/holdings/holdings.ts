@@ -1,4 +1,5 @@
 import type { Steps } from '../../basics/steps.js';
+import type { UnfinishedWrite } from '../judge/outline.js';
 import type { Run } from '../repair/catalogue.js';
 import type { FileBytes } from '../repair/run-cursor.js';
 import { doubtfulOffsets } from './doubtful.js';
@@ -12,6 +13,17 @@ export interface Holdings {
   readonly ranges: readonly HeldRange[];
   /** Offsets in them whose frames may be none of the log's. */
   readonly doubtful: readonly Stretch[];
+  /** Absent where the last file ends with its last record, and in inventories of earlier builds. */
+  readonly tail?: LogTail;
+}
+
+/** Of the last file of a copy. */
+export interface LogTail {
+  readonly sealed: boolean;
+  /** Written behind its last whole record. */
+  readonly damagedBytes: number;
+  /** They are a write that did not finish. */
+  readonly unfinished: UnfinishedWrite | null;
 }
 
 export const NO_HOLDINGS: Holdings = { ranges: [], doubtful: [] };

@@ -1,16 +1,13 @@
-import { groupBy } from '../../basics/lists.js';
+import { groupBy, itemAt } from '../../basics/lists.js';
 import { minorityOf } from '../minority.js';
-import type { ComparableStretch, CopyRanges } from './differ-by-ranges.js';
+import type { Seal } from '../seal-decision.js';
+import { readInPlace } from './copy-holding.js';
 import { comparableStretches } from './differ-by-ranges.js';
+import type { DigestedCopy } from './digested-copy.js';
+import { ambiguousIn } from './digested-copy.js';
+import type { Holdings } from './holdings.js';
 import type { Stretch } from './stretches.js';
-import { overlapping } from './stretches.js';
-
-export interface CopyInDoubt extends CopyRanges {
-  /** Offsets of which it holds something, joined. */
-  readonly held: readonly Stretch[];
-  /** Those whose frames may be none of the log's. */
-  readonly doubtful: readonly Stretch[];
-}
+import { allWithout, edgesOf, joined, overlapping } from './stretches.js';
 
 /** Records of which a copy has other versions than another one. */
 export interface OtherVersions extends Stretch {
@@ -20,39 +17,75 @@ export interface OtherVersions extends Stretch {
 }
 
 /**
- * Where copies certainly hold other versions of the same records. A digest is over all records of a range together, so it
- * tells that only of copies that hold the same offsets there; where one has fewer, nobody knows whether those differ that both
- * have. What they lack elsewhere does not matter.
+ * Holds the digests of copies against each other. A digest is over all records of a range together, so it tells of other
+ * versions only between copies that hold the same offsets there, and not which record it is that differs.
+ *
+ * @returns where copies certainly differ, and where it is open whether they do in a record that counts.
  */
-export function findOtherVersions(copies: readonly CopyInDoubt[]): OtherVersions[] {
-  const found = new Map<string, OtherVersions[]>();
-  const add = (versions: OtherVersions): void => {
-    const own = found.get(versions.node) ?? [];
-    const before = own.at(-1);
-    const goesOn = before?.from === versions.from && before.last === versions.first - 1n;
-    if (goesOn) own[own.length - 1] = { ...before, last: versions.last };
-    else own.push(versions);
-    found.set(versions.node, own);
-  };
+export function compareDigests(
+  copies: readonly DigestedCopy[],
+  seal: Seal | null,
+): { readonly disputes: OtherVersions[]; readonly doubts: Stretch[] } {
+  const disputes: OtherVersions[] = [];
+  const doubts = copies.flatMap((copy) => uncheckedIn(copy, copies));
+  const holders = copies.map((copy) => {
+    const { node, ranges, doubtful, facts } = copy;
+    const { filled = [] } = facts;
+    const chain = allWithout(readInPlace(facts), filled);
+    return {
+      node,
+      offsets: joined(ranges),
+      suspects: [...doubtful, ...ambiguousIn(copy)],
+      filled,
+      chain,
+    };
+  });
   for (const stretch of comparableStretches(copies)) {
-    const sure = copies.filter(({ doubtful }) => overlapping(doubtful, stretch).length === 0);
-    const extentOf = ({ held }: CopyInDoubt): string =>
-      overlapping(held, stretch)
-        .map(({ first, last }) => `${first}-${last}`)
-        .join(' ');
-    for (const alike of groupBy(sure, extentOf).values()) differing(stretch, alike).forEach(add);
+    const keyOf = (offsets: readonly Stretch[]): string =>
+      overlapping(offsets, stretch).flatMap(edgesOf).join();
+    const dissenters = (group: typeof holders): string[] =>
+      minorityOf(
+        new Map([...stretch.digests].filter(([name]) => group.some(({ node }) => node === name))),
+      );
+    for (const peers of groupBy(holders, ({ offsets }) => keyOf(offsets)).values()) {
+      if (dissenters(peers).length === 0) continue;
+      const parts = overlapping(itemAt(peers, 0).offsets, stretch);
+      // What stands behind a seal may differ as it likes.
+      const isDue = !seal || parts.every(({ last }) => last < seal.endOffset);
+      if (!isDue || peers.some(({ chain }) => allWithout(parts, chain).length > 0))
+        doubts.push(...parts);
+      const parties = isDue ? peers.filter(({ suspects }) => keyOf(suspects) === '') : [];
+      for (const rivals of groupBy(parties, ({ filled }) => keyOf(filled)).values()) {
+        const nodes = dissenters(rivals);
+        // On a tie the first copy is as good as the others, and gives.
+        const { node: from } =
+          rivals.find(({ node }) => !nodes.includes(node)) ?? itemAt(rivals, 0);
+        for (const node of nodes)
+          if (node !== from) disputes.push(...parts.map((part) => ({ node, from, ...part })));
+      }
+    }
   }
-  return [...found.values()].flat();
+  const pairs = [...groupBy(disputes, ({ node, from }) => `${node} ${from}`).values()];
+  return {
+    disputes: pairs.flatMap((pair) =>
+      joined(pair).map((part) => ({ ...itemAt(pair, 0), ...part })),
+    ),
+    doubts: seal
+      ? overlapping(joined(doubts), { first: seal.startOffset, last: seal.endOffset - 1n })
+      : joined(doubts),
+  };
 }
 
-/** @param copies hold the same offsets of the stretch. */
-function differing(stretch: ComparableStretch, copies: readonly CopyInDoubt[]): OtherVersions[] {
-  const [one] = copies;
-  const nodes = minorityOf(new Map(copies.map(({ node }) => [node, stretch.held.get(node) ?? ''])));
-  // On a tie the first copy is as good as the others, and gives.
-  const from = copies.find(({ node }) => !nodes.includes(node))?.node ?? nodes[0];
-  if (!one || from === undefined) return [];
-  return nodes
-    .filter((node) => node !== from)
-    .flatMap((node) => overlapping(one.held, stretch).map((held) => ({ node, from, ...held })));
+/** The ranges of a copy that another one has digested together with more records. */
+export function uncheckedIn({ ranges }: Holdings, copies: readonly Holdings[]): Stretch[] {
+  return joined(
+    copies.flatMap(({ ranges: others }) => {
+      let at = 0;
+      const spans = (offset: bigint): boolean => {
+        while ((others[at]?.last ?? offset) < offset) at++;
+        return (others[at]?.first ?? offset) < offset;
+      };
+      return ranges.filter(({ first, last }) => spans(first) || spans(last + 1n));
+    }),
+  );
 }

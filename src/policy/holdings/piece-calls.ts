@@ -1,9 +1,9 @@
 import { basename, join } from 'node:path';
 import type { CommandCall, GivenOption } from '../command-call.js';
 import { callWords, isPipePath } from '../command-call.js';
-import type { ApartSegment } from './apart.js';
+import type { Piece } from './pieces.js';
 
-export type SegmentPiece = ApartSegment['pieces'][number] & { readonly segment: string };
+export type SegmentPiece = Piece & { readonly segment: string };
 
 /** Pieces, and what names the files for them. */
 export interface NamedPieces {

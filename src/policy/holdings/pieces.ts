@@ -1,9 +1,17 @@
-import { sumOf } from '../../basics/lists.js';
+import { sumOf, itemAt } from '../../basics/lists.js';
+import { isDamage } from '../../format/scan/tail.js';
+import { versionsOf } from '../judge/choice.js';
+import type { CopyJudgement } from '../judge/judge.js';
+import { sourceOf } from '../judge/outline.js';
+import type { Aim, CopyToJudge } from '../judge/question.js';
+import type { DigestEvidence, DigestedVersion } from './digest-evidence.js';
+import type { DigestedCopy } from './digested-copy.js';
 import type { HeldRange } from './held-range.js';
 import type { Holdings } from './holdings.js';
-import { findOtherVersions } from './other-versions.js';
+import { NO_HOLDINGS } from './holdings.js';
+import { uncheckedIn } from './other-versions.js';
 import type { Stretch } from './stretches.js';
-import { joined, without } from './stretches.js';
+import { countOffsets, includes, overlapping } from './stretches.js';
 
 export type PieceReason = 'missing' | 'differs' | 'damaged_end';
 
@@ -22,122 +30,101 @@ export interface Piece {
   readonly records: number;
   /** To copy; as near as ranges tell it where they hold more than the piece. */
   readonly bytes: number;
+  /** Of the copy that has it, on that one's host. */
+  readonly directory: string;
+  /** The log root of the node that has it, on its host; `null` where an inventory does not tell. */
+  readonly fromRoot: string | null;
 }
 
-export interface CopyToFill extends Holdings {
-  readonly node: string;
-  /** The offsets that it should hold, the end excluded. */
-  readonly start: bigint;
-  readonly end: bigint;
-  /** From here on, what it should hold is only known from others; not given if nothing is. */
-  readonly openFrom?: bigint;
-  /** Records that it has, and is to get all the same: only its own host can hold them against another's. */
-  readonly unchecked?: readonly Stretch[];
-}
-
-interface Holder extends CopyToFill {
-  readonly held: readonly Stretch[];
-  /** Without offsets of which the copy has several versions: only one of them gets into a piece. */
-  readonly single: readonly Stretch[];
-  /** Without what is doubtful. */
-  readonly sure: readonly Stretch[];
+/** A copy that pieces can be got from. */
+export interface Giver extends DigestedCopy {
+  readonly root: string | null;
+  readonly directory: string;
 }
 
 /**
- * Plans what is to be copied between hosts so that each copy can be mended. Where copies hold other versions of the
- * same records, those that disagree get the others' too: `repair` then names the very offsets, and decides nothing.
+ * Plans what is to be brought to a copy's host so that it can be mended there. One that holds other versions of some records
+ * gets the others' too: `repair` then names the very offsets, and decides nothing.
+ *
+ * @param givers the sources of the evidence.
  */
-export function planPieces(copies: readonly CopyToFill[]): Piece[] {
-  const holders = copies.map((copy): Holder => {
-    const held = joined(copy.ranges);
-    const single = joined(copy.ranges.filter(isSingle));
-    const sure = held.flatMap((stretch) => without(stretch, copy.doubtful));
-    return { ...copy, held, single, sure };
+export function planPieces(
+  { outline, disputes }: DigestEvidence,
+  givers: readonly Giver[],
+  {
+    copy: { node, source },
+    spans,
+  }: CopyJudgement<DigestedVersion, CopyToJudge & { readonly node: string }>,
+  { seal, activeFrom }: Aim,
+): Piece[] {
+  const taker = source === null ? null : itemAt(givers, source);
+  // The system never holds copies of an active segment against each other, and only the taker's host can.
+  const replicas = givers.filter(({ role }) => role === 'replica');
+  const doubts = taker && activeFrom !== null ? uncheckedIn(taker, replicas) : [];
+  // What was found behind the last record that can be read may be a part of a damaged one's value.
+  const isEndOpen = !seal && activeFrom === null && isDamage(taker?.scanned.at(-1)?.classification);
+  const openFrom = isEndOpen && taker ? taker.facts.nextOffset : null;
+  const wants: Want[] = [];
+  for (const span of spans) {
+    const versions = versionsOf(span);
+    const isSure = versions.every((version) => version.isSure);
+    const holders = versions.flatMap((version) =>
+      version.holders.map(({ run }) => sourceOf(outline, run)),
+    );
+    const sources = holders.filter((holder) => holder !== source);
+    const hasIt = isSure && sources.length < holders.length && !includes(doubts, span.first);
+    if (!hasIt && sources.length > 0)
+      addWant(wants, { first: span.first, last: span.end - 1n, sources, isSure });
+  }
+  const pieceOf = (giver: Giver, reason: PieceReason, { first, last }: Stretch): Piece => ({
+    for: node,
+    from: giver.node,
+    reason,
+    firstOffset: first,
+    lastOffset: last,
+    records: Number(last - first + 1n),
+    bytes: sumOf(giver.ranges, (range) => {
+      const records = Number(countOffsets(overlapping([range], { first, last })));
+      return records > 0 ? shareOf(range, records, taker ?? NO_HOLDINGS) : 0;
+    }),
+    directory: giver.directory,
+    fromRoot: giver.root,
   });
-  const versions = findOtherVersions(holders);
-  return holders.flatMap((copy) => {
-    const { start, end, unchecked = [] } = copy;
-    const sure = copy.sure.flatMap((stretch) => without(stretch, unchecked));
-    const lacking = end > start ? without({ first: start, last: end - 1n }, sure) : [];
-    const others = holders.filter((other) => other !== copy);
-    const differing = versions.flatMap(({ node, from, first, last }) => {
-      const giver = node === copy.node && others.find((other) => other.node === from);
-      return giver ? pieceOf(copy, giver, 'differs', first, last) : [];
-    });
-    return [...lacking.flatMap((stretch) => fill(copy, others, stretch)), ...differing];
-  });
-}
-
-function isSingle({ first, last, records }: HeldRange): boolean {
-  return BigInt(records) === last - first + 1n;
-}
-
-/** Takes a stretch from whoever has most of it in one go, of those who have it for sure if there are any. */
-function fill(copy: Holder, others: readonly Holder[], { first, last }: Stretch): Piece[] {
-  const pieces: Piece[] = [];
-  for (let next = first; next <= last;) {
-    const sure = furthest(others, next, (other) => other.sure);
-    // What the copy has itself is only to be held against what the other one has.
-    const best =
-      sure ??
-      furthest(others, next, ({ single }) => single) ??
-      (has(copy, next) ? null : furthest(others, next, ({ held }) => held));
-    if (best) {
-      const end = best.last < last ? best.last : last;
+  return [
+    ...wants.map((want) => {
       // To prefer a part of a value to a record would be to lose that.
-      const isOpen = sure !== null && copy.openFrom !== undefined && end >= copy.openFrom;
-      pieces.push(pieceOf(copy, best.from, isOpen ? 'damaged_end' : 'missing', next, end));
-      next = end + 1n;
-      continue;
-    }
-    const later = others
-      .flatMap(({ held, single }) => [...held, ...single])
-      .flatMap(({ first: begin }) => (begin > next ? begin : []));
-    const [nearest] = later.sort((a, b) => (a < b ? -1 : 1));
-    if (nearest === undefined) break;
-    next = nearest;
-  }
-  return pieces;
+      const isEnd = want.isSure && openFrom !== null && want.last >= openFrom;
+      return pieceOf(
+        itemAt(givers, Math.min(...want.sources)),
+        isEnd ? 'damaged_end' : 'missing',
+        want,
+      );
+    }),
+    ...givers.flatMap((giver) =>
+      disputes
+        .filter((one) => one.node === node && one.from === giver.node)
+        .map((one) => pieceOf(giver, 'differs', one)),
+    ),
+  ];
 }
 
-function has({ held }: Holder, offset: bigint): boolean {
-  return held.some(({ first, last }) => first <= offset && offset <= last);
+/** Offsets that a copy is to get, and the sources that have them all. */
+interface Want extends Stretch {
+  readonly sources: readonly number[];
+  readonly isSure: boolean;
 }
 
-/** The copy that holds most records from an offset on, and the last of them. */
-function furthest(
-  copies: readonly Holder[],
-  offset: bigint,
-  heldBy: (copy: Holder) => readonly Stretch[],
-): { readonly from: Holder; readonly last: bigint } | null {
-  let best: { readonly from: Holder; readonly last: bigint } | null = null;
-  for (const from of copies) {
-    const stretch = heldBy(from).find(({ first, last }) => first <= offset && last >= offset);
-    if (stretch && (best === null || stretch.last > best.last)) best = { from, last: stretch.last };
-  }
-  return best;
-}
-
-function pieceOf(
-  copy: CopyToFill,
-  from: CopyToFill,
-  reason: PieceReason,
-  first: bigint,
-  last: bigint,
-): Piece {
-  let bytes = 0;
-  for (const range of from.ranges) {
-    const start = range.first > first ? range.first : first;
-    const end = range.last < last ? range.last : last;
-    if (start <= end) bytes += shareOf(range, Number(end - start + 1n), copy);
-  }
-  const records = Number(last - first + 1n);
-  const who = { for: copy.node, from: from.node, reason };
-  return { ...who, firstOffset: first, lastOffset: last, records, bytes };
+/** Takes as much as possible from one source in one go. */
+function addWant(wants: Want[], want: Want): void {
+  const front = wants.at(-1);
+  const sources = want.sources.filter((source) => front?.sources.includes(source));
+  if (front?.last === want.first - 1n && front.isSure === want.isSure && sources.length > 0) {
+    wants[wants.length - 1] = { ...want, first: front.first, sources };
+  } else wants.push(want);
 }
 
 /** Bytes of some of a range's records: exact for all of them, and for all that the copy lacks of them. */
-function shareOf(range: HeldRange, wanted: number, { ranges }: CopyToFill): number {
+function shareOf(range: HeldRange, wanted: number, { ranges }: Holdings): number {
   let records = Number(range.last - range.first + 1n);
   let { bytes } = range;
   const held = ranges.filter(({ first, last }) => first >= range.first && last <= range.last);

@@ -42,3 +42,17 @@ export function overlapping(stretches: readonly Stretch[], { first, last }: Stre
 export function countOffsets(stretches: readonly Stretch[]): bigint {
   return stretches.reduce((sum, { first, last }) => sum + last - first + 1n, 0n);
 }
+
+/** What is left of stretches without others, which are in order and apart. */
+export function allWithout(stretches: readonly Stretch[], others: readonly Stretch[]): Stretch[] {
+  return stretches.flatMap((stretch) => without(stretch, others));
+}
+
+export function includes(stretches: readonly Stretch[], offset: bigint): boolean {
+  return stretches.some(({ first, last }) => first <= offset && offset <= last);
+}
+
+/** Its first offset, and the one behind its last. */
+export function edgesOf({ first, last }: Stretch): bigint[] {
+  return [first, last + 1n];
+}

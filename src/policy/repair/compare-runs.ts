@@ -1,8 +1,9 @@
 import { sumOf } from '../../basics/lists.js';
 import type { Steps } from '../../basics/steps.js';
+import type { Span } from '../judge/choice.js';
 import type { RunCursor } from './run-cursor.js';
 import { rangesEqual } from './run-cursor.js';
-import type { Holder, Span } from './span.js';
+import type { Holder, Version } from './span.js';
 
 /** Cursors that stand before the same bytes. */
 interface Group {
@@ -19,7 +20,7 @@ export function* compareRuns(
   cursors: readonly RunCursor[],
   first: bigint,
   end: bigint,
-): Steps<Span[]> {
+): Steps<Span<Version>[]> {
   const spans = new SpanList();
   const [lead] = cursors;
   let offset = first;
@@ -94,7 +95,7 @@ function groupEqual(cursors: readonly RunCursor[], count: number): Group[] {
 
 /** Joins stretches in which the same runs agree. */
 class SpanList {
-  readonly spans: Span[] = [];
+  readonly spans: Span<Version>[] = [];
 
   add(first: bigint, end: bigint, groups: readonly Group[]): void {
     const versions = groups.map(({ bytes, holders }) => ({ bytes, holders }));
@@ -114,7 +115,7 @@ class SpanList {
   }
 }
 
-function isSamePartition(a: Span['versions'], b: Span['versions']): boolean {
+function isSamePartition(a: readonly Version[], b: readonly Version[]): boolean {
   return (
     a.length === b.length &&
     a.every(({ holders }, at) => {

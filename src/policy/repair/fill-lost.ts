@@ -10,11 +10,11 @@ import {
 import { readBytes } from '../../format/scan/byte-source.js';
 import { joined, overlapping } from '../holdings/stretches.js';
 import type { Catalogue } from './catalogue.js';
-import type { ChosenSpan } from './choice.js';
+import type { ChosenSpan, SpanBounds, Span } from '../judge/choice.js';
 import { LostPlaces, SPANS_PASSED } from './lost-places.js';
 import type { FileBytes } from './run-cursor.js';
 import { timestampAt } from './span-records.js';
-import type { Span, Version } from './span.js';
+import type { Version } from './span.js';
 
 /*
  * Empty records in the places of those that are whole nowhere. Their bytes follow from the records around them and from the
@@ -26,10 +26,10 @@ const MOST_FILLED = 30_000_000;
 
 /** Tells which versions are such empty records, and drops them where somebody has the real ones. */
 export function withoutOutweighed(
-  spans: readonly Span[],
+  spans: readonly Span<Version>[],
   { files }: Catalogue,
   bytesOf: FileBytes,
-): Span[] {
+): Span<Version>[] {
   const filled = joined(files.flatMap((file) => file.filled));
   return spans.map((span) => {
     const mayBeFilled =
@@ -79,10 +79,13 @@ interface Hole {
  * Fills what is missing. Where real records came back into some places that were filled together, the other empty ones take
  * up the difference to the seal. Nothing is filled beside a conflict, or where the seal leaves no room.
  */
-export function fillLost(spans: readonly ChosenSpan[], facts: FillFacts): readonly ChosenSpan[] {
+export function fillLost(
+  spans: readonly ChosenSpan<Version>[],
+  facts: FillFacts,
+): readonly ChosenSpan<Version>[] {
   const { catalogue, byteSize, bytesOf } = facts;
   if (spans.some(({ kind }) => kind === 'conflict')) return spans;
-  const isMissing = ({ kind }: ChosenSpan): boolean => kind === 'missing';
+  const isMissing = ({ kind }: ChosenSpan<Version>): boolean => kind === 'missing';
   const roomBeside = (isOpen: typeof isMissing): number =>
     spans.reduce(
       (room, span) => (span.kind !== 'known' || isOpen(span) ? room : room - span.version.bytes),
@@ -132,15 +135,18 @@ export function fillLost(spans: readonly ChosenSpan[], facts: FillFacts): readon
   return filled;
 }
 
-export function isFilledSpan(span: ChosenSpan): boolean {
+export function isFilledSpan(span: ChosenSpan<Version>): boolean {
   return span.kind === 'known' && span.version.isFilled === true;
 }
 
-function recordsOf({ first, end }: Pick<Span, 'first' | 'end'>): number {
+function recordsOf({ first, end }: SpanBounds): number {
   return Number(end - first);
 }
 
-function holesIn(spans: readonly ChosenSpan[], isOpen: (span: ChosenSpan) => boolean): Hole[] {
+function holesIn(
+  spans: readonly ChosenSpan<Version>[],
+  isOpen: (span: ChosenSpan<Version>) => boolean,
+): Hole[] {
   const holes: Hole[] = [];
   for (const [at, span] of spans.entries()) {
     if (!isOpen(span)) continue;
@@ -154,7 +160,7 @@ function holesIn(spans: readonly ChosenSpan[], isOpen: (span: ChosenSpan) => boo
 /** The bytes between the whole records around a hole; the most, for damage takes bytes away sooner than it adds any. */
 function measure(
   hole: Hole,
-  spans: readonly ChosenSpan[],
+  spans: readonly ChosenSpan<Version>[],
   places: LostPlaces,
   { files }: Catalogue,
 ): number | null {
@@ -195,9 +201,9 @@ function withSizes(
 }
 
 /** Whether real records take back places that were filled, and nothing is missing: no consent is needed for that. */
-export function isTakenBack(spans: readonly ChosenSpan[], { files }: Catalogue): boolean {
+export function isTakenBack(spans: readonly ChosenSpan<Version>[], { files }: Catalogue): boolean {
   const filled = joined(files.flatMap((file) => file.filled));
-  const wasFilled = ({ first, end }: ChosenSpan): boolean =>
+  const wasFilled = ({ first, end }: ChosenSpan<Version>): boolean =>
     overlapping(filled, { first, last: end - 1n }).length > 0;
   return (
     spans.every(({ kind }) => kind === 'known') &&

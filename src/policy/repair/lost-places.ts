@@ -1,7 +1,8 @@
 import type { DamagedPlace } from '../../format/healing/heal-bits.js';
+import { endOf } from '../judge/outline.js';
 import type { Catalogue, Run } from './catalogue.js';
-import { endOf } from './catalogue.js';
-import type { ChosenSpan } from './choice.js';
+import type { ChosenSpan } from '../judge/choice.js';
+import type { Version } from './span.js';
 
 /** Where records that are whole nowhere have to stand in one file. */
 export interface LostPlace extends DamagedPlace {
@@ -32,8 +33,8 @@ export class LostPlaces {
   of(
     first: bigint,
     end: bigint,
-    before: readonly ChosenSpan[],
-    after: Iterable<ChosenSpan>,
+    before: readonly ChosenSpan<Version>[],
+    after: Iterable<ChosenSpan<Version>>,
   ): LostPlace[] {
     const behind = [...known(after, end)];
     return this.#files.flatMap(({ baseOffset, sizeBytes }, file) => {
@@ -69,7 +70,7 @@ interface Known {
   readonly bytes: number;
 }
 
-function* known(spans: Iterable<ChosenSpan>, from: bigint): Generator<Known, void> {
+function* known(spans: Iterable<ChosenSpan<Version>>, from: bigint): Generator<Known, void> {
   let due = from;
   let passed = 0;
   for (const span of spans) {
@@ -79,7 +80,10 @@ function* known(spans: Iterable<ChosenSpan>, from: bigint): Generator<Known, voi
   }
 }
 
-function* knownBackwards(spans: readonly ChosenSpan[], to: bigint): Generator<Known, void> {
+function* knownBackwards(
+  spans: readonly ChosenSpan<Version>[],
+  to: bigint,
+): Generator<Known, void> {
   let due = to;
   for (let at = spans.length - 1; at >= spans.length - SPANS_PASSED; at--) {
     const span = spans[at];

@@ -1,6 +1,6 @@
 import { readBytes } from '../../format/scan/byte-source.js';
+import { endOf } from '../judge/outline.js';
 import type { Catalogue, Run } from './catalogue.js';
-import { endOf } from './catalogue.js';
 import type { FileBytes } from './run-cursor.js';
 import { RunCursor } from './run-cursor.js';
 

@@ -12,7 +12,10 @@ export interface NodeNeeds {
 }
 
 /** After a hard stop most copies of active segments lack a few records: that tells nothing of the volume. */
-export function countsAgainstLimit(mend: CopyMend | null | undefined, isActive: boolean): boolean {
+export function countsAgainstLimit(
+  mend: Pick<CopyMend, 'exists'> | null | undefined,
+  isActive: boolean,
+): boolean {
   return mend ? !(isActive && mend.exists) : false;
 }
 

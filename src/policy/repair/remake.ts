@@ -5,11 +5,12 @@ import { healFrame } from '../../format/healing/heal-bits.js';
 import { spliceFrame } from '../../format/healing/splice.js';
 import { readBytes } from '../../format/scan/byte-source.js';
 import type { Catalogue } from './catalogue.js';
-import type { ChosenSpan } from './choice.js';
+import type { ChosenSpan } from '../judge/choice.js';
 import type { LostPlace } from './lost-places.js';
 import { LostPlaces } from './lost-places.js';
 import type { MadeRecord, Remaking } from './made-record.js';
 import type { FileBytes } from './run-cursor.js';
+import type { Version } from './span.js';
 
 /** So many records of a segment are made, at most: their bytes are held in memory. */
 const MADE_AT_MOST = 10_000;
@@ -23,13 +24,13 @@ const SPLICED_BYTES = 1024 * 1024;
  * @param bytesOf gives the bytes of a file also where some of them cannot be read.
  */
 export function* remakeLost(
-  spans: readonly ChosenSpan[],
+  spans: readonly ChosenSpan<Version>[],
   catalogue: Catalogue,
   remaking: Remaking,
   bytesOf: FileBytes,
-): Steps<ChosenSpan[]> {
+): Steps<ChosenSpan<Version>[]> {
   const places = new LostPlaces(catalogue);
-  const done: ChosenSpan[] = [];
+  const done: ChosenSpan<Version>[] = [];
   let left = MADE_AT_MOST;
   for (const [at, span] of spans.entries()) {
     if (span.kind !== 'missing') {

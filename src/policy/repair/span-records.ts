@@ -1,12 +1,12 @@
 import { FRAME_HEADER_BYTES } from '../../format/frame/frame.js';
-import type { ChosenSpan } from './choice.js';
+import type { ChosenSpan } from '../judge/choice.js';
 import type { FileBytes } from './run-cursor.js';
 import { RunCursor } from './run-cursor.js';
 import type { Version } from './span.js';
 
 /** The time that a record of a span carries; `null` if the span does not know it. */
 export function timestampAt(
-  span: ChosenSpan | undefined,
+  span: ChosenSpan<Version> | undefined,
   offset: bigint,
   bytesOf: FileBytes,
 ): bigint | null {

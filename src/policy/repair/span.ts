@@ -17,10 +17,3 @@ export interface Version {
   /** Its records are empty ones in the places of lost ones, from now on or since an earlier repair. */
   readonly isFilled?: boolean;
 }
-
-/** Offsets that the same runs hold in the same versions; without any version their records are whole nowhere. */
-export interface Span {
-  readonly first: bigint;
-  readonly end: bigint;
-  readonly versions: readonly Version[];
-}

@@ -13,10 +13,10 @@ import { COPY_STATES } from '../../policy/diagnosis/copy-state.js';
 import type { Need } from '../../policy/diagnosis/need.js';
 import { NEEDS } from '../../policy/diagnosis/need.js';
 import { fileStem } from '../../format/layout/names.js';
-import { readIn } from '../../policy/diagnosis/stray-copies.js';
 import { tellConflict } from '../../policy/findings/segments/conflict.js';
 import { writtenTimes } from '../../policy/findings/segments/lost.js';
 import { doubtSentence } from '../../policy/findings/segments/unsure.js';
+import { readIn } from '../../policy/holdings/copy-holding.js';
 import { sentenceList } from '../words.js';
 import { findExplanation } from '../explanations/index.js';
 

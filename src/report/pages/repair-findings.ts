@@ -1,6 +1,6 @@
-import type { Conflict, HealedRecord, SplicedRecord } from '../../operations/judging/findings.js';
-import type { RepairedCopy } from '../../operations/repair/repair-answer.js';
 import type { LostRecords } from '../../policy/findings/segment-facts.js';
+import type { Conflict, HealedRecord, SplicedRecord } from '../../policy/repair/span-findings.js';
+import type { RepairedCopy } from '../../operations/repair/repair-answer.js';
 import { writtenTimes } from '../../policy/findings/segments/lost.js';
 import { renderCall } from '../command-line.js';
 import { count, number, offsetsText, sentenceList } from '../words.js';

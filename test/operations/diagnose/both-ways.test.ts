@@ -1,13 +1,23 @@
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
+import { itemAt } from '../../../src/basics/lists.js';
 import { nodeDisk } from '../../../src/disk/node-disk.js';
 import { diagnose } from '../../../src/operations/diagnose/diagnose.js';
-import type { DiagnoseRequest } from '../../../src/operations/diagnose/survey.js';
 import { inProcessRunner } from '../../../src/operations/work/jobs.js';
-import type { SegmentDiagnosis } from '../../../src/policy/diagnosis/diagnose-segment.js';
+import type {
+  SegmentDiagnosis,
+  CopyDiagnosis,
+} from '../../../src/policy/diagnosis/diagnose-segment.js';
+import type { StepKind } from '../../../src/policy/diagnosis/step.js';
+import { losesDamage } from '../../../src/policy/findings/segments/damage-cut-off.js';
 import { DEFAULT_RANGE_RULE } from '../../../src/policy/holdings/held-range.js';
 import { joined } from '../../../src/policy/holdings/stretches.js';
-import { makeAilingCluster } from '../../helpers/clusters/ailing-cluster.js';
+import type { Diagnosis } from '../../../src/operations/diagnose/diagnose.js';
+import {
+  makeAilingCluster,
+  splitHistories,
+  takeCopiesAway,
+} from '../../helpers/clusters/ailing-cluster.js';
 import { writeRecords } from '../../helpers/clusters/inventories.js';
 import { withoutProcesses } from '../../helpers/disk/quiet-disk.js';
 import { tempDirectory } from '../../helpers/disk/temp.js';
@@ -16,48 +26,93 @@ import { randomFrom } from '../../helpers/records/random.js';
 const CLUSTERS = Number(process.env['DIAGNOSE_CLUSTERS'] ?? 60);
 const FIRST = Number(process.env['DIAGNOSE_FIRST'] ?? 1);
 
-/** A missing copy of a sealed segment is not carried from host to host: its node fetches it. */
-const alike = (word: string): string => (word === 'backfill' ? 'repair' : word);
-const byNode = ({ copies }: SegmentDiagnosis, key: 'state' | 'need') =>
-  Object.fromEntries(copies.map((copy) => [copy.node, alike(copy[key])]));
-const verdictOf = (segment: SegmentDiagnosis) => [segment.verdict, byNode(segment, 'state')];
-const needsOf = (segment: SegmentDiagnosis) => [joined(segment.lost), byNode(segment, 'need')];
+/** Steps that only bring files from host to host, or look again. */
+const ERRANDS: readonly StepKind[] = ['salvage', 'copy', 'unpack', 'inventory', 'diagnose'];
+
+const byNode = <T>({ copies }: SegmentDiagnosis, pick: (copy: CopyDiagnosis) => T) =>
+  Object.fromEntries(copies.map((copy) => [copy.node, pick(copy)]));
+
+const verdictOf = (segment: SegmentDiagnosis) => [
+  segment.verdict,
+  byNode(segment, ({ status }) => status),
+];
+
+function adviceOf(segment: SegmentDiagnosis, { steps }: Diagnosis) {
+  const ownSteps = steps.filter(
+    ({ kind, segments }) => !ERRANDS.includes(kind) && segments.includes(segment.segment),
+  );
+  const startLosses = steps.flatMap(({ loses = [] }) => loses);
+  return {
+    copies: byNode(segment, (copy) => [copy.state, copy.need, losesDamage(copy)]),
+    lost: joined(segment.lost),
+    atRisk: segment.atRisk,
+    isInConflict: segment.conflictRecords > 0n,
+    steps: [...new Set(ownSteps.map(({ kind }) => kind))],
+    startLosses: startLosses.filter((loss) => loss.segment === segment.segment),
+  };
+}
+
+const isKnown = ({ notKnown, unsure }: SegmentDiagnosis): boolean =>
+  notKnown.length + unsure.length === 0;
+const kindsOf = ({ steps }: Diagnosis) =>
+  [...new Set(steps.map(({ kind }) => kind))].filter((kind) => !ERRANDS.includes(kind));
+
+/** Diagnoses a random cluster from its log roots, and from an inventory of all or all but one. */
+async function diagnoseBothWays(seed: number): Promise<[Diagnosis, Diagnosis]> {
+  const random = randomFrom(seed);
+  const cluster = makeAilingCluster(random, tempDirectory());
+  if (random(4) === 0) takeCopiesAway(random, cluster);
+  splitHistories(random, cluster);
+  const { directory } = cluster;
+  const roots = [...cluster.roots];
+  const metadata = random(6) === 0 ? [] : [join(directory, 'metadata.json')];
+  const localRoots = random(4) === 0 ? 1 : 0;
+  const rule = { ...DEFAULT_RANGE_RULE, rangeRecords: itemAt([1, 1, 4, 4096], random(4)) };
+  const inventory = await writeRecords(
+    join(directory, 'inventory.json'),
+    roots.slice(localRoots),
+    rule,
+  );
+  const ask = (pairs: typeof roots, inventories: string[]) => {
+    const nodes = pairs.map(([node, root]) => ({ node, root }));
+    return diagnose(
+      withoutProcesses(nodeDisk),
+      { nodes, inventories, metadata, ignoreFormat: false },
+      inProcessRunner(nodeDisk),
+    );
+  };
+  return [await ask(roots, []), await ask(roots.slice(0, localRoots), [inventory])];
+}
 
 test(
-  'inventories tell what log roots tell, or that it is not known from them',
-  { timeout: 1000 * CLUSTERS },
+  'inventories give the verdicts, needs, losses and steps that log roots give, or say what is not known',
+  { timeout: 5000 + 1000 * CLUSTERS },
   async () => {
-    let known = 0;
+    let knownSegments = 0;
     for (let seed = FIRST; seed < FIRST + CLUSTERS; seed++) {
-      const { directory, roots } = makeAilingCluster(randomFrom(seed), tempDirectory());
-      const rule = { ...DEFAULT_RANGE_RULE, ...(seed % 2 === 0 && { rangeRecords: 1 }) };
-      const inventories = [await writeRecords(join(directory, 'inventory.json'), [...roots], rule)];
-      const ask = async (given: Pick<DiagnoseRequest, 'nodes' | 'inventories'>) => {
-        const request = {
-          ...given,
-          metadata: [join(directory, 'metadata.json')],
-          ignoreFormat: false,
-        };
-        const { segments } = await diagnose(
-          withoutProcesses(nodeDisk),
-          request,
-          inProcessRunner(nodeDisk),
+      const [byRoots, byInventory] = await diagnoseBothWays(seed);
+      const namesIn = ({ segments }: Diagnosis) => segments.map(({ segment }) => segment).sort();
+      expect(namesIn(byInventory), `seed ${seed}`).toEqual(namesIn(byRoots));
+      for (const segment of byInventory.segments) {
+        const truth = byRoots.segments.find(
+          (one) => one.segment === segment.segment,
+        ) as SegmentDiagnosis;
+        const label = `seed ${seed}, ${segment.segment} ${segment.control?.state}`;
+        expect.soft(verdictOf(segment), label).toEqual(verdictOf(truth));
+        if (!isKnown(segment)) continue;
+        knownSegments++;
+        expect.soft(adviceOf(segment, byInventory), label).toEqual(adviceOf(truth, byRoots));
+      }
+      if (byInventory.segments.every(isKnown))
+        expect.soft(kindsOf(byInventory), `seed ${seed}`).toEqual(kindsOf(byRoots));
+      else {
+        // What is open is looked at again before any node starts.
+        const lastLook = byInventory.steps.find(
+          ({ kind }) => kind === 'diagnose' || kind === 'start',
         );
-        return new Map(segments.map((segment) => [segment.segment, segment]));
-      };
-      const here = await ask({ nodes: [...roots].map(([node, root]) => ({ node, root })) });
-      const apart = await ask({ nodes: [], inventories });
-      expect(new Set(apart.keys()), `seed ${seed}`).toEqual(new Set(here.keys()));
-      for (const [name, far] of apart) {
-        const near = here.get(name) as SegmentDiagnosis;
-        expect.soft(verdictOf(far), `seed ${seed}, ${name}`).toEqual(verdictOf(near));
-        if (far.notKnown.length + far.unsure.length > 0) continue;
-        known++;
-        expect
-          .soft(needsOf(far), `seed ${seed}, ${name} ${near.control?.state}`)
-          .toEqual(needsOf(near));
+        expect.soft(lastLook?.kind, `seed ${seed}`).toBe('diagnose');
       }
     }
-    expect(known).toBeGreaterThan(CLUSTERS / 2);
+    expect(knownSegments).toBeGreaterThan(CLUSTERS / 2);
   },
 );

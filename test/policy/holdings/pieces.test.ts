@@ -1,23 +1,78 @@
 import { expect, test } from 'vitest';
-import type { CopyToFill, Piece } from '../../../src/policy/holdings/pieces.js';
-import { planPieces } from '../../../src/policy/holdings/pieces.js';
+import { sumOf } from '../../../src/basics/lists.js';
+import { mendingByDigests } from '../../../src/policy/holdings/mending-by-digests.js';
+import type { Giver } from '../../../src/policy/holdings/pieces.js';
+import type { Mending } from '../../../src/policy/judge/mending.js';
+import { NO_MARKERS, aimOf } from '../../../src/policy/judge/question.js';
 
-/** A copy that should hold thirty records. @param ranges first, last, and a digest. */
-function copy(node: string, ...ranges: [number, number, string][]): CopyToFill {
+const seal = { startOffset: 0n, endOffset: 30n, byteSize: 1500n };
+
+/** A copy of one sound file, which should hold thirty records. @param parts first, last, and a digest. */
+function copy(node: string, ...parts: [number, number, string][]): Giver {
+  const ranges = parts.map(([first, last, sha256]) => {
+    const records = last - first + 1;
+    return { first: BigInt(first), last: BigInt(last), records, bytes: 50 * records, sha256 };
+  });
   return {
     node,
-    start: 0n,
-    end: 30n,
+    role: 'replica',
+    root: null,
+    directory: node,
     doubtful: [],
-    ranges: ranges.map(([first, last, sha256]) => {
-      const records = last - first + 1;
-      return { first: BigInt(first), last: BigInt(last), records, bytes: 50 * records, sha256 };
-    }),
+    ranges,
+    ...chainOf(sumOf(ranges, ({ records }) => records)),
   };
 }
 
-function told(...copies: CopyToFill[]): string[] {
-  return planPieces(copies).map(({ for: node, from, reason, firstOffset, lastOffset }: Piece) => {
+function chainOf(records: number): Pick<Giver, 'facts' | 'scanned'> {
+  const bytes = 50 * records;
+  const file = { baseOffset: 0n, records };
+  const sizes = {
+    sizeBytes: bytes,
+    validBytes: bytes,
+    logicalBytes: bytes,
+    bytesBelowEnd: bytes,
+    logicalBytesBelowEnd: bytes,
+  };
+  return {
+    facts: {
+      status: 'ok',
+      fenced: true,
+      records,
+      bytes,
+      firstOffset: 0n,
+      nextOffset: BigInt(records),
+      gaps: [],
+      digest: '',
+      trailing: 0,
+      files: [{ ...file, size: bytes, valid: bytes, md5: '' }],
+    },
+    scanned: [
+      {
+        ...file,
+        ...sizes,
+        name: '0.log',
+        recordsBelowEnd: records,
+        format: 'record',
+        classification: 'clean',
+        framesBeyond: 0,
+      },
+    ],
+  };
+}
+
+function mending(...givers: Giver[]): Mending {
+  const copies = givers.map((content) => ({
+    ...NO_MARKERS,
+    node: content.node,
+    skipped: null,
+    content,
+  }));
+  return mendingByDigests(copies, { ...aimOf(null, [], []), seal });
+}
+
+function told(...copies: Giver[]): string[] {
+  return mending(...copies).pieces.map(({ for: node, from, reason, firstOffset, lastOffset }) => {
     return `${node} ${reason} ${firstOffset}-${lastOffset} from ${from}`;
   });
 }
@@ -46,6 +101,21 @@ test('two that are short in the same way are held against each other', () => {
 });
 
 test('what may be a part of a value is no other version', () => {
-  const unsure = { ...copy('n2', [0, 29, 'other']), doubtful: [{ first: 3n, last: 4n }] };
+  const unsure = {
+    ...copy('n2', [0, 29, 'other']),
+    ...chainOf(2),
+    doubtful: [{ first: 3n, last: 4n }],
+  };
   expect(told(copy('n1', [0, 29, 'a']), unsure)).toEqual(['n2 missing 3-4 from n1']);
+});
+
+test('copies that differ behind the seal are in no conflict', () => {
+  const copies = ['b', 'other'].map((digest, n) => copy(`n${n}`, [0, 29, 'a'], [30, 34, digest]));
+  expect(mending(...copies)).toMatchObject({ conflictRecords: 0n, notKnown: [], pieces: [] });
+});
+
+test('a digest over both sides of the seal leaves open whether they are', () => {
+  const copies = ['b', 'other'].map((digest, n) => copy(`n${n}`, [0, 19, 'a'], [20, 34, digest]));
+  const notKnown = ['same_records', 'byte_size'].map((what) => ({ what, first: 20n, last: 29n }));
+  expect(mending(...copies)).toMatchObject({ conflictRecords: 0n, notKnown });
 });

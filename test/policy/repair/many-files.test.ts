@@ -1,7 +1,8 @@
 import { expect, test } from 'vitest';
 import type { CatalogueFile, Run } from '../../../src/policy/repair/catalogue.js';
-import type { KnownSpan } from '../../../src/policy/repair/choice.js';
+import type { KnownSpan } from '../../../src/policy/judge/choice.js';
 import { layOut } from '../../../src/policy/repair/layout.js';
+import type { Version } from '../../../src/policy/repair/span.js';
 
 const FRAME_BYTES = 45;
 
@@ -37,7 +38,7 @@ function looksFor(count: number): number {
     const place = { position: 0, bytes: FRAME_BYTES, marks: [] };
     return { file, chain: true, firstOffset: baseOffset ?? 0n, records: 1, ...place };
   });
-  const spans = offsets.map((first, at): KnownSpan => {
+  const spans = offsets.map((first, at): KnownSpan<Version> => {
     // The copy lacks the last record.
     const holding = at === count - 1 ? [runs[count + at]] : [runs[at], runs[count + at]];
     const holders = holding.flatMap((run) => (run ? { run, position: 0 } : []));
@@ -48,10 +49,10 @@ function looksFor(count: number): number {
       version: { bytes: FRAME_BYTES, holders },
     };
   });
-  const sealed = { isSeal: true, fence: true, goesOn: false };
+  const sealed = { damage: null, isSeal: true, fence: true, goesOn: false };
   const range = { source: 0, start: 0n, end: BigInt(count) };
   const copy = { ...range, ...sealed, isShort: false, leavesUnfinished: false };
-  const sources = [0, 1].map((number) => ({ name: `n${number}`, node: `n${number}` }));
+  const sources = [0, 1].map((number) => ({ name: `n${number}`, role: 'replica' as const }));
   const { files: planned } = layOut({ sources, files: counted, runs }, copy, spans);
   expect(planned.filter(({ kept }) => !kept).map(({ baseOffset }) => baseOffset)).toEqual([
     BigInt(count - 1),

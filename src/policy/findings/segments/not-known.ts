@@ -1,6 +1,5 @@
-import type { NotKnown } from '../../holdings/apart.js';
 import { SHOWN_LOSSES, count, sentenceList } from '../counting.js';
-import type { SegmentFacts, SegmentFinding } from '../segment-facts.js';
+import type { SegmentFacts, SegmentFinding, NotKnown } from '../segment-facts.js';
 
 export const openQuestions: SegmentFinding = {
   term: 'not_known',
@@ -16,6 +15,7 @@ export const openQuestions: SegmentFinding = {
 const OPEN_QUESTIONS: Readonly<Record<NotKnown['what'], string>> = {
   same_records: 'agree in all records that they share',
   byte_size: 'have the recorded size up to the seal',
+  damaged_end: 'can give each other all that stood in a damaged end',
 };
 
 function notKnownSentences(segments: readonly SegmentFacts[]): string[] {

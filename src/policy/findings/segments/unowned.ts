@@ -1,5 +1,5 @@
-import { readIn } from '../../diagnosis/stray-copies.js';
 import type { CopyHolding } from '../../holdings/copy-holding.js';
+import { readIn } from '../../holdings/copy-holding.js';
 import type { Stretch } from '../../holdings/stretches.js';
 import { joined, overlapping } from '../../holdings/stretches.js';
 import { stretchesText } from '../counting.js';

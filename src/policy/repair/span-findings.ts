@@ -1,16 +1,18 @@
 import { createHash } from 'node:crypto';
+import { itemAt } from '../../basics/lists.js';
 import type { HealedBit } from '../../format/healing/heal-bits.js';
 import { readPieces } from '../../format/scan/byte-source.js';
-import type { LostRecords } from '../../policy/findings/segment-facts.js';
-import type { Stretch } from '../../policy/holdings/stretches.js';
-import { countOffsets, joined } from '../../policy/holdings/stretches.js';
-import type { Catalogue } from '../../policy/repair/catalogue.js';
-import { fileAt, ownerOf } from '../../policy/repair/catalogue.js';
-import type { ChosenSpan } from '../../policy/repair/choice.js';
-import { isFilledSpan } from '../../policy/repair/fill-lost.js';
-import type { FileBytes } from '../../policy/repair/run-cursor.js';
-import { cursorAt, timestampAt } from '../../policy/repair/span-records.js';
-import type { Version } from '../../policy/repair/span.js';
+import type { LostRecords } from '../findings/segment-facts.js';
+import type { Stretch } from '../holdings/stretches.js';
+import { countOffsets } from '../holdings/stretches.js';
+import { offsetsOf } from '../judge/choice.js';
+import { ownerOf } from '../judge/outline.js';
+import type { Catalogue } from './catalogue.js';
+import type { ChosenSpan } from '../judge/choice.js';
+import { isFilledSpan } from './fill-lost.js';
+import type { FileBytes } from './run-cursor.js';
+import { cursorAt, timestampAt } from './span-records.js';
+import type { Version } from './span.js';
 
 export interface Conflict {
   readonly offset: bigint;
@@ -52,7 +54,7 @@ const LISTED_CONFLICTS = 100;
 /** Names what is missing and what is in conflict. */
 export function findingsOf(
   catalogue: Catalogue,
-  chosen: readonly ChosenSpan[],
+  chosen: readonly ChosenSpan<Version>[],
   bytesOf: FileBytes,
 ): Findings {
   const missing: LostRecords[] = [];
@@ -80,9 +82,7 @@ export function findingsOf(
       conflicts.push({ offset, versions });
     }
   }
-  const filled = joined(
-    chosen.filter(isFilledSpan).map(({ first, end }) => ({ first, last: end - 1n })),
-  );
+  const filled = offsetsOf(chosen.filter(isFilledSpan));
   return {
     missing,
     conflicts,
@@ -95,7 +95,7 @@ export function findingsOf(
 
 function madeOf(
   { files }: Catalogue,
-  chosen: readonly ChosenSpan[],
+  chosen: readonly ChosenSpan<Version>[],
 ): Pick<Findings, 'healed' | 'spliced'> {
   const healed: HealedRecord[] = [];
   const spliced: SplicedRecord[] = [];
@@ -104,10 +104,10 @@ function madeOf(
     if (!made || made.kind === 'filled') continue;
     const { first: offset } = span;
     if (made.kind === 'healed') {
-      healed.push({ offset, path: fileAt(files, made.file).path, ...made.flip });
+      healed.push({ offset, path: itemAt(files, made.file).path, ...made.flip });
       continue;
     }
-    const paths = made.files.map((file) => fileAt(files, file).path);
+    const paths = made.files.map((file) => itemAt(files, file).path);
     const blocks = made.blocks.map(({ at, bytes, from }) => {
       return { at, bytes, paths: from.flatMap((version) => paths[version] ?? []) };
     });
@@ -128,7 +128,7 @@ function digestAt(version: Version, offset: bigint, bytesOf: FileBytes): string 
   return hash.digest('hex');
 }
 
-function namesOf({ files, sources }: Catalogue, { holders }: Version): string[] {
-  const names = holders.map(({ run }) => ownerOf({ files, sources }, run).name);
+function namesOf(catalogue: Catalogue, { holders }: Version): string[] {
+  const names = holders.map(({ run }) => ownerOf(catalogue, run).name);
   return [...new Set(names)];
 }

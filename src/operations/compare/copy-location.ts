@@ -1,0 +1,30 @@
+import { unmeasured } from '../../policy/holdings/copy-holding.js';
+import type { RecordedPlace } from '../inventory/recorded-places.js';
+import type { CopyReading } from '../reading/copy-reading.js';
+import { unreadable } from '../reading/copy-reading.js';
+import type { Problem } from '../work/problem.js';
+
+export interface CopyToCompare {
+  readonly node: string;
+  /** The node's log root, where that is known. */
+  readonly root: string | null;
+  readonly place: CopyLocation;
+  /** Its node is not of the replica set. */
+  readonly isStray: boolean;
+}
+
+export type CopyLocation =
+  | { readonly kind: 'directory'; readonly path: string }
+  | { readonly kind: 'inventory'; readonly entry: RecordedPlace }
+  | { readonly kind: 'missing' }
+  | { readonly kind: 'unreadable'; readonly obstacle: Problem | null };
+
+export function directoriesOf(copies: readonly CopyToCompare[]): string[] {
+  return copies.flatMap(({ place }) => (place.kind === 'directory' ? place.path : []));
+}
+
+/** What is known of a copy that was not read. @param problems why, if it was tried. */
+export function unreadAt({ kind }: CopyLocation, problems: readonly Problem[]): CopyReading {
+  if (kind === 'missing') return { ...unreadable([]), facts: unmeasured('missing') };
+  return unreadable(kind === 'unreadable' ? [] : problems);
+}

@@ -1,0 +1,120 @@
+import { smaller } from '../../basics/bigints.js';
+import { groupBy, itemAt } from '../../basics/lists.js';
+import type { NotKnown } from '../findings/segment-facts.js';
+import type { Span, VersionOutline } from '../judge/choice.js';
+import { sweepRuns } from '../judge/choice.js';
+import type { Evidence } from '../judge/evidence.js';
+import type { RunOutline } from '../judge/outline.js';
+import { ownerOf, sourceOf } from '../judge/outline.js';
+import type { Seal } from '../seal-decision.js';
+import type { DigestedCopy } from './digested-copy.js';
+import { ambiguousIn, outlineOf } from './digested-copy.js';
+import type { OtherVersions } from './other-versions.js';
+import { compareDigests, uncheckedIn } from './other-versions.js';
+import { ANY_SIZE, sizeAtSeal } from './size-bounds.js';
+import { allWithout, edgesOf, includes, joined } from './stretches.js';
+
+export interface DigestedVersion extends VersionOutline {
+  /** Else its frames may be part of a damaged record's value, or one of several that a copy has of an offset. */
+  readonly isSure: boolean;
+}
+
+export interface DigestEvidence extends Evidence<DigestedVersion> {
+  readonly disputes: readonly OtherVersions[];
+  /** Where its answers are not borne out: it takes records to be the same, and to fit the seal, unless digests show otherwise. */
+  readonly notKnown: readonly NotKnown[];
+}
+
+/** Answers the judge from digests, for copies whose bytes are on several hosts. */
+export function digestEvidence(copies: readonly DigestedCopy[], seal: Seal | null): DigestEvidence {
+  const outline = outlineOf(copies);
+  const { disputes, doubts } = compareDigests(copies, seal);
+  const flaws = copies.map((copy) => {
+    const { filled = [] } = copy.facts;
+    return { doubtful: copy.doubtful, ambiguous: ambiguousIn(copy), filled };
+  });
+  /** How little a run's record is worth; a copy that has a worse one than another is to take that one's. */
+  const rankOf = (run: RunOutline, offset: bigint): number => {
+    const { doubtful, ambiguous, filled } = itemAt(flaws, sourceOf(outline, run));
+    if (includes(ambiguous, offset)) return RANK.ambiguous;
+    if (!run.chain && includes(doubtful, offset)) return RANK.doubtful;
+    return includes(filled, offset) ? RANK.filled : RANK.real;
+  };
+  const notKnown = doubts.map((stretch): NotKnown => ({ what: 'same_records', ...stretch }));
+  let size = ANY_SIZE;
+  if (seal) {
+    const { measuredEnd, ...bounds } = sizeAtSeal(
+      copies.flatMap(({ ranges }) => ranges),
+      seal,
+    );
+    const fits = bounds.least <= seal.byteSize && seal.byteSize <= bounds.most;
+    // Another size may be that of a version which does not count.
+    if (fits || (doubts.length === 0 && flaws.every(({ doubtful }) => doubtful.length === 0)))
+      size = bounds;
+    const first = size === bounds ? measuredEnd : seal.startOffset;
+    if (first < seal.endOffset)
+      notKnown.push({ what: 'byte_size', first, last: seal.endOffset - 1n });
+  }
+  return {
+    outline,
+    disputes,
+    notKnown,
+    sizeOf: () => size,
+
+    *versions(start, end, cuts) {
+      const stretches = [
+        ...disputes,
+        ...copies.flatMap((copy) => uncheckedIn(copy, copies)),
+        ...flaws.flatMap((flaw) => Object.values(flaw).flat()),
+      ];
+      const spans: Span<DigestedVersion>[] = [];
+      for (const { runs, ...bounds } of sweepRuns(outline.runs, start, end, [
+        ...cuts,
+        ...stretches.flatMap(edgesOf),
+      ])) {
+        const rank = Math.min(...runs.map((run) => rankOf(run, bounds.first)));
+        const holders = runs.flatMap((run) => (rankOf(run, bounds.first) === rank ? { run } : []));
+        const sides = groupBy(holders, ({ run }) =>
+          disputes.find(
+            (one) => one.node === ownerOf(outline, run).name && includes([one], bounds.first),
+          ),
+        );
+        spans.push({
+          ...bounds,
+          versions: [...sides.values()].map((side) => ({
+            holders: side,
+            isSure: rank < RANK.doubtful,
+          })),
+        });
+        yield 0;
+      }
+      return spans;
+    },
+
+    damageAtEnd(file) {
+      const { tail, facts, ranges } = itemAt(copies, itemAt(outline.files, file).source);
+      const isWhole = facts.behindDamage?.some(
+        ({ last, doubtful }) => !doubtful && last === ranges.at(-1)?.last,
+      );
+      if (tail) return tail.damagedBytes > 0 ? { bytes: tail.damagedBytes } : null;
+      return isWhole === true ? null : { bytes: null };
+    },
+
+    // From whoever has them for sure. How many fit is guessed by their usual size: the repair on the host measures it.
+    fillDamage(end, damage) {
+      for (const { ranges, doubtful } of copies) {
+        const range = ranges.find((one) => includes([one], end));
+        const offer = allWithout(joined(ranges), doubtful).find((one) => includes([one], end));
+        if (!range || !offer) continue;
+        const room =
+          damage.bytes === null
+            ? range.records
+            : Math.round((damage.bytes * range.records) / range.bytes);
+        return { end: smaller(offer.last + 1n, end + BigInt(Math.max(1, room))), damage: null };
+      }
+      return { end, damage };
+    },
+  };
+}
+
+const RANK = { real: 0, filled: 1, doubtful: 2, ambiguous: 3 } as const;

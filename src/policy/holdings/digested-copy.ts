@@ -1,0 +1,88 @@
+import { itemAt, sumOf } from '../../basics/lists.js';
+import { FORMATS } from '../../format/frame-format.js';
+import { isDamage } from '../../format/scan/tail.js';
+import type {
+  FileOutline,
+  Outline,
+  RunOutline,
+  Source,
+  UnfinishedWrite,
+} from '../judge/outline.js';
+import type { ScannedLogFile } from '../seal-decision.js';
+import type { MeasuredHolding } from './copy-holding.js';
+import { readInPlace } from './copy-holding.js';
+import type { Holdings } from './holdings.js';
+import type { Stretch } from './stretches.js';
+import { allWithout, joined } from './stretches.js';
+
+/** A copy of which the digests are known, from its files or from an inventory. */
+export interface DigestedCopy extends Holdings, Pick<Source, 'role'> {
+  readonly node: string;
+  readonly facts: MeasuredHolding;
+  readonly scanned: readonly ScannedLogFile[];
+}
+
+/** Tells from the files of copies and from their ranges in which file each record stands. */
+export function outlineOf(copies: readonly DigestedCopy[]): Outline {
+  const files: FileOutline[] = [];
+  const runs: RunOutline[] = [];
+  for (const [source, copy] of copies.entries()) {
+    const { facts, scanned, ranges, tail } = copy;
+    const addRun = (at: number, chain: boolean, { first, last }: Stretch): void =>
+      void runs.push({
+        file: files.length + at,
+        chain,
+        firstOffset: first,
+        records: Number(last - first + 1n),
+      });
+    for (const [at, file] of facts.files.entries()) {
+      for (const stretch of readInPlace({ files: [file] })) addRun(at, true, stretch);
+    }
+    const finds = allWithout(joined(ranges), readInPlace(facts));
+    for (const stretch of scanned.length > 0 ? finds : []) {
+      addRun(
+        Math.max(
+          0,
+          scanned.findLastIndex(({ baseOffset }) => baseOffset <= stretch.first),
+        ),
+        false,
+        stretch,
+      );
+    }
+    for (const [at, file] of scanned.entries()) {
+      const { format, baseOffset, records, logicalBytes, classification } = file;
+      const isLast = at === scanned.length - 1;
+      // Batches behind a damage take more room as records than they do in the file.
+      const isPacked = isDamage(classification) && !FORMATS[format].countsBySize;
+      files.push({
+        source,
+        format,
+        baseOffset,
+        records,
+        validBytes: logicalBytes,
+        sizeBytes:
+          logicalBytes +
+          file.sizeBytes -
+          file.validBytes +
+          (isPacked ? sumOf(ranges, ({ bytes }) => bytes) : 0),
+        verdict: classification,
+        sealed: !isLast || tail?.sealed === true,
+        // An inventory does not tell which file has it; the copy is to be mended either way.
+        badIndex: facts.status === 'bad_index',
+        namedEnd: itemAt(facts.files, at).namedEnd ?? null,
+        unfinished: isLast ? unfinishedIn(copy) : null,
+      });
+    }
+  }
+  return { sources: copies.map(({ node, role }) => ({ name: node, role })), files, runs };
+}
+
+function unfinishedIn({ tail, facts }: DigestedCopy): UnfinishedWrite | null {
+  if (tail) return tail.unfinished;
+  return facts.unfinishedWrite ? 'dropped' : null;
+}
+
+/** Offsets of which a copy has several versions. */
+export function ambiguousIn({ ranges }: Holdings): Stretch[] {
+  return joined(ranges.filter(({ first, last, records }) => BigInt(records) !== last - first + 1n));
+}

@@ -1,0 +1,58 @@
+import { runToEnd } from '../../format/scan/walk.js';
+import type { NotKnown } from '../findings/segment-facts.js';
+import { offsetsOf, versionsOf } from '../judge/choice.js';
+import { judge } from '../judge/judge.js';
+import type { Mending } from '../judge/mending.js';
+import { mendingOf } from '../judge/mending.js';
+import type { Aim, CopyMarkers } from '../judge/question.js';
+import { sourceFor } from '../judge/question.js';
+import { NO_REMAKING } from '../repair/made-record.js';
+import { digestEvidence } from './digest-evidence.js';
+import type { Giver } from './pieces.js';
+import { planPieces } from './pieces.js';
+import { joined } from './stretches.js';
+
+/** A given copy of a segment whose copies are not all on this host. */
+export interface DistantCopy extends CopyMarkers {
+  readonly node: string;
+  /** Why it is only a source for others; `null` if it is to be mended. */
+  readonly skipped: string | null;
+  readonly content: Giver | 'missing' | 'unreadable';
+}
+
+/** Puts the digests of copies before the judge, and plans what their hosts are to take from each other. */
+export function mendingByDigests(copies: readonly DistantCopy[], aim: Aim): Mending {
+  const givers = copies.flatMap(({ content }) => (typeof content === 'string' ? [] : content));
+  const evidence = digestEvidence(givers, aim.seal);
+  const targets = copies.flatMap(({ content, ...copy }) => {
+    if (copy.skipped !== null || content === 'unreadable') return [];
+    const source = content === 'missing' ? null : givers.indexOf(content);
+    return { ...copy, source, exists: source !== null };
+  });
+  const unread = copies.filter(({ content }) => content === 'unreadable').map(sourceFor);
+  const judgement = runToEnd(
+    judge(evidence, targets, { ...aim, unread, prefer: null, remaking: NO_REMAKING }),
+  );
+  const pieces = judgement.copies.flatMap((copy) => planPieces(evidence, givers, copy, aim));
+  const givenCopies = copies.map(({ node, skipped, content }) => ({
+    node,
+    skipped,
+    refusal: null,
+    directory: typeof content === 'string' ? null : content.directory,
+    from: pieces.flatMap((piece) => (piece.for === node ? piece.from : [])),
+  }));
+  const { spans } = judgement;
+  // Nobody asks for the size of records that are not all there.
+  const isComplete = spans.every(({ kind }) => kind === 'known');
+  const doubts = evidence.notKnown.filter(({ what }) => isComplete || what !== 'byte_size');
+  const ends = pieces.flatMap(({ reason, firstOffset: first, lastOffset: last }) =>
+    reason === 'damaged_end' ? { first, last } : [],
+  );
+  const guesses = joined(ends).map((stretch): NotKnown => ({ what: 'damaged_end', ...stretch }));
+  return {
+    ...mendingOf(evidence.outline, judgement, givenCopies),
+    unsure: offsetsOf(spans.filter((span) => versionsOf(span).some(({ isSure }) => !isSure))),
+    notKnown: spans.length === 0 ? [] : [...doubts, ...guesses],
+    pieces,
+  };
+}

@@ -1,0 +1,43 @@
+import { compareBigints, larger, smaller } from '../../basics/bigints.js';
+import { MIN_FRAME_BYTES } from '../../format/frame/frame.js';
+import type { SizeBounds } from '../judge/evidence.js';
+import type { Seal } from '../seal-decision.js';
+import type { HeldRange } from './held-range.js';
+
+/** The bytes of the records from one offset up to another, as far as the ranges of one copy tell. */
+export function sizeWithin(ranges: readonly HeldRange[], start: bigint, end: bigint): SizeBounds {
+  let least = 0;
+  let most = 0;
+  for (const { first, last, records, bytes } of ranges) {
+    const share = Number(smaller(last + 1n, end) - larger(first, start));
+    if (share <= 0) continue;
+    least += share === records ? bytes : share * MIN_FRAME_BYTES;
+    most += bytes - (records - share) * MIN_FRAME_BYTES;
+  }
+  return { least, most };
+}
+
+export const ANY_SIZE: SizeBounds = { least: 0, most: Infinity };
+
+/**
+ * The bytes of a sealed segment's records, by ranges of any copies that follow on each other from its start.
+ *
+ * @returns also the offset up to which they are measured.
+ */
+export function sizeAtSeal(
+  ranges: readonly HeldRange[],
+  { startOffset, endOffset }: Seal,
+): SizeBounds & { readonly measuredEnd: bigint } {
+  const bytesUpTo = new Map([[startOffset, 0]]);
+  let size = { ...ANY_SIZE, measuredEnd: startOffset };
+  for (const range of ranges.toSorted((a, b) => compareBigints(a.first, b.first))) {
+    const front = bytesUpTo.get(range.first);
+    if (front === undefined) continue;
+    bytesUpTo.set(range.last + 1n, front + range.bytes);
+    if (range.first >= endOffset || range.last < endOffset) continue;
+    const { least, most } = sizeWithin([range], startOffset, endOffset);
+    size = { least: front + least, most: front + most, measuredEnd: range.first };
+  }
+  const bytes = bytesUpTo.get(endOffset);
+  return bytes === undefined ? size : { least: bytes, most: bytes, measuredEnd: endOffset };
+}

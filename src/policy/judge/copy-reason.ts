@@ -1,0 +1,73 @@
+import { sumOf } from '../../basics/lists.js';
+import type { Remaking } from '../repair/made-record.js';
+import type { CopyRange } from './copy-range.js';
+import type { CopyOutcome } from './judge-copy.js';
+import type { Outline } from './outline.js';
+import { filesOf, holds, ownerOf, segmentFormat, sourceOf } from './outline.js';
+import type { Question } from './question.js';
+
+export interface CopyReason {
+  /** Why a copy is not whole and not to be mended, or what a mend gives up; for a person. */
+  readonly reason: string | null;
+  /** A node that has whole what stood in the damage that mending cuts off: `--prefer` takes it from there. */
+  readonly prefer?: string;
+}
+
+export function reasonOf(
+  outline: Outline,
+  copy: CopyOutcome<unknown>,
+  question: Question,
+): CopyReason {
+  if (copy.outcome === 'mended') return whatIsCut(outline, copy.range, question.remaking);
+  return { reason: copy.outcome === 'incomplete' ? whyIncomplete(question) : copy.reason };
+}
+
+function whyIncomplete({ unread, absent, remaking }: Question): string | null {
+  if (unread.length > 0) return 'a copy that cannot be read now may have what is missing';
+  if (remaking.fillLost !== true) return null;
+  if (absent.length === 0)
+    return 'not filled: the metadata leaves no room for empty records there: take it anew';
+  const options = absent.map((node) => `--without ${node}`).join(' ');
+  return `not filled: ${absent.join(', ')} may have what is missing. Give every copy, or add ${options}`;
+}
+
+/** No record is added behind a copy's last whole one unasked: it may never have been acknowledged. */
+function whatIsCut(
+  outline: Outline,
+  { source, start, end, damage }: CopyRange,
+  { healBits }: Remaking,
+): CopyReason {
+  if (!damage) {
+    const records = start === end ? countMisplaced(outline, source) : 0;
+    const reason = `mending cuts off ${records} records: none carries an offset that belongs here`;
+    return { reason: records > 0 ? reason : null };
+  }
+  const size = damage.bytes === null ? '' : `${damage.bytes} bytes of `;
+  const cut = `mending cuts off ${size}damage behind its last whole record`;
+  const run = outline.runs.find((one) => one.chain && holds(one, end));
+  const giver = run && ownerOf(outline, run);
+  if (giver && giver.role !== 'donor') {
+    const reason = `${cut}: --prefer ${giver.name} takes the records that stood there from it, where they are whole`;
+    return { reason, prefer: giver.name };
+  }
+  if (segmentFormat(outline, source) === 'batch') {
+    return {
+      reason:
+        'what stands behind its last sound batch is cut off: a damaged batch, or one whose offset nothing bears out',
+    };
+  }
+  return {
+    reason: healBits
+      ? `${cut}: no record could be made of them`
+      : `${cut}; --heal-bits tries to make records of them`,
+  };
+}
+
+/** How many records a node reads in a copy at other places than their offsets have. */
+function countMisplaced(outline: Outline, source: number | null): number {
+  const chains = outline.runs.filter((run) => run.chain && sourceOf(outline, run) === source);
+  return (
+    sumOf(filesOf(outline.files, source), (file) => file.records) -
+    sumOf(chains, (run) => run.records)
+  );
+}

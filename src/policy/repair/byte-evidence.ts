@@ -1,0 +1,102 @@
+import { sumOf } from '../../basics/lists.js';
+import { TolerantSource } from '../../format/scan/tolerant-source.js';
+import { edgesOf } from '../holdings/stretches.js';
+import type { Evidence } from '../judge/evidence.js';
+import { endOf, holds, ownerOf } from '../judge/outline.js';
+import type { Question } from '../judge/question.js';
+import type { Catalogue } from './catalogue.js';
+import { writtenBehind } from './catalogue.js';
+import { fillLost, isTakenBack, withoutOutweighed } from './fill-lost.js';
+import { withoutLures } from './lures.js';
+import { remakeLost } from './remake.js';
+import type { FileBytes } from './run-cursor.js';
+import { RunCursor } from './run-cursor.js';
+import type { Version } from './span.js';
+import { findVersions } from './versions.js';
+
+/** So many records are looked for in the damage at the end of copies. */
+const RECORDS_AT_END = 10_000n;
+
+export interface ByteEvidence extends Evidence<Version> {
+  readonly outline: Catalogue;
+  readonly bytesOf: FileBytes;
+}
+
+/** Answers the judge from the files themselves. */
+export function byteEvidence(
+  sources: Catalogue,
+  bytesOf: FileBytes,
+  { seal, prefer }: Pick<Question, 'seal' | 'prefer'>,
+): ByteEvidence {
+  const catalogue = { ...sources, runs: withoutLures(sources, bytesOf) };
+  const { files, runs } = catalogue;
+  const damagedBytesOf = aroundHoles(bytesOf);
+  return {
+    outline: catalogue,
+    bytesOf,
+
+    *versions(start, end, cuts) {
+      const fillEdges = files.flatMap(({ filled }) => filled.flatMap(edgesOf));
+      const spans = yield* findVersions(runs, start, end, [...cuts, ...fillEdges], bytesOf);
+      return withoutOutweighed(spans, catalogue, bytesOf);
+    },
+
+    sizeOf(spans) {
+      const bytes = sumOf(spans, ({ version }) => version.bytes);
+      return { least: bytes, most: bytes };
+    },
+
+    damageAtEnd(file) {
+      const bytes = writtenBehind(
+        runs.filter((run) => run.file === file),
+        damagedBytesOf(file),
+      );
+      return bytes > 0 ? { bytes } : null;
+    },
+
+    // Only from the preferred source, and as far as the sizes of its records fill the damage.
+    fillDamage(from, { bytes }) {
+      const offers = runs.filter((run) => ownerOf(catalogue, run).name === prefer);
+      let end = from;
+      for (let run; bytes !== null && (run = offers.find((one) => holds(one, end)));) {
+        const cursor = new RunCursor(run, bytesOf);
+        while (end < endOf(run)) {
+          cursor.seekOffset(end++);
+          bytes -= cursor.frameBytes();
+          if (bytes <= 0) return { end, damage: null };
+        }
+      }
+      return { end, damage: { bytes } };
+    },
+
+    *remake(spans, remaking, openEnd) {
+      if (remaking.healBits || remaking.splice) {
+        const room =
+          openEnd === null
+            ? null
+            : ({ kind: 'missing', first: openEnd, end: openEnd + RECORDS_AT_END } as const);
+        spans = yield* remakeLost(
+          room ? [...spans, room] : spans,
+          catalogue,
+          remaking,
+          damagedBytesOf,
+        );
+        // Nobody knows of the others that they ever were there.
+        if (room && spans.at(-1)?.end === room.end) spans = spans.slice(0, -1);
+      }
+      return remaking.fillLost === true || isTakenBack(spans, catalogue)
+        ? fillLost(spans, { catalogue, byteSize: seal && seal.byteSize, bytesOf })
+        : spans;
+    },
+  };
+}
+
+/** Damaged records are read also where a part of them cannot be. */
+function aroundHoles(bytesOf: FileBytes): FileBytes {
+  const sources = new Map<number, TolerantSource>();
+  return (file) => {
+    const source = sources.get(file) ?? new TolerantSource(bytesOf(file));
+    sources.set(file, source);
+    return source;
+  };
+}

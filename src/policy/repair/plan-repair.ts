@@ -1,0 +1,114 @@
+import { basename } from 'node:path';
+import { SETTLED_MARKER } from '../../format/layout/names.js';
+import { versionsOf } from '../judge/choice.js';
+import type { CopyRange } from '../judge/copy-range.js';
+import type { CopyReason } from '../judge/copy-reason.js';
+import type { CopyOutcome } from '../judge/judge-copy.js';
+import type { CopyJudgement } from '../judge/judge.js';
+import { sourceOf } from '../judge/outline.js';
+import type { CopyToJudge } from '../judge/question.js';
+import type { Seal } from '../seal-decision.js';
+import type { Catalogue } from './catalogue.js';
+import type { Layout, Taken } from './layout.js';
+import { layOut } from './layout.js';
+import type { CopyMend, SeenFile } from './mend-plan.js';
+import type { Version } from './span.js';
+
+/** A copy that is judged where it can be changed. */
+export interface CopyToRepair extends CopyToJudge {
+  readonly node: string;
+  readonly segment: string;
+  readonly logRoot: string;
+  readonly directory: string;
+}
+
+/**
+ * A copy that is written anew, by the least certain of its records: `mended` where all of them were whole somewhere,
+ * `healed` where a flipped bit was flipped back, `spliced` where one was put together from damaged versions,
+ * `filled` where it gets an empty record in the place of a lost one.
+ */
+export type MendedOutcome = 'mended' | 'healed' | 'spliced' | 'filled';
+
+/** What a repair does with one copy. */
+export interface CopyRepair extends CopyReason {
+  readonly outcome: CopyOutcome<Version>['outcome'] | MendedOutcome;
+  /** Records that it holds, or will hold once it is mended, and the bytes of their frames. */
+  readonly records: bigint;
+  readonly bytes: bigint;
+  readonly taken: readonly Taken[];
+  readonly mend: CopyMend | null;
+}
+
+/** Makes of the judgement of a copy the files that it is to have. */
+export function planRepair(
+  catalogue: Catalogue,
+  judgement: CopyJudgement<Version, CopyToRepair>,
+  seal: Seal | null,
+): CopyRepair {
+  const { copy, outcome, reason, prefer } = judgement;
+  const isOwn = ({ holders }: Version): boolean =>
+    holders.some(({ run }) => sourceOf(catalogue, run) === copy.source);
+  let records = 0n;
+  let bytes = 0n;
+  for (const span of judgement.spans) {
+    // One that stays as it is holds what it has, in any version.
+    const version = versionsOf(span).find((one) => outcome === 'mended' || isOwn(one));
+    if (!version) continue;
+    records += span.end - span.first;
+    bytes += BigInt(version.bytes);
+  }
+  if (outcome !== 'mended') return { records, bytes, taken: [], reason, mend: null, outcome };
+  const { range, spans } = judgement;
+  const layout = layOut(catalogue, range, spans);
+  const kinds = new Set(
+    spans.map(({ version }) =>
+      version.isFilled && !isOwn(version) ? 'filled' : version.made?.kind,
+    ),
+  );
+  return {
+    records,
+    bytes,
+    taken: layout.taken,
+    reason,
+    mend: mendOf(catalogue, copy, range, seal, layout),
+    outcome: (['filled', 'spliced', 'healed'] as const).find((kind) => kinds.has(kind)) ?? 'mended',
+    ...(prefer !== undefined && { prefer }),
+  };
+}
+
+function mendOf(
+  { files }: Catalogue,
+  { node, segment, logRoot, directory, exists, settled, source }: CopyToRepair,
+  { start, end, fence, goesOn }: CopyRange,
+  seal: Seal | null,
+  layout: Layout,
+): CopyMend {
+  const own = files.filter((file) => file.source === source);
+  const names = new Set(layout.files.map(({ name }) => name));
+  const paths = new Set(
+    layout.files.flatMap(({ pieces }) =>
+      pieces.flatMap((piece) => (piece.kind === 'range' ? piece.path : [])),
+    ),
+  );
+  return {
+    node,
+    segment,
+    logRoot,
+    directory,
+    exists,
+    startOffset: start,
+    endOffset: end,
+    byteSize: seal && seal.byteSize,
+    fence,
+    files: layout.files,
+    removes: [
+      ...own.map(({ path }) => basename(path)).filter((name) => !names.has(name)),
+      ...(goesOn && settled ? [SETTLED_MARKER] : []),
+    ],
+    seen: files.filter((file) => file.source === source || paths.has(file.path)).map(seenOf),
+  };
+}
+
+function seenOf({ path, storedBytes, mtimeNs, identity }: SeenFile): SeenFile {
+  return { path, storedBytes, mtimeNs, identity };
+}
