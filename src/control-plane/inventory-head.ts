@@ -32,6 +32,8 @@ export interface InventoryNode {
   readonly node: string;
   readonly root: string | null;
   readonly complete: boolean;
+  /** Its log root had nothing in it that a node writes. Earlier builds do not tell. */
+  readonly isEmpty: boolean;
   readonly problems: readonly InventoryProblem[];
 }
 
@@ -150,7 +152,13 @@ function readNode(element: JsonNode): InventoryNode {
   for (const other of others) other.object('a copy, an object');
   const root = element.field('root').value;
   const problems = readProblems(element);
-  return { node, root: typeof root === 'string' ? root : null, complete, problems };
+  return {
+    node,
+    root: typeof root === 'string' ? root : null,
+    complete,
+    isEmpty: element.field('empty').value === true,
+    problems,
+  };
 }
 
 /** The errors of a node, or of one copy. */

@@ -18,7 +18,6 @@ import { NO_MENDING } from '../../policy/judge/mending.js';
 import { MendNeeds, nodesPastLimit, countsAgainstLimit } from '../../policy/repair/mend-limit.js';
 import { readRestoringNote } from '../changes/work-notes.js';
 import { outsideLogRoots } from '../copies/log-root.js';
-import { emptyRoots } from '../nodes/empty-roots.js';
 import { readMetadata } from '../nodes/metadata.js';
 import type { NodeRoot } from '../nodes/nodes.js';
 import { stampOf } from '../quarantine/quarantine-name.js';
@@ -112,7 +111,7 @@ export async function diagnose(
     kept.push(...(await look.keptRecords(facts, copiesKept.get(facts.segment) ?? [], problems)));
   }
 
-  const needs = new MendNeeds(emptyRoots(disk, nodes));
+  const needs = new MendNeeds(cluster.bareNodes);
   const segments = unhealthy.map((facts) => {
     const mending = mendings.get(facts.segment) ?? NO_MENDING;
     for (const [node, { outcome }] of mending.copies) {

@@ -51,6 +51,8 @@ export interface Survey extends Pick<
   'nodes' | 'absent' | 'running' | 'emptyNodes' | 'isApart' | 'mendings' | 'rangeRecords'
 > {
   readonly compared: ComparisonEnd;
+  /** Those whose log roots have nothing in them that a node writes. */
+  readonly bareNodes: readonly { readonly node: string }[];
   readonly unhealthy: readonly ComparedFacts[];
   /** What judging those has met. */
   readonly problems: readonly Problem[];
@@ -138,6 +140,10 @@ export async function survey(
     ...unhealthy.flatMap(({ notSupplied }) => notSupplied),
     ...compared.skipped.flatMap(({ segment }) => snapshot?.byName.get(segment)?.replicaSet ?? []),
   ];
+  const bareNodes = [
+    ...emptyRoots(disk, roots),
+    ...heads.flatMap((head) => head.nodes.filter(({ isEmpty }) => isEmpty)),
+  ];
   const rangeRecords = heads[0]?.rule?.rangeRecords ?? null;
   return {
     compared,
@@ -151,7 +157,8 @@ export async function survey(
     nodes,
     absent: [...new Set(wanted)].filter((node) => !without.includes(node)).sort(),
     running: [...nodes.keys()].filter(runs),
-    emptyNodes: presence.emptyNodes(emptyRoots(disk, roots), segments !== undefined),
+    bareNodes,
+    emptyNodes: presence.emptyNodes(bareNodes, segments !== undefined),
     rangeRecords: Number(rangeRecords) === DEFAULT_RANGE_RULE.rangeRecords ? null : rangeRecords,
   };
 }
@@ -183,8 +190,8 @@ class Presence {
     }
   }
 
-  /** Those whose volumes may not be mounted. @param bare log roots without anything that a node writes. */
-  emptyNodes(bare: readonly NodeRoot[], isPart: boolean): string[] {
+  /** Those whose volumes may not be mounted. */
+  emptyNodes(bare: Survey['bareNodes'], isPart: boolean): string[] {
     const isAllEmpty = this.#holding.size === 0 && !isPart;
     return [...this.#lacking].flatMap(([node, hasRecords]) => {
       const isSuspect =

@@ -123,9 +123,7 @@ function readTail(tail: JsonNode): LogTail {
   return {
     sealed: tail.object('the end of its last file, an object').field('sealed').boolean(),
     damagedBytes: readNumber(tail.field('damaged_bytes')),
-    unfinished: tail
-      .field('unfinished')
-      .nullable((word) => oneOf(word, ['dropped', 'left'] as const)),
+    unfinished: tail.field('unfinished').boolean(),
   };
 }
 

@@ -1,7 +1,9 @@
+import { itemAt } from '../../basics/lists.js';
 import type { Disk } from '../../disk/disk.js';
 import type { RangeRule } from '../../policy/holdings/held-range.js';
 import { RootListing } from '../copies/root-listing.js';
 import type { RootOptions } from '../copies/root-listing.js';
+import { emptyRoots } from '../nodes/empty-roots.js';
 import { checkNodeRoots, type NodeRoot } from '../nodes/nodes.js';
 import type { JobRunner } from '../work/jobs.js';
 import type { Problem } from '../work/problem.js';
@@ -15,7 +17,12 @@ import { ANY_FORMAT } from './take-inventory.js';
 export type RecordsPart =
   | { readonly kind: 'node'; readonly node: NodeRoot }
   | { readonly kind: 'copy'; readonly copy: CopyRecords }
-  | { readonly kind: 'node_end'; readonly complete: boolean; readonly errors: readonly Problem[] };
+  | {
+      readonly kind: 'node_end';
+      readonly isEmpty: boolean;
+      readonly complete: boolean;
+      readonly errors: readonly Problem[];
+    };
 
 export interface RecordsOptions extends RootOptions {
   readonly rule: RangeRule;
@@ -42,13 +49,17 @@ export async function* takeRecords(
   const ahead = new ReadAhead(disk, listings);
   for (const [at, node] of nodes.entries()) {
     yield { kind: 'node', node };
-    const listing = listings[at];
-    if (!listing) continue;
+    const listing = itemAt(listings, at);
     for await (const copy of ahead.copiesOf(at, options.rule, runner)) yield { kind: 'copy', copy };
     for (const segment of listing.segments()) {
       if (!listing.obstacleOf(segment)) continue;
       yield { kind: 'copy', copy: { segment, shard: null, ...unreadCopy([]) } };
     }
-    yield { kind: 'node_end', complete: listing.complete, errors: listing.problems };
+    yield {
+      kind: 'node_end',
+      isEmpty: emptyRoots(disk, [node]).length > 0,
+      complete: listing.complete,
+      errors: listing.problems,
+    };
   }
 }

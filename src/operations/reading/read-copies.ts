@@ -124,5 +124,5 @@ export function tailOf({ files }: ReadCopy, openFiles: OpenFiles): Pick<Holdings
   if (!lastFile || lastFile.file.verdict === 'clean') return {};
   const { file, runs } = lastFile;
   const damagedBytes = isDamage(file.verdict) ? writtenBehind(runs, openFiles.sourceOf(file)) : 0;
-  return { tail: { sealed: file.sealed, damagedBytes, unfinished: file.unfinished } };
+  return { tail: { sealed: file.sealed, damagedBytes, unfinished: file.unfinished !== null } };
 }

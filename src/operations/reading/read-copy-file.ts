@@ -5,10 +5,11 @@ import type { Md5 } from '../../format/digest/md5.js';
 import { formatOf } from '../../format/frame-format.js';
 import type { FrameKernel } from '../../format/kernel/frame-kernel.js';
 import type { ByteSource } from '../../format/scan/byte-source.js';
-import { TAIL_WINDOW_BYTES, isDamage } from '../../format/scan/tail.js';
+import { isDamage } from '../../format/scan/tail.js';
 import { writtenEnd } from '../../format/scan/written-end.js';
 import { FileContent } from '../../format/sidecar/file-manifest.js';
 import type { UnfinishedWrite } from '../../policy/judge/outline.js';
+import { unfinishedWrite } from '../../policy/judge/outline.js';
 import type { CatalogueFile, Run } from '../../policy/repair/catalogue.js';
 import type { ScannedRuns } from '../../policy/repair/scan-runs.js';
 import { scanRuns } from '../../policy/repair/scan-runs.js';
@@ -147,7 +148,5 @@ function unfinishedAt(
     unreadablePosition === null &&
     runs.every(({ position, bytes }) => position + bytes <= logicalBytes);
   if (!isDamage(classification) || !isLast || !format.isUnfinished(source, validBytes)) return null;
-  // A node that preallocates looks no further.
-  const written = writtenEnd(source, validBytes) - validBytes;
-  return classification === 'torn' && written <= TAIL_WINDOW_BYTES ? 'dropped' : 'left';
+  return unfinishedWrite(classification, writtenEnd(source, validBytes) - validBytes);
 }

@@ -1,6 +1,7 @@
 import { itemAt, sumOf } from '../../basics/lists.js';
 import { FORMATS } from '../../format/frame-format.js';
 import { isDamage } from '../../format/scan/tail.js';
+import type { TailClass } from '../../format/scan/tail.js';
 import type {
   FileOutline,
   Outline,
@@ -8,6 +9,7 @@ import type {
   Source,
   UnfinishedWrite,
 } from '../judge/outline.js';
+import { unfinishedWrite } from '../judge/outline.js';
 import type { ScannedLogFile } from '../seal-decision.js';
 import type { MeasuredHolding } from './copy-holding.js';
 import { readInPlace } from './copy-holding.js';
@@ -70,15 +72,15 @@ export function outlineOf(copies: readonly DigestedCopy[]): Outline {
         // An inventory does not tell which file has it; the copy is to be mended either way.
         badIndex: facts.status === 'bad_index',
         namedEnd: itemAt(facts.files, at).namedEnd ?? null,
-        unfinished: isLast ? unfinishedIn(copy) : null,
+        unfinished: isLast ? unfinishedIn(copy, classification) : null,
       });
     }
   }
   return { sources: copies.map(({ node, role }) => ({ name: node, role })), files, runs };
 }
 
-function unfinishedIn({ tail, facts }: DigestedCopy): UnfinishedWrite | null {
-  if (tail) return tail.unfinished;
+function unfinishedIn({ tail, facts }: DigestedCopy, verdict: TailClass): UnfinishedWrite | null {
+  if (tail) return tail.unfinished ? unfinishedWrite(verdict, tail.damagedBytes) : null;
   return facts.unfinishedWrite ? 'dropped' : null;
 }
 

@@ -1,5 +1,4 @@
 import type { Steps } from '../../basics/steps.js';
-import type { UnfinishedWrite } from '../judge/outline.js';
 import type { Run } from '../repair/catalogue.js';
 import type { FileBytes } from '../repair/run-cursor.js';
 import { doubtfulOffsets } from './doubtful.js';
@@ -23,7 +22,7 @@ export interface LogTail {
   /** Written behind its last whole record. */
   readonly damagedBytes: number;
   /** They are a write that did not finish. */
-  readonly unfinished: UnfinishedWrite | null;
+  readonly unfinished: boolean;
 }
 
 export const NO_HOLDINGS: Holdings = { ranges: [], doubtful: [] };

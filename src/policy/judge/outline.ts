@@ -2,6 +2,7 @@ import { compareBigints } from '../../basics/bigints.js';
 import { itemAt } from '../../basics/lists.js';
 import type { FormatName } from '../../format/frame-format.js';
 import type { TailClass } from '../../format/scan/tail.js';
+import { TAIL_WINDOW_BYTES } from '../../format/scan/tail.js';
 import type { Stretch } from '../holdings/stretches.js';
 
 /** Who holds which offsets of a segment, and in which files: what a reading and an inventory both tell. */
@@ -47,6 +48,11 @@ export interface FileOutline {
  * - `left`: a part of it may stay, and bar the way for what is written later
  */
 export type UnfinishedWrite = 'dropped' | 'left';
+
+export function unfinishedWrite(verdict: TailClass, writtenBytes: number): UnfinishedWrite {
+  // A node that preallocates looks no further.
+  return verdict === 'torn' && writtenBytes <= TAIL_WINDOW_BYTES ? 'dropped' : 'left';
+}
 
 /** Whole records of one file whose offsets follow each other. */
 export interface RunOutline {

@@ -38,8 +38,10 @@ export class InventoryPage {
       case 'copy':
         return this.#seen(`${between}\n${jsonLine(part.copy)}`);
       case 'node_end': {
-        const { complete, errors } = part;
-        return this.#seen(`\n],${jsonLine({ complete, errors }).slice(1)}`);
+        const { complete, errors, isEmpty } = part;
+        return this.#seen(
+          `\n],${jsonLine({ complete, errors, ...(isEmpty && { empty: true }) }).slice(1)}`,
+        );
       }
     }
   }

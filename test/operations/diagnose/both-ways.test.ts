@@ -116,3 +116,8 @@ test(
     expect(knownSegments).toBeGreaterThan(CLUSTERS / 2);
   },
 );
+
+test('an inventory tells of a log root that may not be mounted, also where no record is due', async () => {
+  const diagnoses = await diagnoseBothWays(2597);
+  expect(diagnoses.map(({ steps }) => steps[0]?.kind)).toEqual(['volume', 'volume']);
+});

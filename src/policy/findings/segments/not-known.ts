@@ -7,7 +7,8 @@ export const openQuestions: SegmentFinding = {
   summary: 'what inventories cannot tell',
   what:
     'An inventory has one digest and one size for a range of records. Of copies that hold different parts of a range it does ' +
-    'not tell whether they agree (same_records), nor what the records take up to a seal inside it (byte_size).',
+    'not tell whether they agree (same_records), nor what the records take up to a seal inside it (byte_size), nor ' +
+    'how many of them stood in the damage at the end of a copy (damaged_end).',
   next: 'Follow the steps: repair and settle read the bytes on each host, and new inventories tell before the start.',
   tell: notKnownSentences,
 };
@@ -26,7 +27,7 @@ function notKnownSentences(segments: readonly SegmentFacts[]): string[] {
     const which =
       names.length > SHOWN_LOSSES ? count(names.length, 'segment') : sentenceList(names);
     return names.length > 0
-      ? `Not known from inventories: whether the copies of ${which} ${question}.`
+      ? `Not known from inventories: whether the copies of ${which} ${question}. The steps find out: malachi repair and settle read the bytes.`
       : [];
   });
 }
