@@ -21,7 +21,7 @@ const kinds = [
 
 /** @throws RangeError for a name that no kind has. */
 export function jobKindNamed(name: string): AnyJobKind {
-  const found = kinds.find((kind) => kind.name === name);
-  if (!found) throw new RangeError(`no kind of job has the name ${name}`);
-  return found;
+  const match = kinds.find((kind) => kind.name === name);
+  if (!match) throw new RangeError(`no kind of job has the name ${name}`);
+  return match;
 }

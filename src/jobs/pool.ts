@@ -43,7 +43,7 @@ export async function* runInPool<I, O>(
   const steps = await kind.load();
   const { abreast = 1 } = kind;
   /** In the order of their jobs: begun, and not handed on. */
-  const begun: Batch<I, O>[] = [];
+  const backlog: Batch<I, O>[] = [];
   let heldJobs = 0;
   let isOver = false;
   let failure: { readonly error: unknown } | null = null;
@@ -78,7 +78,7 @@ export async function* runInPool<I, O>(
   const isHungry = ({ batches, isFar }: Hand<I, O>): boolean => {
     if (batches.size === 0) return true;
     const bytes = totalBytes([...batches]);
-    if (jobsIn(batches) < abreast) {
+    if (sumOf(batches, ({ jobs }) => jobs.length) < abreast) {
       const undone = sumOf(hands, (hand) => totalBytes([...hand.batches]));
       return bytes < (undone + queue.waitingBytes) / hands.length;
     }
@@ -91,7 +91,7 @@ export async function* runInPool<I, O>(
       const batch = takeBatch<I, O>(queue);
       if (!batch) return;
       heldJobs += batch.jobs.length;
-      begun.push(batch);
+      backlog.push(batch);
       hand.batches.add(batch);
       const done = (outcomes: readonly Outcome<O>[]): void => {
         batch.outcomes = outcomes;
@@ -107,10 +107,10 @@ export async function* runInPool<I, O>(
     for (;;) {
       for (const hand of hands) feed(hand);
       if (failure) throw (failure as { readonly error: unknown }).error;
-      const [first] = begun;
+      const [first] = backlog;
       if (!first) return;
       if (first.outcomes) {
-        begun.shift();
+        backlog.shift();
         heldJobs -= first.jobs.length;
         for (const outcome of first.outcomes) yield outcome;
       } else {
@@ -133,12 +133,6 @@ function takeBatch<I, O>(queue: JobQueue<I>): Batch<I, O> | null {
     bytes += job.bytes;
   }
   return jobs.length > 0 ? { jobs, bytes, outcomes: null } : null;
-}
-
-function jobsIn(batches: Iterable<Batch<unknown, unknown>>): number {
-  let jobs = 0;
-  for (const batch of batches) jobs += batch.jobs.length;
-  return jobs;
 }
 
 /** So many threads that wait for their orders; fewer where the system has no more. */

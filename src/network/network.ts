@@ -29,8 +29,8 @@ export interface HttpAnswer {
   /** By their names in lower case. */
   readonly headers: Readonly<Record<string, string | readonly string[] | undefined>>;
   readonly body: Uint8Array;
-  /** Which address has answered. */
-  readonly address: string;
+  /** Which address has answered, if the system tells. */
+  readonly address: string | undefined;
 }
 
 /** A node that was reached closed the connection without an answer, or let it stay silent: it may answer the next time. */

@@ -17,9 +17,10 @@ export interface Patience {
 const ADDRESS_MS = 2500;
 
 /** How far a request has come. */
-interface Progress {
-  /** The address that took the connection. */
-  reached: string | null;
+interface RequestState {
+  isConnected: boolean;
+  /** That took the connection; the system no longer tells it of one that was reset at once. */
+  address: string | undefined;
   /** Why it was not waited for any longer. */
   gaveUp: StorageError | null;
 }
@@ -44,39 +45,42 @@ async function ask(request: HttpRequest, patience: Patience): Promise<HttpAnswer
     autoSelectFamilyAttemptTimeout: ADDRESS_MS,
     ...(address !== undefined && { lookup: always(address) }),
   };
-  const sent = send(url, options);
-  const state: Progress = { reached: null, gaveUp: null };
-  sent.once('socket', (socket) => {
-    socket.once('connect', () => (state.reached = socket.remoteAddress ?? ''));
+  const call = send(url, options);
+  const state: RequestState = { isConnected: false, address: undefined, gaveUp: null };
+  call.once('socket', (socket) => {
+    socket.once('connect', () => {
+      state.isConnected = true;
+      state.address = socket.remoteAddress;
+    });
   });
   const giveUp = (): void => {
-    state.gaveUp ??= silent(url, state.reached !== null);
-    sent.destroy(state.gaveUp);
+    state.gaveUp ??= silent(url, state.isConnected);
+    call.destroy(state.gaveUp);
   };
   const silence = setTimeout(giveUp, patience.silenceMs);
   const end = setTimeout(giveUp, patience.answerMs);
   try {
-    const answer = await answerOf(sent, body);
+    const answer = await answerOf(call, body);
     const bytes = await bodyOf(answer, request, () => silence.refresh());
-    const { statusCode: status = 0, headers: told } = answer;
-    return { status, headers: told, body: bytes, address: state.reached ?? '' };
+    const { statusCode: status = 0, headers: answerHeaders } = answer;
+    return { status, headers: answerHeaders, body: bytes, address: state.address };
   } catch (error) {
     // Once a part of the answer is there, a request that is given up ends like one that the node broke off.
     if (state.gaveUp) throw state.gaveUp;
-    throw error instanceof StorageError ? error : toldError(url, error);
+    throw error instanceof StorageError ? error : networkError(url, error);
   } finally {
     clearTimeout(silence);
     clearTimeout(end);
-    sent.destroy();
+    call.destroy();
   }
 }
 
-function answerOf(sent: ClientRequest, body: string | undefined): Promise<IncomingMessage> {
+function answerOf(call: ClientRequest, body: string | undefined): Promise<IncomingMessage> {
   return new Promise((resolve, reject) => {
-    sent.once('response', resolve);
+    call.once('response', resolve);
     // Also once the answer is there: nobody else hears of a connection that breaks then.
-    sent.on('error', reject);
-    sent.end(body);
+    call.on('error', reject);
+    call.end(body);
   });
 }
 
@@ -102,9 +106,9 @@ async function bodyOf(
 /** A name stands for one address: another one may be another node's. */
 function always(address: string): LookupFunction {
   const family = isIP(address);
-  return (_, options, found) => {
-    if (options.all === true) found(null, [{ address, family }]);
-    else found(null, address, family);
+  return (_, options, callback) => {
+    if (options.all === true) callback(null, [{ address, family }]);
+    else callback(null, address, family);
   };
 }
 
@@ -129,7 +133,7 @@ const REASONS: Readonly<Record<string, string>> = {
 };
 
 /** What went wrong, without anything that was sent. */
-function toldError(url: string, error: unknown): StorageError {
+function networkError(url: string, error: unknown): StorageError {
   const code = codeOf(error);
   if (code === null) throw error;
   const isCertificate = /CERT|SIGNATURE|ISSUER/.test(code);
@@ -138,8 +142,8 @@ function toldError(url: string, error: unknown): StorageError {
     : code.startsWith('HPE_') || code.includes('SSL') || code === 'EPROTO'
       ? 'what answers does not speak HTTP as it was spoken to: http or https?'
       : REASONS[code];
-  const told = reason === undefined ? code : `${reason} (${code})`;
-  return new StorageError(code === 'EPIPE' ? 'ECONNRESET' : code, url, `${url}: ${told}`);
+  const answerHeaders = reason === undefined ? code : `${reason} (${code})`;
+  return new StorageError(code === 'EPIPE' ? 'ECONNRESET' : code, url, `${url}: ${answerHeaders}`);
 }
 
 function codeOf(error: unknown): string | null {

@@ -1,5 +1,5 @@
 import { InvalidInputError, MalachiError } from '../../errors.js';
-import type { Access } from '../../operations/metadata/access.js';
+import type { Credentials } from '../../operations/metadata/access.js';
 import { askLine, canAsk } from '../confirm.js';
 import type { Context } from '../context.js';
 import type { ValuesOf } from '../options/kinds.js';
@@ -47,7 +47,7 @@ export function checkedUrl(text: string): string {
 export async function accessOf(
   context: Context,
   options: ValuesOf<typeof ACCESS_OPTIONS>,
-): Promise<Access> {
+): Promise<Credentials> {
   const { user, passwordFile, tokenFile } = options;
   if (tokenFile !== null) {
     return { kind: 'token', token: await readSecret(context, '--token-file', tokenFile) };
@@ -64,13 +64,13 @@ export async function accessOf(
 }
 
 /** Asks a person who logs in, where the node has just said that it wants to know. @returns `null` if nobody is there. */
-export async function askForLogin(context: Context): Promise<Access | null> {
+export async function askForLogin(context: Context): Promise<Credentials | null> {
   if (!canAsk()) return null;
   const user = await askLine('The node wants a login. User: ');
   if (user === '') return null;
   return { kind: 'login', user, password: await readSecret(context, '--password-file', '-') };
 }
 
-export function wantsLogin(error: unknown, access: Access): boolean {
+export function wantsLogin(error: unknown, access: Credentials): boolean {
   return error instanceof MalachiError && error.code === 'ELOGIN' && access.kind === 'none';
 }

@@ -1,6 +1,6 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import { InvalidInputError, MalachiError } from '../../errors.js';
-import type { Access } from '../../operations/metadata/access.js';
+import type { Credentials } from '../../operations/metadata/access.js';
 import type { MetadataAnswer } from '../../operations/metadata/save-metadata.js';
 import { monotonicMs } from '../../operations/work/monotonic.js';
 import { accessOf, askForLogin, checkedUrl, wantsLogin, ACCESS_OPTIONS } from '../access/access.js';
@@ -89,7 +89,7 @@ async function take(
   context: Context,
   options: Options,
   url: string,
-  access: Access,
+  access: Credentials,
 ): Promise<MetadataAnswer> {
   const { topics, nodeName, out, timeout } = options;
   const { saveMetadata } = await import('../../operations/metadata/save-metadata.js');
@@ -118,7 +118,7 @@ async function keepFresh(
   context: Context,
   options: Options,
   url: string,
-  access: Access,
+  access: Credentials,
   everySeconds: number,
 ): Promise<never> {
   if (options.json) {

@@ -56,7 +56,7 @@ export function judgeFormat(text: string): FormatVerdict {
 }
 
 /** The text of a `malachi.format` that lets batches stand in its log root, made of the one that it has. */
-export function raisedFormat(text: string): string {
+export function raisedFormat(text = ''): string {
   const { format, requires } = BATCH_ROOT;
   const writtenBy = parseEdited(text)?.get('written_by') ?? requires;
   return renderKeyValues([

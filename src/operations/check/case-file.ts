@@ -78,9 +78,9 @@ function isDeep(value: unknown): boolean {
   let level: unknown[] = [value];
   for (let levels = 0; level.length > 0; levels++) {
     if (levels > MOST_LEVELS) return true;
-    level = level.flatMap((held) =>
-      typeof held === 'object' && held !== null
-        ? Object.values(held as Record<string, unknown>)
+    level = level.flatMap((member) =>
+      typeof member === 'object' && member !== null
+        ? Object.values(member as Record<string, unknown>)
         : [],
     );
   }

@@ -52,16 +52,16 @@ export async function check(
   options: CheckOptions,
 ): Promise<CheckAnswer> {
   const errors: Problem[] = [];
-  const found = findCases(tools.disk, directory, errors);
+  const places = findCases(tools.disk, directory, errors);
   const { filter = '' } = options;
-  const chosen = found.filter(({ name }) => name.includes(filter));
-  if (chosen.length === 0 && errors.length === 0) {
+  const selection = places.filter(({ name }) => name.includes(filter));
+  if (selection.length === 0 && errors.length === 0) {
     const what = `expected a case with ${JSON.stringify(filter)} in its name`;
-    throw new InvalidInputError(`${directory}: ${what}, found none among ${found.length}`);
+    throw new InvalidInputError(`${directory}: ${what}, found none among ${places.length}`);
   }
   const { jobs, progress } = options;
-  const cases = await withProgress(progress, chosen.length, 'cases', () =>
-    pLimit(jobs).map(chosen, async (one) => {
+  const cases = await withProgress(progress, selection.length, 'cases', () =>
+    pLimit(jobs).map(selection, async (one) => {
       const report = await runOne(tools, one);
       progress?.advance(1);
       return report;
@@ -82,12 +82,12 @@ export async function check(
   };
 }
 
-async function runOne(tools: CheckTools, found: FoundCase): Promise<CaseReport> {
-  const { name, directory } = found;
-  const started = monotonicMs();
-  const elapsedMs = (): number => Math.round(monotonicMs() - started);
+async function runOne(tools: CheckTools, place: FoundCase): Promise<CaseReport> {
+  const { name, directory } = place;
+  const startMs = monotonicMs();
+  const elapsedMs = (): number => Math.round(monotonicMs() - startMs);
   try {
-    const run = await runCase(tools, found, readCase(tools.disk, join(directory, CASE_FILE)));
+    const run = await runCase(tools, place, readCase(tools.disk, join(directory, CASE_FILE)));
     const holds = run.exit.expected === run.exit.found && run.differences.length === 0;
     const status = holds ? 'passed' : 'failed';
     return { name, status, elapsedMs: elapsedMs(), ...run };

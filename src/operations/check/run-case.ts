@@ -37,19 +37,20 @@ export interface CaseRun {
 /** @throws InvalidInputError or StorageError if the case cannot be set up. */
 export async function runCase(
   tools: CheckTools,
-  found: FoundCase,
-  wanted: CheckCase,
+  place: FoundCase,
+  checkCase: CheckCase,
 ): Promise<CaseRun> {
-  if (!wanted.inCopy) return judge(wanted, await tools.run(wanted.args, found.directory));
+  if (!checkCase.inCopy) return judge(checkCase, await tools.run(checkCase.args, place.directory));
   const { disk } = tools;
   const temporary = makeTemporaryDirectory(disk);
   const remove = (): void => removeTree(disk, temporary);
   const release = tools.onInterrupt(() => attempt(remove));
   try {
     const directory = join(temporary, 'case');
-    copyTree(disk, found.directory, directory);
-    for (const path of wanted.copy) copyInto(disk, join(found.directory, path), directory, found);
-    return judge(wanted, await tools.run(wanted.args, directory));
+    copyTree(disk, place.directory, directory);
+    for (const path of checkCase.copy)
+      copyInto(disk, join(place.directory, path), directory, place);
+    return judge(checkCase, await tools.run(checkCase.args, directory));
   } finally {
     release();
     remove();
@@ -66,22 +67,22 @@ function copyInto(disk: Disk, from: string, directory: string, { directory: home
   copyTree(disk, from, to);
 }
 
-function judge(wanted: CheckCase, run: FinishedRun): CaseRun {
+function judge(checkCase: CheckCase, run: FinishedRun): CaseRun {
   return {
-    exit: { expected: wanted.exit, found: run.exitCode },
-    differences: wanted.json === undefined ? [] : compareAnswer(wanted.json, run.stdout),
+    exit: { expected: checkCase.exit, found: run.exitCode },
+    differences: checkCase.json === undefined ? [] : compareAnswer(checkCase.json, run.stdout),
     stderr: run.stderr,
   };
 }
 
 function compareAnswer(expected: unknown, stdout: string): Difference[] {
-  let found: unknown;
+  let answer: unknown;
   try {
-    found = parseJson('stdout', stdout).value;
+    answer = parseJson('stdout', stdout).value;
   } catch (error) {
     if (!(error instanceof InvalidInputError)) throw error;
     // An answer that is no JSON is shown as the text that it is.
     return [{ pointer: '', expected, found: stdout === '' ? undefined : stdout }];
   }
-  return missingFrom(expected, found);
+  return missingFrom(expected, answer);
 }

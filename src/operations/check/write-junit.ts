@@ -1,5 +1,5 @@
 import type { Disk } from '../../disk/disk.js';
-import { isMissing, replaceFile } from '../../disk/durable.js';
+import { replaceFile, unlessMissing } from '../../disk/durable.js';
 import { withFile } from '../../disk/file-source.js';
 import { RefusedError } from '../../errors.js';
 
@@ -18,12 +18,8 @@ export function writeJunit(disk: Disk, path: string, xml: string): void {
 }
 
 function isReplaceable(disk: Disk, path: string): boolean {
-  try {
-    if (disk.lstat(path).kind !== 'file') return false;
-  } catch (error) {
-    if (isMissing(error)) return true;
-    throw error;
-  }
+  const stat = unlessMissing(() => disk.lstat(path));
+  if (stat?.kind !== 'file') return stat === null;
   return withFile(disk, path, (source) => {
     const front = Buffer.alloc(Math.min(source.size, XML_START.length));
     source.readInto(front, 0);

@@ -39,11 +39,11 @@ export function requireOwnFiles(directory: string, entries: readonly DirectoryEn
   for (const { name, kind } of entries) {
     const isOwn = parseCopyFileName(name) !== null || WORK_NOTES.has(name);
     if (isOwn ? kind === 'file' : !isTakenForLog(name)) continue;
-    const refused = `${join(directory, name)}: refused, expected`;
+    const refusal = `${join(directory, name)}: refused, expected`;
     if (!isOwn)
-      throw new RefusedError('EBADNAME', `${refused} a name like <20 digits>${LOG_SUFFIX}`);
-    const found = kind === 'other' ? 'special file' : kind;
-    throw new RefusedError('ELINK', `${refused} a regular file, found a ${found}`);
+      throw new RefusedError('EBADNAME', `${refusal} a name like <20 digits>${LOG_SUFFIX}`);
+    const what = kind === 'other' ? 'special file' : kind;
+    throw new RefusedError('ELINK', `${refusal} a regular file, found a ${what}`);
   }
   return entries.map(({ name }) => name).filter((name) => WORK_NOTES.has(name));
 }
@@ -54,10 +54,10 @@ export function listWithNotes(disk: Disk, root: string, directory: string): Copy
   const entries = disk.readDirectory(directory);
   const notes = requireOwnFiles(directory, entries);
   const present = entries.flatMap(({ name }): PresentFile[] => {
-    const parsed = parseCopyFileName(name);
-    if (!parsed) return [];
+    const fileName = parseCopyFileName(name);
+    if (!fileName) return [];
     const { size, mtimeNs, identity, linkCount } = disk.lstat(join(directory, name));
-    return [{ name, sizeBytes: size, mtimeNs, identity, linkCount, ...parsed }];
+    return [{ name, sizeBytes: size, mtimeNs, identity, linkCount, ...fileName }];
   });
   return { present, notes };
 }
@@ -69,12 +69,12 @@ export function listForChange(disk: Disk, root: string, directory: string): read
 
 /** @param root links resolved. @throws RefusedError `ELINK` if the copy does not really lie in it. */
 export function requireRealDirectory(disk: Disk, root: string, directory: string): void {
-  const found = disk.realPath(directory);
-  const isBelow = found.startsWith(root.endsWith('/') ? root : `${root}/`);
+  const realPath = disk.realPath(directory);
+  const isBelow = realPath.startsWith(root.endsWith('/') ? root : `${root}/`);
   if (disk.lstat(directory).kind !== 'directory' || !isBelow) {
     throw new RefusedError(
       'ELINK',
-      `${directory}: refused, the copy ${basename(directory)} lies elsewhere, at ${found}, behind a symbolic link`,
+      `${directory}: refused, the copy ${basename(directory)} lies elsewhere, at ${realPath}, behind a symbolic link`,
     );
   }
 }

@@ -16,8 +16,8 @@ export interface CopyPlace {
 
 /** The place of a file's copy. @throws StorageError */
 export function placeOf(disk: Disk, target: FileTarget): CopyPlace {
-  const given = dirname(resolve(target.path));
-  const directory = join(disk.realPath(dirname(given)), basename(given));
+  const parent = dirname(resolve(target.path));
+  const directory = join(disk.realPath(dirname(parent)), basename(parent));
   return { directory, logRoot: logRootOfCopy(directory), segment: target.segment };
 }
 

@@ -1,6 +1,6 @@
 import { basename, dirname, join, resolve } from 'node:path';
 import type { Disk } from '../../disk/disk.js';
-import { isMissing, isThere } from '../../disk/durable.js';
+import { isThere, unlessMissing } from '../../disk/durable.js';
 import { withFile } from '../../disk/file-source.js';
 import { InvalidInputError } from '../../errors.js';
 import type { ByteSource } from '../../format/scan/byte-source.js';
@@ -69,28 +69,28 @@ export function resolveTargets(
   options: TargetOptions,
 ): Targets {
   const problems: Problem[] = [];
-  const whole = new Set(paths.map((path) => resolve(path)));
+  const places = new Set(paths.map((path) => resolve(path)));
   const sources = paths.flatMap((path): OrderedSource<FileTarget>[] => {
     const kind = orProblem(path, problems, () => kindOf(disk, path));
     if (kind === null) return [];
     // A directory has a file among its neighbours, whichever of the two is named first.
-    if (kind !== 'directory' && isBelow(path, whole)) return [];
+    if (kind !== 'directory' && isBelow(path, places)) return [];
     const isDirectory = kind === 'directory';
     const list = isDirectory ? targetsBelow : loneTarget;
     // What is joined to a directory's path has the path made plain.
     const front = isDirectory ? join(path, '_').slice(0, -1) : path;
     return [{ front, files: untilProblem(path, problems, list(disk, path, options, problems)) }];
   });
-  const merged = inPathOrder(sources);
-  return { files: overlap(paths) ? eachOnce(merged) : merged, problems };
+  const targets = inPathOrder(sources);
+  return { files: overlap(paths) ? eachOnce(targets) : targets, problems };
 }
 
 /** Whether a log's file lies in one of these copies, log roots or directories of log roots. */
-function isBelow(path: string, whole: ReadonlySet<string>): boolean {
+function isBelow(path: string, places: ReadonlySet<string>): boolean {
   if (parseLogName(basename(path)) === null) return false;
   const copy = dirname(resolve(path));
   const root = logRootOfCopy(copy);
-  return [copy, dirname(copy), root, dirname(root)].some((place) => whole.has(place));
+  return [copy, dirname(copy), root, dirname(root)].some((place) => places.has(place));
 }
 
 function* untilProblem(
@@ -160,8 +160,6 @@ function* targetsBelow(
   );
 }
 
-const NOT_SETTLED = { settled: null };
-
 function* targetsOf(
   disk: Disk,
   copy: CopyFiles,
@@ -169,7 +167,7 @@ function* targetsOf(
   problems: Problem[],
 ): Generator<FileTarget> {
   problems.push(...copy.problems);
-  const { settled } = orProblem(copy.path, problems, () => readSettled(disk, copy)) ?? NOT_SETTLED;
+  const settled = orProblem(copy.path, problems, () => readSettled(disk, copy).settled);
   for (const file of copy.logFiles) yield { segment, fenced: copy.fenced, settled, ...file };
 }
 
@@ -182,12 +180,9 @@ export function fileJob<O>(
 }
 
 function kindOf(disk: Disk, path: string): string {
-  try {
-    return disk.stat(path).kind;
-  } catch (error) {
-    if (!isMissing(error)) throw error;
-    throw new InvalidInputError(`${path}: no such file or directory`, 'ENOENT');
-  }
+  const stat = unlessMissing(() => disk.stat(path));
+  if (!stat) throw new InvalidInputError(`${path}: no such file or directory`, 'ENOENT');
+  return stat.kind;
 }
 
 function loneFile(disk: Disk, path: string): FileTarget {

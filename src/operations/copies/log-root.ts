@@ -1,8 +1,9 @@
 import { dirname, join, basename } from 'node:path';
 import type { DirectoryEntry, Disk } from '../../disk/disk.js';
 import { documentText } from '../../control-plane/document-text.js';
-import { isMissing, isThere } from '../../disk/durable.js';
+import { isThere, unlessMissing } from '../../disk/durable.js';
 import { readSmallFile } from '../../disk/file-source.js';
+import { RefusedError } from '../../errors.js';
 import type { FormatVerdict } from '../../format/layout/markers.js';
 import { KNOWN_FORMAT, judgeFormat } from '../../format/layout/markers.js';
 import {
@@ -14,7 +15,6 @@ import {
   parseSegmentName,
 } from '../../format/layout/names.js';
 import type { Problem } from '../work/problem.js';
-import { refusedFormat } from '../work/problem.js';
 
 const MARKER_LIMIT_BYTES = 65536;
 
@@ -43,11 +43,8 @@ export interface FormatMarker {
 /** Reads a log root's `malachi.format`; `null` if there is none. @throws RefusedError `EFORMAT` for a dangling link. */
 export function readFormat(disk: Disk, root: string): FormatMarker | null {
   const path = join(root, FORMAT_MARKER);
-  let bytes: Buffer;
-  try {
-    bytes = readSmallFile(disk, path, MARKER_LIMIT_BYTES);
-  } catch (error) {
-    if (!isMissing(error)) throw error;
+  const bytes = unlessMissing(() => readSmallFile(disk, path, MARKER_LIMIT_BYTES));
+  if (!bytes) {
     if (!isThere(disk, path)) return null;
     throw refusedFormat(root, `${FORMAT_MARKER} is a link to what is not there`);
   }
@@ -132,4 +129,8 @@ export function outsideLogRoots(
   const root = logRootAround(disk, directory, logRoots);
   if (root === null || dirname(root) === root) return directory;
   return outsideLogRoots(disk, dirname(root), logRoots);
+}
+
+function refusedFormat(root: string, message: string): RefusedError {
+  return new RefusedError('EFORMAT', `${root}: ${message}`);
 }

@@ -1,6 +1,6 @@
 import { basename, dirname, resolve } from 'node:path';
 import type { Disk } from '../../disk/disk.js';
-import { isMissing } from '../../disk/durable.js';
+import { unlessMissing } from '../../disk/durable.js';
 import { InvalidInputError } from '../../errors.js';
 import { parseLogName } from '../../format/layout/names.js';
 import type { FileTarget, TargetOptions } from './file-targets.js';
@@ -18,7 +18,8 @@ export interface CopyTargets {
  * @throws InvalidInputError if the path is neither, or is not there; RefusedError for an unknown format.
  */
 export function resolveCopy(disk: Disk, path: string, options: TargetOptions): CopyTargets {
-  if (parseLogName(basename(path)) === null && isFile(disk, path)) return freeFile(path);
+  if (parseLogName(basename(path)) === null && unlessMissing(() => disk.stat(path).kind) === 'file')
+    return freeFile(path);
   const targets = resolveTargets(disk, [path], options);
   const files = [...targets.files];
   const absolute = resolve(path);
@@ -32,15 +33,6 @@ export function resolveCopy(disk: Disk, path: string, options: TargetOptions): C
     );
   }
   return { files, problems: targets.problems };
-}
-
-function isFile(disk: Disk, path: string): boolean {
-  try {
-    return disk.stat(path).kind === 'file';
-  } catch (error) {
-    if (isMissing(error)) return false;
-    throw error;
-  }
 }
 
 /** A file that no log would name so, such as a copy or a salvage: nothing beside it belongs to it. */

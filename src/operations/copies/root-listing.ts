@@ -1,7 +1,7 @@
 import { basename, dirname, join } from 'node:path';
 import { compareUtf8 } from '../../control-plane/utf8-order.js';
 import type { DirectoryEntry, Disk } from '../../disk/disk.js';
-import { isMissing } from '../../disk/durable.js';
+import { unlessMissing } from '../../disk/durable.js';
 import { StorageError } from '../../errors.js';
 import {
   isCopyName,
@@ -80,13 +80,9 @@ export function* copyFilesBelow(
 }
 
 function requireTarget(disk: Disk, path: string): void {
-  try {
-    disk.stat(path);
-  } catch (error) {
-    if (!isMissing(error)) throw error;
-    const message = `${path}: a link to ${disk.readLink(path)}, which is not there`;
-    throw new StorageError('ENOENT', path, message);
-  }
+  if (unlessMissing(() => disk.stat(path))) return;
+  const message = `${path}: a link to ${disk.readLink(path)}, which is not there`;
+  throw new StorageError('ENOENT', path, message);
 }
 
 function mayBeDirectory(disk: Disk, entry: DirectoryEntry, path: string): boolean {
@@ -129,7 +125,7 @@ export class RootListing {
     progress?: Progress,
   ): Promise<RootListing> {
     const listing = new RootListing(root);
-    const unlisted: Problem[] = [];
+    const obstacles: Problem[] = [];
     try {
       if (!ignoreFormat) {
         const marker = readFormat(disk, root);
@@ -137,7 +133,7 @@ export class RootListing {
         listing.mayHoldBatches = takesBatches(disk, root, marker);
       }
       await withProgress(progress, null, 'copies', async () => {
-        for (const copy of copiesBelow(disk, root, unlisted)) {
+        for (const copy of copiesBelow(disk, root, obstacles)) {
           listing.#add(copy);
           progress?.advance(1);
           await breathe();
@@ -147,7 +143,7 @@ export class RootListing {
       listing.problems.push(toProblem(root, error));
       listing.complete = false;
     }
-    for (const problem of unlisted) {
+    for (const problem of obstacles) {
       if (mayHoldCopies(basename(problem.path))) listing.#addObstacle(problem);
     }
     listing.problems = problemsOf(segments, listing.problems);

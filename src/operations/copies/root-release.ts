@@ -25,12 +25,9 @@ export function takesBatches(disk: Disk, root: string, marker = readFormat(disk,
 
 /** Does as a node does before its first batch. Durable when it returns. */
 export function allowBatches(disk: Disk, root: string): void {
-  if (takesBatches(disk, root)) return;
-  replaceFile(
-    disk,
-    join(root, FORMAT_MARKER),
-    Buffer.from(raisedFormat(readFormat(disk, root)?.text ?? '')),
-  );
+  const marker = readFormat(disk, root);
+  if (takesBatches(disk, root, marker)) return;
+  replaceFile(disk, join(root, FORMAT_MARKER), Buffer.from(raisedFormat(marker?.text)));
 }
 
 /** The newest rules that the log root of a copy gives away, by its format or by a manifest. */

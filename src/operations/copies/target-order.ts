@@ -1,4 +1,5 @@
 import { resolve } from 'node:path';
+import { itemAt } from '../../basics/lists.js';
 import { compareUtf8 } from '../../control-plane/utf8-order.js';
 
 interface Located {
@@ -38,16 +39,16 @@ export function* inPathOrder<T extends Located>(
 
 /** Whether one of the paths may stand for what another one stands for too. */
 export function overlap(paths: readonly string[]): boolean {
-  const whole = paths.map((path) => `${resolve(path)}/`).sort(compareUtf8);
-  return whole.some((path, at) => path.startsWith(whole[at - 1] ?? path + path));
+  const prefixes = paths.map((path) => `${resolve(path)}/`).sort(compareUtf8);
+  return prefixes.slice(1).some((path, at) => path.startsWith(itemAt(prefixes, at)));
 }
 
 /** Leaves out the files that have come before, whatever their paths look like. */
 export function* eachOnce<T extends Located>(files: Iterable<T>): Generator<T> {
-  const seen = new Set<string>();
+  const paths = new Set<string>();
   for (const file of files) {
     const path = resolve(file.path);
-    if (!seen.has(path)) yield file;
-    seen.add(path);
+    if (!paths.has(path)) yield file;
+    paths.add(path);
   }
 }

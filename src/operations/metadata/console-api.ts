@@ -31,13 +31,13 @@ export class ConsoleApi implements TopicSource {
   }
 
   async names(): Promise<string[]> {
-    const read = await this.#pages(this.#url, PAGE_SIZE, topicsPage);
-    if (read.kind === 'not_found') throw this.#session.refused(this.#url, { kind: 'not_found' });
+    const paging = await this.#pages(this.#url, PAGE_SIZE, topicsPage);
+    if (paging.kind === 'not_found') throw this.#session.refused(this.#url, { kind: 'not_found' });
     // Without a time, the console has not seen the control plane: it would list nothing, or what it knew before.
-    if (read.kind === 'broken' || read.pages.some(({ sampledAt }) => sampledAt === null)) {
+    if (paging.kind === 'broken' || paging.pages.some(({ sampledAt }) => sampledAt === null)) {
       throw this.#session.refused(this.#url, { kind: 'unavailable' });
     }
-    return [...new Set(read.pages.flatMap(({ items }) => items))];
+    return [...new Set(paging.pages.flatMap(({ items }) => items))];
   }
 
   async read(name: string): Promise<TopicReading> {
@@ -45,12 +45,12 @@ export class ConsoleApi implements TopicSource {
     for (let reading = 0; reading < MOST_READINGS; reading++) {
       if (reading > 0) await this.#sleep(PAUSE_MS);
       // A page that ends at a segment of a foreign name fails: others end elsewhere.
-      const read = await this.#pages(this.placeOf(name), PAGE_SIZE - 7 * reading, segmentsPage);
-      if (read.kind === 'not_found') return { kind: 'absent' };
-      if (read.kind === 'broken') continue;
-      const times = new Set(read.pages.map(({ sampledAt }) => sampledAt));
+      const paging = await this.#pages(this.placeOf(name), PAGE_SIZE - 7 * reading, segmentsPage);
+      if (paging.kind === 'not_found') return { kind: 'absent' };
+      if (paging.kind === 'broken') continue;
+      const times = new Set(paging.pages.map(({ sampledAt }) => sampledAt));
       if (times.has(null)) continue;
-      const segments = read.pages.flatMap(({ items }): readonly JsonNode[] => items);
+      const segments = paging.pages.flatMap(({ items }): readonly JsonNode[] => items);
       const text = topicOfSegments(name, segments);
       // Segments only ever go forward: what two readings tell alike was so all the while between them.
       if (times.size === 1 || text === before) return { kind: 'topic', body: Buffer.from(text) };
@@ -69,19 +69,19 @@ export class ConsoleApi implements TopicSource {
     parse: (source: string, body: Uint8Array) => ConsolePage<Item>,
   ): Promise<Pages<Item>> {
     const pages: ConsolePage<Item>[] = [];
-    const seen = new Set<string>();
+    const tokens = new Set<string>();
     for (let token: string | null = ''; token !== null;) {
-      if (seen.has(token)) return { kind: 'broken' };
-      seen.add(token);
+      if (tokens.has(token)) return { kind: 'broken' };
+      tokens.add(token);
       const behind = token === '' ? '' : `&page_token=${encodeURIComponent(token)}`;
-      const asked = await this.#session.get(`${url}?page_size=${size}${behind}`);
-      if (asked.kind === 'refused') {
-        const { refusal } = asked;
+      const reply = await this.#session.get(`${url}?page_size=${size}${behind}`);
+      if (reply.kind === 'refused') {
+        const { refusal } = reply;
         if (refusal.kind === 'not_found') return { kind: 'not_found' };
         if (refusal.kind === 'other' && refusal.status === 500) return { kind: 'broken' };
         throw this.#session.refused(url, refusal);
       }
-      const page = parse(url, asked.body);
+      const page = parse(url, reply.body);
       pages.push(page);
       token = page.nextToken;
     }

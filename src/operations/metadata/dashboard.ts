@@ -16,17 +16,17 @@ export class Dashboard implements TopicSource {
     // A node that still starts lists the topics that it knows already, or none.
     await this.#requireReady();
     const url = `${this.#url}/metrics`;
-    const asked = await this.#session.get(url);
-    if (asked.kind === 'refused') throw this.#session.refused(url, asked.refusal);
-    return topicNames(url, asked.body);
+    const reply = await this.#session.get(url);
+    if (reply.kind === 'refused') throw this.#session.refused(url, reply.refusal);
+    return topicNames(url, reply.body);
   }
 
   async read(name: string): Promise<TopicReading> {
     const url = this.placeOf(name);
-    const asked = await this.#session.get(url);
-    if (asked.kind === 'answer') return { kind: 'topic', body: asked.body };
-    if (asked.refusal.kind === 'not_found') return { kind: 'absent' };
-    throw this.#session.refused(url, asked.refusal);
+    const reply = await this.#session.get(url);
+    if (reply.kind === 'answer') return { kind: 'topic', body: reply.body };
+    if (reply.refusal.kind === 'not_found') return { kind: 'absent' };
+    throw this.#session.refused(url, reply.refusal);
   }
 
   placeOf(name: string): string {
@@ -35,9 +35,9 @@ export class Dashboard implements TopicSource {
 
   async #requireReady(): Promise<void> {
     const url = `${this.#url}/ready`;
-    const asked = await this.#session.get(url, true);
-    if (asked.kind === 'refused' && asked.refusal.kind === 'unavailable') {
-      throw this.#session.refused(url, asked.refusal);
+    const reply = await this.#session.get(url, true);
+    if (reply.kind === 'refused' && reply.refusal.kind === 'unavailable') {
+      throw this.#session.refused(url, reply.refusal);
     }
   }
 }

@@ -1,10 +1,10 @@
 import type { Refusal } from '../../control-plane/node-api/refusal.js';
 import type { MalachiError } from '../../errors.js';
 import { InvalidInputError, StorageError } from '../../errors.js';
-import type { Access } from './access.js';
+import type { Credentials } from './access.js';
 
 /** What to tell of a refusal that no repetition helps. It names neither password nor token, nor what the node wrote. */
-export function refusedError(url: string, refusal: Refusal, access: Access): MalachiError {
+export function refusedError(url: string, refusal: Refusal, access: Credentials): MalachiError {
   switch (refusal.kind) {
     case 'login':
       return new InvalidInputError(
@@ -31,7 +31,7 @@ export function refusedError(url: string, refusal: Refusal, access: Access): Mal
   }
 }
 
-const TOKEN_TEXTS: Readonly<Record<Access['kind'], string>> = {
+const TOKEN_TEXTS: Readonly<Record<Credentials['kind'], string>> = {
   none: 'the node wants a login: add --user NAME',
   token:
     'the token was refused: it holds for an hour, on the node that gave it, and from the host that logged in',
@@ -41,9 +41,9 @@ const TOKEN_TEXTS: Readonly<Record<Access['kind'], string>> = {
 
 /** Something answers, and it is no node, or not its dashboard. */
 export function notNodeError(url: string, status: number | null = null): InvalidInputError {
-  const found = status === null ? 'something else' : `status ${status}`;
+  const answer = status === null ? 'something else' : `status ${status}`;
   return new InvalidInputError(
-    `${url}: expected a node's dashboard, found ${found}: its port is 4041 by default`,
+    `${url}: expected a node's dashboard, found ${answer}: its port is 4041 by default`,
     'ENOTNODE',
   );
 }

@@ -44,18 +44,18 @@ export async function saveMetadata(
   const placeOf = () => checkOutputPlace(disk, out, { logRoots: [], replace: true });
   // What is wrong with it is told before anybody is asked.
   placeOf();
-  const taken = await takeMetadata(request, progress);
-  const errors = [...taken.errors, ...noTopics(url, taken)];
+  const metadata = await takeMetadata(request, progress);
+  const errors = [...metadata.errors, ...noTopics(url, metadata)];
   const written = errors.length === 0;
   const keptAside = written
-    ? writeMetadata(disk, placeOf(), taken.topics, now(), onInterrupt)
+    ? writeMetadata(disk, placeOf(), metadata.topics, now(), onInterrupt)
     : null;
-  const processNames = new Set(taken.topics.flatMap((topic) => topic.processNames));
+  const processNames = new Set(metadata.topics.flatMap((topic) => topic.processNames));
   return {
     url,
     out,
     written,
-    topics: taken.topics.map(({ name, segments, takenAt }) => ({ name, segments, takenAt })),
+    topics: metadata.topics.map(({ name, segments, takenAt }) => ({ name, segments, takenAt })),
     processNames: [...processNames],
     keptAside,
     errors,

@@ -2,17 +2,17 @@ import { refusalOf, type Refusal } from '../../control-plane/node-api/refusal.js
 import { MalachiError, StorageError } from '../../errors.js';
 import type { HttpAnswer, Network } from '../../network/network.js';
 import { LOST_CODES } from '../../network/network.js';
-import type { Access } from './access.js';
+import type { Credentials } from './access.js';
 import { notNodeError, refusedError } from './refused-error.js';
 
 export interface Asking {
   readonly network: Network;
-  readonly access: Access;
+  readonly access: Credentials;
   /** Waits; a test does not. */
   readonly sleep: (ms: number) => Promise<void>;
 }
 
-export type Asked =
+export type Reply =
   | { readonly kind: 'answer'; readonly body: Uint8Array }
   | { readonly kind: 'refused'; readonly refusal: Refusal };
 
@@ -47,7 +47,7 @@ export class Session {
    * @throws StorageError where no answer comes, or the node stays busy.
    * @throws InvalidInputError if it refuses the login.
    */
-  async get(url: string, isPublic = false): Promise<Asked> {
+  async get(url: string, isPublic = false): Promise<Reply> {
     let isRenewed = false;
     for (let tries = 1; ; tries++) {
       if (!isPublic && this.#token === null) await this.#logIn();
@@ -141,8 +141,8 @@ export class Session {
   }
 
   async #pause(refusal: Refusal | null, tries: number): Promise<void> {
-    const grown = FIRST_PAUSE_MS * 2 ** (tries - 1);
-    await this.#asking.sleep(refusal?.kind === 'busy' ? refusal.waitMs : grown);
+    const backoffMs = FIRST_PAUSE_MS * 2 ** (tries - 1);
+    await this.#asking.sleep(refusal?.kind === 'busy' ? refusal.waitMs : backoffMs);
   }
 }
 

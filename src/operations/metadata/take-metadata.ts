@@ -61,9 +61,9 @@ interface Places {
 function placesOf(url: string): Places {
   const { port } = new URL(url);
   const at = (other: string): string => {
-    const moved = new URL(url);
-    moved.port = other;
-    return moved.href.replace(/\/$/, '');
+    const address = new URL(url);
+    address.port = other;
+    return address.href.replace(/\/$/, '');
   };
   return port === '4041' || port === '4042'
     ? { dashboard: at('4041'), console: at('4042') }
@@ -98,7 +98,7 @@ class Taking {
   readonly #source: TopicSource;
   readonly #request: MetadataRequest;
   readonly #progress: Progress | undefined;
-  readonly #taken = new Map<string, TopicText>();
+  readonly #topics = new Map<string, TopicText>();
   readonly #errors = new Map<string, Problem>();
 
   constructor(source: TopicSource, request: MetadataRequest, progress: Progress | undefined) {
@@ -107,22 +107,22 @@ class Taking {
     this.#progress = progress;
   }
 
-  /** @param listed the topics that there are at first. */
-  async takeAll(listed: readonly string[]): Promise<TakenMetadata> {
-    let names = this.#wanted(listed);
+  /** @param listing the topics that there are at first. */
+  async takeAll(listing: readonly string[]): Promise<TakenMetadata> {
+    let names = this.#select(listing);
     for (let round = 1; ; round++) {
-      const due = names.filter((name) => !this.#taken.has(name) && !this.#errors.has(name));
-      if (round > 1 && due.length === 0) break;
-      const absent = await withProgress(this.#progress, due.length, 'topics', () =>
-        this.#take(due),
+      const backlog = names.filter((name) => !this.#topics.has(name) && !this.#errors.has(name));
+      if (round > 1 && backlog.length === 0) break;
+      const absent = await withProgress(this.#progress, backlog.length, 'topics', () =>
+        this.#take(backlog),
       );
       if (round >= MOST_ROUNDS) for (const name of absent) this.#fail(name, NOT_TOLD);
       else if (absent.length > 0) await this.#request.sleep(PAUSE_MS);
       // Whether what was absent was deleted, and what was made meanwhile.
-      names = this.#wanted(await this.#source.names());
+      names = this.#select(await this.#source.names());
     }
     const errors = names.flatMap((name) => this.#errors.get(name) ?? []);
-    return { topics: names.flatMap((name) => this.#taken.get(name) ?? []), errors };
+    return { topics: names.flatMap((name) => this.#topics.get(name) ?? []), errors };
   }
 
   /** @returns those that the node did not tell of, for now. */
@@ -143,7 +143,7 @@ class Taking {
     const source = this.#source.placeOf(name);
     const { nodeName } = this.#request;
     try {
-      this.#taken.set(name, topicText(name, { source, body, takenAt, nodeName }));
+      this.#topics.set(name, topicText(name, { source, body, takenAt, nodeName }));
     } catch (error) {
       if (!(error instanceof InvalidInputError)) throw error;
       this.#errors.set(name, { path: name, code: error.code, message: error.message, exitCode: 1 });
@@ -155,11 +155,11 @@ class Taking {
     this.#errors.set(name, { path: name, code: 'ENOTOPIC', message, exitCode: 1 });
   }
 
-  #wanted(listed: readonly string[]): readonly string[] {
+  #select(listing: readonly string[]): readonly string[] {
     const { topics } = this.#request;
-    const unknown = topics.find((name) => !listed.includes(name));
-    if (unknown === undefined) return topics.length === 0 ? listed : [...new Set(topics)];
-    const near = nearest(unknown, listed);
+    const unknown = topics.find((name) => !listing.includes(name));
+    if (unknown === undefined) return topics.length === 0 ? listing : [...new Set(topics)];
+    const near = nearest(unknown, listing);
     const hint = near === null ? '' : `: did you mean ${near}?`;
     throw new InvalidInputError(
       `--topic: expected a topic of this node, found ${JSON.stringify(unknown)}${hint}`,

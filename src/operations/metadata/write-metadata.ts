@@ -32,7 +32,7 @@ export function writeMetadata(
   now: number,
   onInterrupt: (tidyUp: () => void) => () => void = () => () => undefined,
 ): KeptFile | null {
-  const kept = place.replaces ? keepAside(disk, place.path, topics, now) : null;
+  const backup = place.replaces ? keepAside(disk, place.path, topics, now) : null;
   const file = new NewFile(disk, place);
   const takeBack = onInterrupt(() => file.discard());
   try {
@@ -44,7 +44,7 @@ export function writeMetadata(
   } finally {
     takeBack();
   }
-  return kept;
+  return backup;
 }
 
 function keepAside(
@@ -58,9 +58,9 @@ function keepAside(
   const ahead = aheadOrNull(path, bytes, topics);
   if (ahead?.length === 0) return null;
   const time = new Date(now).toISOString().replaceAll(/[-:]|\.\d+/g, '');
-  const kept = `${path}.${time}`;
-  replaceFile(disk, kept, bytes);
-  return { path: kept, topics: ahead ?? [] };
+  const backup = `${path}.${time}`;
+  replaceFile(disk, backup, bytes);
+  return { path: backup, topics: ahead ?? [] };
 }
 
 function aheadOrNull(

@@ -29,25 +29,25 @@ export function findIndex(disk: Disk, logPath: string, fileBytes: number): Found
 }
 
 /** For the walk over the frames: makes an index of the interval that the found one has. */
-export function builderLike(found: FoundIndex): SidecarBuilder {
-  const isRead = found instanceof Uint8Array;
-  return new SidecarBuilder(isRead ? intervalOf(found) : DEFAULT_INDEX_INTERVAL);
+export function builderLike(index: FoundIndex): SidecarBuilder {
+  const isRead = index instanceof Uint8Array;
+  return new SidecarBuilder(isRead ? intervalOf(index) : DEFAULT_INDEX_INTERVAL);
 }
 
 /**
  * Judges the sidecar of a file whose frames were found clean or blank.
  *
- * @param rebuilt what the walk made of `builderLike`.
+ * @param builder what the walk made of `builderLike`.
  * @throws StorageError if it could not be read.
  */
 export function judgeIndex(
-  found: FoundIndex,
-  rebuilt: SidecarBuilder,
+  index: FoundIndex,
+  builder: SidecarBuilder,
   source: ByteSource,
   validBytes: number,
 ): SidecarJudgement {
-  if (found instanceof StorageError) throw found;
-  if (found !== 'large') return judgeSidecar(found, rebuilt, source, validBytes);
+  if (index instanceof StorageError) throw index;
+  if (index !== 'large') return judgeSidecar(index, builder, source, validBytes);
   const position = BigInt(validBytes);
   return { status: 'bad', entries: null, detail: 'trailing_bytes', position };
 }

@@ -32,10 +32,10 @@ export function findManifest(
 }
 
 /** Whether a manifest says anything else than the one that the frames are due. */
-export function isBadManifest(found: Uint8Array | null, due: Uint8Array | null): boolean {
-  if (found === null || due === null || Buffer.compare(found, due) === 0) return false;
+export function isBadManifest(onDisk: Uint8Array | null, ofFrames: Uint8Array | null): boolean {
+  if (onDisk === null || ofFrames === null || Buffer.compare(onDisk, ofFrames) === 0) return false;
   // An empty file does not tell its format.
-  return [found, due].some((manifest) => believedBytes(Buffer.from(manifest), 0) !== 0);
+  return [onDisk, ofFrames].some((manifest) => believedBytes(Buffer.from(manifest), 0) !== 0);
 }
 
 /** @param isChecked it was read, and the frames are sound, so that `isBad` tells. */
@@ -55,6 +55,6 @@ export function endInManifest(
   { baseOffset, records }: Pick<ScanState, 'baseOffset' | 'records'>,
   validBytes: number,
 ): bigint | null {
-  const counted = manifest && recordsOfLonger(manifest, validBytes);
-  return counted !== null && counted > records ? baseOffset + counted : null;
+  const total = manifest && recordsOfLonger(manifest, validBytes);
+  return total !== null && total > records ? baseOffset + total : null;
 }

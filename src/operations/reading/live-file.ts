@@ -15,10 +15,10 @@ import type { CopyFileReading } from './read-copy-file.js';
 export function* asItStood(
   disk: Disk,
   path: string,
-  read: CopyFileReading,
+  reading: CopyFileReading,
 ): Steps<CopyFileReading | null> {
-  const { scanned, readable, digests, runs } = read;
-  if (!isDamage(scanned.classification)) return read;
+  const { scanned, readable, digests, runs } = reading;
+  if (!isDamage(scanned.classification)) return reading;
   const next = {
     baseOffset: scanned.baseOffset + BigInt(scanned.records),
     from: scanned.validBytes,
@@ -29,7 +29,7 @@ export function* asItStood(
   );
   if (validBytes === scanned.validBytes) return null;
   return {
-    ...read,
+    ...reading,
     damage: null,
     digests: digests && { ...digests, trailing: 0 },
     readable: { ...readable, verdict: 'blank', unfinished: null },

@@ -1,4 +1,5 @@
 import { basename } from 'node:path';
+import { larger } from '../../basics/bigints.js';
 import type { Disk } from '../../disk/disk.js';
 import { readSmallFile } from '../../disk/file-source.js';
 import { FORMATS } from '../../format/frame-format.js';
@@ -24,7 +25,7 @@ function endOfLostFiles(disk: Disk, { problems }: CopyFiles): bigint | null {
         : endNamedBy(bytes, baseOffset, 0, FORMATS.batch.leastRecordBytes);
     return end ?? [];
   });
-  return ends.length === 0 ? null : ends.reduce((a, b) => (a > b ? a : b));
+  return ends.length === 0 ? null : ends.reduce(larger);
 }
 
 /** The last file of a copy, which ends before what such sidecars tell. */

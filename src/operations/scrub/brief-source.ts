@@ -10,27 +10,26 @@ import type { ByteSource } from '../../format/scan/byte-source.js';
 export class BriefSource implements ByteSource {
   readonly path: string;
   /** As it was when it was first opened. */
-  readonly opened: FileStat;
+  readonly stamp: string;
+  readonly size: number;
   readonly #disk: Disk;
 
   /** @throws StorageError if it cannot be opened, or is no regular file (`EISDIR`, `ENOTREG`). */
   constructor(disk: Disk, path: string) {
     this.#disk = disk;
     this.path = path;
-    this.opened = this.#whileOpen((_, now) => now);
-  }
-
-  get size(): number {
-    return this.opened.size;
+    const stat = this.#whileOpen((_, now) => now);
+    this.stamp = stampOfStat(stat);
+    this.size = stat.size;
   }
 
   readInto(target: Uint8Array, position: number): void {
     for (let done = 0; done < target.length;) {
       done += this.#whileOpen((fd, now) => {
-        this.#requireSame(now);
-        const read = this.#disk.read(fd, target.subarray(done), position + done);
-        if (read === 0) throw this.#changed();
-        return read;
+        if (stampOfStat(now) !== this.stamp) throw this.#changed();
+        const bytes = this.#disk.read(fd, target.subarray(done), position + done);
+        if (bytes === 0) throw this.#changed();
+        return bytes;
       });
     }
   }
@@ -44,15 +43,13 @@ export class BriefSource implements ByteSource {
     }
   }
 
-  #requireSame({ identity, size, mtimeNs }: FileStat): void {
-    const { opened } = this;
-    const isSame =
-      identity === opened.identity && size === opened.size && mtimeNs === opened.mtimeNs;
-    if (!isSame) throw this.#changed();
-  }
-
   #changed(): StorageError {
     const message = `${this.path} was written to or replaced while it was read`;
     return new StorageError('ECHANGED', this.path, message);
   }
+}
+
+/** Tells a file that was written to, or took the place of another, as far as its times do. */
+export function stampOfStat({ identity, size, mtimeNs }: FileStat): string {
+  return `${identity} ${size} ${mtimeNs}`;
 }

@@ -1,5 +1,5 @@
 import type { Steps } from '../../basics/steps.js';
-import type { Disk, FileStat } from '../../disk/disk.js';
+import type { Disk } from '../../disk/disk.js';
 import { isMissing, unlessMissing } from '../../disk/durable.js';
 import { StorageError } from '../../errors.js';
 import type { FrameKernel } from '../../format/kernel/frame-kernel.js';
@@ -12,7 +12,7 @@ import type { Baseline } from '../../policy/findings/sealed-facts.js';
 import { sidecarPath } from '../reading/check-index.js';
 import type { Problem } from '../work/problem.js';
 import { toProblem } from '../work/problem.js';
-import { BriefSource } from './brief-source.js';
+import { BriefSource, stampOfStat } from './brief-source.js';
 import type { Clock } from './clock.js';
 import { scanSealedFile } from './scan-sealed-file.js';
 import type { SealedFile, SealedFiles } from './sealed-files.js';
@@ -28,10 +28,10 @@ export interface CheckContext {
   readonly clock: Clock;
 }
 
-export type SkipReason = 'growing' | 'gone';
+export type FileSkipReason = 'growing' | 'gone';
 
 export type Unchecked =
-  | { readonly kind: 'skipped'; readonly reason: SkipReason }
+  | { readonly kind: 'skipped'; readonly reason: FileSkipReason }
   /** It could not be looked at, and nothing is known of its bytes. */
   | { readonly kind: 'failed'; readonly problem: Problem };
 
@@ -87,7 +87,7 @@ function nextPathOf(file: SealedFile | null): string | null {
 }
 
 interface Look extends CheckedFile {
-  /** Tells a file that was written to, or took the place of another, as far as its times do. */
+  /** Of the file and its index; `null` if not even that could be read. */
   readonly stamp: string | null;
 }
 
@@ -107,8 +107,7 @@ function* look(
       (at) => (position = at),
     );
     // A path can lead to another file from one call to the next.
-    if (stampOf(disk, file) !== stamp || !stamp.startsWith(stampOfStat(source.opened)))
-      return GROWING;
+    if (stampOf(disk, file) !== stamp || !stamp.startsWith(source.stamp)) return GROWING;
     const facts = { end: file.end ?? names.endOf(file.segment), ...scan };
     return { kind: 'checked', findings: findingsInSealed(facts), facts, problem: null, stamp };
   } catch (error) {
@@ -126,8 +125,4 @@ function stampOf(disk: Disk, { path, indexed }: SealedFile): string {
   const log = stampOfStat(disk.stat(path));
   const index = indexed && unlessMissing(() => disk.stat(sidecarPath(path)));
   return index ? `${log} ${stampOfStat(index)}` : log;
-}
-
-function stampOfStat({ identity, size, mtimeNs }: FileStat): string {
-  return `${identity} ${size} ${mtimeNs}`;
 }

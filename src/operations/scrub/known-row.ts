@@ -30,7 +30,8 @@ export function knownRow(table: FileTable, file: FileIdentity): FileRow | null {
   const row = findRow(table, file);
   if (row < 0) return null;
   const { digest, copy, ...rest } = table.get(row);
-  const isSame = copy?.equals(file.copy) ?? file.madeMs <= (rest.checkedMs ?? 0);
+  const isSame =
+    copy?.equals(file.copy) ?? (rest.checkedMs !== null && file.madeMs <= rest.checkedMs);
   // The table moves its rows.
   return isSame ? { ...rest, digest: Buffer.from(digest), copy: file.copy } : null;
 }

@@ -20,7 +20,7 @@ export function* listSealed(
   pause: () => void,
 ): Generator<SealedFile, void> {
   const { node, root } = tally.node;
-  const { snapshot } = tally.sealed;
+  const { snapshot } = tally.files;
   const problems: Problem[] = [];
   const oddCopies: CopyFiles[] = [];
   const segments = new Set<string>();
@@ -31,7 +31,7 @@ export function* listSealed(
       if (snapshot && copy.logFiles.length > 0) segments.add(basename(copy.path));
       // The node deletes whole directories.
       const listing = orProblem(copy.path, problems, () =>
-        unlessMissing(() => tally.sealed.ofCopy(copy)),
+        unlessMissing(() => tally.files.ofCopy(copy)),
       );
       if (!listing) continue;
       if (listing.unsealed) {

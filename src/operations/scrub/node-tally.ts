@@ -14,7 +14,7 @@ interface UnsealedFiles {
 /** What one run knows of one node. */
 export class NodeTally {
   readonly node: NodeRoot;
-  readonly sealed: SealedFiles;
+  readonly files: SealedFiles;
   /** Stands for its name in the state. */
   readonly id: number;
   readonly problems: Problem[] = [];
@@ -29,9 +29,9 @@ export class NodeTally {
   filesChecked = 0;
   bytesChecked = 0;
 
-  constructor(sealed: SealedFiles) {
-    this.sealed = sealed;
-    this.node = sealed.node;
+  constructor(files: SealedFiles) {
+    this.files = files;
+    this.node = files.node;
     this.id = shortDigest(this.node.node).readUInt32LE(0);
   }
 

@@ -1,6 +1,6 @@
 import { dirname, resolve } from 'node:path';
 import type { Disk } from '../../disk/disk.js';
-import { isMissing, isThere, replaceFileWith, writeFully } from '../../disk/durable.js';
+import { isThere, replaceFileWith, writeFully, unlessMissing } from '../../disk/durable.js';
 import { InvalidInputError, RefusedError } from '../../errors.js';
 import type { NodeRoot } from '../nodes/nodes.js';
 import { logRootAround } from '../copies/log-root.js';
@@ -12,11 +12,8 @@ import { logRootAround } from '../copies/log-root.js';
  * @throws InvalidInputError if its directory is not there.
  */
 export function checkOutputFile(disk: Disk, path: string, nodes: readonly NodeRoot[]): void {
-  let directory: string;
-  try {
-    directory = disk.realPath(dirname(resolve(path)));
-  } catch (error) {
-    if (!isMissing(error)) throw error;
+  const directory = unlessMissing(() => disk.realPath(dirname(resolve(path))));
+  if (directory === null) {
     throw new InvalidInputError(`${path}: expected a place in a directory that is there`, 'ENOENT');
   }
   const root = logRootAround(

@@ -39,29 +39,29 @@ export class OwnChanges {
    */
   *check(
     context: CheckContext,
-    sealed: SealedFiles,
+    files: SealedFiles,
     file: SealedFile,
     { baseline, goodMs }: { readonly baseline: Baseline | null; readonly goodMs: number | null },
   ): Steps<CheckOutcome> {
-    const checked = yield* checkSealedFile(context, sealed, file, baseline);
-    if (this.#quarantine === null || !hasChanged(checked)) return checked;
+    const outcome = yield* checkSealedFile(context, files, file, baseline);
+    if (this.#quarantine === null || !hasChanged(outcome)) return outcome;
     try {
       this.#byFile ??= leftFilesOf(this.#disk, this.#quarantine);
     } catch (error) {
       if (!(error instanceof StorageError)) throw error;
-      return { ...checked, problem: toProblem(this.#quarantine, error) };
+      return { ...outcome, problem: toProblem(this.#quarantine, error) };
     }
-    for (const left of this.#byFile.get(placeOf(file.segment, basename(file.path))) ?? []) {
-      if (left.changedMs + KEEPING_MS < (goodMs ?? 0)) continue;
-      const again = yield* checkSealedFile(context, sealed, file, left);
-      if (!hasChanged(again)) return again;
+    for (const version of this.#byFile.get(placeOf(file.segment, basename(file.path))) ?? []) {
+      if (goodMs !== null && version.changedMs + KEEPING_MS < goodMs) continue;
+      const retry = yield* checkSealedFile(context, files, file, version);
+      if (!hasChanged(retry)) return retry;
     }
-    return checked;
+    return outcome;
   }
 }
 
-function hasChanged(checked: CheckOutcome): checked is CheckedFile {
-  return checked.kind === 'checked' && checked.findings.some(({ kind }) => kind === 'changed');
+function hasChanged(outcome: CheckOutcome): outcome is CheckedFile {
+  return outcome.kind === 'checked' && outcome.findings.some(({ kind }) => kind === 'changed');
 }
 
 /** The host may see the log root under another path than whoever changed it: segment and file tell. */
@@ -73,15 +73,16 @@ function leftFilesOf(disk: Disk, quarantine: string): Map<string, LeftFile[]> {
   const byFile = new Map<string, LeftFile[]>();
   for (const entry of entriesAt(disk, quarantine)) {
     const manifest = manifestOf(disk, entry);
-    for (const { name, after } of manifest?.files ?? []) {
-      if (!manifest || !after) continue;
+    if (!manifest) continue;
+    for (const { name, after } of manifest.files) {
+      if (!after) continue;
       const place = placeOf(basename(manifest.directory), name);
-      const left = {
+      const version = {
         validBytes: after.bytes,
         digest: Buffer.from(after.sha256, 'hex'),
         changedMs: Date.parse(manifest.createdAt),
       };
-      byFile.set(place, [left, ...(byFile.get(place) ?? [])]);
+      byFile.set(place, [version, ...(byFile.get(place) ?? [])]);
     }
   }
   return byFile;

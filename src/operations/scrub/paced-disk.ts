@@ -13,7 +13,7 @@ export function pacedDisk(disk: Disk, pace: Pace, clock: Clock): Disk {
       clock.sleepMs(left);
     }
   };
-  const paced: Pick<Disk, 'open' | 'read'> = {
+  const overrides: Pick<Disk, 'open' | 'read'> = {
     open: (path, mode, permissions) => {
       if (mode === 'read') wait();
       return disk.open(path, mode, permissions);
@@ -28,7 +28,7 @@ export function pacedDisk(disk: Disk, pace: Pace, clock: Clock): Disk {
   return new Proxy(disk, {
     get: (target, key: keyof Disk) =>
       key === 'open' || key === 'read'
-        ? paced[key]
+        ? overrides[key]
         : (Reflect.get(target, key).bind(target) as unknown),
   });
 }

@@ -5,17 +5,18 @@ import type { FileRow, FileTable } from '../../policy/scrub/file-table.js';
 import type { OpenFinding } from '../../policy/scrub/open-finding.js';
 import type { PassEstimate } from '../../policy/scrub/pass-estimate.js';
 import { estimatePass } from '../../policy/scrub/pass-estimate.js';
-import type { NodeCounters } from '../../policy/scrub/counters.js';
-import { NO_COUNTERS } from '../../policy/scrub/counters.js';
 import type { Problem } from '../work/problem.js';
-import type { SkipReason } from './check-sealed-file.js';
+import type { FileSkipReason } from './check-sealed-file.js';
 import type { NodeTally } from './node-tally.js';
 import type { KeptAside, StateStore } from './state-store.js';
 
 /** A time in RFC 3339. */
 type Time = string;
 
-export interface ToldFinding extends Omit<OpenFinding, 'firstSeen' | 'lastSeen' | 'lastSeenGood'> {
+export interface FindingAnswer extends Omit<
+  OpenFinding,
+  'firstSeen' | 'lastSeen' | 'lastSeenGood'
+> {
   readonly firstSeen: Time;
   readonly lastSeen: Time;
   readonly lastSeenGood: Time | null;
@@ -23,7 +24,7 @@ export interface ToldFinding extends Omit<OpenFinding, 'firstSeen' | 'lastSeen' 
 
 export interface SkippedFile {
   readonly path: string;
-  readonly reason: SkipReason;
+  readonly reason: FileSkipReason;
 }
 
 interface Extent {
@@ -60,7 +61,7 @@ export interface ScrubAnswer extends Extent {
   readonly complete: boolean;
   readonly pass: PassEstimate;
   readonly nodes: readonly NodeAnswer[];
-  readonly findings: readonly ToldFinding[];
+  readonly findings: readonly FindingAnswer[];
   readonly skipped: readonly SkippedFile[];
   readonly errors: readonly Problem[];
   readonly summary: Readonly<Record<string, number>> & { readonly open: number };
@@ -93,7 +94,7 @@ export function answerOf(store: StateStore, run: RunFacts): ScrubAnswer {
       return sum === null || value === null ? null : sum + value;
     }, 0);
   const counts = Object.fromEntries(
-    SCRUB_KINDS.map((kind) => [kind, findings.filter((one) => one.kind === kind).length]),
+    SCRUB_KINDS.map((kind) => [kind, findings.filter((finding) => finding.kind === kind).length]),
   );
   return {
     startedAt: time(run.startedMs),
@@ -125,12 +126,12 @@ export function answerOf(store: StateStore, run: RunFacts): ScrubAnswer {
 
 function nodeAnswer(table: FileTable, tally: NodeTally, nowMs: number): NodeAnswer {
   let oldest: FileRow | null = null;
-  let checked = 0;
+  let checks = 0;
   for (let row = 0; row < table.count; row++) {
     if (!table.isSeen(row)) continue;
     const file = table.get(row);
     if (file.node !== tally.id || file.checkedMs === null) continue;
-    checked++;
+    checks++;
     if (file.checkedMs <= nowMs && file.turn < (oldest?.turn ?? Infinity)) oldest = file;
   }
   const { node, filesKnown, bytesKnown, filesChecked, bytesChecked } = tally;
@@ -147,21 +148,24 @@ function nodeAnswer(table: FileTable, tally: NodeTally, nowMs: number): NodeAnsw
     copiesAbsent,
     filesChecked,
     bytesChecked,
-    neverChecked: Math.max(0, filesKnown - checked),
+    neverChecked: Math.max(0, filesKnown - checks),
     oldestCheck: oldestMs === null ? null : time(oldestMs),
   };
 }
 
+/** A finding without a position comes first. */
+const WHOLE_FILE = -1;
+
 /** In the order of their paths; of one file, of their positions. */
-function openFindings(store: StateStore, tallies: readonly NodeTally[]): ToldFinding[] {
+function openFindings(store: StateStore, tallies: readonly NodeTally[]): FindingAnswer[] {
   const roots = new Map(tallies.map(({ node }) => [node.node, node.root]));
-  const told: ToldFinding[] = [];
+  const answers: FindingAnswer[] = [];
   for (const ofFile of store.state.findings.values()) {
     for (const finding of ofFile) {
       const root = roots.get(finding.node);
       if (root === undefined) continue;
       const { firstSeen, lastSeen, lastSeenGood } = finding;
-      told.push({
+      answers.push({
         ...finding,
         path: join(root, finding.path),
         firstSeen: time(firstSeen),
@@ -170,15 +174,15 @@ function openFindings(store: StateStore, tallies: readonly NodeTally[]): ToldFin
       });
     }
   }
-  return told.sort((a, b) =>
-    a.path < b.path ? -1 : a.path > b.path ? 1 : (a.position ?? -1) - (b.position ?? -1),
+  return answers.sort((a, b) =>
+    a.path < b.path
+      ? -1
+      : a.path > b.path
+        ? 1
+        : (a.position ?? WHOLE_FILE) - (b.position ?? WHOLE_FILE),
   );
 }
 
-export function countersOf(store: StateStore, node: string): NodeCounters {
-  return store.state.counters.get(node) ?? NO_COUNTERS;
-}
-
-export function time(ms: number): Time {
+function time(ms: number): Time {
   return new Date(ms).toISOString();
 }

@@ -8,7 +8,7 @@ import { keyOfPath } from '../../policy/scrub/file-key.js';
 import { keepOpen } from '../../policy/scrub/open-finding.js';
 import { MAX_READ_BYTES, Pace } from '../../policy/scrub/pace.js';
 import type { NodeCounters } from '../../policy/scrub/counters.js';
-import { countMore } from '../../policy/scrub/counters.js';
+import { countMore, NO_COUNTERS } from '../../policy/scrub/counters.js';
 import { checkNodeRoots } from '../nodes/nodes.js';
 import type { NodeRoot } from '../nodes/nodes.js';
 import { breathe, turn } from '../work/breathe.js';
@@ -23,7 +23,7 @@ import { OwnChanges } from './own-changes.js';
 import { pacedDisk } from './paced-disk.js';
 import { rowAfter } from './row-after.js';
 import type { ScrubAnswer, SkippedFile } from './scrub-answer.js';
-import { answerOf, countersOf } from './scrub-answer.js';
+import { answerOf } from './scrub-answer.js';
 import { knownRow } from './known-row.js';
 import type { SealedFile } from './sealed-files.js';
 import { SealedFiles } from './sealed-files.js';
@@ -64,7 +64,7 @@ export class ScrubRun {
   readonly #ownChanges: OwnChanges;
   readonly #startedMs: number;
   readonly #startedAt: number;
-  readonly #skipped: SkippedFile[] = [];
+  readonly #skips: SkippedFile[] = [];
   readonly #turns: Turns;
   #checks = 0;
   #suspectBytes = 0;
@@ -118,14 +118,14 @@ export class ScrubRun {
         if (!candidate || !(await this.#take(candidate))) return;
       }
     });
-    for (const { node } of this.#tallies) this.#countSuccess(node.node);
+    for (const tally of this.#tallies) this.#countSuccess(tally);
   }
 
   /** Saves the state and gives it free; a second time does nothing. */
   close(): void {
     const { table } = this.#store.state;
-    const forgotten = new Set(this.#tallies.filter((one) => one.mayForget).map(({ id }) => id));
-    table.filter((row) => table.isSeen(row) || !forgotten.has(table.get(row).node));
+    const nodeIds = new Set(this.#tallies.filter((one) => one.mayForget).map(({ id }) => id));
+    table.filter((row) => table.isSeen(row) || !nodeIds.has(table.get(row).node));
     try {
       this.#store.save();
     } finally {
@@ -141,7 +141,7 @@ export class ScrubRun {
       endedMs: clock.wallMs(),
       complete: this.#complete,
       tallies: this.#tallies,
-      skipped: this.#skipped,
+      skipped: this.#skips,
       statePath,
       bytesPerSecond,
       goalSeconds,
@@ -150,7 +150,7 @@ export class ScrubRun {
 
   /** What the node's scrubs did in all. */
   counters(node: string): NodeCounters {
-    return countersOf(this.#store, node);
+    return this.#store.state.counters.get(node) ?? NO_COUNTERS;
   }
 
   /** Findings of files that are not there any more are over. Those that only are not listed as sealed are not. */
@@ -166,35 +166,35 @@ export class ScrubRun {
 
   /** @returns false if the time was over before it was done. */
   async #take(candidate: Candidate): Promise<boolean> {
-    const { tally, found, suspect } = candidate;
-    if ('kind' in found) {
+    const { tally, file, suspect } = candidate;
+    if ('kind' in file) {
       this.#checks++;
-      this.#passOver(candidate, found);
+      this.#passOver(candidate, file);
       return true;
     }
-    const checked = await this.#checkOne(tally, found);
-    if (!checked) return false;
+    const outcome = await this.#checkOne(tally, file);
+    if (!outcome) return false;
     this.#checks++;
-    if (suspect) this.#suspectBytes += found.sizeBytes;
-    if (checked.kind === 'checked') this.#file(tally, found, checked);
-    else this.#passOver(candidate, checked);
+    if (suspect) this.#suspectBytes += file.sizeBytes;
+    if (outcome.kind === 'checked') this.#note(tally, file, outcome);
+    else this.#passOver(candidate, outcome);
     return true;
   }
 
   /** @returns `null` if the time was over before it was done. */
-  async #checkOne({ sealed }: NodeTally, file: SealedFile): Promise<CheckOutcome | null> {
+  async #checkOne({ files }: NodeTally, file: SealedFile): Promise<CheckOutcome | null> {
     const advance = forwardOnly(file.sizeBytes, (bytes) => this.#request.progress?.advance(bytes));
     const before = knownRow(this.#store.state.table, file);
     const path = resolve(file.path);
     const isAccepted = this.#request.accept.some(
-      (accepted) => path === accepted || path.startsWith(`${accepted}/`),
+      (place) => path === place || path.startsWith(`${place}/`),
     );
     const baseline =
       !isAccepted && before && before.validBytes !== null
         ? { validBytes: before.validBytes, digest: before.digest }
         : null;
     const goodMs = before?.goodMs ?? null;
-    const steps = this.#ownChanges.check(this.#check, sealed, file, { baseline, goodMs });
+    const steps = this.#ownChanges.check(this.#check, files, file, { baseline, goodMs });
     for (;;) {
       const step = steps.next();
       if (step.done === true) {
@@ -212,13 +212,13 @@ export class ScrubRun {
   }
 
   /** A file without a result waits for the next run. */
-  #passOver({ tally, path, found }: Candidate, unchecked: Unchecked): void {
-    if (unchecked.kind === 'failed') {
-      tally.problems.push(unchecked.problem);
+  #passOver({ tally, path, file }: Candidate, outcome: Unchecked): void {
+    if (outcome.kind === 'failed') {
+      tally.problems.push(outcome.problem);
       return;
     }
-    this.#skipped.push({ path, reason: unchecked.reason });
-    if (unchecked.reason === 'growing') return;
+    this.#skips.push({ path, reason: outcome.reason });
+    if (outcome.reason === 'growing') return;
     const { node, root } = tally.node;
     const key = keyOfPath(node, relative(root, path));
     if (!key) return;
@@ -226,18 +226,18 @@ export class ScrubRun {
     const row = table.find(key);
     if (row >= 0) table.markSeen(row, false);
     tally.filesKnown--;
-    if (!('kind' in found)) tally.bytesKnown -= found.sizeBytes;
+    if (!('kind' in file)) tally.bytesKnown -= file.sizeBytes;
     const counters = this.counters(node);
     this.#store.note({ row: null, key: key.toString('hex'), node, counters, findings: [] });
   }
 
-  /** Files what came out of one file. */
-  #file(tally: NodeTally, file: SealedFile, checked: CheckedFile): void {
+  /** Notes what came out of one file. */
+  #note(tally: NodeTally, file: SealedFile, outcome: CheckedFile): void {
     const { table, findings } = this.#store.state;
     const key = file.key.toString('hex');
     const node = tally.node.node;
-    const known = findings.get(key) ?? [];
-    if (checked.problem) tally.problems.push(checked.problem);
+    const formerFindings = findings.get(key) ?? [];
+    if (outcome.problem) tally.problems.push(outcome.problem);
     tally.filesChecked++;
     tally.bytesChecked += file.sizeBytes;
     const nowMs = this.#request.clock.wallMs();
@@ -248,22 +248,21 @@ export class ScrubRun {
       segment: file.segment,
       lastSeenGood: before?.goodMs ?? null,
     };
-    const open = keepOpen(ofFile, checked.findings, known, nowMs);
-    const after = rowAfter(file, tally.id, before, checked, { nowMs, turn: table.nextTurn() });
+    const openFindings = keepOpen(ofFile, outcome.findings, formerFindings, nowMs);
+    const after = rowAfter(file, tally.id, before, outcome, { nowMs, turn: table.nextTurn() });
     const row = table.set(file.key, after);
     table.markSeen(row, true);
     this.#store.note({
       row: table.rowBytes(row).toString('base64'),
       key,
       node,
-      counters: countMore(this.counters(node), file.sizeBytes, open, known),
-      findings: open,
+      counters: countMore(this.counters(node), file.sizeBytes, openFindings, formerFindings),
+      findings: openFindings,
     });
   }
 
-  #countSuccess(node: string): void {
-    const tally = this.#tallies.find((one) => one.node.node === node);
-    if (!tally || tally.problems.length > 0 || tally.filesKnown === 0) return;
+  #countSuccess({ node: { node }, problems, filesKnown }: NodeTally): void {
+    if (problems.length > 0 || filesKnown === 0) return;
     const lastSuccessMs = this.#request.clock.wallMs();
     this.#store.state.counters.set(node, { ...this.counters(node), lastSuccessMs });
   }

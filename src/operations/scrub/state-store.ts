@@ -3,12 +3,12 @@ import type { Disk } from '../../disk/disk.js';
 import {
   attempt,
   createForOwner,
-  isMissing,
   isThere,
   removeIfThere,
   replaceFile,
   replaceFileWith,
   writeFully,
+  unlessMissing,
 } from '../../disk/durable.js';
 import { readSmallFile } from '../../disk/file-source.js';
 import type { LogRootLock } from '../../disk/lock.js';
@@ -153,16 +153,16 @@ interface LoadedState {
 function load(disk: Disk, path: string): LoadedState {
   const bytes = readIfThere(disk, path);
   if (bytes === null) return { state: emptyState(), keptAside: null, isRenewed: false };
-  const decoded = decodeState(bytes);
-  if (decoded.kind === 'unusable') {
+  const reading = decodeState(bytes);
+  if (reading.kind === 'unusable') {
     const keptAside = {
       path: keepAside(disk, path),
-      reason: decoded.reason,
+      reason: reading.reason,
       part: 'state',
     } as const;
     return { state: emptyState(), keptAside, isRenewed: false };
   }
-  const { state, version } = decoded;
+  const { state, version } = reading;
   const keptAside = replay(disk, path, state, version);
   const isRenewed = version !== STATE_VERSION;
   if (isRenewed) renewState(state);
@@ -175,28 +175,23 @@ function replay(disk: Disk, path: string, state: ScrubState, version: number): K
   if (!journal) return null;
   const { whole, damaged } = replayJournal(state, version, journal);
   if (damaged === 0) return null;
-  const kept = freeName(disk, journalPath(path));
-  replaceFile(disk, kept, journal);
+  const newPath = freeName(disk, journalPath(path));
+  replaceFile(disk, newPath, journal);
   const reason = `${damaged} of ${whole + damaged} entries of its journal are damaged`;
-  return { path: kept, reason, part: 'journal' };
+  return { path: newPath, reason, part: 'journal' };
 }
 
 function readIfThere(disk: Disk, path: string): Buffer | null {
-  try {
-    return readSmallFile(disk, path, STATE_LIMIT_BYTES);
-  } catch (error) {
-    if (isMissing(error)) return null;
-    throw error;
-  }
+  return unlessMissing(() => readSmallFile(disk, path, STATE_LIMIT_BYTES));
 }
 
 /** Gives a state and its journal names that nothing else has. */
 function keepAside(disk: Disk, path: string): string {
-  const kept = freeName(disk, path);
-  if (isThere(disk, journalPath(path))) disk.rename(journalPath(path), journalPath(kept));
-  disk.rename(path, kept);
+  const newPath = freeName(disk, path);
+  if (isThere(disk, journalPath(path))) disk.rename(journalPath(path), journalPath(newPath));
+  disk.rename(path, newPath);
   disk.syncDirectory(dirname(path));
-  return kept;
+  return newPath;
 }
 
 function freeName(disk: Disk, path: string): string {

@@ -1,7 +1,8 @@
 import { dirname } from 'node:path';
+import { larger } from '../../basics/bigints.js';
 import type { Steps } from '../../basics/steps.js';
 import type { Disk } from '../../disk/disk.js';
-import { isMissing } from '../../disk/durable.js';
+import { unlessMissing } from '../../disk/durable.js';
 import type { Clock } from './clock.js';
 
 /** A copy that is filled from another one, or deleted, changes more often than this. */
@@ -11,13 +12,7 @@ const STEP_MS = 100;
 
 /** When a file or its directory last changed, in ns since the Unix epoch; `null` if it has gone. @throws StorageError */
 export function lastChange(disk: Disk, path: string): bigint | null {
-  try {
-    const [file, directory] = [disk.stat(path).mtimeNs, disk.stat(dirname(path)).mtimeNs];
-    return file > directory ? file : directory;
-  } catch (error) {
-    if (isMissing(error)) return null;
-    throw error;
-  }
+  return unlessMissing(() => larger(disk.stat(path).mtimeNs, disk.stat(dirname(path)).mtimeNs));
 }
 
 /** Sleeps until a change is so old that another one would have followed it. A clock that is wrong makes that no longer. */

@@ -1,7 +1,7 @@
 import { dirname, join } from 'node:path';
 import { itemAt } from '../../basics/lists.js';
 import type { Disk } from '../../disk/disk.js';
-import { isMissing } from '../../disk/durable.js';
+import { unlessMissing } from '../../disk/durable.js';
 import { fileStem, LOG_SUFFIX } from '../../format/layout/names.js';
 import { NameList } from '../../policy/scrub/name-list.js';
 import type { WaitingFile } from '../../policy/scrub/order.js';
@@ -31,7 +31,7 @@ export interface Candidate {
   readonly tally: NodeTally;
   readonly path: string;
   readonly suspect: boolean;
-  readonly found: SealedFile | Unchecked;
+  readonly file: SealedFile | Unchecked;
 }
 
 interface ListedCopy {
@@ -89,8 +89,7 @@ export class Turns {
       const candidate = this.#look(first);
       if (!first.suspect || this.#around.suspectsFirst()) return candidate;
       // It waits for its turn among the others.
-      const row =
-        'key' in candidate.found ? findRow(this.#around.state.table, candidate.found) : -1;
+      const row = 'key' in candidate.file ? findRow(this.#around.state.table, candidate.file) : -1;
       const turn = row < 0 ? 0 : this.#around.state.table.turnOf(row);
       this.#waiting.add({ ...first, suspect: false, turn });
     }
@@ -143,26 +142,20 @@ export class Turns {
     const tally = itemAt(this.#around.tallies, Number(name.slice(0, blank)));
     const directory = join(tally.node.root, name.slice(blank + 1));
     const path = join(directory, fileStem(baseOffset) + LOG_SUFFIX);
-    const told = { tally, path, suspect };
     try {
-      const file = this.#filesOf(copy, tally, directory).get(baseOffset);
-      return { ...told, found: file ?? GONE };
+      const file = unlessMissing(() => this.#filesOf(copy, tally, directory).get(baseOffset));
+      return { tally, path, suspect, file: file ?? GONE };
     } catch (error) {
-      if (isMissing(error)) return { ...told, found: GONE };
-      return { ...told, found: { kind: 'failed', problem: toProblem(path, error) } };
+      return { tally, path, suspect, file: { kind: 'failed', problem: toProblem(path, error) } };
     }
   }
 
   /** The files of one copy mostly have their turns in a row. */
-  #filesOf(
-    copy: number,
-    { sealed }: NodeTally,
-    directory: string,
-  ): ReadonlyMap<bigint, SealedFile> {
+  #filesOf(copy: number, tally: NodeTally, directory: string): ReadonlyMap<bigint, SealedFile> {
     const nowMs = this.#around.clock.nowMs();
     if (this.#lastCopy?.copy !== copy || nowMs >= this.#lastCopy.untilMs) {
       const files = new Map(
-        sealed.ofDirectory(directory).files.map((file) => [file.baseOffset, file]),
+        tally.files.ofDirectory(directory).files.map((file) => [file.baseOffset, file]),
       );
       this.#lastCopy = { copy, files, untilMs: nowMs + LISTING_HOLDS_MS };
     }

@@ -59,7 +59,7 @@ export class JobQueue<I> {
   /** The next job, if there is one. */
   take(): Job<I> | undefined {
     const job = this.#waiting.shift();
-    this.#takenBytes += job?.bytes ?? 0;
+    if (job) this.#takenBytes += job.bytes;
     this.#look();
     return job;
   }

@@ -40,7 +40,7 @@ export interface JobRunner {
 export async function runFiled<T>(
   { path, bytes }: Pick<Job<unknown>, 'path' | 'bytes'>,
   steps: () => Steps<T>,
-  advance: (bytes: number) => void,
+  advance: (bytes: number) => void = () => undefined,
 ): Promise<Outcome<T>> {
   const reach = forwardOnly(bytes, advance);
   try {
@@ -66,14 +66,14 @@ export async function* runEach<T, I, O>(
   items: Iterable<T>,
   jobOf: (item: T) => Job<I>,
 ): AsyncGenerator<readonly [T, Outcome<O>], void> {
-  const begun: T[] = [];
+  const backlog: T[] = [];
   function* jobs(): Generator<Job<I>> {
     for (const item of items) {
-      begun.push(item);
+      backlog.push(item);
       yield jobOf(item);
     }
   }
-  for await (const outcome of runner.run(kind, jobs())) yield [begun.shift() as T, outcome];
+  for await (const outcome of runner.run(kind, jobs())) yield [backlog.shift() as T, outcome];
 }
 
 /** The same in this thread, one at a time: for jobs that read little, of which there may be a million. */
@@ -86,14 +86,7 @@ export async function* runEachHere<T, I, O>(
   const steps = await kind.load();
   for (const item of items) {
     const job = jobOf(item);
-    yield [
-      item,
-      await runFiled(
-        job,
-        () => steps(disk, job.input),
-        () => undefined,
-      ),
-    ];
+    yield [item, await runFiled(job, () => steps(disk, job.input))];
   }
 }
 

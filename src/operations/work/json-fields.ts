@@ -13,19 +13,17 @@ export function onlyKeys(node: JsonNode, names: readonly string[]): void {
 /** A whole number in a range, both ends included. */
 export function numberIn(node: JsonNode, least: number, most: number): number {
   const { value } = node;
-  if (typeof value !== 'number' && typeof value !== 'bigint') {
-    throw node.error(`a whole number from ${least} to ${most}`);
-  }
-  if (value < least || value > most || !Number.isSafeInteger(Number(value))) {
+  const isNumber = typeof value === 'number' || typeof value === 'bigint';
+  if (!isNumber || value < least || value > most || !Number.isSafeInteger(Number(value))) {
     throw node.error(`a whole number from ${least} to ${most}`);
   }
   return Number(value);
 }
 
 export function oneOf<T extends string>(node: JsonNode, words: readonly T[]): T {
-  const found = words.find((word) => word === node.value);
-  if (found === undefined) throw node.error(`one of ${words.join(', ')}`);
-  return found;
+  const match = words.find((word) => word === node.value);
+  if (match === undefined) throw node.error(`one of ${words.join(', ')}`);
+  return match;
 }
 
 /** What `read` makes of a key's value; `otherwise` if the object has no such key. */

@@ -1,4 +1,4 @@
-import { MalachiError, RefusedError, StorageError } from '../../errors.js';
+import { MalachiError, StorageError } from '../../errors.js';
 
 /** One item that could not be answered, or that is not as it should be; the others are. */
 export interface Problem {
@@ -32,10 +32,6 @@ export function orProblem<T>(path: string, problems: Problem[], use: () => T): T
 /** A name in a log root or a copy that is not what the system writes, so that the file cannot be read as one. */
 export function badName(path: string, expected: string): StorageError {
   return new StorageError('EBADNAME', path, `${path}: expected a name like ${expected}`);
-}
-
-export function refusedFormat(root: string, message: string): RefusedError {
-  return new RefusedError('EFORMAT', `${root}: ${message}`);
 }
 
 /** Code of a problem that only tells what a killed run has left beside a copy's files. */

@@ -48,11 +48,11 @@ export function forwardOnly(
   advance: (bytes: number) => void,
   from = 0,
 ): (position: number) => void {
-  let reached = from;
+  let farthest = from;
   return (position) => {
     const now = Math.min(position, size);
-    if (now <= reached) return;
-    advance(now - reached);
-    reached = now;
+    if (now <= farthest) return;
+    advance(now - farthest);
+    farthest = now;
   };
 }

@@ -1,6 +1,6 @@
 import type { ControlFacts } from '../compare-verdict.js';
 import { orphanedFenceCopy } from '../findings/copies/orphaned-fence.js';
-import type { CopyFacts } from '../findings/copy-facts.js';
+import type { ReplicaFacts } from '../findings/copy-facts.js';
 import { COPY_FINDINGS } from '../findings/kinds.js';
 import type { CopyHolding, CopyStatus } from '../holdings/copy-holding.js';
 import type { SegmentStanding } from '../seal-standing.js';
@@ -31,7 +31,7 @@ export function stateOf(segment: StateFacts, node: string): ReplicaState {
   return REPLICA_STATES.find((state) => COPY_FINDINGS[state].holdsOfCopy(facts)) ?? 'unknown';
 }
 
-function factsOf({ control, copies, seal, primary }: StateFacts, node: string): CopyFacts {
+function factsOf({ control, copies, seal, primary }: StateFacts, node: string): ReplicaFacts {
   const copy = copies.get(node);
   if (!copy || copy.status === 'unreadable') return { kind: 'unread' };
   if (seal) return { kind: 'sealed', copy, atSeal: seal.copies.get(node) ?? UNKNOWN_COPY };

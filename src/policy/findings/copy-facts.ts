@@ -3,7 +3,7 @@ import type { CopyAtSeal, Standing } from '../seal-standing.js';
 import type { Explanation } from './finding.js';
 
 /** A replica's copy beside its seal and the other copies. */
-export type CopyFacts =
+export type ReplicaFacts =
   /** It was not given, or could not be read. */
   | { readonly kind: 'unread' }
   | { readonly kind: 'sealed'; readonly copy: CopyHolding; readonly atSeal: CopyAtSeal }
@@ -26,12 +26,12 @@ export interface CopyFinding extends Explanation {
   readonly tone: 'good' | 'work' | 'bad' | 'unknown';
   /** In a sentence, for a legend. */
   readonly meaning: string;
-  holdsOfCopy(facts: CopyFacts): boolean;
+  holdsOfCopy(facts: ReplicaFacts): boolean;
   /** Of one copy, behind its node's name. @param records what it holds: `3 of 5 records`. */
   story(records: string): string;
 }
 
 /** How a copy stands to its seal; `null` if it was held against none. */
-export function standingIn(facts: CopyFacts): Standing | null {
+export function standingIn(facts: ReplicaFacts): Standing | null {
   return facts.kind === 'sealed' ? facts.atSeal.standing : null;
 }

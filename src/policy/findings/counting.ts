@@ -17,8 +17,8 @@ export function offsetsText({ first, last }: Stretch): string {
 
 /** Joins what there is of a list of parts: `a, b and c`. */
 export function sentenceList(parts: readonly string[]): string {
-  const last = parts.at(-1) ?? '';
-  return parts.length < 2 ? last : `${parts.slice(0, -1).join(', ')} and ${last}`;
+  if (parts.length <= 2) return parts.join(' and ');
+  return `${parts.slice(0, -1).join(', ')} and ${parts.at(-1)}`;
 }
 
 /** Of a list so many are shown to a person; a program gets all. */

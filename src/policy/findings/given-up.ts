@@ -3,6 +3,18 @@ import type { CopyHolding } from '../holdings/copy-holding.js';
 import type { Stretch } from '../holdings/stretches.js';
 import { joined, countOffsets } from '../holdings/stretches.js';
 import { count, offsetsText, sentenceList } from './counting.js';
+import type { Explanation } from './finding.js';
+
+export const filledRecords: Explanation = {
+  term: 'filled',
+  aliases: ['fill-lost', 'given up', 'filled_records'],
+  summary: 'a lost record was given up, and an empty one stands in its place',
+  what:
+    'With --fill-lost the place of a record that is whole nowhere takes one without key and value, which the header ' +
+    'malachi-repair pads to the lost size. All records behind it stay readable, and the copy is healthy.',
+  node: 'It serves the empty record as any other: code that parses every value may fail on it.',
+  next: 'Tell the readers the offsets. "malachi repair --donor" puts the real record back; "malachi restore" undoes it.',
+};
 
 /** Offsets of a segment that have empty records in the places of lost ones. */
 export interface GivenUp extends Stretch {

@@ -23,12 +23,12 @@ export const NO_COUNTERS: NodeCounters = {
 export function countMore(
   counters: NodeCounters,
   bytes: number,
-  open: readonly OpenFinding[],
-  known: readonly OpenFinding[],
+  openFindings: readonly OpenFinding[],
+  formerFindings: readonly OpenFinding[],
 ): NodeCounters {
   const findings = { ...counters.findings };
-  for (const finding of open) {
-    if (known.some((one) => isSameFinding(one, finding))) continue;
+  for (const finding of openFindings) {
+    if (formerFindings.some((one) => isSameFinding(one, finding))) continue;
     findings[finding.kind] = timesFound({ findings }, finding.kind) + 1;
   }
   const { checkedBytes, checkedFiles } = counters;

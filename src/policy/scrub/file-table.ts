@@ -1,3 +1,4 @@
+import { itemAt } from '../../basics/lists.js';
 import { KEY_BYTES } from './file-key.js';
 
 /*
@@ -25,6 +26,8 @@ export const ROW_BYTES = 96;
 const PAGE_BITS = 14;
 const PAGE_ROWS = 2 ** PAGE_BITS;
 const PAGE_BYTES = PAGE_ROWS * ROW_BYTES;
+const NEVER_WHOLE = -1;
+const NEVER_MS = 0;
 const LEAST_SLOTS = 128;
 
 export interface FileRow {
@@ -47,7 +50,7 @@ export class FileTable {
   /** Twice as many as there are rows, or more. */
   #slots = new Int32Array(LEAST_SLOTS);
   /** Which files were listed in this run: not kept. */
-  #seen = new Uint8Array(LEAST_SLOTS / 2);
+  #marks = new Uint8Array(LEAST_SLOTS / 2);
   #lastTurn: number | null = null;
 
   /** @param rows as `pieces` gave them; the table takes them over. */
@@ -80,7 +83,7 @@ export class FileTable {
   /** The row of a key; -1 if there is none. */
   find(key: Buffer): number {
     for (let at = this.#slotOf(key); ; at = (at + 1) & (this.#slots.length - 1)) {
-      const row = (this.#slots[at] ?? 0) - 1;
+      const row = itemAt(this.#slots, at) - 1;
       if (row < 0) return row;
       const start = startOf(row);
       if (this.#pageOf(row).compare(key, 0, KEY_BYTES, start, start + KEY_BYTES) === 0) return row;
@@ -125,9 +128,9 @@ export class FileTable {
     const bytes = Buffer.alloc(ROW_BYTES);
     key.copy(bytes);
     digest.copy(bytes, DIGEST_AT);
-    bytes.writeDoubleLE(validBytes ?? -1, VALID_AT);
-    bytes.writeDoubleLE(checkedMs ?? 0, CHECKED_AT);
-    bytes.writeDoubleLE(goodMs ?? 0, GOOD_AT);
+    bytes.writeDoubleLE(validBytes ?? NEVER_WHOLE, VALID_AT);
+    bytes.writeDoubleLE(checkedMs ?? NEVER_MS, CHECKED_AT);
+    bytes.writeDoubleLE(goodMs ?? NEVER_MS, GOOD_AT);
     copy?.copy(bytes, COPY_AT);
     bytes.writeDoubleLE(turn, TURN_AT);
     bytes.writeUInt32LE(node, NODE_AT);
@@ -151,38 +154,38 @@ export class FileTable {
   }
 
   /** Says whether the file was listed in this run. */
-  markSeen(row: number, seen: boolean): void {
-    this.#seen[row] = Number(seen);
+  markSeen(row: number, isSeen: boolean): void {
+    this.#marks[row] = Number(isSeen);
   }
 
   isSeen(row: number): boolean {
-    return this.#seen[row] === 1;
+    return this.#marks[row] === 1;
   }
 
   /** Leaves out the rows that `keeps` refuses. */
   filter(keeps: (row: number) => boolean): void {
-    let kept = 0;
+    let count = 0;
     for (let row = 0; row < this.#count; row++) {
       if (!keeps(row)) continue;
-      this.rowBytes(row).copy(this.rowBytes(kept));
-      this.markSeen(kept, this.isSeen(row));
-      kept++;
+      this.rowBytes(row).copy(this.rowBytes(count));
+      this.markSeen(count, this.isSeen(row));
+      count++;
     }
-    if (kept === this.#count) return;
-    this.#count = kept;
+    if (count === this.#count) return;
+    this.#count = count;
     this.#index();
   }
 
   #pageOf(row: number): Buffer {
-    return this.#pages[row >>> PAGE_BITS] as Buffer;
+    return itemAt(this.#pages, row >>> PAGE_BITS);
   }
 
   #index(): void {
     const slots = Math.max(LEAST_SLOTS, 2 ** Math.ceil(Math.log2(this.#count * 2)));
     this.#slots = new Int32Array(slots);
-    const seen = new Uint8Array(slots / 2);
-    seen.set(this.#seen.subarray(0, this.#count));
-    this.#seen = seen;
+    const marks = new Uint8Array(slots / 2);
+    marks.set(this.#marks.subarray(0, this.#count));
+    this.#marks = marks;
     for (let row = 0; row < this.#count; row++) this.#enter(row);
   }
 

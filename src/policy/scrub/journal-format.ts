@@ -41,10 +41,10 @@ export function journalLine(generation: number, entry: JournalEntry): Buffer {
 
 function lineOf(generation: number, value: unknown): Buffer {
   const text = toJson(value);
-  return Buffer.from(`${sumOf(generation, text)} ${text}\n`);
+  return Buffer.from(`${checksumOf(generation, text)} ${text}\n`);
 }
 
-function sumOf(generation: number, text: string): string {
+function checksumOf(generation: number, text: string): string {
   return crc32(Buffer.from(`${generation} ${text}`))
     .toString(16)
     .padStart(SUM_DIGITS, '0');
@@ -100,7 +100,9 @@ function headOf(line: Buffer, version: number): number | null {
 /** What a line says; nothing if its checksum does not hold. */
 function textOf(line: Buffer, generation: number): string {
   const text = line.toString('utf8', SUM_DIGITS + 1);
-  return line.toString('latin1', 0, SUM_DIGITS + 1) === `${sumOf(generation, text)} ` ? text : '';
+  return line.toString('latin1', 0, SUM_DIGITS + 1) === `${checksumOf(generation, text)} `
+    ? text
+    : '';
 }
 
 /** Those of version 1 have no checksum: what is damaged may still be JSON. */
@@ -138,7 +140,7 @@ function isFinding(value: unknown): boolean {
   return (
     typeof node === 'string' &&
     typeof path === 'string' &&
-    SCRUB_KINDS.some((known) => known === kind) &&
+    SCRUB_KINDS.some((word) => word === kind) &&
     typeof firstSeen === 'number' &&
     typeof lastSeen === 'number'
   );

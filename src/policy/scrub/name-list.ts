@@ -1,3 +1,5 @@
+import { itemAt } from '../../basics/lists.js';
+
 const PAGE_BYTES = 1 << 20;
 const LENGTH_BYTES = 2;
 
@@ -13,7 +15,7 @@ export class NameList {
       this.#pages.push(Buffer.alloc(PAGE_BYTES));
       this.#end = 0;
     }
-    const page = this.#pages[this.#pages.length - 1] as Buffer;
+    const page = itemAt(this.#pages, this.#pages.length - 1);
     const at = this.#end;
     page.writeUInt16LE(length, at);
     page.write(name, at + LENGTH_BYTES);
@@ -22,7 +24,7 @@ export class NameList {
   }
 
   get(number: number): string {
-    const page = this.#pages[Math.floor(number / PAGE_BYTES)] as Buffer;
+    const page = itemAt(this.#pages, Math.floor(number / PAGE_BYTES));
     const at = number % PAGE_BYTES;
     const from = at + LENGTH_BYTES;
     return page.toString('utf8', from, from + page.readUInt16LE(at));

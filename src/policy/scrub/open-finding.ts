@@ -20,12 +20,12 @@ export function isSameFinding(a: ScrubFinding, b: ScrubFinding): boolean {
 /** The findings of a file as they stay open: those that were known keep the time at which they were first seen. */
 export function keepOpen(
   file: Pick<OpenFinding, 'node' | 'path' | 'segment' | 'lastSeenGood'>,
-  found: readonly ScrubFinding[],
-  known: readonly OpenFinding[],
+  findings: readonly ScrubFinding[],
+  formerFindings: readonly OpenFinding[],
   nowMs: number,
 ): OpenFinding[] {
-  return found.map((finding) => {
-    const before = known.find((one) => isSameFinding(one, finding));
+  return findings.map((finding) => {
+    const before = formerFindings.find((one) => isSameFinding(one, finding));
     return {
       ...file,
       ...finding,

@@ -11,27 +11,35 @@ export interface WaitingFile {
   readonly baseOffset: bigint;
 }
 
-const LEAST_ROOM = 1024;
+/*
+ * A waiting file is a row that sorts as its bytes do, for all is big-endian and nothing negative:
+ *
+ *   rank f64 | tie u32 | copy u32 | base offset u64
+ *
+ * The rank is 0 for a suspect one, else one more than its turn.
+ */
+const TIE_AT = 8;
+const COPY_AT = 12;
+const OFFSET_AT = 16;
+const ROW_BYTES = 24;
+const LEAST_ROWS = 1024;
 
 /**
  * Files in the order of their turns: suspect ones first, then those that were never checked, then the longest unchecked.
- * A heap, in columns: a million files are 24 MB.
+ * A heap: a million files are 24 MB.
  */
 export class WaitingFiles {
   #count = 0;
-  /** -1 for suspect ones, else the turn. */
-  #ranks = new Float64Array(LEAST_ROOM);
-  #ties = new Uint32Array(LEAST_ROOM);
-  #copies = new Uint32Array(LEAST_ROOM);
-  #offsets = new BigUint64Array(LEAST_ROOM);
+  #rows = new DataView(new ArrayBuffer(LEAST_ROWS * ROW_BYTES));
 
   add({ suspect, turn, tie, copy, baseOffset }: WaitingFile): void {
-    if (this.#count === this.#ranks.length) this.#makeRoom();
     let at = this.#count++;
-    this.#ranks[at] = suspect ? -1 : turn;
-    this.#ties[at] = tie;
-    this.#copies[at] = copy;
-    this.#offsets[at] = baseOffset;
+    const start = at * ROW_BYTES;
+    if (start === this.#rows.byteLength) this.#makeRoom();
+    this.#rows.setFloat64(start, suspect ? 0 : turn + 1);
+    this.#rows.setUint32(start + TIE_AT, tie);
+    this.#rows.setUint32(start + COPY_AT, copy);
+    this.#rows.setBigUint64(start + OFFSET_AT, baseOffset);
     for (let above = (at - 1) >> 1; at > 0 && this.#compare(at, above) < 0; above = (at - 1) >> 1) {
       this.#swap(at, above);
       at = above;
@@ -41,9 +49,14 @@ export class WaitingFiles {
   /** The one whose turn is next; `null` if none waits. */
   first(): WaitingFile | null {
     if (this.#count === 0) return null;
-    const [rank = 0, tie = 0, copy = 0] = [this.#ranks[0], this.#ties[0], this.#copies[0]];
-    const baseOffset = this.#offsets[0] ?? 0n;
-    return { suspect: rank < 0, turn: Math.max(0, rank), tie, copy, baseOffset };
+    const rank = this.#rows.getFloat64(0);
+    return {
+      suspect: rank === 0,
+      turn: Math.max(0, rank - 1),
+      tie: this.#rows.getUint32(TIE_AT),
+      copy: this.#rows.getUint32(COPY_AT),
+      baseOffset: this.#rows.getBigUint64(OFFSET_AT),
+    };
   }
 
   removeFirst(): void {
@@ -60,28 +73,27 @@ export class WaitingFiles {
   }
 
   #compare(a: number, b: number): number {
-    for (const column of [this.#ranks, this.#ties, this.#copies]) {
-      const difference = (column[a] ?? 0) - (column[b] ?? 0);
+    const rows = this.#rows;
+    for (let at = 0; at < ROW_BYTES; at += 4) {
+      const difference = rows.getUint32(a * ROW_BYTES + at) - rows.getUint32(b * ROW_BYTES + at);
       if (difference !== 0) return difference;
     }
-    return (this.#offsets[a] ?? 0n) < (this.#offsets[b] ?? 0n) ? -1 : 1;
+    return 0;
   }
 
   #swap(a: number, b: number): void {
-    for (const column of [this.#ranks, this.#ties, this.#copies]) {
-      [column[a], column[b]] = [column[b] ?? 0, column[a] ?? 0];
+    const rows = this.#rows;
+    for (let at = 0; at < ROW_BYTES; at += 4) {
+      const word = rows.getUint32(a * ROW_BYTES + at);
+      rows.setUint32(a * ROW_BYTES + at, rows.getUint32(b * ROW_BYTES + at));
+      rows.setUint32(b * ROW_BYTES + at, word);
     }
-    [this.#offsets[a], this.#offsets[b]] = [this.#offsets[b] ?? 0n, this.#offsets[a] ?? 0n];
   }
 
   #makeRoom(): void {
-    const room = this.#count * 2;
-    const [ranks, ties, copies] = [this.#ranks, this.#ties, this.#copies];
-    (this.#ranks = new Float64Array(room)).set(ranks);
-    (this.#ties = new Uint32Array(room)).set(ties);
-    (this.#copies = new Uint32Array(room)).set(copies);
-    const offsets = this.#offsets;
-    (this.#offsets = new BigUint64Array(room)).set(offsets);
+    const bytes = new Uint8Array(this.#rows.byteLength * 2);
+    bytes.set(new Uint8Array(this.#rows.buffer));
+    this.#rows = new DataView(bytes.buffer);
   }
 }
 

@@ -62,11 +62,11 @@ export function decodeState(bytes: Buffer): DecodedState {
   const firstEnd = bytes.subarray(0, 64).indexOf(NEWLINE);
   const first = bytes.toString('latin1', 0, Math.max(0, firstEnd));
   if (!first.startsWith(MAGIC)) return unusable('it is no state of a scrub, or is cut');
-  const found = first.slice(MAGIC.length);
-  const version = KNOWN_VERSIONS.find((known) => String(known) === found);
+  const versionText = first.slice(MAGIC.length);
+  const version = KNOWN_VERSIONS.find((number) => String(number) === versionText);
   if (version === undefined) {
     return unusable(
-      `expected version ${KNOWN_VERSIONS.join(' or ')}, found ${JSON.stringify(found)}`,
+      `expected version ${KNOWN_VERSIONS.join(' or ')}, found ${JSON.stringify(versionText)}`,
     );
   }
   const end = bytes.length - DIGEST_BYTES;
@@ -113,9 +113,9 @@ export function renewState({ table, findings }: ScrubState): void {
   for (const finding of former) {
     const key = keyOfPath(finding.node, finding.path)?.toString('hex');
     if (key === undefined) continue;
-    const known = findings.get(key) ?? [];
-    const same = known.find((one) => isSameFinding(one, finding));
-    const others = known.filter((one) => one !== same);
+    const number = findings.get(key) ?? [];
+    const same = number.find((one) => isSameFinding(one, finding));
+    const others = number.filter((one) => one !== same);
     findings.set(key, [...others, same ? mergeFindings(same, finding) : finding]);
   }
 }

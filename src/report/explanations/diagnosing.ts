@@ -2,7 +2,7 @@ import { METADATA_LINE } from '../command-line.js';
 import type { ExplanationGroup } from './explanation.js';
 
 /** What `diagnose` calls copies, and what they need. */
-export const diagnosing: ExplanationGroup = {
+export const needs: ExplanationGroup = {
   title: 'What diagnose says that a copy needs',
   terms: [
     {

@@ -8,7 +8,7 @@ import type { Explanation } from '../../policy/findings/finding.js';
 import { asking } from './asking.js';
 import { comparing } from './comparing.js';
 import { copies, skips } from './copies.js';
-import { diagnosing } from './diagnosing.js';
+import { needs } from './diagnosing.js';
 import type { ExplanationGroup } from './explanation.js';
 import { heldKeys } from './keys/held-keys.js';
 import { plainWords } from './keys/plain-words.js';
@@ -31,7 +31,7 @@ export const explanations: readonly ExplanationGroup[] = [
       terms: Object.values(COPY_FINDINGS).filter((kind) => !inFiles.includes(kind)),
     },
     { title: 'What all copies of a segment show together', terms: Object.values(SEGMENT_FINDINGS) },
-    diagnosing,
+    needs,
     steps,
     copies,
     skips,

@@ -1,3 +1,4 @@
+import { filledRecords } from '../../policy/findings/given-up.js';
 import type { ExplanationGroup } from './explanation.js';
 
 /** What `repair` makes of copies. */
@@ -48,16 +49,7 @@ export const repairing: ExplanationGroup = {
         'in 0.06 of a million records at most.',
       next: '"malachi dump" the record at its offset, and look whether it makes sense.',
     },
-    {
-      term: 'filled',
-      aliases: ['fill-lost', 'given up', 'filled_records'],
-      summary: 'a lost record was given up, and an empty one stands in its place',
-      what:
-        'With --fill-lost the place of a record that is whole nowhere takes one without key and value, which the header ' +
-        'malachi-repair pads to the lost size. All records behind it stay readable, and the copy is healthy.',
-      node: 'It serves the empty record as any other: code that parses every value may fail on it.',
-      next: 'Tell the readers the offsets. "malachi repair --donor" puts the real record back; "malachi restore" undoes it.',
-    },
+    filledRecords,
     {
       term: 'incomplete copy',
       aliases: ['missing records'],

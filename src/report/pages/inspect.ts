@@ -1,4 +1,5 @@
 import { dirname } from 'node:path';
+import { itemAt } from '../../basics/lists.js';
 import type { FileReport } from '../../operations/reading/inspect-file.js';
 import type { InspectionEnd } from '../../operations/inspect/inspect.js';
 import { hasFinding } from '../../operations/inspect/inspect.js';
@@ -105,32 +106,32 @@ const PICTURE: Readonly<Record<string, 'green' | 'red' | 'yellow' | 'dim'>> = {
 };
 
 function renderMaps(files: readonly FileReport[], style: Style): string {
-  const names = new Map(mapNames(files));
-  const shown = shortenApart(names.values(), style.columns - MAP_WIDTH - 4);
+  const names = mapNames(files);
+  const shortNames = shortenApart(names, style.columns - MAP_WIDTH - 4);
   let text = '';
-  for (const { map, path } of files) {
+  for (const [at, { map }] of files.entries()) {
     if (!map) continue;
     const picture = map.picture.replace(/(.)\1*/g, (run) => {
       const colour = PICTURE[run.charAt(0)];
       return colour ? style.chalk[colour](run) : run;
     });
     const padding = ' '.repeat(MAP_WIDTH - map.picture.length);
-    const name = names.get(path) ?? '';
-    text += `[${picture}]${padding}  ${shown.get(name) ?? name}\n`;
+    const name = itemAt(names, at);
+    text += `[${picture}]${padding}  ${shortNames.get(name) ?? name}\n`;
   }
   return text === '' ? '' : `${text}# good  ! damaged  + recoverable  * both  . blank\n\n`;
 }
 
-/** The files' names beside their pictures, by path; from several directories with what sets these apart. */
-function mapNames(files: readonly FileReport[]): [string, string][] {
+/** The files' names beside their pictures; from several directories with what sets these apart. */
+function mapNames(files: readonly FileReport[]): string[] {
   const roots = files.map(({ path }) => dirname(dirname(path)).split('/'));
   const [first = []] = roots;
   const differs = first.findIndex((part, at) => roots.some((root) => root[at] !== part));
   const isOne = roots.every((root) => root.join('/') === first.join('/'));
-  return files.map(({ path, segment, baseOffset }, at) => {
-    const root = (roots[at] ?? []).slice(differs < 0 ? first.length : differs);
+  return files.map(({ segment, baseOffset }, at) => {
+    const root = itemAt(roots, at).slice(differs < 0 ? first.length : differs);
     const place = isOne || root.length === 0 ? '' : `${root.join('/')}/`;
-    return [path, safeText(`${place}${segment} @${baseOffset}`)];
+    return safeText(`${place}${segment} @${baseOffset}`);
   });
 }
 
@@ -145,10 +146,11 @@ function closingLine({ summary, errors, gaps }: InspectionEnd, style: Style): st
     const { counted } = FILE_FINDINGS[key];
     return counted && summary[key] > 0 ? red(`${number(summary[key])} ${counted}`) : [];
   });
-  const answered = `${count(summary.files, 'file')}, ${count(summary.records, 'record')}`;
-  const failed = errors.length > 0 ? `; ${count(errors.length, 'path')} could not be answered` : '';
-  const found = states.length > 0 ? `: ${sentenceList(states)}` : '';
+  const totals = `${count(summary.files, 'file')}, ${count(summary.records, 'record')}`;
+  const failures =
+    errors.length > 0 ? `; ${count(errors.length, 'path')} could not be answered` : '';
+  const stateList = states.length > 0 ? `: ${sentenceList(states)}` : '';
   const rest = among.length > 0 ? `; among them ${sentenceList(among)}` : '';
   const breaks = gaps.length > 0 ? `; ${red(count(gaps.length, 'gap'))} between files` : '';
-  return `${answered}${found}${rest}${breaks}${failed}.`;
+  return `${totals}${stateList}${rest}${breaks}${failures}.`;
 }

@@ -39,12 +39,16 @@ export function renderScrubMetrics(
       SCRUB_KINDS.map((kind): Sample => [{ ...node.labels, kind }, value(node, kind)]),
     );
   const families = [
-    counter('checked_bytes_total', 'Bytes of sealed files that were checked.', [
-      ...each(({ counters }) => counters.checkedBytes),
-    ]),
-    counter('checked_files_total', 'Checks of sealed files.', [
-      ...each(({ counters }) => counters.checkedFiles),
-    ]),
+    counter(
+      'checked_bytes_total',
+      'Bytes of sealed files that were checked.',
+      each(({ counters }) => counters.checkedBytes),
+    ),
+    counter(
+      'checked_files_total',
+      'Checks of sealed files.',
+      each(({ counters }) => counters.checkedFiles),
+    ),
     gauge(
       'findings',
       'Findings that are open.',
@@ -132,9 +136,12 @@ export function renderScrubMetrics(
       'Time in which every sealed file is to be checked.',
       each(() => answer.pass.goalSeconds),
     ),
-    family('malachi_build_info', 'gauge', 'Version of the toolkit.', [
-      ...each(() => 1).map(([labels, value]): Sample => [{ ...labels, version }, value]),
-    ]),
+    family(
+      'malachi_build_info',
+      'gauge',
+      'Version of the toolkit.',
+      nodes.map(({ labels }) => [{ ...labels, version }, 1]),
+    ),
   ];
   return families.join('');
 }

@@ -1,14 +1,12 @@
 import { sumOf } from '../../basics/lists.js';
-import type { ScrubAnswer, ToldFinding } from '../../operations/scrub/scrub-answer.js';
+import type { ScrubAnswer, FindingAnswer } from '../../operations/scrub/scrub-answer.js';
 import { safeText } from '../safe-text.js';
 import { proseColumns, type Style } from '../style.js';
 import { bytesInUnits, count, number, sentenceList, wrap } from '../words.js';
 
 /** The answer for a person: each open finding, what was skipped, and how far the run came. */
 export function renderScrub(answer: ScrubAnswer, style: Style): string {
-  const skipped = answer.skipped.map(
-    ({ path, reason }) => `Skipped ${safeText(path)}: ${reason}\n`,
-  );
+  const skips = answer.skipped.map(({ path, reason }) => `Skipped ${safeText(path)}: ${reason}\n`);
   const findings = answer.findings.map((finding) => findingText(finding, style));
   const lines = [
     ...leftOutLines(answer, style),
@@ -19,10 +17,10 @@ export function renderScrub(answer: ScrubAnswer, style: Style): string {
   ];
   const prose = lines.map((line) => `${wrap(line, proseColumns(style)).join('\n')}\n`);
   const next = answer.findings.length > 0 ? 'What to do about each: malachi explain KIND\n' : '';
-  return [...findings, ...skipped, ...prose, next].join('');
+  return [...findings, ...skips, ...prose, next].join('');
 }
 
-function findingText(finding: ToldFinding, style: Style): string {
+function findingText(finding: FindingAnswer, style: Style): string {
   const { path, kind, position, offset, firstSeen, lastSeenGood, detail } = finding;
   const place = [
     ...(position === null ? [] : [`byte ${number(position)}`]),
@@ -43,12 +41,12 @@ function summaryLine(answer: ScrubAnswer): string {
     .map(([kind, cases]) => `${number(cases)} ${kind}`);
   const others = nodesTotal(answer, 'filesUnsealed') > 0 ? ' in the others' : '';
   const open = kinds.length === 0 ? `No finding is open${others}` : `Open: ${sentenceList(kinds)}`;
-  const ended = complete ? '' : '; the time was over before the others had their turn';
-  const known = answer.nodes.every(({ listed }) => listed) ? '' : ' that could be listed';
+  const ending = complete ? '' : '; the time was over before the others had their turn';
+  const scope = answer.nodes.every(({ listed }) => listed) ? '' : ' that could be listed';
   return (
-    `${open}. Checked ${number(filesChecked)} of ${count(filesKnown, 'sealed file')}${known}, ` +
+    `${open}. Checked ${number(filesChecked)} of ${count(filesKnown, 'sealed file')}${scope}, ` +
     `${bytesInUnits(bytesChecked)} of ${bytesInUnits(bytesKnown)}, in ` +
-    `${(answer.elapsedMs / 1000).toFixed(1)} s${ended}.`
+    `${(answer.elapsedMs / 1000).toFixed(1)} s${ending}.`
   );
 }
 
@@ -77,11 +75,15 @@ function absentLines(answer: ScrubAnswer): string[] {
   return [`Not judged: ${copies} no file here. "malachi compare" tells whether the copy is lost.`];
 }
 
+/** Over the nodes of which it is known. */
 function nodesTotal(
   { nodes }: ScrubAnswer,
   key: 'filesUnsealed' | 'bytesUnsealed' | 'filesDoubtful' | 'copiesAbsent',
 ): number {
-  return sumOf(nodes, (node) => node[key] ?? 0);
+  return sumOf(
+    nodes.map((node) => node[key]).filter((value) => value !== null),
+    Number,
+  );
 }
 
 function ageLines({ oldestCheck, neverChecked }: ScrubAnswer): string[] {

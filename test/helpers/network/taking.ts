@@ -1,10 +1,10 @@
-import type { Access } from '../../../src/operations/metadata/access.js';
+import type { Credentials } from '../../../src/operations/metadata/access.js';
 import type { MetadataRequest } from '../../../src/operations/metadata/take-metadata.js';
 import { nodeNetwork } from '../../../src/network/node-network.js';
 import type { PlayedNode } from './played-node.js';
 import { PASSWORD, USER } from './played-node.js';
 
-export const login: Access = { kind: 'login', user: USER, password: PASSWORD };
+export const login: Credentials = { kind: 'login', user: USER, password: PASSWORD };
 
 /** Asks a played node for all topics; what would be waited for is noted instead. */
 export function requestOf(

@@ -94,10 +94,10 @@ export function unreadExtent({
 function lostUpTo({ nextOffset, fileBytes, validBytes, beyond, format }: ScannedExtent): bigint {
   if (beyond === null) return nextOffset;
   const { lastOffset, endPosition } = beyond;
-  const found = lastOffset !== null && lastOffset >= nextOffset ? lastOffset + 1n : nextOffset;
-  const from = found === nextOffset ? validBytes : (endPosition ?? validBytes);
+  const wholeEnd = lastOffset !== null && lastOffset >= nextOffset ? lastOffset + 1n : nextOffset;
+  const from = wholeEnd === nextOffset ? validBytes : (endPosition ?? validBytes);
   return (
-    found + BigInt(Math.ceil((fileBytes - from) / FORMATS[format ?? 'record'].leastRecordBytes))
+    wholeEnd + BigInt(Math.ceil((fileBytes - from) / FORMATS[format ?? 'record'].leastRecordBytes))
   );
 }
 
@@ -133,8 +133,8 @@ export class GapFinder {
     if (!other) return null;
     const files = { segment: this.#segment, after: other.path, before: path };
     if (baseOffset < other.end) {
-      const shared = end > baseOffset && end < other.end ? end : other.end;
-      return { ...files, kind: 'overlap', first: baseOffset, last: shared - 1n };
+      const overlapEnd = end > baseOffset && end < other.end ? end : other.end;
+      return { ...files, kind: 'overlap', first: baseOffset, last: overlapEnd - 1n };
     }
     if (other.lostUpTo === null || baseOffset <= other.lostUpTo) return null;
     return { ...files, kind: 'missing', first: other.lostUpTo, last: baseOffset - 1n };

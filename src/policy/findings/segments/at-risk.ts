@@ -18,8 +18,8 @@ export const recordsAtRisk: SegmentFinding = {
 export function lackedBy(node: string, copies: ReadonlyMap<string, CopyHolding>): Stretch[] {
   const copy = copies.get(node);
   if (!copy || copy.status === 'unreadable') return [];
-  const spared = copy.behindDamage?.filter(({ discarded }) => !discarded) ?? [];
-  const own = joined([...readIn(copy), ...spared]);
+  const survivors = copy.behindDamage?.filter(({ discarded }) => !discarded) ?? [];
+  const own = joined([...readIn(copy), ...survivors]);
   return joined([...copies.values()].flatMap(readIn)).flatMap((stretch) => without(stretch, own));
 }
 
