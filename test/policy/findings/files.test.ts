@@ -1,16 +1,21 @@
-import { readFileSync, rmSync, writeFileSync } from 'node:fs';
-import { join } from 'node:path';
+import { utimesSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { join, dirname } from 'node:path';
 import { crc32 } from 'node:zlib';
 import { expect, test } from 'vitest';
-import { nodeDisk } from '../../src/disk/node-disk.js';
-import { inspect } from '../../src/operations/inspect/inspect.js';
-import { FILE_FINDINGS, FILE_FINDING_KEYS, findingsIn } from '../../src/policy/findings/kinds.js';
-import type { FileFindingKey } from '../../src/policy/findings/kinds.js';
-import { wordOf } from '../../src/policy/findings/finding.js';
-import { findExplanation } from '../../src/report/explanations/index.js';
-import { malachi } from '../helpers/cli/cli.js';
-import { logName } from '../helpers/clusters/log-files.js';
-import { tempDirectory } from '../helpers/disk/temp.js';
+import { nodeDisk } from '../../../src/disk/node-disk.js';
+import { inspect } from '../../../src/operations/inspect/inspect.js';
+import {
+  FILE_FINDINGS,
+  FILE_FINDING_KEYS,
+  findingsIn,
+} from '../../../src/policy/findings/kinds.js';
+import type { FileFindingKey } from '../../../src/policy/findings/kinds.js';
+import { wordOf } from '../../../src/policy/findings/finding.js';
+import { findExplanation } from '../../../src/report/explanations/index.js';
+import { malachi } from '../../helpers/cli/cli.js';
+import { schemaFaults } from '../../helpers/cli/schema.js';
+import { logName } from '../../helpers/clusters/log-files.js';
+import { tempDirectory } from '../../helpers/disk/temp.js';
 
 interface Proof {
   /** The one file that is changed, and how. Each of the six frames of a log is as large as the others. */
@@ -86,10 +91,23 @@ test.each(FILE_FINDING_KEYS)(
     const path = join(cwd, 'c/a/t-r0-s0', logName(0, suffix));
     const sound = readFileSync(path);
     writeFileSync(path, change(Buffer.from(sound), sound.length / 6));
+    // A scrub waits for a copy that has just changed.
+    for (const place of [path, dirname(path)]) utimesSync(place, 1, 1);
     expect([await findings(), statuses()]).toEqual([[kind], Array(4).fill(Number(!isHarmless))]);
     const { stdout } = run('inspect c/a');
     expect(stdout).toContain(`\n${wordOf(kind)} c/a/t-r0-s0/`);
     expect(findExplanation(wordOf(kind))).toBe(kind);
+    const word = wordOf(kind).replaceAll(' ', '_');
+    const answerOf = (line: string): unknown => {
+      const answer = run(`${line} --json`).stdout;
+      expect(schemaFaults(answer)).toEqual([]);
+      return JSON.parse(answer);
+    };
+    expect(answerOf('inspect c/a')).toMatchObject({ summary: { [word]: 1 } });
+    expect(answerOf(`explain ${word}`)).toMatchObject({ terms: [{ next: kind.next }] });
+    expect(answerOf('scrub --state first --node a=c/a')).toMatchObject({
+      findings: isHarmless ? [] : [{ kind: kind.scrubbedAs ?? word }],
+    });
 
     run('reindex c/a --apply');
     if (!stdout.includes('Next: malachi reindex')) {

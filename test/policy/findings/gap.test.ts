@@ -1,7 +1,11 @@
 import fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
-import type { FileExtent, ScannedExtent, SegmentGap } from '../../src/policy/findings/logs/gap.js';
-import { extentOf, GapFinder } from '../../src/policy/findings/logs/gap.js';
+import type {
+  FileExtent,
+  ScannedExtent,
+  SegmentGap,
+} from '../../../src/policy/findings/logs/gap.js';
+import { extentOf, GapFinder } from '../../../src/policy/findings/logs/gap.js';
 
 function gapsOf(files: readonly FileExtent[]): SegmentGap[] {
   const finder = new GapFinder('events-r0-s3');

@@ -1,0 +1,141 @@
+import { writeFileSync } from 'node:fs';
+import { dirname, join } from 'node:path';
+import { expect, test } from 'vitest';
+import type { CopyState } from '../../../src/policy/diagnosis/copy-state.js';
+import { wordOf } from '../../../src/policy/findings/finding.js';
+import { COPY_FINDINGS, SEGMENT_FINDINGS } from '../../../src/policy/findings/kinds.js';
+import { findExplanation } from '../../../src/report/explanations/index.js';
+import { NODES, RECORD_BYTES, SmallCluster, recordsOf } from '../../helpers/cli/small-cluster.js';
+import { diagnose, threeNodes } from '../../helpers/cli/diagnosing.js';
+import { logName } from '../../helpers/clusters/log-files.js';
+
+/** Records of which those at some places have a wrong byte. */
+function rotten(first: number, end: number, ...places: number[]): Buffer {
+  const bytes = recordsOf(first, end);
+  for (const at of places) bytes.writeUInt8(1, at * RECORD_BYTES + 40);
+  return bytes;
+}
+
+interface Proof {
+  /** The sealed one, or the active one. */
+  readonly segment: 0 | 1;
+  readonly damage: (cluster: SmallCluster) => void;
+  /** What the other copies are then; default: good. */
+  readonly others?: CopyState;
+  /** Default: the three log roots. */
+  readonly inputs?: (cluster: SmallCluster) => string[];
+}
+
+function holding(nodes: readonly string[], segment: 0 | 1, bytes: Buffer | null): Proof {
+  return {
+    segment,
+    damage: (cluster) => nodes.forEach((node) => cluster.write(node, segment, bytes)),
+  };
+}
+
+function beside(segment: 0 | 1, name: string, text: string): Proof {
+  return {
+    segment,
+    damage: (cluster) => writeFileSync(join(dirname(cluster.log('n1', segment)), name), text),
+  };
+}
+
+function damaged({ segment, damage, inputs }: Proof) {
+  const cluster = new SmallCluster();
+  expect(cluster.text('diagnose')).toMatch(/^Healthy/);
+  damage(cluster);
+  const options = inputs ? inputs(cluster) : threeNodes;
+  return { cluster, options, name: `t-r0-s${segment}` };
+}
+
+/** Each is done to the copy of n1; the others prove `good`. */
+const OF_COPIES: Record<Exclude<CopyState, 'good'>, Proof> = {
+  damaged: holding(['n1'], 0, rotten(0, 10, 4)),
+  missing: holding(['n1'], 0, null),
+  short: holding(['n1'], 0, recordsOf(0, 8)),
+  orphaned_fence: beside(1, 'SEALED', ''),
+  unknown: { segment: 0, damage: () => undefined, inputs: () => threeNodes.slice(2) },
+  behind: holding(['n1'], 1, recordsOf(10, 18)),
+  stray: {
+    others: 'short',
+    segment: 0,
+    damage: (cluster) => {
+      // It has a row only where it is to be kept.
+      cluster.write('n1', 0, recordsOf(0, 9));
+      cluster.write('n2', 0, recordsOf(0, 8));
+      cluster.write('n3', 0, recordsOf(0, 8));
+      cluster.record({ primary: 'malachi@n2', replica_set: ['malachi@n2', 'malachi@n3'] });
+    },
+  },
+  bad_index: beside(0, logName(0, '.idx'), 'cut'),
+  good_after_settle: holding(['n1'], 0, recordsOf(0, 12)),
+};
+
+test.each(Object.entries(OF_COPIES))(
+  'a copy is %s in diagnose, explain and report',
+  (state, proof) => {
+    const kind = COPY_FINDINGS[state as CopyState];
+    const { cluster, options, name } = damaged(proof);
+    const segment = diagnose(cluster.cwd, options).segments.find(({ segment }) => segment === name);
+    const copies = segment?.copies.toSorted((a, b) => a.node.localeCompare(b.node));
+    const { others = 'good' } = proof;
+    expect(copies).toMatchObject([{ state }, { state: others }, { state: others }]);
+    expect(cluster.text(`explain ${name}`, options)).toMatch(
+      new RegExp(`malachi@n1: ${kind.story('[^.]*records')}`),
+    );
+    for (const command of ['diagnose', 'report --format markdown --out -']) {
+      expect(cluster.text(command, options)).toMatch(
+        new RegExp(`n1[^a-z]+(${wordOf(kind)}|${state})`),
+      );
+    }
+    expect(findExplanation(state)).toBe(kind);
+  },
+);
+
+type SegmentKind = keyof typeof SEGMENT_FINDINGS;
+const inventories = (cluster: SmallCluster) => cluster.inventories();
+
+const OF_SEGMENTS: Record<
+  SegmentKind,
+  Proof & { readonly words: string; readonly beside?: SegmentKind }
+> = {
+  atRisk: {
+    ...holding(['n1'], 1, recordsOf(10, 18)),
+    words: 'At risk until the copies are level: offsets 18 to 19',
+  },
+  unowned: {
+    segment: 0,
+    damage: (cluster) => cluster.record({ length: 8, byte_size: 8 * RECORD_BYTES }),
+    words: 'In no segment of the metadata: offsets 8 to 9',
+  },
+  lost: { ...holding(NODES, 0, rotten(0, 10, 4)), words: 'Lost of t-r0-s0: offset 4' },
+  unsure: {
+    ...holding(NODES, 0, rotten(0, 10, 4, 6)),
+    inputs: inventories,
+    beside: 'lost',
+    words: 'Perhaps lost of t-r0-s0: offset 5',
+  },
+  damageCutOff: { ...holding(NODES, 1, rotten(10, 20, 9)), words: 'cuts off 56 bytes of damage' },
+  conflict: { ...holding(['n1'], 0, recordsOf(0, 10, 'new')), words: 'different' },
+  notKnown: {
+    ...holding(NODES, 0, recordsOf(0, 12)),
+    inputs: inventories,
+    words: 'whether the copies of t-r0-s0 have the recorded size',
+  },
+};
+
+test.each(Object.entries(OF_SEGMENTS))(
+  '%s is told by diagnose, explain and report',
+  (key, proof) => {
+    const { cluster, options, name } = damaged(proof);
+    for (const command of ['diagnose', `explain ${name}`, 'report --format markdown --out -']) {
+      const text = cluster.text(command, options);
+      const kinds = Object.entries(OF_SEGMENTS).flatMap(([other, { words }]) =>
+        text.includes(words) ? other : [],
+      );
+      expect(kinds, text).toEqual(proof.beside ? [proof.beside, key] : [key]);
+    }
+    const kind = SEGMENT_FINDINGS[key as SegmentKind];
+    expect(findExplanation(kind.term)).toBe(kind);
+  },
+);
