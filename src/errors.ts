@@ -40,3 +40,26 @@ export class StorageError extends MalachiError {
 export class RefusedError extends MalachiError {
   readonly exitCode = 4;
 }
+
+export function isExpected(error: unknown): error is MalachiError {
+  return error instanceof MalachiError;
+}
+
+export function isStorageError(error: unknown): error is StorageError {
+  return error instanceof StorageError;
+}
+
+/** Tells the failures of the system that have one of these codes. */
+export function hasCode(...codes: string[]): (error: unknown) => boolean {
+  return (error) => isStorageError(error) && codes.includes(error.code);
+}
+
+/** What `look` gives; `null` after an error of the kind that `isNoAnswer` tells. */
+export function orNull<T>(look: () => T, isNoAnswer: (error: unknown) => boolean): T | null {
+  try {
+    return look();
+  } catch (error) {
+    if (isNoAnswer(error)) return null;
+    throw error;
+  }
+}

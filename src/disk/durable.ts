@@ -1,5 +1,5 @@
 import { dirname } from 'node:path';
-import { StorageError } from '../errors.js';
+import { StorageError, hasCode, isStorageError, orNull } from '../errors.js';
 import { accessForDirectory, accessForFile, forAnyGroup, giveAccess } from './access.js';
 import type { Disk } from './disk.js';
 
@@ -75,10 +75,15 @@ export function fillNewFile(
   standsFor: string,
   fill: (fd: number) => void,
 ): void {
-  const fd = createForOwner(disk, path, standsFor);
+  writeAndClose(disk, createForOwner(disk, path, standsFor), fill);
+}
+
+/** Makes what `write` does to an open file durable, and closes the file whatever happens. */
+export function writeAndClose<T>(disk: Disk, fd: number, write: (fd: number) => T): T {
   try {
-    fill(fd);
+    const result = write(fd);
     disk.sync(fd);
+    return result;
   } finally {
     disk.close(fd);
   }
@@ -113,46 +118,55 @@ export function replaceFileWith(disk: Disk, path: string, fill: (fd: number) => 
 
 /** Tidies up after an error as far as that is possible: the first error is the one to tell. */
 export function attempt(tidyUp: () => void): void {
-  try {
-    tidyUp();
-  } catch (error) {
-    if (!(error instanceof StorageError)) throw error;
-  }
+  orNull(tidyUp, isStorageError);
 }
 
 /** Whether an error says that the name is not there. */
-export function isMissing(error: unknown): boolean {
-  return error instanceof StorageError && (error.code === 'ENOENT' || error.code === 'ENOTDIR');
-}
+export const isMissing = hasCode('ENOENT', 'ENOTDIR');
 
 /** What `look` gives; `null` if what it looks at is not there. */
 export function unlessMissing<T>(look: () => T): T | null {
-  try {
-    return look();
-  } catch (error) {
-    if (isMissing(error)) return null;
-    throw error;
-  }
+  return orNull(look, isMissing);
 }
 
 /** @returns whether there was anything to remove. */
 export function removeIfThere(disk: Disk, path: string): boolean {
-  try {
-    disk.unlink(path);
-    return true;
-  } catch (error) {
-    if (isMissing(error)) return false;
-    throw error;
-  }
+  return unlessMissing(() => disk.unlink(path)) !== null;
 }
 
 /** Whether something stands at `path`; a dangling link does. */
 export function isThere(disk: Disk, path: string): boolean {
-  try {
-    disk.lstat(path);
-    return true;
-  } catch (error) {
-    if (isMissing(error)) return false;
-    throw error;
-  }
+  return unlessMissing(() => disk.lstat(path)) !== null;
+}
+
+/** Leaves a file its first bytes, and zeros from there to a size, durably. @throws StorageError `ECHANGED` if it has fewer. */
+export function cutFile(disk: Disk, path: string, keepBytes: number, sizeBytes = keepBytes): void {
+  writeAndClose(disk, disk.open(path, 'write'), (fd) => {
+    const { size } = disk.fstat(fd);
+    if (size < keepBytes) {
+      throw new StorageError('ECHANGED', path, `${path} became shorter than ${keepBytes} bytes`);
+    }
+    if (size > keepBytes) disk.truncate(fd, keepBytes);
+    if (sizeBytes > keepBytes) disk.truncate(fd, sizeBytes);
+  });
+}
+
+/** @throws StorageError `ENOSPC` unless so many bytes are free in a directory. */
+export function requireRoom(
+  disk: Disk,
+  directory: string,
+  neededBytes: number,
+  purpose: string,
+  outcome = 'nothing was changed',
+): void {
+  const freeBytes = disk.freeBytes(directory);
+  if (freeBytes >= neededBytes) return;
+  const room = `${neededBytes} bytes are needed ${purpose}, ${freeBytes} are free`;
+  throw new StorageError('ENOSPC', directory, `${directory}: ${room}; ${outcome}`);
+}
+
+/** The path of a directory with every link resolved; `null` if no directory is there. */
+export function realDirectory(disk: Disk, path: string): string | null {
+  const real = unlessMissing(() => disk.realPath(path));
+  return real !== null && disk.stat(real).kind === 'directory' ? real : null;
 }

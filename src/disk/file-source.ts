@@ -74,6 +74,20 @@ export function* withFileSteps<T, Step = number>(
   }
 }
 
+/** @throws StorageError `ECHANGED` if the file was written to since it was opened. */
+export function requireUnchanged(source: FileSource, advice?: string): void {
+  if (source.changed()) throw writtenMeanwhile(source.path, advice);
+}
+
+export function writtenMeanwhile(path: string, advice?: string): StorageError {
+  const message = `${path} was written to while it was read`;
+  return new StorageError(
+    'ECHANGED',
+    path,
+    advice === undefined ? message : `${message}: ${advice}`,
+  );
+}
+
 /** Reads a small file whole. @throws StorageError `EFBIG` if it has more than `limit` bytes. */
 export function readSmallFile(disk: Disk, path: string, limit: number): Buffer {
   return withFile(disk, path, (source) => {

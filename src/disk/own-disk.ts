@@ -1,4 +1,5 @@
 import type { Disk, FileStat } from './disk.js';
+import { overlay } from './overlay.js';
 
 /** What came into `Disk` and `FileStat` later: a program that brings its own may do without. */
 type LaterMethod = 'changeMode' | 'copyAccessList' | 'someNames' | 'isLocal' | 'whoHolds';
@@ -39,14 +40,7 @@ export function wholeDisk(disk: OwnDisk): Disk {
     lstat: (path) => wholeStat(disk.lstat(path)),
     fstat: (fd) => wholeStat(disk.fstat(fd)),
   };
-  return new Proxy(disk as Disk, {
-    get: (_, name) => {
-      if (Object.hasOwn(later, name)) return later[name as keyof typeof later];
-      const held: unknown = Reflect.get(disk, name, disk);
-      // A method may use what is private to its object.
-      return typeof held === 'function' ? (held.bind(disk) as unknown) : held;
-    },
-  });
+  return overlay(disk as Disk, later);
 }
 
 function isWhole(disk: OwnDisk): disk is Disk {

@@ -1,5 +1,5 @@
 import type { CopyFileName } from '../format/layout/names.js';
-import { parseCopyFileName } from '../format/layout/names.js';
+import { copyFileOf, parseLogName } from '../format/layout/names.js';
 
 /** What is to become of one file of a copy. Sizes in bytes. */
 export type FileChange =
@@ -15,13 +15,27 @@ export type FileChange =
   | {
       readonly kind: 'replace';
       readonly name: string;
-      /** The other name, in the same directory. */
-      readonly readyName: string;
+
       readonly bytes: number;
       readonly sha256: string;
     }
   /** A sidecar or a marker gets these bytes, whether or not it was there. */
   | { readonly kind: 'write'; readonly name: string; readonly bytes: Uint8Array };
+
+/** Gives a file back what it had behind its first bytes: a piece of a quarantine entry, then zeros up to its size. */
+export interface PutBack {
+  readonly kind: 'put_back';
+  readonly name: string;
+  /** Its first bytes, which were left in place; with none it is made anew. */
+  readonly leftBytes: number;
+  readonly piecePath: string | null;
+  readonly sizeBytes: number;
+}
+
+/** What puts one file of a copy back as it was. */
+export type FileUndo = PutBack | Extract<FileChange, { kind: 'remove' }>;
+
+export type ChangeStep = FileChange | PutBack;
 
 /**
  * Puts changes into an order in which the copy is, after each of them, a log that holds every record that
@@ -34,64 +48,87 @@ export type FileChange =
  * @returns steps: a manifest that is to be another one goes, and comes again.
  */
 export function orderChanges(changes: readonly FileChange[]): FileChange[] {
-  const cutFiles = new Set<bigint | null>();
-  const newFiles = new Set<bigint | null>();
-  for (const { kind, name } of changes) {
-    if (kind === 'cut') cutFiles.add(baseOf(name));
-    if (kind === 'replace' && parseCopyFileName(name)?.kind === 'log') newFiles.add(baseOf(name));
-  }
-  const steps = changes.flatMap((change): FileChange[] => {
-    const isAnew = change.kind === 'replace' || change.kind === 'write';
-    const parsed = parseCopyFileName(change.name);
-    const misleads =
-      parsed?.kind === 'manifest' ||
-      (parsed?.kind === 'sidecar' && newFiles.has(parsed.baseOffset));
-    return isAnew && misleads ? [{ kind: 'remove', name: change.name }, change] : [change];
-  });
-  const ranked = steps.map((change) => ({ change, rank: rankOf(change, cutFiles, newFiles) }));
-  return ranked.sort((a, b) => compareRanks(a.rank, b.rank)).map(({ change }) => change);
+  const cutLogs = logsAmong(changes.filter(({ kind }) => kind === 'cut'));
+  const newLogs = logsAmong(changes.filter(({ kind }) => kind === 'replace'));
+  return sortedBy([...misleading(changes, newLogs), ...changes], (change) =>
+    rankOf(change, cutLogs, newLogs),
+  );
 }
 
+/**
+ * The order for the way back. Unfence first, so that the copy is never fenced above its end; then take away what the fence
+ * brought, and log files that were not there, from the highest down; then bring the log back from the lowest file up, and
+ * only then what points into it or vouches for it; the manifests, which say most of it, last.
+ */
+export function orderUndoing<T extends FileUndo>(undoing: readonly T[]): T[] {
+  return sortedBy(undoing, ({ kind, name }) => {
+    const file = copyFileOf(name);
+    if (kind === 'put_back') return [3 + PUT_BACK.indexOf(file.kind), upwards(file), 0];
+    if (file.kind === 'log') return [2, -upwards(file), 0];
+    return [file.baseOffset === null ? 0 : 1, upwards(file), 0];
+  });
+}
+
+/** The steps for what is in that order. */
+export function undoSteps(undoing: readonly FileUndo[]): FileUndo[] {
+  const newLogs = logsAmong(
+    undoing.filter((undo) => undo.kind === 'remove' || undo.leftBytes === 0),
+  );
+  return [...misleading(undoing, newLogs), ...undoing];
+}
+
+/** Log files, by their first offsets. */
+type Logs = ReadonlySet<bigint | null>;
+
+function logsAmong(steps: readonly ChangeStep[]): Logs {
+  return new Set(steps.flatMap(({ name }) => parseLogName(name) ?? []));
+}
+
+/** Whether a file would say something else than its log file while that is changed. */
+function misleads({ kind, baseOffset }: CopyFileName, newLogs: Logs): boolean {
+  return kind === 'manifest' || (kind === 'sidecar' && newLogs.has(baseOffset));
+}
+
+/** Such files go before it, and come again behind it. */
+function misleading(steps: readonly ChangeStep[], newLogs: Logs): (FileChange & FileUndo)[] {
+  return steps
+    .filter(({ kind, name }) => kind !== 'remove' && misleads(copyFileOf(name), newLogs))
+    .map(({ name }) => ({ kind: 'remove', name }));
+}
+
+const PUT_BACK = ['log', 'sidecar', 'sealed', 'settled', 'fence', 'manifest'] as const;
 const KINDS = ['sidecar', 'sealed', 'manifest', 'log', 'fence', 'settled'] as const;
 
 /** Phase, then position in it, then the kind of file. */
 type Rank = readonly [phase: number, position: bigint, kind: number];
 
-function rankOf(
-  change: FileChange,
-  cutFiles: ReadonlySet<bigint | null>,
-  newFiles: ReadonlySet<bigint | null>,
-): Rank {
-  const parsed = parseCopyFileName(change.name);
-  if (!parsed) throw new RangeError(`${change.name} is no file of a log`);
-  const base = parsed.baseOffset ?? 0n;
-  const kind = KINDS.indexOf(parsed.kind);
+function rankOf(change: FileChange, cutLogs: Logs, newLogs: Logs): Rank {
+  const file = copyFileOf(change.name);
+  const position = upwards(file);
+  const kind = KINDS.indexOf(file.kind);
+  const sealing: Rank = [file.baseOffset === null ? 6 : 5, position, kind];
   switch (change.kind) {
-    case 'remove': {
-      const isOfNew = parsed.kind === 'sidecar' && newFiles.has(parsed.baseOffset);
-      const vouches = parsed.kind === 'settled' || parsed.kind === 'manifest';
-      return vouches || isOfNew ? [0, 0n, 0] : [3, -base, kind];
-    }
+    case 'remove':
+      return file.kind === 'settled' || misleads(file, newLogs) ? [0, 0n, 0] : [3, -position, kind];
     case 'cut':
-      return [4, -base, 0];
+      return [4, -position, 0];
     case 'replace':
-      return parsed.kind === 'log' ? [2, -base, 0] : sealingRank(parsed);
+      return file.kind === 'log' ? [2, -position, 0] : sealing;
     case 'write':
-      if (parsed.kind === 'sidecar' && cutFiles.has(parsed.baseOffset)) return [1, -base, 0];
-      return sealingRank(parsed);
+      return file.kind === 'sidecar' && cutLogs.has(file.baseOffset) ? [1, -position, 0] : sealing;
   }
 }
 
-function sealingRank({ kind, baseOffset }: CopyFileName): Rank {
-  const order = KINDS.indexOf(kind);
-  return baseOffset === null ? [6, 0n, order] : [5, baseOffset, order];
+/** Where the markers of a whole log stand among its files. */
+const FRONT = 0n;
+
+function upwards({ baseOffset }: CopyFileName): bigint {
+  return baseOffset ?? FRONT;
 }
 
-function compareRanks(a: Rank, b: Rank): number {
-  if (a[1] !== b[1] && a[0] === b[0]) return a[1] < b[1] ? -1 : 1;
-  return a[0] - b[0] || a[2] - b[2];
-}
-
-function baseOf(name: string): bigint | null {
-  return parseCopyFileName(name)?.baseOffset ?? null;
+function sortedBy<T>(steps: readonly T[], rank: (step: T) => Rank): T[] {
+  return steps
+    .map((step) => [rank(step), step] as const)
+    .sort(([a], [b]) => a[0] - b[0] || Number(a[1] - b[1]) || a[2] - b[2])
+    .map(([, step]) => step);
 }

@@ -1,3 +1,4 @@
+import type { Beyond } from '../format/scan/resync.js';
 import type { TailAction } from '../format/scan/tail.js';
 
 /** What is known of a log's last file. Sizes in bytes. */
@@ -6,8 +7,8 @@ export interface RecoverableFile {
   readonly fileBytes: number;
   readonly validBytes: number;
   readonly action: TailAction;
-  /** Whole records behind the first unreadable byte that the file does not hold in front of it. */
-  readonly newFramesBeyond: number;
+  /** What is whole behind the first unreadable byte; `null` without damage. */
+  readonly beyond: Pick<Beyond, 'newFrames'> | null;
 }
 
 export interface RecoveryOptions {
@@ -24,8 +25,9 @@ export interface RecoveryOptions {
  * - `discarded`: the torn tail goes
  * - `extended`: zeros up to the preallocation size
  * - `preserved`: damage that is kept, and appends are refused
+ * - `refused`: a node would discard it, and the toolkit does not
  */
-export type RecoveryOutcome = 'none' | 'discarded' | 'extended' | 'preserved';
+export type RecoveryOutcome = 'none' | 'discarded' | 'extended' | 'preserved' | 'refused';
 
 /** What the tail becomes: the file keeps its first bytes and has zeros from there to its new size. */
 export interface TailChange {
@@ -34,15 +36,13 @@ export interface TailChange {
   readonly sizeBytes: number;
 }
 
-export type RecoveryDecision =
-  | {
-      readonly kind: 'decided';
-      readonly outcome: RecoveryOutcome;
-      readonly change: TailChange | null;
-      readonly afterBytes: number;
-    }
-  /** A node would do it, and the toolkit does not. */
-  | { readonly kind: 'refused'; readonly reason: string };
+export interface RecoveryDecision {
+  readonly outcome: RecoveryOutcome;
+  readonly cut: TailChange | null;
+  readonly afterBytes: number;
+  /** Why it is refused. */
+  readonly reason: string | null;
+}
 
 /**
  * Decides what is to become of a log's last file: what a node's restart does (`action_for/2`, then the
@@ -50,28 +50,24 @@ export type RecoveryDecision =
  * the first 64 KiB of a torn tail alone, and finds rot when it starts again, all of the tail goes.
  */
 export function decideRecovery(file: RecoverableFile, options: RecoveryOptions): RecoveryDecision {
-  const { fileBytes, validBytes, action, newFramesBeyond } = file;
+  const { fileBytes, validBytes, action, beyond } = file;
   const { preallocBytes, discardRecoverable } = options;
   if (action === 'preserve') return unchanged('preserved', fileBytes);
   const discards = action === 'discard_tail';
-  if (discards && newFramesBeyond > 0 && !discardRecoverable) {
+  if (discards && beyond && beyond.newFrames > 0 && !discardRecoverable) {
     const records =
-      newFramesBeyond === 1 ? '1 whole record stands' : `${newFramesBeyond} whole records stand`;
+      beyond.newFrames === 1 ? '1 whole record stands' : `${beyond.newFrames} whole records stand`;
     const next = 'salvage them first, or add --discard-recoverable';
-    return { kind: 'refused', reason: `${records} behind the damage: ${next}` };
+    return { ...unchanged('refused', fileBytes), reason: `${records} behind the damage: ${next}` };
   }
   const truncates = discards && preallocBytes === 0;
   const keptBytes = truncates ? validBytes : fileBytes;
   const sizeBytes = file.sealed ? keptBytes : Math.max(keptBytes, preallocBytes);
-  if (!discards) {
-    if (sizeBytes === fileBytes) return unchanged('none', fileBytes);
-    const change = { kind: 'cut', keepBytes: fileBytes, sizeBytes } as const;
-    return { kind: 'decided', outcome: 'extended', change, afterBytes: sizeBytes };
-  }
-  const change = { kind: 'cut', keepBytes: validBytes, sizeBytes } as const;
-  return { kind: 'decided', outcome: 'discarded', change, afterBytes: sizeBytes };
+  if (!discards && sizeBytes === fileBytes) return unchanged('none', fileBytes);
+  const cut = { kind: 'cut', keepBytes: discards ? validBytes : fileBytes, sizeBytes } as const;
+  return { outcome: discards ? 'discarded' : 'extended', cut, afterBytes: sizeBytes, reason: null };
 }
 
 function unchanged(outcome: RecoveryOutcome, afterBytes: number): RecoveryDecision {
-  return { kind: 'decided', outcome, change: null, afterBytes };
+  return { outcome, cut: null, afterBytes, reason: null };
 }

@@ -1,4 +1,5 @@
 import { renderSettled } from '../format/layout/markers.js';
+import type { SettledMarker } from '../format/layout/markers.js';
 import type { CopyFileName } from '../format/layout/names.js';
 import {
   FENCE_MARKER,
@@ -31,13 +32,13 @@ const EMPTY = new Uint8Array(0);
 /**
  * The changes that carry out a decision; none where the copy already is as it should be.
  *
- * @param sidecarsOf what a file of this base offset is due once it has its new size.
+ * @param sidecarsOf what the file with this number is due once it has this size.
  */
 export function sealChanges(
   decision: SealDecision,
   seal: Seal,
   present: PresentNames,
-  sidecarsOf: (baseOffset: bigint) => DueSidecars,
+  sidecarsOf: (at: number, sizeBytes: number) => DueSidecars,
 ): FileChange[] {
   const changes: FileChange[] = [];
   const write = (name: string, bytes: Uint8Array): void => {
@@ -61,9 +62,9 @@ export function sealChanges(
   }
   if (!decision.fence) return changes;
 
-  for (const { file } of decision.keep) {
+  for (const [at, { file, sizeBytes }] of decision.keep.entries()) {
     const stem = fileStem(file.baseOffset);
-    const { index, manifest } = sidecarsOf(file.baseOffset);
+    const { index, manifest } = sidecarsOf(at, sizeBytes);
     write(stem + SIDECAR_SUFFIX, index);
     write(stem + SEALED_SUFFIX, EMPTY);
     const name = stem + MANIFEST_SUFFIX;
@@ -92,10 +93,7 @@ function namesPastEnd(decision: SealDecision, present: PresentNames): string[] {
   return names;
 }
 
-function settledMarker(
-  decision: SealDecision,
-  seal: Seal,
-): { endOffset: bigint; records: bigint; byteSize: bigint } {
+function settledMarker(decision: SealDecision, seal: Seal): SettledMarker {
   return {
     endOffset: seal.endOffset,
     records: seal.endOffset - seal.startOffset,
@@ -104,5 +102,5 @@ function settledMarker(
 }
 
 function isSame(a: Uint8Array | null, b: Uint8Array): boolean {
-  return a !== null && a.length === b.length && a.every((byte, at) => byte === b[at]);
+  return a !== null && Buffer.compare(a, b) === 0;
 }

@@ -1,4 +1,4 @@
-import { sumOf } from '../basics/lists.js';
+import { sumOf, itemAt } from '../basics/lists.js';
 import { endOffset as endOf, type SealedSegment } from '../control-plane/segment-record.js';
 import type { FormatName } from '../format/frame-format.js';
 import type { TailClass } from '../format/scan/tail.js';
@@ -179,7 +179,7 @@ function isDamaged({ classification, framesBeyond }: ScannedLogFile, isLast: boo
 }
 
 function misplaced(files: readonly ScannedLogFile[], at: number, expected: bigint): SealDecision {
-  const { name = '' } = files[at] ?? {};
+  const { name } = itemAt(files, at);
   const reason = `${name} starts at another offset than ${expected}, where it has to go on`;
   // A log that starts elsewhere is not this segment's at all: not even fenced.
   if (at === 0) return untouched('damaged', files, reason);

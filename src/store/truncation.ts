@@ -55,17 +55,6 @@ export function writeCutSidecar(disk: Disk, { files, sidecar }: Cut): void {
   }
 }
 
-/** Cuts the file at the boundary, durably; whatever stands behind it goes. @throws StorageError */
-export function cutFile(disk: Disk, { files, position }: Cut): void {
-  const fd = disk.open(files.logPath, 'write');
-  try {
-    if (disk.fstat(fd).size > position) disk.truncate(fd, position);
-    disk.sync(fd);
-  } finally {
-    disk.close(fd);
-  }
-}
-
 /**
  * Removes a log's last file with its marker and sidecar, durably; the file itself goes last, so that no marker
  * is left for a later file of its name.

@@ -117,7 +117,7 @@ export function parseSettling(text: string): SettlingMarker | null {
   return { startOffset, endOffset, byteSize, quarantine: decodePath(quarantine) };
 }
 
-export function renderSettling(marker: SettlingMarker): string {
+export function renderSettlingNote(marker: SettlingMarker): string {
   return renderKeyValues([
     ['start_offset', marker.startOffset],
     ['end_offset', marker.endOffset],

@@ -49,16 +49,14 @@ export function parseLogName(name: string): bigint | null {
   return offset <= MAX_U64 ? offset : null;
 }
 
-export type CopyFileKind = 'log' | 'sidecar' | 'sealed' | 'manifest' | 'fence' | 'settled';
+type FileOfLog = 'log' | 'sidecar' | 'sealed' | 'manifest';
 
-/** What a name in a copy's directory stands for; `null` for a name that the log does not use. */
-export interface CopyFileName {
-  readonly kind: CopyFileKind;
-  /** First offset of the log file that it is, or belongs to; `null` for the markers of a whole log. */
-  readonly baseOffset: bigint | null;
-}
+/** What a name in a copy's directory stands for: a log file or what belongs to one, by its first offset, or a marker of the whole log. */
+export type CopyFileName =
+  | { readonly kind: FileOfLog; readonly baseOffset: bigint }
+  | { readonly kind: 'fence' | 'settled'; readonly baseOffset: null };
 
-const KIND_OF_SUFFIX: Readonly<Record<string, CopyFileKind>> = {
+const KIND_OF_SUFFIX: Readonly<Record<string, FileOfLog>> = {
   [LOG_SUFFIX]: 'log',
   [SIDECAR_SUFFIX]: 'sidecar',
   [SEALED_SUFFIX]: 'sealed',
@@ -72,6 +70,13 @@ export function parseCopyFileName(name: string): CopyFileName | null {
   const kind = Object.hasOwn(KIND_OF_SUFFIX, suffix) ? KIND_OF_SUFFIX[suffix] : undefined;
   const baseOffset = parseLogName(name.slice(0, BASE_OFFSET_DIGITS) + LOG_SUFFIX);
   return kind === undefined || baseOffset === null ? null : { kind, baseOffset };
+}
+
+/** The same of a name that is known to be one of a log's. */
+export function copyFileOf(name: string): CopyFileName {
+  const file = parseCopyFileName(name);
+  if (!file) throw new RangeError(`${name} is no file of a log`);
+  return file;
 }
 
 /**

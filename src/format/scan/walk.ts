@@ -156,9 +156,14 @@ export function runToEnd<T>(steps: Generator<unknown, T>): T {
 
 /** Does stepwise work, and tells other positions than it does itself. */
 export function* reaching<T>(steps: Steps<T>, positionOf: (position: number) => number): Steps<T> {
-  let step = steps.next();
-  for (; step.done !== true; step = steps.next()) yield positionOf(step.value);
-  return step.value;
+  try {
+    let step = steps.next();
+    for (; step.done !== true; step = steps.next()) yield positionOf(step.value);
+    return step.value;
+  } finally {
+    // Work that is ended half way closes its files.
+    steps.return(undefined as T);
+  }
 }
 
 /** Whether nothing but zeros stands from a position to the end of the file; reads through `window`. */

@@ -1,17 +1,13 @@
 import type { Disk, DirectoryEntry } from '../../disk/disk.js';
-import { TEMPORARY_SUFFIX, isMissing } from '../../disk/durable.js';
+import { unlessMissing } from '../../disk/durable.js';
 import { WORK_NOTES } from '../../format/layout/names.js';
 import type { CopyPlace } from '../copies/copy-targets.js';
 import { listWithNotes } from '../copies/copy-directory.js';
 import type { Problem } from '../work/problem.js';
 import { LEFT_OVER, orProblem } from '../work/problem.js';
-import { READY_SUFFIX } from './apply-changes.js';
-import type { ChangeOptions } from './change-copy.js';
-import { changeCopy } from './change-copy.js';
-
-export interface LeftOverOptions extends ChangeOptions {
-  readonly apply: boolean;
-}
+import type { WriteOptions } from './change-copy.js';
+import { requireUntouched } from './change-copy.js';
+import { isLeftOver, removeLeftOvers } from './take-steps.js';
 
 /**
  * Removes what a run that was killed had made ready beside a copy's files and never put in place, or tells of it. Where a
@@ -22,40 +18,26 @@ export interface LeftOverOptions extends ChangeOptions {
 export function clearLeftOvers(
   disk: Disk,
   place: CopyPlace,
-  { apply, ...options }: LeftOverOptions,
+  options: WriteOptions,
   problems: Problem[],
 ): void {
   const { directory, logRoot } = place;
   orProblem(directory, problems, () => {
-    const [first, ...others] = leftOversIn(disk, directory);
+    const entries = unlessMissing(() => disk.readDirectory(directory));
+    if (!entries) return;
+    const [first, ...others] = entries.filter(isLeftOver).map(({ name }) => name);
     if (first === undefined) return;
     const { present, notes } = listWithNotes(disk, logRoot, directory);
     if (notes.length > 0) return;
-    if (apply) {
-      changeCopy(disk, { ...place, present }, { change: () => undefined }, options);
+    if (options.apply) {
+      requireUntouched(disk, { ...place, present }, options);
+      removeLeftOvers(disk, directory);
       return;
     }
     const files = others.length === 0 ? `${first} was` : `${first} and ${others.length} more were`;
     const message = `${directory}: ${files} left by a run that was killed: --apply removes what it left`;
     problems.push({ path: directory, code: LEFT_OVER, message, exitCode: 1 });
   });
-}
-
-/** Names of files that were to take another's place. */
-function leftOversIn(disk: Disk, directory: string): string[] {
-  try {
-    return disk
-      .readDirectory(directory)
-      .filter(isLeftOver)
-      .map(({ name }) => name);
-  } catch (error) {
-    if (isMissing(error)) return [];
-    throw error;
-  }
-}
-
-function isLeftOver({ name, kind }: DirectoryEntry): boolean {
-  return kind === 'file' && (name.endsWith(READY_SUFFIX) || name.endsWith(TEMPORARY_SUFFIX));
 }
 
 /** Whether an entry of a copy's directory tells of a run that was cut short. */

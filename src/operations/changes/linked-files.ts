@@ -1,5 +1,5 @@
 import { join } from 'node:path';
-import type { PresentFile } from '../copies/copy-directory.js';
+import type { EndangeredCopy } from '../quarantine/quarantine-entry.js';
 
 /** A file that is to be changed in place, and has other names under which the change shows too. */
 export interface LinkedFile {
@@ -12,11 +12,12 @@ export interface LinkedFile {
 export type LinkedListener = (file: LinkedFile) => void;
 
 /** The files of a copy that have other names, such as in a backup of hard links, among those to be cut. */
-export function linkedFiles(
-  directory: string,
-  present: readonly PresentFile[],
-  cutNames: readonly string[],
-): LinkedFile[] {
+export function linkedFiles({
+  directory,
+  present,
+  changes,
+}: Pick<EndangeredCopy, 'directory' | 'present' | 'changes'>): LinkedFile[] {
+  const cutNames = changes.filter(({ kind }) => kind === 'cut').map(({ name }) => name);
   return present
     .filter(({ name, linkCount }) => linkCount > 1 && cutNames.includes(name))
     .map(({ name, linkCount }) => ({ path: join(directory, name), linkCount }));

@@ -2,10 +2,10 @@ import { randomBytes } from 'node:crypto';
 import { basename, dirname, join, resolve } from 'node:path';
 import type { Disk } from '../../disk/disk.js';
 import { FOR_ALL } from '../../disk/disk.js';
-import { attempt, isMissing, isThere, makeDirectoryForOwner } from '../../disk/durable.js';
+import { attempt, isThere, makeDirectoryForOwner, realDirectory } from '../../disk/durable.js';
 import { removeTree } from '../../disk/tree.js';
 import { InvalidInputError, RefusedError } from '../../errors.js';
-import { FORMAT_MARKER } from '../../format/layout/names.js';
+import { logRootAround } from '../copies/log-root.js';
 
 /**
  * Makes a directory with all that `build` puts into it: under another name first, so that it is there as a
@@ -45,17 +45,21 @@ export async function makeNewDirectory<T>(
 
 function placeFor(disk: Disk, path: string): string {
   const absolute = resolve(path);
-  const target = join(realParent(disk, path, dirname(absolute)), basename(absolute));
-  for (let at = dirname(target); ; at = dirname(at)) {
-    if (isThere(disk, join(at, FORMAT_MARKER))) {
-      throw new RefusedError(
-        'EINSIDE',
-        `${path}: refused, it lies inside the log root ${at}, where a node deletes what it does not know: ` +
-          'give a path outside of it',
-      );
-    }
-    if (dirname(at) === at) break;
+  const parent = realDirectory(disk, dirname(absolute));
+  if (parent === null)
+    throw new InvalidInputError(
+      `${path}: expected a directory ${dirname(absolute)} to put it in`,
+      'ENOENT',
+    );
+  const root = logRootAround(disk, parent, []);
+  if (root !== null) {
+    throw new RefusedError(
+      'EINSIDE',
+      `${path}: refused, it lies inside the log root ${root}, where a node deletes what it does not know: ` +
+        'give a path outside of it',
+    );
   }
+  const target = join(parent, basename(absolute));
   if (isThere(disk, target) && !isEmptyDirectory(disk, target)) {
     throw new RefusedError(
       'EEXIST',
@@ -67,14 +71,4 @@ function placeFor(disk: Disk, path: string): string {
 
 function isEmptyDirectory(disk: Disk, path: string): boolean {
   return disk.lstat(path).kind === 'directory' && disk.readDirectory(path).length === 0;
-}
-
-function realParent(disk: Disk, path: string, parent: string): string {
-  try {
-    const real = disk.realPath(parent);
-    if (disk.stat(real).kind === 'directory') return real;
-  } catch (error) {
-    if (!isMissing(error)) throw error;
-  }
-  throw new InvalidInputError(`${path}: expected a directory ${parent} to put it in`, 'ENOENT');
 }

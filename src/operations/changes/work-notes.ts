@@ -1,9 +1,9 @@
-import { join } from 'node:path';
+import { join, basename, resolve } from 'node:path';
 import type { Disk } from '../../disk/disk.js';
-import { isMissing, removeIfThere, replaceFile } from '../../disk/durable.js';
+import { removeIfThere, replaceFile, unlessMissing } from '../../disk/durable.js';
 import { readSmallFile } from '../../disk/file-source.js';
 import type { SettlingMarker } from '../../format/layout/markers.js';
-import { parseSettling, renderSettling } from '../../format/layout/markers.js';
+import { parseSettling, renderSettlingNote } from '../../format/layout/markers.js';
 import {
   RECOVERING_MARKER,
   REPAIRING_MARKER,
@@ -11,6 +11,7 @@ import {
   SETTLING_MARKER,
   WORK_NOTES,
 } from '../../format/layout/names.js';
+import type { Seal } from '../../policy/seal-decision.js';
 
 /*
  * While a copy is changed, a note in its directory says what is being done, so that a run which was cut short
@@ -19,41 +20,52 @@ import {
 
 const NOTE_LIMIT_BYTES = 65536;
 
+const NOTE_OF = {
+  settle: SETTLING_MARKER,
+  restore: RESTORING_MARKER,
+  recover: RECOVERING_MARKER,
+  repair: REPAIRING_MARKER,
+};
+
+export type Operation = keyof typeof NOTE_OF;
+
+/** The command that changes a copy, and what its note tells beside the quarantine entry. */
+export type Work =
+  | { readonly operation: 'settle'; readonly seal: Seal }
+  | { readonly operation: Exclude<Operation, 'settle'> };
+
+/** What a note has in the place of an entry's path if nothing was kept. */
+export const NO_ENTRY = '';
+
 /** What a settling that was cut short was doing in a copy; `null` if there was none. */
 export function readSettlingNote(disk: Disk, directory: string): SettlingMarker | null {
   const text = readNote(disk, join(directory, SETTLING_MARKER));
   return text === null ? null : parseSettling(text);
 }
 
-export function writeSettlingNote(disk: Disk, directory: string, note: SettlingMarker): void {
-  replaceFile(disk, join(directory, SETTLING_MARKER), Buffer.from(renderSettling(note)));
+/** The quarantine entry that the note of a run which was cut short names; `null` without such a note. */
+export function notedEntry(disk: Disk, directory: string, operation: Operation): string | null {
+  if (operation !== 'settle') return readNote(disk, join(directory, NOTE_OF[operation]));
+  const note = readSettlingNote(disk, directory);
+  return note && (note.quarantine ?? NO_ENTRY);
 }
 
-/** The quarantine entry from which a copy was being restored when that was cut short; else `null`. */
-export function readRestoringNote(disk: Disk, directory: string): string | null {
-  return readNote(disk, join(directory, RESTORING_MARKER));
+/** The commands that were cut short at work with an entry, which is known by its name alone: a quarantine can be moved. */
+export function begunWith(disk: Disk, directory: string, entry: string): Operation[] {
+  return (Object.keys(NOTE_OF) as Operation[]).filter((operation) => {
+    const path = notedEntry(disk, directory, operation);
+    return path !== null && basename(path) === basename(resolve(entry));
+  });
 }
 
-export function writeRestoringNote(disk: Disk, directory: string, entry: string): void {
-  replaceFile(disk, join(directory, RESTORING_MARKER), Buffer.from(entry));
-}
-
-/** The quarantine entry of a recovery that was cut short; else `null`. */
-export function readRecoveringNote(disk: Disk, directory: string): string | null {
-  return readNote(disk, join(directory, RECOVERING_MARKER));
-}
-
-export function writeRecoveringNote(disk: Disk, directory: string, entry: string): void {
-  replaceFile(disk, join(directory, RECOVERING_MARKER), Buffer.from(entry));
-}
-
-/** The quarantine entry of a repair that was cut short, empty if it kept nothing; else `null`. */
-export function readRepairingNote(disk: Disk, directory: string): string | null {
-  return readNote(disk, join(directory, REPAIRING_MARKER));
-}
-
-export function writeRepairingNote(disk: Disk, directory: string, entry: string | null): void {
-  replaceFile(disk, join(directory, REPAIRING_MARKER), Buffer.from(entry ?? ''));
+export function writeNote(disk: Disk, directory: string, work: Work, entry: string | null): void {
+  // Any restart finishes a recovery: its note is there for the entry alone.
+  if (work.operation === 'recover' && entry === null) return;
+  const text =
+    work.operation === 'settle'
+      ? renderSettlingNote({ ...work.seal, quarantine: entry })
+      : (entry ?? NO_ENTRY);
+  replaceFile(disk, join(directory, NOTE_OF[work.operation]), Buffer.from(text));
 }
 
 /** The work is done. */
@@ -65,10 +77,5 @@ export function removeNotes(disk: Disk, directory: string): void {
 }
 
 function readNote(disk: Disk, path: string): string | null {
-  try {
-    return readSmallFile(disk, path, NOTE_LIMIT_BYTES).toString('utf8');
-  } catch (error) {
-    if (isMissing(error)) return null;
-    throw error;
-  }
+  return unlessMissing(() => readSmallFile(disk, path, NOTE_LIMIT_BYTES).toString('utf8'));
 }

@@ -10,7 +10,7 @@ import {
 } from '../../format/layout/names.js';
 
 /** One file of a log, as it stands in a copy's directory. */
-export interface PresentFile extends CopyFileName {
+export type PresentFile = CopyFileName & {
   readonly name: string;
   readonly sizeBytes: number;
   readonly mtimeNs: bigint;
@@ -18,7 +18,7 @@ export interface PresentFile extends CopyFileName {
   readonly identity: string;
   /** Names that the file has, this one included. */
   readonly linkCount: number;
-}
+};
 
 /** What is in a copy that is to be changed. */
 export interface CopyListing {

@@ -16,7 +16,7 @@ import { planSteps } from '../../policy/diagnosis/steps.js';
 import { countOffsets } from '../../policy/holdings/stretches.js';
 import { NO_MENDING } from '../../policy/judge/mending.js';
 import { MendNeeds, nodesPastLimit, countsAgainstLimit } from '../../policy/repair/mend-limit.js';
-import { readRestoringNote } from '../changes/work-notes.js';
+import { notedEntry } from '../changes/work-notes.js';
 import { outsideLogRoots } from '../copies/log-root.js';
 import { readMetadata } from '../nodes/metadata.js';
 import type { NodeRoot } from '../nodes/nodes.js';
@@ -195,7 +195,7 @@ function restoringIn(disk: Disk, segments: readonly SegmentDiagnosis[]): Map<str
 function begunRestore(disk: Disk, directory: string): BegunRestore | null {
   const note = join(directory, RESTORING_MARKER);
   try {
-    const entry = readRestoringNote(disk, directory);
+    const entry = notedEntry(disk, directory, 'restore');
     if (entry === null) return null;
     return isThere(disk, entry) ? { kind: 'there', entry } : { kind: 'gone', entry, note };
   } catch (error) {

@@ -3,24 +3,23 @@ import { basename } from 'node:path';
 import type { Steps } from '../../basics/steps.js';
 import type { Disk } from '../../disk/disk.js';
 import { createForOwner, writeFully } from '../../disk/durable.js';
-import { withFile, withFileSteps } from '../../disk/file-source.js';
+import { withFileSteps } from '../../disk/file-source.js';
 import { RefusedError, StorageError } from '../../errors.js';
 import { FORMATS, recordsIn, storedAs } from '../../format/frame-format.js';
 import type { FormatName } from '../../format/frame-format.js';
 import { filledFrames } from '../../format/healing/filled-record.js';
-import { withKernel } from '../../format/kernel/kernel-pool.js';
 import { parseLogName } from '../../format/layout/names.js';
 import { readLogFile } from '../../format/scan/read-log-file.js';
+import { reaching } from '../../format/scan/walk.js';
 import { FileContent } from '../../format/sidecar/file-manifest.js';
 import { DEFAULT_INDEX_INTERVAL, SidecarBuilder } from '../../format/sidecar/sidecar.js';
 import type { MendFile, MendPiece } from '../../policy/repair/mend-plan.js';
+import type { Digested } from '../quarantine/file-pieces.js';
 import { withWholePieces } from '../quarantine/whole-pieces.js';
+import { withLogFile } from '../reading/scan-log-file.js';
 
 /** What a log file was found to hold, read whole from the disk. */
-export interface VerifiedFile {
-  readonly storedBytes: number;
-  /** SHA-256 of its bytes. */
-  readonly sha256: string;
+export interface VerifiedFile extends Digested {
   /** The index that it is due. */
   readonly sidecar: Uint8Array;
   /** The manifest that it is due, where nodes keep them. */
@@ -85,40 +84,29 @@ export function* verifyLogFileSteps(
   const sidecar = new SidecarBuilder(DEFAULT_INDEX_INTERVAL);
   const content = new FileContent();
   const onValidBytes = (valid: Uint8Array): void => void hash.update(valid);
-  const { size, walk } = yield* withFileSteps(disk, path, (source) =>
-    withKernel(function* (kernel) {
-      const options = { baseOffset, parse: true, sidecar, content, onValidBytes };
-      const steps = readLogFile(source, kernel, options);
-      for (let reached = 0; ;) {
-        const step = steps.next();
-        if (step.done === true) return { size: source.size, walk: step.value };
-        yield step.value - reached;
-        reached = step.value;
-      }
-    }),
+  const options = { baseOffset, parse: true, sidecar, content, onValidBytes };
+  const steps = withLogFile(disk, path, (source, kernel) => readLogFile(source, kernel, options));
+  let lastPosition = 0;
+  const { validBytes, logicalBytes, classification, state, tail } = yield* reaching(
+    steps,
+    (position) => {
+      const stepBytes = position - lastPosition;
+      lastPosition = position;
+      return stepBytes;
+    },
   );
-  const isWhole = walk.halt === 'eof' && walk.validBytes === size;
-  if (isWhole && walk.logicalBytes === bytes && walk.state.records === records) {
+  const size = validBytes + tail.trailingBytes;
+  if (classification === 'clean' && logicalBytes === bytes && state.records === records) {
     return {
-      storedBytes: size,
+      bytes: size,
       sha256: hash.digest('hex'),
       sidecar: sidecar.bytes(),
       manifest: content.manifest(size),
     };
   }
-  const found = `${walk.state.records} records in ${walk.validBytes} of ${size} bytes`;
+  const found = `${state.records} records in ${validBytes} of ${size} bytes`;
   throw new RefusedError(
     'EOUTDATED',
     `${path}: expected ${records} records in ${bytes} bytes, found ${found}: something changed since it was planned`,
   );
-}
-
-/** Whether a file has these bytes. */
-export function holds(disk: Disk, path: string, bytes: Uint8Array): boolean {
-  return withFile(disk, path, (source) => {
-    if (source.size !== bytes.length) return false;
-    const found = Buffer.alloc(bytes.length);
-    source.readInto(found, 0);
-    return found.equals(bytes);
-  });
 }

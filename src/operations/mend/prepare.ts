@@ -1,14 +1,16 @@
 import { dirname, join } from 'node:path';
+import { sumOf } from '../../basics/lists.js';
 import type { Steps } from '../../basics/steps.js';
 import type { Disk } from '../../disk/disk.js';
 import {
   attempt,
   createFile,
-  isMissing,
   isThere,
   makeDirectoryForOwner,
+  requireRoom,
+  unlessMissing,
 } from '../../disk/durable.js';
-import { RefusedError, StorageError } from '../../errors.js';
+import { RefusedError } from '../../errors.js';
 import {
   FENCE_MARKER,
   MANIFEST_SUFFIX,
@@ -20,13 +22,13 @@ import {
 import { DEFAULT_INDEX_INTERVAL, SIDECAR_ENTRY_BYTES } from '../../format/sidecar/sidecar.js';
 import type { FileChange } from '../../policy/copy-change.js';
 import type { CopyMend, MendFile, SeenFile } from '../../policy/repair/mend-plan.js';
-import { READY_SUFFIX, removeTemporaries } from '../changes/apply-changes.js';
+import { READY_SUFFIX, removeLeftOvers } from '../changes/take-steps.js';
 import type { PresentFile } from '../copies/copy-directory.js';
 import { listForChange } from '../copies/copy-directory.js';
-import { digestOf } from '../quarantine/file-pieces.js';
+import { digestOf, hasDigest } from '../quarantine/file-pieces.js';
 import { withWholePieces } from '../quarantine/whole-pieces.js';
 import type { VerifiedFile } from './new-log-file.js';
-import { holds, verifyLogFileSteps, writeLogFileSteps } from './new-log-file.js';
+import { verifyLogFileSteps, writeLogFileSteps } from './new-log-file.js';
 
 /** A copy whose new files stand ready beside the old ones, whole and durable, under names that no node looks at. */
 export interface PreparedMend {
@@ -52,24 +54,30 @@ export function* prepareMendSteps(disk: Disk, plan: CopyMend): Steps<PreparedMen
   const { directory } = plan;
   try {
     const isMade = makeIfMissing(disk, plan);
-    removeTemporaries(disk, directory);
+    removeLeftOvers(disk, directory);
     const present = listForChange(disk, plan.logRoot, directory);
-    requireRoom(disk, plan);
+    requireRoom(disk, directory, sumOf(plan.files, roomOf) + 2 * BLOCK_BYTES, 'for the new files');
     const changes = yield* prepareFiles(disk, plan, present);
     disk.syncDirectory(directory);
     requireAsSeen(disk, plan.seen);
     const directoryMade = isMade || holdsNothingElse(disk, directory);
     return { plan, present, changes, directoryMade };
   } catch (error) {
-    attempt(() => discardPrepared(disk, plan));
+    discardPrepared(disk, plan);
     throw error;
   }
 }
 
 /** Takes back what was made ready, or as much of it as there is: the copy is as it was. */
-export function discardPrepared(disk: Disk, { directory, exists }: CopyMend): void {
-  if (!isThere(disk, directory)) return;
-  removeTemporaries(disk, directory);
+export function discardPrepared(disk: Disk, plan: CopyMend): void {
+  attempt(() => {
+    removeLeftOvers(disk, plan.directory);
+    removeIfMade(disk, plan);
+  });
+}
+
+/** Takes away the directory of a copy that was missing, if nothing came into it. */
+export function removeIfMade(disk: Disk, { directory, exists }: CopyMend): void {
   if (!exists && disk.readDirectory(directory).length === 0) disk.removeDirectory(directory);
 }
 
@@ -83,17 +91,6 @@ function makeIfMissing(disk: Disk, { directory }: CopyMend): boolean {
 /** An earlier run that was killed may have left a directory with nothing but what it had made ready. */
 function holdsNothingElse(disk: Disk, directory: string): boolean {
   return disk.readDirectory(directory).every(({ name }) => name.endsWith(READY_SUFFIX));
-}
-
-function requireRoom(disk: Disk, { directory, files }: CopyMend): void {
-  const neededBytes = files.reduce((sum, file) => sum + roomOf(file), 2 * BLOCK_BYTES);
-  const freeBytes = disk.freeBytes(directory);
-  if (freeBytes >= neededBytes) return;
-  throw new StorageError(
-    'ENOSPC',
-    directory,
-    `${directory}: ${neededBytes} bytes are needed for the new files, ${freeBytes} are free; nothing was changed`,
-  );
 }
 
 /** A log file, if it is new, and the most that its sidecars can take. */
@@ -113,14 +110,15 @@ function* prepareFiles(
   const changes: FileChange[] = [];
   const makeReady = (name: string, bytes: Uint8Array): void => {
     stays.add(name);
-    if (there.has(name) && holds(disk, join(directory, name), bytes)) return;
+    const digest = { bytes: bytes.length, sha256: digestOf(bytes) };
+    if (there.has(name) && hasDigest(disk, join(directory, name), digest)) return;
     createFile(disk, join(directory, name + READY_SUFFIX), bytes, join(directory, name));
-    changes.push(replacing(name, bytes.length, digestOf(bytes)));
+    changes.push({ kind: 'replace', name, ...digest });
   };
   for (const file of files) {
     stays.add(file.name);
-    const { storedBytes, sha256, sidecar, manifest } = yield* prepareLogFile(disk, directory, file);
-    if (!file.kept) changes.push(replacing(file.name, storedBytes, sha256));
+    const { sidecar, manifest, ...digest } = yield* prepareLogFile(disk, directory, file);
+    if (!file.kept) changes.push({ kind: 'replace', name: file.name, ...digest });
     const stem = fileStem(file.baseOffset);
     const index = stem + SIDECAR_SUFFIX;
     const seal = stem + SEALED_SUFFIX;
@@ -154,10 +152,6 @@ function prepareLogFile(disk: Disk, directory: string, file: MendFile): Steps<Ve
     : writeLogFileSteps(disk, path + READY_SUFFIX, path, file);
 }
 
-function replacing(name: string, bytes: number, sha256: string): FileChange {
-  return { kind: 'replace', name, readyName: name + READY_SUFFIX, bytes, sha256 };
-}
-
 /** @throws RefusedError `EOUTDATED` if a file is not as it was when it was read. */
 function requireAsSeen(disk: Disk, seen: readonly SeenFile[]): void {
   const view = withWholePieces(disk);
@@ -168,11 +162,6 @@ function requireAsSeen(disk: Disk, seen: readonly SeenFile[]): void {
 }
 
 function isAsSeen(disk: Disk, { path, storedBytes, mtimeNs, identity }: SeenFile): boolean {
-  try {
-    const now = disk.stat(path);
-    return now.size === storedBytes && now.mtimeNs === mtimeNs && now.identity === identity;
-  } catch (error) {
-    if (isMissing(error)) return false;
-    throw error;
-  }
+  const now = unlessMissing(() => disk.stat(path));
+  return now?.size === storedBytes && now.mtimeNs === mtimeNs && now.identity === identity;
 }

@@ -1,6 +1,7 @@
 import { basename, dirname, join, relative, resolve } from 'node:path';
+import { itemAt } from '../../basics/lists.js';
 import type { Disk } from '../../disk/disk.js';
-import { isThere } from '../../disk/durable.js';
+import { isThere, realDirectory } from '../../disk/durable.js';
 import { InvalidInputError, RefusedError, StorageError } from '../../errors.js';
 import {
   FENCE_MARKER,
@@ -41,7 +42,12 @@ export function checkOutputPlace(
 ): OutputPlace {
   const parent = dirname(resolve(output));
   const makesDirectory = !isThere(disk, parent);
-  const existing = realDirectory(disk, makesDirectory ? dirname(parent) : parent, output);
+  const nearest = makesDirectory ? dirname(parent) : parent;
+  const existing = realDirectory(disk, nearest);
+  if (existing === null)
+    throw new InvalidInputError(
+      `${output}: expected a place in a directory, found no directory ${nearest}`,
+    );
   const newName = makesDirectory ? basename(parent) : null;
   const directory = newName === null ? existing : join(existing, newName);
   const path = join(directory, basename(resolve(output)));
@@ -59,16 +65,6 @@ export function checkOutputPlace(
     );
   }
   return { path, makesDirectory, replaces };
-}
-
-function realDirectory(disk: Disk, path: string, output: string): string {
-  if (isThere(disk, path)) {
-    const real = disk.realPath(path);
-    if (disk.stat(real).kind === 'directory') return real;
-  }
-  throw new InvalidInputError(
-    `${output}: expected a place in a directory, found no directory ${path}`,
-  );
 }
 
 /** A directory and those it lies in, the nearest first. */
@@ -99,10 +95,9 @@ export function rescueDirectory(disk: Disk, from: string): string {
     const holdsCopies = disk
       .readDirectory(start)
       .some((entry) => parseSegmentName(entry.name) !== null);
-    const roots = parents.filter((_, n) => {
-      const below = parents[n - 1] ?? '';
-      return n === 0 ? holdsCopies : mayHoldCopies(basename(below));
-    });
+    const roots = parents.filter((_, n) =>
+      n === 0 ? holdsCopies : mayHoldCopies(basename(itemAt(parents, n - 1))),
+    );
     return join(relative(start, outsideLogRoots(disk, start, roots)), name);
   } catch (error) {
     // It is proposed, not used: whoever writes there looks again.

@@ -2,6 +2,7 @@ import type { Hash } from 'node:crypto';
 import { createHash } from 'node:crypto';
 import { writeFully } from '../../disk/durable.js';
 import type { Disk } from '../../disk/disk.js';
+import { withFile } from '../../disk/file-source.js';
 import type { ByteSource } from '../../format/scan/byte-source.js';
 import { readPieces } from '../../format/scan/byte-source.js';
 
@@ -9,17 +10,25 @@ const PIECE_BYTES = 1024 * 1024;
 const zeros = Buffer.alloc(PIECE_BYTES);
 
 /** The digest of `keepBytes` bytes of a file followed by zeros up to `sizeBytes`. */
-export function digestPadded(source: ByteSource, keepBytes: number, sizeBytes: number): string {
+export function digestPadded(source: ByteSource, keepBytes: number, sizeBytes = keepBytes): string {
   const hash = createHash('sha256');
   for (const piece of readPieces(source, 0, keepBytes)) hash.update(piece);
   hashZeros(hash, sizeBytes - keepBytes);
   return hash.digest('hex');
 }
 
-export function digestRange(source: ByteSource, from: number, to: number): string {
-  const hash = createHash('sha256');
-  for (const piece of readPieces(source, from, to)) hash.update(piece);
-  return hash.digest('hex');
+/** The size of a file, and the SHA-256 of its bytes. */
+export interface Digested {
+  readonly bytes: number;
+  readonly sha256: string;
+}
+
+export function isAsDigested(source: ByteSource, { bytes, sha256 }: Digested): boolean {
+  return source.size === bytes && digestPadded(source, bytes) === sha256;
+}
+
+export function hasDigest(disk: Disk, path: string, digest: Digested): boolean {
+  return withFile(disk, path, (source) => isAsDigested(source, digest));
 }
 
 export function digestOf(bytes: Uint8Array): string {

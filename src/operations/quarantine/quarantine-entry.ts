@@ -1,13 +1,14 @@
 import { join } from 'node:path';
 import { sumOf } from '../../basics/lists.js';
 import type { Disk } from '../../disk/disk.js';
-import { attempt, isThere, replaceFile } from '../../disk/durable.js';
+import { attempt, isThere, replaceFile, requireRoom, writeAndClose } from '../../disk/durable.js';
 import { withFile } from '../../disk/file-source.js';
 import { StorageError } from '../../errors.js';
 import type { FileChange } from '../../policy/copy-change.js';
 import type { PresentFile } from '../copies/copy-directory.js';
 import { writtenEnd } from '../../format/scan/written-end.js';
 import { copyRange, digestOf, digestPadded } from './file-pieces.js';
+import type { Digested } from './file-pieces.js';
 import { entryName } from './quarantine-name.js';
 import { ANOTHER_PLACE, makeQuarantine } from './quarantine-place.js';
 import type { KeptPiece, Manifest, ManifestFile } from './quarantine-manifest.js';
@@ -51,13 +52,19 @@ export function quarantineCopy(
   const keptBytes = sumOf(plans, (plan) => plan.keepTo - plan.leftBytes);
   const neededBytes = keptBytes + MANIFEST_BYTES + MANIFEST_BYTES_PER_FILE * plans.length;
   makeQuarantine(disk, quarantine);
-  requireSpace(disk, quarantine, neededBytes);
+  requireRoom(
+    disk,
+    quarantine,
+    neededBytes,
+    'for the quarantine',
+    `nothing was cut: ${ANOTHER_PLACE}`,
+  );
 
-  const { fromByte, toByte } = cutRange(copy);
+  const { fromByte, toByte } = cutRange(plans);
   const { operation, node, segment, logRoot, directory } = copy;
   const entry = makeEntry(disk, quarantine, entryName({ node, segment, fromByte, toByte, now }));
   try {
-    const files = plans.map((plan) => keepFile(disk, entry, copy, plan));
+    const files = plans.map((plan) => keepFile(disk, entry, plan));
     const head = { operation, createdAt: now.toISOString(), node, segment, logRoot, directory };
     const { directoryMade = false } = copy;
     const manifest: Manifest = { ...head, fromByte, toByte, directoryMade, files };
@@ -89,25 +96,28 @@ export function requireKeepable({ directory, present }: EndangeredCopy): void {
 /** One file, how far it stays, and how far what goes is worth keeping. */
 interface FilePlan {
   readonly name: string;
+  readonly path: string;
   readonly present: PresentFile | null;
   readonly change: FileChange | null;
   readonly leftBytes: number;
   readonly keepTo: number;
 }
 
-function planFiles(disk: Disk, { directory, present, changes }: EndangeredCopy): FilePlan[] {
+export function planFiles(disk: Disk, { directory, present, changes }: EndangeredCopy): FilePlan[] {
   const changeOf = new Map(changes.map((change) => [change.name, change]));
   const fileOf = new Map(present.map((file) => [file.name, file]));
   const names = [...new Set([...fileOf.keys(), ...changeOf.keys()])].sort();
   return names.map((name) => {
-    const file = fileOf.get(name) ?? null;
+    const file = fileOf.get(name);
     const change = changeOf.get(name) ?? null;
-    const leftBytes = file === null ? 0 : leftInPlace(file, change);
+    const path = join(directory, name);
+    if (!file) return { name, path, present: null, change, leftBytes: 0, keepTo: 0 };
+    const leftBytes = leftInPlace(file, change);
     const keepTo =
-      file === null || file.sizeBytes === leftBytes
+      file.sizeBytes === leftBytes
         ? leftBytes
-        : withFile(disk, join(directory, name), (source) => writtenEnd(source, leftBytes));
-    return { name, present: file, change, leftBytes, keepTo };
+        : withFile(disk, path, (source) => writtenEnd(source, leftBytes));
+    return { name, path, present: file, change, leftBytes, keepTo };
   });
 }
 
@@ -116,40 +126,31 @@ function leftInPlace(file: PresentFile, change: FileChange | null): number {
   return change.kind === 'cut' ? change.keepBytes : 0;
 }
 
-function keepFile(disk: Disk, entry: string, copy: EndangeredCopy, plan: FilePlan): ManifestFile {
-  const { name, present, change, leftBytes, keepTo } = plan;
-  const path = join(copy.directory, name);
-  const bytes = present?.sizeBytes ?? 0;
-  let piece: KeptPiece | null = null;
-  if (keepTo > leftBytes) {
-    const file = pieceName(name, leftBytes, keepTo);
-    const sha256 = keepPiece(disk, path, leftBytes, keepTo, join(entry, file));
-    piece = { file, bytes: keepTo - leftBytes, sha256 };
-  }
-  const before = present && { bytes, leftBytes, piece, blankBytes: bytes - keepTo };
-  return { name, before, after: stateAfter(disk, path, bytes, change) };
+function keepFile(disk: Disk, entry: string, plan: FilePlan): ManifestFile {
+  const { name, present, leftBytes, keepTo } = plan;
+  const piece = keepTo > leftBytes ? keepPiece(disk, entry, plan) : null;
+  const before = present && {
+    bytes: present.sizeBytes,
+    leftBytes,
+    piece,
+    blankBytes: present.sizeBytes - keepTo,
+  };
+  return { name, before, after: stateAfter(disk, plan) };
 }
 
-function keepPiece(disk: Disk, path: string, from: number, to: number, target: string): string {
-  return withFile(disk, path, (source) => {
-    const fd = disk.open(target, 'create');
-    try {
-      const sha256 = copyRange(disk, source, from, to, fd, 0);
-      disk.sync(fd);
-      return sha256;
-    } finally {
-      disk.close(fd);
-    }
-  });
+function keepPiece(disk: Disk, entry: string, plan: FilePlan): KeptPiece {
+  const { name, path, leftBytes, keepTo } = plan;
+  const file = pieceName(name, leftBytes, keepTo);
+  const sha256 = withFile(disk, path, (source) =>
+    writeAndClose(disk, disk.open(join(entry, file), 'create'), (fd) =>
+      copyRange(disk, source, leftBytes, keepTo, fd, 0),
+    ),
+  );
+  return { file, bytes: keepTo - leftBytes, sha256 };
 }
 
-/** What a file will be; `bytes` is its size now. */
-export function stateAfter(
-  disk: Disk,
-  path: string,
-  bytes: number,
-  change: FileChange | null,
-): ManifestFile['after'] {
+/** What a file will be. */
+export function stateAfter(disk: Disk, { path, change, leftBytes }: FilePlan): Digested | null {
   switch (change?.kind) {
     case 'remove':
       return null;
@@ -159,36 +160,23 @@ export function stateAfter(
       return { bytes: change.bytes.length, sha256: digestOf(change.bytes) };
     case 'cut':
     case undefined: {
-      const { keepBytes, sizeBytes } = change ?? { keepBytes: bytes, sizeBytes: bytes };
-      const leftBytes = Math.min(keepBytes, bytes);
-      const digest = withFile(disk, path, (source) => digestPadded(source, leftBytes, sizeBytes));
-      return { bytes: sizeBytes, sha256: digest };
+      const bytes = change ? change.sizeBytes : leftBytes;
+      const sha256 = withFile(disk, path, (source) => digestPadded(source, leftBytes, bytes));
+      return { bytes, sha256 };
     }
   }
 }
 
 /** Which of the copy's bytes, its log files one after the other, go: from the first to the last of them. */
-function cutRange({ present, changes }: EndangeredCopy): { fromByte: number; toByte: number } {
-  const changeOf = new Map(changes.map((change) => [change.name, change]));
+function cutRange(plans: readonly FilePlan[]): { fromByte: number; toByte: number } {
   let at = 0;
   let fromByte: number | null = null;
-  for (const file of present) {
-    if (file.kind !== 'log') continue;
-    const leftBytes = leftInPlace(file, changeOf.get(file.name) ?? null);
+  for (const { present: file, leftBytes } of plans) {
+    if (file?.kind !== 'log') continue;
     if (leftBytes < file.sizeBytes) fromByte ??= at + leftBytes;
     at += file.sizeBytes;
   }
   return { fromByte: fromByte ?? at, toByte: at };
-}
-
-function requireSpace(disk: Disk, quarantine: string, neededBytes: number): void {
-  const freeBytes = disk.freeBytes(quarantine);
-  if (freeBytes >= neededBytes) return;
-  throw new StorageError(
-    'ENOSPC',
-    quarantine,
-    `${quarantine}: ${neededBytes} bytes are needed for the quarantine, ${freeBytes} are free; nothing was cut: ${ANOTHER_PLACE}`,
-  );
 }
 
 /** Makes a directory that was not there: an entry is never written over. */

@@ -1,40 +1,53 @@
 import { basename, dirname, join, resolve } from 'node:path';
-import { stringify } from 'lossless-json';
 import { sumOf } from '../../basics/lists.js';
 import { parseJson, type JsonNode } from '../../control-plane/json-node.js';
 import type { Disk } from '../../disk/disk.js';
-import { isMissing, isThere } from '../../disk/durable.js';
+import { isThere, unlessMissing } from '../../disk/durable.js';
 import { readSmallFile } from '../../disk/file-source.js';
 import { logRootOfCopy } from '../copies/log-root.js';
+import type { Digested } from './file-pieces.js';
 import { isEntryName } from './quarantine-name.js';
 import { InvalidInputError } from '../../errors.js';
-import { parseCopyFileName } from '../../format/layout/names.js';
+import { parseCopyFileName, copyFileOf } from '../../format/layout/names.js';
 
 export const MANIFEST_NAME = 'manifest.json';
 const MANIFEST_SCHEMA = 'malachi.quarantine/1';
 const MANIFEST_LIMIT_BYTES = 64 * 1024 * 1024;
 
 /** Bytes that were kept in a file of the entry. */
-export interface KeptPiece {
+export interface KeptPiece extends Digested {
   /** Its name in the entry. */
   readonly file: string;
+}
+
+/** A file of the copy as it was. */
+export interface FileBefore {
   readonly bytes: number;
-  readonly sha256: string;
+  /** Its first bytes that the change leaves in place. */
+  readonly leftBytes: number;
+  /** What followed them; `null` if that was nothing, or zeros alone. */
+  readonly piece: KeptPiece | null;
+  /** Zeros that followed, up to its end: recorded, not copied. */
+  readonly blankBytes: number;
 }
 
 /** One file of the copy, before and after the change; `null` where it was, or is, not there. */
 export interface ManifestFile {
   readonly name: string;
-  readonly before: {
-    readonly bytes: number;
-    /** Its first bytes that the change leaves in place. */
-    readonly leftBytes: number;
-    /** What followed them; `null` if that was nothing, or zeros alone. */
-    readonly piece: KeptPiece | null;
-    /** Zeros that followed, up to its end: recorded, not copied. */
-    readonly blankBytes: number;
-  } | null;
-  readonly after: { readonly bytes: number; readonly sha256: string } | null;
+  readonly before: FileBefore | null;
+  readonly after: Digested | null;
+}
+
+/** Whether the change left a file alone, so that nothing was kept of it. */
+export function isUntouched({ before, after }: ManifestFile): boolean {
+  return before?.leftBytes === before?.bytes && before?.bytes === after?.bytes;
+}
+
+/** How the log files among these were. */
+export function logsBefore(files: readonly ManifestFile[]): FileBefore[] {
+  return files.flatMap(({ name, before }) =>
+    before && copyFileOf(name).kind === 'log' ? before : [],
+  );
 }
 
 /** What a quarantine entry says of itself. */
@@ -81,7 +94,7 @@ export function renderManifest(manifest: Manifest): string {
       after,
     })),
   };
-  return `${stringify(document, null, 2) ?? ''}\n`;
+  return `${JSON.stringify(document, null, 2)}\n`;
 }
 
 /**
@@ -91,14 +104,9 @@ export function renderManifest(manifest: Manifest): string {
  */
 export function readManifest(disk: Disk, entry: string): Manifest {
   const path = join(entry, MANIFEST_NAME);
-  let text: string;
-  try {
-    text = readSmallFile(disk, path, MANIFEST_LIMIT_BYTES).toString('utf8');
-  } catch (error) {
-    if (!isMissing(error)) throw error;
-    throw noManifest(disk, entry);
-  }
-  return parseManifest(path, text);
+  const bytes = unlessMissing(() => readSmallFile(disk, path, MANIFEST_LIMIT_BYTES));
+  if (!bytes) throw noManifest(disk, entry);
+  return parseManifest(path, bytes.toString('utf8'));
 }
 
 function noManifest(disk: Disk, entry: string): InvalidInputError {
@@ -164,8 +172,7 @@ function requireFilesOnce(root: JsonNode, { files, toByte, fromByte }: Manifest)
   if (new Set(files.map(({ name }) => name)).size < files.length) {
     throw root.field('files').error('each file once');
   }
-  const logs = files.filter(({ name }) => parseCopyFileName(name)?.kind === 'log');
-  const logBytes = sumOf(logs, ({ before }) => before?.bytes ?? 0);
+  const logBytes = sumOf(logsBefore(files), ({ bytes }) => bytes);
   if (toByte !== logBytes) throw root.field('to_byte').error(`the log files' ${logBytes} bytes`);
   if (fromByte > toByte) throw root.field('from_byte').error(`at most ${toByte}`);
 }
@@ -181,23 +188,25 @@ function parseFile(file: JsonNode): ManifestFile {
     sha256: node.field('sha256').text('a checksum'),
   }));
   if (!before && !after) throw file.error('a file that was there before or is there after');
-  const leftBytes = before?.leftBytes ?? 0;
-  if (leftBytes > (after?.bytes ?? 0)) {
+  if (!before || before.leftBytes === 0) return { name, before, after };
+  const { leftBytes } = before;
+  if (!after || leftBytes > after.bytes) {
     throw file.field('after').error(`a file with the ${leftBytes} bytes that were left in place`);
   }
-  if (kind !== 'log' && leftBytes > 0 && leftBytes !== before?.bytes) {
+  if (kind !== 'log' && leftBytes !== before.bytes) {
     throw file.field('before').error('all of the file or nothing of it left in place');
   }
   return { name, before, after };
 }
 
 /** A size is the sum of what the entry says of its parts, and a piece is named by where it belongs. */
-function parseBefore(node: JsonNode, name: string): NonNullable<ManifestFile['before']> {
+function parseBefore(node: JsonNode, name: string): FileBefore {
   const leftBytes = size(node.field('left_bytes'));
   const piece = node.field('piece').nullable((found) => parsePiece(found, name, leftBytes));
   const blankBytes = size(node.field('blank_bytes'));
   const bytes = size(node.field('bytes'));
-  const sum = leftBytes + (piece?.bytes ?? 0) + blankBytes;
+  const keptEnd = piece ? leftBytes + piece.bytes : leftBytes;
+  const sum = keptEnd + blankBytes;
   if (bytes !== sum) throw node.field('bytes').error(`the ${sum} bytes of its parts`);
   return { bytes, leftBytes, piece, blankBytes };
 }

@@ -1,7 +1,7 @@
 import { dirname, join, resolve } from 'node:path';
 import type { Disk } from '../../disk/disk.js';
-import { isMissing, isThere } from '../../disk/durable.js';
-import { InvalidInputError, RefusedError, StorageError } from '../../errors.js';
+import { isThere, realDirectory } from '../../disk/durable.js';
+import { InvalidInputError, RefusedError, StorageError, hasCode, orNull } from '../../errors.js';
 import { logRootAround } from '../copies/log-root.js';
 
 /** What to do about a quarantine that cannot be used. */
@@ -44,7 +44,8 @@ function whereItIs(
 ): [string, string | null] {
   try {
     const real = realDirectory(disk, existing);
-    return [real, logRootAround(disk, real, logRoots)];
+    if (real !== null) return [real, logRootAround(disk, real, logRoots)];
+    throw new InvalidInputError(`${existing}: expected a directory for the quarantine`, 'ENOTDIR');
   } catch (error) {
     if (!(error instanceof StorageError)) throw error;
     const message = `${path}: cannot be used as the quarantine (${error.code}): ${ANOTHER_PLACE}`;
@@ -52,26 +53,12 @@ function whereItIs(
   }
 }
 
-function realDirectory(disk: Disk, path: string): string {
-  try {
-    const real = disk.realPath(path);
-    if (disk.stat(real).kind === 'directory') return real;
-  } catch (error) {
-    if (!isMissing(error)) throw error;
-  }
-  throw new InvalidInputError(`${path}: expected a directory for the quarantine`, 'ENOTDIR');
-}
-
 /** Makes the quarantine's directory and its parents, for this user alone, all of them durable. */
 export function makeQuarantine(disk: Disk, path: string): void {
   if (isThere(disk, path)) return;
   const parent = dirname(path);
   makeQuarantine(disk, parent);
-  try {
-    disk.makeDirectory(path);
-  } catch (error) {
-    // Another run, on another log root, may have made it just now.
-    if (!(error instanceof StorageError) || error.code !== 'EEXIST') throw error;
-  }
+  // Another run, on another log root, may have made it just now.
+  orNull(() => disk.makeDirectory(path), hasCode('EEXIST'));
   disk.syncDirectory(parent);
 }

@@ -1,5 +1,6 @@
 import { basename, dirname } from 'node:path';
 import type { Disk, FileStat } from '../../disk/disk.js';
+import { overlay } from '../../disk/overlay.js';
 import { InvalidInputError } from '../../errors.js';
 import { readManifest } from './quarantine-manifest.js';
 
@@ -24,10 +25,10 @@ export function withWholePieces(disk: Disk): Disk {
     blankOf.set(path, known);
     return known;
   };
-  const longer = (stat: FileStat, bytes: number): FileStat =>
+  const longer = (stat: FileStat, bytes = 0): FileStat =>
     bytes === 0 ? stat : { ...stat, size: stat.size + bytes };
 
-  const view: Partial<Disk> = {
+  return overlay(disk, {
     open: (path, mode, ...more) => {
       const fd = disk.open(path, mode, ...more);
       const bytes = mode === 'read' ? blankBytes(path) : 0;
@@ -45,14 +46,8 @@ export function withWholePieces(disk: Disk): Disk {
       const left = disk.fstat(fd).size + bytes - position;
       return target.subarray(0, Math.max(0, left)).fill(0).length;
     },
-    fstat: (fd) => longer(disk.fstat(fd), opened.get(fd) ?? 0),
+    fstat: (fd) => longer(disk.fstat(fd), opened.get(fd)),
     stat: (path) => longer(disk.stat(path), blankBytes(path)),
-  };
-  return new Proxy(disk, {
-    get: (target, key) => {
-      const method: unknown = Reflect.get(view, key) ?? Reflect.get(target, key);
-      return typeof method === 'function' ? (method.bind(target) as unknown) : method;
-    },
   });
 }
 

@@ -1,14 +1,13 @@
 import type { Steps } from '../../basics/steps.js';
 import type { Disk } from '../../disk/disk.js';
-import { withFileSteps } from '../../disk/file-source.js';
 import { StorageError } from '../../errors.js';
-import { withKernel } from '../../format/kernel/kernel-pool.js';
 import { readLogFile } from '../../format/scan/read-log-file.js';
 import { sumFrames } from '../../format/scan/resync.js';
 import { isDamage } from '../../format/scan/tail.js';
 import type { FileExtent } from '../../policy/findings/logs/gap.js';
 import { extentOf, unreadExtent } from '../../policy/findings/logs/gap.js';
 import type { LogFile } from '../copies/copy-files.js';
+import { withLogFile } from './scan-log-file.js';
 import { LAST_RECORD, seekRecord } from './seek-record.js';
 
 /**
@@ -21,16 +20,14 @@ export function* findExtentSteps(
 ): Steps<FileExtent> {
   const { path, baseOffset } = file;
   try {
-    return yield* withFileSteps(disk, path, function* (source) {
+    return yield* withLogFile(disk, path, function* (source, kernel) {
       const start = seekRecord(disk, file, source, LAST_RECORD);
-      const reading = yield* withKernel((kernel) =>
-        readLogFile(source, kernel, { baseOffset, from: start, parse: true }),
-      );
+      const reading = yield* readLogFile(source, kernel, { baseOffset, from: start, parse: true });
       const { format, validBytes, state, classification } = reading;
       const { lastOffset } = state;
       const nextOffset = lastOffset === null ? baseOffset : lastOffset + 1n;
       const beyond = isDamage(classification)
-        ? yield* sumFrames(format.find(source, validBytes + 1), nextOffset)
+        ? yield* sumFrames(format.find(source, validBytes + 1, kernel), nextOffset)
         : null;
       return extentOf({
         path,

@@ -6,36 +6,31 @@ import { RECOVERING_MARKER } from '../../format/layout/names.js';
 import type { Beyond } from '../../format/scan/resync.js';
 import type { TailAction, TailClass } from '../../format/scan/tail.js';
 import type { FileChange } from '../../policy/copy-change.js';
-import type { RecoveryOutcome, TailChange } from '../../policy/recovery-decision.js';
+import type {
+  RecoveryOutcome,
+  TailChange,
+  RecoveryOptions,
+} from '../../policy/recovery-decision.js';
 import { decideRecovery } from '../../policy/recovery-decision.js';
-import { applyChanges } from '../changes/apply-changes.js';
-import type { ChangeOptions, CopyWork, KeptEntry } from '../changes/change-copy.js';
+import type { BegunWork } from '../changes/begun-work.js';
+import { lookAtBegunChange } from '../changes/begun-work.js';
+import type { ChangeOptions, CopyChange, WriteOptions } from '../changes/change-copy.js';
 import { changeCopy } from '../changes/change-copy.js';
 import type { PresentFile } from '../copies/copy-directory.js';
-import type { CopyPlace } from '../copies/copy-targets.js';
 import { listPlace, placeOf } from '../copies/copy-targets.js';
+import { isUntouched, logsBefore } from '../quarantine/quarantine-manifest.js';
 import type { FileReport, InspectFileOptions } from '../reading/inspect-file.js';
-import type { Begun, BegunRecovery } from './begun-recovery.js';
-import { judgeBegun } from './begun-recovery.js';
 import type { FileExtent, ScannedExtent, SegmentGap } from '../../policy/findings/logs/gap.js';
 import { extentOf, gapsOf } from '../../policy/findings/logs/gap.js';
 import { findExtentSteps } from '../reading/find-extent.js';
 import { inspectFileSteps } from '../reading/inspect-file.js';
 import type { FileTarget } from '../copies/file-targets.js';
-import { quarantineCopy } from '../quarantine/quarantine-entry.js';
-import { writeRecoveringNote } from '../changes/work-notes.js';
 
-export interface RecoverLookOptions extends Pick<InspectFileOptions, 'rules'> {
-  /** Preallocation size that the node runs with, in bytes; 0 for none. */
-  readonly preallocBytes: number;
-  readonly discardRecoverable: boolean;
-}
+export type RecoverLookOptions = RecoveryOptions & Pick<InspectFileOptions, 'rules'>;
 
-export interface RecoverOptions extends RecoverLookOptions, ChangeOptions {
-  readonly apply: boolean;
-  /** The quarantine's directory, as `resolveQuarantine` gives it; `null` to keep nothing. */
-  readonly quarantine: string | null;
-}
+export type RecoverOptions = RecoverLookOptions & ChangeOptions & WriteOptions;
+
+export type BegunRecovery = Pick<BegunWork, 'entry' | 'outcome'>;
 
 /** What a restart makes of a log's last file, or has been made of it. Sizes in bytes. */
 export interface RecoveredFileReport extends Pick<FileReport, 'format' | 'otherRules'> {
@@ -46,7 +41,7 @@ export interface RecoveredFileReport extends Pick<FileReport, 'format' | 'otherR
   readonly classification: TailClass;
   /** What the node's restart does to the tail. */
   readonly action: TailAction;
-  readonly outcome: RecoveryOutcome | 'refused';
+  readonly outcome: RecoveryOutcome;
   readonly records: number;
   readonly validBytes: number;
   readonly fileBytes: number;
@@ -64,11 +59,9 @@ export interface RecoveredFileReport extends Pick<FileReport, 'format' | 'otherR
 
 /** What a look at a last file found, and what is to be done about it. */
 export interface LookedAtLast {
-  readonly place: CopyPlace;
-  readonly present: readonly PresentFile[];
   readonly report: RecoveredFileReport;
-  /** What a restart makes of the tail; `null` if nothing, or nothing that may be done. */
-  readonly change: TailChange | null;
+  /** What a restart makes of the tail, as far as that may be done. */
+  readonly change: CopyChange;
   /** Where the files of the log do not follow each other. */
   readonly gaps: readonly SegmentGap[];
 }
@@ -89,39 +82,37 @@ export function* lookAtLastFileSteps(
   requireLast(target, present);
   const { report } = yield* inspectFileSteps(disk, target, options);
   const { path, segment, baseOffset, sealed, classification, action, beyond, mayBeRecord } = report;
-  const { records, validBytes, fileBytes, otherRules } = report;
-  const decision = decideRecovery(
-    {
-      sealed,
-      fileBytes,
-      validBytes,
-      action,
-      newFramesBeyond: beyond?.newFrames ?? 0,
-    },
-    options,
-  );
-  const known = { path, segment, baseOffset, sealed, classification, action, beyond, mayBeRecord };
-  const sizes = {
-    format: report.format,
-    records,
-    validBytes,
-    fileBytes,
-    ...(otherRules && { otherRules }),
-  };
-  const looked = { place, present, gaps: yield* gapsBefore(disk, target, present, report) };
-  if (decision.kind === 'refused') {
-    const refused = { outcome: 'refused', afterBytes: fileBytes, reason: decision.reason } as const;
-    const nothing = { quarantine: null, begun: null };
-    return { ...looked, report: { ...known, ...sizes, ...refused, ...nothing }, change: null };
-  }
-  const { change, outcome, afterBytes } = decision;
-  const begun = notes.includes(RECOVERING_MARKER)
-    ? judgeBegun(disk, place, present, change ? toFileChanges(target, present, change) : [])
-    : null;
+  const { format, records, validBytes, fileBytes, otherRules } = report;
+  const { outcome, afterBytes, reason, cut } = decideRecovery(report, options);
+  const changes = cut ? toFileChanges(target, present, cut) : [];
+  const change: CopyChange = { ...place, operation: 'recover', node: null, present, changes };
+  const isNoted = outcome !== 'refused' && notes.includes(RECOVERING_MARKER);
+  const file = { path, segment, baseOffset, sealed, classification, action, beyond, mayBeRecord };
+  const sizes = { format, records, validBytes, fileBytes, ...(otherRules && { otherRules }) };
+  const begun = tellBegun(isNoted ? lookAtBegunChange(disk, change) : null, outcome);
   return {
-    ...looked,
-    report: { ...known, ...sizes, outcome, afterBytes, reason: null, ...tellBegun(begun, outcome) },
     change,
+    gaps: yield* gapsBefore(disk, target, present, report),
+    report: { ...file, ...sizes, outcome, afterBytes, reason, ...begun },
+  };
+}
+
+/** A file on its way to where the earlier run was going is told as from the start. */
+function tellBegun(
+  begun: BegunWork | null,
+  outcome: RecoveryOutcome,
+): Pick<RecoveredFileReport, 'begun' | 'quarantine'> & Partial<RecoveredFileReport> {
+  if (!begun) return { begun: null, quarantine: null };
+  const { entry } = begun;
+  const files = begun.outcome === 'finished' ? begun.manifest.files : [];
+  const [before] = logsBefore(files.filter((file) => !isUntouched(file)));
+  if (!before) return { begun: { entry, outcome: 'dropped' }, quarantine: null };
+  const isCut = outcome === 'discarded' || before.leftBytes < before.bytes;
+  return {
+    begun: { entry, outcome: 'finished' },
+    quarantine: entry,
+    fileBytes: before.bytes,
+    outcome: isCut ? 'discarded' : 'extended',
   };
 }
 
@@ -137,28 +128,12 @@ function* gapsBefore(
   const sidecars = present.filter(({ kind }) => kind === 'sidecar');
   const withSidecar = new Set(sidecars.map(({ baseOffset }) => baseOffset));
   for (const { kind, name, baseOffset } of present) {
-    if (kind !== 'log' || baseOffset === null || baseOffset >= target.baseOffset) continue;
+    if (kind !== 'log' || baseOffset >= target.baseOffset) continue;
     const path = join(dirname(target.path), name);
     const indexed = withSidecar.has(baseOffset);
     extents.push(yield* findExtentSteps(disk, { path, baseOffset, indexed }));
   }
   return gapsOf(target.segment, [...extents, extentOf(report)]);
-}
-
-/** A file on its way to where the earlier run was going is told as from the start. */
-function tellBegun(
-  begun: Begun | null,
-  judged: RecoveryOutcome,
-): Pick<RecoveredFileReport, 'begun' | 'quarantine'> & Partial<RecoveredFileReport> {
-  if (!begun?.before) return { begun: begun?.recovery ?? null, quarantine: null };
-  const { recovery, before } = begun;
-  const isCut = judged === 'discarded' || before.leftBytes < before.bytes;
-  return {
-    begun: recovery,
-    quarantine: recovery.entry,
-    fileBytes: before.bytes,
-    outcome: isCut ? 'discarded' : 'extended',
-  };
 }
 
 /**
@@ -168,34 +143,17 @@ function tellBegun(
  */
 export function recoverLookedAt(
   disk: Disk,
-  target: FileTarget,
-  { place, present, report, change }: LookedAtLast,
-  options: RecoverOptions,
+  { report, change }: LookedAtLast,
+  options: ChangeOptions,
 ): RecoveredFileReport {
-  if (!change && !report.begun) return report;
-  const { directory } = place;
-  const changes = change ? toFileChanges(target, present, change) : [];
-  const endangered = { ...place, operation: 'recover', node: null, present, changes };
-  const keep = (): KeptEntry | null => {
-    if (report.quarantine !== null) return { entry: report.quarantine, isNew: false };
-    if (!change || options.quarantine === null) return null;
-    const entry = quarantineCopy(disk, options.quarantine, endangered, new Date());
-    return { entry, isNew: true };
-  };
-  const work: CopyWork = {
-    keep,
-    note: (quarantine) => {
-      if (change && quarantine !== null) writeRecoveringNote(disk, directory, quarantine);
-    },
-    change: () => applyChanges(disk, directory, changes),
-  };
-  const quarantine = changeCopy(disk, { ...place, present }, work, options);
-  return { ...report, quarantine };
+  const { begun } = report;
+  if (change.changes.length === 0 && !begun) return report;
+  return { ...report, quarantine: changeCopy(disk, { ...change, begun }, options) };
 }
 
 function requireLast(target: FileTarget, present: readonly PresentFile[]): void {
   const later = present.find(
-    ({ kind, baseOffset }) => kind === 'log' && (baseOffset ?? 0n) > target.baseOffset,
+    ({ kind, baseOffset }) => kind === 'log' && baseOffset > target.baseOffset,
   );
   if (!later) return;
   const reason = `a restart recovers the last file of a log alone, which is ${later.name} or a later one`;

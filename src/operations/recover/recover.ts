@@ -1,4 +1,4 @@
-import { basename, dirname, resolve } from 'node:path';
+import { dirname, resolve } from 'node:path';
 import type { Disk } from '../../disk/disk.js';
 import type { SegmentGap } from '../../policy/findings/logs/gap.js';
 import type { LinkedListener } from '../changes/linked-files.js';
@@ -83,21 +83,19 @@ export async function* recoverStream(
       }
       const { value } = outcome;
       gaps.push(...value.gaps);
-      const { place, present, change } = value;
-      const cut = change ? [basename(target.path)] : [];
-      for (const file of linkedFiles(place.directory, present, cut)) request.onLinked?.(file);
+      for (const file of linkedFiles(value.change)) request.onLinked?.(file);
       const done = apply
         ? orProblem(target.path, errors, () =>
-            recoverLookedAt(disk, target, value, { ...request, quarantine }),
+            recoverLookedAt(disk, value, { ...request, quarantine }),
           )
         : value.report;
       const report = done ?? (errors.at(-1)?.exitCode === 4 ? refusedReport(value.report) : null);
-      if (done) clearLeftOvers(disk, place, request, errors);
+      if (done) clearLeftOvers(disk, value.change, request, errors);
       if (!report) continue;
       const { outcome: became, beyond, begun } = report;
       summary.files++;
       summary[became]++;
-      if (became === 'discarded') summary.discardedRecords += beyond?.newFrames ?? 0;
+      if (became === 'discarded' && beyond) summary.discardedRecords += beyond.newFrames;
       if (became === 'discarded' || became === 'extended' || begun) summary.due++;
       yield report;
     }

@@ -1,21 +1,21 @@
-import { basename, join } from 'node:path';
+import { basename } from 'node:path';
 import type { Steps } from '../../basics/steps.js';
 import type { Disk } from '../../disk/disk.js';
-import { isMissing, replaceFile } from '../../disk/durable.js';
+import { isMissing } from '../../disk/durable.js';
 import type { FileSource } from '../../disk/file-source.js';
-import { withFileSteps } from '../../disk/file-source.js';
-import { StorageError, MalachiError } from '../../errors.js';
-import { withKernel } from '../../format/kernel/kernel-pool.js';
+import { requireUnchanged } from '../../disk/file-source.js';
+import { StorageError } from '../../errors.js';
 import type { FrameKernel } from '../../format/kernel/frame-kernel.js';
 import { reaching } from '../../format/scan/walk.js';
 import { FileContent } from '../../format/sidecar/file-manifest.js';
 import { DEFAULT_INDEX_INTERVAL, SidecarBuilder } from '../../format/sidecar/sidecar.js';
 import type { TailClass } from '../../format/scan/tail.js';
 import { readLogFile } from '../../format/scan/read-log-file.js';
+import type { FileChange } from '../../policy/copy-change.js';
 import type { ManifestStatus } from '../../policy/findings/file-facts.js';
-import { removeTemporaries } from '../changes/apply-changes.js';
-import type { ChangeOptions } from '../changes/change-copy.js';
-import { changeCopy } from '../changes/change-copy.js';
+import type { WriteOptions } from '../changes/change-copy.js';
+import { requireUntouched } from '../changes/change-copy.js';
+import { takeSteps } from '../changes/take-steps.js';
 import { sizeOf } from '../copies/file-targets.js';
 import {
   findManifest,
@@ -35,9 +35,9 @@ import { listPlace, placeOf } from '../copies/copy-targets.js';
 import type { FileTarget } from '../copies/file-targets.js';
 import type { WritableRoots } from '../changes/writable-roots.js';
 import { isDamage } from '../../format/scan/tail.js';
+import { withLogFile } from '../reading/scan-log-file.js';
 
-export interface ReindexOptions extends ChangeOptions {
-  readonly apply: boolean;
+export interface ReindexOptions extends WriteOptions {
   /** Least distance of two entries, in bytes; `null`: a node's default, and other right indexes stay. */
   readonly indexInterval: number | null;
 }
@@ -72,9 +72,6 @@ export interface ReindexedFile {
   readonly rebuilt: boolean;
 }
 
-/** What is to be written, by the names of the files. */
-type Sidecars = Map<string, Uint8Array>;
-
 /**
  * Rebuilds the sidecars of files of one copy where that is due and their records are intact, or tells whether it is. Reads in
  * steps, which can be ended at any of them, and yields the bytes read so far.
@@ -92,35 +89,35 @@ export function* reindexFilesSteps(
   const place = placeOf(disk, targets[0]);
   if (options.apply) roots.lock(place.logRoot);
   const { present } = listPlace(disk, place);
-  const plans = new Map<ReindexedFile, Sidecars>();
+  const plans = new Map<ReindexedFile, FileChange[]>();
   let doneBytes = 0;
   for (const target of targets) {
     try {
-      plans.set(...(yield* reaching(planSteps(disk, target, options), (at) => doneBytes + at)));
+      const steps = withLogFile(disk, target.path, (source, kernel) =>
+        planSteps(disk, target, source, kernel, options),
+      );
+      plans.set(...(yield* reaching(steps, (at) => doneBytes + at)));
     } catch (error) {
       onFailed(target.path, error);
     }
     doneBytes += sizeOf(disk, target);
   }
-  const due = new Map([...plans].filter(([file]) => file.rebuilt));
+  const rebuilds = [...plans].filter(([file]) => options.apply && file.rebuilt);
   const fail = (file: ReindexedFile, error: unknown): void => {
     if (plans.delete(file)) onFailed(file.path, error);
   };
-  const change = (): void => {
-    removeTemporaries(disk, place.directory);
-    for (const [file, sidecars] of due) {
-      try {
-        for (const [name, bytes] of sidecars) replaceFile(disk, join(place.directory, name), bytes);
-      } catch (error) {
-        fail(file, error);
-      }
-    }
-  };
   try {
-    if (options.apply && due.size > 0) changeCopy(disk, { ...place, present }, { change }, options);
+    if (rebuilds.length > 0) requireUntouched(disk, { ...place, present }, options);
   } catch (error) {
-    if (!(error instanceof MalachiError)) throw error;
-    for (const file of due.keys()) fail(file, error);
+    for (const [file] of rebuilds.splice(0)) fail(file, error);
+  }
+  // No record is lost, and each sidecar is the old one or the new: that takes neither an entry nor a note.
+  for (const [file, changes] of rebuilds) {
+    try {
+      takeSteps(disk, place.directory, changes);
+    } catch (error) {
+      fail(file, error);
+    }
   }
   return [...plans.keys()];
 }
@@ -128,65 +125,39 @@ export function* reindexFilesSteps(
 function* planSteps(
   disk: Disk,
   target: FileTarget,
-  options: ReindexOptions,
-): Steps<[ReindexedFile, Sidecars]> {
-  const { path, segment, baseOffset } = target;
-  const { classification, rebuilt, state, entries, manifest, dueManifest } = yield* withFileSteps(
-    disk,
-    path,
-    (source) => judgeSteps(disk, target, source, options.indexInterval ?? DEFAULT_INDEX_INTERVAL),
-  );
-  const known = { path, segment, baseOffset, classification, state, entries, manifest };
-  const sidecars: Sidecars = new Map();
-  if (state === 'damaged' || state === 'lost_end')
-    return [{ ...known, rebuiltEntries: null, rebuilt: false }, sidecars];
-  const isIndexDue = state === 'other' ? options.indexInterval !== null : state !== 'ok';
-  if (isIndexDue) sidecars.set(basename(sidecarPath(path)), rebuilt.bytes());
-  if (manifest.status === 'bad' && dueManifest)
-    sidecars.set(basename(manifestPath(path)), dueManifest);
-  return [{ ...known, rebuiltEntries: rebuilt.entries, rebuilt: sidecars.size > 0 }, sidecars];
-}
-
-interface Judged {
-  readonly classification: TailClass;
-  readonly state: IndexState;
-  readonly entries: number | null;
-  readonly rebuilt: SidecarBuilder;
-  readonly manifest: { readonly status: ManifestStatus };
-  /** What its manifest has to say; `null` if it has none, or one that nobody believes. */
-  readonly dueManifest: Uint8Array | null;
-}
-
-function judgeSteps(
-  disk: Disk,
-  target: FileTarget,
   source: FileSource,
-  interval: number,
-): Steps<Judged> {
-  return withKernel(function* (kernel) {
-    const rebuilt = new SidecarBuilder(interval);
-    const { baseOffset } = target;
-    const found = findManifest(disk, target);
-    const content = found ? new FileContent() : undefined;
-    const options = { baseOffset, parse: true, sidecar: rebuilt, content };
-    const { validBytes, classification, state } = yield* readLogFile(source, kernel, options);
-    if (source.changed()) {
-      const message = `${target.path} was written to while it was read: stop the node`;
-      throw new StorageError('ECHANGED', target.path, message);
-    }
-    const isDamaged = isDamage(classification);
-    const dueManifest = content?.manifest(source.size) ?? null;
-    const isBad = isBadManifest(found, dueManifest);
-    const manifest = { status: manifestStatus(target, found !== null && !isDamaged, isBad) };
-    const known = { classification, rebuilt, manifest, dueManifest };
-    if (isDamaged) return { ...known, state: 'damaged', entries: null };
-    const judged = yield* judgeSidecarSteps(disk, target, rebuilt, source, kernel, validBytes);
-    return {
-      ...known,
-      ...judged,
-      ...(endInManifest(found, state, validBytes) !== null && { state: 'lost_end' }),
-    };
-  });
+  kernel: FrameKernel,
+  { indexInterval }: ReindexOptions,
+): Steps<[ReindexedFile, FileChange[]]> {
+  const { path, segment, baseOffset } = target;
+  const sidecar = new SidecarBuilder(indexInterval ?? DEFAULT_INDEX_INTERVAL);
+  const oldManifest = findManifest(disk, target);
+  const content = oldManifest ? new FileContent() : undefined;
+  const reading = yield* readLogFile(source, kernel, { baseOffset, parse: true, sidecar, content });
+  requireUnchanged(source, 'stop the node');
+  const { classification, validBytes } = reading;
+  const isDamaged = isDamage(classification);
+  const newManifest = content?.manifest(source.size) ?? null;
+  const status = manifestStatus(
+    target,
+    oldManifest !== null && !isDamaged,
+    isBadManifest(oldManifest, newManifest),
+  );
+  const index = isDamaged
+    ? ({ state: 'damaged', entries: null } as const)
+    : yield* judgeSidecarSteps(disk, target, sidecar, source, kernel, validBytes);
+  const file = { path, segment, baseOffset, classification, ...index, manifest: { status } };
+  if (!isDamaged && endInManifest(oldManifest, reading.state, validBytes) !== null)
+    file.state = 'lost_end';
+  if (isDamaged || file.state === 'lost_end')
+    return [{ ...file, rebuiltEntries: null, rebuilt: false }, []];
+
+  const changes: FileChange[] = [];
+  if (file.state === 'other' ? indexInterval !== null : file.state !== 'ok')
+    changes.push({ kind: 'write', name: basename(sidecarPath(path)), bytes: sidecar.bytes() });
+  if (status === 'bad' && newManifest)
+    changes.push({ kind: 'write', name: basename(manifestPath(path)), bytes: newManifest });
+  return [{ ...file, rebuiltEntries: sidecar.entries, rebuilt: changes.length > 0 }, changes];
 }
 
 function* judgeSidecarSteps(
@@ -196,7 +167,7 @@ function* judgeSidecarSteps(
   source: FileSource,
   kernel: FrameKernel,
   validBytes: number,
-): Steps<Pick<Judged, 'state' | 'entries'>> {
+): Steps<Pick<ReindexedFile, 'state' | 'entries'>> {
   const found = findIndex(disk, path, source.size);
   if (found instanceof StorageError && isMissing(found)) return { state: 'missing', entries: null };
   if (found instanceof Uint8Array && rebuilt.hasBytes(found)) {

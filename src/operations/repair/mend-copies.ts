@@ -1,13 +1,14 @@
 import { sumOf } from '../../basics/lists.js';
 import type { Disk } from '../../disk/disk.js';
 import type { CopyMend } from '../../policy/repair/mend-plan.js';
+import type { BegunWork } from '../changes/begun-work.js';
+import { endBegunRepair } from '../changes/begun-work.js';
+import type { ChangeOptions } from '../changes/change-copy.js';
 import { clearLeftOvers, isTraceOfWork } from '../changes/left-overs.js';
+import { NO_ENTRY } from '../changes/work-notes.js';
 import { listEarly } from '../copies/copy-files.js';
-import type { ApplyMendOptions } from '../mend/apply.js';
-import type { BegunMend } from '../mend/finish.js';
-import { endBegunMend, lookAtBegunMend } from '../mend/finish.js';
-import type { MendOptions, MendOutcome } from '../mend/mend-copies.js';
-import { mendCopies } from '../mend/mend-copies.js';
+import type { MendOptions, MendOutcome } from '../mend/mend-together.js';
+import { mendTogether } from '../mend/mend-together.js';
 import type { Problem } from '../work/problem.js';
 import { orProblem } from '../work/problem.js';
 import type { Progress } from '../work/progress.js';
@@ -24,7 +25,7 @@ import type { PlannedSegment } from './segment-answer.js';
 export function* endBegun(
   disk: Disk,
   tasks: Iterable<RepairTask>,
-  options: ApplyMendOptions & { readonly apply: boolean },
+  options: ChangeOptions & { readonly apply: boolean },
   leftOvers: Problem[],
 ): Generator<RepairTask, void> {
   const ended = (segment: string, copy: TaskCopy): TaskCopy => {
@@ -34,10 +35,9 @@ export function* endBegun(
     const problems: Problem[] = [];
     const begun = orProblem(directory, problems, () => {
       const place = { directory, logRoot, segment };
-      const found = lookAtBegunMend(disk, place);
-      if (options.apply && !barred) endBegunMend(disk, place, found, options);
+      const work = endBegunRepair(disk, place, { ...options, apply: options.apply && !barred });
       if (!barred) clearLeftOvers(disk, place, options, leftOvers);
-      return found;
+      return work;
     });
     const [problem] = problems;
     if (!problem)
@@ -50,22 +50,20 @@ export function* endBegun(
   }
 }
 
-function tellBegun(begun: BegunMend): BegunRepair | null {
-  switch (begun.kind) {
-    case 'none':
-      return null;
-    case 'finish':
-      return { entry: begun.entry, outcome: 'finished', reason: null };
-    case 'drop':
-      return { entry: begun.entry, outcome: 'dropped', reason: begun.reason };
-  }
+function tellBegun(begun: BegunWork): BegunRepair {
+  const { entry, outcome } = begun;
+  return {
+    entry: entry === NO_ENTRY ? null : entry,
+    outcome,
+    reason: outcome === 'dropped' ? begun.reason : null,
+  };
 }
 
 /** Mends every copy that a mend is planned for; one that cannot be mended stops no other. */
 export async function* mendAll(
   disk: Disk,
   planned: readonly PlannedSegment[],
-  options: ApplyMendOptions,
+  options: ChangeOptions,
   { progress, onInterrupt }: MendListener,
 ): AsyncGenerator<PlannedSegment, void> {
   const bytes = sumOf(planned, ({ mends }) => totalBytes(mends));
@@ -98,7 +96,7 @@ async function mendSegment(
 ): Promise<PlannedSegment> {
   const { segment, mends } = planned;
   const due = mends.flatMap((mend) => mend ?? []);
-  const outcomes = (await mendCopies(disk, due, options)).values();
+  const outcomes = (await mendTogether(disk, due, options)).values();
   const copies = segment.copies.map((copy, at) => {
     const outcome = mends[at] ? outcomes.next().value : undefined;
     return outcome ? afterwards(copy, outcome) : copy;

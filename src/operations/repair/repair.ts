@@ -4,10 +4,10 @@ import type { FileHolder, NamedProcess } from '../../disk/file-holders.js';
 import { InvalidInputError, RefusedError } from '../../errors.js';
 import { nodesPastLimit, countsAgainstLimit, MendNeeds } from '../../policy/repair/mend-limit.js';
 import type { Remaking } from '../../policy/repair/made-record.js';
+import type { ChangeOptions } from '../changes/change-copy.js';
 import { openGates } from '../changes/node-gates.js';
 import { sizeOf } from '../copies/file-targets.js';
 import { RootListing } from '../copies/root-listing.js';
-import type { ApplyMendOptions } from '../mend/apply.js';
 import { emptyRoots } from '../nodes/empty-roots.js';
 import { readMetadata } from '../nodes/metadata.js';
 import { checkNodeRoots, type NodeRoot } from '../nodes/nodes.js';
@@ -180,7 +180,7 @@ async function* carryOut(
   { nodes, out, yes, maxMend }: RepairRequest,
   planned: AsyncIterable<PlannedSegment>,
   needs: MendNeeds,
-  mending: ApplyMendOptions,
+  mending: ChangeOptions,
   listener: RepairListener,
 ): AsyncGenerator<PlannedSegment, void> {
   const plans: PlannedSegment[] = [];

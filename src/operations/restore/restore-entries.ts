@@ -4,6 +4,7 @@ import { isThere } from '../../disk/durable.js';
 import { lockLogRoot } from '../../disk/lock.js';
 import { RefusedError } from '../../errors.js';
 import { FENCE_MARKER, isCopyName, parseLogName } from '../../format/layout/names.js';
+import type { WriteOptions } from '../changes/change-copy.js';
 import { clearLeftOvers } from '../changes/left-overs.js';
 import { breathe } from '../work/breathe.js';
 import { checkFormat, logRootOfCopy } from '../copies/log-root.js';
@@ -12,7 +13,7 @@ import { orProblem } from '../work/problem.js';
 import { totalBytes, withProgress, type Progress } from '../work/progress.js';
 import type { FoundEntry, Manifest } from '../quarantine/quarantine-manifest.js';
 import { entriesAt, latestFirst, readManifest } from '../quarantine/quarantine-manifest.js';
-import type { Restoration, RestoreOptions } from './restore.js';
+import type { Restoration } from './restore.js';
 import { restoreEntry } from './restore.js';
 import { restoredView } from './restored-view.js';
 
@@ -25,7 +26,7 @@ export interface RestoreAnswer {
   readonly errors: readonly Problem[];
 }
 
-export interface RestoreEntriesOptions extends RestoreOptions {
+export interface RestoreEntriesOptions extends WriteOptions {
   /** Also work on log roots whose `malachi.format` is not understood. */
   readonly ignoreFormat?: boolean;
   readonly progress?: Progress | undefined;
@@ -83,7 +84,8 @@ export async function restoreEntries(
 
 /** Bytes that an entry holds, all of which are read to check it. */
 function keptBytes({ files }: Manifest): number {
-  return sumOf(files, ({ before }) => before?.piece?.bytes ?? 0);
+  const pieces = files.flatMap(({ before }) => before?.piece ?? []);
+  return sumOf(pieces, ({ bytes }) => bytes);
 }
 
 /**
@@ -119,13 +121,10 @@ function restoreOne(
   requireCopy(disk, manifest);
   const logRoot = logRootOfCopy(directory);
   if (options.ignoreFormat !== true) checkFormat(disk, logRoot);
-  if (!options.apply || !isThere(disk, directory)) {
-    return restoreEntry(disk, entry, manifest, options);
-  }
-  const lock = lockLogRoot(disk, logRoot);
+  const lock = options.apply && isThere(disk, directory) ? lockLogRoot(disk, logRoot) : null;
   try {
     return restoreEntry(disk, entry, manifest, options);
   } finally {
-    lock.release();
+    lock?.release();
   }
 }

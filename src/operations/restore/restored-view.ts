@@ -1,14 +1,13 @@
 import { join } from 'node:path';
 import type { DirectoryEntry, Disk, FileStat } from '../../disk/disk.js';
+import { overlay } from '../../disk/overlay.js';
 import { StorageError } from '../../errors.js';
 import { WORK_NOTES } from '../../format/layout/names.js';
-import type { Manifest, ManifestFile } from '../quarantine/quarantine-manifest.js';
-
-type Before = NonNullable<ManifestFile['before']>;
+import type { Manifest, FileBefore } from '../quarantine/quarantine-manifest.js';
 
 /** A file as it will be, opened: the start that was left in place, then the piece, then zeros. */
 interface OpenFile {
-  readonly before: Before;
+  readonly before: FileBefore;
   readonly path: string;
   readonly leftFd: number | null;
   readonly pieceFd: number | null;
@@ -29,14 +28,14 @@ export function restoredView(
   { directory, files }: Manifest,
   names: ReadonlySet<string>,
 ): Disk {
-  const changed = new Map<string, Before | null>();
+  const changed = new Map<string, FileBefore | null>();
   for (const note of WORK_NOTES.keys()) changed.set(join(directory, note), null);
   for (const { name, before } of files) {
     if (names.has(name)) changed.set(join(directory, name), before);
   }
   const opened = new Map<number, OpenFile>();
 
-  const view: Partial<Disk> = {
+  return overlay(disk, {
     open: (path, ...how) => {
       const before = changed.get(path);
       if (before === undefined) return disk.open(path, ...how);
@@ -75,12 +74,6 @@ export function restoredView(
       );
       return [...kept, ...come].sort((a, b) => (a.name < b.name ? -1 : 1));
     },
-  };
-  return new Proxy(disk, {
-    get: (target, key) => {
-      const method: unknown = Reflect.get(view, key) ?? Reflect.get(target, key);
-      return typeof method === 'function' ? (method.bind(target) as unknown) : method;
-    },
   });
 }
 
@@ -90,8 +83,8 @@ function readPart(
   target: Uint8Array,
   position: number,
 ): number {
-  const { bytes, leftBytes, piece } = before;
-  const pieceEnd = leftBytes + (piece?.bytes ?? 0);
+  const { bytes, leftBytes, blankBytes } = before;
+  const pieceEnd = bytes - blankBytes;
   const upTo = (end: number): Uint8Array => target.subarray(0, Math.max(0, end - position));
   if (leftFd !== null && position < leftBytes) return disk.read(leftFd, upTo(leftBytes), position);
   if (pieceFd !== null && position < pieceEnd) {
@@ -100,7 +93,7 @@ function readPart(
   return upTo(bytes).fill(0).length;
 }
 
-function statOf(path: string, { bytes }: Before): FileStat {
+function statOf(path: string, { bytes }: FileBefore): FileStat {
   const identity = `restored ${path}`;
   const owner = { ownerId: 0, groupId: 0, permissions: 0 };
   return { kind: 'file', size: bytes, mtimeNs: 0n, identity, birthNs: 0n, ...owner, linkCount: 1 };

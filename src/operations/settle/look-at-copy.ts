@@ -1,25 +1,32 @@
-import { join } from 'node:path';
-import { sumOf } from '../../basics/lists.js';
+import { join, basename } from 'node:path';
+import { sumOf, itemAt } from '../../basics/lists.js';
 import type { Steps } from '../../basics/steps.js';
 import type { Disk } from '../../disk/disk.js';
-import { isMissing, isThere } from '../../disk/durable.js';
-import { readSmallFile } from '../../disk/file-source.js';
+import { unlessMissing } from '../../disk/durable.js';
+import { readSmallFile, FileSource, requireUnchanged } from '../../disk/file-source.js';
 import { RefusedError } from '../../errors.js';
 import { FORMATS } from '../../format/frame-format.js';
-import type { SettlingMarker } from '../../format/layout/markers.js';
+import type { FrameKernel } from '../../format/kernel/frame-kernel.js';
 import { RESTORING_MARKER, SETTLING_MARKER } from '../../format/layout/names.js';
+import type { ReadLogFileOptions } from '../../format/scan/read-log-file.js';
+import { readLogFile } from '../../format/scan/read-log-file.js';
+import { FileContent } from '../../format/sidecar/file-manifest.js';
+import {
+  DEFAULT_INDEX_INTERVAL,
+  SIDECAR_ENTRY_BYTES,
+  SidecarBuilder,
+} from '../../format/sidecar/sidecar.js';
 import type { FileChange } from '../../policy/copy-change.js';
 import type { DueSidecars, PresentNames } from '../../policy/seal-changes.js';
 import { sealChanges } from '../../policy/seal-changes.js';
-import type { Seal, SealDecision } from '../../policy/seal-decision.js';
+import type { Seal, SealDecision, ScannedLogFile } from '../../policy/seal-decision.js';
 import { decideSeal } from '../../policy/seal-decision.js';
 import type { PresentFile } from '../copies/copy-directory.js';
-import { isSameListing, listForChange } from '../copies/copy-directory.js';
+import { isSameListing, listForChange, listWithNotes } from '../copies/copy-directory.js';
 import { listCopyFiles } from '../copies/copy-files.js';
 import { probeFile } from '../reading/probe.js';
-import type { ScannedWithSidecars } from '../reading/scan-log-file.js';
-import { scanLogFileSteps } from '../reading/scan-log-file.js';
-import { readRestoringNote, readSettlingNote } from '../changes/work-notes.js';
+import { readSettlingNote, notedEntry } from '../changes/work-notes.js';
+import { scannedOf, withLogFile } from '../reading/scan-log-file.js';
 import type { Rewrite } from './rewrite.js';
 
 /** A copy that the control plane's seal is to be held against. */
@@ -45,9 +52,7 @@ export interface LookedAt {
   readonly changes: readonly FileChange[];
   /** What stands for the cut of a file among them. */
   readonly rewrite: Rewrite | null;
-  /** What an earlier run was doing when it was cut short; `null` if its note is none, or not to be understood. */
-  readonly unfinished: SettlingMarker | null;
-  /** There is such a note, whatever it says. */
+  /** An earlier run has left its note, whatever that says. */
   readonly noted: boolean;
 }
 
@@ -57,11 +62,12 @@ export interface LookedAt {
  * @throws RefusedError `EOUTDATED` if the copy has gone, was changed meanwhile, or is not as it was planned.
  */
 export function* lookSteps(disk: Disk, copy: CopyToSeal, dropRot: boolean): Steps<LookedAt> {
-  const { logRoot, directory, seal } = copy;
-  const present = listOrStale(disk, copy);
-  const unfinished = readSettlingNote(disk, directory);
-  const noted = isThere(disk, join(directory, SETTLING_MARKER));
-  const restoredFrom = readRestoringNote(disk, directory);
+  const { logRoot, directory, segment, seal } = copy;
+  const listing = unlessMissing(() => listWithNotes(disk, logRoot, directory));
+  if (!listing) throw new RefusedError('EOUTDATED', `${segment}: the copy is not there any more`);
+  const { present, notes } = listing;
+  const note = readSettlingNote(disk, directory);
+  const restoredFrom = notedEntry(disk, directory, 'restore');
   if (restoredFrom !== null) {
     throw new RefusedError(
       'EUNFINISHED',
@@ -72,63 +78,80 @@ export function* lookSteps(disk: Disk, copy: CopyToSeal, dropRot: boolean): Step
   const manifested = new Set(
     present.flatMap(({ kind, baseOffset }) => (kind === 'manifest' ? baseOffset : [])),
   );
-  const files: ScannedWithSidecars[] = [];
+  const files: FileToSeal[] = [];
   const isSealable = seal.endOffset >= seal.startOffset;
   for (const { kind, name, baseOffset } of isSealable ? present : []) {
-    if (kind !== 'log' || baseOffset === null) continue;
-    const path = join(directory, name);
-    const { endOffset } = seal;
-    const file = { path, name, baseOffset, endOffset, manifested: manifested.has(baseOffset) };
-    files.push(yield* scanLogFileSteps(disk, file));
+    if (kind !== 'log') continue;
+    const content = manifested.has(baseOffset) ? new FileContent() : undefined;
+    const options = { baseOffset, endOffset: seal.endOffset, content };
+    files.push(
+      yield* withLogFile(disk, join(directory, name), (source, kernel) =>
+        readToSeal(source, kernel, options),
+      ),
+    );
+  }
+  if (!isSameListing(present, listForChange(disk, logRoot, directory))) {
+    throw new RefusedError('EOUTDATED', `${segment}: the copy was changed while it was looked at`);
   }
   const decision = decideSeal(files, seal, dropRot);
-  const sizes = new Map(decision.keep.map(({ file, sizeBytes }) => [file.baseOffset, sizeBytes]));
-  const sidecars = new Map(
-    files.map((file) => [file.baseOffset, dueSidecars(file, sizes.get(file.baseOffset))]),
+  const changes = sealChanges(
+    decision,
+    seal,
+    withBytes(disk, directory, present),
+    (at, sizeBytes) => dueSidecars(itemAt(files, at), sizeBytes),
   );
-  const sidecarsOf = (baseOffset: bigint): DueSidecars =>
-    sidecars.get(baseOffset) ?? { index: new Uint8Array(0), manifest: null };
-  requireSame(copy, present, listForChange(disk, logRoot, directory));
-  const changes = sealChanges(decision, seal, withBytes(disk, directory, present), sidecarsOf);
-  const storedBytes = storedBytesOf(present);
-  const inside = decision.outcome === 'trimmed' ? files[decision.keep.length - 1] : undefined;
-  const rewrite = inside?.lastBatch
-    ? {
-        name: inside.name,
-        keepBytes: inside.bytesBelowEnd - inside.lastBatch.length,
-        lastBatch: inside.lastBatch,
-      }
-    : null;
-  const probedBytes = files.every(({ format }) => FORMATS[format].countsBySize)
-    ? storedBytes
-    : listCopyFiles(disk, directory).logFiles.reduce((sum, file) => sum + probeFile(disk, file), 0);
-  const looked = { rewrite, present, storedBytes, decision, changes, unfinished, noted };
-  if (isOutOfDate(copy, looked, probedBytes)) throw planAgain(copy, probedBytes);
-  return looked;
+  // A copy that needs nothing, or that an earlier run of this very plan has left half done, is no reason to stop.
+  const isGoingOn = note?.endOffset === seal.endOffset && note.startOffset === seal.startOffset;
+  if (changes.length > 0 && !isGoingOn) requireAsPlanned(disk, copy, files);
+  const rewrite =
+    decision.outcome === 'trimmed' ? itemAt(files, decision.keep.length - 1).rewrite : null;
+  const noted = notes.includes(SETTLING_MARKER);
+  return { rewrite, present, storedBytes: storedBytesOf(present), decision, changes, noted };
+}
+
+interface FileToSeal extends ScannedLogFile {
+  /** What it is due with all its records, and with those below the end. */
+  readonly sidecars: DueSidecars;
+  readonly sidecarsBelowEnd: DueSidecars;
+  readonly rewrite: Rewrite | null;
+}
+
+/** Reads a log file as recovery does, and finds where the records below the end stop. */
+function* readToSeal(
+  source: FileSource,
+  kernel: FrameKernel,
+  options: Pick<ReadLogFileOptions, 'baseOffset' | 'endOffset' | 'content'>,
+): Steps<FileToSeal> {
+  const name = basename(source.path);
+  const sidecar = new SidecarBuilder(DEFAULT_INDEX_INTERVAL);
+  const unreadable: number[] = [];
+  const reading = yield* readLogFile(source, kernel, {
+    ...options,
+    parse: true,
+    sidecar,
+    onUnreadable: ({ position }) => void unreadable.push(position),
+  });
+  const file = yield* scannedOf(source, kernel, name, reading);
+  requireUnchanged(source);
+  const { bytes, lastBatch, indexEntries, manifest } = reading.belowEnd;
+  const index = sidecar.bytes();
+  return {
+    ...file,
+    ...(unreadable[0] !== undefined && { firstUnreadablePosition: unreadable[0] }),
+    sidecars: { index, manifest: options.content?.manifest(file.validBytes) ?? null },
+    sidecarsBelowEnd: { index: index.subarray(0, indexEntries * SIDECAR_ENTRY_BYTES), manifest },
+    rewrite: lastBatch && { name, keepBytes: bytes, lastBatch },
+  };
 }
 
 /** What a file is due once it has this size. */
-function dueSidecars(file: ScannedWithSidecars, sizeBytes = file.sizeBytes): DueSidecars {
-  if (sizeBytes === file.bytesBelowEnd) {
-    return { index: file.sidecarBelowEnd, manifest: file.manifestBelowEnd };
-  }
-  return { index: file.sidecar, manifest: sizeBytes === file.validBytes ? file.manifest : null };
+function dueSidecars(file: FileToSeal, sizeBytes: number): DueSidecars {
+  if (sizeBytes === file.bytesBelowEnd) return file.sidecarsBelowEnd;
+  return sizeBytes === file.validBytes ? file.sidecars : { ...file.sidecars, manifest: null };
 }
 
 function storedBytesOf(present: readonly PresentFile[]): number {
   return sumOf(present, (file) => (file.kind === 'log' ? file.sizeBytes : 0));
-}
-
-function listOrStale(
-  disk: Disk,
-  { logRoot, directory, segment }: CopyToSeal,
-): readonly PresentFile[] {
-  try {
-    return listForChange(disk, logRoot, directory);
-  } catch (error) {
-    if (!isMissing(error)) throw error;
-    throw new RefusedError('EOUTDATED', `${segment}: the copy is not there any more`);
-  }
 }
 
 /** Sidecars are compared with what they should be, as is `SETTLED`; the other markers only need to be there. */
@@ -146,35 +169,15 @@ function withBytes(disk: Disk, directory: string, present: readonly PresentFile[
   );
 }
 
-/** @throws RefusedError if the copy's files are not those that were looked at. */
-export function requireSame(
-  { segment }: CopyToSeal,
-  then: readonly PresentFile[],
-  now: readonly PresentFile[],
-): void {
-  if (isSameListing(then, now)) return;
-  throw new RefusedError('EOUTDATED', `${segment}: the copy was changed while it was looked at`);
-}
-
-/**
- * Whether the copy is not as it was when this was planned. One that needs nothing, or that an earlier run of
- * this very plan has left half done, is no reason to stop.
- */
-function isOutOfDate(
-  { plannedBytes, seal }: CopyToSeal,
-  looked: LookedAt,
-  probedBytes: number,
-): boolean {
-  if (plannedBytes === null || plannedBytes === BigInt(probedBytes)) return false;
-  const { unfinished, changes } = looked;
-  const isGoingOn =
-    unfinished?.endOffset === seal.endOffset && unfinished.startOffset === seal.startOffset;
-  return changes.length > 0 && !isGoingOn;
-}
-
-function planAgain({ segment, plannedBytes }: CopyToSeal, storedBytes: number): RefusedError {
-  return new RefusedError(
+function requireAsPlanned(disk: Disk, copy: CopyToSeal, files: readonly ScannedLogFile[]): void {
+  const { segment, directory, plannedBytes } = copy;
+  if (plannedBytes === null) return;
+  const bytes = files.every(({ format }) => FORMATS[format].countsBySize)
+    ? sumOf(files, ({ sizeBytes }) => sizeBytes)
+    : sumOf(listCopyFiles(disk, directory).logFiles, (file) => probeFile(disk, file));
+  if (BigInt(bytes) === plannedBytes) return;
+  throw new RefusedError(
     'EOUTDATED',
-    `${segment}: the copy has ${storedBytes} bytes, it had ${plannedBytes} when this was planned: plan again`,
+    `${segment}: the copy has ${bytes} bytes, it had ${plannedBytes} when this was planned: plan again`,
   );
 }

@@ -3,8 +3,8 @@ import type { Disk } from '../../disk/disk.js';
 import { fillNewFile, removeIfThere, writeFully } from '../../disk/durable.js';
 import { withFile } from '../../disk/file-source.js';
 import type { FileChange } from '../../policy/copy-change.js';
-import { READY_SUFFIX } from '../changes/apply-changes.js';
-import { copyRange, digestRange } from '../quarantine/file-pieces.js';
+import { READY_SUFFIX } from '../changes/take-steps.js';
+import { copyRange, digestPadded } from '../quarantine/file-pieces.js';
 
 /** A file that cannot be cut in place, for the recorded end lies inside one of its batches. */
 export interface Rewrite {
@@ -20,14 +20,14 @@ export function prepareRewrite(
   directory: string,
   { name, keepBytes, lastBatch }: Rewrite,
 ): FileChange {
-  const readyName = name + READY_SUFFIX;
-  const [path, readyPath] = [join(directory, name), join(directory, readyName)];
+  const path = join(directory, name);
+  const readyPath = path + READY_SUFFIX;
   removeIfThere(disk, readyPath);
   fillNewFile(disk, readyPath, path, (fd) => {
     withFile(disk, path, (source) => copyRange(disk, source, 0, keepBytes, fd, 0));
     writeFully(disk, fd, lastBatch, keepBytes);
   });
   const bytes = keepBytes + lastBatch.length;
-  const sha256 = withFile(disk, readyPath, (source) => digestRange(source, 0, bytes));
-  return { kind: 'replace', name, readyName, bytes, sha256 };
+  const sha256 = withFile(disk, readyPath, (source) => digestPadded(source, bytes));
+  return { kind: 'replace', name, bytes, sha256 };
 }

@@ -1,25 +1,18 @@
 import type { Steps } from '../../basics/steps.js';
 import type { Disk } from '../../disk/disk.js';
 import { attempt } from '../../disk/durable.js';
-import { MalachiError } from '../../errors.js';
-import { applyChanges, removeTemporaries } from '../changes/apply-changes.js';
-import type { ChangeOptions, CopyWork, KeptEntry } from '../changes/change-copy.js';
-import { changeCopy } from '../changes/change-copy.js';
+import { MalachiError, isExpected } from '../../errors.js';
+import { lookAtBegunChange } from '../changes/begun-work.js';
+import type { ChangeOptions, CopyChange, WriteOptions } from '../changes/change-copy.js';
+import { changeCopy, requireUntouched } from '../changes/change-copy.js';
+import { removeLeftOvers } from '../changes/take-steps.js';
 import type { CopyToSeal, LookedAt } from './look-at-copy.js';
 import { lookSteps } from './look-at-copy.js';
-import { entryCovers } from '../quarantine/quarantine-cover.js';
-import type { EndangeredCopy } from '../quarantine/quarantine-entry.js';
-import { quarantineCopy } from '../quarantine/quarantine-entry.js';
 import { prepareRewrite } from './rewrite.js';
 import type { SealResult } from './seal-result.js';
 import { failedResult, resultOf } from './seal-result.js';
-import { writeSettlingNote } from '../changes/work-notes.js';
 
-export interface SealOptions extends ChangeOptions {
-  /** Change the copy; else only tell what would be done. */
-  readonly apply: boolean;
-  /** The quarantine's directory, as `resolveQuarantine` gives it; `null` to keep nothing. */
-  readonly quarantine: string | null;
+export interface SealOptions extends ChangeOptions, WriteOptions {
   /** Also give up rot behind the recorded end. */
   readonly dropRot: boolean;
 }
@@ -34,14 +27,12 @@ export function* sealAtSteps(
   copy: CopyToSeal,
   options: SealOptions,
 ): Steps<SealResult> {
-  let looked: LookedAt;
   try {
-    looked = yield* lookSteps(disk, copy, options.dropRot);
+    return sealLookedAt(disk, copy, yield* lookSteps(disk, copy, options.dropRot), options);
   } catch (error) {
     if (!(error instanceof MalachiError)) throw error;
     return failedResult(disk, copy, error);
   }
-  return sealLookedAt(disk, copy, looked, options);
 }
 
 /** The same for a copy that has been read: changes it, unless it is only to be told, or has changed since. */
@@ -63,47 +54,24 @@ export function sealLookedAt(
 function apply(
   disk: Disk,
   copy: CopyToSeal,
-  { present, changes: planned, rewrite, unfinished, noted }: LookedAt,
+  { present, changes, rewrite, noted }: LookedAt,
   options: SealOptions,
 ): string | null {
-  const { directory, seal } = copy;
-  let changes = planned;
   if (changes.length === 0 && !noted) return null;
-  const judged = { ...copy, present };
-  const endangered = { ...judged, operation: 'settle', node: copy.replica };
-  const work: CopyWork = {
-    keep: () => {
-      const ready = rewrite && prepareRewrite(disk, directory, rewrite);
-      changes = planned.map((change) => (change.name === ready?.name ? ready : change));
-      return keep(
-        disk,
-        { ...endangered, changes },
-        unfinished?.quarantine ?? null,
-        options.quarantine,
-      );
-    },
-    note: (quarantine) => {
-      if (changes.length > 0) writeSettlingNote(disk, directory, { ...seal, quarantine });
-    },
-    change: () => applyChanges(disk, directory, changes),
-  };
+  let change: CopyChange = { ...copy, operation: 'settle', node: copy.replica, present, changes };
   try {
-    return changeCopy(disk, judged, work, options);
+    if (rewrite) {
+      requireUntouched(disk, change, options);
+      const replacement = prepareRewrite(disk, copy.directory, rewrite);
+      change = {
+        ...change,
+        changes: changes.map((one) => (one.name === rewrite.name ? replacement : one)),
+      };
+    }
+    const begun = noted ? lookAtBegunChange(disk, change) : null;
+    return changeCopy(disk, { ...change, begun }, options);
   } catch (error) {
-    if (rewrite && error instanceof MalachiError) attempt(() => removeTemporaries(disk, directory));
+    if (rewrite && isExpected(error)) attempt(() => removeLeftOvers(disk, copy.directory));
     throw error;
   }
-}
-
-function keep(
-  disk: Disk,
-  copy: EndangeredCopy,
-  earlierEntry: string | null,
-  quarantine: string | null,
-): KeptEntry | null {
-  if (earlierEntry !== null && entryCovers(disk, earlierEntry, copy)) {
-    return { entry: earlierEntry, isNew: false };
-  }
-  if (quarantine === null || copy.changes.length === 0) return null;
-  return { entry: quarantineCopy(disk, quarantine, copy, new Date()), isNew: true };
 }

@@ -2,9 +2,10 @@ import { join } from 'node:path';
 import { sumOf } from '../../basics/lists.js';
 import type { Disk } from '../../disk/disk.js';
 import { isThere } from '../../disk/durable.js';
-import { MalachiError } from '../../errors.js';
+import { isExpected, orNull } from '../../errors.js';
 import { FENCE_MARKER } from '../../format/layout/names.js';
 import type { SealOutcome } from '../../policy/seal-decision.js';
+import { failureOf } from '../changes/change-copy.js';
 import type { CopyToSeal, LookedAt } from './look-at-copy.js';
 import { readSettlingNote } from '../changes/work-notes.js';
 import type { Problem } from '../work/problem.js';
@@ -71,18 +72,19 @@ export function failedResult(
 ): SealResult {
   // What the system says of an open file names neither it nor the copy.
   const told = message.includes(copy.segment) ? message : `${copy.directory}: ${message}`;
-  const isStale = code === 'EOUTDATED' || code === 'ECHANGED';
+
   const { directory } = copy;
   return {
     ...headOf(copy),
-    outcome: isStale ? 'stale' : exitCode === 4 ? 'refused' : 'failed',
+    outcome: failureOf({ code, exitCode }),
     heldRecords: null,
     droppedRecords: null,
     droppedBytes: null,
     byteSize: null,
     changedFiles: 0,
-    fenced: orNull(() => isThere(disk, join(directory, FENCE_MARKER))),
-    quarantine: orNull(() => readSettlingNote(disk, directory))?.quarantine ?? null,
+    // What cannot be told after an error is not what the error is about.
+    fenced: orNull(() => isThere(disk, join(directory, FENCE_MARKER)), isExpected),
+    quarantine: orNull(() => readSettlingNote(disk, directory), isExpected)?.quarantine ?? null,
     cut: null,
     reason: null,
     error: { code, message: told },
@@ -96,16 +98,6 @@ function headOf(
   return { replica, segment, startOffset: seal.startOffset, endOffset: seal.endOffset };
 }
 
-/** What cannot be told after an error is not what the error is about. */
-function orNull<T>(tell: () => T): T | null {
-  try {
-    return tell();
-  } catch (error) {
-    if (error instanceof MalachiError) return null;
-    throw error;
-  }
-}
-
 function cutRange({ decision, rewrite }: LookedAt): CutRange | null {
   if (rewrite)
     return {
@@ -113,9 +105,11 @@ function cutRange({ decision, rewrite }: LookedAt): CutRange | null {
       position: rewrite.keepBytes,
       lastFile: (decision.remove.at(-1) ?? rewrite).name,
     };
-  const shortened = decision.keep.filter(({ file, sizeBytes }) => sizeBytes < file.sizeBytes);
-  const first = shortened[0]?.file ?? decision.remove[0];
-  const last = decision.remove.at(-1) ?? shortened.at(-1)?.file;
+  const cuts = [
+    ...decision.keep.filter(({ file, sizeBytes }) => sizeBytes < file.sizeBytes),
+    ...decision.remove.map((file) => ({ file, sizeBytes: 0 })),
+  ];
+  const [first, last] = [cuts[0], cuts.at(-1)];
   if (!first || !last) return null;
-  return { firstFile: first.name, position: shortened[0]?.sizeBytes ?? 0, lastFile: last.name };
+  return { firstFile: first.file.name, position: first.sizeBytes, lastFile: last.file.name };
 }

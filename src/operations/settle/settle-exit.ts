@@ -21,7 +21,7 @@ export function exitCodesOf(answer: SettleAnswer): Code[] {
   const isDue = !applied && results.some(({ changedFiles }) => changedFiles > 0);
   const isWorkLeft = isDue || remaining > 0 || (waiting > 0 && measured === 0);
   return [
-    isWorkLeft || (shortCopies ?? 0) + (orphanedFences ?? 0) + (unreached?.length ?? 0) > 0 ? 1 : 0,
+    isWorkLeft || [shortCopies, orphanedFences, unreached?.length].some(Boolean) ? 1 : 0,
     ...results.map(({ outcome }) => CODE_OF[outcome]),
     ...errors.map(({ exitCode }) => exitCode),
   ];

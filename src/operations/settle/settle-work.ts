@@ -1,3 +1,4 @@
+import { groupBy } from '../../basics/lists.js';
 import { renderCopyKey } from '../../control-plane/copy-key.js';
 import type { NodeCopies } from '../../control-plane/inventory.js';
 import { parsePlan, type PlannedAction } from '../../control-plane/plan-document.js';
@@ -5,7 +6,14 @@ import { endOffset } from '../../control-plane/segment-record.js';
 import type { Snapshot } from '../../control-plane/snapshot.js';
 import { compareUtf8 } from '../../control-plane/utf8-order.js';
 import type { Disk } from '../../disk/disk.js';
-import { InvalidInputError, MalachiError, RefusedError, StorageError } from '../../errors.js';
+import {
+  InvalidInputError,
+  MalachiError,
+  RefusedError,
+  StorageError,
+  isExpected,
+  orNull,
+} from '../../errors.js';
 import type { Stretch } from '../../policy/holdings/stretches.js';
 import type { CopyName } from '../../policy/orphaned-fence.js';
 import type { CopyAtSeal, UnreachedSegment } from '../../policy/seal-standing.js';
@@ -50,9 +58,7 @@ export interface CopiesOfNode {
   readonly copies: number;
 }
 
-/** What one run is to settle. */
-export interface SettleWork {
-  readonly items: readonly WorkItem[];
+export interface BatchCounts {
   /** Where the next batch goes on; `null` if this one is empty. */
   readonly nextAfter: string | null;
   /** Copies that this batch leaves out. */
@@ -61,6 +67,12 @@ export interface SettleWork {
   readonly measured: number | null;
   /** Segments that wait for a replica whose node is not given. */
   readonly waiting: number;
+}
+
+/** What one run is to settle. */
+export interface SettleWork {
+  readonly items: readonly WorkItem[];
+  readonly counts: BatchCounts;
   readonly findings: PlanFindings;
   /** The segments that no copy reaches, once these were looked at; `null` with a saved plan. */
   readonly unreached: ((results: readonly SealResult[]) => UnreachedSegment[]) | null;
@@ -101,10 +113,7 @@ export async function workFromPlan(
   const { nextAfter, remaining } = plan;
   return {
     items,
-    nextAfter,
-    remaining: Number(remaining),
-    measured: null,
-    waiting: 0,
+    counts: { nextAfter, remaining: Number(remaining), measured: null, waiting: 0 },
     findings: { shortCopies: null, orphanedFences: null, unowned: unownedIn(snapshot), elsewhere },
     unreached: null,
     errors: [],
@@ -116,12 +125,9 @@ function unownedIn(snapshot: Snapshot | null): PlanFindings['unowned'] {
 }
 
 function copiesElsewhere(actions: readonly PlannedAction[], gates: Gates): CopiesOfNode[] {
-  const copies = new Map<string, number>();
-  for (const { replica } of actions) {
-    if (!gates.has(replica)) copies.set(replica, (copies.get(replica) ?? 0) + 1);
-  }
-  return [...copies]
-    .map(([replica, count]) => ({ replica, copies: count }))
+  return [...groupBy(actions, ({ replica }) => replica)]
+    .filter(([replica]) => !gates.has(replica))
+    .map(([replica, { length }]) => ({ replica, copies: length }))
     .sort((a, b) => compareUtf8(a.replica, b.replica));
 }
 
@@ -164,10 +170,12 @@ export async function workFromInputs(
   const last = batch.at(-1);
   return {
     items: [...unfinished, ...batch],
-    nextAfter: last ? keyOf(last.copy) : null,
-    remaining: answer.remaining + own.length - batch.length,
-    measured: answer.measured,
-    waiting: inputs.partial ? 0 : waitingSegments(answer),
+    counts: {
+      nextAfter: last ? keyOf(last.copy) : null,
+      remaining: answer.remaining + own.length - batch.length,
+      measured: answer.measured,
+      waiting: inputs.partial ? 0 : waitingSegments(answer),
+    },
     findings: {
       shortCopies: answer.short.length,
       orphanedFences: answer.orphanedFences.length,
@@ -249,13 +257,8 @@ function errorOf({ code, path, message }: Problem): MalachiError {
 
 /** A note that cannot be read, or not be understood, is told of or dropped once the copy itself is looked at. */
 function isUnfinished(disk: Disk, { directory, seal }: CopyToSeal): boolean {
-  try {
-    const note = readSettlingNote(disk, directory);
-    return note === null || note.endOffset === seal.endOffset;
-  } catch (error) {
-    if (error instanceof MalachiError) return true;
-    throw error;
-  }
+  const note = orNull(() => readSettlingNote(disk, directory), isExpected);
+  return note === null || note.endOffset === seal.endOffset;
 }
 
 /** Why a planned action must not be carried out, by metadata that is newer than the plan. */

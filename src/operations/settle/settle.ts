@@ -2,13 +2,13 @@ import type { Disk } from '../../disk/disk.js';
 import type { FileHolder, NamedProcess } from '../../disk/file-holders.js';
 import type { SealOutcome } from '../../policy/seal-decision.js';
 import type { UnreachedSegment } from '../../policy/seal-standing.js';
-import type { NodeGate } from '../changes/node-gates.js';
 import { breathe } from '../work/breathe.js';
 import type { LinkedListener } from '../changes/linked-files.js';
 import { clearLeftOvers } from '../changes/left-overs.js';
 import { linkedFiles } from '../changes/linked-files.js';
 import { openGates } from '../changes/node-gates.js';
 import { checkNodeRoots } from '../nodes/nodes.js';
+import type { CopyToSeal } from './look-at-copy.js';
 import type { SettleInput } from './settle-job.js';
 import { settleJob } from './settle-job.js';
 import type { Job } from '../work/job-queue.js';
@@ -22,7 +22,7 @@ import { resolveQuarantine } from '../quarantine/quarantine-place.js';
 import { sealLookedAt } from './seal-at.js';
 import type { SealResult } from './seal-result.js';
 import { failedResult } from './seal-result.js';
-import type { PlanFindings, SettleWork, WorkItem } from './settle-work.js';
+import type { PlanFindings, SettleWork, BatchCounts } from './settle-work.js';
 import { workFromInputs, workFromPlan } from './settle-work.js';
 
 export interface SettleRequest {
@@ -37,16 +37,10 @@ export interface SettleRequest {
   readonly assumeUnused: boolean;
 }
 
-export interface SettleAnswer extends PlanFindings {
+export interface SettleAnswer extends PlanFindings, BatchCounts {
   readonly applied: boolean;
   readonly results: readonly SealResult[];
-  readonly nextAfter: string | null;
-  /** Copies that this batch leaves out. */
-  readonly remaining: number;
-  /** Copies that were held against their seal; `null` with a saved plan. */
-  readonly measured: number | null;
-  /** Segments that wait for a replica whose node is not given. */
-  readonly waiting: number;
+
   /** Segments that no copy reaches, so that nothing can fill the others; `null` with a saved plan. */
   readonly unreached: readonly UnreachedSegment[] | null;
   readonly summary: Readonly<Record<SealOutcome, number>>;
@@ -90,30 +84,25 @@ export async function settle(
   try {
     listener.unseen(open.unseen);
     listener.reading?.(open.reading);
-    const work = await planWork(disk, request, open.gates, listener.progress);
+    const work =
+      request.plan === null
+        ? await workFromInputs(disk, inputs, open.gates, {
+            ...request,
+            progress: listener.progress,
+          })
+        : await workFromPlan(disk, request.plan, inputs.metadata, open.gates);
     const results = await sealAll(disk, work, { ...request, quarantine }, listener);
-    const { nextAfter, remaining, measured, waiting, findings } = work;
+
     const errors = [...work.errors];
     for (const { copy, obstacle } of work.items) {
       if (!obstacle) clearLeftOvers(disk, copy, request, errors);
     }
-    const head = { applied: apply, results, nextAfter, remaining, measured, waiting };
+    const head = { applied: apply, results, ...work.counts, ...work.findings };
     const unreached = work.unreached?.(results) ?? null;
-    return { ...head, ...findings, unreached, summary: summarise(results), errors };
+    return { ...head, unreached, summary: summarise(results), errors };
   } finally {
     open.release();
   }
-}
-
-function planWork(
-  disk: Disk,
-  { plan, inputs, all, dropRot }: SettleRequest,
-  gates: ReadonlyMap<string, NodeGate>,
-  progress: Progress | undefined,
-): Promise<SettleWork> {
-  return plan === null
-    ? workFromInputs(disk, inputs, gates, { all, dropRot, progress })
-    : workFromPlan(disk, plan, inputs.metadata, gates);
 }
 
 async function sealAll(
@@ -123,13 +112,11 @@ async function sealAll(
   { linked, progress, runner = inProcessRunner(disk, progress) }: SettleListener,
 ): Promise<SealResult[]> {
   const results: SealResult[] = [];
-  const jobs = items.map((item) => jobOf(item, options.dropRot));
-  const bytes = totalBytes(jobs.filter((job) => job !== null));
-  await withProgress(progress, bytes, 'bytes', async () => {
-    const outcomes = runner.run(
-      settleJob,
-      jobs.filter((job) => job !== null),
-    );
+  const jobs = items
+    .filter(({ obstacle }) => !obstacle)
+    .map(({ copy }) => jobOf(copy, options.dropRot));
+  await withProgress(progress, totalBytes(jobs), 'bytes', async () => {
+    const outcomes = runner.run(settleJob, jobs);
     try {
       for (const { copy, obstacle } of items) {
         await breathe();
@@ -137,9 +124,7 @@ async function sealAll(
         const problem = obstacle ?? (outcome?.ok === false ? outcome.problem : null);
         if (problem) results.push(failedResult(disk, copy, problem));
         if (problem || outcome?.ok !== true) continue;
-        const { present, changes } = outcome.value;
-        const cut = changes.filter(({ kind }) => kind === 'cut').map(({ name }) => name);
-        for (const file of linkedFiles(copy.directory, present, cut)) linked?.(file);
+        for (const file of linkedFiles({ ...copy, ...outcome.value })) linked?.(file);
         results.push(sealLookedAt(disk, copy, outcome.value, options));
       }
     } finally {
@@ -149,9 +134,11 @@ async function sealAll(
   return results;
 }
 
-function jobOf({ copy, obstacle }: WorkItem, dropRot: boolean): Job<SettleInput> | null {
-  if (obstacle) return null;
-  const bytes = Number(copy.plannedBytes ?? 0n);
+/** What a copy that was not measured counts for in the progress. */
+const UNMEASURED_BYTES = 0n;
+
+function jobOf(copy: CopyToSeal, dropRot: boolean): Job<SettleInput> {
+  const bytes = Number(copy.plannedBytes ?? UNMEASURED_BYTES);
   return { path: copy.directory, bytes, input: { copy, dropRot } };
 }
 

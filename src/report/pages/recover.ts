@@ -1,7 +1,6 @@
 import { countUndone } from '../../operations/work/problem.js';
 import type { RecoveryEnd } from '../../operations/recover/recover.js';
-import type { BegunRecovery } from '../../operations/recover/begun-recovery.js';
-import type { RecoveredFileReport } from '../../operations/recover/recover-file.js';
+import type { RecoveredFileReport, BegunRecovery } from '../../operations/recover/recover-file.js';
 import { tellOtherRules } from '../../policy/findings/files/damage.js';
 import { mayBeRecordText } from '../../policy/findings/files/torn.js';
 import { applyingLine, restoringLine } from '../command-line.js';

@@ -1,7 +1,7 @@
 import { dirname } from 'node:path';
 import type { Steps } from '../../basics/steps.js';
 import type { Disk } from '../../disk/disk.js';
-import { isThere, makeDirectoryForOwner } from '../../disk/durable.js';
+import { isThere, makeDirectoryForOwner, cutFile } from '../../disk/durable.js';
 import { withFile } from '../../disk/file-source.js';
 import { RefusedError } from '../../errors.js';
 import { runToEnd } from '../../format/scan/walk.js';
@@ -20,7 +20,7 @@ import { listSegmentFiles, segmentFiles } from '../segment-files.js';
 import type { AppendRefusal, NewRecord } from '../segment-store.js';
 import { SegmentStore } from '../segment-store.js';
 import { storeSettings } from '../settings.js';
-import { cutFile, findCutSteps, removeSegment, splitAt, writeCutSidecar } from '../truncation.js';
+import { findCutSteps, removeSegment, splitAt, writeCutSidecar } from '../truncation.js';
 
 /** As a file's refusals; `sealed` comes only where the last file is sealed and empty, so that none can follow. */
 export type LogRefusal = AppendRefusal | 'fenced';
@@ -210,7 +210,7 @@ export class Log {
       this.#last.close();
       writeCutSidecar(this.#disk, cut);
       for (const files of split.past.toReversed()) removeSegment(this.#disk, files);
-      cutFile(this.#disk, cut);
+      cutFile(this.#disk, cut.files.logPath, cut.position);
       this.#files = this.#files.slice(0, this.#files.length - split.past.length);
       this.#last = SegmentStore.recover(split.cut, this.#options).store;
       return { kind: 'truncated', droppedRecords: oldEnd - endOffset };

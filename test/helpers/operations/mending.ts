@@ -4,9 +4,9 @@ import type { Disk } from '../../../src/disk/disk.js';
 import { nodeDisk } from '../../../src/disk/node-disk.js';
 import { fileStem } from '../../../src/format/layout/names.js';
 import { runToEnd } from '../../../src/format/scan/walk.js';
+import type { BegunWork } from '../../../src/operations/changes/begun-work.js';
+import { endBegunRepair } from '../../../src/operations/changes/begun-work.js';
 import { applyMend } from '../../../src/operations/mend/apply.js';
-import type { BegunMend } from '../../../src/operations/mend/finish.js';
-import { endBegunMend, lookAtBegunMend } from '../../../src/operations/mend/finish.js';
 import { prepareMendSteps } from '../../../src/operations/mend/prepare.js';
 import type {
   CopyMend,
@@ -102,7 +102,7 @@ export function donorOf(root: string): string {
 }
 
 export interface MendRun {
-  readonly begun: BegunMend;
+  readonly begun: BegunWork | null;
   readonly entry: string | null;
 }
 
@@ -115,8 +115,7 @@ export function mend(
 ): MendRun {
   const quiet = withoutProcesses(disk);
   const place = { directory: copy.directory, logRoot: copy.logRoot, segment: copy.segment };
-  const begun = lookAtBegunMend(quiet, place);
-  endBegunMend(quiet, place, begun, { assumeUnused: false });
+  const begun = endBegunRepair(quiet, place, { apply: true, assumeUnused: false });
   const prepared = runToEnd(prepareMendSteps(quiet, planNow(copy, scenario)));
   return { begun, entry: applyMend(quiet, prepared, { quarantine, assumeUnused: false }) };
 }

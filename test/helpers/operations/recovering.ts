@@ -55,7 +55,7 @@ export function recoverCopy(
     ...options,
   };
   const looked = runToEnd(lookAtLastFileSteps(quiet, target, all));
-  return all.apply ? recoverLookedAt(quiet, target, looked, all) : looked.report;
+  return all.apply ? recoverLookedAt(quiet, looked, all) : looked.report;
 }
 
 /** Puts back every whole entry of the quarantine, the latest first. */

@@ -62,7 +62,7 @@ const WRITERS: Record<string, Writer> = {
       if (!target) throw new Error('the copy has no file');
       const options = { ...OPTIONS, preallocBytes: 0, discardRecoverable: false };
       const looked = runToEnd(lookAtLastFileSteps(disk, target, options));
-      recoverLookedAt(disk, target, looked, { ...options, quarantine: quarantineOf(copy) });
+      recoverLookedAt(disk, looked, { ...options, quarantine: quarantineOf(copy) });
     },
   },
 };

@@ -2,7 +2,7 @@ import { cpSync, readFileSync, readdirSync, renameSync, rmSync, writeFileSync } 
 import { basename, join } from 'node:path';
 import { describe, expect, test } from 'vitest';
 import { nodeDisk } from '../../../src/disk/node-disk.js';
-import { lookAtBegunMend } from '../../../src/operations/mend/finish.js';
+import { endBegunRepair } from '../../../src/operations/changes/begun-work.js';
 import type { MadeCopy } from '../../helpers/clusters/copies.js';
 import { frameOf, frames } from '../../helpers/clusters/copies.js';
 import { CrashError, FaultyDisk } from '../../helpers/disk/faulty-disk.js';
@@ -26,7 +26,8 @@ function halfMended(): MadeCopy & { readonly entry: string; readonly quarantine:
   return { ...copy, quarantine, entry: join(quarantine, readdirSync(quarantine)[0] ?? '') };
 }
 
-const look = (copy: MadeCopy) => lookAtBegunMend(nodeDisk, copy);
+const look = (copy: MadeCopy) =>
+  endBegunRepair(nodeDisk, copy, { apply: false, assumeUnused: false });
 
 test.each<[string, string | null]>([
   ['the same quarantine', 'quarantine'],
@@ -34,10 +35,10 @@ test.each<[string, string | null]>([
   ['none', null],
 ])('a begun repair is finished where all is as it left it, by a run with %s', (_, quarantine) => {
   const copy = halfMended();
-  expect(look(copy)).toMatchObject({ kind: 'finish', entry: copy.entry });
+  expect(look(copy)).toMatchObject({ outcome: 'finished', entry: copy.entry });
   const kept = quarantine === null ? null : join(copy.root, quarantine);
   const { begun, entry } = mend(nodeDisk, copy, scenario, kept);
-  expect([begun.kind, entry]).toEqual(['finish', null]);
+  expect([begun?.outcome, entry]).toEqual(['finished', null]);
   expect(Buffer.concat([...logsOf(copy).values()]).equals(frames(0, end))).toBe(true);
 });
 
@@ -131,8 +132,8 @@ describe('a begun repair is dropped, and nothing is done on its word, where', ()
     change(copy);
     const before = logsOf(copy);
     const begun = look(copy);
-    expect(begun).toMatchObject({ kind: 'drop' });
-    expect(begun.kind === 'drop' && begun.reason).toMatch(reason);
+    expect(begun).toMatchObject({ outcome: 'dropped' });
+    expect(begun?.outcome === 'dropped' && begun.reason).toMatch(reason);
     expect(logsOf(copy)).toEqual(before);
   });
 });

@@ -39,7 +39,7 @@ describe.each(Object.entries(MEND_SCENARIOS))('%s', (_, scenario) => {
         check: (copy, where) => {
           runNode(copy, scenario.end, more);
           const { begun } = mend(nodeDisk, copy, scenario);
-          if (begun.kind !== 'none') begunBefore++;
+          if (begun) begunBefore++;
           const logs = Buffer.concat([...logsOf(copy).values()]);
           expect(logs.equals(frames(0, scenario.end)), where).toBe(true);
           expect(mend(nodeDisk, copy, scenario).entry).toBe(null);

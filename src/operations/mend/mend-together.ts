@@ -1,15 +1,15 @@
 import type { Disk } from '../../disk/disk.js';
-import { attempt } from '../../disk/durable.js';
 import type { CopyMend } from '../../policy/repair/mend-plan.js';
+import { failureOf } from '../changes/change-copy.js';
+import type { ChangeOptions } from '../changes/change-copy.js';
 import { runBreathing } from '../work/breathe.js';
 import type { Problem } from '../work/problem.js';
 import { toProblem } from '../work/problem.js';
-import type { ApplyMendOptions } from './apply.js';
 import { applyMend } from './apply.js';
 import type { PreparedMend } from './prepare.js';
 import { discardPrepared, prepareMendSteps } from './prepare.js';
 
-export interface MendOptions extends ApplyMendOptions {
+export interface MendOptions extends ChangeOptions {
   /** Registers what an interrupt has to clean up; its answer takes that back. */
   readonly onInterrupt: (cleanUp: () => void) => () => void;
   /** Hears of bytes that were written, or read back. */
@@ -28,7 +28,7 @@ export type MendOutcome =
  *
  * @returns in the order of the plans.
  */
-export async function mendCopies(
+export async function mendTogether(
   disk: Disk,
   plans: readonly CopyMend[],
   options: MendOptions,
@@ -37,7 +37,7 @@ export async function mendCopies(
   const begun: CopyMend[] = [];
   const outcomes = new Map<CopyMend, MendOutcome>();
   const discardAll = (): void => {
-    for (const plan of begun) attempt(() => discardPrepared(disk, plan));
+    for (const plan of begun) discardPrepared(disk, plan);
   };
   const release = options.onInterrupt(discardAll);
   for (const plan of plans) {
@@ -62,7 +62,5 @@ export async function mendCopies(
 /** @throws what is no expected error. */
 function outcomeOf({ directory }: CopyMend, error: unknown): MendOutcome {
   const problem = toProblem(directory, error);
-  const { code, exitCode } = problem;
-  const isStale = code === 'EOUTDATED' || code === 'ECHANGED';
-  return { kind: isStale ? 'stale' : exitCode === 4 ? 'refused' : 'failed', problem };
+  return { kind: failureOf(problem), problem };
 }

@@ -1,8 +1,8 @@
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
 import { nodeDisk } from '../../../src/disk/node-disk.js';
-import type { MendOutcome } from '../../../src/operations/mend/mend-copies.js';
-import { mendCopies } from '../../../src/operations/mend/mend-copies.js';
+import type { MendOutcome } from '../../../src/operations/mend/mend-together.js';
+import { mendTogether } from '../../../src/operations/mend/mend-together.js';
 import type { CopyMend, MendPiece } from '../../../src/policy/repair/mend-plan.js';
 import type { MadeCopy } from '../../helpers/clusters/copies.js';
 import { frames, rotAt } from '../../helpers/clusters/copies.js';
@@ -57,7 +57,7 @@ function range(
 }
 
 function run(plans: readonly CopyMend[], onBytes?: () => void): Promise<MendOutcome[]> {
-  return mendCopies(withoutProcesses(nodeDisk), plans, {
+  return mendTogether(withoutProcesses(nodeDisk), plans, {
     quarantine: join(tempDirectory(), 'quarantine'),
     assumeUnused: false,
     onInterrupt: (cleanUp) => {
