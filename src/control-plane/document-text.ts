@@ -109,7 +109,9 @@ export function decodeUtf8(name: string, bytes: Uint8Array, linesBefore = 0): st
     if (beginsWith(bytes, GZIP)) {
       throw new InvalidInputError(`${name}: expected text, found a packed file: gunzip it first`);
     }
-    const lines = Buffer.from(bytes).toString('utf8').split('\ufffd', 1)[0] ?? '';
+    const lines = Buffer.from(bytes)
+      .toString('utf8')
+      .replace(/\ufffd.*/s, '');
     const line = linesBefore + lines.split('\n').length;
     throw new InvalidInputError(
       `${name}: expected text in UTF-8, found other bytes on line ${line}: save it as UTF-8`,

@@ -7,7 +7,7 @@ import type { JsonNode } from './json-node.js';
 import { nodeAt } from './json-node.js';
 import { decodeUtf8 } from './document-text.js';
 import { parseJsonText } from './json-text.js';
-import type { SegmentRecord } from './segment-record.js';
+import type { ListedSegment } from './listed-segment.js';
 import type { Snapshot } from './snapshot.js';
 
 /** What a copy's directory says without opening a segment file. */
@@ -87,7 +87,7 @@ export function segmentOf(
   return segment;
 }
 
-function readMeasured(copy: JsonNode, listed: SegmentRecord | undefined): MeasuredCopy | null {
+function readMeasured(copy: JsonNode, listed: ListedSegment | undefined): MeasuredCopy | null {
   const recordedBytes = listed?.state === 'sealed' ? listed.byteSize : null;
   return copy.field('stored_bytes').nullable((node) => {
     const storedBytes = node.u64('a whole number of 0 or more, or null');

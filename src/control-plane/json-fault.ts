@@ -29,7 +29,7 @@ const ADVICE: readonly ((fault: Fault) => string | null)[] = [
   ({ found, before }) =>
     /^[\]}]/.test(found) && /,\s*$/.test(before) ? 'leave out the comma in front of it' : null,
   ({ found }) => {
-    const word = /^\w+/.exec(found)?.[0] ?? '';
+    const word = found.replace(/\W.*/s, '');
     return Object.hasOwn(OTHER_WORDS, word) ? `write ${OTHER_WORDS[word]}` : null;
   },
   ({ found, reason }) =>

@@ -1,4 +1,5 @@
 import { LosslessNumber } from 'lossless-json';
+import { itemAt } from '../basics/lists.js';
 import { InvalidInputError } from '../errors.js';
 import { parseJsonText } from './json-text.js';
 
@@ -138,7 +139,7 @@ export function nodeAt(
 ): JsonNode {
   let parent = new JsonNode(null, source, null, '');
   for (const key of keys.slice(0, -1)) parent = new JsonNode(null, source, parent, key);
-  return new JsonNode(value, source, parent, keys.at(-1) ?? '');
+  return new JsonNode(value, source, parent, itemAt(keys, keys.length - 1));
 }
 
 /** Whether a parsed value is an object of JSON, no array and no number. */

@@ -1,6 +1,7 @@
+import { compareBigints } from '../basics/bigints.js';
 import { InvalidInputError } from '../errors.js';
 import { compareUtf8 } from './utf8-order.js';
-import type { SegmentRecord } from './segment-record.js';
+import type { ListedSegment } from './listed-segment.js';
 import type { PlacedSegment } from './topic-answer.js';
 
 /**
@@ -10,16 +11,16 @@ import type { PlacedSegment } from './topic-answer.js';
  * @throws {InvalidInputError} at the later one's start offset.
  */
 export function refuseOverlaps(segments: readonly PlacedSegment[]): void {
-  const ordered = segments.filter(({ record }) => !isEmpty(record)).sort(compareStarts);
+  const ordered = segments.filter(({ entry }) => !isEmpty(entry)).sort(compareStarts);
   let previous: PlacedSegment | null = null;
   for (const next of ordered) {
-    if (previous && isSameRange(previous.record, next.record)) refuseOverlap(previous, next);
+    if (previous && isSameRange(previous.entry, next.entry)) refuseOverlap(previous, next);
     previous = next;
   }
 }
 
-function refuseOverlap({ record: previous }: PlacedSegment, next: PlacedSegment): void {
-  const { startOffset } = next.record;
+function refuseOverlap({ entry: previous }: PlacedSegment, next: PlacedSegment): void {
+  const { startOffset } = next.entry;
   const error = (expected: string): InvalidInputError =>
     new InvalidInputError(
       `${next.place.toString()}/start_offset: expected ${expected}, found ${startOffset}`,
@@ -33,25 +34,25 @@ function refuseOverlap({ record: previous }: PlacedSegment, next: PlacedSegment)
   }
 }
 
-function isEmpty(segment: SegmentRecord): boolean {
+function isEmpty(segment: ListedSegment): boolean {
   return segment.state === 'sealed' && segment.length === 0n;
 }
 
-function isSameRange(a: SegmentRecord, b: SegmentRecord): boolean {
+function isSameRange(a: ListedSegment, b: ListedSegment): boolean {
   return a.topic === b.topic && a.range === b.range;
 }
 
-function compareStarts({ record: a }: PlacedSegment, { record: b }: PlacedSegment): number {
-  const byTopic = compareUtf8(a.topic, b.topic);
-  if (byTopic !== 0) return byTopic;
-  if (a.range !== b.range) return a.range < b.range ? -1 : 1;
-  if (a.startOffset !== b.startOffset) return a.startOffset < b.startOffset ? -1 : 1;
-  return 0;
+function compareStarts({ entry: a }: PlacedSegment, { entry: b }: PlacedSegment): number {
+  return (
+    compareUtf8(a.topic, b.topic) ||
+    compareBigints(a.range, b.range) ||
+    compareBigints(a.startOffset, b.startOffset)
+  );
 }
 
 /** By the sealed segment in front of them, offsets that lie between two segments of a range, ends included. */
 export function unownedOffsets(
-  segments: readonly SegmentRecord[],
+  segments: readonly ListedSegment[],
 ): Map<string, { readonly first: bigint; readonly last: bigint }> {
   return new Map(
     segments.flatMap((segment, at) => {

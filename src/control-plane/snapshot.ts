@@ -1,15 +1,15 @@
 import { InvalidInputError } from '../errors.js';
 import { compareSegmentIds } from './copy-key.js';
 import { refuseOverlaps, unownedOffsets } from './offset-ranges.js';
-import type { ForeignSegment, SegmentRecord } from './segment-record.js';
+import type { ForeignSegment, ListedSegment } from './listed-segment.js';
 import { readTopics, type PlacedSegment, type ReplicaSets } from './topic-answer.js';
 import { topicsOf } from './topic-texts.js';
 
 /** What the control plane says of its segments. */
 export interface Snapshot {
   /** In the order of their ids. */
-  readonly segments: readonly SegmentRecord[];
-  readonly byName: ReadonlyMap<string, SegmentRecord>;
+  readonly segments: readonly ListedSegment[];
+  readonly byName: ReadonlyMap<string, ListedSegment>;
   readonly foreign: readonly ForeignSegment[];
   /** Every node that some replica set names, also of segments that were left out. */
   readonly nodes: ReadonlySet<string>;
@@ -47,13 +47,13 @@ export function readSnapshot(sources: Iterable<SourceText<string | Uint8Array>>)
     }
     for (const segment of found.segments) {
       merge(placed, segment);
-      for (const node of segment.record.replicaSet) nodes.add(node);
+      for (const node of segment.entry.replicaSet) nodes.add(node);
     }
   }
   const all = [...placed.values()];
   refuseOverlaps(all);
-  const segments = all.map(({ record }) => record).sort(compareSegmentIds);
-  const byName = new Map<string, SegmentRecord>();
+  const segments = all.map(({ entry }) => entry).sort(compareSegmentIds);
+  const byName = new Map<string, ListedSegment>();
   for (const segment of segments) byName.set(segment.name, segment);
   const unowned = unownedOffsets(segments);
   return {
@@ -66,18 +66,18 @@ export function readSnapshot(sources: Iterable<SourceText<string | Uint8Array>>)
 }
 
 function merge(placed: Map<string, PlacedSegment>, segment: PlacedSegment): void {
-  const { name } = segment.record;
+  const { name } = segment.entry;
   const known = placed.get(name);
   if (!known) {
     placed.set(name, segment);
-  } else if (!isSame(known.record, segment.record)) {
+  } else if (!isSame(known.entry, segment.entry)) {
     throw new InvalidInputError(
       `${segment.place.toString()}: expected one answer for ${name}, found another than at ${known.place.toString()}`,
     );
   }
 }
 
-function isSame(a: SegmentRecord, b: SegmentRecord): boolean {
+function isSame(a: ListedSegment, b: ListedSegment): boolean {
   if (a.startOffset !== b.startOffset || a.replicaSet.join('/') !== b.replicaSet.join('/')) {
     return false;
   }

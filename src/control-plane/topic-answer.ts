@@ -1,11 +1,11 @@
 import { isTopicName, segmentName } from '../format/layout/names.js';
 import { isNodeName } from './copy-key.js';
 import { MAX_U64, type JsonNode, type JsonPlace } from './json-node.js';
-import type { ActiveSegment, ForeignSegment, SegmentRecord } from './segment-record.js';
+import type { ActiveSegment, ForeignSegment, ListedSegment } from './listed-segment.js';
 
 /** A segment with the place it was read from: the document itself is not kept. */
 export interface PlacedSegment {
-  readonly record: SegmentRecord;
+  readonly entry: ListedSegment;
   readonly place: JsonPlace;
 }
 
@@ -73,11 +73,11 @@ function readSegment(node: JsonNode, surroundings: Surroundings): void {
     return;
   }
   const facts = { topic, range: rangeSeq, segment: seq, name, startOffset, primary, replicaSet };
-  answers.segments.push({ record: recordOf(facts, seal), place: node.placed });
+  answers.segments.push({ entry: entryOf(facts, seal), place: node.placed });
 }
 
 /** Written out, for a spread object takes half as much memory again, and there are a million of them. */
-function recordOf(facts: Omit<ActiveSegment, 'state'>, seal: Seal): SegmentRecord {
+function entryOf(facts: Omit<ActiveSegment, 'state'>, seal: Seal): ListedSegment {
   const { topic, range, segment, name, startOffset, primary, replicaSet } = facts;
   const { state } = seal;
   if (state === 'active') {

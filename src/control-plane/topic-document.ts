@@ -1,4 +1,5 @@
-import type { SegmentRecord } from './segment-record.js';
+import { groupBy } from '../basics/lists.js';
+import type { ListedSegment } from './listed-segment.js';
 
 /** A dashboard's `/topic` answer, as far as the toolkit reads it back; its keys in camel case. */
 export interface TopicDocument {
@@ -14,26 +15,22 @@ export interface TopicDocument {
  * @param nodes those of all segments.
  */
 export function topicDocuments(
-  records: readonly SegmentRecord[],
+  entries: readonly ListedSegment[],
   nodes: Iterable<string>,
 ): TopicDocument[] {
   const knownNodes = [...nodes];
-  const topics = new Map<string, Map<bigint, object[]>>();
-  for (const record of records) {
-    const ranges = topics.get(record.topic) ?? new Map<bigint, object[]>();
-    topics.set(record.topic, ranges);
-    ranges.set(record.range, [...(ranges.get(record.range) ?? []), segmentDocument(record)]);
-  }
-  return [...topics].map(([name, ranges]) => ({
+  return [...groupBy(entries, ({ topic }) => topic)].map(([name, segments]) => ({
     name,
     knownNodes,
-    ranges: [...ranges].map(([seq, segments]) => ({ seq, segments })),
+    ranges: [...groupBy(segments, ({ range }) => range)].map(([seq, group]) => ({
+      seq,
+      segments: group.map(segmentDocument),
+    })),
   }));
 }
 
-function segmentDocument(record: SegmentRecord): object {
-  const { segment: seq, state, startOffset, primary, replicaSet } = record;
-  const { length, byteSize } =
-    record.state === 'sealed' ? record : { length: null, byteSize: null };
+function segmentDocument(entry: ListedSegment): object {
+  const { segment: seq, state, startOffset, primary, replicaSet } = entry;
+  const { length, byteSize } = entry.state === 'sealed' ? entry : { length: null, byteSize: null };
   return { seq, state, startOffset, length, byteSize, primary, replicaSet };
 }

@@ -1,6 +1,6 @@
 import { compareJob } from '../operations/compare/compare-job.js';
 import { inspectJob } from '../operations/inspect/inspect-job.js';
-import { recordJob } from '../operations/inventory/record-job.js';
+import { inventoryJob } from '../operations/inventory/inventory-job.js';
 import { recoverJob } from '../operations/recover/recover-job.js';
 import { repairJob } from '../operations/repair/repair-job.js';
 import { settleJob } from '../operations/settle/settle-job.js';
@@ -13,7 +13,7 @@ export type AnyJobKind = JobKind<unknown, unknown>;
 const kinds = [
   inspectJob,
   compareJob,
-  recordJob,
+  inventoryJob,
   settleJob,
   recoverJob,
   repairJob,

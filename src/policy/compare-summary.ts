@@ -1,12 +1,11 @@
-import type { CompareVerdict, SegmentCopies, SegmentJudgement } from './compare-verdict.js';
+import type { CompareVerdict, ComparedSegment } from './compare-verdict.js';
 import { COMPARE_VERDICTS, contentOf, fileLayout, passes } from './compare-verdict.js';
 import type { CopyHolding } from './holdings/copy-holding.js';
 
-export interface JudgedSegment extends SegmentCopies, SegmentJudgement {
-  readonly offSeal: readonly string[];
-  /** Replicas whose node was not given. */
-  readonly notSupplied: readonly string[];
-}
+export type TalliedSegment = Pick<
+  ComparedSegment,
+  'copies' | 'verdict' | 'unlisted' | 'offSeal' | 'notSupplied'
+>;
 
 export interface CompareSummary {
   readonly segments: number;
@@ -42,7 +41,7 @@ export class ComparisonTally {
     this.#hasMetadata = hasMetadata;
   }
 
-  add({ copies, verdict, unlisted, offSeal, notSupplied }: JudgedSegment): void {
+  add({ copies, verdict, unlisted, offSeal, notSupplied }: TalliedSegment): void {
     const all = [...copies.values()];
     this.#segments++;
     this.#verdicts[verdict]++;

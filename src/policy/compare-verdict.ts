@@ -1,6 +1,8 @@
 import type { CopyHolding, CopyStatus, ComparedFile } from './holdings/copy-holding.js';
 import { hasFalseFrames, isMeasured } from './holdings/copy-holding.js';
+import type { DifferingRun } from './holdings/differing-run.js';
 import { minorityOf } from './minority.js';
+import type { SegmentStanding } from './seal-standing.js';
 
 /*
  * Do the copies of a segment hold the same records? Copies may differ as files (roll points, a blank tail)
@@ -53,10 +55,25 @@ export function passes(verdict: CompareVerdict): boolean {
   return verdict === 'benign' || verdict === 'identical';
 }
 
-export interface SegmentJudgement {
+export interface SegmentVerdict {
   readonly verdict: CompareVerdict;
   /** The nodes that disagree, in the copies' order: the minority, or all on a tie. */
   readonly nodes: readonly string[];
+}
+
+export interface ComparedSegment extends SegmentCopies, SegmentVerdict {
+  readonly offSeal: readonly string[];
+  /** Replicas whose node was not given. */
+  readonly notSupplied: readonly string[];
+  readonly segment: string;
+  /** Given nodes that hold a copy and are not of the replica set; their copies are not read. */
+  readonly stray: readonly string[];
+  /** How its copies stand to the seal, those not given included; `null` where no seal is recorded. */
+  readonly seal: SegmentStanding | null;
+  /** Where the copies differ that could be read. */
+  readonly differs: readonly DifferingRun[];
+  /** By node, the command that was cut short while it changed its copy. */
+  readonly unfinished: ReadonlyMap<string, string>;
 }
 
 const DAMAGED: readonly CopyStatus[] = ['torn', 'rot', 'bad_index', 'unreadable'];
@@ -67,7 +84,7 @@ function hasNoDigest(file: ComparedFile): boolean {
 }
 
 /** Compares the copies of one segment. */
-export function judgeSegment(segment: SegmentCopies): SegmentJudgement {
+export function compareHoldings(segment: SegmentCopies): SegmentVerdict {
   const { control, copies } = segment;
   const where = (test: (copy: CopyHolding) => boolean): string[] =>
     [...copies].filter(([, copy]) => test(copy)).map(([node]) => node);

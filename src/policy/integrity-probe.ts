@@ -1,6 +1,6 @@
 import { renderCopyKey, type CopyKey } from '../control-plane/copy-key.js';
 import type { MeasuredCopy, NodeCopies } from '../control-plane/inventory.js';
-import type { SealedSegment, SegmentRecord } from '../control-plane/segment-record.js';
+import type { SealedSegment, ListedSegment } from '../control-plane/listed-segment.js';
 import type { Snapshot } from '../control-plane/snapshot.js';
 import { compareUtf8 } from '../control-plane/utf8-order.js';
 import { sealOf } from './seal-decision.js';
@@ -25,7 +25,7 @@ export type ProbeSkipReason =
   'active' | 'under_replicated' | 'replica_not_supplied' | 'unreadable' | 'failed';
 
 export interface ProbeSkip {
-  readonly segment: SegmentRecord;
+  readonly segment: ListedSegment;
   /** `null` if the reason holds for the whole segment. */
   readonly replica: string | null;
   readonly reason: ProbeSkipReason;
@@ -86,7 +86,7 @@ class Probe implements ProbeAnswer {
     this.#options = options;
   }
 
-  skip(segment: SegmentRecord, replica: string | null, reason: ProbeSkipReason): void {
+  skip(segment: ListedSegment, replica: string | null, reason: ProbeSkipReason): void {
     this.skipped.push({ segment, replica, reason });
   }
 

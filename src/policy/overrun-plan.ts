@@ -112,7 +112,9 @@ function describeAction(
   nodes: ReadonlyMap<string, NodeCopies>,
 ): PlannedAction {
   const recordedBytes = segment.byteSize;
-  const storedBytes = nodes.get(replica)?.copies.get(segment.name)?.storedBytes ?? 0n;
+  const copy = nodes.get(replica)?.copies.get(segment.name);
+  if (!copy) throw new RangeError(`${segment.name} was planned on ${replica}, and not measured`);
+  const { storedBytes } = copy;
   return {
     replica,
     segment: segment.name,

@@ -1,5 +1,5 @@
 import { sumOf, itemAt } from '../basics/lists.js';
-import { endOffset as endOf, type SealedSegment } from '../control-plane/segment-record.js';
+import { endOffset as endOf, type SealedSegment } from '../control-plane/listed-segment.js';
 import type { FormatName } from '../format/frame-format.js';
 import type { TailClass } from '../format/scan/tail.js';
 

@@ -190,7 +190,7 @@ const isWhole = ({ standing }: CopyAtSeal): number =>
 
 function isAbove(a: CopyAtSeal, b: CopyAtSeal): boolean {
   const byState = isWhole(a) - isWhole(b);
-  return byState !== 0 ? byState > 0 : (a.bytes ?? 0n) > (b.bytes ?? 0n);
+  return byState !== 0 ? byState > 0 : a.bytes !== null && b.bytes !== null && a.bytes > b.bytes;
 }
 
 /** By size, as plans tell which copies are due: an empty file past the end is no reason to settle a copy. */

@@ -1,5 +1,5 @@
 import { compareCopyKeys, type CopyKey } from '../control-plane/copy-key.js';
-import { endOffset, type SealedSegment } from '../control-plane/segment-record.js';
+import { endOffset, type SealedSegment } from '../control-plane/listed-segment.js';
 import type { Snapshot } from '../control-plane/snapshot.js';
 import { InvalidInputError } from '../errors.js';
 import { segmentName } from '../format/layout/names.js';

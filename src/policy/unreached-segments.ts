@@ -1,6 +1,6 @@
 import { renderCopyKey } from '../control-plane/copy-key.js';
 import type { NodeCopies } from '../control-plane/inventory.js';
-import type { SealedSegment } from '../control-plane/segment-record.js';
+import type { SealedSegment } from '../control-plane/listed-segment.js';
 import type { Snapshot } from '../control-plane/snapshot.js';
 import type { Seal } from './seal-decision.js';
 import { sealOf } from './seal-decision.js';

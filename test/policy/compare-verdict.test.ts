@@ -6,7 +6,11 @@ import type { ControlFacts, SegmentCopies } from '../../src/policy/compare-verdi
 import type { CopyHolding, MeasuredHolding } from '../../src/policy/holdings/copy-holding.js';
 import { unmeasured } from '../../src/policy/holdings/copy-holding.js';
 import type { SegmentGap } from '../../src/policy/findings/logs/gap.js';
-import { COMPARE_VERDICTS, judgeSegment, nodesOffSeal } from '../../src/policy/compare-verdict.js';
+import {
+  COMPARE_VERDICTS,
+  compareHoldings,
+  nodesOffSeal,
+} from '../../src/policy/compare-verdict.js';
 
 const BYTES = 41;
 
@@ -52,7 +56,7 @@ function segment(
 }
 
 const judge = (...of: Parameters<typeof segment>): [string, string] => {
-  const { verdict, nodes } = judgeSegment(segment(...of));
+  const { verdict, nodes } = compareHoldings(segment(...of));
   return [verdict, nodes.join('')];
 };
 
@@ -173,7 +177,7 @@ describe('the summary', () => {
     const { metadata = true, complete = true, notSupplied = [] } = options;
     const tally = new ComparisonTally(metadata);
     for (const one of segments) {
-      tally.add({ ...one, ...judgeSegment(one), offSeal: nodesOffSeal(one), notSupplied });
+      tally.add({ ...one, ...compareHoldings(one), offSeal: nodesOffSeal(one), notSupplied });
     }
     return tally.summary(complete);
   };

@@ -57,5 +57,6 @@ export function topicOfSegments(name: string, segments: readonly JsonNode[]): st
     known.push(told);
   }
   const listed = [...ranges].map(([seq, of]) => ({ seq, segments: of }));
-  return stringify({ name, ranges: listed }) ?? '';
+  // An object always has a text.
+  return stringify({ name, ranges: listed }) as string;
 }

@@ -65,8 +65,9 @@ export function topicText(name: string, answer: TopicAnswer): TopicText {
 
 function headsOf(segments: readonly PlacedSegment[]): RangeHeads {
   const heads = new Map<bigint, bigint>();
-  for (const { record } of segments) {
-    if (record.segment >= (heads.get(record.range) ?? 0n)) heads.set(record.range, record.segment);
+  for (const { entry } of segments) {
+    const head = heads.get(entry.range);
+    if (head === undefined || entry.segment > head) heads.set(entry.range, entry.segment);
   }
   return heads;
 }

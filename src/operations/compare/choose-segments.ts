@@ -1,5 +1,5 @@
 import { basename } from 'node:path';
-import type { SegmentRecord } from '../../control-plane/segment-record.js';
+import type { ListedSegment } from '../../control-plane/listed-segment.js';
 import type { Snapshot } from '../../control-plane/snapshot.js';
 import { aimOf } from '../../policy/judge/question.js';
 import { isUnlisted, segmentNames } from '../nodes/segment-targets.js';
@@ -19,7 +19,7 @@ export interface UncomparedSegment {
 }
 
 export interface ChosenSegment {
-  readonly record: SegmentRecord | null;
+  readonly entry: ListedSegment | null;
   /** The given nodes that have a copy and are not to have one. */
   readonly stray: readonly string[];
   readonly input: CopiesToCompare;
@@ -35,8 +35,8 @@ export function* chooseSegments(
   const selection = segments && new Set(segments);
   for (const segment of segmentNames(nodes.segments(), snapshot)) {
     if (selection?.has(segment) === false) continue;
-    const record = snapshot?.byName.get(segment) ?? null;
-    const replicas = nodes.expected(segment, record, snapshot);
+    const entry = snapshot?.byName.get(segment) ?? null;
+    const replicas = nodes.expected(segment, entry, snapshot);
     const others = nodes.holders(segment).filter((node) => !replicas.includes(node));
     const stray = others.map(({ node }) => node);
     const copies = (judging ? [...replicas, ...others] : replicas).map((holder) => {
@@ -48,7 +48,7 @@ export function* chooseSegments(
       continue;
     }
     const aim = aimOf(
-      record,
+      entry,
       replicas.map(({ node }) => node),
       judging ? judging.without : [],
     );
@@ -67,7 +67,7 @@ export function* chooseSegments(
         },
       }),
     };
-    yield { record, stray, input };
+    yield { entry, stray, input };
   }
 }
 

@@ -9,17 +9,17 @@ import { differByRanges } from '../../policy/holdings/differ-by-ranges.js';
 import { differByRecords } from '../../policy/holdings/differ-by-records.js';
 import type { DifferingRun } from '../../policy/holdings/differing-run.js';
 import type { RangeRule } from '../../policy/holdings/held-range.js';
-import { holdingsOf } from '../../policy/holdings/holdings.js';
-import type { Holdings } from '../../policy/holdings/holdings.js';
+import { digestRuns } from '../../policy/holdings/digests.js';
+import type { Digests } from '../../policy/holdings/digests.js';
 import type { DistantCopy } from '../../policy/holdings/mending-by-digests.js';
 import { mendingByDigests } from '../../policy/holdings/mending-by-digests.js';
 import type { Giver } from '../../policy/holdings/pieces.js';
 import type { Mending } from '../../policy/judge/mending.js';
 import type { Aim } from '../../policy/judge/question.js';
 import { sourceFor, whySkipped } from '../../policy/judge/question.js';
-import { readRecordedCopies } from '../inventory/recorded-copy.js';
-import type { RecordedCopy } from '../inventory/recorded-copy.js';
-import type { RecordedTexts } from '../inventory/recorded-texts.js';
+import { readEntries } from '../inventory/inventory-entry.js';
+import type { InventoryEntry } from '../inventory/inventory-entry.js';
+import type { EntryTexts } from '../inventory/entry-texts.js';
 import type { MendingQuestion } from '../judging/foresee-mending.js';
 import { foreseeMendingSteps } from '../judging/foresee-mending.js';
 import type { CopyReading } from '../reading/copy-reading.js';
@@ -57,20 +57,20 @@ interface LoadedCopy extends CopyToCompare {
   readonly skipped: string | null;
   /** What its files hold, or what an inventory says of it. */
   readonly files: ReadCopy | null;
-  readonly entry: RecordedCopy | null;
+  readonly entry: InventoryEntry | null;
 }
 
 /** Reads the copies of a segment and finds where they differ. Yields how many bytes were read, now and then. */
 export function* compareCopiesSteps(
   disk: Disk,
   request: CopiesToCompare,
-  texts: RecordedTexts,
+  texts: EntryTexts,
 ): Steps<CopiesCompared> {
   const { segment, aim, rule, judging } = request;
   const places = request.copies.map(({ place }) =>
     place.kind === 'inventory' ? place.entry : null,
   );
-  const entries = readRecordedCopies(disk, texts, places, aim.seal);
+  const entries = readEntries(disk, texts, places, aim.seal);
   const segmentRead = yield* readCopiesSteps(disk, {
     ...request,
     paths: directoriesOf(request.copies),
@@ -105,13 +105,13 @@ export function* compareCopiesSteps(
   try {
     if (rule) {
       // Copies that are the same have the same ranges.
-      const twin = isSame ? entries.find((entry) => entry !== null)?.holdings : undefined;
+      const twin = isSame ? entries.find((entry) => entry !== null)?.digests : undefined;
       const distantCopies: DistantCopy[] = [];
       for (const copy of parties) {
         const { root, entry, files, reading } = copy;
-        let digests = entry && { ...entry.holdings, directory: join(root ?? '.', entry.directory) };
+        let digests = entry && { ...entry.digests, directory: join(root ?? '.', entry.directory) };
         if (files && reading.scanned) {
-          const { ranges, doubtful } = twin ?? (yield* holdingsOf(runsOf(files), bytesOf, rule));
+          const { ranges, doubtful } = twin ?? (yield* digestRuns(runsOf(files), bytesOf, rule));
           digests = { ranges, doubtful, ...tailOf(files, openFiles), directory: files.path };
         }
         distantCopies.push(distantCopy(copy, digests));
@@ -169,20 +169,20 @@ function localCopy(
 
 function distantCopy(
   copy: LoadedCopy,
-  digests: Pick<Giver, keyof Holdings | 'directory'> | null,
+  digests: Pick<Giver, keyof Digests | 'directory'> | null,
 ): DistantCopy {
   const { node, root, skipped } = copy;
-  const { facts, scanned, settled, settledByNode = false } = copy.reading;
+  const { holding, scanned, settled, settledByNode = false } = copy.reading;
   const head = {
     node,
     skipped,
-    fenced: facts.fenced === true,
+    fenced: holding.fenced === true,
     settled: settled !== null || settledByNode,
     settledByNode,
   };
-  return isMeasured(facts) && scanned && digests
-    ? { ...head, content: { node, root, facts, scanned, role: sourceFor(copy).role, ...digests } }
-    : { ...head, content: facts.status === 'missing' ? 'missing' : 'unreadable' };
+  return isMeasured(holding) && scanned && digests
+    ? { ...head, content: { node, root, holding, scanned, role: sourceFor(copy).role, ...digests } }
+    : { ...head, content: holding.status === 'missing' ? 'missing' : 'unreadable' };
 }
 
 const UNDAMAGED: readonly CopyStatus[] = ['ok', 'bad_index', 'empty'];
@@ -191,27 +191,27 @@ const UNDAMAGED: readonly CopyStatus[] = ['ok', 'bad_index', 'empty'];
 function areEqual(readings: readonly CopyReading[]): boolean {
   const [one] = readings;
   return readings.every(
-    ({ facts }) =>
-      UNDAMAGED.includes(facts.status) &&
+    ({ holding }) =>
+      UNDAMAGED.includes(holding.status) &&
       one !== undefined &&
-      contentOf(facts) === contentOf(one.facts),
+      contentOf(holding) === contentOf(one.holding),
   );
 }
 
 /** Whether equal copies are all there, hold what is recorded and nothing else, and carry no mark that asks for a look. */
 function arePlain(copies: readonly LoadedCopy[], { absent, seal, activeFrom }: Aim): boolean {
-  const isPlain = ({ facts, unfinished, settled, settledByNode = false }: CopyReading): boolean =>
-    facts.status === 'ok' &&
+  const isPlain = ({ holding, unfinished, settled, settledByNode = false }: CopyReading): boolean =>
+    holding.status === 'ok' &&
     unfinished === undefined &&
-    facts.gaps.length === 0 &&
-    facts.files.every(
+    holding.gaps.length === 0 &&
+    holding.files.every(
       (file) => file.size === file.valid && file.namedEnd === undefined && !hasFalseFrames(file),
     ) &&
     (seal
-      ? facts.firstOffset === seal.startOffset &&
-        facts.nextOffset === seal.endOffset &&
-        facts.bytes === Number(seal.byteSize)
-      : facts.firstOffset === activeFrom && !facts.fenced && !settled && !settledByNode);
+      ? holding.firstOffset === seal.startOffset &&
+        holding.nextOffset === seal.endOffset &&
+        holding.bytes === Number(seal.byteSize)
+      : holding.firstOffset === activeFrom && !holding.fenced && !settled && !settledByNode);
   return (
     absent.length === 0 &&
     copies.every(({ skipped, reading }) => skipped === null && isPlain(reading))

@@ -7,8 +7,8 @@ export const compareJob: JobKind<CopiesToCompare, CopiesCompared> = {
   abreast: 8,
   load: async () => {
     const { compareCopiesSteps } = await import('./compare-copies.js');
-    const { RecordedTexts } = await import('../inventory/recorded-texts.js');
-    const texts = new RecordedTexts();
+    const { EntryTexts } = await import('../inventory/entry-texts.js');
+    const texts = new EntryTexts();
     return (disk, copies) => compareCopiesSteps(disk, copies, texts);
   },
 };

@@ -1,11 +1,12 @@
 import { itemAt } from '../../basics/lists.js';
-import type { SegmentRecord } from '../../control-plane/segment-record.js';
+import type { ListedSegment } from '../../control-plane/listed-segment.js';
 import type { Snapshot } from '../../control-plane/snapshot.js';
 import type { TopicDocument } from '../../control-plane/topic-document.js';
 import { topicDocuments } from '../../control-plane/topic-document.js';
 import type { Disk } from '../../disk/disk.js';
 import type { CompareSummary } from '../../policy/compare-summary.js';
 import { ComparisonTally } from '../../policy/compare-summary.js';
+import type { ComparedSegment } from '../../policy/compare-verdict.js';
 import type { SegmentPiece } from '../../policy/holdings/piece-calls.js';
 import type { Mending } from '../../policy/judge/mending.js';
 import { NO_MENDING } from '../../policy/judge/mending.js';
@@ -29,11 +30,8 @@ import type { CopiesCompared, CopiesToCompare } from './compare-copies.js';
 import { compareJob } from './compare-job.js';
 import type { ListOptions } from './compared-nodes.js';
 import { listNodes } from './compared-nodes.js';
-import type { ComparedSegment } from './compared-segment.js';
-import { isSound, judgeCompared } from './compared-segment.js';
+import { isSound, comparedSegment } from './compared-segment.js';
 import { directoriesOf, unreadAt } from './copy-location.js';
-
-export type { ComparedSegment } from './compared-segment.js';
 
 /** A piece, and the log root of the node that lacks it, on its host; `null` where an inventory does not tell. */
 export type PlacedPiece = SegmentPiece & { readonly logRoot: string | null };
@@ -104,7 +102,7 @@ export async function* examineStream(
   });
   const unreached: UnreachedSegment[] = [];
   const pieces: PlacedPiece[] = [];
-  const failing: SegmentRecord[] = [];
+  const failing: ListedSegment[] = [];
   const tally = new ComparisonTally(snapshot !== null);
   const due = chooseSegments(given, snapshot, options, (other) => skipped.push(other));
   const jobOf = (segment: ChosenSegment) => jobFor(disk, segment);
@@ -112,7 +110,7 @@ export async function* examineStream(
     roots.length > 0
       ? runEach(runner, compareJob, due, jobOf)
       : runEachHere(disk, compareJob, due, jobOf);
-  for await (const [{ record, stray, input }, outcome] of outcomes) {
+  for await (const [{ entry, stray, input }, outcome] of outcomes) {
     const { segment: name, copies, aim } = input;
     const result: CopiesCompared = outcome.ok
       ? outcome.value
@@ -124,10 +122,10 @@ export async function* examineStream(
       const { root = null } = copies.find(({ node }) => node === piece.for) ?? {};
       pieces.push({ segment: name, ...piece, logRoot: root });
     }
-    if (record === null && result.readings.every(isNothing)) continue;
-    const segment = judgeCompared({
+    if (entry === null && result.readings.every(isNothing)) continue;
+    const segment = comparedSegment({
       segment: name,
-      record,
+      entry,
       unlisted: isUnlisted(name, snapshot),
       notSupplied: aim.absent,
       readings,
@@ -136,7 +134,7 @@ export async function* examineStream(
     });
     const lost = aim.seal && segment.seal && unreachedSegment(name, aim.seal, segment.seal);
     if (lost) unreached.push(lost);
-    if (record && !isSound(segment)) failing.push(record);
+    if (entry && !isSound(segment)) failing.push(entry);
     tally.add(segment);
     yield { segment, readings, mending, problems };
   }
@@ -164,8 +162,8 @@ function jobFor(disk: Disk, { input }: ChosenSegment): Job<CopiesToCompare> {
 }
 
 /** No copy, or a directory without anything in it that means something: one that is nobody's replica was left over. */
-function isNothing({ facts, problems, settled, unfinished }: CopyReading): boolean {
-  if (facts.status === 'missing') return true;
-  const isMarked = facts.fenced === true || settled !== null || unfinished !== undefined;
-  return facts.status === 'empty' && problems.length === 0 && !isMarked;
+function isNothing({ holding, problems, settled, unfinished }: CopyReading): boolean {
+  if (holding.status === 'missing') return true;
+  const isMarked = holding.fenced === true || settled !== null || unfinished !== undefined;
+  return holding.status === 'empty' && problems.length === 0 && !isMarked;
 }

@@ -1,14 +1,15 @@
+import { itemAt } from '../../basics/lists.js';
 import type { InventoryHead } from '../../control-plane/inventory-head.js';
-import type { SegmentRecord } from '../../control-plane/segment-record.js';
+import type { ListedSegment } from '../../control-plane/listed-segment.js';
 import type { Snapshot } from '../../control-plane/snapshot.js';
 import { compareUtf8 } from '../../control-plane/utf8-order.js';
 import type { Disk } from '../../disk/disk.js';
 import { InvalidInputError } from '../../errors.js';
 import type { RangeRule } from '../../policy/holdings/held-range.js';
 import { RootListing } from '../copies/root-listing.js';
-import type { RecordedNodes } from '../inventory/open-records.js';
-import { openRecords } from '../inventory/open-records.js';
-import type { RecordedPlace } from '../inventory/recorded-places.js';
+import type { InventoriedNodes } from '../inventory/open-inventories.js';
+import { openInventories } from '../inventory/open-inventories.js';
+import type { EntryPlace } from '../inventory/entry-places.js';
 import { ANY_FORMAT } from '../inventory/take-inventory.js';
 import { checkNodeRoots, type NodeRoot } from '../nodes/nodes.js';
 import { requireOneCluster } from '../nodes/one-cluster.js';
@@ -23,7 +24,7 @@ export interface ComparedNode {
   /** Its log root, on its own host; `null` where an inventory does not tell. */
   readonly root: string | null;
   /** By segment name, a copy's directory, or where an inventory has it; `null` for one that cannot be read. */
-  readonly copies: Copies<string | RecordedPlace | null>;
+  readonly copies: Copies<string | EntryPlace | null>;
   /** Whether every directory that can hold copies was listed: only then a copy that is not here is missing. */
   readonly complete: boolean;
   readonly problems: readonly Problem[];
@@ -37,13 +38,13 @@ export class ComparedNodes {
   /** How inventories digested their records; `null` without an inventory. */
   readonly rule: RangeRule | null;
   readonly #listings: readonly ListedNode[];
-  readonly #recorded: RecordedNodes;
+  readonly #recorded: InventoriedNodes;
   readonly #numbers: ReadonlyMap<string, number>;
 
   constructor(
     nodes: readonly ComparedNode[],
     listings: readonly ListedNode[],
-    recorded: RecordedNodes,
+    recorded: InventoriedNodes,
   ) {
     this.nodes = nodes;
     this.rule = recorded.rule;
@@ -71,17 +72,17 @@ export class ComparedNodes {
     const names = this.#listings
       .filter(({ copies }) => copies.has(segment))
       .map(({ node }) => node);
-    for (const number of places.holders(segment)) names.push(nodes[number]?.node ?? '');
+    for (const number of places.holders(segment)) names.push(itemAt(nodes, number).node);
     return this.#named(names);
   }
 
   /** Those that are to have a copy of a segment, in the order given. */
   expected(
     segment: string,
-    record: SegmentRecord | null,
+    entry: ListedSegment | null,
     snapshot: Snapshot | null,
   ): readonly ComparedNode[] {
-    if (record) return this.#named(record.replicaSet);
+    if (entry) return this.#named(entry.replicaSet);
     // Which replica set a foreign directory has cannot be told, so those that hold it are compared.
     const isUnknown = snapshot !== null && !isUnlisted(segment, snapshot);
     return isUnknown ? this.holders(segment) : this.nodes;
@@ -93,7 +94,7 @@ export class ComparedNodes {
       const number = this.#numbers.get(name);
       if (number !== undefined) numbers.push(number);
     }
-    return numbers.sort((a, b) => a - b).flatMap((number) => this.nodes[number] ?? []);
+    return numbers.sort((a, b) => a - b).flatMap((number) => itemAt(this.nodes, number));
   }
 }
 
@@ -136,7 +137,7 @@ export async function listNodes(
 ): Promise<ComparedNodes> {
   const { inventories = [], progress, onlyLooks = false } = options;
   checkNodeRoots(disk, roots, { ...ANY_FORMAT, onlyLooks });
-  const recorded = openRecords(disk, inventories);
+  const recorded = openInventories(disk, inventories);
   options.onInventories?.(recorded.inventories);
   if (!onlyLooks || inventories.length > 0) requireOneCluster(disk, roots, recorded.inventories);
   const names = new Set(roots.map(({ node }) => node));

@@ -1,5 +1,5 @@
 import { unmeasured } from '../../policy/holdings/copy-holding.js';
-import type { RecordedPlace } from '../inventory/recorded-places.js';
+import type { EntryPlace } from '../inventory/entry-places.js';
 import type { CopyReading } from '../reading/copy-reading.js';
 import { unreadable } from '../reading/copy-reading.js';
 import type { Problem } from '../work/problem.js';
@@ -15,7 +15,7 @@ export interface CopyToCompare {
 
 export type CopyLocation =
   | { readonly kind: 'directory'; readonly path: string }
-  | { readonly kind: 'inventory'; readonly entry: RecordedPlace }
+  | { readonly kind: 'inventory'; readonly entry: EntryPlace }
   | { readonly kind: 'missing' }
   | { readonly kind: 'unreadable'; readonly obstacle: Problem | null };
 
@@ -25,6 +25,6 @@ export function directoriesOf(copies: readonly CopyToCompare[]): string[] {
 
 /** What is known of a copy that was not read. @param problems why, if it was tried. */
 export function unreadAt({ kind }: CopyLocation, problems: readonly Problem[]): CopyReading {
-  if (kind === 'missing') return { ...unreadable([]), facts: unmeasured('missing') };
+  if (kind === 'missing') return { ...unreadable([]), holding: unmeasured('missing') };
   return unreadable(kind === 'unreadable' ? [] : problems);
 }

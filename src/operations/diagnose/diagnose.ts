@@ -1,4 +1,4 @@
-import { join, relative, resolve } from 'node:path';
+import { join, relative } from 'node:path';
 import { compareSegmentIds } from '../../control-plane/copy-key.js';
 import type { Snapshot } from '../../control-plane/snapshot.js';
 import type { Disk } from '../../disk/disk.js';
@@ -7,11 +7,13 @@ import { InvalidInputError } from '../../errors.js';
 import { RESTORING_MARKER, parseSegmentName } from '../../format/layout/names.js';
 import type { SegmentId } from '../../format/layout/names.js';
 import type { GivenOption } from '../../policy/command-call.js';
-import type { ComparedFacts, SegmentDiagnosis } from '../../policy/diagnosis/diagnose-segment.js';
+import type { ComparedFacts } from '../../policy/diagnosis/copy-state.js';
+import type { SegmentDiagnosis } from '../../policy/diagnosis/diagnose-segment.js';
 import { compareGravity, diagnoseSegment } from '../../policy/diagnosis/diagnose-segment.js';
 import type { KeptRecords } from '../../policy/diagnosis/keeping.js';
-import type { Unlisted, BegunRestore } from '../../policy/diagnosis/step-inputs.js';
+import type { Unlisted, BegunRestore, StepInputs } from '../../policy/diagnosis/step-inputs.js';
 import type { Step } from '../../policy/diagnosis/step.js';
+import { copiesWhere } from '../../policy/diagnosis/step.js';
 import { planSteps } from '../../policy/diagnosis/steps.js';
 import { countOffsets } from '../../policy/holdings/stretches.js';
 import { NO_MENDING } from '../../policy/judge/mending.js';
@@ -23,7 +25,7 @@ import type { NodeRoot } from '../nodes/nodes.js';
 import { stampOf } from '../quarantine/quarantine-name.js';
 import type { JobRunner } from '../work/jobs.js';
 import type { Problem } from '../work/problem.js';
-import { toProblem, orProblem } from '../work/problem.js';
+import { toProblem, orProblem, uniqueProblems } from '../work/problem.js';
 import type { Progress } from '../work/progress.js';
 import { keptAlready } from './kept-already.js';
 import { keptCopies } from './kept-copies.js';
@@ -139,7 +141,7 @@ export async function diagnose(
     keptAlready: isApart ? new Set() : keptAlready(disk, copiesKept, segments),
     run: stampOf(new Date()),
   });
-  const errors = unique([...compared.errors, ...problems, ...cluster.problems]);
+  const errors = uniqueProblems([...compared.errors, ...problems, ...cluster.problems]);
   const total = compared.summary.segments;
   return {
     nodes: [...cluster.nodes.keys()],
@@ -180,14 +182,12 @@ function whyUnlisted(
   );
 }
 
-/** By the copy's directory, what is known of the restores that were cut short. */
-function restoringIn(disk: Disk, segments: readonly SegmentDiagnosis[]): Map<string, BegunRestore> {
-  const copies = segments.flatMap((segment) => segment.copies);
+/** What is known of the restores that were cut short. */
+function restoringIn(disk: Disk, segments: readonly SegmentDiagnosis[]): StepInputs['restoring'] {
   return new Map(
-    copies.flatMap(({ unfinished, directory }) => {
-      const restore =
-        unfinished === 'restore' && directory !== null ? begunRestore(disk, directory) : null;
-      return directory === null || restore === null ? [] : [[directory, restore]];
+    copiesWhere(segments, ({ unfinished }) => unfinished === 'restore').flatMap(({ copy }) => {
+      const restore = copy.directory !== null && begunRestore(disk, copy.directory);
+      return restore ? [[copy, restore]] : [];
     }),
   );
 }
@@ -221,16 +221,5 @@ function inputsOf({
     ...inventories.map((value) => ({ flag: '--inventory', value })),
     ...metadata.map((value) => ({ flag: '--metadata', value })),
     ...(ignoreFormat ? [{ flag: '--ignore-format' }] : []),
-  ];
-}
-
-function unique(problems: readonly Problem[]): Problem[] {
-  return [
-    ...new Map(
-      problems.map((problem) => [
-        problem.message.replace(problem.path, resolve(problem.path)),
-        problem,
-      ]),
-    ).values(),
   ];
 }

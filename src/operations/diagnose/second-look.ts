@@ -4,7 +4,7 @@ import type { Disk } from '../../disk/disk.js';
 import { isThere } from '../../disk/durable.js';
 import { findFileHolders } from '../../disk/file-holders.js';
 import { isShardName } from '../../format/layout/names.js';
-import type { ComparedFacts } from '../../policy/diagnosis/diagnose-segment.js';
+import type { ComparedFacts } from '../../policy/diagnosis/copy-state.js';
 import type { KeptRecords } from '../../policy/diagnosis/keeping.js';
 import type { CopyHolding } from '../../policy/holdings/copy-holding.js';
 import { readIn, readInPlace } from '../../policy/holdings/copy-holding.js';
@@ -58,7 +58,7 @@ export class SecondLook {
       const directory = reaches(copy) ? undefined : this.#directoryOf(node, segment);
       if (directory === undefined) continue;
       const { readings } = await this.#compare([directory], []);
-      if (!readings.some(({ facts }) => reaches(facts))) return false;
+      if (!readings.some(({ holding }) => reaches(holding))) return false;
     }
     return true;
   }
@@ -80,10 +80,10 @@ export class SecondLook {
         differs,
       } = await this.#compare([directory, ...present], problems);
       if (!reading) continue;
-      const { facts } = reading;
+      const { holding } = reading;
       const whole = joined([
-        ...readInPlace(facts),
-        ...(facts.behindDamage ?? []).filter(({ doubtful }) => !doubtful),
+        ...readInPlace(holding),
+        ...(holding.behindDamage ?? []).filter(({ doubtful }) => !doubtful),
       ]);
       const lacking = whole.flatMap((stretch) => without(stretch, held));
       const offsets = joined([...lacking, ...differs.flatMap((run) => overlapping(whole, run))]);
@@ -94,7 +94,7 @@ export class SecondLook {
         isCut &&
         end !== undefined &&
         offsets[0]?.first === end &&
-        overlapping(readInPlace(facts), { first: end, last: end }).length > 0;
+        overlapping(readInPlace(holding), { first: end, last: end }).length > 0;
       if (offsets.length > 0) records.push({ segment, directory, offsets, isCut, followsEnd });
     }
     return records;

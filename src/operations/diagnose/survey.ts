@@ -4,7 +4,8 @@ import type { Snapshot } from '../../control-plane/snapshot.js';
 import type { Disk } from '../../disk/disk.js';
 import type { GivenOption } from '../../policy/command-call.js';
 import { passes } from '../../policy/compare-verdict.js';
-import type { ComparedFacts } from '../../policy/diagnosis/diagnose-segment.js';
+import type { ComparedSegment } from '../../policy/compare-verdict.js';
+import type { ComparedFacts } from '../../policy/diagnosis/copy-state.js';
 import { isHealthy, onlyLags } from '../../policy/diagnosis/health.js';
 import type { GivenNode, StepInputs } from '../../policy/diagnosis/step-inputs.js';
 import { DEFAULT_RANGE_RULE } from '../../policy/holdings/held-range.js';
@@ -15,7 +16,6 @@ import { standingOfSegment } from '../../policy/seal-standing.js';
 import type { ComparisonEnd, ExaminedSegment } from '../compare/compare.js';
 import { examineStream } from '../compare/compare.js';
 import type { ListOptions } from '../compare/compared-nodes.js';
-import type { ComparedSegment } from '../compare/compared-segment.js';
 import { emptyRoots } from '../nodes/empty-roots.js';
 import type { NodeRoot } from '../nodes/nodes.js';
 import type { JobRunner } from '../work/jobs.js';
@@ -109,7 +109,9 @@ export async function survey(
       const facts: ComparedFacts = {
         ...withoutReplicas(segment, without),
         strays: new Map(
-          [...readings].flatMap(([node, { facts }]) => (copies.has(node) ? [] : [[node, facts]])),
+          [...readings].flatMap(([node, { holding }]) =>
+            copies.has(node) ? [] : [[node, holding]],
+          ),
         ),
         primary: snapshot?.byName.get(name)?.primary ?? null,
         unowned: snapshot?.unowned?.get(name) ?? null,

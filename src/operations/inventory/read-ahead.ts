@@ -1,4 +1,5 @@
 import { basename } from 'node:path';
+import { itemAt } from '../../basics/lists.js';
 import type { Disk } from '../../disk/disk.js';
 import type { RangeRule } from '../../policy/holdings/held-range.js';
 import { listEarly } from '../copies/copy-files.js';
@@ -6,9 +7,9 @@ import type { RootListing } from '../copies/root-listing.js';
 import type { Job } from '../work/job-queue.js';
 import type { JobRunner } from '../work/jobs.js';
 import { totalBytes } from '../work/progress.js';
-import type { CopiesToRecord, CopyRecorded, CopyRecords } from './record-copy.js';
-import { unreadCopy } from './record-copy.js';
-import { recordJob } from './record-job.js';
+import type { CopiesToInventory, InventoriedCopy, InventoryLine } from './inventory-copies.js';
+import { unreadCopy } from './inventory-copies.js';
+import { inventoryJob } from './inventory-job.js';
 import { shardOf } from './take-inventory.js';
 
 /** A smaller copy is read again sooner than held. */
@@ -20,7 +21,7 @@ const MOST_HELD_BYTES = 64 * 1024 ** 3;
 export class ReadAhead {
   readonly #disk: Disk;
   readonly #listings: readonly RootListing[];
-  readonly #held = new Map<string, CopyRecorded>();
+  readonly #held = new Map<string, InventoriedCopy>();
   #heldBytes = 0;
 
   constructor(disk: Disk, listings: readonly RootListing[]) {
@@ -33,23 +34,24 @@ export class ReadAhead {
     at: number,
     rule: RangeRule,
     runner: JobRunner,
-  ): AsyncGenerator<CopyRecords, void> {
+  ): AsyncGenerator<InventoryLine, void> {
     /** Those that were begun, and who is read with them. */
-    const begun: CopiesToRecord['paths'][] = [];
-    for await (const outcome of runner.run(recordJob, this.#jobsOf(at, rule, begun))) {
+    const begun: CopiesToInventory['paths'][] = [];
+    for await (const outcome of runner.run(inventoryJob, this.#jobsOf(at, rule, begun))) {
       yield* this.#takeHeld(begun);
-      const [path = '', ...others] = begun.shift() ?? [];
+      const paths = itemAt(begun, 0);
+      begun.shift();
       const [copy, ...copies] = outcome.ok ? outcome.value : [unreadCopy([outcome.problem])];
-      for (const [n, other] of copies.entries()) this.#held.set(others[n] ?? '', other);
-      if (copy) yield named(path, copy);
+      for (const [n, other] of copies.entries()) this.#held.set(itemAt(paths, n + 1), other);
+      if (copy) yield named(itemAt(paths, 0), copy);
     }
     yield* this.#takeHeld(begun);
   }
 
   /** Those at the front that were read with an earlier node's. */
-  *#takeHeld(begun: CopiesToRecord['paths'][]): Generator<CopyRecords, void> {
-    for (;;) {
-      const path = begun[0]?.[0] ?? '';
+  *#takeHeld(begun: CopiesToInventory['paths'][]): Generator<InventoryLine, void> {
+    while (begun[0]) {
+      const path = itemAt(begun[0], 0);
       const copy = this.#held.get(path);
       if (!copy) return;
       begun.shift();
@@ -62,8 +64,8 @@ export class ReadAhead {
   *#jobsOf(
     at: number,
     rule: RangeRule,
-    begun: CopiesToRecord['paths'][],
-  ): Generator<Job<CopiesToRecord>> {
+    begun: CopiesToInventory['paths'][],
+  ): Generator<Job<CopiesToInventory>> {
     const [listing, ...later] = this.#listings.slice(at);
     for (const segment of listing?.segments() ?? []) {
       const path = listing?.get(segment);
@@ -84,6 +86,6 @@ export class ReadAhead {
   }
 }
 
-function named(path: string, copy: CopyRecorded): CopyRecords {
+function named(path: string, copy: InventoriedCopy): InventoryLine {
   return { segment: basename(path), shard: shardOf(path), ...copy };
 }

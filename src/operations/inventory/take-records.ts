@@ -9,14 +9,14 @@ import type { JobRunner } from '../work/jobs.js';
 import type { Problem } from '../work/problem.js';
 import type { Progress } from '../work/progress.js';
 import { ReadAhead } from './read-ahead.js';
-import type { CopyRecords } from './record-copy.js';
-import { unreadCopy } from './record-copy.js';
+import type { InventoryLine } from './inventory-copies.js';
+import { unreadCopy } from './inventory-copies.js';
 import { ANY_FORMAT } from './take-inventory.js';
 
 /** Of each node first its name, then its copies, and at last what was wrong with the listing. */
 export type RecordsPart =
   | { readonly kind: 'node'; readonly node: NodeRoot }
-  | { readonly kind: 'copy'; readonly copy: CopyRecords }
+  | { readonly kind: 'copy'; readonly copy: InventoryLine }
   | {
       readonly kind: 'node_end';
       readonly isEmpty: boolean;

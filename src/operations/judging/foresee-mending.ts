@@ -2,6 +2,7 @@ import { join, relative } from 'node:path';
 import type { Steps } from '../../basics/steps.js';
 import type { Disk } from '../../disk/disk.js';
 import type { GivenOption } from '../../policy/command-call.js';
+import { nodeToPrefer } from '../../policy/judge/copy-reason.js';
 import type { Mending } from '../../policy/judge/mending.js';
 import { mendingOf } from '../../policy/judge/mending.js';
 import type { Aim } from '../../policy/judge/question.js';
@@ -62,9 +63,11 @@ function* furtherTries(
   { copies, conflictRecords, missing }: JudgedSegment,
   { segment, kept }: MendingQuestion,
 ): Generator<[Partial<RepairTask>, GivenOption[]]> {
-  const [prefer] = copies.flatMap(({ judgement }) => judgement?.prefer ?? []);
-  if (prefer !== undefined && conflictRecords === 0n)
-    yield [{ prefer }, [{ flag: '--prefer', value: prefer }]];
+  const prefer = nodeToPrefer({
+    copies: copies.flatMap(({ judgement }) => judgement ?? []),
+    conflictRecords,
+  });
+  if (prefer !== null) yield [{ prefer }, [{ flag: '--prefer', value: prefer }]];
   if (missing.length === 0 || kept.length === 0) return;
   const donors = kept.flatMap((path) => resolveDonors(disk, path, new Set([segment])));
   yield [{ donors }, kept.map((value) => ({ flag: '--donor', value }))];

@@ -14,6 +14,7 @@ export interface JudgedCopy {
 export interface JudgedSegment extends Findings {
   /** Nodes of its replica set whose copies are not at hand, and may have what no other has. */
   readonly absent: readonly string[];
+  /** The offsets that its copies should hold, taken together; `null` where there is nothing to tell them by. */
   readonly startOffset: bigint | null;
   readonly endOffset: bigint | null;
   readonly copies: readonly JudgedCopy[];

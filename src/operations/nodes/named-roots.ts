@@ -35,7 +35,7 @@ export function namedRoot(
 
 /** Of `malachi@n1.example.org` as of the host `n1`. */
 function shortName(name: string): string {
-  return name.slice(name.indexOf('@') + 1).split('.')[0] ?? '';
+  return name.slice(name.indexOf('@') + 1).replace(/\..*/s, '');
 }
 
 /**

@@ -7,7 +7,7 @@ import type { DamagedFile } from './damaged-file.js';
 
 /** What reading one copy of a segment came to. */
 export interface CopyReading extends SettledClaim {
-  readonly facts: CopyHolding;
+  readonly holding: CopyHolding;
   /** Why the copy is `unreadable`; and what else is wrong in its directory. */
   readonly problems: readonly Problem[];
   /** The same files as the seal is held against; `null` if the copy could not be read. */
@@ -19,5 +19,5 @@ export interface CopyReading extends SettledClaim {
 }
 
 export function unreadable(problems: readonly Problem[]): CopyReading {
-  return { facts: unmeasured('unreadable'), problems, scanned: null, settled: null };
+  return { holding: unmeasured('unreadable'), problems, scanned: null, settled: null };
 }

@@ -1,3 +1,4 @@
+import { itemAt } from '../../basics/lists.js';
 import type { ByteSource } from '../../format/scan/byte-source.js';
 import type { FoundFrame } from '../../format/scan/resync.js';
 import type { TailClass } from '../../format/scan/tail.js';
@@ -56,7 +57,7 @@ export class FileMapBuilder {
     return Array.from({ length: CELLS }, (_, cell) => {
       const start = (cell * this.#size) / CELLS;
       const end = ((cell + 1) * this.#size) / CELLS;
-      const recoverable = this.#recoverableInCell[cell] ?? 0;
+      const recoverable = itemAt(this.#recoverableInCell, cell);
       const tailBytes = Math.min(end, blankFrom) - Math.max(start, this.#validBytes);
       if (tailBytes - recoverable > 1e-6) return recoverable > 0 ? '*' : '!';
       if (recoverable > 0) return '+';
@@ -69,7 +70,8 @@ export class FileMapBuilder {
     for (let cell = Math.floor(start / cellBytes); cell < CELLS && cell * cellBytes < end; cell++) {
       const from = Math.max(start, cell * cellBytes);
       const to = Math.min(end, (cell + 1) * cellBytes);
-      this.#recoverableInCell[cell] = (this.#recoverableInCell[cell] ?? 0) + Math.max(0, to - from);
+      this.#recoverableInCell[cell] =
+        itemAt(this.#recoverableInCell, cell) + Math.max(0, to - from);
     }
   }
 }

@@ -3,7 +3,7 @@ import type { Disk } from '../../disk/disk.js';
 import { StorageError } from '../../errors.js';
 import { isDamage } from '../../format/scan/tail.js';
 import { reaching } from '../../format/scan/walk.js';
-import type { Holdings } from '../../policy/holdings/holdings.js';
+import type { Digests } from '../../policy/holdings/digests.js';
 import type { Run } from '../../policy/repair/catalogue.js';
 import { writtenBehind } from '../../policy/repair/catalogue.js';
 import type { CopyFiles, EarlyListing } from '../copies/copy-files.js';
@@ -119,7 +119,7 @@ export function runsOf({ files }: ReadCopy): Run[] {
 }
 
 /** What stands behind the last record of a copy, if anything does. */
-export function tailOf({ files }: ReadCopy, openFiles: OpenFiles): Pick<Holdings, 'tail'> {
+export function tailOf({ files }: ReadCopy, openFiles: OpenFiles): Pick<Digests, 'tail'> {
   const lastFile = files.at(-1);
   if (!lastFile || lastFile.file.verdict === 'clean') return {};
   const { file, runs } = lastFile;

@@ -1,4 +1,5 @@
 import { basename } from 'node:path';
+import { sumOf } from '../../basics/lists.js';
 import type { Disk } from '../../disk/disk.js';
 import { Md5 } from '../../format/digest/md5.js';
 import { FORMATS } from '../../format/frame-format.js';
@@ -10,8 +11,8 @@ import type {
 } from '../../policy/holdings/copy-holding.js';
 import { isDoubtful } from '../../policy/holdings/doubtful.js';
 import type { Stretch } from '../../policy/holdings/stretches.js';
-import { joined } from '../../policy/holdings/stretches.js';
-import { endOf } from '../../policy/judge/outline.js';
+import { joined, allWithout } from '../../policy/holdings/stretches.js';
+import { stretchOf } from '../../policy/judge/outline.js';
 import type { Run } from '../../policy/repair/catalogue.js';
 import type { FileExtent } from '../../policy/findings/logs/gap.js';
 import { NOT_LOOKED_FOR, extentOf, gapsOf } from '../../policy/findings/logs/gap.js';
@@ -47,23 +48,23 @@ export function sumUpCopy(
     last?.file.unfinished === 'dropped' &&
     !last.file.sealed &&
     ['ok', 'empty'].includes(statusOf(read.slice(0, -1)));
-  const facts = {
+  const holding = {
     status: statusOf(read),
     fenced: listing.fenced,
-    records: sum(read, ({ scanned }) => scanned.records),
-    bytes: sum(read, ({ scanned }) => scanned.logicalBytes),
+    records: sumOf(read, ({ scanned }) => scanned.records),
+    bytes: sumOf(read, ({ scanned }) => scanned.logicalBytes),
     firstOffset: files[0]?.baseOffset ?? null,
     nextOffset: last ? nextOffsetOf(last) : null,
     gaps: gapsOf(basename(path), read.map(extentOfFile)),
     digest: (last ? digestsOf(last).records.copy() : new Md5()).digest(),
-    trailing: sum(read, (file) => digestsOf(file).trailing),
+    trailing: sumOf(read, (file) => digestsOf(file).trailing),
     files,
     ...(filled.length > 0 && { filled }),
     ...(isUnfinished && { unfinishedWrite: true as const }),
     ...(behindDamage.length > 0 && { behindDamage }),
   };
   return {
-    facts,
+    holding,
     problems: listing.problems,
     scanned: read.map(({ scanned }) => scanned),
     ...claim,
@@ -142,17 +143,8 @@ function behindDamageIn(read: ReadFile, isLast: boolean): UnreadStretch[] {
   });
 }
 
-function sum(files: readonly ReadFile[], size: (file: ReadFile) => number): number {
-  return files.reduce((total, file) => total + size(file), 0);
-}
-
 /** Offsets of the records that were only found behind damage, from one on. */
 function foundFrom(next: bigint, runs: readonly Run[]): Stretch[] {
-  const found = runs.filter((run) => !run.chain && endOf(run) > next);
-  return joined(
-    found.map((run) => {
-      const first = run.firstOffset > next ? run.firstOffset : next;
-      return { first, last: endOf(run) - 1n };
-    }),
-  );
+  const finds = joined(runs.filter(({ chain }) => !chain).map(stretchOf));
+  return allWithout(finds, [{ first: 0n, last: next - 1n }]);
 }

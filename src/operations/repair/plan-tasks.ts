@@ -1,5 +1,5 @@
 import { join } from 'node:path';
-import type { SegmentRecord } from '../../control-plane/segment-record.js';
+import type { ListedSegment } from '../../control-plane/listed-segment.js';
 import type { Snapshot } from '../../control-plane/snapshot.js';
 import type { Disk } from '../../disk/disk.js';
 import { InvalidInputError } from '../../errors.js';
@@ -90,13 +90,13 @@ function taskOf(
   { nodes, snapshot, without, prefer, remaking, out }: TaskInputs,
   donors: readonly Donor[],
 ): RepairTask {
-  const record = snapshot?.byName.get(segment) ?? null;
+  const entry = snapshot?.byName.get(segment) ?? null;
   const unlisted = isUnlisted(segment, snapshot);
   const given = nodes.map(({ gate }) => gate.node);
   return {
     segment,
-    ...aimOf(record, given, without),
-    copies: nodes.flatMap((node) => copyOf(disk, segment, node, record, unlisted) ?? []),
+    ...aimOf(entry, given, without),
+    copies: nodes.flatMap((node) => copyOf(disk, segment, node, entry, unlisted) ?? []),
     donors: donors.filter((donor) => donor.segment === segment),
     prefer,
     remaking,
@@ -109,12 +109,12 @@ function copyOf(
   disk: Disk,
   segment: string,
   { gate, listing }: NodeToRepair,
-  record: SegmentRecord | null,
+  entry: ListedSegment | null,
   unlisted: boolean,
 ): TaskCopy | null {
   const { node, realRoot } = gate;
   // Without metadata, a root that cannot be listed may have a copy of everything.
-  const isReplica = record ? record.replicaSet.includes(node) : listing?.complete !== true;
+  const isReplica = entry ? entry.replicaSet.includes(node) : listing?.complete !== true;
   const exists = listing?.has(segment) === true;
   if (!exists && !isReplica) return null;
   const directory = listing?.get(segment) ?? join(realRoot, segment);
@@ -122,7 +122,7 @@ function copyOf(
     ? listing.obstacleOf(segment)
     : gate.obstacle && toProblem(directory, gate.obstacle);
   const early = exists && !obstacle ? listEarly(disk, directory) : null;
-  const skipped = whySkipped(unlisted, record !== null && !isReplica);
+  const skipped = whySkipped(unlisted, entry !== null && !isReplica);
   const barred = gate.readable && gate.obstacle ? toProblem(directory, gate.obstacle) : null;
   return {
     node,

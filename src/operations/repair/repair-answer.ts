@@ -1,8 +1,9 @@
+import type { CopyReason } from '../../policy/judge/copy-reason.js';
 import type { Taken } from '../../policy/repair/layout.js';
 import type { NodeNeeds } from '../../policy/repair/mend-limit.js';
 import type { CopyRepair } from '../../policy/repair/plan-repair.js';
+import type { JudgedSegment } from '../judging/judged-segment.js';
 import type { Problem } from '../work/problem.js';
-import type { Findings } from '../../policy/repair/span-findings.js';
 import type { BegunRepair } from '../judging/repair-task.js';
 
 export const REPAIR_OUTCOMES = [
@@ -22,7 +23,7 @@ export const REPAIR_OUTCOMES = [
 ] as const satisfies readonly (CopyRepair['outcome'] | 'refused' | 'failed' | 'stale')[];
 export type RepairOutcome = (typeof REPAIR_OUTCOMES)[number];
 
-export interface RepairedCopy {
+export interface RepairedCopy extends CopyReason {
   /** The node; `null` for a new copy in a log root of its own. */
   readonly replica: string | null;
   readonly directory: string;
@@ -37,24 +38,16 @@ export interface RepairedCopy {
   readonly quarantine: string | null;
   /** A repair of it that was cut short, and what becomes, or would become, of that. */
   readonly begun: BegunRepair | null;
-  readonly reason: string | null;
-  /** A node that has whole what stood in the damage that mending cuts off: `--prefer` takes it from there. */
-  readonly prefer?: string;
   readonly error: Problem | null;
 }
 
-export interface RepairedSegment extends Findings {
+export interface RepairedSegment extends Omit<JudgedSegment, 'copies' | 'problems'> {
   readonly segment: string;
   /** `null` without metadata. */
   readonly control: {
     readonly state: 'sealed' | 'active';
     readonly length: bigint | null;
   } | null;
-  /** The offsets that its copies should hold, taken together; `null` where there is nothing to tell them by. */
-  /** Nodes of its replica set whose copies are not at hand, and may have what no other has. */
-  readonly absent: readonly string[];
-  readonly startOffset: bigint | null;
-  readonly endOffset: bigint | null;
   readonly copies: readonly RepairedCopy[];
 }
 
@@ -118,9 +111,4 @@ export function exitCodesOf(segment: RepairedSegment): Code[] {
 function isLevel({ control, absent, copies }: RepairedSegment): boolean {
   if (control?.state !== 'active' || absent.length === 0) return true;
   return new Set(copies.flatMap(({ records }) => records ?? [])).size < 2;
-}
-
-/** The node to prefer, so that no record is cut off that it has whole; `null` if there is none, or that would decide a conflict. */
-export function nodeToPrefer({ copies, conflictRecords }: RepairedSegment): string | null {
-  return conflictRecords > 0n ? null : (copies.flatMap(({ prefer }) => prefer ?? [])[0] ?? null);
 }

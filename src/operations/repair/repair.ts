@@ -18,6 +18,7 @@ import type { Job } from '../work/job-queue.js';
 import type { JobRunner } from '../work/jobs.js';
 import { runEach } from '../work/jobs.js';
 import type { Problem } from '../work/problem.js';
+import { uniqueProblems } from '../work/problem.js';
 import type { Progress } from '../work/progress.js';
 import { totalBytes } from '../work/progress.js';
 import type { AnswerStream } from '../work/stream.js';
@@ -135,7 +136,7 @@ export async function* repairStream(
       overLimit: out === null ? nodesPastLimit(needs.nodes, request.maxMend) : [],
       startOrder: request.nodes.map(({ node }) => node),
       summary,
-      errors: unique([...errors, ...leftOvers]),
+      errors: uniqueProblems([...errors, ...leftOvers]),
     };
   } finally {
     open.release();
@@ -227,8 +228,4 @@ function refuseTooMany(nodes: ReturnType<typeof nodesPastLimit>): void {
     `refused: ${mends} of ${segments} copies on ${node} would be mended: is the right volume mounted? ` +
       'If that is meant, add --yes, or a limit with --max-mend N',
   );
-}
-
-function unique(problems: readonly Problem[]): Problem[] {
-  return [...new Map(problems.map((problem) => [problem.message, problem])).values()];
 }

@@ -1,4 +1,4 @@
-import type { SegmentRecord } from '../../control-plane/segment-record.js';
+import type { ListedSegment } from '../../control-plane/listed-segment.js';
 import type { CopyMend } from '../../policy/repair/mend-plan.js';
 import type { Outcome } from '../work/jobs.js';
 import type { Problem } from '../work/problem.js';
@@ -17,7 +17,7 @@ export interface PlannedSegment {
 
 export function planOf(
   { segment, copies }: RepairTask,
-  record: SegmentRecord | null,
+  entry: ListedSegment | null,
   outcome: Outcome<JudgedSegment>,
 ): PlannedSegment {
   const judged = outcome.ok ? outcome.value : NOTHING_JUDGED;
@@ -35,9 +35,9 @@ export function planOf(
     ...copies.flatMap((copy) => skippedAnswer(copy) ?? []),
   ];
   const { problems, ...findings } = judged;
-  const control = record && {
-    state: record.state,
-    length: record.state === 'sealed' ? record.length : null,
+  const control = entry && {
+    state: entry.state,
+    length: entry.state === 'sealed' ? entry.length : null,
   };
   return {
     segment: { segment, control, ...findings, copies: answers.map(({ copy }) => copy) },
@@ -69,8 +69,9 @@ function answerOf(
   const begun = task?.begun ?? null;
   // What needs no change can stay as it is while its node runs.
   if (task?.barred && (mend || begun)) return problemAnswer(replica, directory, task.barred);
-  const written = mend?.files.filter(({ kept }) => !kept).length ?? 0;
-  const changedFiles = written + (mend?.removes.length ?? 0);
+  const changedFiles = mend
+    ? mend.files.filter(({ kept }) => !kept).length + mend.removes.length
+    : 0;
   const known = { replica, directory, ...judged, changedFiles, begun, error: null };
   // What that run began is told as from the start.
   const isFinished = begun?.outcome === 'finished' && judged.outcome === 'whole';

@@ -1,4 +1,4 @@
-import type { ControlFacts } from '../../policy/compare-verdict.js';
+import type { ControlFacts, ComparedSegment } from '../../policy/compare-verdict.js';
 import type { CopyState } from '../../policy/diagnosis/copy-state.js';
 import type { SegmentDiagnosis } from '../../policy/diagnosis/diagnose-segment.js';
 import type { Need } from '../../policy/diagnosis/need.js';
@@ -7,7 +7,6 @@ import type { CopyHolding } from '../../policy/holdings/copy-holding.js';
 import { unmeasured } from '../../policy/holdings/copy-holding.js';
 import type { DifferingRun } from '../../policy/holdings/differing-run.js';
 import type { Stretch } from '../../policy/holdings/stretches.js';
-import type { ComparedSegment } from '../compare/compare.js';
 import { isDamage } from '../../format/scan/tail.js';
 import type { DamagedFile } from '../reading/damaged-file.js';
 

@@ -1,6 +1,6 @@
 import { basename, dirname, relative } from 'node:path';
 import { itemAt } from '../../basics/lists.js';
-import type { SealedSegment } from '../../control-plane/segment-record.js';
+import type { SealedSegment } from '../../control-plane/listed-segment.js';
 import type { Snapshot } from '../../control-plane/snapshot.js';
 import type { Disk, FileStat } from '../../disk/disk.js';
 import { unlessMissing } from '../../disk/durable.js';

@@ -2,7 +2,7 @@ import { groupBy } from '../../basics/lists.js';
 import { renderCopyKey } from '../../control-plane/copy-key.js';
 import type { NodeCopies } from '../../control-plane/inventory.js';
 import { parsePlan, type PlannedAction } from '../../control-plane/plan-document.js';
-import { endOffset } from '../../control-plane/segment-record.js';
+import { endOffset } from '../../control-plane/listed-segment.js';
 import type { Snapshot } from '../../control-plane/snapshot.js';
 import { compareUtf8 } from '../../control-plane/utf8-order.js';
 import type { Disk } from '../../disk/disk.js';

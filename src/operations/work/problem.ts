@@ -1,3 +1,4 @@
+import { resolve } from 'node:path';
 import { MalachiError, StorageError } from '../../errors.js';
 
 /** One item that could not be answered, or that is not as it should be; the others are. */
@@ -40,4 +41,10 @@ export const LEFT_OVER = 'ELEFTOVER';
 /** How many problems kept something from being done. */
 export function countUndone(problems: readonly Problem[]): number {
   return problems.filter(({ code }) => code !== LEFT_OVER).length;
+}
+
+/** Each once, also where its path was written in two ways. */
+export function uniqueProblems(problems: readonly Problem[]): Problem[] {
+  const keyOf = ({ message, path }: Problem): string => message.replace(path, resolve(path));
+  return [...new Map(problems.map((problem) => [keyOf(problem), problem])).values()];
 }

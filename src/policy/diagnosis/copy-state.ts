@@ -1,9 +1,9 @@
-import type { ControlFacts } from '../compare-verdict.js';
+import type { ComparedSegment } from '../compare-verdict.js';
 import { orphanedFenceCopy } from '../findings/copies/orphaned-fence.js';
 import type { ReplicaFacts } from '../findings/copy-facts.js';
 import { COPY_FINDINGS } from '../findings/kinds.js';
 import type { CopyHolding, CopyStatus } from '../holdings/copy-holding.js';
-import type { SegmentStanding } from '../seal-standing.js';
+import type { Stretch } from '../holdings/stretches.js';
 import { UNKNOWN_COPY } from '../seal-standing.js';
 
 export type CopyState = keyof typeof COPY_FINDINGS;
@@ -12,26 +12,25 @@ export const COPY_STATES = Object.keys(COPY_FINDINGS) as CopyState[];
 /** What a copy of the replica set is. */
 export type ReplicaState = Exclude<CopyState, 'stray'>;
 
-/** What of a segment its copies' states are told by. */
-export interface StateFacts {
-  readonly control: ControlFacts | null;
-  /** `null` for a copy that was not given. */
-  readonly copies: ReadonlyMap<string, CopyHolding | null>;
-  /** `null` where no seal is recorded. */
-  readonly seal: SegmentStanding | null;
-  /** The node that writes go to; `null` if that is not known, or there is none any more. */
+/** A compared segment, and what only a diagnosis asks of it. */
+export interface ComparedFacts extends ComparedSegment {
+  /** The node that writes go to; `null` if that is not known. */
   readonly primary: string | null;
+  /** Copies on nodes outside of the replica set. */
+  readonly strays: ReadonlyMap<string, CopyHolding>;
+  /** Offsets behind its seal that the metadata gives to no segment. */
+  readonly unowned: Stretch | null;
 }
 
 const REPLICA_STATES = COPY_STATES.filter((state) => state !== 'stray');
 
 /** Tells what a node's copy is. */
-export function stateOf(segment: StateFacts, node: string): ReplicaState {
+export function stateOf(segment: ComparedFacts, node: string): ReplicaState {
   const facts = factsOf(segment, node);
   return REPLICA_STATES.find((state) => COPY_FINDINGS[state].holdsOfCopy(facts)) ?? 'unknown';
 }
 
-function factsOf({ control, copies, seal, primary }: StateFacts, node: string): ReplicaFacts {
+function factsOf({ control, copies, seal, primary }: ComparedFacts, node: string): ReplicaFacts {
   const copy = copies.get(node);
   if (!copy || copy.status === 'unreadable') return { kind: 'unread' };
   if (seal) return { kind: 'sealed', copy, atSeal: seal.copies.get(node) ?? UNKNOWN_COPY };
@@ -40,7 +39,7 @@ function factsOf({ control, copies, seal, primary }: StateFacts, node: string): 
 }
 
 /** Whether a copy refuses the writes that the control plane sends it, whatever else is wrong with it. */
-export function isOrphanedFence(segment: StateFacts, node: string): boolean {
+export function isOrphanedFence(segment: ComparedFacts, node: string): boolean {
   return orphanedFenceCopy.holdsOfCopy(factsOf(segment, node));
 }
 

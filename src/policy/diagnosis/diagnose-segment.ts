@@ -1,42 +1,17 @@
-import type { CompareVerdict, ControlFacts } from '../compare-verdict.js';
+import type { CompareVerdict } from '../compare-verdict.js';
 import type { CopyNeed, SegmentFacts } from '../findings/segment-facts.js';
 import { lackedBy, lacksPrimary } from '../findings/segments/at-risk.js';
 import { recordsAmong } from '../findings/segments/unowned.js';
 import type { CopyHolding, UnreadStretch } from '../holdings/copy-holding.js';
-import { readIn } from '../holdings/copy-holding.js';
-import type { DifferingRun } from '../holdings/differing-run.js';
+import { readIn, isMeasured } from '../holdings/copy-holding.js';
 import type { Stretch } from '../holdings/stretches.js';
 import { joined } from '../holdings/stretches.js';
 import type { Mending, MendingOfCopy } from '../judge/mending.js';
-import type { SegmentStanding } from '../seal-standing.js';
-import type { CopyState, ReplicaState } from './copy-state.js';
+import type { CopyState, ReplicaState, ComparedFacts } from './copy-state.js';
 import { COPY_STATES, isOrphanedFence, stateOf } from './copy-state.js';
 import type { Need } from './need.js';
 import { NEEDS, needAtSeal } from './need.js';
 import { needOfStray } from './stray-copies.js';
-
-/** What comparing the copies of a segment came to. */
-export interface ComparedFacts {
-  readonly segment: string;
-  /** `null` without metadata, or if it does not list the segment. */
-  readonly control: ControlFacts | null;
-  /** Whether the metadata is known not to list it. */
-  readonly unlisted: boolean;
-  readonly primary: string | null;
-  readonly verdict: CompareVerdict;
-  readonly copies: ReadonlyMap<string, CopyHolding>;
-  /** Copies on nodes outside of the replica set. */
-  readonly strays: ReadonlyMap<string, CopyHolding>;
-  /** Replicas whose nodes were not given. */
-  readonly notSupplied: readonly string[];
-  readonly offSeal: readonly string[];
-  readonly differs: readonly DifferingRun[];
-  /** Offsets behind its seal that the metadata gives to no segment. */
-  readonly unowned: Stretch | null;
-  readonly seal: SegmentStanding | null;
-  /** By node, the command that was cut short while it changed its copy. */
-  readonly unfinished: ReadonlyMap<string, string>;
-}
 
 export interface CopyDiagnosis extends CopyNeed {
   /** Records of the seal that can be read from its start on, or all of a log that goes on; `null` if not known. */
@@ -70,39 +45,38 @@ export interface SegmentDiagnosis extends SegmentFacts {
 /** The one judgement of a segment over all its copies, from which every advice is made. */
 export function diagnoseSegment(facts: ComparedFacts, mending: Mending): SegmentDiagnosis {
   const { segment, control, verdict, notSupplied } = facts;
-  const all = new Map<string, CopyHolding | null>(facts.copies);
-  for (const node of notSupplied) all.set(node, null);
   const { lost, unsure, conflictRecords, differing, notKnown } = mending;
   const unowned = facts.unowned ? recordsAmong(facts.unowned, facts.copies) : [];
-  const copies = [...all].map(([node, copy]): CopyDiagnosis => {
-    const held = { ...facts, copies: all };
-    const state = stateOf(held, node);
-    const orphanedFence = isOrphanedFence(held, node);
-    const mended = mending.copies.get(node) ?? null;
+  const copies = [...facts.copies.keys(), ...notSupplied].map((node): CopyDiagnosis => {
+    const state = stateOf(facts, node);
+    const ownMending = mending.copies.get(node) ?? null;
     const standing = facts.seal?.copies.get(node);
-    const own = copy?.records ?? null;
-    const records = standing ? standing.records : own === null ? null : BigInt(own);
-    const unlisted = state === 'missing' ? 'nothing' : 'look';
     const unfinished = facts.unfinished.get(node) ?? null;
-    const due = facts.unlisted ? unlisted : needOf(state, mended, facts, conflictRecords);
-    const need =
-      unfinished !== null ? 'finish' : due === 'settle' && unowned.length > 0 ? 'retake' : due;
-    const status = copy?.status ?? null;
-    const { from = [], directory = null, reason = null } = mended ?? {};
     const swept = facts.unlisted && state !== 'missing';
-    const known = { swept, orphanedFence, keepsRot: standing?.keepsRot ?? false, unfinished };
-    // Repairing tells whether the others are there, and changes nothing if not.
-    const readable =
-      mended?.outcome === 'mended' && unsure.length === 0 ? mended.due : copy ? readIn(copy) : [];
-    const { behindDamage = [] } = copy ?? {};
-    const told = { from, directory, readable, behindDamage, reason };
-    return { node, records, state, status, need, ...known, ...told };
+    let need = needOf(state, ownMending, facts, conflictRecords);
+    if (facts.unlisted) need = swept ? 'look' : 'nothing';
+    if (need === 'settle' && unowned.length > 0) need = 'retake';
+    if (unfinished !== null) need = 'finish';
+    return {
+      ...copyAsItStands(node, facts.copies.get(node), state, need),
+      swept,
+      unfinished,
+      orphanedFence: isOrphanedFence(facts, node),
+      ...(standing && { records: standing.records, keepsRot: standing.keepsRot }),
+      ...(ownMending && {
+        from: ownMending.from,
+        directory: ownMending.directory,
+        reason: ownMending.reason,
+      }),
+      // Repairing tells whether unsure records are there, and changes nothing if not.
+      ...(ownMending?.outcome === 'mended' && unsure.length === 0 && { readable: ownMending.due }),
+    };
   });
   const held = copies.flatMap(({ readable }) => readable);
   for (const [node, copy] of facts.strays) {
     const need = conflictRecords > 0n ? 'keep' : needOfStray(copy, facts, held);
     const directory = mending.copies.get(node)?.directory ?? null;
-    copies.push({ ...strayCopy(copy), node, need, directory });
+    copies.push({ ...copyAsItStands(node, copy, 'stray', need), swept: true, directory });
   }
   copies.sort((a, b) => rankOf(a) - rankOf(b));
   const primary = control?.state === 'active' ? facts.primary : null;
@@ -116,18 +90,27 @@ export function wholeIn(copies: readonly CopyDiagnosis[]): Stretch[] {
   return joined(copies.flatMap(({ readable, behindDamage }) => [...readable, ...behindDamage]));
 }
 
-function strayCopy(copy: CopyHolding): Omit<CopyDiagnosis, 'node' | 'need' | 'directory'> {
+/** @param copy absent if it was not given. */
+function copyAsItStands(
+  node: string,
+  copy: CopyHolding | undefined,
+  state: CopyState,
+  need: Need,
+): CopyDiagnosis {
   return {
-    records: copy.records === null ? null : BigInt(copy.records),
-    state: 'stray',
-    status: copy.status,
-    swept: true,
+    node,
+    records: copy && isMeasured(copy) ? BigInt(copy.records) : null,
+    state,
+    status: copy ? copy.status : null,
+    need,
+    swept: false,
     orphanedFence: false,
     keepsRot: false,
     unfinished: null,
     from: [],
-    readable: readIn(copy),
-    behindDamage: copy.behindDamage ?? [],
+    directory: null,
+    readable: copy ? readIn(copy) : [],
+    behindDamage: copy?.behindDamage ?? [],
     reason: null,
   };
 }
@@ -156,7 +139,7 @@ function needOf(
   }
 }
 
-/** What a copy needs where nobody has put the records of all copies together. */
+/** What a copy needs that a repair would leave as it is. */
 function needOfState(state: ReplicaState, { control, seal }: ComparedFacts): Need {
   switch (state) {
     case 'orphaned_fence':

@@ -2,7 +2,7 @@ import type { GivenOption } from '../command-call.js';
 import { callWords } from '../command-call.js';
 import { metadataToCopy, piecesDirectory } from '../holdings/piece-calls.js';
 import type { BegunRestore, StepInputs } from './step-inputs.js';
-import { byHost, optionsOn, sharedOptions, rootOf } from './step-inputs.js';
+import { byHost, optionsOn, sharedOptions, rootOf, APPLY } from './step-inputs.js';
 import type { DueCopy, StepList } from './step.js';
 
 /** Adds what ends the work that was cut short: the same command again, where the copies are. */
@@ -20,7 +20,7 @@ export function addFinishing(
     const given = optionsOn(host, plan);
     const commands = due.flatMap((one) => finishing(one, given, restoring));
     const each = new Map(commands.map((words) => [words.join(' '), words]));
-    const obstacles = due.flatMap(({ copy }) => obstacleTo(restoring.get(copy.directory ?? '')));
+    const obstacles = due.flatMap(({ copy }) => obstacleTo(restoring.get(copy)));
     const inTheWay = obstacles.length > 0 ? { obstacles } : {};
     steps.addFor('finish', due, { host, commands: [...each.values()], ...inTheWay });
   }
@@ -36,22 +36,22 @@ function obstacleTo(restore: BegunRestore | undefined): string[] {
 }
 
 function finishing(
-  { segment, copy: { unfinished, directory } }: DueCopy,
+  { segment, copy }: DueCopy,
   inputs: readonly GivenOption[],
   restoring: StepInputs['restoring'],
 ): string[][] {
-  const apply = { flag: '--apply' };
+  const { unfinished, directory } = copy;
   const named = [...inputs, { flag: '--segment', value: segment }];
   if (unfinished === 'settle') {
-    return [callWords({ name: 'settle', options: [...named, { flag: '--all' }, apply] })];
+    return [callWords({ name: 'settle', options: [...named, { flag: '--all' }, APPLY] })];
   }
   if (unfinished === 'repair') {
-    return [callWords({ name: 'repair', options: [...named, apply] })];
+    return [callWords({ name: 'repair', options: [...named, APPLY] })];
   }
-  const restore = restoring.get(directory ?? '');
+  const restore = restoring.get(copy);
   if (restore?.kind === 'gone') return [['rm', restore.note]];
   const entry = restore?.kind === 'there' ? restore.entry : undefined;
   const operand = unfinished === 'restore' ? entry : directory;
   if (unfinished === null || operand === undefined || operand === null) return [];
-  return [callWords({ name: unfinished, operands: [operand], options: [apply] })];
+  return [callWords({ name: unfinished, operands: [operand], options: [APPLY] })];
 }

@@ -1,10 +1,10 @@
 import type { CompareVerdict } from '../compare-verdict.js';
-import { judgeSegment, passes } from '../compare-verdict.js';
+import { compareHoldings, passes } from '../compare-verdict.js';
 import type { CopyHolding } from '../holdings/copy-holding.js';
 import { isMeasured, readIn } from '../holdings/copy-holding.js';
 import type { Mending } from '../judge/mending.js';
 import { hasLogFile, stateOf } from './copy-state.js';
-import type { ComparedFacts } from './diagnose-segment.js';
+import type { ComparedFacts } from './copy-state.js';
 import { needOfStray } from './stray-copies.js';
 
 /** Whether there is nothing to do for any copy of a segment. */
@@ -36,7 +36,7 @@ function verdictOnceRestarted(facts: ComparedFacts): CompareVerdict {
       isMeasured(copy) && copy.unfinishedWrite ? { ...copy, status: 'ok', trailing: 0 } : copy,
     ];
   });
-  return judgeSegment({ ...facts, copies: new Map(copies) }).verdict;
+  return compareHoldings({ ...facts, copies: new Map(copies) }).verdict;
 }
 
 function isGood(facts: ComparedFacts, node: string): boolean {

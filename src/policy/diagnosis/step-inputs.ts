@@ -6,6 +6,7 @@ import { optionsThere } from '../holdings/piece-calls.js';
 import type { Mending } from '../judge/mending.js';
 import { NO_MENDING } from '../judge/mending.js';
 import type { NodeNeeds } from '../repair/mend-limit.js';
+import type { CopyDiagnosis } from './diagnose-segment.js';
 import type { KeepingPlace, KeptRecords } from './keeping.js';
 import type { DueCopy } from './step.js';
 
@@ -52,8 +53,8 @@ export interface StepInputs extends KeepingPlace {
   /** Only some segments were looked at: what a start does to the others is not known. */
   readonly isPart: boolean;
   readonly unlisted: ReadonlyMap<string, Unlisted>;
-  /** By the copy's directory, where it was being restored. */
-  readonly restoring: ReadonlyMap<string, BegunRestore>;
+  /** Of the copies that were being restored. */
+  readonly restoring: ReadonlyMap<CopyDiagnosis, BegunRestore>;
   /** Directories of copies that were kept before, as they are now. */
   readonly keptAlready: ReadonlySet<string>;
   readonly kept: readonly KeptRecords[];

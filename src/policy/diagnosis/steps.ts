@@ -56,7 +56,7 @@ export function planSteps(all: readonly SegmentDiagnosis[], plan: StepInputs): S
   const united = new Set(unitedSegments(segments, plan));
   const loses = startLosses(segments, united);
   const endangered = copiesToKeep(segments, loses, united).filter(
-    ({ copy }) => !plan.keptAlready.has(copy.directory ?? ''),
+    ({ copy }) => copy.directory === null || !plan.keptAlready.has(copy.directory),
   );
   for (const [host, due] of byHost(endangered, plan)) {
     steps.addFor('keep', due, { host, commands: keepCommands(due, keepingOn(host, plan)) });
@@ -180,8 +180,8 @@ function addSealing(
 }
 
 /** Whether no command ends what was cut short in a copy. */
-function isStuck({ directory }: CopyDiagnosis, { restoring }: StepInputs): boolean {
-  return restoring.get(directory ?? '')?.kind === 'unreadable';
+function isStuck(copy: CopyDiagnosis, { restoring }: StepInputs): boolean {
+  return restoring.get(copy)?.kind === 'unreadable';
 }
 
 /** Whether a copy was given, and what it holds is not known all the same. */

@@ -3,7 +3,7 @@ import { contentOf } from '../compare-verdict.js';
 import type { CopyHolding } from '../holdings/copy-holding.js';
 import { readIn } from '../holdings/copy-holding.js';
 import type { Stretch } from '../holdings/stretches.js';
-import { joined, without } from '../holdings/stretches.js';
+import { joined, without, overlapping } from '../holdings/stretches.js';
 import type { Need } from './need.js';
 
 /**
@@ -35,10 +35,7 @@ type Sealed = Pick<Extract<ControlFacts, { state: 'sealed' }>, 'startOffset' | '
 
 /** Behind the recorded end of a segment, offsets are the next one's. */
 export function withinSeal(stretches: readonly Stretch[], sealed: Sealed): Stretch[] {
-  const end = sealed.startOffset + sealed.length;
-  return stretches.flatMap(({ first, last }) =>
-    first < end ? { first, last: last < end ? last : end - 1n } : [],
-  );
+  return overlapping(stretches, { first: 0n, last: sealed.startOffset + sealed.length - 1n });
 }
 
 function sealStretch({ startOffset, length }: Sealed): Stretch[] {

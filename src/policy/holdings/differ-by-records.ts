@@ -1,5 +1,7 @@
+import { larger, smaller } from '../../basics/bigints.js';
+import { itemAt } from '../../basics/lists.js';
 import type { Steps } from '../../basics/steps.js';
-import type { Span } from '../judge/choice.js';
+import type { Span, SpanBounds } from '../judge/choice.js';
 import { endOf } from '../judge/outline.js';
 import { minorityOf } from '../minority.js';
 import type { Run } from '../repair/catalogue.js';
@@ -16,17 +18,17 @@ export interface CopyRuns {
 }
 
 /** Offsets of which something is held: from `first` up to `end`; `null` where nothing is. */
-export function extentOfRuns(
-  runs: readonly Run[],
-): { readonly first: bigint; readonly end: bigint } | null {
-  const [some] = runs;
-  if (!some) return null;
-  let [first, end] = [some.firstOffset, endOf(some)];
-  for (const run of runs) {
-    if (run.firstOffset < first) first = run.firstOffset;
-    if (endOf(run) > end) end = endOf(run);
-  }
-  return { first, end };
+export function extentOfRuns(runs: readonly Run[]): SpanBounds | null {
+  if (runs.length === 0) return null;
+  return {
+    first: runs.map((run) => run.firstOffset).reduce(smaller),
+    end: runs.map(endOf).reduce(larger),
+  };
+}
+
+/** Copies that were read in step share their runs. */
+export function areSameRuns(a: readonly Run[], b: readonly Run[]): boolean {
+  return a.length === b.length && a.every((run, at) => run === b[at]);
 }
 
 /** What a copy holds at the offsets of a span: what its chain has there, or else what was found behind damage. */
@@ -46,10 +48,7 @@ export function* differByRecords(
   copies: readonly CopyRuns[],
   bytesOf: FileBytes,
 ): Steps<DifferingRun[]> {
-  const [one, ...others] = copies;
-  const areOne = others.every(({ runs }) => {
-    return runs.length === one?.runs.length && runs.every((run, at) => run === one.runs[at]);
-  });
+  const areOne = copies.every(({ runs }) => areSameRuns(runs, itemAt(copies, 0).runs));
   const all = [...new Set(copies.flatMap(({ runs }) => runs))];
   const extent = extentOfRuns(all);
   if (areOne || !extent) return [];

@@ -30,7 +30,7 @@ export function digestEvidence(copies: readonly DigestedCopy[], seal: Seal | nul
   const outline = outlineOf(copies);
   const { disputes, doubts } = compareDigests(copies, seal);
   const flaws = copies.map((copy) => {
-    const { filled = [] } = copy.facts;
+    const { filled = [] } = copy.holding;
     return { doubtful: copy.doubtful, ambiguous: ambiguousIn(copy), filled };
   });
   /** How little a run's record is worth; a copy that has a worse one than another is to take that one's. */
@@ -92,8 +92,8 @@ export function digestEvidence(copies: readonly DigestedCopy[], seal: Seal | nul
     },
 
     damageAtEnd(file) {
-      const { tail, facts, ranges } = itemAt(copies, itemAt(outline.files, file).source);
-      const isWhole = facts.behindDamage?.some(
+      const { tail, holding, ranges } = itemAt(copies, itemAt(outline.files, file).source);
+      const isWhole = holding.behindDamage?.some(
         ({ last, doubtful }) => !doubtful && last === ranges.at(-1)?.last,
       );
       if (tail) return tail.damagedBytes > 0 ? { bytes: tail.damagedBytes } : null;

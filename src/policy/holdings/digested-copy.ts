@@ -13,14 +13,14 @@ import { unfinishedWrite } from '../judge/outline.js';
 import type { ScannedLogFile } from '../seal-decision.js';
 import type { MeasuredHolding } from './copy-holding.js';
 import { readInPlace } from './copy-holding.js';
-import type { Holdings } from './holdings.js';
+import type { Digests } from './digests.js';
 import type { Stretch } from './stretches.js';
 import { allWithout, joined } from './stretches.js';
 
 /** A copy of which the digests are known, from its files or from an inventory. */
-export interface DigestedCopy extends Holdings, Pick<Source, 'role'> {
+export interface DigestedCopy extends Digests, Pick<Source, 'role'> {
   readonly node: string;
-  readonly facts: MeasuredHolding;
+  readonly holding: MeasuredHolding;
   readonly scanned: readonly ScannedLogFile[];
 }
 
@@ -29,7 +29,7 @@ export function outlineOf(copies: readonly DigestedCopy[]): Outline {
   const files: FileOutline[] = [];
   const runs: RunOutline[] = [];
   for (const [source, copy] of copies.entries()) {
-    const { facts, scanned, ranges, tail } = copy;
+    const { holding, scanned, ranges, tail } = copy;
     const addRun = (at: number, chain: boolean, { first, last }: Stretch): void =>
       void runs.push({
         file: files.length + at,
@@ -37,10 +37,10 @@ export function outlineOf(copies: readonly DigestedCopy[]): Outline {
         firstOffset: first,
         records: Number(last - first + 1n),
       });
-    for (const [at, file] of facts.files.entries()) {
+    for (const [at, file] of holding.files.entries()) {
       for (const stretch of readInPlace({ files: [file] })) addRun(at, true, stretch);
     }
-    const finds = allWithout(joined(ranges), readInPlace(facts));
+    const finds = allWithout(joined(ranges), readInPlace(holding));
     for (const stretch of scanned.length > 0 ? finds : []) {
       addRun(
         Math.max(
@@ -70,8 +70,8 @@ export function outlineOf(copies: readonly DigestedCopy[]): Outline {
         verdict: classification,
         sealed: !isLast || tail?.sealed === true,
         // An inventory does not tell which file has it; the copy is to be mended either way.
-        badIndex: facts.status === 'bad_index',
-        namedEnd: itemAt(facts.files, at).namedEnd ?? null,
+        badIndex: holding.status === 'bad_index',
+        namedEnd: itemAt(holding.files, at).namedEnd ?? null,
         unfinished: isLast ? unfinishedIn(copy, classification) : null,
       });
     }
@@ -79,12 +79,12 @@ export function outlineOf(copies: readonly DigestedCopy[]): Outline {
   return { sources: copies.map(({ node, role }) => ({ name: node, role })), files, runs };
 }
 
-function unfinishedIn({ tail, facts }: DigestedCopy, verdict: TailClass): UnfinishedWrite | null {
+function unfinishedIn({ tail, holding }: DigestedCopy, verdict: TailClass): UnfinishedWrite | null {
   if (tail) return tail.unfinished ? unfinishedWrite(verdict, tail.damagedBytes) : null;
-  return facts.unfinishedWrite ? 'dropped' : null;
+  return holding.unfinishedWrite ? 'dropped' : null;
 }
 
 /** Offsets of which a copy has several versions. */
-export function ambiguousIn({ ranges }: Holdings): Stretch[] {
+export function ambiguousIn({ ranges }: Digests): Stretch[] {
   return joined(ranges.filter(({ first, last, records }) => BigInt(records) !== last - first + 1n));
 }

@@ -28,36 +28,3 @@ export const DEFAULT_RANGE_RULE: RangeRule = {
 
 /** What is digested together is held in memory record by record: eight bytes each. */
 export const MAX_RANGE_RECORDS = 1_048_576;
-
-/** Some of a cell's records: numbers from the cell's start, the end excluded. */
-export interface CellPart {
-  readonly from: number;
-  readonly end: number;
-}
-
-/**
- * Halves a cell until no part takes more than `rangeBytes`.
- *
- * @param held which of the cell's records are there, one behind the other.
- * @param ends where each of them ends, in bytes from the start of the first.
- */
-export function* cutByBytes(
-  held: CellPart,
-  ends: ArrayLike<number>,
-  { rangeRecords, rangeBytes }: RangeRule,
-  cell: CellPart = { from: 0, end: rangeRecords },
-): Generator<CellPart, void> {
-  const from = Math.max(held.from, cell.from);
-  const end = Math.min(held.end, cell.end);
-  if (from >= end) return;
-  const endAt = (record: number): number => (record === 0 ? 0 : (ends[record - 1] ?? 0));
-  const bytes = endAt(end - held.from) - endAt(from - held.from);
-  if (bytes <= rangeBytes || cell.end - cell.from === 1) {
-    yield { from, end };
-    return;
-  }
-  const middle = cell.from + Math.floor((cell.end - cell.from) / 2);
-  const rule = { rangeRecords, rangeBytes };
-  yield* cutByBytes(held, ends, rule, { from: cell.from, end: middle });
-  yield* cutByBytes(held, ends, rule, { from: middle, end: cell.end });
-}

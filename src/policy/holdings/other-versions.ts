@@ -5,7 +5,7 @@ import { readInPlace } from './copy-holding.js';
 import { comparableStretches } from './differ-by-ranges.js';
 import type { DigestedCopy } from './digested-copy.js';
 import { ambiguousIn } from './digested-copy.js';
-import type { Holdings } from './holdings.js';
+import type { Digests } from './digests.js';
 import type { Stretch } from './stretches.js';
 import { allWithout, edgesOf, joined, overlapping } from './stretches.js';
 
@@ -29,9 +29,9 @@ export function compareDigests(
   const disputes: OtherVersions[] = [];
   const doubts = copies.flatMap((copy) => uncheckedIn(copy, copies));
   const holders = copies.map((copy) => {
-    const { node, ranges, doubtful, facts } = copy;
-    const { filled = [] } = facts;
-    const chain = allWithout(readInPlace(facts), filled);
+    const { node, ranges, doubtful, holding } = copy;
+    const { filled = [] } = holding;
+    const chain = allWithout(readInPlace(holding), filled);
     return {
       node,
       offsets: joined(ranges),
@@ -77,7 +77,7 @@ export function compareDigests(
 }
 
 /** The ranges of a copy that another one has digested together with more records. */
-export function uncheckedIn({ ranges }: Holdings, copies: readonly Holdings[]): Stretch[] {
+export function uncheckedIn({ ranges }: Digests, copies: readonly Digests[]): Stretch[] {
   return joined(
     copies.flatMap(({ ranges: others }) => {
       let at = 0;

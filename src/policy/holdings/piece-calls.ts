@@ -1,4 +1,5 @@
 import { basename, join } from 'node:path';
+import { itemAt } from '../../basics/lists.js';
 import type { CommandCall, GivenOption } from '../command-call.js';
 import { callWords, isPipePath } from '../command-call.js';
 import type { Piece } from './pieces.js';
@@ -78,7 +79,7 @@ export function filesToCopy(
 export function metadataToCopy(shared: readonly GivenOption[]): string[] {
   const metadata = metadataIn(shared);
   return namesThere(metadata).map((name, at) => {
-    const path = metadata[at] ?? '';
+    const path = itemAt(metadata, at);
     return name === basename(path) ? path : `${path} as ${name}`;
   });
 }

@@ -7,8 +7,8 @@ import type { Aim, CopyToJudge } from '../judge/question.js';
 import type { DigestEvidence, DigestedVersion } from './digest-evidence.js';
 import type { DigestedCopy } from './digested-copy.js';
 import type { HeldRange } from './held-range.js';
-import type { Holdings } from './holdings.js';
-import { NO_HOLDINGS } from './holdings.js';
+import type { Digests } from './digests.js';
+import { NO_DIGESTS } from './digests.js';
 import { uncheckedIn } from './other-versions.js';
 import type { Stretch } from './stretches.js';
 import { countOffsets, includes, overlapping } from './stretches.js';
@@ -63,7 +63,7 @@ export function planPieces(
   const doubts = taker && activeFrom !== null ? uncheckedIn(taker, replicas) : [];
   // What was found behind the last record that can be read may be a part of a damaged one's value.
   const isEndOpen = !seal && activeFrom === null && isDamage(taker?.scanned.at(-1)?.classification);
-  const openFrom = isEndOpen && taker ? taker.facts.nextOffset : null;
+  const openFrom = isEndOpen && taker ? taker.holding.nextOffset : null;
   const wants: Want[] = [];
   for (const span of spans) {
     const versions = versionsOf(span);
@@ -85,7 +85,7 @@ export function planPieces(
     records: Number(last - first + 1n),
     bytes: sumOf(giver.ranges, (range) => {
       const records = Number(countOffsets(overlapping([range], { first, last })));
-      return records > 0 ? shareOf(range, records, taker ?? NO_HOLDINGS) : 0;
+      return records > 0 ? shareOf(range, records, taker ?? NO_DIGESTS) : 0;
     }),
     directory: giver.directory,
     fromRoot: giver.root,
@@ -124,7 +124,7 @@ function addWant(wants: Want[], want: Want): void {
 }
 
 /** Bytes of some of a range's records: exact for all of them, and for all that the copy lacks of them. */
-function shareOf(range: HeldRange, wanted: number, { ranges }: Holdings): number {
+function shareOf(range: HeldRange, wanted: number, { ranges }: Digests): number {
   let records = Number(range.last - range.first + 1n);
   let { bytes } = range;
   const held = ranges.filter(({ first, last }) => first >= range.first && last <= range.last);

@@ -1,22 +1,28 @@
-import { hash } from 'node:crypto';
+import type { Hash } from 'node:crypto';
+import { createHash, hash } from 'node:crypto';
+import { itemAt } from '../../basics/lists.js';
 import { FRAME_HEADER_BYTES } from '../../format/frame/frame.js';
 import { readU32 } from '../../format/frame/frame-header.js';
-import type { CellPart, HeldRange, RangeRule } from './held-range.js';
+import type { HeldRange, RangeRule } from './held-range.js';
 
 const FIRST_BYTES = 64 * 1024;
 
-/**
- * Digests the records of a copy while its files are read, so that they are read once. It says the same as `heldRanges`,
- * or nothing: where files claim an offset both, or a record is larger than a range should be.
- */
+/** Some of a cell's records: numbers from the cell's start, the end excluded. */
+interface CellPart {
+  readonly from: number;
+  readonly end: number;
+}
+
+/** Cuts records into ranges by the rule as they come, and digests them. It holds no more than the bytes of one range. */
 export class RangeStream {
   readonly #rule: RangeRule;
   readonly #ranges: HeldRange[] = [];
-  #isUsable = true;
+  /** Of the frame in hand, if that alone is larger than a range should be: its bytes are not held. */
+  #largeFrame: Hash | null = null;
   /** Bytes that the frame in hand still lacks. */
   #lacking = 0;
   /** Offset of the first record in hand, or of the next one. */
-  #first: bigint | null = null;
+  #first = 0n;
   /** Where each record in hand ends in the bytes in hand. */
   #ends: number[] = [];
   #bytes = Buffer.allocUnsafe(FIRST_BYTES);
@@ -27,68 +33,75 @@ export class RangeStream {
   #part: CellPart;
   #later: CellPart[] = [];
 
+  /** A frame was begun and never ended, as where a read failed: the ranges are then of no use. */
+  isCutShort = false;
+
   constructor(rule: RangeRule) {
     this.#rule = rule;
     this.#part = { from: 0, end: rule.rangeRecords };
   }
 
-  /** A file begins. */
-  begin(baseOffset: bigint): void {
-    const next = this.#first === null ? baseOffset : this.#first + BigInt(this.#ends.length);
-    if (baseOffset < next) this.#isUsable = false;
-    if (baseOffset !== next) this.#endCell();
-    if (this.#first !== null && baseOffset === next) return;
-    this.#first = baseOffset;
-    this.#number = Number(baseOffset % BigInt(this.#rule.rangeRecords));
-  }
-
-  /** @param frames of the file, in order and in any pieces that hold each header whole. */
-  push(frames: Uint8Array): void {
-    const { rangeBytes } = this.#rule;
-    let kept = 0;
-    for (let at = 0; at < frames.length && this.#isUsable;) {
-      if (this.#lacking === 0) {
-        this.#lacking = FRAME_HEADER_BYTES + readU32(frames, at + 2);
-        if (this.#lacking > rangeBytes) this.#isUsable = false;
-      }
-      const taken = Math.min(this.#lacking, frames.length - at);
-      at += taken;
-      this.#lacking -= taken;
-      if (this.#lacking > 0) break;
-      const end = this.#filled + at - kept;
-      this.#ends.push(end);
-      this.#number++;
-      if (end <= rangeBytes && this.#number < this.#part.end) continue;
-      this.#keep(frames.subarray(kept, at));
-      kept = at;
-      this.#cut();
-    }
-    if (this.#isUsable) this.#keep(frames.subarray(kept));
-  }
-
-  /** @returns the ranges, or `null` if they have to be made of the files. */
-  finish(): HeldRange[] | null {
+  /** The next record has this offset. */
+  begin(offset: bigint): void {
+    this.isCutShort ||= this.#lacking > 0;
+    if (offset === this.#first + BigInt(this.#ends.length)) return;
     this.#endCell();
-    return this.#isUsable ? this.#ranges : null;
+    this.#first = offset;
+    this.#number = Number(offset % BigInt(this.#rule.rangeRecords));
+  }
+
+  /** @param frames in order and in any pieces. @returns how many bytes were taken: all but a header that is cut short. */
+  push(frames: Uint8Array): number {
+    const { rangeBytes } = this.#rule;
+    let from = 0;
+    let at = 0;
+    while (at < frames.length && !this.isCutShort) {
+      if (this.#lacking === 0) {
+        if (at + FRAME_HEADER_BYTES > frames.length) break;
+        this.#lacking = FRAME_HEADER_BYTES + readU32(frames, at + 2);
+        if (this.#filled + at - from + this.#lacking > rangeBytes) {
+          this.#keep(frames.subarray(from, at));
+          from = at;
+          this.#makeRoom();
+        }
+      }
+      const bytes = Math.min(this.#lacking, frames.length - at);
+      at += bytes;
+      this.#lacking -= bytes;
+      if (this.#lacking > 0) break;
+      this.#ends.push(this.#filled + at - from);
+      if (++this.#number < this.#part.end) continue;
+      this.#keep(frames.subarray(from, at));
+      from = at;
+      this.#endPart();
+    }
+    this.#keep(frames.subarray(from, at));
+    return this.isCutShort ? frames.length : at;
+  }
+
+  finish(): HeldRange[] {
+    this.#endCell();
+    return this.#ranges;
   }
 
   #keep(bytes: Uint8Array): void {
     const filled = this.#filled + bytes.length;
-    if (filled > this.#bytes.length) {
+    if (!this.#largeFrame && filled > this.#bytes.length) {
       const larger = Buffer.allocUnsafe(2 * filled);
       larger.set(this.#bytes.subarray(0, this.#filled));
       this.#bytes = larger;
     }
-    this.#bytes.set(bytes, this.#filled);
+    if (this.#largeFrame) this.#largeFrame.update(bytes);
+    else this.#bytes.set(bytes, this.#filled);
     this.#filled = filled;
   }
 
-  /** Halves the part until what is in hand of it is small enough, and ends it if it is complete. */
-  #cut(): void {
+  /** Halves the part until the frame that begins fits in with what is in hand of it, or is alone. */
+  #makeRoom(): void {
     let { from, end } = this.#part;
-    while (this.#filled > this.#rule.rangeBytes && end - from > 1) {
+    while (this.#filled + this.#lacking > this.#rule.rangeBytes && end - from > 1) {
       const middle = from + Math.floor((end - from) / 2);
-      if (this.#number <= middle) {
+      if (this.#number < middle) {
         this.#later.push({ from: middle, end });
         end = middle;
       } else {
@@ -97,7 +110,7 @@ export class RangeStream {
       }
     }
     this.#part = { from, end };
-    if (this.#number === end) this.#endPart();
+    if (this.#lacking > this.#rule.rangeBytes) this.#largeFrame = createHash('sha256');
   }
 
   #endPart(): void {
@@ -114,11 +127,13 @@ export class RangeStream {
 
   /** Makes a range of the first records in hand; what is in hand behind them stays. */
   #emit(records: number): void {
-    if (records <= 0 || this.#first === null || !this.#isUsable) return;
-    const bytes = this.#ends[records - 1] ?? 0;
+    if (records <= 0) return;
+    const bytes = itemAt(this.#ends, records - 1);
     const next = this.#first + BigInt(records);
-    const sha256 = hash('sha256', this.#bytes.subarray(0, bytes));
+    const sha256 =
+      this.#largeFrame?.digest('hex') ?? hash('sha256', this.#bytes.subarray(0, bytes));
     this.#ranges.push({ first: this.#first, last: next - 1n, records, bytes, sha256 });
+    this.#largeFrame = null;
     this.#bytes.copyWithin(0, bytes, this.#filled);
     this.#filled -= bytes;
     this.#ends = this.#ends.slice(records).map((end) => end - bytes);

@@ -71,3 +71,14 @@ function countMisplaced(outline: Outline, source: number | null): number {
     sumOf(chains, (run) => run.records)
   );
 }
+
+/** The node to prefer, so that no record is cut off that it has whole; `null` if there is none, or that would decide a conflict. */
+export function nodeToPrefer({
+  copies,
+  conflictRecords,
+}: {
+  readonly copies: readonly CopyReason[];
+  readonly conflictRecords: bigint;
+}): string | null {
+  return conflictRecords > 0n ? null : (copies.flatMap(({ prefer }) => prefer ?? [])[0] ?? null);
+}

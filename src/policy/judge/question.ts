@@ -1,4 +1,4 @@
-import type { SegmentRecord } from '../../control-plane/segment-record.js';
+import type { ListedSegment } from '../../control-plane/listed-segment.js';
 import type { Remaking } from '../repair/made-record.js';
 import type { Seal } from '../seal-decision.js';
 import { sealOf } from '../seal-decision.js';
@@ -17,7 +17,7 @@ export interface Aim {
 
 /** @param nodes those that are given. */
 export function aimOf(
-  entry: SegmentRecord | null,
+  entry: ListedSegment | null,
   nodes: readonly string[],
   without: readonly string[],
 ): Aim {

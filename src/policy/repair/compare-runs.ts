@@ -1,4 +1,4 @@
-import { sumOf } from '../../basics/lists.js';
+import { sumOf, itemAt } from '../../basics/lists.js';
 import type { Steps } from '../../basics/steps.js';
 import type { Span } from '../judge/choice.js';
 import type { RunCursor } from './run-cursor.js';
@@ -46,14 +46,14 @@ function* compareRecords(
 ): Steps<void> {
   for (const { cursors, holders } of groups) {
     cursors.forEach((cursor, n) => {
-      cursor.jump(cursor.record - count, holders[n]?.position ?? 0);
+      cursor.jump(cursor.record - count, itemAt(holders, n).position);
     });
   }
   for (let n = 0; n < count; n++) {
     const offset = first + BigInt(n);
     // Those of one group hold the same bytes, so one of them is looked at for all.
     const leads = groups.flatMap(({ cursors: [cursor] }) => cursor ?? []);
-    const membersOf = new Map(leads.map((lead, at) => [lead, groups[at]?.cursors ?? []]));
+    const membersOf = new Map(leads.map((lead, at) => [lead, itemAt(groups, at).cursors]));
     const merged = groupEqual(leads, 1).map(({ cursors, bytes }) => {
       const members = cursors.flatMap((lead) => membersOf.get(lead) ?? []);
       const holders = members.map((cursor) => {
@@ -108,7 +108,7 @@ class SpanList {
       first: last.first,
       end,
       versions: last.versions.map(({ bytes, holders }, at) => ({
-        bytes: bytes + (versions[at]?.bytes ?? 0),
+        bytes: bytes + itemAt(versions, at).bytes,
         holders,
       })),
     };
@@ -119,7 +119,7 @@ function isSamePartition(a: readonly Version[], b: readonly Version[]): boolean 
   return (
     a.length === b.length &&
     a.every(({ holders }, at) => {
-      const others = b[at]?.holders ?? [];
+      const others = itemAt(b, at).holders;
       return (
         holders.length === others.length && holders.every(({ run }, n) => run === others[n]?.run)
       );

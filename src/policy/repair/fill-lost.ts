@@ -24,6 +24,9 @@ import type { Version } from './span.js';
 /** More than any segment holds: such a hole comes from a file's wrong name. */
 const MOST_FILLED = 30_000_000;
 
+/** Of empty records with no whole one on either side. */
+const NO_TIMESTAMP = 0n;
+
 /** Tells which versions are such empty records, and drops them where somebody has the real ones. */
 export function withoutOutweighed(
   spans: readonly Span<Version>[],
@@ -108,7 +111,7 @@ export function fillLost(
     const timestamp =
       timestampAt(spans[hole.from - 1], hole.first - 1n, bytesOf) ??
       timestampAt(spans[hole.until], hole.end, bytesOf) ??
-      0n;
+      NO_TIMESTAMP;
     for (const [n, span] of spans.slice(hole.from, hole.until).entries()) {
       const { first, end } = span;
       const bytes = shareOf(

@@ -1,7 +1,8 @@
+import { itemAt } from '../../basics/lists.js';
 import type { DamagedPlace } from '../../format/healing/heal-bits.js';
 import { endOf } from '../judge/outline.js';
 import type { Catalogue, Run } from './catalogue.js';
-import type { ChosenSpan } from '../judge/choice.js';
+import type { ChosenSpan, KnownSpan } from '../judge/choice.js';
 import type { Version } from './span.js';
 
 /** Where records that are whole nowhere have to stand in one file. */
@@ -38,7 +39,7 @@ export class LostPlaces {
   ): LostPlace[] {
     const behind = [...known(after, end)];
     return this.#files.flatMap(({ baseOffset, sizeBytes }, file) => {
-      const runs = this.#runsOf[file] ?? [];
+      const runs = itemAt(this.#runsOf, file);
       const at = runs.findLastIndex((run) => endOf(run) <= first);
       const run = runs[at];
       const anchor = run
@@ -50,8 +51,10 @@ export class LostPlaces {
       const next = closest(runs.slice(at + 1, at + 1 + RUNS_PASSED), end);
       if (!next) return { file, position, end: sizeBytes, offset: first, records: null };
       const tail = bytesBetween(behind, end, next.firstOffset);
-      const records = Number((tail === null ? next.firstOffset : end) - first);
-      return { file, position, end: next.position - (tail ?? 0), offset: first, records };
+      // Where the sizes behind the hole are not known, the place takes in those records too.
+      const [placeEnd, endOffset] =
+        tail === null ? [next.position, next.firstOffset] : [next.position - tail, end];
+      return { file, position, end: placeEnd, offset: first, records: Number(endOffset - first) };
     });
   }
 }
@@ -63,44 +66,44 @@ function closest(runs: readonly Run[], end: bigint): Run | null {
   }, null);
 }
 
-/** Known spans that follow each other, and how many bytes their records take. */
-interface Known {
-  readonly first: bigint;
-  readonly end: bigint;
-  readonly bytes: number;
-}
-
-function* known(spans: Iterable<ChosenSpan<Version>>, from: bigint): Generator<Known, void> {
+function* known(
+  spans: Iterable<ChosenSpan<Version>>,
+  from: bigint,
+): Generator<KnownSpan<Version>, void> {
   let due = from;
   let passed = 0;
   for (const span of spans) {
     if (span.kind !== 'known' || span.first !== due || passed++ === SPANS_PASSED) return;
     due = span.end;
-    yield { first: span.first, end: span.end, bytes: span.version.bytes };
+    yield span;
   }
 }
 
 function* knownBackwards(
   spans: readonly ChosenSpan<Version>[],
   to: bigint,
-): Generator<Known, void> {
+): Generator<KnownSpan<Version>, void> {
   let due = to;
   for (let at = spans.length - 1; at >= spans.length - SPANS_PASSED; at--) {
     const span = spans[at];
     if (span?.kind !== 'known' || span.end !== due) return;
     due = span.first;
-    yield { first: span.first, end: span.end, bytes: span.version.bytes };
+    yield span;
   }
 }
 
 /** Bytes of the records from one offset to another; `null` if they are not known, or not cut there. */
-function bytesBetween(spans: Iterable<Known>, from: bigint, to: bigint): number | null {
+function bytesBetween(
+  spans: Iterable<KnownSpan<Version>>,
+  from: bigint,
+  to: bigint,
+): number | null {
   if (from >= to) return from === to ? 0 : null;
   let left = to - from;
   let bytes = 0;
   for (const span of spans) {
     left -= span.end - span.first;
-    bytes += span.bytes;
+    bytes += span.version.bytes;
     if (left <= 0n) return left === 0n ? bytes : null;
   }
   return null;

@@ -103,7 +103,9 @@ export function* scanRuns(
   else if (records > 0)
     collector.runs.push({ file, chain: true, firstOffset, records, position: 0, bytes, marks });
   if (isDamage(shown.classification)) {
-    const due = baseOffset === null ? (state.lastOffset ?? -1n) + 1n : state.nextOffset;
+    // Without a name or a record in front, any offset may be the first.
+    const behindLast = state.lastOffset === null ? 0n : state.lastOffset + 1n;
+    const due = baseOffset === null ? behindLast : state.nextOffset;
     for (const frame of framesBehind(view, bytes, due, kernel)) {
       if (typeof frame === 'number') yield inFile(frame);
       else collector.add(frame, false);

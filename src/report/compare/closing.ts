@@ -1,6 +1,6 @@
 import { sumOf } from '../../basics/lists.js';
-import type { ComparedSegment, ComparisonEnd } from '../../operations/compare/compare.js';
-import type { CompareVerdict } from '../../policy/compare-verdict.js';
+import type { ComparisonEnd } from '../../operations/compare/compare.js';
+import type { CompareVerdict, ComparedSegment } from '../../policy/compare-verdict.js';
 import { COMPARE_VERDICTS, passes } from '../../policy/compare-verdict.js';
 import { gapText } from '../../policy/findings/logs/gap.js';
 import { safeText } from '../safe-text.js';

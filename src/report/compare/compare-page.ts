@@ -1,5 +1,5 @@
-import type { ComparedSegment, ComparisonEnd } from '../../operations/compare/compare.js';
-import type { CompareVerdict } from '../../policy/compare-verdict.js';
+import type { ComparisonEnd } from '../../operations/compare/compare.js';
+import type { CompareVerdict, ComparedSegment } from '../../policy/compare-verdict.js';
 import { COMPARE_VERDICTS, passes } from '../../policy/compare-verdict.js';
 import type { CommandCall } from '../../policy/command-call.js';
 import { metadataCall } from '../../policy/command-call.js';

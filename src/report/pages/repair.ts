@@ -4,9 +4,9 @@ import type {
   RepairEnd,
   RepairOutcome,
 } from '../../operations/repair/repair-answer.js';
-import { nodeToPrefer } from '../../operations/repair/repair-answer.js';
 import type { BegunRepair } from '../../operations/judging/repair-task.js';
 import { givenUpLines } from '../../policy/findings/given-up.js';
+import { nodeToPrefer } from '../../policy/judge/copy-reason.js';
 import type { ChangeView } from '../page.js';
 import { safeText } from '../safe-text.js';
 import { proseColumns, type Style } from '../style.js';

@@ -1,4 +1,4 @@
-import type { ComparedSegment } from '../../operations/compare/compare.js';
+import type { ComparedSegment } from '../../policy/compare-verdict.js';
 import type { SegmentStanding, UnreachedSegment } from '../../policy/seal-standing.js';
 import type { Need } from '../../policy/diagnosis/need.js';
 import { NEEDS, needAtSeal } from '../../policy/diagnosis/need.js';

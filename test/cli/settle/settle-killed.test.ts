@@ -5,7 +5,7 @@ import { existsSync, readdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
 import { readSnapshot } from '../../../src/control-plane/snapshot.js';
-import { endOffset } from '../../../src/control-plane/segment-record.js';
+import { endOffset } from '../../../src/control-plane/listed-segment.js';
 import { readText } from '../../../src/operations/nodes/metadata.js';
 import { nodeDisk } from '../../../src/disk/node-disk.js';
 import { runToEnd } from '../../../src/format/scan/walk.js';

@@ -1,8 +1,8 @@
 import type { Disk } from '../../../src/disk/disk.js';
 import { nodeDisk } from '../../../src/disk/node-disk.js';
 import { runToEnd } from '../../../src/format/scan/walk.js';
-import type { CopyRecorded } from '../../../src/operations/inventory/record-copy.js';
-import { recordCopiesSteps } from '../../../src/operations/inventory/record-copy.js';
+import type { InventoriedCopy } from '../../../src/operations/inventory/inventory-copies.js';
+import { inventoryCopiesSteps } from '../../../src/operations/inventory/inventory-copies.js';
 import type { RangeRule } from '../../../src/policy/holdings/held-range.js';
 import { DEFAULT_RANGE_RULE } from '../../../src/policy/holdings/held-range.js';
 
@@ -11,8 +11,8 @@ export function recordAlone(
   path: string,
   disk: Disk = nodeDisk,
   rule: RangeRule = DEFAULT_RANGE_RULE,
-): CopyRecorded {
-  const [copy] = runToEnd(recordCopiesSteps(disk, { paths: [path], rule }));
+): InventoriedCopy {
+  const [copy] = runToEnd(inventoryCopiesSteps(disk, { paths: [path], rule }));
   if (!copy) throw new Error(`${path} was not recorded`);
   return copy;
 }

@@ -35,7 +35,7 @@ describe.each(['00000000000000000005.idx', '00000000000000000005.sealed'])('%s a
     const { directory, path } = copyWith();
     const { copies } = runToEnd(readCopiesSteps(nodeDisk, { paths: [directory], endOffset: null }));
     expect(copies.map((copy) => sumUpCopy(nodeDisk, copy))).toMatchObject([
-      { facts: { status: 'ok', records: 5 }, problems: [{ path, code: 'ENOLOG' }] },
+      { holding: { status: 'ok', records: 5 }, problems: [{ path, code: 'ENOLOG' }] },
     ]);
   });
 

@@ -3,7 +3,7 @@ import { join } from 'node:path';
 import { expect, test } from 'vitest';
 import type { Disk } from '../../../src/disk/disk.js';
 import { nodeDisk } from '../../../src/disk/node-disk.js';
-import type { CopyRecorded } from '../../../src/operations/inventory/record-copy.js';
+import type { InventoriedCopy } from '../../../src/operations/inventory/inventory-copies.js';
 import { framesOf, logName, writeLog } from '../../helpers/clusters/log-files.js';
 import { recordAlone } from '../../helpers/clusters/recorded.js';
 import { tempDirectory } from '../../helpers/disk/temp.js';
@@ -13,7 +13,7 @@ const frames = framesOf(0, HELD);
 const next = framesOf(HELD, HELD + 1);
 
 /** Records a copy whose node appends a record in two writes, in front of reads of the given numbers. */
-function recordWhileWritten(preallocated: number, begun: number, ended: number): CopyRecorded {
+function recordWhileWritten(preallocated: number, begun: number, ended: number): InventoriedCopy {
   const path = join(tempDirectory(), 'events-r0-s1');
   writeLog(path, 0, frames);
   const log = join(path, logName(0));

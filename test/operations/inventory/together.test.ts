@@ -3,7 +3,7 @@ import { join } from 'node:path';
 import { expect, test } from 'vitest';
 import { nodeDisk } from '../../../src/disk/node-disk.js';
 import { runToEnd } from '../../../src/format/scan/walk.js';
-import { recordCopiesSteps } from '../../../src/operations/inventory/record-copy.js';
+import { inventoryCopiesSteps } from '../../../src/operations/inventory/inventory-copies.js';
 import { DEFAULT_RANGE_RULE } from '../../../src/policy/holdings/held-range.js';
 import { malachi, parseAnswer } from '../../helpers/cli/cli.js';
 import { makeDamagedCluster } from '../../helpers/clusters/damaged-cluster.js';
@@ -25,7 +25,7 @@ test('copies that are read together are recorded as each alone', () => {
     const same = join(place, 'same', segment);
     cpSync(path, same, { recursive: true });
     const together = { paths: [...paths, same], rule: DEFAULT_RANGE_RULE };
-    const copies = runToEnd(recordCopiesSteps(nodeDisk, together));
+    const copies = runToEnd(inventoryCopiesSteps(nodeDisk, together));
     expect(copies, `seed ${seed}`).toEqual(together.paths.map((one) => recordAlone(one)));
   }
 });

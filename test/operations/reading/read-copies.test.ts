@@ -26,7 +26,7 @@ const readTogether = (paths: readonly string[], disk: Disk = nodeDisk): readonly
     sumUpCopy(disk, copy),
   );
 
-const facts = (directory: string): CopyHolding => read(directory).facts;
+const facts = (directory: string): CopyHolding => read(directory).holding;
 
 /** What a copy's files say without the code under test. */
 function expectPlain(directory: string): void {
@@ -121,7 +121,7 @@ describe('a copy that cannot be read as a whole is unreadable, and why is told',
     return directory;
   };
   const unreadable = (code: string) => ({
-    facts: { status: 'unreadable', records: null, digest: null, files: [] },
+    holding: { status: 'unreadable', records: null, digest: null, files: [] },
     problems: [{ code, exitCode: 3 }],
   });
 

@@ -1,7 +1,7 @@
 import { cpSync, existsSync, readFileSync, readdirSync } from 'node:fs';
 import { join } from 'node:path';
 import { describe, expect, test } from 'vitest';
-import { endOffset } from '../../../src/control-plane/segment-record.js';
+import { endOffset } from '../../../src/control-plane/listed-segment.js';
 import { readSnapshot } from '../../../src/control-plane/snapshot.js';
 import { nodeDisk } from '../../../src/disk/node-disk.js';
 import { runToEnd } from '../../../src/format/scan/walk.js';

@@ -115,3 +115,15 @@ test('of a copy that cannot be read to its end nothing is said', () => {
   });
   expect(log).toMatchObject({ status: 'unreadable', ranges: [], missing: [] });
 });
+
+test('records behind a damage get the ranges of the rule, wherever reads end in their headers', () => {
+  for (let shift = 0; shift < 12; shift++) {
+    const path = join(tempDirectory(), 'events-r0-s1');
+    const frames = [2 ** 20 - frameAt(0, '').length - shift, 5, 300, 7].map((size, n) =>
+      Buffer.from(frameAt(8 + n, 'v'.repeat(size))),
+    );
+    writeLog(path, 7, Buffer.concat([Buffer.alloc(60, 1), ...frames]));
+    const rule = { rangeRecords: 8, rangeBytes: shift % 2 === 0 ? 400 : 2 ** 21 };
+    expect(rangesOf(path, rule)).toEqual(expectedRanges(frames, 8, rule));
+  }
+});

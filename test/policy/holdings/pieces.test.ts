@@ -24,7 +24,7 @@ function copy(node: string, ...parts: [number, number, string][]): Giver {
   };
 }
 
-function chainOf(records: number): Pick<Giver, 'facts' | 'scanned'> {
+function chainOf(records: number): Pick<Giver, 'holding' | 'scanned'> {
   const bytes = 50 * records;
   const file = { baseOffset: 0n, records };
   const sizes = {
@@ -35,7 +35,7 @@ function chainOf(records: number): Pick<Giver, 'facts' | 'scanned'> {
     logicalBytesBelowEnd: bytes,
   };
   return {
-    facts: {
+    holding: {
       status: 'ok',
       fenced: true,
       records,

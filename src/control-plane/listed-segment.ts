@@ -22,7 +22,7 @@ export interface ActiveSegment extends SegmentFacts {
   readonly state: 'active';
 }
 
-export type SegmentRecord = SealedSegment | ActiveSegment;
+export type ListedSegment = SealedSegment | ActiveSegment;
 
 /** A segment whose directory the toolkit cannot name: its topic is not path-safe, or a `seq` is null. */
 export interface ForeignSegment {

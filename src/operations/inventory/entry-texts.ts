@@ -4,7 +4,7 @@ import { withFile } from '../../disk/file-source.js';
 import { BufferedSource } from '../../format/scan/buffered-source.js';
 import type { ByteSource } from '../../format/scan/byte-source.js';
 import { readBytes } from '../../format/scan/byte-source.js';
-import type { RecordedPlace } from './recorded-places.js';
+import type { EntryPlace } from './entry-places.js';
 
 /** Kept of each inventory: some twenty copies. */
 const AHEAD_BYTES = 16 * 1024;
@@ -13,11 +13,11 @@ const AHEAD_BYTES = 16 * 1024;
  * Reads copies out of inventories, and those behind them too, which are asked for next. There may be hundreds of files:
  * none stays open.
  */
-export class RecordedTexts {
+export class EntryTexts {
   readonly #sources = new Map<string, ByteSource>();
 
   /** The JSON of a copy. @throws StorageError if the file cannot be read there any more. */
-  read(disk: Disk, { inventory, position, bytes }: RecordedPlace): Uint8Array {
+  read(disk: Disk, { inventory, position, bytes }: EntryPlace): Uint8Array {
     let source = this.#sources.get(inventory);
     if (!source) {
       const text = textSource(inventory, closedBetween(disk, inventory));

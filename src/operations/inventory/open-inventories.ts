@@ -1,32 +1,25 @@
-import type { InventoryHead } from '../../control-plane/inventory-head.js';
+import type { InventoryHead, InventoryNode } from '../../control-plane/inventory-head.js';
 import { readInventoryHead, RECORDS_SCHEMA } from '../../control-plane/inventory-head.js';
 import type { Disk } from '../../disk/disk.js';
 import { withFile } from '../../disk/file-source.js';
 import { InvalidInputError } from '../../errors.js';
 import type { RangeRule } from '../../policy/holdings/held-range.js';
 import { withNamedFile } from '../nodes/metadata.js';
-import type { Problem } from '../work/problem.js';
 import type { Copies } from '../nodes/segment-targets.js';
-import type { RecordedPlace } from './recorded-places.js';
-import { RecordedPlaces } from './recorded-places.js';
+import type { EntryPlace } from './entry-places.js';
+import { EntryPlaces } from './entry-places.js';
 
 /** One node as an inventory of records has it. */
-export interface RecordedNode {
-  readonly node: string;
-  readonly copies: Copies<RecordedPlace>;
-  /** Whether every directory that can hold copies was listed: only then a copy that is not here is missing. */
-  readonly complete: boolean;
-  readonly problems: readonly Problem[];
-  /** Its log root on its own host. */
-  readonly root: string | null;
+export interface InventoriedNode extends InventoryNode {
+  readonly copies: Copies<EntryPlace>;
   /** When it was looked at, in milliseconds since the Unix epoch. */
   readonly takenAt: bigint;
 }
 
-export interface RecordedNodes {
-  readonly nodes: readonly RecordedNode[];
+export interface InventoriedNodes {
+  readonly nodes: readonly InventoriedNode[];
   /** The copies of all of them; nodes have their place in `nodes` as number. */
-  readonly places: RecordedPlaces;
+  readonly places: EntryPlaces;
   readonly inventories: readonly InventoryHead[];
   /** How the records of all of them were digested; `null` for no inventory. */
   readonly rule: RangeRule | null;
@@ -37,10 +30,10 @@ export interface RecordedNodes {
  *
  * @throws {InvalidInputError} for one that is damaged or has no records, and for two that were not made alike.
  */
-export function openRecords(disk: Disk, paths: readonly string[]): RecordedNodes {
+export function openInventories(disk: Disk, paths: readonly string[]): InventoriedNodes {
   const heads: InventoryHead[] = [];
-  const places = new RecordedPlaces();
-  const nodes: RecordedNode[] = [];
+  const places = new EntryPlaces();
+  const nodes: InventoriedNode[] = [];
   for (const inventory of paths) {
     const from = nodes.length;
     const head = withNamedFile(inventory, () =>

@@ -7,7 +7,7 @@ import { heldRanges } from './held-ranges.js';
 import type { Stretch } from './stretches.js';
 
 /** What one copy holds, as far as it can be told without its bytes. */
-export interface Holdings {
+export interface Digests {
   /** In the order of the offsets. */
   readonly ranges: readonly HeldRange[];
   /** Offsets in them whose frames may be none of the log's. */
@@ -25,14 +25,14 @@ export interface LogTail {
   readonly unfinished: boolean;
 }
 
-export const NO_HOLDINGS: Holdings = { ranges: [], doubtful: [] };
+export const NO_DIGESTS: Digests = { ranges: [], doubtful: [] };
 
 /** Digests what is whole in one copy. Yields the bytes that were read, now and then. */
-export function* holdingsOf(
+export function* digestRuns(
   runs: readonly Run[],
   bytesOf: FileBytes,
   rule: RangeRule,
-): Steps<Holdings> {
+): Steps<Digests> {
   const ranges = yield* heldRanges(runs, bytesOf, rule);
   return { ranges, doubtful: doubtfulOffsets(runs, (file) => bytesOf(file).size) };
 }

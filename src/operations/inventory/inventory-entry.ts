@@ -11,7 +11,7 @@ import { TAIL_CLASSES } from '../../format/scan/tail.js';
 import { unmeasured, COPY_STATUSES } from '../../policy/holdings/copy-holding.js';
 import type { ComparedFile, CopyHolding } from '../../policy/holdings/copy-holding.js';
 import type { HeldRange } from '../../policy/holdings/held-range.js';
-import type { Holdings, LogTail } from '../../policy/holdings/holdings.js';
+import type { Digests, LogTail } from '../../policy/holdings/digests.js';
 import { sizeWithin } from '../../policy/holdings/size-bounds.js';
 import type { Stretch } from '../../policy/holdings/stretches.js';
 import type { SizeBounds } from '../../policy/judge/evidence.js';
@@ -19,29 +19,29 @@ import type { ScannedLogFile, Seal } from '../../policy/seal-decision.js';
 import type { SegmentGap } from '../../policy/findings/logs/gap.js';
 import type { CopyReading } from '../reading/copy-reading.js';
 import { oneOf } from '../work/json-fields.js';
-import type { RecordedPlace } from './recorded-places.js';
-import type { RecordedTexts } from './recorded-texts.js';
+import type { EntryPlace } from './entry-places.js';
+import type { EntryTexts } from './entry-texts.js';
 
-export interface RecordedCopy {
+export interface InventoryEntry {
   /** As reading the copy's files would have come to. */
   readonly reading: CopyReading;
-  readonly holdings: Holdings;
+  readonly digests: Digests;
   /** Its directory below the node's log root. */
   readonly directory: string;
 }
 
 /** Takes the copies of one segment from inventories of records; `null` for those that are in none. */
-export function readRecordedCopies(
+export function readEntries(
   disk: Disk,
-  texts: RecordedTexts,
-  places: readonly (RecordedPlace | null)[],
+  texts: EntryTexts,
+  places: readonly (EntryPlace | null)[],
   seal: Seal | null,
-): (RecordedCopy | null)[] {
-  const known = new Map<number, RecordedCopy>();
+): (InventoryEntry | null)[] {
+  const known = new Map<number, InventoryEntry>();
   return places.map((place) => {
     if (!place) return null;
     const copy =
-      known.get(place.fingerprint) ?? readRecordedCopy(place, texts.read(disk, place), seal);
+      known.get(place.fingerprint) ?? readInventoryEntry(place, texts.read(disk, place), seal);
     known.set(place.fingerprint, copy);
     return copy;
   });
@@ -54,11 +54,11 @@ export function readRecordedCopies(
  * @param seal what the metadata records of its segment, if it is sealed.
  * @throws {InvalidInputError} for what no inventory says.
  */
-function readRecordedCopy(
-  { inventory, segment }: RecordedPlace,
+function readInventoryEntry(
+  { inventory, segment }: EntryPlace,
   text: Uint8Array,
   seal: Seal | null,
-): RecordedCopy {
+): InventoryEntry {
   const copy = parseJson(inventory, decodeUtf8(inventory, text));
   const named = copy.field('segment');
   if (named.value !== segment) {
@@ -68,23 +68,23 @@ function readRecordedCopy(
   }
   const log = copy.field('log').object('what was read of the copy, an object');
   const problems = readProblems(copy);
-  const facts = readFacts(log);
+  const holding = readFacts(log);
   const ranges = [...log.field('ranges').elements('an array of ranges')].map(readRange);
   const doubtful = [...log.field('doubtful').elements('an array of offsets')].map(readStretch);
-  const isRead = facts.status !== 'unreadable';
+  const isRead = holding.status !== 'unreadable';
   const files = [...log.field('files').elements('an array of files')];
-  const scanned = isRead ? scannedFiles(files, facts.files, ranges, seal) : null;
+  const scanned = isRead ? scannedFiles(files, holding.files, ranges, seal) : null;
   const shard = copy.field('shard').nullable((number) => `shard_${number.u64()}`);
   const directory = shard === null ? segment : join(shard, segment);
   return {
     reading: {
-      facts,
+      holding,
       problems,
       scanned,
       ...readSettled(copy),
       ...(copy.has('unfinished') && { unfinished: copy.field('unfinished').text('a command') }),
     },
-    holdings: { ranges, doubtful, ...(log.has('tail') && { tail: readTail(log.field('tail')) }) },
+    digests: { ranges, doubtful, ...(log.has('tail') && { tail: readTail(log.field('tail')) }) },
     directory,
   };
 }

@@ -1,11 +1,13 @@
+import { itemAt, sumOf } from '../../basics/lists.js';
 import type { Steps } from '../../basics/steps.js';
 import type { Disk } from '../../disk/disk.js';
 import type { TailClass } from '../../format/scan/tail.js';
 import type { ComparedFile, CopyHolding } from '../../policy/holdings/copy-holding.js';
 import { hasFalseFrames } from '../../policy/holdings/copy-holding.js';
+import { areSameRuns } from '../../policy/holdings/differ-by-records.js';
 import type { RangeRule } from '../../policy/holdings/held-range.js';
-import type { Holdings } from '../../policy/holdings/holdings.js';
-import { holdingsOf, NO_HOLDINGS } from '../../policy/holdings/holdings.js';
+import type { Digests } from '../../policy/holdings/digests.js';
+import { digestRuns, NO_DIGESTS } from '../../policy/holdings/digests.js';
 import { RangeStream } from '../../policy/holdings/range-stream.js';
 import type { Run } from '../../policy/repair/catalogue.js';
 import type { Stretch } from '../../policy/holdings/stretches.js';
@@ -26,14 +28,14 @@ import type { CopyInventory } from './take-inventory.js';
 import { measureCopy, UNMEASURED } from './take-inventory.js';
 
 /** What an inventory says of a copy whose files were read: all that comparing it asks of them. */
-export type RecordedLog = CopyHolding &
-  Holdings & {
-    readonly files: readonly RecordedFile[];
+export type InventoriedLog = CopyHolding &
+  Digests & {
+    readonly files: readonly InventoriedFile[];
     /** Offsets between the ranges. */
     readonly missing: readonly Stretch[];
   };
 
-export interface RecordedFile extends ComparedFile {
+export interface InventoriedFile extends ComparedFile {
   readonly classification: TailClass;
   /** Whole frames behind the first unreadable byte of a torn file. */
   readonly framesBeyond: number;
@@ -43,20 +45,20 @@ export interface RecordedFile extends ComparedFile {
 type Measured = Omit<CopyInventory, 'segment' | 'shard'>;
 
 /** One copy as an inventory of records lists it. */
-export interface CopyRecorded extends Measured {
-  readonly log: RecordedLog;
+export interface InventoriedCopy extends Measured {
+  readonly log: InventoriedLog;
   readonly errors: readonly Problem[];
 }
 
 /** The same with where it was found. */
-export interface CopyRecords extends CopyRecorded {
+export interface InventoryLine extends InventoriedCopy {
   /** Name of its directory. */
   readonly segment: string;
   /** Number of the shard directory that it lies in; null for the root itself. */
   readonly shard: bigint | null;
 }
 
-export interface CopiesToRecord extends Pick<CopiesToRead, 'paths' | 'early'> {
+export interface CopiesToInventory extends Pick<CopiesToRead, 'paths' | 'early'> {
   readonly rule: RangeRule;
 }
 
@@ -64,10 +66,10 @@ export interface CopiesToRecord extends Pick<CopiesToRead, 'paths' | 'early'> {
  * Reads copies of a segment for an inventory, in step: those that are the same are digested once. Yields how many bytes
  * were read, now and then.
  */
-export function* recordCopiesSteps(
+export function* inventoryCopiesSteps(
   disk: Disk,
-  { paths, early, rule }: CopiesToRecord,
-): Steps<CopyRecorded[]> {
+  { paths, early, rule }: CopiesToInventory,
+): Steps<InventoriedCopy[]> {
   const seen = new RangeStream(rule);
   const read = yield* readCopiesSteps(disk, {
     paths,
@@ -78,19 +80,19 @@ export function* recordCopiesSteps(
   });
   const files = new OpenFiles(disk);
   try {
-    const known: { readonly runs: readonly Run[]; readonly holdings: Holdings }[] = [];
-    const copies: CopyRecorded[] = [];
+    const known: { readonly runs: readonly Run[]; readonly digests: Digests }[] = [];
+    const copies: InventoriedCopy[] = [];
     for (const [at, copy] of read.copies.entries()) {
       const reading = sumUpCopy(disk, copy);
       const runs = reading.scanned ? runsOf(copy) : [];
-      const same = known.find((one) => isSame(one.runs, runs));
-      const holdings =
-        same?.holdings ??
-        (at === 0 && !reading.facts.files.some(hasFalseFrames) ? seenWhole(seen, runs) : null) ??
-        (yield* holdingsOf(runs, files.of(read.files), rule));
-      if (!same) known.push({ runs, holdings });
-      const log = recordedLog(reading, {
-        ...holdings,
+      const same = known.find((one) => areSameRuns(one.runs, runs));
+      const digests =
+        same?.digests ??
+        (at === 0 && !reading.holding.files.some(hasFalseFrames) ? seenWhole(seen, runs) : null) ??
+        (yield* digestRuns(runs, files.of(read.files), rule));
+      if (!same) known.push({ runs, digests });
+      const log = inventoriedLog(reading, {
+        ...digests,
         ...(reading.scanned && tailOf(copy, files)),
       });
       copies.push({ ...measure(disk, copy.path, reading), log, errors: reading.problems });
@@ -101,26 +103,27 @@ export function* recordCopiesSteps(
   }
 }
 
-/** Copies that were read in step share their runs. */
-function isSame(a: readonly Run[], b: readonly Run[]): boolean {
-  return a.length === b.length && a.every((run, at) => run === b[at]);
-}
-
 /** `null` if more counts, or less, than the frames that were seen: those behind damage, or of a copy that failed. */
-function seenWhole(seen: RangeStream, runs: readonly Run[]): Holdings | null {
+function seenWhole(seen: RangeStream, runs: readonly Run[]): Digests | null {
   const isSeen = runs.length > 0 && runs.every(({ chain }) => chain);
-  const ranges = isSeen ? seen.finish() : null;
-  return ranges && { ranges, doubtful: [] };
+  if (!isSeen) return null;
+  const ranges = seen.finish();
+  // Files may claim an offset both, and one is begun anew where it turned out not to be the same as another copy's.
+  const isInOrder = ranges.every(
+    ({ first }, at) => at === 0 || first > itemAt(ranges, at - 1).last,
+  );
+  const isAll = sumOf(ranges, ({ records }) => records) === sumOf(runs, ({ records }) => records);
+  return isInOrder && isAll && !seen.isCutShort ? { ranges, doubtful: [] } : null;
 }
 
 /** What an inventory of sizes would say; of a copy that was read it is known. */
 function measure(disk: Disk, path: string, reading: CopyReading): Measured {
-  const { facts, unfinished } = reading;
-  if (facts.fenced !== null && facts.files.every((file) => file.logicalBytes === undefined)) {
-    const storedBytes = facts.files.reduce((sum, { size }) => sum + BigInt(size), 0n);
+  const { holding, unfinished } = reading;
+  if (holding.fenced !== null && holding.files.every((file) => file.logicalBytes === undefined)) {
+    const storedBytes = holding.files.reduce((sum, { size }) => sum + BigInt(size), 0n);
     return {
       storedBytes,
-      fenced: facts.fenced,
+      fenced: holding.fenced,
       ...claimOf(reading),
       ...(unfinished && { unfinished }),
     };
@@ -131,29 +134,28 @@ function measure(disk: Disk, path: string, reading: CopyReading): Measured {
       measureCopy(
         disk,
         listCopyFiles(disk, path),
-        facts.fenced !== null || takesBatches(disk, logRootOfCopy(path)),
+        holding.fenced !== null || takesBatches(disk, logRootOfCopy(path)),
       ),
     ) ?? UNMEASURED
   );
 }
 
 /** Of a copy that is there and was not read. */
-export function unreadCopy(errors: readonly Problem[]): CopyRecorded {
-  return { ...UNMEASURED, log: recordedLog(unreadable([]), NO_HOLDINGS), errors };
+export function unreadCopy(errors: readonly Problem[]): InventoriedCopy {
+  return { ...UNMEASURED, log: inventoriedLog(unreadable([]), NO_DIGESTS), errors };
 }
 
-function recordedLog(
-  { facts, scanned }: Pick<CopyReading, 'facts' | 'scanned'>,
-  holdings: Holdings,
-): RecordedLog {
-  const files = facts.files.map((file, at): RecordedFile => {
-    const { classification = 'clean', framesBeyond = 0 } = scanned?.[at] ?? {};
-    return { ...file, classification, framesBeyond };
+function inventoriedLog(
+  { holding, scanned }: Pick<CopyReading, 'holding' | 'scanned'>,
+  digests: Digests,
+): InventoriedLog {
+  const files = (scanned ?? []).map(({ classification, framesBeyond }, at): InventoriedFile => {
+    return { ...itemAt(holding.files, at), classification, framesBeyond };
   });
-  return { ...facts, files, ...holdings, missing: holesOf(holdings) };
+  return { ...holding, files, ...digests, missing: holesOf(digests) };
 }
 
-function holesOf({ ranges }: Holdings): Stretch[] {
+function holesOf({ ranges }: Digests): Stretch[] {
   const [first] = ranges;
   const last = ranges.at(-1);
   return first && last ? without({ first: first.first, last: last.last }, ranges) : [];

@@ -5,9 +5,9 @@ import { expect, test } from 'vitest';
 import { InventoryScan } from '../../../src/control-plane/inventory-scan.js';
 import { nodeDisk } from '../../../src/disk/node-disk.js';
 import { InvalidInputError } from '../../../src/errors.js';
-import { openRecords } from '../../../src/operations/inventory/open-records.js';
-import { readRecordedCopies } from '../../../src/operations/inventory/recorded-copy.js';
-import { RecordedTexts } from '../../../src/operations/inventory/recorded-texts.js';
+import { openInventories } from '../../../src/operations/inventory/open-inventories.js';
+import { readEntries } from '../../../src/operations/inventory/inventory-entry.js';
+import { EntryTexts } from '../../../src/operations/inventory/entry-texts.js';
 import { malachi } from '../../helpers/cli/cli.js';
 import { writeRecords } from '../../helpers/clusters/inventories.js';
 import { framesOf, writeLog } from '../../helpers/clusters/log-files.js';
@@ -39,8 +39,8 @@ test('one that is cut short or changed at any byte is refused by name', async ()
   const path = join(directory, 'damaged.json');
   const refuses = (bytes: Uint8Array, what: string): void => {
     writeFileSync(path, bytes);
-    expect(() => openRecords(nodeDisk, [path]), what).toThrow(InvalidInputError);
-    expect(() => openRecords(nodeDisk, [path]), what).toThrow(path);
+    expect(() => openInventories(nodeDisk, [path]), what).toThrow(InvalidInputError);
+    expect(() => openInventories(nodeDisk, [path]), what).toThrow(path);
   };
   // Without its last line break it still says everything.
   for (let end = 0; end < whole.length - 1; end++) refuses(whole.subarray(0, end), `cut at ${end}`);
@@ -55,13 +55,13 @@ test('one that is cut short or changed at any byte is refused by name', async ()
 test('white space between values may change on the way', async () => {
   const { a } = await inventories();
   const read = () => {
-    const { nodes, rule } = openRecords(nodeDisk, [a]);
+    const { nodes, rule } = openInventories(nodeDisk, [a]);
     const places = [nodes[0]?.copies.get(SEGMENT) ?? null];
-    const [copy] = readRecordedCopies(nodeDisk, new RecordedTexts(), places, null);
+    const [copy] = readEntries(nodeDisk, new EntryTexts(), places, null);
     return { rule, copy };
   };
   const before = read();
-  expect(before.copy?.reading.facts.records).toBe(9);
+  expect(before.copy?.reading.holding.records).toBe(9);
   writeFileSync(a, stringify(parse(readFileSync(a, 'utf8')), null, 2) ?? '');
   expect(read()).toEqual(before);
 });
@@ -71,11 +71,11 @@ test('each of many copies is found, in whatever order they are asked for', async
   const lengths = Array.from({ length: 60 }, (_, n) => n + 1);
   for (const n of lengths) writeLog(join(directory, 'a', `events-r0-s${n}`), 0, framesOf(0, n));
   const path = await writeRecords(join(directory, 'a.json'), [['a', join(directory, 'a')]]);
-  const [node] = openRecords(nodeDisk, [path]).nodes;
-  const texts = new RecordedTexts();
+  const [node] = openInventories(nodeDisk, [path]).nodes;
+  const texts = new EntryTexts();
   const lengthOf = (n: number) => {
     const place = node?.copies.get(`events-r0-s${n}`) ?? null;
-    return readRecordedCopies(nodeDisk, texts, [place], null)[0]?.reading.facts.records;
+    return readEntries(nodeDisk, texts, [place], null)[0]?.reading.holding.records;
   };
   expect(lengths.map(lengthOf)).toEqual(lengths);
   expect(lengths.toReversed().map(lengthOf)).toEqual(lengths.toReversed());
@@ -83,13 +83,13 @@ test('each of many copies is found, in whatever order they are asked for', async
 
 test('those that were not made alike are refused by name', async () => {
   const { a, b, write } = await inventories();
-  expect(openRecords(nodeDisk, [a, b]).nodes.map(({ node }) => node)).toEqual(['a', 'b']);
+  expect(openInventories(nodeDisk, [a, b]).nodes.map(({ node }) => node)).toEqual(['a', 'b']);
   await write('b', { rangeRecords: 64, rangeBytes: 2 ** 22 });
-  expect(() => openRecords(nodeDisk, [a, b])).toThrow(
+  expect(() => openInventories(nodeDisk, [a, b])).toThrow(
     `${b}: expected ranges of 4096 records, as ${a} has them, found 64`,
   );
   writeFileSync(b, sealed(readFileSync(b, 'utf8').replace('"sha256"', '"blake3"')));
-  expect(() => openRecords(nodeDisk, [b])).toThrow(`${b}: /algorithm: expected "sha256"`);
+  expect(() => openInventories(nodeDisk, [b])).toThrow(`${b}: /algorithm: expected "sha256"`);
 });
 
 test('one without records serves plans, not comparisons; and a node is given once', async () => {

@@ -1,10 +1,11 @@
 import { hash } from 'node:crypto';
+import { itemAt } from '../../basics/lists.js';
 import { QUOTE } from '../../control-plane/json-bytes.js';
 import { parseCopy, segmentOf } from '../../control-plane/inventory.js';
 import type { CopyPlace, CopyText } from '../../control-plane/inventory-scan.js';
 
 /** Where a copy's records stand in an inventory's file. */
-export interface RecordedPlace extends CopyPlace {
+export interface EntryPlace extends CopyPlace {
   readonly inventory: string;
   readonly segment: string;
   /** Front of the SHA-256 of its text: what several inventories say in the same words is read once. */
@@ -26,7 +27,7 @@ interface PlaceBlock {
 }
 
 /** Where the copies of all nodes stand in the files of inventories, in few bytes for each: there may be millions. */
-export class RecordedPlaces {
+export class EntryPlaces {
   /** By node, the inventory that has it. */
   readonly #inventories: string[] = [];
   /** By segment, the number of the copy that was added last. */
@@ -70,17 +71,17 @@ export class RecordedPlaces {
     return this.#find(node, segment) !== NONE;
   }
 
-  get(node: number, segment: string): RecordedPlace | undefined {
+  get(node: number, segment: string): EntryPlace | undefined {
     const copy = this.#find(node, segment);
     const places = this.#blocks[Math.floor(copy / BLOCK_COPIES)]?.places;
     if (!places) return undefined;
     const at = 3 * (copy % BLOCK_COPIES);
     return {
-      inventory: this.#inventories[node] ?? '',
+      inventory: itemAt(this.#inventories, node),
       segment,
-      position: places[at] ?? 0,
-      bytes: places[at + 1] ?? 0,
-      fingerprint: places[at + 2] ?? 0,
+      position: itemAt(places, at),
+      bytes: itemAt(places, at + 1),
+      fingerprint: itemAt(places, at + 2),
     };
   }
 
@@ -105,7 +106,7 @@ export class RecordedPlaces {
 
   #parse(node: number, copy: CopyText): string {
     const others = { has: (segment: string) => this.has(node, segment) };
-    return segmentOf(parseCopy(this.#inventories[node] ?? '', copy), others);
+    return segmentOf(parseCopy(itemAt(this.#inventories, node), copy), others);
   }
 }
 
