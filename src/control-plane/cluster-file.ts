@@ -36,12 +36,12 @@ export function readClusterFile({ name, text }: SourceText): ClusterFile {
     throw schema.error(`"${CLUSTER_SCHEMA}"`);
   }
   const nodes = new Map<string, string>();
-  const given = root.field('nodes');
-  if (root.has('nodes')) given.object('log roots by the names of their nodes, an object');
-  for (const node of keysOf(given)) {
+  const nodesField = root.field('nodes');
+  if (root.has('nodes')) nodesField.object('log roots by the names of their nodes, an object');
+  for (const node of keysOf(nodesField)) {
     if (!isNodeName(node))
-      throw given.field(node).error('the name of a node, without a slash', 'it');
-    nodes.set(node, given.field(node).text('the path of a log root'));
+      throw nodesField.field(node).error('the name of a node, without a slash', 'it');
+    nodes.set(node, nodesField.field(node).text('the path of a log root'));
   }
   return {
     nodes,

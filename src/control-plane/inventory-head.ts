@@ -66,15 +66,15 @@ export function readInventoryHead(
   onCopy: (copy: CopyText) => void,
 ): InventoryHead {
   const source = textSource(name, file);
-  let refused: InvalidInputError | null = null;
+  let refusal: InvalidInputError | null = null;
   const scan = new InventoryScan((copy) => {
-    if (refused) return;
+    if (refusal) return;
     try {
       onCopy(copy);
     } catch (error) {
       // What is wrong with the whole document explains what is wrong with a copy.
       if (!(error instanceof InvalidInputError)) throw error;
-      refused = error;
+      refusal = error;
     }
   });
   const piece = Buffer.allocUnsafe(Math.min(PIECE_BYTES, source.size));
@@ -106,10 +106,10 @@ export function readInventoryHead(
     }
     nodes.push(node);
   }
-  if (refused) throw refused as InvalidInputError;
+  if (refusal) throw refusal as InvalidInputError;
   const takenAt = root.field('taken_at').u64();
   const cluster = root.has('cluster')
-    ? root.field('cluster').nullable((told) => told.text('the name of a cluster'))
+    ? root.field('cluster').nullable((field) => field.text('the name of a cluster'))
     : null;
   const { value: hostName } = root.field('host');
   const host = typeof hostName === 'string' ? hostName : null;
@@ -144,9 +144,9 @@ function readRule(root: JsonNode): RecordsRule {
 
 function readNode(element: JsonNode): InventoryNode {
   const nameNode = element.object('a node, an object').field('node');
-  const expected = 'the name of a node, without a slash';
-  const node = nameNode.text(expected);
-  if (!isNodeName(node)) throw nameNode.error(expected);
+  const expectation = 'the name of a node, without a slash';
+  const node = nameNode.text(expectation);
+  if (!isNodeName(node)) throw nameNode.error(expectation);
   const complete = element.field('complete').boolean();
   const others = element.field('copies').elements('an array of copies');
   for (const other of others) other.object('a copy, an object');

@@ -56,8 +56,8 @@ export function readInventory(
     const copy = parseCopy(name, text);
     const ofNode = (copies[text.node] ??= new Map());
     const segment = segmentOf(copy, ofNode);
-    const listed = snapshot?.byName.get(segment);
-    ofNode.set(listed?.name ?? segment, readMeasured(copy, listed));
+    const entry = snapshot?.byName.get(segment);
+    ofNode.set(entry?.name ?? segment, readMeasured(copy, entry));
     if (copy.has('errors')) problems.push(...readProblems(copy));
   });
   const nodes = head.nodes.map(({ node, complete }, number): NodeCopies => {
@@ -87,17 +87,17 @@ export function segmentOf(
   return segment;
 }
 
-function readMeasured(copy: JsonNode, listed: ListedSegment | undefined): MeasuredCopy | null {
-  const recordedBytes = listed?.state === 'sealed' ? listed.byteSize : null;
+function readMeasured(copy: JsonNode, entry: ListedSegment | undefined): MeasuredCopy | null {
+  const recordedBytes = entry?.state === 'sealed' ? entry.byteSize : null;
   return copy.field('stored_bytes').nullable((node) => {
     const storedBytes = node.u64('a whole number of 0 or more, or null');
-    const measured = {
+    const measures = {
       storedBytes: storedBytes === recordedBytes ? recordedBytes : storedBytes,
       fenced: copy.field('fenced').boolean(),
       ...readSettled(copy),
     };
-    if (!copy.has('unfinished')) return measured;
-    return { ...measured, unfinished: copy.field('unfinished').text('a command') };
+    if (!copy.has('unfinished')) return measures;
+    return { ...measures, unfinished: copy.field('unfinished').text('a command') };
   });
 }
 
@@ -108,11 +108,11 @@ export function readSettled(copy: JsonNode): SettledClaim {
   return isByNode ? { settled, settledByNode: true } : { settled };
 }
 
-function readMarker(settled: JsonNode): SettledMarker {
-  settled.object('what a SETTLED marker says (an object), or null');
+function readMarker(marker: JsonNode): SettledMarker {
+  marker.object('what a SETTLED marker says (an object), or null');
   return {
-    endOffset: settled.field('end_offset').u64(),
-    records: settled.field('records').u64(),
-    byteSize: settled.field('byte_size').u64(),
+    endOffset: marker.field('end_offset').u64(),
+    records: marker.field('records').u64(),
+    byteSize: marker.field('byte_size').u64(),
   };
 }

@@ -59,14 +59,17 @@ const ADVICE: readonly ((fault: Fault) => string | null)[] = [
 export function describeFault(text: string, message: string, linesBefore = 0): string {
   if (text.trim() === '') return 'found an empty text';
   const position = Number(/ at position (\d+)$/.exec(message)?.[1] ?? text.length);
-  const before = text.slice(0, position);
-  const line = linesBefore + before.split('\n').length;
+  const front = text.slice(0, position);
+  const line = linesBefore + front.split('\n').length;
   if (position >= text.length) {
     return `but it ends on line ${line} before all is closed: is it whole?`;
   }
-  const found = text.slice(position, position + SHOWN_CHARACTERS);
-  const fault = { before: before.slice(-SHOWN_CHARACTERS), found, reason: message };
+  const excerpt = text.slice(position, position + SHOWN_CHARACTERS);
+  const fault = { before: front.slice(-SHOWN_CHARACTERS), found: excerpt, reason: message };
   const advice = ADVICE.map((advise) => advise(fault)).find((one) => one !== null);
-  const shown = JSON.stringify(/^[^\r\n]+/.exec(found)?.[0] ?? found.slice(0, 1)).slice(1, -1);
-  return `found '${shown.replaceAll('\\"', '"')}' on line ${line}${advice === undefined ? '' : `: ${advice}`}`;
+  const quotation = JSON.stringify(/^[^\r\n]+/.exec(excerpt)?.[0] ?? excerpt.slice(0, 1)).slice(
+    1,
+    -1,
+  );
+  return `found '${quotation.replaceAll('\\"', '"')}' on line ${line}${advice === undefined ? '' : `: ${advice}`}`;
 }

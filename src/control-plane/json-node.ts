@@ -76,8 +76,8 @@ export class JsonNode {
   }
 
   /** An error that says what was expected at this place, and what was found there. */
-  error(expected: string, found: string = describe(this.value)): InvalidInputError {
-    return new InvalidInputError(`${this.place}: expected ${expected}, found ${found}`);
+  error(expectation: string, finding: string = describe(this.value)): InvalidInputError {
+    return new InvalidInputError(`${this.place}: expected ${expectation}, found ${finding}`);
   }
 
   isArray(): boolean {
@@ -95,28 +95,28 @@ export class JsonNode {
     return new JsonNode(value, this.#source, this, name);
   }
 
-  object(expected: string): this {
-    if (!isObject(this.value)) throw this.error(expected);
+  object(expectation: string): this {
+    if (!isObject(this.value)) throw this.error(expectation);
     return this;
   }
 
-  *elements(expected: string): Generator<JsonNode> {
-    if (!Array.isArray(this.value)) throw this.error(expected);
+  *elements(expectation: string): Generator<JsonNode> {
+    if (!Array.isArray(this.value)) throw this.error(expectation);
     for (let index = 0; index < this.value.length; index += 1) {
       yield new JsonNode(this.value[index], this.#source, this, index);
     }
   }
 
   /** A whole number from 0 to 2^64 - 1. */
-  u64(expected = 'a whole number of 0 or more'): bigint {
+  u64(expectation = 'a whole number of 0 or more'): bigint {
     const value = typeof this.value === 'number' ? toBigInt(this.value) : this.value;
-    if (typeof value !== 'bigint' || value < 0n) throw this.error(expected);
+    if (typeof value !== 'bigint' || value < 0n) throw this.error(expectation);
     if (value > MAX_U64) throw this.error(`a number of at most ${MAX_U64}`);
     return value;
   }
 
-  text(expected: string): string {
-    if (typeof this.value !== 'string' || this.value === '') throw this.error(expected);
+  text(expectation: string): string {
+    if (typeof this.value !== 'string' || this.value === '') throw this.error(expectation);
     return this.value;
   }
 

@@ -10,7 +10,7 @@ const WHOLE_NUMBER = /^(0|-?[1-9]\d{0,19})$/;
  */
 const NEEDS_LOSSLESS = /(?:^|[:,[])\s*(?:-?\d{16}|-?\d+[.eE]|-0)/;
 
-type OnDuplicateKey = (found: { key: string; position: number; newValue: unknown }) => unknown;
+type OnDuplicateKey = (duplicate: { key: string; position: number; newValue: unknown }) => unknown;
 
 /**
  * The value of a JSON text, with every integer of up to 20 digits exact, as a `number` or a `bigint`; other

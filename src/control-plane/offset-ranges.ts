@@ -11,9 +11,9 @@ import type { PlacedSegment } from './topic-answer.js';
  * @throws {InvalidInputError} at the later one's start offset.
  */
 export function refuseOverlaps(segments: readonly PlacedSegment[]): void {
-  const ordered = segments.filter(({ entry }) => !isEmpty(entry)).sort(compareStarts);
+  const sequence = segments.filter(({ entry }) => !isEmpty(entry)).sort(compareStarts);
   let previous: PlacedSegment | null = null;
-  for (const next of ordered) {
+  for (const next of sequence) {
     if (previous && isSameRange(previous.entry, next.entry)) refuseOverlap(previous, next);
     previous = next;
   }
@@ -21,9 +21,9 @@ export function refuseOverlaps(segments: readonly PlacedSegment[]): void {
 
 function refuseOverlap({ entry: previous }: PlacedSegment, next: PlacedSegment): void {
   const { startOffset } = next.entry;
-  const error = (expected: string): InvalidInputError =>
+  const error = (expectation: string): InvalidInputError =>
     new InvalidInputError(
-      `${next.place.toString()}/start_offset: expected ${expected}, found ${startOffset}`,
+      `${next.place.toString()}/start_offset: expected ${expectation}, found ${startOffset}`,
     );
   if (previous.state === 'active') {
     throw error(`an offset below ${previous.startOffset}, from where ${previous.name} is active`);

@@ -32,27 +32,27 @@ export interface SourceText<Text = string> {
  */
 export function readSnapshot(sources: Iterable<SourceText<string | Uint8Array>>): Snapshot {
   const replicaSets: ReplicaSets = new Map();
-  const placed = new Map<string, PlacedSegment>();
+  const entries = new Map<string, PlacedSegment>();
   const foreign = new Map<string, ForeignSegment>();
   const nodes = new Set<string>();
   for (const { name, text } of sources) {
-    const found = readTopics(
+    const answers = readTopics(
       topicsOf(name, typeof text === 'string' ? Buffer.from(text) : text),
       replicaSets,
     );
-    for (const node of found.nodes) nodes.add(node);
-    for (const segment of found.foreign) {
+    for (const node of answers.nodes) nodes.add(node);
+    for (const segment of answers.foreign) {
       foreign.set(segment.label, segment);
       for (const node of segment.replicaSet) nodes.add(node);
     }
-    for (const segment of found.segments) {
-      merge(placed, segment);
+    for (const segment of answers.segments) {
+      merge(entries, segment);
       for (const node of segment.entry.replicaSet) nodes.add(node);
     }
   }
-  const all = [...placed.values()];
-  refuseOverlaps(all);
-  const segments = all.map(({ entry }) => entry).sort(compareSegmentIds);
+  const placedSegments = [...entries.values()];
+  refuseOverlaps(placedSegments);
+  const segments = placedSegments.map(({ entry }) => entry).sort(compareSegmentIds);
   const byName = new Map<string, ListedSegment>();
   for (const segment of segments) byName.set(segment.name, segment);
   const unowned = unownedOffsets(segments);
@@ -65,14 +65,14 @@ export function readSnapshot(sources: Iterable<SourceText<string | Uint8Array>>)
   };
 }
 
-function merge(placed: Map<string, PlacedSegment>, segment: PlacedSegment): void {
+function merge(entries: Map<string, PlacedSegment>, segment: PlacedSegment): void {
   const { name } = segment.entry;
-  const known = placed.get(name);
-  if (!known) {
-    placed.set(name, segment);
-  } else if (!isSame(known.entry, segment.entry)) {
+  const namesake = entries.get(name);
+  if (!namesake) {
+    entries.set(name, segment);
+  } else if (!isSame(namesake.entry, segment.entry)) {
     throw new InvalidInputError(
-      `${segment.place.toString()}: expected one answer for ${name}, found another than at ${known.place.toString()}`,
+      `${segment.place.toString()}: expected one answer for ${name}, found another than at ${namesake.place.toString()}`,
     );
   }
 }

@@ -32,15 +32,15 @@ function readTopic(node: JsonNode, answers: TopicAnswers, replicaSets: ReplicaSe
     .field('name')
     .text("the topic's name");
   if (node.has('known_nodes')) {
-    for (const known of node.field('known_nodes').elements('an array of node names')) {
-      answers.nodes.push(known.text('the name of a node'));
+    for (const element of node.field('known_nodes').elements('an array of node names')) {
+      answers.nodes.push(element.text('the name of a node'));
     }
   }
-  const seen = new Set<string>();
+  const labels = new Set<string>();
   for (const range of node.field('ranges').elements('an array of ranges')) {
     const rangeSeq = readSeq(range.object('a range, an object'));
     for (const segment of range.field('segments').elements('an array of segments')) {
-      readSegment(segment, { topic, rangeSeq, seen, answers, replicaSets });
+      readSegment(segment, { topic, rangeSeq, seen: labels, answers, replicaSets });
     }
   }
 }
@@ -109,9 +109,9 @@ function readSeal(node: JsonNode, startOffset: bigint): Seal {
     return { state: 'active' };
   }
   if (stateNode.value !== 'sealed') throw stateNode.error('"sealed" or "active"');
-  const expected = 'a whole number of 0 or more for a sealed segment';
-  const length = lengthNode.u64(expected);
-  const byteSize = byteSizeNode.u64(expected);
+  const expectation = 'a whole number of 0 or more for a sealed segment';
+  const length = lengthNode.u64(expectation);
+  const byteSize = byteSizeNode.u64(expectation);
   if (startOffset + length > MAX_U64) {
     throw lengthNode.error(`start_offset + length of at most ${MAX_U64}`);
   }
@@ -122,9 +122,9 @@ function readReplicaSet(node: JsonNode): readonly string[] {
   const list = ofCurrentRelease(node, 'replica_set');
   const replicas = new Set<string>();
   for (const element of list.elements('an array of node names')) {
-    const expected = 'the name of a node, without a slash';
-    const replica = element.text(expected);
-    if (!isNodeName(replica)) throw element.error(expected);
+    const expectation = 'the name of a node, without a slash';
+    const replica = element.text(expectation);
+    if (!isNodeName(replica)) throw element.error(expectation);
     if (replicas.has(replica))
       throw element.error('each replica once', `${JSON.stringify(replica)} again`);
     replicas.add(replica);
@@ -133,11 +133,11 @@ function readReplicaSet(node: JsonNode): readonly string[] {
   return [...replicas];
 }
 
-function shared(replicaSet: readonly string[], known: ReplicaSets): readonly string[] {
+function shared(replicaSet: readonly string[], replicaSets: ReplicaSets): readonly string[] {
   const key = replicaSet.join('/');
-  const same = known.get(key);
-  if (!same) known.set(key, replicaSet);
-  return same ?? replicaSet;
+  const twin = replicaSets.get(key);
+  if (!twin) replicaSets.set(key, replicaSet);
+  return twin ?? replicaSet;
 }
 
 function readPrimary(node: JsonNode, [first = '']: readonly string[]): string {

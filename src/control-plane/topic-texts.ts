@@ -41,15 +41,15 @@ function* topicsIn(part: Part): Generator<JsonNode, void> {
     }
     return;
   }
-  const whole = decodeUtf8(source, text, part.linesBefore);
-  let value = parsePlainJson(whole);
+  const wholeText = decodeUtf8(source, text, part.linesBefore);
+  let value = parsePlainJson(wholeText);
   if (value === undefined) {
     const values = valuesOf(part);
     if (values.length > 1) {
       for (const one of values) yield* topicsIn(one);
       return;
     }
-    value = parseJsonText(source, whole, part.linesBefore);
+    value = parseJsonText(source, wholeText, part.linesBefore);
   }
   const root = new JsonNode(value, source, null, '');
   if (root.isArray() || root.has('topics')) {

@@ -70,8 +70,8 @@ export function listOf(option: string, value: OneOrMore = []): string[] {
 /** An empty path is a variable that was not set, and would stand for the working directory. */
 export function textOf(option: string, value: unknown): string {
   if (typeof value === 'string' && value !== '') return value;
-  const found = value === '' ? 'an empty one' : typeof value;
-  throw new InvalidInputError(`${option}: expected a path or a name, found ${found}`);
+  const finding = value === '' ? 'an empty one' : typeof value;
+  throw new InvalidInputError(`${option}: expected a path or a name, found ${finding}`);
 }
 
 export function wholeNumber(option: string, value: number, least: number): number {

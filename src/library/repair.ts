@@ -71,9 +71,9 @@ const KNOWN: readonly string[] = [
 
 function requestOf(options: RepairOptions): RepairRequest {
   // A mistyped `segments` must not turn into work on everything.
-  const unknown = Object.keys(options).find((key) => !KNOWN.includes(key));
-  if (unknown !== undefined)
-    throw new InvalidInputError(`${unknown}: expected one of the options ${KNOWN.join(', ')}`);
+  const unknownKey = Object.keys(options).find((key) => !KNOWN.includes(key));
+  if (unknownKey !== undefined)
+    throw new InvalidInputError(`${unknownKey}: expected one of the options ${KNOWN.join(', ')}`);
   const { out, prefer, maxMend, quarantine = './malachi-quarantine' } = options;
   const {
     nodes,

@@ -42,17 +42,17 @@ export class ComparisonTally {
   }
 
   add({ copies, verdict, unlisted, offSeal, notSupplied }: TalliedSegment): void {
-    const all = [...copies.values()];
+    const holdings = [...copies.values()];
     this.#segments++;
     this.#verdicts[verdict]++;
-    if (all.length > 1) {
+    if (holdings.length > 1) {
       this.#compared++;
-      this.#sameFiles &&= allEqual(all, fileLayout);
-      this.#sameContent &&= allEqual(all, contentOf);
+      this.#sameFiles &&= allEqual(holdings, fileLayout);
+      this.#sameContent &&= allEqual(holdings, contentOf);
     }
     this.#agree &&= passes(verdict) && notSupplied.length === 0;
     this.#mismatch ||= offSeal.length > 0 || (unlisted && verdict !== 'benign');
-    for (const { gaps } of all) this.#gaps += gaps.length;
+    for (const { gaps } of holdings) this.#gaps += gaps.length;
   }
 
   /**
@@ -62,14 +62,14 @@ export class ComparisonTally {
    * @param complete whether everything that was to be compared was.
    */
   summary(complete: boolean): CompareSummary {
-    const found = (same: boolean): 'same' | 'differs' | null =>
-      this.#compared === 0 ? null : same ? 'same' : 'differs';
+    const wordFor = (isSame: boolean): 'same' | 'differs' | null =>
+      this.#compared === 0 ? null : isSame ? 'same' : 'differs';
     const control = !this.#hasMetadata ? 'unavailable' : this.#mismatch ? 'mismatch' : 'ok';
     const isSound = this.#agree && this.#gaps === 0 && this.#compared > 0;
     return {
       segments: this.#segments,
-      wholeFile: found(this.#sameFiles),
-      content: found(this.#sameContent),
+      wholeFile: wordFor(this.#sameFiles),
+      content: wordFor(this.#sameContent),
       control,
       gaps: this.#gaps,
       verdicts: this.#verdicts,

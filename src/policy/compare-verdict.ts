@@ -88,24 +88,26 @@ export function compareHoldings(segment: SegmentCopies): SegmentVerdict {
   const { control, copies } = segment;
   const where = (test: (copy: CopyHolding) => boolean): string[] =>
     [...copies].filter(([, copy]) => test(copy)).map(([node]) => node);
-  const all = [...copies.keys()];
+  const nodes = [...copies.keys()];
 
-  const damaged = where(({ status, files }) => DAMAGED.includes(status) || files.some(hasNoDigest));
-  if (damaged.length > 0) return { verdict: 'damaged', nodes: damaged };
+  const damagedNodes = where(
+    ({ status, files }) => DAMAGED.includes(status) || files.some(hasNoDigest),
+  );
+  if (damagedNodes.length > 0) return { verdict: 'damaged', nodes: damagedNodes };
   const garbage = where((copy) => isMeasured(copy) && copy.trailing > 0);
   if (garbage.length > 0) return { verdict: 'trailing_garbage', nodes: garbage };
-  const missing = where(({ status }) => status === 'missing');
-  if (missing.length > 0) {
+  const missingNodes = where(({ status }) => status === 'missing');
+  if (missingNodes.length > 0) {
     const nobodyHasAny = where((copy) => isMeasured(copy) && copy.records > 0).length === 0;
     const noneIsDue = control?.state !== 'sealed' || control.length === 0n;
-    return { verdict: nobodyHasAny && noneIsDue ? 'benign' : 'missing', nodes: missing };
+    return { verdict: nobodyHasAny && noneIsDue ? 'benign' : 'missing', nodes: missingNodes };
   }
-  const empty = where(({ status }) => status === 'empty');
-  if (empty.length > 0) return { verdict: 'empty', nodes: empty };
-  if (segment.unlisted) return { verdict: 'extra', nodes: all };
+  const emptyNodes = where(({ status }) => status === 'empty');
+  if (emptyNodes.length > 0) return { verdict: 'empty', nodes: emptyNodes };
+  if (segment.unlisted) return { verdict: 'extra', nodes };
 
-  const lagging = minority(copies, ({ records }) => records);
-  if (lagging.length > 0) return { verdict: 'lagging', nodes: lagging };
+  const laggingNodes = minority(copies, ({ records }) => records);
+  if (laggingNodes.length > 0) return { verdict: 'lagging', nodes: laggingNodes };
   if (control?.state === 'sealed') {
     const other = where((copy) => !holdsOffsets(copy, control));
     if (other.length > 0) return { verdict: 'length_mismatch', nodes: other };

@@ -51,14 +51,14 @@ export interface OverrunPlanOptions extends ProbeOptions {
  */
 export function planOverrun(
   snapshot: Snapshot,
-  supplied: readonly NodeCopies[],
+  nodeCopies: readonly NodeCopies[],
   options: OverrunPlanOptions,
 ): OverrunPlan {
   refuseNodes(
     snapshot,
-    supplied.map(({ node }) => node),
+    nodeCopies.map(({ node }) => node),
   );
-  const nodes = new Map(supplied.map((copies) => [copies.node, copies]));
+  const nodes = new Map(nodeCopies.map((copies) => [copies.node, copies]));
   const { batchSize, after } = options;
   const probe = probeIntegrity(snapshot, nodes, options);
   const batch = plan(snapshot, probe.unsettled, batchSize, after);
@@ -78,7 +78,7 @@ export function planOverrun(
       storedBytes,
     })),
     confirmed: probe.confirmed.map(({ replica, segment }) => ({ replica, segment: segment.name })),
-    skipped: listSkipped(snapshot, supplied, probe.skipped),
+    skipped: listSkipped(snapshot, nodeCopies, probe.skipped),
     orphanedFences: findOrphanedFences(snapshot, nodes),
     unreached: findUnreached(snapshot, nodes),
   };
@@ -89,22 +89,22 @@ export function planOverrun(
  * be a slip, and its copies would count for nothing.
  */
 export function refuseNodes(snapshot: Snapshot, names: readonly string[]): void {
-  const seen = new Set<string>();
+  const earlierNames = new Set<string>();
   for (const name of names) {
-    if (seen.has(name)) {
+    if (earlierNames.has(name)) {
       throw new InvalidInputError(
         `node ${JSON.stringify(name)}: expected each node once, found it again`,
       );
     }
-    seen.add(name);
+    earlierNames.add(name);
     if (!snapshot.nodes.has(name)) throw new InvalidInputError(unknownNodeText(snapshot, name));
   }
 }
 
 /** What is wrong with a node's name that no replica set has; tells those that are there. */
 export function unknownNodeText({ nodes }: Snapshot, name: string): string {
-  const known = [...nodes].sort(compareUtf8).join(', ') || 'none';
-  return `node ${JSON.stringify(name)}: expected a node of the metadata's replica sets (${known}), found it in none`;
+  const names = [...nodes].sort(compareUtf8).join(', ') || 'none';
+  return `node ${JSON.stringify(name)}: expected a node of the metadata's replica sets (${names}), found it in none`;
 }
 
 function describeAction(

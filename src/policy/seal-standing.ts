@@ -74,17 +74,17 @@ export function standingOfRead(
   claim: SettledClaim | null,
 ): CopyAtSeal {
   const decision = decideSeal(files, seal, false);
-  const once = standingOnceSettled(decision, seal);
-  if (once.standing !== 'good') return once;
+  const prospect = standingOnceSettled(decision, seal);
+  if (prospect.standing !== 'good') return prospect;
   // A node takes a file of batches with any damage for empty, wherever that is: it never settles such a copy.
   if (files.some((file) => !FORMATS[file.format].countsBySize && isDamage(file.classification))) {
-    return { ...once, standing: 'damaged' };
+    return { ...prospect, standing: 'damaged' };
   }
   const isExact = decision.outcome !== 'confirmed' && changesNothing(decision);
-  if (isExact) return once;
+  if (isExact) return prospect;
   return isSettledAt(claim, seal)
-    ? { ...once, keepsRot: true }
-    : { ...once, standing: 'good_after_settle' };
+    ? { ...prospect, keepsRot: true }
+    : { ...prospect, standing: 'good_after_settle' };
 }
 
 /** A copy that settling was decided on, as it is once that is carried out. */
@@ -93,21 +93,21 @@ export function standingOnceSettled(
   seal: Seal,
 ): CopyAtSeal {
   const length = seal.endOffset - seal.startOffset;
-  const held = BigInt(heldRecords);
+  const recordCount = BigInt(heldRecords);
   const bytes = BigInt(keptBytes);
-  const known = (standing: Standing, records: bigint | null): CopyAtSeal => {
+  const copyAs = (standing: Standing, records: bigint | null): CopyAtSeal => {
     return { bySize: false, keepsRot: outcome === 'confirmed', bytes, standing, records };
   };
   switch (outcome) {
     case 'trimmed':
     case 'fenced':
     case 'confirmed':
-      return known('good', length);
+      return copyAs('good', length);
     case 'short':
-      return known('short', held);
+      return copyAs('short', recordCount);
     case 'damaged': {
-      const areOthers = held >= length || bytes >= seal.byteSize;
-      return known('damaged', areOthers ? null : held);
+      const areOthers = recordCount >= length || bytes >= seal.byteSize;
+      return copyAs('damaged', areOthers ? null : recordCount);
     }
     case 'stale':
     case 'failed':
@@ -123,12 +123,13 @@ export function standingOfSize(
   claim: SettledClaim | null,
 ): CopyAtSeal {
   if (storedBytes === null) return UNKNOWN_COPY;
-  const known = (standing: Standing, records: bigint | null = null): CopyAtSeal => {
+  const copyAs = (standing: Standing, records: bigint | null = null): CopyAtSeal => {
     return { records, bytes: storedBytes, bySize: true, keepsRot: false, standing };
   };
-  if (storedBytes < seal.byteSize) return storedBytes > 0n ? known('short') : known('missing', 0n);
+  if (storedBytes < seal.byteSize)
+    return storedBytes > 0n ? copyAs('short') : copyAs('missing', 0n);
   const isGood = storedBytes === seal.byteSize || isSettledAt(claim, seal);
-  return known(isGood ? 'good' : 'good_after_settle');
+  return copyAs(isGood ? 'good' : 'good_after_settle');
 }
 
 /** Whether the marker says that the copy's records were found to be those of this very seal; a node's always does. */
@@ -136,19 +137,19 @@ export function isSettledAt(
   claim: SettledClaim | null,
   { startOffset, endOffset, byteSize }: Seal,
 ): boolean {
-  const settled = claim?.settled;
-  if (!settled) return claim?.settledByNode === true;
+  const marker = claim?.settled;
+  if (!marker) return claim?.settledByNode === true;
   return (
-    settled.endOffset === endOffset &&
-    settled.records === endOffset - startOffset &&
-    settled.byteSize === byteSize
+    marker.endOffset === endOffset &&
+    marker.records === endOffset - startOffset &&
+    marker.byteSize === byteSize
   );
 }
 
 /** Takes together what is known of each copy that a segment is to have. */
 export function standingOfSegment(copies: ReadonlyMap<string, CopyAtSeal>): SegmentStanding {
-  const nodesAt = (wanted: Standing): string[] =>
-    [...copies].filter(([, { standing }]) => standing === wanted).map(([node]) => node);
+  const nodesAt = (word: Standing): string[] =>
+    [...copies].filter(([, { standing }]) => standing === word).map(([node]) => node);
   const good = nodesAt('good');
   const goodAfterSettle = nodesAt('good_after_settle');
   return {

@@ -50,13 +50,13 @@ export function topicOfSegments(name: string, segments: readonly JsonNode[]): st
   const ranges = new Map<bigint, object[]>();
   for (const segment of segments) {
     const range = segment.field('range').u64();
-    const known = ranges.get(range) ?? [];
-    ranges.set(range, known);
-    const told: Record<string, unknown> = { seq: segment.field('segment').value };
-    for (const key of SAME_KEYS) told[key] = segment.field(key).value ?? null;
-    known.push(told);
+    const siblings = ranges.get(range) ?? [];
+    ranges.set(range, siblings);
+    const fields: Record<string, unknown> = { seq: segment.field('segment').value };
+    for (const key of SAME_KEYS) fields[key] = segment.field(key).value ?? null;
+    siblings.push(fields);
   }
-  const listed = [...ranges].map(([seq, of]) => ({ seq, segments: of }));
+  const rangeList = [...ranges].map(([seq, of]) => ({ seq, segments: of }));
   // An object always has a text.
-  return stringify({ name, ranges: listed }) as string;
+  return stringify({ name, ranges: rangeList }) as string;
 }

@@ -49,8 +49,8 @@ function waitOf(
 ): number {
   const inMs = Number(problem['retry_after_ms'] ?? NaN);
   const inSeconds = Number(headers['retry-after'] ?? NaN);
-  const told = [inMs, inSeconds * 1000].find((ms) => ms >= 0) ?? UNTOLD_WAIT_MS;
-  return Math.min(told, MOST_WAIT_MS);
+  const delayMs = [inMs, inSeconds * 1000].find((ms) => ms >= 0) ?? UNTOLD_WAIT_MS;
+  return Math.min(delayMs, MOST_WAIT_MS);
 }
 
 /** The keys of a refusal; none for a page of a proxy, say. */

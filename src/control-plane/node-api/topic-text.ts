@@ -39,10 +39,10 @@ const PROCESS_NAME = /"(#PID<[\d.]+>)"/g;
  */
 export function topicText(name: string, answer: TopicAnswer): TopicText {
   const { source, takenAt, nodeName } = answer;
-  const given = decodeUtf8(source, answer.body).trim();
+  const bodyText = decodeUtf8(source, answer.body).trim();
   // No topic has such a name, so this is always a node.
   const text =
-    nodeName === null ? given : given.replace(PROCESS_NAME, () => JSON.stringify(nodeName));
+    nodeName === null ? bodyText : bodyText.replace(PROCESS_NAME, () => JSON.stringify(nodeName));
   const root = parseJson(source, text).object(
     'a /topic answer, an object with "name" and "ranges"',
   );
@@ -86,10 +86,10 @@ export function topicsAhead(
   const ahead: string[] = [];
   for (const topic of topicsOf(source, text)) {
     const name = topic.field('name').text("the topic's name");
-    const known = byName.get(name);
+    const namesake = byName.get(name);
     const heads = headsOf(readTopics([topic], new Map()).segments);
-    const isAhead = [...heads].some(([range, head]) => head > (known?.get(range) ?? head));
-    if (!known || isAhead) ahead.push(name);
+    const isAhead = [...heads].some(([range, head]) => head > (namesake?.get(range) ?? head));
+    if (!namesake || isAhead) ahead.push(name);
   }
   return ahead;
 }

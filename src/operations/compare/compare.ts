@@ -91,25 +91,25 @@ export async function* examineStream(
   options: ListOptions,
   runner: JobRunner,
 ): AnswerStream<ExaminedSegment, ComparisonEnd> {
-  const given = await listNodes(disk, roots, options);
-  const names = given.nodes.map(({ node }) => node);
+  const cluster = await listNodes(disk, roots, options);
+  const names = cluster.nodes.map(({ node }) => node);
   if (options.refusesMisnamed === true) refuseMisnamed(names, snapshot);
-  const unknown = unknownNodes(names, snapshot);
-  const errors = given.nodes.flatMap(({ problems }) => problems);
+  const strangers = unknownNodes(names, snapshot);
+  const errors = cluster.nodes.flatMap(({ problems }) => problems);
   const foreign = options.segments ? [] : (snapshot?.foreign ?? []);
   const skipped: UncomparedSegment[] = foreign.map(({ label }) => {
     return { segment: label, reason: 'foreign_id', stray: [] };
   });
   const unreached: UnreachedSegment[] = [];
   const pieces: PlacedPiece[] = [];
-  const failing: ListedSegment[] = [];
+  const unsoundEntries: ListedSegment[] = [];
   const tally = new ComparisonTally(snapshot !== null);
-  const due = chooseSegments(given, snapshot, options, (other) => skipped.push(other));
+  const selection = chooseSegments(cluster, snapshot, options, (other) => skipped.push(other));
   const jobOf = (segment: ChosenSegment) => jobFor(disk, segment);
   const outcomes =
     roots.length > 0
-      ? runEach(runner, compareJob, due, jobOf)
-      : runEachHere(disk, compareJob, due, jobOf);
+      ? runEach(runner, compareJob, selection, jobOf)
+      : runEachHere(disk, compareJob, selection, jobOf);
   for await (const [{ entry, stray, input }, outcome] of outcomes) {
     const { segment: name, copies, aim } = input;
     const result: CopiesCompared = outcome.ok
@@ -132,24 +132,24 @@ export async function* examineStream(
       stray,
       differs,
     });
-    const lost = aim.seal && segment.seal && unreachedSegment(name, aim.seal, segment.seal);
-    if (lost) unreached.push(lost);
-    if (entry && !isSound(segment)) failing.push(entry);
+    const shortfall = aim.seal && segment.seal && unreachedSegment(name, aim.seal, segment.seal);
+    if (shortfall) unreached.push(shortfall);
+    if (entry && !isSound(segment)) unsoundEntries.push(entry);
     tally.add(segment);
     yield { segment, readings, mending, problems };
   }
   // Log roots without anything that a node writes may be volumes that are not mounted.
   const isMounted =
-    given.segments().next().done !== true || emptyRoots(disk, roots).length < roots.length;
+    cluster.segments().next().done !== true || emptyRoots(disk, roots).length < roots.length;
   const summary = tally.summary(isMounted && skipped.length === 0 && errors.length === 0);
-  const topics = topicDocuments(failing, snapshot?.nodes ?? []);
+  const topics = topicDocuments(unsoundEntries, snapshot?.nodes ?? []);
   return {
     skipped,
     unreached,
     pieces,
     topics,
-    unknownNodes: unknown,
-    takenAt: given.takenAt,
+    unknownNodes: strangers,
+    takenAt: cluster.takenAt,
     errors,
     summary,
   };

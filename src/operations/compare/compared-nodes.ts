@@ -44,12 +44,12 @@ export class ComparedNodes {
   constructor(
     nodes: readonly ComparedNode[],
     listings: readonly ListedNode[],
-    recorded: InventoriedNodes,
+    distantNodes: InventoriedNodes,
   ) {
     this.nodes = nodes;
-    this.rule = recorded.rule;
+    this.rule = distantNodes.rule;
     this.#listings = listings;
-    this.#recorded = recorded;
+    this.#recorded = distantNodes;
     this.#numbers = new Map(nodes.map(({ node }, number) => [node, number]));
   }
 
@@ -137,11 +137,12 @@ export async function listNodes(
 ): Promise<ComparedNodes> {
   const { inventories = [], progress, onlyLooks = false } = options;
   checkNodeRoots(disk, roots, { ...ANY_FORMAT, onlyLooks });
-  const recorded = openInventories(disk, inventories);
-  options.onInventories?.(recorded.inventories);
-  if (!onlyLooks || inventories.length > 0) requireOneCluster(disk, roots, recorded.inventories);
+  const distantNodes = openInventories(disk, inventories);
+  options.onInventories?.(distantNodes.inventories);
+  if (!onlyLooks || inventories.length > 0)
+    requireOneCluster(disk, roots, distantNodes.inventories);
   const names = new Set(roots.map(({ node }) => node));
-  for (const { node } of recorded.nodes) {
+  for (const { node } of distantNodes.nodes) {
     if (names.has(node)) {
       const message = `--inventory: expected each node once, found ${JSON.stringify(node)} again`;
       throw new InvalidInputError(message);
@@ -153,10 +154,10 @@ export async function listNodes(
     const copies = await RootListing.of(disk, root, options, progress);
     listings.push({ node, root, copies, complete: copies.complete, problems: copies.problems });
   }
-  const nodes = [...listings, ...recorded.nodes];
+  const nodes = [...listings, ...distantNodes.nodes];
   // Which was given first is not known where one came from a log root and the other from an inventory.
-  if (roots.length > 0 && recorded.nodes.length > 0) {
+  if (roots.length > 0 && distantNodes.nodes.length > 0) {
     nodes.sort((a, b) => compareUtf8(a.node, b.node));
   }
-  return new ComparedNodes(nodes, listings, recorded);
+  return new ComparedNodes(nodes, listings, distantNodes);
 }

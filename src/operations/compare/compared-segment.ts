@@ -31,22 +31,22 @@ export function isSound({ verdict, offSeal, copies }: ComparedSegment): boolean 
   return passes(verdict) && offSeal.length === 0 && !hasGaps;
 }
 
-export function comparedSegment(found: SegmentFindings): ComparedSegment {
-  const { segment, entry, unlisted, notSupplied, stray, differs } = found;
-  const readings = [...found.readings].filter(([node]) => !stray.includes(node));
+export function comparedSegment(findings: SegmentFindings): ComparedSegment {
+  const { segment, entry, unlisted, notSupplied, stray, differs } = findings;
+  const readings = [...findings.readings].filter(([node]) => !stray.includes(node));
   const copies = new Map(readings.map(([node, { holding }]) => [node, holding]));
   const control = entry && controlFacts(entry);
-  const judged = { control, unlisted, copies };
-  const { verdict, nodes } = compareHoldings(judged);
+  const holdings = { control, unlisted, copies };
+  const { verdict, nodes } = compareHoldings(holdings);
   const atSeal = new Map<string, CopyAtSeal>();
-  const sealed = entry?.state === 'sealed' ? sealOf(entry) : null;
-  if (sealed) {
+  const seal = entry?.state === 'sealed' ? sealOf(entry) : null;
+  if (seal) {
     for (const replica of entry?.replicaSet ?? []) atSeal.set(replica, UNKNOWN_COPY);
     // Copies that inventories have in the same words are one reading.
-    const known = new Map<CopyReading, CopyAtSeal>();
+    const standings = new Map<CopyReading, CopyAtSeal>();
     for (const [node, reading] of readings) {
-      const standing = known.get(reading) ?? standingOf(reading, sealed);
-      known.set(reading, standing);
+      const standing = standings.get(reading) ?? standingOf(reading, seal);
+      standings.set(reading, standing);
       atSeal.set(node, standing);
     }
   }
@@ -56,9 +56,9 @@ export function comparedSegment(found: SegmentFindings): ComparedSegment {
     unlisted,
     verdict,
     nodes,
-    offSeal: nodesOffSeal(judged),
+    offSeal: nodesOffSeal(holdings),
     stray,
-    seal: sealed && standingOfSegment(atSeal),
+    seal: seal && standingOfSegment(atSeal),
     differs,
     unfinished: new Map(
       readings.flatMap(([node, { unfinished: name }]) => (name ? [[node, name]] : [])),

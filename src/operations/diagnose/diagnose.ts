@@ -92,12 +92,12 @@ export async function diagnose(
   const copiesKept = keptCopies(disk, [...places], problems);
   const cluster = await survey(disk, request, { snapshot, kept: copiesKept, runner, progress });
   const { compared, isApart, mendings, running } = cluster;
-  const unknown = without.find(
+  const stranger = without.find(
     (node) => snapshot?.nodes.has(node) !== true || cluster.nodes.has(node),
   );
-  if (unknown !== undefined) {
+  if (stranger !== undefined) {
     throw new InvalidInputError(
-      `--without ${unknown}: expected a node that the metadata names, and that is not given`,
+      `--without ${stranger}: expected a node that the metadata names, and that is not given`,
     );
   }
 
@@ -108,9 +108,11 @@ export async function diagnose(
     if (await look.keepsUp(facts)) lagging.push(facts.segment);
     else unhealthy.push(facts);
   }
-  const kept: KeptRecords[] = [];
+  const keptRecords: KeptRecords[] = [];
   for (const facts of cluster.onceKept) {
-    kept.push(...(await look.keptRecords(facts, copiesKept.get(facts.segment) ?? [], problems)));
+    keptRecords.push(
+      ...(await look.keptRecords(facts, copiesKept.get(facts.segment) ?? [], problems)),
+    );
   }
 
   const needs = new MendNeeds(cluster.bareNodes);
@@ -137,7 +139,7 @@ export async function diagnose(
     isPart: request.segments !== undefined,
     unlisted: whyUnlisted(unhealthy, snapshot),
     outside,
-    kept,
+    kept: keptRecords,
     keptAlready: isApart ? new Set() : keptAlready(disk, copiesKept, segments),
     run: stampOf(new Date()),
   });
@@ -152,7 +154,7 @@ export async function diagnose(
     without,
     lagging,
     filled: cluster.filled,
-    kept,
+    kept: keptRecords,
     steps,
     summary: {
       segments: total,

@@ -9,16 +9,16 @@ import { listCopyFiles } from '../copies/copy-files.js';
 /**
  * Finds the copies whose log files an earlier diagnosis had kept as they are: kept once more, they would fill the disk.
  *
- * @param kept by `keptCopies`.
+ * @param keptCopies by `keptCopies`.
  * @returns their directories.
  */
 export function keptAlready(
   disk: Disk,
-  kept: ReadonlyMap<string, readonly string[]>,
+  keptCopies: ReadonlyMap<string, readonly string[]>,
   segments: readonly SegmentDiagnosis[],
 ): Set<string> {
   const directories = segments.flatMap(({ segment, copies }) => {
-    const places = kept.get(segment) ?? [];
+    const places = keptCopies.get(segment) ?? [];
     return copies.flatMap(({ directory }) => {
       const isKept = places.some((place) => directory !== null && hasSame(disk, directory, place));
       return isKept && directory !== null ? directory : [];
@@ -28,10 +28,10 @@ export function keptAlready(
 }
 
 /** Whether a kept copy has every log file of another one, byte for byte. What cannot be read is not known to be kept. */
-function hasSame(disk: Disk, directory: string, kept: string): boolean {
+function hasSame(disk: Disk, directory: string, keptDirectory: string): boolean {
   try {
     return listCopyFiles(disk, directory).logFiles.every(({ path }) =>
-      isSameFile(disk, path, join(kept, basename(path))),
+      isSameFile(disk, path, join(keptDirectory, basename(path))),
     );
   } catch (error) {
     if (error instanceof StorageError) return false;

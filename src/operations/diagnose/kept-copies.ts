@@ -17,24 +17,24 @@ export function keptCopies(
   places: readonly string[],
   problems: Problem[],
 ): Map<string, string[]> {
-  const found = new Map<string, string[]>();
+  const bySegment = new Map<string, string[]>();
   const below = (directory: string): string[] =>
     orProblem(directory, problems, () =>
       disk.readDirectory(directory).flatMap(({ name, kind }) => {
         return kind === 'directory' ? join(directory, name) : [];
       }),
     ) ?? [];
-  const kept = places
+  const keptRoots = places
     .map((place) => join(place, KEPT_DIRECTORY))
     .filter((path) => orProblem(path, [], () => isThere(disk, path)) === true);
-  for (const directory of kept.flatMap(below).flatMap(below).flatMap(below)) {
+  for (const directory of keptRoots.flatMap(below).flatMap(below).flatMap(below)) {
     const segment = basename(directory);
     const hasLog = orProblem(
       directory,
       problems,
       () => listCopyFiles(disk, directory).logFiles.length > 0,
     );
-    if (hasLog === true) found.set(segment, [...(found.get(segment) ?? []), directory]);
+    if (hasLog === true) bySegment.set(segment, [...(bySegment.get(segment) ?? []), directory]);
   }
-  return found;
+  return bySegment;
 }

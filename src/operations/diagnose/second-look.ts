@@ -66,29 +66,32 @@ export class SecondLook {
   /** What kept copies have, and a segment whose copies agree does not. */
   async keptRecords(
     { segment, copies, control }: ComparedFacts,
-    kept: readonly string[],
+    keptDirectories: readonly string[],
     problems: Problem[],
   ): Promise<KeptRecords[]> {
-    const present = [...copies.keys()]
+    const samples = [...copies.keys()]
       .flatMap((node) => this.#directoryOf(node, segment) ?? [])
       .slice(0, 1);
-    const held = joined([...copies.values()].flatMap(readIn));
+    const clusterOffsets = joined([...copies.values()].flatMap(readIn));
     const records: KeptRecords[] = [];
-    for (const directory of kept) {
+    for (const directory of keptDirectories) {
       const {
         readings: [reading],
         differs,
-      } = await this.#compare([directory, ...present], problems);
+      } = await this.#compare([directory, ...samples], problems);
       if (!reading) continue;
       const { holding } = reading;
-      const whole = joined([
+      const keptOffsets = joined([
         ...readInPlace(holding),
         ...(holding.behindDamage ?? []).filter(({ doubtful }) => !doubtful),
       ]);
-      const lacking = whole.flatMap((stretch) => without(stretch, held));
-      const offsets = joined([...lacking, ...differs.flatMap((run) => overlapping(whole, run))]);
-      const isCut = control?.state === 'active' && lacking.length > 0;
-      const last = held.at(-1)?.last;
+      const surplus = keptOffsets.flatMap((stretch) => without(stretch, clusterOffsets));
+      const offsets = joined([
+        ...surplus,
+        ...differs.flatMap((run) => overlapping(keptOffsets, run)),
+      ]);
+      const isCut = control?.state === 'active' && surplus.length > 0;
+      const last = clusterOffsets.at(-1)?.last;
       const end = last === undefined ? control?.startOffset : last + 1n;
       const followsEnd =
         isCut &&

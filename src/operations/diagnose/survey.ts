@@ -94,9 +94,9 @@ export async function survey(
     live: roots.some(({ node }) => runs(node)),
     progress,
     ...(segments && { segments }),
-    onInventories: (read) => {
-      heads.push(...read);
-      request.onInventories?.(read);
+    onInventories: (inventoryHeads) => {
+      heads.push(...inventoryHeads);
+      request.onInventories?.(inventoryHeads);
     },
     judging: { without, kept },
     drawn: request.drawn === true,
@@ -138,7 +138,7 @@ export async function survey(
   for (const { name, nodes: listed } of heads) {
     for (const { node, root } of listed) nodes.set(node, { root, inventory: name });
   }
-  const wanted = [
+  const absentNodes = [
     ...unhealthy.flatMap(({ notSupplied }) => notSupplied),
     ...compared.skipped.flatMap(({ segment }) => snapshot?.byName.get(segment)?.replicaSet ?? []),
   ];
@@ -157,7 +157,7 @@ export async function survey(
     problems,
     isApart: inventories.length > 0,
     nodes,
-    absent: [...new Set(wanted)].filter((node) => !without.includes(node)).sort(),
+    absent: [...new Set(absentNodes)].filter((node) => !without.includes(node)).sort(),
     running: [...nodes.keys()].filter(runs),
     bareNodes,
     emptyNodes: presence.emptyNodes(bareNodes, segments !== undefined),

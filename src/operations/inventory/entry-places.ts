@@ -41,8 +41,9 @@ export class EntryPlaces {
    */
   add(inventory: string, node: number, copy: CopyText): void {
     this.#inventories[node] = inventory;
-    const plain = plainSegment(copy.text);
-    const segment = plain !== null && !this.has(node, plain) ? plain : this.#parse(node, copy);
+    const plainName = plainSegment(copy.text);
+    const segment =
+      plainName !== null && !this.has(node, plainName) ? plainName : this.#parse(node, copy);
     const { position, bytes } = copy.place;
     const number = this.#copies++;
     const at = number % BLOCK_COPIES;

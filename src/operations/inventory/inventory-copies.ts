@@ -70,27 +70,29 @@ export function* inventoryCopiesSteps(
   disk: Disk,
   { paths, early, rule }: CopiesToInventory,
 ): Steps<InventoriedCopy[]> {
-  const seen = new RangeStream(rule);
-  const read = yield* readCopiesSteps(disk, {
+  const stream = new RangeStream(rule);
+  const segmentRead = yield* readCopiesSteps(disk, {
     paths,
     early,
     endOffset: null,
     live: true,
-    onFrames: seen,
+    onFrames: stream,
   });
   const files = new OpenFiles(disk);
   try {
-    const known: { readonly runs: readonly Run[]; readonly digests: Digests }[] = [];
+    const originals: { readonly runs: readonly Run[]; readonly digests: Digests }[] = [];
     const copies: InventoriedCopy[] = [];
-    for (const [at, copy] of read.copies.entries()) {
+    for (const [at, copy] of segmentRead.copies.entries()) {
       const reading = sumUpCopy(disk, copy);
       const runs = reading.scanned ? runsOf(copy) : [];
-      const same = known.find((one) => areSameRuns(one.runs, runs));
+      const twin = originals.find((one) => areSameRuns(one.runs, runs));
       const digests =
-        same?.digests ??
-        (at === 0 && !reading.holding.files.some(hasFalseFrames) ? seenWhole(seen, runs) : null) ??
-        (yield* digestRuns(runs, files.of(read.files), rule));
-      if (!same) known.push({ runs, digests });
+        twin?.digests ??
+        (at === 0 && !reading.holding.files.some(hasFalseFrames)
+          ? seenWhole(stream, runs)
+          : null) ??
+        (yield* digestRuns(runs, files.of(segmentRead.files), rule));
+      if (!twin) originals.push({ runs, digests });
       const log = inventoriedLog(reading, {
         ...digests,
         ...(reading.scanned && tailOf(copy, files)),
@@ -104,16 +106,16 @@ export function* inventoryCopiesSteps(
 }
 
 /** `null` if more counts, or less, than the frames that were seen: those behind damage, or of a copy that failed. */
-function seenWhole(seen: RangeStream, runs: readonly Run[]): Digests | null {
+function seenWhole(stream: RangeStream, runs: readonly Run[]): Digests | null {
   const isSeen = runs.length > 0 && runs.every(({ chain }) => chain);
   if (!isSeen) return null;
-  const ranges = seen.finish();
+  const ranges = stream.finish();
   // Files may claim an offset both, and one is begun anew where it turned out not to be the same as another copy's.
   const isInOrder = ranges.every(
     ({ first }, at) => at === 0 || first > itemAt(ranges, at - 1).last,
   );
   const isAll = sumOf(ranges, ({ records }) => records) === sumOf(runs, ({ records }) => records);
-  return isInOrder && isAll && !seen.isCutShort ? { ranges, doubtful: [] } : null;
+  return isInOrder && isAll && !stream.isCutShort ? { ranges, doubtful: [] } : null;
 }
 
 /** What an inventory of sizes would say; of a copy that was read it is known. */

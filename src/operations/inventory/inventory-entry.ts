@@ -37,12 +37,13 @@ export function readEntries(
   places: readonly (EntryPlace | null)[],
   seal: Seal | null,
 ): (InventoryEntry | null)[] {
-  const known = new Map<number, InventoryEntry>();
+  const byFingerprint = new Map<number, InventoryEntry>();
   return places.map((place) => {
     if (!place) return null;
     const copy =
-      known.get(place.fingerprint) ?? readInventoryEntry(place, texts.read(disk, place), seal);
-    known.set(place.fingerprint, copy);
+      byFingerprint.get(place.fingerprint) ??
+      readInventoryEntry(place, texts.read(disk, place), seal);
+    byFingerprint.set(place.fingerprint, copy);
     return copy;
   });
 }
@@ -60,9 +61,9 @@ function readInventoryEntry(
   seal: Seal | null,
 ): InventoryEntry {
   const copy = parseJson(inventory, decodeUtf8(inventory, text));
-  const named = copy.field('segment');
-  if (named.value !== segment) {
-    throw named.error(
+  const nameField = copy.field('segment');
+  if (nameField.value !== segment) {
+    throw nameField.error(
       `${JSON.stringify(segment)}, as it was before: the file was changed meanwhile`,
     );
   }

@@ -69,15 +69,15 @@ function refuseOther(head: InventoryHead, first: InventoryHead): void {
       `${name}: /algorithm: expected "sha256", found "${rule.algorithm}"`,
     );
   }
-  const expected = first.rule;
-  if (!expected) return;
+  const firstRule = first.rule;
+  if (!firstRule) return;
   for (const [key, flag] of [
     ['rangeRecords', 'records'],
     ['rangeBytes', 'bytes'],
   ] as const) {
-    if (rule[key] === expected[key]) continue;
+    if (rule[key] === firstRule[key]) continue;
     throw new InvalidInputError(
-      `${name}: expected ranges of ${expected[key]} ${flag}, as ${first.name} has them, found ${rule[key]}: ` +
+      `${name}: expected ranges of ${firstRule[key]} ${flag}, as ${first.name} has them, found ${rule[key]}: ` +
         'take both with the same --range-records',
     );
   }

@@ -36,25 +36,25 @@ export class ReadAhead {
     runner: JobRunner,
   ): AsyncGenerator<InventoryLine, void> {
     /** Those that were begun, and who is read with them. */
-    const begun: CopiesToInventory['paths'][] = [];
-    for await (const outcome of runner.run(inventoryJob, this.#jobsOf(at, rule, begun))) {
-      yield* this.#takeHeld(begun);
-      const paths = itemAt(begun, 0);
-      begun.shift();
+    const queue: CopiesToInventory['paths'][] = [];
+    for await (const outcome of runner.run(inventoryJob, this.#jobsOf(at, rule, queue))) {
+      yield* this.#takeHeld(queue);
+      const paths = itemAt(queue, 0);
+      queue.shift();
       const [copy, ...copies] = outcome.ok ? outcome.value : [unreadCopy([outcome.problem])];
       for (const [n, other] of copies.entries()) this.#held.set(itemAt(paths, n + 1), other);
       if (copy) yield named(itemAt(paths, 0), copy);
     }
-    yield* this.#takeHeld(begun);
+    yield* this.#takeHeld(queue);
   }
 
   /** Those at the front that were read with an earlier node's. */
-  *#takeHeld(begun: CopiesToInventory['paths'][]): Generator<InventoryLine, void> {
-    while (begun[0]) {
-      const path = itemAt(begun[0], 0);
+  *#takeHeld(queue: CopiesToInventory['paths'][]): Generator<InventoryLine, void> {
+    while (queue[0]) {
+      const path = itemAt(queue[0], 0);
       const copy = this.#held.get(path);
       if (!copy) return;
-      begun.shift();
+      queue.shift();
       this.#held.delete(path);
       yield named(path, copy);
     }
@@ -64,14 +64,14 @@ export class ReadAhead {
   *#jobsOf(
     at: number,
     rule: RangeRule,
-    begun: CopiesToInventory['paths'][],
+    queue: CopiesToInventory['paths'][],
   ): Generator<Job<CopiesToInventory>> {
     const [listing, ...later] = this.#listings.slice(at);
     for (const segment of listing?.segments() ?? []) {
       const path = listing?.get(segment);
       if (!path) continue;
       const paths = [path];
-      begun.push(paths);
+      queue.push(paths);
       if (this.#held.has(path)) continue;
       const early = [listEarly(this.#disk, path)];
       const bytes = totalBytes(early);

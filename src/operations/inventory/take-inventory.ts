@@ -77,10 +77,10 @@ export async function measureRoot(
 ): Promise<Pick<NodeInventory, 'complete' | 'errors'>> {
   const listing = await RootListing.of(disk, root, options);
   const errors = [...listing.problems];
-  const wanted = new Set(options.segments);
+  const selection = new Set(options.segments);
   await withProgress(progress, null, 'copies', async () => {
     for (const segment of listing.segments()) {
-      if (wanted.size > 0 && !wanted.has(segment)) continue;
+      if (selection.size > 0 && !selection.has(segment)) continue;
       const path = listing.directoryOf(segment);
       const measure = () => measureCopy(disk, listCopyFiles(disk, path), listing.mayHoldBatches);
       take(segment, listing.obstacleOf(segment) ? null : orProblem(path, errors, measure), path);

@@ -35,11 +35,13 @@ export function resolveDonors(disk: Disk, name: string, segments: ReadonlySet<st
       return { name, segment: basename(copy), files: filesIn(disk, copy) };
     });
     if (copies.length > 0) return copies;
-    const expected = 'a log file, a segment directory, a quarantine entry or a log root';
-    throw new InvalidInputError(`--donor ${name}: expected ${expected}, found no log file in it`);
+    const expectation = 'a log file, a segment directory, a quarantine entry or a log root';
+    throw new InvalidInputError(
+      `--donor ${name}: expected ${expectation}, found no log file in it`,
+    );
   }
-  const claimed = claimedSegment(disk, isDirectory ? path : dirname(path));
-  return [{ name, segment: segmentOf(name, claimed, segments), files }];
+  const claim = claimedSegment(disk, isDirectory ? path : dirname(path));
+  return [{ name, segment: segmentOf(name, claim, segments), files }];
 }
 
 /** @throws RefusedError `EFORMAT` for one in a log root whose format is not understood. */
@@ -91,14 +93,14 @@ function claimedSegment(disk: Disk, directory: string): string {
   }
 }
 
-function segmentOf(name: string, claimed: string, segments: ReadonlySet<string>): string {
-  if (segments.has(claimed)) return claimed;
+function segmentOf(name: string, claim: string, segments: ReadonlySet<string>): string {
+  if (segments.has(claim)) return claim;
   const [only] = segments;
-  const isOther = parseSegmentName(claimed) !== null;
+  const isOther = parseSegmentName(claim) !== null;
   if (only !== undefined && segments.size === 1 && !isOther) return only;
   throw new InvalidInputError(
     isOther
-      ? `--donor ${name}: expected records of a segment that is repaired, found those of ${claimed}`
+      ? `--donor ${name}: expected records of a segment that is repaired, found those of ${claim}`
       : `--donor ${name}: expected one --segment that it is of, for its name does not tell`,
   );
 }

@@ -31,7 +31,7 @@ export interface MendingQuestion extends Aim {
 export function* foreseeMendingSteps(
   disk: Disk,
   question: MendingQuestion,
-  read: CopiesRead,
+  segmentRead: CopiesRead,
   files: OpenFiles,
 ): Steps<{ readonly mending: Mending; readonly problems: readonly Problem[] }> {
   const copies = question.copies.map((copy) => {
@@ -40,9 +40,12 @@ export function* foreseeMendingSteps(
     return { ...copy, logRoot, place, early: null, barred: null, begun: null };
   });
   const task = { ...question, copies, donors: [], prefer: null, remaking: NO_REMAKING, out: null };
-  let best = { ...(yield* judgeReadSteps(disk, task, read, files)), options: [] as GivenOption[] };
+  let best = {
+    ...(yield* judgeReadSteps(disk, task, segmentRead, files)),
+    options: [] as GivenOption[],
+  };
   for (const [extras, options] of furtherTries(disk, best.plan, question)) {
-    const attempt = yield* judgeReadSteps(disk, { ...task, ...extras }, read, files);
+    const attempt = yield* judgeReadSteps(disk, { ...task, ...extras }, segmentRead, files);
     // Where the log went on after a start, what was kept is another one's past.
     if (attempt.plan.conflictRecords <= best.plan.conflictRecords) best = { ...attempt, options };
   }

@@ -43,7 +43,7 @@ export function readablePaths({ copies }: RepairTask): string[] {
 export function* gatherSourcesSteps(
   disk: Disk,
   task: RepairTask,
-  read: CopiesRead,
+  segmentRead: CopiesRead,
 ): Steps<ReadSources> {
   const gathering = new Gathering();
   const copies = task.copies.flatMap((copy) => {
@@ -52,7 +52,7 @@ export function* gatherSourcesSteps(
       disk,
       gathering,
       copy,
-      read.copies.find(({ path }) => path === directory),
+      segmentRead.copies.find(({ path }) => path === directory),
     );
     return skipped === null
       ? { node, segment: task.segment, logRoot, directory, exists, ...state }
@@ -69,7 +69,7 @@ export function* gatherSourcesSteps(
         gathering.add({ ...file, file: { ...file.file, likeness: null } }, source);
     };
     for (const file of files) {
-      const asked: AskedFile = {
+      const request: AskedFile = {
         ...file,
         number: 0,
         before: 'none',
@@ -77,7 +77,7 @@ export function* gatherSourcesSteps(
         onRead,
         onFailed: (problem) => problems.push(problem),
       };
-      yield* readInStep(disk, [asked], { endOffset: null, tolerant: true });
+      yield* readInStep(disk, [request], { endOffset: null, tolerant: true });
     }
     if (gathering.files.length > filesBefore && gathering.runs.length === runsBefore)
       problems.push(withoutRecords(name));
@@ -95,14 +95,14 @@ function addCopy(
   disk: Disk,
   gathering: Gathering,
   copy: TaskCopy,
-  read: ReadCopy | undefined,
+  reading: ReadCopy | undefined,
 ): CopyMarkers & Pick<SourceCopy, 'source' | 'problem'> {
   const { directory, obstacle } = copy;
   const owner = sourceFor(copy);
-  if (read ? read.failures.length > 0 : obstacle) gathering.unread.push(owner);
+  if (reading ? reading.failures.length > 0 : obstacle) gathering.unread.push(owner);
   const nothing = { source: null, ...NO_MARKERS };
-  if (!read) return { ...nothing, problem: obstacle };
-  const { listing, files, failures } = read;
+  if (!reading) return { ...nothing, problem: obstacle };
+  const { listing, files, failures } = reading;
   const problems: Problem[] = [];
   orProblem(directory, problems, () => requireChangeable(disk, copy, listing));
   const claim = listing && orProblem(directory, problems, () => readSettled(disk, listing));

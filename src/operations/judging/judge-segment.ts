@@ -24,7 +24,7 @@ import type { RepairTask } from './repair-task.js';
 /** Reads all copies and donors of a segment, and judges what each copy needs. Yields the bytes read so far. */
 export function* judgeSegmentSteps(disk: Disk, task: RepairTask): Steps<JudgedSegment> {
   if (task.copies.every(({ skipped }) => skipped !== null)) return NOTHING_JUDGED;
-  const read = yield* readCopiesSteps(disk, {
+  const segmentRead = yield* readCopiesSteps(disk, {
     paths: readablePaths(task),
     early: task.copies.map(({ early }) => early),
     endOffset: null,
@@ -33,8 +33,8 @@ export function* judgeSegmentSteps(disk: Disk, task: RepairTask): Steps<JudgedSe
   });
   const files = new OpenFiles(disk);
   try {
-    refuseChanged(read.copies.flatMap(({ failures }) => failures));
-    const { plan } = yield* judgeReadSteps(disk, task, read, files);
+    refuseChanged(segmentRead.copies.flatMap(({ failures }) => failures));
+    const { plan } = yield* judgeReadSteps(disk, task, segmentRead, files);
     refuseChanged(plan.problems);
     return plan;
   } finally {
@@ -58,12 +58,12 @@ export interface JudgedFiles {
 export function* judgeReadSteps(
   disk: Disk,
   task: RepairTask,
-  read: CopiesRead,
+  segmentRead: CopiesRead,
   files: OpenFiles,
 ): Steps<JudgedFiles> {
-  const bytesRead = sumOf(read.files.values(), ({ storedBytes }) => storedBytes);
+  const bytesRead = sumOf(segmentRead.files.values(), ({ storedBytes }) => storedBytes);
   const { catalogue, copies, unread, problems } = yield* reaching(
-    gatherSourcesSteps(disk, task, read),
+    gatherSourcesSteps(disk, task, segmentRead),
     (position) => bytesRead + position,
   );
   const evidence = byteEvidence(catalogue, files.of(new Map(catalogue.files.entries())), task);

@@ -23,10 +23,10 @@ export function namedRoot(
   if (!looksLikeLogRoot(disk, directory)) return null;
   if (!snapshot) return { node: `malachi@${host}`, root: directory };
   const nodes = [...snapshot.nodes].sort();
-  const named = (name: string): string[] =>
+  const nodesNamed = (name: string): string[] =>
     nodes.filter((node) => shortName(node) === shortName(name));
-  const found = [named(basename(disk.realPath(directory))), named(host), nodes];
-  const node = found.find(({ length }) => length === 1)?.[0];
+  const candidates = [nodesNamed(basename(disk.realPath(directory))), nodesNamed(host), nodes];
+  const node = candidates.find(({ length }) => length === 1)?.[0];
   if (node !== undefined) return { node, root: directory };
   throw new InvalidInputError(
     `${directory}: expected to know whose log root it is: add --node NAME=${directory} instead, with one of ${nodes.join(', ')}`,
@@ -50,16 +50,16 @@ export function namedRootsBelow(
   directory: string,
   snapshot: Snapshot | null,
 ): NodeRoot[] {
-  const found = listDirectories(disk, directory).map((root) => {
+  const candidates = listDirectories(disk, directory).map((root) => {
     const name = basename(root);
-    const known = [...(snapshot?.nodes ?? [])].filter((node) => {
+    const namesakes = [...(snapshot?.nodes ?? [])].filter((node) => {
       return node === name || node.endsWith(`@${name}`);
     });
-    const node = known.length === 1 ? known[0] : undefined;
+    const node = namesakes.length === 1 ? namesakes[0] : undefined;
     return { name, node, root, isLogRoot: looksLikeLogRoot(disk, root) };
   });
-  if (found.some(({ isLogRoot }) => isLogRoot)) {
-    return found
+  if (candidates.some(({ isLogRoot }) => isLogRoot)) {
+    return candidates
       .filter(({ node, isLogRoot }) => isLogRoot || node !== undefined)
       .map(({ name, node = name, root }) => ({ node, root }));
   }

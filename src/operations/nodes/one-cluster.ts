@@ -41,9 +41,9 @@ export function judgeClusters(
   others: readonly OfCluster[] = [],
 ): { readonly cluster: string | null; readonly apart: string | null } {
   const ofRoots = roots.map(({ root }) => ({ name: root, cluster: clusterOf(disk, root) }));
-  const known = [...ofRoots, ...others].filter(({ cluster }) => cluster !== null);
-  const [first] = known;
-  const other = known.find(({ cluster }) => cluster !== first?.cluster);
+  const witnesses = [...ofRoots, ...others].filter(({ cluster }) => cluster !== null);
+  const [first] = witnesses;
+  const other = witnesses.find(({ cluster }) => cluster !== first?.cluster);
   if (!first || !other) return { cluster: first?.cluster ?? null, apart: null };
   const apart =
     `${other.name}: expected the cluster ${JSON.stringify(first.cluster)}, as in ${first.name}, ` +

@@ -14,8 +14,8 @@ import { holdsCopy, logRootsBelow } from '../copies/roots-below.js';
  * @throws InvalidInputError that names the log root.
  */
 export function requireRootLevel(disk: Disk, root: string, takesShards: boolean): void {
-  const wrong = orNothing(() => wrongLevel(disk, root, takesShards));
-  if (wrong !== null) throw new InvalidInputError(wrong);
+  const complaint = orNothing(() => wrongLevel(disk, root, takesShards));
+  if (complaint !== null) throw new InvalidInputError(complaint);
 }
 
 function wrongLevel(disk: Disk, root: string, takesShards: boolean): string | null {

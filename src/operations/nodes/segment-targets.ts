@@ -12,12 +12,12 @@ import { unknownNodeText } from '../../policy/overrun-plan.js';
  */
 export function unknownNodes(names: readonly string[], snapshot: Snapshot | null): string[] {
   if (!snapshot || snapshot.nodes.size === 0) return [];
-  const unknown = names.filter((name) => !snapshot.nodes.has(name));
-  const [first] = unknown;
-  if (first !== undefined && unknown.length === names.length) {
+  const strangers = names.filter((name) => !snapshot.nodes.has(name));
+  const [first] = strangers;
+  if (first !== undefined && strangers.length === names.length) {
     throw new InvalidInputError(unknownNodeText(snapshot, first));
   }
-  return unknown;
+  return strangers;
 }
 
 /**
@@ -29,10 +29,10 @@ export function unknownNodes(names: readonly string[], snapshot: Snapshot | null
  */
 export function refuseMisnamed(names: readonly string[], snapshot: Snapshot | null): void {
   if (!snapshot || [...snapshot.nodes].every((node) => names.includes(node))) return;
-  const unknown = names.find((name) => !snapshot.nodes.has(name));
-  if (unknown === undefined) return;
+  const stranger = names.find((name) => !snapshot.nodes.has(name));
+  if (stranger === undefined) return;
   throw new InvalidInputError(
-    `${unknownNodeText(snapshot, unknown)}; if it left them, repair takes its log root as a --donor`,
+    `${unknownNodeText(snapshot, stranger)}; if it left them, repair takes its log root as a --donor`,
   );
 }
 
@@ -45,24 +45,24 @@ export interface Copies<T = unknown> {
 /**
  * Every segment that a node or the metadata knows, in the order of their ids.
  *
- * @param held those of the nodes, in any order, and more than once where several nodes have them.
+ * @param names those of the nodes, in any order, and more than once where several nodes have them.
  */
 export function* segmentNames(
-  held: Iterable<string>,
+  names: Iterable<string>,
   snapshot: Snapshot | null,
 ): Generator<string, void> {
-  const unlisted = new Set<string>();
-  for (const name of held) if (snapshot?.byName.has(name) !== true) unlisted.add(name);
-  const others = [...unlisted]
+  const unlistedNames = new Set<string>();
+  for (const name of names) if (snapshot?.byName.has(name) !== true) unlistedNames.add(name);
+  const others = [...unlistedNames]
     .map((name) => ({ name, id: parseSegmentName(name) }))
     .sort(compareSegmentNames);
   let next = 0;
-  for (const listed of snapshot?.segments ?? []) {
+  for (const entry of snapshot?.segments ?? []) {
     for (let other = others[next]; other; other = others[++next]) {
-      if (compareSegmentNames(other, { name: listed.name, id: listed }) > 0) break;
+      if (compareSegmentNames(other, { name: entry.name, id: entry }) > 0) break;
       yield other.name;
     }
-    yield listed.name;
+    yield entry.name;
   }
   for (const { name } of others.slice(next)) yield name;
 }

@@ -55,8 +55,8 @@ export async function planFromInputs(
   inputs: PlanInputs,
   progress?: Progress,
 ): Promise<PlannedFrom> {
-  const measured = await measureInputs(disk, inputs, progress);
-  return { ...measured, answer: planMeasured(measured, inputs) };
+  const measures = await measureInputs(disk, inputs, progress);
+  return { ...measures, answer: planMeasured(measures, inputs) };
 }
 
 export function planMeasured(
@@ -81,35 +81,35 @@ export async function measureInputs(
   if (inputs.nodes.length + inputs.inventories.length === 0) {
     throw new InvalidInputError('expected a --node or an --inventory, found neither');
   }
-  const all = readMetadata(disk, inputs.metadata);
-  const snapshot = onlySegments(all, inputs.segments ?? []);
-  const given = inputs.inventories.map((name) => {
-    const read = () => withFile(disk, name, (source) => readInventory(name, source, all));
+  const metadata = readMetadata(disk, inputs.metadata);
+  const snapshot = onlySegments(metadata, inputs.segments ?? []);
+  const inventories = inputs.inventories.map((name) => {
+    const read = () => withFile(disk, name, (source) => readInventory(name, source, metadata));
     return { name, ...withNamedFile(name, read) };
   });
   checkNodeRoots(disk, inputs.nodes, { ...ANY_FORMAT, onlyLooks: true });
-  requireOneCluster(disk, inputs.nodes, given);
-  const known = given.flatMap(({ nodes }) => nodes);
+  requireOneCluster(disk, inputs.nodes, inventories);
+  const distantNodes = inventories.flatMap(({ nodes }) => nodes);
   refuseNodes(
     snapshot,
-    [...inputs.nodes, ...known].map(({ node }) => node),
+    [...inputs.nodes, ...distantNodes].map(({ node }) => node),
   );
 
-  const taken: (NodeCopies & { readonly errors: readonly Problem[] })[] = [];
+  const localNodes: (NodeCopies & { readonly errors: readonly Problem[] })[] = [];
   for (const { node, root } of inputs.nodes) {
     const copies = new Map<string, MeasuredCopy | null>();
     const end = await measureRoot(disk, root, inputs, progress, (segment, copy) => {
       // The metadata's string serves all nodes: there may be a million copies.
-      copies.set(all.byName.get(segment)?.name ?? segment, copy);
+      copies.set(metadata.byName.get(segment)?.name ?? segment, copy);
     });
-    taken.push({ node, copies, ...end });
+    localNodes.push({ node, copies, ...end });
   }
-  const supplied = [...taken, ...known].map((node) =>
-    snapshot === all ? node : { ...node, copies: listedCopies(node, snapshot) },
+  const supplied = [...localNodes, ...distantNodes].map((node) =>
+    snapshot === metadata ? node : { ...node, copies: listedCopies(node, snapshot) },
   );
   const errors = [
-    ...taken.flatMap((node) => node.errors),
-    ...given.flatMap(({ problems }) => problems),
+    ...localNodes.flatMap((node) => node.errors),
+    ...inventories.flatMap(({ problems }) => problems),
   ];
   return { snapshot, supplied, errors: problemsOf(inputs.segments ?? [], errors) };
 }
@@ -117,12 +117,14 @@ export async function measureInputs(
 /** The metadata of the named segments; its nodes are all that there are. */
 function onlySegments(snapshot: Snapshot, names: readonly string[]): Snapshot {
   if (names.length === 0) return snapshot;
-  const unknown = names.find((name) => !snapshot.byName.has(name));
-  if (unknown !== undefined) {
-    throw new InvalidInputError(`--segment ${unknown}: expected a segment that the metadata lists`);
+  const unknownName = names.find((name) => !snapshot.byName.has(name));
+  if (unknownName !== undefined) {
+    throw new InvalidInputError(
+      `--segment ${unknownName}: expected a segment that the metadata lists`,
+    );
   }
-  const wanted = new Set(names);
-  const segments = snapshot.segments.filter(({ name }) => wanted.has(name));
+  const selection = new Set(names);
+  const segments = snapshot.segments.filter(({ name }) => selection.has(name));
   return {
     segments,
     byName: new Map(segments.map((segment) => [segment.name, segment])),

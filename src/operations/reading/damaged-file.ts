@@ -31,12 +31,12 @@ export function* drawDamage(
   const { validBytes, halt, tail, classification, state } = stored;
   const map = new FileMapBuilder(source.size, validBytes);
   const onFrame = (frame: FoundFrame): void => map.recoverable(frame);
-  const behind = runs.flatMap((run) =>
+  const finds = runs.flatMap((run) =>
     run.position > validBytes ? { ...run, offset: run.firstOffset } : [],
   );
   // Runs tell positions in the file, and frames, only where that is its own view.
   const beyond = yield* view === source
-    ? sumFrames(behind, state.nextOffset, onFrame)
+    ? sumFrames(finds, state.nextOffset, onFrame)
     : beyondOf(source, kernel, stored, onFrame);
   return {
     path,

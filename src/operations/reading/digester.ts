@@ -25,10 +25,10 @@ export class Digester {
   #trailing = 0;
   #blankBytes = 0;
 
-  /** @param before of the records in the copy's earlier files; `null` for its first. */
-  constructor(file: ByteSource, format: FrameFormat, before: Md5 | null) {
+  /** @param earlierRecords of the records in the copy's earlier files; `null` for its first. */
+  constructor(file: ByteSource, format: FrameFormat, earlierRecords: Md5 | null) {
     // A first file that stores its records as they are has one digest for both, up to its tail.
-    this.#records = before?.copy() ?? (format === FORMATS.record ? this.#whole : new Md5());
+    this.#records = earlierRecords?.copy() ?? (format === FORMATS.record ? this.#whole : new Md5());
     this.source = new TappedSource(file, file.size, (tail) => {
       this.#whole.update(tail);
       if (!isAllZero(tail)) this.#trailing += countWritten(tail);
@@ -63,7 +63,7 @@ export class Digester {
 
 /** Bytes that are not zero. An iterator would take thirty times as long. */
 function countWritten(bytes: Uint8Array): number {
-  let written = 0;
-  for (let at = 0; at < bytes.length; at++) if (bytes[at] !== 0) written++;
-  return written;
+  let count = 0;
+  for (let at = 0; at < bytes.length; at++) if (bytes[at] !== 0) count++;
+  return count;
 }

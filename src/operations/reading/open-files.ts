@@ -60,13 +60,13 @@ export class OpenFiles {
   }
 
   #bytesOf({ path, format, baseOffset }: KnownFile): ByteSource {
-    const known = this.#open.get(path);
-    if (known) {
+    const handle = this.#open.get(path);
+    if (handle) {
       if (this.#open.size > OPEN_AT_MOST / 2) {
         this.#open.delete(path);
-        this.#open.set(path, known);
+        this.#open.set(path, handle);
       }
-      return known.bytes;
+      return handle.bytes;
     }
     const [oldest] = this.#open;
     if (oldest && this.#open.size >= OPEN_AT_MOST) {

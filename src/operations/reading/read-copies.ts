@@ -56,16 +56,16 @@ export function* readCopiesSteps(
   const files = new Map<number, ReadFile['file']>();
   let doneBytes = 0;
   for (let at = 0; ; at++) {
-    const asked = copies.flatMap((copy, place): AskedFile[] => {
+    const requests = copies.flatMap((copy, place): AskedFile[] => {
       const file = copy.listing?.logFiles[at];
       if (!file) return [];
       const number = at * copies.length + place;
-      const onRead = (read: ReadFile): void => {
+      const onRead = (reading: ReadFile): void => {
         const { listing } = copy;
         copy.files.push(
-          listing?.logFiles.at(-1) === file ? withLostFiles(disk, listing, read) : read,
+          listing?.logFiles.at(-1) === file ? withLostFiles(disk, listing, reading) : reading,
         );
-        files.set(number, read.file);
+        files.set(number, reading.file);
       };
       const before = undigested ? 'none' : (copy.files.at(-1)?.digests?.records ?? null);
       return [
@@ -79,9 +79,12 @@ export function* readCopiesSteps(
         },
       ];
     });
-    if (asked.length === 0) return { copies, files };
+    if (requests.length === 0) return { copies, files };
     const bytesBefore = doneBytes;
-    doneBytes += yield* reaching(readInStep(disk, asked, options), (bytes) => bytesBefore + bytes);
+    doneBytes += yield* reaching(
+      readInStep(disk, requests, options),
+      (bytes) => bytesBefore + bytes,
+    );
   }
 }
 
@@ -95,10 +98,10 @@ function listCopies(
     const failures: Problem[] = [];
     const listing = orProblem(path, failures, () => {
       const { identity, mtimeNs } = disk.stat(path);
-      const unchanged = early.find(
+      const earlyListing = early.find(
         (then) => then?.identity === identity && then.mtimeNs === mtimeNs,
       );
-      const files = listCopyFiles(disk, path, unchanged?.entries);
+      const files = listCopyFiles(disk, path, earlyListing?.entries);
       const other = byIdentity.get(identity) ?? path;
       byIdentity.set(identity, other);
       if (other === path) return files;

@@ -98,7 +98,7 @@ export function* readCopyFile(
     content,
     ...(sidecar && { sidecar }),
     onValidBytes: (bytes) => digester?.addStored(bytes),
-    onWalked: (stored) => digester?.beginTail(stored),
+    onWalked: (reading) => digester?.beginTail(reading),
     onRecords: (frames) => {
       digester?.addRecords(frames);
       onFrames?.push(frames);

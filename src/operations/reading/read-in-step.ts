@@ -74,36 +74,36 @@ export function* readInStep(
   options: InStepOptions,
   looks = 0,
 ): Steps<number> {
-  const opened = files.flatMap((file) => open(disk, file) ?? []);
-  const changing: AskedFile[] = [];
+  const openFiles = files.flatMap((file) => open(disk, file) ?? []);
+  const changingFiles: AskedFile[] = [];
   let doneBytes = 0;
   try {
     // The sidecar of the first one is judged; those without one can go with it.
-    let waiting = opened.toSorted((a, b) => Number(b.indexed) - Number(a.indexed));
-    for (let lead; (lead = waiting.shift());) {
+    let queue = openFiles.toSorted((a, b) => Number(b.indexed) - Number(a.indexed));
+    for (let lead; (lead = queue.shift());) {
       const { size } = lead.source;
-      const others = waiting.filter(mayBeSameAs(lead));
-      const answered = [lead];
+      const others = queue.filter(mayBeSameAs(lead));
+      const group = [lead];
       try {
         const steps = readAndAnswer(disk, lead, others, options);
-        answered.push(
+        group.push(
           ...(yield* reaching(steps, (position) => doneBytes + position * (1 + others.length))),
         );
       } catch (error) {
         const problem = toProblem(lead.path, error);
         if (options.live === true && problem.code === 'ECHANGED' && looks < MOST_LOOKS_AGAIN)
-          changing.push(lead);
+          changingFiles.push(lead);
         else lead.onFailed(problem);
         for (const other of others) other.likeness = null;
       }
-      doneBytes += size * answered.length;
-      waiting = waiting.filter((file) => !answered.includes(file));
+      doneBytes += size * group.length;
+      queue = queue.filter((file) => !group.includes(file));
     }
   } finally {
-    for (const { source } of opened) source.close();
+    for (const { source } of openFiles) source.close();
   }
-  if (changing.length > 0)
-    yield* reaching(readInStep(disk, changing, options, looks + 1), () => doneBytes);
+  if (changingFiles.length > 0)
+    yield* reaching(readInStep(disk, changingFiles, options, looks + 1), () => doneBytes);
   return doneBytes;
 }
 
@@ -170,11 +170,11 @@ function* readAndAnswer(
   // Bytes that were never read cannot be vouched for, whatever the checksum says of what stands in for them.
   if (unread && isStored && runs.some((run) => around.hasHole(run.position, run.bytes)))
     throw unread;
-  const same = others.filter(
+  const twins = others.filter(
     (other) =>
       !unread && areAlike(lead.likeness, other.likeness, 0, source.size) && !other.source.changed(),
   );
-  for (const { path, sealed, index, manifest, likeness, source, onRead } of [lead, ...same]) {
+  for (const { path, sealed, index, manifest, likeness, source, onRead } of [lead, ...twins]) {
     const { size: storedBytes, mtimeNs, identity } = source.opened;
     const file = {
       ...readable,
@@ -204,7 +204,7 @@ function* readAndAnswer(
       unreadIndex: index instanceof StorageError && readable.badIndex ? index : null,
     });
   }
-  return same;
+  return twins;
 }
 
 /** Holds a file against the bytes of the one that is read. */

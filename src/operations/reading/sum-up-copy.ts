@@ -28,9 +28,9 @@ import type { ReadFile } from './read-in-step.js';
 /** What a copy holds, from its files as they were read with their digests: as an inventory tells it too. */
 export function sumUpCopy(
   disk: Disk,
-  { path, listing, files: read, failures }: ReadCopy,
+  { path, listing, files: readings, failures }: ReadCopy,
 ): CopyReading {
-  const errors = read.flatMap(({ unread, unreadIndex }) => unread ?? unreadIndex ?? []);
+  const errors = readings.flatMap(({ unread, unreadIndex }) => unread ?? unreadIndex ?? []);
   const problems = [...failures, ...errors.map((error) => toProblem(path, error))].slice(0, 1);
   if (listing && !listing.problems.every(isWithoutLog)) return unreadable(listing.problems);
   const claim =
@@ -39,25 +39,25 @@ export function sumUpCopy(
       : null;
   if (!listing || !claim) return unreadable(problems);
 
-  const files = read.map(comparedFile);
-  const damaged = read.flatMap(({ damage }) => damage ?? []);
-  const last = read.at(-1);
-  const filled = joined(read.flatMap(({ file }) => file.filled));
-  const behindDamage = read.flatMap((file) => behindDamageIn(file, file === last));
+  const files = readings.map(comparedFile);
+  const damaged = readings.flatMap(({ damage }) => damage ?? []);
+  const last = readings.at(-1);
+  const filled = joined(readings.flatMap(({ file }) => file.filled));
+  const behindDamage = readings.flatMap((file) => behindDamageIn(file, file === last));
   const isUnfinished =
     last?.file.unfinished === 'dropped' &&
     !last.file.sealed &&
-    ['ok', 'empty'].includes(statusOf(read.slice(0, -1)));
+    ['ok', 'empty'].includes(statusOf(readings.slice(0, -1)));
   const holding = {
-    status: statusOf(read),
+    status: statusOf(readings),
     fenced: listing.fenced,
-    records: sumOf(read, ({ scanned }) => scanned.records),
-    bytes: sumOf(read, ({ scanned }) => scanned.logicalBytes),
+    records: sumOf(readings, ({ scanned }) => scanned.records),
+    bytes: sumOf(readings, ({ scanned }) => scanned.logicalBytes),
     firstOffset: files[0]?.baseOffset ?? null,
     nextOffset: last ? nextOffsetOf(last) : null,
-    gaps: gapsOf(basename(path), read.map(extentOfFile)),
+    gaps: gapsOf(basename(path), readings.map(extentOfFile)),
     digest: (last ? digestsOf(last).records.copy() : new Md5()).digest(),
-    trailing: sumOf(read, (file) => digestsOf(file).trailing),
+    trailing: sumOf(readings, (file) => digestsOf(file).trailing),
     files,
     ...(filled.length > 0 && { filled }),
     ...(isUnfinished && { unfinishedWrite: true as const }),
@@ -66,7 +66,7 @@ export function sumUpCopy(
   return {
     holding,
     problems: listing.problems,
-    scanned: read.map(({ scanned }) => scanned),
+    scanned: readings.map(({ scanned }) => scanned),
     ...claim,
     ...(damaged.length > 0 && { damaged }),
     ...unfinishedIn(listing),
@@ -81,7 +81,7 @@ function statusOf(files: readonly ReadFile[]): Exclude<CopyStatus, 'missing' | '
   return files.some(({ file }) => file.badIndex) ? 'bad_index' : 'ok';
 }
 
-function comparedFile(read: ReadFile): ComparedFile {
+function comparedFile(reading: ReadFile): ComparedFile {
   const {
     baseOffset,
     sizeBytes,
@@ -91,12 +91,12 @@ function comparedFile(read: ReadFile): ComparedFile {
     logicalBytes,
     firstOutOfSequencePosition,
     firstUnreadablePosition,
-  } = read.scanned;
-  const { namedEnd } = read.file;
+  } = reading.scanned;
+  const { namedEnd } = reading.file;
   return {
     baseOffset,
     size: sizeBytes,
-    md5: digestsOf(read).md5,
+    md5: digestsOf(reading).md5,
     records,
     valid: validBytes,
     ...(!FORMATS[format].countsBySize && { logicalBytes }),
@@ -115,13 +115,13 @@ function nextOffsetOf({ scanned }: ReadFile): bigint {
   return scanned.baseOffset + BigInt(scanned.records);
 }
 
-function extentOfFile(read: ReadFile): FileExtent {
-  const { baseOffset, sizeBytes: fileBytes, validBytes, format, classification } = read.scanned;
+function extentOfFile(reading: ReadFile): FileExtent {
+  const { baseOffset, sizeBytes: fileBytes, validBytes, format, classification } = reading.scanned;
   const beyond = isDamage(classification) ? NOT_LOOKED_FOR : null;
   return extentOf({
-    path: read.file.path,
+    path: reading.file.path,
     baseOffset,
-    nextOffset: nextOffsetOf(read),
+    nextOffset: nextOffsetOf(reading),
     fileBytes,
     validBytes,
     format,
@@ -129,13 +129,13 @@ function extentOfFile(read: ReadFile): FileExtent {
   });
 }
 
-function behindDamageIn(read: ReadFile, isLast: boolean): UnreadStretch[] {
-  const { file, scanned, runs } = read;
+function behindDamageIn(reading: ReadFile, isLast: boolean): UnreadStretch[] {
+  const { file, scanned, runs } = reading;
   // Of its log, a node recovers the last file alone.
   const discarded = isLast && scanned.classification === 'torn' && !file.sealed;
   return [false, true].flatMap((doubtful) => {
-    const alike = runs.filter((run) => isDoubtful(run, file.sizeBytes) === doubtful);
-    return foundFrom(nextOffsetOf(read), alike).map((stretch) => ({
+    const group = runs.filter((run) => isDoubtful(run, file.sizeBytes) === doubtful);
+    return foundFrom(nextOffsetOf(reading), group).map((stretch) => ({
       ...stretch,
       discarded,
       doubtful,

@@ -28,7 +28,7 @@ export function* endBegun(
   options: ChangeOptions & { readonly apply: boolean },
   leftOvers: Problem[],
 ): Generator<RepairTask, void> {
-  const ended = (segment: string, copy: TaskCopy): TaskCopy => {
+  const endWork = (segment: string, copy: TaskCopy): TaskCopy => {
     const { directory, logRoot, exists, skipped, obstacle, barred } = copy;
     if (!exists || skipped !== null || obstacle) return copy;
     if (copy.early?.entries.some(isTraceOfWork) === false) return copy;
@@ -42,35 +42,35 @@ export function* endBegun(
     const [problem] = problems;
     if (!problem)
       return { ...copy, early: listEarly(disk, directory), begun: begun && tellBegun(begun) };
-    const unended: BegunRepair = { entry: null, outcome: 'dropped', reason: problem.message };
-    return { ...copy, early: null, begun: unended, barred: barred ?? problem };
+    const remainder: BegunRepair = { entry: null, outcome: 'dropped', reason: problem.message };
+    return { ...copy, early: null, begun: remainder, barred: barred ?? problem };
   };
   for (const task of tasks) {
-    yield { ...task, copies: task.copies.map((copy) => ended(task.segment, copy)) };
+    yield { ...task, copies: task.copies.map((copy) => endWork(task.segment, copy)) };
   }
 }
 
-function tellBegun(begun: BegunWork): BegunRepair {
-  const { entry, outcome } = begun;
+function tellBegun(work: BegunWork): BegunRepair {
+  const { entry, outcome } = work;
   return {
     entry: entry === NO_ENTRY ? null : entry,
     outcome,
-    reason: outcome === 'dropped' ? begun.reason : null,
+    reason: outcome === 'dropped' ? work.reason : null,
   };
 }
 
 /** Mends every copy that a mend is planned for; one that cannot be mended stops no other. */
 export async function* mendAll(
   disk: Disk,
-  planned: readonly PlannedSegment[],
+  plans: readonly PlannedSegment[],
   options: ChangeOptions,
   { progress, onInterrupt }: MendListener,
 ): AsyncGenerator<PlannedSegment, void> {
-  const bytes = sumOf(planned, ({ mends }) => totalBytes(mends));
-  const onBytes = (done: number): void => progress?.advance(done);
+  const bytes = sumOf(plans, ({ mends }) => totalBytes(mends));
+  const onBytes = (doneBytes: number): void => progress?.advance(doneBytes);
   progress?.begin(bytes, 'bytes');
   try {
-    for (const plan of planned) {
+    for (const plan of plans) {
       yield await mendSegment(disk, plan, { ...options, onInterrupt, onBytes });
     }
   } finally {
@@ -91,17 +91,17 @@ function totalBytes(mends: readonly (CopyMend | null)[]): number {
 /** Copies of one segment are mended together, for one may be the other's donor. */
 async function mendSegment(
   disk: Disk,
-  planned: PlannedSegment,
+  plan: PlannedSegment,
   options: MendOptions,
 ): Promise<PlannedSegment> {
-  const { segment, mends } = planned;
-  const due = mends.flatMap((mend) => mend ?? []);
-  const outcomes = (await mendTogether(disk, due, options)).values();
+  const { segment, mends } = plan;
+  const dueMends = mends.flatMap((mend) => mend ?? []);
+  const outcomes = (await mendTogether(disk, dueMends, options)).values();
   const copies = segment.copies.map((copy, at) => {
     const outcome = mends[at] ? outcomes.next().value : undefined;
     return outcome ? afterwards(copy, outcome) : copy;
   });
-  return { ...planned, segment: { ...segment, copies } };
+  return { ...plan, segment: { ...segment, copies } };
 }
 
 function afterwards(copy: RepairedCopy, outcome: MendOutcome): RepairedCopy {

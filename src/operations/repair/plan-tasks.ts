@@ -43,12 +43,12 @@ export interface TaskInputs {
  */
 export function planTasks(disk: Disk, inputs: TaskInputs): Iterable<RepairTask> {
   const names = chooseNames(inputs);
-  const known = new Set(names);
+  const nameSet = new Set(names);
   return tasksOf(
     disk,
     names,
     inputs,
-    inputs.donors.flatMap((name) => resolveDonors(disk, name, known)),
+    inputs.donors.flatMap((name) => resolveDonors(disk, name, nameSet)),
   );
 }
 
@@ -64,23 +64,24 @@ function* tasksOf(
 
 function chooseNames({ nodes, snapshot, segments }: TaskInputs): string[] {
   const listings = nodes.flatMap(({ listing }) => listing ?? []);
-  const given = new Set(nodes.map(({ gate }) => gate.node));
-  const held = listings.flatMap((listing) => [...listing.segments()]);
-  const all = [...segmentNames(held, snapshot)].filter((name) => {
+  const nodeNames = new Set(nodes.map(({ gate }) => gate.node));
+  const copyNames = listings.flatMap((listing) => [...listing.segments()]);
+  const names = [...segmentNames(copyNames, snapshot)].filter((name) => {
     const replicaSet = snapshot?.byName.get(name)?.replicaSet ?? [];
     return (
-      replicaSet.some((node) => given.has(node)) || listings.some((listing) => listing.has(name))
+      replicaSet.some((node) => nodeNames.has(node)) ||
+      listings.some((listing) => listing.has(name))
     );
   });
-  if (segments.length === 0) return all;
-  const known = new Set(all);
-  const unknown = segments.find((name) => !known.has(name));
-  const wanted = new Set(segments);
-  if (unknown === undefined) return all.filter((name) => wanted.has(name));
-  const like = nearest(unknown, all);
+  if (segments.length === 0) return names;
+  const nameSet = new Set(names);
+  const unknownName = segments.find((name) => !nameSet.has(name));
+  const selection = new Set(segments);
+  if (unknownName === undefined) return names.filter((name) => selection.has(name));
+  const like = nearest(unknownName, names);
   const hint = like === null ? '' : `, did you mean ${like}?`;
   throw new InvalidInputError(
-    `--segment ${unknown}: expected a segment that a given node holds or should hold${hint}`,
+    `--segment ${unknownName}: expected a segment that a given node holds or should hold${hint}`,
   );
 }
 
@@ -91,12 +92,12 @@ function taskOf(
   donors: readonly Donor[],
 ): RepairTask {
   const entry = snapshot?.byName.get(segment) ?? null;
-  const unlisted = isUnlisted(segment, snapshot);
-  const given = nodes.map(({ gate }) => gate.node);
+  const isLeftOut = isUnlisted(segment, snapshot);
+  const nodeNames = nodes.map(({ gate }) => gate.node);
   return {
     segment,
-    ...aimOf(entry, given, without),
-    copies: nodes.flatMap((node) => copyOf(disk, segment, node, entry, unlisted) ?? []),
+    ...aimOf(entry, nodeNames, without),
+    copies: nodes.flatMap((node) => copyOf(disk, segment, node, entry, isLeftOut) ?? []),
     donors: donors.filter((donor) => donor.segment === segment),
     prefer,
     remaking,
@@ -110,7 +111,7 @@ function copyOf(
   segment: string,
   { gate, listing }: NodeToRepair,
   entry: ListedSegment | null,
-  unlisted: boolean,
+  isLeftOut: boolean,
 ): TaskCopy | null {
   const { node, realRoot } = gate;
   // Without metadata, a root that cannot be listed may have a copy of everything.
@@ -122,7 +123,7 @@ function copyOf(
     ? listing.obstacleOf(segment)
     : gate.obstacle && toProblem(directory, gate.obstacle);
   const early = exists && !obstacle ? listEarly(disk, directory) : null;
-  const skipped = whySkipped(unlisted, entry !== null && !isReplica);
+  const skipped = whySkipped(isLeftOut, entry !== null && !isReplica);
   const barred = gate.readable && gate.obstacle ? toProblem(directory, gate.obstacle) : null;
   return {
     node,

@@ -103,30 +103,34 @@ export async function* repairStream(
   const quarantine =
     request.quarantine === null ? null : resolveQuarantine(disk, request.quarantine, roots);
   const changes = apply && out === null;
-  const open = openGates(disk, nodes, { apply: changes, assumeUnused: yes, ignoreFormat });
-  const release = listener.onInterrupt(() => open.release());
+  const gates = openGates(disk, nodes, { apply: changes, assumeUnused: yes, ignoreFormat });
+  const release = listener.onInterrupt(() => gates.release());
   try {
-    listener.unseen(open.unseen);
-    listener.reading?.(open.reading);
-    const listed: NodeToRepair[] = [];
-    for (const gate of open.gates.values()) {
+    listener.unseen(gates.unseen);
+    listener.reading?.(gates.reading);
+    const listedNodes: NodeToRepair[] = [];
+    for (const gate of gates.gates.values()) {
       const listing = gate.readable
         ? await RootListing.of(disk, gate.realRoot, request, listener.progress)
         : null;
-      listed.push({ gate, listing });
+      listedNodes.push({ gate, listing });
     }
-    const due = planTasks(disk, { ...request, nodes: listed, snapshot });
+    const freshTasks = planTasks(disk, { ...request, nodes: listedNodes, snapshot });
     const mending = { quarantine, assumeUnused: yes };
     const leftOvers: Problem[] = [];
     const tasks =
-      out === null ? endBegun(disk, due, { ...mending, apply: changes }, leftOvers) : due;
+      out === null
+        ? endBegun(disk, freshTasks, { ...mending, apply: changes }, leftOvers)
+        : freshTasks;
     const needs = new MendNeeds(emptyRoots(disk, nodes));
-    const planned = planSegments(disk, tasks, snapshot, needs, listener.runner);
+    const planStream = planSegments(disk, tasks, snapshot, needs, listener.runner);
     const isWritten = changes || out !== null;
-    const done = isWritten ? carryOut(disk, request, planned, needs, mending, listener) : planned;
+    const results = isWritten
+      ? carryOut(disk, request, planStream, needs, mending, listener)
+      : planStream;
     const summary = emptySummary();
-    const errors = listed.flatMap((node) => node.listing?.problems ?? []);
-    for await (const { segment, problems } of done) {
+    const errors = listedNodes.flatMap((node) => node.listing?.problems ?? []);
+    for await (const { segment, problems } of results) {
       for (const { outcome } of segment.copies) summary[outcome]++;
       errors.push(...problems);
       yield segment;
@@ -139,7 +143,7 @@ export async function* repairStream(
       errors: uniqueProblems([...errors, ...leftOvers]),
     };
   } finally {
-    open.release();
+    gates.release();
     release();
   }
 }
@@ -179,13 +183,13 @@ async function* planSegments(
 async function* carryOut(
   disk: Disk,
   { nodes, out, yes, maxMend }: RepairRequest,
-  planned: AsyncIterable<PlannedSegment>,
+  planStream: AsyncIterable<PlannedSegment>,
   needs: MendNeeds,
   mending: ChangeOptions,
   listener: RepairListener,
 ): AsyncGenerator<PlannedSegment, void> {
   const plans: PlannedSegment[] = [];
-  for await (const plan of planned) plans.push(plan);
+  for await (const plan of planStream) plans.push(plan);
   if (out === null) {
     if (!yes) refuseTooMany(nodesPastLimit(needs.nodes, maxMend));
     yield* mendAll(disk, plans, mending, listener);
@@ -198,9 +202,9 @@ async function* carryOut(
 
 /** Size for the progress line; what cannot be listed is answered when it is read. */
 function jobFor(disk: Disk, task: RepairTask): Job<RepairTask> {
-  const donated = task.donors.flatMap(({ files }) => files);
+  const donations = task.donors.flatMap(({ files }) => files);
   const ofCopies = totalBytes(task.copies.map(({ early }) => early));
-  const bytes = donated.reduce((sum, file) => sum + sizeOf(disk, file), ofCopies);
+  const bytes = donations.reduce((sum, file) => sum + sizeOf(disk, file), ofCopies);
   return { path: task.segment, bytes, input: task };
 }
 
@@ -211,12 +215,12 @@ function checkPreferred({ nodes, donors, prefer }: RepairRequest): void {
 }
 
 function checkGivenUp({ without }: RepairRequest, snapshot: Snapshot | null): void {
-  const unknown = without.find((node) => snapshot?.nodes.has(node) !== true);
-  if (unknown === undefined) return;
-  const expected = snapshot
+  const stranger = without.find((node) => snapshot?.nodes.has(node) !== true);
+  if (stranger === undefined) return;
+  const expectation = snapshot
     ? 'a node of a replica set'
     : '--metadata, which names the replica sets';
-  throw new InvalidInputError(`--without ${unknown}: expected ${expected}`);
+  throw new InvalidInputError(`--without ${stranger}: expected ${expectation}`);
 }
 
 function refuseTooMany(nodes: ReturnType<typeof nodesPastLimit>): void {

@@ -20,21 +20,21 @@ export function planOf(
   entry: ListedSegment | null,
   outcome: Outcome<JudgedSegment>,
 ): PlannedSegment {
-  const judged = outcome.ok ? outcome.value : NOTHING_JUDGED;
-  const failed = outcome.ok ? null : outcome.problem;
+  const result = outcome.ok ? outcome.value : NOTHING_JUDGED;
+  const failure = outcome.ok ? null : outcome.problem;
   const answers = [
-    ...judged.copies.map((copy) =>
+    ...result.copies.map((copy) =>
       answerOf(
         copy,
         copies.find(({ node }) => node === copy.replica),
       ),
     ),
-    ...(failed ? copies.filter(({ skipped }) => skipped === null) : []).map((copy) =>
-      problemAnswer(copy.node, copy.directory, failed),
+    ...(failure ? copies.filter(({ skipped }) => skipped === null) : []).map((copy) =>
+      problemAnswer(copy.node, copy.directory, failure),
     ),
     ...copies.flatMap((copy) => skippedAnswer(copy) ?? []),
   ];
-  const { problems, ...findings } = judged;
+  const { problems, ...findings } = result;
   const control = entry && {
     state: entry.state,
     length: entry.state === 'sealed' ? entry.length : null,
@@ -72,12 +72,12 @@ function answerOf(
   const changedFiles = mend
     ? mend.files.filter(({ kept }) => !kept).length + mend.removes.length
     : 0;
-  const known = { replica, directory, ...judged, changedFiles, begun, error: null };
+  const basis = { replica, directory, ...judged, changedFiles, begun, error: null };
   // What that run began is told as from the start.
   const isFinished = begun?.outcome === 'finished' && judged.outcome === 'whole';
   const copy: RepairedCopy = isFinished
-    ? { ...known, outcome: 'mended', quarantine: begun.entry }
-    : { ...known, quarantine: null };
+    ? { ...basis, outcome: 'mended', quarantine: begun.entry }
+    : { ...basis, quarantine: null };
   return { copy, mend };
 }
 

@@ -26,10 +26,10 @@ export async function writeOut(
   disk: Disk,
   out: string,
   roots: readonly string[],
-  planned: readonly PlannedSegment[],
+  plans: readonly PlannedSegment[],
   { onInterrupt, progress }: WriteListener,
 ): Promise<void> {
-  const mends = planned.flatMap((plan) => plan.mends.flatMap((mend) => mend ?? []));
+  const mends = plans.flatMap((plan) => plan.mends.flatMap((mend) => mend ?? []));
   if (mends.length === 0) return;
   const [root = out] = roots;
   const build = async (directory: string): Promise<void> => {

@@ -12,12 +12,13 @@ const MAGICS = [MAGIC.toString(16), BATCH_MAGIC.toString('hex')];
  * so that only zeros are left, and the two bytes by which a frame starts, where one is due.
  */
 export function withoutRecords(view: DamageView): DamageView {
-  const due = (view.position - view.start) * 2;
-  const magic = MAGICS.find((hex) => view.bytes.startsWith(hex, due));
+  const damageDigit = (view.position - view.start) * 2;
+  const magic = MAGICS.find((hex) => view.bytes.startsWith(hex, damageDigit));
   const bytes = view.bytes.match(/../g) ?? [];
-  const shown = bytes.map((byte, at) => {
-    const isMagic = magic !== undefined && at * 2 >= due && at * 2 < due + magic.length;
+  const maskedBytes = bytes.map((byte, at) => {
+    const isMagic =
+      magic !== undefined && at * 2 >= damageDigit && at * 2 < damageDigit + magic.length;
     return byte === '00' || isMagic ? byte : HIDDEN_BYTE;
   });
-  return { ...view, bytes: shown.join('') };
+  return { ...view, bytes: maskedBytes.join('') };
 }

@@ -41,14 +41,14 @@ export async function report(
   progress?: Progress,
 ): Promise<Report> {
   /** Of a healthy segment little is kept: there are many. */
-  const compared: (ReportedSegment | ComparedSegment)[] = [];
-  const drawn = new Map<string, readonly DamagedFile[]>();
-  const masked = (file: DamagedFile): DamagedFile =>
+  const comparisons: (ReportedSegment | ComparedSegment)[] = [];
+  const pictures = new Map<string, readonly DamagedFile[]>();
+  const mask = (file: DamagedFile): DamagedFile =>
     file.hex && !request.withRecords ? { ...file, hex: withoutRecords(file.hex) } : file;
   const onCompared = ({ segment, readings }: ExaminedSegment, healthy: boolean): void => {
-    compared.push(healthy ? healthySegment(segment) : segment);
+    comparisons.push(healthy ? healthySegment(segment) : segment);
     for (const [node, { damaged }] of readings) {
-      if (damaged) drawn.set(`${segment.segment}/${node}`, damaged.map(masked));
+      if (damaged) pictures.set(`${segment.segment}/${node}`, damaged.map(mask));
     }
   };
   const metadata = metadataOrigins(disk, request.metadata);
@@ -62,19 +62,19 @@ export async function report(
     runner,
     progress,
   );
-  const { damaged, unmapped } = chooseDamaged(diagnosis.segments, drawn);
-  const segments = () => reportSegments(compared, diagnosis.segments, damaged);
+  const { damaged, unmapped } = chooseDamaged(diagnosis.segments, pictures);
+  const segments = () => reportSegments(comparisons, diagnosis.segments, damaged);
   const origin = originOf(disk, request.nodes, inventories, metadata);
   return { origin, diagnosis, unmapped, segments };
 }
 
 function* reportSegments(
-  compared: readonly (ReportedSegment | ComparedSegment)[],
+  comparisons: readonly (ReportedSegment | ComparedSegment)[],
   diagnoses: readonly SegmentDiagnosis[],
   damaged: ReadonlyMap<string, readonly DamagedFile[]>,
 ): Generator<ReportedSegment> {
   const bySegment = new Map(diagnoses.map((diagnosis) => [diagnosis.segment, diagnosis]));
-  for (const segment of compared) {
+  for (const segment of comparisons) {
     const diagnosis = bySegment.get(segment.segment);
     if ('need' in segment) yield segment;
     else if (diagnosis) {
@@ -86,13 +86,13 @@ function* reportSegments(
 /** By directory, the damaged files of the copies that are mapped. Those of an inventory are on another host. */
 function chooseDamaged(
   segments: readonly SegmentDiagnosis[],
-  drawn: ReadonlyMap<string, readonly DamagedFile[]>,
+  pictures: ReadonlyMap<string, readonly DamagedFile[]>,
 ) {
   const damaged = new Map<string, readonly DamagedFile[]>();
   let unmapped = 0;
   for (const { segment, copies } of segments) {
     for (const { node, directory } of copies.filter(({ status }) => isDamage(status))) {
-      const files = drawn.get(`${segment}/${node}`);
+      const files = pictures.get(`${segment}/${node}`);
       if (!files || directory === null || damaged.size === MAPPED_COPIES) unmapped++;
       else
         damaged.set(

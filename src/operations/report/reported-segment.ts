@@ -74,13 +74,13 @@ export function unhealthySegment(
       const { node, state, status, records, need, from, directory } = copy;
       const { bytes, fenced, firstOffset, nextOffset, digest, files } =
         facts.get(node) ?? unmeasured('unreadable');
-      const damaged = directory === null ? null : damagedIn(directory);
-      const mapped = damaged !== null || !isDamage(status);
+      const damagedFiles = directory === null ? null : damagedIn(directory);
+      const mapped = damagedFiles !== null || !isDamage(status);
       const behindDamage = copy.behindDamage.flatMap(({ first, last, doubtful }) =>
         doubtful ? [] : { first, last },
       );
-      const held = { fenced, firstOffset, nextOffset, digest, files, behindDamage };
-      const details = { need, from, directory, ...held, damaged: damaged ?? [], mapped };
+      const holding = { fenced, firstOffset, nextOffset, digest, files, behindDamage };
+      const details = { need, from, directory, ...holding, damaged: damagedFiles ?? [], mapped };
       return { node, state, records, bytes: whole(bytes), details };
     }),
     lost,

@@ -35,11 +35,13 @@ export function addListing(
 ): void {
   const copies = copiesWhere(segments, ({ status }) => status !== 'missing');
   // One that has expired holds up nothing: it is kept, and its node deletes it.
-  const blocking = copies.filter(({ segment }) => plan.unlisted.get(segment) !== 'older');
-  const choices = [...byHost(blocking, plan)].map(([host, due]) => ({
+  const blockers = copies.filter(({ segment }) => plan.unlisted.get(segment) !== 'older');
+  const choices = [...byHost(blockers, plan)].map(([host, group]) => ({
     when: 'Only if new metadata does not list them either, for they were deleted on purpose',
     host,
-    commands: keepCommands(due, { ...keepingOn(host, plan), run: `${plan.run}.unlisted` }, ['mv']),
+    commands: keepCommands(group, { ...keepingOn(host, plan), run: `${plan.run}.unlisted` }, [
+      'mv',
+    ]),
   }));
   const step = { commands: takingMetadata(plan), choices };
   if (isOutdated) steps.addFor('retake', copies, { ...step, cause: 'outdated' });
@@ -52,13 +54,13 @@ export function addAbsent(
   segments: readonly SegmentDiagnosis[],
   plan: StepInputs,
 ): void {
-  const due = groupBy(
+  const byNode = groupBy(
     copiesWhere(segments, ({ status }) => status === null),
     ({ copy }) => copy.node,
   );
   for (const node of plan.absent) {
     const roots = new Map([[node, likelyRoot(node, plan)]]);
-    const names = due.get(node)?.map(({ segment }) => segment) ?? [];
+    const names = byNode.get(node)?.map(({ segment }) => segment) ?? [];
     steps.add('look', {
       ...takingInventory(roots, inventoryFile(node, plan), plan),
       segments: names,
@@ -106,10 +108,10 @@ function inventoryFile(node: string, { outside }: StepInputs): string {
 
 /** Hosts are mostly set up alike: where a given node has its log root, with the other's name for its own. */
 function likelyRoot(node: string, { nodes }: StepInputs): string {
-  for (const [known, { root }] of nodes) {
+  for (const [model, { root }] of nodes) {
     const names = new Map([
-      [hostOf(known), hostOf(node)],
-      [known, node],
+      [hostOf(model), hostOf(node)],
+      [model, node],
     ]);
     if (root !== null)
       return root
@@ -135,20 +137,20 @@ export function diagnosing(
         ...optionsOf('--metadata', [file]),
       ]
     : plan.inputs;
-  const asked = steps.has('look') ? plan.absent : [];
-  const commandsWithout = (lost: readonly string[]): string[][] => {
-    const files = asked
-      .filter((node) => !lost.includes(node))
+  const absentNodes = steps.has('look') ? plan.absent : [];
+  const commandsWithout = (lostNodes: readonly string[]): string[][] => {
+    const files = absentNodes
+      .filter((node) => !lostNodes.includes(node))
       .map((node) => inventoryFile(node, plan));
     const options = [
       ...(files.length > 0 ? withNodesWritten(inputs) : inputs),
       ...optionsOf('--inventory', files),
-      ...optionsOf('--without', [...plan.without, ...lost]),
+      ...optionsOf('--without', [...plan.without, ...lostNodes]),
       ...flags.map((flag) => ({ flag })),
     ];
     return [callWords({ name: 'diagnose', options })];
   };
-  const choices = asked.map((node) => {
+  const choices = absentNodes.map((node) => {
     return {
       when: `Instead, if the disk of ${node} is lost for good`,
       host: null,
@@ -156,7 +158,7 @@ export function diagnosing(
     };
   });
   // That this host's node runs says nothing of the others.
-  if (asked.length > 0 && plan.running.length > 0 && !steps.has('stop')) {
+  if (absentNodes.length > 0 && plan.running.length > 0 && !steps.has('stop')) {
     const commands = commandsWithout([]).map((words) => [...words, '--running']);
     choices.unshift({ when: 'Instead, if all nodes run', host: null, commands });
   }

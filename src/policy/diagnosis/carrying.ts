@@ -60,16 +60,16 @@ export function addCarrying(
   plan: StepInputs,
 ): void {
   const { run } = plan;
-  const whole = segments.filter((segment) => goesWhole(segment, plan));
+  const wholeSegments = segments.filter((segment) => goesWhole(segment, plan));
   const others = segments.filter((segment) => !goesWhole(segment, plan));
-  const mendable = copiesThatNeed(others, 'repair');
-  const pieces = mendable.flatMap((due) => piecesFor(due, plan));
-  const archives = whole.flatMap((segment) => archivesOf(segment, plan));
+  const takers = copiesThatNeed(others, 'repair');
+  const pieces = takers.flatMap((taker) => piecesFor(taker, plan));
+  const archives = wholeSegments.flatMap((segment) => archivesOf(segment, plan));
   const placeOn = (host: string, name = ''): string =>
     join(piecesDirectory(rootOf(host, plan)), name);
 
   for (const [host, parcels] of groupBy([...pieces, ...archives], ({ from }) => from)) {
-    const packed = new Map(
+    const directories = new Map(
       archives.filter(({ from }) => from === host).map(({ name, directory }) => [name, directory]),
     );
     steps.add('salvage', {
@@ -78,8 +78,8 @@ export function addCarrying(
       segments: [...new Set(parcels.map(({ segment }) => segment))],
       commands: [
         ...salvagingWords({ pieces: pieces.filter(({ from }) => from === host), run }),
-        ...(packed.size > 0 ? [['mkdir', '-p', placeOn(host)]] : []),
-        ...[...packed].map(([name, copy]) => [
+        ...(directories.size > 0 ? [['mkdir', '-p', placeOn(host)]] : []),
+        ...[...directories].map(([name, copy]) => [
           'tar',
           '-czhf',
           placeOn(host, name),
@@ -90,12 +90,12 @@ export function addCarrying(
       ],
     });
   }
-  const past = copiesWhere(
+  const overruns = copiesWhere(
     others,
     ({ state, need }) => need === 'settle' || state === 'good_after_settle',
   );
-  for (const [host, due] of groupBy(
-    [...mendable, ...replicasOf(whole), ...past],
+  for (const [host, copies] of groupBy(
+    [...takers, ...replicasOf(wholeSegments), ...overruns],
     ({ copy }) => copy.node,
   )) {
     const files = [
@@ -108,17 +108,17 @@ export function addCarrying(
         .map(({ from, name }) => `${from}:${placeOn(from, name)}`),
     ];
     if (files.length > 0)
-      steps.addFor('copy', due, { host, commands: [['mkdir', '-p', placeOn(host)]], files });
+      steps.addFor('copy', copies, { host, commands: [['mkdir', '-p', placeOn(host)]], files });
   }
-  for (const [host, own] of groupBy(archives, (archive) => archive.for)) {
-    const nodes = [...new Set(own.map(({ from }) => from))];
+  for (const [host, arrivals] of groupBy(archives, (archive) => archive.for)) {
+    const nodes = [...new Set(arrivals.map(({ from }) => from))];
     steps.add('unpack', {
       host,
       nodes,
-      segments: [...new Set(own.map(({ segment }) => segment))],
+      segments: [...new Set(arrivals.map(({ segment }) => segment))],
       commands: [
         ['mkdir', '-p', ...nodes.map((node) => guestRoot(host, node, plan))],
-        ...own.map(({ from, name }) => [
+        ...arrivals.map(({ from, name }) => [
           'tar',
           '-xzf',
           placeOn(host, name),

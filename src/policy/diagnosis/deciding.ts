@@ -33,11 +33,11 @@ export function addDecision(
   if (!first) return;
   // What counts is what each has now: the repair that would give it more has not come about.
   const holders = copies.filter(hasLogFile).map((copy) => {
-    const recorded = mendingFor(segment, plan).copies.get(copy.node);
-    return recorded ? { ...copy, readable: recorded.held } : copy;
+    const mending = mendingFor(segment, plan).copies.get(copy.node);
+    return mending ? { ...copy, readable: mending.held } : copy;
   });
   // Once pieces have failed, inventories may not show all that differs.
-  const disputed = plan.isApart && plan.wholeCopies ? wholeIn(holders) : differing;
+  const dispute = plan.isApart && plan.wholeCopies ? wholeIn(holders) : differing;
   const parties = holders.filter((copy) => partsIn(copy, differing).length > 0);
   const candidates = parties.length > 0 ? parties : holders;
   const directoryOn = (host: string | null, { node, directory }: CopyDiagnosis): string =>
@@ -53,35 +53,35 @@ export function addDecision(
       copiesWhere([diagnosis], ({ swept }) => swept),
       plan,
     ),
-  ].map(([host, due]) => {
+  ].map(([host, group]) => {
     return {
       host,
-      commands: keepCommands(due, { ...keepingOn(host, plan), run: `${plan.run}.stray` }, ['mv']),
+      commands: keepCommands(group, { ...keepingOn(host, plan), run: `${plan.run}.stray` }, ['mv']),
     };
   });
 
-  const choices = candidates.flatMap((chosen) => {
-    const when = `To keep the records of ${chosen.node}${fills ? `, and give up ${price}` : ''}`;
-    const repairs = hosts.map(({ host, due }): Choice => {
+  const choices = candidates.flatMap((favourite) => {
+    const when = `To keep the records of ${favourite.node}${fills ? `, and give up ${price}` : ''}`;
+    const repairs = hosts.map(({ host, copies: targets }): Choice => {
       const donor = join(
         keepingOn(host, plan).outside,
         'malachi-pieces',
         `chosen.${fileWord(host ?? 'here')}.${plan.run}`,
-        `${segment}.${fileWord(chosen.node)}`,
+        `${segment}.${fileWord(favourite.node)}`,
       );
-      const salvaging = piecesToPrefer(chosen, holders, disputed).map(({ copy, offsets }, at) =>
+      const salvaging = piecesToPrefer(favourite, holders, dispute).map(({ copy, offsets }, at) =>
         recordWords(directoryOn(host, copy), offsets, join(donor, `piece-${at + 1}.log`)),
       );
       const isGathered = salvaging.length > 0;
-      const isDonor = host !== null && plan.strangers.includes(chosen.node);
-      const source = isDonor ? guestRoot(host, chosen.node, plan) : chosen.node;
+      const isDonor = host !== null && plan.strangers.includes(favourite.node);
+      const source = isDonor ? guestRoot(host, favourite.node, plan) : favourite.node;
       const how = [
         ...optionsOf('--donor', isGathered ? [donor] : []),
         { flag: '--prefer', value: isGathered ? donor : source },
         ...(fills ? FILLING : []),
         APPLY,
       ];
-      const repairing = repairCommands(due, [diagnosis], how, plan).flatMap(
+      const repairing = repairCommands(targets, [diagnosis], how, plan).flatMap(
         ({ commands }) => commands,
       );
       return {
@@ -105,8 +105,8 @@ export function addDecision(
 }
 
 function partsIn(copy: CopyDiagnosis, offsets: readonly Stretch[]): Stretch[] {
-  const whole = wholeIn([copy]);
-  return offsets.flatMap((stretch) => overlapping(whole, stretch));
+  const wholeOffsets = wholeIn([copy]);
+  return offsets.flatMap((stretch) => overlapping(wholeOffsets, stretch));
 }
 
 /**
@@ -114,17 +114,17 @@ function partsIn(copy: CopyDiagnosis, offsets: readonly Stretch[]): Stretch[] {
  * its own that is in sequence, else the next copy's. None where the node's name will do.
  */
 function piecesToPrefer(
-  chosen: CopyDiagnosis,
+  favourite: CopyDiagnosis,
   holders: readonly CopyDiagnosis[],
-  differing: readonly Stretch[],
+  dispute: readonly Stretch[],
 ): { readonly copy: CopyDiagnosis; readonly offsets: readonly Stretch[] }[] {
-  const isSound = chosen.status === 'ok' && chosen.state !== 'damaged';
-  if (isSound && differing.every((stretch) => without(stretch, chosen.readable).length === 0))
+  const isSound = favourite.status === 'ok' && favourite.state !== 'damaged';
+  if (isSound && dispute.every((stretch) => without(stretch, favourite.readable).length === 0))
     return [];
-  let open = differing;
-  return [chosen, ...holders].flatMap((copy) => {
-    const parts = partsIn(copy, open);
-    open = open.flatMap((stretch) => without(stretch, parts));
+  let rest = dispute;
+  return [favourite, ...holders].flatMap((copy) => {
+    const parts = partsIn(copy, rest);
+    rest = rest.flatMap((stretch) => without(stretch, parts));
     return parts.map((part) => ({ copy, offsets: [part] }));
   });
 }

@@ -72,9 +72,9 @@ export function diagnoseSegment(facts: ComparedFacts, mending: Mending): Segment
       ...(ownMending?.outcome === 'mended' && unsure.length === 0 && { readable: ownMending.due }),
     };
   });
-  const held = copies.flatMap(({ readable }) => readable);
+  const readableOffsets = copies.flatMap(({ readable }) => readable);
   for (const [node, copy] of facts.strays) {
-    const need = conflictRecords > 0n ? 'keep' : needOfStray(copy, facts, held);
+    const need = conflictRecords > 0n ? 'keep' : needOfStray(copy, facts, readableOffsets);
     const directory = mending.copies.get(node)?.directory ?? null;
     copies.push({ ...copyAsItStands(node, copy, 'stray', need), swept: true, directory });
   }

@@ -6,23 +6,19 @@ import { byHost, optionsOn, sharedOptions, rootOf, APPLY } from './step-inputs.j
 import type { DueCopy, StepList } from './step.js';
 
 /** Adds what ends the work that was cut short: the same command again, where the copies are. */
-export function addFinishing(
-  steps: StepList,
-  unfinished: readonly DueCopy[],
-  plan: StepInputs,
-): void {
+export function addFinishing(steps: StepList, copies: readonly DueCopy[], plan: StepInputs): void {
   const { restoring } = plan;
-  for (const [host, due] of byHost(unfinished, plan)) {
+  for (const [host, group] of byHost(copies, plan)) {
     if (host !== null) {
       const commands = [['mkdir', '-p', piecesDirectory(rootOf(host, plan))]];
-      steps.addFor('copy', due, { host, commands, files: metadataToCopy(sharedOptions(plan)) });
+      steps.addFor('copy', group, { host, commands, files: metadataToCopy(sharedOptions(plan)) });
     }
-    const given = optionsOn(host, plan);
-    const commands = due.flatMap((one) => finishing(one, given, restoring));
-    const each = new Map(commands.map((words) => [words.join(' '), words]));
-    const obstacles = due.flatMap(({ copy }) => obstacleTo(restoring.get(copy)));
+    const options = optionsOn(host, plan);
+    const commands = group.flatMap((one) => finishing(one, options, restoring));
+    const byLine = new Map(commands.map((words) => [words.join(' '), words]));
+    const obstacles = group.flatMap(({ copy }) => obstacleTo(restoring.get(copy)));
     const inTheWay = obstacles.length > 0 ? { obstacles } : {};
-    steps.addFor('finish', due, { host, commands: [...each.values()], ...inTheWay });
+    steps.addFor('finish', group, { host, commands: [...byLine.values()], ...inTheWay });
   }
 }
 
@@ -41,12 +37,12 @@ function finishing(
   restoring: StepInputs['restoring'],
 ): string[][] {
   const { unfinished, directory } = copy;
-  const named = [...inputs, { flag: '--segment', value: segment }];
+  const segmentOptions = [...inputs, { flag: '--segment', value: segment }];
   if (unfinished === 'settle') {
-    return [callWords({ name: 'settle', options: [...named, { flag: '--all' }, APPLY] })];
+    return [callWords({ name: 'settle', options: [...segmentOptions, { flag: '--all' }, APPLY] })];
   }
   if (unfinished === 'repair') {
-    return [callWords({ name: 'repair', options: [...named, APPLY] })];
+    return [callWords({ name: 'repair', options: [...segmentOptions, APPLY] })];
   }
   const restore = restoring.get(copy);
   if (restore?.kind === 'gone') return [['rm', restore.note]];

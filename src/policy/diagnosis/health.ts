@@ -19,8 +19,8 @@ export function isHealthy(facts: ComparedFacts, mending: Mending): boolean {
     offSeal.length === 0 &&
     facts.unfinished.size === 0 &&
     [...facts.strays.values()].every((stray) => {
-      const held = [...copies.values()].flatMap(readIn);
-      return needOfStray(stray, facts, held) === 'nothing';
+      const offsets = [...copies.values()].flatMap(readIn);
+      return needOfStray(stray, facts, offsets) === 'nothing';
     }) &&
     [...copies].every(([node, { gaps }]) => gaps.length === 0 && isGood(facts, node)) &&
     (seal === null || seal.good.length === seal.copies.size || hasNoRecords(facts))

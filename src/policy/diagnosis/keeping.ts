@@ -15,14 +15,14 @@ export const KEPT_DIRECTORY = 'malachi-kept';
 export function copiesToKeep(
   segments: readonly SegmentDiagnosis[],
   losses: readonly StartLoss[],
-  united: ReadonlySet<SegmentDiagnosis>,
+  unitedSegments: ReadonlySet<SegmentDiagnosis>,
 ): DueCopy[] {
-  const losing = new Set(losses.map(({ segment, node }) => `${segment} ${node}`));
+  const losers = new Set(losses.map(({ segment, node }) => `${segment} ${node}`));
   return segments.flatMap((diagnosis) => {
     const { segment, control, copies, notKnown } = diagnosis;
     // Copies of an active segment that could not be held against each other may be two histories.
     const isOpen =
-      united.has(diagnosis) ||
+      unitedSegments.has(diagnosis) ||
       (control?.state === 'active' && notKnown.length > 0) ||
       copies.some(({ need, swept }) => need === 'decide' || (need === 'keep' && !swept));
     return copies
@@ -32,7 +32,7 @@ export function copiesToKeep(
           isOpen ||
           copy.need === 'keep' ||
           losesDamage(copy) ||
-          losing.has(`${segment} ${copy.node}`),
+          losers.has(`${segment} ${copy.node}`),
       )
       .map((copy) => ({ segment, copy }));
   });
@@ -73,15 +73,15 @@ const COPYING = ['cp', '-a', '-L', '-n'];
 
 /** Copies byte for byte, so that nothing which a node discards is gone. @param program one that moves them instead. */
 export function keepCommands(
-  due: readonly DueCopy[],
+  targets: readonly DueCopy[],
   { outside, run }: KeepingPlace,
   program: readonly string[] = COPYING,
 ): string[][] {
-  const kept = due.flatMap(({ copy: { node, directory } }) =>
+  const places = targets.flatMap(({ copy: { node, directory } }) =>
     directory === null ? [] : { node, directory },
   );
-  if (kept.length === 0) return [];
-  const byNode = groupBy(kept, ({ node }) => node);
+  if (places.length === 0) return [];
+  const byNode = groupBy(places, ({ node }) => node);
   const placeOf = (node: string): string => join(outside, KEPT_DIRECTORY, run, node);
   return [
     ['mkdir', '-p', ...[...byNode.keys()].map(placeOf)],

@@ -40,49 +40,50 @@ function mayLack(segment: SegmentDiagnosis, plan: StepInputs): boolean {
 /** Adds the steps that change copies, so that all of a segment hold the same. */
 export function addMending(
   steps: StepList,
-  all: readonly SegmentDiagnosis[],
+  diagnoses: readonly SegmentDiagnosis[],
   plan: StepInputs,
 ): void {
-  const known = new Set(fullyKnown(all));
+  const knownSegments = new Set(fullyKnown(diagnoses));
   // A copy that is not at hand may be the longest: to level the others does not help against it.
-  const segments = all.filter(
-    (segment) => segment.control?.state !== 'active' || known.has(segment),
+  const segments = diagnoses.filter(
+    (segment) => segment.control?.state !== 'active' || knownSegments.has(segment),
   );
   if (plan.isApart) addCarrying(steps, segments, plan);
 
-  const damaged = [...known].filter(
+  const damagedSegments = [...knownSegments].filter(
     ({ control, lost, copies }) =>
       (control !== null && lost.length > 0) || copies.some(losesDamage),
   );
   // Each host would tell the same.
   const samples = plan.isApart
-    ? damaged.flatMap((segment) => replicasOf([segment]).slice(0, 1))
-    : replicasOf(damaged);
-  for (const { due, ...step } of repairCommands(samples, damaged, REMAKING, plan))
-    steps.addFor('heal', due, step);
+    ? damagedSegments.flatMap((segment) => replicasOf([segment]).slice(0, 1))
+    : replicasOf(damagedSegments);
+  for (const { copies: group, ...step } of repairCommands(samples, damagedSegments, REMAKING, plan))
+    steps.addFor('heal', group, step);
 
-  const mendable = segments.flatMap((segment) => {
-    const needy = copiesThatNeed([segment], 'repair');
-    const isForAll = isUnexplained(segment, plan) || (needy.length > 0 && goesWhole(segment, plan));
-    return isForAll ? replicasOf([segment]) : needy;
+  const targets = segments.flatMap((segment) => {
+    const needyCopies = copiesThatNeed([segment], 'repair');
+    const isForAll =
+      isUnexplained(segment, plan) || (needyCopies.length > 0 && goesWhole(segment, plan));
+    return isForAll ? replicasOf([segment]) : needyCopies;
   });
   // What can be healed of a damaged end is not to be cut off.
-  const healable = new Set(damaged.map(({ segment }) => segment));
+  const healableNames = new Set(damagedSegments.map(({ segment }) => segment));
   for (const heals of [true, false]) {
-    const copies = mendable.filter(({ segment }) => healable.has(segment) === heals);
+    const copies = targets.filter(({ segment }) => healableNames.has(segment) === heals);
     const how = heals ? [...REMAKING, APPLY] : [APPLY];
-    for (const { due, ...step } of repairCommands(copies, segments, how, plan))
-      steps.addFor('repair', due, step);
+    for (const { copies: group, ...step } of repairCommands(copies, segments, how, plan))
+      steps.addFor('repair', group, step);
   }
-  const united = unitedSegments(segments, plan);
-  for (const segment of united) {
+  const unions = unitedSegments(segments, plan);
+  for (const segment of unions) {
     if (segment.conflictRecords > 0n || isUnexplained(segment, plan))
       addDecision(steps, segment, mayLack(segment, plan), plan);
   }
   addSettling(steps, segments, plan);
   addFilling(
     steps,
-    united.filter(({ conflictRecords }) => conflictRecords === 0n),
+    unions.filter(({ conflictRecords }) => conflictRecords === 0n),
     plan,
   );
 }
@@ -99,16 +100,16 @@ function addFilling(
   // A segment of which nothing is left may lie on volumes that are not mounted.
   for (const [isGone, group] of groupBy(segments, ({ copies }) => !copies.some(hasLogFile))) {
     for (const step of repairCommands(replicasOf(group), group, [...FILLING, APPLY], plan)) {
-      const names = new Set(step.due.map(({ segment }) => segment));
-      const own = group.filter(({ segment }) => names.has(segment));
-      steps.addFor('fill', step.due, {
+      const names = new Set(step.copies.map(({ segment }) => segment));
+      const ownSegments = group.filter(({ segment }) => names.has(segment));
+      steps.addFor('fill', step.copies, {
         host: step.host,
         ...(isGone
           ? { choices: [choiceOf('If every copy is gone for good', step)] }
           : { commands: step.commands }),
-        lostRecords: countOffsets(own.flatMap(({ lost }) => lost)),
-        keptRecords: countOffsets(own.flatMap(behindLoss)),
-        ...(own.some(({ lost, unsure }) => lost.length === 0 || unsure.length > 0) && {
+        lostRecords: countOffsets(ownSegments.flatMap(({ lost }) => lost)),
+        keptRecords: countOffsets(ownSegments.flatMap(behindLoss)),
+        ...(ownSegments.some(({ lost, unsure }) => lost.length === 0 || unsure.length > 0) && {
           cause: 'not_known',
         }),
       });
@@ -120,9 +121,9 @@ function addFilling(
 function behindLoss({ control, copies, lost }: SegmentDiagnosis): Stretch[] {
   const [hole] = lost;
   if (!hole) return [];
-  const whole =
+  const offsets =
     control?.state === 'sealed' ? withinSeal(wholeIn(copies), control) : wholeIn(copies);
-  return whole.flatMap((stretch) =>
+  return offsets.flatMap((stretch) =>
     without(stretch, [{ first: 0n, last: hole.last }, ...lost.slice(1)]),
   );
 }
@@ -136,20 +137,23 @@ function addSettling(
   const namesEach =
     copiesWhere(segments, ({ need }) => ['keep', 'decide', 'retake', 'look'].includes(need))
       .length > 0;
-  for (const [host, due] of byHost(copiesThatNeed(segments, 'settle'), plan)) {
-    steps.addFor('settle', due, { host, commands: settleCommands(host, due, namesEach, plan) });
+  for (const [host, targets] of byHost(copiesThatNeed(segments, 'settle'), plan)) {
+    steps.addFor('settle', targets, {
+      host,
+      commands: settleCommands(host, targets, namesEach, plan),
+    });
   }
-  const unowned = copiesThatNeed(
+  const overruns = copiesThatNeed(
     segments.filter((segment) => segment.unowned.length > 0),
     'retake',
   );
-  for (const [host, due] of byHost(unowned, plan)) {
+  for (const [host, targets] of byHost(overruns, plan)) {
     const choice = {
       when: 'If new metadata says the same',
       host,
-      commands: settleCommands(host, due, true, plan),
+      commands: settleCommands(host, targets, true, plan),
     };
-    steps.addFor('settle', due, { host, cause: 'unowned', choices: [choice] });
+    steps.addFor('settle', targets, { host, cause: 'unowned', choices: [choice] });
   }
 }
 
@@ -160,18 +164,22 @@ function settleCommands(
   plan: StepInputs,
 ): string[][] {
   const isPartial = host !== null || plan.absent.length + plan.without.length > 0;
-  const rotten = new Set(copies.flatMap(({ segment, copy }) => (copy.keepsRot ? segment : [])));
-  return [...groupBy(copies, ({ segment }) => rotten.has(segment))].map(([dropsRot, due]) => {
-    const options = [
-      ...withoutNodes(optionsOn(host, plan), plan.strangers),
-      ...namedSegments(due, namesEach || dropsRot),
-      { flag: '--all' },
-      ...(isPartial ? [{ flag: '--partial' }] : []),
-      ...(dropsRot ? [{ flag: '--drop-rot' }] : []),
-      APPLY,
-    ];
-    return callWords({ name: 'settle', options });
-  });
+  const rottenNames = new Set(
+    copies.flatMap(({ segment, copy }) => (copy.keepsRot ? segment : [])),
+  );
+  return [...groupBy(copies, ({ segment }) => rottenNames.has(segment))].map(
+    ([dropsRot, targets]) => {
+      const options = [
+        ...withoutNodes(optionsOn(host, plan), plan.strangers),
+        ...namedSegments(targets, namesEach || dropsRot),
+        { flag: '--all' },
+        ...(isPartial ? [{ flag: '--partial' }] : []),
+        ...(dropsRot ? [{ flag: '--drop-rot' }] : []),
+        APPLY,
+      ];
+      return callWords({ name: 'settle', options });
+    },
+  );
 }
 
 /** Settling refuses a node that no replica set has, for its name may be a slip. */

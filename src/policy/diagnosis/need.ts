@@ -31,9 +31,9 @@ export type Need = (typeof NEEDS)[number];
 /**
  * What a copy of a sealed segment needs, by how it stands to the seal alone.
  *
- * @param reached whether some copy holds all the records; where none does, they may still do so together.
+ * @param isReached whether some copy holds all the records; where none does, they may still do so together.
  */
-export function needAtSeal(standing: Standing, reached: boolean): Need {
+export function needAtSeal(standing: Standing, isReached: boolean): Need {
   switch (standing) {
     case 'good':
       return 'nothing';
@@ -42,7 +42,7 @@ export function needAtSeal(standing: Standing, reached: boolean): Need {
     case 'short':
     case 'missing':
     case 'damaged':
-      return reached ? 'repair' : 'keep';
+      return isReached ? 'repair' : 'keep';
     case 'unknown':
       return 'look';
   }

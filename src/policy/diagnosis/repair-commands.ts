@@ -16,7 +16,7 @@ export const FILLING: readonly GivenOption[] = [...REMAKING, { flag: '--fill-los
 
 /** What is typed on one host, and the copies that it is for. */
 export interface HostCommands extends Pick<Step, 'host' | 'commands'> {
-  readonly due: readonly DueCopy[];
+  readonly copies: readonly DueCopy[];
 }
 
 /**
@@ -32,21 +32,21 @@ export function repairCommands(
   plan: StepInputs,
 ): HostCommands[] {
   const byName = new Map(segments.map((segment) => [segment.segment, segment]));
-  return [...byHost(copies, plan)].map(([host, due]) => {
+  return [...byHost(copies, plan)].map(([host, targets]) => {
     const calls =
       host === null
         ? callsHere(
-            due,
+            targets,
             how.some((option) => option !== APPLY),
             plan,
           )
-        : due.flatMap((one) => {
+        : targets.flatMap((one) => {
             const segment = byName.get(one.segment);
             return segment ? [callThere(one, segment, plan)] : [];
           });
     return {
       host,
-      due,
+      copies: targets,
       commands: calls.map((options) =>
         callWords({ name: 'repair', options: [...options, ...how] }),
       ),
@@ -61,39 +61,42 @@ function callsHere(
   plan: StepInputs,
 ): GivenOption[][] {
   const ownOptions = ({ segment }: DueCopy) => mendingFor(segment, plan).options;
-  const groups = [...groupBy(copies, (due) => JSON.stringify(ownOptions(due))).values()];
-  return groups.map((due) => {
-    const own = due.slice(0, 1).flatMap(ownOptions);
+  const groups = [...groupBy(copies, (target) => JSON.stringify(ownOptions(target))).values()];
+  return groups.map((targets) => {
+    const extras = targets.slice(0, 1).flatMap(ownOptions);
     return [
       ...optionsOn(null, plan),
-      ...namedSegments(due, isSpecial || groups.length > 1 || own.length > 0),
-      ...own,
+      ...namedSegments(targets, isSpecial || groups.length > 1 || extras.length > 0),
+      ...extras,
       ...optionsOf('--without', plan.without),
-      ...limitFor(due, plan),
+      ...limitFor(targets, plan),
     ];
   });
 }
 
 /** A repair refuses to mend many copies of a node, or any in an empty log root, unless that is meant. */
-function limitFor(due: readonly DueCopy[], { overLimit, emptyNodes }: StepInputs): GivenOption[] {
-  const counts = [...groupBy(due, ({ copy }) => copy.node)].flatMap(([node, { length }]) =>
+function limitFor(
+  targets: readonly DueCopy[],
+  { overLimit, emptyNodes }: StepInputs,
+): GivenOption[] {
+  const counts = [...groupBy(targets, ({ copy }) => copy.node)].flatMap(([node, { length }]) =>
     length > ALWAYS_ALLOWED || emptyNodes.includes(node) ? length : [],
   );
   if (counts.length + overLimit.length === 0) return [];
-  const segments = new Set(due.map(({ segment }) => segment)).size;
+  const segments = new Set(targets.map(({ segment }) => segment)).size;
   return optionsOf('--max-mend', [`${Math.max(segments, ...overLimit.map(({ mends }) => mends))}`]);
 }
 
-function callThere(due: DueCopy, diagnosis: SegmentDiagnosis, plan: StepInputs): GivenOption[] {
+function callThere(target: DueCopy, diagnosis: SegmentDiagnosis, plan: StepInputs): GivenOption[] {
   const { segment, copies, control } = diagnosis;
-  const { node: host } = due.copy;
+  const { node: host } = target.copy;
   const others = copies.filter(({ node }) => node !== host);
   const doWithout = (absent: readonly CopyDiagnosis[]): GivenOption[] =>
     optionsOf('--without', [
       ...absent.flatMap(({ node, swept }) => (swept ? [] : node)),
       ...plan.without,
     ]);
-  const limit = limitFor([due], plan);
+  const limit = limitFor([target], plan);
   if (goesWhole(diagnosis, plan)) {
     const guests = others.filter(hasLogFile).map(({ node }) => {
       const root = guestRoot(host, node, plan);
@@ -105,7 +108,7 @@ function callThere(due: DueCopy, diagnosis: SegmentDiagnosis, plan: StepInputs):
     return [
       ...optionsOn(host, plan),
       ...guests,
-      ...namedSegments([due]),
+      ...namedSegments([target]),
       ...doWithout(others.filter((copy) => !hasLogFile(copy))),
       ...limit,
     ];
@@ -114,7 +117,7 @@ function callThere(due: DueCopy, diagnosis: SegmentDiagnosis, plan: StepInputs):
     node: host,
     root: rootOf(host, plan),
     segment,
-    pieces: piecesFor(due, plan),
+    pieces: piecesFor(target, plan),
     run: plan.run,
   };
   const { options = [] } = mendingCall(copy, sharedOptions(plan));

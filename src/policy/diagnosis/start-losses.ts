@@ -16,16 +16,16 @@ export interface StartLoss extends Stretch {
  * stands behind it. Of an active segment only the primary's records last, whichever node starts first: new ones take the
  * offsets of what the others have beyond. What the control plane does not list for it, a node deletes.
  *
- * @param united segments whose replicas all get every record that one of them has, by filling or by a decision.
+ * @param unitedSegments segments whose replicas all get every record that one of them has, by filling or by a decision.
  */
 export function startLosses(
   segments: readonly SegmentDiagnosis[],
-  united: ReadonlySet<SegmentDiagnosis>,
+  unitedSegments: ReadonlySet<SegmentDiagnosis>,
 ): StartLoss[] {
   return segments.flatMap((diagnosis) => {
     const { segment, control, primary, unsure } = diagnosis;
     const isSealed = control?.state === 'sealed';
-    if (isSealed && united.has(diagnosis)) return [];
+    if (isSealed && unitedSegments.has(diagnosis)) return [];
     const copies = diagnosis.copies.map((copy) => ({
       ...copy,
       unread: unreadIn(copy, unsure.length === 0),
@@ -34,16 +34,16 @@ export function startLosses(
     const leader = replicas.find(({ node, state }) => node === primary && state !== 'unknown');
     // Where the primary stays away, the segment is sealed at the highest end of the others.
     const keepers = leader ? [leader] : replicas;
-    const left = united.has(diagnosis)
+    const survivors = unitedSegments.has(diagnosis)
       ? joined(wholeIn(replicas).map(({ last }) => ({ first: 0n, last })))
       : joined(keepers.flatMap(keptBy));
     return copies.flatMap((copy) => {
       const { node, readable, unread } = copy;
-      const endangered = keepers.includes(copy)
+      const stakes = keepers.includes(copy)
         ? unread.filter(({ discarded }) => discarded)
         : [...readable, ...unread];
-      return joined(isSealed ? withinSeal(endangered, control) : endangered)
-        .flatMap((stretch) => without(stretch, left))
+      return joined(isSealed ? withinSeal(stakes, control) : stakes)
+        .flatMap((stretch) => without(stretch, survivors))
         .map((stretch) => ({ segment, node, ...stretch }));
     });
   });

@@ -69,10 +69,10 @@ export const APPLY: GivenOption = { flag: '--apply' };
 
 /** Copies by the node on whose host they are changed; `null` for this host, where all log roots are here. */
 export function byHost(
-  due: readonly DueCopy[],
+  copies: readonly DueCopy[],
   { isApart }: StepInputs,
 ): Map<string | null, DueCopy[]> {
-  return groupBy(due, ({ copy }) => (isApart ? copy.node : null));
+  return groupBy(copies, ({ copy }) => (isApart ? copy.node : null));
 }
 
 export function mendingFor(segment: string, { mendings }: StepInputs): Mending {

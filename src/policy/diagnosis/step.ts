@@ -122,10 +122,10 @@ export class StepList {
   }
 
   /** Adds a step for some copies, if there are any. */
-  addFor(kind: StepKind, due: readonly DueCopy[], step: Partial<Step> = {}): void {
-    if (due.length === 0) return;
-    const nodes = [...new Set(due.map(({ copy }) => copy.node))];
-    const segments = [...new Set(due.map(({ segment }) => segment))];
+  addFor(kind: StepKind, copies: readonly DueCopy[], step: Partial<Step> = {}): void {
+    if (copies.length === 0) return;
+    const nodes = [...new Set(copies.map(({ copy }) => copy.node))];
+    const segments = [...new Set(copies.map(({ segment }) => segment))];
     this.add(kind, { nodes, segments, ...step });
   }
 }
@@ -136,12 +136,12 @@ export function fullyKnown(segments: readonly SegmentDiagnosis[]): SegmentDiagno
 }
 
 /** Why copies cannot be read or changed, each reason once. */
-export function obstaclesTo(due: readonly DueCopy[]): string[] {
-  const reasons = due.flatMap(({ copy: { directory, reason, swept } }) => {
+export function obstaclesTo(copies: readonly DueCopy[]): string[] {
+  const reasons = copies.flatMap(({ copy: { directory, reason, swept } }) => {
     if (reason === null || swept) return [];
     // Of a log root that cannot be read, each copy says the same behind its own name.
-    const own = `${directory}: `;
-    return reason.startsWith(`${own}/`) ? reason.slice(own.length) : reason;
+    const prefix = `${directory}: `;
+    return reason.startsWith(`${prefix}/`) ? reason.slice(prefix.length) : reason;
   });
   return [...new Set(reasons)];
 }
@@ -163,10 +163,10 @@ export function copiesWhere(
 /** Of more segments than these a command line names none, and works on all. */
 const NAMED_SEGMENTS = 20;
 
-/** @param each name them, however many they are: the command would do to others what is not to be done to them. */
-export function namedSegments(due: readonly DueCopy[], each = false): GivenOption[] {
-  const names = [...new Set(due.map(({ segment }) => segment))];
-  if (names.length > NAMED_SEGMENTS && !each) return [];
+/** @param namesEach name them, however many they are: the command would do to others what is not to be done to them. */
+export function namedSegments(copies: readonly DueCopy[], namesEach = false): GivenOption[] {
+  const names = [...new Set(copies.map(({ segment }) => segment))];
+  if (names.length > NAMED_SEGMENTS && !namesEach) return [];
   return names.map((value) => ({ flag: '--segment', value }));
 }
 

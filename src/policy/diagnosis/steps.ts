@@ -19,7 +19,7 @@ import { copiesThatNeed, copiesWhere, obstaclesTo, StepList } from './step.js';
 import { addFinishing } from './finishing.js';
 
 /** Plans the way to a healthy cluster; empty if it is one. Where something is not known yet, it ends in another diagnosis. */
-export function planSteps(all: readonly SegmentDiagnosis[], plan: StepInputs): Step[] {
+export function planSteps(diagnoses: readonly SegmentDiagnosis[], plan: StepInputs): Step[] {
   const steps = new StepList();
   const again = (kind: StepKind, flags: readonly string[] = []): Step[] => {
     if (steps.all.some((step) => step.kind !== 'look')) addInventories(steps, plan);
@@ -27,39 +27,39 @@ export function planSteps(all: readonly SegmentDiagnosis[], plan: StepInputs): S
     return steps.all;
   };
   const asNow = plan.running.length === plan.nodes.size + plan.absent.length ? ['--running'] : [];
-  const newer = all.filter(({ segment }) => plan.unlisted.get(segment) === 'newer');
-  if (newer.length > 0) {
-    addListing(steps, newer, true, plan);
+  const newerSegments = diagnoses.filter(({ segment }) => plan.unlisted.get(segment) === 'newer');
+  if (newerSegments.length > 0) {
+    addListing(steps, newerSegments, true, plan);
     return again('diagnose', asNow);
   }
-  let segments = all.filter(({ segment }) => plan.unlisted.get(segment) !== 'topic');
+  let segments = diagnoses.filter(({ segment }) => plan.unlisted.get(segment) !== 'topic');
   if (hindersWork(segments, plan)) {
     steps.add('retake', { cause: 'running', commands: takingMetadata(plan) });
     steps.add('stop', { nodes: plan.running });
     addAbsent(steps, segments, plan);
     return again('diagnose');
   }
-  addQuestions(steps, all, plan);
+  addQuestions(steps, diagnoses, plan);
 
-  const unfinished = copiesThatNeed(segments, 'finish');
-  if (unfinished.length > 0) {
-    addFinishing(steps, unfinished, plan);
-    if (!unfinished.some(({ copy }) => isStuck(copy, plan))) return again('check');
+  const unfinishedCopies = copiesThatNeed(segments, 'finish');
+  if (unfinishedCopies.length > 0) {
+    addFinishing(steps, unfinishedCopies, plan);
+    if (!unfinishedCopies.some(({ copy }) => isStuck(copy, plan))) return again('check');
     // What cannot be ended here is no reason to leave the others.
     segments = segments.filter((segment) => copiesThatNeed([segment], 'finish').length === 0);
   }
-  const suspicious = new Set([...plan.overLimit.map(({ node }) => node), ...plan.emptyNodes]);
-  if (suspicious.size > 0) steps.add('volume', { nodes: [...suspicious] });
+  const suspects = new Set([...plan.overLimit.map(({ node }) => node), ...plan.emptyNodes]);
+  if (suspects.size > 0) steps.add('volume', { nodes: [...suspects] });
   addRescue(steps, plan);
-  if (all.length + steps.all.length === 0) return [];
+  if (diagnoses.length + steps.all.length === 0) return [];
 
-  const united = new Set(unitedSegments(segments, plan));
-  const loses = startLosses(segments, united);
-  const endangered = copiesToKeep(segments, loses, united).filter(
+  const unions = new Set(unitedSegments(segments, plan));
+  const loses = startLosses(segments, unions);
+  const endangeredCopies = copiesToKeep(segments, loses, unions).filter(
     ({ copy }) => copy.directory === null || !plan.keptAlready.has(copy.directory),
   );
-  for (const [host, due] of byHost(endangered, plan)) {
-    steps.addFor('keep', due, { host, commands: keepCommands(due, keepingOn(host, plan)) });
+  for (const [host, targets] of byHost(endangeredCopies, plan)) {
+    steps.addFor('keep', targets, { host, commands: keepCommands(targets, keepingOn(host, plan)) });
   }
   addMending(steps, segments, plan);
 
@@ -68,7 +68,7 @@ export function planSteps(all: readonly SegmentDiagnosis[], plan: StepInputs): S
     !plan.isPart &&
     plan.metadata.length > 0 &&
     !steps.has('look') &&
-    segments.length === all.length;
+    segments.length === diagnoses.length;
   if (!isAllSeen) {
     again('diagnose', asNow);
     addSealing(steps, plan.isPart ? segments : [], plan);
@@ -95,9 +95,9 @@ const CHANGES: ReadonlySet<Need> = new Set(['finish', 'keep', 'decide', 'repair'
 /** Whether a node runs whose copy is to be changed, or that writes on in a segment of which one is. */
 function hindersWork(segments: readonly SegmentDiagnosis[], { running }: StepInputs): boolean {
   return segments.some(({ control, copies }) => {
-    const due = copies.filter(({ need, swept }) => !swept && CHANGES.has(need));
-    const concerned = control?.state === 'active' && due.length > 0 ? copies : due;
-    return concerned.some(({ node }) => running.includes(node));
+    const targets = copies.filter(({ need, swept }) => !swept && CHANGES.has(need));
+    const parties = control?.state === 'active' && targets.length > 0 ? copies : targets;
+    return parties.some(({ node }) => running.includes(node));
   });
 }
 
@@ -115,10 +115,13 @@ function addQuestions(
       ...(isUnowned && { cause: 'unowned' }),
     });
   }
-  const unmeasured = segments.filter(({ notKnown }) =>
+  const unmeasuredSegments = segments.filter(({ notKnown }) =>
     notKnown.some(({ what }) => what === 'byte_size'),
   );
-  steps.addFor('retake', copiesThatNeed(unmeasured, 'settle'), { commands, cause: 'not_known' });
+  steps.addFor('retake', copiesThatNeed(unmeasuredSegments, 'settle'), {
+    commands,
+    cause: 'not_known',
+  });
   addListing(
     steps,
     segments.filter(({ segment }) => plan.unlisted.has(segment)),
@@ -126,18 +129,18 @@ function addQuestions(
     plan,
   );
   addAbsent(steps, segments, plan);
-  const unread = copiesWhere(segments, isUnread);
-  steps.addFor('look', unread, { obstacles: obstaclesTo(unread) });
+  const unreadCopies = copiesWhere(segments, isUnread);
+  steps.addFor('look', unreadCopies, { obstacles: obstaclesTo(unreadCopies) });
 }
 
 /** Offers what can be done with records that a start has cut off, and that a kept copy still has. */
 function addRescue(steps: StepList, plan: StepInputs): void {
-  for (const [segment, kept] of groupBy(
+  for (const [segment, keptCopies] of groupBy(
     plan.kept.filter(({ isCut }) => isCut),
     (one) => one.segment,
   )) {
-    const directories = kept.map(({ directory }) => directory);
-    const donor = kept.find(({ followsEnd }) => followsEnd)?.directory;
+    const directories = keptCopies.map(({ directory }) => directory);
+    const donor = keptCopies.find(({ followsEnd }) => followsEnd)?.directory;
     const options = [
       ...optionsOn(null, plan),
       ...optionsOf('--segment', [segment]),
@@ -155,7 +158,7 @@ function addRescue(steps: StepList, plan: StepInputs): void {
       host: null,
       commands: directories.map((directory) => ['mv', directory, `${directory}.done`]),
     };
-    const commands = kept.map(({ directory, offsets }) => recordWords(directory, offsets));
+    const commands = keptCopies.map(({ directory, offsets }) => recordWords(directory, offsets));
     steps.add('rescue', {
       segments: [segment],
       commands,

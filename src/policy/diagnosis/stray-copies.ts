@@ -10,32 +10,32 @@ import type { Need } from './need.js';
  * What a copy on a node outside of the replica set needs. That node deletes it once it runs, so that it is to be kept where
  * it has records that no other has.
  *
- * @param held what can be read in the copies of the replica set, once they are repaired.
+ * @param offsets what can be read in the copies of the replica set, once they are repaired.
  */
 export function needOfStray(
   copy: CopyHolding,
   { control, copies }: SegmentCopies,
-  held: readonly Stretch[],
+  offsets: readonly Stretch[],
 ): Need {
-  const others = joined(held);
+  const others = joined(offsets);
   const isWanted = (stretch: Stretch): boolean => without(stretch, others).length > 0;
-  const sealed = control?.state === 'sealed' ? control : null;
-  if (sealed && !sealStretch(sealed).some(isWanted)) return 'nothing';
+  const seal = control?.state === 'sealed' ? control : null;
+  if (seal && !sealStretch(seal).some(isWanted)) return 'nothing';
   if (copy.status === 'unreadable') return 'look';
-  const own = [...readIn(copy), ...(copy.behindDamage ?? [])];
-  if (sealed) return withinSeal(own, sealed).some(isWanted) ? 'keep' : 'nothing';
+  const ownOffsets = [...readIn(copy), ...(copy.behindDamage ?? [])];
+  if (seal) return withinSeal(ownOffsets, seal).some(isWanted) ? 'keep' : 'nothing';
   // Of an active segment it may hold another history.
   const isCopy =
     copy.status === 'ok' &&
     [...copies.values()].some((other) => contentOf(other) === contentOf(copy));
-  return own.length > 0 && !isCopy ? 'keep' : 'nothing';
+  return ownOffsets.length > 0 && !isCopy ? 'keep' : 'nothing';
 }
 
 type Sealed = Pick<Extract<ControlFacts, { state: 'sealed' }>, 'startOffset' | 'length'>;
 
 /** Behind the recorded end of a segment, offsets are the next one's. */
-export function withinSeal(stretches: readonly Stretch[], sealed: Sealed): Stretch[] {
-  return overlapping(stretches, { first: 0n, last: sealed.startOffset + sealed.length - 1n });
+export function withinSeal(stretches: readonly Stretch[], seal: Sealed): Stretch[] {
+  return overlapping(stretches, { first: 0n, last: seal.startOffset + seal.length - 1n });
 }
 
 function sealStretch({ startOffset, length }: Sealed): Stretch[] {

@@ -17,11 +17,11 @@ export interface CopyRanges {
  * differs. Ranges that overlap without being the same are looked at as one.
  */
 export function differByRanges(copies: readonly CopyRanges[]): DifferingRun[] {
-  const found = new DifferingRuns();
+  const differences = new DifferingRuns();
   for (const { first, last, digests } of comparableStretches(copies)) {
-    found.add(first, last, minorityOf(digests));
+    differences.add(first, last, minorityOf(digests));
   }
-  return found.runs;
+  return differences.runs;
 }
 
 export interface ComparableStretch extends Stretch {

@@ -49,17 +49,17 @@ export function* differByRecords(
   bytesOf: FileBytes,
 ): Steps<DifferingRun[]> {
   const areOne = copies.every(({ runs }) => areSameRuns(runs, itemAt(copies, 0).runs));
-  const all = [...new Set(copies.flatMap(({ runs }) => runs))];
-  const extent = extentOfRuns(all);
+  const allRuns = [...new Set(copies.flatMap(({ runs }) => runs))];
+  const extent = extentOfRuns(allRuns);
   if (areOne || !extent) return [];
-  const found = new DifferingRuns();
+  const differences = new DifferingRuns();
   const sets = copies.map(({ node, runs }) => ({ node, runs: new Set(runs) }));
-  for (const span of yield* findVersions(all, extent.first, extent.end, [], bytesOf)) {
-    const held = sets.map(({ node, runs }): [string, string] => {
+  for (const span of yield* findVersions(allRuns, extent.first, extent.end, [], bytesOf)) {
+    const choices = sets.map(({ node, runs }): [string, string] => {
       const versions = heldVersions(span, runs).map((version) => span.versions.indexOf(version));
       return [node, versions.join(' ')];
     });
-    found.add(span.first, span.end - 1n, minorityOf(new Map(held)));
+    differences.add(span.first, span.end - 1n, minorityOf(new Map(choices)));
   }
-  return found.runs;
+  return differences.runs;
 }

@@ -12,12 +12,12 @@ export class DifferingRuns {
 
   add(first: bigint, last: bigint, nodes: readonly string[]): void {
     if (nodes.length === 0) return;
-    const before = this.runs.at(-1);
+    const lastRun = this.runs.at(-1);
     const goesOn =
-      before?.last === first - 1n &&
-      before.nodes.length === nodes.length &&
-      before.nodes.every((node, at) => node === nodes[at]);
-    if (goesOn) this.runs[this.runs.length - 1] = { ...before, last };
+      lastRun?.last === first - 1n &&
+      lastRun.nodes.length === nodes.length &&
+      lastRun.nodes.every((node, at) => node === nodes[at]);
+    if (goesOn) this.runs[this.runs.length - 1] = { ...lastRun, last };
     else this.runs.push({ first, last, nodes });
   }
 }

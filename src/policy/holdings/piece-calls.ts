@@ -69,23 +69,23 @@ export function salvagingWords({ pieces, run }: NamedPieces): string[][] {
 /** What has to be in a node's `piecesDirectory` before its commands run: files of this host, and `NODE:PATH`. */
 export function filesToCopy(
   { pieces, run }: NamedPieces,
-  shared: readonly GivenOption[],
+  sharedOptions: readonly GivenOption[],
 ): string[] {
-  const salvaged = pieces.map((piece) => `${piece.from}:${salvagedFile(piece, run)}`);
-  return [...metadataToCopy(shared), ...new Set(salvaged)];
+  const paths = pieces.map((piece) => `${piece.from}:${salvagedFile(piece, run)}`);
+  return [...metadataToCopy(sharedOptions), ...new Set(paths)];
 }
 
 /** The files of this host among them. */
-export function metadataToCopy(shared: readonly GivenOption[]): string[] {
-  const metadata = metadataIn(shared);
+export function metadataToCopy(sharedOptions: readonly GivenOption[]): string[] {
+  const metadata = metadataIn(sharedOptions);
   return namesThere(metadata).map((name, at) => {
     const path = itemAt(metadata, at);
     return name === basename(path) ? path : `${path} as ${name}`;
   });
 }
 
-function metadataIn(shared: readonly GivenOption[]): string[] {
-  return shared.flatMap(({ flag, value = '' }) => (flag === '--metadata' ? value : []));
+function metadataIn(sharedOptions: readonly GivenOption[]): string[] {
+  return sharedOptions.flatMap(({ flag, value = '' }) => (flag === '--metadata' ? value : []));
 }
 
 /** Names for files of several directories in one. */
@@ -95,16 +95,19 @@ function namesThere(paths: readonly string[]): string[] {
   return names.map((name, at) => (names.indexOf(name) === at ? name : `${at + 1}-${name}`));
 }
 
-/** Mends a copy on its own host, as a dry run. @param shared options beside its own, such as the metadata. */
+/** Mends a copy on its own host, as a dry run. @param sharedOptions options beside its own, such as the metadata. */
 export function mendingCall(
   { node, root, segment, pieces, run }: CopyToMend,
-  shared: readonly GivenOption[],
+  sharedOptions: readonly GivenOption[],
 ): CommandCall {
   const placeOf = (piece: SegmentPiece): string => join(piecesDirectory(root), fileOf(piece, run));
   const donors = pieces.map((piece) => ({ flag: '--donor', value: placeOf(piece) }));
   const ending = pieces.findLast(({ reason }) => reason === 'damaged_end');
   if (ending) donors.push({ flag: '--prefer', value: placeOf(ending) });
-  const options = [...optionsThere(node, root, shared), { flag: '--segment', value: segment }];
+  const options = [
+    ...optionsThere(node, root, sharedOptions),
+    { flag: '--segment', value: segment },
+  ];
   return { name: 'repair', options: [...options, ...donors] };
 }
 
@@ -112,15 +115,15 @@ export function mendingCall(
 export function optionsThere(
   node: string,
   root: string | null,
-  shared: readonly GivenOption[],
+  sharedOptions: readonly GivenOption[],
 ): GivenOption[] {
-  const metadata = namesThere(metadataIn(shared)).map((name) => {
+  const metadata = namesThere(metadataIn(sharedOptions)).map((name) => {
     return { flag: '--metadata', value: join(piecesDirectory(root), name) };
   });
   return [
     { flag: '--node', value: `${node}=${root ?? UNKNOWN_ROOT}` },
     ...metadata,
-    ...shared.filter(({ flag }) => flag !== '--metadata'),
+    ...sharedOptions.filter(({ flag }) => flag !== '--metadata'),
     { flag: '--quarantine', value: besideRoot(root, 'malachi-quarantine') },
   ];
 }

@@ -124,14 +124,14 @@ function addWant(wants: Want[], want: Want): void {
 }
 
 /** Bytes of some of a range's records: exact for all of them, and for all that the copy lacks of them. */
-function shareOf(range: HeldRange, wanted: number, { ranges }: Digests): number {
+function shareOf(range: HeldRange, wantedRecords: number, { ranges }: Digests): number {
   let records = Number(range.last - range.first + 1n);
   let { bytes } = range;
-  const held = ranges.filter(({ first, last }) => first >= range.first && last <= range.last);
-  const heldRecords = sumOf(held, (own) => Number(own.last - own.first + 1n));
-  if (wanted <= records - heldRecords) {
+  const ownRanges = ranges.filter(({ first, last }) => first >= range.first && last <= range.last);
+  const heldRecords = sumOf(ownRanges, (part) => Number(part.last - part.first + 1n));
+  if (wantedRecords <= records - heldRecords) {
     records -= heldRecords;
-    bytes -= sumOf(held, (own) => own.bytes);
+    bytes -= sumOf(ownRanges, (part) => part.bytes);
   }
-  return Math.max(0, Math.round((wanted / records) * bytes));
+  return Math.max(0, Math.round((wantedRecords / records) * bytes));
 }

@@ -85,15 +85,15 @@ export class RangeStream {
   }
 
   #keep(bytes: Uint8Array): void {
-    const filled = this.#filled + bytes.length;
-    if (!this.#largeFrame && filled > this.#bytes.length) {
-      const larger = Buffer.allocUnsafe(2 * filled);
+    const length = this.#filled + bytes.length;
+    if (!this.#largeFrame && length > this.#bytes.length) {
+      const larger = Buffer.allocUnsafe(2 * length);
       larger.set(this.#bytes.subarray(0, this.#filled));
       this.#bytes = larger;
     }
     if (this.#largeFrame) this.#largeFrame.update(bytes);
     else this.#bytes.set(bytes, this.#filled);
-    this.#filled = filled;
+    this.#filled = length;
   }
 
   /** Halves the part until the frame that begins fits in with what is in hand of it, or is alone. */

@@ -6,26 +6,26 @@ export interface Stretch {
 
 /** Joins what overlaps or touches; `stretches` may be in any order. */
 export function joined(stretches: readonly Stretch[]): Stretch[] {
-  const all: Stretch[] = [];
+  const result: Stretch[] = [];
   for (const next of stretches.toSorted((a, b) => (a.first < b.first ? -1 : 1))) {
-    const before = all.at(-1);
-    if (!before || next.first > before.last + 1n) all.push({ first: next.first, last: next.last });
-    else if (next.last > before.last) all[all.length - 1] = { ...before, last: next.last };
+    const front = result.at(-1);
+    if (!front || next.first > front.last + 1n) result.push({ first: next.first, last: next.last });
+    else if (next.last > front.last) result[result.length - 1] = { ...front, last: next.last };
   }
-  return all;
+  return result;
 }
 
 /** What is left of a stretch without others, which are in order and apart. */
 export function without({ first, last }: Stretch, others: readonly Stretch[]): Stretch[] {
-  const left: Stretch[] = [];
+  const rest: Stretch[] = [];
   let next = first;
   for (const other of others) {
     if (other.first > last) break;
-    if (other.first > next) left.push({ first: next, last: other.first - 1n });
+    if (other.first > next) rest.push({ first: next, last: other.first - 1n });
     if (other.last >= next) next = other.last + 1n;
   }
-  if (next <= last) left.push({ first: next, last });
-  return left;
+  if (next <= last) rest.push({ first: next, last });
+  return rest;
 }
 
 /** What of some stretches lies in another one. */

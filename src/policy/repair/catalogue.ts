@@ -58,9 +58,9 @@ export class RunCollector {
   }
 
   add({ position, bytes, offset }: FoundFrame, chain: boolean): void {
-    const open = this.#open;
+    const run = this.#open;
     const goesOn =
-      open?.chain === chain && position === open.position + open.bytes && offset === endOf(open);
+      run?.chain === chain && position === run.position + run.bytes && offset === endOf(run);
     if (!goesOn) {
       this.#marks = [];
       const first = { firstOffset: offset, records: 1, position, bytes, marks: this.#marks };
@@ -68,10 +68,10 @@ export class RunCollector {
       this.runs.push(this.#open);
       return;
     }
-    if (position - (this.#marks.at(-1)?.position ?? open.position) >= MARK_EVERY_BYTES) {
-      this.#marks.push({ record: open.records, position });
+    if (position - (this.#marks.at(-1)?.position ?? run.position) >= MARK_EVERY_BYTES) {
+      this.#marks.push({ record: run.records, position });
     }
-    open.records++;
-    open.bytes += bytes;
+    run.records++;
+    run.bytes += bytes;
   }
 }

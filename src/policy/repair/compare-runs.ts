@@ -25,9 +25,9 @@ export function* compareRuns(
   const [lead] = cursors;
   let offset = first;
   while (offset < end) {
-    const left = Number(end - offset);
+    const rest = Number(end - offset);
     // What only one holds, or nobody, needs no look.
-    const count = lead && cursors.length > 1 ? Math.min(left, lead.nextMark() - lead.record) : left;
+    const count = lead && cursors.length > 1 ? Math.min(rest, lead.nextMark() - lead.record) : rest;
     const groups = groupEqual(cursors, count);
     yield sumOf(groups, ({ bytes }) => bytes);
     if (groups.length < 2 || count === 1) spans.add(offset, offset + BigInt(count), groups);
@@ -54,7 +54,7 @@ function* compareRecords(
     // Those of one group hold the same bytes, so one of them is looked at for all.
     const leads = groups.flatMap(({ cursors: [cursor] }) => cursor ?? []);
     const membersOf = new Map(leads.map((lead, at) => [lead, itemAt(groups, at).cursors]));
-    const merged = groupEqual(leads, 1).map(({ cursors, bytes }) => {
+    const recordGroups = groupEqual(leads, 1).map(({ cursors, bytes }) => {
       const members = cursors.flatMap((lead) => membersOf.get(lead) ?? []);
       const holders = members.map((cursor) => {
         const { run, position } = cursor;
@@ -64,7 +64,7 @@ function* compareRecords(
       });
       return { cursors: members, holders, bytes };
     });
-    spans.add(offset, offset + 1n, merged);
+    spans.add(offset, offset + 1n, recordGroups);
     if (n % RECORDS_A_STEP === 0) yield 0;
   }
 }
@@ -76,14 +76,14 @@ function groupEqual(cursors: readonly RunCursor[], count: number): Group[] {
   const groups: Group[] = [];
   for (const cursor of cursors) {
     const { run, position } = cursor;
-    const same = groups.find(({ holders: [holder], cursors: [lead], bytes }) => {
+    const twin = groups.find(({ holders: [holder], cursors: [lead], bytes }) => {
       if (!holder || !lead || cursor.bytesLeft < bytes) return false;
       return rangesEqual(lead.source, holder.position, cursor.source, position, bytes);
     });
-    if (same) {
-      cursor.jump(cursor.record + count, position + same.bytes);
-      same.cursors.push(cursor);
-      same.holders.push({ run, position });
+    if (twin) {
+      cursor.jump(cursor.record + count, position + twin.bytes);
+      twin.cursors.push(cursor);
+      twin.holders.push({ run, position });
     } else {
       cursor.seek(cursor.record + count);
       const holders = [{ run, position }];

@@ -33,18 +33,19 @@ export function withoutOutweighed(
   { files }: Catalogue,
   bytesOf: FileBytes,
 ): Span<Version>[] {
-  const filled = joined(files.flatMap((file) => file.filled));
+  const fills = joined(files.flatMap((file) => file.filled));
   return spans.map((span) => {
     const mayBeFilled =
       span.versions.length > 1 ||
-      overlapping(filled, { first: span.first, last: span.first }).length > 0;
+      overlapping(fills, { first: span.first, last: span.first }).length > 0;
     if (!mayBeFilled) return span;
-    const real = span.versions.filter((version) => !areFilled(version, bytesOf));
+    const realVersions = span.versions.filter((version) => !areFilled(version, bytesOf));
     // Hosts that filled alone, and knew different things of a place: any will do, if all take the same.
     const [largest] = span.versions.toSorted((a, b) => b.bytes - a.bytes);
     return {
       ...span,
-      versions: real.length > 0 || !largest ? real : [{ ...largest, isFilled: true }],
+      versions:
+        realVersions.length > 0 || !largest ? realVersions : [{ ...largest, isFilled: true }],
     };
   });
 }
@@ -102,12 +103,12 @@ export function fillLost(
   if (records > MOST_FILLED || (room !== null && room < records * MIN_FRAME_BYTES)) return spans;
 
   const places = new LostPlaces(catalogue);
-  const measured = holes.map((hole) => ({
+  const sizedHoles = holes.map((hole) => ({
     ...hole,
     bytes: measure(hole, spans, places, catalogue),
   }));
-  const filled = [...spans];
-  for (const hole of withSizes(measured, room)) {
+  const result = [...spans];
+  for (const hole of withSizes(sizedHoles, room)) {
     const timestamp =
       timestampAt(spans[hole.from - 1], hole.first - 1n, bytesOf) ??
       timestampAt(spans[hole.until], hole.end, bytesOf) ??
@@ -127,7 +128,7 @@ export function fillLost(
         bytes,
         timestamp,
       } as const;
-      filled[hole.from + n] = {
+      result[hole.from + n] = {
         kind: 'known',
         first,
         end,
@@ -135,7 +136,7 @@ export function fillLost(
       };
     }
   }
-  return filled;
+  return result;
 }
 
 export function isFilledSpan(span: ChosenSpan<Version>): boolean {
@@ -168,9 +169,9 @@ function measure(
   { files }: Catalogue,
 ): number | null {
   const records = recordsOf(hole);
-  const before = spans.slice(Math.max(0, hole.from - SPANS_PASSED), hole.from);
+  const front = spans.slice(Math.max(0, hole.from - SPANS_PASSED), hole.from);
   const sizes = places
-    .of(hole.first, hole.end, before, spans.slice(hole.until, hole.until + SPANS_PASSED))
+    .of(hole.first, hole.end, front, spans.slice(hole.until, hole.until + SPANS_PASSED))
     // Only the frames of records take in their file what they count.
     .filter((place) => place.records === records && files[place.file]?.format === 'record')
     .map(({ position, end }) => end - position);
@@ -183,31 +184,31 @@ function withSizes(
   holes: readonly (Hole & { readonly bytes: number | null })[],
   room: number | null,
 ): (Hole & { readonly bytes: number })[] {
-  const open = sumOf(holes, (hole) => (hole.bytes === null ? recordsOf(hole) : 0));
-  const left =
+  const openRecords = sumOf(holes, (hole) => (hole.bytes === null ? recordsOf(hole) : 0));
+  const leftBytes =
     room === null
-      ? open * PLAIN_FILLED_BYTES
+      ? openRecords * PLAIN_FILLED_BYTES
       : holes.reduce((rest, { bytes }) => (bytes === null ? rest : rest - bytes), room);
-  const fits = open === 0 ? left === 0 : left >= open * MIN_FRAME_BYTES;
+  const fits = openRecords === 0 ? leftBytes === 0 : leftBytes >= openRecords * MIN_FRAME_BYTES;
   if (!fits && holes.length > 0)
     return withSizes(
       holes.map((hole) => ({ ...hole, bytes: null })),
       room,
     );
-  let shared = 0;
+  let sharedRecords = 0;
   return holes.map((hole) => {
     if (hole.bytes !== null) return { ...hole, bytes: hole.bytes };
-    const bytes = shareOf(left, open, shared, recordsOf(hole));
-    shared += recordsOf(hole);
+    const bytes = shareOf(leftBytes, openRecords, sharedRecords, recordsOf(hole));
+    sharedRecords += recordsOf(hole);
     return { ...hole, bytes };
   });
 }
 
 /** Whether real records take back places that were filled, and nothing is missing: no consent is needed for that. */
 export function isTakenBack(spans: readonly ChosenSpan<Version>[], { files }: Catalogue): boolean {
-  const filled = joined(files.flatMap((file) => file.filled));
+  const fills = joined(files.flatMap((file) => file.filled));
   const wasFilled = ({ first, end }: ChosenSpan<Version>): boolean =>
-    overlapping(filled, { first, last: end - 1n }).length > 0;
+    overlapping(fills, { first, last: end - 1n }).length > 0;
   return (
     spans.every(({ kind }) => kind === 'known') &&
     spans.some((span) => !isFilledSpan(span) && wasFilled(span))

@@ -55,16 +55,16 @@ export function layOut(
     const end = bases[n + 1] ?? copy.end;
     const from = at;
     while ((parts[at]?.span.end ?? end + 1n) <= end) at++;
-    const own = parts.slice(from, at);
+    const fileParts = parts.slice(from, at);
     const isLast = n === bases.length - 1;
-    const file = planFile(catalogue, copy, base, own, isLast, ownFiles.get(base));
+    const file = planFile(catalogue, copy, base, fileParts, isLast, ownFiles.get(base));
     // A copy can end inside a batch of the one that it is levelled with: that batch takes the place of the cut one.
-    const whole =
+    const wholePieces =
       copy.goesOn && !FORMATS[format].countsBySize && !file.kept
-        ? fromOneRun(catalogue, own)
+        ? fromOneRun(catalogue, fileParts)
         : null;
-    files.push({ ...file, format, pieces: whole ?? file.pieces });
-    if (!file.kept) for (const part of own) addTaken(taken, catalogue, copy, part);
+    files.push({ ...file, format, pieces: wholePieces ?? file.pieces });
+    if (!file.kept) for (const part of fileParts) addTaken(taken, catalogue, copy, part);
   }
   return { files, taken };
 }
@@ -76,21 +76,21 @@ function chooseHolders(
   spans: readonly KnownSpan<Version>[],
 ): Part[] {
   const giverOf = ({ run }: Holder): number => sourceOf(catalogue, run);
-  let before: Holder | null = null;
+  let lastGiver: Holder | null = null;
   return spans.flatMap((span): Part[] => {
     const { holders, made } = span.version;
     if (made) return [{ span, holder: null }];
-    const last = before;
-    const own = holders.filter((one) => giverOf(one) === source);
+    const last = lastGiver;
+    const ownHolders = holders.filter((one) => giverOf(one) === source);
     const holder: Holder | undefined =
-      latest(own.filter(({ run }) => run.chain)) ??
-      latest(own) ??
+      latest(ownHolders.filter(({ run }) => run.chain)) ??
+      latest(ownHolders) ??
       holders.find((one) => one.run === last?.run) ??
       holders.find((one) => last !== null && giverOf(one) === giverOf(last)) ??
       holders.find((one) => one.run.chain) ??
       holders[0];
     if (!holder) return [];
-    if (giverOf(holder) !== source) before = holder;
+    if (giverOf(holder) !== source) lastGiver = holder;
     return [{ span, holder }];
   });
 }
@@ -105,30 +105,30 @@ function latest(holders: readonly Holder[]): Holder | undefined {
 function boundaries(catalogue: Catalogue, copy: CopyRange, parts: readonly Part[]): bigint[] {
   const { start, end } = copy;
   const bases = new Set([start]);
-  const own = filesInRange(catalogue.files, copy);
-  for (const { baseOffset } of own) bases.add(baseOffset);
-  const behindSealed = copy.goesOn ? endOfSealed(own) : null;
+  const ownFiles = filesInRange(catalogue.files, copy);
+  for (const { baseOffset } of ownFiles) bases.add(baseOffset);
+  const behindSealed = copy.goesOn ? endOfSealed(ownFiles) : null;
   if (behindSealed !== null && behindSealed < end) bases.add(behindSealed);
   const helper = mostTaken(catalogue, copy, parts);
   let next = 0;
   for (const { baseOffset } of filesOf(catalogue.files, helper)) {
     if (baseOffset <= start || baseOffset >= end) continue;
-    while ((own[next]?.baseOffset ?? end) <= baseOffset) next++;
-    const before = own[next - 1];
+    while ((ownFiles[next]?.baseOffset ?? end) <= baseOffset) next++;
+    const fileBefore = ownFiles[next - 1];
     // Inside a file that is damaged, its own end is what the next one's name says.
     const isFree =
-      !before ||
-      (before.verdict !== 'torn' &&
-        before.verdict !== 'rot' &&
-        before.baseOffset + BigInt(before.records) <= baseOffset);
+      !fileBefore ||
+      (fileBefore.verdict !== 'torn' &&
+        fileBefore.verdict !== 'rot' &&
+        fileBefore.baseOffset + BigInt(fileBefore.records) <= baseOffset);
     if (isFree) bases.add(baseOffset);
   }
   return [...bases].sort(compareBigints);
 }
 
 /** Where the last file ends if it is sealed and sound: a node begins a new one there. */
-function endOfSealed(own: readonly NamedFile[]): bigint | null {
-  const last = own.at(-1);
+function endOfSealed(ownFiles: readonly NamedFile[]): bigint | null {
+  const last = ownFiles.at(-1);
   if (last?.sealed !== true || isDamage(last.verdict)) return null;
   return last.baseOffset + BigInt(last.records);
 }
@@ -154,7 +154,7 @@ function planFile(
   base: bigint,
   parts: readonly Part[],
   isLast: boolean,
-  own: CatalogueFile | undefined,
+  ownFile: CatalogueFile | undefined,
 ): Omit<MendFile, 'format'> {
   const pieces: MendPiece[] = [];
   let bytes = 0;
@@ -165,22 +165,22 @@ function planFile(
     records += Number(span.end - span.first);
   }
   const name = fileStem(base) + LOG_SUFFIX;
-  const planned = { name, baseOffset: base, bytes, records, pieces };
+  const plan = { name, baseOffset: base, bytes, records, pieces };
   // Its frames from the front on, in one piece: so they are its chain's.
   const [piece] = pieces;
   const isOwn =
-    own !== undefined &&
+    ownFile !== undefined &&
     (pieces.length === 0 ||
       (pieces.length === 1 &&
         piece?.kind === 'range' &&
-        piece.path === own.path &&
+        piece.path === ownFile.path &&
         piece.position === 0));
-  const badIndex = own?.badIndex === true;
-  const kept = isOwn && own.validBytes === bytes && own.sizeBytes === bytes;
+  const badIndex = ownFile?.badIndex === true;
+  const kept = isOwn && ownFile.validBytes === bytes && ownFile.sizeBytes === bytes;
   // A node writes on in the last file of a log that goes on, unless that was sealed before.
-  const isSealed = own?.sealed === true && (kept || !copy.goesOn);
+  const isSealed = ownFile?.sealed === true && (kept || !copy.goesOn);
   const sealed = !isLast || copy.fence || isSealed;
-  return { ...planned, sealed, badIndex, kept };
+  return { ...plan, sealed, badIndex, kept };
 }
 
 /** The records of some parts as one piece, if one run has them all. */
@@ -209,8 +209,8 @@ function addPiece(
   const records = Number(end - first);
   const last = pieces.at(-1);
   if (last?.kind === 'range' && last.path === path && last.position + last.bytes === position) {
-    const joined = { bytes: last.bytes + bytes, records: last.records + records };
-    pieces[pieces.length - 1] = { ...last, ...joined };
+    const sizes = { bytes: last.bytes + bytes, records: last.records + records };
+    pieces[pieces.length - 1] = { ...last, ...sizes };
     return;
   }
   pieces.push({ kind: 'range', path, position, bytes, firstOffset: first, records });

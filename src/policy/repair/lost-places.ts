@@ -28,16 +28,16 @@ export class LostPlaces {
   }
 
   /**
-   * @param before what is known of the offsets up to `first`, in order; as far as it is.
-   * @param after the same, from `end` on.
+   * @param spansBefore what is known of the offsets up to `first`, in order; as far as it is.
+   * @param spansAfter the same, from `end` on.
    */
   of(
     first: bigint,
     end: bigint,
-    before: readonly ChosenSpan<Version>[],
-    after: Iterable<ChosenSpan<Version>>,
+    spansBefore: readonly ChosenSpan<Version>[],
+    spansAfter: Iterable<ChosenSpan<Version>>,
   ): LostPlace[] {
-    const behind = [...known(after, end)];
+    const knownSpans = [...known(spansAfter, end)];
     return this.#files.flatMap(({ baseOffset, sizeBytes }, file) => {
       const runs = itemAt(this.#runsOf, file);
       const at = runs.findLastIndex((run) => endOf(run) <= first);
@@ -45,12 +45,12 @@ export class LostPlaces {
       const anchor = run
         ? { position: run.position + run.bytes, offset: endOf(run) }
         : { position: 0, offset: baseOffset ?? first + 1n };
-      const lead = bytesBetween(knownBackwards(before, first), anchor.offset, first);
+      const lead = bytesBetween(knownBackwards(spansBefore, first), anchor.offset, first);
       if (lead === null) return [];
       const position = anchor.position + lead;
       const next = closest(runs.slice(at + 1, at + 1 + RUNS_PASSED), end);
       if (!next) return { file, position, end: sizeBytes, offset: first, records: null };
-      const tail = bytesBetween(behind, end, next.firstOffset);
+      const tail = bytesBetween(knownSpans, end, next.firstOffset);
       // Where the sizes behind the hole are not known, the place takes in those records too.
       const [placeEnd, endOffset] =
         tail === null ? [next.position, next.firstOffset] : [next.position - tail, end];
@@ -70,11 +70,11 @@ function* known(
   spans: Iterable<ChosenSpan<Version>>,
   from: bigint,
 ): Generator<KnownSpan<Version>, void> {
-  let due = from;
-  let passed = 0;
+  let edge = from;
+  let count = 0;
   for (const span of spans) {
-    if (span.kind !== 'known' || span.first !== due || passed++ === SPANS_PASSED) return;
-    due = span.end;
+    if (span.kind !== 'known' || span.first !== edge || count++ === SPANS_PASSED) return;
+    edge = span.end;
     yield span;
   }
 }
@@ -83,11 +83,11 @@ function* knownBackwards(
   spans: readonly ChosenSpan<Version>[],
   to: bigint,
 ): Generator<KnownSpan<Version>, void> {
-  let due = to;
+  let edge = to;
   for (let at = spans.length - 1; at >= spans.length - SPANS_PASSED; at--) {
     const span = spans[at];
-    if (span?.kind !== 'known' || span.end !== due) return;
-    due = span.first;
+    if (span?.kind !== 'known' || span.end !== edge) return;
+    edge = span.first;
     yield span;
   }
 }
@@ -99,12 +99,12 @@ function bytesBetween(
   to: bigint,
 ): number | null {
   if (from >= to) return from === to ? 0 : null;
-  let left = to - from;
+  let rest = to - from;
   let bytes = 0;
   for (const span of spans) {
-    left -= span.end - span.first;
+    rest -= span.end - span.first;
     bytes += span.version.bytes;
-    if (left <= 0n) return left === 0n ? bytes : null;
+    if (rest <= 0n) return rest === 0n ? bytes : null;
   }
   return null;
 }

@@ -62,13 +62,13 @@ const ALLOWED_PART = 0.2;
  */
 export function nodesPastLimit(needs: readonly NodeNeeds[], maxMend: number | null): NodeNeeds[] {
   return needs.filter(({ segments, mends, isEmpty }) => {
-    const usual = isEmpty ? 0 : Math.max(ALWAYS_ALLOWED, segments * ALLOWED_PART);
-    return mends > (maxMend ?? usual);
+    const usualLimit = isEmpty ? 0 : Math.max(ALWAYS_ALLOWED, segments * ALLOWED_PART);
+    return mends > (maxMend ?? usualLimit);
   });
 }
 
 /** The option that lets a repair pass where such nodes are meant. */
-export function limitThatPasses(past: readonly NodeNeeds[]): GivenOption[] {
-  if (past.length === 0) return [];
-  return [{ flag: '--max-mend', value: `${Math.max(...past.map(({ mends }) => mends))}` }];
+export function limitThatPasses(nodes: readonly NodeNeeds[]): GivenOption[] {
+  if (nodes.length === 0) return [];
+  return [{ flag: '--max-mend', value: `${Math.max(...nodes.map(({ mends }) => mends))}` }];
 }

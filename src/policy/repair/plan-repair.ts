@@ -83,7 +83,7 @@ function mendOf(
   seal: Seal | null,
   layout: Layout,
 ): CopyMend {
-  const own = files.filter((file) => file.source === source);
+  const ownFiles = files.filter((file) => file.source === source);
   const names = new Set(layout.files.map(({ name }) => name));
   const paths = new Set(
     layout.files.flatMap(({ pieces }) =>
@@ -102,7 +102,7 @@ function mendOf(
     fence,
     files: layout.files,
     removes: [
-      ...own.map(({ path }) => basename(path)).filter((name) => !names.has(name)),
+      ...ownFiles.map(({ path }) => basename(path)).filter((name) => !names.has(name)),
       ...(goesOn && settled ? [SETTLED_MARKER] : []),
     ],
     seen: files.filter((file) => file.source === source || paths.has(file.path)).map(seenOf),

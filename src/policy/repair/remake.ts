@@ -30,29 +30,29 @@ export function* remakeLost(
   bytesOf: FileBytes,
 ): Steps<ChosenSpan<Version>[]> {
   const places = new LostPlaces(catalogue);
-  const done: ChosenSpan<Version>[] = [];
-  let left = MADE_AT_MOST;
+  const result: ChosenSpan<Version>[] = [];
+  let allowance = MADE_AT_MOST;
   for (const [at, span] of spans.entries()) {
     if (span.kind !== 'missing') {
-      done.push(span);
+      result.push(span);
       continue;
     }
     let offset = span.first;
-    let found = places.of(offset, span.end, done, from(spans, at + 1));
-    for (; offset < span.end && left > 0; offset++, left--) {
+    let candidates = places.of(offset, span.end, result, from(spans, at + 1));
+    for (; offset < span.end && allowance > 0; offset++, allowance--) {
       yield 0;
-      const made =
-        (remaking.healBits ? heal(found, bytesOf) : null) ??
-        (remaking.splice ? splice(found, bytesOf) : null);
-      if (!made) break;
-      const bytes = made.frame.length;
-      const version = { bytes, holders: [], made };
-      done.push({ kind: 'known', first: offset, end: offset + 1n, version });
-      found = found.map((place) => behind(place, bytes));
+      const record =
+        (remaking.healBits ? heal(candidates, bytesOf) : null) ??
+        (remaking.splice ? splice(candidates, bytesOf) : null);
+      if (!record) break;
+      const bytes = record.frame.length;
+      const version = { bytes, holders: [], made: record };
+      result.push({ kind: 'known', first: offset, end: offset + 1n, version });
+      candidates = candidates.map((place) => behind(place, bytes));
     }
-    if (offset < span.end) done.push({ ...span, first: offset });
+    if (offset < span.end) result.push({ ...span, first: offset });
   }
-  return done;
+  return result;
 }
 
 function* from<T>(list: readonly T[], start: number): Generator<T, void> {
@@ -68,38 +68,39 @@ function behind(place: LostPlace, bytes: number): LostPlace {
 
 /** Every file that can be healed has to give the same record. */
 function heal(places: readonly LostPlace[], bytesOf: FileBytes): MadeRecord | null {
-  let made: MadeRecord | null = null;
+  let record: MadeRecord | null = null;
   for (const place of places) {
     const answer = healFrame(bytesOf(place.file), place);
     if (answer.kind !== 'healed') continue;
     const { frame, flip } = answer;
-    if (made && Buffer.compare(made.frame, frame) !== 0) return null;
-    made ??= { kind: 'healed', frame, file: place.file, flip };
+    if (record && Buffer.compare(record.frame, frame) !== 0) return null;
+    record ??= { kind: 'healed', frame, file: place.file, flip };
   }
-  return made;
+  return record;
 }
 
 function splice(places: readonly LostPlace[], bytesOf: FileBytes): MadeRecord | null {
   const bytes = frameBytes(places, bytesOf);
   if (bytes === null || bytes < MIN_FRAME_BYTES || bytes > SPLICED_BYTES) return null;
-  const fitting = places.filter(({ position, end }) => position + bytes <= end);
-  const [first] = fitting;
+  const candidates = places.filter(({ position, end }) => position + bytes <= end);
+  const [first] = candidates;
   if (!first) return null;
-  const versions = fitting.map(({ file, position }) => ({
+  const versions = candidates.map(({ file, position }) => ({
     bytes: readBytes(bytesOf(file), position, bytes),
     position,
   }));
   const answer = spliceFrame(versions, first.offset);
   if (answer.kind !== 'spliced') return null;
   const { frame, blocks } = answer;
-  return { kind: 'spliced', frame, blocks, files: fitting.map(({ file }) => file) };
+  return { kind: 'spliced', frame, blocks, files: candidates.map(({ file }) => file) };
 }
 
 /** The length that the places give the record, or all that its versions claim; `null` if they do not agree. */
 function frameBytes(places: readonly LostPlace[], bytesOf: FileBytes): number | null {
-  const exact = places.filter(({ records }) => records === 1);
-  const lengths = exact.length > 0 ? exact.map(({ position, end }) => end - position) : [];
-  for (const { file, position, end } of exact.length > 0 ? [] : places) {
+  const exactPlaces = places.filter(({ records }) => records === 1);
+  const lengths =
+    exactPlaces.length > 0 ? exactPlaces.map(({ position, end }) => end - position) : [];
+  for (const { file, position, end } of exactPlaces.length > 0 ? [] : places) {
     if (end - position < MIN_FRAME_BYTES) continue;
     const head = readBytes(bytesOf(file), position, FRAME_HEADER_BYTES);
     lengths.push(FRAME_HEADER_BYTES + readU32(head, 2));

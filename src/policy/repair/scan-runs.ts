@@ -64,7 +64,7 @@ export function* scanRuns(
   const onReached = (record: number, position: number): void =>
     void marks.push({ record, position });
   const filled = new FilledRecords();
-  const unparsed: UnreadableFrame[] = [];
+  const unparsedFrames: UnreadableFrame[] = [];
   const onValidBytes = (bytes: Uint8Array): void => {
     options.onValidBytes?.(bytes);
     onRecords?.(bytes);
@@ -77,12 +77,12 @@ export function* scanRuns(
       onReached,
       onValidBytes,
       filled,
-      onUnreadable: (frame) => void unparsed.push(frame),
+      onUnreadable: (frame) => void unparsedFrames.push(frame),
     }),
   });
   onWalked?.(stored);
   let shown = stored;
-  if (!isOwnView || unparsed.length > 0) {
+  if (!isOwnView || unparsedFrames.length > 0) {
     marks.length = 0;
     const listeners = isOwnView ? {} : { filled, ...(onRecords && { onValidBytes: onRecords }) };
     const steps = readLogFile(view, kernel, {
@@ -105,8 +105,8 @@ export function* scanRuns(
   if (isDamage(shown.classification)) {
     // Without a name or a record in front, any offset may be the first.
     const behindLast = state.lastOffset === null ? 0n : state.lastOffset + 1n;
-    const due = baseOffset === null ? behindLast : state.nextOffset;
-    for (const frame of framesBehind(view, bytes, due, kernel)) {
+    const dueOffset = baseOffset === null ? behindLast : state.nextOffset;
+    for (const frame of framesBehind(view, bytes, dueOffset, kernel)) {
       if (typeof frame === 'number') yield inFile(frame);
       else collector.add(frame, false);
     }
@@ -131,13 +131,13 @@ function* collectMisplaced(
   collector: RunCollector,
 ): Steps<void> {
   let place = baseOffset;
-  for (const found of findFrames(source, 0, kernel)) {
-    if (typeof found === 'number') {
-      yield found;
+  for (const frame of findFrames(source, 0, kernel)) {
+    if (typeof frame === 'number') {
+      yield frame;
       continue;
     }
-    if (found.position >= validBytes) return;
-    collector.add(found, place === null || place === found.offset);
+    if (frame.position >= validBytes) return;
+    collector.add(frame, place === null || place === frame.offset);
     if (place !== null) place++;
   }
 }

@@ -54,16 +54,16 @@ const LISTED_CONFLICTS = 100;
 /** Names what is missing and what is in conflict. */
 export function findingsOf(
   catalogue: Catalogue,
-  chosen: readonly ChosenSpan<Version>[],
+  spans: readonly ChosenSpan<Version>[],
   bytesOf: FileBytes,
 ): Findings {
   const missing: LostRecords[] = [];
   const conflicts: Conflict[] = [];
   let conflictRecords = 0n;
-  for (const [at, span] of chosen.entries()) {
+  for (const [at, span] of spans.entries()) {
     if (span.kind === 'missing') {
-      const timestampBefore = timestampAt(chosen[at - 1], span.first - 1n, bytesOf);
-      const timestampAfter = timestampAt(chosen[at + 1], span.end, bytesOf);
+      const timestampBefore = timestampAt(spans[at - 1], span.first - 1n, bytesOf);
+      const timestampAfter = timestampAt(spans[at + 1], span.end, bytesOf);
       const last = missing.at(-1);
       if (last?.last === span.first - 1n) {
         missing[missing.length - 1] = { ...last, last: span.end - 1n, timestampAfter };
@@ -82,24 +82,24 @@ export function findingsOf(
       conflicts.push({ offset, versions });
     }
   }
-  const filled = offsetsOf(chosen.filter(isFilledSpan));
+  const filled = offsetsOf(spans.filter(isFilledSpan));
   return {
     missing,
     conflicts,
     conflictRecords,
     filled,
     filledRecords: countOffsets(filled),
-    ...madeOf(catalogue, chosen),
+    ...madeOf(catalogue, spans),
   };
 }
 
 function madeOf(
   { files }: Catalogue,
-  chosen: readonly ChosenSpan<Version>[],
+  spans: readonly ChosenSpan<Version>[],
 ): Pick<Findings, 'healed' | 'spliced'> {
   const healed: HealedRecord[] = [];
   const spliced: SplicedRecord[] = [];
-  for (const span of chosen) {
+  for (const span of spans) {
     const made = span.kind === 'known' ? span.version.made : undefined;
     if (!made || made.kind === 'filled') continue;
     const { first: offset } = span;
