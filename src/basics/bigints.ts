@@ -1,3 +1,5 @@
+export const MAX_U64 = 0xffff_ffff_ffff_ffffn;
+
 export function larger(a: bigint, b: bigint): bigint {
   return a > b ? a : b;
 }

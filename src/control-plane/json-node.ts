@@ -1,9 +1,8 @@
 import { LosslessNumber } from 'lossless-json';
 import { itemAt } from '../basics/lists.js';
+import { MAX_U64 } from '../basics/bigints.js';
 import { InvalidInputError } from '../errors.js';
 import { parseJsonText } from './json-text.js';
-
-export const MAX_U64 = 0xffff_ffff_ffff_ffffn;
 
 const SHOWN_CHARACTERS = 60;
 

@@ -1,6 +1,7 @@
+import { MAX_U64 } from '../basics/bigints.js';
 import { isTopicName, segmentName } from '../format/layout/names.js';
 import { isNodeName } from './copy-key.js';
-import { MAX_U64, type JsonNode, type JsonPlace } from './json-node.js';
+import type { JsonNode, JsonPlace } from './json-node.js';
 import type { ActiveSegment, ForeignSegment, ListedSegment } from './listed-segment.js';
 
 /** A segment with the place it was read from: the document itself is not kept. */

@@ -1,10 +1,10 @@
 import { basename, dirname, join } from 'node:path';
-import { StorageError } from '../errors.js';
+import { hasCode, isStorageError, orNull } from '../errors.js';
 import { FORMAT_MARKER, isCopyName, parseLogName } from '../format/layout/names.js';
 import type { Disk, FileStat } from './disk.js';
 
 /** Whose a file or a directory is, and who may read and write it. */
-export interface Access extends Pick<FileStat, 'ownerId' | 'groupId' | 'permissions'> {
+export interface FileAccess extends Pick<FileStat, 'ownerId' | 'groupId' | 'permissions'> {
   /** The file whose access control list goes with it. */
   readonly model?: string;
 }
@@ -16,7 +16,7 @@ const MOST_NEIGHBOURS = 32;
  * What a new file at `path` is due: the access of the file that it replaces, or else, in a segment directory, of a log
  * file beside it, of one in a directory beside its own, or of its log root's marker. `null` where there is none.
  */
-export function accessForFile(disk: Disk, path: string): Access | null {
+export function accessForFile(disk: Disk, path: string): FileAccess | null {
   const replaced = ifThere(() => disk.lstat(path));
   if (replaced?.kind === 'file') return { ...replaced, model: path };
   const directory = dirname(path);
@@ -33,7 +33,7 @@ export function accessForFile(disk: Disk, path: string): Access | null {
  * What a segment directory at `path` is due: the access that it has, or that of one beside it, or of its log root.
  * Where nothing tells whom a node lets read its records, its owner alone may.
  */
-export function accessForDirectory(disk: Disk, path: string): Access {
+export function accessForDirectory(disk: Disk, path: string): FileAccess {
   const there = ifThere(() => disk.stat(path));
   if (there) return { ...there, model: path };
   const near = logFileBeside(disk, path);
@@ -45,7 +45,7 @@ export function accessForDirectory(disk: Disk, path: string): Access {
 }
 
 /** Gives an open file or directory the access, as far as this user may. */
-export function giveAccess(disk: Disk, fd: number, due: Access): void {
+export function giveAccess(disk: Disk, fd: number, due: FileAccess): void {
   const { ownerId, groupId, permissions } = disk.fstat(fd);
   const isOwners = ownerId === due.ownerId;
   const hasGroup =
@@ -61,12 +61,7 @@ export function giveAccess(disk: Disk, fd: number, due: Access): void {
 
 /** @returns whether the file has the model's list now; so it is where the file system has no such lists. */
 function copyList(disk: Disk, model: string, fd: number): boolean {
-  return isPermitted(() =>
-    orNull(
-      () => disk.copyAccessList(model, fd),
-      ({ code }) => code === 'ENOTSUP',
-    ),
-  );
+  return isPermitted(() => orNull(() => disk.copyAccessList(model, fd), hasCode('ENOTSUP')));
 }
 
 /** What one group may do is not for another: that one may do what everybody may. */
@@ -75,16 +70,8 @@ export function forAnyGroup(permissions: number): number {
 }
 
 /** Only root may give files away, and to nobody that its container does not know; some file systems know no owners. */
-const NOT_PERMITTED = new Set(['EPERM', 'EINVAL', 'ENOTSUP', 'EOPNOTSUPP']);
-
 function isPermitted(change: () => void): boolean {
-  try {
-    change();
-    return true;
-  } catch (error) {
-    if (error instanceof StorageError && NOT_PERMITTED.has(error.code)) return false;
-    throw error;
-  }
+  return orNull(change, hasCode('EPERM', 'EINVAL', 'ENOTSUP', 'EOPNOTSUPP')) !== null;
 }
 
 interface Neighbour {
@@ -122,18 +109,9 @@ function neighbour(disk: Disk, path: string): Neighbour {
 }
 
 function ifThere<T>(look: () => T): T | null {
-  return orNull(look, ({ code }) => code === 'ENOENT' || code === 'ENOTDIR');
+  return orNull(look, hasCode('ENOENT', 'ENOTDIR'));
 }
 
 function ifReadable<T>(look: () => T): T | null {
-  return orNull(look, () => true);
-}
-
-function orNull<T>(look: () => T, isNothing: (error: StorageError) => boolean): T | null {
-  try {
-    return look();
-  } catch (error) {
-    if (error instanceof StorageError && isNothing(error)) return null;
-    throw error;
-  }
+  return orNull(look, isStorageError);
 }

@@ -1,8 +1,8 @@
 import { join } from 'node:path';
-import { StorageError } from '../errors.js';
+import { StorageError, isStorageError, orNull } from '../errors.js';
 import type { Disk, FileStat } from './disk.js';
-import { isMissing, isThere } from './durable.js';
-import { isGone, pidNamespace, readOfProcess } from './process-identity.js';
+import { isThere } from './durable.js';
+import { isGone, pidNamespace, readOfProcess, isDenied } from './process-identity.js';
 import type { WatchedFiles } from './watched-files.js';
 import { FilesOfRoot } from './watched-files.js';
 
@@ -44,7 +44,7 @@ export function findFileHolders(disk: Disk, watched: WatchedFiles): SeenProcesse
   const blindness = whyBlind(disk);
   const wanted = new FilesOfRoot(disk, watched);
   // Where `/proc` is of another container, this process has another number there.
-  const self = Number(orGone(null, () => disk.readLink('/proc/self')) ?? process.pid);
+  const self = Number(orNull(() => disk.readLink('/proc/self'), isGone) ?? process.pid);
   for (const pid of listProcesses(disk)) {
     if (pid === self) continue;
     try {
@@ -86,7 +86,7 @@ export function mayBeNode({ name }: NamedProcess): boolean {
 }
 
 function listProcesses(disk: Disk): number[] {
-  const entries = orGone([], () => disk.readDirectory('/proc'));
+  const entries = orNull(() => disk.readDirectory('/proc'), isGone) ?? [];
   return entries.map(({ name }) => Number(name)).filter(Number.isSafeInteger);
 }
 
@@ -96,11 +96,11 @@ const DEVICE = /^\/dev\/(?:null|zero|u?random|tty|pts\/)/;
 /** The worst that a process does with the wanted files; `null` if it has none open, or has ended. */
 function findHolder(disk: Disk, pid: number, wanted: FilesOfRoot): FileHolder | null {
   const directory = `/proc/${pid}/fd`;
-  const descriptors = orGone([], () => disk.readDirectory(directory));
+  const descriptors = orNull(() => disk.readDirectory(directory), isGone) ?? [];
   let found: FileHolder | null = null;
   for (const { name: number } of descriptors) {
     const link = join(directory, number);
-    const path = orGone(null, () => disk.readLink(link));
+    const path = orNull(() => disk.readLink(link), isGone);
     if (path === null || !path.startsWith('/') || DEVICE.test(path)) continue;
     if (!wanted.has(path, () => statOf(disk, link))) continue;
     const name = processName(disk, pid);
@@ -122,66 +122,44 @@ const DOES_NOT_WAIT = 0o4000;
  * that another program of Node.js could not have too.
  */
 function useOf(disk: Disk, pid: number, descriptor: string): 'writer' | 'reader' | 'toolkit' {
-  const text = orNull(() => readOfProcess(disk, `/proc/${pid}/fdinfo/${descriptor}`));
-  const flags = Number.parseInt(/^flags:\s*([0-7]+)/m.exec(text ?? '')?.[1] ?? '', 8);
-  if (Number.isNaN(flags) || (flags & ACCESS_MODE) !== 0) return 'writer';
+  const text = orNull(
+    () => readOfProcess(disk, `/proc/${pid}/fdinfo/${descriptor}`),
+    isStorageError,
+  );
+  const octal = text?.match(/^flags:\s*([0-7]+)/m)?.[1];
+  if (octal === undefined) return 'writer';
+  const flags = Number.parseInt(octal, 8);
+  if ((flags & ACCESS_MODE) !== 0) return 'writer';
   return flags & DOES_NOT_WAIT ? 'toolkit' : 'reader';
 }
 
 /** `malachi scrub`, where the kernel knows a program of Node.js; `null` for another one. */
 function commandOf(disk: Disk, pid: number): string | null {
-  const words = (orNull(() => readOfProcess(disk, `/proc/${pid}/cmdline`)) ?? '').split('\0');
+  const line = orNull(() => readOfProcess(disk, `/proc/${pid}/cmdline`), isStorageError);
+  if (line === null) return null;
+  const words = line.split('\0');
   const at = words.findIndex((word) => /(?:^|\/)malachi(?:\.[cm]?js)?$/.test(word));
-  return at < 0 ? null : ['malachi', words[at + 1] ?? ''].join(' ').trim();
+  return at < 0 ? null : ['malachi', ...words.slice(at + 1, at + 2)].join(' ').trim();
 }
 
 function processName(disk: Disk, pid: number): string {
-  const text = orHidden(() => readOfProcess(disk, `/proc/${pid}/comm`));
-  return text === undefined ? HIDDEN : (text?.trim() ?? ENDED);
+  const read = (): string => readOfProcess(disk, `/proc/${pid}/comm`)?.trim() ?? ENDED;
+  return orNull(read, isStorageError) ?? HIDDEN;
 }
 
 /** The effective user of a process, and who started it; `null` if it has ended, or hides it. */
 function familyOf(disk: Disk, pid: number): Record<'user' | 'parent', number | null> {
-  const status = orNull(() => readOfProcess(disk, `/proc/${pid}/status`)) ?? '';
+  const status = orNull(() => readOfProcess(disk, `/proc/${pid}/status`), isStorageError);
   const numberIn = (line: RegExp): number | null => {
-    const text = line.exec(status)?.[1];
+    const text = status?.match(line)?.[1];
     return text === undefined ? null : Number(text);
   };
   return { user: numberIn(/^Uid:\s+\d+\s+(\d+)/m), parent: numberIn(/^PPid:\s+(\d+)/m) };
 }
 
-/** `undefined` where the system says nothing of a process to this user. */
-function orHidden<T>(read: () => T): T | undefined {
-  try {
-    return read();
-  } catch (error) {
-    if (error instanceof StorageError) return undefined;
-    throw error;
-  }
-}
-
-function orNull<T>(read: () => T): T | null {
-  return orHidden(read) ?? null;
-}
-
 function statOf(disk: Disk, path: string): FileStat | null {
-  try {
-    return disk.stat(path);
-  } catch (error) {
-    if (isMissing(error) || isGone(error) || isDenied(error)) return null;
-    throw error;
-  }
-}
-
-function orGone<T>(instead: T, use: () => T): T {
-  try {
-    return use();
-  } catch (error) {
-    if (isGone(error)) return instead;
-    throw error;
-  }
-}
-
-function isDenied(error: unknown): boolean {
-  return error instanceof StorageError && (error.code === 'EACCES' || error.code === 'EPERM');
+  return orNull(
+    () => disk.stat(path),
+    (error) => isGone(error) || isDenied(error),
+  );
 }

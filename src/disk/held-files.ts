@@ -29,7 +29,6 @@ export function isLocalFileSystem(path: string): boolean {
 
 /** Asks about files, in their order. */
 export function askWhoHolds(paths: readonly string[], by: HeldBy): HeldAnswer {
-  if (paths.length === 0) return { kind: 'free' };
   if (process.platform !== 'linux') {
     return { kind: 'unknown', reason: 'the kernel cannot be asked on this system' };
   }

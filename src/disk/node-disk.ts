@@ -61,7 +61,8 @@ export const nodeDisk: Disk = {
   removeDirectory: (path) => attempt(path, () => fs.rmdirSync(path)),
   freeBytes: (path) => attempt(path, () => freeBytes(path)),
   isLocal: (path) => attempt(path, () => isLocalFileSystem(path)),
-  whoHolds: (paths, by) => attempt(paths[0] ?? '', () => askWhoHolds(paths, by)),
+  whoHolds: (paths, by) =>
+    paths[0] === undefined ? { kind: 'free' } : attempt(paths[0], () => askWhoHolds(paths, by)),
 };
 
 /**

@@ -1,7 +1,6 @@
 import { hostname } from 'node:os';
-import { StorageError } from '../errors.js';
+import { hasCode, orNull } from '../errors.js';
 import type { Disk } from './disk.js';
-import { isMissing } from './durable.js';
 
 /** Names one process for good: a pid alone is given out again. What the platform does not tell is `null`. */
 export interface ProcessIdentity {
@@ -30,12 +29,7 @@ export function currentProcess(disk: Disk): ProcessIdentity {
 
 /** The space that this process's number is counted in; `null` where `/proc` does not tell. */
 export function pidNamespace(disk: Disk): string | null {
-  try {
-    return disk.readLink('/proc/self/ns/pid');
-  } catch (error) {
-    if (isGone(error)) return null;
-    throw error;
-  }
+  return orNull(() => disk.readLink('/proc/self/ns/pid'), isGone);
 }
 
 /**
@@ -85,7 +79,7 @@ interface ProcessStatus {
 
 /** `null` if the process has ended, or is hidden from this user. */
 function readStatus(disk: Disk, pid: number): ProcessStatus | null {
-  const text = ifShown(() => readOfProcess(disk, `/proc/${pid}/stat`));
+  const text = orNull(() => readOfProcess(disk, `/proc/${pid}/stat`), isDenied);
   if (text === null) return null;
   // The name stands in brackets and may hold anything; the state follows, and 19 fields on the start time.
   const fields = text.slice(text.lastIndexOf(')') + 2).split(' ');
@@ -93,29 +87,16 @@ function readStatus(disk: Disk, pid: number): ProcessStatus | null {
   return { startTime, ended: state === 'Z' || state === 'X' };
 }
 
-function ifShown<T>(read: () => T): T | null {
-  try {
-    return read();
-  } catch (error) {
-    if (error instanceof StorageError && ['EACCES', 'EPERM'].includes(error.code)) return null;
-    throw error;
-  }
-}
-
 /** Reads a file below a process's `/proc` directory; `null` if the process has gone. */
 export function readOfProcess(disk: Disk, path: string): string | null {
-  try {
-    return readPseudoFile(disk, path);
-  } catch (error) {
-    if (isGone(error)) return null;
-    throw error;
-  }
+  return orNull(() => readPseudoFile(disk, path), isGone);
 }
 
 /** Whether an error under `/proc/<pid>` says that the process has ended. */
-export function isGone(error: unknown): boolean {
-  return isMissing(error) || (error instanceof StorageError && error.code === 'ESRCH');
-}
+export const isGone = hasCode('ENOENT', 'ENOTDIR', 'ESRCH');
+
+/** Whether it says that the process is hidden from this user. */
+export const isDenied = hasCode('EACCES', 'EPERM');
 
 /** Reads a file that claims to be empty and is made when it is read. */
 function readPseudoFile(disk: Disk, path: string): string {

@@ -1,5 +1,5 @@
-import { join } from 'node:path';
-import { StorageError } from '../errors.js';
+import { join, basename } from 'node:path';
+import { isStorageError, orNull } from '../errors.js';
 import { LOG_SUFFIX, isForeignDirectory, parseCopyFileName } from '../format/layout/names.js';
 import type { Disk, FileStat } from './disk.js';
 
@@ -53,7 +53,7 @@ export class FilesOfRoot {
     if (open?.kind !== 'file') return false;
     if (this.#identities.has(open.identity)) return true;
     const names = path.split('/');
-    if (parseCopyFileName(names.at(-1) ?? '') === null) return false;
+    if (parseCopyFileName(basename(path)) === null) return false;
     // A segment's directory may lie in a shard's.
     return [2, 3].some((depth) => {
       const inRoot = names.slice(-depth).join('/');
@@ -62,7 +62,7 @@ export class FilesOfRoot {
   }
 
   #stat(path: string): FileStat | null {
-    const stat = orNull(() => this.#disk.lstat(path));
+    const stat = orNull(() => this.#disk.lstat(path), isStorageError);
     if (stat) this.#owners.add(stat.ownerId);
     return stat;
   }
@@ -79,8 +79,9 @@ export function* logFilesBelow(
   watched: WatchedFiles,
 ): Generator<string> {
   const list = () => disk.readDirectory(directory);
+  // What has gone, or is nobody's business, is no reason to stop.
   const isWatched = directory === watched.root || directory === watched.directory;
-  for (const { name, kind, utf8 } of isWatched ? list() : (orNull(list) ?? [])) {
+  for (const { name, kind, utf8 } of isWatched ? list() : (orNull(list, isStorageError) ?? [])) {
     const path = join(directory, name);
     if (isForeignDirectory(name)) continue;
     if (kind === 'directory' && utf8) yield* logFilesBelow(disk, path, watched);
@@ -90,14 +91,4 @@ export function* logFilesBelow(
 
 function withSlash(directory: string): string {
   return directory.endsWith('/') ? directory : `${directory}/`;
-}
-
-/** What has gone, or is nobody's business, such as `lost+found`, is no reason to stop. */
-function orNull<T>(look: () => T): T | null {
-  try {
-    return look();
-  } catch (error) {
-    if (error instanceof StorageError) return null;
-    throw error;
-  }
 }

@@ -62,11 +62,12 @@ export function probeIntegrity(
   nodes: ReadonlyMap<string, NodeCopies>,
   options: ProbeOptions,
 ): ProbeAnswer {
+  const { replicationFactor } = options;
   const probe = new Probe(nodes, options);
   for (const segment of snapshot.segments) {
-    const wanted = options.replicationFactor ?? 0;
     if (segment.state === 'active') probe.skip(segment, null, 'active');
-    else if (segment.replicaSet.length < wanted) probe.skip(segment, null, 'under_replicated');
+    else if (replicationFactor !== null && segment.replicaSet.length < replicationFactor)
+      probe.skip(segment, null, 'under_replicated');
     else probe.measure(segment);
   }
   return probe;

@@ -1,9 +1,11 @@
+import { groupBy } from '../basics/lists.js';
+
 /** Those outside the largest group of equals; all if two groups are the largest, none if there is one group. */
 export function minorityOf<K>(traits: ReadonlyMap<K, string | number | null>): K[] {
-  const groups = new Map<string | number | null, number>();
-  for (const trait of traits.values()) groups.set(trait, (groups.get(trait) ?? 0) + 1);
-  if (groups.size < 2) return [];
-  const most = Math.max(...groups.values());
-  const isTie = [...groups.values()].filter((size) => size === most).length > 1;
-  return [...traits].filter(([, trait]) => isTie || groups.get(trait) !== most).map(([who]) => who);
+  const groups = groupBy([...traits.keys()], (who) => traits.get(who));
+  const [largest, second] = [...groups.values()].sort((a, b) => b.length - a.length);
+  if (!largest || !second) return [];
+  return [...traits.keys()].filter(
+    (who) => largest.length === second.length || !largest.includes(who),
+  );
 }

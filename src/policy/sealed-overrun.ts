@@ -1,3 +1,5 @@
+import { itemAt } from '../basics/lists.js';
+import { partitionPoint } from '../basics/search.js';
 import { compareCopyKeys, type CopyKey } from '../control-plane/copy-key.js';
 import { endOffset, type SealedSegment } from '../control-plane/listed-segment.js';
 import type { Snapshot } from '../control-plane/snapshot.js';
@@ -62,13 +64,5 @@ function sealActions(metadata: Snapshot, unsettled: readonly CopyKey[]): SealAct
 
 /** Index of the first action past `key`; their number if there is none. */
 function firstPast(actions: readonly SealAction[], key: CopyKey): number {
-  let low = 0;
-  let high = actions.length;
-  while (low < high) {
-    const middle = (low + high) >>> 1;
-    const action = actions[middle];
-    if (action && compareCopyKeys(action, key) <= 0) low = middle + 1;
-    else high = middle;
-  }
-  return low;
+  return partitionPoint(actions.length, (at) => compareCopyKeys(itemAt(actions, at), key) <= 0);
 }

@@ -40,7 +40,7 @@ export function listSkipped(
   }
   for (const node of nodes) for (const skip of unlisted(snapshot, node)) skips.push(skip);
   return skips
-    .sort((a, b) => compareSegmentNames(a, b) || compareUtf8(a.replica ?? '', b.replica ?? ''))
+    .sort((a, b) => compareSegmentNames(a, b) || compareReplicas(a.replica, b.replica))
     .map(({ name, replica, reason }) => ({ segment: name, replica, reason }));
 }
 
@@ -57,4 +57,9 @@ function* unlisted(snapshot: Snapshot, { node, copies }: NodeCopies): Generator<
 function reasonOf(name: string, isListed: boolean, isParsed: boolean): SkipReason {
   if (isListed) return 'not_a_replica';
   return !isParsed && isForeignName(name) ? 'foreign_id' : 'not_in_metadata';
+}
+
+/** What holds for the whole segment comes first. */
+function compareReplicas(a: string | null, b: string | null): number {
+  return a === null || b === null ? Number(b === null) - Number(a === null) : compareUtf8(a, b);
 }

@@ -3,8 +3,7 @@ import { readBytes } from '../format/scan/byte-source.js';
 import { crc32 } from '../format/frame/crc32.js';
 import type { SegmentRecord } from '../format/frame/frame.js';
 import { decodePayload, FRAME_HEADER_BYTES } from '../format/frame/frame.js';
-import { judgeFront, readU32 } from '../format/frame/frame-header.js';
-import { checksumHolds } from '../format/sidecar/sidecar.js';
+import { judgeFront, readU32, checksumHolds } from '../format/frame/frame-header.js';
 
 /** One record of a file, and where its frame stands. In bytes. */
 export interface FoundRecord {
@@ -46,7 +45,7 @@ export class FrameReader {
   #payload(position: number, length: number, claimed: number): Uint8Array | null {
     const payloadAt = position + FRAME_HEADER_BYTES;
     if (length > WINDOW_BYTES) {
-      return checksumHolds(this.#source, position, length, claimed)
+      return checksumHolds(this.#source, { position, end: payloadAt + length, checksum: claimed })
         ? readBytes(this.#source, payloadAt, length)
         : null;
     }

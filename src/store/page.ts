@@ -1,8 +1,8 @@
 import type { ByteSource } from '../format/scan/byte-source.js';
 import type { SegmentRecord } from '../format/frame/frame.js';
+import { findEntry } from '../format/sidecar/index-seek.js';
 import { DEFAULT_PAGE_BYTES } from './defaults.js';
 import { FrameReader } from './frame-reader.js';
-import { findEntry } from './sparse-index.js';
 
 export interface ReadLimits {
   /** Most records of a page, at least 1; default: no limit. */

@@ -1,8 +1,8 @@
 import { dirname } from 'node:path';
 import type { Disk } from '../disk/disk.js';
 import { isThere, removeIfThere, replaceFile } from '../disk/durable.js';
+import { manifestPath } from '../format/layout/names.js';
 import type { SegmentFiles } from './segment-files.js';
-import { manifestPath } from './segment-files.js';
 
 /** Whether the file's `.sealed` marker is there. @throws StorageError */
 export function isSealed(disk: Disk, files: SegmentFiles): boolean {
@@ -16,7 +16,8 @@ export function isSealed(disk: Disk, files: SegmentFiles): boolean {
  * @throws StorageError
  */
 export function writeSeal(disk: Disk, files: SegmentFiles, sidecar: Uint8Array): void {
-  removeIfThere(disk, manifestPath(files));
+  // This store writes no manifest, and leaves none that says something else than the file.
+  removeIfThere(disk, manifestPath(files.logPath));
   replaceFile(disk, files.sidecarPath, sidecar);
   writeMarker(disk, files.sealedPath);
 }
@@ -34,7 +35,7 @@ export function writeMarker(disk: Disk, path: string): void {
  * @throws StorageError
  */
 export function removeCompanions(disk: Disk, files: SegmentFiles): void {
-  const paths = [files.sealedPath, files.sidecarPath, manifestPath(files)];
+  const paths = [files.sealedPath, files.sidecarPath, manifestPath(files.logPath)];
   const removed = paths.filter((path) => removeIfThere(disk, path));
   if (removed.length > 0) disk.syncDirectory(files.directory);
 }

@@ -4,7 +4,6 @@ import { InvalidInputError } from '../errors.js';
 import {
   fileStem,
   LOG_SUFFIX,
-  MANIFEST_SUFFIX,
   parseLogName,
   SEALED_SUFFIX,
   SIDECAR_SUFFIX,
@@ -29,14 +28,6 @@ export function segmentFiles(directory: string, baseOffset: bigint): SegmentFile
     sidecarPath: stem + SIDECAR_SUFFIX,
     sealedPath: stem + SEALED_SUFFIX,
   };
-}
-
-/**
- * Where nodes since 0.26 keep a file's manifest. This store writes none, and leaves none that says something else than the
- * file.
- */
-export function manifestPath({ logPath }: SegmentFiles): string {
-  return logPath.slice(0, -LOG_SUFFIX.length) + MANIFEST_SUFFIX;
 }
 
 /** @throws InvalidInputError if the path's last part is not 20 digits and `.log`. */

@@ -1,4 +1,4 @@
-import { isMissing } from '../disk/durable.js';
+import { unlessMissing } from '../disk/durable.js';
 import { FileSource } from '../disk/file-source.js';
 import { nodeDisk } from '../disk/node-disk.js';
 import type { OwnDisk } from '../disk/own-disk.js';
@@ -29,7 +29,8 @@ export class SegmentReader {
   static open(files: SegmentFiles, disk: OwnDisk = nodeDisk): SegmentReader {
     const log = FileSource.open(disk, files.logPath);
     try {
-      return new SegmentReader(files, log, openIfThere(disk, files.sidecarPath));
+      const sidecar = unlessMissing(() => FileSource.open(disk, files.sidecarPath));
+      return new SegmentReader(files, log, sidecar);
     } catch (error) {
       log.close();
       throw error;
@@ -61,14 +62,5 @@ export class SegmentReader {
     this.#latch.close();
     this.#sidecar?.close();
     this.#log.close();
-  }
-}
-
-function openIfThere(disk: OwnDisk, path: string): FileSource | null {
-  try {
-    return FileSource.open(disk, path);
-  } catch (error) {
-    if (isMissing(error)) return null;
-    throw error;
   }
 }

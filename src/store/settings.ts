@@ -32,10 +32,10 @@ export interface StoreSettings {
 
 /** @throws RangeError if a number is out of its range. */
 export function storeSettings(options: SegmentStoreOptions = {}): StoreSettings {
-  const { kernel } = options;
+  const { kernel, preallocBytes = 0 } = options;
   return {
     disk: wholeDisk(options.disk ?? nodeDisk),
-    preallocBytes: atLeast(0, 'preallocBytes', options.preallocBytes ?? 0),
+    preallocBytes: atLeast(0, 'preallocBytes', preallocBytes),
     indexInterval: atLeast(1, 'indexInterval', options.indexInterval ?? DEFAULT_INDEX_INTERVAL),
     flushBytes: atLeast(1, 'flushBytes', options.flushBytes ?? DEFAULT_FLUSH_BYTES),
     flushCount: atLeast(1, 'flushCount', options.flushCount ?? DEFAULT_FLUSH_COUNT),

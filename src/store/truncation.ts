@@ -2,12 +2,12 @@ import type { Steps } from '../basics/steps.js';
 import type { Disk } from '../disk/disk.js';
 import { isThere, removeIfThere, replaceFile } from '../disk/durable.js';
 import { withFileSteps } from '../disk/file-source.js';
+import { manifestPath } from '../format/layout/names.js';
 import { SidecarBuilder } from '../format/sidecar/sidecar.js';
 import { walkSteps } from '../format/scan/walk.js';
 import { requireRecords } from './recovery.js';
 import { isSealed } from './sealing.js';
 import type { SegmentFiles } from './segment-files.js';
-import { manifestPath } from './segment-files.js';
 import type { ScanSettings } from './verification.js';
 
 /** Where a log's file is to be cut, and what its sidecar is then. */
@@ -49,7 +49,7 @@ export function* findCutSteps(
  * @throws StorageError
  */
 export function writeCutSidecar(disk: Disk, { files, sidecar }: Cut): void {
-  if (removeIfThere(disk, manifestPath(files))) disk.syncDirectory(files.directory);
+  if (removeIfThere(disk, manifestPath(files.logPath))) disk.syncDirectory(files.directory);
   if (isThere(disk, files.sidecarPath) || isSealed(disk, files)) {
     replaceFile(disk, files.sidecarPath, sidecar);
   }
@@ -64,7 +64,7 @@ export function writeCutSidecar(disk: Disk, { files, sidecar }: Cut): void {
 export function removeSegment(disk: Disk, files: SegmentFiles): void {
   removeIfThere(disk, files.sealedPath);
   removeIfThere(disk, files.sidecarPath);
-  removeIfThere(disk, manifestPath(files));
+  removeIfThere(disk, manifestPath(files.logPath));
   disk.syncDirectory(files.directory);
   removeIfThere(disk, files.logPath);
   disk.syncDirectory(files.directory);

@@ -1,6 +1,5 @@
 import type { Steps } from '../basics/steps.js';
-import type { Disk } from '../disk/disk.js';
-import { isMissing, replaceFile } from '../disk/durable.js';
+import { replaceFile, unlessMissing } from '../disk/durable.js';
 import { readSmallFile, withFileSteps } from '../disk/file-source.js';
 import type { SidecarVerdict } from '../format/sidecar/sidecar.js';
 import { SidecarBuilder, verifySidecar } from '../format/sidecar/sidecar.js';
@@ -49,7 +48,7 @@ export function* verifySteps(files: SegmentFiles, settings: ScanSettings): Steps
     const { halt, validBytes, tail, state } = reading;
     const damage = olderVerdict(integrityVerdict(halt, tail, sealed, preallocBytes > 0));
     if (damage) return { kind: 'damaged', verdict: damage };
-    const bytes = readSidecar(disk, files);
+    const bytes = unlessMissing(() => readSmallFile(disk, files.sidecarPath, MAX_SIDECAR_BYTES));
     const verdict = bytes && verifySidecar(bytes, source, validBytes);
     if (verdict?.status === 'bad') return { kind: 'bad_index', verdict };
     const indexEntries = verdict?.entries ?? null;
@@ -80,13 +79,4 @@ export function* buildSidecarSteps(
     yield* readLogFile(source, settings.kernel(), { baseOffset, parse: true, sidecar });
     return sidecar;
   });
-}
-
-function readSidecar(disk: Disk, files: SegmentFiles): Uint8Array | null {
-  try {
-    return readSmallFile(disk, files.sidecarPath, MAX_SIDECAR_BYTES);
-  } catch (error) {
-    if (isMissing(error)) return null;
-    throw error;
-  }
 }

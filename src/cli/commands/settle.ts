@@ -1,5 +1,5 @@
 import { InvalidInputError } from '../../errors.js';
-import { exitCodesOf } from '../../operations/settle/settle-exit.js';
+import { settleExitCodes } from '../../operations/settle/settle-exit.js';
 import type { SettleListener } from '../../operations/settle/settle.js';
 import { inputsOf } from '../../report/command-line.js';
 import { count } from '../../report/words.js';
@@ -87,7 +87,7 @@ async function runSettle(context: Context, options: Options): Promise<void> {
     changes: ({ results }) => results.filter(({ changedFiles }) => changedFiles > 0).length,
     question: (copies) =>
       `Settle ${count(copies, 'copy', 'copies')}, with their nodes stopped (${keptWords(options)})?`,
-    exitCodes: exitCodesOf,
+    exitCodes: settleExitCodes,
   });
   if (!end) return;
   const problems = end.results.flatMap(({ error }) => error ?? []);

@@ -1,4 +1,5 @@
 import { InvalidArgumentError } from 'commander';
+import { MAX_U64 } from '../../basics/bigints.js';
 import type { Rules } from '../../format/frame-format.js';
 
 const BYTE_UNITS: Readonly<Record<string, number>> = {
@@ -49,8 +50,6 @@ export function wholeNumber(
     return number;
   };
 }
-
-const MAX_U64 = 0xffff_ffff_ffff_ffffn;
 
 /** Parses an offset of an option. */
 export function parseOffset(text: string): bigint {

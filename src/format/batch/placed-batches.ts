@@ -1,5 +1,6 @@
 import { crc32 } from '../frame/crc32.js';
 import { readU32 } from '../frame/frame-header.js';
+import { LOWEST_OFFSET } from '../frame/frame.js';
 import type { ByteSource } from '../scan/byte-source.js';
 import { isAllZero, readBytes } from '../scan/byte-source.js';
 import { runToEnd } from '../scan/walk.js';
@@ -40,7 +41,7 @@ export function* placedBatches(
   const search = new BatchSearch(source);
   let doubles: ReadonlySet<string> | undefined;
   let position = 0;
-  let before: Before = { kind: 'whole', due: baseOffset ?? 0n };
+  let before: Before = { kind: 'whole', due: baseOffset ?? LOWEST_OFFSET };
   const damageHere = (): Before =>
     before.kind === 'damage' ? before : { kind: 'damage', due: before.due, position };
   for (let head = readBatchHead(source, 0); ;) {

@@ -1,3 +1,4 @@
+import { partitionPoint } from '../../basics/search.js';
 import { crc32 } from '../frame/crc32.js';
 import { MIN_FRAME_BYTES, FRAME_HEADER_BYTES } from '../frame/frame.js';
 import type { ByteSource } from '../scan/byte-source.js';
@@ -132,13 +133,7 @@ export class RecordView implements ByteSource {
   }
 
   #partAt(position: number): number {
-    let low = 0;
-    for (let high = this.#parts.length - 1; low < high;) {
-      const middle = (low + high) >>> 1;
-      if (this.#endOf(middle) > position) high = middle;
-      else low = middle + 1;
-    }
-    return low;
+    return partitionPoint(this.#parts.length - 1, (at) => this.#endOf(at) <= position);
   }
 }
 

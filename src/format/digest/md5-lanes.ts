@@ -105,9 +105,9 @@ export class Md5Lanes {
     const bytes = this.#bytes;
     for (let n = 0; n < ABREAST; n++) {
       // Lanes that are not in use go along with the lead.
-      const { lane, state } = together[n] ?? lead;
-      bytes.writeInt32LE(lane ?? 0, ADDRESSES_AT + n * 4);
-      for (let at = 0; at < 16; at += 4) state.copy(bytes, stateAt(n, at), at, at + 4);
+      const sequence = together[n] ?? lead;
+      bytes.writeInt32LE(laneOf(sequence), ADDRESSES_AT + n * 4);
+      for (let at = 0; at < 16; at += 4) sequence.state.copy(bytes, stateAt(n, at), at, at + 4);
     }
     this.#run(blocks);
     for (const [n, sequence] of together.entries()) {
@@ -126,7 +126,7 @@ export class Md5Lanes {
 
   /** Takes away the first bytes that wait; a lane goes to others once less than a block is left. */
   #drop(sequence: Sequence, length: number): void {
-    const lane = sequence.lane ?? 0;
+    const lane = laneOf(sequence);
     this.#bytes.copyWithin(lane, lane + length, lane + sequence.waiting);
     sequence.waiting -= length;
     if (sequence.waiting >= BLOCK_BYTES) return;
@@ -151,4 +151,9 @@ function blocksIn({ waiting }: Sequence): number {
 /** A vector has the same word of four sequences. @param at where the word stands in a state. */
 function stateAt(number: number, at: number): number {
   return STATES_AT + (number >> 2) * 64 + at * 4 + (number & 3) * 4;
+}
+
+function laneOf({ lane }: Sequence): number {
+  if (lane === null) throw new RangeError('no block waits in a sequence without a lane');
+  return lane;
 }

@@ -1,3 +1,5 @@
+import { itemAt } from '../../basics/lists.js';
+
 /*
  * A CRC-32 is the remainder of a polynomial over GF(2), written with the lowest power in the highest bit.
  * Bytes that follow multiply what came before by x^8 each, so checksums of pieces can be put together and
@@ -42,7 +44,7 @@ function productsOf(power: number): DataView {
   powers ??= bytePowers();
   const table = new DataView(new ArrayBuffer(8 * 16 * 4));
   for (let n = 0; n < 8 * 16; n++) {
-    table.setUint32(n * 4, multiply(powers[power] ?? 0, (n & 15) << ((n >> 4) * 4)), true);
+    table.setUint32(n * 4, multiply(itemAt(powers, power), (n & 15) << ((n >> 4) * 4)), true);
   }
   return table;
 }

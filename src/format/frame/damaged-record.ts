@@ -1,12 +1,11 @@
 import type { ByteSource } from '../scan/byte-source.js';
 import { isAllZero, readBytes } from '../scan/byte-source.js';
 import { FRAME_HEADER_BYTES, KEY_LENGTH_AT, MIN_FRAME_BYTES, MIN_PAYLOAD_BYTES } from './frame.js';
-import { readU32, startsWithMagic } from './frame-header.js';
-import { checksumHolds } from '../sidecar/sidecar.js';
+import { readU32, startsWithMagic, readFrameHead, checksumHolds } from './frame-header.js';
 import { readStoredRecord } from './stored-record.js';
 
 /** More headers than these are not followed in bytes that are damaged. */
-const HEADER_LIMIT = 1024;
+export const HEADER_LIMIT = 1024;
 
 /**
  * Tells where damaged records end, as far as their bytes agree on it: a valid frame inside one is part of
@@ -70,20 +69,15 @@ export class DamagedRecords {
   }
 
   #isValidFrame(position: number): boolean {
-    if (position + MIN_FRAME_BYTES > this.#source.size) return false;
-    const head = readBytes(this.#source, position, FRAME_HEADER_BYTES);
-    const length = readU32(head, 2);
-    const end = position + FRAME_HEADER_BYTES + length;
-    if (!startsWithMagic(head) || length < MIN_PAYLOAD_BYTES || end > this.#source.size)
-      return false;
-    return this.#checksumHolds(position, end, readU32(head, 6));
+    const head = readFrameHead(this.#source, position);
+    return head !== null && this.#checksumHolds(position, head.end, head.checksum);
   }
 
-  #checksumHolds(position: number, end: number, claimed: number): boolean {
+  #checksumHolds(position: number, end: number, checksum: number): boolean {
     const payloadBytes = end - position - FRAME_HEADER_BYTES;
     if (payloadBytes > this.#budgetBytes) return false;
     this.#budgetBytes -= payloadBytes;
-    return checksumHolds(this.#source, position, payloadBytes, claimed);
+    return checksumHolds(this.#source, { position, end, checksum });
   }
 }
 

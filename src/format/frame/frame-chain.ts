@@ -8,7 +8,7 @@ import type { StoredRecord } from './stored-record.js';
 import { readStoredRecord } from './stored-record.js';
 
 /** Good frames that follow each other; `source` has their bytes until the next step. */
-export interface FrameRun {
+export interface GoodFrames {
   readonly source: ByteSource;
   /** Where the first one starts, and where the last one ends. */
   readonly from: number;
@@ -33,7 +33,7 @@ export function* readChain(
   source: ByteSource,
   kernel: FrameKernel,
   from: number,
-): Generator<FrameRun | number, ChainEnd> {
+): Generator<GoodFrames | number, ChainEnd> {
   let seen: LoadedBytes | null = null;
   const onFrames = (frames: Uint8Array, position: number): void => {
     seen = new LoadedBytes(frames, position);
@@ -45,7 +45,7 @@ export function* readChain(
     reached = position;
   };
   // A frame that does not fit in memory is a run of its own, with the file's bytes.
-  const untold = function* (until: number): Generator<FrameRun> {
+  const untold = function* (until: number): Generator<GoodFrames> {
     if (until > told) yield { source, from: told, until };
     told = until;
   };
@@ -70,7 +70,7 @@ export function* readChain(
 }
 
 /** The records of a run, in order. */
-export function* recordsOf({ source, from, until }: FrameRun): Generator<StoredRecord> {
+export function* recordsOf({ source, from, until }: GoodFrames): Generator<StoredRecord> {
   for (let position = from; position < until;) {
     const length = loadBytes(source, position, FRAME_HEADER_BYTES).u32(position + 2);
     const end = position + FRAME_HEADER_BYTES + length;

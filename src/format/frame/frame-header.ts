@@ -1,11 +1,18 @@
-import { MAGIC, FRAME_HEADER_BYTES, MIN_PAYLOAD_BYTES } from './frame.js';
+import type { ByteSource } from '../scan/byte-source.js';
+import { readBytes, readPieces } from '../scan/byte-source.js';
+import { crc32 } from './crc32.js';
+import { MAGIC, FRAME_HEADER_BYTES, MIN_PAYLOAD_BYTES, MIN_FRAME_BYTES } from './frame.js';
 
-/** Reads a big-endian u32; bytes past the end read as zero. */
+/** What a byte past the end reads as: of a field that is not all there, that gives the least which it can be. */
+const PAST_END = 0;
+
+/** Reads a big-endian u16. */
+export function readU16(bytes: Uint8Array, at: number): number {
+  return ((bytes[at] ?? PAST_END) << 8) | (bytes[at + 1] ?? PAST_END);
+}
+
 export function readU32(bytes: Uint8Array, at: number): number {
-  return (
-    (bytes[at] ?? 0) * 0x1000000 +
-    (((bytes[at + 1] ?? 0) << 16) | ((bytes[at + 2] ?? 0) << 8) | (bytes[at + 3] ?? 0))
-  );
+  return readU16(bytes, at) * 0x10000 + readU16(bytes, at + 2);
 }
 
 export function readU64(bytes: Uint8Array, at: number): bigint {
@@ -13,7 +20,7 @@ export function readU64(bytes: Uint8Array, at: number): bigint {
 }
 
 export function startsWithMagic(bytes: Uint8Array, at = 0): boolean {
-  return (((bytes[at] ?? 0) << 8) | (bytes[at + 1] ?? 0)) === MAGIC;
+  return readU16(bytes, at) === MAGIC;
 }
 
 /**
@@ -45,4 +52,37 @@ export function judgeFront(head: Uint8Array, remaining: number): FrontKind {
 /** The same as nodes since 0.26 judge it: a zero in front of less than a header is one of blank room. */
 export function judgeNewerFront(head: Uint8Array, remaining: number): FrontKind {
   return remaining < FRAME_HEADER_BYTES && head[0] === 0 ? 'zeros' : judgeFront(head, remaining);
+}
+
+/** The front of a frame that lies in its file as a whole. Its checksum may not hold. */
+export interface FrameHead {
+  readonly position: number;
+  readonly end: number;
+  readonly checksum: number;
+  readonly offset: bigint;
+}
+
+/** The head of the frame at a position; `null` if none stands there that ends within `size` bytes. */
+export function readFrameHead(
+  source: ByteSource,
+  position: number,
+  size = source.size,
+): FrameHead | null {
+  if (position + MIN_FRAME_BYTES > size) return null;
+  const front = readBytes(source, position, FRAME_HEADER_BYTES + 8);
+  if (judgeFront(front, size - position) !== 'frame') return null;
+  const end = position + FRAME_HEADER_BYTES + readU32(front, 2);
+  return { position, end, checksum: readU32(front, 6), offset: readU64(front, FRAME_HEADER_BYTES) };
+}
+
+/** The offset that the frame at a position carries, whatever else is wrong with it. */
+export function offsetAt(source: ByteSource, position: number): bigint {
+  return readU64(readBytes(source, position + FRAME_HEADER_BYTES, 8), 0);
+}
+
+export function checksumHolds(source: ByteSource, head: Omit<FrameHead, 'offset'>): boolean {
+  let checksum = 0;
+  for (const piece of readPieces(source, head.position + FRAME_HEADER_BYTES, head.end))
+    checksum = crc32(piece, checksum);
+  return checksum === head.checksum;
 }

@@ -1,3 +1,4 @@
+import { MAX_U64 } from '../../basics/bigints.js';
 import { crc32 } from './crc32.js';
 
 /*
@@ -20,8 +21,10 @@ export const KEY_LENGTH_AT = 17;
 /** Flag bit 0 tells an empty key from an absent one; the other bits are ignored. */
 export const FLAG_HAS_KEY = 1;
 
+/** No record has a lower one: where nothing tells the offset that a log starts at, it is counted from here. */
+export const LOWEST_OFFSET = 0n;
+
 const MAX_U32 = 0xffff_ffff;
-const MAX_U64 = 0xffff_ffff_ffff_ffffn;
 
 export interface RecordHeader {
   readonly key: Uint8Array;

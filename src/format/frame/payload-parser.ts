@@ -23,14 +23,14 @@ export class PayloadParser {
   }
 
   push(piece: Uint8Array): void {
-    const end = this.#at + piece.length;
-    while (!this.#finished && this.#fieldAt + this.#fieldBytes < end) {
-      const byte = piece[this.#fieldAt + this.#fieldBytes - this.#at] ?? 0;
+    while (!this.#finished) {
+      const byte = piece[this.#fieldAt + this.#fieldBytes - this.#at];
+      if (byte === undefined) break;
       this.#field = this.#field * 256 + byte;
       this.#fieldBytes++;
       if (this.#fieldBytes === 4) this.#takeField();
     }
-    this.#at = end;
+    this.#at += piece.length;
   }
 
   /** Whether every inner length lies inside the payload; to be asked once all of it was pushed. */

@@ -1,3 +1,4 @@
+import { itemAt } from '../../basics/lists.js';
 import type { Steps } from '../../basics/steps.js';
 import type { ByteSource } from '../scan/byte-source.js';
 import { crc32OfSuffix } from './crc32-combine.js';
@@ -80,7 +81,7 @@ export class PrefixChecksums {
     const step = this.#start + entry * this.#stepBytes;
     if (cursor.position < step || cursor.position > position) {
       cursor.position = step;
-      cursor.checksum = this.#table[entry] ?? 0;
+      cursor.checksum = itemAt(this.#table, entry);
     }
     while (cursor.position < position) {
       const at = cursor.position % PAGE_BYTES;

@@ -1,3 +1,4 @@
+import { HEADER_LIMIT } from './damaged-record.js';
 import { FRAME_HEADER_BYTES, MIN_FRAME_BYTES, MIN_PAYLOAD_BYTES } from './frame.js';
 import { readU32, startsWithMagic } from './frame-header.js';
 import { readStoredRecord } from './stored-record.js';
@@ -7,9 +8,6 @@ import { writtenEnd } from '../scan/written-end.js';
 
 /** A record without headers, and with an empty value, ends in as many zeros. */
 const ZEROS_OF_A_RECORD = 8;
-
-/** More headers than these are not followed in bytes that are damaged. */
-const HEADER_LIMIT = 1024;
 
 /**
  * Whether a torn tail may be a record that was written whole, and rotted since: it is written up to where its header, or

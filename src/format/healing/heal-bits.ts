@@ -1,6 +1,7 @@
+import { itemAt } from '../../basics/lists.js';
 import { crc32 } from '../frame/crc32.js';
 import { FRAME_HEADER_BYTES, MAGIC, MIN_FRAME_BYTES, MIN_PAYLOAD_BYTES } from '../frame/frame.js';
-import { readU32 } from '../frame/frame-header.js';
+import { readU32, readU16 } from '../frame/frame-header.js';
 import type { ByteSource } from '../scan/byte-source.js';
 import { readBytes } from '../scan/byte-source.js';
 import { isSoundRecord } from './sound-record.js';
@@ -149,7 +150,7 @@ function mayEndAt(bytes: Uint8Array, at: number, room: number, records: number |
 
 /** The bits in which a magic is not as it should be: `MAGIC` itself for zeros. */
 function magicDamage(bytes: Uint8Array, at = 0): number {
-  return (((bytes[at] ?? 0) << 8) | (bytes[at + 1] ?? 0)) ^ MAGIC;
+  return readU16(bytes, at) ^ MAGIC;
 }
 
 function isOneBit(mask: number): boolean {
@@ -158,7 +159,7 @@ function isOneBit(mask: number): boolean {
 
 function flipped(bytes: Uint8Array, at: number, bit: number): Uint8Array {
   const copy = Uint8Array.from(bytes);
-  copy[at] = (copy[at] ?? 0) ^ (1 << bit);
+  if (at < copy.length) copy[at] = itemAt(copy, at) ^ (1 << bit);
   return copy;
 }
 

@@ -1,3 +1,4 @@
+import { groupBy } from '../../basics/lists.js';
 import type { ByteSource } from '../scan/byte-source.js';
 import type { BitFlip } from './heal-bits.js';
 
@@ -10,15 +11,12 @@ export class HealedSource implements ByteSource {
   readonly size: number;
   readonly #source: ByteSource;
   /** By the block that they lie in. */
-  readonly #flips = new Map<number, Flip[]>();
+  readonly #flips: ReadonlyMap<number, Flip[]>;
 
   constructor(source: ByteSource, flips: readonly Flip[]) {
     this.size = source.size;
     this.#source = source;
-    for (const flip of flips) {
-      const block = blockAt(flip.position);
-      this.#flips.set(block, [...(this.#flips.get(block) ?? []), flip]);
-    }
+    this.#flips = groupBy(flips, ({ position }) => blockAt(position));
   }
 
   readInto(target: Uint8Array, position: number): void {

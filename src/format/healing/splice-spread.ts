@@ -1,3 +1,4 @@
+import { itemAt } from '../../basics/lists.js';
 import { FRAME_HEADER_BYTES, MAGIC } from '../frame/frame.js';
 
 const SECTOR_BYTES = 512;
@@ -37,7 +38,7 @@ export interface Spread {
  * @param majority whether a byte that two or more versions agree on, more than on any other, is settled.
  */
 export function withMajority(versions: readonly SpliceVersion[], majority: boolean): Start {
-  const base = Uint8Array.from(versions[0]?.bytes ?? []);
+  const base = Uint8Array.from(itemAt(versions, 0).bytes);
   const open = new Uint8Array(base.length);
   const front = Buffer.alloc(6);
   front.writeUInt16BE(MAGIC);
@@ -50,7 +51,7 @@ export function withMajority(versions: readonly SpliceVersion[], majority: boole
       base[at] = asked;
       continue;
     }
-    const chosen = majority ? favourite(versions.map(({ bytes }) => bytes[at] ?? 0)) : null;
+    const chosen = majority ? favourite(versions.map(({ bytes }) => itemAt(bytes, at))) : null;
     if (chosen === null) open[at] = 1;
     else base[at] = chosen;
   }

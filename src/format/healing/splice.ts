@@ -1,3 +1,4 @@
+import { itemAt } from '../../basics/lists.js';
 import { crc32OfSuffix } from '../frame/crc32-combine.js';
 import { crc32 } from '../frame/crc32.js';
 import { FRAME_HEADER_BYTES, MIN_FRAME_BYTES } from '../frame/frame.js';
@@ -43,13 +44,14 @@ export type SpliceAnswer =
  * @throws RangeError if their lengths differ.
  */
 export function spliceFrame(versions: readonly SpliceVersion[], offset: bigint): SpliceAnswer {
-  const length = versions[0]?.bytes.length ?? 0;
+  if (versions.length < 2) return { kind: 'none', combinations: 0 };
+  const { length } = itemAt(versions, 0).bytes;
   if (versions.some(({ bytes }) => bytes.length !== length)) {
     throw new RangeError('versions of one record have one length');
   }
   const frames: Uint8Array[] = [];
   let combinations = 0;
-  if (length >= MIN_FRAME_BYTES && versions.length > 1) {
+  if (length >= MIN_FRAME_BYTES) {
     for (const spread of spreads(versions, () => SPLICE_MAX_COMBINATIONS - combinations)) {
       combinations += spread.combinations;
       for (const frame of passing(spread)) {
@@ -86,12 +88,12 @@ function* passing({ base, parts, combinations }: Spread): Generator<Uint8Array> 
     const picks = weights.map((ofPart) => {
       const pick = rest % ofPart.length;
       rest = Math.floor(rest / ofPart.length);
-      left = (left ^ (ofPart[pick] ?? 0)) >>> 0;
+      left = (left ^ itemAt(ofPart, pick)) >>> 0;
       return pick;
     });
     if (left !== 0) continue;
     const frame = Uint8Array.from(base);
-    parts.forEach(({ at, choices }, part) => frame.set(choices[picks[part] ?? 0] ?? [], at));
+    parts.forEach(({ at, choices }, part) => frame.set(itemAt(choices, itemAt(picks, part)), at));
     yield frame;
   }
 }

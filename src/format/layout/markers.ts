@@ -97,6 +97,9 @@ export function renderSettled(marker: SettledMarker): string {
   ]);
 }
 
+/** What a note has in the place of an entry's path if nothing was kept. */
+export const NO_ENTRY = '';
+
 /** What a `SETTLING` marker records: which seal a copy is being brought down to, and what was kept of it. */
 export interface SettlingMarker {
   readonly startOffset: bigint;
@@ -123,13 +126,13 @@ export function renderSettlingNote(marker: SettlingMarker): string {
     ['end_offset', marker.endOffset],
     ['byte_size', marker.byteSize],
     // A path may hold a newline; a line may not.
-    ['quarantine', encodeURI(marker.quarantine ?? '')],
+    ['quarantine', encodeURI(marker.quarantine ?? NO_ENTRY)],
   ]);
 }
 
 function decodePath(text: string): string | null {
   try {
-    return text === '' ? null : decodeURI(text);
+    return text === NO_ENTRY ? null : decodeURI(text);
   } catch {
     return null;
   }

@@ -1,3 +1,5 @@
+import { MAX_U64 } from '../../basics/bigints.js';
+
 /*
  * What stands where in a log root:
  *
@@ -35,11 +37,15 @@ export const SEALED_SUFFIX = '.sealed';
 export const MANIFEST_SUFFIX = '.manifest';
 
 const BASE_OFFSET_DIGITS = 20;
-const MAX_U64 = 0xffff_ffff_ffff_ffffn;
 
 /** Name of a log's file, without suffix, by its first offset. */
 export function fileStem(baseOffset: bigint): string {
   return baseOffset.toString().padStart(BASE_OFFSET_DIGITS, '0');
+}
+
+/** Path of the manifest beside a `.log` file. */
+export function manifestPath(logPath: string): string {
+  return logPath.slice(0, -LOG_SUFFIX.length) + MANIFEST_SUFFIX;
 }
 
 /** First offset of the log file with this name; `null` if it is no such name. */

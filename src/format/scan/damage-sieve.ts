@@ -1,11 +1,10 @@
 import { DamagedRecords } from '../frame/damaged-record.js';
-import { FRAME_HEADER_BYTES, MIN_FRAME_BYTES } from '../frame/frame.js';
-import { judgeFront, readU32 } from '../frame/frame-header.js';
-import { checksumHolds } from '../sidecar/sidecar.js';
+import { offsetAt, readFrameHead, checksumHolds } from '../frame/frame-header.js';
+import type { FrameKernel } from '../kernel/frame-kernel.js';
 import { BufferedSource } from './buffered-source.js';
 import type { ByteSource } from './byte-source.js';
-import { readBytes } from './byte-source.js';
 import type { FoundFrame } from './resync.js';
+import { findFrames } from './resync.js';
 
 /** What is known of frames once another one was found behind them, in the order in which they stand. */
 export interface SiftedFrames {
@@ -44,8 +43,29 @@ export class DamageSieve {
     this.#offset = offset;
   }
 
-  /** Takes the next frame that was found. */
-  take(found: FoundFrame): SiftedFrames {
+  /**
+   * Searches the file for whole frames. Yields what is known after each, and numbers (the position reached).
+   *
+   * @param kernel as for `findFrames`.
+   */
+  *sift(from: number, kernel: FrameKernel): Generator<SiftedFrames | number, void> {
+    for (let searchFrom: number | null = from; searchFrom !== null;) {
+      const search: Generator<FoundFrame | number, void> = findFrames(
+        this.#source,
+        searchFrom,
+        kernel,
+      );
+      searchFrom = null;
+      for (const step of search) {
+        const frames = typeof step === 'number' ? step : this.#take(step);
+        yield frames;
+        if (typeof frames !== 'number') ({ searchFrom } = frames);
+        if (searchFrom !== null) break;
+      }
+    }
+  }
+
+  #take(found: FoundFrame): SiftedFrames {
     const damagedEnd = this.#skipTo(found.position);
     const held = this.#inside;
     const goesOn = followsOn(held, found);
@@ -101,8 +121,7 @@ export class DamageSieve {
 
   /** Of a record that claims all the rest of the file, this has to be right too: any bytes may claim that. */
   #carriesOffset(): boolean {
-    const payload = readBytes(this.#source, this.#end + FRAME_HEADER_BYTES, 8);
-    return Buffer.from(payload).readBigUInt64BE() === this.#offset;
+    return offsetAt(this.#source, this.#end) === this.#offset;
   }
 }
 
@@ -116,8 +135,6 @@ function followsOn(frames: readonly FoundFrame[], { position }: FoundFrame): boo
 }
 
 function startsFrame(source: ByteSource, position: number): boolean {
-  if (position + MIN_FRAME_BYTES > source.size) return false;
-  const head = readBytes(source, position, FRAME_HEADER_BYTES);
-  if (judgeFront(head, source.size - position) !== 'frame') return false;
-  return checksumHolds(source, position, readU32(head, 2), readU32(head, 6));
+  const head = readFrameHead(source, position);
+  return head !== null && checksumHolds(source, head);
 }

@@ -2,7 +2,6 @@ import type { FrameKernel } from '../kernel/frame-kernel.js';
 import type { ByteSource } from './byte-source.js';
 import { DamageSieve } from './damage-sieve.js';
 import type { FoundFrame } from './resync.js';
-import { findFrames } from './resync.js';
 
 /**
  * Finds the whole frames behind a damage that stand where a record may. Yields frames, and numbers (the position reached).
@@ -17,20 +16,8 @@ export function* framesBehind(
   offset: bigint,
   kernel: FrameKernel,
 ): Generator<FoundFrame | number, void> {
-  const sieve = new DamageSieve(source, from, offset);
-  let searchFrom: number | null = from + 1;
-  while (searchFrom !== null) {
-    const frames: Generator<FoundFrame | number, void> = findFrames(source, searchFrom, kernel);
-    searchFrom = null;
-    for (const found of frames) {
-      if (typeof found === 'number') {
-        yield found;
-        continue;
-      }
-      const sifted = sieve.take(found);
-      yield* sifted.records;
-      ({ searchFrom } = sifted);
-      if (searchFrom !== null) break;
-    }
+  for (const step of new DamageSieve(source, from, offset).sift(from + 1, kernel)) {
+    if (typeof step === 'number') yield step;
+    else yield* step.records;
   }
 }

@@ -45,7 +45,7 @@ export class PageCache {
     if (at <= PAGE_BYTES - 4) return this.page(position).readUInt32BE(at);
     let value = 0;
     for (let next = position; next < position + 4; next++) {
-      value = value * 256 + (this.page(next)[next % PAGE_BYTES] ?? 0);
+      value = value * 256 + this.page(next).readUInt8(next % PAGE_BYTES);
     }
     return value;
   }

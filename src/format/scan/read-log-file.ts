@@ -1,5 +1,5 @@
 import type { Steps } from '../../basics/steps.js';
-import { readBatchHead } from '../batch/batch-head.js';
+import { readBatchHead, BATCH_MAGIC } from '../batch/batch-head.js';
 import { cutBatch } from '../batch/pack.js';
 import { readBatch } from '../batch/record-view.js';
 import type { FrameFormat } from '../frame-format.js';
@@ -46,8 +46,8 @@ export interface RecordsBelowEnd {
   readonly bytes: number;
   /** Where the end lies inside a batch: the batch of its records below it, which follows those bytes. */
   readonly lastBatch: Uint8Array | null;
-  /** How many of the first entries of the index that was asked for are theirs; 0 without one. */
-  readonly indexEntries: number;
+  /** Their index; `null` unless one was asked for. */
+  readonly index: Uint8Array | null;
   /** The manifest of a file that holds them and nothing else; `null` unless the content was asked for. */
   readonly manifest: Uint8Array | null;
 }
@@ -112,7 +112,7 @@ function belowEndOf(
     logicalBytes: logicalBytesOf(state, bytes),
     bytes,
     lastBatch: null,
-    indexEntries: sidecar?.entries ?? 0,
+    index: sidecar?.bytes() ?? null,
     manifest: content?.manifest(bytes) ?? null,
   };
   const isInside = halt === 'limit' && state.records < recordLimit;
@@ -120,6 +120,8 @@ function belowEndOf(
   const lastBatch = batch && cutBatch(batch.entries, batch.head, 0, recordLimit - state.records);
   const head = lastBatch && readBatchHead(memorySource(lastBatch), 0);
   if (!head) return whole;
+  // The walk offers the whole batch next, with the same offset and position.
+  sidecar?.offer(lastBatch, bytes, BATCH_MAGIC.length);
   const contentBelow = content && Object.assign(new FileContent(), content);
   contentBelow?.addBatch(head);
   return {
@@ -127,8 +129,7 @@ function belowEndOf(
     logicalBytes: whole.logicalBytes + head.logicalBytes,
     bytes,
     lastBatch,
-    indexEntries:
-      whole.indexEntries + Number(sidecar !== undefined && bytes >= sidecar.nextPosition),
+    index: sidecar?.bytes() ?? null,
     manifest: contentBelow?.manifest(bytes + head.bytes) ?? null,
   };
 }

@@ -80,10 +80,10 @@ export function* walkSteps(
 ): Steps<WalkResult<Halt | 'limit'>> {
   const { state = new ScanState(options.baseOffset), placed = false, onValidBytes } = options;
   let parse = options.parse || options.onUnreadable !== undefined;
-  const { sidecar = null, recordLimit = Infinity } = options;
+  const { sidecar = null, recordLimit = Infinity, from = 0 } = options;
   const { window } = kernel;
   const file = new SlidingWindow(source, window);
-  let position = options.from ?? 0;
+  let position = from;
   const ended = (halt: Halt | 'limit'): WalkResult<Halt | 'limit'> => {
     return { halt, validBytes: position, state };
   };

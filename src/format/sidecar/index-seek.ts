@@ -1,9 +1,9 @@
+import { partitionPoint } from '../../basics/search.js';
+import { readFrameHead, readU64 } from '../frame/frame-header.js';
 import type { ByteSource } from '../scan/byte-source.js';
 import { readBytes } from '../scan/byte-source.js';
-import { FRAME_HEADER_BYTES, MIN_PAYLOAD_BYTES } from '../frame/frame.js';
-import { readU32, startsWithMagic } from '../frame/frame-header.js';
 import type { SidecarEntry } from './sidecar.js';
-import { SIDECAR_ENTRY_BYTES, decodeSidecar } from './sidecar.js';
+import { SIDECAR_ENTRY_BYTES } from './sidecar.js';
 
 /*
  * A sidecar is a hint without a checksum. An entry that lies may point at a frame all the same: at one that
@@ -31,8 +31,9 @@ export function seekByIndex(
   target: bigint,
 ): number {
   const at = lastEntryUpTo(sidecar, target);
+  if (at < 0) return 0;
   const entry = entryAt(sidecar, at);
-  if (!entry || entry.offset < baseOffset || entry.position > BigInt(source.size)) return 0;
+  if (entry.offset < baseOffset || entry.position > BigInt(source.size)) return 0;
   if (entry.position <= BigInt(NEAR_BYTES)) return 0;
   const start = { offset: baseOffset, position: 0n };
   const isChecked =
@@ -42,23 +43,20 @@ export function seekByIndex(
   return isChecked ? Number(entry.position) : 0;
 }
 
-/** Binary search; in a sidecar that is not in order any entry may come out. */
-function lastEntryUpTo(sidecar: ByteSource, target: bigint): number {
-  let low = 0;
-  let high = Math.floor(sidecar.size / SIDECAR_ENTRY_BYTES);
-  while (low < high) {
-    const middle = (low + high) >>> 1;
-    const entry = entryAt(sidecar, middle);
-    if (entry && entry.offset <= target) low = middle + 1;
-    else high = middle;
-  }
-  return low - 1;
+/** The last entry whose offset is at most this one; in a sidecar that is not in order any may come out. */
+export function findEntry(sidecar: ByteSource, offset: bigint): SidecarEntry | null {
+  const at = lastEntryUpTo(sidecar, offset);
+  return at < 0 ? null : entryAt(sidecar, at);
 }
 
-function entryAt(sidecar: ByteSource, index: number): SidecarEntry | null {
-  if (index < 0) return null;
+function lastEntryUpTo(sidecar: ByteSource, offset: bigint): number {
+  const entries = Math.floor(sidecar.size / SIDECAR_ENTRY_BYTES);
+  return partitionPoint(entries, (at) => entryAt(sidecar, at).offset <= offset) - 1;
+}
+
+function entryAt(sidecar: ByteSource, index: number): SidecarEntry {
   const bytes = readBytes(sidecar, index * SIDECAR_ENTRY_BYTES, SIDECAR_ENTRY_BYTES);
-  return [...decodeSidecar(bytes)][0] ?? null;
+  return { offset: readU64(bytes, 0), position: readU64(bytes, 8) };
 }
 
 const MOST_ENTRIES_BEFORE = 256;
@@ -68,7 +66,7 @@ function entriesBefore(sidecar: ByteSource, lastAt: number, last: SidecarEntry):
   const entries = [last];
   for (let at = lastAt - 1; at >= 0 && entries.length < MOST_ENTRIES_BEFORE; at--) {
     const entry = entryAt(sidecar, at);
-    if (!entry) break;
+
     entries.unshift(entry);
     if (last.position - entry.position >= BigInt(CHECKED_BYTES)) break;
   }
@@ -103,13 +101,6 @@ function chainLandsOn(
 
 /** Where the frame at `position` ends, if it looks like one and carries this offset. */
 function nextFrame(source: ByteSource, position: number, offset: bigint): number | null {
-  const left = source.size - position;
-  if (left < FRAME_HEADER_BYTES + MIN_PAYLOAD_BYTES) return null;
-  const head = Buffer.from(readBytes(source, position, FRAME_HEADER_BYTES + 8).buffer);
-  const length = readU32(head, 2);
-  if (!startsWithMagic(head) || length < MIN_PAYLOAD_BYTES || length > left - FRAME_HEADER_BYTES) {
-    return null;
-  }
-  if (head.readBigUInt64BE(FRAME_HEADER_BYTES) !== offset) return null;
-  return position + FRAME_HEADER_BYTES + length;
+  const head = readFrameHead(source, position);
+  return head?.offset === offset ? head.end : null;
 }

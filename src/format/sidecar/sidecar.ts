@@ -1,10 +1,7 @@
-import { readBatchHead, startsWithBatchMagic, batchHolds } from '../batch/batch-head.js';
+import { readBatchHead, batchHolds } from '../batch/batch-head.js';
 import { SlidingWindow } from '../scan/sliding-window.js';
 import type { ByteSource } from '../scan/byte-source.js';
-import { readBytes } from '../scan/byte-source.js';
-import { crc32 } from '../frame/crc32.js';
-import { FRAME_HEADER_BYTES } from '../frame/frame.js';
-import { judgeFront, readU32 } from '../frame/frame-header.js';
+import { readU32, checksumHolds, readFrameHead } from '../frame/frame-header.js';
 
 /*
  * The sparse index beside a sealed file: entries of 16 bytes, ascending.
@@ -136,36 +133,12 @@ function pointsAtFrame(
 ): boolean {
   if (entryPosition >= BigInt(validBytes)) return false;
   const position = Number(entryPosition);
-  const remaining = validBytes - position;
-  const head = readBytes(source, position, Math.min(remaining, FRAME_HEADER_BYTES + 8));
-  if (startsWithBatchMagic(head)) {
-    const batch = readBatchHead(source, position);
-    if (batch?.offset !== offset || batch.bytes > remaining) return false;
-    const window = new SlidingWindow(
-      source,
-      Buffer.allocUnsafe(Math.min(batch.bytes, PIECE_BYTES)),
-    );
-    return batchHolds(window, position, batch);
-  }
-  if (judgeFront(head, remaining) !== 'frame') return false;
-  const carried = Buffer.from(head.buffer, head.byteOffset, head.length);
-  if (carried.readBigUInt64BE(FRAME_HEADER_BYTES) !== offset) return false;
-  return checksumHolds(source, position, readU32(head, 2), readU32(head, 6));
+  const head = readFrameHead(source, position, validBytes);
+  if (head) return head.offset === offset && checksumHolds(source, head);
+  const batch = readBatchHead(source, position);
+  if (batch?.offset !== offset || position + batch.bytes > validBytes) return false;
+  const memory = Buffer.allocUnsafe(Math.min(batch.bytes, PIECE_BYTES));
+  return batchHolds(new SlidingWindow(source, memory), position, batch);
 }
 
 const PIECE_BYTES = 256 * 1024;
-
-/** Whether the payload of the frame at `position` has the checksum that its header claims. */
-export function checksumHolds(
-  source: ByteSource,
-  position: number,
-  length: number,
-  claimed: number,
-): boolean {
-  let checksum = 0;
-  const end = position + FRAME_HEADER_BYTES + length;
-  for (let at = position + FRAME_HEADER_BYTES; at < end; at += PIECE_BYTES) {
-    checksum = crc32(readBytes(source, at, Math.min(PIECE_BYTES, end - at)), checksum);
-  }
-  return checksum === claimed;
-}

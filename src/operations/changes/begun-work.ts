@@ -3,6 +3,7 @@ import { isDeepStrictEqual } from 'node:util';
 import type { Disk } from '../../disk/disk.js';
 import { isMissing, isThere, unlessMissing } from '../../disk/durable.js';
 import { MalachiError, RefusedError, isExpected } from '../../errors.js';
+import { NO_ENTRY } from '../../format/layout/markers.js';
 import { copyFileOf } from '../../format/layout/names.js';
 import type { FileChange } from '../../policy/copy-change.js';
 import { listForChange } from '../copies/copy-directory.js';
@@ -18,7 +19,7 @@ import { resolveQuarantine } from '../quarantine/quarantine-place.js';
 import type { CopyChange, WriteOptions } from './change-copy.js';
 import { finishChange } from './change-copy.js';
 import { READY_SUFFIX } from './take-steps.js';
-import { NO_ENTRY, notedEntry } from './work-notes.js';
+import { notedEntry } from './work-notes.js';
 
 /*
  * Going on after a kill. Anybody may have written the note, and the node may have run since: only what the bytes on disk say

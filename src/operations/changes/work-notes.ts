@@ -3,7 +3,7 @@ import type { Disk } from '../../disk/disk.js';
 import { removeIfThere, replaceFile, unlessMissing } from '../../disk/durable.js';
 import { readSmallFile } from '../../disk/file-source.js';
 import type { SettlingMarker } from '../../format/layout/markers.js';
-import { parseSettling, renderSettlingNote } from '../../format/layout/markers.js';
+import { parseSettling, renderSettlingNote, NO_ENTRY } from '../../format/layout/markers.js';
 import {
   RECOVERING_MARKER,
   REPAIRING_MARKER,
@@ -33,9 +33,6 @@ export type Operation = keyof typeof NOTE_OF;
 export type Work =
   | { readonly operation: 'settle'; readonly seal: Seal }
   | { readonly operation: Exclude<Operation, 'settle'> };
-
-/** What a note has in the place of an entry's path if nothing was kept. */
-export const NO_ENTRY = '';
 
 /** What a settling that was cut short was doing in a copy; `null` if there was none. */
 export function readSettlingNote(disk: Disk, directory: string): SettlingMarker | null {

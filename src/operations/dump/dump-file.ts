@@ -2,17 +2,16 @@ import { basename } from 'node:path';
 import type { Steps } from '../../basics/steps.js';
 import type { FrameFormat } from '../../format/frame-format.js';
 import { formatOf, storedPosition } from '../../format/frame-format.js';
+import { offsetAt } from '../../format/frame/frame-header.js';
 import { parseLogName } from '../../format/layout/names.js';
 import { sumFrames } from '../../format/scan/resync.js';
 import type { Progress } from '../work/progress.js';
 import type { Disk } from '../../disk/disk.js';
 import type { FileSource } from '../../disk/file-source.js';
-import { withFileSteps } from '../../disk/file-source.js';
-import { StorageError } from '../../errors.js';
+import { withFileSteps, requireUnchanged } from '../../disk/file-source.js';
 import type { ByteSource } from '../../format/scan/byte-source.js';
-import { readBytes, frontOf } from '../../format/scan/byte-source.js';
-import { FRAME_HEADER_BYTES } from '../../format/frame/frame.js';
-import type { FrameRun } from '../../format/frame/frame-chain.js';
+import { frontOf } from '../../format/scan/byte-source.js';
+import type { GoodFrames } from '../../format/frame/frame-chain.js';
 import { readChain, recordsOf } from '../../format/frame/frame-chain.js';
 import { createKernel } from '../../format/kernel/create-kernel.js';
 import type { FrameKernel } from '../../format/kernel/frame-kernel.js';
@@ -112,7 +111,7 @@ export function dumpFileSteps(
   return Number.isFinite(limit) ? read(createKernel(LIMITED_WINDOW_BYTES)) : withKernel(read);
 }
 
-function* wantedOf(run: FrameRun, { fromOffset, reverse }: DumpOptions): Generator<StoredRecord> {
+function* wantedOf(run: GoodFrames, { fromOffset, reverse }: DumpOptions): Generator<StoredRecord> {
   for (const record of reverse ? recordsInReverse(run) : recordsOf(run)) {
     if (record.offset >= fromOffset) yield record;
   }
@@ -122,7 +121,7 @@ function* forwardSteps(
   source: ByteSource,
   kernel: FrameKernel,
   start: number,
-): Generator<FrameRun | number | ReadEnd, void> {
+): Generator<GoodFrames | number | ReadEnd, void> {
   yield { ...(yield* readChain(source, kernel, start)), shownFrom: null };
 }
 
@@ -149,15 +148,28 @@ function* storedEnd(
 
 /** What is to be said where records that follow each other end. */
 function* endSteps(
-  target: FileTarget,
+  { path, sealed, baseOffset }: FileTarget,
   file: FileSource,
   format: FrameFormat,
-  end: ReadEnd,
+  { halt, validBytes, lastOffset, shownFrom }: ReadEnd,
   mostSearched: number,
 ): Generator<DumpStep, void> {
-  const damage = yield* damageSteps(target, file, format, end, mostSearched);
-  if (damage) yield { damage };
-  if (end.shownFrom === null) yield { extent: extentFrom(target, file, end, damage) };
+  const nextOffset = nextAfter(lastOffset, baseOffset);
+  const tail = readTailShape(file, validBytes, format.claim);
+  const verdict = integrityVerdict(halt, tail, sealed, false);
+  let beyond: Beyond | null = null;
+  if (verdict) {
+    const end = shownFrom ?? file.size;
+    const unreadableBytes = end - validBytes;
+    if (unreadableBytes <= mostSearched)
+      beyond = yield* sumFrames(format.find(frontOf(file, end), validBytes + 1), nextOffset);
+    requireUnchanged(file, 'stop the node, or dump a copy of the file');
+    yield { damage: { path, ...verdict, unreadableBytes, beyond, shownFrom } };
+  }
+  if (shownFrom !== null) return;
+  const sizes = { fileBytes: file.size, validBytes, format: format.name };
+  const behind = verdict && (beyond ?? NOT_LOOKED_FOR);
+  yield { extent: extentOf({ path, baseOffset, nextOffset, ...sizes, beyond: behind }) };
 }
 
 /** Where a frame starts with so many records from it to the end, as good as always; 0 if it is not known. */
@@ -165,51 +177,10 @@ function seekBack(disk: Disk, target: FileTarget, file: ByteSource, records: num
   if (!Number.isFinite(records)) return 0;
   const last = seekRecord(disk, target, file, LAST_RECORD);
   if (last === 0) return 0;
-  const offset = readBytes(file, last + FRAME_HEADER_BYTES, 8);
-  const lastOffset = Buffer.from(offset.buffer).readBigUInt64BE(0);
-  const before = lastOffset - BigInt(records);
+  const before = offsetAt(file, last) - BigInt(records);
   return before > 0n ? seekRecord(disk, target, file, before) : 0;
-}
-
-function extentFrom(
-  { path, baseOffset }: FileTarget,
-  { size: fileBytes }: FileSource,
-  { validBytes, lastOffset }: ReadEnd,
-  damage: FileDamage | null,
-): FileExtent {
-  const nextOffset = nextAfter(lastOffset, baseOffset);
-  const beyond = damage && (damage.beyond ?? NOT_LOOKED_FOR);
-  return extentOf({ path, baseOffset, nextOffset, fileBytes, validBytes, beyond });
 }
 
 function nextAfter(lastOffset: bigint | null, baseOffset: bigint): bigint {
   return lastOffset === null ? baseOffset : lastOffset + 1n;
-}
-
-function* damageSteps(
-  { path, sealed, baseOffset }: FileTarget,
-  file: FileSource,
-  format: FrameFormat,
-  { halt, validBytes, lastOffset, shownFrom }: ReadEnd,
-  mostSearched: number,
-): Steps<FileDamage | null> {
-  const verdict = integrityVerdict(
-    halt,
-    readTailShape(file, validBytes, format.claim),
-    sealed,
-    false,
-  );
-  if (!verdict) return null;
-  const size = shownFrom ?? file.size;
-  const nextOffset = nextAfter(lastOffset, baseOffset);
-  const beyond =
-    size - validBytes > mostSearched
-      ? null
-      : yield* sumFrames(format.find(frontOf(file, size), validBytes + 1), nextOffset);
-  if (file.changed()) {
-    const message = `${path} was written to while it was read: stop the node, or dump a copy of the file`;
-    throw new StorageError('ECHANGED', path, message);
-  }
-  const unreadableBytes = shownFrom === null ? verdict.unreadableBytes : shownFrom - validBytes;
-  return { path, ...verdict, unreadableBytes, beyond, shownFrom };
 }

@@ -63,7 +63,8 @@ function* dumpInTurn(
   let records = 0;
   const ended = (): DumpEnd => {
     const inOrder = options.reverse ? extents.toReversed() : extents;
-    return { records, damages, gaps: gapsOf(files[0]?.segment ?? '', inOrder), errors };
+    const gaps = files[0] ? gapsOf(files[0].segment, inOrder) : [];
+    return { records, damages, gaps, errors };
   };
   const counted = function* (found: Iterable<StoredRecord>): Generator<StoredRecord, void> {
     for (const record of found) {

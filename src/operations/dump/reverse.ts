@@ -1,6 +1,6 @@
 import type { Steps } from '../../basics/steps.js';
 import type { ByteSource } from '../../format/scan/byte-source.js';
-import type { ChainEnd, FrameRun } from '../../format/frame/frame-chain.js';
+import type { ChainEnd, GoodFrames } from '../../format/frame/frame-chain.js';
 import { readChain, recordsOf } from '../../format/frame/frame-chain.js';
 import { readStoredRecord, type StoredRecord } from '../../format/frame/stored-record.js';
 import type { FrameKernel } from '../../format/kernel/frame-kernel.js';
@@ -25,7 +25,7 @@ export function* reverseSteps(
   kernel: FrameKernel,
   from: number,
   near: number,
-): Generator<FrameRun | number | ReadEnd, void> {
+): Generator<GoodFrames | number | ReadEnd, void> {
   const last = yield* readStarts(source, kernel, near, source.size);
   yield { ...last.end, shownFrom: null };
   yield* backwards(source, kernel, last);
@@ -36,7 +36,7 @@ export function* reverseSteps(
 }
 
 /** The records of a run, the last one first. */
-export function* recordsInReverse(run: FrameRun): Generator<StoredRecord> {
+export function* recordsInReverse(run: GoodFrames): Generator<StoredRecord> {
   const positions: number[] = [];
   for (const { position } of recordsOf(run)) positions.push(position);
   let end = run.until;
@@ -80,7 +80,7 @@ function* backwards(
   source: ByteSource,
   kernel: FrameKernel,
   { starts, end }: Starts,
-): Generator<FrameRun, void> {
+): Generator<GoodFrames, void> {
   let until = end.validBytes;
   for (const start of starts.toReversed()) {
     for (const run of readChain(source, kernel, start)) {
@@ -93,7 +93,7 @@ function* backwards(
 }
 
 /** The frames of a run that start before a position. */
-function upTo(run: FrameRun, position: number): FrameRun {
+function upTo(run: GoodFrames, position: number): GoodFrames {
   if (run.until <= position) return run;
   let until = run.from;
   for (const record of recordsOf(run)) {

@@ -1,9 +1,9 @@
 import { basename, dirname, join } from 'node:path';
 import type { Disk } from '../../disk/disk.js';
 import { FOR_ALL } from '../../disk/disk.js';
-import { createForOwner, removeIfThere, writeFully } from '../../disk/durable.js';
+import { createForOwner, removeIfThere, writeFully, attempt } from '../../disk/durable.js';
 import { answersSignals } from '../../disk/process-identity.js';
-import { RefusedError, StorageError } from '../../errors.js';
+import { RefusedError, hasCode } from '../../errors.js';
 import type { OutputPlace } from './output-place.js';
 
 const BATCH_BYTES = 1024 * 1024;
@@ -68,7 +68,9 @@ export class NewFile {
     try {
       if (!replaces) disk.close(disk.open(path, 'create'));
     } catch (error) {
-      throw isTaken(error) ? new RefusedError('EEXIST', `${path}: taken meanwhile`) : error;
+      throw hasCode('EEXIST')(error)
+        ? new RefusedError('EEXIST', `${path}: taken meanwhile`)
+        : error;
     }
     try {
       disk.rename(this.#partial, path);
@@ -101,17 +103,9 @@ export class NewFile {
 
   #removeDirectory(): void {
     if (!this.#place.makesDirectory) return;
-    try {
-      this.#disk.removeDirectory(dirname(this.#place.path));
-    } catch (error) {
-      // Somebody else put something into it.
-      if (!(error instanceof StorageError)) throw error;
-    }
+    // Somebody else may have put something into it.
+    attempt(() => this.#disk.removeDirectory(dirname(this.#place.path)));
   }
-}
-
-function isTaken(error: unknown): boolean {
-  return error instanceof StorageError && error.code === 'EEXIST';
 }
 
 function removeDeadParts(disk: Disk, path: string): void {

@@ -3,17 +3,12 @@ import { isMissing } from '../../disk/durable.js';
 import { readSmallFile } from '../../disk/file-source.js';
 import { StorageError } from '../../errors.js';
 import type { ScanState } from '../../format/kernel/scan-state.js';
-import { LOG_SUFFIX, MANIFEST_SUFFIX } from '../../format/layout/names.js';
+import { manifestPath } from '../../format/layout/names.js';
 import { believedBytes, recordsOfLonger } from '../../format/sidecar/file-manifest.js';
 import type { ManifestStatus } from '../../policy/findings/file-facts.js';
 import type { LogFile } from '../copies/copy-files.js';
 
 const LIMIT_BYTES = 65536;
-
-/** Path of the manifest beside a `.log` file. */
-export function manifestPath(logPath: string): string {
-  return logPath.slice(0, -LOG_SUFFIX.length) + MANIFEST_SUFFIX;
-}
 
 /** Reads the manifest that is to be held against the frames of a sealed file; `null` if there is none. @throws StorageError */
 export function findManifest(

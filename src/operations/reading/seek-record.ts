@@ -1,3 +1,4 @@
+import { MAX_U64 } from '../../basics/bigints.js';
 import type { Disk } from '../../disk/disk.js';
 import { withFile } from '../../disk/file-source.js';
 import { StorageError } from '../../errors.js';
@@ -8,7 +9,7 @@ import type { LogFile } from '../copies/copy-files.js';
 import { sidecarPath } from './check-index.js';
 
 /** Seeks as far as the index leads. */
-export const LAST_RECORD = 0xffff_ffff_ffff_ffffn;
+export const LAST_RECORD = MAX_U64;
 
 /** Where to read a file from for the record with this offset: 0, or where its index leads. */
 export function seekRecord(

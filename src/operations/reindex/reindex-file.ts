@@ -6,6 +6,7 @@ import type { FileSource } from '../../disk/file-source.js';
 import { requireUnchanged } from '../../disk/file-source.js';
 import { StorageError } from '../../errors.js';
 import type { FrameKernel } from '../../format/kernel/frame-kernel.js';
+import { manifestPath } from '../../format/layout/names.js';
 import { reaching } from '../../format/scan/walk.js';
 import { FileContent } from '../../format/sidecar/file-manifest.js';
 import { DEFAULT_INDEX_INTERVAL, SidecarBuilder } from '../../format/sidecar/sidecar.js';
@@ -20,7 +21,6 @@ import { sizeOf } from '../copies/file-targets.js';
 import {
   findManifest,
   isBadManifest,
-  manifestPath,
   manifestStatus,
   endInManifest,
 } from '../reading/check-manifest.js';

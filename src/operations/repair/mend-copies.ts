@@ -1,11 +1,11 @@
 import { sumOf } from '../../basics/lists.js';
 import type { Disk } from '../../disk/disk.js';
+import { NO_ENTRY } from '../../format/layout/markers.js';
 import type { CopyMend } from '../../policy/repair/mend-plan.js';
 import type { BegunWork } from '../changes/begun-work.js';
 import { endBegunRepair } from '../changes/begun-work.js';
 import type { ChangeOptions } from '../changes/change-copy.js';
 import { clearLeftOvers, isTraceOfWork } from '../changes/left-overs.js';
-import { NO_ENTRY } from '../changes/work-notes.js';
 import { listEarly } from '../copies/copy-files.js';
 import type { MendOptions, MendOutcome } from '../mend/mend-together.js';
 import { mendTogether } from '../mend/mend-together.js';

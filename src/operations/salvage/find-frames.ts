@@ -1,9 +1,10 @@
 import type { Steps } from '../../basics/steps.js';
+import { LOWEST_OFFSET } from '../../format/frame/frame.js';
 import { createKernel } from '../../format/kernel/create-kernel.js';
 import type { ByteSource } from '../../format/scan/byte-source.js';
 import { DamageSieve } from '../../format/scan/damage-sieve.js';
+import type { SiftedFrames } from '../../format/scan/damage-sieve.js';
 import type { FoundFrame } from '../../format/scan/resync.js';
-import { findFrames } from '../../format/scan/resync.js';
 import { walkSteps } from '../../format/scan/walk.js';
 import { writtenEndSteps } from '../../format/scan/written-end.js';
 import type { ScannedExtent } from '../../policy/findings/logs/gap.js';
@@ -49,10 +50,10 @@ export function* findSteps(
   { runs, addDamage }: FramesSink,
 ): Steps<FoundInFile> {
   const kernel = createKernel();
-  const sieve = new DamageSieve(source, 0, baseOffset ?? 0n);
+  const sieve = new DamageSieve(source, 0, baseOffset ?? LOWEST_OFFSET);
   /** The offset that its place gives the next frame, while the frames so far carry theirs. */
   let due = baseOffset;
-  let walked = { validBytes: 0, nextOffset: baseOffset ?? 0n };
+  let walked = { validBytes: 0, nextOffset: baseOffset ?? LOWEST_OFFSET };
   let beyond: ScannedExtent['beyond'] = null;
   /** Where the last frame ended: behind it a damage starts, if the next frame does not. */
   let end = 0;
@@ -69,9 +70,7 @@ export function* findSteps(
     runs.add(file, due === null ? 'found' : 'chain', position, until - position, first, last);
     if (due !== null) due = last + 1n;
     if (position > end || beyond !== null) {
-      const known = walked.nextOffset > first ? Number(walked.nextOffset - first) : 0;
-      const newFrames = (beyond?.newFrames ?? 0) + Math.max(0, records - known);
-      beyond = { newFrames, lastOffset: last, endPosition: until };
+      beyond = { lastOffset: last, endPosition: until };
     } else {
       walked = { validBytes: until, nextOffset: last + 1n };
     }
@@ -84,22 +83,19 @@ export function* findSteps(
   };
   let from: number | null = 0;
   while (from !== null) {
-    const frames: Generator<FoundFrame | number, void> = findFrames(source, from, kernel);
+    const search: Generator<SiftedFrames | number, void> = sieve.sift(from, kernel);
     from = null;
-    for (const found of frames) {
-      if (typeof found === 'number') {
-        yield found;
+    for (const step of search) {
+      if (typeof step === 'number') {
+        yield step;
         continue;
       }
-      const { inside, records: good, searchFrom } = sieve.take(found);
-      leaveOut(inside);
-      for (const { position, bytes, offset } of good) take(position, position + bytes, offset, 1);
-      if (searchFrom !== null) {
-        from = searchFrom;
-        break;
-      }
-      if (good.length === 0 || end - goodFrom < WALK_BEHIND_BYTES) continue;
-      const baseOffset = found.offset + 1n;
+      leaveOut(step.inside);
+      for (const { position, bytes, offset } of step.records)
+        take(position, position + bytes, offset, 1);
+      const last = step.records.at(-1);
+      if (!last || end - goodFrom < WALK_BEHIND_BYTES) continue;
+      const baseOffset = last.offset + 1n;
       const walk = yield* walkSteps(source, kernel, { baseOffset, from: end, parse: true });
       const { records, outOfSequence } = walk.state;
       if (records > 0 && outOfSequence === 0) {

@@ -1,3 +1,4 @@
+import { LOWEST_OFFSET } from '../../format/frame/frame.js';
 import type { HealedBit } from '../../format/healing/heal-bits.js';
 import type { FoundFrame } from '../../format/scan/resync.js';
 import type { OffsetRange, OutOfSequenceReason } from '../../policy/sequence/split-run.js';
@@ -116,7 +117,7 @@ export class SalvageLedger {
   }
 
   findings(keepAll: boolean): SalvageFindings {
-    const due = this.#due ?? 0n;
+    const due = this.#due ?? LOWEST_OFFSET;
     if (this.#end !== null && this.#end >= due) this.#addGap(due, this.#end);
     return {
       records: this.#records,

@@ -20,7 +20,7 @@ import type { SpanWriter } from './frame-span.js';
 import type { SalvageFindings } from './ledger.js';
 import { SalvageLedger } from './ledger.js';
 import type { SalvageInput } from './salvage-input.js';
-import { SeenFile } from './seen-file.js';
+import { SalvagedFile } from './salvaged-file.js';
 import type { SalvageSink } from './write-frames.js';
 import { writeFrames } from './write-frames.js';
 
@@ -63,7 +63,7 @@ export async function salvage(
 ): Promise<Salvage | null> {
   const view = withWholePieces(disk);
   const total = inputs.reduce((sum, file) => sum + sizeOf(view, file), 0);
-  const files = inputs.map((file) => new SeenFile(view, file));
+  const files = inputs.map((file) => new SalvagedFile(view, file));
   const base = files[0]?.baseOffset ?? null;
   const ledger = new SalvageLedger(base, range);
   const runs = new FrameRuns();
@@ -81,7 +81,7 @@ export async function salvage(
         };
         if (healBits) await heal(file, at, ledger, files.length > 1, reached);
         const found = await find(file, at, runs, ledger, files.length > 1, reached);
-        extents.push(extentOf({ ...file.named(), ...found }));
+        extents.push(extentOf({ ...file.named(), ...found, format: file.format.name }));
       } catch (error) {
         if (files.length === 1) throw error;
         runs.truncate(before);
@@ -115,7 +115,7 @@ export async function salvage(
 
 /** Reads a file in search of single flipped bits, so that it is read without them from now on. */
 async function heal(
-  file: SeenFile,
+  file: SalvagedFile,
   at: number,
   ledger: SalvageLedger,
   namesFile: boolean,
@@ -136,7 +136,7 @@ async function heal(
 }
 
 async function find(
-  file: SeenFile,
+  file: SalvagedFile,
   at: number,
   runs: FrameRuns,
   ledger: SalvageLedger,

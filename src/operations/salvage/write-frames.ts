@@ -1,14 +1,14 @@
 import { BufferedSource } from '../../format/scan/buffered-source.js';
 import type { ByteSource } from '../../format/scan/byte-source.js';
 import type { FrameRun, FrameRuns } from '../../policy/sequence/frame-runs.js';
-import type { Piece } from '../../policy/sequence/longest-ascent.js';
+import type { AscentPart } from '../../policy/sequence/longest-ascent.js';
 import type { OffsetRange, RunPart } from '../../policy/sequence/split-run.js';
 import { splitRun } from '../../policy/sequence/split-run.js';
 import { breathe } from '../work/breathe.js';
 import type { SpanWriter } from './frame-span.js';
 import { framesWithin, spansOf, rawFrames } from './frame-span.js';
 import type { OutOfSequenceFrame, SalvageLedger } from './ledger.js';
-import type { SeenFile } from './seen-file.js';
+import type { SalvagedFile } from './salvaged-file.js';
 
 /** Where a salvage goes; waits for a slow reader. */
 export interface SalvageSink {
@@ -18,9 +18,9 @@ export interface SalvageSink {
 }
 
 /** The frames that were found, and which of them are written. */
-export interface Choice {
+export interface FrameChoice {
   readonly runs: FrameRuns;
-  readonly kept: readonly Piece[];
+  readonly kept: readonly AscentPart[];
   readonly range: OffsetRange;
   /** Write the others too. */
   readonly keepAll: boolean;
@@ -36,8 +36,8 @@ const READ_AHEAD_BYTES = 1024 * 1024;
  * @returns whether all were written: not if the sink had enough.
  */
 export async function writeFrames(
-  files: readonly SeenFile[],
-  choice: Choice,
+  files: readonly SalvagedFile[],
+  choice: FrameChoice,
   ledger: SalvageLedger,
   writer: SpanWriter,
   sink: SalvageSink,
@@ -79,14 +79,14 @@ interface Step {
   readonly bytesBefore: number;
 }
 
-function* partsOf({ runs, kept, range }: Choice): Generator<Step, void> {
+function* partsOf({ runs, kept, range }: FrameChoice): Generator<Step, void> {
   let next = 0;
   let last: bigint | null = null;
   let bytesBefore = 0;
   for (let at = 0; at < runs.length; at++) {
     const run = runs.at(at);
     const due = kept[next];
-    const piece: Piece | null = due?.run === at ? due : null;
+    const piece: AscentPart | null = due?.run === at ? due : null;
     for (const part of splitRun(run, piece, last, range)) yield { run, part, bytesBefore };
     bytesBefore += run.end - run.position;
     if (piece === null) continue;

@@ -11,11 +11,7 @@ import { RESTORING_MARKER, SETTLING_MARKER } from '../../format/layout/names.js'
 import type { ReadLogFileOptions } from '../../format/scan/read-log-file.js';
 import { readLogFile } from '../../format/scan/read-log-file.js';
 import { FileContent } from '../../format/sidecar/file-manifest.js';
-import {
-  DEFAULT_INDEX_INTERVAL,
-  SIDECAR_ENTRY_BYTES,
-  SidecarBuilder,
-} from '../../format/sidecar/sidecar.js';
+import { DEFAULT_INDEX_INTERVAL, SidecarBuilder } from '../../format/sidecar/sidecar.js';
 import type { FileChange } from '../../policy/copy-change.js';
 import type { DueSidecars, PresentNames } from '../../policy/seal-changes.js';
 import { sealChanges } from '../../policy/seal-changes.js';
@@ -133,13 +129,16 @@ function* readToSeal(
   });
   const file = yield* scannedOf(source, kernel, name, reading);
   requireUnchanged(source);
-  const { bytes, lastBatch, indexEntries, manifest } = reading.belowEnd;
-  const index = sidecar.bytes();
+  const { bytes, lastBatch, index, manifest } = reading.belowEnd;
+  if (!index) throw new RangeError('a file was read without its index');
   return {
     ...file,
     ...(unreadable[0] !== undefined && { firstUnreadablePosition: unreadable[0] }),
-    sidecars: { index, manifest: options.content?.manifest(file.validBytes) ?? null },
-    sidecarsBelowEnd: { index: index.subarray(0, indexEntries * SIDECAR_ENTRY_BYTES), manifest },
+    sidecars: {
+      index: sidecar.bytes(),
+      manifest: options.content?.manifest(file.validBytes) ?? null,
+    },
+    sidecarsBelowEnd: { index, manifest },
     rewrite: lastBatch && { name, keepBytes: bytes, lastBatch },
   };
 }

@@ -15,7 +15,7 @@ const CODE_OF: Readonly<Record<SealOutcome, Code>> = {
 };
 
 /** The exit codes that an answer asks for: work left over is a finding, also the work of a dry run. */
-export function exitCodesOf(answer: SettleAnswer): Code[] {
+export function settleExitCodes(answer: SettleAnswer): Code[] {
   const { applied, results, remaining, measured, waiting, errors } = answer;
   const { shortCopies, orphanedFences, unreached } = answer;
   const isDue = !applied && results.some(({ changedFiles }) => changedFiles > 0);

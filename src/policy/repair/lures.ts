@@ -1,3 +1,6 @@
+import { compareBigints } from '../../basics/bigints.js';
+import { itemAt } from '../../basics/lists.js';
+import { partitionPoint } from '../../basics/search.js';
 import { readBytes } from '../../format/scan/byte-source.js';
 import { endOf } from '../judge/outline.js';
 import type { Catalogue, Run } from './catalogue.js';
@@ -108,9 +111,7 @@ class KnownRuns {
     this.#byFile = Array.from({ length: files }, () => []);
     for (const run of runs) this.#byFile[run.file]?.push(run);
     for (const list of this.#byFile) {
-      list.sort((a, b) =>
-        a.firstOffset < b.firstOffset ? -1 : a.firstOffset > b.firstOffset ? 1 : 0,
-      );
+      list.sort((a, b) => compareBigints(a.firstOffset, b.firstOffset));
     }
   }
 
@@ -128,12 +129,5 @@ class KnownRuns {
 }
 
 function lastUpTo(runs: readonly Run[], offset: bigint): Run | undefined {
-  let low = 0;
-  let high = runs.length;
-  while (low < high) {
-    const middle = (low + high) >>> 1;
-    if ((runs[middle]?.firstOffset ?? offset) <= offset) low = middle + 1;
-    else high = middle;
-  }
-  return runs[low - 1];
+  return runs[partitionPoint(runs.length, (at) => itemAt(runs, at).firstOffset <= offset) - 1];
 }

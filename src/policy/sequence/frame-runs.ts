@@ -1,3 +1,5 @@
+import { itemAt } from '../../basics/lists.js';
+
 /**
  * - `chain`: a walk from the file's start reads it, and it carries the offset that its place gives it
  * - `found`: it is whole, but read behind damage or under another offset than its place's
@@ -51,7 +53,7 @@ export class FrameRuns {
       this.#ends[at] === position &&
       this.#files[at] === file &&
       this.kindAt(at) === kind &&
-      (this.#lasts[at] ?? 0n) + 1n === offset;
+      itemAt(this.#lasts, at) + 1n === offset;
     if (goesOn) {
       this.#ends[at] = position + bytes;
       this.#lasts[at] = last;
@@ -69,24 +71,24 @@ export class FrameRuns {
 
   at(run: number): FrameRun {
     return {
-      file: this.#files[run] ?? 0,
+      file: itemAt(this.#files, run),
       kind: this.kindAt(run),
-      position: this.#positions[run] ?? 0,
-      end: this.#ends[run] ?? 0,
-      first: this.#firsts[run] ?? 0n,
-      last: this.#lasts[run] ?? 0n,
+      position: itemAt(this.#positions, run),
+      end: itemAt(this.#ends, run),
+      first: itemAt(this.#firsts, run),
+      last: itemAt(this.#lasts, run),
     };
   }
 
   kindAt(run: number): FrameKind {
-    return KINDS[this.#kinds[run] ?? 0] ?? 'found';
+    return itemAt(KINDS, itemAt(this.#kinds, run));
   }
 
   /** Bytes of all the frames. */
   bytes(): number {
     let sum = 0;
     for (let at = 0; at < this.#length; at++) {
-      sum += (this.#ends[at] ?? 0) - (this.#positions[at] ?? 0);
+      sum += itemAt(this.#ends, at) - itemAt(this.#positions, at);
     }
     return sum;
   }

@@ -1,8 +1,8 @@
+import { MAX_U64 } from '../../basics/bigints.js';
+import { itemAt } from '../../basics/lists.js';
 import type { FrameKind, FrameRuns } from './frame-runs.js';
-import type { Piece } from './longest-ascent.js';
+import type { AscentPart } from './longest-ascent.js';
 import { longestAscent } from './longest-ascent.js';
-
-const MAX_U64 = 0xffff_ffff_ffff_ffffn;
 
 /**
  * Which frames of a log are its records: the longest run of them with offsets that ascend, of equals the one
@@ -13,8 +13,8 @@ const MAX_U64 = 0xffff_ffff_ffff_ffffn;
  * @param base the offset that the first record is to carry, if that is known.
  * @returns parts of the runs, in their order.
  */
-export function keptFrames(runs: FrameRuns, base: bigint | null): Piece[] {
-  const kept: Piece[] = [];
+export function keptFrames(runs: FrameRuns, base: bigint | null): AscentPart[] {
+  const kept: AscentPart[] = [];
   let from = 0;
   let low = 0n;
   let floor = base;
@@ -47,7 +47,7 @@ function ascentOf(
   low: bigint,
   high: bigint,
   floor: bigint | null,
-): Piece[] {
+): AscentPart[] {
   const due = some.filter((run) => {
     const { first, last } = runs.at(run);
     return first <= high && last >= low;
@@ -61,6 +61,6 @@ function ascentOf(
   });
   return longestAscent(firsts, lasts, floor).map((piece) => ({
     ...piece,
-    run: due[piece.run] ?? 0,
+    run: itemAt(due, piece.run),
   }));
 }

@@ -1,5 +1,9 @@
+import { smaller } from '../../basics/bigints.js';
+import { itemAt } from '../../basics/lists.js';
+import { partitionPoint } from '../../basics/search.js';
+
 /** Part of a run of consecutive numbers, ends included. */
-export interface Piece {
+export interface AscentPart {
   /** Number of the run. */
   readonly run: number;
   readonly first: bigint;
@@ -26,17 +30,15 @@ export function longestAscent(
   firsts: BigUint64Array,
   lasts: BigUint64Array,
   floor: bigint | null,
-): Piece[] {
+): AscentPart[] {
   const runs = firsts.length;
   const search = new AscentSearch(firsts, lasts, floor);
   for (let run = 0; run < runs; run++) search.add(run);
-  const pieces: Piece[] = [];
-  for (let run = search.best(), last = lasts[run] ?? 0n; run >= 0;) {
-    const first = firsts[run] ?? 0n;
-    pieces.push({ run, first, last });
-    run = search.before(run);
-    const end = lasts[run] ?? 0n;
-    last = end < first ? end : first - 1n;
+  const pieces: AscentPart[] = [];
+  for (let run = search.best(); run >= 0; run = search.before(run)) {
+    const [first, last] = [itemAt(firsts, run), itemAt(lasts, run)];
+    const next = pieces.at(-1);
+    pieces.push({ run, first, last: next ? smaller(last, next.first - 1n) : last });
   }
   return preferEarlier(pieces.reverse(), lasts);
 }
@@ -75,8 +77,8 @@ class AscentSearch {
   }
 
   add(run: number): void {
-    const first = this.#firsts[run] ?? 0n;
-    const last = this.#lasts[run] ?? 0n;
+    const first = itemAt(this.#firsts, run);
+    const last = itemAt(this.#lasts, run);
     const [from, to] = [this.#rank(first), this.#rank(last)];
     const ended = this.#bestEnded(from);
     const within = this.#latest(from);
@@ -86,13 +88,13 @@ class AscentSearch {
     const before = isWithin ? within : ended;
     this.#before[run] = before;
     this.#totals[run] = (before < 0 ? 0 : sum(before)) + Number(last - first) + 1;
-    this.#starts[run] = before < 0 ? first : (this.#starts[before] ?? 0n);
+    this.#starts[run] = before < 0 ? first : itemAt(this.#starts, before);
     this.#noteEnd(run, to);
     this.#noteOver(run, from + 1, to + 1);
   }
 
   before(run: number): number {
-    return this.#before[run] ?? -1;
+    return itemAt(this.#before, run);
   }
 
   /** The run with which the best sequence ends; -1 if there is none. */
@@ -111,21 +113,21 @@ class AscentSearch {
   }
 
   #span(run: number): bigint {
-    return (this.#lasts[run] ?? 0n) - this.#start(run);
+    return itemAt(this.#lasts, run) - this.#start(run);
   }
 
   #total(run: number): number {
-    return this.#totals[run] ?? 0;
+    return itemAt(this.#totals, run);
   }
 
   /** Length of the best sequence that is in this run at the number before `next`. */
   #upTo(run: number, next: bigint): number {
-    return this.#total(run) - Number((this.#lasts[run] ?? 0n) - next) - 1;
+    return this.#total(run) - Number(itemAt(this.#lasts, run) - next) - 1;
   }
 
   /** Where the numbers that are passed over begin. */
   #start(run: number): bigint {
-    const start = this.#starts[run] ?? 0n;
+    const start = itemAt(this.#starts, run);
     return this.#floor !== null && this.#floor < start ? this.#floor : start;
   }
 
@@ -139,30 +141,24 @@ class AscentSearch {
 
   #rank(number: bigint): number {
     const [numberHigh, numberLow] = [highHalf(number), lowHalf(number)];
-    let from = 0;
-    let to = this.#high.length;
-    while (from < to) {
-      const middle = (from + to) >>> 1;
-      const above = (this.#high[middle] ?? 0) - numberHigh;
-      const isBelow = above < 0 || (above === 0 && (this.#low[middle] ?? 0) < numberLow);
-      if (isBelow) from = middle + 1;
-      else to = middle;
-    }
-    return from;
+    return partitionPoint(this.#high.length, (at) => {
+      const above = itemAt(this.#high, at) - numberHigh;
+      return above < 0 || (above === 0 && itemAt(this.#low, at) < numberLow);
+    });
   }
 
   /** The best of the runs that end before the point `rank`. */
   #bestEnded(rank: number): number {
     let best = -1;
     for (let node = rank; node > 0; node -= node & -node) {
-      best = this.#better(best, (this.#bestUpTo[node] ?? 0) - 1);
+      best = this.#better(best, itemAt(this.#bestUpTo, node) - 1);
     }
     return best;
   }
 
   #noteEnd(run: number, rank: number): void {
     for (let node = rank + 1; node < this.#bestUpTo.length; node += node & -node) {
-      this.#bestUpTo[node] = this.#better((this.#bestUpTo[node] ?? 0) - 1, run) + 1;
+      this.#bestUpTo[node] = this.#better(itemAt(this.#bestUpTo, node) - 1, run) + 1;
     }
   }
 
@@ -174,7 +170,7 @@ class AscentSearch {
   #latest(rank: number): number {
     let latest = 0;
     for (let node = rank + this.#high.length; node > 0; node >>= 1) {
-      latest = Math.max(latest, this.#latestOver[node] ?? 0);
+      latest = Math.max(latest, itemAt(this.#latestOver, node));
     }
     return latest - 1;
   }
@@ -198,16 +194,15 @@ function lowHalf(number: bigint): number {
 }
 
 /** Where two runs have the same numbers, the earlier one's are taken. */
-function preferEarlier(pieces: readonly Piece[], lasts: BigUint64Array): Piece[] {
-  const kept: Piece[] = [];
+function preferEarlier(pieces: readonly AscentPart[], lasts: BigUint64Array): AscentPart[] {
+  const kept: AscentPart[] = [];
   for (const piece of pieces) {
     const before = kept.at(-1);
-    const reach = before === undefined ? 0n : (lasts[before.run] ?? 0n);
-    if (before === undefined || reach < piece.first) {
+    if (before === undefined || itemAt(lasts, before.run) < piece.first) {
       kept.push(piece);
       continue;
     }
-    const last = reach < piece.last ? reach : piece.last;
+    const last = smaller(itemAt(lasts, before.run), piece.last);
     kept[kept.length - 1] = { ...before, last };
     if (last < piece.last) kept.push({ ...piece, first: last + 1n });
   }

@@ -1,6 +1,6 @@
 import { larger, smaller } from '../../basics/bigints.js';
 import type { FrameRun } from './frame-runs.js';
-import type { Piece } from './longest-ascent.js';
+import type { AscentPart } from './longest-ascent.js';
 
 /**
  * - `not_above_last`: its offset is not above that of the last record before it
@@ -30,7 +30,7 @@ export interface RunPart {
  */
 export function splitRun(
   run: FrameRun,
-  kept: Piece | null,
+  kept: AscentPart | null,
   last: bigint | null,
   range: OffsetRange,
 ): RunPart[] {
@@ -46,7 +46,7 @@ export function splitRun(
   return parts
     .map((part) => ({
       ...part,
-      first: larger(part.first, range.from ?? 0n),
+      first: larger(part.first, range.from ?? run.first),
       last: smaller(smaller(part.last, run.last), range.to ?? run.last),
     }))
     .filter((part) => part.first <= part.last);

@@ -1,20 +1,22 @@
-import { dirname } from 'node:path';
+import { dirname, join } from 'node:path';
 import type { Steps } from '../../basics/steps.js';
 import type { Disk } from '../../disk/disk.js';
 import { isThere, makeDirectoryForOwner, cutFile } from '../../disk/durable.js';
 import { withFile } from '../../disk/file-source.js';
 import { RefusedError } from '../../errors.js';
+import { LOWEST_OFFSET } from '../../format/frame/frame.js';
+import { FENCE_MARKER } from '../../format/layout/names.js';
 import { runToEnd } from '../../format/scan/walk.js';
 import { FailureLatch } from '../failure-latch.js';
-import { fencePath, isFenced, sealFileSteps } from '../fence.js';
 import { requireRecords } from '../recovery.js';
+import { buildSidecarSteps } from '../verification.js';
 import type { LogOptions, RollRule } from './log-options.js';
 import { rollRule } from './log-options.js';
 import type { LogPage } from './log-page.js';
 import { readAcross } from './log-page.js';
 import type { ReadLimits, RecordPage } from '../page.js';
 import type { RecoveryReport } from '../recovery.js';
-import { isSealed, writeMarker } from '../sealing.js';
+import { isSealed, writeMarker, writeSeal } from '../sealing.js';
 import type { SegmentFiles } from '../segment-files.js';
 import { listSegmentFiles, segmentFiles } from '../segment-files.js';
 import type { AppendRefusal, NewRecord } from '../segment-store.js';
@@ -92,7 +94,7 @@ export class Log {
       makeDirectoryForOwner(disk, directory);
       disk.syncDirectory(dirname(directory));
     }
-    const fenced = isFenced(disk, directory);
+    const fenced = isThere(disk, join(directory, FENCE_MARKER));
     const files = listSegmentFiles(disk, directory);
     const last = files.at(-1);
     if (last) {
@@ -106,7 +108,7 @@ export class Log {
     if (fenced) {
       throw new RefusedError('EFENCED', `${directory} is fenced and has no file to open`);
     }
-    const first = segmentFiles(directory, options.startOffset ?? 0n);
+    const first = segmentFiles(directory, options.startOffset ?? LOWEST_OFFSET);
     const store = SegmentStore.open(first, options);
     return { log: new Log(directory, options, [first], store, fenced), report: null };
   }
@@ -181,11 +183,12 @@ export class Log {
     this.#latch.run(() => {
       for (const files of this.#files.slice(0, -1)) {
         if (!isSealed(this.#disk, files)) {
-          runToEnd(sealFileSteps(files, storeSettings(this.#options)));
+          const sidecar = runToEnd(buildSidecarSteps(files, storeSettings(this.#options)));
+          writeSeal(this.#disk, files, sidecar.bytes());
         }
       }
       this.#last.seal();
-      writeMarker(this.#disk, fencePath(this.directory));
+      writeMarker(this.#disk, join(this.directory, FENCE_MARKER));
       this.#fenced = true;
     });
   }

@@ -1,7 +1,7 @@
 import { appendFileSync, mkdirSync, readdirSync } from 'node:fs';
 import { join } from 'node:path';
 import { describe, expect, test } from 'vitest';
-import { exitCodesOf } from '../../../src/operations/settle/settle-exit.js';
+import { settleExitCodes } from '../../../src/operations/settle/settle-exit.js';
 import type { SealResult } from '../../../src/operations/settle/seal-result.js';
 import type { SettleAnswer } from '../../../src/operations/settle/settle.js';
 import { malachi } from '../../helpers/cli/cli.js';
@@ -84,7 +84,7 @@ describe('settle', () => {
     ['refused', 4],
     ['stale', 4],
   ] as const)('a copy that is %s asks for %i', (outcome, code) => {
-    expect(Math.max(...exitCodesOf(answer(outcome)))).toBe(code);
+    expect(Math.max(...settleExitCodes(answer(outcome)))).toBe(code);
   });
 });
 

@@ -5,7 +5,7 @@ import { memorySource } from '../../../src/format/scan/byte-source.js';
 import { readLogFile } from '../../../src/format/scan/read-log-file.js';
 import { classifyTail, readTailShape } from '../../../src/format/scan/tail.js';
 import { runToEnd, walkSteps } from '../../../src/format/scan/walk.js';
-import { SIDECAR_ENTRY_BYTES, SidecarBuilder } from '../../../src/format/sidecar/sidecar.js';
+import { SidecarBuilder } from '../../../src/format/sidecar/sidecar.js';
 import { damagedFile } from '../../helpers/records/arbitraries.js';
 
 const KERNELS = [64, 4096].map((bytes) => createKernel(bytes));
@@ -34,13 +34,12 @@ test('one reading tells what a walk to the recorded end and one to the last good
       expect(reading).toMatchObject({ halt, validBytes, state, tail });
       expect(reading.classification).toBe(classifyTail(halt as 'eof', tail));
       expect(sidecar.hasBytes(whole.index)).toBe(true);
-      const { records, bytes, indexEntries } = reading.belowEnd;
+      const { records, bytes, index: indexBelowEnd } = reading.belowEnd;
       expect({ records, bytes }).toEqual({
         records: below.state.records,
         bytes: below.validBytes,
       });
-      const prefix = sidecar.bytes().subarray(0, indexEntries * SIDECAR_ENTRY_BYTES);
-      expect(Buffer.from(prefix)).toEqual(Buffer.from(below.index));
+      expect(indexBelowEnd).toEqual(Buffer.from(below.index));
     }),
     { numRuns: 400 },
   );

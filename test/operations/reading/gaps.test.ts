@@ -2,6 +2,7 @@ import { writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { describe, expect, test } from 'vitest';
 import { nodeDisk } from '../../../src/disk/node-disk.js';
+import { packBatches } from '../../../src/format/batch/pack.js';
 import { runToEnd } from '../../../src/format/scan/walk.js';
 import { resolveTargets } from '../../../src/operations/copies/file-targets.js';
 import { dumpSteps } from '../../../src/operations/dump/dump.js';
@@ -11,7 +12,7 @@ import { recoverStream } from '../../../src/operations/recover/recover.js';
 import { readAnswer } from '../../../src/operations/work/stream.js';
 import { malachi, parseAnswer } from '../../helpers/cli/cli.js';
 import type { FileSpec } from '../../helpers/clusters/copies.js';
-import { makeCopy, rotAt, SEGMENT, tornAt } from '../../helpers/clusters/copies.js';
+import { makeCopy, rotAt, SEGMENT, tornAt, frames } from '../../helpers/clusters/copies.js';
 import { framesOf, logName, writeLog } from '../../helpers/clusters/log-files.js';
 import { schemaFaults } from '../../helpers/cli/schema.js';
 import { SidecarBuilder } from '../../../src/format/sidecar/sidecar.js';
@@ -146,4 +147,20 @@ test('with an index only the end of a file is read', () => {
   const extent = findExtentSteps(counting, { path, baseOffset: 0n, indexed: true });
   expect(runToEnd(extent)).toMatchObject({ nextOffset: 20_000n, lostUpTo: 20_000n });
   expect(read).toBeLessThan(bytes.length / 2);
+});
+
+test('what a damaged batch may have held is no gap, to any command', () => {
+  const directory = copyOf({ base: 0, records: 0 });
+  const batch = (from: number, to: number) => Buffer.concat([...packBatches([frames(from, to)])]);
+  // Compressed, 500 records can take as few bytes as these.
+  writeFileSync(
+    join(directory, logName(0)),
+    Buffer.concat([batch(0, 5), batch(5, 15).fill(7, 70, 80)]),
+  );
+  writeFileSync(join(directory, logName(505)), batch(505, 510));
+  const out = join(tempDirectory(), 'salvaged.log');
+  for (const command of [['inspect'], ['recover'], ['dump'], ['salvage', '--out', out]]) {
+    const { stdout } = malachi([...command, directory, '--json']);
+    expect(parseAnswer(stdout), command[0]).toMatchObject({ gaps: [] });
+  }
 });

@@ -42,6 +42,26 @@ function settledCopy(): MadeCopy & { entry: string; before: Map<string, string> 
 const applied = { apply: true, assumeUnused: false };
 
 describe('restore', () => {
+  test.each([
+    ['removed', null],
+    ['written anew', 'by a node'],
+  ])('a manifest that the cut left alone, and that was %s since, stays so', (_, text) => {
+    const copy = makeCopy(tempDirectory(), {
+      end: 4,
+      files: [
+        { base: 0, records: 3, sealed: true, manifested: true },
+        { base: 3, records: 2 },
+      ],
+    });
+    const entry = String(settle(nodeDisk, copy).quarantine);
+    const path = join(copy.directory, '00000000000000000000.manifest');
+    if (text === null) rmSync(path);
+    else writeFileSync(path, text);
+    restoreEntry(nodeDisk, entry, readManifest(nodeDisk, entry), applied);
+    expect(existsSync(path) ? readFileSync(path, 'utf8') : null).toBe(text);
+    expect(readFileSync(join(copy.directory, cutFile))).toEqual(frames(3, 5));
+  });
+
   test('an entry that a run was killed in front of is named, and stops nothing', async () => {
     const { root, entry, logRoot, before } = settledCopy();
     const half = join(root, 'quarantine', 'malachi@n1.events-r0-s1.1-2.20261130T010203.004Z');

@@ -4,7 +4,7 @@ import { join } from 'node:path';
 import { describe, expect, test } from 'vitest';
 import type { Disk } from '../../../src/disk/disk.js';
 import { nodeDisk } from '../../../src/disk/node-disk.js';
-import { exitCodesOf } from '../../../src/operations/settle/settle-exit.js';
+import { settleExitCodes } from '../../../src/operations/settle/settle-exit.js';
 import type { SettleListener, SettleRequest } from '../../../src/operations/settle/settle.js';
 import { settle } from '../../../src/operations/settle/settle.js';
 import { clusterInputs, clusterRoot, expectedCluster } from '../../helpers/clusters/cluster.js';
@@ -48,7 +48,7 @@ describe('a run over several nodes', () => {
       if (replica === 'malachi@n1') expect([outcome, error?.code]).toEqual(['failed', 'EROFS']);
       else expect(error).toBeNull();
     }
-    expect(Math.max(...exitCodesOf(answer))).toBe(3);
+    expect(Math.max(...settleExitCodes(answer))).toBe(3);
     expect(readTree(join(cluster, 'n1'))).toEqual(before);
   });
 

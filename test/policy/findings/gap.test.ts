@@ -67,7 +67,7 @@ describe('a damaged file accounts for as many records as its damage has room for
       beyond: null,
       ...fields,
     });
-  const nothing = { newFrames: 0, lastOffset: null, endPosition: null };
+  const nothing = { lastOffset: null, endPosition: null };
 
   test.each<[string, Partial<ScannedExtent>, bigint]>([
     ['no damage', {}, 2n],
@@ -76,19 +76,15 @@ describe('a damaged file accounts for as many records as its damage has room for
     ['room for three and a part', { fileBytes: 101 + 3 * 39, beyond: nothing }, 6n],
     [
       'frames found up to the end of the file',
-      { fileBytes: 9000, beyond: { newFrames: 2, lastOffset: 8n, endPosition: 9000 } },
+      { fileBytes: 9000, beyond: { lastOffset: 8n, endPosition: 9000 } },
       9n,
     ],
     [
       'frames found, and a part of one behind',
-      { fileBytes: 9000, beyond: { newFrames: 2, lastOffset: 8n, endPosition: 8990 } },
+      { fileBytes: 9000, beyond: { lastOffset: 8n, endPosition: 8990 } },
       10n,
     ],
-    [
-      'old versions alone',
-      { fileBytes: 139, beyond: { newFrames: 0, lastOffset: 1n, endPosition: 139 } },
-      3n,
-    ],
+    ['old versions alone', { fileBytes: 139, beyond: { lastOffset: 1n, endPosition: 139 } }, 3n],
   ])('%s', (_, fields, upTo) => {
     const extent = scanned(fields);
     expect(extent.lostUpTo).toBe(upTo);

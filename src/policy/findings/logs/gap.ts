@@ -71,11 +71,11 @@ export interface ScannedExtent {
   /** Default: records. */
   readonly format?: FormatName | null;
   /** The frames behind its damage; `null` for a file without damage, `NOT_LOOKED_FOR` for one that was not searched. */
-  readonly beyond: Pick<Beyond, 'newFrames' | 'lastOffset' | 'endPosition'> | null;
+  readonly beyond: Pick<Beyond, 'lastOffset' | 'endPosition'> | null;
 }
 
 /** For a damage behind which no frames were looked for: it may hold whatever it has room for. */
-export const NOT_LOOKED_FOR = { newFrames: 0, lastOffset: null, endPosition: null };
+export const NOT_LOOKED_FOR = { lastOffset: null, endPosition: null };
 
 export function extentOf(file: ScannedExtent): FileExtent {
   const { path, baseOffset, nextOffset } = file;

@@ -1,20 +1,23 @@
 import type { Disk, FileStat } from '../../disk/disk.js';
-import { FileSource } from '../../disk/file-source.js';
-import { StorageError } from '../../errors.js';
+import { FileSource, requireUnchanged, writtenMeanwhile } from '../../disk/file-source.js';
 import { FORMATS, formatOf } from '../../format/frame-format.js';
+import { LOWEST_OFFSET } from '../../format/frame/frame.js';
 import type { HealedBit } from '../../format/healing/heal-bits.js';
 import { HealedSource } from '../../format/healing/healed-source.js';
 import type { ByteSource } from '../../format/scan/byte-source.js';
 import type { InputFile } from './salvage-input.js';
 
+const ADVICE = 'stop the node, or salvage a copy of the file';
+
 /** A file that is read twice, and has to be the same both times. */
-export class SeenFile {
+export class SalvagedFile {
   readonly path: string;
   readonly baseOffset: bigint | null;
   /** Known once it was read. */
   format = FORMATS.record;
+  size = 0;
   readonly #disk: Disk;
-  #seen: FileStat | null = null;
+  #firstStat: FileStat | null = null;
   #healed: readonly HealedBit[] = [];
 
   constructor(disk: Disk, { path, baseOffset }: InputFile) {
@@ -27,19 +30,20 @@ export class SeenFile {
   async read<T>(use: (source: ByteSource) => Promise<T>): Promise<T> {
     const source = FileSource.open(this.#disk, this.path);
     try {
-      this.#seen ??= source.opened;
+      this.#firstStat ??= source.opened;
       const { size, mtimeNs, identity } = source.opened;
       const isSame =
-        size === this.#seen.size &&
-        mtimeNs === this.#seen.mtimeNs &&
-        identity === this.#seen.identity;
-      if (!isSame) throw changed(this.path);
+        size === this.#firstStat.size &&
+        mtimeNs === this.#firstStat.mtimeNs &&
+        identity === this.#firstStat.identity;
+      if (!isSame) throw writtenMeanwhile(this.path, ADVICE);
+      this.size = size;
       this.format = formatOf(source);
       const view = this.format.view(source, this.baseOffset);
       const result = await use(
         this.#healed.length === 0 ? view : new HealedSource(view, this.#healed),
       );
-      if (source.changed()) throw changed(this.path);
+      requireUnchanged(source, ADVICE);
       return result;
     } finally {
       source.close();
@@ -53,15 +57,6 @@ export class SeenFile {
 
   /** Its name and offset; a lone file's name may tell none. */
   named(): { path: string; baseOffset: bigint } {
-    return { path: this.path, baseOffset: this.baseOffset ?? 0n };
+    return { path: this.path, baseOffset: this.baseOffset ?? LOWEST_OFFSET };
   }
-
-  get size(): number {
-    return this.#seen?.size ?? 0;
-  }
-}
-
-function changed(path: string): StorageError {
-  const message = `${path} was written to while it was read: stop the node, or salvage a copy of the file`;
-  return new StorageError('ECHANGED', path, message);
 }
