@@ -34,8 +34,8 @@ export function accessForFile(disk: Disk, path: string): FileAccess | null {
  * Where nothing tells whom a node lets read its records, its owner alone may.
  */
 export function accessForDirectory(disk: Disk, path: string): FileAccess {
-  const there = ifThere(() => disk.stat(path));
-  if (there) return { ...there, model: path };
+  const stat = ifThere(() => disk.stat(path));
+  if (stat) return { ...stat, model: path };
   const near = logFileBeside(disk, path);
   if (near) return { ...disk.stat(dirname(near.path)), model: dirname(near.path) };
   const parent = disk.stat(dirname(path));
@@ -45,18 +45,18 @@ export function accessForDirectory(disk: Disk, path: string): FileAccess {
 }
 
 /** Gives an open file or directory the access, as far as this user may. */
-export function giveAccess(disk: Disk, fd: number, due: FileAccess): void {
+export function giveAccess(disk: Disk, fd: number, access: FileAccess): void {
   const { ownerId, groupId, permissions } = disk.fstat(fd);
-  const isOwners = ownerId === due.ownerId;
+  const isOwners = ownerId === access.ownerId;
   const hasGroup =
-    (isOwners && groupId === due.groupId) ||
-    isPermitted(() => disk.changeOwner(fd, due.ownerId, due.groupId)) ||
-    (!isOwners && isPermitted(() => disk.changeOwner(fd, ownerId, due.groupId)));
+    (isOwners && groupId === access.groupId) ||
+    isPermitted(() => disk.changeOwner(fd, access.ownerId, access.groupId)) ||
+    (!isOwners && isPermitted(() => disk.changeOwner(fd, ownerId, access.groupId)));
   // Under an access control list the group's bits bound what its entries allow: without the list they would be the group's own.
-  const model = hasGroup && due.permissions & 0o070 ? due.model : undefined;
+  const model = hasGroup && access.permissions & 0o070 ? access.model : undefined;
   const isAlike = hasGroup && (model === undefined || copyList(disk, model, fd));
-  const wanted = isAlike ? due.permissions : forAnyGroup(due.permissions);
-  if (wanted !== permissions || model !== undefined) isPermitted(() => disk.changeMode(fd, wanted));
+  const mode = isAlike ? access.permissions : forAnyGroup(access.permissions);
+  if (mode !== permissions || model !== undefined) isPermitted(() => disk.changeMode(fd, mode));
 }
 
 /** @returns whether the file has the model's list now; so it is where the file system has no such lists. */
@@ -90,8 +90,8 @@ function logFileBeside(disk: Disk, directory: string): Neighbour | null {
   const parent = dirname(directory);
   const names = ifReadable(() => disk.someNames(parent, MOST_NEIGHBOURS)) ?? [];
   for (const name of names.filter(isCopyName)) {
-    const found = ifReadable(() => logFileIn(disk, join(parent, name)));
-    if (found) return found;
+    const file = ifReadable(() => logFileIn(disk, join(parent, name)));
+    if (file) return file;
   }
   return null;
 }

@@ -39,11 +39,11 @@ export function createFile(
  */
 export function createForOwner(disk: Disk, path: string, standsFor: string = path): number {
   const near = accessForFile(disk, standsFor);
-  const due = near ?? disk.stat(dirname(path));
-  const permissions = near ? forAnyGroup(near.permissions) : due.permissions & 0o644;
+  const access = near ?? disk.stat(dirname(path));
+  const permissions = near ? forAnyGroup(near.permissions) : access.permissions & 0o644;
   const fd = disk.open(path, 'create', permissions);
   try {
-    giveAccess(disk, fd, near ?? { ...due, permissions: disk.fstat(fd).permissions });
+    giveAccess(disk, fd, near ?? { ...access, permissions: disk.fstat(fd).permissions });
     return fd;
   } catch (error) {
     disk.close(fd);
@@ -58,11 +58,11 @@ export function createForOwner(disk: Disk, path: string, standsFor: string = pat
  * @param standsFor another place, whose neighbours count.
  */
 export function makeDirectoryForOwner(disk: Disk, path: string, standsFor: string = path): void {
-  const due = accessForDirectory(disk, standsFor);
-  disk.makeDirectory(path, forAnyGroup(due.permissions));
+  const access = accessForDirectory(disk, standsFor);
+  disk.makeDirectory(path, forAnyGroup(access.permissions));
   const fd = disk.open(path, 'read');
   try {
-    giveAccess(disk, fd, due);
+    giveAccess(disk, fd, access);
   } finally {
     disk.close(fd);
   }

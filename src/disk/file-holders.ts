@@ -42,22 +42,22 @@ export function findFileHolders(disk: Disk, watched: WatchedFiles): SeenProcesse
   const holders: FileHolder[] = [];
   const unseen: NamedProcess[] = [];
   const blindness = whyBlind(disk);
-  const wanted = new FilesOfRoot(disk, watched);
+  const files = new FilesOfRoot(disk, watched);
   // Where `/proc` is of another container, this process has another number there.
   const self = Number(orNull(() => disk.readLink('/proc/self'), isGone) ?? process.pid);
   for (const pid of listProcesses(disk)) {
     if (pid === self) continue;
     try {
-      const holder = findHolder(disk, pid, wanted);
+      const holder = findHolder(disk, pid, files);
       if (holder) holders.push(holder);
     } catch (error) {
       // Whatever the system says of another process's files, it is no failure of this work.
       if (!(error instanceof StorageError)) throw error;
-      const found = { pid, name: processName(disk, pid) };
+      const stranger = { pid, name: processName(disk, pid) };
       const { user, parent } = familyOf(disk, pid);
       // What this process has started itself, it knows.
       if (parent === self) continue;
-      if (mayBeNode(found) || wanted.isOwner(user)) unseen.push(found);
+      if (mayBeNode(stranger) || files.isOwner(user)) unseen.push(stranger);
     }
   }
   return { holders, unseen, blindness };
@@ -94,23 +94,23 @@ function listProcesses(disk: Disk): number[] {
 const DEVICE = /^\/dev\/(?:null|zero|u?random|tty|pts\/)/;
 
 /** The worst that a process does with the wanted files; `null` if it has none open, or has ended. */
-function findHolder(disk: Disk, pid: number, wanted: FilesOfRoot): FileHolder | null {
+function findHolder(disk: Disk, pid: number, files: FilesOfRoot): FileHolder | null {
   const directory = `/proc/${pid}/fd`;
   const descriptors = orNull(() => disk.readDirectory(directory), isGone) ?? [];
-  let found: FileHolder | null = null;
+  let holder: FileHolder | null = null;
   for (const { name: number } of descriptors) {
     const link = join(directory, number);
     const path = orNull(() => disk.readLink(link), isGone);
     if (path === null || !path.startsWith('/') || DEVICE.test(path)) continue;
-    if (!wanted.has(path, () => statOf(disk, link))) continue;
+    if (!files.has(path, () => statOf(disk, link))) continue;
     const name = processName(disk, pid);
     if (NODE_PROGRAM.test(name)) return { pid, name, path, role: 'node' };
     const use = useOf(disk, pid, number);
     if (use === 'writer') return { pid, name, path, role: use };
-    if (use === 'toolkit') found ??= { pid, name: commandOf(disk, pid) ?? name, path, role: use };
-    else found = { pid, name, path, role: use };
+    if (use === 'toolkit') holder ??= { pid, name: commandOf(disk, pid) ?? name, path, role: use };
+    else holder = { pid, name, path, role: use };
   }
-  return found;
+  return holder;
 }
 
 /** As the kernel numbers them in `flags` of a descriptor. */

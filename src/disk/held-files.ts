@@ -44,11 +44,11 @@ export function askWhoHolds(paths: readonly string[], by: HeldBy): HeldAnswer {
 }
 
 function parseAnswer(paths: readonly string[], text: string): HeldAnswer | null {
-  const [held, unknown, errno] = text.split(' ').map(Number);
-  if (held === undefined || unknown === undefined || errno === undefined) return null;
-  const path = paths[held];
+  const [heldAt, unknownAt, errno] = text.split(' ').map(Number);
+  if (heldAt === undefined || unknownAt === undefined || errno === undefined) return null;
+  const path = paths[heldAt];
   if (path !== undefined) return { kind: 'held', path };
-  const at = paths[unknown];
+  const at = paths[unknownAt];
   if (at === undefined) return { kind: 'free' };
   return {
     kind: 'unknown',

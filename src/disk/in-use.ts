@@ -67,8 +67,8 @@ function obstacleAmong(holders: readonly FileHolder[]): Obstacle | null {
     const first = harmful.find((holder) => holder.role === role);
     if (!first) continue;
     const more = harmful.length > 1 ? `, as have ${harmful.length - 1} more` : '';
-    const told = `process ${first.pid} (${first.name}) has ${first.path} open${more}`;
-    return inUse(`${told}: ${way}`, role === 'reader');
+    const finding = `process ${first.pid} (${first.name}) has ${first.path} open${more}`;
+    return inUse(`${finding}: ${way}`, role === 'reader');
   }
   return null;
 }
@@ -108,7 +108,7 @@ function obstacleByKernel(
 }
 
 /** Answers about large log roots, which take long: when each was given, and until when it counts. */
-const answered = new Map<string, { readonly answer: HeldAnswer; readonly until: number }>();
+const answers = new Map<string, { readonly answer: HeldAnswer; readonly until: number }>();
 /** A log root that is asked about in less time than this is asked about whenever it is due. */
 const SHORT_MS = 20;
 /** So many times as long as it took, an answer about a whole log root counts: copies follow each other by the thousand. */
@@ -117,13 +117,13 @@ const LASTS_TIMES = 10;
 function askAboutRoot(disk: Disk, watched: WatchedFiles): HeldAnswer {
   const { root } = watched;
   const began = performance.now();
-  const earlier = answered.get(root);
+  const earlier = answers.get(root);
   if (earlier && began < earlier.until) return earlier.answer;
   const answer = disk.whoHolds([...logFilesBelow(disk, root, watched)], 'writers');
   const ended = performance.now();
   const took = ended - began;
   const isLong = took > SHORT_MS && answer.kind === 'free';
-  if (isLong) answered.set(root, { answer, until: ended + LASTS_TIMES * took });
+  if (isLong) answers.set(root, { answer, until: ended + LASTS_TIMES * took });
   return answer;
 }
 

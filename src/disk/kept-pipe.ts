@@ -80,10 +80,10 @@ function openPipe(disk: Disk, path: string): Socket | null {
 }
 
 /** A disk on which pipes that were kept are read from where they are kept. */
-export function withKeptPipes(disk: Disk, kept: ReadonlyMap<string, string>): Disk {
+export function withKeptPipes(disk: Disk, keptPaths: ReadonlyMap<string, string>): Disk {
   return {
     ...disk,
-    open: (path, ...how) => disk.open(kept.get(path) ?? path, ...how),
-    stat: (path) => disk.stat(kept.get(path) ?? path),
+    open: (path, ...how) => disk.open(keptPaths.get(path) ?? path, ...how),
+    stat: (path) => disk.stat(keptPaths.get(path) ?? path),
   };
 }

@@ -38,10 +38,10 @@ export function lockFile(disk: Disk, path: string): LogRootLock {
 }
 
 function takeLock(disk: Disk, root: string, prefix: string, self: ProcessIdentity): LogRootLock {
-  const found = listLocks(disk, root, prefix);
-  for (const lock of found) refuseIfHeld(disk, root, lock, self);
+  const locks = listLocks(disk, root, prefix);
+  for (const lock of locks) refuseIfHeld(disk, root, lock, self);
 
-  const generation = Math.max(0, ...found.map((lock) => lock.generation)) + 1;
+  const generation = Math.max(0, ...locks.map((lock) => lock.generation)) + 1;
   const path = join(root, `${prefix}${generation}`);
   const text = JSON.stringify(self);
   make(disk, root, text, path);
@@ -54,12 +54,12 @@ function takeLock(disk: Disk, root: string, prefix: string, self: ProcessIdentit
     throw error;
   }
 
-  let held = true;
+  let isHeld = true;
   return {
     path,
     release: () => {
-      if (held && readLock(disk, path) === text) removeIfThere(disk, path);
-      held = false;
+      if (isHeld && readLock(disk, path) === text) removeIfThere(disk, path);
+      isHeld = false;
     },
   };
 }

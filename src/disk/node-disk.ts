@@ -104,8 +104,8 @@ function attempt<T>(subject: string | number, call: () => T): T {
       const path = typeof subject === 'string' ? subject : (openPaths.get(subject) ?? 'a file');
       // Node makes it anew each time, which costs more than the call that failed.
       errorTexts ??= getSystemErrorMap();
-      const told = errorTexts.get(Number('errno' in error && error.errno))?.[1];
-      const message = told === undefined ? error.message : `${path}: ${told} (${error.code})`;
+      const text = errorTexts.get(Number('errno' in error && error.errno))?.[1];
+      const message = text === undefined ? error.message : `${path}: ${text} (${error.code})`;
       throw new StorageError(error.code, path, message, { cause: error });
     }
     throw error;

@@ -40,25 +40,25 @@ export function pidNamespace(disk: Disk): string | null {
  */
 export function processState(
   disk: Disk,
-  asked: ProcessIdentity,
+  holder: ProcessIdentity,
   self: ProcessIdentity,
   isLocal: () => boolean,
 ): ProcessState {
-  if (asked.host !== self.host) return 'unknown';
-  if (asked.bootId !== self.bootId) {
+  if (holder.host !== self.host) return 'unknown';
+  if (holder.bootId !== self.bootId) {
     // The same name can be another machine's, a clone or a container in the same role. Files that are this one's alone
     // were its own before it was started anew, too.
     if (!isLocal()) return 'unknown';
-    if (asked.bootId !== null && self.bootId !== null) return 'dead';
+    if (holder.bootId !== null && self.bootId !== null) return 'dead';
   }
-  if (asked.pidNamespace !== self.pidNamespace) return 'unknown';
-  const status = readStatus(disk, asked.pid);
-  if (status && asked.startTime !== null) {
-    return status.startTime === asked.startTime && !status.ended ? 'alive' : 'dead';
+  if (holder.pidNamespace !== self.pidNamespace) return 'unknown';
+  const status = readStatus(disk, holder.pid);
+  if (status && holder.startTime !== null) {
+    return status.startTime === holder.startTime && !status.ended ? 'alive' : 'dead';
   }
   // It has ended, or the system hides it.
-  if (!answersSignals(asked.pid)) return 'dead';
-  return asked.startTime === null ? 'alive' : 'unknown';
+  if (!answersSignals(holder.pid)) return 'dead';
+  return holder.startTime === null ? 'alive' : 'unknown';
 }
 
 /** Whether there is a process with this number, as far as this one can see. */

@@ -178,9 +178,9 @@ export interface ShownRecords {
 export function storedAs(
   format: FormatName,
   view: ByteSource,
-  shown: ShownRecords,
+  stretch: ShownRecords,
 ): Iterable<Uint8Array> {
-  const { position, bytes, firstOffset, records } = shown;
+  const { position, bytes, firstOffset, records } = stretch;
   if (format === 'batch' && view instanceof RecordView)
     return view.batches(position, firstOffset, records);
   return FORMATS[format].pack(readPieces(view, position, position + bytes));

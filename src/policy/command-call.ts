@@ -17,8 +17,8 @@ export interface CommandCall {
 export function callWords({ name, operands = [], options = [] }: CommandCall): string[] {
   const files = new Set(options.flatMap(({ cluster }) => cluster ?? []));
   const written = options.filter(({ cluster }) => cluster === undefined);
-  const named = [...files].map((value) => ({ flag: '--cluster', value }));
-  const words = [...named, ...written].flatMap(({ flag, value }: GivenOption) => {
+  const clusterOptions = [...files].map((value) => ({ flag: '--cluster', value }));
+  const words = [...clusterOptions, ...written].flatMap(({ flag, value }: GivenOption) => {
     if (value === undefined) return [flag];
     return value.startsWith('-') ? [`${flag}=${value}`] : [flag, value];
   });
@@ -37,13 +37,13 @@ const METADATA_FILE = 'metadata.json';
  * The call that takes the control plane's records from a running node. Whoever asks for metadata proposes it.
  *
  * @param nodes names as the control plane has them, `malachi@n1`: the first that has a host is asked.
- * @param given files that hold metadata so far: a single one is written anew.
+ * @param files files that hold metadata so far: a single one is written anew.
  */
 export function metadataCall(
   nodes: readonly string[] = [],
-  given: readonly string[] = [],
+  files: readonly string[] = [],
 ): CommandCall {
-  const [first = METADATA_FILE, ...others] = given;
+  const [first = METADATA_FILE, ...others] = files;
   // What a pipe gave is no file that can be written anew.
   const out = others.length > 0 || isPipePath(first) ? METADATA_FILE : first;
   const host = nodes.map(hostOf).find((name) => name !== null) ?? 'NODE';

@@ -92,19 +92,19 @@ class Probe implements ProbeAnswer {
   }
 
   measure(segment: SealedSegment): void {
-    const known: [string, MeasuredCopy | 'absent'][] = [];
+    const copies: [string, MeasuredCopy | 'absent'][] = [];
     let allLive = true;
     for (const replica of segment.replicaSet.toSorted(compareUtf8)) {
       const copy = this.#find(segment, replica);
       if (typeof copy === 'object' || copy === 'absent') {
-        known.push([replica, copy]);
+        copies.push([replica, copy]);
       } else {
         this.skip(segment, replica, copy);
         allLive &&= copy === 'failed';
       }
     }
     if (!allLive && !this.#options.partial) return;
-    for (const [replica, copy] of known) this.#judge(segment, replica, copy);
+    for (const [replica, copy] of copies) this.#judge(segment, replica, copy);
   }
 
   #find(segment: SealedSegment, replica: string): MeasuredCopy | 'absent' | ProbeSkipReason {
@@ -120,12 +120,13 @@ class Probe implements ProbeAnswer {
   #judge(segment: SealedSegment, replica: string, copy: MeasuredCopy | 'absent'): void {
     this.measured += 1;
     const storedBytes = copy === 'absent' ? 0n : copy.storedBytes;
-    const measured = { segment, replica, storedBytes };
+    const measurement = { segment, replica, storedBytes };
     const isHalfSettled = copy !== 'absent' && copy.unfinished === 'settle';
-    if (storedBytes < segment.byteSize) this.short.push(measured);
-    else if (isHalfSettled) this.unsettled.push(measured);
+    if (storedBytes < segment.byteSize) this.short.push(measurement);
+    else if (isHalfSettled) this.unsettled.push(measurement);
     else if (storedBytes === segment.byteSize) return;
-    else if (copy !== 'absent' && isSettledAt(copy, sealOf(segment))) this.confirmed.push(measured);
-    else this.unsettled.push(measured);
+    else if (copy !== 'absent' && isSettledAt(copy, sealOf(segment)))
+      this.confirmed.push(measurement);
+    else this.unsettled.push(measurement);
   }
 }

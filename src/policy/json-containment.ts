@@ -11,28 +11,30 @@ export interface Difference {
 }
 
 /**
- * Where `found` does not contain `expected`, in the order of `expected`. An object contains another if it
+ * Where `document` does not contain `pattern`, in the order of `pattern`. An object contains another if it
  * has its keys and their values contain the other's; an array if it has as many elements and each contains
  * the other's; all else if it is equal. Integers are compared with all their digits.
  */
-export function missingFrom(expected: unknown, found: unknown, pointer = ''): Difference[] {
-  if (Array.isArray(expected)) {
-    if (!Array.isArray(found) || found.length !== expected.length) {
-      return [{ pointer, expected, found }];
+export function missingFrom(pattern: unknown, document: unknown, pointer = ''): Difference[] {
+  if (Array.isArray(pattern)) {
+    if (!Array.isArray(document) || document.length !== pattern.length) {
+      return [{ pointer, expected: pattern, found: document }];
     }
-    return expected.flatMap((element, at) => missingFrom(element, found[at], `${pointer}/${at}`));
+    return pattern.flatMap((element, at) => missingFrom(element, document[at], `${pointer}/${at}`));
   }
-  if (isObject(expected)) {
-    if (!isObject(found)) return [{ pointer, expected, found }];
-    return Object.entries(expected).flatMap(([key, value]) =>
+  if (isObject(pattern)) {
+    if (!isObject(document)) return [{ pointer, expected: pattern, found: document }];
+    return Object.entries(pattern).flatMap(([key, value]) =>
       missingFrom(
         value,
-        Object.hasOwn(found, key) ? found[key] : undefined,
+        Object.hasOwn(document, key) ? document[key] : undefined,
         `${pointer}/${key.replaceAll('~', '~0').replaceAll('/', '~1')}`,
       ),
     );
   }
-  return scalarText(expected) === scalarText(found) ? [] : [{ pointer, expected, found }];
+  return scalarText(pattern) === scalarText(document)
+    ? []
+    : [{ pointer, expected: pattern, found: document }];
 }
 
 /** The same text for equal values only; numbers are a type of their own, whatever holds them. */

@@ -42,8 +42,8 @@ export function sealChanges(
 ): FileChange[] {
   const changes: FileChange[] = [];
   const write = (name: string, bytes: Uint8Array): void => {
-    const there = present.get(name);
-    const isRight = there && (there.bytes === undefined || isSame(there.bytes, bytes));
+    const file = present.get(name);
+    const isRight = file && (file.bytes === undefined || isSame(file.bytes, bytes));
     if (!isRight) changes.push({ kind: 'write', name, bytes });
   };
 
@@ -85,10 +85,10 @@ export function sealChanges(
 
 /** The files that go, and sidecars and markers that no file that stays has. */
 function namesPastEnd(decision: SealDecision, present: PresentNames): string[] {
-  const kept = new Set<bigint | null>(decision.keep.map(({ file }) => file.baseOffset));
+  const keptOffsets = new Set<bigint | null>(decision.keep.map(({ file }) => file.baseOffset));
   const names: string[] = [];
   for (const [name, { baseOffset }] of present) {
-    if (baseOffset !== null && !kept.has(baseOffset)) names.push(name);
+    if (baseOffset !== null && !keptOffsets.has(baseOffset)) names.push(name);
   }
   return names;
 }

@@ -81,9 +81,9 @@ export function decideSeal(
   }
   if (files.length === 0) return untouched('stale', files, 'the copy has no log file any more');
 
-  let reached = startOffset;
+  let nextOffset = startOffset;
   for (const [at, file] of files.entries()) {
-    if (file.baseOffset !== reached) return misplaced(files, at, reached);
+    if (file.baseOffset !== nextOffset) return misplaced(files, at, nextOffset);
     const { firstOutOfSequencePosition: other = Infinity } = file;
     if (other < file.bytesBelowEnd) {
       // By their places, the last records would go and a doubled one stay.
@@ -91,15 +91,15 @@ export function decideSeal(
       return damaged(files, at, reason);
     }
     const { firstUnreadablePosition: unreadable = Infinity } = file;
-    reached += BigInt(file.recordsBelowEnd);
-    if (unreadable < (reached === endOffset ? file.bytesBelowEnd : Infinity)) {
+    nextOffset += BigInt(file.recordsBelowEnd);
+    if (unreadable < (nextOffset === endOffset ? file.bytesBelowEnd : Infinity)) {
       return damaged(
         files,
         at,
         `${file.name} has records that no reader can read, from byte ${unreadable} on`,
       );
     }
-    if (reached === endOffset) return decideAtEnd(files, at, seal, dropRot);
+    if (nextOffset === endOffset) return decideAtEnd(files, at, seal, dropRot);
     const isLast = at === files.length - 1;
     if (isDamaged(file, isLast)) {
       const { name, classification, validBytes } = file;
@@ -117,12 +117,12 @@ function decideAtEnd(
   seal: Seal,
   dropRot: boolean,
 ): SealDecision {
-  const kept = files.slice(0, at + 1);
+  const keptFiles = files.slice(0, at + 1);
   const past = files.slice(at + 1);
   const early = past.find((file) => file.baseOffset < seal.endOffset);
   if (early) return misplaced(files, files.indexOf(early), seal.endOffset);
 
-  const keptBytes = sumOf(kept, (file) => file.logicalBytesBelowEnd);
+  const keptBytes = sumOf(keptFiles, (file) => file.logicalBytesBelowEnd);
   const keptRecords = Number(seal.endOffset - seal.startOffset);
   const heldRecords = sumOf(files, (file) => file.records);
   if (BigInt(keptBytes) !== seal.byteSize) {
@@ -148,7 +148,7 @@ function decideAtEnd(
   if (droppedRecords === 0 && hasRot && !dropRot) {
     return decided('confirmed', asTheyAre(files), []);
   }
-  const cut = kept.map((file) => ({ file, sizeBytes: file.bytesBelowEnd }));
+  const cut = keptFiles.map((file) => ({ file, sizeBytes: file.bytesBelowEnd }));
   return decided(droppedRecords > 0 ? 'trimmed' : 'fenced', cut, past);
 }
 
@@ -178,9 +178,9 @@ function isDamaged({ classification, framesBeyond }: ScannedLogFile, isLast: boo
   return classification === 'rot';
 }
 
-function misplaced(files: readonly ScannedLogFile[], at: number, expected: bigint): SealDecision {
+function misplaced(files: readonly ScannedLogFile[], at: number, dueOffset: bigint): SealDecision {
   const { name } = itemAt(files, at);
-  const reason = `${name} starts at another offset than ${expected}, where it has to go on`;
+  const reason = `${name} starts at another offset than ${dueOffset}, where it has to go on`;
   // A log that starts elsewhere is not this segment's at all: not even fenced.
   if (at === 0) return untouched('damaged', files, reason);
   return damaged(files, at - 1, reason);

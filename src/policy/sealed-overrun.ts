@@ -37,10 +37,10 @@ export function plan(
       `batch size: expected a whole number of 1 or more, found ${batchSize}`,
     );
   }
-  const due = sealActions(metadata, unsettled);
-  const start = afterKey ? firstPast(due, afterKey) : 0;
-  const untilEnd = due.slice(start, start + batchSize);
-  return [...untilEnd, ...due.slice(0, Math.min(start, batchSize - untilEnd.length))];
+  const actions = sealActions(metadata, unsettled);
+  const start = afterKey ? firstPast(actions, afterKey) : 0;
+  const untilEnd = actions.slice(start, start + batchSize);
+  return [...untilEnd, ...actions.slice(0, Math.min(start, batchSize - untilEnd.length))];
 }
 
 /** An action for every copy of a sealed segment, in order, each once. */

@@ -47,10 +47,10 @@ export function listSkipped(
 /** The copies of a node that the metadata does not give it. */
 function* unlisted(snapshot: Snapshot, { node, copies }: NodeCopies): Generator<NamedSkip> {
   for (const name of copies.keys()) {
-    const listed = snapshot.byName.get(name);
-    if (listed?.replicaSet.includes(node)) continue;
-    const id = listed ?? parseSegmentName(name);
-    yield { name, id, replica: node, reason: reasonOf(name, listed !== undefined, id !== null) };
+    const segment = snapshot.byName.get(name);
+    if (segment?.replicaSet.includes(node)) continue;
+    const id = segment ?? parseSegmentName(name);
+    yield { name, id, replica: node, reason: reasonOf(name, segment !== undefined, id !== null) };
   }
 }
 

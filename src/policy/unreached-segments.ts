@@ -16,18 +16,19 @@ import {
  * The sealed segments whose seal no supplied copy reaches: by the sizes of their log files, and better where more is
  * known.
  *
- * @param known what reading a copy came to, by its key `SEGMENT/NODE`.
+ * @param standings what reading a copy came to, by its key `SEGMENT/NODE`.
  */
 export function findUnreached(
   snapshot: Snapshot,
   nodes: ReadonlyMap<string, NodeCopies>,
-  known: ReadonlyMap<string, CopyAtSeal> = new Map(),
+  standings: ReadonlyMap<string, CopyAtSeal> = new Map(),
 ): UnreachedSegment[] {
   return snapshot.segments.flatMap((segment) => {
     if (segment.state === 'active') return [];
     const seal = sealOf(segment);
     const copies = segment.replicaSet.map((replica): [string, CopyAtSeal] => {
-      const read = known.size > 0 ? known.get(renderCopyKey({ segment, replica })) : undefined;
+      const read =
+        standings.size > 0 ? standings.get(renderCopyKey({ segment, replica })) : undefined;
       return [replica, read ?? bySize(segment, seal, nodes.get(replica))];
     });
     return unreachedSegment(segment.name, seal, standingOfSegment(new Map(copies))) ?? [];

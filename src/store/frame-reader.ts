@@ -42,15 +42,15 @@ export class FrameReader {
   }
 
   /** The payload, if its checksum holds; a large one is checked in pieces before memory is given to it. */
-  #payload(position: number, length: number, claimed: number): Uint8Array | null {
+  #payload(position: number, length: number, checksum: number): Uint8Array | null {
     const payloadAt = position + FRAME_HEADER_BYTES;
     if (length > WINDOW_BYTES) {
-      return checksumHolds(this.#source, { position, end: payloadAt + length, checksum: claimed })
+      return checksumHolds(this.#source, { position, end: payloadAt + length, checksum })
         ? readBytes(this.#source, payloadAt, length)
         : null;
     }
     const payload = this.#bytes(payloadAt, length);
-    return crc32(payload) === claimed ? payload.slice() : null;
+    return crc32(payload) === checksum ? payload.slice() : null;
   }
 
   /** At most `WINDOW_BYTES` bytes that lie inside the source. */

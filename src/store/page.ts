@@ -74,9 +74,9 @@ function collect(
   let bytes = 0;
   let position = start;
   while (position < size) {
-    const found = reader.at(position);
-    if (!found) return { records, end: 'no_frame', bytes };
-    const { record, frameBytes } = found;
+    const frame = reader.at(position);
+    if (!frame) return { records, end: 'no_frame', bytes };
+    const { record, frameBytes } = frame;
     position += frameBytes;
     if (record.offset < from) continue;
     if (records.length > 0 && bytes + frameBytes > maxBytes)

@@ -82,6 +82,6 @@ export function splitAt(
 ): { readonly cut: SegmentFiles; readonly past: readonly SegmentFiles[] } | null {
   const [first] = all;
   if (!first || endOffset < first.baseOffset) return null;
-  const kept = all.filter(({ baseOffset }, n) => n === 0 || baseOffset < endOffset);
-  return { cut: kept.at(-1) ?? first, past: all.slice(kept.length) };
+  const keptFiles = all.filter(({ baseOffset }, n) => n === 0 || baseOffset < endOffset);
+  return { cut: keptFiles.at(-1) ?? first, past: all.slice(keptFiles.length) };
 }

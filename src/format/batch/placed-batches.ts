@@ -75,13 +75,13 @@ const keyOf = ({ offset, checksum }: BatchHead): string => `${offset} ${checksum
 
 function doubledOffsets(source: ByteSource): Set<string> {
   const search = new BatchSearch(source);
-  const [seen, doubles] = [new Set<string>(), new Set<string>()];
+  const [keys, doubles] = [new Set<string>(), new Set<string>()];
   for (
     let from = 0, batch;
     (batch = runToEnd(search.next(from)));
     from = batch.position + batch.bytes
   ) {
-    (seen.has(keyOf(batch)) ? doubles : seen).add(keyOf(batch));
+    (keys.has(keyOf(batch)) ? doubles : keys).add(keyOf(batch));
   }
   return doubles;
 }
@@ -105,18 +105,19 @@ function believedOffset(
     return isBorneOut && isOneBit(offset ^ due) ? due : null;
   }
   // A damaged batch mostly still tells how many records it had.
-  const damaged = readBatchHead(source, before.position);
-  const isAdjacent = damaged !== null && before.position + damaged.bytes === position;
-  const told = isAdjacent ? due + BigInt(damaged.records) : null;
-  if (offset === told) return offset;
+  const damagedHead = readBatchHead(source, before.position);
+  const isAdjacent = damagedHead !== null && before.position + damagedHead.bytes === position;
+  const countedOffset = isAdjacent ? due + BigInt(damagedHead.records) : null;
+  if (offset === countedOffset) return offset;
   if (next)
     return readBatchHead(source, position + bytes + next.bytes)?.offset ===
       endOf(batch) + BigInt(next.records)
       ? offset
       : null;
   const hasRoom = offset > due && offset - due <= (position - before.position) * RECORDS_A_BYTE;
-  const isDenied = isAdjacent && told !== null && isOneBit(offset ^ told);
-  return hasRoom && (!isDenied || holdsWithCount(source, before.position, damaged, offset - due))
+  const isDenied = isAdjacent && countedOffset !== null && isOneBit(offset ^ countedOffset);
+  return hasRoom &&
+    (!isDenied || holdsWithCount(source, before.position, damagedHead, offset - due))
     ? offset
     : null;
 }

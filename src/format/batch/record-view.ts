@@ -39,7 +39,7 @@ export class RecordView implements ByteSource {
     this.#source = source;
     let position = 0;
     let start = 0;
-    let due = baseOffset;
+    let dueOffset = baseOffset;
     const add = (content: Part['content'], storedBytes: number, shownBytes = storedBytes): void => {
       if (shownBytes > 0) this.#parts.push({ position, start, content });
       position += storedBytes;
@@ -48,14 +48,14 @@ export class RecordView implements ByteSource {
     for (const batch of placedBatches(source, baseOffset)) {
       const bytes = batch.position - position;
       const lost = Math.min(
-        due === null ? 0 : Number(batch.offset - due),
+        dueOffset === null ? 0 : Number(batch.offset - dueOffset),
         bytes * MOST_LOST_A_BYTE,
       );
       // No node reads on at a batch that carries another offset than is due, so neither does a reader of the view.
-      const isBreak = baseOffset !== null && (batch.isMoved || batch.offset !== due);
+      const isBreak = baseOffset !== null && (batch.isMoved || batch.offset !== dueOffset);
       add('damage', bytes, Math.max(bytes, lost * MIN_FRAME_BYTES, isBreak ? MIN_FRAME_BYTES : 0));
       add(batch.offset, batch.bytes, batch.logicalBytes);
-      due = batch.offset + BigInt(batch.records);
+      dueOffset = batch.offset + BigInt(batch.records);
     }
     add('damage', writtenEnd(source, position) - position);
     // A single zero is no blank room in every release.

@@ -35,21 +35,23 @@ let addon: Crc32 | null | undefined;
 export function addonCrc32(): Crc32 | null {
   if (addon !== undefined) return addon;
   try {
-    const { crc32: found } = createRequire(import.meta.url)('@node-rs/crc32') as { crc32: Crc32 };
-    addon = isRight(found) ? found : null;
+    const { crc32: candidate } = createRequire(import.meta.url)('@node-rs/crc32') as {
+      crc32: Crc32;
+    };
+    addon = isRight(candidate) ? candidate : null;
   } catch {
     addon = null;
   }
   return addon;
 }
 
-function isRight(found: Crc32): boolean {
+function isRight(candidate: Crc32): boolean {
   const digits = Buffer.from('123456789');
   const long = new Uint8Array(LONG_BYTES).fill(7);
   return (
-    found(digits) === 0xcbf43926 &&
-    found(digits.subarray(4), found(digits.subarray(0, 4))) === 0xcbf43926 &&
-    found(long, 1) === plainCrc32(long, 1)
+    candidate(digits) === 0xcbf43926 &&
+    candidate(digits.subarray(4), candidate(digits.subarray(0, 4))) === 0xcbf43926 &&
+    candidate(long, 1) === plainCrc32(long, 1)
   );
 }
 

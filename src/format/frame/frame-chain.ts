@@ -34,35 +34,35 @@ export function* readChain(
   kernel: FrameKernel,
   from: number,
 ): Generator<GoodFrames | number, ChainEnd> {
-  let seen: LoadedBytes | null = null;
+  let memory: LoadedBytes | null = null;
   const onFrames = (frames: Uint8Array, position: number): void => {
-    seen = new LoadedBytes(frames, position);
+    memory = new LoadedBytes(frames, position);
   };
   /** Where the last good frame ended, and up to where they were told. */
-  let reached = from;
-  let told = from;
+  let validEnd = from;
+  let toldEnd = from;
   const onReached = (_: number, position: number): void => {
-    reached = position;
+    validEnd = position;
   };
   // A frame that does not fit in memory is a run of its own, with the file's bytes.
   const untold = function* (until: number): Generator<GoodFrames> {
-    if (until > told) yield { source, from: told, until };
-    told = until;
+    if (until > toldEnd) yield { source, from: toldEnd, until };
+    toldEnd = until;
   };
   const options = { baseOffset: 0n, from, parse: true, onFrames, onReached };
   const steps = walkSteps(source, kernel, options);
   for (;;) {
     const step = steps.next();
-    const run = seen as LoadedBytes | null;
-    seen = null;
-    yield* untold(run?.start ?? reached);
+    const run = memory as LoadedBytes | null;
+    memory = null;
+    yield* untold(run?.start ?? validEnd);
     if (step.done === true) {
       const { halt, validBytes, state } = step.value;
       return { halt, validBytes, lastOffset: state.lastOffset };
     }
     if (run) {
       yield { source: run, from: run.start, until: run.size };
-      told = run.size;
+      toldEnd = run.size;
     } else {
       yield step.value;
     }

@@ -83,30 +83,33 @@ export function healFrame(
     length >= MIN_PAYLOAD_BYTES &&
     length <= maxPayloadBytes &&
     mayEndAt(bytes, FRAME_HEADER_BYTES + length, room, place.records);
-  const claimed = readU32(bytes, 2);
-  if (fits(claimed) && isSoundRecord(bytes.subarray(0, FRAME_HEADER_BYTES + claimed), offset)) {
+  const claimedLength = readU32(bytes, 2);
+  if (
+    fits(claimedLength) &&
+    isSoundRecord(bytes.subarray(0, FRAME_HEADER_BYTES + claimedLength), offset)
+  ) {
     return { kind: 'none', reason: 'sound' };
   }
 
-  const found: HealedFrame[] = [];
+  const frames: HealedFrame[] = [];
   for (const { at, bit } of suspects(bytes, fits)) {
     const length = readU32(flipped(bytes.subarray(0, FRAME_HEADER_BYTES), at, bit), 2);
     if (!fits(length)) continue;
     const frame = flipped(bytes.subarray(0, FRAME_HEADER_BYTES + length), at, bit);
     if (!isSoundRecord(frame, offset)) continue;
-    found.push({
+    frames.push({
       kind: 'healed',
       frame,
       flip: { field: fieldAt(at), position: position + at, bit },
     });
   }
-  const [only] = found;
+  const [only] = frames;
   if (only === undefined) {
-    const length = place.records === 1 ? room - FRAME_HEADER_BYTES : claimed;
+    const length = place.records === 1 ? room - FRAME_HEADER_BYTES : claimedLength;
     const tooLarge = length > maxPayloadBytes && FRAME_HEADER_BYTES + length <= room;
     return { kind: 'none', reason: tooLarge ? 'too_large' : 'not_one_bit' };
   }
-  if (found.length > 1) return { kind: 'ambiguous', flips: found.map(({ flip }) => flip) };
+  if (frames.length > 1) return { kind: 'ambiguous', flips: frames.map(({ flip }) => flip) };
   return only;
 }
 

@@ -46,9 +46,9 @@ export function withMajority(versions: readonly SpliceVersion[], majority: boole
   for (let at = 0; at < base.length; at++) {
     const first = base[at];
     if (versions.every(({ bytes }) => bytes[at] === first)) continue;
-    const asked = front[at];
-    if (asked !== undefined && versions.some(({ bytes }) => bytes[at] === asked)) {
-      base[at] = asked;
+    const dueByte = front[at];
+    if (dueByte !== undefined && versions.some(({ bytes }) => bytes[at] === dueByte)) {
+      base[at] = dueByte;
       continue;
     }
     const chosen = majority ? favourite(versions.map(({ bytes }) => itemAt(bytes, at))) : null;

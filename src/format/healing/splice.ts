@@ -55,7 +55,7 @@ export function spliceFrame(versions: readonly SpliceVersion[], offset: bigint):
     for (const spread of spreads(versions, () => SPLICE_MAX_COMBINATIONS - combinations)) {
       combinations += spread.combinations;
       for (const frame of passing(spread)) {
-        const isNew = frames.every((known) => Buffer.compare(known, frame) !== 0);
+        const isNew = frames.every((earlierFrame) => Buffer.compare(earlierFrame, frame) !== 0);
         if (isNew && isSoundRecord(frame, offset)) frames.push(frame);
       }
     }

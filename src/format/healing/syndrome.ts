@@ -13,11 +13,11 @@ export interface BitPlace {
  * one at most up to 2^29 bytes.
  */
 export function* bitsOfSyndrome(syndrome: number, payloadBytes: number): Generator<BitPlace> {
-  const wanted = syndrome | 0;
+  const target = syndrome | 0;
   let register = POLYNOMIAL | 0;
   for (let at = payloadBytes - 1; at >= 0; at--) {
     for (let bit = 7; bit >= 0; bit--) {
-      if (register === wanted) yield { at, bit };
+      if (register === target) yield { at, bit };
       register = (register >>> 1) ^ (POLYNOMIAL & -(register & 1));
     }
   }

@@ -95,8 +95,8 @@ class WasmKernel implements FrameKernel {
   }
 
   findCandidate(at: number, end: number, room: number): number {
-    const found = this.#module.findCandidate(WINDOW_AT + at, WINDOW_AT + end, room - at);
-    return found - WINDOW_AT;
+    const address = this.#module.findCandidate(WINDOW_AT + at, WINDOW_AT + end, room - at);
+    return address - WINDOW_AT;
   }
 
   checksum(at: number, length: number): number {

@@ -65,18 +65,19 @@ export class DamageSieve {
     }
   }
 
-  #take(found: FoundFrame): SiftedFrames {
-    const damagedEnd = this.#skipTo(found.position);
-    const held = this.#inside;
-    const goesOn = followsOn(held, found);
-    if (found.position >= damagedEnd) {
-      if (!goesOn || !this.#leadTo([...held, found])) return this.#sifted(held, [found]);
-      return this.#sifted([], [...held, found]);
+  #take(frame: FoundFrame): SiftedFrames {
+    const damagedEnd = this.#skipTo(frame.position);
+    const heldFrames = this.#inside;
+    const goesOn = followsOn(heldFrames, frame);
+    if (frame.position >= damagedEnd) {
+      if (!goesOn || !this.#leadTo([...heldFrames, frame]))
+        return this.#sifted(heldFrames, [frame]);
+      return this.#sifted([], [...heldFrames, frame]);
     }
-    if (goesOn) held.push(found);
-    else this.#inside = [found];
-    const inside = goesOn ? [] : held;
-    const end = found.position + found.bytes;
+    if (goesOn) heldFrames.push(frame);
+    else this.#inside = [frame];
+    const inside = goesOn ? [] : heldFrames;
+    const end = frame.position + frame.bytes;
     // A record does not end with its value, so one that is cut off right there is rather two.
     if (end <= damagedEnd && end < this.#source.size) return { ...NONE, inside };
     if (!startsFrame(this.#source, damagedEnd)) return this.#sifted(inside, this.#inside);

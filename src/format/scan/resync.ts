@@ -79,19 +79,19 @@ function* sumUp(
   let bytes = 0;
   let first: FoundFrame | null = null;
   let last: FoundFrame | null = null;
-  for (const found of search) {
-    if (typeof found === 'number') {
-      yield found;
+  for (const step of search) {
+    if (typeof step === 'number') {
+      yield step;
       continue;
     }
-    onFrame?.(found);
+    onFrame?.(step);
     frames++;
-    const { records: count = 1 } = found;
+    const { records: count = 1 } = step;
     newFrames +=
-      found.offset >= nextOffset ? count : Math.max(0, count - Number(nextOffset - found.offset));
-    bytes += found.bytes;
-    first ??= found;
-    last = found;
+      step.offset >= nextOffset ? count : Math.max(0, count - Number(nextOffset - step.offset));
+    bytes += step.bytes;
+    first ??= step;
+    last = step;
   }
   return {
     frames,

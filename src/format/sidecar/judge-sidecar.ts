@@ -62,12 +62,12 @@ export function judgeSidecar(
   if (rebuilt.hasBytes(sidecar)) return { status: 'ok', entries };
   const verdict = verifySidecar(sidecar, source, validBytes);
   if (verdict.status === 'bad') return verdict;
-  const found = verdict.entries;
+  const ownEntries = verdict.entries;
   const position = firstOutOfOrder(sidecar);
-  if (position !== null) return { status: 'bad', entries: found, detail: 'order', position };
+  if (position !== null) return { status: 'bad', entries: ownEntries, detail: 'order', position };
   // The first frame stands at the front of the file, and is always indexed.
   const hasFirst = [...decodeSidecar(sidecar.subarray(0, SIDECAR_ENTRY_BYTES))][0]?.position === 0n;
-  return { status: 'stale', entries: found, detail: hasFirst ? 'interval' : 'first' };
+  return { status: 'stale', entries: ownEntries, detail: hasFirst ? 'interval' : 'first' };
 }
 
 /** Position of the first entry that does not stand behind the one before it. */

@@ -51,9 +51,9 @@ export function openGates(disk: Disk, nodes: readonly NodeRoot[], options: GateO
       readable = true;
       if (options.apply) {
         locks.lock(lockedRoot(realRoot));
-        const beside = requireUnused(disk, { root: realRoot }, options.assumeUnused);
-        for (const found of beside.unseen) unseen.set(found.pid, found);
-        for (const found of beside.reading) reading.set(found.pid, found);
+        const bystanders = requireUnused(disk, { root: realRoot }, options.assumeUnused);
+        for (const bystander of bystanders.unseen) unseen.set(bystander.pid, bystander);
+        for (const bystander of bystanders.reading) reading.set(bystander.pid, bystander);
       }
     } catch (error) {
       if (!(error instanceof MalachiError)) {

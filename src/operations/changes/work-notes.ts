@@ -67,10 +67,10 @@ export function writeNote(disk: Disk, directory: string, work: Work, entry: stri
 
 /** The work is done. */
 export function removeNotes(disk: Disk, directory: string): void {
-  const removed = [...WORK_NOTES.keys()].filter((name) =>
+  const removedNames = [...WORK_NOTES.keys()].filter((name) =>
     removeIfThere(disk, join(directory, name)),
   );
-  if (removed.length > 0) disk.syncDirectory(directory);
+  if (removedNames.length > 0) disk.syncDirectory(directory);
 }
 
 function readNote(disk: Disk, path: string): string | null {

@@ -14,9 +14,9 @@ export class WritableRoots {
 
   /** @throws RefusedError `ELOCKED` for as often as it is asked for, StorageError. */
   lock(root: string): void {
-    const held = this.#locks.get(root) ?? this.#take(root);
-    this.#locks.set(root, held);
-    if (held instanceof MalachiError) throw held;
+    const lock = this.#locks.get(root) ?? this.#take(root);
+    this.#locks.set(root, lock);
+    if (lock instanceof MalachiError) throw lock;
   }
 
   #take(root: string): LogRootLock | MalachiError {
@@ -30,7 +30,7 @@ export class WritableRoots {
 
   /** Gives the locks back; a second time does nothing. */
   release(): void {
-    for (const held of this.#locks.values()) if (!(held instanceof MalachiError)) held.release();
+    for (const lock of this.#locks.values()) if (!(lock instanceof MalachiError)) lock.release();
     this.#locks.clear();
   }
 }

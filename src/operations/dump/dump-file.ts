@@ -73,12 +73,12 @@ export function dumpFileSteps(
 ): Generator<DumpStep, void> {
   const { limit, reverse, fromOffset } = options;
   const read = (kernel: FrameKernel): Generator<DumpStep, void> =>
-    withFileSteps(disk, target.path, function* (stored) {
-      const format = formatOf(stored);
-      const file = format.view(stored, parseLogName(basename(target.path)));
+    withFileSteps(disk, target.path, function* (storedFile) {
+      const format = formatOf(storedFile);
+      const file = format.view(storedFile, parseLogName(basename(target.path)));
       const start = seekRecord(disk, target, file, fromOffset);
       const advance = forwardOnly(
-        stored.size,
+        storedFile.size,
         (bytes) => options.progress?.advance(bytes),
         storedPosition(file, start),
       );
@@ -95,10 +95,11 @@ export function dumpFileSteps(
           yield step;
         } else if ('halt' in step) {
           const mostSearched = Number.isFinite(limit) ? SEARCHED_BYTES : Infinity;
-          const end = file === stored ? step : yield* storedEnd(stored, file, format, step, target);
-          for (const told of endSteps(target, stored, format, end, mostSearched)) {
-            if (typeof told === 'number') reachInPass(told);
-            yield told;
+          const end =
+            file === storedFile ? step : yield* storedEnd(storedFile, file, format, step, target);
+          for (const endStep of endSteps(target, storedFile, format, end, mostSearched)) {
+            if (typeof endStep === 'number') reachInPass(endStep);
+            yield endStep;
           }
         } else {
           yield { source: step.source, records: wantedOf(step, options) };

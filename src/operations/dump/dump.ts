@@ -27,16 +27,16 @@ export interface DumpEnd {
  * @param files of one log, in the order of their base offsets.
  */
 export function* dumpSteps(
-  given: Disk,
+  ownDisk: Disk,
   files: readonly FileTarget[],
   options: DumpOptions,
 ): Generator<number | DumpedRecords, DumpEnd> {
-  const disk = withWholePieces(given);
-  const due = filesInOrder(files, options);
+  const disk = withWholePieces(ownDisk);
+  const dumpedFiles = filesInOrder(files, options);
   const { progress } = options;
-  progress?.begin(bytesToRead(disk, due, options), 'bytes');
+  progress?.begin(bytesToRead(disk, dumpedFiles, options), 'bytes');
   try {
-    return yield* dumpInTurn(disk, due, options);
+    return yield* dumpInTurn(disk, dumpedFiles, options);
   } finally {
     progress?.end();
   }
@@ -66,8 +66,8 @@ function* dumpInTurn(
     const gaps = files[0] ? gapsOf(files[0].segment, inOrder) : [];
     return { records, damages, gaps, errors };
   };
-  const counted = function* (found: Iterable<StoredRecord>): Generator<StoredRecord, void> {
-    for (const record of found) {
+  const counted = function* (fileRecords: Iterable<StoredRecord>): Generator<StoredRecord, void> {
+    for (const record of fileRecords) {
       records++;
       yield record;
       if (records === options.limit) return;
@@ -88,10 +88,10 @@ function* dumpInTurn(
         if (typeof step === 'number') {
           yield step;
         } else {
-          const due = counted(step.records);
-          yield { source: step.source, records: due };
+          const stepRecords = counted(step.records);
+          yield { source: step.source, records: stepRecords };
           // Records that nobody took were dumped all the same.
-          runToEnd(due);
+          runToEnd(stepRecords);
         }
         if (records === options.limit) return ended();
       }
@@ -108,6 +108,6 @@ function filesInOrder(
   { fromOffset, reverse }: DumpOptions,
 ): readonly FileTarget[] {
   const first = files.findLastIndex(({ baseOffset }) => baseOffset <= fromOffset);
-  const due = files.slice(Math.max(0, first));
-  return reverse ? due.reverse() : due;
+  const dumpedFiles = files.slice(Math.max(0, first));
+  return reverse ? dumpedFiles.reverse() : dumpedFiles;
 }

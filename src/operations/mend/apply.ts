@@ -17,21 +17,17 @@ import { removeIfMade } from './prepare.js';
  * @throws RefusedError if the copy is in use or has changed, StorageError: before the first rename nothing is left of it,
  *   and after it `endBegunRepair` can go on.
  */
-export function applyMend(
-  disk: Disk,
-  prepared: PreparedMend,
-  options: ChangeOptions,
-): string | null {
-  const { plan, changes } = prepared;
+export function applyMend(disk: Disk, mend: PreparedMend, options: ChangeOptions): string | null {
+  const { plan, changes } = mend;
   if (changes.length === 0) return null;
   const change = {
     ...plan,
-    ...prepared,
+    ...mend,
     operation: 'repair',
     bringsBatches: hasBatches(plan),
   } as const;
   try {
-    return changeCopy(disk, change, options, () => requireMended(disk, prepared));
+    return changeCopy(disk, change, options, () => requireMended(disk, mend));
   } catch (error) {
     if (isExpected(error)) attempt(() => removeIfMade(disk, plan));
     throw error;
@@ -51,7 +47,7 @@ function requireMended(disk: Disk, { plan, present, changes }: PreparedMend): vo
     );
   const logicalBytes = files.reduce((sum, { bytes }) => sum + BigInt(bytes), 0n);
   if (isAsPlanned && (byteSize === null || logicalBytes === byteSize)) return;
-  const stored = sumOf(logs, ({ sizeBytes }) => sizeBytes);
-  const message = `${directory} is not as it was written: ${logs.length} log files of ${stored} bytes`;
+  const storedBytes = sumOf(logs, ({ sizeBytes }) => sizeBytes);
+  const message = `${directory} is not as it was written: ${logs.length} log files of ${storedBytes} bytes`;
   throw new StorageError('ECHANGED', directory, message);
 }

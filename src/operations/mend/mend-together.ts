@@ -34,14 +34,14 @@ export async function mendTogether(
   options: MendOptions,
 ): Promise<MendOutcome[]> {
   const ready = new Map<CopyMend, PreparedMend>();
-  const begun: CopyMend[] = [];
+  const begunPlans: CopyMend[] = [];
   const outcomes = new Map<CopyMend, MendOutcome>();
   const discardAll = (): void => {
-    for (const plan of begun) discardPrepared(disk, plan);
+    for (const plan of begunPlans) discardPrepared(disk, plan);
   };
   const release = options.onInterrupt(discardAll);
   for (const plan of plans) {
-    begun.push(plan);
+    begunPlans.push(plan);
     try {
       ready.set(plan, await runBreathing(prepareMendSteps(disk, plan), options.onBytes));
     } catch (error) {
@@ -49,9 +49,9 @@ export async function mendTogether(
     }
   }
   release();
-  for (const [plan, prepared] of ready) {
+  for (const [plan, mend] of ready) {
     try {
-      outcomes.set(plan, { kind: 'mended', quarantine: applyMend(disk, prepared, options) });
+      outcomes.set(plan, { kind: 'mended', quarantine: applyMend(disk, mend, options) });
     } catch (error) {
       outcomes.set(plan, outcomeOf(plan, error));
     }

@@ -56,8 +56,8 @@ export function* writeLogFileSteps(
   } finally {
     disk.close(fd);
   }
-  const verified = yield* verifyLogFileSteps(disk, path, file);
-  if (verified.sha256 === written.digest('hex')) return verified;
+  const verification = yield* verifyLogFileSteps(disk, path, file);
+  if (verification.sha256 === written.digest('hex')) return verification;
   throw new StorageError('EIO', path, `${path} was not read back as it was written`);
 }
 
@@ -104,9 +104,9 @@ export function* verifyLogFileSteps(
       manifest: content.manifest(size),
     };
   }
-  const found = `${state.records} records in ${validBytes} of ${size} bytes`;
+  const contents = `${state.records} records in ${validBytes} of ${size} bytes`;
   throw new RefusedError(
     'EOUTDATED',
-    `${path}: expected ${records} records in ${bytes} bytes, found ${found}: something changed since it was planned`,
+    `${path}: expected ${records} records in ${bytes} bytes, found ${contents}: something changed since it was planned`,
   );
 }

@@ -105,13 +105,13 @@ function* prepareFiles(
   { directory, files, removes, fence }: CopyMend,
   present: readonly PresentFile[],
 ): Steps<FileChange[]> {
-  const there = new Map(present.map((file) => [file.name, file]));
+  const presentFiles = new Map(present.map((file) => [file.name, file]));
   const stays = new Set<string>();
   const changes: FileChange[] = [];
   const makeReady = (name: string, bytes: Uint8Array): void => {
     stays.add(name);
     const digest = { bytes: bytes.length, sha256: digestOf(bytes) };
-    if (there.has(name) && hasDigest(disk, join(directory, name), digest)) return;
+    if (presentFiles.has(name) && hasDigest(disk, join(directory, name), digest)) return;
     createFile(disk, join(directory, name + READY_SUFFIX), bytes, join(directory, name));
     changes.push({ kind: 'replace', name, ...digest });
   };
@@ -126,7 +126,7 @@ function* prepareFiles(
     if (file.sealed) {
       makeReady(index, sidecar);
       makeReady(seal, new Uint8Array(0));
-      if (there.has(vouches)) makeReady(vouches, manifest);
+      if (presentFiles.has(vouches)) makeReady(vouches, manifest);
     } else if (file.kept) {
       stays.add(seal).add(vouches);
       if (!file.badIndex) stays.add(index);
@@ -139,7 +139,7 @@ function* prepareFiles(
   }
   // It vouches for what the copy held.
   const isChanged = changes.length > 0 || removes.includes(SETTLED_MARKER);
-  if (isChanged && there.has(SETTLED_MARKER)) {
+  if (isChanged && presentFiles.has(SETTLED_MARKER)) {
     changes.push({ kind: 'remove', name: SETTLED_MARKER });
   }
   return changes;
@@ -153,9 +153,9 @@ function prepareLogFile(disk: Disk, directory: string, file: MendFile): Steps<Ve
 }
 
 /** @throws RefusedError `EOUTDATED` if a file is not as it was when it was read. */
-function requireAsSeen(disk: Disk, seen: readonly SeenFile[]): void {
+function requireAsSeen(disk: Disk, files: readonly SeenFile[]): void {
   const view = withWholePieces(disk);
-  for (const file of seen) {
+  for (const file of files) {
     if (isAsSeen(view, file)) continue;
     throw new RefusedError('EOUTDATED', `${file.path} was changed since it was read: run it again`);
   }

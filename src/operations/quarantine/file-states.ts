@@ -41,7 +41,7 @@ export function requireWholeEntry(disk: Disk, entry: string, manifest: Manifest)
  * Holds the copy against the manifest.
  *
  * @param present the copy's files now.
- * @param begun a run on this entry was cut short here, so that some files may be on their way.
+ * @param isBegun a run on this entry was cut short here, so that some files may be on their way.
  * @throws RefusedError `EOUTDATED` if the copy is neither as the cut left it, nor as it was, nor on its way.
  */
 export function fileStates(
@@ -49,15 +49,15 @@ export function fileStates(
   entry: string,
   manifest: Manifest,
   present: readonly PresentFile[],
-  begun: boolean,
+  isBegun: boolean,
 ): FileStates {
-  const listed = new Set(manifest.files.map(({ name }) => name));
-  const stranger = present.find(({ name, kind }) => kind !== 'manifest' && !listed.has(name));
+  const entryNames = new Set(manifest.files.map(({ name }) => name));
+  const stranger = present.find(({ name, kind }) => kind !== 'manifest' && !entryNames.has(name));
   if (stranger) throw changed(manifest, `${stranger.name} has come since`);
-  const there = new Set(present.map(({ name }) => name));
+  const presentNames = new Set(present.map(({ name }) => name));
   const states = new Map<ManifestFile, FileState>();
   for (const file of manifest.files) {
-    const state = there.has(file.name)
+    const state = presentNames.has(file.name)
       ? withFile(disk, join(manifest.directory, file.name), (source) =>
           stateOfPresent(disk, entry, file, source),
         )
@@ -65,16 +65,16 @@ export function fileStates(
     if (state === null) throw changed(manifest, `${file.name} is not as the cut left it`);
     states.set(file, state);
   }
-  const isMixed = !begun && !isAll(states, 'as_left') && !isAll(states, 'as_it_was');
+  const isMixed = !isBegun && !isAll(states, 'as_left') && !isAll(states, 'as_it_was');
   if (isMixed) throw changed(manifest, 'some of its files are as they were before the cut');
   return states;
 }
 
 /** A file that the cut did not change is in both states. */
-function isAll(states: FileStates, wanted: FileState): boolean {
+function isAll(states: FileStates, goal: FileState): boolean {
   return [...states].every(
     ([file, state]) =>
-      state === wanted || state === 'unchanged' || copyFileOf(file.name).kind === 'manifest',
+      state === goal || state === 'unchanged' || copyFileOf(file.name).kind === 'manifest',
   );
 }
 

@@ -202,7 +202,7 @@ function parseFile(file: JsonNode): ManifestFile {
 /** A size is the sum of what the entry says of its parts, and a piece is named by where it belongs. */
 function parseBefore(node: JsonNode, name: string): FileBefore {
   const leftBytes = size(node.field('left_bytes'));
-  const piece = node.field('piece').nullable((found) => parsePiece(found, name, leftBytes));
+  const piece = node.field('piece').nullable((value) => parsePiece(value, name, leftBytes));
   const blankBytes = size(node.field('blank_bytes'));
   const bytes = size(node.field('bytes'));
   const keptEnd = piece ? leftBytes + piece.bytes : leftBytes;

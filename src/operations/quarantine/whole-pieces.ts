@@ -18,12 +18,12 @@ const UNKNOWN_BLANK_BYTES = 65536;
  */
 export function withWholePieces(disk: Disk): Disk {
   const blankOf = new Map<string, number>();
-  const opened = new Map<number, number>();
+  const blankByDescriptor = new Map<number, number>();
   const blankBytes = (path: string): number => {
     if (!isPieceOfLog(basename(path))) return 0;
-    const known = blankOf.get(path) ?? blankBehind(disk, path);
-    blankOf.set(path, known);
-    return known;
+    const bytes = blankOf.get(path) ?? blankBehind(disk, path);
+    blankOf.set(path, bytes);
+    return bytes;
   };
   const longer = (stat: FileStat, bytes = 0): FileStat =>
     bytes === 0 ? stat : { ...stat, size: stat.size + bytes };
@@ -32,21 +32,21 @@ export function withWholePieces(disk: Disk): Disk {
     open: (path, mode, ...more) => {
       const fd = disk.open(path, mode, ...more);
       const bytes = mode === 'read' ? blankBytes(path) : 0;
-      if (bytes > 0) opened.set(fd, bytes);
+      if (bytes > 0) blankByDescriptor.set(fd, bytes);
       return fd;
     },
     close: (fd) => {
-      opened.delete(fd);
+      blankByDescriptor.delete(fd);
       disk.close(fd);
     },
     read: (fd, target, position) => {
       const read = disk.read(fd, target, position);
-      const bytes = opened.get(fd);
+      const bytes = blankByDescriptor.get(fd);
       if (read > 0 || bytes === undefined) return read;
       const left = disk.fstat(fd).size + bytes - position;
       return target.subarray(0, Math.max(0, left)).fill(0).length;
     },
-    fstat: (fd) => longer(disk.fstat(fd), opened.get(fd)),
+    fstat: (fd) => longer(disk.fstat(fd), blankByDescriptor.get(fd)),
     stat: (path) => longer(disk.stat(path), blankBytes(path)),
   });
 }

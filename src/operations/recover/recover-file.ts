@@ -58,7 +58,7 @@ export interface RecoveredFileReport extends Pick<FileReport, 'format' | 'otherR
 }
 
 /** What a look at a last file found, and what is to be done about it. */
-export interface LookedAtLast {
+export interface RecoveryPlan {
   readonly report: RecoveredFileReport;
   /** What a restart makes of the tail, as far as that may be done. */
   readonly change: CopyChange;
@@ -76,7 +76,7 @@ export function* lookAtLastFileSteps(
   disk: Disk,
   target: FileTarget,
   options: RecoverLookOptions,
-): Steps<LookedAtLast> {
+): Steps<RecoveryPlan> {
   const place = placeOf(disk, target);
   const { present, notes } = listPlace(disk, place);
   requireLast(target, present);
@@ -141,9 +141,9 @@ function* gapsBefore(
  *
  * @throws RefusedError if the file is in use or has changed since it was looked at; StorageError.
  */
-export function recoverLookedAt(
+export function recoverAsPlanned(
   disk: Disk,
-  { report, change }: LookedAtLast,
+  { report, change }: RecoveryPlan,
   options: ChangeOptions,
 ): RecoveredFileReport {
   const { begun } = report;

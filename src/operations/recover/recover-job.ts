@@ -1,6 +1,6 @@
 import type { FileTarget } from '../copies/file-targets.js';
 import type { JobKind } from '../work/jobs.js';
-import type { LookedAtLast, RecoverLookOptions } from './recover-file.js';
+import type { RecoveryPlan, RecoverLookOptions } from './recover-file.js';
 
 export interface RecoverInput {
   readonly target: FileTarget;
@@ -8,7 +8,7 @@ export interface RecoverInput {
 }
 
 /** Looks at the last file of a log. */
-export const recoverJob: JobKind<RecoverInput, LookedAtLast> = {
+export const recoverJob: JobKind<RecoverInput, RecoveryPlan> = {
   name: 'recover',
   load: async () => {
     const { lookAtLastFileSteps } = await import('./recover-file.js');

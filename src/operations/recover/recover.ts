@@ -15,7 +15,7 @@ import type { Problem } from '../work/problem.js';
 import { orProblem } from '../work/problem.js';
 import type { AnswerStream } from '../work/stream.js';
 import type { RecoveredFileReport, RecoverOptions } from './recover-file.js';
-import { recoverLookedAt } from './recover-file.js';
+import { recoverAsPlanned } from './recover-file.js';
 import { recoverJob } from './recover-job.js';
 
 /** What is known once every file was looked at. */
@@ -71,12 +71,12 @@ export async function* recoverStream(
   try {
     const last = lastOfEach(targets.files, paths);
     // Before anything is changed, each log root is known, and locked.
-    const { due, quarantine } = apply
+    const { files, quarantine } = apply
       ? prepare(disk, last, request.quarantine, roots, errors)
-      : { due: last, quarantine: null };
+      : { files: last, quarantine: null };
     const jobOf = (target: FileTarget) =>
       fileJob(disk, target, { preallocBytes, discardRecoverable, rules });
-    for await (const [target, outcome] of runEach(runner, recoverJob, due, jobOf)) {
+    for await (const [target, outcome] of runEach(runner, recoverJob, files, jobOf)) {
       if (!outcome.ok) {
         errors.push(outcome.problem);
         continue;
@@ -86,7 +86,7 @@ export async function* recoverStream(
       for (const file of linkedFiles(value.change)) request.onLinked?.(file);
       const done = apply
         ? orProblem(target.path, errors, () =>
-            recoverLookedAt(disk, value, { ...request, quarantine }),
+            recoverAsPlanned(disk, value, { ...request, quarantine }),
           )
         : value.report;
       const report = done ?? (errors.at(-1)?.exitCode === 4 ? refusedReport(value.report) : null);
@@ -117,11 +117,11 @@ function* lastOfEach(
   files: Iterable<FileTarget>,
   paths: readonly string[],
 ): Generator<FileTarget, void> {
-  const named = new Set(paths.map((path) => resolve(path)));
+  const operands = new Set(paths.map((path) => resolve(path)));
   let before: FileTarget | null = null;
   for (const file of files) {
     const isLast = before && dirname(before.path) !== dirname(file.path);
-    if (before && (isLast || named.has(resolve(before.path)))) yield before;
+    if (before && (isLast || operands.has(resolve(before.path)))) yield before;
     before = file;
   }
   if (before) yield before;
@@ -134,16 +134,16 @@ function prepare(
   quarantine: string | null,
   roots: WritableRoots,
   errors: Problem[],
-): { readonly due: readonly FileTarget[]; readonly quarantine: string | null } {
-  const placed = [...files].flatMap((target) => {
+): { readonly files: readonly FileTarget[]; readonly quarantine: string | null } {
+  const placedFiles = [...files].flatMap((target) => {
     return (
       orProblem(target.path, errors, () => [[target, placeOf(disk, target).logRoot] as const]) ?? []
     );
   });
-  const logRoots = new Set(placed.map(([, logRoot]) => logRoot));
+  const logRoots = new Set(placedFiles.map(([, logRoot]) => logRoot));
   const place = quarantine === null ? null : resolveQuarantine(disk, quarantine, [...logRoots]);
-  const due = placed.flatMap(([target, logRoot]) => {
+  const lockedFiles = placedFiles.flatMap(([target, logRoot]) => {
     return orProblem(target.path, errors, () => (roots.lock(logRoot), [target])) ?? [];
   });
-  return { due, quarantine: place };
+  return { files: lockedFiles, quarantine: place };
 }

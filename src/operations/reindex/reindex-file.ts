@@ -168,16 +168,16 @@ function* judgeSidecarSteps(
   kernel: FrameKernel,
   validBytes: number,
 ): Steps<Pick<ReindexedFile, 'state' | 'entries'>> {
-  const found = findIndex(disk, path, source.size);
-  if (found instanceof StorageError && isMissing(found)) return { state: 'missing', entries: null };
-  if (found instanceof Uint8Array && rebuilt.hasBytes(found)) {
+  const index = findIndex(disk, path, source.size);
+  if (index instanceof StorageError && isMissing(index)) return { state: 'missing', entries: null };
+  if (index instanceof Uint8Array && rebuilt.hasBytes(index)) {
     return { state: 'ok', entries: rebuilt.entries };
   }
-  const like = builderLike(found);
+  const like = builderLike(index);
   const reading = yield* readLogFile(source, kernel, { baseOffset, parse: true, sidecar: like });
-  const judgement = judgeIndex(found, like, source, validBytes);
+  const judgement = judgeIndex(index, like, source, validBytes);
   const { status, entries } = judgement;
-  if (sealed && endInIndex(found, reading) !== null) return { state: 'lost_end', entries };
+  if (sealed && endInIndex(index, reading) !== null) return { state: 'lost_end', entries };
   const state = status === 'ok' ? 'other' : status;
   return { state: status === 'stale' && judgement.detail === 'first' ? 'partial' : state, entries };
 }

@@ -40,11 +40,13 @@ export async function reindex(
   request: ReindexRequest,
 ): Promise<ReindexAnswer> {
   const targets = resolveTargets(disk, paths, request);
-  const found = [...targets.files];
+  const allFiles = [...targets.files];
   const errors: Problem[] = [...targets.problems];
   const files: ReindexedFile[] = [];
-  const due = found.filter(({ sealed, fenced, indexed }) => sealed || fenced || indexed);
-  const groups = inGroups(disk, due);
+  const indexedFiles = allFiles.filter(
+    ({ sealed, fenced, indexed }) => sealed || fenced || indexed,
+  );
+  const groups = inGroups(disk, indexedFiles);
   const onFailed = (path: string, error: unknown) => void errors.push(toProblem(path, error));
   const roots = new WritableRoots(disk);
   request.onLock(() => roots.release());
@@ -62,11 +64,11 @@ export async function reindex(
         reach(bytes);
       }
     });
-    clearAll(disk, found, request, roots, errors);
+    clearAll(disk, allFiles, request, roots, errors);
   } finally {
     roots.release();
   }
-  const unsealed = found.length - due.length;
+  const unsealed = allFiles.length - indexedFiles.length;
   return { applied: request.apply, files, errors, summary: summarise(files, unsealed) };
 }
 
@@ -99,12 +101,12 @@ function inGroups(disk: Disk, targets: readonly FileTarget[]): Group[] {
 /** Looks for what killed runs left in every copy, also where no index is due. */
 function clearAll(
   disk: Disk,
-  found: readonly FileTarget[],
+  allFiles: readonly FileTarget[],
   request: ReindexRequest,
   roots: WritableRoots,
   errors: Problem[],
 ): void {
-  const copies = new Map(found.map((target) => [dirname(target.path), target]));
+  const copies = new Map(allFiles.map((target) => [dirname(target.path), target]));
   for (const [directory, target] of copies) {
     orProblem(directory, [], () => {
       const place = placeOf(disk, target);

@@ -44,36 +44,37 @@ export async function restoreEntries(
 ): Promise<RestoreAnswer> {
   const results: Restoration[] = [];
   let errors: Problem[] = [];
-  const found: FoundEntry[] = [];
-  const wanted = entries.flatMap(
+  const wholeEntries: FoundEntry[] = [];
+  const paths = entries.flatMap(
     (path) => orProblem(path, errors, () => entriesAt(disk, path)) ?? [],
   );
-  for (const entry of new Set(wanted)) {
+  for (const entry of new Set(paths)) {
     const manifest = orProblem(entry, errors, () => readManifest(disk, entry));
-    if (manifest) found.push({ entry, manifest });
+    if (manifest) wholeEntries.push({ entry, manifest });
   }
   // `DIR/*` names them too; where nothing else was named, it is more likely a slip.
-  const isUnfinished = ({ code }: Problem): boolean => found.length > 0 && code === 'EUNKEPT';
+  const isUnfinished = ({ code }: Problem): boolean =>
+    wholeEntries.length > 0 && code === 'EUNKEPT';
   const unfinished = errors.filter(isUnfinished).map(({ path }) => path);
   errors = errors.filter((problem) => !isUnfinished(problem));
-  found.sort(latestFirst);
+  wholeEntries.sort(latestFirst);
   const views = new Map<string, Disk>();
   const inTurn = ({ entry, manifest }: FoundEntry): void => {
     const { directory } = manifest;
-    const seen = views.get(directory) ?? disk;
-    const restored = orProblem(entry, errors, () => restoreOne(seen, entry, manifest, options));
-    if (!restored) return;
-    results.push(restored);
-    if (!options.apply && restored.files.length === 0 && isThere(disk, directory)) {
+    const view = views.get(directory) ?? disk;
+    const restoration = orProblem(entry, errors, () => restoreOne(view, entry, manifest, options));
+    if (!restoration) return;
+    results.push(restoration);
+    if (!options.apply && restoration.files.length === 0 && isThere(disk, directory)) {
       clearLeftOvers(disk, manifest, options, errors);
     }
-    const names = new Set(restored.files.map(({ name }) => name));
-    if (!options.apply) views.set(directory, restoredView(seen, entry, manifest, names));
+    const names = new Set(restoration.files.map(({ name }) => name));
+    if (!options.apply) views.set(directory, restoredView(view, entry, manifest, names));
   };
   const { progress } = options;
-  const due = found.map((one) => ({ ...one, bytes: keptBytes(one.manifest) }));
-  await withProgress(progress, totalBytes(due), 'bytes', async () => {
-    for (const one of due) {
+  const jobs = wholeEntries.map((one) => ({ ...one, bytes: keptBytes(one.manifest) }));
+  await withProgress(progress, totalBytes(jobs), 'bytes', async () => {
+    for (const one of jobs) {
       await breathe();
       inTurn(one);
       progress?.advance(one.bytes);

@@ -118,8 +118,8 @@ function statesOrGiveUp(
     if (!(error instanceof RefusedError && operations.includes('restore'))) throw error;
     if (apply) removeNotes(disk, directory);
     const gives = apply ? 'is given up' : 'would be given up';
-    const kept = `the restore that was cut short ${gives}, and what was cut stays in the entry`;
-    throw new RefusedError(error.code, `${error.message}; ${kept}`);
+    const outcome = `the restore that was cut short ${gives}, and what was cut stays in the entry`;
+    throw new RefusedError(error.code, `${error.message}; ${outcome}`);
   }
 }
 

@@ -28,51 +28,51 @@ export function restoredView(
   { directory, files }: Manifest,
   names: ReadonlySet<string>,
 ): Disk {
-  const changed = new Map<string, FileBefore | null>();
-  for (const note of WORK_NOTES.keys()) changed.set(join(directory, note), null);
+  const restoredFiles = new Map<string, FileBefore | null>();
+  for (const note of WORK_NOTES.keys()) restoredFiles.set(join(directory, note), null);
   for (const { name, before } of files) {
-    if (names.has(name)) changed.set(join(directory, name), before);
+    if (names.has(name)) restoredFiles.set(join(directory, name), before);
   }
-  const opened = new Map<number, OpenFile>();
+  const openFiles = new Map<number, OpenFile>();
 
   return overlay(disk, {
     open: (path, ...how) => {
-      const before = changed.get(path);
+      const before = restoredFiles.get(path);
       if (before === undefined) return disk.open(path, ...how);
       if (before === null) throw missing(path);
       const { leftBytes, piece } = before;
       const leftFd = leftBytes > 0 ? disk.open(path, 'read') : null;
       const pieceFd = piece && disk.open(join(entry, piece.file), 'read');
-      opened.set(--lastDescriptor, { before, path, leftFd, pieceFd });
+      openFiles.set(--lastDescriptor, { before, path, leftFd, pieceFd });
       return lastDescriptor;
     },
     close: (fd) => {
-      const file = opened.get(fd);
+      const file = openFiles.get(fd);
       if (!file) return disk.close(fd);
-      opened.delete(fd);
+      openFiles.delete(fd);
       for (const part of [file.leftFd, file.pieceFd]) if (part !== null) disk.close(part);
     },
     read: (fd, target, position) => {
-      const file = opened.get(fd);
+      const file = openFiles.get(fd);
       return file ? readPart(disk, file, target, position) : disk.read(fd, target, position);
     },
     fstat: (fd) => {
-      const file = opened.get(fd);
+      const file = openFiles.get(fd);
       return file ? statOf(file.path, file.before) : disk.fstat(fd);
     },
     lstat: (path) => {
-      const before = changed.get(path);
+      const before = restoredFiles.get(path);
       if (before === null) throw missing(path);
       return before ? statOf(path, before) : disk.lstat(path);
     },
     readDirectory: (path) => {
-      const there = disk.readDirectory(path);
-      if (path !== directory) return there;
-      const kept = there.filter(({ name }) => !changed.has(join(directory, name)));
-      const come = files.flatMap(({ name }): DirectoryEntry[] =>
-        changed.get(join(directory, name)) ? [{ name, kind: 'file', utf8: true }] : [],
+      const entries = disk.readDirectory(path);
+      if (path !== directory) return entries;
+      const oldEntries = entries.filter(({ name }) => !restoredFiles.has(join(directory, name)));
+      const newEntries = files.flatMap(({ name }): DirectoryEntry[] =>
+        restoredFiles.get(join(directory, name)) ? [{ name, kind: 'file', utf8: true }] : [],
       );
-      return [...kept, ...come].sort((a, b) => (a.name < b.name ? -1 : 1));
+      return [...oldEntries, ...newEntries].sort((a, b) => (a.name < b.name ? -1 : 1));
     },
   });
 }

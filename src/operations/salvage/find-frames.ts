@@ -52,8 +52,8 @@ export function* findSteps(
   const kernel = createKernel();
   const sieve = new DamageSieve(source, 0, baseOffset ?? LOWEST_OFFSET);
   /** The offset that its place gives the next frame, while the frames so far carry theirs. */
-  let due = baseOffset;
-  let walked = { validBytes: 0, nextOffset: baseOffset ?? LOWEST_OFFSET };
+  let dueOffset = baseOffset;
+  let chainEnd = { validBytes: 0, nextOffset: baseOffset ?? LOWEST_OFFSET };
   let beyond: ScannedExtent['beyond'] = null;
   /** Where the last frame ended: behind it a damage starts, if the next frame does not. */
   let end = 0;
@@ -66,13 +66,13 @@ export function* findSteps(
       addDamage({ position: end, bytes: position - end });
       goodFrom = position;
     }
-    if (position > end || first !== due) due = null;
-    runs.add(file, due === null ? 'found' : 'chain', position, until - position, first, last);
-    if (due !== null) due = last + 1n;
+    if (position > end || first !== dueOffset) dueOffset = null;
+    runs.add(file, dueOffset === null ? 'found' : 'chain', position, until - position, first, last);
+    if (dueOffset !== null) dueOffset = last + 1n;
     if (position > end || beyond !== null) {
       beyond = { lastOffset: last, endPosition: until };
     } else {
-      walked = { validBytes: until, nextOffset: last + 1n };
+      chainEnd = { validBytes: until, nextOffset: last + 1n };
     }
     end = until;
   };
@@ -115,5 +115,5 @@ export function* findSteps(
     addDamage({ position: end, bytes: damageEnd - end });
     beyond ??= NOT_LOOKED_FOR;
   }
-  return { blankTailBytes: source.size - damageEnd, ...walked, beyond };
+  return { blankTailBytes: source.size - damageEnd, ...chainEnd, beyond };
 }

@@ -57,26 +57,26 @@ export function* spansOf(
   { first, last }: Pick<FrameSpan, 'first' | 'last'>,
 ): Generator<LoadedSpan> {
   /** Frames that are passed over, and those up to the last one. */
-  const skipped = Number(first - run.first);
-  const due = Number(last - run.first) + 1;
-  let passed = 0;
-  for (let position = run.position; position < run.end && passed < due;) {
-    const loaded = loadBytes(source, position, Math.min(SPAN_BYTES, run.end - position));
-    const before = passed;
+  const skippedFrames = Number(first - run.first);
+  const frameCount = Number(last - run.first) + 1;
+  let passedFrames = 0;
+  for (let position = run.position; position < run.end && passedFrames < frameCount;) {
+    const memory = loadBytes(source, position, Math.min(SPAN_BYTES, run.end - position));
+    const before = passedFrames;
     let start = position;
     let end = position;
-    while (end + FRAME_HEADER_BYTES <= loaded.size && passed < due) {
-      const next = end + FRAME_HEADER_BYTES + loaded.u32(end + 2);
+    while (end + FRAME_HEADER_BYTES <= memory.size && passedFrames < frameCount) {
+      const next = end + FRAME_HEADER_BYTES + memory.u32(end + 2);
       // A frame that is larger than what is in memory is a span of its own.
-      if (next > loaded.size && end > position) break;
+      if (next > memory.size && end > position) break;
       end = next;
-      if (++passed <= skipped) start = end;
+      if (++passedFrames <= skippedFrames) start = end;
     }
     position = end;
-    if (passed <= skipped) continue;
-    const from = run.first + BigInt(Math.max(before, skipped));
-    const span = { position: start, end, first: from, last: run.first + BigInt(passed - 1) };
-    yield { source: end > loaded.size ? source : loaded, span };
+    if (passedFrames <= skippedFrames) continue;
+    const from = run.first + BigInt(Math.max(before, skippedFrames));
+    const span = { position: start, end, first: from, last: run.first + BigInt(passedFrames - 1) };
+    yield { source: end > memory.size ? source : memory, span };
   }
 }
 

@@ -14,30 +14,30 @@ export function* healDamages(
   runs: FrameRuns,
   base: bigint | null,
 ): Steps<HealedBit[]> {
-  const healed: HealedBit[] = [];
+  const bits: HealedBit[] = [];
   let position = 0;
-  let due = base;
+  let nextOffset = base;
   for (let at = 0; at <= runs.length; at++) {
     const next = at < runs.length ? runs.at(at) : null;
     // What lies in the value of a damaged record ends no damage.
     if (next?.kind === 'inside') continue;
     const end = next?.position ?? source.size;
-    const records = due === null || next === null ? null : Number(next.first - due);
-    if (due !== null && end > position && (records === null || records > 0)) {
+    const records = nextOffset === null || next === null ? null : Number(next.first - nextOffset);
+    if (nextOffset !== null && end > position && (records === null || records > 0)) {
       for (const { place, answer } of healStretch(source, {
         position,
         end,
-        offset: due,
+        offset: nextOffset,
         records,
       })) {
-        if (answer.kind === 'healed') healed.push({ offset: place.offset, ...answer.flip });
+        if (answer.kind === 'healed') bits.push({ offset: place.offset, ...answer.flip });
         yield place.position;
       }
     }
     if (next) {
       position = next.end;
-      due = next.last + 1n;
+      nextOffset = next.last + 1n;
     }
   }
-  return healed;
+  return bits;
 }

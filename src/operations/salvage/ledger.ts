@@ -117,8 +117,8 @@ export class SalvageLedger {
   }
 
   findings(keepAll: boolean): SalvageFindings {
-    const due = this.#due ?? LOWEST_OFFSET;
-    if (this.#end !== null && this.#end >= due) this.#addGap(due, this.#end);
+    const nextOffset = this.#due ?? LOWEST_OFFSET;
+    if (this.#end !== null && this.#end >= nextOffset) this.#addGap(nextOffset, this.#end);
     return {
       records: this.#records,
       bytes: this.#bytes,

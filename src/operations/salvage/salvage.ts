@@ -80,8 +80,8 @@ export async function salvage(
           reach((fileBytes + position) / 2);
         };
         if (healBits) await heal(file, at, ledger, files.length > 1, reached);
-        const found = await find(file, at, runs, ledger, files.length > 1, reached);
-        extents.push(extentOf({ ...file.named(), ...found, format: file.format.name }));
+        const extent = await find(file, at, runs, ledger, files.length > 1, reached);
+        extents.push(extentOf({ ...file.named(), ...extent, format: file.format.name }));
       } catch (error) {
         if (files.length === 1) throw error;
         runs.truncate(before);
@@ -93,8 +93,8 @@ export async function salvage(
     const kept = keptFrames(runs, base);
     const choice = { runs, kept, range, keepAll: includeOutOfSequence };
     const share = fileBytes / Math.max(1, runs.bytes());
-    const isWritten = await writeFrames(files, choice, ledger, writer, sink, (passed) => {
-      reach((fileBytes + passed * share) / 2);
+    const isWritten = await writeFrames(files, choice, ledger, writer, sink, (passedBytes) => {
+      reach((fileBytes + passedBytes * share) / 2);
     });
     if (!isWritten) return null;
     reach(total);
@@ -122,15 +122,15 @@ async function heal(
   reach: (position: number) => void,
 ): Promise<void> {
   const runs = new FrameRuns();
-  const healed = await file.read(async (source) => {
+  const bits = await file.read(async (source) => {
     let damages = 0;
     const addDamage = (): void => void damages++;
     await runBreathing(findSteps(source, at, file.baseOffset, { runs, addDamage }), reach);
     if (damages === 0) return [];
     return runBreathing(healDamages(source, runs, file.baseOffset), reach);
   });
-  file.heal(healed);
-  for (const record of healed) {
+  file.heal(bits);
+  for (const record of bits) {
     ledger.addHealed(namesFile ? { path: file.path, ...record } : record);
   }
 }
@@ -144,17 +144,17 @@ async function find(
   reach: (position: number) => void,
 ): Promise<FoundInFile & { readonly fileBytes: number }> {
   return file.read(async (source) => {
-    const addDamage = (shown: { position: number; bytes: number }): void => {
-      const position = storedPosition(source, shown.position);
+    const addDamage = (stretch: { position: number; bytes: number }): void => {
+      const position = storedPosition(source, stretch.position);
       const damage = {
         position,
-        bytes: storedPosition(source, shown.position + shown.bytes) - position,
+        bytes: storedPosition(source, stretch.position + stretch.bytes) - position,
       };
       ledger.addDamage(namesFile ? { path: file.path, ...damage } : damage);
     };
     const steps = findSteps(source, at, file.baseOffset, { runs, addDamage });
-    const found = await runBreathing(steps, reach);
-    ledger.addBlankTail(found.blankTailBytes);
-    return { ...found, fileBytes: source.size };
+    const extent = await runBreathing(steps, reach);
+    ledger.addBlankTail(extent.blankTailBytes);
+    return { ...extent, fileBytes: source.size };
   });
 }

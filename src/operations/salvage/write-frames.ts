@@ -48,14 +48,14 @@ export async function writeFrames(
   for (const [at, file] of files.entries()) {
     if (next.done === true) break;
     if (next.value.run.file !== at) continue;
-    const isWritten = await file.read(async (opened) => {
-      const source = new BufferedSource(opened, READ_AHEAD_BYTES);
+    const isWritten = await file.read(async (view) => {
+      const source = new BufferedSource(view, READ_AHEAD_BYTES);
       for (; next.done !== true && next.value.run.file === at; next = parts.next()) {
         const { run, part, bytesBefore } = next.value;
         enter(source, run, part, files.length > 1 ? file.path : null, ledger);
         if (part.reason !== null && !choice.keepAll) continue;
-        for (const { source: loaded, span } of spansOf(source, run, part)) {
-          const bytes = await writeSpan(writer(loaded, span, opened, file.format.name), sink);
+        for (const { source: memory, span } of spansOf(source, run, part)) {
+          const bytes = await writeSpan(writer(memory, span, view, file.format.name), sink);
           if (bytes === null) return false;
           ledger.addWritten(
             span.first,
@@ -85,8 +85,8 @@ function* partsOf({ runs, kept, range }: FrameChoice): Generator<Step, void> {
   let bytesBefore = 0;
   for (let at = 0; at < runs.length; at++) {
     const run = runs.at(at);
-    const due = kept[next];
-    const piece: AscentPart | null = due?.run === at ? due : null;
+    const nextPiece = kept[next];
+    const piece: AscentPart | null = nextPiece?.run === at ? nextPiece : null;
     for (const part of splitRun(run, piece, last, range)) yield { run, part, bytesBefore };
     bytesBefore += run.end - run.position;
     if (piece === null) continue;

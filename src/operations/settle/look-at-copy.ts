@@ -41,7 +41,7 @@ export interface CopyToSeal {
 const SMALL_FILE_BYTES = 65536;
 
 /** What was found in a copy, and what is to be done about it. */
-export interface LookedAt {
+export interface SealPlan {
   readonly present: readonly PresentFile[];
   readonly storedBytes: number;
   readonly decision: SealDecision;
@@ -57,7 +57,7 @@ export interface LookedAt {
  *
  * @throws RefusedError `EOUTDATED` if the copy has gone, was changed meanwhile, or is not as it was planned.
  */
-export function* lookSteps(disk: Disk, copy: CopyToSeal, dropRot: boolean): Steps<LookedAt> {
+export function* lookSteps(disk: Disk, copy: CopyToSeal, dropRot: boolean): Steps<SealPlan> {
   const { logRoot, directory, segment, seal } = copy;
   const listing = unlessMissing(() => listWithNotes(disk, logRoot, directory));
   if (!listing) throw new RefusedError('EOUTDATED', `${segment}: the copy is not there any more`);
@@ -71,14 +71,14 @@ export function* lookSteps(disk: Disk, copy: CopyToSeal, dropRot: boolean): Step
         `${RESTORING_MARKER} if the entry is gone`,
     );
   }
-  const manifested = new Set(
+  const manifestOffsets = new Set(
     present.flatMap(({ kind, baseOffset }) => (kind === 'manifest' ? baseOffset : [])),
   );
   const files: FileToSeal[] = [];
   const isSealable = seal.endOffset >= seal.startOffset;
   for (const { kind, name, baseOffset } of isSealable ? present : []) {
     if (kind !== 'log') continue;
-    const content = manifested.has(baseOffset) ? new FileContent() : undefined;
+    const content = manifestOffsets.has(baseOffset) ? new FileContent() : undefined;
     const options = { baseOffset, endOffset: seal.endOffset, content };
     files.push(
       yield* withLogFile(disk, join(directory, name), (source, kernel) =>

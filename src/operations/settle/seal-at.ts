@@ -6,7 +6,7 @@ import { lookAtBegunChange } from '../changes/begun-work.js';
 import type { ChangeOptions, CopyChange, WriteOptions } from '../changes/change-copy.js';
 import { changeCopy, requireUntouched } from '../changes/change-copy.js';
 import { removeLeftOvers } from '../changes/take-steps.js';
-import type { CopyToSeal, LookedAt } from './look-at-copy.js';
+import type { CopyToSeal, SealPlan } from './look-at-copy.js';
 import { lookSteps } from './look-at-copy.js';
 import { prepareRewrite } from './rewrite.js';
 import type { SealResult } from './seal-result.js';
@@ -28,7 +28,7 @@ export function* sealAtSteps(
   options: SealOptions,
 ): Steps<SealResult> {
   try {
-    return sealLookedAt(disk, copy, yield* lookSteps(disk, copy, options.dropRot), options);
+    return sealAsPlanned(disk, copy, yield* lookSteps(disk, copy, options.dropRot), options);
   } catch (error) {
     if (!(error instanceof MalachiError)) throw error;
     return failedResult(disk, copy, error);
@@ -36,15 +36,15 @@ export function* sealAtSteps(
 }
 
 /** The same for a copy that has been read: changes it, unless it is only to be told, or has changed since. */
-export function sealLookedAt(
+export function sealAsPlanned(
   disk: Disk,
   copy: CopyToSeal,
-  looked: LookedAt,
+  plan: SealPlan,
   options: SealOptions,
 ): SealResult {
   try {
-    const quarantine = options.apply ? apply(disk, copy, looked, options) : null;
-    return resultOf(copy, looked, quarantine);
+    const quarantine = options.apply ? apply(disk, copy, plan, options) : null;
+    return resultOf(copy, plan, quarantine);
   } catch (error) {
     if (!(error instanceof MalachiError)) throw error;
     return failedResult(disk, copy, error);
@@ -54,7 +54,7 @@ export function sealLookedAt(
 function apply(
   disk: Disk,
   copy: CopyToSeal,
-  { present, changes, rewrite, noted }: LookedAt,
+  { present, changes, rewrite, noted }: SealPlan,
   options: SealOptions,
 ): string | null {
   if (changes.length === 0 && !noted) return null;

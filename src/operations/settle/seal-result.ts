@@ -6,7 +6,7 @@ import { isExpected, orNull } from '../../errors.js';
 import { FENCE_MARKER } from '../../format/layout/names.js';
 import type { SealOutcome } from '../../policy/seal-decision.js';
 import { failureOf } from '../changes/change-copy.js';
-import type { CopyToSeal, LookedAt } from './look-at-copy.js';
+import type { CopyToSeal, SealPlan } from './look-at-copy.js';
 import { readSettlingNote } from '../changes/work-notes.js';
 import type { Problem } from '../work/problem.js';
 
@@ -41,24 +41,20 @@ export interface SealResult {
   readonly error: { readonly code: string; readonly message: string } | null;
 }
 
-export function resultOf(
-  copy: CopyToSeal,
-  looked: LookedAt,
-  quarantine: string | null,
-): SealResult {
-  const { decision, present } = looked;
+export function resultOf(copy: CopyToSeal, plan: SealPlan, quarantine: string | null): SealResult {
+  const { decision, present } = plan;
   const keptBytes = sumOf(decision.keep, ({ sizeBytes }) => sizeBytes);
   return {
     ...headOf(copy),
     outcome: decision.outcome,
     heldRecords: decision.heldRecords,
     droppedRecords: decision.droppedRecords,
-    droppedBytes: Math.max(0, looked.storedBytes - keptBytes),
+    droppedBytes: Math.max(0, plan.storedBytes - keptBytes),
     byteSize: decision.keptBytes,
-    changedFiles: looked.changes.length,
+    changedFiles: plan.changes.length,
     fenced: decision.fence || present.some(({ kind }) => kind === 'fence'),
     quarantine,
-    cut: cutRange(looked),
+    cut: cutRange(plan),
     reason: decision.reason,
     error: null,
   };
@@ -71,7 +67,7 @@ export function failedResult(
   { code, message, exitCode }: Omit<Problem, 'path'>,
 ): SealResult {
   // What the system says of an open file names neither it nor the copy.
-  const told = message.includes(copy.segment) ? message : `${copy.directory}: ${message}`;
+  const text = message.includes(copy.segment) ? message : `${copy.directory}: ${message}`;
 
   const { directory } = copy;
   return {
@@ -87,7 +83,7 @@ export function failedResult(
     quarantine: orNull(() => readSettlingNote(disk, directory), isExpected)?.quarantine ?? null,
     cut: null,
     reason: null,
-    error: { code, message: told },
+    error: { code, message: text },
   };
 }
 
@@ -98,7 +94,7 @@ function headOf(
   return { replica, segment, startOffset: seal.startOffset, endOffset: seal.endOffset };
 }
 
-function cutRange({ decision, rewrite }: LookedAt): CutRange | null {
+function cutRange({ decision, rewrite }: SealPlan): CutRange | null {
   if (rewrite)
     return {
       firstFile: rewrite.name,

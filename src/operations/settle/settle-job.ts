@@ -1,5 +1,5 @@
 import type { JobKind } from '../work/jobs.js';
-import type { CopyToSeal, LookedAt } from './look-at-copy.js';
+import type { CopyToSeal, SealPlan } from './look-at-copy.js';
 
 export interface SettleInput {
   readonly copy: CopyToSeal;
@@ -7,7 +7,7 @@ export interface SettleInput {
 }
 
 /** Reads one copy and decides on it. */
-export const settleJob: JobKind<SettleInput, LookedAt> = {
+export const settleJob: JobKind<SettleInput, SealPlan> = {
   name: 'settle',
   load: async () => {
     const { lookSteps } = await import('./look-at-copy.js');

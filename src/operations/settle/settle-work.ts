@@ -99,17 +99,19 @@ export async function workFromPlan(
   const plan = parsePlan({ name: planPath, text: readText(disk, planPath) });
   const elsewhere = copiesElsewhere(plan.actions, gates);
   if (plan.actions.length > 0 && !plan.actions.some(({ replica }) => gates.has(replica))) {
-    const planned = elsewhere.map(({ replica }) => replica).join(', ');
-    const given = [...gates.keys()].map((node) => JSON.stringify(node)).join(', ');
+    const planNodes = elsewhere.map(({ replica }) => replica).join(', ');
+    const ownNodes = [...gates.keys()].map((node) => JSON.stringify(node)).join(', ');
     throw new InvalidInputError(
-      `${planPath}: expected a --node that the plan is for (${planned}), found ${given}`,
+      `${planPath}: expected a --node that the plan is for (${planNodes}), found ${ownNodes}`,
     );
   }
   const snapshot = metadata.length > 0 ? readMetadata(disk, metadata) : null;
-  const own = plan.actions.filter(({ replica }) => gates.has(replica));
-  const items = (await locate(disk, gates, own.map(plannedCopy))).map(({ copy, obstacle }) => {
-    return { copy, obstacle: (snapshot && disagreement(copy, snapshot)) ?? obstacle };
-  });
+  const ownActions = plan.actions.filter(({ replica }) => gates.has(replica));
+  const items = (await locate(disk, gates, ownActions.map(plannedCopy))).map(
+    ({ copy, obstacle }) => {
+      return { copy, obstacle: (snapshot && disagreement(copy, snapshot)) ?? obstacle };
+    },
+  );
   const { nextAfter, remaining } = plan;
   return {
     items,
@@ -146,33 +148,35 @@ export async function workFromInputs(
   gates: Gates,
   { all, dropRot, progress }: BatchOptions,
 ): Promise<SettleWork> {
-  const measured = await measureInputs(disk, inputs, progress);
-  const { snapshot, supplied } = measured;
-  const failed = new Set(inputs.failed.map(renderCopyKey));
-  const noted = notedCopies(snapshot, supplied, gates).filter((copy) => !failed.has(keyOf(copy)));
-  const unfinished = (await locate(disk, gates, noted)).filter(({ copy }) =>
+  const measurement = await measureInputs(disk, inputs, progress);
+  const { snapshot, supplied } = measurement;
+  const failedKeys = new Set(inputs.failed.map(renderCopyKey));
+  const copiesWithNotes = notedCopies(snapshot, supplied, gates).filter(
+    (copy) => !failedKeys.has(keyOf(copy)),
+  );
+  const unfinishedItems = (await locate(disk, gates, copiesWithNotes)).filter(({ copy }) =>
     isUnfinished(disk, copy),
   );
-  const begun = new Set(unfinished.map(({ copy }) => keyOf(copy)));
+  const unfinishedKeys = new Set(unfinishedItems.map(({ copy }) => keyOf(copy)));
   // Where some actions are not for this run, the batch is chosen from all.
-  const plansAll = all || begun.size > 0 || supplied.length > gates.size;
+  const plansAll = all || unfinishedKeys.size > 0 || supplied.length > gates.size;
   const batchSize = plansAll ? Number.MAX_SAFE_INTEGER : inputs.batchSize;
-  const answer = planMeasured(measured, { ...inputs, batchSize });
-  const own = [
-    ...answer.actions.filter((action) => !begun.has(keyOf(action))),
+  const answer = planMeasured(measurement, { ...inputs, batchSize });
+  const ownCopies = [
+    ...answer.actions.filter((action) => !unfinishedKeys.has(keyOf(action))),
     ...(dropRot ? answer.confirmed : []),
   ].filter(({ replica }) => gates.has(replica));
-  const due = (all ? own : own.slice(0, inputs.batchSize)).flatMap(
+  const batchCopies = (all ? ownCopies : ownCopies.slice(0, inputs.batchSize)).flatMap(
     (copy: PlannedAction | CopyName) =>
       'storedBytes' in copy ? plannedCopy(copy) : sealedCopy(snapshot, copy),
   );
-  const batch = await locate(disk, gates, due);
+  const batch = await locate(disk, gates, batchCopies);
   const last = batch.at(-1);
   return {
-    items: [...unfinished, ...batch],
+    items: [...unfinishedItems, ...batch],
     counts: {
       nextAfter: last ? keyOf(last.copy) : null,
-      remaining: answer.remaining + own.length - batch.length,
+      remaining: answer.remaining + ownCopies.length - batch.length,
       measured: answer.measured,
       waiting: inputs.partial ? 0 : waitingSegments(answer),
     },
@@ -192,15 +196,15 @@ export async function workFromInputs(
 
 /** What the copies that were read are to be, by their keys. */
 function standingsOf(snapshot: Snapshot, results: readonly SealResult[]): Map<string, CopyAtSeal> {
-  const known = new Map<string, CopyAtSeal>();
+  const standings = new Map<string, CopyAtSeal>();
   for (const result of results) {
     const { outcome, heldRecords, byteSize: keptBytes, segment } = result;
-    const listed = snapshot.byName.get(segment);
-    if (heldRecords === null || keptBytes === null || listed?.state !== 'sealed') continue;
+    const listing = snapshot.byName.get(segment);
+    if (heldRecords === null || keptBytes === null || listing?.state !== 'sealed') continue;
     const decision = { outcome, heldRecords, keptBytes };
-    known.set(keyOf(result), standingOnceSettled(decision, sealOf(listed)));
+    standings.set(keyOf(result), standingOnceSettled(decision, sealOf(listing)));
   }
-  return known;
+  return standings;
 }
 
 function waitingSegments({ skipped }: PlanAnswer): number {
@@ -216,34 +220,35 @@ function plannedCopy(action: PlannedAction): DueCopy {
 
 /** The copy, whatever its size, if the metadata calls its segment sealed. */
 function sealedCopy(snapshot: Snapshot, { replica, segment }: CopyName): DueCopy[] {
-  const listed = snapshot.byName.get(segment);
-  if (listed?.state !== 'sealed') return [];
-  return [{ replica, segment, seal: sealOf(listed), plannedBytes: null }];
+  const listing = snapshot.byName.get(segment);
+  if (listing?.state !== 'sealed') return [];
+  return [{ replica, segment, seal: sealOf(listing), plannedBytes: null }];
 }
 
 /** The copies in which a settle that was cut short has left its note. */
-function notedCopies(snapshot: Snapshot, supplied: readonly NodeCopies[], gates: Gates): DueCopy[] {
-  const noted: DueCopy[] = [];
-  for (const { node: replica, copies } of supplied) {
+function notedCopies(snapshot: Snapshot, nodes: readonly NodeCopies[], gates: Gates): DueCopy[] {
+  const copiesWithNotes: DueCopy[] = [];
+  for (const { node: replica, copies } of nodes) {
     if (gates.get(replica)?.obstacle !== null) continue;
     for (const [segment, copy] of copies) {
-      if (copy?.unfinished === 'settle') noted.push(...sealedCopy(snapshot, { replica, segment }));
+      if (copy?.unfinished === 'settle')
+        copiesWithNotes.push(...sealedCopy(snapshot, { replica, segment }));
     }
   }
-  return noted;
+  return copiesWithNotes;
 }
 
 /** Finds the directories of copies on the given nodes, and what stands in the way of working on each. */
 async function locate(disk: Disk, gates: Gates, copies: readonly DueCopy[]): Promise<WorkItem[]> {
   const items = new Map<DueCopy, WorkItem>();
   for (const { node, realRoot: logRoot, obstacle } of gates.values()) {
-    const own = copies.filter(({ replica }) => replica === node);
-    if (own.length === 0) continue;
+    const ownCopies = copies.filter(({ replica }) => replica === node);
+    if (ownCopies.length === 0) continue;
     const listing = await RootListing.of(disk, logRoot, ANY_FORMAT);
-    for (const due of own) {
-      const copy = { logRoot, directory: listing.directoryOf(due.segment), ...due };
-      const problem = listing.obstacleOf(due.segment);
-      items.set(due, { copy, obstacle: obstacle ?? (problem && errorOf(problem)) });
+    for (const dueCopy of ownCopies) {
+      const copy = { logRoot, directory: listing.directoryOf(dueCopy.segment), ...dueCopy };
+      const problem = listing.obstacleOf(dueCopy.segment);
+      items.set(dueCopy, { copy, obstacle: obstacle ?? (problem && errorOf(problem)) });
     }
   }
   return copies.flatMap((copy) => items.get(copy) ?? []);
@@ -266,23 +271,23 @@ function disagreement(
   { segment, replica, seal }: DueCopy,
   snapshot: Snapshot,
 ): RefusedError | null {
-  const listed = snapshot.byName.get(segment);
-  const found = !listed
+  const listing = snapshot.byName.get(segment);
+  const difference = !listing
     ? 'does not list the segment'
-    : listed.state === 'active'
+    : listing.state === 'active'
       ? 'calls it active'
-      : listed.startOffset !== seal.startOffset || endOffset(listed) !== seal.endOffset
-        ? `has it sealed from ${listed.startOffset} to ${endOffset(listed)}`
-        : listed.byteSize !== seal.byteSize
-          ? `records ${listed.byteSize} bytes`
-          : !listed.replicaSet.includes(replica)
+      : listing.startOffset !== seal.startOffset || endOffset(listing) !== seal.endOffset
+        ? `has it sealed from ${listing.startOffset} to ${endOffset(listing)}`
+        : listing.byteSize !== seal.byteSize
+          ? `records ${listing.byteSize} bytes`
+          : !listing.replicaSet.includes(replica)
             ? `does not name ${replica} in its replica set`
             : null;
-  if (found === null) return null;
+  if (difference === null) return null;
   return new RefusedError(
     'EOUTDATED',
     `${segment}: refused, planned as sealed from ${seal.startOffset} to ${seal.endOffset} with ` +
-      `${seal.byteSize} bytes, the metadata ${found}: plan again`,
+      `${seal.byteSize} bytes, the metadata ${difference}: plan again`,
   );
 }
 

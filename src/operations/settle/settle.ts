@@ -19,7 +19,7 @@ import type { Problem } from '../work/problem.js';
 import type { Progress } from '../work/progress.js';
 import { totalBytes, withProgress } from '../work/progress.js';
 import { resolveQuarantine } from '../quarantine/quarantine-place.js';
-import { sealLookedAt } from './seal-at.js';
+import { sealAsPlanned } from './seal-at.js';
 import type { SealResult } from './seal-result.js';
 import { failedResult } from './seal-result.js';
 import type { PlanFindings, SettleWork, BatchCounts } from './settle-work.js';
@@ -125,7 +125,7 @@ async function sealAll(
         if (problem) results.push(failedResult(disk, copy, problem));
         if (problem || outcome?.ok !== true) continue;
         for (const file of linkedFiles({ ...copy, ...outcome.value })) linked?.(file);
-        results.push(sealLookedAt(disk, copy, outcome.value, options));
+        results.push(sealAsPlanned(disk, copy, outcome.value, options));
       }
     } finally {
       await outcomes.return();

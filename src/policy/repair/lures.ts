@@ -15,8 +15,8 @@ export function withoutLures(
   { files, runs }: Pick<Catalogue, 'files' | 'runs'>,
   bytesOf: FileBytes,
 ): Run[] {
-  const known = new KnownRuns(runs, files.length);
-  const kept: Run[] = [];
+  const holders = new KnownRuns(runs, files.length);
+  const ownRuns: Run[] = [];
   let anchor: Anchor | null = null;
   let anchoredFile = -1;
   for (const run of runs) {
@@ -25,13 +25,13 @@ export function withoutLures(
       const baseOffset = files[run.file]?.baseOffset ?? null;
       anchor = baseOffset === null ? null : { position: 0, offset: baseOffset };
     }
-    const inside: number = run.chain || !anchor ? 0 : recordsInside(run, anchor, known, bytesOf);
+    const inside: number = run.chain || !anchor ? 0 : recordsInside(run, anchor, holders, bytesOf);
     if (inside === run.records) continue;
     const rest = inside === 0 ? run : behind(run, inside, bytesOf);
-    kept.push(rest);
+    ownRuns.push(rest);
     anchor = { position: rest.position + rest.bytes, offset: endOf(rest) };
   }
-  return kept;
+  return ownRuns;
 }
 
 /** Where the last good frame of a file ended, and the offset of the record that follows. */
@@ -41,18 +41,18 @@ interface Anchor {
 }
 
 /** How many of a found run's first records stand in the records of the damage before it, as part of their values. */
-function recordsInside(run: Run, anchor: Anchor, known: KnownRuns, bytesOf: FileBytes): number {
-  const records = damagedRecords(run, anchor, known, bytesOf);
+function recordsInside(run: Run, anchor: Anchor, holders: KnownRuns, bytesOf: FileBytes): number {
+  const records = damagedRecords(run, anchor, holders, bytesOf);
   if (records.length === 0) return 0;
-  const found = new RunCursor(run, bytesOf);
-  while (found.record < run.records) {
-    const bytes = found.frameBytes();
+  const cursor = new RunCursor(run, bytesOf);
+  while (cursor.record < run.records) {
+    const bytes = cursor.frameBytes();
     if (bytes > COMPARED_BYTES) break;
-    const frame = readBytes(found.source, found.position, bytes);
+    const frame = readBytes(cursor.source, cursor.position, bytes);
     if (!records.some((record) => record.includes(Buffer.from(frame.buffer), 1))) break;
-    found.seek(found.record + 1);
+    cursor.seek(cursor.record + 1);
   }
-  return found.record;
+  return cursor.record;
 }
 
 /** Larger records are not searched. */
@@ -67,7 +67,7 @@ const COMPARED_RECORDS = 16;
 function damagedRecords(
   run: Run,
   { position, offset }: Anchor,
-  known: KnownRuns,
+  holders: KnownRuns,
   bytesOf: FileBytes,
 ): Buffer[] {
   const records: Buffer[] = [];
@@ -75,7 +75,7 @@ function damagedRecords(
   for (let next = offset; next < offset + BigInt(COMPARED_RECORDS); next++) {
     if (end === run.position && next === run.firstOffset) return [];
     if (end >= run.position + run.bytes + COMPARED_BYTES) break;
-    const holder = known.covering(next, run.file);
+    const holder = holders.covering(next, run.file);
     if (!holder) continue;
     const cursor = new RunCursor(holder, bytesOf);
     cursor.seekOffset(next);
@@ -117,14 +117,14 @@ class KnownRuns {
 
   /** A run of another file that holds the record; one of a chain if there is one. */
   covering(offset: bigint, otherThan: number): Run | null {
-    let found: Run | null = null;
+    let holder: Run | null = null;
     for (const [file, list] of this.#byFile.entries()) {
       const run = file === otherThan ? undefined : lastUpTo(list, offset);
       if (!run || endOf(run) <= offset) continue;
       if (run.chain) return run;
-      found ??= run;
+      holder ??= run;
     }
-    return found;
+    return holder;
   }
 }
 

@@ -14,53 +14,53 @@ import { longestAscent } from './longest-ascent.js';
  * @returns parts of the runs, in their order.
  */
 export function keptFrames(runs: FrameRuns, base: bigint | null): AscentPart[] {
-  const kept: AscentPart[] = [];
+  const parts: AscentPart[] = [];
   let from = 0;
   let low = 0n;
   let floor = base;
   const fillUpTo = (run: number, high: bigint): void => {
-    const found = runsOf(runs, 'found', from, run);
-    for (const piece of ascentOf(runs, found, low, high, floor)) kept.push(piece);
+    const foundRuns = runsOf(runs, 'found', from, run);
+    for (const piece of ascentOf(runs, foundRuns, low, high, floor)) parts.push(piece);
   };
   const chain = runsOf(runs, 'chain', 0, runs.length);
   for (const piece of ascentOf(runs, chain, 0n, MAX_U64, base)) {
     fillUpTo(piece.run, piece.first - 1n);
-    kept.push(piece);
+    parts.push(piece);
     from = piece.run + 1;
     low = piece.last + 1n;
     floor = low;
   }
   fillUpTo(runs.length, MAX_U64);
-  return kept;
+  return parts;
 }
 
 function runsOf(runs: FrameRuns, kind: FrameKind, from: number, to: number): number[] {
-  const some: number[] = [];
-  for (let run = from; run < to; run++) if (runs.kindAt(run) === kind) some.push(run);
-  return some;
+  const numbers: number[] = [];
+  for (let run = from; run < to; run++) if (runs.kindAt(run) === kind) numbers.push(run);
+  return numbers;
 }
 
 /** The longest ascent of some of the runs, of what of them lies from `low` to `high`. */
 function ascentOf(
   runs: FrameRuns,
-  some: readonly number[],
+  numbers: readonly number[],
   low: bigint,
   high: bigint,
   floor: bigint | null,
 ): AscentPart[] {
-  const due = some.filter((run) => {
+  const candidates = numbers.filter((run) => {
     const { first, last } = runs.at(run);
     return first <= high && last >= low;
   });
-  const firsts = new BigUint64Array(due.length);
-  const lasts = new BigUint64Array(due.length);
-  due.forEach((run, at) => {
+  const firsts = new BigUint64Array(candidates.length);
+  const lasts = new BigUint64Array(candidates.length);
+  candidates.forEach((run, at) => {
     const { first, last } = runs.at(run);
     firsts[at] = first < low ? low : first;
     lasts[at] = last > high ? high : last;
   });
   return longestAscent(firsts, lasts, floor).map((piece) => ({
     ...piece,
-    run: itemAt(due, piece.run),
+    run: itemAt(candidates, piece.run),
   }));
 }

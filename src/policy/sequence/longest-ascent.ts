@@ -80,12 +80,13 @@ class AscentSearch {
     const first = itemAt(this.#firsts, run);
     const last = itemAt(this.#lasts, run);
     const [from, to] = [this.#rank(first), this.#rank(last)];
-    const ended = this.#bestEnded(from);
+    const endedRun = this.#bestEnded(from);
     const within = this.#latest(from);
     const sum = (at: number): number => (at === within ? this.#upTo(at, first) : this.#total(at));
     const isWithin =
-      within >= 0 && (ended < 0 || this.#compare(within, sum(within), ended, sum(ended)) > 0);
-    const before = isWithin ? within : ended;
+      within >= 0 &&
+      (endedRun < 0 || this.#compare(within, sum(within), endedRun, sum(endedRun)) > 0);
+    const before = isWithin ? within : endedRun;
     this.#before[run] = before;
     this.#totals[run] = (before < 0 ? 0 : sum(before)) + Number(last - first) + 1;
     this.#starts[run] = before < 0 ? first : itemAt(this.#starts, before);
@@ -195,16 +196,16 @@ function lowHalf(number: bigint): number {
 
 /** Where two runs have the same numbers, the earlier one's are taken. */
 function preferEarlier(pieces: readonly AscentPart[], lasts: BigUint64Array): AscentPart[] {
-  const kept: AscentPart[] = [];
+  const parts: AscentPart[] = [];
   for (const piece of pieces) {
-    const before = kept.at(-1);
+    const before = parts.at(-1);
     if (before === undefined || itemAt(lasts, before.run) < piece.first) {
-      kept.push(piece);
+      parts.push(piece);
       continue;
     }
     const last = smaller(itemAt(lasts, before.run), piece.last);
-    kept[kept.length - 1] = { ...before, last };
-    if (last < piece.last) kept.push({ ...piece, first: last + 1n });
+    parts[parts.length - 1] = { ...before, last };
+    if (last < piece.last) parts.push({ ...piece, first: last + 1n });
   }
-  return kept;
+  return parts;
 }

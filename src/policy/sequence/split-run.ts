@@ -25,23 +25,27 @@ export interface RunPart {
 /**
  * Splits a run into what is kept of it and what is not, as far as it is wanted.
  *
- * @param kept what is kept of it, if anything.
+ * @param keptPart what is kept of it, if anything.
  * @param last offset of the last record before the run.
  */
 export function splitRun(
   run: FrameRun,
-  kept: AscentPart | null,
+  keptPart: AscentPart | null,
   last: bigint | null,
   range: OffsetRange,
 ): RunPart[] {
   const isInside = run.kind === 'inside';
   const other = (reason: OutOfSequenceReason) => (isInside ? 'inside_damaged_record' : reason);
   const above = last === null ? run.first : larger(last + 1n, run.first);
-  const front = kept === null ? above : kept.first;
+  const front = keptPart === null ? above : keptPart.first;
   const parts: RunPart[] = [
     { first: run.first, last: front - 1n, reason: other('not_above_last') },
-    ...(kept ? [{ first: kept.first, last: kept.last, reason: null }] : []),
-    { first: kept ? kept.last + 1n : front, last: run.last, reason: other('not_below_next') },
+    ...(keptPart ? [{ first: keptPart.first, last: keptPart.last, reason: null }] : []),
+    {
+      first: keptPart ? keptPart.last + 1n : front,
+      last: run.last,
+      reason: other('not_below_next'),
+    },
   ];
   return parts
     .map((part) => ({

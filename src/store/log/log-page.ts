@@ -49,9 +49,9 @@ export function readAcross(
     if (page.end === 'limit') return { records, end: 'limit', bytes };
 
     const next = all[at + 1];
-    const reached = page.records.at(-1)?.offset;
+    const lastOffset = page.records.at(-1)?.offset;
     const isWhole = next
-      ? (reached === undefined ? fromOffset : reached + 1n) >= next.baseOffset
+      ? (lastOffset === undefined ? fromOffset : lastOffset + 1n) >= next.baseOffset
       : page.end === 'end';
     if (!isWhole) return { records, end: 'gap', bytes };
   }

@@ -14,7 +14,7 @@ import type {
 } from '../../../src/operations/recover/recover-file.js';
 import {
   lookAtLastFileSteps,
-  recoverLookedAt,
+  recoverAsPlanned,
 } from '../../../src/operations/recover/recover-file.js';
 import { restoreEntry } from '../../../src/operations/restore/restore.js';
 import type { GoldenCase } from '../clusters/golden.js';
@@ -55,7 +55,7 @@ export function recoverCopy(
     ...options,
   };
   const looked = runToEnd(lookAtLastFileSteps(quiet, target, all));
-  return all.apply ? recoverLookedAt(quiet, looked, all) : looked.report;
+  return all.apply ? recoverAsPlanned(quiet, looked, all) : looked.report;
 }
 
 /** Puts back every whole entry of the quarantine, the latest first. */

@@ -10,7 +10,7 @@ import { applyMend } from '../../../src/operations/mend/apply.js';
 import { prepareMendSteps } from '../../../src/operations/mend/prepare.js';
 import {
   lookAtLastFileSteps,
-  recoverLookedAt,
+  recoverAsPlanned,
 } from '../../../src/operations/recover/recover-file.js';
 import { sealAtSteps } from '../../../src/operations/settle/seal-at.js';
 import { frameOf, makeCopy } from '../../helpers/clusters/copies.js';
@@ -62,7 +62,7 @@ const WRITERS: Record<string, Writer> = {
       if (!target) throw new Error('the copy has no file');
       const options = { ...OPTIONS, preallocBytes: 0, discardRecoverable: false };
       const looked = runToEnd(lookAtLastFileSteps(disk, target, options));
-      recoverLookedAt(disk, looked, { ...options, quarantine: quarantineOf(copy) });
+      recoverAsPlanned(disk, looked, { ...options, quarantine: quarantineOf(copy) });
     },
   },
 };
