@@ -118,7 +118,7 @@ class AscentSearch {
   }
 
   #total(run: number): number {
-    return itemAt(this.#totals, run);
+    return numberAt(this.#totals, run);
   }
 
   /** Length of the best sequence that is in this run at the number before `next`. */
@@ -143,8 +143,8 @@ class AscentSearch {
   #rank(number: bigint): number {
     const [numberHigh, numberLow] = [highHalf(number), lowHalf(number)];
     return partitionPoint(this.#high.length, (at) => {
-      const above = itemAt(this.#high, at) - numberHigh;
-      return above < 0 || (above === 0 && itemAt(this.#low, at) < numberLow);
+      const above = numberAt(this.#high, at) - numberHigh;
+      return above < 0 || (above === 0 && numberAt(this.#low, at) < numberLow);
     });
   }
 
@@ -152,14 +152,14 @@ class AscentSearch {
   #bestEnded(rank: number): number {
     let best = -1;
     for (let node = rank; node > 0; node -= node & -node) {
-      best = this.#better(best, itemAt(this.#bestUpTo, node) - 1);
+      best = this.#better(best, numberAt(this.#bestUpTo, node) - 1);
     }
     return best;
   }
 
   #noteEnd(run: number, rank: number): void {
     for (let node = rank + 1; node < this.#bestUpTo.length; node += node & -node) {
-      this.#bestUpTo[node] = this.#better(itemAt(this.#bestUpTo, node) - 1, run) + 1;
+      this.#bestUpTo[node] = this.#better(numberAt(this.#bestUpTo, node) - 1, run) + 1;
     }
   }
 
@@ -171,7 +171,7 @@ class AscentSearch {
   #latest(rank: number): number {
     let latest = 0;
     for (let node = rank + this.#high.length; node > 0; node >>= 1) {
-      latest = Math.max(latest, itemAt(this.#latestOver, node));
+      latest = Math.max(latest, numberAt(this.#latestOver, node));
     }
     return latest - 1;
   }
@@ -184,6 +184,11 @@ class AscentSearch {
       if ((high & 1) === 1) this.#latestOver[--high] = run + 1;
     }
   }
+}
+
+/** As `itemAt`, for the inner loops: a function that sees lists of every kind reads them slowly. */
+function numberAt(column: Int32Array | Uint32Array | Float64Array, index: number): number {
+  return column[index] ?? itemAt(column, index);
 }
 
 function highHalf(number: bigint): number {
