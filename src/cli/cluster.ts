@@ -2,6 +2,7 @@ import type { EventEmitter } from 'node:events';
 import { dirname, isAbsolute, join } from 'node:path';
 import type { Command } from 'commander';
 import { Option } from 'commander';
+import { itemAt } from '../basics/lists.js';
 import type { ClusterFile } from '../control-plane/cluster-file.js';
 import { parseSegmentName } from '../format/layout/names.js';
 import type { Context } from './context.js';
@@ -64,7 +65,7 @@ export async function applyCluster(context: Context, command: Command): Promise<
 function isWanted(command: Command): boolean {
   if (command.getOptionValueSource('cluster') !== 'env' || command.name() !== 'explain')
     return true;
-  return command.args.length === 1 && parseSegmentName(command.args[0] ?? '') !== null;
+  return command.args.length === 1 && parseSegmentName(itemAt(command.args, 0)) !== null;
 }
 
 /** Log roots and inventories say together which copies there are; a saved plan is a batch of its own. */

@@ -17,13 +17,12 @@ const STDOUT = 1;
 
 const MOST_PIPED_BYTES = 500_000_000;
 
-/** Whether something is there that can be read to its end, and is no file. */
-function isPipe(disk: Disk, path: string): boolean {
+/** What a word names on the disk; `null` where that cannot be told: whoever reads it says what is wrong. */
+export function kindOf(disk: Disk, path: string): ReturnType<Disk['stat']>['kind'] | null {
   try {
-    return disk.stat(path).kind === 'other';
+    return disk.stat(path).kind;
   } catch {
-    // Whoever reads it tells what is wrong.
-    return false;
+    return null;
   }
 }
 
@@ -46,7 +45,7 @@ export class Context {
   /** Takes what comes out of a file's place that is a pipe, so that it can be read like a file. */
   async keepPipes(paths: readonly string[]): Promise<void> {
     for (const path of paths) {
-      if (this.#keptPipes.has(path) || !isPipe(this.disk, path)) continue;
+      if (this.#keptPipes.has(path) || kindOf(this.disk, path) !== 'other') continue;
       const { keepPipe, withKeptPipes } = await import('../disk/kept-pipe.js');
       const kept = await keepPipe(this.disk, path, MOST_PIPED_BYTES);
       if (kept === null) continue;

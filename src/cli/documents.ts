@@ -2,6 +2,8 @@ import { extname } from 'node:path';
 import type { Disk } from '../disk/disk.js';
 import { isThere } from '../disk/durable.js';
 import type { CommandCall } from '../policy/command-call.js';
+import { isPipePath } from '../policy/command-call.js';
+import { kindOf } from './context.js';
 
 /** Options whose value names a JSON document, and what such a document is called. */
 const DOCUMENTS: ReadonlyMap<string, string> = new Map([
@@ -10,8 +12,7 @@ const DOCUMENTS: ReadonlyMap<string, string> = new Map([
   ['--plan', 'plan'],
   ['--cluster', 'cluster'],
 ]);
-/** A file that the shell opened for this process alone. */
-const OPENED_FILE = /^\/(dev\/stdin$|dev\/fd\/|proc\/self\/fd\/)/;
+
 /** Options that may be given several times, so that a shell's pattern can stand for all of their files. */
 const REPEATED = ['--metadata', '--inventory', '--donor'];
 
@@ -30,26 +31,18 @@ export function withEachFile(disk: Disk, argv: readonly string[]): string[] {
   let flag: string | undefined;
   let ending = '';
   for (const [at, word] of argv.entries()) {
-    const before = argv[at - 1] ?? '';
-    if (REPEATED.includes(before)) {
+    const before = argv[at - 1];
+    if (before && REPEATED.includes(before)) {
       flag = before;
       ending = extname(word);
     } else if (flag !== undefined) {
-      if (ending !== '' && extname(word) === ending && isFile(disk, word)) words.push(flag);
+      if (ending !== '' && extname(word) === ending && kindOf(disk, word) === 'file')
+        words.push(flag);
       else flag = undefined;
     }
-    words.push(word === '-' && DOCUMENTS.has(before) ? '/dev/stdin' : word);
+    words.push(word === '-' && before && DOCUMENTS.has(before) ? '/dev/stdin' : word);
   }
   return words;
-}
-
-function isFile(disk: Disk, path: string): boolean {
-  try {
-    return disk.stat(path).kind === 'file';
-  } catch {
-    // A word of another meaning, or a file whose fault is told when it is read.
-    return false;
-  }
 }
 
 /**
@@ -65,7 +58,7 @@ export function withNames(
 ): { readonly call: CommandCall; readonly made: readonly string[] } {
   const names = new Map<string, string>();
   const nameOf = (path: string, flag: string): string => {
-    if (!isPipe(path) && !OPENED_FILE.test(path)) return path;
+    if (!isPipe(path) && !isPipePath(path)) return path;
     const name =
       names.get(path) ?? freeName(disk, DOCUMENTS.get(flag) ?? 'document', [...names.values()]);
     names.set(path, name);

@@ -52,7 +52,8 @@ export async function run(argv: readonly string[]): Promise<number> {
   const unwritten = await tell(output, () => output.finish());
   // A signal that came while nothing could be interrupted is heard here, before the run calls itself done.
   await turn();
-  return Math.max(context.exitCode, failed?.exitCode ?? 0, unwritten?.exitCode ?? 0);
+  for (const failure of [failed, unwritten]) if (failure) context.raise(failure.exitCode);
+  return context.exitCode;
 }
 
 /** Why the work ended before it was done. */

@@ -11,6 +11,8 @@ const MOST_NESTED = 4;
 /** What a run has to clean up once it is asked to end. */
 const GRACE_MS = 2000;
 const DEPTH_VARIABLE = 'MALACHI_CHECK_DEPTH';
+/** The depth of a run that no case has started. */
+const OUTERMOST = 0;
 
 /** What starts the toolkit behind Node's executable. */
 const entry = isExecutable ? [] : [fileURLToPath(new URL('../../bin/malachi.js', import.meta.url))];
@@ -27,7 +29,7 @@ export async function spawnToolkit(
   directory: string,
   timeoutSeconds: number,
 ): Promise<FinishedRun> {
-  const depth = Number(process.env[DEPTH_VARIABLE] ?? 0) + 1;
+  const depth = Number(process.env[DEPTH_VARIABLE] ?? OUTERMOST) + 1;
   if (depth > MOST_NESTED) {
     throw new InvalidInputError(
       `${directory}: expected at most ${MOST_NESTED} runs of check inside each other, found more`,

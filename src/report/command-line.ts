@@ -15,22 +15,28 @@ export function renderWords(words: readonly string[]): string {
 /** The command line that takes metadata, for whoever knows no node's name. */
 export const METADATA_LINE = renderCall(metadataCall());
 
+/** The same call again, with these options in the place of those of their names. */
+export function lineWith(call: CommandCall, options: readonly GivenOption[]): string {
+  const flags = options.map(({ flag }) => flag);
+  return renderCall({ ...call, options: [...without(call, flags), ...options] });
+}
+
 /** The command line that does what a dry run told. @param needed options without which it would be refused. */
 export function applyingLine(call: CommandCall, needed: readonly GivenOption[] = []): string {
-  const given = without(call, ['--dry-run', ...needed.map(({ flag }) => flag)]);
-  return renderCall({ ...call, options: [...given, ...needed, { flag: '--apply' }] });
+  return lineWith({ ...call, options: without(call, ['--dry-run']) }, [
+    ...needed,
+    { flag: '--apply' },
+  ]);
 }
 
 /** The command line of the batch behind a copy. */
 export function nextBatchLine(call: CommandCall, after: string): string {
-  const options = [...without(call, ['--after']), { flag: '--after', value: after }];
-  return renderCall({ ...call, options });
+  return lineWith(call, [{ flag: '--after', value: after }]);
 }
 
 /** The command line that settles what a plan holds; `null` if some of it lies on other hosts. */
 export function settlingLine(call: CommandCall): string | null {
-  const { options = [] } = call;
-  if (options.some(({ flag }) => flag === '--inventory')) return null;
+  if (hasOption(call, '--inventory')) return null;
   return renderCall({
     name: 'settle',
     options: inputsOf(call, [...INPUTS, '--batch-size', '--after']),
@@ -53,9 +59,8 @@ const INPUTS = [
  * metadata; then a dry run of it tells what is left.
  */
 export function checkingLine(call: CommandCall): string {
-  const inputs = inputsOf(call, INPUTS);
-  if (inputs.some(({ flag }) => flag === '--metadata')) {
-    return renderCall({ name: 'plan-overrun', options: inputs });
+  if (hasOption(call, '--metadata')) {
+    return renderCall({ name: 'plan-overrun', options: inputsOf(call, INPUTS) });
   }
   return renderCall({ ...call, options: without(call, ['--apply', '--yes']) });
 }
@@ -63,10 +68,10 @@ export function checkingLine(call: CommandCall): string {
 /** The command line that reads the records of the copies whose sizes alone were looked at; `null` if none is given. */
 export function readingLine(call: CommandCall): string | null {
   const options = inputsOf(call, ['--metadata', '--node', '--ignore-format']);
-  const roots = rootsOf(call);
-  if (roots.length === 0) return null;
-  const hasMetadata = options.some(({ flag }) => flag === '--metadata');
-  return hasMetadata ? renderCall({ name: 'compare', options }) : lookingLine(call);
+  if (!hasOption(call, '--node')) return null;
+  return hasOption(call, '--metadata')
+    ? renderCall({ name: 'compare', options })
+    : lookingLine(call);
 }
 
 /** The command line that shows the damage in the given nodes' log roots. */
@@ -76,8 +81,7 @@ export function lookingLine(call: CommandCall): string {
 }
 
 function rootsOf(call: CommandCall): string[] {
-  const nodes = inputsOf(call, ['--node']).map(({ value = '' }) => value);
-  return nodes.map((node) => node.slice(node.indexOf('=') + 1));
+  return valuesOf(call, '--node').map((node) => node.slice(node.indexOf('=') + 1));
 }
 
 /** The command line that tells what of these nodes' copies can be mended; `null` with one node and no other. */
@@ -91,8 +95,8 @@ export function mendingLine(call: CommandCall): string | null {
 export function withDonors(call: CommandCall, nodes: readonly string[]): CommandCall {
   if (nodes.length === 0) return call;
   const options = call.options?.map((option) => {
-    if (option.flag !== '--node') return option;
-    const { value = '' } = option;
+    const { flag, value } = option;
+    if (flag !== '--node' || value === undefined) return option;
     const node = nodes.find((name) => value.startsWith(`${name}=`));
     // Nodes that stand on the command line win over those of a cluster's file, which has all of them.
     if (node === undefined) return { flag: '--node', value };
@@ -121,4 +125,12 @@ export function inputsOf(
 
 function without({ options = [] }: CommandCall, flags: readonly string[]): GivenOption[] {
   return options.filter(({ flag }) => !flags.includes(flag));
+}
+
+export function hasOption(call: CommandCall, flag: string): boolean {
+  return inputsOf(call, [flag]).length > 0;
+}
+
+export function valuesOf(call: CommandCall, flag: string): string[] {
+  return inputsOf(call, [flag]).flatMap(({ value }) => value ?? []);
 }

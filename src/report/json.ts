@@ -59,9 +59,7 @@ export class JsonPage<Item extends object, Rest extends object> {
 
 /** The same on one line and without white space, for what only programs read. */
 export function jsonLine(value: unknown): string {
-  if (typeof value === 'string') return quoted(value);
-  if (typeof value === 'bigint') return value.toString();
-  if (typeof value !== 'object' || value === null) return JSON.stringify(value ?? null);
+  if (typeof value !== 'object' || value === null) return scalarText(value);
   if (Array.isArray(value)) return `[${value.map(jsonLine).join(',')}]`;
   const fields = fieldsOf(value).map(([key, held]) => `${key}:${jsonLine(held)}`);
   return `{${fields.join(',')}}`;
@@ -80,9 +78,7 @@ function schemaOf(command: string): string {
  * @param indent what each further line starts with.
  */
 function jsonText(value: unknown, indent: string): string {
-  if (typeof value === 'string') return quoted(value);
-  if (typeof value === 'bigint') return value.toString();
-  if (typeof value !== 'object' || value === null) return JSON.stringify(value ?? null);
+  if (typeof value !== 'object' || value === null) return scalarText(value);
   const within = indent + STEP;
   if (Array.isArray(value)) {
     return lines(
@@ -93,6 +89,11 @@ function jsonText(value: unknown, indent: string): string {
   }
   const fields = fieldsOf(value).map(([key, held]) => `${key}: ${jsonText(held, within)}`);
   return lines('{}', fields, indent);
+}
+
+function scalarText(value: unknown): string {
+  if (typeof value === 'string') return quoted(value);
+  return typeof value === 'bigint' ? value.toString() : JSON.stringify(value ?? null);
 }
 
 /** Keys as they are written, with their values. */

@@ -1,10 +1,11 @@
+import { itemAt, sumOf } from '../basics/lists.js';
 import type { CaseReport, CheckAnswer } from '../operations/check/check.js';
 import { failureLines } from './pages/check.js';
 
 /** The answer as the JUnit XML that CI systems read. */
 export function renderJunit(answer: CheckAnswer, suite: string): string {
   const { cases, summary } = answer;
-  const elapsedMs = cases.reduce((total, one) => total + one.elapsedMs, 0);
+  const elapsedMs = sumOf(cases, (one) => one.elapsedMs);
   const counts = `tests="${summary.cases}" failures="${summary.failed}" errors="${summary.invalid}"`;
   const attributes = `${counts} time="${seconds(elapsedMs)}"`;
   const body = cases.map(caseElement).join('');
@@ -17,10 +18,9 @@ export function renderJunit(answer: CheckAnswer, suite: string): string {
 function caseElement(one: CaseReport): string {
   const start = `    <testcase classname="malachi" name="${escapeXml(one.name)}" time="${seconds(one.elapsedMs)}"`;
   if (one.status === 'passed') return `${start}/>\n`;
-  const failed = one.status === 'failed';
-  const lines = failed ? failureLines(one) : [one.error?.message ?? ''];
-  const element = failed ? 'failure' : 'error';
-  const message = escapeXml(lines[0] ?? '');
+  const lines = one.error ? [one.error.message] : failureLines(one);
+  const element = one.status === 'failed' ? 'failure' : 'error';
+  const message = escapeXml(itemAt(lines, 0));
   const text = escapeXml(lines.join('\n'));
   return `${start}>\n      <${element} message="${message}">${text}</${element}>\n    </testcase>\n`;
 }

@@ -1,3 +1,4 @@
+import { itemAt } from '../basics/lists.js';
 import type { ProgressUnit } from '../operations/work/progress.js';
 import { bytesInUnits, number } from './words.js';
 
@@ -46,5 +47,6 @@ export function progressText(state: ProgressState, width: number): string {
 /** The first of these lines that has room, else the front of the last. */
 function widest(lines: readonly (readonly string[])[], width: number): string {
   const texts = lines.map((parts) => parts.filter((part) => part !== '').join('  '));
-  return (texts.find((text) => text.length < width) ?? texts.at(-1) ?? '').slice(0, width - 1);
+  const line = texts.find((text) => text.length < width) ?? itemAt(texts, texts.length - 1);
+  return line.slice(0, width - 1);
 }

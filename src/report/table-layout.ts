@@ -1,3 +1,4 @@
+import { itemAt } from '../basics/lists.js';
 import { displayWidth } from './display-width.js';
 import { shortenApart } from './words.js';
 
@@ -21,6 +22,8 @@ export interface Cell {
   readonly paint?: (text: string) => string;
 }
 
+type CellRows = readonly (readonly Cell[])[];
+
 /** Columns between two cells. */
 export const GAP = 2;
 /** How far the rest of a row stands in below its title. */
@@ -29,7 +32,7 @@ const LEAST_FLEXIBLE_WIDTH = 16;
 
 /** Rows as they are to be written. */
 export interface Layout {
-  readonly rows: readonly (readonly Cell[])[];
+  readonly rows: CellRows;
   /** The first cell of a row stands on a line of its own, above the rows that share it. */
   readonly isTitled: boolean;
   /** How the names of nodes are written in full, if only what differs is left of them. */
@@ -44,12 +47,12 @@ export interface Layout {
  */
 export function layOut(
   columns: readonly Column[],
-  rows: readonly (readonly Cell[])[],
+  rows: CellRows,
   least: readonly number[],
   room: number,
 ): Layout {
-  const excess = (laid: Layout['rows'], isTitled = false): number => {
-    const widths = widthsOf(laid).map((width, at) => Math.max(width, least[at] ?? 0));
+  const excess = (laid: CellRows, isTitled = false): number => {
+    const widths = widthsOf(laid, least);
     const beside = isTitled ? [INDENT - GAP, ...widths.slice(1)] : widths;
     return beside.reduce((sum, width) => sum + width + GAP, -GAP) - room;
   };
@@ -66,26 +69,22 @@ export function layOut(
 }
 
 /** Width of each column: that of its widest cell. */
-export function widthsOf(rows: readonly (readonly Cell[])[]): number[] {
-  const widths: number[] = [];
+export function widthsOf(rows: CellRows, least: readonly number[]): number[] {
+  const widths = [...least];
   for (const row of rows) {
     row.forEach(({ text }, at) => {
-      widths[at] = Math.max(widths[at] ?? 0, displayWidth(text));
+      widths[at] = Math.max(itemAt(widths, at), displayWidth(text));
     });
   }
   return widths;
 }
 
 /** Shortens the cells of the flexible column, unless different ones would then read the same. */
-function shortenFlexible(
-  columns: readonly Column[],
-  rows: readonly (readonly Cell[])[],
-  excess: number,
-): readonly (readonly Cell[])[] {
+function shortenFlexible(columns: readonly Column[], rows: CellRows, excess: number): CellRows {
   const at = columns.findIndex(({ flexible }) => flexible === true);
   if (at < 0) return rows;
-  const texts = rows.map((row) => row[at]?.text ?? '');
-  const width = Math.max(...texts.map(displayWidth), columns[at]?.head.length ?? 0);
+  const texts = rows.map((row) => itemAt(row, at).text);
+  const width = Math.max(...texts.map(displayWidth), itemAt(columns, at).head.length);
   const short = shortenApart(texts, Math.max(LEAST_FLEXIBLE_WIDTH, width - excess));
   return mapCells(rows, (text, column) => (column === at ? (short.get(text) ?? text) : text));
 }
@@ -95,17 +94,12 @@ const NODE =
   /(?<=^|[\s/])([\w-]+@)([\w-]+|\d+(?:\.\d+){3})((?:\.[a-z\d-]+)*\.[a-z]{2,})?(?=$|[\s,])/gi;
 
 /** Leaves the host where the rest of all names is the same. */
-function shortenNodes(
-  columns: readonly Column[],
-  rows: readonly (readonly Cell[])[],
-): Pick<Layout, 'rows' | 'nodes'> {
+function shortenNodes(columns: readonly Column[], rows: CellRows): Pick<Layout, 'rows' | 'nodes'> {
   const around = new Set<string>();
   for (const row of rows) {
     row.forEach(({ text }, at) => {
       if (columns[at]?.nodes !== true) return;
-      for (const [, program = '', , domain = ''] of text.matchAll(NODE)) {
-        around.add(`${program}NAME${domain}`);
-      }
+      for (const [name] of text.matchAll(NODE)) around.add(name.replace(NODE, '$1NAME$3'));
     });
   }
   const [nodes = null] = around;
@@ -116,9 +110,6 @@ function shortenNodes(
   return { rows: short, nodes };
 }
 
-function mapCells(
-  rows: readonly (readonly Cell[])[],
-  change: (text: string, column: number) => string,
-): readonly (readonly Cell[])[] {
+function mapCells(rows: CellRows, change: (text: string, column: number) => string): CellRows {
   return rows.map((row) => row.map((cell, at) => ({ ...cell, text: change(cell.text, at) })));
 }

@@ -1,3 +1,4 @@
+import { itemAt } from '../basics/lists.js';
 import { displayWidth } from './display-width.js';
 import { safeText } from './safe-text.js';
 import type { Style } from './style.js';
@@ -49,9 +50,9 @@ export class Table {
   #render(): string {
     const { chalk, columns: room } = this.#style;
     const heads = this.#columns.map(({ head }) => ({ text: head, paint: chalk.dim }));
-    const least = this.#widths ?? widthsOf([heads]);
+    const least = this.#widths ?? heads.map(({ text }) => displayWidth(text));
     const { rows, isTitled, nodes } = layOut(this.#columns, this.#part, least, room);
-    const widths = widthsOf(rows).map((width, at) => Math.max(width, least[at] ?? 0));
+    const widths = widthsOf(rows, least);
     const shown = this.#widths === null ? [heads, ...rows] : rows;
     this.#widths = widths;
     this.#part = [];
@@ -62,11 +63,13 @@ export class Table {
     return lines.join('') + note;
   }
 
-  #renderTitled(widths: readonly number[], [first, ...rest]: readonly Cell[]): string {
-    const { text = '', paint } = first ?? {};
+  #renderTitled(widths: readonly number[], row: readonly Cell[]): string {
+    const { text, paint } = itemAt(row, 0);
     const title = text === this.#title ? '' : `${paint?.(text) ?? text}\n`;
     this.#title = text;
-    return title + ' '.repeat(INDENT) + renderRow(this.#columns.slice(1), widths.slice(1), rest);
+    return (
+      title + ' '.repeat(INDENT) + renderRow(this.#columns.slice(1), widths.slice(1), row.slice(1))
+    );
   }
 }
 
@@ -76,7 +79,7 @@ function renderRow(
   row: readonly Cell[],
 ): string {
   const cells = row.map(({ text, paint }, at) => {
-    const padding = ' '.repeat(Math.max(0, (widths[at] ?? 0) - displayWidth(text)));
+    const padding = ' '.repeat(itemAt(widths, at) - displayWidth(text));
     const painted = paint?.(text) ?? text;
     return columns[at]?.align === 'right' ? padding + painted : painted + padding;
   });
@@ -92,18 +95,20 @@ function toCell(cell: Cell | string): Cell {
 /** A table that is shown after another one. It is held as text, which takes a fraction of the memory of its rows. */
 export class HeldTable {
   readonly #table: Table;
-  #text: string | null = null;
+  #text = '';
+  #isEmpty = true;
 
   constructor(columns: readonly Column[], style: Style) {
     this.#table = new Table(columns, style);
   }
 
   add(row: Row): void {
-    this.#text = (this.#text ?? '') + this.#table.add(row);
+    this.#isEmpty = false;
+    this.#text += this.#table.add(row);
   }
 
   /** The table and what is to stand below it; nothing if it has no row. */
   end(below: string): string {
-    return this.#text === null ? '' : this.#text + this.#table.end() + below;
+    return this.#isEmpty ? '' : this.#text + this.#table.end() + below;
   }
 }

@@ -1,4 +1,5 @@
 import { stripVTControlCharacters } from 'node:util';
+import { number, offsetsText } from '../policy/findings/counting.js';
 import { safeText } from './safe-text.js';
 
 export { count, number, offsetsText, sentenceList } from '../policy/findings/counting.js';
@@ -70,4 +71,33 @@ export function bytesInUnits(bytes: number): string {
     unit++;
   }
   return `${unit === 0 ? Math.round(scaled) : scaled.toFixed(1)} ${UNITS[unit]}`;
+}
+
+/** A number in a table, or the sign that stands where there is none. */
+export function numberOr(sign: string, value: number | bigint | null): string {
+  return value === null ? sign : number(value);
+}
+
+/** Records of a copy against those of its seal, where there is one: `13/20`. */
+export function recordsOfSeal(records: bigint | null, length: bigint | null = null): string {
+  return numberOr('?', records) + (length === null ? '' : `/${number(length)}`);
+}
+
+/** What follows a number of records: ` (offsets 7 to 9)`; nothing where these are not known. */
+export function offsetsNote({
+  firstOffset: first,
+  lastOffset: last,
+}: Readonly<Record<'firstOffset' | 'lastOffset', bigint | null>>): string {
+  return first === null || last === null ? '' : ` (${offsetsText({ first, last })})`;
+}
+
+/** Of a long list a person is shown the first, and a word on how many more there are; a program gets all. */
+export function firstOf(
+  texts: readonly string[],
+  most: number,
+  restText: (rest: number) => string,
+): string[] {
+  return texts.length > most
+    ? [...texts.slice(0, most), restText(texts.length - most)]
+    : [...texts];
 }

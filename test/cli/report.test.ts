@@ -177,3 +177,20 @@ test('it names the cluster, the hosts and the age of the metadata', () => {
   writeFileSync(metadata, readFileSync(metadata, 'utf8').replaceAll('"ranges"', taken));
   expect(reportAt(0)).toContain('metadata.json was taken 20 minutes before this report');
 });
+
+test.each([
+  ['empty', 'No copy was found, so nothing can be said'],
+  ['sound', 'No damage in 1 segment; whether all records are there is not known'],
+])('a report is headed as the diagnosis is where no copy needs anything: %#', (root, headline) => {
+  const cwd = tempDirectory();
+  mkdirSync(join(cwd, 'empty'));
+  cpSync(join(incident, 'n1/orders-r0-s0'), join(cwd, 'sound/orders-r0-s0'), { recursive: true });
+  const firstLine = (...args: string[]) =>
+    malachi([...args, '--node', `malachi@n1=${root}`], { cwd }).stdout.split('\n')[0];
+  expect(firstLine('diagnose')).toBe(`${headline}.`);
+  expect(firstLine('report', '--format', 'markdown')).toBe(`## ${headline}`);
+  expect(firstLine('report', '--out', 'report.html')).toBe(`${headline}.`);
+  expect(readReport(readFileSync(join(cwd, 'report.html'), 'utf8')).overview.headline).toBe(
+    headline,
+  );
+});

@@ -102,9 +102,9 @@ async function runReport(context: Context, options: Options, directory?: string)
     const { reportJson } = await import('../../report/html/report-json.js');
     await writePieces(output, reportJson(answer, facts));
   } else if (place) {
-    const { headOf } = await import('../../report/html/overview.js');
+    const { headlineOf, headlineText } = await import('../../report/diagnosis/headline.js');
     await output.result(
-      `${headOf(answer.diagnosis).headline}.\nWritten: ${safeText(place.path)}\n`,
+      `${headlineText(headlineOf(answer.diagnosis))}.\nWritten: ${safeText(place.path)}\n`,
     );
   } else {
     await writePieces(output, await pieces());

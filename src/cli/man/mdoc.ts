@@ -6,7 +6,7 @@ export function prose(text: string): string {
   return text
     .split(/(?<=[.!?]) (?=[A-Z])/)
     .flatMap(wrap)
-    .map((line) => escaped(line).replace(/^(?=[.'])/, '\\&'))
+    .map(literalLine)
     .join('\n');
 }
 
@@ -61,7 +61,9 @@ function escaped(text: string): string {
 }
 
 function hex(sign: string): string {
-  return (sign.codePointAt(0) ?? 0).toString(16).toUpperCase().padStart(4, '0');
+  const point = sign.codePointAt(0);
+  if (point === undefined) throw new RangeError('no character');
+  return point.toString(16).toUpperCase().padStart(4, '0');
 }
 
 function wrap(sentence: string): string[] {

@@ -1,3 +1,4 @@
+import { itemAt } from '../../basics/lists.js';
 import type { ColumnBlock } from '../data/columns.js';
 import { namesOf } from '../data/read-columns.js';
 import type { SegmentTable } from './segment-table.js';
@@ -13,8 +14,6 @@ export interface Filter {
   readonly node: { readonly number: number; readonly states: ReadonlySet<number> } | null;
 }
 
-export const EVERYTHING: Filter = { search: '', states: null, topic: null, node: null };
-
 /**
  * Places of the rows that pass.
  *
@@ -27,12 +26,11 @@ export function selectRows(table: SegmentTable, filter: Filter, worstFirst: bool
     const names = filter.search === '' ? null : namesOf(block, table.groups);
     for (let row = 0; row < block.group.length; row++, at++) {
       const name = names?.next().value;
-      const state = block.state[row] ?? 0;
+      const state = itemAt(block.state, row);
       if (filter.states?.has(state) === false) continue;
       if (typeof name === 'string' && !name.includes(filter.search)) continue;
-      if (filter.topic !== null && table.groups[block.group[row] ?? -1]?.topic !== filter.topic) {
-        continue;
-      }
+      const { topic } = itemAt(table.groups, itemAt(block.group, row));
+      if (filter.topic !== null && topic !== filter.topic) continue;
       if (filter.node !== null && !hasCopy(block, row, filter.node)) continue;
       (byState[worstFirst ? state : 0] ??= []).push(at);
     }
@@ -45,5 +43,5 @@ function hasCopy(
   row: number,
   { number, states }: NonNullable<Filter['node']>,
 ): boolean {
-  return copies.some(({ node, state }) => node[row] === number && states.has(state[row] ?? -1));
+  return copies.some(({ node, state }) => node[row] === number && states.has(itemAt(state, row)));
 }

@@ -1,4 +1,5 @@
 import type { ComponentChildren, JSX } from 'preact';
+import { itemAt } from '../../basics/lists.js';
 import type { CopyCell, Overview, SegmentRow } from '../data/model.js';
 import { digits } from '../data/text.js';
 import { SegmentText } from '../parts/findings.js';
@@ -76,12 +77,12 @@ interface CopyProps extends Pick<RowProps, 'row' | 'overview'> {
 
 /** A copy's state, and how many records it has more or less than the seal. */
 function CopyInCell({ copy, row, overview }: CopyProps): JSX.Element {
-  const state = overview.copyStates[copy.state];
+  const state = itemAt(overview.copyStates, copy.state);
   const isKnown = copy.records !== null && row.length !== null;
   const surplus = isKnown ? BigInt(copy.records) - BigInt(row.length) : 0n;
   return (
     <>
-      {state && <Mark state={state} />}
+      <Mark state={state} />
       {surplus !== 0n && (
         <span class="held"> {surplus > 0n ? `+${digits(surplus)}` : `−${digits(-surplus)}`}</span>
       )}

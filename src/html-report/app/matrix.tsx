@@ -1,5 +1,6 @@
 import type { JSX } from 'preact';
 import { useLayoutEffect, useMemo, useRef, useState } from 'preact/hooks';
+import { itemAt } from '../../basics/lists.js';
 import type { Overview } from '../data/model.js';
 import { digits } from '../data/text.js';
 import type { Cell } from './grid-keys.js';
@@ -103,23 +104,21 @@ export function Matrix({ overview, table, rows, open, openRow, onOpen }: MatrixP
       </div>
       <div role="rowgroup" class="grid-rows" style={{ height: `${virtual.pixels}px` }}>
         {drawn.map((at) => {
-          const row = table.row(rows[at] ?? -1);
+          const row = table.row(itemAt(rows, at));
           return (
-            row && (
-              <MatrixRow
-                key={at}
-                at={at}
-                top={virtual.top(at, scrolled)}
-                row={row}
-                overview={overview}
-                focusedColumn={at === focus.row ? focus.column : null}
-                open={open?.segment === row.name ? open : null}
-                onOpen={(place, column) => {
-                  setFocus({ row: at, column });
-                  onOpen(place);
-                }}
-              />
-            )
+            <MatrixRow
+              key={at}
+              at={at}
+              top={virtual.top(at, scrolled)}
+              row={row}
+              overview={overview}
+              focusedColumn={at === focus.row ? focus.column : null}
+              open={open?.segment === row.name ? open : null}
+              onOpen={(place, column) => {
+                setFocus({ row: at, column });
+                onOpen(place);
+              }}
+            />
           );
         })}
       </div>

@@ -1,3 +1,4 @@
+import { itemAt } from '../../basics/lists.js';
 import type { ColumnBlock, Group } from '../data/columns.js';
 import type { SegmentRow } from '../data/model.js';
 import { namesOf, readColumns } from '../data/read-columns.js';
@@ -20,13 +21,13 @@ export class SegmentTable {
   }
 
   get size(): number {
-    return this.#starts.at(-1) ?? 0;
+    return itemAt(this.#starts, this.#starts.length - 1);
   }
 
-  row(at: number): SegmentRow | null {
+  row(at: number): SegmentRow {
     let block = 0;
-    while (at >= (this.#starts[block + 1] ?? Infinity)) block++;
-    return this.#rowsOf(block)[at - (this.#starts[block] ?? 0)] ?? null;
+    while (at >= itemAt(this.#starts, block + 1)) block++;
+    return itemAt(this.#rowsOf(block), at - itemAt(this.#starts, block));
   }
 
   /** Place of a segment; -1 if it is not there. */
@@ -42,8 +43,7 @@ export class SegmentTable {
   }
 
   #rowsOf(number: number): readonly SegmentRow[] {
-    const block = this.blocks[number];
-    const rows = this.#read.get(number) ?? (block ? readColumns(block, this.groups) : []);
+    const rows = this.#read.get(number) ?? readColumns(itemAt(this.blocks, number), this.groups);
     this.#read.delete(number);
     this.#read.set(number, rows);
     const [oldest] = this.#read.keys();

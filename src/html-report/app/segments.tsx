@@ -52,7 +52,7 @@ export function Segments({ overview, table }: SegmentsProps): JSX.Element {
     history.replaceState(null, '', place ? placeHash(place) : '#');
   };
   const at = useMemo(() => (open ? table.find(open.segment) : -1), [table, open]);
-  const row = table.row(at);
+  const row = at < 0 ? null : table.row(at);
   const details = useDetails(row?.name ?? null, row?.details ?? null);
   useEffect(() => {
     if (row) document.getElementById('segments')?.scrollIntoView();

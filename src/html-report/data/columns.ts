@@ -54,10 +54,13 @@ export function expectedOf(last: Expected, group: number): Expected {
 }
 
 export function expectedAfter(
-  { group }: Expected,
+  expected: Expected,
   number: number | null,
   { start, length }: Pick<SegmentRow, 'start' | 'length'>,
 ): Expected {
-  const end = BigInt(start ?? 0) + BigInt(length ?? 0);
-  return { group, number: (number ?? -1) + 1, start: end };
+  return {
+    group: expected.group,
+    number: number === null ? expected.number : number + 1,
+    start: start === null || length === null ? expected.start : BigInt(start) + BigInt(length),
+  };
 }

@@ -40,8 +40,8 @@ export interface Overview {
   /** The states that occur, to be explained. */
   readonly words: readonly State[];
   readonly stepsTitle: string;
-  readonly steps: readonly Step[];
-  /** The segments that need attention, the worst first; at most `MOST_FINDINGS`. */
+  readonly steps: readonly ShownStep[];
+  /** The segments that need attention, the worst first: the first of very many. */
   readonly findings: readonly SegmentRow[];
   /** What the judgement does not cover, one sentence each. */
   readonly remarks: readonly string[];
@@ -69,12 +69,13 @@ export interface ReportNode {
   readonly unsound: number;
 }
 
-export interface Step {
+/** A step as a person is shown it. */
+export interface ShownStep {
   readonly text: string;
   /** As they are typed, in order. */
   readonly commands: readonly string[];
   /** Commands that a person decides on, and when to take each. */
-  readonly choices?: readonly Pick<Step, 'text' | 'commands'>[];
+  readonly choices: readonly Pick<ShownStep, 'text' | 'commands'>[];
   /** Numbers of the steps that must be done before, from 1. */
   readonly after: readonly number[];
 }
@@ -95,13 +96,16 @@ export interface SegmentRow {
   readonly details: number | null;
 }
 
-export interface CopyCell {
+export interface CopySize {
+  readonly records: Integer | null;
+  readonly bytes: Integer | null;
+}
+
+export interface CopyCell extends CopySize {
   /** Place among the nodes. */
   readonly node: number;
   /** Place among the copies' states. */
   readonly state: number;
-  readonly records: Integer | null;
-  readonly bytes: Integer | null;
 }
 
 /** What is known beside its row of a segment that needs attention. */

@@ -1,29 +1,30 @@
+import { itemAt } from '../../basics/lists.js';
 import type { ColumnBlock, Group } from './columns.js';
 import { CONTROLS, expectedAfter, expectedOf, NOTHING_EXPECTED } from './columns.js';
-import type { CopyCell, Integer, SegmentRow } from './model.js';
+import type { CopyCell, CopySize, Integer, SegmentRow } from './model.js';
 
 /** The rows of a block. @param groups those of this block and of all before it. */
 export function readColumns(block: ColumnBlock, groups: readonly Group[]): SegmentRow[] {
   let last = NOTHING_EXPECTED;
   return block.group.map((group, at) => {
     const expected = expectedOf(last, group);
-    const { topic, prefix } = groups[group] ?? { topic: '', prefix: '' };
-    const difference = block.number[at] ?? null;
+    const { topic, prefix } = itemAt(groups, group);
+    const difference = itemAt(block.number, at);
     const number = difference === null ? null : difference + expected.number;
-    const start = plus(block.start[at], expected.start);
-    const length = plus(block.length[at], 0n);
-    const bytes = plus(block.bytes[at], 0n);
+    const start = plus(itemAt(block.start, at), expected.start);
+    const length = plus(itemAt(block.length, at), null);
+    const bytes = plus(itemAt(block.bytes, at), null);
     last = expectedAfter(expected, number, { start, length });
     return {
-      name: `${prefix}${number ?? ''}`,
+      name: nameOf(prefix, number),
       topic,
-      state: block.state[at] ?? 0,
-      control: CONTROLS[block.control[at] ?? 0] ?? null,
+      state: itemAt(block.state, at),
+      control: itemAt(CONTROLS, itemAt(block.control, at)),
       start,
       length,
       bytes,
-      copies: copiesOf(block, at, length ?? 0n, bytes ?? 0n),
-      details: block.details[at] ?? null,
+      copies: copiesOf(block, at, { records: length, bytes }),
+      details: itemAt(block.details, at),
     };
   });
 }
@@ -33,24 +34,24 @@ export function* namesOf(block: ColumnBlock, groups: readonly Group[]): Generato
   let last = NOTHING_EXPECTED;
   for (const [at, group] of block.group.entries()) {
     const expected = expectedOf(last, group);
-    const difference = block.number[at] ?? null;
+    const difference = itemAt(block.number, at);
     const number = difference === null ? null : difference + expected.number;
     last = expectedAfter(expected, number, { start: null, length: null });
-    yield `${groups[group]?.prefix ?? ''}${number ?? ''}`;
+    yield nameOf(itemAt(groups, group).prefix, number);
   }
 }
 
-function copiesOf(block: ColumnBlock, at: number, records: bigint, bytes: bigint): CopyCell[] {
+function copiesOf(block: ColumnBlock, at: number, seal: CopySize): CopyCell[] {
   const copies: CopyCell[] = [];
-  let before = { records, bytes };
+  let before = seal;
   for (const column of block.copies) {
-    const node = column.node[at] ?? null;
+    const node = itemAt(column.node, at);
     if (node === null) break;
     const copy = {
       node,
-      state: column.state[at] ?? 0,
-      records: plus(column.records[at], before.records),
-      bytes: plus(column.bytes[at], before.bytes),
+      state: itemAt(column.state, at),
+      records: plus(itemAt(column.records, at), before.records),
+      bytes: plus(itemAt(column.bytes, at), before.bytes),
     };
     copies.push(copy);
     before = { records: copy.records ?? before.records, bytes: copy.bytes ?? before.bytes };
@@ -58,6 +59,11 @@ function copiesOf(block: ColumnBlock, at: number, records: bigint, bytes: bigint
   return copies;
 }
 
-function plus(difference: Integer | null | undefined, expected: bigint): bigint | null {
-  return difference === null || difference === undefined ? null : BigInt(difference) + expected;
+function nameOf(prefix: string, number: number | null): string {
+  return number === null ? prefix : `${prefix}${number}`;
+}
+
+function plus(difference: Integer | null, expected: Integer | null): bigint | null {
+  if (difference === null) return null;
+  return expected === null ? BigInt(difference) : BigInt(difference) + BigInt(expected);
 }

@@ -1,6 +1,6 @@
 import type { ColumnBlock, CopyColumns, Expected, Group } from './columns.js';
 import { CONTROLS, expectedAfter, expectedOf, NOTHING_EXPECTED } from './columns.js';
-import type { CopyCell, Integer, SegmentRow } from './model.js';
+import type { CopySize, Integer, SegmentRow } from './model.js';
 
 type Writable<T> = {
   -readonly [Key in keyof T]: T[Key] extends readonly (infer Item)[] ? Item[] : T[Key];
@@ -8,6 +8,9 @@ type Writable<T> = {
 
 /** A number of at most 15 digits, without leading zeros. */
 const LAST_NUMBER = /^(.*?)(0|[1-9]\d{0,14})$/su;
+
+/** Stands where a row has fewer copies than others. */
+const NO_COPY = { node: null, state: 0, records: null, bytes: null };
 
 /** Takes segments one after another, and gives them as blocks. */
 export class ColumnWriter {
@@ -63,20 +66,20 @@ function addCopies(
   { copies, length, bytes }: SegmentRow,
 ): void {
   while (columns.length < copies.length) columns.push(emptyCopies(at));
-  let before: Pick<SegmentRow, 'bytes'> & Pick<CopyCell, 'records'> = { records: length, bytes };
+  let before: CopySize = { records: length, bytes };
   for (const [n, column] of (columns as Writable<CopyColumns>[]).entries()) {
-    const copy: CopyCell | undefined = copies[n];
-    column.node.push(copy?.node ?? null);
-    column.state.push(copy?.state ?? 0);
-    column.records.push(less(copy?.records ?? null, before.records));
-    column.bytes.push(less(copy?.bytes ?? null, before.bytes));
-    before = { records: copy?.records ?? before.records, bytes: copy?.bytes ?? before.bytes };
+    const copy = copies[n] ?? NO_COPY;
+    column.node.push(copy.node);
+    column.state.push(copy.state);
+    column.records.push(less(copy.records, before.records));
+    column.bytes.push(less(copy.bytes, before.bytes));
+    before = { records: copy.records ?? before.records, bytes: copy.bytes ?? before.bytes };
   }
 }
 
 function less(value: Integer | null, expected: Integer | null): Integer | null {
   if (value === null) return null;
-  const difference = BigInt(value) - BigInt(expected ?? 0);
+  const difference = expected === null ? BigInt(value) : BigInt(value) - BigInt(expected);
   const number = Number(difference);
   return Number.isSafeInteger(number) ? number : difference.toString();
 }

@@ -1,4 +1,5 @@
 import type { ComponentChildren, JSX } from 'preact';
+import { itemAt } from '../../basics/lists.js';
 import type { CopyCell, CopyDetails, OffsetRun, Overview, SegmentRow } from '../data/model.js';
 import { digits, offsets } from '../data/text.js';
 import { CopyText } from '../parts/findings.js';
@@ -13,7 +14,7 @@ interface CopyProps {
 }
 
 export function CopyFacts({ overview, row, copy, details, isOpen }: CopyProps): JSX.Element {
-  const name = overview.nodes[copy.node]?.name ?? '';
+  const { name } = itemAt(overview.nodes, copy.node);
   const { need = null, readable = [], behindDamage = [], fenced = null } = details ?? {};
   const { path = null, digest = null, files = [] } = details ?? {};
   const isGood = overview.copyStates[copy.state]?.tone === 'good';

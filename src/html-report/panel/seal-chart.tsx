@@ -1,4 +1,5 @@
 import type { JSX } from 'preact';
+import { itemAt } from '../../basics/lists.js';
 import type { Integer, OffsetRun, Overview, SegmentDetails, SegmentRow } from '../data/model.js';
 import { digits } from '../data/text.js';
 
@@ -20,7 +21,7 @@ const KINDS = {
 export function SealChart({ overview, row, details }: ChartProps): JSX.Element | null {
   const seal = runOf(row.start, row.length);
   const bars = row.copies.map((copy) => {
-    const name = overview.nodes[copy.node]?.name ?? '';
+    const { name } = itemAt(overview.nodes, copy.node);
     const facts = details?.copies.find(({ node }) => node === name);
     const runs: Record<keyof typeof KINDS, readonly OffsetRun[]> = {
       readable: facts?.readable ?? runOf(row.start, copy.records),

@@ -1,6 +1,7 @@
 import type { JSX } from 'preact';
 import { Fragment } from 'preact';
 import { useEffect, useRef } from 'preact/hooks';
+import { itemAt } from '../../basics/lists.js';
 import type { Overview, SegmentDetails, SegmentRow } from '../data/model.js';
 import { counted, digits, offsets } from '../data/text.js';
 import { Mark } from '../parts/mark.js';
@@ -19,10 +20,11 @@ export interface PanelProps {
 /** One segment: what is wrong with it, where its copies stand, and the facts of each. */
 export function SegmentPanel({ overview, row, details, node, onClose }: PanelProps): JSX.Element {
   const title = useRef<HTMLHeadingElement>(null);
-  const state = overview.segmentStates[row.state];
+  const state = itemAt(overview.segmentStates, row.state);
   useEffect(() => title.current?.focus(), [row.name]);
   useEffect(() => {
-    document.getElementById(`copy-${node ?? ''}`)?.scrollIntoView({ block: 'nearest' });
+    if (node !== null)
+      document.getElementById(`copy-${node}`)?.scrollIntoView({ block: 'nearest' });
   }, [node, details]);
   return (
     <aside
@@ -41,9 +43,9 @@ export function SegmentPanel({ overview, row, details, node, onClose }: PanelPro
         </button>
       </header>
       <p>
-        {state && <Mark state={state} />} <SealText row={row} />
+        <Mark state={state} /> <SealText row={row} />
       </p>
-      {details === null && state?.tone !== 'good' && (
+      {details === null && state.tone !== 'good' && (
         <p>This file has the details of the worst segments only, and not of this one.</p>
       )}
       {details?.sentences.map((sentence) => (
@@ -101,16 +103,16 @@ export function SegmentPanel({ overview, row, details, node, onClose }: PanelPro
 }
 
 function SealText({ row }: { readonly row: SegmentRow }): JSX.Element {
-  const { control, start, length, bytes } = row;
-  if (control === null) return <span>Not in the metadata that was given.</span>;
-  if (control === 'active' || length === null) return <span>Active, from offset {start}.</span>;
-  const first = BigInt(start ?? 0);
+  const { start, length, bytes } = row;
+  if (start === null) return <span>Not in the metadata that was given.</span>;
+  if (length === null || bytes === null) return <span>Active, from offset {start}.</span>;
+  const first = BigInt(start);
   const last = first + BigInt(length) - 1n;
   return (
     <span>
       Sealed with{' '}
       {last < first ? 'no records' : `${counted(length, 'record')}, ${offsets(first, last)}`},{' '}
-      {digits(bytes ?? 0)} bytes.
+      {digits(bytes)} bytes.
     </span>
   );
 }

@@ -1,4 +1,5 @@
 import type { JSX } from 'preact';
+import { itemAt } from '../../basics/lists.js';
 import type { CopyCell, Overview, SegmentRow } from '../data/model.js';
 import { digits } from '../data/text.js';
 import { Mark } from './mark.js';
@@ -7,7 +8,7 @@ import { Mark } from './mark.js';
 export function Findings({ overview }: { readonly overview: Overview }): JSX.Element {
   const { findings, nodes, segmentStates, counts } = overview;
   const wrong = segmentStates.reduce(
-    (sum, { tone }, at) => sum + (tone === 'good' ? 0 : (counts[at] ?? 0)),
+    (sum, { tone }, at) => sum + (tone === 'good' ? 0 : itemAt(counts, at)),
     0,
   );
   if (wrong === 0) return <p class="findings">No segment needs attention.</p>;
@@ -67,11 +68,11 @@ function FindingRow({ row, overview }: RowProps): JSX.Element {
 
 /** What a segment needs, and how many of its records no copy has: far fewer, often, than its copies cannot read. */
 export function SegmentText({ row, overview }: RowProps): JSX.Element {
-  const state = overview.segmentStates[row.state];
+  const state = itemAt(overview.segmentStates, row.state);
   const loss = overview.lostRecords.find(({ segment }) => segment === row.name);
   return (
     <>
-      {state && <Mark state={state} />}
+      <Mark state={state} />
       {loss && <span class="held"> {digits(loss.records)} in no copy</span>}
     </>
   );
@@ -83,10 +84,10 @@ export function CopyText({
   row,
   overview,
 }: RowProps & { readonly copy: CopyCell }): JSX.Element {
-  const state = overview.copyStates[copy.state];
+  const state = itemAt(overview.copyStates, copy.state);
   return (
     <>
-      {state && <Mark state={state} />}
+      <Mark state={state} />
       {copy.records !== null && copy.records !== row.length && (
         <span class="held">
           {' '}

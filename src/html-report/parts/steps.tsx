@@ -1,10 +1,11 @@
 import type { JSX } from 'preact';
 import { Fragment } from 'preact';
-import type { Step } from '../data/model.js';
+import { itemAt } from '../../basics/lists.js';
+import type { ShownStep } from '../data/model.js';
 
 interface StepsProps {
   readonly title: string;
-  readonly steps: readonly Step[];
+  readonly steps: readonly ShownStep[];
 }
 
 /** What to do, in order, each step with what is to be typed. */
@@ -18,7 +19,7 @@ export function Steps({ title, steps }: StepsProps): JSX.Element {
             <StepText text={step.text} />
             {step.after.length > 0 && <p class="after">After {stepNames(step.after)}.</p>}
             {step.commands.length > 0 && <Commands lines={step.commands} />}
-            {step.choices?.map(({ text, commands }) => (
+            {step.choices.map(({ text, commands }) => (
               <Fragment key={text}>
                 <p>{text}</p>
                 <Commands lines={commands} />
@@ -74,7 +75,7 @@ function Command({ text }: { readonly text: string }): JSX.Element {
 
 /** `step 2`, `steps 2 and 3`. */
 function stepNames(numbers: readonly number[]): string {
-  const last = numbers.at(-1) ?? '';
+  const last = itemAt(numbers, numbers.length - 1);
   if (numbers.length < 2) return `step ${last}`;
   return `steps ${numbers.slice(0, -1).join(', ')} and ${last}`;
 }

@@ -3,10 +3,10 @@ import type { ComparisonEnd } from '../../operations/compare/compare.js';
 import type { CompareVerdict, ComparedSegment } from '../../policy/compare-verdict.js';
 import { COMPARE_VERDICTS, passes } from '../../policy/compare-verdict.js';
 import { gapText } from '../../policy/findings/logs/gap.js';
+import { breakdown, paragraph } from '../prose.js';
 import { safeText } from '../safe-text.js';
 import type { Style } from '../style.js';
-import { proseColumns } from '../style.js';
-import { count, number, offsetsText, sentenceList, wrap } from '../words.js';
+import { count, number, offsetsText, sentenceList, firstOf } from '../words.js';
 
 /** Of a list so many names are shown to a person; a program gets all. */
 const SHOWN_NAMES = 10;
@@ -84,12 +84,11 @@ const SHOWN_RUNS = 3;
 
 function differsText({ segment, differs, copies }: ComparedSegment): string[] {
   if (differs.length === 0) return [];
-  const shown = differs.slice(0, SHOWN_RUNS).map(({ first, last, nodes }) => {
+  const runs = differs.map(({ first, last, nodes }) => {
     return `${offsetsText({ first, last })} (${nodes.length === copies.size ? 'all' : safeText(nodes.join(', '))})`;
   });
-  const hidden = differs.length - SHOWN_RUNS;
-  if (hidden > 0) shown.push(`${count(hidden, 'more place')}`);
-  return [`${safeText(segment)}: the copies differ at ${sentenceList(shown)}.`];
+  const places = firstOf(runs, SHOWN_RUNS, (rest) => count(rest, 'more place'));
+  return [`${safeText(segment)}: the copies differ at ${sentenceList(places)}.`];
 }
 
 function names(list: readonly string[]): string {
@@ -106,15 +105,14 @@ export function closingLines(
   style: Style,
 ): string {
   const { verdicts, control, passed, segments } = answer.summary;
-  const parts = COMPARE_VERDICTS.filter((verdict) => verdicts[verdict] > 0).map((verdict) =>
-    paint(verdict)(`${number(verdicts[verdict])} ${verdict}`),
+  const states = breakdown(COMPARE_VERDICTS, verdicts, (amount, verdict) =>
+    paint(verdict)(`${amount} ${verdict}`),
   );
-  const states = parts.length > 0 ? `: ${sentenceList(parts)}` : '';
   const result = passed
     ? style.chalk.green('Passed.')
     : `${style.chalk.red('Not passed')}: ${reasons(answer, notes).join('; ') || ALL_EMPTY}.`;
   return [`${count(segments, 'segment')}${states}.`, `Control ${control}. ${result}`]
-    .map((line) => `${wrap(line, proseColumns(style)).join('\n')}\n`)
+    .map((line) => paragraph(line, style))
     .join('');
 }
 

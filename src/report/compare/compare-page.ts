@@ -1,21 +1,29 @@
+import { itemAt } from '../../basics/lists.js';
 import type { ComparisonEnd } from '../../operations/compare/compare.js';
 import type { CompareVerdict, ComparedSegment } from '../../policy/compare-verdict.js';
 import { COMPARE_VERDICTS, passes } from '../../policy/compare-verdict.js';
 import type { CommandCall } from '../../policy/command-call.js';
 import { metadataCall } from '../../policy/command-call.js';
 import { givenUpIn, givenUpLines } from '../../policy/findings/given-up.js';
-import type { CopyHolding } from '../../policy/holdings/copy-holding.js';
-import { lookingLine, mendingLine, renderCall, settlingLine, withDonors } from '../command-line.js';
+import {
+  lookingLine,
+  mendingLine,
+  renderCall,
+  settlingLine,
+  withDonors,
+  hasOption,
+} from '../command-line.js';
 import type { Page } from '../page.js';
-import { NeedsTable, unreachedText } from '../pages/seal-lines.js';
+import { unreachedText } from '../pages/seal-lines.js';
+import { listEntry, proposal } from '../prose.js';
 import { safeText } from '../safe-text.js';
 import { HeldTable, Table } from '../table.js';
+import { NeedsTable } from './needs-table.js';
 import { renderPieces } from './piece-lines.js';
 import { closingLines, compareRemarks, SegmentNotes } from './closing.js';
 import type { Style } from '../style.js';
-import { proseColumns } from '../style.js';
 import type { Column } from '../table.js';
-import { number, wrap } from '../words.js';
+import { number, numberOr } from '../words.js';
 
 const SEGMENT_COLUMNS: readonly Column[] = [
   { head: 'SEGMENT', title: true },
@@ -103,8 +111,8 @@ export class ComparisonPage implements Page<ComparedSegment, ComparisonEnd> {
       ...compareRemarks(answer, notes),
       ...givenUpLines(this.#givenUp).map(safeText),
     ];
-    for (const line of lines) text += `${wrap(line, proseColumns(style) - 2).join('\n  ')}\n`;
-    for (const line of nextLines(answer, notes, this.#call)) text += `${line}\n`;
+    for (const line of lines) text += listEntry('', line, style, 2);
+    text += nextText(answer, notes, this.#call, style);
     text += renderPieces({ pieces: answer.pieces, run: this.#options.run }, this.#call, style);
     const loud = unreachedText(answer.unreached, style);
     if (loud !== '') text += `\n${loud}`;
@@ -114,25 +122,21 @@ export class ComparisonPage implements Page<ComparedSegment, ComparisonEnd> {
 }
 
 function segmentRow(segment: ComparedSegment, hasMetadata: boolean, style: Style) {
-  const { verdict, control, copies, nodes } = segment;
+  const { verdict, copies, nodes } = segment;
   const counts = [...copies.values()].map(({ records }) => records?.toString() ?? '-');
-  const state =
-    control === null
-      ? !hasMetadata
-        ? '-'
-        : segment.unlisted
-          ? 'not listed'
-          : 'unknown'
-      : control.state === 'sealed'
-        ? `sealed at ${control.length}`
-        : 'active';
+
   return [
     segment.segment,
-    state,
-    new Set(counts).size === 1 ? (counts[0] ?? '-') : counts.join('/'),
+    hasMetadata ? controlText(segment) : '-',
+    new Set(counts).size === 1 ? itemAt(counts, 0) : counts.join('/'),
     { text: verdict, paint: paintVerdict(verdict, style) },
     nodes.length > 1 && nodes.length === copies.size ? `all ${nodes.length}` : nodes.join(' '),
   ];
+}
+
+function controlText({ control, unlisted }: ComparedSegment): string {
+  if (control === null) return unlisted ? 'not listed' : 'unknown';
+  return control.state === 'sealed' ? `sealed at ${control.length}` : 'active';
 }
 
 function paintVerdict(verdict: CompareVerdict, style: Style): (text: string) => string {
@@ -148,14 +152,10 @@ function copyRows({ segment, copies, control, offSeal }: ComparedSegment): strin
     copy.fenced === true ? `${copy.status}, fenced` : copy.status,
     control?.state === 'sealed' ? (offSeal.includes(node) ? 'off' : 'met') : '',
     copy.status === 'missing' || copy.status === 'unreadable' ? '-' : number(copy.files.length),
-    measured(copy.records),
-    measured(copy.bytes),
+    numberOr('-', copy.records),
+    numberOr('-', copy.bytes),
     copy.digest?.slice(0, SHOWN_DIGEST) ?? '-',
   ]);
-}
-
-function measured(value: CopyHolding['records']): string {
-  return value === null ? '-' : number(value);
 }
 
 function advice({ summary }: ComparisonEnd): string[] {
@@ -168,24 +168,26 @@ function advice({ summary }: ComparisonEnd): string[] {
 const MENDABLE: readonly CompareVerdict[] = ['damaged', 'missing', 'empty', 'lagging', 'content'];
 
 /** The commands to go on with, on lines of their own. */
-function nextLines(answer: ComparisonEnd, notes: SegmentNotes, call: CommandCall): string[] {
+function nextText(
+  answer: ComparisonEnd,
+  notes: SegmentNotes,
+  call: CommandCall,
+  style: Style,
+): string {
   const { unknownNodes, summary } = answer;
   const isFound = (verdict: CompareVerdict): boolean => summary.verdicts[verdict] > 0;
-  const taking = renderCall(metadataCall([...notes.nodes]));
+  const taking =
+    summary.control === 'unavailable' ? renderCall(metadataCall([...notes.nodes])) : null;
   const changing = withDonors(call, unknownNodes);
-  const hasRoots = call.options?.some(({ flag }) => flag === '--node') === true;
-  const isDamaged = hasRoots && DAMAGE.some(isFound);
-  const isMendable = MENDABLE.some(isFound);
-  const mending = isMendable ? mendingLine(changing) : null;
+  const looking = hasOption(call, '--node') && DAMAGE.some(isFound) ? lookingLine(call) : null;
+  const mending = MENDABLE.some(isFound) ? mendingLine(changing) : null;
   const settling = notes.wantsSettling ? settlingLine(changing) : null;
-  return [
-    ...(summary.control === 'unavailable'
-      ? [`To take it from a node that runs, for --metadata:\n  ${taking}`]
-      : []),
-    ...(isDamaged ? [`To see the damage:\n  ${lookingLine(call)}`] : []),
-    ...(mending === null ? [] : [`To see what can be mended:\n  ${mending}`]),
-    ...(settling === null ? [] : [`To settle, first as a dry run:\n  ${settling}`]),
-  ];
+  return (
+    proposal('To take it from a node that runs, for --metadata', taking, style) +
+    proposal('To see the damage', looking, style) +
+    proposal('To see what can be mended', mending, style) +
+    proposal('To settle, first as a dry run', settling, style)
+  );
 }
 
 const DAMAGE: readonly CompareVerdict[] = ['damaged', 'trailing_garbage'];

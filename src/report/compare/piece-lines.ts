@@ -1,6 +1,7 @@
 import type { PlacedPiece } from '../../operations/compare/compare.js';
 import type { CommandCall } from '../../policy/command-call.js';
-import { groupBy } from '../../basics/lists.js';
+import { groupBy, itemAt, sumOf } from '../../basics/lists.js';
+import { optionsOf } from '../../policy/command-call.js';
 import type { NamedPieces } from '../../policy/holdings/piece-calls.js';
 import {
   filesToCopy,
@@ -8,11 +9,11 @@ import {
   piecesDirectory,
   salvagingWords,
 } from '../../policy/holdings/piece-calls.js';
-import { inputsOf, renderCall, renderWords } from '../command-line.js';
+import { renderCall, renderWords, valuesOf } from '../command-line.js';
+import { indented, paragraph } from '../prose.js';
 import { safeText } from '../safe-text.js';
 import type { Style } from '../style.js';
-import { proseColumns } from '../style.js';
-import { count, wrap } from '../words.js';
+import { count } from '../words.js';
 
 /** Of one node's pieces so many are shown to a person; a program gets all. */
 const SHOWN_PIECES = 10;
@@ -32,7 +33,7 @@ export function renderPieces(
   let text = '';
   for (const [from, given] of groupBy(shown, (piece) => piece.from)) {
     text += prose(`On ${from}, get out what others lack:`, style);
-    text += `${salvagingWords({ pieces: given, run }).map(commandLine).join('')}\n`;
+    text += `${indented(salvagingWords({ pieces: given, run }).map(renderWords))}\n`;
   }
   return (
     text + byNode.map(([node, own]) => renderNode(node, { pieces: own, run }, call, style)).join('')
@@ -46,26 +47,18 @@ function renderNode(
   style: Style,
 ): string {
   const shown = pieces.slice(0, SHOWN_PIECES);
-  const sum = (size: (piece: PlacedPiece) => number): number =>
-    pieces.reduce((total, piece) => total + size(piece), 0);
-  const records = count(
-    sum((piece) => piece.records),
-    'record',
-  );
-  const bytes = count(
-    sum((piece) => piece.bytes),
-    'byte',
-  );
+  const records = sumOf(pieces, (piece) => piece.records);
+  const bytes = sumOf(pieces, (piece) => piece.bytes);
   const hidden = pieces.length - shown.length;
   const more = hidden > 0 ? ` These are the first ${SHOWN_PIECES} pieces; --json has all.` : '';
-  const root = shown[0]?.logRoot ?? null;
+  const root = itemAt(pieces, 0).logRoot;
   // The other host has no file that names this cluster as it is seen from here.
-  const shared = inputsOf(call, ['--metadata']).map(({ flag, value = '' }) => ({ flag, value }));
+  const shared = optionsOf('--metadata', valuesOf(call, '--metadata'));
   let text = prose(
-    `To mend ${node}: ${records} to get from other hosts, ${bytes} to copy.${more} On its host:`,
+    `To mend ${node}: ${count(records, 'record')} to get from other hosts, ${count(bytes, 'byte')} to copy.${more} On its host:`,
     style,
   );
-  text += commandLine(['mkdir', '-p', piecesDirectory(root)]);
+  text += indented([renderWords(['mkdir', '-p', piecesDirectory(root)])]);
   text += prose('Copy these files into that directory:', style);
   for (const file of filesToCopy({ pieces: shown, run }, shared)) text += `  ${safeText(file)}\n`;
   text += prose('Stop the node, and run there, first as a dry run:', style);
@@ -82,10 +75,6 @@ function renderNode(
   return `${text}\n`;
 }
 
-function commandLine(words: readonly string[]): string {
-  return `  ${renderWords(words)}\n`;
-}
-
 function prose(text: string, style: Style): string {
-  return `${wrap(safeText(text), proseColumns(style)).join('\n')}\n`;
+  return paragraph(safeText(text), style);
 }

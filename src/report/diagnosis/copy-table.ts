@@ -1,10 +1,12 @@
 import type { CopyDiagnosis, SegmentDiagnosis } from '../../policy/diagnosis/diagnose-segment.js';
-import type { Need } from '../../policy/diagnosis/need.js';
-import { groupBy } from '../../basics/lists.js';
+import { groupBy, itemAt } from '../../basics/lists.js';
+import { wordOf } from '../../policy/findings/finding.js';
+import { COPY_FINDINGS } from '../../policy/findings/kinds.js';
 import type { Style } from '../style.js';
-import type { Cell, Column } from '../table.js';
+import type { Column, Row } from '../table.js';
 import { renderTable } from '../table.js';
-import { number } from '../words.js';
+import { number, recordsOfSeal } from '../words.js';
+import { paintNeed } from './needs.js';
 
 const COLUMNS: readonly Column[] = [
   { head: 'SEGMENT', flexible: true, title: true },
@@ -18,7 +20,9 @@ const COLUMNS: readonly Column[] = [
 const SHOWN_COPIES = 8;
 
 interface DueCopy {
-  readonly segment: SegmentDiagnosis;
+  readonly segment: string;
+  /** Against those of the seal. */
+  readonly records: string;
   readonly copy: CopyDiagnosis;
 }
 
@@ -32,52 +36,39 @@ export function renderCopies(
   each: boolean,
   style: Style,
 ): string {
-  const due = segments.flatMap((segment) =>
-    segment.copies.filter(({ need }) => need !== 'nothing').map((copy) => ({ segment, copy })),
-  );
+  const due = dueCopies(segments);
   if (due.length === 0) return '';
-  const groups = each || due.length <= SHOWN_COPIES ? due.map((one) => [one]) : alike(due);
-  return `${renderTable(
-    COLUMNS,
-    groups.map((group) => rowOf(group, each, style)),
-    style,
-  )}\n`;
+  const groups =
+    each || due.length <= SHOWN_COPIES
+      ? due.map((one) => [one])
+      : groupBy(due, ({ copy: { node, state, need } }) => `${need} ${state} ${node}`).values();
+  const rows = [...groups].map((group) => rowOf(group, each, style));
+  return `${renderTable(COLUMNS, rows, style)}\n`;
 }
 
-/** Copies on one node of which the same is to be said, in the order of the first of them. */
-function alike(due: readonly DueCopy[]): DueCopy[][] {
-  return [
-    ...groupBy(due, ({ copy: { node, state, need } }) => `${need} ${state} ${node}`).values(),
-  ];
-}
-
-function rowOf(group: readonly DueCopy[], each: boolean, style: Style): (Cell | string)[] {
-  const [first] = group;
-  if (!first) return [];
-  const { segment, copy } = first;
+function rowOf(group: readonly DueCopy[], each: boolean, style: Style): Row {
+  const { segment, copy, records } = itemAt(group, 0);
   const more = group.length > 1 ? ` and ${number(group.length - 1)} more` : '';
-  const held = new Set(group.map(heldText));
-  const paint = painter(copy.need, style);
-  const state = { text: copy.state.replaceAll('_', ' '), paint };
+
+  const paint = paintNeed(copy.need, style);
+  const state = { text: wordOf(COPY_FINDINGS[copy.state]), paint };
   return [
-    `${segment.segment}${more}`,
+    `${segment}${more}`,
     copy.node,
-    held.size === 1 ? heldText(first) : '…',
+    group.every((other) => other.records === records) ? records : '…',
     state,
     each ? fullNeed(copy) : copy.need,
   ];
 }
 
-function heldText({ segment, copy }: DueCopy): string {
-  const held = copy.records === null ? '?' : number(copy.records);
-  const length = segment.control?.length ?? null;
-  return length === null ? held : `${held}/${number(length)}`;
+export function dueCopies(segments: readonly SegmentDiagnosis[]): DueCopy[] {
+  return segments.flatMap(({ segment, control, copies }) =>
+    copies
+      .filter(({ need }) => need !== 'nothing')
+      .map((copy) => ({ segment, copy, records: recordsOfSeal(copy.records, control?.length) })),
+  );
 }
 
 function fullNeed({ need, from }: CopyDiagnosis): string {
   return need === 'repair' && from.length > 0 ? `repair from ${from.join(', ')}` : need;
-}
-
-function painter(need: Need, { chalk }: Style): (text: string) => string {
-  return need === 'settle' || need === 'backfill' ? chalk.yellow : chalk.red;
 }

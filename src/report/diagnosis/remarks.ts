@@ -1,6 +1,9 @@
+import { rfc3339 } from '../../basics/timestamp.js';
 import type { Diagnosis } from '../../operations/diagnose/diagnose.js';
-import { count, stretchesText } from '../../policy/findings/counting.js';
+import type { SegmentDiagnosis } from '../../policy/diagnosis/diagnose-segment.js';
+import { count, stretchesText, SHOWN_LOSSES, number } from '../../policy/findings/counting.js';
 import { givenUpLines } from '../../policy/findings/given-up.js';
+import { SEGMENT_FINDINGS } from '../../policy/findings/kinds.js';
 import { sentenceList } from '../words.js';
 import { withoutSentences } from './step-text.js';
 
@@ -42,4 +45,22 @@ export function nodeRemarks({ running, without, lagging, takenAt, steps }: Diagn
   return steps.some(({ kind }) => kind === 'start')
     ? remarks
     : [...remarks, ...withoutSentences(without)];
+}
+
+/** Which records cannot be had any more, and when they were written: a sentence each. */
+export function lossSentences(segments: readonly SegmentDiagnosis[]): string[] {
+  // The step that decides a conflict tells of it.
+  const { conflict, notKnown } = SEGMENT_FINDINGS;
+  const byKind = Object.values(SEGMENT_FINDINGS)
+    .filter((kind) => kind !== conflict && kind !== notKnown)
+    .map((kind) => kind.tell(segments));
+  const sentences = byKind.flatMap((ofKind) => ofKind.slice(0, SHOWN_LOSSES));
+  const rest = byKind.flat().length - sentences.length;
+  if (rest > 0) sentences.push(`And ${number(rest)} more: see --json.`);
+  return [...sentences, ...notKnown.tell(segments)];
+}
+
+/** From when inventories are, the oldest of which was taken then (ms since 1970). */
+export function ageSentence(takenAt: bigint): string {
+  return `As the inventories have it, the oldest of which was taken at ${rfc3339(takenAt) ?? takenAt}: later damage is not in them.`;
 }

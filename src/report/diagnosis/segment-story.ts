@@ -6,31 +6,27 @@ import type { ReportedCopy, ReportedSegment } from '../../operations/report/repo
 import { COPY_FINDINGS } from '../../policy/findings/kinds.js';
 import { findExplanation } from '../explanations/index.js';
 import type { RunView } from '../page.js';
+import { listEntry } from '../prose.js';
 import { safeText } from '../safe-text.js';
-import { proseColumns } from '../style.js';
-import { count, number, sentenceList, wrap } from '../words.js';
+import { count, number, sentenceList } from '../words.js';
 import { renderLosses, renderSteps } from './diagnosis-page.js';
 
 /** One segment over all nodes: what is broken where, what is still whole, who has the rest, and what to do. */
 export function renderStory({ diagnosis, segments }: Report, { style }: RunView): string {
   const [segment] = segments();
   if (!segment) throw new RangeError('no segment to tell of');
+  const entry = (text: string, indent = ''): string =>
+    listEntry(indent, safeText(text), style, indent.length + 2);
   const copies = segment.copies.flatMap((copy) => [
-    `${copy.node}: ${copyText(copy, segment)}`,
-    ...damagesOf(copy).map((text) => `  ${text}`),
+    entry(`${copy.node}: ${copyText(copy, segment)}`),
+    ...damagesOf(copy).map((text) => entry(text, '  ')),
   ]);
-  const lines = [headOf(segment), ...copies].flatMap((line) => {
-    const indent = line.startsWith(' ') ? 4 : 2;
-    return wrap(safeText(line.trimStart()), proseColumns(style) - indent).map(
-      (part, at) => ' '.repeat(at > 0 ? indent : indent - 2) + part,
-    );
-  });
   const { segments: due, steps } = diagnosis;
   const todo =
     due.length === 0
       ? `${style.chalk.green('Nothing is to be done.')}\n`
       : `${renderLosses(due, style)}${renderSteps(steps, style)}`;
-  return `${lines.join('\n')}\n\n${todo}`;
+  return `${entry(headOf(segment))}${copies.join('')}\n${todo}`;
 }
 
 function headOf({ segment, control }: ReportedSegment): string {
@@ -41,17 +37,13 @@ function headOf({ segment, control }: ReportedSegment): string {
   return `${segment}: sealed with ${count(length, 'record')}${offsets}.`;
 }
 
-type Told = Pick<ReportedCopy, 'records'> & { readonly length: bigint | null };
-
 function copyText({ state, records, details }: ReportedCopy, { control }: ReportedSegment): string {
-  const length = control?.length ?? null;
-  const held = heldText({ records, length });
   const from = details?.need === 'repair' || details?.need === 'backfill' ? details.from : [];
   const rest = from.length > 0 ? `; the rest is on ${sentenceList(from)}` : '';
-  return `${COPY_FINDINGS[state].story(held)}${rest}.`;
+  return `${COPY_FINDINGS[state].story(recordsText(records, control?.length))}${rest}.`;
 }
 
-function heldText({ records, length }: Told): string {
+function recordsText(records: bigint | null, length: bigint | null = null): string {
   if (records === null) return 'its records';
   return length === null || records === length
     ? count(records, 'record')
@@ -74,7 +66,7 @@ function damageText({ path, integrity, beyond }: DamagedFile): string {
   if (!integrity) return path;
   const { reason, position } = integrity;
   const why = findExplanation(reason)?.summary ?? reason;
-  const whole = beyond?.newFrames ?? 0;
-  const behind = whole > 0 ? `; ${count(whole, 'whole record')} behind it` : '';
+  const behind =
+    beyond && beyond.newFrames > 0 ? `; ${count(beyond.newFrames, 'whole record')} behind it` : '';
   return `${basename(path)}, byte ${number(position)}: ${why}${behind}.`;
 }

@@ -1,9 +1,9 @@
+import type { ShownStep } from '../../html-report/data/model.js';
 import type { Step, StepKind, StepCause } from '../../policy/diagnosis/step.js';
 import { number } from '../../policy/findings/counting.js';
 import { groupBy } from '../../basics/lists.js';
 import { renderWords } from '../command-line.js';
-import { rfc3339 } from '../../basics/timestamp.js';
-import { count, offsetsText, sentenceList } from '../words.js';
+import { count, offsetsText, sentenceList, firstOf } from '../words.js';
 
 /** Of a list so many are named to a person; a program gets all. */
 const SHOWN = 3;
@@ -122,7 +122,7 @@ export function stepText(step: Step): string {
     step,
   );
   const told = [text, ...costSentences(step)].join(' ');
-  return host === null ? told : `On ${host}: ${told[0]?.toLowerCase()}${told.slice(1)}`;
+  return host === null ? told : `On ${host}: ${lowerFirst(told)}`;
 }
 
 /** Empty if nobody told what is in the way. */
@@ -132,9 +132,7 @@ function obstacleText(obstacles: readonly string[]): string {
 
 /** The first of a list, and how many more there are. */
 function someOf(texts: readonly string[]): string {
-  const hidden = texts.length - SHOWN;
-  const more = hidden > 0 ? `; and ${hidden} more, which --json names` : '';
-  return `${texts.slice(0, SHOWN).join('; ')}${more}`;
+  return firstOf(texts, SHOWN, (rest) => `and ${rest} more, which --json names`).join('; ');
 }
 
 /** What a start costs, which offsets on which node. */
@@ -161,33 +159,18 @@ export function withoutSentences(nodes: readonly string[]): string[] {
 }
 
 function namedFiles(files: readonly string[]): string {
-  const hidden = files.length - SHOWN_COMMANDS;
-  if (hidden <= 0) return sentenceList(files);
-  return sentenceList([
-    ...files.slice(0, SHOWN_COMMANDS),
-    `${hidden} more that malachi diagnose --json names`,
-  ]);
+  const restText = (rest: number): string => `${rest} more that malachi diagnose --json names`;
+  return sentenceList(firstOf(files, SHOWN_COMMANDS, restText));
 }
 
 /** Of a step's commands so many are shown to a person; a program gets all. */
 const SHOWN_COMMANDS = 10;
-
-/** A step as a person is shown it. */
-export interface ShownStep {
-  readonly number: number;
-  readonly after: readonly number[];
-  readonly text: string;
-  /** Command lines. */
-  readonly commands: readonly string[];
-  readonly choices: readonly Pick<ShownStep, 'text' | 'commands'>[];
-}
 
 export function shownStep(step: Step): ShownStep {
   const { after, commands, choices = [] } = step;
   const hidden = commands.length - SHOWN_COMMANDS;
   const more = `These are the first ${SHOWN_COMMANDS} of ${commands.length} commands; malachi diagnose --json has all.`;
   return {
-    number: step.number,
     after,
     choices: choices.map((choice) => ({
       text: `${choice.when}${choice.host === null ? '' : `, on ${choice.host}`}:`,
@@ -199,15 +182,16 @@ export function shownStep(step: Step): ShownStep {
 }
 
 /** The step's sentence behind those that must be done before. */
-export function textBehind({ kind }: Step, { text, after }: ShownStep): string {
+export function textBehind({ kind, after }: Step, text: string): string {
   // The last one waits for all, as anybody expects.
-  if (after.length === 0 || kind === 'check') return text;
-  const [first = 0] = after;
+  const [first] = after;
+  if (first === undefined || kind === 'check') return text;
+
   const isRun = after.length > 2 && after.every((step, at) => step === first + at);
   const earlier = isRun
     ? `${first} to ${first + after.length - 1}`
     : sentenceList(after.map(String));
-  return `After ${earlier}: ${text[0]?.toLowerCase()}${text.slice(1)}`;
+  return `After ${earlier}: ${lowerFirst(text)}`;
 }
 
 /** The same step for a program, with its sentence and its command lines as they are typed. */
@@ -233,7 +217,6 @@ export function stepsTitle(steps: readonly Step[]): string {
     : 'What to do';
 }
 
-/** From when inventories are, the oldest of which was taken then (ms since 1970). */
-export function ageSentence(takenAt: bigint): string {
-  return `As the inventories have it, the oldest of which was taken at ${rfc3339(takenAt) ?? takenAt}: later damage is not in them.`;
+function lowerFirst(text: string): string {
+  return text.charAt(0).toLowerCase() + text.slice(1);
 }

@@ -1,7 +1,7 @@
 import type { Fact } from '../../html-report/data/model.js';
 import { utc } from '../../html-report/data/text.js';
 import type { MetadataOrigin, Origin } from '../../operations/report/origin.js';
-import { count, sentenceList } from '../words.js';
+import { count, sentenceList, firstOf } from '../words.js';
 
 const SHOWN_HOSTS = 8;
 const MINUTE_MS = 60_000;
@@ -9,8 +9,7 @@ const MINUTE_MS = 60_000;
 /** @param now when the report is made, in milliseconds since the Unix epoch. */
 export function originFacts({ cluster, nodes, metadata }: Origin, now: number): Fact[] {
   const hosts = [...new Set(nodes.map(({ node, host }) => host ?? `the host of ${node}`))];
-  const hidden = hosts.length - SHOWN_HOSTS;
-  const names = hidden > 0 ? [...hosts.slice(0, SHOWN_HOSTS), `${hidden} more`] : hosts;
+  const names = firstOf(hosts, SHOWN_HOSTS, (rest) => `${rest} more`);
   return [
     { name: 'Cluster', text: cluster ?? 'not known: no log root names it' },
     { name: 'Hosts', text: `${count(nodes.length, 'node')}, read on ${sentenceList(names)}` },

@@ -10,13 +10,13 @@ import type {
 import type { DamagedFile } from '../../operations/reading/damaged-file.js';
 import type { ReportedCopy, ReportedSegment } from '../../operations/report/reported-segment.js';
 import { COPY_STATES } from '../../policy/diagnosis/copy-state.js';
-import type { Need } from '../../policy/diagnosis/need.js';
 import { NEEDS } from '../../policy/diagnosis/need.js';
 import { fileStem } from '../../format/layout/names.js';
 import { tellConflict } from '../../policy/findings/segments/conflict.js';
 import { writtenTimes } from '../../policy/findings/segments/lost.js';
 import { doubtSentence } from '../../policy/findings/segments/unsure.js';
 import { readIn } from '../../policy/holdings/copy-holding.js';
+import { NEED_WORDS } from '../diagnosis/needs.js';
 import { sentenceList } from '../words.js';
 import { findExplanation } from '../explanations/index.js';
 
@@ -91,7 +91,7 @@ function copyDetails({ node, details }: ReportedCopy): CopyDetails[] {
       fenced,
       readable: readIn(details),
       behindDamage,
-      need: needText(need, from),
+      need: NEED_WORDS[need].advice(from),
       digest,
       files,
     },
@@ -110,21 +110,4 @@ function damageOf({ integrity, map, hex }: DamagedFile): DamageDetails | null {
     picture,
     hex: hex ?? null,
   };
-}
-
-const NEED_TEXTS: Readonly<Record<Need, (from: string) => string | null>> = {
-  finish: () => 'Run the command again that was cut short while it changed this copy.',
-  keep: () => 'Keep it: no copy holds all the records, and it may have what no other has.',
-  decide: () => 'Another copy holds other records at the same offsets: decide which are right.',
-  retake: () => 'Take the metadata anew: all copies agree with each other, and not with it.',
-  look: () => 'Give it too, or mend what keeps it from being read.',
-  repair: (from) => `Repair it${from === '' ? '' : `: what it lacks is whole on ${from}`}.`,
-  settle: () => 'Settle it: it holds more than the recorded end.',
-  seal: () => 'Have the control plane seal the segment: this copy is fenced and refuses appends.',
-  backfill: () => 'Its node fills the copy from another one once it runs: see the steps above.',
-  nothing: () => null,
-};
-
-function needText(need: Need, from: readonly string[]): string | null {
-  return NEED_TEXTS[need](sentenceList(from));
 }

@@ -1,3 +1,4 @@
+import { itemAt } from '../../basics/lists.js';
 import type { ReportNode, SegmentRow } from '../../html-report/data/model.js';
 import type { NodeOrigin, Origin } from '../../operations/report/origin.js';
 import type { Step } from '../../policy/diagnosis/step.js';
@@ -34,14 +35,14 @@ export function* reportFile(
   const data = new DataBlocks();
   for (const segment of segments()) {
     const row = rowOf(segment, names);
-    counts[row.state] = (counts[row.state] ?? 0) + 1;
+    counts[row.state] = itemAt(counts, row.state) + 1;
     for (const { state } of row.copies) copyStatesSeen.add(state);
     data.add(row, detailed.has(row.name) ? detailsOf(segment, steps.get(row.name) ?? []) : null);
     if (shown.has(row.name)) shown.set(row.name, { ...row, details: null });
   }
   const findings = [...shown.values()].filter((row) => row !== null);
   const words = [
-    ...needStates.filter((_, at) => (counts[at] ?? 0) > 0),
+    ...needStates.filter((_, at) => itemAt(counts, at) > 0),
     ...copyStates.filter((_, at) => copyStatesSeen.has(at)),
   ];
   const undetailed = Math.max(0, worst.length - DETAILED);

@@ -1,6 +1,6 @@
 import type { Report } from '../../operations/report/report.js';
 import type { ReportedSegment } from '../../operations/report/reported-segment.js';
-import { stepAnswer } from '../diagnosis/step-text.js';
+import { clusterDocument } from '../diagnosis/diagnosis-page.js';
 import { JsonPage } from '../json.js';
 import type { ReportFacts } from './report-file.js';
 
@@ -11,16 +11,6 @@ export function* reportJson(
 ): Generator<string> {
   const page = new JsonPage<ReportedSegment, object>('report', { ...facts, origin }, 'segments');
   for (const segment of segments()) yield page.item(segment);
-  const { running, without, lagging, filled, kept, steps, summary, errors } = diagnosis;
-  yield page.end({
-    running,
-    without,
-    lagging,
-    filled,
-    kept,
-    steps: steps.map(stepAnswer),
-    unmapped,
-    summary,
-    errors,
-  });
+  const { summary, errors } = diagnosis;
+  yield page.end({ ...clusterDocument(diagnosis), unmapped, summary, errors });
 }

@@ -1,44 +1,35 @@
 import type { Report } from '../../operations/report/report.js';
-import { lossSentences } from '../diagnosis/loss-text.js';
-import { remarksOf } from '../diagnosis/remarks.js';
-import { ageSentence, shownStep, stepsTitle, textBehind } from '../diagnosis/step-text.js';
+import { dueCopies } from '../diagnosis/copy-table.js';
+import { headlineOf, headlineText } from '../diagnosis/headline.js';
+import { remarksOf, ageSentence, lossSentences } from '../diagnosis/remarks.js';
+import { shownStep, stepsTitle, textBehind } from '../diagnosis/step-text.js';
 import { safeText } from '../safe-text.js';
-import { count, number } from '../words.js';
+import { count } from '../words.js';
 import { originFacts } from './origin-text.js';
-import { headOf, placeSentences } from './overview.js';
+import { placeSentences } from './overview.js';
 
 /** Of the copies so many are named; the others are counted. */
 const SHOWN_COPIES = 50;
+const TABLE_HEAD = [
+  '| Segment | Copy | Records | State | To do |',
+  '| --- | --- | --: | --- | --- |',
+];
 
 /** The findings and what to do, for a ticket that takes Markdown. */
 export function renderReportMarkdown({ diagnosis, origin }: Report, now: number): string {
   const { takenAt, segments, steps, errors } = diagnosis;
-  const rows = segments.flatMap(({ segment, control, copies }) =>
-    copies
-      .filter(({ need }) => need !== 'nothing')
-      .map(({ node, records, state, need }) => {
-        const length = control?.length ?? null;
-        const held = records === null ? '?' : number(records);
-        const ofSeal = length === null ? held : `${held}/${number(length)}`;
-        return `| ${[code(segment), code(node), ofSeal, state, need].join(' | ')} |`;
-      }),
+  const rows = dueCopies(segments).map(
+    ({ segment, records, copy: { node, state, need } }) =>
+      `| ${[code(segment), code(node), records, state, need].join(' | ')} |`,
   );
   const hidden = rows.length - SHOWN_COPIES;
   const parts = [
-    `## ${headOf(diagnosis).headline}`,
+    `## ${headlineText(headlineOf(diagnosis))}`,
     originFacts(origin, now)
       .map(({ name, text }) => `- ${name}: ${plain(text)}`)
       .join('\n'),
     ...(takenAt === null ? [] : [ageSentence(takenAt)]),
-    ...(rows.length > 0
-      ? [
-          [
-            '| Segment | Copy | Records | State | To do |',
-            '| --- | --- | --: | --- | --- |',
-            ...rows.slice(0, SHOWN_COPIES),
-          ].join('\n'),
-        ]
-      : []),
+    ...(rows.length > 0 ? [[...TABLE_HEAD, ...rows.slice(0, SHOWN_COPIES)].join('\n')] : []),
     ...(hidden > 0 ? [`… and ${count(hidden, 'more copy', 'more copies')}.`] : []),
     ...[
       ...lossSentences(segments),
@@ -48,7 +39,7 @@ export function renderReportMarkdown({ diagnosis, origin }: Report, now: number)
     ...(steps.length > 0 ? [`${stepsTitle(steps)}:`] : []),
     ...steps.map((step) => {
       const shown = shownStep(step);
-      const text = `${shown.number}. ${plain(textBehind(step, shown))}`;
+      const text = `${step.number}. ${plain(textBehind(step, shown.text))}`;
       const choices = shown.choices.flatMap((choice) => [
         plain(choice.text),
         ...typed(choice.commands),

@@ -1,11 +1,10 @@
 import { sumOf } from '../../basics/lists.js';
 import type { MetadataAnswer } from '../../operations/metadata/save-metadata.js';
-import { renderCall } from '../command-line.js';
+import { lineWith } from '../command-line.js';
 import type { RunView } from '../page.js';
-import { safeText } from '../safe-text.js';
-import { proseColumns } from '../style.js';
 import { rfc3339 } from '../../basics/timestamp.js';
-import { count, sentenceList, wrap } from '../words.js';
+import { paragraphs, proposal } from '../prose.js';
+import { count, sentenceList } from '../words.js';
 
 /** Of a list so many names are shown to a person; a program gets all. */
 const SHOWN_NAMES = 10;
@@ -18,13 +17,10 @@ export function renderMetadata(answer: MetadataAnswer, { call, style }: RunView)
   const lines = written
     ? [`Written: ${out}, ${all}.`, `Taken from ${url}${timeOf(answer)}.`, ...remarks(answer)]
     : [`Not written: ${out}. ${topics.length === 0 ? 'No topic' : `Only ${all}`} could be taken.`];
-  const text = `${lines.flatMap((line) => wrap(safeText(line), proseColumns(style))).join('\n')}\n`;
-  if (errors.length === 0 || topics.length === 0) return text;
-  const others = topics.slice(0, SHOWN_NAMES).map(({ name }) => ({ flag: '--topic', value: name }));
-  if (others.length < topics.length) return text;
-  const options = (call.options ?? []).filter(({ flag }) => flag !== '--topic');
-  const line = renderCall({ ...call, options: [...options, ...others] });
-  return `${text}To take the others alone:\n  ${line}\n`;
+  const text = paragraphs(lines, style);
+  if (errors.length === 0 || topics.length === 0 || topics.length > SHOWN_NAMES) return text;
+  const others = topics.map(({ name }) => ({ flag: '--topic', value: name }));
+  return text + proposal('To take the others alone', lineWith(call, others), style);
 }
 
 function remarks({ keptAside: kept, processNames }: MetadataAnswer): string[] {

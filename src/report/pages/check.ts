@@ -2,8 +2,9 @@ import { LosslessNumber, stringify } from 'lossless-json';
 import type { CaseReport, CheckAnswer } from '../../operations/check/check.js';
 import type { Difference } from '../../policy/json-containment.js';
 import type { RunView } from '../page.js';
+import { breakdown } from '../prose.js';
 import { safeText } from '../safe-text.js';
-import { count, number, sentenceList } from '../words.js';
+import { count, number } from '../words.js';
 
 /** The answer for a person: what failed, and a closing line. */
 export function renderCheck({ cases, summary }: CheckAnswer, { style }: RunView): string {
@@ -14,12 +15,9 @@ export function renderCheck({ cases, summary }: CheckAnswer, { style }: RunView)
     text += `${style.chalk.red('failed')} ${style.chalk.bold(safeText(one.name))}\n${lines.join('')}\n`;
   }
   const { green, red } = style.chalk;
-  const parts = [
-    ...(summary.passed > 0 ? [green(`${number(summary.passed)} passed`)] : []),
-    ...(summary.failed > 0 ? [red(`${number(summary.failed)} failed`)] : []),
-    ...(summary.invalid > 0 ? [red(`${number(summary.invalid)} invalid`)] : []),
-  ];
-  const outcome = parts.length > 0 ? `: ${sentenceList(parts)}` : '';
+  const outcome = breakdown(['passed', 'failed', 'invalid'], summary, (amount, status) =>
+    (status === 'passed' ? green : red)(`${amount} ${status}`),
+  );
   return `${text}${count(summary.cases, 'case')}${outcome}.\n`;
 }
 
@@ -47,8 +45,8 @@ function differenceLine({ pointer, expected, found }: Difference): string {
 const SHOWN_CHARACTERS = 200;
 
 function valueText(value: unknown): string {
-  if (value === undefined) return 'nothing';
-  const text = stringify(value) ?? '';
+  const text = stringify(value);
+  if (text === undefined) return 'nothing';
   return text.length <= SHOWN_CHARACTERS ? text : `${text.slice(0, SHOWN_CHARACTERS)}…`;
 }
 

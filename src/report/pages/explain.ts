@@ -1,7 +1,7 @@
 import type { Explanation } from '../../policy/findings/finding.js';
 import type { ExplanationGroup } from '../explanations/explanation.js';
 import type { RunView } from '../page.js';
-import type { Style } from '../style.js';
+import { listEntry, paragraph } from '../prose.js';
 import { proseColumns } from '../style.js';
 import { wrap } from '../words.js';
 
@@ -14,10 +14,10 @@ export function renderExplanation(
 ): string {
   const { bold, dim } = style.chalk;
   const part = (head: string, text: string | undefined): string =>
-    text === undefined ? '' : `\n${dim(head)}\n${paragraph(text, style)}`;
+    text === undefined ? '' : `\n${dim(head)}\n${paragraph(text, style, INDENT.length)}`;
   return (
     `${bold(term)}: ${wrap(summary, proseColumns(style) - term.length - 2).join(`\n${INDENT}`)}\n\n` +
-    paragraph(texts.what, style) +
+    paragraph(texts.what, style, INDENT.length) +
     part('What a node does', texts.node) +
     part('What to do', texts.next)
   );
@@ -30,18 +30,11 @@ export function renderTerms(groups: readonly ExplanationGroup[], { style }: RunV
     const width = Math.max(...terms.map(({ term }) => term.length)) + 2;
     text += `${style.chalk.bold(title)}\n`;
     for (const { term, summary } of terms) {
-      const lines = wrap(summary, proseColumns(style) - INDENT.length - width);
-      text += `${INDENT}${term.padEnd(width)}${lines.join(`\n${INDENT}${' '.repeat(width)}`)}\n`;
+      text += listEntry(INDENT + term.padEnd(width), summary, style);
     }
     text += '\n';
   }
-  return `${text}${wrap('One of them in full: malachi explain TERM', proseColumns(style)).join('\n')}\n`;
-}
-
-function paragraph(text: string, style: Style): string {
-  return wrap(text, proseColumns(style) - INDENT.length)
-    .map((line) => `${INDENT}${line}\n`)
-    .join('');
+  return text + paragraph('One of them in full: malachi explain TERM', style);
 }
 
 /** The terms for a program: their words, without what else a kind of finding has. */

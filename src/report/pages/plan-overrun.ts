@@ -4,31 +4,31 @@ import type { SkipReason } from '../../policy/skipped-copies.js';
 import type { CommandCall } from '../../policy/command-call.js';
 import { nextBatchLine, readingLine, settlingLine } from '../command-line.js';
 import type { RunView } from '../page.js';
+import { joinSections, paragraph, paragraphs, proposal } from '../prose.js';
 import type { Style } from '../style.js';
-import { proseColumns } from '../style.js';
+import type { Row } from '../table.js';
+import { COPY_COLUMN, copyName } from './copy-name.js';
 import { unreachedText } from './seal-lines.js';
-import { renderTable, type Cell, type Column } from '../table.js';
-import { count, number, sentenceList, wrap } from '../words.js';
+import { renderTable, type Column } from '../table.js';
+import { count, number, sentenceList } from '../words.js';
 
 /** More rows than this nobody reads; a program has them in the JSON. */
 const SHOWN_ROWS = 1000;
-/** Named as `--after` and `--failed` take it. */
-const COPY: Column = { head: 'COPY', flexible: true, title: true, nodes: true };
 
 const ACTION_COLUMNS: readonly Column[] = [
-  COPY,
+  COPY_COLUMN,
   { head: 'START', align: 'right' },
   { head: 'END', align: 'right' },
   { head: 'SURPLUS', align: 'right' },
 ];
 
 const SHORT_COLUMNS: readonly Column[] = [
-  COPY,
+  COPY_COLUMN,
   { head: 'RECORDED', align: 'right' },
   { head: 'STORED', align: 'right' },
 ];
 
-const SKIP_COLUMNS: readonly Column[] = [COPY, { head: 'REASON' }];
+const SKIP_COLUMNS: readonly Column[] = [COPY_COLUMN, { head: 'REASON' }];
 
 const REASONS: Readonly<Record<SkipReason, string>> = {
   active: 'the segment is not sealed, so no length is decided',
@@ -49,12 +49,12 @@ export function renderPlan(plan: PlanAnswer, { call, style }: RunView): string {
     unreachedText(plan.unreached, style),
     renderBatch(plan, call, style),
     renderShort(plan, style),
-    renderFences(plan, style),
-    renderConfirmed(plan, style),
+    renderFences(plan.orphanedFences, style),
+    renderConfirmed(plan.confirmed, style),
     renderSkipped(plan, style),
     closing(plan, style) + sizesText(plan, call, style),
   ];
-  return sections.filter((section) => section !== '').join('\n');
+  return joinSections(sections);
 }
 
 function renderBatch(plan: PlanAnswer, call: CommandCall, style: Style): string {
@@ -62,7 +62,7 @@ function renderBatch(plan: PlanAnswer, call: CommandCall, style: Style): string 
   if (nextAfter === null) return '';
   const title = `Unsettled: ${count(unsettled, 'copy', 'copies')} above the recorded size`;
   const rows = actions.map((action) => [
-    copyText(action),
+    copyName(action),
     action.startOffset.toString(),
     action.endOffset.toString(),
     number(action.surplusBytes),
@@ -70,26 +70,16 @@ function renderBatch(plan: PlanAnswer, call: CommandCall, style: Style): string 
   const halfSettled = actions.some(({ surplusBytes }) => surplusBytes === 0n)
     ? paragraph('Surplus 0: a settle was cut short between the cut and the fence.', style)
     : '';
-  // Command lines are not wrapped: they are there to be pasted.
+  const sum = `This batch holds ${number(actions.length)}, and leaves ${number(remaining)}`;
   const rest =
-    remaining === 0
-      ? ''
-      : paragraph(
-          `This batch holds ${number(actions.length)}, and leaves ${number(remaining)}. The next one:`,
-          style,
-        ) + `  ${nextBatchLine(call, nextAfter)}\n`;
-  return (
-    heading(title, style.chalk.yellow, style) +
-    renderRows(ACTION_COLUMNS, rows, style) +
-    halfSettled +
-    rest +
-    settlingText(call, style)
-  );
+    remaining > 0 ? proposal(`${sum}. The next one`, nextBatchLine(call, nextAfter), style) : '';
+  const table = section(style.chalk.yellow(title), ACTION_COLUMNS, rows, style);
+  return table + halfSettled + rest + settlingText(call, style);
 }
 
 function settlingText(call: CommandCall, style: Style): string {
   const line = settlingLine(call);
-  if (line !== null) return `To settle them, first as a dry run:\n  ${line}\n`;
+  if (line !== null) return proposal('To settle them, first as a dry run', line, style);
   return paragraph(
     'To settle: save the plan (--json > plan.json), and on each host run ' +
       'malachi settle --plan plan.json --node NAME=LOG_ROOT, first without --apply.',
@@ -107,71 +97,43 @@ function renderShort({ short, unreached }: PlanAnswer, style: Style): string {
   const fillable = short.filter(({ segment }) => !lost.has(segment)).length;
   const others = fillable < short.length ? 'But for segments whose seal no copy reaches: ' : '';
   const rows = short.map((copy) => [
-    copyText(copy),
+    copyName(copy),
     number(copy.recordedBytes),
     number(copy.storedBytes),
   ]);
+  const title = `Short: ${count(short.length, 'copy', 'copies')} below the recorded size`;
   return (
-    heading(
-      `Short: ${count(short.length, 'copy', 'copies')} below the recorded size`,
-      style.chalk.red,
-      style,
-    ) +
-    renderRows(SHORT_COLUMNS, rows, style) +
+    section(style.chalk.red(title), SHORT_COLUMNS, rows, style) +
     (fillable === 0 ? '' : paragraph(`${others}${BACKFILL}`, style))
   );
 }
 
-function renderFences({ orphanedFences }: PlanAnswer, style: Style): string {
-  if (orphanedFences.length === 0) return '';
-  return (
-    heading(
-      `Orphaned: ${count(orphanedFences.length, 'fence')} on the primary of an active segment`,
-      style.chalk.red,
-      style,
-    ) +
-    renderRows(
-      [COPY],
-      orphanedFences.map((copy) => [copyText(copy)]),
-      style,
-    ) +
-    paragraph(
-      'Their primary refuses every append while the control plane still sends it writes. The control ' +
-        'plane has to seal such a segment; there is no length yet to settle a copy at.',
-      style,
-    )
-  );
+function renderFences(copies: readonly CopyName[], style: Style): string {
+  if (copies.length === 0) return '';
+  const title = `Orphaned: ${count(copies.length, 'fence')} on the primary of an active segment`;
+  const rows = copies.map((copy) => [copyName(copy)]);
+  const advice =
+    'Their primary refuses every append while the control plane still sends it writes. The control ' +
+    'plane has to seal such a segment; there is no length yet to settle a copy at.';
+  return section(style.chalk.red(title), [COPY_COLUMN], rows, style) + paragraph(advice, style);
 }
 
-function renderConfirmed({ confirmed }: PlanAnswer, style: Style): string {
-  if (confirmed.length === 0) return '';
-  return (
-    heading(
-      `Confirmed: ${count(confirmed.length, 'copy', 'copies')} above the recorded size, with the records of the seal`,
-      style.chalk.green,
-      style,
-    ) +
-    renderRows(
-      [COPY],
-      confirmed.map((copy) => [copyText(copy)]),
-      style,
-    )
-  );
+function renderConfirmed(copies: readonly CopyName[], style: Style): string {
+  if (copies.length === 0) return '';
+  const title = `Confirmed: ${count(copies.length, 'copy', 'copies')} above the recorded size, with the records of the seal`;
+  const rows = copies.map((copy) => [copyName(copy)]);
+  return section(style.chalk.green(title), [COPY_COLUMN], rows, style);
 }
 
 function renderSkipped({ skipped }: PlanAnswer, style: Style): string {
   if (skipped.length === 0) return '';
   const rows = skipped.map(({ segment, replica, reason }) => [
-    replica === null ? segment : copyText({ segment, replica }),
+    replica === null ? segment : copyName({ segment, replica }),
     reason,
   ]);
   const reasons = [...new Set(skipped.map(({ reason }) => reason))].sort();
-  const legend = reasons
-    .map((reason) => paragraph(`${reason}: ${REASONS[reason]}`, style))
-    .join('');
-  return (
-    heading('Skipped', style.chalk.dim, style) + renderRows(SKIP_COLUMNS, rows, style) + legend
-  );
+  const legend = reasons.map((reason) => `${reason}: ${REASONS[reason]}`);
+  return section(style.chalk.dim('Skipped'), SKIP_COLUMNS, rows, style) + paragraphs(legend, style);
 }
 
 /** A size says nothing of the records. */
@@ -181,7 +143,7 @@ function sizesText({ measured }: PlanAnswer, call: CommandCall, style: Style): s
   const text = 'Only sizes were looked at: a copy of the recorded size can be damaged.';
   if (line === null)
     return paragraph(`${text} malachi inspect reads the records on each host.`, style);
-  return paragraph(`${text} To read the records:`, style) + `  ${line}\n`;
+  return proposal(`${text} To read the records`, line, style);
 }
 
 function closing(plan: PlanAnswer, style: Style): string {
@@ -203,24 +165,13 @@ function closing(plan: PlanAnswer, style: Style): string {
   return paragraph(`${held}${found}${failed}.`, style) + (nothing && paragraph(nothing, style));
 }
 
-function copyText({ segment, replica }: CopyName): string {
-  return `${segment}/${replica}`;
-}
-
-function renderRows(
+function section(
+  title: string,
   columns: readonly Column[],
-  rows: readonly (readonly (Cell | string)[])[],
+  rows: readonly Row[],
   style: Style,
 ): string {
   const hidden = Math.max(0, rows.length - SHOWN_ROWS);
   const more = hidden > 0 ? `… and ${number(hidden)} more, all of them in --json\n` : '';
-  return renderTable(columns, rows.slice(0, SHOWN_ROWS), style) + more;
-}
-
-function heading(text: string, paint: (text: string) => string, style: Style): string {
-  return `${style.chalk.bold(paint(text))}\n`;
-}
-
-function paragraph(text: string, style: Style): string {
-  return `${wrap(text, proseColumns(style)).join('\n')}\n`;
+  return `${style.chalk.bold(title)}\n${renderTable(columns, rows.slice(0, SHOWN_ROWS), style)}${more}`;
 }

@@ -1,17 +1,18 @@
-import { countUndone } from '../../operations/work/problem.js';
 import type { RecoveryEnd } from '../../operations/recover/recover.js';
 import type { RecoveredFileReport, BegunRecovery } from '../../operations/recover/recover-file.js';
 import { tellOtherRules } from '../../policy/findings/files/damage.js';
 import { mayBeRecordText } from '../../policy/findings/files/torn.js';
-import { applyingLine, restoringLine } from '../command-line.js';
+import { restoringLine } from '../command-line.js';
 import type { ChangeView } from '../page.js';
+import { breakdown, paragraph } from '../prose.js';
+import { applyText, dryRunHead, goneForGood, undoneText } from './change-lines.js';
 import { paintState, renderGap } from './inspect-finding.js';
 import { RootTables } from './root-tables.js';
 import { salvageLine } from '../salvage-line.js';
 import { safeText } from '../safe-text.js';
-import { proseColumns, type Style } from '../style.js';
-import type { Cell, Column } from '../table.js';
-import { count, number, sentenceList, wrap } from '../words.js';
+import { type Style } from '../style.js';
+import type { Column, Row } from '../table.js';
+import { count, number, offsetsNote } from '../words.js';
 
 const COLUMNS: readonly Column[] = [
   { head: 'SEGMENT', flexible: true, title: true },
@@ -48,7 +49,7 @@ export class RecoveryPage {
   }
 }
 
-function rowOf(file: RecoveredFileReport, style: Style): (Cell | string)[] {
+function rowOf(file: RecoveredFileReport, style: Style): Row {
   const { green, yellow, red, dim } = style.chalk;
   const paint = { none: dim, extended: green, discarded: yellow, preserved: red, refused: red };
   return [
@@ -68,10 +69,7 @@ function paragraphOf(
   rescues: () => string,
 ): string {
   const { outcome, reason, quarantine, validBytes, fileBytes, beyond } = file;
-  const text = (words: string): string =>
-    wrap(words, proseColumns(style) - 2)
-      .map((line) => `  ${line}\n`)
-      .join('');
+  const text = (words: string): string => paragraph(words, style, 2);
   const notes = [...(file.begun ? [begunWords(file.begun, applied)] : []), ...tellOtherRules(file)]
     .map(text)
     .join('');
@@ -87,7 +85,7 @@ function paragraphOf(
       const goes = `${count(fileBytes - validBytes, 'byte')} from byte ${number(validBytes)} on`;
       const start = applied ? `Discarded ${goes}.` : `Would discard ${goes}.`;
       const lost = lostRecords(beyond, applied);
-      const forGood = keepsNothing ? ' Nothing is kept: what is cut is gone for good.' : '';
+      const forGood = keepsNothing ? ` ${goneForGood('what is cut')}` : '';
       const kept =
         quarantine === null
           ? ''
@@ -113,39 +111,25 @@ function begunWords({ outcome, entry }: BegunRecovery, applied: boolean): string
 /** A restart loses these too, and says nothing of them. */
 function lostRecords(beyond: RecoveredFileReport['beyond'], applied: boolean): string {
   if (!beyond || beyond.frames === 0) return '';
-  const { frames, newFrames, firstOffset, lastOffset } = beyond;
+  const { frames, newFrames } = beyond;
   const go = applied ? 'went' : 'would go';
   const old = frames - newFrames;
   const versions =
     old === 1 ? '1 old version of a record' : `${number(old)} old versions of records`;
   const oldText = old > 0 ? ` ${versions} that the file holds ${go} with them.` : '';
   if (newFrames === 0) return oldText;
-  const offsets =
-    firstOffset === null || lastOffset === null || old > 0
-      ? ''
-      : firstOffset === lastOffset
-        ? ` (offset ${firstOffset})`
-        : ` (offsets ${firstOffset} to ${lastOffset})`;
+  const offsets = old > 0 ? '' : offsetsNote(beyond);
   return ` ${count(newFrames, 'whole record')}${offsets} ${go} with them.${oldText}`;
 }
 
-function closing(
-  { summary, errors }: RecoveryEnd,
-  { applied, call, style, asks }: ChangeView,
-): string {
-  const parts = (['none', 'discarded', 'extended', 'preserved', 'refused'] as const)
-    .filter((outcome) => summary[outcome] > 0)
-    .map(
-      (outcome) => `${number(summary[outcome])} ${wordsFor(outcome, summary[outcome], applied)}`,
-    );
-  const undone = countUndone(errors);
-  const failed = undone > 0 ? `; ${count(undone, 'path')} could not be done` : '';
-  const outcome = parts.length > 0 ? `: ${sentenceList(parts)}` : '';
-  const start = applied || asks ? '' : 'Dry run, nothing was changed. ';
-  const line = `${start}${count(summary.files, 'last file')}${outcome}${failed}.`;
-  const isDue = !applied && !asks && summary.due > 0;
-  const next = isDue ? `To do it:\n  ${applyingLine(call)}\n` : '';
-  return `${wrap(line, proseColumns(style)).join('\n')}\n${next}`;
+function closing({ summary, errors }: RecoveryEnd, view: ChangeView): string {
+  const outcomes = breakdown(
+    ['none', 'discarded', 'extended', 'preserved', 'refused'],
+    summary,
+    (amount, outcome) => `${amount} ${wordsFor(outcome, summary[outcome], view.applied)}`,
+  );
+  const line = `${dryRunHead(view, '.')}${count(summary.files, 'last file')}${outcomes}${undoneText(errors)}.`;
+  return paragraph(line, view.style) + applyText(view, summary.due > 0);
 }
 
 /** What a dry run only announces is told as what would be. */

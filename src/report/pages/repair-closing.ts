@@ -3,17 +3,21 @@ import type { RepairEnd, RepairOutcome } from '../../operations/repair/repair-an
 import { REPAIR_OUTCOMES, mendsIn } from '../../operations/repair/repair-answer.js';
 import type { CommandCall, GivenOption } from '../../policy/command-call.js';
 import { optionsOf } from '../../policy/command-call.js';
-import { groupBy } from '../../basics/lists.js';
+import { groupBy, itemAt } from '../../basics/lists.js';
 import { isCarried } from '../../policy/holdings/piece-calls.js';
 import { limitThatPasses } from '../../policy/repair/mend-limit.js';
-import { applyingLine, diagnosingLine, restoringLine } from '../command-line.js';
-import type { ChangeView } from '../page.js';
+import { applyingLine, hasOption, valuesOf, restoringLine } from '../command-line.js';
+import type { ChangeView, RunView } from '../page.js';
+import { indented, paragraphs } from '../prose.js';
 import { safeText } from '../safe-text.js';
-import { proseColumns } from '../style.js';
-import { count, number, sentenceList, wrap } from '../words.js';
-
-/** More entries than these make no command line that one would paste. */
-const PASTED_ENTRIES = 3;
+import { count, number, sentenceList } from '../words.js';
+import {
+  beforeStartText,
+  dryRunHead,
+  goneForGood,
+  outcomesText,
+  PASTED_ENTRIES,
+} from './change-lines.js';
 
 /** What an outcome that is left asks of the operator. */
 const ADVICE: Partial<Record<RepairOutcome, string>> = {
@@ -56,41 +60,38 @@ export interface ToldSegments {
 
 export function renderRepairClosing(end: RepairEnd, told: ToldSegments, run: ChangeView): string {
   const { summary, overLimit, foreign } = end;
-  const { applied, call, style, asks = false, keepsNothing } = run;
-  const paragraphs = [summaryLine(end, told, applied, asks)];
+  const { applied, call, style, asks, keepsNothing } = run;
+  const remarks = [summaryLine(end, told, run)];
   if (!applied && keepsNothing && mendsIn(summary) > 0) {
-    paragraphs.push('Nothing is kept: what is replaced is gone for good.');
+    remarks.push(goneForGood('what is replaced'));
   }
   for (const { node, mends, segments } of overLimit) {
     const copies = `${number(mends)} of ${count(segments, 'copy', 'copies')}`;
-    paragraphs.push(`${node}: ${copies} to mend: is the right volume mounted?`);
+    remarks.push(`${node}: ${copies} to mend: is the right volume mounted?`);
   }
   for (const outcome of REPAIR_OUTCOMES) {
     const isTold = summary[outcome] > 0 && (outcome !== 'conflict' || told.differ);
     const advice = isTold ? ADVICE[outcome] : undefined;
-    if (advice !== undefined) paragraphs.push(advice);
+    if (advice !== undefined) remarks.push(advice);
   }
-  if (told.absentSegments > 0) paragraphs.push(absentText(told));
+  if (told.absentSegments > 0) remarks.push(absentText(told));
   if (foreign.length > 0) {
     const segments = count(foreign.length, 'segment');
-    paragraphs.push(`Not looked at, the directories cannot be told by name: ${segments}.`);
+    remarks.push(`Not looked at, the directories cannot be told by name: ${segments}.`);
   }
   if (told.areNew) {
-    paragraphs.push(
+    remarks.push(
       'These are new copies, in a log root of their own; the given ones are as they were.',
     );
   }
-  const text = paragraphs
-    .flatMap((paragraph) => wrap(paragraph, proseColumns(style)))
-    .map((line) => `${safeText(line)}\n`)
-    .join('');
-  const next = told.areNew ? '' : nextText(call);
-  if (applied) return text + undoText(told) + next;
+  const text = paragraphs(remarks, style);
+  const next = told.areNew ? '' : nextText(run);
+  if (applied) return text + undoText(told.entries) + next;
   if (mendsIn(summary) === 0) return text + next;
   if (asks) return text;
   const condition = overLimit.length > 0 ? ', if it is' : '';
   const lines = applyingLines(call, limitThatPasses(overLimit), told);
-  return `${text}To do it${condition}:\n${lines.map((line) => `  ${line}\n`).join('')}`;
+  return `${text}To do it${condition}:\n${indented(lines)}`;
 }
 
 /** With the preference that the text recommends; for its segments alone where it would decide something in others. */
@@ -99,7 +100,7 @@ function applyingLines(
   limit: readonly GivenOption[],
   { preferences, differ }: ToldSegments,
 ): string[] {
-  const isGiven = call.options?.some(({ flag }) => flag === '--prefer') === true;
+  const isGiven = hasOption(call, '--prefer');
   const byNode = groupBy(isGiven ? [] : preferences, ({ node }) => node);
   if (byNode.size <= 1 && !differ)
     return [applyingLine(call, [...limit, ...optionsOf('--prefer', byNode.keys())])];
@@ -121,46 +122,34 @@ function absentText({ absent, absentSegments }: ToldSegments): string {
   const isLost = nodes.length === 1 ? 'it is lost' : 'they are lost';
   return (
     `Not at hand: the copies of ${segments} on ${sentenceList(nodes)}. They may have more records than the others, ` +
-    `which a start would then cost. Give them too, with --node ${nodes[0] ?? ''}=LOG_ROOT; if ${isLost} for good, ` +
+    `which a start would then cost. Give them too, with --node ${itemAt(nodes, 0)}=LOG_ROOT; if ${isLost} for good, ` +
     `level the others with ${options}.`
   );
 }
 
-/** What is repaired is no reason to start a node: that may cost records of other segments, or of copies left as they are. */
-export const BEFORE_START = 'Before a node is started, see what else there is to do:';
-
 /** Copies that were brought from other hosts tell nothing of what stands there now. */
-function nextText(call: CommandCall): string {
-  const hasGuests = call.options?.some(
-    ({ flag, value = '' }) => flag === '--node' && isCarried(value),
-  );
-  if (hasGuests)
+function nextText(view: RunView): string {
+  if (valuesOf(view.call, '--node').some(isCarried))
     return "The other hosts' own copies are as they were. Start no node: go on with the\nsteps of the diagnosis.\n";
-  return `${BEFORE_START}\n  ${diagnosingLine(call)}\n`;
+  return beforeStartText(view);
 }
 
-const MENDS: ReadonlySet<RepairOutcome> = new Set(['mended', 'healed', 'spliced', 'filled']);
+const MENDS: readonly RepairOutcome[] = ['mended', 'healed', 'spliced', 'filled'];
 
 function summaryLine(
   { summary }: RepairEnd,
   { segments, copies }: ToldSegments,
-  applied: boolean,
-  asks: boolean,
+  view: ChangeView,
 ): string {
-  const parts = REPAIR_OUTCOMES.filter((outcome) => summary[outcome] > 0).map((outcome) => {
-    const would = !applied && MENDS.has(outcome) ? 'would be ' : '';
-    return `${number(summary[outcome])} ${would}${outcome}`;
-  });
   if (copies === summary.skipped) return 'No copy to repair was found.';
   const head = `${count(copies, 'copy', 'copies')} of ${count(segments, 'segment')}`;
-  return `${applied || asks ? '' : 'Dry run, nothing was changed: '}${head}: ${sentenceList(parts)}.`;
+  return `${dryRunHead(view, ':')}${head}${outcomesText(REPAIR_OUTCOMES, MENDS, summary, view)}.`;
 }
 
-function undoText({ entries }: ToldSegments): string {
+function undoText(entries: readonly string[]): string {
   const [first] = entries;
   if (first === undefined) return '';
-  const place = safeText(dirname(first));
-  const shown = entries.length <= PASTED_ENTRIES ? entries : [first];
-  const which = entries.length <= PASTED_ENTRIES ? '' : ' the first of them';
-  return `What was replaced is kept in ${place}. To undo${which}:\n  ${restoringLine(shown)}\n`;
+  const areFew = entries.length <= PASTED_ENTRIES;
+  const purpose = `To undo${areFew ? '' : ' the first of them'}`;
+  return `What was replaced is kept in ${safeText(dirname(first))}. ${purpose}:\n  ${restoringLine(areFew ? entries : [first])}\n`;
 }

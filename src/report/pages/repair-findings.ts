@@ -1,7 +1,9 @@
+import { itemAt } from '../../basics/lists.js';
 import type { LostRecords } from '../../policy/findings/segment-facts.js';
 import type { Conflict, HealedRecord, SplicedRecord } from '../../policy/repair/span-findings.js';
 import type { RepairedCopy } from '../../operations/repair/repair-answer.js';
 import { writtenTimes } from '../../policy/findings/segments/lost.js';
+import { countOffsets } from '../../policy/holdings/stretches.js';
 import { renderCall } from '../command-line.js';
 import { count, number, offsetsText, sentenceList } from '../words.js';
 
@@ -16,7 +18,7 @@ const SHOWN_DIGEST = 12;
  */
 export function missingText(missing: readonly LostRecords[], isAll: boolean): string[] {
   if (missing.length === 0) return [];
-  const records = missing.reduce((sum, { first, last }) => sum + last - first + 1n, 0n);
+  const records = countOffsets(missing);
   const lines = missing
     .slice(0, SHOWN)
     .map((range) => `missing: ${[offsetsText(range), ...writtenTimes(range)].join(', ')}`);
@@ -55,7 +57,8 @@ export function versionLines(
     { flag: '--format', value: 'ndjson' },
     { flag: '--out', value: '-' },
   ];
-  return first.versions.map(({ in: [name = ''] }) => {
+  return first.versions.map((version) => {
+    const name = itemAt(version.in, 0);
     const directory = copies.find(({ replica }) => replica === name)?.directory ?? name;
     return renderCall({ name: 'salvage', operands: [directory], options });
   });

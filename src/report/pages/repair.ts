@@ -8,11 +8,13 @@ import type { BegunRepair } from '../../operations/judging/repair-task.js';
 import { givenUpLines } from '../../policy/findings/given-up.js';
 import { nodeToPrefer } from '../../policy/judge/copy-reason.js';
 import type { ChangeView } from '../page.js';
+import { indented, joinSections, paragraphs } from '../prose.js';
 import { safeText } from '../safe-text.js';
-import { proseColumns, type Style } from '../style.js';
-import type { Cell, Column } from '../table.js';
+import { type Style } from '../style.js';
+import type { Column, Row } from '../table.js';
 import { renderTable } from '../table.js';
-import { number, wrap } from '../words.js';
+import { number, numberOr } from '../words.js';
+import { COPY_COLUMN, copyName } from './copy-name.js';
 import type { ToldSegments } from './repair-closing.js';
 import { renderRepairClosing } from './repair-closing.js';
 import {
@@ -24,7 +26,7 @@ import {
 } from './repair-findings.js';
 
 const COLUMNS: readonly Column[] = [
-  { head: 'COPY', flexible: true, title: true, nodes: true },
+  COPY_COLUMN,
   { head: 'OUTCOME' },
   { head: 'RECORDS', align: 'right' },
   { head: 'BYTES', align: 'right' },
@@ -35,7 +37,7 @@ const COLUMNS: readonly Column[] = [
 /** For a person only what is not whole is shown copy by copy. */
 export class RepairPage {
   readonly #run: ChangeView;
-  readonly #rows: (Cell | string)[][] = [];
+  readonly #rows: Row[] = [];
   readonly #findings: string[] = [];
   readonly #told: ToldSegments = {
     segments: 0,
@@ -79,20 +81,20 @@ export class RepairPage {
   end(end: RepairEnd): string {
     const table = this.#rows.length === 0 ? '' : renderTable(COLUMNS, this.#rows, this.#run.style);
     const sections = [table, ...this.#findings, renderRepairClosing(end, this.#told, this.#run)];
-    return sections.filter((section) => section !== '').join('\n');
+    return joinSections(sections);
   }
 }
 
-function rowOf(segment: string, copy: RepairedCopy, style: Style): (Cell | string)[] {
-  const { outcome, records, bytes, taken } = copy;
-  const shown = (value: bigint | null): string => (value === null ? '-' : number(value));
+function rowOf(segment: string, copy: RepairedCopy, style: Style): Row {
+  const { replica, outcome, records, bytes, taken } = copy;
+
   const takenRecords = taken.reduce((sum, one) => sum + one.records, 0n);
   const from = [...new Set(taken.map((one) => one.from))].join(' ');
   return [
-    copyName(segment, copy),
+    replica === null ? copy.directory : copyName({ segment, replica }),
     { text: outcome, paint: painter(outcome, style) },
-    shown(records),
-    shown(bytes),
+    numberOr('-', records),
+    numberOr('-', bytes),
     taken.length === 0 ? '' : number(takenRecords),
     from,
   ];
@@ -105,10 +107,6 @@ function painter(outcome: RepairOutcome, style: Style): (text: string) => string
   if (outcome === 'whole' || outcome === 'mended') return green;
   if (outcome === 'healed' || outcome === 'spliced' || outcome === 'filled') return yellow;
   return IN_PART.has(outcome) ? yellow : red;
-}
-
-function copyName(segment: string, { replica, directory }: RepairedCopy): string {
-  return replica === null ? directory : `${segment}/${replica}`;
 }
 
 /** What is lost or disputed of a segment, and why a copy of it stays as it is. */
@@ -138,17 +136,13 @@ function findingsText(
     }),
   ];
   if (lines.length === 0) return '';
-  const body = [
-    ...lines.flatMap((line) => wrap(line, proseColumns(style) - 2)),
-    ...versionLines(conflicts, copies).map((line) => `  ${line}`),
-  ];
-  return `${safeText(segment)}\n${body.map((line) => `  ${safeText(line)}\n`).join('')}`;
+  return `${safeText(segment)}\n${paragraphs(lines, style, 2)}${indented(versionLines(conflicts, copies), 4)}`;
 }
 
 /** What becomes of the work of a run that was killed. */
-function begunWords({ outcome, reason }: BegunRepair, applied: boolean): string {
+function begunWords({ reason }: BegunRepair, applied: boolean): string {
   const goes = applied ? 'is' : 'would be';
-  return outcome === 'finished'
+  return reason === null
     ? `a repair that was cut short ${goes} finished, with what it has kept.`
-    : `a repair that was cut short ${goes} given up, and the copy is judged as it stands: ${reason ?? ''}.`;
+    : `a repair that was cut short ${goes} given up, and the copy is judged as it stands: ${reason}.`;
 }

@@ -1,14 +1,13 @@
 import { sumOf } from '../../basics/lists.js';
 import type { RestoreAnswer } from '../../operations/restore/restore-entries.js';
 import type { Restoration } from '../../operations/restore/restore.js';
-import type { CommandCall } from '../../policy/command-call.js';
-import { applyingLine } from '../command-line.js';
-import type { RunView } from '../page.js';
+import type { RunView, ChangeView } from '../page.js';
 import { safeText } from '../safe-text.js';
 import type { Style } from '../style.js';
 import type { Column } from '../table.js';
 import { renderTable } from '../table.js';
-import { count, number } from '../words.js';
+import { count, numberOr } from '../words.js';
+import { applyText, dryRunHead } from './change-lines.js';
 
 const COLUMNS: readonly Column[] = [
   { head: 'FILE' },
@@ -17,30 +16,19 @@ const COLUMNS: readonly Column[] = [
 ];
 
 /** The answer for a person: for each entry which files change, and what they then have. */
-export function renderRestoration(
-  answer: RestoreAnswer,
-  { call, style, asks = false }: RunView,
-): string {
-  const sections = answer.results.map((copy) => renderCopy(copy, style));
-  return [...sections, closing(answer, call, asks)].join('\n');
+export function renderRestoration(answer: RestoreAnswer, view: RunView): string {
+  const sections = answer.results.map((copy) => renderCopy(copy, view.style));
+  return [...sections, closing(answer, { ...view, applied: answer.applied })].join('\n');
 }
 
 function renderCopy({ entry, directory, files }: Restoration, style: Style): string {
   const title = `${style.chalk.bold(safeText(entry))}\nof ${safeText(directory)}\n`;
   if (files.length === 0) return `${title}nothing to put back: as it was already\n`;
-  const rows = files.map(({ name, change, bytes }) => [
-    name,
-    change,
-    bytes === null ? '' : number(bytes),
-  ]);
+  const rows = files.map(({ name, change, bytes }) => [name, change, numberOr('', bytes)]);
   return title + renderTable(COLUMNS, rows, style);
 }
 
-function closing(
-  { applied, results, errors }: RestoreAnswer,
-  call: CommandCall,
-  asks: boolean,
-): string {
+function closing({ applied, results, errors }: RestoreAnswer, view: ChangeView): string {
   const due = results.filter(({ files }) => files.length > 0);
   const bytes = sumOf(due, ({ restoredBytes }) => restoredBytes);
   const directories = new Set(due.map(({ directory }) => directory));
@@ -48,7 +36,5 @@ function closing(
   const failed =
     errors.length > 0 ? `; ${count(errors.length, 'entry', 'entries')} could not be restored` : '';
   if (applied) return `Restored ${copies}${failed}.\n`;
-  const next = due.length > 0 && !asks ? `To do it:\n  ${applyingLine(call)}\n` : '';
-  const start = asks ? '' : 'Dry run, nothing was changed: ';
-  return `${start}${copies} would come back${failed}.\n${next}`;
+  return `${dryRunHead(view, ':')}${copies} would come back${failed}.\n${applyText(view, due.length > 0)}`;
 }

@@ -5,11 +5,11 @@ import type { FrameSpan } from '../../operations/salvage/frame-span.js';
 import { framesOf } from '../../operations/salvage/frame-span.js';
 import type { Salvage } from '../../operations/salvage/salvage.js';
 import type { OutOfSequenceReason } from '../../policy/sequence/split-run.js';
+import { paragraph } from '../prose.js';
 import { recordJson } from '../record-json.js';
 import { safeText } from '../safe-text.js';
 import type { Style } from '../style.js';
-import { proseColumns } from '../style.js';
-import { count, number, offsetsText, shellWord, wrap } from '../words.js';
+import { count, number, offsetsText, shellWord, offsetsNote } from '../words.js';
 
 /** Of each kind so many findings are shown to a person; a program gets more. */
 const SHOWN = 10;
@@ -56,8 +56,8 @@ export function renderSalvage(answer: Salvage, output: string | null, style: Sty
     lines.push(`  ${yellow('missing')}  ${offsetsText(range)}`);
   }
   if (missing.list.length > SHOWN) lines.push(`  … ${count(missing.offsets, 'offset')} missing`);
-  const closing = closingLines(answer, output).flatMap((line) => wrap(line, proseColumns(style)));
-  return `${lines.join('\n')}${lines.length > 1 ? '\n\n' : '\n'}${closing.join('\n')}\n`;
+  const closing = closingLines(answer, output).map((line) => paragraph(line, style));
+  return `${lines.join('\n')}${lines.length > 1 ? '\n\n' : '\n'}${closing.join('')}`;
 }
 
 function ofFile(path: string | undefined): string {
@@ -69,17 +69,12 @@ function more(total: number, noun: string, plural?: string): string[] {
 }
 
 function closingLines(answer: Salvage, output: string | null): string[] {
-  const { records, bytes, firstOffset, lastOffset, damaged, outOfSequence } = answer;
-  const offsets =
-    firstOffset === null
-      ? ''
-      : firstOffset === lastOffset
-        ? ` (offset ${firstOffset})`
-        : ` (offsets ${firstOffset} to ${lastOffset})`;
+  const { records, bytes, damaged, outOfSequence } = answer;
+
   const place = output === null ? '' : ` to ${safeText(output)}`;
   const leftOut = outOfSequence.kept ? 0 : outOfSequence.count;
   return [
-    `${count(records, 'record')}${offsets}, ${count(bytes, 'byte')} written${place}.`,
+    `${count(records, 'record')}${offsetsNote(answer)}, ${count(bytes, 'byte')} written${place}.`,
     `${count(damaged.bytes, 'byte')} damaged, ${count(leftOut, 'record')} left out, ` +
       `${count(answer.missing.offsets, 'offset')} missing.`,
     ...(answer.healed.count > 0

@@ -3,15 +3,17 @@ import type { SealResult } from '../../operations/settle/seal-result.js';
 import type { SettleAnswer } from '../../operations/settle/settle.js';
 import type { SealOutcome } from '../../policy/seal-decision.js';
 import type { RunView } from '../page.js';
-import { renderSettlingClosing } from './settle-closing.js';
+import { joinSections, paragraph, paragraphs } from '../prose.js';
+import { COPY_COLUMN, copyName } from './copy-name.js';
+import { renderSettlingClosing, SETTLED_OUTCOMES } from './settle-closing.js';
 import { safeText } from '../safe-text.js';
-import { proseColumns, type Style } from '../style.js';
-import type { Cell, Column } from '../table.js';
+import { type Style } from '../style.js';
+import type { Column, Row } from '../table.js';
 import { renderTable } from '../table.js';
-import { number, wrap } from '../words.js';
+import { number, numberOr } from '../words.js';
 
 const COLUMNS: readonly Column[] = [
-  { head: 'COPY', flexible: true, title: true, nodes: true },
+  COPY_COLUMN,
   { head: 'OUTCOME' },
   { head: 'HELD', align: 'right' },
   { head: 'CUT', align: 'right' },
@@ -22,15 +24,15 @@ const COLUMNS: readonly Column[] = [
 
 function painter(outcome: SealOutcome, style: Style): (text: string) => string {
   const { green, yellow, red } = style.chalk;
-  if (outcome === 'trimmed' || outcome === 'fenced' || outcome === 'confirmed') return green;
+  if (SETTLED_OUTCOMES.includes(outcome)) return green;
   return outcome === 'short' || outcome === 'stale' ? yellow : red;
 }
 
 /** The answer for a person: a table with where each cut begins and ends, what is not settled and why, and how to go on. */
 export function renderSettling(answer: SettleAnswer, view: RunView): string {
-  const { call, style } = view;
+  const { style } = view;
   const { results } = answer;
-  const closing = renderSettlingClosing(answer, call, style, view);
+  const closing = renderSettlingClosing(answer, { ...view, applied: answer.applied });
   if (results.length === 0) return closing;
   const rows = results.map((copy) => rowOf(copy, style));
   const legend = results.some(({ cut }) => cut) ? style.chalk.dim(paragraph(LEGEND, style)) : '';
@@ -38,44 +40,32 @@ export function renderSettling(answer: SettleAnswer, view: RunView): string {
     .filter(({ reason }) => reason !== null)
     .map((copy) => reasonText(copy, style));
   const table = renderTable(COLUMNS, rows, style) + legend;
-  const sections = [table, reasons.join(''), closing];
-  return sections.filter((section) => section !== '').join('\n');
+  return joinSections([table, reasons.join(''), closing]);
 }
 
 const LEGEND =
   'CUT, BYTES: records and bytes that go. FROM, TO: log files by their first offset; the cut begins at ' +
   'that byte of the one, and ends with it, or with the other.';
 
-function rowOf(copy: SealResult, style: Style): (Cell | string)[] {
-  const { outcome, heldRecords, droppedRecords, droppedBytes } = copy;
-  const shown = (value: number | null): string => (value === null ? '?' : number(value));
-  const { firstFile = '', position = 0, lastFile = '' } = copy.cut ?? {};
+function rowOf(copy: SealResult, style: Style): Row {
+  const { outcome, heldRecords, droppedRecords, droppedBytes, cut } = copy;
   return [
     copyName(copy),
     { text: outcome, paint: painter(outcome, style) },
-    shown(heldRecords),
-    shown(droppedRecords),
-    shown(droppedBytes),
-    copy.cut ? `${firstOffset(firstFile)}@${number(position)}` : '',
-    lastFile === firstFile ? '' : firstOffset(lastFile),
+    numberOr('?', heldRecords),
+    numberOr('?', droppedRecords),
+    numberOr('?', droppedBytes),
+    cut ? `${firstOffset(cut.firstFile)}@${number(cut.position)}` : '',
+    cut && cut.lastFile !== cut.firstFile ? firstOffset(cut.lastFile) : '',
   ];
 }
 
 function firstOffset(fileName: string): string {
-  return (parseLogName(fileName) ?? 0n).toString();
+  return String(parseLogName(fileName) ?? fileName);
 }
 
 function reasonText(copy: SealResult, style: Style): string {
   const paint = painter(copy.outcome, style);
-  const lines = wrap(`${copy.reason}.`, proseColumns(style) - 2);
-  const body = lines.map((line) => `  ${safeText(line)}\n`).join('');
+  const body = paragraphs([`${copy.reason}.`], style, 2);
   return `${paint(copy.outcome)} ${safeText(copyName(copy))}\n${body}`;
-}
-
-function paragraph(text: string, style: Style): string {
-  return `${wrap(text, proseColumns(style)).join('\n')}\n`;
-}
-
-function copyName({ segment, replica }: Pick<SealResult, 'segment' | 'replica'>): string {
-  return `${segment}/${replica}`;
 }

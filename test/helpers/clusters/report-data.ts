@@ -122,16 +122,19 @@ function overviewOf(names: string[], rows: SegmentRow[], counts: number[]): Over
               commands: [
                 `malachi repair ${names.map((_, at) => node(at)).join(' ')} ${metadata} --apply`,
               ],
+              choices: [],
               after: [],
             },
             {
               text: 'Cut the copies that go past their seal.',
               commands: [`malachi settle ${node(1)} ${metadata} --all --apply`],
+              choices: [],
               after: [1],
             },
             {
               text: 'Start the nodes, in any order.',
               commands: [],
+              choices: [],
               after: [1, 2],
             },
           ],
