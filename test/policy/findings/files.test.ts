@@ -22,14 +22,16 @@ interface Proof {
   readonly suffix: string;
   readonly change: (bytes: Buffer, frameBytes: number) => Buffer;
   readonly hasBatches?: boolean;
-  /** Reads stay right, and no node objects. */
-  readonly isHarmless?: boolean;
+  /** The commands that pass it, because reads stay right and no node objects. */
+  readonly passedBy?: readonly string[];
 }
 
 const withChecksum = (bytes: Buffer, at: number, from: number, to: number): Buffer => {
   bytes.writeUInt32BE(crc32(bytes.subarray(from, to)), at);
   return bytes;
 };
+
+const COMMANDS = ['compare', 'diagnose', 'repair', 'scrub'];
 
 const PROOFS: Record<FileFindingKey, Proof> = {
   torn: { suffix: '.log', change: (bytes) => bytes.subarray(0, -9) },
@@ -41,7 +43,7 @@ const PROOFS: Record<FileFindingKey, Proof> = {
   },
   lostEnd: { suffix: '.log', change: (bytes, size) => bytes.fill(0, 4 * size) },
   badIndex: { suffix: '.idx', change: (bytes) => bytes.fill(1, 31, 32) },
-  staleIndex: { suffix: '.idx', isHarmless: true, change: (bytes) => bytes.subarray(0, 32) },
+  staleIndex: { suffix: '.idx', passedBy: COMMANDS, change: (bytes) => bytes.subarray(0, 32) },
   badManifest: { suffix: '.manifest', hasBatches: true, change: (bytes) => bytes.subarray(1) },
   outOfSequence: {
     suffix: '.log',
@@ -53,7 +55,7 @@ const PROOFS: Record<FileFindingKey, Proof> = {
 test.each(FILE_FINDING_KEYS)(
   '%s is found alone, in its words, and its remedy ends it',
   async (key) => {
-    const { suffix, change, hasBatches = false, isHarmless = false } = PROOFS[key];
+    const { suffix, change, hasBatches = false, passedBy = [] } = PROOFS[key];
     const kind = FILE_FINDINGS[key];
     const cwd = tempDirectory();
     const form = {
@@ -82,9 +84,9 @@ test.each(FILE_FINDING_KEYS)(
     const findings = async () =>
       (await inspect(nodeDisk, [join(cwd, 'c/a')])).files.flatMap(findingsIn);
     const statuses = () =>
-      ['compare', 'diagnose', 'repair', 'scrub --state state'].map((command) => {
+      COMMANDS.map((command) => {
         rmSync(join(cwd, 'state'), { force: true });
-        return run(`${command} ${given}`).status;
+        return run(`${command} ${given}${command === 'scrub' ? ' --state state' : ''}`).status;
       });
     expect([await findings(), statuses()]).toEqual([[], [0, 0, 0, 0]]);
 
@@ -93,7 +95,10 @@ test.each(FILE_FINDING_KEYS)(
     writeFileSync(path, change(Buffer.from(sound), sound.length / 6));
     // A scrub waits for a copy that has just changed.
     for (const place of [path, dirname(path)]) utimesSync(place, 1, 1);
-    expect([await findings(), statuses()]).toEqual([[kind], Array(4).fill(Number(!isHarmless))]);
+    expect([await findings(), statuses()]).toEqual([
+      [kind],
+      COMMANDS.map((command) => Number(!passedBy.includes(command))),
+    ]);
     const { stdout } = run('inspect c/a');
     expect(stdout).toContain(`\n${wordOf(kind)} c/a/t-r0-s0/`);
     expect(findExplanation(wordOf(kind))).toBe(kind);
@@ -106,7 +111,7 @@ test.each(FILE_FINDING_KEYS)(
     expect(answerOf('inspect c/a')).toMatchObject({ summary: { [word]: 1 } });
     expect(answerOf(`explain ${word}`)).toMatchObject({ terms: [{ next: kind.next }] });
     expect(answerOf('scrub --state first --node a=c/a')).toMatchObject({
-      findings: isHarmless ? [] : [{ kind: kind.scrubbedAs ?? word }],
+      findings: passedBy.includes('scrub') ? [] : [{ kind: kind.scrubbedAs ?? word }],
     });
 
     run('reindex c/a --apply');
