@@ -11,7 +11,7 @@ import type { Beyond } from '../../format/scan/resync.js';
 import { actionFor, integrityVerdict, isDamage } from '../../format/scan/tail.js';
 import type { UnreadableFrame, WalkOptions } from '../../format/scan/walk.js';
 import { FileContent } from '../../format/sidecar/file-manifest.js';
-import { SidecarBuilder } from '../../format/sidecar/sidecar.js';
+import type { SidecarBuilder } from '../../format/sidecar/sidecar.js';
 import type { FileFacts, IndexReport } from '../../policy/findings/file-facts.js';
 import type { FileTarget } from '../copies/file-targets.js';
 import type { Problem } from '../work/problem.js';

@@ -6,7 +6,7 @@ import { listCopyFiles } from '../copies/copy-files.js';
 import { copyFilesBelow } from '../copies/root-listing.js';
 import type { Problem } from '../work/problem.js';
 import { orProblem, toProblem } from '../work/problem.js';
-import { NodeTally } from './node-tally.js';
+import type { NodeTally } from './node-tally.js';
 import type { SealedFile } from './sealed-files.js';
 
 /**

@@ -1,4 +1,5 @@
 import type { Disk } from '../../disk/disk.js';
+import { overlay } from '../../disk/overlay.js';
 import type { Pace } from '../../policy/scrub/pace.js';
 import type { Clock } from './clock.js';
 
@@ -13,7 +14,7 @@ export function pacedDisk(disk: Disk, pace: Pace, clock: Clock): Disk {
       clock.sleepMs(left);
     }
   };
-  const overrides: Pick<Disk, 'open' | 'read'> = {
+  return overlay(disk, {
     open: (path, mode, permissions) => {
       if (mode === 'read') wait();
       return disk.open(path, mode, permissions);
@@ -24,11 +25,5 @@ export function pacedDisk(disk: Disk, pace: Pace, clock: Clock): Disk {
       pace.take(piece.length, clock.nowMs());
       return disk.read(fd, piece, position);
     },
-  };
-  return new Proxy(disk, {
-    get: (target, key: keyof Disk) =>
-      key === 'open' || key === 'read'
-        ? overrides[key]
-        : (Reflect.get(target, key).bind(target) as unknown),
   });
 }
