@@ -6,14 +6,8 @@ import { endOffset } from '../../control-plane/listed-segment.js';
 import type { Snapshot } from '../../control-plane/snapshot.js';
 import { compareUtf8 } from '../../control-plane/utf8-order.js';
 import type { Disk } from '../../disk/disk.js';
-import {
-  InvalidInputError,
-  MalachiError,
-  RefusedError,
-  StorageError,
-  isExpected,
-  orNull,
-} from '../../errors.js';
+import type { MalachiError } from '../../errors.js';
+import { InvalidInputError, RefusedError, StorageError, isExpected, orNull } from '../../errors.js';
 import type { Stretch } from '../../policy/holdings/stretches.js';
 import type { CopyName } from '../../policy/orphaned-fence.js';
 import type { CopyAtSeal, UnreachedSegment } from '../../policy/seal-standing.js';
