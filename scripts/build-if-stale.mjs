@@ -5,7 +5,7 @@ import { fileURLToPath } from 'node:url';
 
 const root = fileURLToPath(new URL('..', import.meta.url));
 const changedAt = (path) => statSync(`${root}${path}`, { throwIfNoEntry: false })?.mtimeMs ?? 0;
-const sources = ['src', 'scripts'].flatMap((room) => [
+const sources = ['src', 'scripts', 'schemas'].flatMap((room) => [
   room,
   ...readdirSync(`${root}${room}`, { recursive: true }).map((name) => `${room}/${name}`),
 ]);

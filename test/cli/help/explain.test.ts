@@ -12,7 +12,7 @@ import {
   explanations,
   findExplanation,
 } from '../../../src/report/explanations/index.js';
-import { malachi } from '../../helpers/cli/cli.js';
+import { malachi, parseAnswer } from '../../helpers/cli/cli.js';
 import { schemaFaults } from '../../helpers/cli/schema.js';
 
 const terms = explanations.flatMap((group) => group.terms);
@@ -82,6 +82,16 @@ test('a command by its name: what it does, and not only what a key of that name 
   for (const command of ['settle', 'seal_at']) {
     expect(malachi(['explain', command]).stdout).toMatch(/^seal_at: /);
   }
+});
+
+test.each([
+  ['keep_up', /^With --down: nodes that must not be stopped too/],
+  ['path', /^Where it is\.$/],
+  ['absent', /^Nodes of its replica set .* As a value: There is no sidecar index/],
+  ['format', /or batches\. Elsewhere: Whether the records are written as a log/],
+])('a key is explained by its schema: %s', (key, meaning) => {
+  const { stdout } = malachi(['explain', key, '--json']);
+  expect(parseAnswer<{ terms: { what: string }[] }>(stdout).terms[0]?.what).toMatch(meaning);
 });
 
 test('the answer for a program', () => {

@@ -9,9 +9,9 @@ export const plainWords: Readonly<Record<string, string>> = {
   damaged_end:
     'The records stood in the damage at the end of a log: repairing takes them from the one that has them.',
   first: 'The first record is not listed in the index.',
-  gone: 'The file was not there any more when it was its turn.',
   interval: 'The index lists records that no interval makes.',
   invalid: 'The case itself is wrong, so it was not run.',
+  journal: 'What a scrub has seen since it last saved its state.',
   magic: 'The two bytes that each record starts with: 4d 51.',
   ndjson: 'One JSON document a line.',
   none: 'Nothing is there, or nothing is done.',
