@@ -32,7 +32,9 @@ function closure(ids, getModuleInfo, found = new Set()) {
   for (const id of ids) {
     if (found.has(id)) continue;
     found.add(id);
-    closure(getModuleInfo(id)?.importedIds ?? [], getModuleInfo, found);
+    const module = getModuleInfo(id);
+    if (!module) throw new Error(`${id} is named for a chunk, and is not in the bundle`);
+    closure(module.importedIds, getModuleInfo, found);
   }
   return found;
 }
@@ -68,7 +70,13 @@ function bundle(name, entry, manualChunks) {
     configFile: false,
     logLevel: 'error',
     // Names stay, so that the trace of an unexpected error can be read.
-    esbuild: { minifyIdentifiers: false, minifySyntax: true, minifyWhitespace: true },
+    // One character beyond ASCII makes V8 hold, and scan, a whole file in two bytes a character.
+    esbuild: {
+      charset: 'ascii',
+      minifyIdentifiers: false,
+      minifySyntax: true,
+      minifyWhitespace: true,
+    },
     plugins: [htmlReport(), withoutPrograms, quickSpreads],
     ssr: { noExternal: true },
     build: {

@@ -1,5 +1,5 @@
 import { availableParallelism } from 'node:os';
-import type { Disk } from '../disk/disk.js';
+import type { Disk, FileStat } from '../disk/disk.js';
 import { autoRunner } from '../jobs/auto-runner.js';
 import type { JobRunner } from '../operations/work/jobs.js';
 import type { Progress } from '../operations/work/progress.js';
@@ -18,9 +18,9 @@ const STDOUT = 1;
 const MOST_PIPED_BYTES = 500_000_000;
 
 /** What a word names on the disk; `null` where that cannot be told: whoever reads it says what is wrong. */
-export function kindOf(disk: Disk, path: string): ReturnType<Disk['stat']>['kind'] | null {
+export function statOf(disk: Disk, path: string): FileStat | null {
   try {
-    return disk.stat(path).kind;
+    return disk.stat(path);
   } catch {
     return null;
   }
@@ -45,7 +45,7 @@ export class Context {
   /** Takes what comes out of a file's place that is a pipe, so that it can be read like a file. */
   async keepPipes(paths: readonly string[]): Promise<void> {
     for (const path of paths) {
-      if (this.#keptPipes.has(path) || kindOf(this.disk, path) !== 'other') continue;
+      if (this.#keptPipes.has(path) || statOf(this.disk, path)?.kind !== 'other') continue;
       const { keepPipe, withKeptPipes } = await import('../disk/kept-pipe.js');
       const kept = await keepPipe(this.disk, path, MOST_PIPED_BYTES);
       if (kept === null) continue;

@@ -3,7 +3,7 @@ import type { Disk } from '../disk/disk.js';
 import { isThere } from '../disk/durable.js';
 import type { CommandCall } from '../policy/command-call.js';
 import { isPipePath } from '../policy/command-call.js';
-import { kindOf } from './context.js';
+import { statOf } from './context.js';
 
 /** Options whose value names a JSON document, and what such a document is called. */
 const DOCUMENTS: ReadonlyMap<string, string> = new Map([
@@ -36,7 +36,7 @@ export function withEachFile(disk: Disk, argv: readonly string[]): string[] {
       flag = before;
       ending = extname(word);
     } else if (flag !== undefined) {
-      if (ending !== '' && extname(word) === ending && kindOf(disk, word) === 'file')
+      if (ending !== '' && extname(word) === ending && statOf(disk, word)?.kind === 'file')
         words.push(flag);
       else flag = undefined;
     }

@@ -1,5 +1,6 @@
 import type { EventEmitter } from 'node:events';
 import { Command, CommanderError } from 'commander';
+import { sumOf } from '../basics/lists.js';
 import { InvalidInputError } from '../errors.js';
 import { nearest } from '../policy/nearest.js';
 import { safeText } from '../report/safe-text.js';
@@ -7,7 +8,9 @@ import { applyCluster } from './cluster.js';
 import { commandTable } from './command-table.js';
 import { ToolkitCommand } from './command.js';
 import type { Context } from './context.js';
+import { statOf } from './context.js';
 import { documentsOf, withNames } from './documents.js';
+import { boundHeap } from './heap.js';
 import type { AnswerOptions } from './options/common.js';
 import { packageVersion } from './version.js';
 
@@ -46,6 +49,10 @@ async function assemble(context: Context, names: readonly string[]): Promise<Com
       if (command.opts<Partial<AnswerOptions>>().quiet === true) context.output.silence();
       await context.keepPipes(documentsOf(context.call));
       await applyCluster(context, command);
+      const documents = documentsOf(context.call).flatMap(
+        (path) => statOf(context.disk, path) ?? [],
+      );
+      boundHeap(sumOf(documents, ({ size }) => size));
       nameDocuments(context, command.opts<Partial<AnswerOptions>>());
     });
   program.on('option:version', () => {

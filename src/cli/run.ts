@@ -1,4 +1,3 @@
-import { setFlagsFromString } from 'node:v8';
 import type { CommanderError } from 'commander';
 import { nodeDisk } from '../disk/node-disk.js';
 import { MalachiError } from '../errors.js';
@@ -11,19 +10,12 @@ import { asksForBuildFacts, asksForVersion, packageVersion } from './version.js'
 const SIGNAL_EXIT = { SIGINT: 130, SIGTERM: 143 } as const;
 
 /**
- * How much more than it holds the heap may take, in percent. V8 alone lets it grow to several times that where the
- * machine has memory to spare, and an answer for 100,000 segments is to leave it to the node beside it.
- */
-const HEAP_GROWING_PERCENT = 40;
-
-/**
  * Runs one command line.
  *
  * @param argv the arguments, without the interpreter and the script.
  * @returns the exit code, once all output is written.
  */
 export async function run(argv: readonly string[]): Promise<number> {
-  setFlagsFromString(`--heap-growing-percent=${HEAP_GROWING_PERCENT}`);
   const output = new Output(process.stdout, process.stderr);
   const context = new Context(nodeDisk, output);
   for (const [signal, code] of Object.entries(SIGNAL_EXIT)) {
