@@ -1,4 +1,4 @@
-import { itemAt, sumOf } from '../../basics/lists.js';
+import { itemAt } from '../../basics/lists.js';
 import type { Steps } from '../../basics/steps.js';
 import type { Disk } from '../../disk/disk.js';
 import type { TailClass } from '../../format/scan/tail.js';
@@ -108,14 +108,7 @@ export function* inventoryCopiesSteps(
 /** `null` if more counts, or less, than the frames that were seen: those behind damage, or of a copy that failed. */
 function seenWhole(stream: RangeStream, runs: readonly Run[]): Digests | null {
   const isSeen = runs.length > 0 && runs.every(({ chain }) => chain);
-  if (!isSeen) return null;
-  const ranges = stream.finish();
-  // Files may claim an offset both, and one is begun anew where it turned out not to be the same as another copy's.
-  const isInOrder = ranges.every(
-    ({ first }, at) => at === 0 || first > itemAt(ranges, at - 1).last,
-  );
-  const isAll = sumOf(ranges, ({ records }) => records) === sumOf(runs, ({ records }) => records);
-  return isInOrder && isAll && !stream.isCutShort ? { ranges, doubtful: [] } : null;
+  return isSeen && !stream.isBroken ? { ranges: stream.finish(), doubtful: [] } : null;
 }
 
 /** What an inventory of sizes would say; of a copy that was read it is known. */

@@ -33,8 +33,8 @@ export class RangeStream {
   #part: CellPart;
   #later: CellPart[] = [];
 
-  /** A frame was begun and never ended, as where a read failed: the ranges are then of no use. */
-  isCutShort = false;
+  /** Offsets went back, or a frame never ended: the ranges are not those of the rule. */
+  isBroken = false;
 
   constructor(rule: RangeRule) {
     this.#rule = rule;
@@ -43,8 +43,9 @@ export class RangeStream {
 
   /** The next record has this offset. */
   begin(offset: bigint): void {
-    this.isCutShort ||= this.#lacking > 0;
-    if (offset === this.#first + BigInt(this.#ends.length)) return;
+    const next = this.#first + BigInt(this.#ends.length);
+    this.isBroken ||= offset < next || this.#lacking > 0;
+    if (offset === next) return;
     this.#endCell();
     this.#first = offset;
     this.#number = Number(offset % BigInt(this.#rule.rangeRecords));
@@ -55,7 +56,7 @@ export class RangeStream {
     const { rangeBytes } = this.#rule;
     let from = 0;
     let at = 0;
-    while (at < frames.length && !this.isCutShort) {
+    while (at < frames.length && !this.isBroken) {
       if (this.#lacking === 0) {
         if (at + FRAME_HEADER_BYTES > frames.length) break;
         this.#lacking = FRAME_HEADER_BYTES + readU32(frames, at + 2);
@@ -76,7 +77,7 @@ export class RangeStream {
       this.#endPart();
     }
     this.#keep(frames.subarray(from, at));
-    return this.isCutShort ? frames.length : at;
+    return this.isBroken ? frames.length : at;
   }
 
   finish(): HeldRange[] {

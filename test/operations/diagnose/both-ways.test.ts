@@ -1,3 +1,4 @@
+import { rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
 import { itemAt } from '../../../src/basics/lists.js';
@@ -17,11 +18,16 @@ import {
   makeAilingCluster,
   splitHistories,
   takeCopiesAway,
+  writeMetadata,
 } from '../../helpers/clusters/ailing-cluster.js';
+import type { AilingCluster } from '../../helpers/clusters/ailing-cluster.js';
+import { writeBatches } from '../../helpers/clusters/batch-copy.js';
+import { frames } from '../../helpers/clusters/copies.js';
 import { writeRecords } from '../../helpers/clusters/inventories.js';
 import { withoutProcesses } from '../../helpers/disk/quiet-disk.js';
 import { tempDirectory } from '../../helpers/disk/temp.js';
 import { randomFrom } from '../../helpers/records/random.js';
+import type { Random } from '../../helpers/records/random.js';
 
 const CLUSTERS = Number(process.env['DIAGNOSE_CLUSTERS'] ?? 60);
 const FIRST = Number(process.env['DIAGNOSE_FIRST'] ?? 1);
@@ -57,12 +63,27 @@ const isKnown = ({ notKnown, unsure }: SegmentDiagnosis): boolean =>
 const kindsOf = ({ steps }: Diagnosis) =>
   [...new Set(steps.map(({ kind }) => kind))].filter((kind) => !ERRANDS.includes(kind));
 
+function rewriteAsBatches(random: Random, cluster: AilingCluster): void {
+  const segments = cluster.segments.map((segment) => {
+    const truth = segment.truth.map((_, offset) => frames(offset, offset + 1));
+    for (const root of cluster.roots.values()) {
+      rmSync(join(root, segment.name), { recursive: true, force: true });
+      writeFileSync(join(root, 'malachi.format'), 'format=2\nrequires=0.24.0\n');
+      writeBatches(random, join(root, segment.name), truth.length + random(5) - 2);
+    }
+    return { ...segment, start: 0n, truth };
+  });
+  writeMetadata({ ...cluster, segments });
+}
+
 /** Diagnoses a random cluster from its log roots, and from an inventory of all or all but one. */
 async function diagnoseBothWays(seed: number): Promise<[Diagnosis, Diagnosis]> {
   const random = randomFrom(seed);
   const cluster = makeAilingCluster(random, tempDirectory());
+  const isBatches = seed % 4 === 0;
   if (random(4) === 0) takeCopiesAway(random, cluster);
-  splitHistories(random, cluster);
+  if (isBatches) rewriteAsBatches(random, cluster);
+  else splitHistories(random, cluster);
   const { directory } = cluster;
   const roots = [...cluster.roots];
   const metadata = random(6) === 0 ? [] : [join(directory, 'metadata.json')];

@@ -2,7 +2,6 @@ import { existsSync, mkdirSync, readdirSync, rmSync, writeFileSync } from 'node:
 import { dirname, join } from 'node:path';
 import { expect, test } from 'vitest';
 import { nodeDisk } from '../../../src/disk/node-disk.js';
-import { packBatches } from '../../../src/format/batch/pack.js';
 import { encodeFrame } from '../../../src/format/frame/frame.js';
 import { isFilled } from '../../../src/format/healing/filled-record.js';
 import { listCopyFiles } from '../../../src/operations/copies/copy-files.js';
@@ -10,43 +9,16 @@ import { takesBatches } from '../../../src/operations/copies/root-release.js';
 import { segmentFiles } from '../../../src/store/segment-files.js';
 import { SegmentReader } from '../../../src/store/segment-reader.js';
 import { runHere } from '../../helpers/cli/following.js';
-import { logName, writeLog } from '../../helpers/clusters/log-files.js';
+import { writeBatches } from '../../helpers/clusters/batch-copy.js';
 import { SEGMENT, writeActive, writeSealed } from '../../helpers/clusters/repair-files.js';
 import { NODES } from '../../helpers/clusters/snapshots.js';
 import { frames } from '../../helpers/clusters/copies.js';
 import { tempDirectory } from '../../helpers/disk/temp.js';
 import { readTree } from '../../helpers/disk/tree.js';
-import type { Random } from '../../helpers/records/random.js';
 import { randomFrom } from '../../helpers/records/random.js';
 
 const CLUSTERS = Number(process.env['REPAIR_CLUSTERS'] ?? 60);
 const FIRST = Number(process.env['REPAIR_FIRST'] ?? 1);
-
-/** Writes a copy in batches and files of its own bounds; a file in two has one batch damaged. @returns the offsets left whole. */
-function writeBatches(random: Random, directory: string, records: number): number[] {
-  const whole: number[] = [];
-  mkdirSync(directory);
-  for (let at = 0; at < records;) {
-    const [base, end] = [at, Math.min(records, at + 1 + random(30))];
-    const hit = random(2) === 0 ? base + random(end - base) : -1;
-    const file: Buffer[] = [];
-    while (at < end) {
-      const next = Math.min(end, at + 1 + random(6));
-      const batch = Buffer.concat([
-        ...packBatches([frames(at, next)], { codec: random(2) ? 'zstd' : 'none', batchRecords: 9 }),
-      ]);
-      const isHit = at <= hit && hit < next;
-      const byte = random(random(3) ? 62 : batch.length);
-      if (isHit) batch.writeUInt8(batch.readUInt8(byte) ^ (1 << random(8)), byte);
-      file.push(isHit && random(6) === 0 ? batch.subarray(0, 1 + byte) : batch);
-      for (; at < next; at++) if (!isHit) whole.push(at);
-    }
-    if (end < records) writeFileSync(join(directory, logName(base, '.sealed')), '');
-    else file.push(Buffer.alloc(random(2) * 300));
-    writeLog(directory, base, Buffer.concat(file));
-  }
-  return whole;
-}
 
 /** The frames of the records that a reader gets. */
 function recordsOf(directory: string): Buffer[] {
@@ -60,7 +32,7 @@ function recordsOf(directory: string): Buffer[] {
 
 test(
   'copies whose batches have other bounds, damaged in every field, end alike with all that was whole in any',
-  { timeout: 1000 * CLUSTERS },
+  { timeout: 5000 + 1000 * CLUSTERS },
   async () => {
     for (let seed = FIRST; seed < FIRST + CLUSTERS; seed++) {
       const random = randomFrom(seed);

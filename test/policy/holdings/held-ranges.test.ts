@@ -127,3 +127,12 @@ test('records behind a damage get the ranges of the rule, wherever reads end in 
     expect(rangesOf(path, rule)).toEqual(expectedRanges(frames, 8, rule));
   }
 });
+
+test('an empty file that is named within another one ends no range', () => {
+  const path = join(tempDirectory(), 'events-r0-s1');
+  const frames = [0, 1, 2, 3].map((offset) => Buffer.from(frameAt(offset, 'v')));
+  writeLog(path, 0, Buffer.concat(frames.slice(0, 3)));
+  writeLog(path, 2, Buffer.alloc(0));
+  writeLog(path, 3, Buffer.concat(frames.slice(3)));
+  expect(rangesOf(path, DEFAULT_RANGE_RULE)).toEqual(expectedRanges(frames, 0, DEFAULT_RANGE_RULE));
+});
