@@ -8,7 +8,7 @@ import { readSmallFile, requireUnchanged } from '../../disk/file-source.js';
 import { RefusedError } from '../../errors.js';
 import { FORMATS } from '../../format/frame-format.js';
 import type { FrameKernel } from '../../format/kernel/frame-kernel.js';
-import { RESTORING_MARKER, SETTLING_MARKER } from '../../format/layout/names.js';
+import { RESTORING_MARKER, SETTLING_MARKER, REPAIRING_MARKER } from '../../format/layout/names.js';
 import type { ReadLogFileOptions } from '../../format/scan/read-log-file.js';
 import { readLogFile } from '../../format/scan/read-log-file.js';
 import { FileContent } from '../../format/sidecar/file-manifest.js';
@@ -21,6 +21,7 @@ import { decideSeal } from '../../policy/seal-decision.js';
 import type { PresentFile } from '../copies/copy-directory.js';
 import { isSameListing, listForChange, listWithNotes } from '../copies/copy-directory.js';
 import { listCopyFiles } from '../copies/copy-files.js';
+import { requireEnded } from '../copies/copy-targets.js';
 import { probeFile } from '../reading/probe.js';
 import { readSettlingNote, notedEntry } from '../changes/work-notes.js';
 import { scannedOf, withLogFile } from '../reading/scan-log-file.js';
@@ -63,6 +64,11 @@ export function* lookSteps(disk: Disk, copy: CopyToSeal, dropRot: boolean): Step
   const listing = unlessMissing(() => listWithNotes(disk, logRoot, directory));
   if (!listing) throw new RefusedError('EOUTDATED', `${segment}: the copy is not there any more`);
   const { present, notes } = listing;
+  // What stands ready beside a half repaired copy finishes it, and would go with the note.
+  requireEnded(
+    directory,
+    notes.filter((name) => name === REPAIRING_MARKER),
+  );
   const note = readSettlingNote(disk, directory);
   const restoredFrom = notedEntry(disk, directory, 'restore');
   if (restoredFrom !== null) {

@@ -1,4 +1,4 @@
-import { existsSync } from 'node:fs';
+import { existsSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { describe, expect, test } from 'vitest';
 import { nodeDisk } from '../../../src/disk/node-disk.js';
@@ -49,6 +49,18 @@ describe.each(Object.entries(SCENARIOS))('%s', (_, { spec, outcome, kept }) => {
       },
     });
     expect(crashes).toBeGreaterThan(200);
+  });
+
+  test('a repair that was cut short is left what finishes it', () => {
+    const copy = prepare();
+    writeFileSync(join(copy.directory, 'REPAIRING'), '/quarantine/entry');
+    writeFileSync(join(copy.directory, '00000000000000000000.log.malachi-new'), 'ready');
+    const before = readTree(copy.logRoot);
+    expect(settle(nodeDisk, copy)).toMatchObject({
+      outcome: 'refused',
+      error: { code: 'EUNFINISHED' },
+    });
+    expect(readTree(copy.logRoot)).toEqual(before);
   });
 
   test('a settling that was cut short can be undone instead', () => {
