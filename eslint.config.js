@@ -12,6 +12,26 @@ const only = (room, names) =>
 const files = only('src/disk', ['fs', 'fs/promises']);
 const network = only('src/network', ['http', 'https', 'http2']);
 
+const everywhere = [
+  { selector: 'ExportDefaultDeclaration', message: 'Use a named export.' },
+  {
+    selector: 'SpreadElement > ObjectExpression',
+    message: 'Write its properties one by one.',
+  },
+];
+
+const inSource = [
+  {
+    selector: `LogicalExpression[operator='??'] > :matches(Literal[raw=/^(0n?|'')$/], UnaryExpression[argument.raw=/^1n?$/]).right`,
+    message: 'A made-up value hides an error: let the type rule the case out, or use itemAt.',
+  },
+  {
+    selector:
+      ':matches(VariableDeclarator > Identifier.id, :function > Identifier.params)[name=/^(found|held|due|told|known|given|wanted|seen|asked|chosen|judged)$/]',
+    message: 'Name a variable by a noun that says what it holds.',
+  },
+];
+
 // Two boundaries carry the design: every system call goes through src/disk, and every request to another host
 // through src/network (so that faults can be injected there), and only src/report and src/cli print.
 export default tseslint.config(
@@ -36,14 +56,7 @@ export default tseslint.config(
         'error',
         { allowNumber: true, allowBoolean: true },
       ],
-      'no-restricted-syntax': [
-        'error',
-        { selector: 'ExportDefaultDeclaration', message: 'Use a named export.' },
-        {
-          selector: 'SpreadElement > ObjectExpression',
-          message: 'Write its properties one by one.',
-        },
-      ],
+      'no-restricted-syntax': ['error', ...everywhere],
       eqeqeq: 'error',
       'max-lines': ['error', 300],
     },
@@ -62,6 +75,7 @@ export default tseslint.config(
     files: ['src/**/*.ts'],
     rules: {
       'no-console': 'error',
+      'no-restricted-syntax': ['error', ...everywhere, ...inSource],
       'no-restricted-imports': ['error', { paths: [...files, ...network] }],
       'no-restricted-properties': ['error', ...noPrinting],
     },
