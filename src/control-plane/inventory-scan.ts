@@ -12,7 +12,7 @@ import {
 } from './json-bytes.js';
 
 /** Where in an inventory's text the JSON of one copy stands. */
-export interface CopyPlace {
+export interface TextPlace {
   readonly position: number;
   readonly bytes: number;
 }
@@ -22,7 +22,7 @@ export interface CopyText {
   /** Numbers of its node in the document, and of the copy in the node's list. */
   readonly node: number;
   readonly number: number;
-  readonly place: CopyPlace;
+  readonly place: TextPlace;
   /** Its JSON, without the white space between values. Only good until the listener returns. */
   readonly text: Uint8Array;
 }

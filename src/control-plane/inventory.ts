@@ -94,7 +94,7 @@ function readMeasured(copy: JsonNode, entry: ListedSegment | undefined): Measure
     const measures = {
       storedBytes: storedBytes === recordedBytes ? recordedBytes : storedBytes,
       fenced: copy.field('fenced').boolean(),
-      ...readSettled(copy),
+      ...readSettledClaim(copy),
     };
     if (!copy.has('unfinished')) return measures;
     return { ...measures, unfinished: copy.field('unfinished').text('a command') };
@@ -102,7 +102,7 @@ function readMeasured(copy: JsonNode, entry: ListedSegment | undefined): Measure
 }
 
 /** What a copy's document says of its `SETTLED` marker. */
-export function readSettled(copy: JsonNode): SettledClaim {
+export function readSettledClaim(copy: JsonNode): SettledClaim {
   const settled = copy.field('settled').nullable(readMarker);
   const isByNode = copy.has('settled_by_node') && copy.field('settled_by_node').boolean();
   return isByNode ? { settled, settledByNode: true } : { settled };

@@ -14,10 +14,13 @@ import { join } from 'node:path';
  *   the first that nothing is known of, and its errno. Who is not the owner may ask where root may take the owner's place.
  * - `acl`: the second file is to get the access control list of the first. The answer is an errno, or 0.
  */
-export type Question = '0' | '1' | 'acl';
+export type InterpreterQuestion = '0' | '1' | 'acl';
 
 /** @returns the answer's line; `null` where neither interpreter gives one. */
-export function askInterpreter(question: Question, paths: readonly string[]): string | null {
+export function askInterpreter(
+  question: InterpreterQuestion,
+  paths: readonly string[],
+): string | null {
   for (let command; (command = interpreters[0]); interpreters.shift()) {
     standingBy ??= start(command);
     const answer = standingBy?.([question, ...paths, '', ''].join('\0'));

@@ -4,7 +4,7 @@ import type { SealedSegment, ListedSegment } from '../control-plane/listed-segme
 import type { Snapshot } from '../control-plane/snapshot.js';
 import { compareUtf8 } from '../control-plane/utf8-order.js';
 import { sealOf } from './seal-decision.js';
-import { isSettledAt } from './seal-standing.js';
+import { standingOfSize } from './seal-standing.js';
 
 /** A copy of a sealed segment whose bytes are not the recorded ones. */
 export interface MeasuredAgainstSeal extends CopyKey {
@@ -121,12 +121,11 @@ class Probe implements ProbeAnswer {
     this.measured += 1;
     const storedBytes = copy === 'absent' ? 0n : copy.storedBytes;
     const measurement = { segment, replica, storedBytes };
-    const isHalfSettled = copy !== 'absent' && copy.unfinished === 'settle';
-    if (storedBytes < segment.byteSize) this.short.push(measurement);
-    else if (isHalfSettled) this.unsettled.push(measurement);
-    else if (storedBytes === segment.byteSize) return;
-    else if (copy !== 'absent' && isSettledAt(copy, sealOf(segment)))
-      this.confirmed.push(measurement);
-    else this.unsettled.push(measurement);
+    const claim = copy === 'absent' ? null : copy;
+    const { standing } = standingOfSize(storedBytes, sealOf(segment), claim);
+    if (standing === 'short' || standing === 'missing') this.short.push(measurement);
+    else if (standing === 'good_after_settle' || claim?.unfinished === 'settle')
+      this.unsettled.push(measurement);
+    else if (storedBytes > segment.byteSize) this.confirmed.push(measurement);
   }
 }

@@ -2,10 +2,10 @@ import { hash } from 'node:crypto';
 import { itemAt } from '../../basics/lists.js';
 import { QUOTE } from '../../control-plane/json-bytes.js';
 import { parseCopy, segmentOf } from '../../control-plane/inventory.js';
-import type { CopyPlace, CopyText } from '../../control-plane/inventory-scan.js';
+import type { TextPlace, CopyText } from '../../control-plane/inventory-scan.js';
 
 /** Where a copy's records stand in an inventory's file. */
-export interface EntryPlace extends CopyPlace {
+export interface EntryPlace extends TextPlace {
   readonly inventory: string;
   readonly segment: string;
   /** Front of the SHA-256 of its text: what several inventories say in the same words is read once. */

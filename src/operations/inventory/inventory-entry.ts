@@ -1,6 +1,6 @@
 import { join } from 'node:path';
 import { itemAt } from '../../basics/lists.js';
-import { readSettled } from '../../control-plane/inventory.js';
+import { readSettledClaim } from '../../control-plane/inventory.js';
 import { readProblems } from '../../control-plane/inventory-head.js';
 import type { JsonNode } from '../../control-plane/json-node.js';
 import { parseJson } from '../../control-plane/json-node.js';
@@ -82,7 +82,7 @@ function readInventoryEntry(
       holding,
       problems,
       scanned,
-      ...readSettled(copy),
+      ...readSettledClaim(copy),
       ...(copy.has('unfinished') && { unfinished: copy.field('unfinished').text('a command') }),
     },
     digests: { ranges, doubtful, ...(log.has('tail') && { tail: readTail(log.field('tail')) }) },

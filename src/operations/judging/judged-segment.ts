@@ -1,6 +1,6 @@
 import type { CopyRepair } from '../../policy/repair/plan-repair.js';
 import type { Problem } from '../work/problem.js';
-import type { Findings } from '../../policy/repair/span-findings.js';
+import type { SpanFindings } from '../../policy/repair/span-findings.js';
 
 /** One copy, and what was found of it. */
 export interface JudgedCopy {
@@ -11,7 +11,7 @@ export interface JudgedCopy {
   readonly problem: Problem | null;
 }
 
-export interface JudgedSegment extends Findings {
+export interface JudgedSegment extends SpanFindings {
   /** Nodes of its replica set whose copies are not at hand, and may have what no other has. */
   readonly absent: readonly string[];
   /** The offsets that its copies should hold, taken together; `null` where there is nothing to tell them by. */

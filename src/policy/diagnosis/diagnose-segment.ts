@@ -48,12 +48,14 @@ export function diagnoseSegment(facts: ComparedFacts, mending: Mending): Segment
   const { lost, unsure, conflictRecords, differing, notKnown } = mending;
   const unowned = facts.unowned ? recordsAmong(facts.unowned, facts.copies) : [];
   const copies = [...facts.copies.keys(), ...notSupplied].map((node): CopyDiagnosis => {
-    const state = stateOf(facts, node);
+    let state = stateOf(facts, node);
     const ownMending = mending.copies.get(node) ?? null;
     const standing = facts.seal?.copies.get(node);
     const unfinished = facts.unfinished.get(node) ?? null;
     const swept = facts.unlisted && state !== 'missing';
     let need = needOf(state, ownMending, facts, conflictRecords);
+    // An inventory may leave open of one copy whether it fits the seal, where the others show that it does not.
+    if (need === 'retake' && state === 'good_after_settle') state = 'damaged';
     if (facts.unlisted) need = swept ? 'look' : 'nothing';
     if (need === 'settle' && unowned.length > 0) need = 'retake';
     if (unfinished !== null) need = 'finish';

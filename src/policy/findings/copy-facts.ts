@@ -18,7 +18,7 @@ export interface UnsealedCopy {
   /** Writes go to it. */
   readonly isPrimary: boolean;
   /** All of the segment, by node; `null` for one that was not given. */
-  readonly copies: ReadonlyMap<string, CopyHolding | null>;
+  readonly copies: ReadonlyMap<string, CopyHolding>;
 }
 
 /** What a copy as a whole can be, beside its seal and the other copies. */

@@ -41,25 +41,20 @@ export function digestEvidence(copies: readonly DigestedCopy[], seal: Seal | nul
     return includes(filled, offset) ? RANK.filled : RANK.real;
   };
   const notKnown = doubts.map((stretch): NotKnown => ({ what: 'same_records', ...stretch }));
-  let size = ANY_SIZE;
-  if (seal) {
-    const { measuredEnd, ...bounds } = sizeAtSeal(
-      copies.flatMap(({ ranges }) => ranges),
-      seal,
-    );
-    const fits = bounds.least <= seal.byteSize && seal.byteSize <= bounds.most;
-    // Another size may be that of a version which does not count.
-    if (fits || (doubts.length === 0 && flaws.every(({ doubtful }) => doubtful.length === 0)))
-      size = bounds;
-    const first = size === bounds ? measuredEnd : seal.startOffset;
-    if (first < seal.endOffset)
-      notKnown.push({ what: 'byte_size', first, last: seal.endOffset - 1n });
-  }
+  const isCertain = doubts.length === 0 && copies.every(({ doubtful }) => doubtful.length === 0);
+  const size = seal
+    ? sizeAtSeal(
+        copies.flatMap(({ ranges }) => ranges),
+        seal,
+        isCertain,
+      )
+    : null;
+  if (size?.unmeasured) notKnown.push({ what: 'byte_size', ...size.unmeasured });
   return {
     outline,
     disputes,
     notKnown,
-    sizeOf: () => size,
+    sizeOf: () => size ?? ANY_SIZE,
 
     *versions(start, end, cuts) {
       const stretches = [

@@ -31,11 +31,13 @@ export function compareDigests(
   const holders = copies.map((copy) => {
     const { node, ranges, doubtful, holding } = copy;
     const { filled = [] } = holding;
-    const chain = allWithout(readInPlace(holding), filled);
+    // Of an offset that is in a chain, that record is the one that was digested.
+    const suspects = joined([...allWithout(doubtful, readInPlace(holding)), ...ambiguousIn(copy)]);
+    const chain = allWithout(readInPlace(holding), joined([...filled, ...suspects]));
     return {
       node,
       offsets: joined(ranges),
-      suspects: [...doubtful, ...ambiguousIn(copy)],
+      suspects,
       filled,
       chain,
     };

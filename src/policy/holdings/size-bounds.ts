@@ -3,6 +3,7 @@ import { MIN_FRAME_BYTES } from '../../format/frame/frame.js';
 import type { SizeBounds } from '../judge/evidence.js';
 import type { Seal } from '../seal-decision.js';
 import type { HeldRange } from './held-range.js';
+import type { Stretch } from './stretches.js';
 
 /** The bytes of the records from one offset up to another, as far as the ranges of one copy tell. */
 export function sizeWithin(ranges: readonly HeldRange[], start: bigint, end: bigint): SizeBounds {
@@ -20,11 +21,31 @@ export function sizeWithin(ranges: readonly HeldRange[], start: bigint, end: big
 export const ANY_SIZE: SizeBounds = { least: 0, most: Infinity };
 
 /**
+ * What a sealed segment's records take, and the offsets that leave open whether that is the recorded size.
+ *
+ * @param isCertain the ranges hold nothing but the records that count: else another size proves nothing.
+ */
+export function sizeAtSeal(
+  ranges: readonly HeldRange[],
+  seal: Seal,
+  isCertain: boolean,
+): SizeBounds & { readonly unmeasured: Stretch | null } {
+  const from = (first: bigint) =>
+    first < seal.endOffset ? { first, last: seal.endOffset - 1n } : null;
+  const { least, most, measuredEnd } = addUp(ranges, seal);
+  if (least <= seal.byteSize && seal.byteSize <= most)
+    return { least, most, unmeasured: from(measuredEnd) };
+  return isCertain
+    ? { least, most, unmeasured: null }
+    : { ...ANY_SIZE, unmeasured: from(seal.startOffset) };
+}
+
+/**
  * The bytes of a sealed segment's records, by ranges of any copies that follow on each other from its start.
  *
  * @returns also the offset up to which they are measured.
  */
-export function sizeAtSeal(
+function addUp(
   ranges: readonly HeldRange[],
   { startOffset, endOffset }: Seal,
 ): SizeBounds & { readonly measuredEnd: bigint } {

@@ -3,7 +3,7 @@ import { itemAt } from '../../basics/lists.js';
 import { MIN_FRAME_BYTES } from '../../format/frame/frame.js';
 import { isDamage } from '../../format/scan/tail.js';
 import type { VersionOutline } from './choice.js';
-import type { CopyEnd, Damage, Evidence } from './evidence.js';
+import type { CopyEnd, EndDamage, Evidence } from './evidence.js';
 import type { FileOutline, NamedFile, Outline, RunOutline, Source } from './outline.js';
 import { endOf, filesOf, holds, ownerOf, sourceOf } from './outline.js';
 import type { Aim, CopyToJudge } from './question.js';
@@ -95,7 +95,7 @@ function damageOf<V extends VersionOutline>(
   evidence: Evidence<V>,
   source: number | null,
   leavesUnfinished: boolean,
-): Damage | null {
+): EndDamage | null {
   const { files } = evidence.outline;
   const file = filesOf(files, source).at(-1);
   if (!file || !isDamage(file.verdict) || (leavesUnfinished && file.unfinished)) return null;

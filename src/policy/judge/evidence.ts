@@ -11,9 +11,9 @@ export interface Evidence<V extends VersionOutline> {
   /** What the records of a whole segment take. */
   sizeOf(spans: readonly KnownSpan<V>[]): SizeBounds;
   /** The damage behind the last whole record of a file, by its number; `null` for none. */
-  damageAtEnd(file: number): Damage | null;
+  damageAtEnd(file: number): EndDamage | null;
   /** Takes another's records for those that stood in such damage. @returns the end behind them, and the damage left. */
-  fillDamage(end: bigint, damage: Damage): CopyEnd;
+  fillDamage(end: bigint, damage: EndDamage): CopyEnd;
   /**
    * Makes records that are whole nowhere, where the bytes are at hand.
    *
@@ -32,7 +32,7 @@ export interface SizeBounds {
   readonly most: number;
 }
 
-export interface Damage {
+export interface EndDamage {
   /** `null` where an inventory does not tell. */
   readonly bytes: number | null;
 }
@@ -40,5 +40,5 @@ export interface Damage {
 export interface CopyEnd {
   readonly end: bigint;
   /** Behind it, where no metadata tells the end: of records that rotted, or of one that was never written whole. */
-  readonly damage: Damage | null;
+  readonly damage: EndDamage | null;
 }

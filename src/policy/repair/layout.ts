@@ -20,7 +20,7 @@ export interface Taken {
   readonly records: bigint;
 }
 
-export interface Layout {
+export interface CopyLayout {
   readonly files: readonly MendFile[];
   readonly taken: readonly Taken[];
 }
@@ -37,11 +37,11 @@ interface Part {
  *
  * @param spans all of its range, cut at the base offsets of every copy's files.
  */
-export function layOut(
+export function layOutCopy(
   catalogue: Catalogue,
   copy: CopyRange,
   spans: readonly KnownSpan<Version>[],
-): Layout {
+): CopyLayout {
   const parts = chooseHolders(catalogue, copy, spans);
   const bases = boundaries(catalogue, copy, parts);
   const ownFiles = new Map(

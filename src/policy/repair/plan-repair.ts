@@ -9,8 +9,8 @@ import { sourceOf } from '../judge/outline.js';
 import type { CopyToJudge } from '../judge/question.js';
 import type { Seal } from '../seal-decision.js';
 import type { Catalogue } from './catalogue.js';
-import type { Layout, Taken } from './layout.js';
-import { layOut } from './layout.js';
+import type { CopyLayout, Taken } from './layout.js';
+import { layOutCopy } from './layout.js';
 import type { CopyMend, SeenFile } from './mend-plan.js';
 import type { Version } from './span.js';
 
@@ -59,7 +59,7 @@ export function planRepair(
   }
   if (outcome !== 'mended') return { records, bytes, taken: [], reason, mend: null, outcome };
   const { range, spans } = judgement;
-  const layout = layOut(catalogue, range, spans);
+  const layout = layOutCopy(catalogue, range, spans);
   const kinds = new Set(
     spans.map(({ version }) =>
       version.isFilled && !isOwn(version) ? 'filled' : version.made?.kind,
@@ -81,7 +81,7 @@ function mendOf(
   { node, segment, logRoot, directory, exists, settled, source }: CopyToRepair,
   { start, end, fence, goesOn }: CopyRange,
   seal: Seal | null,
-  layout: Layout,
+  layout: CopyLayout,
 ): CopyMend {
   const ownFiles = files.filter((file) => file.source === source);
   const names = new Set(layout.files.map(({ name }) => name));

@@ -1,3 +1,5 @@
+import { itemAt } from '../../basics/lists.js';
+import { partitionPoint } from '../../basics/search.js';
 import type { ByteSource } from '../../format/scan/byte-source.js';
 import { readBytes } from '../../format/scan/byte-source.js';
 import { FRAME_HEADER_BYTES } from '../../format/frame/frame.js';
@@ -91,14 +93,7 @@ function lastMark(run: Run, record: number): { record: number; position: number 
 
 /** Number of the first mark behind a record. */
 function firstPast(marks: Run['marks'], record: number): number {
-  let low = 0;
-  let high = marks.length;
-  while (low < high) {
-    const middle = (low + high) >>> 1;
-    if ((marks[middle]?.record ?? Infinity) > record) high = middle;
-    else low = middle + 1;
-  }
-  return low;
+  return partitionPoint(marks.length, (at) => itemAt(marks, at).record <= record);
 }
 
 const PIECE_BYTES = 256 * 1024;

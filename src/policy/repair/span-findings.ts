@@ -36,7 +36,7 @@ export interface SplicedRecord {
 }
 
 /** Why records of a segment are not known, or not as sure as others. */
-export interface Findings {
+export interface SpanFindings {
   readonly missing: readonly LostRecords[];
   /** The first of them, in order. */
   readonly conflicts: readonly Conflict[];
@@ -56,7 +56,7 @@ export function findingsOf(
   catalogue: Catalogue,
   spans: readonly ChosenSpan<Version>[],
   bytesOf: FileBytes,
-): Findings {
+): SpanFindings {
   const missing: LostRecords[] = [];
   const conflicts: Conflict[] = [];
   let conflictRecords = 0n;
@@ -96,7 +96,7 @@ export function findingsOf(
 function madeOf(
   { files }: Catalogue,
   spans: readonly ChosenSpan<Version>[],
-): Pick<Findings, 'healed' | 'spliced'> {
+): Pick<SpanFindings, 'healed' | 'spliced'> {
   const healed: HealedRecord[] = [];
   const spliced: SplicedRecord[] = [];
   for (const span of spans) {

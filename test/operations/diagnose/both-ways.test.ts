@@ -1,4 +1,4 @@
-import { rmSync, writeFileSync } from 'node:fs';
+import { rmSync, writeFileSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
 import { itemAt } from '../../../src/basics/lists.js';
@@ -60,6 +60,9 @@ function adviceOf(segment: SegmentDiagnosis, { steps }: Diagnosis) {
 
 const isKnown = ({ notKnown, unsure }: SegmentDiagnosis): boolean =>
   notKnown.length + unsure.length === 0;
+const hasOnlyStraysToKeep = ({ copies }: SegmentDiagnosis): boolean =>
+  copies.some(({ need }) => need === 'keep') &&
+  copies.every(({ swept, need }) => swept || need === 'nothing' || need === 'seal');
 const kindsOf = ({ steps }: Diagnosis) =>
   [...new Set(steps.map(({ kind }) => kind))].filter((kind) => !ERRANDS.includes(kind));
 
@@ -76,6 +79,14 @@ function rewriteAsBatches(random: Random, cluster: AilingCluster): void {
   writeMetadata({ ...cluster, segments });
 }
 
+function misstateSizes(path: string, bytes: number): void {
+  const text = readFileSync(path, 'utf8');
+  writeFileSync(
+    path,
+    text.replaceAll(/(?<="byte_size":)\d+/g, (size) => `${Number(size) + bytes}`),
+  );
+}
+
 /** Diagnoses a random cluster from its log roots, and from an inventory of all or all but one. */
 async function diagnoseBothWays(seed: number): Promise<[Diagnosis, Diagnosis]> {
   const random = randomFrom(seed);
@@ -85,6 +96,7 @@ async function diagnoseBothWays(seed: number): Promise<[Diagnosis, Diagnosis]> {
   if (isBatches) rewriteAsBatches(random, cluster);
   else splitHistories(random, cluster);
   const { directory } = cluster;
+  if (seed % 9 === 0) misstateSizes(join(directory, 'metadata.json'), seed % 2 === 0 ? 1 : 5000);
   const roots = [...cluster.roots];
   const metadata = random(6) === 0 ? [] : [join(directory, 'metadata.json')];
   const localRoots = random(4) === 0 ? 1 : 0;
@@ -126,8 +138,10 @@ test(
       }
       if (byInventory.segments.every(isKnown))
         expect.soft(kindsOf(byInventory), `seed ${seed}`).toEqual(kindsOf(byRoots));
-      else {
-        // What is open is looked at again before any node starts.
+      else if (
+        !byInventory.segments.every((segment) => isKnown(segment) || hasOnlyStraysToKeep(segment))
+      ) {
+        // What is open of a replica is looked at again before any node starts.
         const lastLook = byInventory.steps.find(
           ({ kind }) => kind === 'diagnose' || kind === 'start',
         );
@@ -141,4 +155,19 @@ test(
 test('an inventory tells of a log root that may not be mounted, also where no record is due', async () => {
   const diagnoses = await diagnoseBothWays(2597);
   expect(diagnoses.map(({ steps }) => steps[0]?.kind)).toEqual(['volume', 'volume']);
+});
+
+test('a frame in a damaged value hides no conflict at the offset that it carries', async () => {
+  const diagnoses = await diagnoseBothWays(6299);
+  const conflicts = diagnoses.map(
+    ({ segments }) => segments.find(({ segment }) => segment === 'orders-r0-s0')?.conflictRecords,
+  );
+  expect(conflicts).toEqual([1n, 1n]);
+});
+
+test('the size that one copy shows to be wrong is wrong for all', async () => {
+  for (const { segments } of await diagnoseBothWays(21852)) {
+    const copy = { state: 'damaged', need: 'retake' };
+    expect(segments).toMatchObject([{ notKnown: [], copies: [copy, copy] }]);
+  }
 });

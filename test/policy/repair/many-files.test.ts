@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest';
 import type { CatalogueFile, Run } from '../../../src/policy/repair/catalogue.js';
 import type { KnownSpan } from '../../../src/policy/judge/choice.js';
-import { layOut } from '../../../src/policy/repair/layout.js';
+import { layOutCopy } from '../../../src/policy/repair/layout.js';
 import type { Version } from '../../../src/policy/repair/span.js';
 
 const FRAME_BYTES = 45;
@@ -53,7 +53,7 @@ function looksFor(count: number): number {
   const range = { source: 0, start: 0n, end: BigInt(count) };
   const copy = { ...range, ...sealed, isShort: false, leavesUnfinished: false };
   const sources = [0, 1].map((number) => ({ name: `n${number}`, role: 'replica' as const }));
-  const { files: planned } = layOut({ sources, files: counted, runs }, copy, spans);
+  const { files: planned } = layOutCopy({ sources, files: counted, runs }, copy, spans);
   expect(planned.filter(({ kept }) => !kept).map(({ baseOffset }) => baseOffset)).toEqual([
     BigInt(count - 1),
   ]);

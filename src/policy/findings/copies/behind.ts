@@ -17,7 +17,7 @@ export const behindCopy: CopyFinding = {
 function endsBeforeAnother({ copy, copies }: UnsealedCopy): boolean {
   return [...copies.values()].some((other) => {
     // Where records stand at other places than theirs, these tell no end.
-    if (!other || other.nextOffset === null || other.files.some(hasFalseFrames)) return false;
+    if (other.nextOffset === null || other.files.some(hasFalseFrames)) return false;
     return copy.nextOffset === null ? other.nextOffset > 0n : other.nextOffset > copy.nextOffset;
   });
 }

@@ -13,10 +13,12 @@ export const openQuestions: SegmentFinding = {
   tell: notKnownSentences,
 };
 
+const FINER = 'as does "malachi inventory --records --range-records 1"';
+
 const OPEN_QUESTIONS: Readonly<Record<NotKnown['what'], string>> = {
-  same_records: 'agree in all records that they share',
-  byte_size: 'have the recorded size up to the seal',
-  damaged_end: 'can give each other all that stood in a damaged end',
+  same_records: `agree in all records that they share. "malachi repair" finds out, ${FINER}`,
+  byte_size: `have the recorded size up to the seal. "malachi settle" finds out, ${FINER}`,
+  damaged_end: 'can give each other all that stood in a damaged end. "malachi repair" finds out',
 };
 
 function notKnownSentences(segments: readonly SegmentFacts[]): string[] {
@@ -27,7 +29,7 @@ function notKnownSentences(segments: readonly SegmentFacts[]): string[] {
     const which =
       names.length > SHOWN_LOSSES ? count(names.length, 'segment') : sentenceList(names);
     return names.length > 0
-      ? `Not known from inventories: whether the copies of ${which} ${question}. The steps find out: malachi repair and settle read the bytes.`
+      ? `Not known from inventories: whether the copies of ${which} ${question}.`
       : [];
   });
 }
