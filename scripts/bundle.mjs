@@ -2,7 +2,7 @@
 // loads a few files instead of a hundred, and a worker thread loads one of its own.
 import { writeFileSync } from 'node:fs';
 import { fileURLToPath } from 'node:url';
-import { build } from 'vite';
+import { build, transformWithEsbuild } from 'vite';
 import { htmlReport } from './html-report.mjs';
 import { quickSpreads } from './quick-spreads.mjs';
 import { commit } from './source.mjs';
@@ -23,7 +23,31 @@ const INSPECT = [
   'operations/reading/inspect-file',
 ].map(source);
 /** What `inspect` needs to answer in text. */
-const TEXT = ['report/pages/inspect', 'report/style', 'operations/output/output-place'].map(source);
+const TEXT = [
+  'report/pages/inspect',
+  'report/prose',
+  'report/style',
+  'operations/output/output-place',
+].map(source);
+/** What commands need that are given nodes and metadata. To load a file takes as long as 10 KiB more of another. */
+const NODES = [
+  'cli/options/nodes',
+  'cli/notes',
+  'operations/nodes/metadata',
+  'operations/inventory/take-inventory',
+  'operations/quarantine/quarantine-name',
+  'policy/overrun-plan',
+].map(source);
+/** What `compare`, `diagnose` and `report` share. */
+const COMPARE = [
+  'operations/compare/compare',
+  'operations/compare/compare-copies',
+  'operations/inventory/entry-texts',
+  'policy/diagnosis/need',
+  'report/diagnosis/needs',
+].map(source);
+
+const DIAGNOSIS_TEXT = ['report/diagnosis/diagnosis-page'].map(source);
 /** What a worker thread needs for `inspect`. */
 const JOB = ['jobs/worker', 'operations/reading/inspect-file'].map(source);
 
@@ -63,28 +87,44 @@ const withoutPrograms = {
       : undefined,
 };
 
+/** Chalk asks the terminal for its colours when it is loaded, with all of `node:tty`. `report/style.ts` tells it instead. */
+const withoutColourProbe = {
+  name: 'without-colour-probe',
+  load: (id) =>
+    id.endsWith('chalk/source/vendor/supports-color/index.js') ? 'export default {};' : undefined,
+};
+
+/**
+ * Shortens local names only: those of a module's functions and classes stay, so that the trace of an unexpected error can
+ * be read. One character beyond ASCII would make V8 hold, and scan, a whole file in two bytes a character.
+ */
+const minified = {
+  name: 'minified',
+  async generateBundle(_, bundle) {
+    const options = { minify: true, charset: 'ascii', target: 'node20', sourcemap: false };
+    for (const chunk of Object.values(bundle).filter(({ type }) => type === 'chunk')) {
+      chunk.code = (await transformWithEsbuild(chunk.code, chunk.fileName, options)).code;
+    }
+  },
+};
+
 /** CommonJS, because Node starts it faster: no graph to link, no table of each builtin's exports to fill. */
 function bundle(name, entry, manualChunks) {
   return build({
     root,
     configFile: false,
     logLevel: 'error',
-    // Names stay, so that the trace of an unexpected error can be read.
-    // One character beyond ASCII makes V8 hold, and scan, a whole file in two bytes a character.
-    esbuild: {
-      charset: 'ascii',
-      minifyIdentifiers: false,
-      minifySyntax: true,
-      minifyWhitespace: true,
-    },
-    plugins: [htmlReport(), withoutPrograms, quickSpreads],
+    plugins: [htmlReport(), withoutPrograms, withoutColourProbe, minified, quickSpreads],
+    json: { stringify: true, namedExports: false },
     ssr: { noExternal: true },
     build: {
       ssr: true,
       target: 'node20',
       outDir: output,
       emptyOutDir: false,
-      minify: 'esbuild',
+      // A module that is wrapped in a function is parsed twice.
+      commonjsOptions: { strictRequires: 'auto' },
+      minify: false,
       license: { fileName: `${name}-licenses.md` },
       rollupOptions: {
         input: { [name]: source(entry) },
@@ -93,13 +133,26 @@ function bundle(name, entry, manualChunks) {
           entryFileNames: '[name].js',
           chunkFileNames: `${name}-[name].js`,
           manualChunks,
+          hoistTransitiveImports: false,
         },
       },
     },
   });
 }
 
-await bundle('main', 'cli/run', chunks({ main: MAIN, run: INSPECT, pool: POOL, text: TEXT }));
+await bundle(
+  'main',
+  'cli/run',
+  chunks({
+    main: MAIN,
+    run: INSPECT,
+    pool: POOL,
+    text: TEXT,
+    nodes: NODES,
+    comparing: COMPARE,
+    diagnosis: DIAGNOSIS_TEXT,
+  }),
+);
 await bundle('worker', 'jobs/worker', chunks({ worker: JOB }));
 writeFileSync(`${output}/package.json`, '{ "type": "commonjs" }\n');
 writeFileSync(`${root}dist/build.json`, `${JSON.stringify({ commit: commit() })}\n`);
