@@ -38,6 +38,15 @@ const NODES = [
   'operations/quarantine/quarantine-name',
   'policy/overrun-plan',
 ].map(source);
+/** What many other commands need of that which follows: they are not to load all of it. */
+const COPIES = [
+  'format/healing/heal-bits',
+  'operations/copies/copy-directory',
+  'operations/copies/copy-targets',
+  'operations/quarantine/quarantine-manifest',
+  'operations/quarantine/whole-pieces',
+  'operations/reading/scan-log-file',
+].map(source);
 /** What `compare`, `diagnose` and `report` share. */
 const COMPARE = [
   'operations/compare/compare',
@@ -149,6 +158,7 @@ await bundle(
     pool: POOL,
     text: TEXT,
     nodes: NODES,
+    copies: COPIES,
     comparing: COMPARE,
     diagnosis: DIAGNOSIS_TEXT,
   }),

@@ -8,7 +8,7 @@ import { parseSegmentName } from '../format/layout/names.js';
 import type { Context } from './context.js';
 
 /** The options that a cluster's file can stand for: the attribute, the flag and what the file says. */
-const NAMED = {
+const FILE_OPTIONS = {
   node: { flag: '--node', textsOf: nodesOf },
   inventory: { flag: '--inventory', textsOf: ({ inventories }: ClusterFile) => inventories },
   metadata: { flag: '--metadata', textsOf: ({ metadata }: ClusterFile) => metadata },
@@ -21,11 +21,11 @@ const NAMED = {
     textsOf: ({ release }: ClusterFile) => (release === null ? [] : [release]),
   },
 } as const;
-type Named = keyof typeof NAMED;
+type FileOption = keyof typeof FILE_OPTIONS;
 
 /** Adds `--cluster` to a command that takes any of what it names. */
 export function addClusterOption(command: Command): void {
-  const takesSome = Object.values(NAMED).some(({ flag }) =>
+  const takesSome = Object.values(FILE_OPTIONS).some(({ flag }) =>
     command.options.some(({ long }) => long === flag),
   );
   if (!takesSome) return;
@@ -47,18 +47,21 @@ export async function applyCluster(context: Context, command: Command): Promise<
   const home = context.isPipe(path) ? '.' : dirname(path);
   const cluster = resolved(readClusterFile({ name: path, text }), home);
   const { options = [] } = context.call;
-  const given = options.filter(({ flag }) => flag !== '--cluster');
-  const wanted = (Object.keys(NAMED) as Named[]).filter((name) => {
-    return command.options.some(({ long }) => long === NAMED[name].flag) && !isGiven(command, name);
+  const callOptions = options.filter(({ flag }) => flag !== '--cluster');
+  const openNames = (Object.keys(FILE_OPTIONS) as FileOption[]).filter((name) => {
+    return (
+      command.options.some(({ long }) => long === FILE_OPTIONS[name].flag) &&
+      !isGiven(command, name)
+    );
   });
-  for (const { flag, textsOf } of wanted.map((name) => NAMED[name])) {
+  for (const { flag, textsOf } of openNames.map((name) => FILE_OPTIONS[name])) {
     for (const value of textsOf(cluster)) {
       // As if it stood on the command line, so that it is parsed and checked alike.
       (command as Command & EventEmitter).emit(`option:${flag.slice(2)}`, value);
-      given.push({ flag, value, cluster: path });
+      callOptions.push({ flag, value, cluster: path });
     }
   }
-  context.call = { ...context.call, options: given };
+  context.call = { ...context.call, options: callOptions };
 }
 
 /** A variable is set for all commands: the one that explains words has no need of it, but for a segment. */
@@ -69,7 +72,7 @@ function isWanted(command: Command): boolean {
 }
 
 /** Log roots and inventories say together which copies there are; a saved plan is a batch of its own. */
-function isGiven(command: Command, name: Named): boolean {
+function isGiven(command: Command, name: FileOption): boolean {
   const isOnLine = (key: string): boolean => command.getOptionValueSource(key) === 'cli';
   if (name === 'inventory' && isOnLine('plan')) return true;
   return name === 'node' || name === 'inventory'

@@ -15,11 +15,11 @@ export async function askLine(question: string): Promise<string> {
   const lines = createInterface({ input: process.stdin, output: process.stderr });
   // A terminal that is read line by line hands Ctrl-C to the reader; it is meant for the process.
   lines.on('SIGINT', () => process.kill(process.pid, 'SIGINT'));
-  const closed = new Promise<string>((resolve) => {
+  const closing = new Promise<string>((resolve) => {
     lines.once('close', () => resolve(''));
   });
   try {
-    const answer = await Promise.race([lines.question(question), closed]);
+    const answer = await Promise.race([lines.question(question), closing]);
     return answer.trim();
   } finally {
     lines.close();

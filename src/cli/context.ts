@@ -32,7 +32,7 @@ export class Context {
   readonly output: Output;
   /** What is run, once its words are read. */
   call: CommandCall = { name: 'help' };
-  readonly #interrupted: (() => void)[] = [];
+  readonly #cleanUps: (() => void)[] = [];
   #exitCode: ExitCode = 0;
   #progress: ProgressLine | undefined;
   readonly #keptPipes = new Map<string, string>();
@@ -47,9 +47,9 @@ export class Context {
     for (const path of paths) {
       if (this.#keptPipes.has(path) || statOf(this.disk, path)?.kind !== 'other') continue;
       const { keepPipe, withKeptPipes } = await import('../disk/kept-pipe.js');
-      const kept = await keepPipe(this.disk, path, MOST_PIPED_BYTES);
-      if (kept === null) continue;
-      this.#keptPipes.set(path, kept);
+      const copyPath = await keepPipe(this.disk, path, MOST_PIPED_BYTES);
+      if (copyPath === null) continue;
+      this.#keptPipes.set(path, copyPath);
       this.disk = withKeptPipes(this.disk, this.#keptPipes);
     }
   }
@@ -70,15 +70,15 @@ export class Context {
 
   /** Registers what must be put right before an interrupted process exits. @returns takes it back. */
   readonly onInterrupt = (cleanUp: () => void): (() => void) => {
-    this.#interrupted.push(cleanUp);
+    this.#cleanUps.push(cleanUp);
     return () => {
-      this.#interrupted.splice(this.#interrupted.indexOf(cleanUp), 1);
+      this.#cleanUps.splice(this.#cleanUps.indexOf(cleanUp), 1);
     };
   };
 
   /** Cleans up after an interrupt, the latest first. */
   interrupt(): void {
-    for (const cleanUp of this.#interrupted.splice(0).reverse()) cleanUp();
+    for (const cleanUp of this.#cleanUps.splice(0).reverse()) cleanUp();
   }
 
   /** How text is made up on stdout, or on another stream. */
@@ -96,8 +96,8 @@ export class Context {
   /** Where a command that is proposed may write salvaged files, as seen from the working directory: looked up when asked. */
   async rescues(): Promise<() => string> {
     const { rescueDirectory } = await import('../operations/output/output-place.js');
-    let found: string | undefined;
-    return () => (found ??= rescueDirectory(this.disk, process.cwd()));
+    let directory: string | undefined;
+    return () => (directory ??= rescueDirectory(this.disk, process.cwd()));
   }
 
   /** The progress line, where there is a terminal for it; one for all the work of the command. */

@@ -18,8 +18,11 @@ const REPEATED = ['--metadata', '--inventory', '--donor'];
 
 /** The documents that a call names. */
 export function documentsOf({ name, operands = [], options = [] }: CommandCall): string[] {
-  const named = options.filter(({ flag }) => DOCUMENTS.has(flag));
-  return [...named.flatMap(({ value }) => value ?? []), ...(name === 'fixture' ? operands : [])];
+  const documents = options.filter(({ flag }) => DOCUMENTS.has(flag));
+  return [
+    ...documents.flatMap(({ value }) => value ?? []),
+    ...(name === 'fixture' ? operands : []),
+  ];
 }
 
 /**
@@ -55,7 +58,7 @@ export function withNames(
   disk: Disk,
   call: CommandCall,
   isPipe: (path: string) => boolean,
-): { readonly call: CommandCall; readonly made: readonly string[] } {
+): { readonly call: CommandCall; readonly newNames: readonly string[] } {
   const names = new Map<string, string>();
   const nameOf = (path: string, flag: string): string => {
     if (!isPipe(path) && !isPipePath(path)) return path;
@@ -70,12 +73,12 @@ export function withNames(
       DOCUMENTS.has(option.flag) && { value: nameOf(option.value, option.flag) }),
     ...(option.cluster !== undefined && { cluster: nameOf(option.cluster, '--cluster') }),
   }));
-  return { call: { ...call, ...(options && { options }) }, made: [...names.values()] };
+  return { call: { ...call, ...(options && { options }) }, newNames: [...names.values()] };
 }
 
-function freeName(disk: Disk, front: string, taken: readonly string[]): string {
+function freeName(disk: Disk, front: string, takenNames: readonly string[]): string {
   for (let number = 1; ; number++) {
     const name = `${front}${number === 1 ? '' : `-${number}`}.json`;
-    if (!taken.includes(name) && !isThere(disk, name)) return name;
+    if (!takenNames.includes(name) && !isThere(disk, name)) return name;
   }
 }

@@ -23,14 +23,15 @@ export async function givenCluster(
   directory: string | undefined,
   options: ClusterOptions,
 ): Promise<GivenCluster> {
-  const named = directory === undefined ? [] : await noteNamedRoots(context, directory, options);
-  const nodes = [...options.nodes, ...named];
+  const rootsByName =
+    directory === undefined ? [] : await noteNamedRoots(context, directory, options);
+  const nodes = [...options.nodes, ...rootsByName];
   if (nodes.length + options.inventories.length === 0) {
     throw new InvalidInputError(
       `expected a log root, found none: on a node's own host, malachi ${context.call.name} LOG_ROOT will do; MALACHI_LOG_DATA_DIR names it`,
     );
   }
-  const roots = named.map(({ node, root }) => ({ flag: '--node', value: `${node}=${root}` }));
+  const roots = rootsByName.map(({ node, root }) => ({ flag: '--node', value: `${node}=${root}` }));
   return { nodes, inputs: [...roots, ...inputsOf(context.call)] };
 }
 
@@ -42,10 +43,12 @@ async function noteNamedRoots(
 ): Promise<NodeRoot[]> {
   const { namedRoot, namedRootsBelow } = await import('../operations/nodes/named-roots.js');
   const snapshot = await snapshotOf(disk, metadata);
-  const own = namedRoot(disk, directory, snapshot, hostname());
-  if (own) {
-    output.note(`Taken for the log root of ${own.node}; if it is another's: --node NAME=LOG_ROOT.`);
-    return [own];
+  const ownRoot = namedRoot(disk, directory, snapshot, hostname());
+  if (ownRoot) {
+    output.note(
+      `Taken for the log root of ${ownRoot.node}; if it is another's: --node NAME=LOG_ROOT.`,
+    );
+    return [ownRoot];
   }
   const roots = namedRootsBelow(disk, directory, snapshot);
   const names = roots.map(({ node, root }) => `${node} is ${root}`).join(', ');

@@ -24,6 +24,6 @@ export async function readerFor(
   const { systemClock } = await import('../operations/scrub/clock.js');
   const { inProcessRunner } = await import('../operations/work/jobs.js');
   const { Pace } = await import('../policy/scrub/pace.js');
-  const paced = pacedDisk(disk, new Pace(options.maxRate), systemClock);
-  return { disk: paced, runner: inProcessRunner(paced, context.progressBeside(options)) };
+  const slowDisk = pacedDisk(disk, new Pace(options.maxRate), systemClock);
+  return { disk: slowDisk, runner: inProcessRunner(slowDisk, context.progressBeside(options)) };
 }

@@ -75,11 +75,11 @@ async function confirm<End>(
 
 /** Whoever ends a run that writes has to know that it may have changed something. @returns takes it back. */
 function tellInterrupt(context: Context, { quarantine }: PlanFirstOptions): () => void {
-  const kept =
+  const remark =
     typeof quarantine === 'string' ? `; whatever was replaced is kept in ${quarantine}` : '';
   return context.onInterrupt(() => {
     context.output.error(
-      `interrupted, perhaps with some of it done: run the same command again to go on${kept}`,
+      `interrupted, perhaps with some of it done: run the same command again to go on${remark}`,
     );
   });
 }

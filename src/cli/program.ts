@@ -78,10 +78,10 @@ async function assemble(context: Context, names: readonly string[]): Promise<Com
 
 /** Commands that are proposed name what came through a pipe as if it lay in a file. */
 function nameDocuments(context: Context, { json = false }: Partial<AnswerOptions>): void {
-  const { call, made } = withNames(context.disk, context.call, (path) => context.isPipe(path));
+  const { call, newNames } = withNames(context.disk, context.call, (path) => context.isPipe(path));
   context.call = call;
-  if (made.length === 0 || json) return;
-  const names = made.join(' and ');
+  if (newNames.length === 0 || json) return;
+  const names = newNames.join(' and ');
   context.output.note(
     `What came through a pipe is called ${names} in commands below: save it under that name first.`,
   );
@@ -107,8 +107,8 @@ function noteOptions(context: Context, command: Command): void {
       `option:${long.slice(2)}`,
       (value?: string) => {
         if (value === '' && long !== '--filter') throw emptyWord(command, long);
-        const given = { flag: long, ...(typeof value === 'string' && { value }) };
-        context.call = { ...context.call, options: [...(context.call.options ?? []), given] };
+        const option = { flag: long, ...(typeof value === 'string' && { value }) };
+        context.call = { ...context.call, options: [...(context.call.options ?? []), option] };
       },
     );
   }
@@ -121,8 +121,8 @@ function emptyWord(command: Command, what: string): InvalidInputError {
 /** An error on one line, with what to do next: what may have been meant, or where it is told. */
 function errorLine(text: string, next: string): string {
   // What is given to an option that nobody knows may be a password for a misspelt one.
-  const told = text.replace(/(unknown option '-[^=']*)=.*'/s, "$1'");
-  const line = `malachi: ${safeText(withoutPrefix(told.trim().replaceAll('\n', ' ')))}`;
+  const message = text.replace(/(unknown option '-[^=']*)=.*'/s, "$1'");
+  const line = `malachi: ${safeText(withoutPrefix(message.trim().replaceAll('\n', ' ')))}`;
   return line.endsWith('?)') ? line : `${line} (see: ${next})`;
 }
 
@@ -133,13 +133,13 @@ function helpCommand(program: Command): Command {
     .argument('[command]', 'the name of a command')
     .action((name: string | undefined) => {
       const names = program.commands.map((command) => command.name());
-      const found = program.commands.find((command) => command.name() === name);
-      if (name !== undefined && !found) {
-        const meant = nearest(name, names);
-        const hint = meant === null ? `one of ${names.join(', ')}` : `did you mean ${meant}?`;
+      const subject = program.commands.find((command) => command.name() === name);
+      if (name !== undefined && !subject) {
+        const guess = nearest(name, names);
+        const hint = guess === null ? `one of ${names.join(', ')}` : `did you mean ${guess}?`;
         throw new InvalidInputError(`unknown command '${name}' (${hint})`);
       }
-      (found ?? program).outputHelp();
+      (subject ?? program).outputHelp();
     });
 }
 

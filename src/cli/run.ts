@@ -24,7 +24,7 @@ export async function run(argv: readonly string[]): Promise<number> {
       process.exit(code);
     });
   }
-  const failed = await tell(output, async () => {
+  const failure = await tell(output, async () => {
     if (asksForVersion(argv)) return output.result(`${packageVersion(nodeDisk)}\n`);
     if (asksForBuildFacts(argv)) {
       const { buildFacts } = await import('./build-facts.js');
@@ -36,15 +36,15 @@ export async function run(argv: readonly string[]): Promise<number> {
     const program = await buildProgram(context, words);
     await program.parseAsync(words, { from: 'user' });
   });
-  if (failed && argv.includes('--json') && output.isEmpty) {
+  if (failure && argv.includes('--json') && output.isEmpty) {
     const { renderJson } = await import('../report/json.js');
-    const { code, message } = failed;
+    const { code, message } = failure;
     await output.result(renderJson('error', { errors: [{ code, message }] }));
   }
-  const unwritten = await tell(output, () => output.finish());
+  const outputFailure = await tell(output, () => output.finish());
   // A signal that came while nothing could be interrupted is heard here, before the run calls itself done.
   await turn();
-  for (const failure of [failed, unwritten]) if (failure) context.raise(failure.exitCode);
+  for (const error of [failure, outputFailure]) if (error) context.raise(error.exitCode);
   return context.exitCode;
 }
 

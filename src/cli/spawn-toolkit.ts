@@ -35,7 +35,7 @@ export async function spawnToolkit(
       `${directory}: expected at most ${MOST_NESTED} runs of check inside each other, found more`,
     );
   }
-  const failed = (error: unknown): StorageError => {
+  const startFailure = (error: unknown): StorageError => {
     const { code = 'EIO', message } = error as NodeJS.ErrnoException;
     return new StorageError(
       code,
@@ -52,7 +52,7 @@ export async function spawnToolkit(
         env: { ...process.env, FORCE_COLOR: '0', [DEPTH_VARIABLE]: String(depth) },
         stdio: ['ignore', 'pipe', 'pipe'],
       });
-      child.on('error', (error) => reject(failed(error)));
+      child.on('error', (error) => reject(startFailure(error)));
       release = context.onInterrupt(() => child.kill('SIGKILL'));
       const [stdout, stderr] = [collect(child.stdout), collect(child.stderr)];
       timer = setTimeout(() => {
@@ -70,7 +70,7 @@ export async function spawnToolkit(
       );
     });
   } catch (error) {
-    throw error instanceof StorageError ? error : failed(error);
+    throw error instanceof StorageError ? error : startFailure(error);
   } finally {
     clearTimeout(timer);
     release();

@@ -21,10 +21,10 @@ export function lineWith(call: CommandCall, options: readonly GivenOption[]): st
   return renderCall({ ...call, options: [...without(call, flags), ...options] });
 }
 
-/** The command line that does what a dry run told. @param needed options without which it would be refused. */
-export function applyingLine(call: CommandCall, needed: readonly GivenOption[] = []): string {
+/** The command line that does what a dry run told. @param additions options without which it would be refused. */
+export function applyingLine(call: CommandCall, additions: readonly GivenOption[] = []): string {
   return lineWith({ ...call, options: without(call, ['--dry-run']) }, [
-    ...needed,
+    ...additions,
     { flag: '--apply' },
   ]);
 }

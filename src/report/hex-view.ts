@@ -13,18 +13,18 @@ export function renderHexView(view: DamageView, style: Style): string {
   for (let at = 0; at < bytes.length; at += LINE_BYTES) {
     const lineAt = view.start + at;
     const line = bytes.subarray(at, at + LINE_BYTES);
-    const marked = view.position >= lineAt && view.position < lineAt + LINE_BYTES;
-    const paint = (byte: number, shown: string): string =>
-      lineAt + byte >= view.position ? style.chalk.red(shown) : shown;
+    const isMarked = view.position >= lineAt && view.position < lineAt + LINE_BYTES;
+    const paint = (byte: number, characters: string): string =>
+      lineAt + byte >= view.position ? style.chalk.red(characters) : characters;
     const hex = Array.from({ length: LINE_BYTES }, (_, n) => {
       const byte = line[n];
-      const shown = byte === undefined ? '  ' : paint(n, byte.toString(16).padStart(2, '0'));
-      return n === LINE_BYTES / 2 ? ` ${shown}` : shown;
+      const characters = byte === undefined ? '  ' : paint(n, byte.toString(16).padStart(2, '0'));
+      return n === LINE_BYTES / 2 ? ` ${characters}` : characters;
     }).join(' ');
     const ascii = [...line].map((byte, n) => paint(n, printable(byte))).join('');
     const address = style.chalk.dim(lineAt.toString(16).padStart(8, '0'));
-    text += `${marked ? '>' : ' '} ${address}  ${hex}  |${ascii}|\n`;
-    if (marked) text += caretLine(view.position - lineAt);
+    text += `${isMarked ? '>' : ' '} ${address}  ${hex}  |${ascii}|\n`;
+    if (isMarked) text += caretLine(view.position - lineAt);
   }
   return text;
 }

@@ -61,13 +61,13 @@ export class JsonPage<Item extends object, Rest extends object> {
 export function jsonLine(value: unknown): string {
   if (typeof value !== 'object' || value === null) return scalarText(value);
   if (Array.isArray(value)) return `[${value.map(jsonLine).join(',')}]`;
-  const fields = fieldsOf(value).map(([key, held]) => `${key}:${jsonLine(held)}`);
+  const fields = fieldsOf(value).map(([key, part]) => `${key}:${jsonLine(part)}`);
   return `{${fields.join(',')}}`;
 }
 
 const STEP = '  ';
 
-function schemaOf(command: string): string {
+export function schemaOf(command: string): string {
   return `malachi.${command}/1`;
 }
 
@@ -87,7 +87,7 @@ function jsonText(value: unknown, indent: string): string {
       indent,
     );
   }
-  const fields = fieldsOf(value).map(([key, held]) => `${key}: ${jsonText(held, within)}`);
+  const fields = fieldsOf(value).map(([key, part]) => `${key}: ${jsonText(part, within)}`);
   return lines('{}', fields, indent);
 }
 
@@ -101,8 +101,8 @@ function fieldsOf(value: object): [string, unknown][] {
   const isMap = value instanceof Map;
   const entries = isMap ? [...(value as Map<string, unknown>)] : Object.entries(value);
   return entries
-    .filter(([, held]) => held !== undefined)
-    .map(([key, held]) => [quoted(isMap ? key : snakeCase(key)), held]);
+    .filter(([, part]) => part !== undefined)
+    .map(([key, part]) => [quoted(isMap ? key : snakeCase(key)), part]);
 }
 
 function lines([open, close]: string, items: readonly string[], indent: string): string {

@@ -5,7 +5,7 @@ import { failureLines } from './pages/check.js';
 /** The answer as the JUnit XML that CI systems read. */
 export function renderJunit(answer: CheckAnswer, suite: string): string {
   const { cases, summary } = answer;
-  const elapsedMs = sumOf(cases, (one) => one.elapsedMs);
+  const elapsedMs = sumOf(cases, (report) => report.elapsedMs);
   const counts = `tests="${summary.cases}" failures="${summary.failed}" errors="${summary.invalid}"`;
   const attributes = `${counts} time="${seconds(elapsedMs)}"`;
   const body = cases.map(caseElement).join('');
@@ -15,11 +15,11 @@ export function renderJunit(answer: CheckAnswer, suite: string): string {
   );
 }
 
-function caseElement(one: CaseReport): string {
-  const start = `    <testcase classname="malachi" name="${escapeXml(one.name)}" time="${seconds(one.elapsedMs)}"`;
-  if (one.status === 'passed') return `${start}/>\n`;
-  const lines = one.error ? [one.error.message] : failureLines(one);
-  const element = one.status === 'failed' ? 'failure' : 'error';
+function caseElement(report: CaseReport): string {
+  const start = `    <testcase classname="malachi" name="${escapeXml(report.name)}" time="${seconds(report.elapsedMs)}"`;
+  if (report.status === 'passed') return `${start}/>\n`;
+  const lines = report.error ? [report.error.message] : failureLines(report);
+  const element = report.status === 'failed' ? 'failure' : 'error';
   const message = escapeXml(itemAt(lines, 0));
   const text = escapeXml(lines.join('\n'));
   return `${start}>\n      <${element} message="${message}">${text}</${element}>\n    </testcase>\n`;
@@ -41,6 +41,6 @@ const NO_XML =
   /[\u0000-\u0008\u000b\u000c\u000e-\u001f\ufffe\uffff]|[\ud800-\udbff](?![\udc00-\udfff])|(?<![\ud800-\udbff])[\udc00-\udfff]/g;
 
 /** Text for an element or an attribute; what XML cannot hold becomes the replacement character. */
-export function escapeXml(text: string): string {
+function escapeXml(text: string): string {
   return text.replace(NO_XML, '\ufffd').replace(/[&<>"]/g, (char) => ENTITIES[char] ?? char);
 }

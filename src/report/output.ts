@@ -7,7 +7,7 @@ export class Output {
   readonly #stdout: NodeJS.WriteStream;
   readonly #stderr: NodeJS.WriteStream;
   #quiet = false;
-  readonly #noted = new Set<string>();
+  readonly #notes = new Set<string>();
   #failure: StorageError | null = null;
   #readerGone = false;
   #isEmpty = true;
@@ -55,8 +55,8 @@ export class Output {
 
   /** A note for a person, on one line of stderr, safe for a terminal and told once; left out under `--quiet`. */
   note(text: string): void {
-    if (this.#quiet || this.#noted.has(text)) return;
-    this.#noted.add(text);
+    if (this.#quiet || this.#notes.has(text)) return;
+    this.#notes.add(text);
     this.#stderr.write(`${safeText(text)}\n`);
   }
 

@@ -22,16 +22,16 @@ export function progressText(state: ProgressState, width: number): string {
   const { done, total, unit, elapsedMs } = state;
   const amount = (value: number): string =>
     unit === 'bytes' ? bytesInUnits(value) : number(Math.round(value));
-  const named = unit === 'bytes' ? '' : ` ${unit}`;
+  const unitName = unit === 'bytes' ? '' : ` ${unit}`;
   const perMs = elapsedMs > 0 ? done / elapsedMs : 0;
   const rate = `${amount(perMs * 1000)}/s`;
-  if (total === null) return widest([[`${amount(done)}${named}`, rate]], width);
+  if (total === null) return widest([[`${amount(done)}${unitName}`, rate]], width);
 
   const part = total > 0 ? Math.min(1, done / total) : 1;
   const full = Math.floor(part * BAR_WIDTH);
   const bar = `[${'#'.repeat(full)}${'.'.repeat(BAR_WIDTH - full)}]`;
   const percent = `${Math.floor(part * 100)}%`;
-  const amounts = `${amount(Math.min(done, total))} of ${amount(total)}${named}`;
+  const amounts = `${amount(Math.min(done, total))} of ${amount(total)}${unitName}`;
   const left = perMs > 0 ? `${Math.ceil(Math.max(0, total - done) / perMs / 1000)} s left` : '';
   return widest(
     [

@@ -73,18 +73,18 @@ function keyText(source: ByteSource, key: StoredField | null, style: Style): str
 
 function headerText(source: ByteSource, record: StoredRecord, style: Style): string {
   if (record.headerCount === 0) return '';
-  const shown: string[] = [];
+  const headers: string[] = [];
   for (const { key, value } of storedHeaders(source, record)) {
-    if (shown.length === SHOWN_HEADERS) {
-      shown.push(`… ${count(record.headerCount, 'header')}`);
+    if (headers.length === SHOWN_HEADERS) {
+      headers.push(`… ${count(record.headerCount, 'header')}`);
       break;
     }
     const [name, content] = [key, value].map((field) =>
       fieldText(source, field, 'auto', 40, style),
     );
-    shown.push(`${name}=${content}`);
+    headers.push(`${name}=${content}`);
   }
-  return `[${shown.join(' ')}]`;
+  return `[${headers.join(' ')}]`;
 }
 
 /** A field on one line, safe for a terminal; cut to `width` columns where there is a terminal. */

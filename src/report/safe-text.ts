@@ -16,7 +16,7 @@ export function safeText(text: string): string {
 }
 
 /** Escapes the same characters inside a JSON document, where all but the controls can stand raw. */
-export function safeJson(json: string): string {
+function safeJson(json: string): string {
   return json.replace(UNSAFE, (char) => (char === '\n' ? char : unicodeEscape(char)));
 }
 

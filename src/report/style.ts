@@ -23,7 +23,7 @@ export interface ColourChoice {
 }
 
 /** Colour depth, as chalk counts it. */
-export function colourLevel({ noColorFlag, environment, isTerminal }: ColourChoice): 0 | 1 | 2 | 3 {
+function colourLevel({ noColorFlag, environment, isTerminal }: ColourChoice): 0 | 1 | 2 | 3 {
   const { FORCE_COLOR: force, NO_COLOR: no, TERM: term, COLORTERM: colorTerm } = environment;
   if (noColorFlag) return 0;
   if (force !== undefined) {

@@ -31,7 +31,7 @@ export const INDENT = 2;
 const LEAST_FLEXIBLE_WIDTH = 16;
 
 /** Rows as they are to be written. */
-export interface Layout {
+export interface TableLayout {
   readonly rows: CellRows;
   /** The first cell of a row stands on a line of its own, above the rows that share it. */
   readonly isTitled: boolean;
@@ -45,27 +45,31 @@ export interface Layout {
  *
  * @param least widths that the columns have already.
  */
-export function layOut(
+export function layOutTable(
   columns: readonly Column[],
   rows: CellRows,
   least: readonly number[],
   room: number,
-): Layout {
-  const excess = (laid: CellRows, isTitled = false): number => {
-    const widths = widthsOf(laid, least);
+): TableLayout {
+  const excess = (candidate: CellRows, isTitled = false): number => {
+    const widths = widthsOf(candidate, least);
     const beside = isTitled ? [INDENT - GAP, ...widths.slice(1)] : widths;
     return beside.reduce((sum, width) => sum + width + GAP, -GAP) - room;
   };
   if (excess(rows) <= 0) return { rows, isTitled: false, nodes: null };
-  const { rows: named, nodes } = shortenNodes(columns, rows);
-  if (excess(named) <= 0) return { rows: named, isTitled: false, nodes };
-  const short = shortenFlexible(columns, named, excess(named));
-  if (excess(short) <= 0 || columns[0]?.title !== true || columns.length === 1) {
-    return { rows: short, isTitled: false, nodes };
+  const { rows: hostRows, nodes } = shortenNodes(columns, rows);
+  if (excess(hostRows) <= 0) return { rows: hostRows, isTitled: false, nodes };
+  const shortRows = shortenFlexible(columns, hostRows, excess(hostRows));
+  if (excess(shortRows) <= 0 || columns[0]?.title !== true || columns.length === 1) {
+    return { rows: shortRows, isTitled: false, nodes };
   }
-  const left = excess(named, true);
+  const left = excess(hostRows, true);
   const beside = columns.map((column, at) => (at === 0 ? { head: column.head } : column));
-  return { rows: left > 0 ? shortenFlexible(beside, named, left) : named, isTitled: true, nodes };
+  return {
+    rows: left > 0 ? shortenFlexible(beside, hostRows, left) : hostRows,
+    isTitled: true,
+    nodes,
+  };
 }
 
 /** Width of each column: that of its widest cell. */
@@ -85,8 +89,10 @@ function shortenFlexible(columns: readonly Column[], rows: CellRows, excess: num
   if (at < 0) return rows;
   const texts = rows.map((row) => itemAt(row, at).text);
   const width = Math.max(...texts.map(displayWidth), itemAt(columns, at).head.length);
-  const short = shortenApart(texts, Math.max(LEAST_FLEXIBLE_WIDTH, width - excess));
-  return mapCells(rows, (text, column) => (column === at ? (short.get(text) ?? text) : text));
+  const abbreviations = shortenApart(texts, Math.max(LEAST_FLEXIBLE_WIDTH, width - excess));
+  return mapCells(rows, (text, column) =>
+    column === at ? (abbreviations.get(text) ?? text) : text,
+  );
 }
 
 /** A node's name alone, or behind that of a segment: the program, the host (or its address), and its domain. */
@@ -94,7 +100,10 @@ const NODE =
   /(?<=^|[\s/])([\w-]+@)([\w-]+|\d+(?:\.\d+){3})((?:\.[a-z\d-]+)*\.[a-z]{2,})?(?=$|[\s,])/gi;
 
 /** Leaves the host where the rest of all names is the same. */
-function shortenNodes(columns: readonly Column[], rows: CellRows): Pick<Layout, 'rows' | 'nodes'> {
+function shortenNodes(
+  columns: readonly Column[],
+  rows: CellRows,
+): Pick<TableLayout, 'rows' | 'nodes'> {
   const around = new Set<string>();
   for (const row of rows) {
     row.forEach(({ text }, at) => {
@@ -104,10 +113,10 @@ function shortenNodes(columns: readonly Column[], rows: CellRows): Pick<Layout, 
   }
   const [nodes = null] = around;
   if (around.size !== 1) return { rows, nodes: null };
-  const short = mapCells(rows, (text, at) =>
+  const shortRows = mapCells(rows, (text, at) =>
     columns[at]?.nodes === true ? text.replace(NODE, '$2') : text,
   );
-  return { rows: short, nodes };
+  return { rows: shortRows, nodes };
 }
 
 function mapCells(rows: CellRows, change: (text: string, column: number) => string): CellRows {

@@ -3,7 +3,7 @@ import { displayWidth } from './display-width.js';
 import { safeText } from './safe-text.js';
 import type { Style } from './style.js';
 import type { Cell, Column } from './table-layout.js';
-import { GAP, INDENT, layOut, widthsOf } from './table-layout.js';
+import { GAP, INDENT, layOutTable, widthsOf } from './table-layout.js';
 
 export type { Cell, Column } from './table-layout.js';
 
@@ -51,12 +51,12 @@ export class Table {
     const { chalk, columns: room } = this.#style;
     const heads = this.#columns.map(({ head }) => ({ text: head, paint: chalk.dim }));
     const least = this.#widths ?? heads.map(({ text }) => displayWidth(text));
-    const { rows, isTitled, nodes } = layOut(this.#columns, this.#part, least, room);
+    const { rows, isTitled, nodes } = layOutTable(this.#columns, this.#part, least, room);
     const widths = widthsOf(rows, least);
-    const shown = this.#widths === null ? [heads, ...rows] : rows;
+    const allRows = this.#widths === null ? [heads, ...rows] : rows;
     this.#widths = widths;
     this.#part = [];
-    const lines = shown.map((row) =>
+    const lines = allRows.map((row) =>
       isTitled ? this.#renderTitled(widths, row) : renderRow(this.#columns, widths, row),
     );
     const note = nodes === null ? '' : `${chalk.dim(`A node's whole name: ${nodes}`)}\n`;
@@ -80,8 +80,8 @@ function renderRow(
 ): string {
   const cells = row.map(({ text, paint }, at) => {
     const padding = ' '.repeat(itemAt(widths, at) - displayWidth(text));
-    const painted = paint?.(text) ?? text;
-    return columns[at]?.align === 'right' ? padding + painted : painted + padding;
+    const content = paint?.(text) ?? text;
+    return columns[at]?.align === 'right' ? padding + content : content + padding;
   });
   return `${cells.join(' '.repeat(GAP)).trimEnd()}\n`;
 }

@@ -14,10 +14,10 @@ export function shorten(text: string, width: number): string {
 
 /** The texts, each shortened; as they are if two that differ would then read the same. */
 export function shortenApart(texts: Iterable<string>, width: number): Map<string, string> {
-  const whole = new Set(texts);
-  const short = new Map([...whole].map((text) => [text, shorten(text, width)]));
-  if (new Set(short.values()).size === whole.size) return short;
-  return new Map([...whole].map((text) => [text, text]));
+  const originals = new Set(texts);
+  const abbreviations = new Map([...originals].map((text) => [text, shorten(text, width)]));
+  if (new Set(abbreviations.values()).size === originals.size) return abbreviations;
+  return new Map([...originals].map((text) => [text, text]));
 }
 
 /**
@@ -27,11 +27,11 @@ export function shortenApart(texts: Iterable<string>, width: number): Map<string
 export function shellWord(text: string): string {
   if (/^[\w@%+:,./-][\w@%+=:,./-]*$/.test(text)) return text;
   if (safeText(text) === text) return `'${text.replaceAll("'", `'\\''`)}'`;
-  const quoted = [...text].map((char) => {
+  const characters = [...text].map((char) => {
     if (char === "'" || char === '\\') return `\\${char}`;
     return safeText(char) === char ? char : [...Buffer.from(char)].map(octalEscape).join('');
   });
-  return `$'${quoted.join('')}'`;
+  return `$'${characters.join('')}'`;
 }
 
 function octalEscape(byte: number): string {
@@ -64,13 +64,13 @@ const UNITS = ['B', 'KiB', 'MiB', 'GiB', 'TiB'] as const;
 
 /** A size for reading at a glance: `1.5 MiB`. */
 export function bytesInUnits(bytes: number): string {
-  let scaled = bytes;
+  let amount = bytes;
   let unit = 0;
-  while (scaled >= 1024 && unit < UNITS.length - 1) {
-    scaled /= 1024;
+  while (amount >= 1024 && unit < UNITS.length - 1) {
+    amount /= 1024;
     unit++;
   }
-  return `${unit === 0 ? Math.round(scaled) : scaled.toFixed(1)} ${UNITS[unit]}`;
+  return `${unit === 0 ? Math.round(amount) : amount.toFixed(1)} ${UNITS[unit]}`;
 }
 
 /** A number in a table, or the sign that stands where there is none. */

@@ -1,8 +1,10 @@
 import { spawnSync } from 'node:child_process';
+import { readFileSync, writeFileSync } from 'node:fs';
 import { basename, join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { expect, test } from 'vitest';
-import { goldenRoot } from '../helpers/clusters/golden.js';
+import { goldenRoot, fixtures } from '../helpers/clusters/golden.js';
+import { tempDirectory } from '../helpers/disk/temp.js';
 
 const bundle = fileURLToPath(new URL('../../dist/bundle/main.js', import.meta.url));
 
@@ -45,4 +47,25 @@ test.each([
   for (const part of ['crypto', 'child_process', 'perf_hooks', 'worker_threads']) {
     expect(loaded.parts).not.toContain(part);
   }
+});
+
+const cluster = join(fixtures, 'three-nodes');
+
+test('a diagnosis loads few files', () => {
+  const { files } = loadedBy(
+    'diagnose',
+    '--quiet',
+    cluster,
+    '--metadata',
+    join(cluster, 'metadata.json'),
+  );
+  expect(files.length).toBeLessThanOrEqual(20);
+});
+
+test('the heap is bounded where a document is large, and not for the version', () => {
+  const metadata = join(tempDirectory(), 'metadata.json');
+  writeFileSync(metadata, readFileSync(join(cluster, 'metadata.json'), 'utf8').padEnd(300_000));
+  const node = `malachi@n1=${join(cluster, 'n1')}`;
+  expect(loadedBy('plan-overrun', '--node', node, '--metadata', metadata).parts).toContain('v8');
+  expect(loadedBy('--version').parts).not.toContain('v8');
 });

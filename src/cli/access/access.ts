@@ -30,16 +30,16 @@ function refuseSecret(): never {
 /** What it says is never repeated where it could hold a password. */
 export function checkedUrl(text: string): string {
   const url = URL.canParse(text) ? new URL(text) : null;
-  const found = text.includes('@') ? 'something else' : JSON.stringify(text);
+  const quotation = text.includes('@') ? 'something else' : JSON.stringify(text);
   if (url === null || !['http:', 'https:'].includes(url.protocol)) {
-    throw new InvalidInputError(`--url: expected a URL like http://n1:4041, found ${found}`);
+    throw new InvalidInputError(`--url: expected a URL like http://n1:4041, found ${quotation}`);
   }
   if (url.username !== '' || url.password !== '') {
     const message = '--url: expected no name or password in it: give --user and --password-file';
     throw new InvalidInputError(message);
   }
   if (url.search !== '' || url.hash !== '') {
-    throw new InvalidInputError(`--url: expected nothing behind the path, found ${found}`);
+    throw new InvalidInputError(`--url: expected nothing behind the path, found ${quotation}`);
   }
   return url.href.replace(/\/+$/, '');
 }

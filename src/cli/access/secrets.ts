@@ -42,8 +42,8 @@ function isForEverybody({ kind, permissions }: { kind: string; permissions: numb
 function requireSecret(flag: string, text: string): string {
   const secret = text.replace(/\r?\n$/, '');
   if (secret !== '' && !/[\r\n]/.test(secret)) return secret;
-  const found = secret === '' ? 'nothing' : 'several lines';
-  throw new InvalidInputError(`${flag}: expected one line, found ${found}`);
+  const content = secret === '' ? 'nothing' : 'several lines';
+  throw new InvalidInputError(`${flag}: expected one line, found ${content}`);
 }
 
 async function readStdin(flag: string): Promise<Buffer> {

@@ -77,9 +77,9 @@ async function runDump(context: Context, options: Options, path: string): Promis
     limit: options.limit ?? Infinity,
     progress: context.progressBeside(options),
   });
-  const found = await writeRecords(steps, renderer, writer, output);
-  if (!found) return;
-  const end = { ...found, errors: [...target.problems, ...found.errors] };
+  const dump = await writeRecords(steps, renderer, writer, output);
+  if (!dump) return;
+  const end = { ...dump, errors: [...target.problems, ...dump.errors] };
   await writer.write(renderer.end(end));
   await writer.flush();
   if (end.damages.length + end.gaps.length > 0) context.raise(1);

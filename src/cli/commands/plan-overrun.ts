@@ -61,8 +61,8 @@ async function runPlanOverrun(context: Context, options: Options): Promise<void>
 async function keptUp(snapshot: Snapshot, down: readonly string[]): Promise<string[]> {
   const { nodesToKeepUp } = await import('../../policy/keep-up.js');
   const { unknownNodeText } = await import('../../policy/overrun-plan.js');
-  const unknown = down.find((node) => !snapshot.nodes.has(node));
-  if (unknown !== undefined) throw new InvalidInputError(unknownNodeText(snapshot, unknown));
+  const stranger = down.find((node) => !snapshot.nodes.has(node));
+  if (stranger !== undefined) throw new InvalidInputError(unknownNodeText(snapshot, stranger));
   return nodesToKeepUp(snapshot, new Set(down));
 }
 

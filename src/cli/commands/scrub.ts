@@ -123,7 +123,7 @@ async function runScrub(context: Context, options: Options): Promise<void> {
     const answer = run.answer();
     void output.result(render(answer));
     let code = exitCode;
-    const orTold = (work: () => void, isMetrics: boolean): void => {
+    const attempt = (work: () => void, isMetrics: boolean): void => {
       try {
         work();
       } catch (error) {
@@ -133,9 +133,9 @@ async function runScrub(context: Context, options: Options): Promise<void> {
         code = Math.max(code, error.exitCode);
       }
     };
-    orTold(() => run.close(), false);
+    attempt(() => run.close(), false);
     if (metrics === null) return answer;
-    orTold(() => {
+    attempt(() => {
       const view = { exitCode: code, version: packageVersion(disk), endedMs: Date.now() };
       const text = renderScrubMetrics(answer, (name) => run.counters(name), view);
       writeMetrics(disk, metrics, text);
@@ -143,13 +143,13 @@ async function runScrub(context: Context, options: Options): Promise<void> {
     return answer;
   };
   const release = context.onInterrupt(() => end(TERMINATED));
-  let failed = true;
+  let hasFailed = true;
   try {
     await run.work();
-    failed = false;
+    hasFailed = false;
   } finally {
     release();
-    if (failed) end(3);
+    if (hasFailed) end(3);
   }
   for (const code of exitCodes(run.answer())) context.raise(code);
   const answer = end(context.exitCode);

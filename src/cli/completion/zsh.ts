@@ -2,7 +2,7 @@ import type { CompletedCommand, CompletedOption, Values } from './model.js';
 
 /** Completion for zsh. */
 export function zshScript(commands: readonly CompletedCommand[]): string {
-  const described = commands.map(({ name, summary }) => `    ${quote(`${name}:${summary}`)}\n`);
+  const entries = commands.map(({ name, summary }) => `    ${quote(`${name}:${summary}`)}\n`);
   return `#compdef malachi
 # zsh completion for malachi; load it with: source <(malachi completion zsh)
 _malachi_node_root() {
@@ -13,7 +13,7 @@ _malachi_node_root() {
 _malachi() {
   local -a commands
   commands=(
-${described.join('')}  )
+${entries.join('')}  )
   if ((CURRENT == 2)); then
     _describe command commands
     _arguments '--help[print help]' '--version[print the version]'

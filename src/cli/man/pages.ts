@@ -123,8 +123,8 @@ function files(): string {
 }
 
 function seeAlso(names: readonly string[]): string {
-  const sorted = [...names].sort();
-  return sorted.map((name, n) => `.Xr ${name} 1${n < sorted.length - 1 ? ' ,' : ''}`).join('\n');
+  const pages = [...names].sort();
+  return pages.map((name, n) => `.Xr ${name} 1${n < pages.length - 1 ? ' ,' : ''}`).join('\n');
 }
 
 function renderNote(note: GuideNote): string {

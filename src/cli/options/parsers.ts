@@ -14,8 +14,8 @@ const SECOND_UNITS: Readonly<Record<string, number>> = { s: 1, m: 60, h: 3600, d
 
 /** Parses a size such as `50MiB`, in bytes. */
 export function parseBytes(least: number): (text: string) => number {
-  const expected = `Expected a size such as 50MiB (B, KiB, MiB, GiB or TiB), ${least} bytes or more.`;
-  return (text) => parse(text, BYTE_UNITS, least, expected);
+  const message = `Expected a size such as 50MiB (B, KiB, MiB, GiB or TiB), ${least} bytes or more.`;
+  return (text) => parse(text, BYTE_UNITS, least, message);
 }
 
 /** Parses a time such as `30m`, in seconds. */
@@ -27,12 +27,12 @@ function parse(
   text: string,
   units: Readonly<Record<string, number>>,
   least: number,
-  expected: string,
+  message: string,
 ): number {
   const name = text.replace(/^\d+/, '');
   const unit = Object.hasOwn(units, name) ? units[name] : undefined;
   const amount = unit === undefined ? NaN : Number.parseInt(text, 10) * unit;
-  if (!Number.isSafeInteger(amount) || amount < least) throw new InvalidArgumentError(expected);
+  if (!Number.isSafeInteger(amount) || amount < least) throw new InvalidArgumentError(message);
   return amount;
 }
 

@@ -3,7 +3,7 @@ import type { Overview } from '../data/model.js';
 import { digits } from '../data/text.js';
 
 /** What the operator chose, as the controls have it. */
-export interface Choice {
+export interface FilterChoice {
   readonly search: string;
   /** `attention`, `all`, or the place of a state. */
   readonly state: string;
@@ -17,14 +17,14 @@ interface FilterBarProps {
   readonly overview: Overview;
   /** `null` where there are too many to choose from: the search finds them. */
   readonly topics: readonly string[] | null;
-  readonly choice: Choice;
-  readonly onChoose: (choice: Choice) => void;
-  readonly shown: number;
+  readonly choice: FilterChoice;
+  readonly onChoose: (choice: FilterChoice) => void;
+  readonly matches: number;
   readonly size: number;
 }
 
 export function FilterBar(props: FilterBarProps): JSX.Element {
-  const { overview, topics, choice, onChoose, shown, size } = props;
+  const { overview, topics, choice, onChoose, matches, size } = props;
   const { segmentStates, counts, nodes } = overview;
   const select = (
     label: string,
@@ -74,7 +74,7 @@ export function FilterBar(props: FilterBarProps): JSX.Element {
         ['name', 'By name'],
       ])}
       <output aria-live="polite">
-        {digits(shown)} of {digits(size)}
+        {digits(matches)} of {digits(size)}
       </output>
     </form>
   );

@@ -1,5 +1,5 @@
 /** A place in the grid, its head not counted. */
-export interface Cell {
+export interface GridCell {
   readonly row: number;
   readonly column: number;
 }
@@ -14,10 +14,10 @@ export interface GridSize {
 /** Where a key moves the focus, as in every grid; `null` for a key that is none of the grid's. */
 export function cellAfterKey(
   { key, ctrlKey, metaKey }: Pick<KeyboardEvent, 'key' | 'ctrlKey' | 'metaKey'>,
-  { row, column }: Cell,
+  { row, column }: GridCell,
   { rows, columns, page }: GridSize,
-): Cell | null {
-  const within = (to: Cell): Cell => ({
+): GridCell | null {
+  const within = (to: GridCell): GridCell => ({
     row: Math.max(0, Math.min(rows - 1, to.row)),
     column: Math.max(0, Math.min(columns - 1, to.column)),
   });

@@ -2,8 +2,8 @@ import type { ComponentChildren, JSX } from 'preact';
 import { itemAt } from '../../basics/lists.js';
 import type { CopyCell, Overview, SegmentRow } from '../data/model.js';
 import { digits } from '../data/text.js';
-import { SegmentText } from '../parts/findings.js';
-import { Mark } from '../parts/mark.js';
+import { SegmentLabel } from '../parts/findings.js';
+import { StateMark } from '../parts/mark.js';
 import type { Place } from './place.js';
 
 /** Segment, state and records. */
@@ -56,7 +56,7 @@ export function MatrixRow(props: RowProps): JSX.Element {
       style={{ transform: `translateY(${top}px)` }}
     >
       {cell(0, null, 'rowheader', <span>{row.name}</span>)}
-      {cell(1, null, 'gridcell', <SegmentText row={row} overview={overview} />)}
+      {cell(1, null, 'gridcell', <SegmentLabel row={row} overview={overview} />)}
       {cell(2, null, 'gridcell', row.length === null ? '–' : digits(row.length), 'number')}
       {nodes.map(({ name }, node) => {
         const copy = row.copies.find((one) => one.node === node);
@@ -82,7 +82,7 @@ function CopyInCell({ copy, row, overview }: CopyProps): JSX.Element {
   const surplus = isKnown ? BigInt(copy.records) - BigInt(row.length) : 0n;
   return (
     <>
-      <Mark state={state} />
+      <StateMark state={state} />
       {surplus !== 0n && (
         <span class="held"> {surplus > 0n ? `+${digits(surplus)}` : `−${digits(-surplus)}`}</span>
       )}

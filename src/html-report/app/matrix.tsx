@@ -3,7 +3,7 @@ import { useLayoutEffect, useMemo, useRef, useState } from 'preact/hooks';
 import { itemAt } from '../../basics/lists.js';
 import type { Overview } from '../data/model.js';
 import { digits } from '../data/text.js';
-import type { Cell } from './grid-keys.js';
+import type { GridCell } from './grid-keys.js';
 import { cellAfterKey } from './grid-keys.js';
 import { COLUMNS_BEFORE_NODES, MatrixRow } from './matrix-row.js';
 import type { Place } from './place.js';
@@ -30,7 +30,7 @@ export function Matrix({ overview, table, rows, open, openRow, onOpen }: MatrixP
   const scroller = useRef<HTMLDivElement>(null);
   const [scrolled, setScrolled] = useState(0);
   const [viewPixels, setViewPixels] = useState(600);
-  const [focus, setFocus] = useState<Cell>({ row: 0, column: 0 });
+  const [focus, setFocus] = useState<GridCell>({ row: 0, column: 0 });
   const virtual = useMemo(() => new VirtualRows(rows.length, viewPixels), [rows, viewPixels]);
   const columns = COLUMNS_BEFORE_NODES + nodes.length;
 
@@ -50,10 +50,10 @@ export function Matrix({ overview, table, rows, open, openRow, onOpen }: MatrixP
   }, [rows]);
 
   const { from, to } = virtual.window(scrolled);
-  const drawn = Array.from({ length: Math.max(0, to - from) }, (_, n) => from + n);
-  if (focus.row < rows.length && (focus.row < from || focus.row >= to)) drawn.push(focus.row);
+  const places = Array.from({ length: Math.max(0, to - from) }, (_, n) => from + n);
+  if (focus.row < rows.length && (focus.row < from || focus.row >= to)) places.push(focus.row);
 
-  const moveTo = (cell: Cell): void => {
+  const moveTo = (cell: GridCell): void => {
     const element = scroller.current;
     if (!element) return;
     setFocus(cell);
@@ -103,7 +103,7 @@ export function Matrix({ overview, table, rows, open, openRow, onOpen }: MatrixP
         </div>
       </div>
       <div role="rowgroup" class="grid-rows" style={{ height: `${virtual.pixels}px` }}>
-        {drawn.map((at) => {
+        {places.map((at) => {
           const row = table.row(itemAt(rows, at));
           return (
             <MatrixRow

@@ -3,7 +3,7 @@ import { useEffect, useMemo, useState } from 'preact/hooks';
 import type { Overview, SegmentDetails } from '../data/model.js';
 import { SegmentPanel } from '../panel/segment-panel.js';
 import { readBlock } from './data-blocks.js';
-import type { Choice } from './filter-bar.js';
+import type { FilterChoice } from './filter-bar.js';
 import { FilterBar } from './filter-bar.js';
 import type { Filter } from './filter.js';
 import { selectRows } from './filter.js';
@@ -22,9 +22,9 @@ interface SegmentsProps {
 
 /** The matrix with its filters, and the segment that the address points at. */
 export function Segments({ overview, table }: SegmentsProps): JSX.Element {
-  const wrong = placesOf(overview.segmentStates);
-  const hasFindings = overview.counts.some((count, at) => count > 0 && wrong.has(at));
-  const [choice, setChoice] = useState<Choice>({
+  const badStates = placesOf(overview.segmentStates);
+  const hasFindings = overview.counts.some((count, at) => count > 0 && badStates.has(at));
+  const [choice, setChoice] = useState<FilterChoice>({
     search: '',
     state: hasFindings ? 'attention' : 'all',
     topic: '',
@@ -65,7 +65,7 @@ export function Segments({ overview, table }: SegmentsProps): JSX.Element {
         topics={topics.length > MOST_TOPICS ? null : topics}
         choice={choice}
         onChoose={setChoice}
-        shown={rows.length}
+        matches={rows.length}
         size={table.size}
       />
       <div class="split">
@@ -98,7 +98,7 @@ function placesOf(states: Overview['segmentStates']): Set<number> {
   return new Set(states.flatMap(({ tone }, at) => (tone === 'good' ? [] : [at])));
 }
 
-function filterOf({ search, state, topic, node }: Choice, overview: Overview): Filter {
+function filterOf({ search, state, topic, node }: FilterChoice, overview: Overview): Filter {
   const one = (): Set<number> => new Set([Number(state)]);
   return {
     search: search.trim(),

@@ -24,10 +24,10 @@ export class VirtualRows {
   /** Places of the rows to draw, the end not included. */
   window(scrolled: number): { readonly from: number; readonly to: number } {
     const first = Math.floor((scrolled * this.#ratio) / ROW_PIXELS);
-    const seen = Math.ceil(this.viewPixels / ROW_PIXELS);
+    const rowsInView = Math.ceil(this.viewPixels / ROW_PIXELS);
     return {
       from: Math.max(0, first - SPARE_ROWS),
-      to: Math.min(this.count, first + seen + SPARE_ROWS),
+      to: Math.min(this.count, first + rowsInView + SPARE_ROWS),
     };
   }
 

@@ -115,7 +115,7 @@ export interface SegmentDetails {
   readonly sentences: readonly string[];
   /** Numbers of the steps that mend it, from 1. */
   readonly steps: readonly number[];
-  readonly differs: readonly DifferingRun[];
+  readonly differs: readonly DisputedRun[];
   /** Records that no copy holds whole. */
   readonly lost: readonly LostRun[];
   readonly copies: readonly CopyDetails[];
@@ -132,7 +132,7 @@ export interface LostRun extends OffsetRun {
   readonly written: string | null;
 }
 
-export interface DifferingRun extends OffsetRun {
+export interface DisputedRun extends OffsetRun {
   readonly nodes: readonly string[];
 }
 

@@ -51,8 +51,8 @@ export class ColumnWriter {
 
   #groupOf(group: Group): number {
     const key = JSON.stringify(group);
-    const known = this.#groups.get(key);
-    if (known !== undefined) return known;
+    const number = this.#groups.get(key);
+    if (number !== undefined) return number;
     this.#groups.set(key, this.#groups.size);
     this.#block.groups.push(group);
     return this.#groups.size - 1;

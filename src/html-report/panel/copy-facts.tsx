@@ -2,8 +2,8 @@ import type { ComponentChildren, JSX } from 'preact';
 import { itemAt } from '../../basics/lists.js';
 import type { CopyCell, CopyDetails, OffsetRun, Overview, SegmentRow } from '../data/model.js';
 import { digits, offsets } from '../data/text.js';
-import { CopyText } from '../parts/findings.js';
-import { FileFacts } from './file-facts.js';
+import { CopyLabel } from '../parts/findings.js';
+import { FileEntry } from './file-facts.js';
 
 interface CopyProps {
   readonly overview: Overview;
@@ -21,7 +21,7 @@ export function CopyFacts({ overview, row, copy, details, isOpen }: CopyProps): 
   return (
     <details class="copy" id={`copy-${name}`} open={isOpen || !isGood}>
       <summary>
-        <b>{name}</b> <CopyText copy={copy} row={row} overview={overview} />
+        <b>{name}</b> <CopyLabel copy={copy} row={row} overview={overview} />
       </summary>
       {need !== null && <p>{need}</p>}
       <dl>
@@ -44,7 +44,7 @@ export function CopyFacts({ overview, row, copy, details, isOpen }: CopyProps): 
         )}
       </dl>
       {files.map((file) => (
-        <FileFacts key={file.name} file={file} />
+        <FileEntry key={file.name} file={file} />
       ))}
     </details>
   );

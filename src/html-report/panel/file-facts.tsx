@@ -5,7 +5,7 @@ import { Sign } from '../parts/mark.js';
 import { HexLines } from './hex-lines.js';
 
 /** A file of a copy; of a damaged one its map, and the bytes where the damage starts. */
-export function FileFacts({ file }: { readonly file: FileDetails }): JSX.Element {
+export function FileEntry({ file }: { readonly file: FileDetails }): JSX.Element {
   return (
     <div class="file">
       <p>
@@ -33,8 +33,8 @@ function DamageMap({ damage }: { readonly damage: DamageDetails }): JSX.Element 
     ['recoverable', damage.recoverableBytes],
     ['blank', damage.blankBytes],
   ] as const;
-  const shown = parts.filter(([, bytes]) => bytes > 0);
-  const text = shown.map(([kind, bytes]) => `${digits(bytes)} bytes ${kind}`).join(', ');
+  const legend = parts.filter(([, bytes]) => bytes > 0);
+  const text = legend.map(([kind, bytes]) => `${digits(bytes)} bytes ${kind}`).join(', ');
   return (
     <figure class="map">
       <figcaption>
@@ -46,7 +46,7 @@ function DamageMap({ damage }: { readonly damage: DamageDetails }): JSX.Element 
         ))}
       </div>
       <ul class="legend" aria-hidden="true">
-        {shown.map(([kind, bytes]) => (
+        {legend.map(([kind, bytes]) => (
           <li key={kind}>
             <i class={kind} /> {kind} {digits(bytes)}
           </li>

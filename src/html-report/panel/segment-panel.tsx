@@ -4,7 +4,7 @@ import { useEffect, useRef } from 'preact/hooks';
 import { itemAt } from '../../basics/lists.js';
 import type { Overview, SegmentDetails, SegmentRow } from '../data/model.js';
 import { counted, digits, offsets } from '../data/text.js';
-import { Mark } from '../parts/mark.js';
+import { StateMark } from '../parts/mark.js';
 import { CopyFacts } from './copy-facts.js';
 import { SealChart } from './seal-chart.js';
 
@@ -43,7 +43,7 @@ export function SegmentPanel({ overview, row, details, node, onClose }: PanelPro
         </button>
       </header>
       <p>
-        <Mark state={state} /> <SealText row={row} />
+        <StateMark state={state} /> <SealText row={row} />
       </p>
       {details === null && state.tone !== 'good' && (
         <p>This file has the details of the worst segments only, and not of this one.</p>

@@ -2,22 +2,22 @@ import type { JSX } from 'preact';
 import { itemAt } from '../../basics/lists.js';
 import type { CopyCell, Overview, SegmentRow } from '../data/model.js';
 import { digits } from '../data/text.js';
-import { Mark } from './mark.js';
+import { StateMark } from './mark.js';
 
 /** The segments that need attention, the worst first: for a page without script, and for print. */
-export function Findings({ overview }: { readonly overview: Overview }): JSX.Element {
+export function FindingTable({ overview }: { readonly overview: Overview }): JSX.Element {
   const { findings, nodes, segmentStates, counts } = overview;
-  const wrong = segmentStates.reduce(
+  const total = segmentStates.reduce(
     (sum, { tone }, at) => sum + (tone === 'good' ? 0 : itemAt(counts, at)),
     0,
   );
-  if (wrong === 0) return <p class="findings">No segment needs attention.</p>;
+  if (total === 0) return <p class="findings">No segment needs attention.</p>;
   return (
     <div class="findings">
       <table>
         <caption>
-          {wrong > findings.length
-            ? `The first ${digits(findings.length)} of ${digits(wrong)} segments that need attention, the worst first`
+          {total > findings.length
+            ? `The first ${digits(findings.length)} of ${digits(total)} segments that need attention, the worst first`
             : 'Segments that need attention, the worst first'}
         </caption>
         <thead>
@@ -53,13 +53,13 @@ function FindingRow({ row, overview }: RowProps): JSX.Element {
     <tr id={row.name}>
       <th scope="row">{row.name}</th>
       <td>
-        <SegmentText row={row} overview={overview} />
+        <SegmentLabel row={row} overview={overview} />
       </td>
       <td class="number">{row.length === null ? '–' : digits(row.length)}</td>
       {nodes.map(({ name }, node) => {
         const copy = row.copies.find((one) => one.node === node);
         return (
-          <td key={name}>{copy ? <CopyText copy={copy} row={row} overview={overview} /> : '–'}</td>
+          <td key={name}>{copy ? <CopyLabel copy={copy} row={row} overview={overview} /> : '–'}</td>
         );
       })}
     </tr>
@@ -67,19 +67,19 @@ function FindingRow({ row, overview }: RowProps): JSX.Element {
 }
 
 /** What a segment needs, and how many of its records no copy has: far fewer, often, than its copies cannot read. */
-export function SegmentText({ row, overview }: RowProps): JSX.Element {
+export function SegmentLabel({ row, overview }: RowProps): JSX.Element {
   const state = itemAt(overview.segmentStates, row.state);
   const loss = overview.lostRecords.find(({ segment }) => segment === row.name);
   return (
     <>
-      <Mark state={state} />
+      <StateMark state={state} />
       {loss && <span class="held"> {digits(loss.records)} in no copy</span>}
     </>
   );
 }
 
 /** A copy's state, and its records of those of the seal where that is not all of them. */
-export function CopyText({
+export function CopyLabel({
   copy,
   row,
   overview,
@@ -87,7 +87,7 @@ export function CopyText({
   const state = itemAt(overview.copyStates, copy.state);
   return (
     <>
-      <Mark state={state} />
+      <StateMark state={state} />
       {copy.records !== null && copy.records !== row.length && (
         <span class="held">
           {' '}

@@ -2,7 +2,7 @@ import type { JSX } from 'preact';
 import type { State, Tone } from '../data/model.js';
 
 /** Each tone has a sign of its own, so that colour is never needed. */
-export const SIGNS: Readonly<Record<Tone, string>> = {
+const SIGNS: Readonly<Record<Tone, string>> = {
   lost: '■',
   bad: '✕',
   work: '▲',
@@ -19,7 +19,7 @@ export function Sign({ tone }: { readonly tone: Tone }): JSX.Element {
 }
 
 /** A state's sign and word. */
-export function Mark({ state }: { readonly state: State }): JSX.Element {
+export function StateMark({ state }: { readonly state: State }): JSX.Element {
   return (
     <span class={`mark tone-${state.tone}`} title={state.meaning}>
       <Sign tone={state.tone} /> {state.word}

@@ -1,13 +1,13 @@
 import type { JSX } from 'preact';
 import type { Overview } from '../data/model.js';
 import { digits, utc } from '../data/text.js';
-import { Findings } from './findings.js';
-import { Mark, Sign } from './mark.js';
+import { FindingTable } from './findings.js';
+import { StateMark, Sign } from './mark.js';
 import { Nodes } from './nodes.js';
-import { Steps } from './steps.js';
+import { StepList } from './steps.js';
 
 /** What stands in the file as plain HTML, and reads well without any script or style. */
-export function Page({ overview }: { readonly overview: Overview }): JSX.Element {
+export function ReportPage({ overview }: { readonly overview: Overview }): JSX.Element {
   const { segmentStates, counts, steps, remarks } = overview;
   return (
     <>
@@ -41,7 +41,7 @@ export function Page({ overview }: { readonly overview: Overview }): JSX.Element
           {segmentStates.map((state, at) =>
             counts[at] ? (
               <li key={state.word} data-state={at}>
-                <b>{digits(counts[at])}</b> <Mark state={state} />
+                <b>{digits(counts[at])}</b> <StateMark state={state} />
               </li>
             ) : null,
           )}
@@ -53,11 +53,11 @@ export function Page({ overview }: { readonly overview: Overview }): JSX.Element
         ))}
       </header>
       <main>
-        {steps.length > 0 && <Steps title={overview.stepsTitle} steps={steps} />}
+        {steps.length > 0 && <StepList title={overview.stepsTitle} steps={steps} />}
         <section id="segments" aria-labelledby="segments-title">
           <h2 id="segments-title">Segments</h2>
           <div id="matrix" />
-          <Findings overview={overview} />
+          <FindingTable overview={overview} />
         </section>
         <Nodes nodes={overview.nodes} />
         <section id="words" aria-labelledby="words-title">
@@ -66,7 +66,7 @@ export function Page({ overview }: { readonly overview: Overview }): JSX.Element
             {overview.words.map((state) => (
               <div key={state.word}>
                 <dt>
-                  <Mark state={state} />
+                  <StateMark state={state} />
                 </dt>
                 <dd>{state.meaning}</dd>
               </div>

@@ -1,8 +1,8 @@
 import { renderToString } from 'preact-render-to-string';
 import type { Overview } from '../data/model.js';
-import { Page } from './page.js';
+import { ReportPage } from './page.js';
 
 /** The page's body as HTML. */
 export function renderPage(overview: Overview): string {
-  return renderToString(<Page overview={overview} />);
+  return renderToString(<ReportPage overview={overview} />);
 }

@@ -9,7 +9,7 @@ interface StepsProps {
 }
 
 /** What to do, in order, each step with what is to be typed. */
-export function Steps({ title, steps }: StepsProps): JSX.Element {
+export function StepList({ title, steps }: StepsProps): JSX.Element {
   return (
     <section id="steps" aria-labelledby="steps-title">
       <h2 id="steps-title">{title}</h2>

@@ -23,8 +23,8 @@ export class SegmentNotes {
   offSeal = 0;
   wantsSettling = false;
 
-  add(compared: ComparedSegment): void {
-    const { segment, copies, stray, notSupplied, verdict, offSeal, seal } = compared;
+  add(comparison: ComparedSegment): void {
+    const { segment, copies, stray, notSupplied, verdict, offSeal, seal } = comparison;
     const nodesByGap = new Map<string, string[]>();
     for (const [node, { gaps }] of copies) {
       this.nodes.add(node);
@@ -33,7 +33,7 @@ export class SegmentNotes {
     for (const [text, nodes] of nodesByGap) {
       this.gaps.push(`${safeText(segment)}: ${text} In ${safeText(nodes.join(', '))}.`);
     }
-    this.differences.push(...differsText(compared));
+    this.differences.push(...differsText(comparison));
     for (const node of stray) append(this.strays, node, segment);
     for (const node of notSupplied) append(this.missing, node, segment);
     if (passes(verdict) && offSeal.length > 0) this.offSeal++;
@@ -52,7 +52,7 @@ export function compareRemarks(
   { skipped, summary }: ComparisonEnd,
   { gaps, differences, strays, missing }: SegmentNotes,
 ): string[] {
-  const unsupplied = skipped.filter(({ reason }) => reason === 'replica_not_supplied');
+  const withoutNodes = skipped.filter(({ reason }) => reason === 'replica_not_supplied');
   const foreign = skipped.filter(({ reason }) => reason === 'foreign_id');
   const namesOf = (list: typeof skipped): string => names(list.map(({ segment }) => segment));
   const lines = [
@@ -67,8 +67,8 @@ export function compareRemarks(
         `${safeText(node)}: not given, so its copies are not compared: ${names(ids)}.`,
     ),
   ];
-  if (unsupplied.length > 0) {
-    lines.push(`Not compared, no node of the replica set was given: ${namesOf(unsupplied)}.`);
+  if (withoutNodes.length > 0) {
+    lines.push(`Not compared, no node of the replica set was given: ${namesOf(withoutNodes)}.`);
   }
   if (foreign.length > 0) {
     lines.push(`Not compared, the directories cannot be told by name: ${namesOf(foreign)}.`);
@@ -92,8 +92,8 @@ function differsText({ segment, differs, copies }: ComparedSegment): string[] {
 }
 
 function names(list: readonly string[]): string {
-  const hidden = list.length - SHOWN_NAMES;
-  const more = hidden > 0 ? ` and ${number(hidden)} more` : '';
+  const rest = list.length - SHOWN_NAMES;
+  const more = rest > 0 ? ` and ${number(rest)} more` : '';
   return `${safeText(list.slice(0, SHOWN_NAMES).join(', '))}${more}`;
 }
 
@@ -125,13 +125,13 @@ function reasons(
 ): string[] {
   const failing = COMPARE_VERDICTS.filter((verdict) => !passes(verdict));
   const disagreeing = sumOf(failing, (verdict) => summary.verdicts[verdict]);
-  const all = count(summary.segments, 'segment');
+  const total = count(summary.segments, 'segment');
   return [
     ...(summary.control === 'unavailable' ? ['no metadata'] : []),
     ...(summary.content === null ? ['nothing to compare, no two copies of a segment'] : []),
-    ...(disagreeing > 0 ? [`${number(disagreeing)} of ${all} neither identical nor benign`] : []),
+    ...(disagreeing > 0 ? [`${number(disagreeing)} of ${total} neither identical nor benign`] : []),
     ...(offSeal > 0
-      ? [`${number(offSeal)} of ${all} agreeing on records that are not the recorded ones`]
+      ? [`${number(offSeal)} of ${total} agreeing on records that are not the recorded ones`]
       : []),
     ...(summary.gaps > 0 ? [`${count(summary.gaps, 'gap')} between files`] : []),
     ...(missing.size > 0 ? [`replicas not given (${names([...missing.keys()])})`] : []),

@@ -114,8 +114,8 @@ export class ComparisonPage implements Page<ComparedSegment, ComparisonEnd> {
     for (const line of lines) text += listEntry('', line, style, 2);
     text += nextText(answer, notes, this.#call, style);
     text += renderPieces({ pieces: answer.pieces, run: this.#options.run }, this.#call, style);
-    const loud = unreachedText(answer.unreached, style);
-    if (loud !== '') text += `\n${loud}`;
+    const alarm = unreachedText(answer.unreached, style);
+    if (alarm !== '') text += `\n${alarm}`;
     const closing = closingLines(answer, notes, (verdict) => paintVerdict(verdict, style), style);
     return `${text}${lines.length > 0 ? '\n' : ''}${closing}`;
   }

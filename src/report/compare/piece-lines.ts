@@ -29,14 +29,15 @@ export function renderPieces(
   style: Style,
 ): string {
   const byNode = [...groupBy(pieces, (piece) => piece.for)];
-  const shown = byNode.flatMap(([, own]) => own.slice(0, SHOWN_PIECES));
+  const firstPieces = byNode.flatMap(([, group]) => group.slice(0, SHOWN_PIECES));
   let text = '';
-  for (const [from, given] of groupBy(shown, (piece) => piece.from)) {
+  for (const [from, group] of groupBy(firstPieces, (piece) => piece.from)) {
     text += prose(`On ${from}, get out what others lack:`, style);
-    text += `${indented(salvagingWords({ pieces: given, run }).map(renderWords))}\n`;
+    text += `${indented(salvagingWords({ pieces: group, run }).map(renderWords))}\n`;
   }
   return (
-    text + byNode.map(([node, own]) => renderNode(node, { pieces: own, run }, call, style)).join('')
+    text +
+    byNode.map(([node, group]) => renderNode(node, { pieces: group, run }, call, style)).join('')
   );
 }
 
@@ -46,26 +47,27 @@ function renderNode(
   call: CommandCall,
   style: Style,
 ): string {
-  const shown = pieces.slice(0, SHOWN_PIECES);
+  const firstPieces = pieces.slice(0, SHOWN_PIECES);
   const records = sumOf(pieces, (piece) => piece.records);
   const bytes = sumOf(pieces, (piece) => piece.bytes);
-  const hidden = pieces.length - shown.length;
-  const more = hidden > 0 ? ` These are the first ${SHOWN_PIECES} pieces; --json has all.` : '';
+  const rest = pieces.length - firstPieces.length;
+  const more = rest > 0 ? ` These are the first ${SHOWN_PIECES} pieces; --json has all.` : '';
   const root = itemAt(pieces, 0).logRoot;
   // The other host has no file that names this cluster as it is seen from here.
-  const shared = optionsOf('--metadata', valuesOf(call, '--metadata'));
+  const metadata = optionsOf('--metadata', valuesOf(call, '--metadata'));
   let text = prose(
     `To mend ${node}: ${count(records, 'record')} to get from other hosts, ${count(bytes, 'byte')} to copy.${more} On its host:`,
     style,
   );
   text += indented([renderWords(['mkdir', '-p', piecesDirectory(root)])]);
   text += prose('Copy these files into that directory:', style);
-  for (const file of filesToCopy({ pieces: shown, run }, shared)) text += `  ${safeText(file)}\n`;
+  for (const file of filesToCopy({ pieces: firstPieces, run }, metadata))
+    text += `  ${safeText(file)}\n`;
   text += prose('Stop the node, and run there, first as a dry run:', style);
-  for (const [segment, own] of groupBy(shown, (piece) => piece.segment)) {
-    text += `  ${renderCall(mendingCall({ node, root, segment, pieces: own, run }, shared))}\n`;
+  for (const [segment, group] of groupBy(firstPieces, (piece) => piece.segment)) {
+    text += `  ${renderCall(mendingCall({ node, root, segment, pieces: group, run }, metadata))}\n`;
   }
-  if (shown.some(({ reason }) => reason === 'differs')) {
+  if (firstPieces.some(({ reason }) => reason === 'differs')) {
     text += prose(
       `Of some records ${node} holds other versions: repair names them, and takes those of whom --prefer names, a ` +
         'node or a donor.',

@@ -36,12 +36,12 @@ export function renderCopies(
   each: boolean,
   style: Style,
 ): string {
-  const due = dueCopies(segments);
-  if (due.length === 0) return '';
+  const copies = dueCopies(segments);
+  if (copies.length === 0) return '';
   const groups =
-    each || due.length <= SHOWN_COPIES
-      ? due.map((one) => [one])
-      : groupBy(due, ({ copy: { node, state, need } }) => `${need} ${state} ${node}`).values();
+    each || copies.length <= SHOWN_COPIES
+      ? copies.map((one) => [one])
+      : groupBy(copies, ({ copy: { node, state, need } }) => `${need} ${state} ${node}`).values();
   const rows = [...groups].map((group) => rowOf(group, each, style));
   return `${renderTable(COLUMNS, rows, style)}\n`;
 }

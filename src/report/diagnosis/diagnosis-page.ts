@@ -1,6 +1,7 @@
 import type { Diagnosis } from '../../operations/diagnose/diagnose.js';
 import type { SegmentDiagnosis } from '../../policy/diagnosis/diagnose-segment.js';
 import type { Step } from '../../policy/diagnosis/step.js';
+import { schemaOf } from '../json.js';
 import { indented, listEntry, paragraph, paragraphs } from '../prose.js';
 import { safeText } from '../safe-text.js';
 import type { Style } from '../style.js';
@@ -73,7 +74,9 @@ function renderStep(step: Step, steps: number, style: Style): string {
 
 export function diagnosisDocument(answer: Diagnosis): object {
   const { takenAt, segments, summary, errors } = answer;
-  return { takenAt, segments, ...clusterDocument(answer), summary, errors };
+  // Also where `explain` answers with it.
+  const schema = schemaOf('diagnose');
+  return { schema, takenAt, segments, ...clusterDocument(answer), summary, errors };
 }
 
 /** What the JSON of a diagnosis and of a report tells of the cluster as a whole. */

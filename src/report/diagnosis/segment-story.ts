@@ -1,5 +1,6 @@
 import { basename } from 'node:path';
 import { fileStem } from '../../format/layout/names.js';
+import type { Diagnosis } from '../../operations/diagnose/diagnose.js';
 import type { DamagedFile } from '../../operations/reading/damaged-file.js';
 import type { Report } from '../../operations/report/report.js';
 import type { ReportedCopy, ReportedSegment } from '../../operations/report/reported-segment.js';
@@ -8,6 +9,7 @@ import { findExplanation } from '../explanations/index.js';
 import type { RunView } from '../page.js';
 import { listEntry } from '../prose.js';
 import { safeText } from '../safe-text.js';
+import type { Style } from '../style.js';
 import { count, number, sentenceList } from '../words.js';
 import { renderLosses, renderSteps } from './diagnosis-page.js';
 
@@ -21,12 +23,13 @@ export function renderStory({ diagnosis, segments }: Report, { style }: RunView)
     entry(`${copy.node}: ${copyText(copy, segment)}`),
     ...damagesOf(copy).map((text) => entry(text, '  ')),
   ]);
-  const { segments: due, steps } = diagnosis;
-  const todo =
-    due.length === 0
-      ? `${style.chalk.green('Nothing is to be done.')}\n`
-      : `${renderLosses(due, style)}${renderSteps(steps, style)}`;
-  return `${entry(headOf(segment))}${copies.join('')}\n${todo}`;
+
+  return `${entry(headOf(segment))}${copies.join('')}\n${adviceText(diagnosis, style)}`;
+}
+
+function adviceText({ summary, segments, steps }: Diagnosis, style: Style): string {
+  if (summary.isHealthy) return `${style.chalk.green('Nothing is to be done.')}\n`;
+  return renderLosses(segments, style) + renderSteps(steps, style);
 }
 
 function headOf({ segment, control }: ReportedSegment): string {

@@ -97,32 +97,32 @@ function fetchText({ fetch }: Step): string {
 
 function fillNumbers({ lostRecords, keptRecords, cause }: Step): string {
   if (!lostRecords) return 'whether any record is lost is not known, the repair has told';
-  const lost = `${cause === 'not_known' ? 'at least ' : ''}${count(lostRecords, 'record is', 'records are')} lost`;
+  const loss = `${cause === 'not_known' ? 'at least ' : ''}${count(lostRecords, 'record is', 'records are')} lost`;
   return keptRecords
-    ? `${lost}; this keeps the ${number(keptRecords)} behind ${lostRecords === 1n ? 'it' : 'them'}`
-    : lost;
+    ? `${loss}; this keeps the ${number(keptRecords)} behind ${lostRecords === 1n ? 'it' : 'them'}`
+    : loss;
 }
 
 /** What to do in a step; a person is told behind which other steps. */
 export function stepText(step: Step): string {
   const { kind, host, nodes, segments, files = [], obstacles } = step;
-  const named = (list: readonly string[], noun: string): string => {
+  const namesOf = (list: readonly string[], noun: string): string => {
     return list.length <= SHOWN ? sentenceList(list) : count(list.length, noun);
   };
-  const who = named(nodes, 'node');
+  const who = namesOf(nodes, 'node');
   const at = host === null ? ` on ${who}` : '';
   const text = TEXT_OF[kind](
     {
       nodes: who,
-      segments: named(segments, 'segment'),
+      segments: namesOf(segments, 'segment'),
       files: namedFiles(files),
       obstacles: obstacles ? obstacleText(obstacles) : null,
       at,
     },
     step,
   );
-  const told = [text, ...costSentences(step)].join(' ');
-  return host === null ? told : `On ${host}: ${lowerFirst(told)}`;
+  const sentences = [text, ...costSentences(step)].join(' ');
+  return host === null ? sentences : `On ${host}: ${lowerFirst(sentences)}`;
 }
 
 /** Empty if nobody told what is in the way. */
@@ -137,16 +137,16 @@ function someOf(texts: readonly string[]): string {
 
 /** What a start costs, which offsets on which node. */
 function costSentences({ loses = [], unseen = [] }: Step): string[] {
-  const unknown = withoutSentences(unseen);
-  if (loses.length === 0) return unknown;
-  const alike = groupBy(loses, (loss) => `${offsetsText(loss)} of ${loss.segment}`);
-  const told = [...alike].map(
+  const doubts = withoutSentences(unseen);
+  if (loses.length === 0) return doubts;
+  const groups = groupBy(loses, (loss) => `${offsetsText(loss)} of ${loss.segment}`);
+  const losses = [...groups].map(
     ([what, on]) => `${what} on ${sentenceList(on.map((one) => one.node))}`,
   );
   return [
-    `THIS LOSES whole records, which the nodes discard: ${someOf(told)}. From then on only the ` +
+    `THIS LOSES whole records, which the nodes discard: ${someOf(losses)}. From then on only the ` +
       'copies that were kept have them.',
-    ...unknown,
+    ...doubts,
   ];
 }
 
@@ -168,7 +168,7 @@ const SHOWN_COMMANDS = 10;
 
 export function shownStep(step: Step): ShownStep {
   const { after, commands, choices = [] } = step;
-  const hidden = commands.length - SHOWN_COMMANDS;
+  const rest = commands.length - SHOWN_COMMANDS;
   const more = `These are the first ${SHOWN_COMMANDS} of ${commands.length} commands; malachi diagnose --json has all.`;
   return {
     after,
@@ -176,7 +176,7 @@ export function shownStep(step: Step): ShownStep {
       text: `${choice.when}${choice.host === null ? '' : `, on ${choice.host}`}:`,
       commands: choice.commands.map(renderWords),
     })),
-    text: hidden > 0 ? `${stepText(step)} ${more}` : stepText(step),
+    text: rest > 0 ? `${stepText(step)} ${more}` : stepText(step),
     commands: commands.slice(0, SHOWN_COMMANDS).map(renderWords),
   };
 }
@@ -210,7 +210,7 @@ export function stepAnswer(step: Step): object {
 
 /** What stands above the steps: what they rest on is that no node runs before its turn. */
 export function stepsTitle(steps: readonly Step[]): string {
-  const has = (wanted: StepKind): boolean => steps.some(({ kind }) => kind === wanted);
+  const has = (stepKind: StepKind): boolean => steps.some(({ kind }) => kind === stepKind);
   if (has('start')) return 'What to do, with the nodes stopped until they are started here';
   return has('repair') || has('settle') || has('fill')
     ? 'What to do, with the nodes stopped'

@@ -24,8 +24,8 @@ export class DataBlocks {
 
   add(row: Omit<SegmentRow, 'details'>, details: SegmentDetails | null): void {
     const { name, topic } = row;
-    const safe = { ...row, name: safeText(name), topic: safeText(topic) };
-    this.#rows.add({ ...safe, details: details && this.#detailBlocks });
+    const safeRow = { ...row, name: safeText(name), topic: safeText(topic) };
+    this.#rows.add({ ...safeRow, details: details && this.#detailBlocks });
     if (details) {
       const text = dataText(details);
       this.#details.push(text);
@@ -62,10 +62,10 @@ export function dataBlock(name: string, json: string): DataBlock {
  * a reader (controls, marks that reorder text) is escaped for good.
  */
 export function dataText(value: object): string {
-  return JSON.stringify(value, (_, held: unknown) => {
-    if (typeof held === 'string') return safeText(held);
-    if (typeof held !== 'bigint') return held;
-    const number = Number(held);
-    return Number.isSafeInteger(number) ? number : held.toString();
+  return JSON.stringify(value, (_, part: unknown) => {
+    if (typeof part === 'string') return safeText(part);
+    if (typeof part !== 'bigint') return part;
+    const number = Number(part);
+    return Number.isSafeInteger(number) ? number : part.toString();
   });
 }

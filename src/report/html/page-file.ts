@@ -16,7 +16,7 @@ const POLICY = [
 /** The report as one HTML file, in pieces. */
 export function* pageFile(overview: Overview, blocks: readonly DataBlock[]): Generator<string> {
   // Rendered from what is read back, so that the page shows the same characters escaped as the data has.
-  const shown = JSON.parse(dataText(overview)) as Overview;
+  const safeOverview = JSON.parse(dataText(overview)) as Overview;
   yield `<!doctype html>
 <html lang="en">
 <head>
@@ -29,7 +29,7 @@ export function* pageFile(overview: Overview, blocks: readonly DataBlock[]): Gen
 <style>${style}</style>
 </head>
 <body>
-${renderPage(shown)}
+${renderPage(safeOverview)}
 `;
   for (const { id, base64 } of [
     dataBlock('overview', dataText({ ...overview, findings: [] })),

@@ -72,16 +72,16 @@ function copyDetails({ node, details }: ReportedCopy): CopyDetails[] {
   if (!details) return [];
   const { need, from, directory, fenced, behindDamage, digest } = details;
   const files = details.files.map(({ baseOffset, size, records, valid }): FileDetails => {
-    const damaged = details.damaged.find((file) => file.baseOffset === baseOffset);
+    const damagedFile = details.damaged.find((file) => file.baseOffset === baseOffset);
     const isKnown = details.mapped || valid === size;
     const tail = isKnown ? 'blank tail' : 'other bytes behind its records, not mapped';
     return {
-      name: damaged ? basename(damaged.path) : `${fileStem(baseOffset)}.log`,
+      name: damagedFile ? basename(damagedFile.path) : `${fileStem(baseOffset)}.log`,
       bytes: size,
       records,
-      state: damaged?.classification ?? (valid < size ? tail : 'clean'),
-      tone: damaged ? 'bad' : isKnown ? 'good' : 'unknown',
-      damage: damaged ? damageOf(damaged) : null,
+      state: damagedFile?.classification ?? (valid < size ? tail : 'clean'),
+      tone: damagedFile ? 'bad' : isKnown ? 'good' : 'unknown',
+      damage: damagedFile ? damageOf(damagedFile) : null,
     };
   });
   return [

@@ -13,7 +13,7 @@ import { copyStates, needStates } from './states.js';
 /** Segments that the page names without script. */
 const SHOWN_FINDINGS = 200;
 /** Segments with details beside their row, the worst first: a node that is gone would fill the file. */
-export const DETAILED = 5000;
+const DETAILED = 5000;
 
 export type ReportFacts = Pick<OverviewFacts, 'takenAt' | 'toolVersion' | 'withRecords'>;
 
@@ -26,24 +26,27 @@ export function* reportFile(
   const steps = stepsBySegment(diagnosis.steps);
   const names = nodes.map(({ name }) => name);
   const worst = diagnosis.segments.map(({ segment }) => segment);
-  const shown = new Map<string, SegmentRow | null>(
+  const worstRows = new Map<string, SegmentRow | null>(
     worst.slice(0, SHOWN_FINDINGS).map((name) => [name, null]),
   );
-  const detailed = new Set(worst.slice(0, DETAILED));
+  const namesWithDetails = new Set(worst.slice(0, DETAILED));
   const counts = needStates.map(() => 0);
-  const copyStatesSeen = new Set<number>();
+  const usedStates = new Set<number>();
   const data = new DataBlocks();
   for (const segment of segments()) {
     const row = rowOf(segment, names);
     counts[row.state] = itemAt(counts, row.state) + 1;
-    for (const { state } of row.copies) copyStatesSeen.add(state);
-    data.add(row, detailed.has(row.name) ? detailsOf(segment, steps.get(row.name) ?? []) : null);
-    if (shown.has(row.name)) shown.set(row.name, { ...row, details: null });
+    for (const { state } of row.copies) usedStates.add(state);
+    data.add(
+      row,
+      namesWithDetails.has(row.name) ? detailsOf(segment, steps.get(row.name) ?? []) : null,
+    );
+    if (worstRows.has(row.name)) worstRows.set(row.name, { ...row, details: null });
   }
-  const findings = [...shown.values()].filter((row) => row !== null);
+  const findings = [...worstRows.values()].filter((row) => row !== null);
   const words = [
     ...needStates.filter((_, at) => itemAt(counts, at) > 0),
-    ...copyStates.filter((_, at) => copyStatesSeen.has(at)),
+    ...copyStates.filter((_, at) => usedStates.has(at)),
   ];
   const undetailed = Math.max(0, worst.length - DETAILED);
   const shownFacts = { ...facts, nodes, counts, words, findings, undetailed, unmapped };
@@ -52,27 +55,27 @@ export function* reportFile(
 
 /** Numbers of the steps that concern each segment. */
 function stepsBySegment(steps: readonly Step[]): Map<string, number[]> {
-  const found = new Map<string, number[]>();
+  const numbers = new Map<string, number[]>();
   for (const { number, segments } of steps) {
-    for (const name of segments) found.set(name, [...(found.get(name) ?? []), number]);
+    for (const name of segments) numbers.set(name, [...(numbers.get(name) ?? []), number]);
   }
-  return found;
+  return numbers;
 }
 
 /** The nodes that were given, in their order, and then those whose copies were not. */
 function reportNodes(
   segments: ReturnType<Report['segments']>,
   origin: Origin,
-  known: readonly string[],
+  givenNodes: readonly string[],
 ): ReportNode[] {
   const origins = new Map(origin.nodes.map((one) => [one.node, one]));
-  const nodes = new Map(known.map((node) => [node, emptyNode(node, origins.get(node))]));
+  const nodes = new Map(givenNodes.map((node) => [node, emptyNode(node, origins.get(node))]));
   for (const { copies } of segments) {
     for (const { node, state } of copies) {
-      const found = nodes.get(node) ?? emptyNode(node);
-      nodes.set(node, found);
-      found.copies++;
-      if (state !== 'good') found.unsound++;
+      const entry = nodes.get(node) ?? emptyNode(node);
+      nodes.set(node, entry);
+      entry.copies++;
+      if (state !== 'good') entry.unsound++;
     }
   }
   return [...nodes.values()];

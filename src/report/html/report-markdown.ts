@@ -22,7 +22,7 @@ export function renderReportMarkdown({ diagnosis, origin }: Report, now: number)
     ({ segment, records, copy: { node, state, need } }) =>
       `| ${[code(segment), code(node), records, state, need].join(' | ')} |`,
   );
-  const hidden = rows.length - SHOWN_COPIES;
+  const rest = rows.length - SHOWN_COPIES;
   const parts = [
     `## ${headlineText(headlineOf(diagnosis))}`,
     originFacts(origin, now)
@@ -30,7 +30,7 @@ export function renderReportMarkdown({ diagnosis, origin }: Report, now: number)
       .join('\n'),
     ...(takenAt === null ? [] : [ageSentence(takenAt)]),
     ...(rows.length > 0 ? [[...TABLE_HEAD, ...rows.slice(0, SHOWN_COPIES)].join('\n')] : []),
-    ...(hidden > 0 ? [`… and ${count(hidden, 'more copy', 'more copies')}.`] : []),
+    ...(rest > 0 ? [`… and ${count(rest, 'more copy', 'more copies')}.`] : []),
     ...[
       ...lossSentences(segments),
       ...remarksOf(diagnosis),
@@ -38,13 +38,13 @@ export function renderReportMarkdown({ diagnosis, origin }: Report, now: number)
     ].map(plain),
     ...(steps.length > 0 ? [`${stepsTitle(steps)}:`] : []),
     ...steps.map((step) => {
-      const shown = shownStep(step);
-      const text = `${step.number}. ${plain(textBehind(step, shown.text))}`;
-      const choices = shown.choices.flatMap((choice) => [
+      const view = shownStep(step);
+      const text = `${step.number}. ${plain(textBehind(step, view.text))}`;
+      const choices = view.choices.flatMap((choice) => [
         plain(choice.text),
         ...typed(choice.commands),
       ]);
-      return [text, ...[...typed(shown.commands), ...choices].map(indented)].join('\n\n');
+      return [text, ...[...typed(view.commands), ...choices].map(indented)].join('\n\n');
     }),
     ...errors.map(({ message }) => `Not read: ${plain(message)}`),
   ];
@@ -53,9 +53,9 @@ export function renderReportMarkdown({ diagnosis, origin }: Report, now: number)
 
 /** A name that stands as it is: no markup, no cell's end. */
 function code(text: string): string {
-  const safe = safeText(text).replaceAll('|', '\\|');
-  const ticks = '`'.repeat(longestRun(safe) + 1);
-  return ticks.length > 1 ? `${ticks} ${safe} ${ticks}` : `\`${safe}\``;
+  const content = safeText(text).replaceAll('|', '\\|');
+  const ticks = '`'.repeat(longestRun(content) + 1);
+  return ticks.length > 1 ? `${ticks} ${content} ${ticks}` : `\`${content}\``;
 }
 
 /** Text in which nothing is markup. */

@@ -13,22 +13,24 @@ const SHOWN_NAMES = 10;
 export function renderMetadata(answer: MetadataAnswer, { call, style }: RunView): string {
   const { url, out, written, topics, errors } = answer;
   const segments = sumOf(topics, (topic) => topic.segments);
-  const all = `${count(topics.length, 'topic')} with ${count(segments, 'segment')}`;
+  const total = `${count(topics.length, 'topic')} with ${count(segments, 'segment')}`;
   const lines = written
-    ? [`Written: ${out}, ${all}.`, `Taken from ${url}${timeOf(answer)}.`, ...remarks(answer)]
-    : [`Not written: ${out}. ${topics.length === 0 ? 'No topic' : `Only ${all}`} could be taken.`];
+    ? [`Written: ${out}, ${total}.`, `Taken from ${url}${timeOf(answer)}.`, ...remarks(answer)]
+    : [
+        `Not written: ${out}. ${topics.length === 0 ? 'No topic' : `Only ${total}`} could be taken.`,
+      ];
   const text = paragraphs(lines, style);
   if (errors.length === 0 || topics.length === 0 || topics.length > SHOWN_NAMES) return text;
   const others = topics.map(({ name }) => ({ flag: '--topic', value: name }));
   return text + proposal('To take the others alone', lineWith(call, others), style);
 }
 
-function remarks({ keptAside: kept, processNames }: MetadataAnswer): string[] {
+function remarks({ keptAside: oldFile, processNames }: MetadataAnswer): string[] {
   const lines: string[] = [];
-  if (kept) {
-    const shown = sentenceList(kept.topics.slice(0, SHOWN_NAMES));
-    const why = kept.topics.length === 0 ? 'it was no metadata' : `it knew more of ${shown}`;
-    lines.push(`The file that was there is kept as ${kept.path}: ${why}.`);
+  if (oldFile) {
+    const topics = sentenceList(oldFile.topics.slice(0, SHOWN_NAMES));
+    const why = oldFile.topics.length === 0 ? 'it was no metadata' : `it knew more of ${topics}`;
+    lines.push(`The file that was there is kept as ${oldFile.path}: ${why}.`);
   }
   if (processNames.length > 0) {
     lines.push(

@@ -9,10 +9,10 @@ import { count, number } from '../words.js';
 /** The answer for a person: what failed, and a closing line. */
 export function renderCheck({ cases, summary }: CheckAnswer, { style }: RunView): string {
   let text = '';
-  for (const one of cases) {
-    if (one.status !== 'failed') continue;
-    const lines = failureLines(one).map((line) => `  ${safeText(line)}\n`);
-    text += `${style.chalk.red('failed')} ${style.chalk.bold(safeText(one.name))}\n${lines.join('')}\n`;
+  for (const report of cases) {
+    if (report.status !== 'failed') continue;
+    const lines = failureLines(report).map((line) => `  ${safeText(line)}\n`);
+    text += `${style.chalk.red('failed')} ${style.chalk.bold(safeText(report.name))}\n${lines.join('')}\n`;
   }
   const { green, red } = style.chalk;
   const outcome = breakdown(['passed', 'failed', 'invalid'], summary, (amount, status) =>
@@ -25,19 +25,19 @@ export function renderCheck({ cases, summary }: CheckAnswer, { style }: RunView)
 export function failureLines({ exit, differences = [], stderr = '' }: CaseReport): string[] {
   const lines: string[] = [];
   if (exit && exit.expected !== exit.found) {
-    const found = exit.found === null ? 'an end by a signal' : exit.found;
-    lines.push(`exit code: expected ${exit.expected}, found ${found}`);
+    const ending = exit.found === null ? 'an end by a signal' : exit.found;
+    lines.push(`exit code: expected ${exit.expected}, found ${ending}`);
   }
   lines.push(...differences.map(differenceLine));
-  const said = stderr.split('\n').filter((line) => line !== '');
-  return [...lines, ...said.map((line) => `stderr: ${line}`)];
+  const messages = stderr.split('\n').filter((line) => line !== '');
+  return [...lines, ...messages.map((line) => `stderr: ${line}`)];
 }
 
 function differenceLine({ pointer, expected, found }: Difference): string {
   const place = pointer === '' ? 'the answer' : pointer;
   if (Array.isArray(expected) && Array.isArray(found)) {
-    const wanted = count(expected.length, 'element');
-    return `${place}: expected ${wanted}, found ${number(found.length)}: ${valueText(found)}`;
+    const elements = count(expected.length, 'element');
+    return `${place}: expected ${elements}, found ${number(found.length)}: ${valueText(found)}`;
   }
   return `${place}: expected ${valueText(expected)}, found ${valueText(found)}`;
 }
@@ -70,5 +70,5 @@ function asData(value: unknown): unknown {
   if (value instanceof LosslessNumber) return Number(value.value);
   if (Array.isArray(value)) return value.map(asData);
   if (typeof value !== 'object' || value === null) return value;
-  return new Map(Object.entries(value).map(([key, held]) => [key, asData(held)]));
+  return new Map(Object.entries(value).map(([key, part]) => [key, asData(part)]));
 }

@@ -6,6 +6,7 @@ import { WARNING, wordOf } from '../../policy/findings/finding.js';
 import type { SegmentGap } from '../../policy/findings/logs/gap.js';
 import { gapText } from '../../policy/findings/logs/gap.js';
 import { renderCall } from '../command-line.js';
+import { paragraph } from '../prose.js';
 import { safeText } from '../safe-text.js';
 import { salvageLine } from '../salvage-line.js';
 import type { Style } from '../style.js';
@@ -55,9 +56,9 @@ export function renderFinding(file: FileReport, style: Style, rescues: () => str
 /** A paragraph on a place where the files of a segment do not follow each other. */
 export function renderGap(gap: SegmentGap, style: Style): string {
   const next = 'Next: malachi compare shows whether another copy holds all records, once.';
-  const lines = wrap(`${gapText(gap)} ${next}`, proseColumns(style) - INDENT.length);
+  const text = paragraph(`${safeText(gapText(gap))} ${next}`, style, INDENT.length);
   const title = `${style.chalk.red(gap.kind)} ${style.chalk.bold(safeText(dirname(gap.before)))}`;
-  return `${[title, ...lines.map((line) => INDENT + line)].join('\n')}\n\n`;
+  return `${title}\n${text}\n`;
 }
 
 const INDENT = '  ';
@@ -73,5 +74,5 @@ export function renderGoodCopyAdvice(style: Style): string {
     'Repair: stop the nodes, and mend the copies from what is whole in any of them. To see what that would do: ' +
     'malachi repair --node NAME=LOG_ROOT --node NAME=LOG_ROOT --metadata FILE. With --apply it does it. ' +
     'Where no other copy is at hand, malachi salvage gets what is whole. More: malachi explain rot.';
-  return `${wrap(text, proseColumns(style)).join('\n')}\n\n`;
+  return `${paragraph(text, style)}\n`;
 }

@@ -8,6 +8,7 @@ import { wordOf } from '../../policy/findings/finding.js';
 import type { GivenUp } from '../../policy/findings/given-up.js';
 import { givenUpLines } from '../../policy/findings/given-up.js';
 import { renderHexView } from '../hex-view.js';
+import { paragraph } from '../prose.js';
 import {
   paintState,
   renderFinding,
@@ -18,9 +19,8 @@ import {
 import { RootTables } from './root-tables.js';
 import { safeText } from '../safe-text.js';
 import type { Style } from '../style.js';
-import { proseColumns } from '../style.js';
 import type { Cell, Column } from '../table.js';
-import { count, number, sentenceList, shortenApart, wrap } from '../words.js';
+import { count, number, sentenceList, shortenApart } from '../words.js';
 
 const COLUMNS: readonly Column[] = [
   { head: 'SEGMENT', flexible: true, title: true },
@@ -62,12 +62,12 @@ export class InspectionPage {
 
   end(end: InspectionEnd): string {
     const closing = [...givenUpLines(this.#givenUp).map(safeText), closingLine(end, this.#style)]
-      .flatMap((line) => wrap(line, proseColumns(this.#style)))
-      .join('\n');
+      .map((line) => paragraph(line, this.#style))
+      .join('');
     const repair = this.#wantsGoodCopy ? renderGoodCopyAdvice(this.#style) : '';
     const maps = renderMaps(this.#mapped, this.#style);
     const gaps = end.gaps.map((gap) => renderGap(gap, this.#style)).join('');
-    return `${this.#tables.end()}${maps}${this.#findings}${gaps}${repair}${closing}\n`;
+    return `${this.#tables.end()}${maps}${this.#findings}${gaps}${repair}${closing}`;
   }
 }
 

@@ -24,7 +24,7 @@ export class InventoryPage {
   start({ takenAt, cluster, host, version, rangeRecords, rangeBytes }: RecordsHead): string {
     const head = { schema: RECORDS_SCHEMA, takenAt, cluster, host, version, algorithm: 'sha256' };
     const text = jsonLine({ ...head, rangeRecords, rangeBytes });
-    return this.#seen(`${text.slice(0, -1)},"nodes":[`);
+    return this.#digested(`${text.slice(0, -1)},"nodes":[`);
   }
 
   part(part: RecordsPart): string {
@@ -33,13 +33,13 @@ export class InventoryPage {
     switch (part.kind) {
       case 'node': {
         this.#between = '';
-        return this.#seen(`${between}\n${jsonLine(part.node).slice(0, -1)},"copies":[`);
+        return this.#digested(`${between}\n${jsonLine(part.node).slice(0, -1)},"copies":[`);
       }
       case 'copy':
-        return this.#seen(`${between}\n${jsonLine(part.copy)}`);
+        return this.#digested(`${between}\n${jsonLine(part.copy)}`);
       case 'node_end': {
         const { complete, errors, isEmpty } = part;
-        return this.#seen(
+        return this.#digested(
           `\n],${jsonLine({ complete, errors, ...(isEmpty && { empty: true }) }).slice(1)}`,
         );
       }
@@ -47,10 +47,10 @@ export class InventoryPage {
   }
 
   end(): string {
-    return `${this.#seen('\n]')},"sha256":"${this.#scan.digest()}"}\n`;
+    return `${this.#digested('\n]')},"sha256":"${this.#scan.digest()}"}\n`;
   }
 
-  #seen(text: string): string {
+  #digested(text: string): string {
     this.#scan.push(Buffer.from(text));
     return text;
   }

@@ -67,14 +67,14 @@ function renderBatch(plan: PlanAnswer, call: CommandCall, style: Style): string 
     action.endOffset.toString(),
     number(action.surplusBytes),
   ]);
-  const halfSettled = actions.some(({ surplusBytes }) => surplusBytes === 0n)
+  const legend = actions.some(({ surplusBytes }) => surplusBytes === 0n)
     ? paragraph('Surplus 0: a settle was cut short between the cut and the fence.', style)
     : '';
   const sum = `This batch holds ${number(actions.length)}, and leaves ${number(remaining)}`;
   const rest =
     remaining > 0 ? proposal(`${sum}. The next one`, nextBatchLine(call, nextAfter), style) : '';
   const table = section(style.chalk.yellow(title), ACTION_COLUMNS, rows, style);
-  return table + halfSettled + rest + settlingText(call, style);
+  return table + legend + rest + settlingText(call, style);
 }
 
 function settlingText(call: CommandCall, style: Style): string {
@@ -93,8 +93,8 @@ const BACKFILL =
 
 function renderShort({ short, unreached }: PlanAnswer, style: Style): string {
   if (short.length === 0) return '';
-  const lost = new Set(unreached.map(({ segment }) => segment));
-  const fillable = short.filter(({ segment }) => !lost.has(segment)).length;
+  const lostSegments = new Set(unreached.map(({ segment }) => segment));
+  const fillable = short.filter(({ segment }) => !lostSegments.has(segment)).length;
   const others = fillable < short.length ? 'But for segments whose seal no copy reaches: ' : '';
   const rows = short.map((copy) => [
     copyName(copy),
@@ -155,14 +155,16 @@ function closing(plan: PlanAnswer, style: Style): string {
   if (plan.orphanedFences.length > 0) {
     parts.push(red(count(plan.orphanedFences.length, 'orphaned fence')));
   }
-  const held = `${count(plan.measured, 'copy', 'copies')} held against a seal`;
-  const unmeasured = plan.errors.filter(({ exitCode }) => exitCode > 1).length;
-  const failed = unmeasured > 0 ? `; ${count(unmeasured, 'path')} could not be measured` : '';
+  const total = `${count(plan.measured, 'copy', 'copies')} held against a seal`;
+  const paths = plan.errors.filter(({ exitCode }) => exitCode > 1).length;
+  const failures = paths > 0 ? `; ${count(paths, 'path')} could not be measured` : '';
   const nothing = measuredNothing(plan)
     ? 'Nothing was measured: give the other nodes or their inventories, or plan with --partial; and see that the metadata is that of these nodes.'
     : '';
-  const found = parts.length > 0 ? `: ${sentenceList(parts)}` : '';
-  return paragraph(`${held}${found}${failed}.`, style) + (nothing && paragraph(nothing, style));
+  const findings = parts.length > 0 ? `: ${sentenceList(parts)}` : '';
+  return (
+    paragraph(`${total}${findings}${failures}.`, style) + (nothing && paragraph(nothing, style))
+  );
 }
 
 function section(
@@ -171,7 +173,7 @@ function section(
   rows: readonly Row[],
   style: Style,
 ): string {
-  const hidden = Math.max(0, rows.length - SHOWN_ROWS);
-  const more = hidden > 0 ? `… and ${number(hidden)} more, all of them in --json\n` : '';
+  const rest = Math.max(0, rows.length - SHOWN_ROWS);
+  const more = rest > 0 ? `… and ${number(rest)} more, all of them in --json\n` : '';
   return `${style.chalk.bold(title)}\n${renderTable(columns, rows.slice(0, SHOWN_ROWS), style)}${more}`;
 }

@@ -82,16 +82,16 @@ function paragraphOf(
     case 'preserved':
       return `${title}${text('A restart keeps this damage and refuses appends. Have the copy filled from another one.')}\n`;
     case 'discarded': {
-      const goes = `${count(fileBytes - validBytes, 'byte')} from byte ${number(validBytes)} on`;
-      const start = applied ? `Discarded ${goes}.` : `Would discard ${goes}.`;
-      const lost = lostRecords(beyond, applied);
+      const tail = `${count(fileBytes - validBytes, 'byte')} from byte ${number(validBytes)} on`;
+      const start = applied ? `Discarded ${tail}.` : `Would discard ${tail}.`;
+      const loss = lostRecords(beyond, applied);
       const forGood = keepsNothing ? ` ${goneForGood('what is cut')}` : '';
-      const kept =
+      const undoLines =
         quarantine === null
           ? ''
           : `  Kept in ${safeText(quarantine)}\n  To undo it: ${restoringLine([quarantine])}\n`;
       const warning = file.mayBeRecord ? text(mayBeRecordText(file)) : '';
-      return `${title}${text(`${start}${lost}${forGood}`)}${warning}${kept}\n`;
+      return `${title}${text(`${start}${loss}${forGood}`)}${warning}${undoLines}\n`;
     }
     case 'none':
     case 'extended':
@@ -101,10 +101,10 @@ function paragraphOf(
 
 /** What becomes of the work of a run that was killed. */
 function begunWords({ outcome, entry }: BegunRecovery, applied: boolean): string {
-  const goes = applied ? 'is' : 'would be';
+  const verb = applied ? 'is' : 'would be';
   return outcome === 'finished'
-    ? `A recovery that was cut short ${goes} finished, with what it has kept.`
-    : `A recovery that was cut short ${goes} given up: the copy was changed since, or ` +
+    ? `A recovery that was cut short ${verb} finished, with what it has kept.`
+    : `A recovery that was cut short ${verb} given up: the copy was changed since, or ` +
         `${safeText(entry)} does not hold what it says. The file is judged as it is now, and the note goes.`;
 }
 
@@ -113,12 +113,12 @@ function lostRecords(beyond: RecoveredFileReport['beyond'], applied: boolean): s
   if (!beyond || beyond.frames === 0) return '';
   const { frames, newFrames } = beyond;
   const go = applied ? 'went' : 'would go';
-  const old = frames - newFrames;
+  const oldFrames = frames - newFrames;
   const versions =
-    old === 1 ? '1 old version of a record' : `${number(old)} old versions of records`;
-  const oldText = old > 0 ? ` ${versions} that the file holds ${go} with them.` : '';
+    oldFrames === 1 ? '1 old version of a record' : `${number(oldFrames)} old versions of records`;
+  const oldText = oldFrames > 0 ? ` ${versions} that the file holds ${go} with them.` : '';
   if (newFrames === 0) return oldText;
-  const offsets = old > 0 ? '' : offsetsNote(beyond);
+  const offsets = oldFrames > 0 ? '' : offsetsNote(beyond);
   return ` ${count(newFrames, 'whole record')}${offsets} ${go} with them.${oldText}`;
 }
 

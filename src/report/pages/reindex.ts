@@ -53,16 +53,16 @@ function rowOf(file: ReindexedFile, style: Style): Row {
 
 function closing({ applied, summary, errors }: ReindexAnswer, view: ChangeView): string {
   const outcome = breakdown(Object.keys(COLOURS) as ReindexedFile['state'][], summary);
-  const unsealed =
+  const remark =
     summary.unsealed > 0 ? `; none is due for ${count(summary.unsealed, 'unsealed file')}` : '';
-  const rebuilt = number(summary.rebuilt);
-  const would = summary.rebuilt > 0 ? ` ${rebuilt} would be rebuilt.` : '';
-  const end = applied ? ` Rebuilt ${rebuilt}.` : would;
+  const amount = number(summary.rebuilt);
+  const forecast = summary.rebuilt > 0 ? ` ${amount} would be rebuilt.` : '';
+  const end = applied ? ` Rebuilt ${amount}.` : forecast;
   const indexes = count(summary.files, 'index', 'indexes');
   const proof =
     summary.lost_end > 0
       ? ' A sidecar that tells of lost records stays, for it is the proof of them: malachi explain lost_end.'
       : '';
-  const line = `${dryRunHead(view, '.')}${indexes}${outcome}${unsealed}${undoneText(errors)}.${end}${proof}`;
+  const line = `${dryRunHead(view, '.')}${indexes}${outcome}${remark}${undoneText(errors)}.${end}${proof}`;
   return paragraph(line, view.style) + applyText(view, summary.rebuilt > 0);
 }

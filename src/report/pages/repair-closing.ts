@@ -42,7 +42,7 @@ const ADVICE: Partial<Record<RepairOutcome, string>> = {
 };
 
 /** What was told of segments in front of it. */
-export interface ToldSegments {
+export interface RepairTally {
   segments: number;
   copies: number;
   /** The copies are written into a log root of their own. */
@@ -58,10 +58,10 @@ export interface ToldSegments {
   readonly entries: string[];
 }
 
-export function renderRepairClosing(end: RepairEnd, told: ToldSegments, run: ChangeView): string {
+export function renderRepairClosing(end: RepairEnd, tally: RepairTally, run: ChangeView): string {
   const { summary, overLimit, foreign } = end;
   const { applied, call, style, asks, keepsNothing } = run;
-  const remarks = [summaryLine(end, told, run)];
+  const remarks = [summaryLine(end, tally, run)];
   if (!applied && keepsNothing && mendsIn(summary) > 0) {
     remarks.push(goneForGood('what is replaced'));
   }
@@ -70,27 +70,27 @@ export function renderRepairClosing(end: RepairEnd, told: ToldSegments, run: Cha
     remarks.push(`${node}: ${copies} to mend: is the right volume mounted?`);
   }
   for (const outcome of REPAIR_OUTCOMES) {
-    const isTold = summary[outcome] > 0 && (outcome !== 'conflict' || told.differ);
+    const isTold = summary[outcome] > 0 && (outcome !== 'conflict' || tally.differ);
     const advice = isTold ? ADVICE[outcome] : undefined;
     if (advice !== undefined) remarks.push(advice);
   }
-  if (told.absentSegments > 0) remarks.push(absentText(told));
+  if (tally.absentSegments > 0) remarks.push(absentText(tally));
   if (foreign.length > 0) {
     const segments = count(foreign.length, 'segment');
     remarks.push(`Not looked at, the directories cannot be told by name: ${segments}.`);
   }
-  if (told.areNew) {
+  if (tally.areNew) {
     remarks.push(
       'These are new copies, in a log root of their own; the given ones are as they were.',
     );
   }
   const text = paragraphs(remarks, style);
-  const next = told.areNew ? '' : nextText(run);
-  if (applied) return text + undoText(told.entries) + next;
+  const next = tally.areNew ? '' : nextText(run);
+  if (applied) return text + undoText(tally.entries) + next;
   if (mendsIn(summary) === 0) return text + next;
   if (asks) return text;
   const condition = overLimit.length > 0 ? ', if it is' : '';
-  const lines = applyingLines(call, limitThatPasses(overLimit), told);
+  const lines = applyingLines(call, limitThatPasses(overLimit), tally);
   return `${text}To do it${condition}:\n${indented(lines)}`;
 }
 
@@ -98,16 +98,16 @@ export function renderRepairClosing(end: RepairEnd, told: ToldSegments, run: Cha
 function applyingLines(
   call: CommandCall,
   limit: readonly GivenOption[],
-  { preferences, differ }: ToldSegments,
+  { preferences, differ }: RepairTally,
 ): string[] {
   const isGiven = hasOption(call, '--prefer');
   const byNode = groupBy(isGiven ? [] : preferences, ({ node }) => node);
   if (byNode.size <= 1 && !differ)
     return [applyingLine(call, [...limit, ...optionsOf('--prefer', byNode.keys())])];
-  const preferring = [...byNode].map(([node, due]) => {
+  const preferring = [...byNode].map(([node, group]) => {
     const segments = optionsOf(
       '--segment',
-      due.map(({ segment }) => segment),
+      group.map(({ segment }) => segment),
     );
     return applyingLine(call, [...limit, ...segments, ...optionsOf('--prefer', [node])]);
   });
@@ -115,7 +115,7 @@ function applyingLines(
 }
 
 /** A copy that is not at hand may be the longest: levelling the others does not help against it. */
-function absentText({ absent, absentSegments }: ToldSegments): string {
+function absentText({ absent, absentSegments }: RepairTally): string {
   const nodes = [...absent];
   const segments = count(absentSegments, 'active segment');
   const options = nodes.map((node) => `--without ${node}`).join(' ');
@@ -138,7 +138,7 @@ const MENDS: readonly RepairOutcome[] = ['mended', 'healed', 'spliced', 'filled'
 
 function summaryLine(
   { summary }: RepairEnd,
-  { segments, copies }: ToldSegments,
+  { segments, copies }: RepairTally,
   view: ChangeView,
 ): string {
   if (copies === summary.skipped) return 'No copy to repair was found.';

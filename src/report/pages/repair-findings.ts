@@ -23,8 +23,8 @@ export function missingText(missing: readonly LostRecords[], isAll: boolean): st
     .slice(0, SHOWN)
     .map((range) => `missing: ${[offsetsText(range), ...writtenTimes(range)].join(', ')}`);
   const where = isAll ? 'no copy and no donor' : 'none of the copies that could be read';
-  const whole = `${count(records, 'record')} whole in ${where}.`;
-  return [whole, ...lines, ...more(missing.length)];
+  const sum = `${count(records, 'record')} whole in ${where}.`;
+  return [sum, ...lines, ...more(missing.length)];
 }
 
 /** Which records differ, and who has which. */
@@ -82,6 +82,6 @@ export function splicedText(spliced: readonly SplicedRecord[]): string[] {
 }
 
 function more(total: number | bigint): string[] {
-  const hidden = BigInt(total) - BigInt(SHOWN);
-  return hidden > 0n ? [`and ${number(hidden)} more: see --json`] : [];
+  const rest = BigInt(total) - BigInt(SHOWN);
+  return rest > 0n ? [`and ${number(rest)} more: see --json`] : [];
 }

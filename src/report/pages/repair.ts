@@ -15,7 +15,7 @@ import type { Column, Row } from '../table.js';
 import { renderTable } from '../table.js';
 import { number, numberOr } from '../words.js';
 import { COPY_COLUMN, copyName } from './copy-name.js';
-import type { ToldSegments } from './repair-closing.js';
+import type { RepairTally } from './repair-closing.js';
 import { renderRepairClosing } from './repair-closing.js';
 import {
   conflictText,
@@ -39,7 +39,7 @@ export class RepairPage {
   readonly #run: ChangeView;
   readonly #rows: Row[] = [];
   readonly #findings: string[] = [];
-  readonly #told: ToldSegments = {
+  readonly #tally: RepairTally = {
     segments: 0,
     copies: 0,
     areNew: false,
@@ -56,20 +56,20 @@ export class RepairPage {
 
   item(segment: RepairedSegment): string {
     const { applied, style } = this.#run;
-    this.#told.segments++;
+    this.#tally.segments++;
     const node = nodeToPrefer(segment);
-    if (node !== null) this.#told.preferences.push({ segment: segment.segment, node });
-    this.#told.differ ||= segment.conflictRecords > 0n;
+    if (node !== null) this.#tally.preferences.push({ segment: segment.segment, node });
+    this.#tally.differ ||= segment.conflictRecords > 0n;
     const isRead = segment.copies.some(({ records }) => records !== null);
     if (segment.control?.state === 'active' && segment.absent.length > 0 && isRead) {
-      this.#told.absentSegments++;
-      for (const node of segment.absent) this.#told.absent.add(node);
+      this.#tally.absentSegments++;
+      for (const node of segment.absent) this.#tally.absent.add(node);
     }
     for (const copy of segment.copies) {
       const { outcome, replica, quarantine } = copy;
-      this.#told.copies++;
-      this.#told.areNew ||= replica === null;
-      if (quarantine !== null) this.#told.entries.push(quarantine);
+      this.#tally.copies++;
+      this.#tally.areNew ||= replica === null;
+      if (quarantine !== null) this.#tally.entries.push(quarantine);
       if (outcome !== 'whole' || replica === null) {
         this.#rows.push(rowOf(segment.segment, copy, style));
       }
@@ -80,7 +80,7 @@ export class RepairPage {
 
   end(end: RepairEnd): string {
     const table = this.#rows.length === 0 ? '' : renderTable(COLUMNS, this.#rows, this.#run.style);
-    const sections = [table, ...this.#findings, renderRepairClosing(end, this.#told, this.#run)];
+    const sections = [table, ...this.#findings, renderRepairClosing(end, this.#tally, this.#run)];
     return joinSections(sections);
   }
 }
@@ -141,8 +141,8 @@ function findingsText(
 
 /** What becomes of the work of a run that was killed. */
 function begunWords({ reason }: BegunRepair, applied: boolean): string {
-  const goes = applied ? 'is' : 'would be';
+  const verb = applied ? 'is' : 'would be';
   return reason === null
-    ? `a repair that was cut short ${goes} finished, with what it has kept.`
-    : `a repair that was cut short ${goes} given up, and the copy is judged as it stands: ${reason}.`;
+    ? `a repair that was cut short ${verb} finished, with what it has kept.`
+    : `a repair that was cut short ${verb} given up, and the copy is judged as it stands: ${reason}.`;
 }

@@ -29,12 +29,12 @@ function renderCopy({ entry, directory, files }: Restoration, style: Style): str
 }
 
 function closing({ applied, results, errors }: RestoreAnswer, view: ChangeView): string {
-  const due = results.filter(({ files }) => files.length > 0);
-  const bytes = sumOf(due, ({ restoredBytes }) => restoredBytes);
-  const directories = new Set(due.map(({ directory }) => directory));
+  const changes = results.filter(({ files }) => files.length > 0);
+  const bytes = sumOf(changes, ({ restoredBytes }) => restoredBytes);
+  const directories = new Set(changes.map(({ directory }) => directory));
   const copies = `${count(directories.size, 'copy', 'copies')}, ${count(bytes, 'byte')} of log`;
-  const failed =
+  const failures =
     errors.length > 0 ? `; ${count(errors.length, 'entry', 'entries')} could not be restored` : '';
-  if (applied) return `Restored ${copies}${failed}.\n`;
-  return `${dryRunHead(view, ':')}${copies} would come back${failed}.\n${applyText(view, due.length > 0)}`;
+  if (applied) return `Restored ${copies}${failures}.\n`;
+  return `${dryRunHead(view, ':')}${copies} would come back${failures}.\n${applyText(view, changes.length > 0)}`;
 }

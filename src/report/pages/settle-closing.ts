@@ -30,18 +30,18 @@ export function renderSettlingClosing(answer: SettleAnswer, view: ChangeView): s
   const { applied, results } = answer;
   const { style, asks, keepsNothing } = view;
   const isDue = results.some(({ changedFiles }) => changedFiles > 0);
-  const goes = results.some(({ cut }) => cut);
+  const hasCut = results.some(({ cut }) => cut);
   const summary = results.length === 0 ? 'Nothing to settle.' : summaryLine(answer, view);
-  const lost = goes && keepsNothing && !applied ? ` ${goneForGood('the cut')}` : '';
+  const warning = hasCut && keepsNothing && !applied ? ` ${goneForGood('the cut')}` : '';
   let text =
     unreachedText(answer.unreached ?? [], style) +
     unownedText(answer, style) +
-    paragraph(`${summary}${lost}`, style) +
+    paragraph(`${summary}${warning}`, style) +
     leftText(answer, view);
   if (!asks && (!applied || answer.remaining > 0)) text += sizesText(answer, view);
   if (!applied) return text + applyText(view, isDue);
   const entries = results.flatMap(({ quarantine }) => quarantine ?? []);
-  text += undoText(goes ? 'cut' : 'replaced', entries, style);
+  text += undoText(hasCut ? 'cut' : 'replaced', entries, style);
   if (isDue) text += proposal('To check it', checkingLine(view.call), style);
   return text + nextText(answer, view);
 }
@@ -58,11 +58,11 @@ function summaryLine({ results, remaining, summary }: SettleAnswer, view: Change
 }
 
 function unownedText({ unowned, results, applied }: SettleAnswer, style: Style): string {
-  const trimmed = new Set(
+  const cutSegments = new Set(
     results.flatMap(({ outcome, segment }) => (outcome === 'trimmed' ? segment : [])),
   );
   const places = unowned
-    .filter(({ segment }) => trimmed.has(segment))
+    .filter(({ segment }) => cutSegments.has(segment))
     .map((gap) => `${offsetsText(gap)}, behind ${safeText(gap.segment)}`);
   if (places.length === 0) return '';
   const text =
@@ -93,11 +93,11 @@ function leftText(
   { call, style }: RunView,
 ): string {
   let text = '';
-  const found: string[] = [];
-  if (shortCopies) found.push(count(shortCopies, 'short copy', 'short copies'));
-  if (orphanedFences) found.push(count(orphanedFences, 'orphaned fence'));
-  if (found.length > 0) {
-    const line = `Found ${sentenceList(found)}, which settling does not help. What they need`;
+  const findings: string[] = [];
+  if (shortCopies) findings.push(count(shortCopies, 'short copy', 'short copies'));
+  if (orphanedFences) findings.push(count(orphanedFences, 'orphaned fence'));
+  if (findings.length > 0) {
+    const line = `Found ${sentenceList(findings)}, which settling does not help. What they need`;
     text += proposal(line, checkingLine(call), style);
   }
   if (waiting > 0) {

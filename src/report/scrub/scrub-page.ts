@@ -1,8 +1,9 @@
 import { sumOf } from '../../basics/lists.js';
 import type { ScrubAnswer, FindingAnswer } from '../../operations/scrub/scrub-answer.js';
+import { paragraph } from '../prose.js';
 import { safeText } from '../safe-text.js';
-import { proseColumns, type Style } from '../style.js';
-import { bytesInUnits, count, number, sentenceList, wrap } from '../words.js';
+import { type Style } from '../style.js';
+import { bytesInUnits, count, number, sentenceList } from '../words.js';
 
 /** The answer for a person: each open finding, what was skipped, and how far the run came. */
 export function renderScrub(answer: ScrubAnswer, style: Style): string {
@@ -15,7 +16,7 @@ export function renderScrub(answer: ScrubAnswer, style: Style): string {
     ...ageLines(answer),
     ...goalLines(answer),
   ];
-  const prose = lines.map((line) => `${wrap(line, proseColumns(style)).join('\n')}\n`);
+  const prose = lines.map((line) => paragraph(line, style));
   const next = answer.findings.length > 0 ? 'What to do about each: malachi explain KIND\n' : '';
   return [...findings, ...skips, ...prose, next].join('');
 }

@@ -77,6 +77,21 @@ test('a segment: how each copy is, and what to do about it', () => {
   expect(unknown).toMatchObject({ status: 2, stdout: '' });
 });
 
+test('1: a sound segment without metadata has steps, for a person as for a program', () => {
+  const cwd = join(root, 'fixtures/incident');
+  const args = ['explain', 'orders-r0-s0', '--node', 'malachi@n1=n1'];
+  const { status, stdout } = malachi(args, { cwd });
+  expect(status).toBe(1);
+  expect(stdout).toContain('1. Take the metadata from a node that runs');
+  expect(stdout).not.toContain('Nothing is to be done');
+  const json = malachi([...args, '--json'], { cwd }).stdout;
+  expect(parseAnswer<unknown>(json)).toMatchObject({
+    schema: 'malachi.diagnose/1',
+    summary: { is_healthy: false },
+  });
+  expect(schemaFaults(json)).toEqual([]);
+});
+
 test('a command by its name: what it does, and not only what a key of that name is', () => {
   expect(malachi(['explain', 'seal']).stdout).toMatch(/^seal: the control plane /);
   for (const command of ['settle', 'seal_at']) {
