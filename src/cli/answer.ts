@@ -3,7 +3,7 @@ import { JsonPage, renderJson } from '../report/json.js';
 import type { Page, RunView } from '../report/page.js';
 import type { ResultSink } from '../report/result-writer.js';
 import { ResultWriter } from '../report/result-writer.js';
-import { Context } from './context.js';
+import type { Context } from './context.js';
 import type { ExitCode } from './context.js';
 import type { QuarantineOptions } from './options/changing.js';
 import type { AnswerOptions } from './options/common.js';

@@ -1,7 +1,7 @@
 import type { FileHolder, NamedProcess } from '../disk/file-holders.js';
 import type { LinkedFile } from '../operations/changes/linked-files.js';
 import { count, sentenceList } from '../policy/findings/counting.js';
-import { Context } from './context.js';
+import type { Context } from './context.js';
 
 /** Processes that are named where very many could not be seen. */
 const NAMED_PROCESSES = 3;

@@ -1,7 +1,7 @@
 import { Command } from 'commander';
 import type { Argument } from 'commander';
 import { addClusterOption } from './cluster.js';
-import { Context } from './context.js';
+import type { Context } from './context.js';
 import type { Guide } from './guide.js';
 import { guideText } from './guide.js';
 import type { OptionTable, ValuesOf } from './options/kinds.js';

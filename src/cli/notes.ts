@@ -2,7 +2,7 @@ import type { Snapshot } from '../control-plane/snapshot.js';
 import { emptyRoots } from '../operations/nodes/empty-roots.js';
 import type { NodeRoot } from '../operations/nodes/nodes.js';
 import { judgeClusters } from '../operations/nodes/one-cluster.js';
-import { Context } from './context.js';
+import type { Context } from './context.js';
 
 /** Notes the roots without any copy, which count as those of a node that has lost everything. */
 export function noteEmptyRoots({ disk, output }: Context, nodes: readonly NodeRoot[]): void {

@@ -1,7 +1,7 @@
 import { InvalidInputError } from '../errors.js';
 import type { OutputPlace } from '../operations/output/output-place.js';
 import type { ResultSink } from '../report/result-writer.js';
-import { Context } from './context.js';
+import type { Context } from './context.js';
 
 /** Writes the file of `--out`: whole, or after an error or an interrupt not at all. */
 export async function withNewFile<Result>(

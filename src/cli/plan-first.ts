@@ -3,7 +3,7 @@ import { HeldResult } from '../report/result-writer.js';
 import type { Printable, WithProblems } from './answer.js';
 import { printAnswer, tellProblems, viewOf } from './answer.js';
 import { ask, canAsk } from './confirm.js';
-import { Context } from './context.js';
+import type { Context } from './context.js';
 import type { ExitCode } from './context.js';
 import type { ApplyOptions, QuarantineOptions } from './options/changing.js';
 import type { AnswerOptions } from './options/common.js';

@@ -93,7 +93,7 @@ export const repairCommand: CommandSpec<typeof OPTIONS> = {
 async function runRepair(context: Context, options: Options): Promise<void> {
   checkOptions(options);
   const { repairStream } = await import('../../operations/repair/repair.js');
-  const { RepairPage } = await import('../../report/pages/repair.js');
+  const { RepairPage } = await import('../../report/repair/repair-page.js');
   const { healBits, splice, fillLost } = options;
   const request = { ...options, remaking: { healBits, splice, fillLost } };
   const listener = listenerFor(context, options);

@@ -17,7 +17,7 @@ import {
   goneForGood,
   outcomesText,
   PASTED_ENTRIES,
-} from './change-lines.js';
+} from '../pages/change-lines.js';
 
 /** What an outcome that is left asks of the operator. */
 const ADVICE: Partial<Record<RepairOutcome, string>> = {

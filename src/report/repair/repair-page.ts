@@ -14,7 +14,7 @@ import { type Style } from '../style.js';
 import type { Column, Row } from '../table.js';
 import { renderTable } from '../table.js';
 import { number, numberOr } from '../words.js';
-import { COPY_COLUMN, copyName } from './copy-name.js';
+import { COPY_COLUMN, copyName } from '../pages/copy-name.js';
 import type { RepairTally } from './repair-closing.js';
 import { renderRepairClosing } from './repair-closing.js';
 import {
