@@ -51,9 +51,9 @@ export function withMajority(versions: readonly SpliceVersion[], majority: boole
       base[at] = dueByte;
       continue;
     }
-    const chosen = majority ? favourite(versions.map(({ bytes }) => itemAt(bytes, at))) : null;
-    if (chosen === null) open[at] = 1;
-    else base[at] = chosen;
+    const winner = majority ? favourite(versions.map(({ bytes }) => itemAt(bytes, at))) : null;
+    if (winner === null) open[at] = 1;
+    else base[at] = winner;
   }
   return { base, open };
 }

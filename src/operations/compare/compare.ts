@@ -32,6 +32,7 @@ import type { ListOptions } from './compared-nodes.js';
 import { listNodes } from './compared-nodes.js';
 import { isSound, comparedSegment } from './compared-segment.js';
 import { directoriesOf, unreadAt } from './copy-location.js';
+import type { CopyToCompare } from './copy-location.js';
 
 /** A piece, and the log root of the node that lacks it, on its host; `null` where an inventory does not tell. */
 export type PlacedPiece = SegmentPiece & { readonly logRoot: string | null };
@@ -78,6 +79,7 @@ export interface ExaminedSegment {
   readonly segment: ComparedSegment;
   /** By node, stray ones too. */
   readonly readings: ReadonlyMap<string, CopyReading>;
+  readonly copies: readonly CopyToCompare[];
   readonly mending: Mending;
   /** What judging has met. */
   readonly problems: readonly Problem[];
@@ -136,7 +138,7 @@ export async function* examineStream(
     if (shortfall) unreached.push(shortfall);
     if (entry && !isSound(segment)) unsoundEntries.push(entry);
     tally.add(segment);
-    yield { segment, readings, mending, problems };
+    yield { segment, readings, copies, mending, problems };
   }
   // Log roots without anything that a node writes may be volumes that are not mounted.
   const isMounted =

@@ -29,7 +29,6 @@ import { toProblem, orProblem, uniqueProblems } from '../work/problem.js';
 import type { Progress } from '../work/progress.js';
 import { keptAlready } from './kept-already.js';
 import { keptCopies } from './kept-copies.js';
-import { SecondLook } from './second-look.js';
 import type { DiagnoseRequest, Survey } from './survey.js';
 import { survey } from './survey.js';
 
@@ -101,17 +100,16 @@ export async function diagnose(
     );
   }
 
-  const look = new SecondLook(disk, nodes, runner);
   const unhealthy = [...cluster.unhealthy];
   const lagging: string[] = [];
   for (const facts of cluster.lagging) {
-    if (await look.keepsUp(facts)) lagging.push(facts.segment);
+    if (await keepsUp(runner, facts)) lagging.push(facts.segment);
     else unhealthy.push(facts);
   }
   const keptRecords: KeptRecords[] = [];
   for (const facts of cluster.onceKept) {
     keptRecords.push(
-      ...(await look.keptRecords(facts, copiesKept.get(facts.segment) ?? [], problems)),
+      ...(await recordsOnlyKept(runner, facts, copiesKept.get(facts.segment) ?? [], problems)),
     );
   }
 

@@ -23,6 +23,7 @@ import type { Problem } from '../work/problem.js';
 import type { Progress } from '../work/progress.js';
 import { readAnswer } from '../work/stream.js';
 import { runningNodes } from './second-look.js';
+import type { LocatedSegment } from './second-look.js';
 
 export interface DiagnoseRequest extends Pick<ListOptions, 'onInventories' | 'drawn'> {
   readonly nodes: readonly NodeRoot[];
@@ -57,9 +58,9 @@ export interface Survey extends Pick<
   /** What judging those has met. */
   readonly problems: readonly Problem[];
   /** Active segments whose copies differ in their ends alone, while their nodes run. */
-  readonly lagging: readonly ComparedFacts[];
+  readonly lagging: readonly LocatedSegment[];
   /** Segments whose given copies agree, and of which others were kept. */
-  readonly onceKept: readonly ComparedFacts[];
+  readonly onceKept: readonly LocatedSegment[];
   readonly filled: readonly (Stretch & { readonly segment: string })[];
 }
 
@@ -83,8 +84,8 @@ export async function survey(
   const heads: InventoryHead[] = [];
   const presence = new Presence();
   const unhealthy: ComparedFacts[] = [];
-  const lagging: ComparedFacts[] = [];
-  const onceKept: ComparedFacts[] = [];
+  const lagging: LocatedSegment[] = [];
+  const onceKept: LocatedSegment[] = [];
   const filled: Survey['filled'][number][] = [];
   const mendings = new Map<string, Mending>();
   const options: ListOptions = {
@@ -121,11 +122,13 @@ export async function survey(
       presence.add(facts, healthy);
       const lags = !healthy && [...copies.keys()].every(runs) && onlyLags(facts, mending);
       if (!healthy) {
-        (lags ? lagging : unhealthy).push(facts);
+        if (lags) lagging.push({ ...facts, locations: examination.copies });
+        else unhealthy.push(facts);
         mendings.set(name, mending);
         problems.push(...examination.problems);
       }
-      if (kept.has(name) && (healthy || lags || passes(facts.verdict))) onceKept.push(facts);
+      if (kept.has(name) && (healthy || lags || passes(facts.verdict)))
+        onceKept.push({ ...facts, locations: examination.copies });
       for (const stretch of joined([...copies.values()].flatMap((copy) => copy.filled ?? []))) {
         filled.push({ segment: name, ...stretch });
       }

@@ -11,7 +11,7 @@ import { listCopyFiles } from '../copies/copy-files.js';
 import type { Problem } from '../work/problem.js';
 import { orProblem } from '../work/problem.js';
 import { withLostFiles } from './lost-files.js';
-import { OpenFiles } from './open-files.js';
+import type { OpenFiles } from './open-files.js';
 import type { FrameListener } from './read-copy-file.js';
 import type { AskedFile, InStepOptions, ReadFile } from './read-in-step.js';
 import { readInStep } from './read-in-step.js';

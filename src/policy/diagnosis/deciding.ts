@@ -3,7 +3,7 @@ import { callWords, optionsOf } from '../command-call.js';
 import { count } from '../findings/counting.js';
 import { fileWord } from '../holdings/piece-calls.js';
 import type { Stretch } from '../holdings/stretches.js';
-import { countOffsets, joined, overlapping, without } from '../holdings/stretches.js';
+import { countOffsets, joined, overlapping, without, allWithout } from '../holdings/stretches.js';
 import { guestRoot } from './carrying.js';
 import { hasLogFile } from './copy-state.js';
 import type { CopyDiagnosis, SegmentDiagnosis } from './diagnose-segment.js';
@@ -124,7 +124,7 @@ function piecesToPrefer(
   let rest = dispute;
   return [favourite, ...holders].flatMap((copy) => {
     const parts = partsIn(copy, rest);
-    rest = rest.flatMap((stretch) => without(stretch, parts));
+    rest = allWithout(rest, parts);
     return parts.map((part) => ({ copy, offsets: [part] }));
   });
 }
