@@ -52,7 +52,7 @@ const COMPARE = [
   'operations/compare/compare',
   'operations/compare/compare-copies',
   'operations/inventory/entry-texts',
-  'policy/diagnosis/need',
+  'policy/judge/need',
   'report/diagnosis/needs',
 ].map(source);
 

@@ -73,8 +73,8 @@ export type { Problem } from './operations/work/problem.js';
 export type { Progress } from './operations/work/progress.js';
 export type { Diagnosis, DiagnosisStep, DiagnoseOptions } from './library/diagnose.js';
 export { diagnose } from './library/diagnose.js';
-export type { CopyDiagnosis, SegmentDiagnosis } from './policy/diagnosis/diagnose-segment.js';
-export type { ComparedSegment } from './policy/compare-verdict.js';
+export type { CopyDiagnosis, SegmentDiagnosis } from './policy/judge/diagnose-segment.js';
+export type { ComparedSegment } from './policy/judge/compare-verdict.js';
 export type { Comparison, ComparisonEnd } from './operations/compare/compare.js';
 export { compare, compareStream } from './library/compare.js';
 export type {

@@ -3,7 +3,7 @@ import type { Comparison, ComparisonEnd } from '../operations/compare/compare.js
 import { readMetadata } from '../operations/nodes/metadata.js';
 import type { AnswerStream } from '../operations/work/stream.js';
 import { readAnswer } from '../operations/work/stream.js';
-import type { ComparedSegment } from '../policy/compare-verdict.js';
+import type { ComparedSegment } from '../policy/judge/compare-verdict.js';
 import type { ReadingOptions } from './cluster-options.js';
 import { clusterOf, runnerOf } from './cluster-options.js';
 

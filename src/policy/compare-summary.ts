@@ -1,5 +1,5 @@
-import type { CompareVerdict, ComparedSegment } from './compare-verdict.js';
-import { COMPARE_VERDICTS, contentOf, fileLayout, passes } from './compare-verdict.js';
+import type { CompareVerdict, ComparedSegment } from './judge/compare-verdict.js';
+import { COMPARE_VERDICTS, contentOf, fileLayout, passes } from './judge/compare-verdict.js';
 import type { CopyHolding } from './holdings/copy-holding.js';
 
 export type TalliedSegment = Pick<

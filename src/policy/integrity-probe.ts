@@ -3,8 +3,8 @@ import type { MeasuredCopy, NodeCopies } from '../control-plane/inventory.js';
 import type { SealedSegment, ListedSegment } from '../control-plane/listed-segment.js';
 import type { Snapshot } from '../control-plane/snapshot.js';
 import { compareUtf8 } from '../control-plane/utf8-order.js';
-import { sealOf } from './seal-decision.js';
-import { standingOfSize } from './seal-standing.js';
+import { sealOf } from './judge/seal-decision.js';
+import { standingOfSize } from './judge/seal-standing.js';
 
 /** A copy of a sealed segment whose bytes are not the recorded ones. */
 export interface MeasuredAgainstSeal extends CopyKey {

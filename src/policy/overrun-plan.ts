@@ -7,7 +7,7 @@ import { InvalidInputError } from '../errors.js';
 import { probeIntegrity, type ProbeOptions } from './integrity-probe.js';
 import { findOrphanedFences, type CopyName } from './orphaned-fence.js';
 import { plan, type SealAction } from './sealed-overrun.js';
-import type { UnreachedSegment } from './seal-standing.js';
+import type { UnreachedSegment } from './judge/seal-standing.js';
 import { findUnreached } from './unreached-segments.js';
 import { listSkipped, type SkippedCopy } from './skipped-copies.js';
 

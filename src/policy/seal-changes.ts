@@ -10,7 +10,7 @@ import {
   fileStem,
 } from '../format/layout/names.js';
 import type { FileChange } from './copy-change.js';
-import type { Seal, SealDecision } from './seal-decision.js';
+import type { Seal, SealDecision } from './judge/seal-decision.js';
 
 /**
  * What stands in the copy, by name; of sidecars, manifests and `SETTLED` the bytes too, `null` if they are more than can be

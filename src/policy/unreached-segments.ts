@@ -2,15 +2,15 @@ import { renderCopyKey } from '../control-plane/copy-key.js';
 import type { NodeCopies } from '../control-plane/inventory.js';
 import type { SealedSegment } from '../control-plane/listed-segment.js';
 import type { Snapshot } from '../control-plane/snapshot.js';
-import type { Seal } from './seal-decision.js';
-import { sealOf } from './seal-decision.js';
-import type { CopyAtSeal, UnreachedSegment } from './seal-standing.js';
+import type { Seal } from './judge/seal-decision.js';
+import { sealOf } from './judge/seal-decision.js';
+import type { CopyAtSeal, UnreachedSegment } from './judge/seal-standing.js';
 import {
   standingOfSegment,
   standingOfSize,
   UNKNOWN_COPY,
   unreachedSegment,
-} from './seal-standing.js';
+} from './judge/seal-standing.js';
 
 /**
  * The sealed segments whose seal no supplied copy reaches: by the sizes of their log files, and better where more is

@@ -11,7 +11,7 @@ import {
   SETTLING_MARKER,
   WORK_NOTES,
 } from '../../format/layout/names.js';
-import type { Seal } from '../../policy/seal-decision.js';
+import type { Seal } from '../../policy/judge/seal-decision.js';
 
 /*
  * While a copy is changed, a note in its directory says what is being done, so that a run which was cut short

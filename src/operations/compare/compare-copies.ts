@@ -2,7 +2,7 @@ import { join } from 'node:path';
 import { itemAt } from '../../basics/lists.js';
 import type { Steps } from '../../basics/steps.js';
 import type { Disk } from '../../disk/disk.js';
-import { contentOf } from '../../policy/compare-verdict.js';
+import { contentOf } from '../../policy/judge/compare-verdict.js';
 import type { CopyStatus } from '../../policy/holdings/copy-holding.js';
 import { hasFalseFrames, isMeasured } from '../../policy/holdings/copy-holding.js';
 import { differByRanges } from '../../policy/holdings/differ-by-ranges.js';

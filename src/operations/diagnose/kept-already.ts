@@ -3,7 +3,7 @@ import type { Disk } from '../../disk/disk.js';
 import { withFile } from '../../disk/file-source.js';
 import { StorageError } from '../../errors.js';
 import { readPieces } from '../../format/scan/byte-source.js';
-import type { SegmentDiagnosis } from '../../policy/diagnosis/diagnose-segment.js';
+import type { SegmentDiagnosis } from '../../policy/judge/diagnose-segment.js';
 import { listCopyFiles } from '../copies/copy-files.js';
 
 /**

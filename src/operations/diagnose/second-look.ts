@@ -3,7 +3,7 @@ import { larger } from '../../basics/bigints.js';
 import { itemAt } from '../../basics/lists.js';
 import type { Disk } from '../../disk/disk.js';
 import { findFileHolders } from '../../disk/file-holders.js';
-import type { ComparedFacts } from '../../policy/diagnosis/copy-state.js';
+import type { ComparedFacts } from '../../policy/judge/copy-state.js';
 import type { KeptRecords } from '../../policy/diagnosis/keeping.js';
 import type { CopyHolding } from '../../policy/holdings/copy-holding.js';
 import { readIn, readInPlace } from '../../policy/holdings/copy-holding.js';

@@ -15,7 +15,7 @@ import type { Digests, LogTail } from '../../policy/holdings/digests.js';
 import { sizeWithin } from '../../policy/holdings/size-bounds.js';
 import type { Stretch } from '../../policy/holdings/stretches.js';
 import type { SizeBounds } from '../../policy/judge/evidence.js';
-import type { ScannedLogFile, Seal } from '../../policy/seal-decision.js';
+import type { ScannedLogFile, Seal } from '../../policy/judge/seal-decision.js';
 import type { SegmentGap } from '../../policy/findings/logs/gap.js';
 import type { CopyReading } from '../reading/copy-reading.js';
 import { oneOf } from '../work/json-fields.js';

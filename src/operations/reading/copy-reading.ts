@@ -1,7 +1,7 @@
 import type { SettledClaim } from '../../format/layout/markers.js';
 import { unmeasured } from '../../policy/holdings/copy-holding.js';
 import type { CopyHolding } from '../../policy/holdings/copy-holding.js';
-import type { ScannedLogFile } from '../../policy/seal-decision.js';
+import type { ScannedLogFile } from '../../policy/judge/seal-decision.js';
 import type { Problem } from '../work/problem.js';
 import type { DamagedFile } from './damaged-file.js';
 

@@ -13,7 +13,7 @@ import { unfinishedWrite } from '../../policy/judge/outline.js';
 import type { CatalogueFile, Run } from '../../policy/repair/catalogue.js';
 import type { ScannedRuns } from '../../policy/repair/scan-runs.js';
 import { scanRuns } from '../../policy/repair/scan-runs.js';
-import type { ScannedLogFile } from '../../policy/seal-decision.js';
+import type { ScannedLogFile } from '../../policy/judge/seal-decision.js';
 import type { SeenFile } from '../../policy/repair/mend-plan.js';
 import type { FoundIndex } from './check-index.js';
 import { builderLike, endInIndex, judgeIndex } from './check-index.js';

@@ -7,7 +7,7 @@ import { withKernel } from '../../format/kernel/kernel-pool.js';
 import type { ByteSource } from '../../format/scan/byte-source.js';
 import type { LogFileReading } from '../../format/scan/read-log-file.js';
 import { beyondOf } from '../../format/scan/read-log-file.js';
-import type { ScannedLogFile } from '../../policy/seal-decision.js';
+import type { ScannedLogFile } from '../../policy/judge/seal-decision.js';
 
 /** Opens a file, and lends a kernel to read it with. */
 export function withLogFile<T>(

@@ -1,7 +1,7 @@
-import type { ControlFacts, ComparedSegment } from '../../policy/compare-verdict.js';
-import type { CopyState } from '../../policy/diagnosis/copy-state.js';
-import type { SegmentDiagnosis } from '../../policy/diagnosis/diagnose-segment.js';
-import type { Need } from '../../policy/diagnosis/need.js';
+import type { ControlFacts, ComparedSegment } from '../../policy/judge/compare-verdict.js';
+import type { CopyState } from '../../policy/judge/copy-state.js';
+import type { SegmentDiagnosis } from '../../policy/judge/diagnose-segment.js';
+import type { Need } from '../../policy/judge/need.js';
 import type { LostRecords } from '../../policy/findings/segment-facts.js';
 import type { CopyHolding } from '../../policy/holdings/copy-holding.js';
 import { unmeasured } from '../../policy/holdings/copy-holding.js';

@@ -8,7 +8,7 @@ import type { ExpectedEnd } from '../../policy/findings/sealed-facts.js';
 import { copyKey, fileKey, shortDigest } from '../../policy/scrub/file-key.js';
 import type { FileTable } from '../../policy/scrub/file-table.js';
 import { COPY_BYTES } from '../../policy/scrub/file-table.js';
-import { sealOf } from '../../policy/seal-decision.js';
+import { sealOf } from '../../policy/judge/seal-decision.js';
 import type { CopyFiles } from '../copies/copy-files.js';
 import { listCopyFiles } from '../copies/copy-files.js';
 import type { FileTarget } from '../copies/file-targets.js';

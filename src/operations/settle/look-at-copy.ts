@@ -16,8 +16,8 @@ import { DEFAULT_INDEX_INTERVAL, SidecarBuilder } from '../../format/sidecar/sid
 import type { FileChange } from '../../policy/copy-change.js';
 import type { DueSidecars, PresentNames } from '../../policy/seal-changes.js';
 import { sealChanges } from '../../policy/seal-changes.js';
-import type { Seal, SealDecision, ScannedLogFile } from '../../policy/seal-decision.js';
-import { decideSeal } from '../../policy/seal-decision.js';
+import type { Seal, SealDecision, ScannedLogFile } from '../../policy/judge/seal-decision.js';
+import { decideSeal } from '../../policy/judge/seal-decision.js';
 import type { PresentFile } from '../copies/copy-directory.js';
 import { isSameListing, listForChange, listWithNotes } from '../copies/copy-directory.js';
 import { listCopyFiles } from '../copies/copy-files.js';

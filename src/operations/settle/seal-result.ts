@@ -4,7 +4,7 @@ import type { Disk } from '../../disk/disk.js';
 import { isThere } from '../../disk/durable.js';
 import { isExpected, orNull } from '../../errors.js';
 import { FENCE_MARKER } from '../../format/layout/names.js';
-import type { SealOutcome } from '../../policy/seal-decision.js';
+import type { SealOutcome } from '../../policy/judge/seal-decision.js';
 import { failureOf } from '../changes/change-copy.js';
 import type { CopyToSeal, SealPlan } from './look-at-copy.js';
 import { readSettlingNote } from '../changes/work-notes.js';

@@ -1,4 +1,4 @@
-import type { SealOutcome } from '../../policy/seal-decision.js';
+import type { SealOutcome } from '../../policy/judge/seal-decision.js';
 import type { SettleAnswer } from './settle.js';
 
 type Code = 0 | 1 | 2 | 3 | 4;

@@ -1,7 +1,7 @@
 import type { Disk } from '../../disk/disk.js';
 import type { FileHolder, NamedProcess } from '../../disk/file-holders.js';
-import type { SealOutcome } from '../../policy/seal-decision.js';
-import type { UnreachedSegment } from '../../policy/seal-standing.js';
+import type { SealOutcome } from '../../policy/judge/seal-decision.js';
+import type { UnreachedSegment } from '../../policy/judge/seal-standing.js';
 import { breathe } from '../work/breathe.js';
 import type { LinkedListener } from '../changes/linked-files.js';
 import { clearLeftOvers } from '../changes/left-overs.js';

@@ -2,7 +2,7 @@ import { join } from 'node:path';
 import { callWords, hostOf, metadataCall, optionsOf, isPipePath } from '../command-call.js';
 import { groupBy } from '../../basics/lists.js';
 import { UNKNOWN_ROOT, fileWord, piecesDirectory } from '../holdings/piece-calls.js';
-import type { SegmentDiagnosis } from './diagnose-segment.js';
+import type { SegmentDiagnosis } from '../judge/diagnose-segment.js';
 import { keepCommands } from './keeping.js';
 import type { StepInputs } from './step-inputs.js';
 import { byHost, keepingOn, withNodesWritten } from './step-inputs.js';

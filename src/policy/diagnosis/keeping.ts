@@ -3,8 +3,8 @@ import { callWords, optionsOf } from '../command-call.js';
 import { groupBy } from '../../basics/lists.js';
 import { losesDamage } from '../findings/segments/damage-cut-off.js';
 import type { Stretch } from '../holdings/stretches.js';
-import { hasLogFile } from './copy-state.js';
-import type { SegmentDiagnosis } from './diagnose-segment.js';
+import { hasLogFile } from '../judge/copy-state.js';
+import type { SegmentDiagnosis } from '../judge/diagnose-segment.js';
 import type { StartLoss } from './start-losses.js';
 import type { DueCopy } from './step.js';
 

@@ -5,17 +5,17 @@ import { losesDamage } from '../findings/segments/damage-cut-off.js';
 import type { Stretch } from '../holdings/stretches.js';
 import { countOffsets, without } from '../holdings/stretches.js';
 import { addCarrying, goesWhole } from './carrying.js';
-import { hasLogFile } from './copy-state.js';
+import { hasLogFile } from '../judge/copy-state.js';
 import { addDecision } from './deciding.js';
-import type { SegmentDiagnosis } from './diagnose-segment.js';
-import { wholeIn } from './diagnose-segment.js';
+import type { SegmentDiagnosis } from '../judge/diagnose-segment.js';
+import { wholeIn } from '../judge/diagnose-segment.js';
 import type { HostCommands } from './repair-commands.js';
 import { repairCommands, FILLING, REMAKING } from './repair-commands.js';
 import { APPLY, byHost, optionsOn, withNodesWritten } from './step-inputs.js';
 import type { StepInputs } from './step-inputs.js';
 import type { Choice, DueCopy, StepList } from './step.js';
 import { copiesThatNeed, copiesWhere, fullyKnown, namedSegments, replicasOf } from './step.js';
-import { withinSeal } from './stray-copies.js';
+import { withinSeal } from '../judge/stray-copies.js';
 
 /** Segments whose replicas end alike once a person has chosen between their records, or the lost ones are given up. */
 export function unitedSegments(

@@ -1,9 +1,9 @@
 import type { UnreadStretch } from '../holdings/copy-holding.js';
 import type { Stretch } from '../holdings/stretches.js';
 import { joined, without } from '../holdings/stretches.js';
-import type { CopyDiagnosis, SegmentDiagnosis } from './diagnose-segment.js';
-import { wholeIn } from './diagnose-segment.js';
-import { withinSeal } from './stray-copies.js';
+import type { CopyDiagnosis, SegmentDiagnosis } from '../judge/diagnose-segment.js';
+import { wholeIn } from '../judge/diagnose-segment.js';
+import { withinSeal } from '../judge/stray-copies.js';
 
 /** Whole records that a copy holds, and no longer once the nodes were started. */
 export interface StartLoss extends Stretch {

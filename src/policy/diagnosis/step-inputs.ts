@@ -6,7 +6,7 @@ import { optionsThere } from '../holdings/piece-calls.js';
 import type { Mending } from '../judge/mending.js';
 import { NO_MENDING } from '../judge/mending.js';
 import type { NodeNeeds } from '../repair/mend-limit.js';
-import type { CopyDiagnosis } from './diagnose-segment.js';
+import type { CopyDiagnosis } from '../judge/diagnose-segment.js';
 import type { KeepingPlace, KeptRecords } from './keeping.js';
 import type { DueCopy } from './step.js';
 

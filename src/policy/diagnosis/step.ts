@@ -1,6 +1,6 @@
 import type { GivenOption } from '../command-call.js';
-import type { CopyDiagnosis, SegmentDiagnosis } from './diagnose-segment.js';
-import type { Need } from './need.js';
+import type { CopyDiagnosis, SegmentDiagnosis } from '../judge/diagnose-segment.js';
+import type { Need } from '../judge/need.js';
 import type { StartLoss } from './start-losses.js';
 
 /** What there is to do, in the order in which it is done; `malachi explain` tells of each. */

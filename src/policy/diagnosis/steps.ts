@@ -7,10 +7,10 @@ import {
   diagnosing,
   takingMetadata,
 } from './asking-steps.js';
-import type { CopyDiagnosis, SegmentDiagnosis } from './diagnose-segment.js';
+import type { CopyDiagnosis, SegmentDiagnosis } from '../judge/diagnose-segment.js';
 import { copiesToKeep, keepCommands, recordWords } from './keeping.js';
 import { addMending, unitedSegments } from './mending-steps.js';
-import type { Need } from './need.js';
+import type { Need } from '../judge/need.js';
 import { startLosses } from './start-losses.js';
 import { APPLY, byHost, keepingOn, optionsOn } from './step-inputs.js';
 import type { StepInputs } from './step-inputs.js';

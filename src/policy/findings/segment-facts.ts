@@ -1,5 +1,5 @@
-import type { ControlFacts } from '../compare-verdict.js';
-import type { Need } from '../diagnosis/need.js';
+import type { ControlFacts } from '../judge/compare-verdict.js';
+import type { Need } from '../judge/need.js';
 import type { CopyStatus } from '../holdings/copy-holding.js';
 import type { Stretch } from '../holdings/stretches.js';
 import type { Explanation } from './finding.js';

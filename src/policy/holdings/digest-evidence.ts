@@ -6,7 +6,7 @@ import { sweepRuns } from '../judge/choice.js';
 import type { Evidence } from '../judge/evidence.js';
 import type { RunOutline } from '../judge/outline.js';
 import { ownerOf, sourceOf } from '../judge/outline.js';
-import type { Seal } from '../seal-decision.js';
+import type { Seal } from '../judge/seal-decision.js';
 import type { DigestedCopy } from './digested-copy.js';
 import { ambiguousIn, outlineOf } from './digested-copy.js';
 import type { OtherVersions } from './other-versions.js';

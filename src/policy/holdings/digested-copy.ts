@@ -10,7 +10,7 @@ import type {
   UnfinishedWrite,
 } from '../judge/outline.js';
 import { unfinishedWrite } from '../judge/outline.js';
-import type { ScannedLogFile } from '../seal-decision.js';
+import type { ScannedLogFile } from '../judge/seal-decision.js';
 import type { MeasuredHolding } from './copy-holding.js';
 import { readInPlace } from './copy-holding.js';
 import type { Digests } from './digests.js';

@@ -1,6 +1,6 @@
 import { groupBy, itemAt } from '../../basics/lists.js';
 import { minorityOf } from '../minority.js';
-import type { Seal } from '../seal-decision.js';
+import type { Seal } from '../judge/seal-decision.js';
 import { readInPlace } from './copy-holding.js';
 import { comparableStretches } from './differ-by-ranges.js';
 import type { DigestedCopy } from './digested-copy.js';

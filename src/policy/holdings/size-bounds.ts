@@ -1,7 +1,7 @@
 import { compareBigints, larger, smaller } from '../../basics/bigints.js';
 import { MIN_FRAME_BYTES } from '../../format/frame/frame.js';
 import type { SizeBounds } from '../judge/evidence.js';
-import type { Seal } from '../seal-decision.js';
+import type { Seal } from '../judge/seal-decision.js';
 import type { HeldRange } from './held-range.js';
 import type { Stretch } from './stretches.js';
 

@@ -1,6 +1,6 @@
 import { FORMATS } from '../../format/frame-format.js';
 import { isDamage } from '../../format/scan/tail.js';
-import type { Seal } from '../seal-decision.js';
+import type { Seal } from './seal-decision.js';
 import type { ChosenSpan, KnownSpan, VersionOutline } from './choice.js';
 import type { CopyRange } from './copy-range.js';
 import { filesInRange } from './copy-range.js';

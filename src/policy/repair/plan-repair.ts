@@ -7,7 +7,7 @@ import type { CopyOutcome } from '../judge/judge-copy.js';
 import type { CopyJudgement } from '../judge/judge.js';
 import { sourceOf } from '../judge/outline.js';
 import type { CopyToJudge } from '../judge/question.js';
-import type { Seal } from '../seal-decision.js';
+import type { Seal } from '../judge/seal-decision.js';
 import type { Catalogue } from './catalogue.js';
 import type { CopyLayout, Taken } from './layout.js';
 import { layOutCopy } from './layout.js';

@@ -1,7 +1,7 @@
 import { sumOf } from '../../basics/lists.js';
 import type { ComparisonEnd } from '../../operations/compare/compare.js';
-import type { CompareVerdict, ComparedSegment } from '../../policy/compare-verdict.js';
-import { COMPARE_VERDICTS, passes } from '../../policy/compare-verdict.js';
+import type { CompareVerdict, ComparedSegment } from '../../policy/judge/compare-verdict.js';
+import { COMPARE_VERDICTS, passes } from '../../policy/judge/compare-verdict.js';
 import { gapText } from '../../policy/findings/logs/gap.js';
 import { breakdown, paragraph } from '../prose.js';
 import { safeText } from '../safe-text.js';

@@ -1,7 +1,7 @@
 import { itemAt } from '../../basics/lists.js';
 import type { ComparisonEnd } from '../../operations/compare/compare.js';
-import type { CompareVerdict, ComparedSegment } from '../../policy/compare-verdict.js';
-import { COMPARE_VERDICTS, passes } from '../../policy/compare-verdict.js';
+import type { CompareVerdict, ComparedSegment } from '../../policy/judge/compare-verdict.js';
+import { COMPARE_VERDICTS, passes } from '../../policy/judge/compare-verdict.js';
 import type { CommandCall } from '../../policy/command-call.js';
 import { metadataCall } from '../../policy/command-call.js';
 import { givenUpIn, givenUpLines } from '../../policy/findings/given-up.js';

@@ -1,8 +1,8 @@
 import { itemAt } from '../../basics/lists.js';
-import type { ComparedSegment } from '../../policy/compare-verdict.js';
-import { NEEDS, needAtSeal } from '../../policy/diagnosis/need.js';
-import type { Need } from '../../policy/diagnosis/need.js';
-import type { SegmentStanding } from '../../policy/seal-standing.js';
+import type { ComparedSegment } from '../../policy/judge/compare-verdict.js';
+import { NEEDS, needAtSeal } from '../../policy/judge/need.js';
+import type { Need } from '../../policy/judge/need.js';
+import type { SegmentStanding } from '../../policy/judge/seal-standing.js';
 import { NEED_WORDS, paintNeed } from '../diagnosis/needs.js';
 import { listEntry } from '../prose.js';
 import type { Style } from '../style.js';

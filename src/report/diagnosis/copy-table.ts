@@ -1,4 +1,4 @@
-import type { CopyDiagnosis, SegmentDiagnosis } from '../../policy/diagnosis/diagnose-segment.js';
+import type { CopyDiagnosis, SegmentDiagnosis } from '../../policy/judge/diagnose-segment.js';
 import { groupBy, itemAt } from '../../basics/lists.js';
 import { wordOf } from '../../policy/findings/finding.js';
 import { COPY_FINDINGS } from '../../policy/findings/kinds.js';

@@ -1,5 +1,5 @@
 import type { Diagnosis } from '../../operations/diagnose/diagnose.js';
-import type { SegmentDiagnosis } from '../../policy/diagnosis/diagnose-segment.js';
+import type { SegmentDiagnosis } from '../../policy/judge/diagnose-segment.js';
 import type { Step } from '../../policy/diagnosis/step.js';
 import { schemaOf } from '../json.js';
 import { indented, listEntry, paragraph, paragraphs } from '../prose.js';

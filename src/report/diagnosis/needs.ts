@@ -1,5 +1,5 @@
 import type { Tone } from '../../html-report/data/model.js';
-import type { Need } from '../../policy/diagnosis/need.js';
+import type { Need } from '../../policy/judge/need.js';
 import { sentenceList } from '../../policy/findings/counting.js';
 import type { Style } from '../style.js';
 

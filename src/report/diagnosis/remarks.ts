@@ -1,6 +1,6 @@
 import { rfc3339 } from '../../basics/timestamp.js';
 import type { Diagnosis } from '../../operations/diagnose/diagnose.js';
-import type { SegmentDiagnosis } from '../../policy/diagnosis/diagnose-segment.js';
+import type { SegmentDiagnosis } from '../../policy/judge/diagnose-segment.js';
 import { count, stretchesText, SHOWN_LOSSES, number } from '../../policy/findings/counting.js';
 import { givenUpLines } from '../../policy/findings/given-up.js';
 import { SEGMENT_FINDINGS } from '../../policy/findings/kinds.js';

@@ -9,8 +9,8 @@ import type {
 } from '../../html-report/data/model.js';
 import type { DamagedFile } from '../../operations/reading/damaged-file.js';
 import type { ReportedCopy, ReportedSegment } from '../../operations/report/reported-segment.js';
-import { COPY_STATES } from '../../policy/diagnosis/copy-state.js';
-import { NEEDS } from '../../policy/diagnosis/need.js';
+import { COPY_STATES } from '../../policy/judge/copy-state.js';
+import { NEEDS } from '../../policy/judge/need.js';
 import { fileStem } from '../../format/layout/names.js';
 import { tellConflict } from '../../policy/findings/segments/conflict.js';
 import { writtenTimes } from '../../policy/findings/segments/lost.js';

@@ -1,5 +1,5 @@
 import type { State } from '../../html-report/data/model.js';
-import { NEEDS } from '../../policy/diagnosis/need.js';
+import { NEEDS } from '../../policy/judge/need.js';
 import { COPY_FINDINGS } from '../../policy/findings/kinds.js';
 import { wordOf } from '../../policy/findings/finding.js';
 import { NEED_WORDS } from '../diagnosis/needs.js';

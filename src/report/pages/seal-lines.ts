@@ -1,4 +1,4 @@
-import type { UnreachedSegment } from '../../policy/seal-standing.js';
+import type { UnreachedSegment } from '../../policy/judge/seal-standing.js';
 import { paragraph, paragraphs } from '../prose.js';
 import { type Style } from '../style.js';
 import { count, number, firstOf, numberOr } from '../words.js';

@@ -2,7 +2,7 @@ import { dirname } from 'node:path';
 import { sumOf } from '../../basics/lists.js';
 import type { SettleAnswer } from '../../operations/settle/settle.js';
 import { offsetsText } from '../../policy/findings/counting.js';
-import type { SealOutcome } from '../../policy/seal-decision.js';
+import type { SealOutcome } from '../../policy/judge/seal-decision.js';
 import {
   checkingLine,
   nextBatchLine,

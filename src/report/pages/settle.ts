@@ -1,7 +1,7 @@
 import { parseLogName } from '../../format/layout/names.js';
 import type { SealResult } from '../../operations/settle/seal-result.js';
 import type { SettleAnswer } from '../../operations/settle/settle.js';
-import type { SealOutcome } from '../../policy/seal-decision.js';
+import type { SealOutcome } from '../../policy/judge/seal-decision.js';
 import type { RunView } from '../page.js';
 import { joinSections, paragraph, paragraphs } from '../prose.js';
 import { COPY_COLUMN, copyName } from './copy-name.js';

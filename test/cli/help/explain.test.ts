@@ -3,9 +3,9 @@ import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { describe, expect, test } from 'vitest';
 import { REPAIR_OUTCOMES } from '../../../src/operations/repair/repair-answer.js';
-import { COMPARE_VERDICTS } from '../../../src/policy/compare-verdict.js';
-import { COPY_STATES } from '../../../src/policy/diagnosis/copy-state.js';
-import { NEEDS } from '../../../src/policy/diagnosis/need.js';
+import { COMPARE_VERDICTS } from '../../../src/policy/judge/compare-verdict.js';
+import { COPY_STATES } from '../../../src/policy/judge/copy-state.js';
+import { NEEDS } from '../../../src/policy/judge/need.js';
 import { STEP_KINDS } from '../../../src/policy/diagnosis/step.js';
 import {
   explainedWords,

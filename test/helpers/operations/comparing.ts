@@ -6,7 +6,7 @@ import type { ListOptions } from '../../../src/operations/compare/compared-nodes
 import type { NodeRoot } from '../../../src/operations/nodes/nodes.js';
 import type { JobRunner } from '../../../src/operations/work/jobs.js';
 import { readAnswer } from '../../../src/operations/work/stream.js';
-import type { ComparedSegment } from '../../../src/policy/compare-verdict.js';
+import type { ComparedSegment } from '../../../src/policy/judge/compare-verdict.js';
 
 /** Compares copies as `malachi compare` does, and answers once all segments are there. */
 export async function compare(

@@ -9,7 +9,7 @@ import type { JudgedSegment } from '../../../src/operations/judging/judged-segme
 import { judgeSegmentSteps } from '../../../src/operations/judging/judge-segment.js';
 import type { CopyMend } from '../../../src/policy/repair/mend-plan.js';
 import { NO_REMAKING } from '../../../src/policy/repair/made-record.js';
-import type { Seal } from '../../../src/policy/seal-decision.js';
+import type { Seal } from '../../../src/policy/judge/seal-decision.js';
 import type { DamagedCluster } from '../clusters/damaged-cluster.js';
 import { naiveFrames } from '../records/naive-resync.js';
 

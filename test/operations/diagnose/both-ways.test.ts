@@ -8,7 +8,7 @@ import { inProcessRunner } from '../../../src/operations/work/jobs.js';
 import type {
   SegmentDiagnosis,
   CopyDiagnosis,
-} from '../../../src/policy/diagnosis/diagnose-segment.js';
+} from '../../../src/policy/judge/diagnose-segment.js';
 import type { StepKind } from '../../../src/policy/diagnosis/step.js';
 import { losesDamage } from '../../../src/policy/findings/segments/damage-cut-off.js';
 import { DEFAULT_RANGE_RULE } from '../../../src/policy/holdings/held-range.js';

@@ -1,7 +1,7 @@
 import { writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { expect, test } from 'vitest';
-import type { CopyState } from '../../../src/policy/diagnosis/copy-state.js';
+import type { CopyState } from '../../../src/policy/judge/copy-state.js';
 import { wordOf } from '../../../src/policy/findings/finding.js';
 import { COPY_FINDINGS, SEGMENT_FINDINGS } from '../../../src/policy/findings/kinds.js';
 import { findExplanation } from '../../../src/report/explanations/index.js';

@@ -1,5 +1,5 @@
-import type { ControlFacts, SegmentCopies } from '../compare-verdict.js';
-import { contentOf } from '../compare-verdict.js';
+import type { ControlFacts, SegmentCopies } from './compare-verdict.js';
+import { contentOf } from './compare-verdict.js';
 import type { CopyHolding } from '../holdings/copy-holding.js';
 import { readIn } from '../holdings/copy-holding.js';
 import type { Stretch } from '../holdings/stretches.js';

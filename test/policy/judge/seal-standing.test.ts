@@ -1,14 +1,14 @@
 import { describe, expect, test } from 'vitest';
-import { needAtSeal } from '../../src/policy/diagnosis/need.js';
-import type { ScannedLogFile, Seal } from '../../src/policy/seal-decision.js';
-import type { CopyAtSeal, SegmentStanding } from '../../src/policy/seal-standing.js';
+import { needAtSeal } from '../../../src/policy/judge/need.js';
+import type { ScannedLogFile, Seal } from '../../../src/policy/judge/seal-decision.js';
+import type { CopyAtSeal, SegmentStanding } from '../../../src/policy/judge/seal-standing.js';
 import {
   standingOfRead,
   standingOfSegment,
   standingOfSize,
   UNKNOWN_COPY,
   unreachedSegment,
-} from '../../src/policy/seal-standing.js';
+} from '../../../src/policy/judge/seal-standing.js';
 
 /** Eight records of 10 bytes, from offset 100 on. */
 const seal: Seal = { startOffset: 100n, endOffset: 108n, byteSize: 80n };

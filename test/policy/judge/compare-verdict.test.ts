@@ -1,16 +1,16 @@
 import fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
-import type { CompareSummary } from '../../src/policy/compare-summary.js';
-import { ComparisonTally } from '../../src/policy/compare-summary.js';
-import type { ControlFacts, SegmentCopies } from '../../src/policy/compare-verdict.js';
-import type { CopyHolding, MeasuredHolding } from '../../src/policy/holdings/copy-holding.js';
-import { unmeasured } from '../../src/policy/holdings/copy-holding.js';
-import type { SegmentGap } from '../../src/policy/findings/logs/gap.js';
+import type { CompareSummary } from '../../../src/policy/compare-summary.js';
+import { ComparisonTally } from '../../../src/policy/compare-summary.js';
+import type { ControlFacts, SegmentCopies } from '../../../src/policy/judge/compare-verdict.js';
+import type { CopyHolding, MeasuredHolding } from '../../../src/policy/holdings/copy-holding.js';
+import { unmeasured } from '../../../src/policy/holdings/copy-holding.js';
+import type { SegmentGap } from '../../../src/policy/findings/logs/gap.js';
 import {
   COMPARE_VERDICTS,
   compareHoldings,
   nodesOffSeal,
-} from '../../src/policy/compare-verdict.js';
+} from '../../../src/policy/judge/compare-verdict.js';
 
 const BYTES = 41;
 

@@ -1,6 +1,6 @@
 import { describe, expect, test } from 'vitest';
-import type { ScannedLogFile, Seal } from '../../src/policy/seal-decision.js';
-import { decideSeal } from '../../src/policy/seal-decision.js';
+import type { ScannedLogFile, Seal } from '../../../src/policy/judge/seal-decision.js';
+import { decideSeal } from '../../../src/policy/judge/seal-decision.js';
 
 const RECORD_BYTES = 41;
 

@@ -1,7 +1,7 @@
-import { sumOf, itemAt } from '../basics/lists.js';
-import { endOffset as endOf, type SealedSegment } from '../control-plane/listed-segment.js';
-import type { FormatName } from '../format/frame-format.js';
-import type { TailClass } from '../format/scan/tail.js';
+import { sumOf, itemAt } from '../../basics/lists.js';
+import { endOffset as endOf, type SealedSegment } from '../../control-plane/listed-segment.js';
+import type { FormatName } from '../../format/frame-format.js';
+import type { TailClass } from '../../format/scan/tail.js';
 
 /** What the control plane recorded of a sealed segment; settling brings a copy down to it. */
 export interface Seal {

@@ -1,8 +1,8 @@
-import type { CompareVerdict } from '../compare-verdict.js';
-import { compareHoldings, passes } from '../compare-verdict.js';
+import type { CompareVerdict } from './compare-verdict.js';
+import { compareHoldings, passes } from './compare-verdict.js';
 import type { CopyHolding } from '../holdings/copy-holding.js';
 import { isMeasured, readIn } from '../holdings/copy-holding.js';
-import type { Mending } from '../judge/mending.js';
+import type { Mending } from './mending.js';
 import { hasLogFile, stateOf } from './copy-state.js';
 import type { ComparedFacts } from './copy-state.js';
 import { needOfStray } from './stray-copies.js';

@@ -1,6 +1,6 @@
-import { FORMATS } from '../format/frame-format.js';
-import type { SettledClaim } from '../format/layout/markers.js';
-import { isDamage } from '../format/scan/tail.js';
+import { FORMATS } from '../../format/frame-format.js';
+import type { SettledClaim } from '../../format/layout/markers.js';
+import { isDamage } from '../../format/scan/tail.js';
 import type { ScannedLogFile, Seal, SealDecision } from './seal-decision.js';
 import { decideSeal } from './seal-decision.js';
 

@@ -1,7 +1,7 @@
-import type { CopyHolding, CopyStatus, ComparedFile } from './holdings/copy-holding.js';
-import { hasFalseFrames, isMeasured } from './holdings/copy-holding.js';
-import type { DifferingRun } from './holdings/differing-run.js';
-import { minorityOf } from './minority.js';
+import type { CopyHolding, CopyStatus, ComparedFile } from '../holdings/copy-holding.js';
+import { hasFalseFrames, isMeasured } from '../holdings/copy-holding.js';
+import type { DifferingRun } from '../holdings/differing-run.js';
+import { minorityOf } from '../minority.js';
 import type { SegmentStanding } from './seal-standing.js';
 
 /*

@@ -1,4 +1,4 @@
-import type { Standing } from '../seal-standing.js';
+import type { Standing } from './seal-standing.js';
 
 /**
  * What a copy needs, the gravest first:

@@ -1,4 +1,4 @@
-import type { CompareVerdict } from '../compare-verdict.js';
+import type { CompareVerdict } from './compare-verdict.js';
 import type { CopyNeed, SegmentFacts } from '../findings/segment-facts.js';
 import { lackedBy, lacksPrimary } from '../findings/segments/at-risk.js';
 import { recordsAmong } from '../findings/segments/unowned.js';
@@ -6,7 +6,7 @@ import type { CopyHolding, UnreadStretch } from '../holdings/copy-holding.js';
 import { readIn, isMeasured } from '../holdings/copy-holding.js';
 import type { Stretch } from '../holdings/stretches.js';
 import { joined } from '../holdings/stretches.js';
-import type { Mending, MendingOfCopy } from '../judge/mending.js';
+import type { Mending, MendingOfCopy } from './mending.js';
 import type { CopyState, ReplicaState, ComparedFacts } from './copy-state.js';
 import { COPY_STATES, isOrphanedFence, stateOf } from './copy-state.js';
 import type { Need } from './need.js';

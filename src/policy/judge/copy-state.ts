@@ -1,10 +1,10 @@
-import type { ComparedSegment } from '../compare-verdict.js';
+import type { ComparedSegment } from './compare-verdict.js';
 import { orphanedFenceCopy } from '../findings/copies/orphaned-fence.js';
 import type { ReplicaFacts } from '../findings/copy-facts.js';
 import { COPY_FINDINGS } from '../findings/kinds.js';
 import type { CopyHolding, CopyStatus } from '../holdings/copy-holding.js';
 import type { Stretch } from '../holdings/stretches.js';
-import { UNKNOWN_COPY } from '../seal-standing.js';
+import { UNKNOWN_COPY } from './seal-standing.js';
 
 export type CopyState = keyof typeof COPY_FINDINGS;
 /** The worst first. */
