@@ -18,14 +18,14 @@ export class DescriptorSource implements ByteSource {
   }
 
   readInto(target: Uint8Array, position: number): void {
-    let done = 0;
-    while (done < target.length) {
-      const read = this.disk.read(this.fd, target.subarray(done), position + done);
-      if (read === 0) {
+    let doneBytes = 0;
+    while (doneBytes < target.length) {
+      const readBytes = this.disk.read(this.fd, target.subarray(doneBytes), position + doneBytes);
+      if (readBytes === 0) {
         const message = `${this.path} became shorter than ${this.size} bytes while it was read`;
         throw new StorageError('ECHANGED', this.path, message);
       }
-      done += read;
+      doneBytes += readBytes;
     }
   }
 }

@@ -5,12 +5,12 @@ import type { Disk } from './disk.js';
 
 /** Writes all the bytes, however short the single writes fall. */
 export function writeFully(disk: Disk, fd: number, bytes: Uint8Array, position: number): void {
-  let done = 0;
-  while (done < bytes.length) {
-    const written = disk.write(fd, bytes.subarray(done), position + done);
-    if (written === 0)
+  let doneBytes = 0;
+  while (doneBytes < bytes.length) {
+    const writtenBytes = disk.write(fd, bytes.subarray(doneBytes), position + doneBytes);
+    if (writtenBytes === 0)
       throw new StorageError('EIO', `file descriptor ${fd}`, 'a write made no progress');
-    done += written;
+    doneBytes += writtenBytes;
   }
 }
 
@@ -167,6 +167,6 @@ export function requireRoom(
 
 /** The path of a directory with every link resolved; `null` if no directory is there. */
 export function realDirectory(disk: Disk, path: string): string | null {
-  const real = unlessMissing(() => disk.realPath(path));
-  return real !== null && disk.stat(real).kind === 'directory' ? real : null;
+  const realPath = unlessMissing(() => disk.realPath(path));
+  return realPath !== null && disk.stat(realPath).kind === 'directory' ? realPath : null;
 }

@@ -38,11 +38,11 @@ export interface SeenProcesses {
  * Which other processes have a file of a log root open. A file counts by its path and by what it is, so that links, bind
  * mounts and deleted files are found too; by a name outside of the root, only where it is the copy's.
  */
-export function findFileHolders(disk: Disk, watched: WatchedFiles): SeenProcesses {
+export function findFileHolders(disk: Disk, watchedFiles: WatchedFiles): SeenProcesses {
   const holders: FileHolder[] = [];
   const unseen: NamedProcess[] = [];
   const blindness = whyBlind(disk);
-  const files = new FilesOfRoot(disk, watched);
+  const files = new FilesOfRoot(disk, watchedFiles);
   // Where `/proc` is of another container, this process has another number there.
   const self = Number(orNull(() => disk.readLink('/proc/self'), isGone) ?? process.pid);
   for (const pid of listProcesses(disk)) {

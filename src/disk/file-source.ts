@@ -15,8 +15,8 @@ export class FileSource extends DescriptorSource {
   }
 
   /** @throws StorageError if it cannot be opened, or is no regular file (`EISDIR`, `ENOTREG`). */
-  static open(own: OwnDisk, path: string): FileSource {
-    const disk = wholeDisk(own);
+  static open(ownDisk: OwnDisk, path: string): FileSource {
+    const disk = wholeDisk(ownDisk);
     const fd = disk.open(path, 'read');
     try {
       const opened = statRegularFile(disk, fd, path);

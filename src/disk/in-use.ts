@@ -34,21 +34,21 @@ interface Obstacle {
  */
 export function requireUnused(
   disk: Disk,
-  watched: WatchedFiles,
+  watchedFiles: WatchedFiles,
   assumeUnused: boolean,
 ): Bystanders {
-  const until = performance.now() + (inVain.has(watched.root) ? 0 : READER_WAIT_MS);
+  const until = performance.now() + (inVain.has(watchedFiles.root) ? 0 : READER_WAIT_MS);
   for (;;) {
-    const { holders, unseen, blindness } = findFileHolders(disk, watched);
-    const hidden = blindness ?? whyUnseen(unseen.find(mayBeNode));
-    const isAllSeen = hidden === null && unseen.length === 0;
+    const { holders, unseen, blindness } = findFileHolders(disk, watchedFiles);
+    const blindSpot = blindness ?? whyUnseen(unseen.find(mayBeNode));
+    const isAllSeen = blindSpot === null && unseen.length === 0;
     const obstacle =
       obstacleAmong(holders) ??
-      (isAllSeen ? null : obstacleByKernel(disk, watched, assumeUnused ? null : hidden));
+      (isAllSeen ? null : obstacleByKernel(disk, watchedFiles, assumeUnused ? null : blindSpot));
     if (!obstacle) return { unseen, reading: holders };
     if (!obstacle.passes) throw obstacle.error;
     if (performance.now() > until) {
-      inVain.add(watched.root);
+      inVain.add(watchedFiles.root);
       throw obstacle.error;
     }
     pause(LOOK_AGAIN_MS);
@@ -83,28 +83,28 @@ const WAYS = [
 /**
  * What the kernel says, where not every process can be seen.
  *
- * @param hidden why a node may be among those that are not; `null` if that need not be known.
+ * @param blindSpot why a node may be among those that are not; `null` if that need not be known.
  */
 function obstacleByKernel(
   disk: Disk,
-  watched: WatchedFiles,
-  hidden: string | null,
+  watchedFiles: WatchedFiles,
+  blindSpot: string | null,
 ): Obstacle | null {
-  const { directory } = watched;
-  const written = askAboutRoot(disk, watched);
+  const { directory } = watchedFiles;
+  const written = askAboutRoot(disk, watchedFiles);
   if (written.kind === 'held') {
     return inUse(
       `a process that is not seen from here has ${written.path} open: stop the node first`,
     );
   }
-  if (hidden === null) return null;
-  if (written.kind === 'unknown') return unchecked(`${hidden}, and ${written.reason}`);
+  if (blindSpot === null) return null;
+  if (written.kind === 'unknown') return unchecked(`${blindSpot}, and ${written.reason}`);
   if (directory === undefined) return null;
-  const answer = disk.whoHolds([...logFilesBelow(disk, directory, watched)], 'anybody');
+  const answer = disk.whoHolds([...logFilesBelow(disk, directory, watchedFiles)], 'anybody');
   if (answer.kind === 'free') return null;
   const reason =
     answer.kind === 'held' ? `one of them reads ${answer.path}, a node maybe` : answer.reason;
-  return unchecked(`${hidden}, and ${reason}`, answer.kind === 'held');
+  return unchecked(`${blindSpot}, and ${reason}`, answer.kind === 'held');
 }
 
 /** Answers about large log roots, which take long: when each was given, and until when it counts. */
@@ -114,12 +114,12 @@ const SHORT_MS = 20;
 /** So many times as long as it took, an answer about a whole log root counts: copies follow each other by the thousand. */
 const LASTS_TIMES = 10;
 
-function askAboutRoot(disk: Disk, watched: WatchedFiles): HeldAnswer {
-  const { root } = watched;
+function askAboutRoot(disk: Disk, watchedFiles: WatchedFiles): HeldAnswer {
+  const { root } = watchedFiles;
   const began = performance.now();
   const earlier = answers.get(root);
   if (earlier && began < earlier.until) return earlier.answer;
-  const answer = disk.whoHolds([...logFilesBelow(disk, root, watched)], 'writers');
+  const answer = disk.whoHolds([...logFilesBelow(disk, root, watchedFiles)], 'writers');
   const ended = performance.now();
   const took = ended - began;
   const isLong = took > SHORT_MS && answer.kind === 'free';

@@ -47,10 +47,10 @@ async function* counted(
   limit: number,
   pieces: AsyncIterable<Buffer>,
 ): AsyncGenerator<Buffer> {
-  let taken = 0;
+  let takenBytes = 0;
   for await (const piece of pieces) {
-    taken += piece.length;
-    if (taken > limit) {
+    takenBytes += piece.length;
+    if (takenBytes > limit) {
       throw new InvalidInputError(`${path}: expected at most ${limit} bytes, found more`, 'EFBIG');
     }
     yield piece;

@@ -49,15 +49,15 @@ export class FilesOfRoot {
   /** @param path an open file's, as the process sees it: a container may have the root mounted anywhere. */
   has(path: string, stat: () => FileStat | null): boolean {
     if (path.startsWith(this.#root)) return true;
-    const open = stat();
-    if (open?.kind !== 'file') return false;
-    if (this.#identities.has(open.identity)) return true;
+    const openFile = stat();
+    if (openFile?.kind !== 'file') return false;
+    if (this.#identities.has(openFile.identity)) return true;
     const names = path.split('/');
     if (parseCopyFileName(basename(path)) === null) return false;
     // A segment's directory may lie in a shard's.
     return [2, 3].some((depth) => {
       const inRoot = names.slice(-depth).join('/');
-      return this.#stat(this.#root + inRoot)?.identity === open.identity;
+      return this.#stat(this.#root + inRoot)?.identity === openFile.identity;
     });
   }
 
@@ -76,15 +76,15 @@ export class FilesOfRoot {
 export function* logFilesBelow(
   disk: Disk,
   directory: string,
-  watched: WatchedFiles,
+  watchedFiles: WatchedFiles,
 ): Generator<string> {
   const list = () => disk.readDirectory(directory);
   // What has gone, or is nobody's business, is no reason to stop.
-  const isWatched = directory === watched.root || directory === watched.directory;
+  const isWatched = directory === watchedFiles.root || directory === watchedFiles.directory;
   for (const { name, kind, utf8 } of isWatched ? list() : (orNull(list, isStorageError) ?? [])) {
     const path = join(directory, name);
     if (isForeignDirectory(name)) continue;
-    if (kind === 'directory' && utf8) yield* logFilesBelow(disk, path, watched);
+    if (kind === 'directory' && utf8) yield* logFilesBelow(disk, path, watchedFiles);
     else if (kind === 'file' && utf8 && name.endsWith(LOG_SUFFIX)) yield path;
   }
 }

@@ -16,9 +16,9 @@ export interface CommandCall {
 /** The words of the command line that makes a call, whatever its options and operands hold. */
 export function callWords({ name, operands = [], options = [] }: CommandCall): string[] {
   const files = new Set(options.flatMap(({ cluster }) => cluster ?? []));
-  const written = options.filter(({ cluster }) => cluster === undefined);
+  const ownOptions = options.filter(({ cluster }) => cluster === undefined);
   const clusterOptions = [...files].map((value) => ({ flag: '--cluster', value }));
-  const words = [...clusterOptions, ...written].flatMap(({ flag, value }: GivenOption) => {
+  const words = [...clusterOptions, ...ownOptions].flatMap(({ flag, value }: GivenOption) => {
     if (value === undefined) return [flag];
     return value.startsWith('-') ? [`${flag}=${value}`] : [flag, value];
   });

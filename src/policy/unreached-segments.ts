@@ -27,9 +27,9 @@ export function findUnreached(
     if (segment.state === 'active') return [];
     const seal = sealOf(segment);
     const copies = segment.replicaSet.map((replica): [string, CopyAtSeal] => {
-      const read =
+      const standing =
         standings.size > 0 ? standings.get(renderCopyKey({ segment, replica })) : undefined;
-      return [replica, read ?? bySize(segment, seal, nodes.get(replica))];
+      return [replica, standing ?? bySize(segment, seal, nodes.get(replica))];
     });
     return unreachedSegment(segment.name, seal, standingOfSegment(new Map(copies))) ?? [];
   });

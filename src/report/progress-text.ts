@@ -32,12 +32,12 @@ export function progressText(state: ProgressState, width: number): string {
   const bar = `[${'#'.repeat(full)}${'.'.repeat(BAR_WIDTH - full)}]`;
   const percent = `${Math.floor(part * 100)}%`;
   const amounts = `${amount(Math.min(done, total))} of ${amount(total)}${unitName}`;
-  const left = perMs > 0 ? `${Math.ceil(Math.max(0, total - done) / perMs / 1000)} s left` : '';
+  const restText = perMs > 0 ? `${Math.ceil(Math.max(0, total - done) / perMs / 1000)} s left` : '';
   return widest(
     [
-      [`${bar} ${percent}`, amounts, rate, left],
-      [percent, amounts, rate, left],
-      [percent, left],
+      [`${bar} ${percent}`, amounts, rate, restText],
+      [percent, amounts, rate, restText],
+      [percent, restText],
       [percent],
     ],
     width,

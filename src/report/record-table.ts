@@ -61,8 +61,8 @@ export function recordLine(
     time.padEnd(TIME_WIDTH),
     keyText(source, key, style).padEnd(widths.key),
   ].join('  ');
-  const left = style.columns - columns.length - 2;
-  const shownValue = fieldText(source, value, form, left, style);
+  const room = style.columns - columns.length - 2;
+  const shownValue = fieldText(source, value, form, room, style);
   const headers = headerText(source, record, style);
   return `${`${columns}  ${shownValue}${headers && `  ${style.chalk.dim(headers)}`}`.trimEnd()}\n`;
 }

@@ -63,10 +63,10 @@ export function layOutTable(
   if (excess(shortRows) <= 0 || columns[0]?.title !== true || columns.length === 1) {
     return { rows: shortRows, isTitled: false, nodes };
   }
-  const left = excess(hostRows, true);
+  const overflow = excess(hostRows, true);
   const beside = columns.map((column, at) => (at === 0 ? { head: column.head } : column));
   return {
-    rows: left > 0 ? shortenFlexible(beside, hostRows, left) : hostRows,
+    rows: overflow > 0 ? shortenFlexible(beside, hostRows, overflow) : hostRows,
     isTitled: true,
     nodes,
   };

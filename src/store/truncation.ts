@@ -74,14 +74,14 @@ export function removeSegment(disk: Disk, files: SegmentFiles): void {
  * Splits a log's files at an offset: which one is to be cut, and which stand wholly past it. A log keeps its
  * first file.
  *
- * @param all the files by ascending base offset. @returns `null` if the offset is before the first.
+ * @param logFiles the files by ascending base offset. @returns `null` if the offset is before the first.
  */
 export function splitAt(
-  all: readonly SegmentFiles[],
+  logFiles: readonly SegmentFiles[],
   endOffset: bigint,
 ): { readonly cut: SegmentFiles; readonly past: readonly SegmentFiles[] } | null {
-  const [first] = all;
+  const [first] = logFiles;
   if (!first || endOffset < first.baseOffset) return null;
-  const keptFiles = all.filter(({ baseOffset }, n) => n === 0 || baseOffset < endOffset);
-  return { cut: keptFiles.at(-1) ?? first, past: all.slice(keptFiles.length) };
+  const keptFiles = logFiles.filter(({ baseOffset }, n) => n === 0 || baseOffset < endOffset);
+  return { cut: keptFiles.at(-1) ?? first, past: logFiles.slice(keptFiles.length) };
 }

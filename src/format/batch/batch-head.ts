@@ -86,25 +86,25 @@ export function lengthsAgree(front: Uint8Array): boolean {
  * Judges the front of the rest of a file; the order of the questions is the system's and matters.
  *
  * @param front the next 62 bytes, or all that are left.
- * @param left bytes from there to the end of the file.
+ * @param leftBytes bytes from there to the end of the file.
  * @returns `blank` where zeros begin, whether or not they reach the end.
  */
-export function judgeBatchFront(front: Uint8Array, left: number): BatchHead | Halt {
+export function judgeBatchFront(front: Uint8Array, leftBytes: number): BatchHead | Halt {
   const hasMagic = startsWithBatchMagic(front);
-  if (hasMagic && left >= BATCH_HEADER_BYTES) {
+  if (hasMagic && leftBytes >= BATCH_HEADER_BYTES) {
     const bytes = claimedBytes(front);
     if (typeof bytes === 'string') return bytes;
-    return left < bytes ? 'eof' : headOf(front, bytes);
+    return leftBytes < bytes ? 'eof' : headOf(front, bytes);
   }
-  if (front[0] === 0 && (front[1] === 0 || left < BATCH_HEADER_BYTES)) return 'blank';
-  return hasMagic || left <= 1 ? 'eof' : 'bad_magic';
+  if (front[0] === 0 && (front[1] === 0 || leftBytes < BATCH_HEADER_BYTES)) return 'blank';
+  return hasMagic || leftBytes <= 1 ? 'eof' : 'bad_magic';
 }
 
 /** The head of the batch at a position of a file; `null` if none stands there. */
 export function readBatchHead(source: ByteSource, position: number): BatchHead | null {
-  const left = source.size - position;
-  if (left < BATCH_FRONT_BYTES) return null;
-  const head = judgeBatchFront(readBytes(source, position, BATCH_FRONT_BYTES), left);
+  const leftBytes = source.size - position;
+  if (leftBytes < BATCH_FRONT_BYTES) return null;
+  const head = judgeBatchFront(readBytes(source, position, BATCH_FRONT_BYTES), leftBytes);
   return typeof head === 'string' ? null : head;
 }
 

@@ -64,18 +64,18 @@ function firstEntries(bytes: Buffer, records: number): Entries {
 }
 
 function* wholeFrames(pieces: Iterable<Uint8Array>): Generator<Buffer> {
-  let waiting: Buffer[] = [];
+  let queue: Buffer[] = [];
   let lacking = FRAME_HEADER_BYTES;
   for (const piece of pieces) {
-    waiting.push(Buffer.from(piece));
+    queue.push(Buffer.from(piece));
     lacking -= piece.length;
     if (lacking > 0) continue;
-    let rest = Buffer.concat(waiting);
+    let rest = Buffer.concat(queue);
     // Of a length that is not all there, the least that it can be.
     const frameBytes = (): number => FRAME_HEADER_BYTES + readU32(rest, 2);
     for (; frameBytes() <= rest.length; rest = rest.subarray(frameBytes()))
       yield rest.subarray(0, frameBytes());
-    waiting = [rest];
+    queue = [rest];
     lacking = frameBytes() - rest.length;
   }
 }

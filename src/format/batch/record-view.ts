@@ -64,15 +64,15 @@ export class RecordView implements ByteSource {
   }
 
   readInto(target: Uint8Array, position: number): void {
-    for (let done = 0, at = this.#partAt(position); done < target.length; at++) {
+    for (let doneBytes = 0, at = this.#partAt(position); doneBytes < target.length; at++) {
       const part = this.#parts[at];
       if (!part) throw new RangeError('a read past the end of the view');
-      const from = position + done - part.start;
-      const length = Math.min(target.length - done, this.#endOf(at) - position - done);
+      const from = position + doneBytes - part.start;
+      const length = Math.min(target.length - doneBytes, this.#endOf(at) - position - doneBytes);
       const frames = this.#framesOf(part);
-      if (frames) frames.copy(target, done, from, from + length);
-      else target.fill(part.content === 'blank' ? 0 : FILLER, done, done + length);
-      done += length;
+      if (frames) frames.copy(target, doneBytes, from, from + length);
+      else target.fill(part.content === 'blank' ? 0 : FILLER, doneBytes, doneBytes + length);
+      doneBytes += length;
     }
   }
 
@@ -103,16 +103,16 @@ export class RecordView implements ByteSource {
 
   /** The records that are shown from a position on, as batches: as they stand, where their bounds fit. */
   *batches(position: number, firstOffset: bigint, records: number): Generator<Buffer> {
-    for (let done = 0, at = this.#partAt(position); done < records; at++) {
+    for (let doneRecords = 0, at = this.#partAt(position); doneRecords < records; at++) {
       const part = this.#parts[at];
       const batch = part && this.#read(part);
       if (!batch) return;
       const { frame, head, entries } = batch;
-      const skipped = Number(firstOffset - head.offset) + done;
-      const taken = Math.min(head.records - skipped, records - done);
-      if (skipped < 0 || taken < 1) return;
-      yield taken === head.records ? frame : cutBatch(entries, head, skipped, taken);
-      done += taken;
+      const skipped = Number(firstOffset - head.offset) + doneRecords;
+      const share = Math.min(head.records - skipped, records - doneRecords);
+      if (skipped < 0 || share < 1) return;
+      yield share === head.records ? frame : cutBatch(entries, head, skipped, share);
+      doneRecords += share;
     }
   }
 

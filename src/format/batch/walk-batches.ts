@@ -37,8 +37,11 @@ export function* walkBatches(
   };
   while (position < source.size) {
     if (position - toldPosition >= kernel.window.length) yield (toldPosition = position);
-    const left = source.size - position;
-    const head = judgeBatchFront(window.bytes(position, Math.min(left, BATCH_FRONT_BYTES)), left);
+    const leftBytes = source.size - position;
+    const head = judgeBatchFront(
+      window.bytes(position, Math.min(leftBytes, BATCH_FRONT_BYTES)),
+      leftBytes,
+    );
     if (head === 'blank') {
       return ended((yield* zerosReachEnd(source, kernel.window, position)) ? 'blank' : 'bad_magic');
     }

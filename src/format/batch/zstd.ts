@@ -14,22 +14,22 @@ const native = (
 /** @returns `null` unless the payload is zstd, and inflates to exactly so many bytes: no more are ever kept. */
 export function inflate(payload: Buffer, bytes: number): Buffer | null {
   const pieces: Uint8Array[] = [];
-  let left = bytes;
+  let leftBytes = bytes;
   const take = (piece: Uint8Array): void => {
-    left -= piece.length;
-    if (left < 0) throw new RangeError('it inflates to more than it says');
+    leftBytes -= piece.length;
+    if (leftBytes < 0) throw new RangeError('it inflates to more than it says');
     pieces.push(piece);
   };
   try {
     for (const frame of boundedFrames(payload, bytes)) {
-      if (native) take(native(frame, { maxOutputLength: left + 1 }));
+      if (native) take(native(frame, { maxOutputLength: leftBytes + 1 }));
       else new Decompress(take).push(frame, true);
     }
   } catch {
     // Both decoders, and reads past the payload's end, tell of bad bytes by throwing.
     return null;
   }
-  return left === 0 ? Buffer.concat(pieces) : null;
+  return leftBytes === 0 ? Buffer.concat(pieces) : null;
 }
 
 /**

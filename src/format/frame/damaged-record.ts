@@ -55,8 +55,10 @@ export class DamagedRecords {
 
   /** Whether a frame, however damaged, or the file's end stands at `position`. */
   #endsThere(position: number): boolean {
-    const left = this.#source.size - position;
-    return left === 0 || (left >= 2 && startsWithMagic(readBytes(this.#source, position, 2)));
+    const leftBytes = this.#source.size - position;
+    return (
+      leftBytes === 0 || (leftBytes >= 2 && startsWithMagic(readBytes(this.#source, position, 2)))
+    );
   }
 
   /** One length in the header is more likely to be right than all lengths of the fields are, if a frame follows it too. */

@@ -58,11 +58,11 @@ export class PrefixChecksums {
     for (let at = start; at < source.size; at += piece.length) {
       const filled = piece.subarray(0, Math.min(piece.length, source.size - at));
       source.readInto(filled, at);
-      for (let done = 0; done < filled.length;) {
+      for (let doneBytes = 0; doneBytes < filled.length;) {
         const next = start + entry * stepBytes - at;
-        checksum = crc32(filled.subarray(done, Math.min(next, filled.length)), checksum);
+        checksum = crc32(filled.subarray(doneBytes, Math.min(next, filled.length)), checksum);
         if (next <= filled.length) table[entry++] = checksum;
-        done = Math.min(next, filled.length);
+        doneBytes = Math.min(next, filled.length);
       }
       yield from;
     }

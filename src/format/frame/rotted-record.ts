@@ -17,9 +17,9 @@ export function mayBeRecord(source: ByteSource, validBytes: number): boolean {
   if (source.size - validBytes < MIN_FRAME_BYTES) return false;
   const header = readBytes(source, validBytes, FRAME_HEADER_BYTES);
   if (!startsWithMagic(header)) return false;
-  const written = writtenEnd(source, validBytes);
+  const dataEnd = writtenEnd(source, validBytes);
   const isEnd = (end: number): boolean =>
-    end <= source.size && written <= end && written >= end - ZEROS_OF_A_RECORD;
+    end <= source.size && dataEnd <= end && dataEnd >= end - ZEROS_OF_A_RECORD;
   const length = readU32(header, 2);
   if (length >= MIN_PAYLOAD_BYTES && isEnd(validBytes + FRAME_HEADER_BYTES + length)) return true;
   const record = readStoredRecord(source, validBytes, source.size, HEADER_LIMIT);
@@ -28,8 +28,8 @@ export function mayBeRecord(source: ByteSource, validBytes: number): boolean {
 
 /** Whether the bytes behind a file's last good frame begin a record, and give out before it ends. */
 export function isUnfinished(source: ByteSource, validBytes: number): boolean {
-  const left = source.size - validBytes;
-  if (left < FRAME_HEADER_BYTES) return true;
+  const leftBytes = source.size - validBytes;
+  if (leftBytes < FRAME_HEADER_BYTES) return true;
   const header = readBytes(source, validBytes, FRAME_HEADER_BYTES);
   return startsWithMagic(header) && !mayBeRecord(source, validBytes);
 }

@@ -62,9 +62,9 @@ export function readStoredRecord(
   if (headerCount > headerLimit || headerCount * 8 > end - headersAt) return null;
   let at = headersAt;
   for (let field = 0; field < headerCount * 2; field++) {
-    const read = readField(source, at, end);
-    if (!read) return null;
-    at = fieldEnd(read);
+    const field = readField(source, at, end);
+    if (!field) return null;
+    at = fieldEnd(field);
   }
   return {
     position,

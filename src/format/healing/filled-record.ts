@@ -92,8 +92,8 @@ export function shareOf(bytes: number, records: number, first: number, count: nu
 
 function* blanksAnd(blanks: number, zeros: number): Generator<Uint8Array> {
   const piece = Buffer.alloc(Math.min(blanks, PIECE_BYTES), BLANK);
-  for (let left = blanks; left > 0; left -= PIECE_BYTES) {
-    yield left < PIECE_BYTES ? piece.subarray(0, left) : piece;
+  for (let leftBytes = blanks; leftBytes > 0; leftBytes -= PIECE_BYTES) {
+    yield leftBytes < PIECE_BYTES ? piece.subarray(0, leftBytes) : piece;
   }
   if (zeros > 0) yield Buffer.alloc(zeros);
 }

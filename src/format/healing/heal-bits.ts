@@ -143,10 +143,10 @@ function* bitsSet(mask: number, at: number, maskBytes: number): Generator<BitPla
  * and in front of what may follow one: a magic, however one bit of it rotted, or zeros.
  */
 function mayEndAt(bytes: Uint8Array, at: number, room: number, records: number | null): boolean {
-  const left = room - at;
-  if (records === 1) return left === 0;
-  if (records !== null && left < (records - 1) * MIN_FRAME_BYTES) return false;
-  if (left < MAGIC_BYTES) return left === 0;
+  const leftBytes = room - at;
+  if (records === 1) return leftBytes === 0;
+  if (records !== null && leftBytes < (records - 1) * MIN_FRAME_BYTES) return false;
+  if (leftBytes < MAGIC_BYTES) return leftBytes === 0;
   const damage = magicDamage(bytes, at);
   return damage === 0 || damage === MAGIC || isOneBit(damage);
 }

@@ -97,8 +97,8 @@ export class CandidateCheck {
     this.#readBytes += length;
     let checksum = 0;
     for (let at = payloadAt; at < payloadAt + length; at += this.#piece.length) {
-      const left = payloadAt + length - at;
-      const piece = this.#piece.subarray(0, Math.min(this.#piece.length, left));
+      const leftBytes = payloadAt + length - at;
+      const piece = this.#piece.subarray(0, Math.min(this.#piece.length, leftBytes));
       this.#source.readInto(piece, at);
       checksum = crc32(piece, checksum);
       yield position;

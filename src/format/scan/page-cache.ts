@@ -30,10 +30,10 @@ export class PageCache {
     if (slot === undefined) throw new RangeError(`no page holds position ${position}`);
     if (this.#numbers[index] !== number) {
       const start = number * PAGE_BYTES;
-      const left = this.#source.size - start;
+      const leftBytes = this.#source.size - start;
       // A read that fails must not leave half a page behind under a number.
       this.#numbers[index] = -1;
-      this.#source.readInto(left < PAGE_BYTES ? slot.subarray(0, left) : slot, start);
+      this.#source.readInto(leftBytes < PAGE_BYTES ? slot.subarray(0, leftBytes) : slot, start);
       this.#numbers[index] = number;
     }
     return slot;

@@ -107,7 +107,7 @@ function belowEndOf(
   recordLimit: number,
   { sidecar, content }: Pick<WalkOptions, 'sidecar' | 'content'>,
 ): RecordsBelowEnd {
-  const whole = {
+  const wholeFrames = {
     records: state.records,
     logicalBytes: logicalBytesOf(state, bytes),
     bytes,
@@ -119,14 +119,14 @@ function belowEndOf(
   const batch = isInside ? readBatch(source, bytes, state.nextOffset) : null;
   const lastBatch = batch && cutBatch(batch.entries, batch.head, 0, recordLimit - state.records);
   const head = lastBatch && readBatchHead(memorySource(lastBatch), 0);
-  if (!head) return whole;
+  if (!head) return wholeFrames;
   // The walk offers the whole batch next, with the same offset and position.
   sidecar?.offer(lastBatch, bytes, BATCH_MAGIC.length);
   const contentBelow = content && Object.assign(new FileContent(), content);
   contentBelow?.addBatch(head);
   return {
     records: recordLimit,
-    logicalBytes: whole.logicalBytes + head.logicalBytes,
+    logicalBytes: wholeFrames.logicalBytes + head.logicalBytes,
     bytes,
     lastBatch,
     index: sidecar?.bytes() ?? null,

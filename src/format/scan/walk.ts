@@ -124,10 +124,10 @@ export function* walkSteps(
       return ended(stop);
     }
 
-    const left = remaining - consumed;
-    if (left === 0) break;
-    const head = readBytes(file, position, Math.min(FRAME_HEADER_BYTES, left));
-    const front = placed ? judgeNewerFront(head, left) : judgeFront(head, left);
+    const leftBytes = remaining - consumed;
+    if (leftBytes === 0) break;
+    const head = readBytes(file, position, Math.min(FRAME_HEADER_BYTES, leftBytes));
+    const front = placed ? judgeNewerFront(head, leftBytes) : judgeFront(head, leftBytes);
     if (front === 'incomplete') return ended('eof');
     if (front === 'bad_magic') return ended('bad_magic');
     if (front === 'zeros') {
@@ -194,21 +194,21 @@ function* checkLargeFrame(
   const end = position + FRAME_HEADER_BYTES + length;
   let checksum = 0;
   let at = position;
-  let whole: Uint8Array | null = null;
+  let wholeFrame: Uint8Array | null = null;
   for (const piece of file.pieces(position, end - position)) {
     const covered = piece.subarray(Math.max(0, position + FRAME_HEADER_BYTES - at));
     checksum = crc32(covered, checksum);
     parser?.push(covered);
-    if (piece.length === end - position) whole = piece;
+    if (piece.length === end - position) wholeFrame = piece;
     yield (at += piece.length);
   }
   if (checksum !== readU32(head, 6)) return 'bad_crc';
   if (options.placed === true && readU64(head, FRAME_HEADER_BYTES) !== state.nextOffset)
     return 'bad_offset';
   if (parser?.parses === false) return 'bad_payload';
-  if (whole) {
-    options.onValidBytes?.(whole);
-    options.onFrames?.(whole, position);
+  if (wholeFrame) {
+    options.onValidBytes?.(wholeFrame);
+    options.onFrames?.(wholeFrame, position);
   } else if (options.onValidBytes) {
     for (const piece of file.pieces(position, end - position)) {
       options.onValidBytes(piece);

@@ -16,9 +16,10 @@ export class VirtualRows {
     readonly count: number,
     readonly viewPixels: number,
   ) {
-    const all = count * ROW_PIXELS;
-    this.pixels = Math.min(all, MOST_PIXELS);
-    this.#ratio = all === this.pixels ? 1 : (all - viewPixels) / (this.pixels - viewPixels);
+    const totalPixels = count * ROW_PIXELS;
+    this.pixels = Math.min(totalPixels, MOST_PIXELS);
+    this.#ratio =
+      totalPixels === this.pixels ? 1 : (totalPixels - viewPixels) / (this.pixels - viewPixels);
   }
 
   /** Places of the rows to draw, the end not included. */

@@ -79,14 +79,14 @@ export function endBegunRepair(
   if (notedEntry(disk, directory, 'repair') === null) return null;
   const present = listForChange(disk, logRoot, directory);
   const copy = { ...place, present, operation: 'repair' } as const;
-  const begun = lookAtBegun(disk, copy, isOfEntry, (_, states) =>
+  const work = lookAtBegun(disk, copy, isOfEntry, (_, states) =>
     [...states]
       .filter(([, state]) => state === 'as_it_was' || state === 'between')
       .map(([file]) => readyChange(disk, directory, file)),
   );
   if (options.apply)
-    finishChange(disk, copy, begun?.outcome === 'finished' ? begun.changes : [], options);
-  return begun;
+    finishChange(disk, copy, work?.outcome === 'finished' ? work.changes : [], options);
+  return work;
 }
 
 /**

@@ -17,22 +17,22 @@ export interface OrderedSource<T extends Located> {
 export function* inPathOrder<T extends Located>(
   sources: readonly OrderedSource<T>[],
 ): Generator<T> {
-  const waiting = sources.toSorted((a, b) => compareUtf8(a.front, b.front)).values();
-  const open: { file: T; readonly rest: Iterator<T, unknown> }[] = [];
-  let next = waiting.next();
+  const queue = sources.toSorted((a, b) => compareUtf8(a.front, b.front)).values();
+  const cursors: { file: T; readonly rest: Iterator<T, unknown> }[] = [];
+  let next = queue.next();
   for (;;) {
-    const [first] = open.sort((a, b) => compareUtf8(a.file.path, b.file.path));
+    const [first] = cursors.sort((a, b) => compareUtf8(a.file.path, b.file.path));
     if (next.done !== true && !(first && compareUtf8(first.file.path, next.value.front) < 0)) {
       const rest = next.value.files;
       const { done, value } = rest.next();
-      if (done !== true) open.push({ file: value, rest });
-      next = waiting.next();
+      if (done !== true) cursors.push({ file: value, rest });
+      next = queue.next();
       continue;
     }
     if (!first) return;
     yield first.file;
     const { done, value } = first.rest.next();
-    if (done === true) open.shift();
+    if (done === true) cursors.shift();
     else first.file = value;
   }
 }

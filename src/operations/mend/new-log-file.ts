@@ -40,14 +40,14 @@ export function* writeLogFileSteps(
   standsFor: string,
   file: MendFile,
 ): Steps<VerifiedFile> {
-  const written = createHash('sha256');
+  const fileHash = createHash('sha256');
   const fd = createForOwner(disk, path, standsFor);
   try {
     let at = 0;
     for (const piece of file.pieces) {
       for (const bytes of bytesOf(disk, piece, file.format)) {
         writeFully(disk, fd, bytes, at);
-        written.update(bytes);
+        fileHash.update(bytes);
         at += bytes.length;
         yield bytes.length;
       }
@@ -57,7 +57,7 @@ export function* writeLogFileSteps(
     disk.close(fd);
   }
   const verification = yield* verifyLogFileSteps(disk, path, file);
-  if (verification.sha256 === written.digest('hex')) return verification;
+  if (verification.sha256 === fileHash.digest('hex')) return verification;
   throw new StorageError('EIO', path, `${path} was not read back as it was written`);
 }
 

@@ -157,12 +157,12 @@ class Taking {
 
   #select(listing: readonly string[]): readonly string[] {
     const { topics } = this.#request;
-    const unknown = topics.find((name) => !listing.includes(name));
-    if (unknown === undefined) return topics.length === 0 ? listing : [...new Set(topics)];
-    const near = nearest(unknown, listing);
+    const unknownTopic = topics.find((name) => !listing.includes(name));
+    if (unknownTopic === undefined) return topics.length === 0 ? listing : [...new Set(topics)];
+    const near = nearest(unknownTopic, listing);
     const hint = near === null ? '' : `: did you mean ${near}?`;
     throw new InvalidInputError(
-      `--topic: expected a topic of this node, found ${JSON.stringify(unknown)}${hint}`,
+      `--topic: expected a topic of this node, found ${JSON.stringify(unknownTopic)}${hint}`,
     );
   }
 }

@@ -36,8 +36,8 @@ export function digestOf(bytes: Uint8Array): string {
 }
 
 function hashZeros(hash: Hash, count: number): void {
-  for (let left = count; left > 0; left -= zeros.length) {
-    hash.update(zeros.subarray(0, Math.min(left, zeros.length)));
+  for (let rest = count; rest > 0; rest -= zeros.length) {
+    hash.update(zeros.subarray(0, Math.min(rest, zeros.length)));
   }
 }
 

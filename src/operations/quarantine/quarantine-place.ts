@@ -23,7 +23,7 @@ export function resolveQuarantine(disk: Disk, path: string, logRoots: readonly s
     missing.unshift(existing);
     existing = dirname(existing);
   }
-  const [real, root] = whereItIs(disk, path, existing, logRoots);
+  const [realPath, root] = whereItIs(disk, path, existing, logRoots);
   if (root !== null) {
     throw new RefusedError(
       'EINSIDE',
@@ -32,7 +32,7 @@ export function resolveQuarantine(disk: Disk, path: string, logRoots: readonly s
     );
   }
   const names = missing.map((parent) => parent.slice(dirname(parent).length));
-  return join(real, ...names);
+  return join(realPath, ...names);
 }
 
 /** A directory with its links resolved, and the log root that it lies in, if any. */
@@ -43,8 +43,8 @@ function whereItIs(
   logRoots: readonly string[],
 ): [string, string | null] {
   try {
-    const real = realDirectory(disk, existing);
-    if (real !== null) return [real, logRootAround(disk, real, logRoots)];
+    const realPath = realDirectory(disk, existing);
+    if (realPath !== null) return [realPath, logRootAround(disk, realPath, logRoots)];
     throw new InvalidInputError(`${existing}: expected a directory for the quarantine`, 'ENOTDIR');
   } catch (error) {
     if (!(error instanceof StorageError)) throw error;

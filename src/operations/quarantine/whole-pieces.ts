@@ -40,11 +40,11 @@ export function withWholePieces(disk: Disk): Disk {
       disk.close(fd);
     },
     read: (fd, target, position) => {
-      const read = disk.read(fd, target, position);
+      const readBytes = disk.read(fd, target, position);
       const bytes = blankByDescriptor.get(fd);
-      if (read > 0 || bytes === undefined) return read;
-      const left = disk.fstat(fd).size + bytes - position;
-      return target.subarray(0, Math.max(0, left)).fill(0).length;
+      if (readBytes > 0 || bytes === undefined) return readBytes;
+      const leftBytes = disk.fstat(fd).size + bytes - position;
+      return target.subarray(0, Math.max(0, leftBytes)).fill(0).length;
     },
     fstat: (fd) => longer(disk.fstat(fd), blankByDescriptor.get(fd)),
     stat: (path) => longer(disk.stat(path), blankBytes(path)),

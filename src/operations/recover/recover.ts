@@ -84,13 +84,13 @@ export async function* recoverStream(
       const { value } = outcome;
       gaps.push(...value.gaps);
       for (const file of linkedFiles(value.change)) request.onLinked?.(file);
-      const done = apply
+      const result = apply
         ? orProblem(target.path, errors, () =>
             recoverAsPlanned(disk, value, { ...request, quarantine }),
           )
         : value.report;
-      const report = done ?? (errors.at(-1)?.exitCode === 4 ? refusedReport(value.report) : null);
-      if (done) clearLeftOvers(disk, value.change, request, errors);
+      const report = result ?? (errors.at(-1)?.exitCode === 4 ? refusedReport(value.report) : null);
+      if (result) clearLeftOvers(disk, value.change, request, errors);
       if (!report) continue;
       const { outcome: became, beyond, begun } = report;
       summary.files++;
@@ -102,8 +102,8 @@ export async function* recoverStream(
   } finally {
     roots.release();
   }
-  const all = [...targets.problems, ...errors];
-  return { gaps, errors: all, summary: { ...summary, gaps: gaps.length } };
+  const problems = [...targets.problems, ...errors];
+  return { gaps, errors: problems, summary: { ...summary, gaps: gaps.length } };
 }
 
 /** A file that was looked at, and then not to be touched; the error says why. */

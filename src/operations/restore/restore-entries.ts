@@ -97,9 +97,9 @@ function keptBytes({ files }: Manifest): number {
  */
 function requireCopy(disk: Disk, { directory, directoryMade, segment }: Manifest): void {
   if (!isThere(disk, directory)) return;
-  const real = disk.realPath(directory);
-  if (real !== directory) {
-    throw new RefusedError('ELINK', `${directory}: refused, it lies elsewhere, at ${real}`);
+  const realPath = disk.realPath(directory);
+  if (realPath !== directory) {
+    throw new RefusedError('ELINK', `${directory}: refused, it lies elsewhere, at ${realPath}`);
   }
   const isLog = ({ name }: DirectoryEntry): boolean =>
     parseLogName(name) !== null || name === FENCE_MARKER;

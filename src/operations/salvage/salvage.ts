@@ -90,8 +90,8 @@ export async function salvage(
       }
       fileBytes += file.size;
     }
-    const kept = keptFrames(runs, base);
-    const choice = { runs, kept, range, keepAll: includeOutOfSequence };
+    const selection = keptFrames(runs, base);
+    const choice = { runs, kept: selection, range, keepAll: includeOutOfSequence };
     const share = fileBytes / Math.max(1, runs.bytes());
     const isWritten = await writeFrames(files, choice, ledger, writer, sink, (passedBytes) => {
       reach((fileBytes + passedBytes * share) / 2);

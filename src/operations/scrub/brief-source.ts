@@ -24,10 +24,10 @@ export class BriefSource implements ByteSource {
   }
 
   readInto(target: Uint8Array, position: number): void {
-    for (let done = 0; done < target.length;) {
-      done += this.#whileOpen((fd, now) => {
+    for (let doneBytes = 0; doneBytes < target.length;) {
+      doneBytes += this.#whileOpen((fd, now) => {
         if (stampOfStat(now) !== this.stamp) throw this.#changed();
-        const bytes = this.#disk.read(fd, target.subarray(done), position + done);
+        const bytes = this.#disk.read(fd, target.subarray(doneBytes), position + doneBytes);
         if (bytes === 0) throw this.#changed();
         return bytes;
       });

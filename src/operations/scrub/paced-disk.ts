@@ -10,8 +10,8 @@ import type { Clock } from './clock.js';
  */
 export function pacedDisk(disk: Disk, pace: Pace, clock: Clock): Disk {
   const wait = (): void => {
-    for (let left = pace.waitMs(clock.nowMs()); left > 0; left = pace.waitMs(clock.nowMs())) {
-      clock.sleepMs(left);
+    for (let leftMs = pace.waitMs(clock.nowMs()); leftMs > 0; leftMs = pace.waitMs(clock.nowMs())) {
+      clock.sleepMs(leftMs);
     }
   };
   return overlay(disk, {

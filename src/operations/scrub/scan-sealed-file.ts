@@ -109,12 +109,12 @@ class PrefixHash {
   }
 
   update(bytes: Uint8Array): void {
-    const left = this.#prefixBytes === null ? Infinity : this.#prefixBytes - this.#length;
+    const leftBytes = this.#prefixBytes === null ? Infinity : this.#prefixBytes - this.#length;
     this.#length += bytes.length;
-    if (left > 0 && left <= bytes.length) {
-      this.#hash.update(bytes.subarray(0, left));
+    if (leftBytes > 0 && leftBytes <= bytes.length) {
+      this.#hash.update(bytes.subarray(0, leftBytes));
       this.prefixDigest = this.#hash.copy().digest();
-      this.#hash.update(bytes.subarray(left));
+      this.#hash.update(bytes.subarray(leftBytes));
     } else {
       this.#hash.update(bytes);
     }

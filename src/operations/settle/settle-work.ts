@@ -202,8 +202,8 @@ function standingsOf(snapshot: Snapshot, results: readonly SealResult[]): Map<st
 }
 
 function waitingSegments({ skipped }: PlanAnswer): number {
-  const waiting = skipped.filter(({ reason }) => reason === 'replica_not_supplied');
-  return new Set(waiting.map(({ segment }) => segment)).size;
+  const waitingCopies = skipped.filter(({ reason }) => reason === 'replica_not_supplied');
+  return new Set(waitingCopies.map(({ segment }) => segment)).size;
 }
 
 function plannedCopy(action: PlannedAction): DueCopy {

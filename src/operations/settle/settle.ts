@@ -79,18 +79,18 @@ export async function settle(
   const quarantine =
     request.quarantine === null ? null : resolveQuarantine(disk, request.quarantine, roots);
 
-  const open = openGates(disk, nodes, { apply, assumeUnused, ignoreFormat });
-  listener.locked(() => open.release());
+  const openedGates = openGates(disk, nodes, { apply, assumeUnused, ignoreFormat });
+  listener.locked(() => openedGates.release());
   try {
-    listener.unseen(open.unseen);
-    listener.reading?.(open.reading);
+    listener.unseen(openedGates.unseen);
+    listener.reading?.(openedGates.reading);
     const work =
       request.plan === null
-        ? await workFromInputs(disk, inputs, open.gates, {
+        ? await workFromInputs(disk, inputs, openedGates.gates, {
             ...request,
             progress: listener.progress,
           })
-        : await workFromPlan(disk, request.plan, inputs.metadata, open.gates);
+        : await workFromPlan(disk, request.plan, inputs.metadata, openedGates.gates);
     const results = await sealAll(disk, work, { ...request, quarantine }, listener);
 
     const errors = [...work.errors];
@@ -101,7 +101,7 @@ export async function settle(
     const unreached = work.unreached?.(results) ?? null;
     return { ...head, unreached, summary: summarise(results), errors };
   } finally {
-    open.release();
+    openedGates.release();
   }
 }
 

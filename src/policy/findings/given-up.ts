@@ -38,13 +38,13 @@ const SHOWN = 10;
 
 /** One sentence on what was given up, however many copies tell of it; none if nothing was. */
 export function givenUpLines(givenUp: readonly GivenUp[]): string[] {
-  const all = [...groupBy(givenUp, ({ segment }) => segment)].flatMap(([segment, stretches]) =>
+  const parts = [...groupBy(givenUp, ({ segment }) => segment)].flatMap(([segment, stretches]) =>
     joined(stretches).map((stretch) => ({ segment, ...stretch })),
   );
-  if (all.length === 0) return [];
-  const places = all.slice(0, SHOWN).map((place) => `${offsetsText(place)} of ${place.segment}`);
-  if (all.length > SHOWN) places.push('more that --json names');
+  if (parts.length === 0) return [];
+  const places = parts.slice(0, SHOWN).map((place) => `${offsetsText(place)} of ${place.segment}`);
+  if (parts.length > SHOWN) places.push('more that --json names');
   return [
-    `Given up, and filled with ${count(countOffsets(all), 'empty record')}: ${sentenceList(places)}.`,
+    `Given up, and filled with ${count(countOffsets(parts), 'empty record')}: ${sentenceList(places)}.`,
   ];
 }

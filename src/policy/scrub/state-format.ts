@@ -114,8 +114,8 @@ export function renewState({ table, findings }: ScrubState): void {
     const key = keyOfPath(finding.node, finding.path)?.toString('hex');
     if (key === undefined) continue;
     const number = findings.get(key) ?? [];
-    const same = number.find((one) => isSameFinding(one, finding));
-    const others = number.filter((one) => one !== same);
-    findings.set(key, [...others, same ? mergeFindings(same, finding) : finding]);
+    const twin = number.find((one) => isSameFinding(one, finding));
+    const others = number.filter((one) => one !== twin);
+    findings.set(key, [...others, twin ? mergeFindings(twin, finding) : finding]);
   }
 }

@@ -52,9 +52,9 @@ const OUTCOMES = [...SETTLED_OUTCOMES, 'short', 'damaged', 'failed', 'refused', 
 
 function summaryLine({ results, remaining, summary }: SettleAnswer, view: ChangeView): string {
   const head = dryRunHead(view, ':') + count(results.length, 'copy', 'copies');
-  const left =
+  const restText =
     remaining > 0 ? `; ${count(remaining, 'copy is', 'copies are')} left for a later batch` : '';
-  return `${head}${outcomesText(OUTCOMES, SETTLED_OUTCOMES, summary, view)}${left}.`;
+  return `${head}${outcomesText(OUTCOMES, SETTLED_OUTCOMES, summary, view)}${restText}.`;
 }
 
 function unownedText({ unowned, results, applied }: SettleAnswer, style: Style): string {

@@ -41,11 +41,12 @@ function summaryLine(answer: ScrubAnswer): string {
     .filter(([kind, cases]) => kind !== 'open' && cases > 0)
     .map(([kind, cases]) => `${number(cases)} ${kind}`);
   const others = nodesTotal(answer, 'filesUnsealed') > 0 ? ' in the others' : '';
-  const open = kinds.length === 0 ? `No finding is open${others}` : `Open: ${sentenceList(kinds)}`;
+  const openText =
+    kinds.length === 0 ? `No finding is open${others}` : `Open: ${sentenceList(kinds)}`;
   const ending = complete ? '' : '; the time was over before the others had their turn';
   const scope = answer.nodes.every(({ listed }) => listed) ? '' : ' that could be listed';
   return (
-    `${open}. Checked ${number(filesChecked)} of ${count(filesKnown, 'sealed file')}${scope}, ` +
+    `${openText}. Checked ${number(filesChecked)} of ${count(filesKnown, 'sealed file')}${scope}, ` +
     `${bytesInUnits(bytesChecked)} of ${bytesInUnits(bytesKnown)}, in ` +
     `${(answer.elapsedMs / 1000).toFixed(1)} s${ending}.`
   );
@@ -56,8 +57,8 @@ function leftOutLines(answer: ScrubAnswer, { chalk }: Style): string[] {
   const files = nodesTotal(answer, 'filesUnsealed');
   if (files === 0) return [];
   const bytes = nodesTotal(answer, 'bytesUnsealed');
-  const all = `${number(files)} of ${count(answer.filesKnown + files, 'file')}`;
-  const extent = `${all}, ${bytesInUnits(bytes)} of ${bytesInUnits(answer.bytesKnown + bytes)}`;
+  const filesText = `${number(files)} of ${count(answer.filesKnown + files, 'file')}`;
+  const extent = `${filesText}, ${bytesInUnits(bytes)} of ${bytesInUnits(answer.bytesKnown + bytes)}`;
   const doubtful = nodesTotal(answer, 'filesDoubtful');
   if (doubtful === 0) {
     return [`Not checked: ${extent}, still written to. "malachi inspect" reads those too.`];

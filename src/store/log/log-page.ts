@@ -20,11 +20,11 @@ export interface LogPage {
 /**
  * Reads across the files of a log: file i's end offset is file i+1's base offset.
  *
- * @param all the files by ascending base offset.
+ * @param logFiles the files by ascending base offset.
  * @param read reads a page of one of them.
  */
 export function readAcross(
-  all: readonly SegmentFiles[],
+  logFiles: readonly SegmentFiles[],
   read: (files: SegmentFiles, from: bigint, limits: ReadLimits) => RecordPage,
   fromOffset: bigint,
   limits: ReadLimits,
@@ -34,21 +34,22 @@ export function readAcross(
   let bytes = 0;
   let at = Math.max(
     0,
-    all.findLastIndex(({ baseOffset }) => baseOffset <= fromOffset),
+    logFiles.findLastIndex(({ baseOffset }) => baseOffset <= fromOffset),
   );
-  for (let files = all[at]; files; files = all[++at]) {
-    const left = { maxRecords: maxRecords - records.length, maxBytes: maxBytes - bytes };
-    if (left.maxRecords < 1 || (left.maxBytes < 1 && records.length > 0)) {
+  for (let files = logFiles[at]; files; files = logFiles[++at]) {
+    const allowance = { maxRecords: maxRecords - records.length, maxBytes: maxBytes - bytes };
+    if (allowance.maxRecords < 1 || (allowance.maxBytes < 1 && records.length > 0)) {
       return { records, end: 'limit', bytes };
     }
-    const page = read(files, fromOffset, left);
+    const page = read(files, fromOffset, allowance);
     // The first record of a page comes whatever its size, but only the first one of the whole.
-    if (records.length > 0 && page.bytes > left.maxBytes) return { records, end: 'limit', bytes };
+    if (records.length > 0 && page.bytes > allowance.maxBytes)
+      return { records, end: 'limit', bytes };
     for (const record of page.records) records.push(record);
     bytes += page.bytes;
     if (page.end === 'limit') return { records, end: 'limit', bytes };
 
-    const next = all[at + 1];
+    const next = logFiles[at + 1];
     const lastOffset = page.records.at(-1)?.offset;
     const isWhole = next
       ? (lastOffset === undefined ? fromOffset : lastOffset + 1n) >= next.baseOffset

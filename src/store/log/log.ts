@@ -161,11 +161,11 @@ export class Log {
 
   /** The safe records from `fromOffset` on, across files. @throws RangeError @throws StorageError */
   read(fromOffset: bigint, limits: ReadLimits = {}): LogPage {
-    const readFile = (files: SegmentFiles, from: bigint, left: ReadLimits): RecordPage => {
-      if (files.baseOffset === this.#last.files.baseOffset) return this.#last.read(from, left);
+    const readFile = (files: SegmentFiles, from: bigint, allowance: ReadLimits): RecordPage => {
+      if (files.baseOffset === this.#last.files.baseOffset) return this.#last.read(from, allowance);
       const reader = SegmentStore.openRead(files, this.#options);
       try {
-        return reader.read(from, left);
+        return reader.read(from, allowance);
       } finally {
         reader.close();
       }

@@ -19,8 +19,10 @@ export function lackedBy(node: string, copies: ReadonlyMap<string, CopyHolding>)
   const copy = copies.get(node);
   if (!copy || copy.status === 'unreadable') return [];
   const survivors = copy.behindDamage?.filter(({ discarded }) => !discarded) ?? [];
-  const own = joined([...readIn(copy), ...survivors]);
-  return joined([...copies.values()].flatMap(readIn)).flatMap((stretch) => without(stretch, own));
+  const ownOffsets = joined([...readIn(copy), ...survivors]);
+  return joined([...copies.values()].flatMap(readIn)).flatMap((stretch) =>
+    without(stretch, ownOffsets),
+  );
 }
 
 /** The worst of all cases: the primary begins the segment anew, and no other node fills it. */

@@ -24,7 +24,7 @@ const OPEN_QUESTIONS: Readonly<Record<NotKnown['what'], string>> = {
 function notKnownSentences(segments: readonly SegmentFacts[]): string[] {
   return Object.entries(OPEN_QUESTIONS).flatMap(([what, question]) => {
     const names = segments.flatMap(({ segment, notKnown }) =>
-      notKnown.some((open) => open.what === what) ? segment : [],
+      notKnown.some((doubt) => doubt.what === what) ? segment : [],
     );
     const which =
       names.length > SHOWN_LOSSES ? count(names.length, 'segment') : sentenceList(names);
