@@ -61,7 +61,7 @@ export function readStoredRecord(
   const headersAt = fieldEnd(value) + 4;
   if (headerCount > headerLimit || headerCount * 8 > end - headersAt) return null;
   let at = headersAt;
-  for (let field = 0; field < headerCount * 2; field++) {
+  for (let n = 0; n < headerCount * 2; n++) {
     const field = readField(source, at, end);
     if (!field) return null;
     at = fieldEnd(field);

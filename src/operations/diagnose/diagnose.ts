@@ -7,6 +7,7 @@ import { InvalidInputError } from '../../errors.js';
 import { RESTORING_MARKER, parseSegmentName } from '../../format/layout/names.js';
 import type { SegmentId } from '../../format/layout/names.js';
 import type { GivenOption } from '../../policy/command-call.js';
+import { withBackfills } from '../../policy/diagnosis/carrying.js';
 import type { ComparedFacts } from '../../policy/judge/copy-state.js';
 import type { SegmentDiagnosis } from '../../policy/judge/diagnose-segment.js';
 import { compareGravity, diagnoseSegment } from '../../policy/judge/diagnose-segment.js';
@@ -115,7 +116,7 @@ export async function diagnose(
   }
 
   const needs = new MendNeeds(cluster.bareNodes);
-  const segments = unhealthy.map((facts) => {
+  const diagnoses = unhealthy.map((facts) => {
     const mending = mendings.get(facts.segment) ?? NO_MENDING;
     for (const [node, { outcome }] of mending.copies) {
       const mend =
@@ -125,7 +126,7 @@ export async function diagnose(
     }
     return diagnoseSegment(facts, mending);
   });
-  segments.sort(compareGravity);
+  const segments = (isApart ? withBackfills(diagnoses) : diagnoses).sort(compareGravity);
   const steps = planSteps(segments, {
     ...cluster,
     inputs: request.inputs ?? inputsOf(request),

@@ -80,7 +80,7 @@ export function diagnoseSegment(facts: ComparedFacts, mending: Mending): Segment
     const directory = mending.copies.get(node)?.directory ?? null;
     copies.push({ ...copyAsItStands(node, copy, 'stray', need), swept: true, directory });
   }
-  copies.sort((a, b) => rankOf(a) - rankOf(b));
+  copies.sort(compareCopyGravity);
   const primary = control?.state === 'active' ? facts.primary : null;
   const atRisk = primary === null ? [] : lackedBy(primary, facts.copies);
   const findings = { lost, unsure, conflictRecords, differing, notKnown, atRisk, unowned };
@@ -155,6 +155,11 @@ function needOfState(state: ReplicaState, { control, seal }: ComparedFacts): Nee
       if (seal) return needAtSeal(state, seal.reached);
       return state === 'missing' && !control ? 'backfill' : needAtSeal(state, true);
   }
+}
+
+/** The worst first. */
+export function compareCopyGravity(a: CopyDiagnosis, b: CopyDiagnosis): number {
+  return rankOf(a) - rankOf(b);
 }
 
 function rankOf({ state, need }: CopyDiagnosis): number {

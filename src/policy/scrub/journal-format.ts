@@ -72,7 +72,7 @@ export function replayJournal(
   const firstEnd = journal.indexOf(NEWLINE);
   const head = headOf(journal.subarray(0, Math.max(0, firstEnd)), version);
   if (head !== null && head !== generation) return { whole: 0, damaged: 0 };
-  let wholeBytes = 0;
+  let wholeEntries = 0;
   let damaged = firstEnd < 0 || head !== null ? 0 : 1;
   let from = firstEnd + 1;
   for (let end = journal.indexOf(NEWLINE, from); end >= 0; end = journal.indexOf(NEWLINE, from)) {
@@ -80,13 +80,13 @@ export function replayJournal(
     const entry = tryJson(version === 1 ? line.toString() : textOf(line, generation));
     if (isEntry(entry)) {
       applyEntry(state, entry);
-      wholeBytes++;
+      wholeEntries++;
     } else if (!line.includes(UNWRITTEN)) {
       damaged++;
     }
     from = end + 1;
   }
-  return { whole: wholeBytes, damaged };
+  return { whole: wholeEntries, damaged };
 }
 
 /** The generation that a journal's first line names; `null` if that is damaged. */

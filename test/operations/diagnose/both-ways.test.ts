@@ -1,4 +1,4 @@
-import { rmSync, writeFileSync, readFileSync } from 'node:fs';
+import { rmSync, writeFileSync, readFileSync, mkdirSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
 import { itemAt } from '../../../src/basics/lists.js';
@@ -20,10 +20,11 @@ import {
   takeCopiesAway,
   writeMetadata,
 } from '../../helpers/clusters/ailing-cluster.js';
-import type { AilingCluster } from '../../helpers/clusters/ailing-cluster.js';
+import type { AilingCluster, AilingSegment } from '../../helpers/clusters/ailing-cluster.js';
 import { writeBatches } from '../../helpers/clusters/batch-copy.js';
 import { frames } from '../../helpers/clusters/copies.js';
 import { writeRecords } from '../../helpers/clusters/inventories.js';
+import { writeLog } from '../../helpers/clusters/log-files.js';
 import { withoutProcesses } from '../../helpers/disk/quiet-disk.js';
 import { tempDirectory } from '../../helpers/disk/temp.js';
 import { randomFrom } from '../../helpers/records/random.js';
@@ -170,4 +171,34 @@ test('the size that one copy shows to be wrong is wrong for all', async () => {
     const copy = { state: 'damaged', need: 'retake' };
     expect(segments).toMatchObject([{ notKnown: [], copies: [copy, copy] }]);
   }
+});
+
+test.each([
+  [20, 'repair'],
+  [21, 'backfill'],
+])('on a host of its own, a node without %i sealed segments needs a %s', async (length, need) => {
+  const directory = tempDirectory();
+  const roots = new Map(['n1', 'n2'].map((node) => [node, join(directory, node)]));
+  const segments = Array.from({ length }, (_, n): AilingSegment => {
+    const name = `orders-r${n}-s0`;
+    writeLog(join(directory, 'n1', name), 0, frames(0, 1));
+    return { name, start: 0n, truth: [frames(0, 1)], state: 'sealed', replicaSet: ['n1', 'n2'] };
+  });
+  mkdirSync(join(directory, 'n2'));
+  writeMetadata({ directory, roots, segments });
+  const inventories = [await writeRecords(join(directory, 'inventory.json'), roots)];
+  const request = {
+    nodes: [],
+    inventories,
+    metadata: [join(directory, 'metadata.json')],
+    ignoreFormat: false,
+  };
+  const diagnosis = await diagnose(nodeDisk, request, inProcessRunner(nodeDisk));
+  expect(diagnosis.segments.map(({ copies }) => copies[0]?.need)).toEqual(segments.map(() => need));
+  expect(kindsOf(diagnosis)).toEqual([
+    'volume',
+    ...(need === 'repair' ? [need] : []),
+    'start',
+    'check',
+  ]);
 });
