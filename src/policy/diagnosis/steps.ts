@@ -118,10 +118,17 @@ function addQuestions(
   const unmeasuredSegments = segments.filter(({ notKnown }) =>
     notKnown.some(({ what }) => what === 'byte_size'),
   );
-  steps.addFor('retake', copiesThatNeed(unmeasuredSegments, 'settle'), {
-    commands,
-    cause: 'not_known',
-  });
+  steps.addFor(
+    'retake',
+    copiesWhere(
+      unmeasuredSegments,
+      ({ need, swept }) => !swept && (need === 'settle' || need === 'keep'),
+    ),
+    {
+      commands,
+      cause: 'not_known',
+    },
+  );
   addListing(
     steps,
     segments.filter(({ segment }) => plan.unlisted.has(segment)),

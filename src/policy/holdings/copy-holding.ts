@@ -37,7 +37,9 @@ export interface ComparedFile {
 }
 
 /** Whether verification passes frames of a file that readers do not get as the records that they are due. */
-export function hasFalseFrames(file: ComparedFile): boolean {
+export function hasFalseFrames(
+  file: Pick<ComparedFile, 'firstOutOfSequencePosition' | 'firstUnreadablePosition'>,
+): boolean {
   return (
     file.firstOutOfSequencePosition !== undefined || file.firstUnreadablePosition !== undefined
   );

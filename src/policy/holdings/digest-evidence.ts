@@ -8,7 +8,7 @@ import type { RunOutline } from '../judge/outline.js';
 import { ownerOf, sourceOf } from '../judge/outline.js';
 import type { Seal } from '../judge/seal-decision.js';
 import type { DigestedCopy } from './digested-copy.js';
-import { ambiguousIn, outlineOf } from './digested-copy.js';
+import { ambiguousIn, outlineOf, doubtfulIn } from './digested-copy.js';
 import type { OtherVersions } from './other-versions.js';
 import { compareDigests, uncheckedIn } from './other-versions.js';
 import { ANY_SIZE, sizeAtSeal } from './size-bounds.js';
@@ -31,17 +31,17 @@ export function digestEvidence(copies: readonly DigestedCopy[], seal: Seal | nul
   const { disputes, doubts } = compareDigests(copies, seal);
   const flaws = copies.map((copy) => {
     const { filled = [] } = copy.holding;
-    return { doubtful: copy.doubtful, ambiguous: ambiguousIn(copy), filled };
+    return { doubtful: doubtfulIn(copy), ambiguous: ambiguousIn(copy), filled };
   });
   /** How little a run's record is worth; a copy that has a worse one than another is to take that one's. */
   const rankOf = (run: RunOutline, offset: bigint): number => {
     const { doubtful, ambiguous, filled } = itemAt(flaws, sourceOf(outline, run));
     if (includes(ambiguous, offset)) return RANK.ambiguous;
-    if (!run.chain && includes(doubtful, offset)) return RANK.doubtful;
+    if (includes(doubtful, offset)) return RANK.doubtful;
     return includes(filled, offset) ? RANK.filled : RANK.real;
   };
   const notKnown = doubts.map((stretch): NotKnown => ({ what: 'same_records', ...stretch }));
-  const isCertain = doubts.length === 0 && copies.every(({ doubtful }) => doubtful.length === 0);
+  const isCertain = doubts.length === 0 && flaws.every(({ doubtful }) => doubtful.length === 0);
   const size = seal
     ? sizeAtSeal(
         copies.flatMap(({ ranges }) => ranges),
@@ -97,9 +97,12 @@ export function digestEvidence(copies: readonly DigestedCopy[], seal: Seal | nul
 
     // From whoever has them for sure. How many fit is guessed by their usual size: the repair on the host measures it.
     fillDamage(end, damage) {
-      for (const { ranges, doubtful } of copies) {
+      for (const copy of copies) {
+        const { ranges } = copy;
         const range = ranges.find((one) => includes([one], end));
-        const offer = allWithout(joined(ranges), doubtful).find((one) => includes([one], end));
+        const offer = allWithout(joined(ranges), doubtfulIn(copy)).find((one) =>
+          includes([one], end),
+        );
         if (!range || !offer) continue;
         const room =
           damage.bytes === null

@@ -1,5 +1,6 @@
 import { itemAt, sumOf } from '../../basics/lists.js';
 import { FORMATS } from '../../format/frame-format.js';
+import { MIN_FRAME_BYTES } from '../../format/frame/frame.js';
 import { isDamage } from '../../format/scan/tail.js';
 import type { TailClass } from '../../format/scan/tail.js';
 import type {
@@ -12,7 +13,7 @@ import type {
 import { unfinishedWrite } from '../judge/outline.js';
 import type { ScannedLogFile } from '../judge/seal-decision.js';
 import type { MeasuredHolding } from './copy-holding.js';
-import { readInPlace } from './copy-holding.js';
+import { readInPlace, hasFalseFrames } from './copy-holding.js';
 import type { Digests } from './digests.js';
 import type { Stretch } from './stretches.js';
 import { allWithout, joined } from './stretches.js';
@@ -41,16 +42,8 @@ export function outlineOf(copies: readonly DigestedCopy[]): Outline {
       for (const stretch of readInPlace({ files: [file] })) addRun(at, true, stretch);
     }
     const finds = allWithout(joined(ranges), readInPlace(holding));
-    for (const stretch of scanned.length > 0 ? finds : []) {
-      addRun(
-        Math.max(
-          0,
-          scanned.findLastIndex(({ baseOffset }) => baseOffset <= stretch.first),
-        ),
-        false,
-        stretch,
-      );
-    }
+    for (const stretch of scanned.length > 0 ? finds : [])
+      addRun(likeliestFile(scanned, stretch.first), false, stretch);
     for (const [at, file] of scanned.entries()) {
       const { format, baseOffset, records, logicalBytes, classification } = file;
       const isLast = at === scanned.length - 1;
@@ -79,6 +72,15 @@ export function outlineOf(copies: readonly DigestedCopy[]): Outline {
   return { sources: copies.map(({ node, role }) => ({ name: node, role })), files, runs };
 }
 
+/** In which file a record was found, an inventory does not tell: it counts for the one that has most room for it. */
+function likeliestFile(files: readonly ScannedLogFile[], offset: bigint): number {
+  const roomIn = ({ baseOffset, sizeBytes }: ScannedLogFile): number =>
+    2 * sizeBytes - Number(offset - baseOffset) * MIN_FRAME_BYTES;
+  const candidates = files.filter((file) => isDamage(file.classification) || hasFalseFrames(file));
+  const [file] = candidates.sort((a, b) => roomIn(b) - roomIn(a));
+  return file ? files.indexOf(file) : files.length - 1;
+}
+
 function unfinishedIn({ tail, holding }: DigestedCopy, verdict: TailClass): UnfinishedWrite | null {
   if (tail) return tail.unfinished ? unfinishedWrite(verdict, tail.damagedBytes) : null;
   return holding.unfinishedWrite ? 'dropped' : null;
@@ -87,4 +89,9 @@ function unfinishedIn({ tail, holding }: DigestedCopy, verdict: TailClass): Unfi
 /** Offsets of which a copy has several versions. */
 export function ambiguousIn({ ranges }: Digests): Stretch[] {
   return joined(ranges.filter(({ first, last, records }) => BigInt(records) !== last - first + 1n));
+}
+
+/** Offsets whose records may be part of a value. Of one that is in a chain too, that record is the one that was digested. */
+export function doubtfulIn({ doubtful, holding }: DigestedCopy): Stretch[] {
+  return allWithout(doubtful, readInPlace(holding));
 }

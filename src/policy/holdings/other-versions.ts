@@ -4,7 +4,7 @@ import type { Seal } from '../judge/seal-decision.js';
 import { readInPlace } from './copy-holding.js';
 import { comparableStretches } from './differ-by-ranges.js';
 import type { DigestedCopy } from './digested-copy.js';
-import { ambiguousIn } from './digested-copy.js';
+import { ambiguousIn, doubtfulIn } from './digested-copy.js';
 import type { Digests } from './digests.js';
 import type { Stretch } from './stretches.js';
 import { allWithout, edgesOf, joined, overlapping } from './stretches.js';
@@ -29,10 +29,9 @@ export function compareDigests(
   const disputes: OtherVersions[] = [];
   const doubts = copies.flatMap((copy) => uncheckedIn(copy, copies));
   const holders = copies.map((copy) => {
-    const { node, ranges, doubtful, holding } = copy;
+    const { node, ranges, holding } = copy;
     const { filled = [] } = holding;
-    // Of an offset that is in a chain, that record is the one that was digested.
-    const suspects = joined([...allWithout(doubtful, readInPlace(holding)), ...ambiguousIn(copy)]);
+    const suspects = joined([...doubtfulIn(copy), ...ambiguousIn(copy)]);
     const chain = allWithout(readInPlace(holding), joined([...filled, ...suspects]));
     return {
       node,

@@ -33,6 +33,9 @@ import type { Random } from '../../helpers/records/random.js';
 const CLUSTERS = Number(process.env['DIAGNOSE_CLUSTERS'] ?? 60);
 const FIRST = Number(process.env['DIAGNOSE_FIRST'] ?? 1);
 
+/** With clusters in which a frame in a value carries an offset of another file, and one of its own chain. */
+const SEEDS = [501622, 502249, ...Array.from({ length: CLUSTERS }, (_, n) => FIRST + n)];
+
 /** Steps that only bring files from host to host, or look again. */
 const ERRANDS: readonly StepKind[] = ['salvage', 'copy', 'unpack', 'inventory', 'diagnose'];
 
@@ -123,7 +126,7 @@ test(
   { timeout: 5000 + 1000 * CLUSTERS },
   async () => {
     let knownSegments = 0;
-    for (let seed = FIRST; seed < FIRST + CLUSTERS; seed++) {
+    for (const seed of SEEDS) {
       const [byRoots, byInventory] = await diagnoseBothWays(seed);
       const namesIn = ({ segments }: Diagnosis) => segments.map(({ segment }) => segment).sort();
       expect(namesIn(byInventory), `seed ${seed}`).toEqual(namesIn(byRoots));
