@@ -137,6 +137,14 @@ function needOf(
     case 'refused':
       return 'look';
     default:
+      // No record is due in it, so that a repair would make no copy.
+      if (
+        mending &&
+        mending.outcome !== 'short' &&
+        state === 'missing' &&
+        facts.control?.state === 'active'
+      )
+        return 'nothing';
       return needOfState(state, facts);
   }
 }

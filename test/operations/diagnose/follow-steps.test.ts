@@ -117,6 +117,7 @@ test.each([
 
 test.each<[string, number, Place]>([
   ['records behind damage', 2016, 'apart'],
+  ['the only copy, without its first record', 9100011, 'apart'],
   ['another history', 204, 'here'],
   ['a name that no replica set has', 423, 'apart'],
 ])(
