@@ -142,8 +142,8 @@ function networkError(url: string, error: unknown): StorageError {
     : code.startsWith('HPE_') || code.includes('SSL') || code === 'EPROTO'
       ? 'what answers does not speak HTTP as it was spoken to: http or https?'
       : REASONS[code];
-  const answerHeaders = reason === undefined ? code : `${reason} (${code})`;
-  return new StorageError(code === 'EPIPE' ? 'ECONNRESET' : code, url, `${url}: ${answerHeaders}`);
+  const text = reason === undefined ? code : `${reason} (${code})`;
+  return new StorageError(code === 'EPIPE' ? 'ECONNRESET' : code, url, `${url}: ${text}`);
 }
 
 function codeOf(error: unknown): string | null {

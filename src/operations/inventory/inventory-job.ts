@@ -3,7 +3,7 @@ import type { CopiesToInventory, InventoriedCopy } from './inventory-copies.js';
 
 /** Reads the copies of one segment for an inventory, by their directories. */
 export const inventoryJob: JobKind<CopiesToInventory, readonly InventoriedCopy[]> = {
-  name: 'record',
+  name: 'inventory',
   abreast: 8,
   load: async () => {
     const { inventoryCopiesSteps } = await import('./inventory-copies.js');

@@ -17,7 +17,7 @@ export interface UnsealedCopy {
   readonly startOffset: bigint | null;
   /** Writes go to it. */
   readonly isPrimary: boolean;
-  /** All of the segment, by node; `null` for one that was not given. */
+  /** All of the segment that were given, by node. */
   readonly copies: ReadonlyMap<string, CopyHolding>;
 }
 

@@ -66,7 +66,7 @@ export interface ComparedSegment extends SegmentCopies, SegmentVerdict {
   /** Replicas whose node was not given. */
   readonly notSupplied: readonly string[];
   readonly segment: string;
-  /** Given nodes that hold a copy and are not of the replica set; their copies are not read. */
+  /** Given nodes that hold a copy and are not of the replica set; their copies are not compared. */
   readonly stray: readonly string[];
   /** How its copies stand to the seal, those not given included; `null` where no seal is recorded. */
   readonly seal: SegmentStanding | null;

@@ -44,7 +44,7 @@ export function judgeCopy<V extends VersionOutline>(
     if (isShort) return as('short');
     return as('skipped', goesOn ? 'no copy of it has a record' : 'the segment holds no record');
   }
-  if (start === end && files.length === 0 && goesOn) return as('whole');
+  if (start === end && files.length === 0 && goesOn) return as(isShort ? 'short' : 'whole');
   if (spans.some(({ kind }) => kind === 'conflict')) return as('conflict');
   if (!spans.every((span) => span.kind === 'known')) return as('incomplete');
   const misfit = seal && misfitOf(evidence.sizeOf(spans), seal);

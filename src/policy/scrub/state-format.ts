@@ -113,9 +113,9 @@ export function renewState({ table, findings }: ScrubState): void {
   for (const finding of former) {
     const key = keyOfPath(finding.node, finding.path)?.toString('hex');
     if (key === undefined) continue;
-    const number = findings.get(key) ?? [];
-    const twin = number.find((one) => isSameFinding(one, finding));
-    const others = number.filter((one) => one !== twin);
+    const fileFindings = findings.get(key) ?? [];
+    const twin = fileFindings.find((one) => isSameFinding(one, finding));
+    const others = fileFindings.filter((one) => one !== twin);
     findings.set(key, [...others, twin ? mergeFindings(twin, finding) : finding]);
   }
 }

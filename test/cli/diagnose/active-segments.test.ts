@@ -1,4 +1,4 @@
-import { closeSync, openSync, appendFileSync, readFileSync, truncateSync } from 'node:fs';
+import { closeSync, openSync, appendFileSync, readFileSync, truncateSync, rmSync } from 'node:fs';
 import { describe, expect, onTestFinished, test } from 'vitest';
 import { diagnose, threeNodes } from '../../helpers/cli/diagnosing.js';
 import {
@@ -137,4 +137,19 @@ test('copies are levelled without one only once that is given up', () => {
   cluster.type(/malachi repair .*/.exec(cluster.type(again)) ?? []);
   expect(readFileSync(cluster.log('n1', 1))).toEqual(recordsOf(10, 20));
   expect(cluster.type(again)).toMatch(/^Healthy.*What malachi@n3 alone had is not known/s);
+});
+
+test('an empty directory needs a repair also while another copy is not at hand', () => {
+  const cluster = new SmallCluster();
+  rmSync(cluster.log('n1', 1));
+  const twoNodes = threeNodes.toSpliced(
+    threeNodes.findIndex((word) => word.startsWith('malachi@n3=')) - 1,
+    2,
+  );
+  const { segments } = diagnose(cluster.cwd, twoNodes);
+  expect(segments.find(({ segment }) => segment === 't-r0-s1')?.copies).toMatchObject([
+    { node: 'malachi@n3', need: 'look' },
+    { node: 'malachi@n1', need: 'repair' },
+    { node: 'malachi@n2', need: 'nothing' },
+  ]);
 });
