@@ -108,7 +108,9 @@ function boundaries(catalogue: Catalogue, copy: CopyRange, parts: readonly Part[
   const ownFiles = filesInRange(catalogue.files, copy);
   for (const { baseOffset } of ownFiles) bases.add(baseOffset);
   const behindSealed = copy.goesOn ? endOfSealed(ownFiles) : null;
-  if (behindSealed !== null && behindSealed < end) bases.add(behindSealed);
+  // With a frame out of its place in that file, its count ends inside a span: a file of that name would begin with another record.
+  if (behindSealed !== null && parts.some(({ span }) => span.first === behindSealed))
+    bases.add(behindSealed);
   const helper = mostTaken(catalogue, copy, parts);
   let next = 0;
   for (const { baseOffset } of filesOf(catalogue.files, helper)) {

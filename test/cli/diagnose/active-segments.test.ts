@@ -153,3 +153,11 @@ test('an empty directory needs a repair also while another copy is not at hand',
     { node: 'malachi@n2', need: 'nothing' },
   ]);
 });
+
+test('a sealed file that ends in a doubled record is levelled by one repair', () => {
+  const cluster = new SmallCluster();
+  cluster.write('n2', 1, Buffer.concat([recordsOf(10, 14), recordsOf(13, 14)]));
+  appendFileSync(cluster.log('n2', 1).replace(/log$/, 'sealed'), '');
+  cluster.text('repair', [...threeNodes, '--apply']);
+  expect(diagnose(cluster.cwd, threeNodes).segments).toEqual([]);
+});
