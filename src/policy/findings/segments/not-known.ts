@@ -13,11 +13,11 @@ export const openQuestions: SegmentFinding = {
   tell: notKnownSentences,
 };
 
-const FINER = 'as does "malachi inventory --records --range-records 1"';
+const FINER = '"malachi inventory --records --range-records 1"';
 
 const OPEN_QUESTIONS: Readonly<Record<NotKnown['what'], string>> = {
-  same_records: `agree in all records that they share. "malachi repair" finds out, ${FINER}`,
-  byte_size: `have the recorded size up to the seal. "malachi settle" finds out, ${FINER}`,
+  same_records: `agree in all records that they share. ${FINER} finds out`,
+  byte_size: `have the recorded size up to the seal. "malachi settle" finds out, as does ${FINER}`,
   damaged_end: 'can give each other all that stood in a damaged end. "malachi repair" finds out',
 };
 
