@@ -24,7 +24,7 @@ import type { MendingQuestion } from '../judging/foresee-mending.js';
 import { foreseeMendingSteps } from '../judging/foresee-mending.js';
 import type { CopyReading } from '../reading/copy-reading.js';
 import { OpenFiles } from '../reading/open-files.js';
-import { readCopiesSteps, runsOf, tailOf } from '../reading/read-copies.js';
+import { readCopiesSteps, runsOf, tailOf, whyUnchangeable } from '../reading/read-copies.js';
 import type { CopiesToRead, ReadCopy } from '../reading/read-copies.js';
 import { sumUpCopy } from '../reading/sum-up-copy.js';
 import type { Problem } from '../work/problem.js';
@@ -106,24 +106,11 @@ export function* compareCopiesSteps(
     if (rule) {
       // Copies that are the same have the same ranges.
       const twin = isSame ? entries.find((entry) => entry !== null)?.digests : undefined;
-      const distantCopies: DistantCopy[] = [];
-      for (const copy of parties) {
-        const { root, entry, files, reading } = copy;
-        let digests = entry && { ...entry.digests, directory: join(root ?? '.', entry.directory) };
-        if (files && reading.scanned) {
-          const { ranges, doubtful } = twin ?? (yield* digestRuns(runsOf(files), bytesOf, rule));
-          digests = { ranges, doubtful, ...tailOf(files, openFiles), directory: files.path };
-        }
-        distantCopies.push(distantCopy(copy, digests));
-      }
-      const replicas = distantCopies.flatMap(({ content }, at) =>
-        typeof content === 'string' || itemAt(parties, at).isStray ? [] : content,
-      );
-      return {
-        readings,
-        differs: differByRanges(replicas),
-        mending: mendingByDigests(distantCopies, aim),
+      const digest = function* (files: ReadCopy): Steps<Digests> {
+        const { ranges, doubtful } = twin ?? (yield* digestRuns(runsOf(files), bytesOf, rule));
+        return { ranges, doubtful, ...tailOf(files, openFiles) };
       };
+      return { readings, ...(yield* compareByDigests(disk, parties, aim, digest)) };
     }
     const replicas = copies.flatMap(({ node, isStray, files, reading }) =>
       files && reading.scanned && !isStray ? { node, reading, runs: runsOf(files) } : [],
@@ -148,6 +135,30 @@ export function* compareCopiesSteps(
   }
 }
 
+/** @param digest makes of a copy that is here what an inventory would tell. */
+function* compareByDigests(
+  disk: Disk,
+  copies: readonly LoadedCopy[],
+  aim: Aim,
+  digest: (files: ReadCopy) => Steps<Digests>,
+): Steps<Pick<CopiesCompared, 'differs' | 'mending'>> {
+  const distantCopies: DistantCopy[] = [];
+  for (const copy of copies) {
+    const { root, entry, files, reading } = copy;
+    const digests =
+      files && reading.scanned
+        ? { ...(yield* digest(files)), directory: files.path }
+        : entry && { ...entry.digests, directory: join(root ?? '.', entry.directory) };
+    distantCopies.push(
+      distantCopy(copy, digests, files ? whyUnchangeable(disk, files) : entry && entry.refusal),
+    );
+  }
+  const replicas = distantCopies.flatMap(({ content }, at) =>
+    typeof content === 'string' || itemAt(copies, at).isStray ? [] : content,
+  );
+  return { differs: differByRanges(replicas), mending: mendingByDigests(distantCopies, aim) };
+}
+
 function localCopy(
   { node, root, place, skipped }: LoadedCopy,
   segment: string,
@@ -170,12 +181,14 @@ function localCopy(
 function distantCopy(
   copy: LoadedCopy,
   digests: Pick<Giver, keyof Digests | 'directory'> | null,
+  refusal: string | null,
 ): DistantCopy {
   const { node, root, skipped } = copy;
   const { holding, scanned, settled, settledByNode = false } = copy.reading;
   const head = {
     node,
     skipped,
+    refusal,
     fenced: holding.fenced === true,
     settled: settled !== null || settledByNode,
     settledByNode,

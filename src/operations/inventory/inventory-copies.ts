@@ -19,7 +19,7 @@ import { claimOf } from '../copies/settled-marker.js';
 import type { CopyReading } from '../reading/copy-reading.js';
 import { unreadable } from '../reading/copy-reading.js';
 import { OpenFiles } from '../reading/open-files.js';
-import { readCopiesSteps, runsOf, tailOf } from '../reading/read-copies.js';
+import { readCopiesSteps, runsOf, tailOf, whyUnchangeable } from '../reading/read-copies.js';
 import type { CopiesToRead } from '../reading/read-copies.js';
 import { sumUpCopy } from '../reading/sum-up-copy.js';
 import type { Problem } from '../work/problem.js';
@@ -46,6 +46,8 @@ type Measured = Omit<CopyInventory, 'segment' | 'shard'>;
 
 /** One copy as an inventory of records lists it. */
 export interface InventoriedCopy extends Measured {
+  /** Why no command changes it; absent if nothing is in the way. */
+  readonly refusal?: string;
   readonly log: InventoriedLog;
   readonly errors: readonly Problem[];
 }
@@ -97,7 +99,13 @@ export function* inventoryCopiesSteps(
         ...digests,
         ...(reading.scanned && tailOf(copy, files)),
       });
-      copies.push({ ...measure(disk, copy.path, reading), log, errors: reading.problems });
+      const refusal = whyUnchangeable(disk, copy);
+      copies.push({
+        ...measure(disk, copy.path, reading),
+        ...(refusal !== null && { refusal }),
+        log,
+        errors: reading.problems,
+      });
     }
     return copies;
   } finally {

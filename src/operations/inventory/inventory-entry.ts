@@ -28,6 +28,8 @@ export interface InventoryEntry {
   readonly digests: Digests;
   /** Its directory below the node's log root. */
   readonly directory: string;
+  /** Why no command changes it; else `null`. */
+  readonly refusal: string | null;
 }
 
 /** Takes the copies of one segment from inventories of records; `null` for those that are in none. */
@@ -87,6 +89,7 @@ function readInventoryEntry(
     },
     digests: { ranges, doubtful, ...(log.has('tail') && { tail: readTail(log.field('tail')) }) },
     directory,
+    refusal: copy.has('refusal') ? copy.field('refusal').text('a sentence') : null,
   };
 }
 

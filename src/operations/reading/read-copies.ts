@@ -6,8 +6,10 @@ import { reaching } from '../../format/scan/walk.js';
 import type { Digests } from '../../policy/holdings/digests.js';
 import type { Run } from '../../policy/repair/catalogue.js';
 import { writtenBehind } from '../../policy/repair/catalogue.js';
+import { requireOwnFiles, requireRealDirectory } from '../copies/copy-directory.js';
 import type { CopyFiles, EarlyListing } from '../copies/copy-files.js';
 import { listCopyFiles } from '../copies/copy-files.js';
+import { logRootOfCopy } from '../copies/log-root.js';
 import type { Problem } from '../work/problem.js';
 import { orProblem } from '../work/problem.js';
 import { withLostFiles } from './lost-files.js';
@@ -128,4 +130,14 @@ export function tailOf({ files }: ReadCopy, openFiles: OpenFiles): Pick<Digests,
   const { file, runs } = lastFile;
   const damagedBytes = isDamage(file.verdict) ? writtenBehind(runs, openFiles.sourceOf(file)) : 0;
   return { tail: { sealed: file.sealed, damagedBytes, unfinished: file.unfinished !== null } };
+}
+
+/** Why no command changes a copy that was read, for whoever judges it from afar; `null` if nothing is in the way. */
+export function whyUnchangeable(disk: Disk, { path, listing }: ReadCopy): string | null {
+  const problems: Problem[] = [];
+  orProblem(path, problems, () => {
+    requireRealDirectory(disk, disk.realPath(logRootOfCopy(path)), path);
+    if (listing) requireOwnFiles(path, listing.entries);
+  });
+  return problems[0]?.message ?? null;
 }

@@ -23,9 +23,7 @@ export function goesWhole(diagnosis: SegmentDiagnosis, plan: StepInputs): boolea
   if (!plan.isApart || !control || fullyKnown([diagnosis]).length === 0) return false;
   if (lost.length + unsure.length > 0 || conflictRecords > 0n || copies.some(losesDamage))
     return true;
-  // Which of two versions outweighs the other, a repair can tell only with all copies before it.
-  if (mendingFor(diagnosis.segment, plan).pieces.some(({ reason }) => reason === 'differs'))
-    return true;
+  if (mendingFor(diagnosis.segment, plan).needsAllCopies) return true;
   return plan.wholeCopies && copies.some(({ need }) => need === 'repair' || need === 'settle');
 }
 

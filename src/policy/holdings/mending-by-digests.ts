@@ -7,6 +7,7 @@ import { mendingOf } from '../judge/mending.js';
 import type { Aim, CopyMarkers } from '../judge/question.js';
 import { sourceFor } from '../judge/question.js';
 import { NO_REMAKING } from '../repair/made-record.js';
+import { hasFalseFrames } from './copy-holding.js';
 import { digestEvidence } from './digest-evidence.js';
 import type { Giver } from './pieces.js';
 import { planPieces } from './pieces.js';
@@ -17,6 +18,8 @@ export interface DistantCopy extends CopyMarkers {
   readonly node: string;
   /** Why it is only a source for others; `null` if it is to be mended. */
   readonly skipped: string | null;
+  /** Why no command changes it; else `null`. */
+  readonly refusal: string | null;
   readonly content: Giver | 'missing' | 'unreadable';
 }
 
@@ -25,7 +28,7 @@ export function mendingByDigests(copies: readonly DistantCopy[], aim: Aim): Mend
   const givers = copies.flatMap(({ content }) => (typeof content === 'string' ? [] : content));
   const evidence = digestEvidence(givers, aim.seal);
   const targets = copies.flatMap(({ content, ...copy }) => {
-    if (copy.skipped !== null || content === 'unreadable') return [];
+    if (copy.skipped !== null || copy.refusal !== null || content === 'unreadable') return [];
     const source = content === 'missing' ? null : givers.indexOf(content);
     return { ...copy, source, exists: source !== null };
   });
@@ -34,10 +37,10 @@ export function mendingByDigests(copies: readonly DistantCopy[], aim: Aim): Mend
     judge(evidence, targets, { ...aim, unread, prefer: null, remaking: NO_REMAKING }),
   );
   const pieces = judgement.copies.flatMap((copy) => planPieces(evidence, givers, copy, aim));
-  const givenCopies = copies.map(({ node, skipped, content }) => ({
+  const givenCopies = copies.map(({ node, skipped, refusal, content }) => ({
     node,
     skipped,
-    refusal: null,
+    refusal,
     directory: typeof content === 'string' ? null : content.directory,
     from: pieces.flatMap((piece) => (piece.for === node ? piece.from : [])),
   }));
@@ -54,5 +57,9 @@ export function mendingByDigests(copies: readonly DistantCopy[], aim: Aim): Mend
     unsure: offsetsOf(spans.filter((span) => versionsOf(span).some(({ isSure }) => !isSure))),
     notKnown: spans.length === 0 ? [] : [...doubts, ...guesses],
     pieces,
+    // Only the other copies tell which of two versions outweighs, and whether a misplaced frame stands for a lost record.
+    needsAllCopies:
+      pieces.some(({ reason }) => reason === 'differs') ||
+      (!aim.seal && givers.some(({ holding }) => holding.files.some(hasFalseFrames))),
   };
 }

@@ -54,13 +54,15 @@ export function planPieces(
   {
     copy: { node, source },
     spans,
+    outcome,
   }: CopyJudgement<DigestedVersion, CopyToJudge & { readonly node: string }>,
   { seal, activeFrom }: Aim,
 ): Piece[] {
   const taker = source === null ? null : itemAt(givers, source);
-  // The system never holds copies of an active segment against each other, and only the taker's host can.
+  // Two histories must not be joined, and only the taker's host can hold what digests leave open against each other.
   const replicas = givers.filter(({ role }) => role === 'replica');
-  const doubts = taker && activeFrom !== null ? uncheckedIn(taker, replicas) : [];
+  const isJoined = activeFrom !== null || (seal !== null && outcome === 'mended');
+  const doubts = taker && isJoined ? uncheckedIn(taker, replicas) : [];
   // What was found behind the last record that can be read may be a part of a damaged one's value.
   const isEndOpen = !seal && activeFrom === null && isDamage(taker?.scanned.at(-1)?.classification);
   const openFrom = isEndOpen && taker ? taker.holding.nextOffset : null;

@@ -56,3 +56,6 @@ export function includes(stretches: readonly Stretch[], offset: bigint): boolean
 export function edgesOf({ first, last }: Stretch): bigint[] {
   return [first, last + 1n];
 }
+
+/** In records, and more than any segment holds: a larger one comes from a file's wrong name. */
+export const LARGEST_HOLE = 30_000_000;

@@ -2,10 +2,11 @@ import { compareBigints, larger, smaller } from '../../basics/bigints.js';
 import { itemAt } from '../../basics/lists.js';
 import { MIN_FRAME_BYTES } from '../../format/frame/frame.js';
 import { isDamage } from '../../format/scan/tail.js';
+import { LARGEST_HOLE } from '../holdings/stretches.js';
 import type { VersionOutline } from './choice.js';
 import type { CopyEnd, EndDamage, Evidence } from './evidence.js';
 import type { FileOutline, NamedFile, Outline, RunOutline, Source } from './outline.js';
-import { endOf, filesOf, holds, ownerOf, sourceOf } from './outline.js';
+import { endOf, filesOf, holds, ownerOf, sourceOf, unfinishedWriteIn } from './outline.js';
 import type { Aim, CopyToJudge } from './question.js';
 
 /** The offsets that a copy is to hold, the end excluded. */
@@ -40,7 +41,7 @@ export function rangeOf<V extends VersionOutline>(
   const sources = source === null ? sourcesAs(outline, 'replica', 'stray') : [source];
   const start = firstBase(outline, sources);
   if (start === null) return null;
-  const end = reachOf(outline, sources);
+  const end = reachOf(outline, sources, start);
   const leavesUnfinished = !outline.runs.some((run) => holds(run, end));
   const damage = damageOf(evidence, source, leavesUnfinished);
   const range = { ...basis, start, end, isSeal: false, fence: fenced, leavesUnfinished };
@@ -63,8 +64,11 @@ function levelRange<V extends VersionOutline>(
 ): CopyRange {
   const { outline } = evidence;
   const itself = source === null ? [] : [source];
-  const end = goOn(outline.runs, larger(start, reachOf(outline, sourcesAs(outline, 'replica'))));
-  const reach = reachOf(outline, itself);
+  const end = goOn(
+    outline.runs,
+    larger(start, reachOf(outline, sourcesAs(outline, 'replica'), start)),
+  );
+  const reach = reachOf(outline, itself, start);
   // What stood in the damage of a shorter copy is known.
   const damage = reach === end ? damageOf(evidence, source, true) : null;
   const basis = {
@@ -98,7 +102,8 @@ function damageOf<V extends VersionOutline>(
 ): EndDamage | null {
   const { files } = evidence.outline;
   const file = filesOf(files, source).at(-1);
-  if (!file || !isDamage(file.verdict) || (leavesUnfinished && file.unfinished)) return null;
+  if (!file || !isDamage(file.verdict)) return null;
+  if (leavesUnfinished && unfinishedWriteIn(file)) return null;
   return evidence.damageAtEnd(files.indexOf(file));
 }
 
@@ -119,7 +124,7 @@ function firstBase({ files }: Outline, sources: readonly number[]): bigint | nul
  * records before it were there. Where no other copy tells what stands there, so do the places of the records that a
  * node reads in it, whatever offsets they carry.
  */
-function reachOf(outline: Outline, sources: readonly number[]): bigint {
+function reachOf(outline: Outline, sources: readonly number[], start: bigint): bigint {
   const { files, runs } = outline;
   let reach = 0n;
   for (const source of sources) {
@@ -127,7 +132,10 @@ function reachOf(outline: Outline, sources: readonly number[]): bigint {
       (run) =>
         run.chain && sourceOf(outline, run) !== source && ownerOf(outline, run).role !== 'donor',
     );
+    let front = start;
     for (const { baseOffset, records, namedEnd } of filesOf(files, source)) {
+      if (baseOffset - front > LARGEST_HOLE) break;
+      front = larger(front, baseOffset + BigInt(records));
       reach = larger(reach, namedEnd ?? baseOffset);
       if (isOnlyCopy) reach = larger(reach, baseOffset + BigInt(records));
     }

@@ -1,9 +1,11 @@
 import { sumOf } from '../../basics/lists.js';
+import { stretchesText } from '../findings/counting.js';
+import { joined, overlapping } from '../holdings/stretches.js';
 import type { Remaking } from '../repair/made-record.js';
 import type { CopyRange } from './copy-range.js';
 import type { CopyOutcome } from './judge-copy.js';
-import type { Outline } from './outline.js';
-import { filesOf, holds, ownerOf, segmentFormat, sourceOf } from './outline.js';
+import type { Outline, RunOutline } from './outline.js';
+import { filesOf, holds, ownerOf, segmentFormat, sourceOf, stretchOf } from './outline.js';
 import type { Question } from './question.js';
 
 export interface CopyReason {
@@ -18,7 +20,11 @@ export function reasonOf(
   copy: CopyOutcome<unknown>,
   question: Question,
 ): CopyReason {
-  if (copy.outcome === 'mended') return whatIsCut(outline, copy.range, question.remaking);
+  if (copy.outcome === 'mended') {
+    const cut = whatIsCut(outline, copy.range, question.remaking);
+    const reasons = [whatIsInFront(outline, copy.range), cut.reason].filter((one) => one !== null);
+    return reasons.length > 0 ? { ...cut, reason: reasons.join('; ') } : cut;
+  }
   return { reason: copy.outcome === 'incomplete' ? whyIncomplete(question) : copy.reason };
 }
 
@@ -29,6 +35,21 @@ function whyIncomplete({ unread, absent, remaking }: Question): string | null {
     return 'not filled: the metadata leaves no room for empty records there: take it anew';
   const options = absent.map((node) => `--without ${node}`).join(' ');
   return `not filled: ${absent.join(', ')} may have what is missing. Give every copy, or add ${options}`;
+}
+
+/** Records in front of the start are none of this segment, but may be the last of another one. */
+function whatIsInFront(outline: Outline, { source, start }: CopyRange): string | null {
+  const offsets = overlapping(joined(chainsOf(outline, source).map(stretchOf)), {
+    first: 0n,
+    last: start - 1n,
+  });
+  return offsets.length > 0
+    ? `mending cuts off ${stretchesText(offsets)}, in front of the recorded start`
+    : null;
+}
+
+function chainsOf(outline: Outline, source: number | null): RunOutline[] {
+  return outline.runs.filter((run) => run.chain && sourceOf(outline, run) === source);
 }
 
 /** No record is added behind a copy's last whole one unasked: it may never have been acknowledged. */
@@ -65,10 +86,9 @@ function whatIsCut(
 
 /** How many records a node reads in a copy at other places than their offsets have. */
 function countMisplaced(outline: Outline, source: number | null): number {
-  const chains = outline.runs.filter((run) => run.chain && sourceOf(outline, run) === source);
   return (
     sumOf(filesOf(outline.files, source), (file) => file.records) -
-    sumOf(chains, (run) => run.records)
+    sumOf(chainsOf(outline, source), (run) => run.records)
   );
 }
 

@@ -6,7 +6,7 @@ import type { CopyRange } from './copy-range.js';
 import { filesInRange } from './copy-range.js';
 import type { Evidence, SizeBounds } from './evidence.js';
 import type { FileOutline, NamedFile, Outline } from './outline.js';
-import { filesOf } from './outline.js';
+import { filesOf, unfinishedWriteIn } from './outline.js';
 import type { CopyToJudge } from './question.js';
 
 /** What a copy is, held against the records that it is due. `mended`: all of them are known, and it has to be written anew. */
@@ -53,11 +53,13 @@ export function judgeCopy<V extends VersionOutline>(
   if ((goesOn && copy.settled) || !isWhole(evidence.outline, files, range, spans))
     return { outcome: 'mended', reason: null, range, spans };
   if (isShort) return as('short');
-  const hasMore =
-    seal && files.some(({ baseOffset, records }) => baseOffset + BigInt(records) > end);
-  return hasMore && !copy.settledByNode
+  return seal && files.some((file) => hasBytesPast(file, end)) && !copy.settledByNode
     ? as('unsettled', 'it has records past its recorded end: malachi settle is for that')
     : as('whole');
+}
+
+function hasBytesPast({ baseOffset, records, sizeBytes }: NamedFile, end: bigint): boolean {
+  return sizeBytes > 0 && baseOffset + BigInt(records) > end;
 }
 
 function misfitOf({ least, most }: SizeBounds, { byteSize }: Seal): string | null {
@@ -78,6 +80,9 @@ function isWhole(
     format !== null && !FORMATS[format].countsBySize && isDamage(verdict);
   if (ownFiles[0]?.baseOffset !== range.start || (range.isSeal && ownFiles.some(isUncounted)))
     return false;
+  // A file past the end leaves a gap. Settling takes it away, but only from a copy that is too large.
+  const isForSettling = range.isSeal && ownFiles.some((file) => hasBytesPast(file, range.end));
+  if (!isForSettling && ownFiles.some(({ baseOffset }) => baseOffset > range.end)) return false;
   const files = filesInRange(ownFiles, range);
   let at = 0;
   return files.every((file, n) => {
@@ -92,14 +97,17 @@ function isWhole(
 
 /** Whether a file whose first records are those that it is to hold, up to `end`, needs no change. */
 function endsWell(
-  { baseOffset, records, verdict, validBytes, sizeBytes, sealed, unfinished }: NamedFile,
+  file: NamedFile,
   end: bigint,
   { isSeal, goesOn, leavesUnfinished }: CopyRange,
   isLast: boolean,
 ): boolean {
+  const { baseOffset, records, verdict, validBytes, sizeBytes, sealed } = file;
   if (isLast && isSeal) return true;
   if (baseOffset + BigInt(records) !== end) return false;
   // Blank room counts into the size that is recorded once the log is sealed, but where a node still writes.
   if (goesOn && (!isLast || sealed)) return sizeBytes === validBytes;
-  return !isDamage(verdict) || (isLast && leavesUnfinished && unfinished === 'dropped');
+  return (
+    !isDamage(verdict) || (isLast && leavesUnfinished && unfinishedWriteIn(file) === 'dropped')
+  );
 }

@@ -12,6 +12,8 @@ import { reasonOf } from './copy-reason.js';
 import type { Evidence } from './evidence.js';
 import type { CopyOutcome } from './judge-copy.js';
 import { judgeCopy } from './judge-copy.js';
+import type { Outline } from './outline.js';
+import { ownerOf } from './outline.js';
 import type { CopyToJudge, Question } from './question.js';
 
 export interface Judgement<V, Copy> {
@@ -36,6 +38,13 @@ export function* judge<V extends VersionOutline, Copy extends CopyToJudge>(
   request: Question,
 ): Steps<Judgement<V, Copy>> {
   const question = withUnread(request);
+  const reason = startMisfit(evidence.outline, question);
+  if (reason !== null) {
+    const refusals = copies.map(
+      (copy) => ({ outcome: 'conflict', reason, spans: [], copy }) as const,
+    );
+    return { absent: question.absent, bounds: null, spans: [], copies: refusals };
+  }
   const ranges = copies.map((copy) => rangeOf(evidence, copy, question));
   const bounds = boundsOf(ranges);
   const spans = bounds
@@ -64,6 +73,20 @@ function withUnread(question: Question): Question {
   const unread = question.unread.filter(({ name }) => counts(name));
   const replicas = unread.flatMap(({ name, role }) => (role === 'replica' ? name : []));
   return { ...question, unread, absent: [...question.absent.filter(counts), ...replicas] };
+}
+
+/** Why the recorded start is not believed: replicas have records in front of it, and no file begins there. Else `null`. */
+function startMisfit(outline: Outline, { seal, activeFrom, absent }: Question): string | null {
+  const start = seal ? seal.startOffset : activeFrom;
+  if (start === null || absent.length > 0) return null;
+  if (outline.files.some(({ baseOffset }) => baseOffset === start)) return null;
+  const chains = outline.runs.filter(
+    (run) => run.chain && ownerOf(outline, run).role === 'replica',
+  );
+  const first = chains.map(({ firstOffset }) => firstOffset).reduce(smaller, start);
+  return first < start
+    ? `the records begin at offset ${first}, but the metadata records ${start}: take it anew`
+    : null;
 }
 
 function boundsOf(ranges: readonly (CopyRange | null)[]): SpanBounds | null {

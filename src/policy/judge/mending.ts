@@ -17,6 +17,8 @@ export interface Mending extends SegmentLosses {
   readonly options: readonly GivenOption[];
   /** What repairs on several hosts take from each other. */
   readonly pieces: readonly Piece[];
+  /** With its pieces alone, a host would come to another judgement than this one. */
+  readonly needsAllCopies: boolean;
 }
 
 export interface MendingOfCopy {
@@ -42,6 +44,7 @@ export const NO_MENDING: Mending = {
   notKnown: [],
   options: [],
   pieces: [],
+  needsAllCopies: false,
 };
 
 /** A given copy, judged or not. */

@@ -37,7 +37,7 @@ export interface FileOutline {
   readonly badIndex: boolean;
   /** Of a sealed file whose index tells of records that it does not have: the offset behind the last of them. */
   readonly namedEnd: bigint | null;
-  /** The bytes behind its good frames are a write that did not finish, and no record; `null` if they are not. */
+  /** The bytes behind its good frames look like a write that did not finish; `null` if they do not. */
   readonly unfinished: UnfinishedWrite | null;
 }
 
@@ -52,6 +52,11 @@ export type UnfinishedWrite = 'dropped' | 'left';
 export function unfinishedWrite(verdict: TailClass, writtenBytes: number): UnfinishedWrite {
   // A node that preallocates looks no further.
   return verdict === 'torn' && writtenBytes <= TAIL_WINDOW_BYTES ? 'dropped' : 'left';
+}
+
+/** A file is sealed behind its last write: where that is cut short there, a record was. */
+export function unfinishedWriteIn({ sealed, unfinished }: FileOutline): UnfinishedWrite | null {
+  return sealed ? null : unfinished;
 }
 
 /** Whole records of one file whose offsets follow each other. */

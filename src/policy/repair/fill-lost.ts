@@ -8,7 +8,7 @@ import {
   shareOf,
 } from '../../format/healing/filled-record.js';
 import { readBytes } from '../../format/scan/byte-source.js';
-import { joined, overlapping } from '../holdings/stretches.js';
+import { joined, overlapping, LARGEST_HOLE } from '../holdings/stretches.js';
 import type { Catalogue } from './catalogue.js';
 import type { ChosenSpan, SpanBounds, Span } from '../judge/choice.js';
 import { LostPlaces, SPANS_PASSED } from './lost-places.js';
@@ -20,9 +20,6 @@ import type { Version } from './span.js';
  * Empty records in the places of those that are whole nowhere. Their bytes follow from the records around them and from the
  * seal, never from the clock, the host or the order in which copies are given.
  */
-
-/** More than any segment holds: such a hole comes from a file's wrong name. */
-const MOST_FILLED = 30_000_000;
 
 /** Of empty records with no whole one on either side. */
 const NO_TIMESTAMP = 0n;
@@ -100,7 +97,7 @@ export function fillLost(
   const holes = holesIn(spans, isOpen);
   const records = sumOf(holes, (hole) => recordsOf(hole));
   const room = byteSize === null ? null : roomBeside(isOpen);
-  if (records > MOST_FILLED || (room !== null && room < records * MIN_FRAME_BYTES)) return spans;
+  if (records > LARGEST_HOLE || (room !== null && room < records * MIN_FRAME_BYTES)) return spans;
 
   const places = new LostPlaces(catalogue);
   const sizedHoles = holes.map((hole) => ({

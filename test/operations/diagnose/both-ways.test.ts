@@ -5,15 +5,10 @@ import { itemAt } from '../../../src/basics/lists.js';
 import { nodeDisk } from '../../../src/disk/node-disk.js';
 import { diagnose } from '../../../src/operations/diagnose/diagnose.js';
 import { inProcessRunner } from '../../../src/operations/work/jobs.js';
-import type {
-  SegmentDiagnosis,
-  CopyDiagnosis,
-} from '../../../src/policy/judge/diagnose-segment.js';
-import type { StepKind } from '../../../src/policy/diagnosis/step.js';
-import { losesDamage } from '../../../src/policy/findings/segments/damage-cut-off.js';
+import type { SegmentDiagnosis } from '../../../src/policy/judge/diagnose-segment.js';
 import { DEFAULT_RANGE_RULE } from '../../../src/policy/holdings/held-range.js';
-import { joined } from '../../../src/policy/holdings/stretches.js';
 import type { Diagnosis } from '../../../src/operations/diagnose/diagnose.js';
+import { kindsOf } from '../../helpers/operations/both-ways.js';
 import {
   makeAilingCluster,
   splitHistories,
@@ -27,6 +22,7 @@ import { writeRecords } from '../../helpers/clusters/inventories.js';
 import { writeLog } from '../../helpers/clusters/log-files.js';
 import { withoutProcesses } from '../../helpers/disk/quiet-disk.js';
 import { tempDirectory } from '../../helpers/disk/temp.js';
+import { expectSameBothWays, isKnown } from '../../helpers/operations/both-ways.js';
 import { randomFrom } from '../../helpers/records/random.js';
 import type { Random } from '../../helpers/records/random.js';
 
@@ -36,40 +32,9 @@ const FIRST = Number(process.env['DIAGNOSE_FIRST'] ?? 1);
 /** With clusters in which a frame in a value carries an offset of another file, and one of its own chain. */
 const SEEDS = [501622, 502249, ...Array.from({ length: CLUSTERS }, (_, n) => FIRST + n)];
 
-/** Steps that only bring files from host to host, or look again. */
-const ERRANDS: readonly StepKind[] = ['salvage', 'copy', 'unpack', 'inventory', 'diagnose'];
-
-const byNode = <T>({ copies }: SegmentDiagnosis, pick: (copy: CopyDiagnosis) => T) =>
-  Object.fromEntries(copies.map((copy) => [copy.node, pick(copy)]));
-
-const verdictOf = (segment: SegmentDiagnosis) => [
-  segment.verdict,
-  byNode(segment, ({ status }) => status),
-];
-
-function adviceOf(segment: SegmentDiagnosis, { steps }: Diagnosis) {
-  const ownSteps = steps.filter(
-    ({ kind, segments }) => !ERRANDS.includes(kind) && segments.includes(segment.segment),
-  );
-  const startLosses = steps.flatMap(({ loses = [] }) => loses);
-  return {
-    copies: byNode(segment, (copy) => [copy.state, copy.need, losesDamage(copy)]),
-    lost: joined(segment.lost),
-    atRisk: segment.atRisk,
-    isInConflict: segment.conflictRecords > 0n,
-    steps: [...new Set(ownSteps.map(({ kind }) => kind))],
-    startLosses: startLosses.filter((loss) => loss.segment === segment.segment),
-  };
-}
-
-const isKnown = ({ notKnown, unsure }: SegmentDiagnosis): boolean =>
-  notKnown.length + unsure.length === 0;
 const hasOnlyStraysToKeep = ({ copies }: SegmentDiagnosis): boolean =>
   copies.some(({ need }) => need === 'keep') &&
   copies.every(({ swept, need }) => swept || need === 'nothing' || need === 'seal');
-const kindsOf = ({ steps }: Diagnosis) =>
-  [...new Set(steps.map(({ kind }) => kind))].filter((kind) => !ERRANDS.includes(kind));
-
 function rewriteAsBatches(random: Random, cluster: AilingCluster): void {
   const segments = cluster.segments.map((segment) => {
     const truth = segment.truth.map((_, offset) => frames(offset, offset + 1));
@@ -128,21 +93,8 @@ test(
     let knownSegments = 0;
     for (const seed of SEEDS) {
       const [byRoots, byInventory] = await diagnoseBothWays(seed);
-      const namesIn = ({ segments }: Diagnosis) => segments.map(({ segment }) => segment).sort();
-      expect(namesIn(byInventory), `seed ${seed}`).toEqual(namesIn(byRoots));
-      for (const segment of byInventory.segments) {
-        const truth = byRoots.segments.find(
-          (one) => one.segment === segment.segment,
-        ) as SegmentDiagnosis;
-        const label = `seed ${seed}, ${segment.segment} ${segment.control?.state}`;
-        expect.soft(verdictOf(segment), label).toEqual(verdictOf(truth));
-        if (!isKnown(segment)) continue;
-        knownSegments++;
-        expect.soft(adviceOf(segment, byInventory), label).toEqual(adviceOf(truth, byRoots));
-      }
-      if (byInventory.segments.every(isKnown))
-        expect.soft(kindsOf(byInventory), `seed ${seed}`).toEqual(kindsOf(byRoots));
-      else if (
+      knownSegments += expectSameBothWays(byRoots, byInventory, `seed ${seed}`);
+      if (
         !byInventory.segments.every((segment) => isKnown(segment) || hasOnlyStraysToKeep(segment))
       ) {
         // What is open of a replica is looked at again before any node starts.

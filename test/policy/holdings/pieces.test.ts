@@ -66,6 +66,7 @@ function mending(...givers: Giver[]): Mending {
     ...NO_MARKERS,
     node: content.node,
     skipped: null,
+    refusal: null,
     content,
   }));
   return mendingByDigests(copies, { ...aimOf(null, [], []), seal });

@@ -1,4 +1,5 @@
 import { hasFalseFrames } from '../../holdings/copy-holding.js';
+import { LARGEST_HOLE } from '../../holdings/stretches.js';
 import type { UnsealedCopy, CopyFinding } from '../copy-facts.js';
 
 export const behindCopy: CopyFinding = {
@@ -18,6 +19,7 @@ function endsBeforeAnother({ copy, copies }: UnsealedCopy): boolean {
   return [...copies.values()].some((other) => {
     // Where records stand at other places than theirs, these tell no end.
     if (other.nextOffset === null || other.files.some(hasFalseFrames)) return false;
+    if (other.gaps.some(({ first, last }) => last - first >= LARGEST_HOLE)) return false;
     return copy.nextOffset === null ? other.nextOffset > 0n : other.nextOffset > copy.nextOffset;
   });
 }

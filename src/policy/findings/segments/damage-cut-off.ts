@@ -3,7 +3,9 @@ import type { CopyNeed, SegmentFinding } from '../segment-facts.js';
 export const damageCutOff: SegmentFinding = {
   term: 'cut off',
   summary: 'damage at the end of a copy that may have been records',
-  what: 'No seal and no other copy tells where the copy is to end. A repair ends it behind its last whole record.',
+  what:
+    'No seal and no other copy tells where the copy is to end. A repair ends it behind its last whole record. ' +
+    'It also cuts off records in front of the recorded start.',
   next: 'Keep the copy first, as "malachi diagnose" says: see keep and heal.',
   tell: (segments) =>
     segments.flatMap(({ segment, copies }) =>
