@@ -10,7 +10,7 @@ export interface DiagnosisStep extends Step {
 }
 
 export interface DiagnoseOptions
-  extends ReadingOptions, Pick<inner.DiagnoseRequest, 'running' | 'wholeCopies'> {
+  extends ReadingOptions, Pick<inner.DiagnoseRequest, 'running' | 'wholeCopies' | 'backfill'> {
   /** Nodes whose copies are lost for good: the others are to do without them. */
   readonly without?: OneOrMore;
 }
@@ -27,11 +27,11 @@ export interface Diagnosis extends inner.Diagnosis {
 export async function diagnose(options: DiagnoseOptions): Promise<Diagnosis> {
   const operation = await import('../operations/diagnose/diagnose.js');
   const { stepText } = await import('../report/diagnosis/step-text.js');
-  const { running, wholeCopies } = options;
+  const { running, wholeCopies, backfill } = options;
   const without = listOf('without', options.without);
   const answer = await operation.diagnose(
     nodeDisk,
-    { ...clusterOf(options), running, without, wholeCopies },
+    { ...clusterOf(options), running, without, wholeCopies, backfill },
     runnerOf(options),
     options.progress,
   );

@@ -45,6 +45,10 @@ export const DIAGNOSIS_OPTIONS = {
     '--whole-copies',
     "with inventories: hosts get each other's whole copies, not only the records that they lack",
   ),
+  backfill: flagOption(
+    '--backfill',
+    'leave missing copies of sealed segments to their nodes, which fetch them once they run',
+  ),
 };
 
 /** @throws InvalidInputError if no node is given. */

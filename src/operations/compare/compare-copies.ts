@@ -13,7 +13,7 @@ import { digestRuns } from '../../policy/holdings/digests.js';
 import type { Digests } from '../../policy/holdings/digests.js';
 import type { DistantCopy } from '../../policy/holdings/mending-by-digests.js';
 import { mendingByDigests } from '../../policy/holdings/mending-by-digests.js';
-import type { Giver } from '../../policy/holdings/pieces.js';
+import type { Giver, PiecesAim } from '../../policy/holdings/pieces.js';
 import type { Mending } from '../../policy/judge/mending.js';
 import type { Aim } from '../../policy/judge/question.js';
 import { sourceFor, whySkipped } from '../../policy/judge/question.js';
@@ -24,7 +24,7 @@ import type { MendingQuestion } from '../judging/foresee-mending.js';
 import { foreseeMendingSteps } from '../judging/foresee-mending.js';
 import type { CopyReading } from '../reading/copy-reading.js';
 import { OpenFiles } from '../reading/open-files.js';
-import { readCopiesSteps, runsOf, tailOf, whyUnchangeable } from '../reading/read-copies.js';
+import { readCopiesSteps, runsOf, flawsOf, whyUnchangeable } from '../reading/read-copies.js';
 import type { CopiesToRead, ReadCopy } from '../reading/read-copies.js';
 import { sumUpCopy } from '../reading/sum-up-copy.js';
 import type { Problem } from '../work/problem.js';
@@ -108,9 +108,10 @@ export function* compareCopiesSteps(
       const twin = isSame ? entries.find((entry) => entry !== null)?.digests : undefined;
       const digest = function* (files: ReadCopy): Steps<Digests> {
         const { ranges, doubtful } = twin ?? (yield* digestRuns(runsOf(files), bytesOf, rule));
-        return { ranges, doubtful, ...tailOf(files, openFiles) };
+        return { ranges, doubtful, ...flawsOf(files, openFiles) };
       };
-      return { readings, ...(yield* compareByDigests(disk, parties, aim, digest)) };
+      const piecesAim = { ...aim, crossChecks: judging !== undefined };
+      return { readings, ...(yield* compareByDigests(disk, parties, piecesAim, digest)) };
     }
     const replicas = copies.flatMap(({ node, isStray, files, reading }) =>
       files && reading.scanned && !isStray ? { node, reading, runs: runsOf(files) } : [],
@@ -139,7 +140,7 @@ export function* compareCopiesSteps(
 function* compareByDigests(
   disk: Disk,
   copies: readonly LoadedCopy[],
-  aim: Aim,
+  aim: PiecesAim,
   digest: (files: ReadCopy) => Steps<Digests>,
 ): Steps<Pick<CopiesCompared, 'differs' | 'mending'>> {
   const distantCopies: DistantCopy[] = [];

@@ -6,6 +6,8 @@ import { topicDocuments } from '../../control-plane/topic-document.js';
 import type { Disk } from '../../disk/disk.js';
 import type { CompareSummary } from '../../policy/compare-summary.js';
 import { ComparisonTally } from '../../policy/compare-summary.js';
+import type { SegmentNotKnown } from '../../policy/findings/segment-facts.js';
+import { notKnownOf } from '../../policy/findings/segments/not-known.js';
 import type { ComparedSegment } from '../../policy/judge/compare-verdict.js';
 import type { SegmentPiece } from '../../policy/holdings/piece-calls.js';
 import type { Mending } from '../../policy/judge/mending.js';
@@ -44,6 +46,8 @@ export interface ComparisonEnd {
   readonly unreached: readonly UnreachedSegment[];
   /** What to copy between hosts, so that each copy can be mended; none where all log roots are here. */
   readonly pieces: readonly PlacedPiece[];
+  /** What inventories leave open; absent if nothing. Copies are taken to agree there, and to fit their seal. */
+  readonly notKnown?: readonly SegmentNotKnown[];
   /** What the metadata says of the segments whose copies are not sound: this makes the answer metadata for `repair`. */
   readonly topics: readonly TopicDocument[];
   /** Given nodes that no replica set has: their copies are stray. */
@@ -104,6 +108,7 @@ export async function* examineStream(
   });
   const unreached: UnreachedSegment[] = [];
   const pieces: PlacedPiece[] = [];
+  const notKnown: SegmentNotKnown[] = [];
   const unsoundEntries: ListedSegment[] = [];
   const tally = new ComparisonTally(snapshot !== null);
   const selection = chooseSegments(cluster, snapshot, options, (other) => skipped.push(other));
@@ -124,6 +129,7 @@ export async function* examineStream(
       const { root = null } = copies.find(({ node }) => node === piece.for) ?? {};
       pieces.push({ segment: name, ...piece, logRoot: root });
     }
+    notKnown.push(...notKnownOf(name, mending));
     if (entry === null && result.readings.every(isNothing)) continue;
     const segment = comparedSegment({
       segment: name,
@@ -149,6 +155,7 @@ export async function* examineStream(
     skipped,
     unreached,
     pieces,
+    ...(notKnown.length > 0 && { notKnown }),
     topics,
     unknownNodes: strangers,
     takenAt: cluster.takenAt,

@@ -7,7 +7,9 @@ import { InvalidInputError } from '../../errors.js';
 import { RESTORING_MARKER, parseSegmentName } from '../../format/layout/names.js';
 import type { SegmentId } from '../../format/layout/names.js';
 import type { GivenOption } from '../../policy/command-call.js';
-import { withBackfills } from '../../policy/diagnosis/carrying.js';
+import { withBackfills } from '../../policy/diagnosis/backfills.js';
+import type { SegmentNotKnown } from '../../policy/findings/segment-facts.js';
+import { notKnownOf } from '../../policy/findings/segments/not-known.js';
 import type { ComparedFacts } from '../../policy/judge/copy-state.js';
 import type { SegmentDiagnosis } from '../../policy/judge/diagnose-segment.js';
 import { compareGravity, diagnoseSegment } from '../../policy/judge/diagnose-segment.js';
@@ -50,6 +52,8 @@ export interface Diagnosis {
   readonly without: readonly string[];
   /** Active segments whose copies end at different offsets, as those of running nodes do. They count as healthy. */
   readonly lagging: readonly string[];
+  /** What inventories leave open of those; absent if nothing. */
+  readonly notKnown?: readonly SegmentNotKnown[];
   /** Offsets whose records were given up, and have empty ones in their places. */
   readonly filled: Survey['filled'];
   readonly kept: readonly KeptRecords[];
@@ -81,7 +85,7 @@ export async function diagnose(
   runner: JobRunner,
   progress?: Progress,
 ): Promise<Diagnosis> {
-  const { nodes, metadata, without = [] } = request;
+  const { nodes, metadata, without = [], backfill = false } = request;
   const snapshot = metadata.length > 0 ? readMetadata(disk, metadata) : null;
   const outside = outsideOf(disk, nodes);
   const problems: Problem[] = [];
@@ -126,12 +130,13 @@ export async function diagnose(
     }
     return diagnoseSegment(facts, mending);
   });
-  const segments = (isApart ? withBackfills(diagnoses) : diagnoses).sort(compareGravity);
+  const segments = (backfill ? diagnoses.map(withBackfills) : diagnoses).sort(compareGravity);
   const steps = planSteps(segments, {
     ...cluster,
     inputs: request.inputs ?? inputsOf(request),
     metadata,
     without,
+    backfill,
     wholeCopies: request.wholeCopies === true,
     overLimit: nodesPastLimit(needs.nodes, null),
     restoring: isApart ? new Map() : restoringIn(disk, segments),
@@ -144,6 +149,9 @@ export async function diagnose(
     run: stampOf(new Date()),
   });
   const errors = uniqueProblems([...compared.errors, ...problems, ...cluster.problems]);
+  const notKnown = lagging.flatMap((segment) =>
+    notKnownOf(segment, mendings.get(segment) ?? NO_MENDING),
+  );
   const total = compared.summary.segments;
   return {
     nodes: [...cluster.nodes.keys()],
@@ -153,6 +161,7 @@ export async function diagnose(
     running,
     without,
     lagging,
+    ...(notKnown.length > 0 && { notKnown }),
     filled: cluster.filled,
     kept: keptRecords,
     steps,

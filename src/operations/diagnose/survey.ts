@@ -40,6 +40,8 @@ export interface DiagnoseRequest extends Pick<ListOptions, 'onInventories' | 'dr
   readonly without?: readonly string[] | undefined;
   /** Hosts are to get each other's whole copies, not only the records that they lack. */
   readonly wholeCopies?: boolean | undefined;
+  /** Nodes are to fetch the sealed segments that they lack altogether, once they run. */
+  readonly backfill?: boolean | undefined;
   /** How the commands of the steps name the nodes and the metadata; with `--node` and `--metadata` if not given. */
   readonly inputs?: readonly GivenOption[];
   /** Hears of each segment that was compared, in the order of their ids. */

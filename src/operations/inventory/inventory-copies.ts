@@ -19,7 +19,7 @@ import { claimOf } from '../copies/settled-marker.js';
 import type { CopyReading } from '../reading/copy-reading.js';
 import { unreadable } from '../reading/copy-reading.js';
 import { OpenFiles } from '../reading/open-files.js';
-import { readCopiesSteps, runsOf, tailOf, whyUnchangeable } from '../reading/read-copies.js';
+import { readCopiesSteps, runsOf, flawsOf, whyUnchangeable } from '../reading/read-copies.js';
 import type { CopiesToRead } from '../reading/read-copies.js';
 import { sumUpCopy } from '../reading/sum-up-copy.js';
 import type { Problem } from '../work/problem.js';
@@ -97,7 +97,7 @@ export function* inventoryCopiesSteps(
       if (!twin) originals.push({ runs, digests });
       const log = inventoriedLog(reading, {
         ...digests,
-        ...(reading.scanned && tailOf(copy, files)),
+        ...(reading.scanned && flawsOf(copy, files)),
       });
       const refusal = whyUnchangeable(disk, copy);
       copies.push({

@@ -73,7 +73,7 @@ function readInventoryEntry(
   const problems = readProblems(copy);
   const holding = readFacts(log);
   const ranges = [...log.field('ranges').elements('an array of ranges')].map(readRange);
-  const doubtful = [...log.field('doubtful').elements('an array of offsets')].map(readStretch);
+  const doubtful = readStretches(log.field('doubtful'));
   const isRead = holding.status !== 'unreadable';
   const files = [...log.field('files').elements('an array of files')];
   const scanned = isRead ? scannedFiles(files, holding.files, ranges, seal) : null;
@@ -87,7 +87,12 @@ function readInventoryEntry(
       ...readSettledClaim(copy),
       ...(copy.has('unfinished') && { unfinished: copy.field('unfinished').text('a command') }),
     },
-    digests: { ranges, doubtful, ...(log.has('tail') && { tail: readTail(log.field('tail')) }) },
+    digests: {
+      ranges,
+      doubtful,
+      ...(log.has('in_place') && { inPlace: readStretches(log.field('in_place')) }),
+      ...(log.has('tail') && { tail: readTail(log.field('tail')) }),
+    },
     directory,
     refusal: copy.has('refusal') ? copy.field('refusal').text('a sentence') : null,
   };
@@ -108,7 +113,7 @@ function readFacts(log: JsonNode): CopyHolding {
     trailing: readNumber(log.field('trailing')),
     files: [...log.field('files').elements('an array of files')].map(readFile),
     ...(log.has('filled') && {
-      filled: [...log.field('filled').elements('an array of offsets')].map(readStretch),
+      filled: readStretches(log.field('filled')),
     }),
     ...(log.has('unfinished_write') &&
       log.field('unfinished_write').boolean() && { unfinishedWrite: true }),
@@ -163,6 +168,10 @@ function readGap(gap: JsonNode): SegmentGap {
     after: gap.field('after').text('a path'),
     before: gap.field('before').text('a path'),
   };
+}
+
+function readStretches(list: JsonNode): Stretch[] {
+  return [...list.elements('an array of offsets')].map(readStretch);
 }
 
 function readStretch(range: JsonNode): Stretch {

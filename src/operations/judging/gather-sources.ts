@@ -8,6 +8,7 @@ import type { Catalogue, CatalogueFile, Run } from '../../policy/repair/catalogu
 import type { CopyToRepair } from '../../policy/repair/plan-repair.js';
 import { requireOwnFiles, requireRealDirectory } from '../copies/copy-directory.js';
 import type { CopyFiles } from '../copies/copy-files.js';
+import { isWithoutLog } from '../copies/copy-files.js';
 import { requireEnded } from '../copies/copy-targets.js';
 import { readSettled } from '../copies/settled-marker.js';
 import type { CopiesRead, ReadCopy } from '../reading/read-copies.js';
@@ -99,7 +100,9 @@ function addCopy(
 ): CopyMarkers & Pick<SourceCopy, 'source' | 'problem'> {
   const { directory, obstacle } = copy;
   const owner = sourceFor(copy);
-  if (reading ? reading.failures.length > 0 : obstacle) gathering.unread.push(owner);
+  // A log file with a bad name is not read, and may have any record.
+  const isListed = reading?.listing?.problems.every(isWithoutLog) === true;
+  if (reading ? reading.failures.length > 0 || !isListed : obstacle) gathering.unread.push(owner);
   const nothing = { source: null, ...NO_MARKERS };
   if (!reading) return { ...nothing, problem: obstacle };
   const { listing, files, failures } = reading;

@@ -3,7 +3,10 @@ import type { Disk } from '../../disk/disk.js';
 import { StorageError } from '../../errors.js';
 import { isDamage } from '../../format/scan/tail.js';
 import { reaching } from '../../format/scan/walk.js';
+import { hasFalseFrames } from '../../policy/holdings/copy-holding.js';
 import type { Digests } from '../../policy/holdings/digests.js';
+import { joined } from '../../policy/holdings/stretches.js';
+import { stretchOf } from '../../policy/judge/outline.js';
 import type { Run } from '../../policy/repair/catalogue.js';
 import { writtenBehind } from '../../policy/repair/catalogue.js';
 import { requireOwnFiles, requireRealDirectory } from '../copies/copy-directory.js';
@@ -123,8 +126,22 @@ export function runsOf({ files }: ReadCopy): Run[] {
   return files.flatMap(({ runs }) => runs);
 }
 
-/** What stands behind the last record of a copy, if anything does. */
-export function tailOf({ files }: ReadCopy, openFiles: OpenFiles): Pick<Digests, 'tail'> {
+/** What the digests of a copy's records leave out, where its files are not plain. */
+export function flawsOf(copy: ReadCopy, openFiles: OpenFiles): Pick<Digests, 'inPlace' | 'tail'> {
+  const hasMisplaced = copy.files.some(({ scanned }) => hasFalseFrames(scanned));
+  return {
+    ...(hasMisplaced && {
+      inPlace: joined(
+        runsOf(copy)
+          .filter(({ chain }) => chain)
+          .map(stretchOf),
+      ),
+    }),
+    ...tailOf(copy, openFiles),
+  };
+}
+
+function tailOf({ files }: ReadCopy, openFiles: OpenFiles): Pick<Digests, 'tail'> {
   const lastFile = files.at(-1);
   if (!lastFile || lastFile.file.verdict === 'clean') return {};
   const { file, runs } = lastFile;

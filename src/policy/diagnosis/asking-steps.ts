@@ -146,6 +146,7 @@ export function diagnosing(
       ...(files.length > 0 ? withNodesWritten(inputs) : inputs),
       ...optionsOf('--inventory', files),
       ...optionsOf('--without', [...plan.without, ...lostNodes]),
+      ...(plan.backfill ? [{ flag: '--backfill' }] : []),
       ...flags.map((flag) => ({ flag })),
     ];
     return [callWords({ name: 'diagnose', options })];

@@ -4,8 +4,7 @@ import { losesDamage } from '../findings/segments/damage-cut-off.js';
 import type { SegmentPiece } from '../holdings/piece-calls.js';
 import { fileWord, filesToCopy, piecesDirectory, salvagingWords } from '../holdings/piece-calls.js';
 import { hasLogFile } from '../judge/copy-state.js';
-import type { SegmentDiagnosis, CopyDiagnosis } from '../judge/diagnose-segment.js';
-import { compareCopyGravity } from '../judge/diagnose-segment.js';
+import type { SegmentDiagnosis } from '../judge/diagnose-segment.js';
 import type { StepInputs } from './step-inputs.js';
 import { rootOf, sharedOptions, mendingFor } from './step-inputs.js';
 import type { DueCopy, StepList } from './step.js';
@@ -25,33 +24,6 @@ export function goesWhole(diagnosis: SegmentDiagnosis, plan: StepInputs): boolea
     return true;
   if (mendingFor(diagnosis.segment, plan).needsAllCopies) return true;
   return plan.wholeCopies && copies.some(({ need }) => need === 'repair' || need === 'settle');
-}
-
-/** Each takes a command on two hosts, and a file between them. */
-const MOST_CARRIED_COPIES = 20;
-
-/** Nobody carries a lost disk from host to host: a node that lacks many sealed segments fetches them itself, from a copy that has all. */
-export function withBackfills(segments: readonly SegmentDiagnosis[]): SegmentDiagnosis[] {
-  const sources = segments.filter(
-    ({ control, copies }) =>
-      control?.state === 'sealed' &&
-      copies.some(({ state }) => state === 'good' || state === 'good_after_settle'),
-  );
-  const gaps = copiesWhere(
-    sources,
-    ({ state, need }) => state === 'missing' && need === 'repair',
-  ).map(({ copy }) => copy);
-  const backfills = new Set(
-    [...groupBy(gaps, ({ node }) => node).values()]
-      .filter(({ length }) => length > MOST_CARRIED_COPIES)
-      .flat(),
-  );
-  return segments.map((segment) => {
-    const copies = segment.copies.map((copy): CopyDiagnosis =>
-      backfills.has(copy) ? { ...copy, need: 'backfill', readable: [] } : copy,
-    );
-    return { ...segment, copies: copies.sort(compareCopyGravity) };
-  });
 }
 
 /** The pieces that a copy gets. */

@@ -5,7 +5,7 @@ import { fileWord } from '../holdings/piece-calls.js';
 import type { Stretch } from '../holdings/stretches.js';
 import { countOffsets, joined, overlapping, without, allWithout } from '../holdings/stretches.js';
 import { guestRoot } from './carrying.js';
-import { hasLogFile } from '../judge/copy-state.js';
+import { hasLogFile, hasAllRecords } from '../judge/copy-state.js';
 import type { CopyDiagnosis, SegmentDiagnosis } from '../judge/diagnose-segment.js';
 import { wholeIn } from '../judge/diagnose-segment.js';
 import { recordWords, keepCommands } from './keeping.js';
@@ -60,7 +60,7 @@ export function addDecision(
     };
   });
 
-  const choices = candidates.flatMap((favourite) => {
+  const choices = eligible(candidates).flatMap((favourite) => {
     const when = `To keep the records of ${favourite.node}${fills ? `, and give up ${price}` : ''}`;
     const repairs = hosts.map(({ host, copies: targets }): Choice => {
       const donor = join(
@@ -102,6 +102,14 @@ export function addDecision(
     choices,
     ...(differing.length === 0 && { cause: 'not_known' }),
   });
+}
+
+/** Where a copy bears the seal out, no repair takes the records of one that add up to another size. */
+function eligible(copies: readonly CopyDiagnosis[]): readonly CopyDiagnosis[] {
+  const isBorneOut = copies.some(hasAllRecords);
+  return copies.filter(
+    ({ state, records }) => !isBorneOut || state !== 'damaged' || records !== null,
+  );
 }
 
 function partsIn(copy: CopyDiagnosis, offsets: readonly Stretch[]): Stretch[] {

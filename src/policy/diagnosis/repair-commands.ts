@@ -66,7 +66,10 @@ function callsHere(
     const extras = targets.slice(0, 1).flatMap(ownOptions);
     return [
       ...optionsOn(null, plan),
-      ...namedSegments(targets, isSpecial || groups.length > 1 || extras.length > 0),
+      ...namedSegments(
+        targets,
+        isSpecial || plan.backfill || groups.length > 1 || extras.length > 0,
+      ),
       ...extras,
       ...optionsOf('--without', plan.without),
       ...limitFor(targets, plan),

@@ -63,6 +63,8 @@ export interface StepInputs extends KeepingPlace {
   readonly isApart: boolean;
   /** Hosts get each other's whole copies of every segment to mend, not only the records that they lack. */
   readonly wholeCopies: boolean;
+  /** Missing copies of sealed segments are left to their nodes. */
+  readonly backfill: boolean;
 }
 
 export const APPLY: GivenOption = { flag: '--apply' };

@@ -23,6 +23,8 @@ export interface NotKnown extends Stretch {
   readonly what: 'same_records' | 'byte_size' | 'damaged_end';
 }
 
+export type SegmentNotKnown = NotKnown & { readonly segment: string };
+
 /** What putting the records of all copies together leaves open. */
 export interface SegmentLosses {
   readonly lost: readonly LostRecords[];

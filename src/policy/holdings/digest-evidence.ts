@@ -67,8 +67,9 @@ export function digestEvidence(copies: readonly DigestedCopy[], seal: Seal | nul
         ...cuts,
         ...stretches.flatMap(edgesOf),
       ])) {
-        const rank = Math.min(...runs.map((run) => rankOf(run, bounds.first)));
-        const holders = runs.flatMap((run) => (rankOf(run, bounds.first) === rank ? { run } : []));
+        const ranks = runs.map((run) => rankOf(run, bounds.first));
+        const rank = Math.min(...ranks);
+        const holders = runs.flatMap((run, at) => (ranks[at] === rank ? { run } : []));
         const sides = groupBy(holders, ({ run }) =>
           disputes.find(
             (one) => one.node === ownerOf(outline, run).name && includes([one], bounds.first),

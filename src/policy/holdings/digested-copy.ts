@@ -1,6 +1,5 @@
 import { itemAt, sumOf } from '../../basics/lists.js';
 import { FORMATS } from '../../format/frame-format.js';
-import { MIN_FRAME_BYTES } from '../../format/frame/frame.js';
 import { isDamage } from '../../format/scan/tail.js';
 import type { TailClass } from '../../format/scan/tail.js';
 import type {
@@ -10,13 +9,13 @@ import type {
   Source,
   UnfinishedWrite,
 } from '../judge/outline.js';
-import { unfinishedWrite } from '../judge/outline.js';
+import { unfinishedWrite, roomBehind } from '../judge/outline.js';
 import type { ScannedLogFile } from '../judge/seal-decision.js';
 import type { MeasuredHolding } from './copy-holding.js';
-import { readInPlace, hasFalseFrames } from './copy-holding.js';
+import { readInPlace, hasFalseFrames, readIn } from './copy-holding.js';
 import type { Digests } from './digests.js';
 import type { Stretch } from './stretches.js';
-import { allWithout, joined } from './stretches.js';
+import { allWithout, joined, overlapping } from './stretches.js';
 
 /** A copy of which the digests are known, from its files or from an inventory. */
 export interface DigestedCopy extends Digests, Pick<Source, 'role'> {
@@ -38,10 +37,15 @@ export function outlineOf(copies: readonly DigestedCopy[]): Outline {
         firstOffset: first,
         records: Number(last - first + 1n),
       });
+    const amongMisplaced = allWithout(chainOf(copy), readInPlace(holding));
     for (const [at, file] of holding.files.entries()) {
-      for (const stretch of readInPlace({ files: [file] })) addRun(at, true, stretch);
+      const places = readIn({ files: [file] });
+      const stretches = hasFalseFrames(file)
+        ? places.flatMap((place) => overlapping(amongMisplaced, place))
+        : places;
+      for (const stretch of stretches) addRun(at, true, stretch);
     }
-    const finds = allWithout(joined(ranges), readInPlace(holding));
+    const finds = allWithout(joined(ranges), chainOf(copy));
     for (const stretch of scanned.length > 0 ? finds : [])
       addRun(likeliestFile(scanned, stretch.first), false, stretch);
     for (const [at, file] of scanned.entries()) {
@@ -74,10 +78,8 @@ export function outlineOf(copies: readonly DigestedCopy[]): Outline {
 
 /** In which file a record was found, an inventory does not tell: it counts for the one that has most room for it. */
 function likeliestFile(files: readonly ScannedLogFile[], offset: bigint): number {
-  const roomIn = ({ baseOffset, sizeBytes }: ScannedLogFile): number =>
-    2 * sizeBytes - Number(offset - baseOffset) * MIN_FRAME_BYTES;
   const candidates = files.filter((file) => isDamage(file.classification) || hasFalseFrames(file));
-  const [file] = candidates.sort((a, b) => roomIn(b) - roomIn(a));
+  const [file] = candidates.sort((a, b) => roomBehind(b, offset) - roomBehind(a, offset));
   return file ? files.indexOf(file) : files.length - 1;
 }
 
@@ -92,6 +94,11 @@ export function ambiguousIn({ ranges }: Digests): Stretch[] {
 }
 
 /** Offsets whose records may be part of a value. Of one that is in a chain too, that record is the one that was digested. */
-export function doubtfulIn({ doubtful, holding }: DigestedCopy): Stretch[] {
-  return allWithout(doubtful, readInPlace(holding));
+export function doubtfulIn(copy: DigestedCopy): Stretch[] {
+  return allWithout(copy.doubtful, chainOf(copy));
+}
+
+/** Offsets of the records that a node reads in their places. */
+export function chainOf({ inPlace, holding }: DigestedCopy): readonly Stretch[] {
+  return inPlace ?? readInPlace(holding);
 }

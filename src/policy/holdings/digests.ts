@@ -12,6 +12,8 @@ export interface Digests {
   readonly ranges: readonly HeldRange[];
   /** Offsets in them whose frames may be none of the log's. */
   readonly doubtful: readonly Stretch[];
+  /** Offsets whose records stand in their places; absent where all do that a node reads, and in inventories of earlier builds. */
+  readonly inPlace?: readonly Stretch[];
   /** Absent where the last file ends with its last record, and in inventories of earlier builds. */
   readonly tail?: LogTail;
 }

@@ -4,12 +4,12 @@ import { offsetsOf, versionsOf } from '../judge/choice.js';
 import { judge } from '../judge/judge.js';
 import type { Mending } from '../judge/mending.js';
 import { mendingOf } from '../judge/mending.js';
-import type { Aim, CopyMarkers } from '../judge/question.js';
+import type { CopyMarkers } from '../judge/question.js';
 import { sourceFor } from '../judge/question.js';
 import { NO_REMAKING } from '../repair/made-record.js';
 import { hasFalseFrames } from './copy-holding.js';
 import { digestEvidence } from './digest-evidence.js';
-import type { Giver } from './pieces.js';
+import type { Giver, PiecesAim } from './pieces.js';
 import { planPieces } from './pieces.js';
 import { joined } from './stretches.js';
 
@@ -24,7 +24,7 @@ export interface DistantCopy extends CopyMarkers {
 }
 
 /** Puts the digests of copies before the judge, and plans what their hosts are to take from each other. */
-export function mendingByDigests(copies: readonly DistantCopy[], aim: Aim): Mending {
+export function mendingByDigests(copies: readonly DistantCopy[], aim: PiecesAim): Mending {
   const givers = copies.flatMap(({ content }) => (typeof content === 'string' ? [] : content));
   const evidence = digestEvidence(givers, aim.seal);
   const targets = copies.flatMap(({ content, ...copy }) => {

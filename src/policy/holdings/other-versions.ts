@@ -1,10 +1,9 @@
 import { groupBy, itemAt } from '../../basics/lists.js';
 import { minorityOf } from '../minority.js';
 import type { Seal } from '../judge/seal-decision.js';
-import { readInPlace } from './copy-holding.js';
 import { comparableStretches } from './differ-by-ranges.js';
 import type { DigestedCopy } from './digested-copy.js';
-import { ambiguousIn, doubtfulIn } from './digested-copy.js';
+import { ambiguousIn, doubtfulIn, chainOf } from './digested-copy.js';
 import type { Digests } from './digests.js';
 import type { Stretch } from './stretches.js';
 import { allWithout, edgesOf, joined, overlapping } from './stretches.js';
@@ -32,7 +31,7 @@ export function compareDigests(
     const { node, ranges, holding } = copy;
     const { filled = [] } = holding;
     const suspects = joined([...doubtfulIn(copy), ...ambiguousIn(copy)]);
-    const chain = allWithout(readInPlace(holding), joined([...filled, ...suspects]));
+    const chain = allWithout(chainOf(copy), joined([...filled, ...suspects]));
     return {
       node,
       offsets: joined(ranges),

@@ -42,6 +42,11 @@ export interface Giver extends DigestedCopy {
   readonly directory: string;
 }
 
+export interface PiecesAim extends Aim {
+  /** A copy of a sealed segment also gets records that it has, where no digest shows them to be the others'. */
+  readonly crossChecks?: boolean;
+}
+
 /**
  * Plans what is to be brought to a copy's host so that it can be mended there. One that holds other versions of some records
  * gets the others' too: `repair` then names the very offsets, and decides nothing.
@@ -56,12 +61,12 @@ export function planPieces(
     spans,
     outcome,
   }: CopyJudgement<DigestedVersion, CopyToJudge & { readonly node: string }>,
-  { seal, activeFrom }: Aim,
+  { seal, activeFrom, crossChecks = false }: PiecesAim,
 ): Piece[] {
   const taker = source === null ? null : itemAt(givers, source);
   // Two histories must not be joined, and only the taker's host can hold what digests leave open against each other.
   const replicas = givers.filter(({ role }) => role === 'replica');
-  const isJoined = activeFrom !== null || (seal !== null && outcome === 'mended');
+  const isJoined = activeFrom !== null || (crossChecks && seal !== null && outcome === 'mended');
   const doubts = taker && isJoined ? uncheckedIn(taker, replicas) : [];
   // What was found behind the last record that can be read may be a part of a damaged one's value.
   const isEndOpen = !seal && activeFrom === null && isDamage(taker?.scanned.at(-1)?.classification);

@@ -1,12 +1,19 @@
 import { compareBigints, larger, smaller } from '../../basics/bigints.js';
 import { itemAt } from '../../basics/lists.js';
-import { MIN_FRAME_BYTES } from '../../format/frame/frame.js';
 import { isDamage } from '../../format/scan/tail.js';
 import { LARGEST_HOLE } from '../holdings/stretches.js';
 import type { VersionOutline } from './choice.js';
 import type { CopyEnd, EndDamage, Evidence } from './evidence.js';
 import type { FileOutline, NamedFile, Outline, RunOutline, Source } from './outline.js';
-import { endOf, filesOf, holds, ownerOf, sourceOf, unfinishedWriteIn } from './outline.js';
+import {
+  endOf,
+  filesOf,
+  holds,
+  ownerOf,
+  sourceOf,
+  unfinishedWriteIn,
+  roomBehind,
+} from './outline.js';
 import type { Aim, CopyToJudge } from './question.js';
 
 /** The offsets that a copy is to hold, the end excluded. */
@@ -147,13 +154,9 @@ function reachOf(outline: Outline, sources: readonly number[], start: bigint): b
   return reach;
 }
 
-/**
- * Whether a file can have had so many records, also where half of its bytes are lost: an offset past that was found
- * inside some value.
- */
+/** An offset for which its file has no room was found inside some value. */
 function isPlausible({ baseOffset, sizeBytes }: FileOutline, run: RunOutline): boolean {
-  if (run.chain || baseOffset === null) return true;
-  return (endOf(run) - baseOffset) * BigInt(MIN_FRAME_BYTES) <= BigInt(sizeBytes) * 2n;
+  return run.chain || baseOffset === null || roomBehind({ baseOffset, sizeBytes }, endOf(run)) >= 0;
 }
 
 /** The files of a copy that are to stay. What starts at a recorded end holds none of the records; a log that goes on has an empty file there. */

@@ -47,3 +47,7 @@ export function isOrphanedFence(segment: ComparedFacts, node: string): boolean {
 export function hasLogFile({ status }: { readonly status: CopyStatus | null }): boolean {
   return status !== null && status !== 'missing' && status !== 'empty';
 }
+
+export function hasAllRecords({ state }: { readonly state: CopyState }): boolean {
+  return state === 'good' || state === 'good_after_settle';
+}

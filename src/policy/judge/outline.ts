@@ -1,6 +1,7 @@
 import { compareBigints } from '../../basics/bigints.js';
 import { itemAt } from '../../basics/lists.js';
 import type { FormatName } from '../../format/frame-format.js';
+import { MIN_FRAME_BYTES } from '../../format/frame/frame.js';
 import type { TailClass } from '../../format/scan/tail.js';
 import { TAIL_WINDOW_BYTES } from '../../format/scan/tail.js';
 import type { Stretch } from '../holdings/stretches.js';
@@ -110,4 +111,12 @@ export function segmentFormat({ files }: Outline, source: number | null): Format
     witnesses[0] ??
     files.find(({ format }) => format !== null);
   return file?.format ?? 'record';
+}
+
+/** Bytes that a file has to spare if it reaches up to an offset, also where half of its bytes are lost; negative if it cannot. */
+export function roomBehind(
+  { baseOffset, sizeBytes }: Pick<NamedFile, 'baseOffset' | 'sizeBytes'>,
+  offset: bigint,
+): number {
+  return 2 * sizeBytes - Number(offset - baseOffset) * MIN_FRAME_BYTES;
 }

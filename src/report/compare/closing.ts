@@ -1,5 +1,6 @@
 import { sumOf } from '../../basics/lists.js';
 import type { ComparisonEnd } from '../../operations/compare/compare.js';
+import { notKnownSentences } from '../../policy/findings/segments/not-known.js';
 import type { CompareVerdict, ComparedSegment } from '../../policy/judge/compare-verdict.js';
 import { COMPARE_VERDICTS, passes } from '../../policy/judge/compare-verdict.js';
 import { gapText } from '../../policy/findings/logs/gap.js';
@@ -47,9 +48,11 @@ function append(lists: Map<string, string[]>, key: string, value: string): void 
   else lists.set(key, [value]);
 }
 
+const BY_RANGES = 'Inventories tell of whole ranges: not every record in them need differ.';
+
 /** What the verdicts alone do not say: each thing once, with the segments that it is true of. */
 export function compareRemarks(
-  { skipped, summary }: ComparisonEnd,
+  { skipped, summary, takenAt, notKnown }: ComparisonEnd,
   { gaps, differences, strays, missing }: SegmentNotes,
 ): string[] {
   const withoutNodes = skipped.filter(({ reason }) => reason === 'replica_not_supplied');
@@ -58,6 +61,8 @@ export function compareRemarks(
   const lines = [
     ...gaps,
     ...differences,
+    ...(takenAt !== null && differences.length > 0 ? [BY_RANGES] : []),
+    ...notKnownSentences(notKnown).map(safeText),
     ...[...strays].map(
       ([node, ids]) =>
         `${safeText(node)}: has a copy and is not of the replica set: ${names(ids)}.`,

@@ -84,9 +84,18 @@ export function clusterDocument({
   running,
   without,
   lagging,
+  notKnown,
   filled,
   kept,
   steps,
 }: Diagnosis): object {
-  return { running, without, lagging, filled, kept, steps: steps.map(stepAnswer) };
+  return {
+    running,
+    without,
+    lagging,
+    ...(notKnown && { notKnown }),
+    filled,
+    kept,
+    steps: steps.map(stepAnswer),
+  };
 }

@@ -30,10 +30,15 @@ export function headlineText({ verdict, loss }: Headline): string {
 }
 
 /** That no copy needs anything does not make a cluster healthy. */
-function withoutNeeds({ summary, steps, kept, errors }: Diagnosis, total: string): Headline {
+function withoutNeeds(
+  { summary, steps, kept, errors, notKnown }: Diagnosis,
+  total: string,
+): Headline {
   const doubt = (verdict: string): Headline => ({ tone: 'unknown', verdict });
   if (kept.length > 0)
     return doubt(`The copies of ${total} agree, but kept ones have other records`);
+  if (summary.isHealthy && notKnown)
+    return doubt(`No damage in ${total}; whether all copies agree is not known`);
   if (summary.isHealthy) return { tone: 'good', verdict: `Healthy: ${total}, nothing to do` };
   if (summary.segments === 0)
     return { tone: 'bad', verdict: 'No copy was found, so nothing can be said' };

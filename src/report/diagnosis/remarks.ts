@@ -1,5 +1,8 @@
+import { groupBy } from '../../basics/lists.js';
 import { rfc3339 } from '../../basics/timestamp.js';
 import type { Diagnosis } from '../../operations/diagnose/diagnose.js';
+import { fetchableCopies } from '../../policy/diagnosis/backfills.js';
+import { notKnownSentences } from '../../policy/findings/segments/not-known.js';
 import type { SegmentDiagnosis } from '../../policy/judge/diagnose-segment.js';
 import { count, stretchesText, SHOWN_LOSSES, number } from '../../policy/findings/counting.js';
 import { givenUpLines } from '../../policy/findings/given-up.js';
@@ -11,7 +14,19 @@ const SHOWN_KEPT = 3;
 
 /** What is worth knowing of a cluster, healthy or not: a sentence or two each. */
 export function remarksOf(diagnosis: Diagnosis): string[] {
-  return [...pastLossRemarks(diagnosis), ...nodeRemarks(diagnosis)];
+  return [...pastLossRemarks(diagnosis), ...nodeRemarks(diagnosis), ...backfillRemarks(diagnosis)];
+}
+
+/** More missing copies than these are a lost disk, which takes long to fill while all nodes stand still. */
+const FEW_COPIES = 20;
+
+function backfillRemarks({ segments }: Diagnosis): string[] {
+  return [...groupBy(segments.flatMap(fetchableCopies), ({ node }) => node)]
+    .filter(([, { length }]) => length > FEW_COPIES)
+    .map(
+      ([node, { length }]) =>
+        `${node} lacks ${count(length, 'sealed segment')} that it can fetch itself while it runs. For shorter steps that leave them to it, add --backfill.`,
+    );
 }
 
 /** Records that were given up, or that only a kept copy still has. */
@@ -30,16 +45,13 @@ export function pastLossRemarks({ filled, kept, steps }: Diagnosis): string[] {
 }
 
 /** Nodes that run, and those that are done without. */
-export function nodeRemarks({ running, without, lagging, takenAt, steps }: Diagnosis): string[] {
+export function nodeRemarks({ running, without, lagging, notKnown, steps }: Diagnosis): string[] {
   const remarks: string[] = [];
   if (running.length > 0) remarks.push(`Running: ${sentenceList(running)}.`);
   if (lagging.length > 0) {
-    const doubt =
-      takenAt === null
-        ? ''
-        : ' Whether they agree in their last records is not known from inventories.';
     remarks.push(
-      `The copies of ${count(lagging.length, 'active segment')} end at different offsets, as is usual while nodes write.${doubt}`,
+      `The copies of ${count(lagging.length, 'active segment')} end at different offsets, as is usual while nodes write.`,
+      ...notKnownSentences(notKnown),
     );
   }
   return steps.some(({ kind }) => kind === 'start')

@@ -34,8 +34,8 @@ function adviceOf(segment: SegmentDiagnosis, { steps }: Diagnosis) {
   };
 }
 
-export const isKnown = ({ notKnown, unsure }: SegmentDiagnosis): boolean =>
-  notKnown.length + unsure.length === 0;
+export const isKnown = ({ notKnown, unsure, copies }: SegmentDiagnosis): boolean =>
+  notKnown.length + unsure.length === 0 && copies.every(({ state }) => state !== 'unknown');
 export const kindsOf = ({ steps }: Diagnosis) =>
   [...new Set(steps.map(({ kind }) => kind))].filter((kind) => !ERRANDS.includes(kind));
 

@@ -29,6 +29,7 @@ function judged({ segments, ...rest }: Comparison) {
     ...rest,
     takenAt: null,
     pieces: [],
+    notKnown: [],
     segments: segments.map((one) => ({ ...one, differs: [] })),
   };
 }

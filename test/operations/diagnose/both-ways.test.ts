@@ -8,6 +8,7 @@ import { inProcessRunner } from '../../../src/operations/work/jobs.js';
 import type { SegmentDiagnosis } from '../../../src/policy/judge/diagnose-segment.js';
 import { DEFAULT_RANGE_RULE } from '../../../src/policy/holdings/held-range.js';
 import type { Diagnosis } from '../../../src/operations/diagnose/diagnose.js';
+import { remarksOf } from '../../../src/report/diagnosis/remarks.js';
 import { kindsOf } from '../../helpers/operations/both-ways.js';
 import {
   makeAilingCluster,
@@ -128,32 +129,34 @@ test('the size that one copy shows to be wrong is wrong for all', async () => {
   }
 });
 
-test.each([
-  [20, 'repair'],
-  [21, 'backfill'],
-])('on a host of its own, a node without %i sealed segments needs a %s', async (length, need) => {
-  const directory = tempDirectory();
-  const roots = new Map(['n1', 'n2'].map((node) => [node, join(directory, node)]));
-  const segments = Array.from({ length }, (_, n): AilingSegment => {
-    const name = `orders-r${n}-s0`;
-    writeLog(join(directory, 'n1', name), 0, frames(0, 1));
-    return { name, start: 0n, truth: [frames(0, 1)], state: 'sealed', replicaSet: ['n1', 'n2'] };
-  });
-  mkdirSync(join(directory, 'n2'));
-  writeMetadata({ directory, roots, segments });
-  const inventories = [await writeRecords(join(directory, 'inventory.json'), roots)];
-  const request = {
-    nodes: [],
-    inventories,
-    metadata: [join(directory, 'metadata.json')],
-    ignoreFormat: false,
-  };
-  const diagnosis = await diagnose(nodeDisk, request, inProcessRunner(nodeDisk));
-  expect(diagnosis.segments.map(({ copies }) => copies[0]?.need)).toEqual(segments.map(() => need));
-  expect(kindsOf(diagnosis)).toEqual([
-    'volume',
-    ...(need === 'repair' ? [need] : []),
-    'start',
-    'check',
-  ]);
-});
+test.each(['repair', 'backfill'])(
+  'a lost disk needs a %s both ways, as was asked for',
+  async (need) => {
+    const directory = tempDirectory();
+    const roots = new Map(['n1', 'n2'].map((node) => [node, join(directory, node)]));
+    const segments = Array.from({ length: 21 }, (_, n): AilingSegment => {
+      const name = `orders-r${n}-s0`;
+      writeLog(join(directory, 'n1', name), 0, frames(0, 1));
+      return { name, start: 0n, truth: [frames(0, 1)], state: 'sealed', replicaSet: ['n1', 'n2'] };
+    });
+    mkdirSync(join(directory, 'n2'));
+    writeMetadata({ directory, roots, segments });
+    const inventories = [await writeRecords(join(directory, 'inventory.json'), roots)];
+    const backfill = need === 'backfill';
+    const request = { metadata: [join(directory, 'metadata.json')], ignoreFormat: false, backfill };
+    const nodes = [...roots].map(([node, root]) => ({ node, root }));
+    for (const sources of [{ nodes }, { nodes: [], inventories }]) {
+      const diagnosis = await diagnose(
+        withoutProcesses(nodeDisk),
+        { ...request, ...sources },
+        inProcessRunner(nodeDisk),
+      );
+      expect(diagnosis.segments.map(({ copies }) => copies[0]?.need)).toEqual(
+        segments.map(() => need),
+      );
+      expect(kindsOf(diagnosis)).toEqual(['volume', ...(backfill ? [] : [need]), 'start', 'check']);
+      expect(diagnosis.steps.at(-1)?.commands[0]?.includes('--backfill')).toBe(backfill);
+      expect(remarksOf(diagnosis).join().includes('add --backfill')).toBe(!backfill);
+    }
+  },
+);

@@ -1,3 +1,8 @@
+import { headlineOf } from '../../../src/report/diagnosis/headline.js';
+import { lossSentences, remarksOf } from '../../../src/report/diagnosis/remarks.js';
+import { runHere } from '../../helpers/cli/following.js';
+import { snapshotTree } from '../../helpers/clusters/log-files.js';
+import { kindsOf } from '../../helpers/operations/both-ways.js';
 import { join } from 'node:path';
 import { expect, onTestFinished, test } from 'vitest';
 import { itemAt } from '../../../src/basics/lists.js';
@@ -8,11 +13,17 @@ import type { DiagnoseRequest } from '../../../src/operations/diagnose/survey.js
 import { inProcessRunner } from '../../../src/operations/work/jobs.js';
 import { DEFAULT_RANGE_RULE } from '../../../src/policy/holdings/held-range.js';
 import { Operator } from '../../helpers/cli/operator.js';
-import { heldRecords } from '../../helpers/clusters/ailing-cluster.js';
+import { heldRecords, writeMetadata } from '../../helpers/clusters/ailing-cluster.js';
 import type { AilingCluster } from '../../helpers/clusters/ailing-cluster.js';
 import { writeRecords } from '../../helpers/clusters/inventories.js';
 import type { Place } from '../../helpers/cli/operator.js';
-import { MISHAPS, MISHAP_SEGMENT, soundCluster } from '../../helpers/clusters/mishaps.js';
+import {
+  END,
+  ROLL,
+  MISHAPS,
+  MISHAP_SEGMENT,
+  soundCluster,
+} from '../../helpers/clusters/mishaps.js';
 import type { MishapName } from '../../helpers/clusters/mishaps.js';
 import { withoutProcesses } from '../../helpers/disk/quiet-disk.js';
 import { tempDirectory } from '../../helpers/disk/temp.js';
@@ -23,6 +34,7 @@ const CLUSTERS = Number(process.env['DIAGNOSE_CLUSTERS'] ?? 20);
 const FIRST = Number(process.env['DIAGNOSE_FIRST'] ?? 1);
 
 const NAMES = Object.keys(MISHAPS) as MishapName[];
+const ALL = 'n1 n2 n3';
 const STATES = ['sealed', 'active'] as const;
 
 /** The state of a segment, and what befalls it on which nodes. */
@@ -58,13 +70,14 @@ async function diagnoseBothWays(
 async function follow(story: Story, place: Place): Promise<unknown> {
   const cluster = clusterAfter(story);
   const segment = itemAt(cluster.segments, 0);
-  const records = heldRecords(cluster, segment, 'roots');
+  // A misplaced frame gives way to the record that its own copy has in that place.
+  const end = story.join().includes('history') ? ROLL : END;
+  const records = heldRecords(cluster, segment, 'roots').filter(({ offset }) => offset < end);
   const home = process.cwd();
   process.chdir(cluster.directory);
   onTestFinished(() => process.chdir(home));
   const operator = new Operator(cluster, randomFrom(1));
   await operator.untilStart(await operator.begin(place));
-  if (operator.decided.size > 0 && operator.isRefused) return null;
   const { segments, filled } = await operator.begin('here');
   const needs = segments.map(({ copies }) => copies[0]?.need).filter((need) => need !== 'seal');
   expect(needs, `${place}\n${operator.transcript}`).toEqual([]);
@@ -88,13 +101,20 @@ async function expectOneEnd(story: Story): Promise<void> {
 function randomStory(seed: number): Story {
   const random = randomFrom(seed);
   const anyOf = <T>(list: readonly T[]): T => itemAt(list, random(list.length));
-  const event = () => [anyOf(NAMES), anyOf(['n1', 'n2', 'n3', 'n1 n2', 'n1 n2 n3'])] as const;
+  const event = () => [anyOf(NAMES), anyOf(['n1', 'n2', 'n3', 'n1 n2', ALL])] as const;
   return [anyOf(STATES), ...Array.from({ length: 2 + random(2) }, event)];
 }
 
 const STORIES: Story[] = [
+  ['sealed', ['another history', 'n3'], ['a torn write', 'n1']],
+  [
+    'sealed',
+    ['a doubled last frame', ALL],
+    ['a linked file', 'n3'],
+    ['blank room in the last file', 'n1 n2'],
+  ],
   ...NAMES.flatMap((name) =>
-    STATES.flatMap((state) => ['n1', 'n1 n2 n3'].map((nodes): Story => [state, [name, nodes]])),
+    STATES.flatMap((state) => ['n1', ALL].map((nodes): Story => [state, [name, nodes]])),
   ),
   ...Array.from({ length: CLUSTERS }, (_, n) => randomStory(FIRST + n)),
 ];
@@ -103,3 +123,87 @@ test.each(STORIES.map((story) => [story.join('; '), story] as const))(
   'log roots and inventories lead to one end: %s',
   (_, story) => expectOneEnd(story),
 );
+
+test.each<[MishapName, string]>([
+  ['a sealed last file cut short', 'bytes of damage behind its last whole record'],
+  ['records in front', 'offsets 98 to 99, in front of the recorded start'],
+])('what a repair cuts off is named and kept first: %s', async (mishap, words) => {
+  for (const { segments, steps } of await diagnoseBothWays(
+    clusterAfter(['active', [mishap, ALL]]),
+  )) {
+    expect(lossSentences(segments)[0]).toContain(words);
+    expect(steps[0]?.kind).toBe('keep');
+  }
+});
+
+test.each(STATES)('no record goes for a start that no file bears out: %s', async (state) => {
+  const cluster = clusterAfter([state]);
+  writeMetadata({ ...cluster, segments: cluster.segments.map((one) => ({ ...one, start: 102n })) });
+  for (const diagnosis of await diagnoseBothWays(cluster)) {
+    expect(diagnosis.summary.lostRecords).toBe(0n);
+    expect(kindsOf(diagnosis)).toEqual(['retake', 'start', 'check']);
+  }
+});
+
+test('a name that no segment reaches tells of no loss', async () => {
+  const cluster = clusterAfter(['active', ['an empty file far past the end', 'n1']]);
+  for (const { segments } of await diagnoseBothWays(cluster))
+    expect(segments).toMatchObject([
+      { lost: [], copies: [{ need: 'repair' }, { need: 'nothing' }, { need: 'nothing' }] },
+    ]);
+});
+
+test('no record is given up that a file with a bad name may have', async () => {
+  const { directory } = clusterAfter([
+    'sealed',
+    ['a lost first file', ALL],
+    ['a file not named by an offset', 'n1'],
+  ]);
+  const { stdout } = await runHere([
+    'repair',
+    '--cluster',
+    join(directory, 'cluster.json'),
+    '--fill-lost',
+    '--json',
+  ]);
+  expect(stdout).toContain('a copy that cannot be read now may have what is missing');
+});
+
+test.each(STATES)('pieces never join two histories: %s', async (state) => {
+  const cluster = clusterAfter([state, ['another, shorter history', 'n1']]);
+  const files = snapshotTree(join(cluster.directory, 'n1/data'));
+  const operator = new Operator(cluster, () => 1);
+  for (const step of (await operator.begin('apart')).steps) await operator.take(step);
+  expect(operator.transcript).toContain('conflict');
+  expect(snapshotTree(join(cluster.directory, 'n1/data'))).toEqual(files);
+});
+
+test('a doubled last frame is mended in the first round on hosts of their own', async () => {
+  const operator = new Operator(
+    clusterAfter(['active', ['a doubled last frame', 'n1']]),
+    randomFrom(1),
+  );
+  await operator.untilStart(await operator.begin('apart'));
+  expect(operator.answers.map(({ summary }) => summary.is_healthy)).toEqual([false, true]);
+});
+
+test('what inventories of running nodes leave open is told, and finer ones find it out', async () => {
+  const cluster = clusterAfter(['active', ['another, shorter history', 'n2']]);
+  const [, coarse] = await diagnoseBothWays(cluster, { running: true });
+  expect(coarse.notKnown).toEqual([
+    { segment: MISHAP_SEGMENT, what: 'same_records', first: 100n, last: 107n },
+  ]);
+  expect(headlineOf(coarse).tone).toBe('unknown');
+  expect(remarksOf(coarse).join()).toContain('--range-records 1');
+  const { stdout } = await runHere([
+    'compare',
+    '--inventory',
+    join(cluster.directory, 'all.json'),
+    '--json',
+  ]);
+  expect(JSON.parse(stdout)).toMatchObject({
+    not_known: [{ what: 'same_records', first: 100, last: 107 }],
+  });
+  for (const { segments } of await diagnoseBothWays(cluster, { running: true }, 1))
+    expect(segments).toMatchObject([{ differing: [{ first: 107n, last: 107n }] }]);
+});

@@ -1,5 +1,6 @@
+import { groupBy } from '../../../basics/lists.js';
 import { SHOWN_LOSSES, count, sentenceList } from '../counting.js';
-import type { SegmentFacts, SegmentFinding, NotKnown } from '../segment-facts.js';
+import type { SegmentFinding, NotKnown, SegmentLosses, SegmentNotKnown } from '../segment-facts.js';
 
 export const openQuestions: SegmentFinding = {
   term: 'not_known',
@@ -10,7 +11,8 @@ export const openQuestions: SegmentFinding = {
     'not tell whether they agree (same_records), nor what the records take up to a seal inside it (byte_size), nor ' +
     'how many of them stood in the damage at the end of a copy (damaged_end).',
   next: 'Follow the steps: repair and settle read the bytes on each host, and new inventories tell before the start.',
-  tell: notKnownSentences,
+  tell: (segments) =>
+    notKnownSentences(segments.flatMap((facts) => notKnownOf(facts.segment, facts))),
 };
 
 const FINER = '"malachi inventory --records --range-records 1"';
@@ -21,15 +23,16 @@ const OPEN_QUESTIONS: Readonly<Record<NotKnown['what'], string>> = {
   damaged_end: 'can give each other all that stood in a damaged end. "malachi repair" finds out',
 };
 
-function notKnownSentences(segments: readonly SegmentFacts[]): string[] {
-  return Object.entries(OPEN_QUESTIONS).flatMap(([what, question]) => {
-    const names = segments.flatMap(({ segment, notKnown }) =>
-      notKnown.some((doubt) => doubt.what === what) ? segment : [],
-    );
+export function notKnownOf(segment: string, { notKnown }: SegmentLosses): SegmentNotKnown[] {
+  return notKnown.map((doubt) => ({ segment, ...doubt }));
+}
+
+/** A sentence for each open question, with the command that answers it. */
+export function notKnownSentences(doubts: readonly SegmentNotKnown[] = []): string[] {
+  return [...groupBy(doubts, ({ what }) => what)].map(([what, group]) => {
+    const names = [...new Set(group.map(({ segment }) => segment))];
     const which =
       names.length > SHOWN_LOSSES ? count(names.length, 'segment') : sentenceList(names);
-    return names.length > 0
-      ? `Not known from inventories: whether the copies of ${which} ${question}.`
-      : [];
+    return `Not known from inventories: whether the copies of ${which} ${OPEN_QUESTIONS[what]}.`;
   });
 }
