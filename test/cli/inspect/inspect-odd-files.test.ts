@@ -3,7 +3,8 @@ import { spawnSync } from 'node:child_process';
 import { join } from 'node:path';
 import { describe, expect, test } from 'vitest';
 import { encodeFrame } from '../../../src/format/frame/frame.js';
-import { bareEnvironment, bin, malachi } from '../../helpers/cli/cli.js';
+import { bareEnvironment, malachi } from '../../helpers/cli/cli.js';
+import { NOBODY, binForAll } from '../../helpers/cli/other-user.js';
 import { tempDirectory } from '../../helpers/disk/temp.js';
 import { golden, inspectJson, LOG } from '../../helpers/operations/inspecting.js';
 
@@ -65,12 +66,15 @@ describe('odd files', () => {
     writeFileSync(join(root, LOG), '');
     chmodSync(root, 0o755);
     chmodSync(join(root, LOG), 0o000);
-    const user = process.getuid?.() === 0 ? { uid: 65534, gid: 65534 } : {};
-    const { status, stderr } = spawnSync(process.execPath, [bin, 'inspect', join(root, LOG)], {
-      encoding: 'utf8',
-      env: bareEnvironment,
-      ...user,
-    });
+    const { status, stderr } = spawnSync(
+      process.execPath,
+      [binForAll(), 'inspect', join(root, LOG)],
+      {
+        encoding: 'utf8',
+        env: bareEnvironment,
+        ...NOBODY,
+      },
+    );
     expect(status).toBe(3);
     expect(stderr).toContain('EACCES');
   });

@@ -2,7 +2,8 @@ import { spawnSync } from 'node:child_process';
 import { chmodSync, mkdirSync, symlinkSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { describe, expect, test } from 'vitest';
-import { bareEnvironment, bin, malachi, parseAnswer } from '../../helpers/cli/cli.js';
+import { bareEnvironment, malachi, parseAnswer } from '../../helpers/cli/cli.js';
+import { NOBODY, binForAll } from '../../helpers/cli/other-user.js';
 import { clusterRoot, expectedCluster, metadataPath } from '../../helpers/clusters/cluster.js';
 import type { PlanAnswerJson } from '../../helpers/cli/plan.js';
 import { expectGolden, metadata, nodesOf, plan } from '../../helpers/cli/plan.js';
@@ -184,12 +185,17 @@ describe('exit codes', () => {
     chmodSync(join(cluster, '..'), 0o755);
     const closed = join(cluster, 'n1/shard_0/Z-r0-s1');
     chmodSync(closed, 0o000);
-    const user = process.getuid?.() === 0 ? { uid: 65534, gid: 65534 } : {};
     const run = (...args: string[]) => {
-      const options = { encoding: 'utf8', env: bareEnvironment, ...user } as const;
-      return spawnSync(process.execPath, [bin, ...args], options);
+      const options = { encoding: 'utf8', env: bareEnvironment, ...NOBODY } as const;
+      return spawnSync(process.execPath, [binForAll(), ...args], options);
     };
-    const args = [...metadata, ...nodesOf(cluster), '--batch-size', '1000'];
+    const args = [
+      '--metadata',
+      join(cluster, 'metadata.json'),
+      ...nodesOf(cluster),
+      '--batch-size',
+      '1000',
+    ];
     const { status, stdout, stderr } = run('plan-overrun', '--json', ...args);
     const inventory = run('inventory', '--node', `malachi@n1=${join(cluster, 'n1')}`);
     chmodSync(closed, 0o755);

@@ -12,7 +12,8 @@ import {
 } from 'node:fs';
 import { join } from 'node:path';
 import { describe, expect, test } from 'vitest';
-import { bareEnvironment, bin } from '../../helpers/cli/cli.js';
+import { bareEnvironment } from '../../helpers/cli/cli.js';
+import { NOBODY, binForAll } from '../../helpers/cli/other-user.js';
 import { fixtures } from '../../helpers/clusters/golden.js';
 import { tempCopy } from '../../helpers/disk/temp.js';
 
@@ -45,6 +46,7 @@ function clusterOf(owner: readonly [number, number], files: number, directories:
     chmodSync(path, lstatSync(path).isDirectory() ? directories : files);
     if (isRoot) chownSync(path, ...owner);
   }
+  const bin = binForAll();
   const run = (mask: string, user: object, ...args: string[]): void => {
     const script = `umask ${mask}; exec "$@"`;
     const ran = spawnSync('sh', ['-c', script, 'sh', process.execPath, bin, ...args], {
@@ -60,7 +62,6 @@ function clusterOf(owner: readonly [number, number], files: number, directories:
 }
 
 const SELF = [process.getuid?.() ?? 0, process.getgid?.() ?? 0] as const;
-const NOBODY = isRoot ? { uid: 65534, gid: 65534 } : {};
 const nobody = isRoot ? ([65534, 65534] as const) : SELF;
 
 describe('what is written anew in a log root has the owner and permissions of what was there', () => {

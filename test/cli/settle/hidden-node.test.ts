@@ -7,6 +7,7 @@ import type { TestContext } from 'vitest';
 import { describe, expect, onTestFinished, test } from 'vitest';
 import { nodeDisk } from '../../../src/disk/node-disk.js';
 import { bareEnvironment, bin, parseAnswer } from '../../helpers/cli/cli.js';
+import { binForAll } from '../../helpers/cli/other-user.js';
 import { tempCopy } from '../../helpers/disk/temp.js';
 
 /*
@@ -29,7 +30,7 @@ const WAYS: Record<string, readonly string[]> = {
 const PROCESSES_ALONE = after('mount -t proc -o subset=pid proc /proc');
 
 function run(way: readonly string[], args: readonly string[], environment = bareEnvironment) {
-  const [program = '', ...before] = [...way, process.execPath, bin];
+  const [program = '', ...before] = [...way, process.execPath, binForAll()];
   return spawnSync(program, [...before, ...args], { encoding: 'utf8', env: environment });
 }
 
