@@ -1,13 +1,15 @@
 import { sumOf } from '../../basics/lists.js';
 import type { ScrubAnswer, FindingAnswer } from '../../operations/scrub/scrub-answer.js';
-import { paragraph } from '../prose.js';
+import { paragraph, paragraphs } from '../prose.js';
 import { safeText } from '../safe-text.js';
 import { type Style } from '../style.js';
-import { bytesInUnits, count, number, sentenceList } from '../words.js';
+import { bytesInUnits, count, number, sentenceList, wrap } from '../words.js';
 
 /** The answer for a person: each open finding, what was skipped, and how far the run came. */
 export function renderScrub(answer: ScrubAnswer, style: Style): string {
-  const skips = answer.skipped.map(({ path, reason }) => `Skipped ${safeText(path)}: ${reason}\n`);
+  const skips = answer.skipped.map(({ path, reason }) =>
+    entry(`Skipped ${safeText(path)}: ${reason}`, style),
+  );
   const findings = answer.findings.map((finding) => findingText(finding, style));
   const lines = [
     ...leftOutLines(answer, style),
@@ -30,9 +32,14 @@ function findingText(finding: FindingAnswer, style: Style): string {
   const good = lastSeenGood === null ? 'never seen good' : `last seen good ${lastSeenGood}`;
   const at = place === '' ? '' : ` at ${place}`;
   return (
-    `${style.chalk.red(kind)}${at}: ${safeText(path)}\n` +
-    `  ${safeText(detail)}\n  first seen ${firstSeen}, ${good}\n`
+    entry(`${style.chalk.red(kind)}${at}: ${safeText(path)}`, style) +
+    paragraphs([detail, `first seen ${firstSeen}, ${good}`], style, 2)
   );
+}
+
+/** Off a terminal a path stays on the line that says what is wrong with it, for `grep`. */
+function entry(text: string, { columns }: Style): string {
+  return `${wrap(text, columns - 2).join('\n  ')}\n`;
 }
 
 function summaryLine(answer: ScrubAnswer): string {

@@ -1,4 +1,4 @@
-import { spawn } from 'node:child_process';
+import { spawn, spawnSync } from 'node:child_process';
 import { text } from 'node:stream/consumers';
 import { existsSync, mkdirSync, readFileSync, readdirSync, statSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
@@ -161,4 +161,24 @@ test('143: SIGTERM ends a run with its state written and its answer told; a seco
   expect(readFileSync(metrics, 'utf8')).toContain('last_run_exit_code{node="malachi@n1"} 143\n');
   const { stdout } = malachi([...args, '--json', '--max-time', '1s', '--max-rate', '256KiB']);
   expect(parseAnswer<{ never_checked: number }>(stdout).never_checked).toBeLessThan(24);
+});
+
+test('findings fit a terminal of 80 columns, with their paths whole', () => {
+  const cwd = fileURLToPath(new URL('../../..', import.meta.url));
+  const line = 'stty cols 80; "$NODE" "$BIN" scrub --node n2=fixtures/incident/n2 --state "$STATE"';
+  const env = {
+    ...bareEnvironment,
+    TERM: 'dumb',
+    NODE: process.execPath,
+    BIN: bin,
+    STATE: join(place, 'state'),
+  };
+  const { stdout } = spawnSync('script', ['-qec', line, '/dev/null'], {
+    cwd,
+    env,
+    encoding: 'utf8',
+  });
+  const lines = stdout.split('\r\n');
+  expect(lines).toContain('  fixtures/incident/n2/orders-r0-s2/00000000000000000070.log');
+  expect(lines.filter(({ length }) => length > 80)).toEqual([]);
 });
