@@ -36,7 +36,7 @@ export interface PreparedMend {
   /** The copy's files as they are. */
   readonly present: readonly PresentFile[];
   readonly changes: readonly FileChange[];
-  /** The copy's directory was not there, or held nothing. */
+  /** This run made the copy's directory. An empty one that was there may be a node's as well as a killed run's. */
   readonly directoryMade: boolean;
 }
 
@@ -53,14 +53,13 @@ export function* prepareMendSteps(disk: Disk, plan: CopyMend): Steps<PreparedMen
   requireAsSeen(disk, plan.seen);
   const { directory } = plan;
   try {
-    const isMade = makeIfMissing(disk, plan);
+    const directoryMade = makeIfMissing(disk, plan);
     removeLeftOvers(disk, directory);
     const present = listForChange(disk, plan.logRoot, directory);
     requireRoom(disk, directory, sumOf(plan.files, roomOf) + 2 * BLOCK_BYTES, 'for the new files');
     const changes = yield* prepareFiles(disk, plan, present);
     disk.syncDirectory(directory);
     requireAsSeen(disk, plan.seen);
-    const directoryMade = isMade || holdsNothingElse(disk, directory);
     return { plan, present, changes, directoryMade };
   } catch (error) {
     discardPrepared(disk, plan);
@@ -86,11 +85,6 @@ function makeIfMissing(disk: Disk, { directory }: CopyMend): boolean {
   makeDirectoryForOwner(disk, directory);
   disk.syncDirectory(dirname(directory));
   return true;
-}
-
-/** An earlier run that was killed may have left a directory with nothing but what it had made ready. */
-function holdsNothingElse(disk: Disk, directory: string): boolean {
-  return disk.readDirectory(directory).every(({ name }) => name.endsWith(READY_SUFFIX));
 }
 
 /** A log file, if it is new, and the most that its sidecars can take. */

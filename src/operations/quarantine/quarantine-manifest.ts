@@ -70,6 +70,11 @@ export interface Manifest {
   readonly files: readonly ManifestFile[];
 }
 
+/** Whether the copy had no file before the change. */
+export function wasEmpty({ files }: Manifest): boolean {
+  return files.every(({ before }) => before === null);
+}
+
 export function renderManifest(manifest: Manifest): string {
   const { files, ...head } = manifest;
   const document = {
@@ -152,7 +157,7 @@ function parseManifest(path: string, text: string): Manifest {
   };
   requirePlace(root, manifest);
   requireFilesOnce(root, manifest);
-  if (manifest.directoryMade && manifest.files.some(({ before }) => before !== null)) {
+  if (manifest.directoryMade && !wasEmpty(manifest)) {
     throw root.field('directory_made').error('false beside files that were there before');
   }
   return manifest;

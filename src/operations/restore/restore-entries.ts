@@ -12,7 +12,12 @@ import type { Problem } from '../work/problem.js';
 import { orProblem } from '../work/problem.js';
 import { totalBytes, withProgress, type Progress } from '../work/progress.js';
 import type { FoundEntry, Manifest } from '../quarantine/quarantine-manifest.js';
-import { entriesAt, latestFirst, readManifest } from '../quarantine/quarantine-manifest.js';
+import {
+  entriesAt,
+  latestFirst,
+  readManifest,
+  wasEmpty,
+} from '../quarantine/quarantine-manifest.js';
 import type { Restoration } from './restore.js';
 import { restoreEntry } from './restore.js';
 import { restoredView } from './restored-view.js';
@@ -91,11 +96,12 @@ function keptBytes({ files }: Manifest): number {
 
 /**
  * A manifest can say anything: what it names is a copy only where a log is, for every cut leaves a file of the
- * log or its fence. One that a repair made may be half taken away again.
+ * log or its fence. One that a repair filled from nothing may be half taken away again.
  *
  * @throws RefusedError `ENOCOPY`, `ELINK`
  */
-function requireCopy(disk: Disk, { directory, directoryMade, segment }: Manifest): void {
+function requireCopy(disk: Disk, manifest: Manifest): void {
+  const { directory, segment } = manifest;
   if (!isThere(disk, directory)) return;
   const realPath = disk.realPath(directory);
   if (realPath !== directory) {
@@ -104,7 +110,7 @@ function requireCopy(disk: Disk, { directory, directoryMade, segment }: Manifest
   const isLog = ({ name }: DirectoryEntry): boolean =>
     parseLogName(name) !== null || name === FENCE_MARKER;
   const isNamed = isCopyName(segment);
-  if (disk.readDirectory(directory).some(isLog) || (directoryMade && isNamed)) return;
+  if (disk.readDirectory(directory).some(isLog) || (wasEmpty(manifest) && isNamed)) return;
   throw new RefusedError(
     'ENOCOPY',
     `${directory}: refused, no copy of a segment: neither a file of its log nor ${FENCE_MARKER} is in it`,

@@ -14,7 +14,7 @@ import type { FileStates, FileState } from '../quarantine/file-states.js';
 import { fileStates, requireWholeEntry } from '../quarantine/file-states.js';
 import type { Manifest, ManifestFile } from '../quarantine/quarantine-manifest.js';
 import { removeNotes, begunWith } from '../changes/work-notes.js';
-import { isUntouched, logsBefore } from '../quarantine/quarantine-manifest.js';
+import { isUntouched, logsBefore, wasEmpty } from '../quarantine/quarantine-manifest.js';
 
 /** One file that comes back, or goes because it was not there. */
 export interface RestoredFile {
@@ -139,7 +139,7 @@ function listCopy(disk: Disk, manifest: Manifest): readonly PresentFile[] {
   const { logRoot, directory } = manifest;
   const present = unlessMissing(() => listForChange(disk, logRoot, directory));
   if (present) return present;
-  if (manifest.directoryMade) return [];
+  if (wasEmpty(manifest)) return [];
   throw new RefusedError('EOUTDATED', `${directory}: refused, the copy is not there any more`);
 }
 

@@ -1,4 +1,4 @@
-import { existsSync } from 'node:fs';
+import { existsSync, mkdirSync, readdirSync } from 'node:fs';
 import { join } from 'node:path';
 import { describe, expect, test } from 'vitest';
 import { nodeDisk } from '../../../src/disk/node-disk.js';
@@ -12,6 +12,13 @@ import { SeenBefore } from '../../helpers/disk/seen-before.js';
 import { expectNoNewLies, givenCopy } from '../../helpers/records/sidecar-lies.js';
 import { readTree } from '../../helpers/disk/tree.js';
 import { tempDirectory } from '../../helpers/disk/temp.js';
+
+/** A directory that a run made before it had an entry cannot be told from a node's: no restore takes it away. */
+function restorable({ root, logRoot, segment }: MadeCopy, files: Map<string, string>) {
+  const hasEntry = [...readTree(root).keys()].some((name) => name.endsWith('manifest.json'));
+  const directory = readTree(logRoot).get(segment);
+  return hasEntry || directory === undefined ? files : new Map(files).set(segment, directory);
+}
 
 describe.each(Object.entries(MEND_SCENARIOS))('%s', (_, scenario) => {
   const prepare = (): MadeCopy => makeBroken(tempDirectory(), scenario);
@@ -69,11 +76,12 @@ describe.each(Object.entries(MEND_SCENARIOS))('%s', (_, scenario) => {
           expect(known, `${name}, ${where}`).toBe(true);
         }
         expectNoNewLies(copy.directory, given, where);
+        const original = restorable(copy, before);
         mend(nodeDisk, copy, scenario);
         expectNoNewLies(copy.directory, given, `after one more run: ${where}`);
         expect(filesOf(copy), where).toEqual(after);
         restoreAll(nodeDisk, copy);
-        expect(filesOf(copy), where).toEqual(before);
+        expect(filesOf(copy), where).toEqual(original);
       },
     });
     expect(looks).toBeGreaterThan(100);
@@ -113,10 +121,11 @@ describe.each(Object.entries(MEND_SCENARIOS))('%s', (_, scenario) => {
       }
       expect(disk.openDescriptors).toBe(0);
       if (seen.count(copy.root) > 0) continue;
+      const original = restorable(copy, before);
       mend(nodeDisk, copy, scenario);
       expect(filesOf(copy), `failed change ${nth}`).toEqual(after);
       restoreAll(nodeDisk, copy);
-      expect(filesOf(copy), `failed change ${nth}`).toEqual(before);
+      expect(filesOf(copy), `failed change ${nth}`).toEqual(original);
     }
     expect(whole.changes).toBeGreaterThan(10);
   });
@@ -134,5 +143,23 @@ describe.each(Object.entries(MEND_SCENARIOS))('%s', (_, scenario) => {
       );
       expect(filesOf(copy), place).toEqual(before);
     }
+  });
+});
+
+test('a directory that was there, empty, is still there after a restore, however that is killed', () => {
+  const scenario = { spec: null, end: 5, bases: [0] };
+  forEachCrash<MadeCopy>({
+    prepare: () => {
+      const copy = makeBroken(tempDirectory(), scenario);
+      mkdirSync(copy.directory);
+      mend(nodeDisk, copy, scenario);
+      return copy;
+    },
+    root: ({ root }) => root,
+    work: restoreAll,
+    check: (copy, where) => {
+      restoreAll(nodeDisk, copy);
+      expect(readdirSync(copy.directory), where).toEqual([]);
+    },
   });
 });
