@@ -23,7 +23,7 @@ export type PresentNames = ReadonlyMap<
 
 export interface DueSidecars {
   readonly index: Uint8Array;
-  /** `null` if the file holds more than its records: then it is to have none. */
+  /** `null` if the file had none, or holds more than its records: then it is to have none. */
   readonly manifest: Uint8Array | null;
 }
 
@@ -68,9 +68,8 @@ export function sealChanges(
     write(stem + SIDECAR_SUFFIX, index);
     write(stem + SEALED_SUFFIX, EMPTY);
     const name = stem + MANIFEST_SUFFIX;
-    if (!present.has(name)) continue;
     if (manifest) write(name, manifest);
-    else changes.push({ kind: 'remove', name });
+    else if (present.has(name)) changes.push({ kind: 'remove', name });
   }
   write(FENCE_MARKER, EMPTY);
   if (decision.outcome === 'confirmed') {

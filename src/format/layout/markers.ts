@@ -107,6 +107,8 @@ export interface SettlingMarker {
   readonly byteSize: bigint;
   /** Path of the quarantine entry; `null` if nothing was kept. */
   readonly quarantine: string | null;
+  /** Names of the manifests that are written anew. They go first, and then nothing else tells that their files had one. */
+  readonly manifests: readonly string[];
 }
 
 export function parseSettling(text: string): SettlingMarker | null {
@@ -117,7 +119,9 @@ export function parseSettling(text: string): SettlingMarker | null {
   const quarantine = pairs?.get('quarantine');
   if (startOffset === null || endOffset === null || byteSize === null) return null;
   if (quarantine === undefined) return null;
-  return { startOffset, endOffset, byteSize, quarantine: decodePath(quarantine) };
+  // The line is left out where there are none.
+  const manifests = pairs?.get('manifests')?.split(' ') ?? [];
+  return { startOffset, endOffset, byteSize, quarantine: decodePath(quarantine), manifests };
 }
 
 export function renderSettlingNote(marker: SettlingMarker): string {
@@ -127,6 +131,7 @@ export function renderSettlingNote(marker: SettlingMarker): string {
     ['byte_size', marker.byteSize],
     // A path may hold a newline; a line may not.
     ['quarantine', encodeURI(marker.quarantine ?? NO_ENTRY)],
+    ...(marker.manifests.length > 0 ? [['manifests', marker.manifests.join(' ')] as const] : []),
   ]);
 }
 

@@ -10,7 +10,9 @@ import {
   RESTORING_MARKER,
   SETTLING_MARKER,
   WORK_NOTES,
+  MANIFEST_SUFFIX,
 } from '../../format/layout/names.js';
+import type { FileChange } from '../../policy/copy-change.js';
 import type { Seal } from '../../policy/judge/seal-decision.js';
 
 /*
@@ -18,7 +20,8 @@ import type { Seal } from '../../policy/judge/seal-decision.js';
  * is known for one, and can be finished or undone. A node ignores such a file.
  */
 
-const NOTE_LIMIT_BYTES = 65536;
+/** Room for the names of half a million manifests. */
+const NOTE_LIMIT_BYTES = 16 * 1024 * 1024;
 
 const NOTE_OF = {
   settle: SETTLING_MARKER,
@@ -31,7 +34,7 @@ export type Operation = keyof typeof NOTE_OF;
 
 /** The command that changes a copy, and what its note tells beside the quarantine entry. */
 export type Work =
-  | { readonly operation: 'settle'; readonly seal: Seal }
+  | { readonly operation: 'settle'; readonly seal: Seal; readonly changes: readonly FileChange[] }
   | { readonly operation: Exclude<Operation, 'settle'> };
 
 /** What a settling that was cut short was doing in a copy; `null` if there was none. */
@@ -60,9 +63,19 @@ export function writeNote(disk: Disk, directory: string, work: Work, entry: stri
   if (work.operation === 'recover' && entry === null) return;
   const text =
     work.operation === 'settle'
-      ? renderSettlingNote({ ...work.seal, quarantine: entry })
+      ? renderSettlingNote({
+          ...work.seal,
+          quarantine: entry,
+          manifests: newManifests(work.changes),
+        })
       : (entry ?? NO_ENTRY);
   replaceFile(disk, join(directory, NOTE_OF[work.operation]), Buffer.from(text));
+}
+
+function newManifests(changes: readonly FileChange[]): string[] {
+  return changes
+    .filter(({ kind, name }) => kind === 'write' && name.endsWith(MANIFEST_SUFFIX))
+    .map(({ name }) => name);
 }
 
 /** The work is done. */

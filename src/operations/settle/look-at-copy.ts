@@ -8,7 +8,12 @@ import { readSmallFile, requireUnchanged } from '../../disk/file-source.js';
 import { RefusedError } from '../../errors.js';
 import { FORMATS } from '../../format/frame-format.js';
 import type { FrameKernel } from '../../format/kernel/frame-kernel.js';
-import { RESTORING_MARKER, SETTLING_MARKER, REPAIRING_MARKER } from '../../format/layout/names.js';
+import {
+  RESTORING_MARKER,
+  SETTLING_MARKER,
+  REPAIRING_MARKER,
+  manifestPath,
+} from '../../format/layout/names.js';
 import type { ReadLogFileOptions } from '../../format/scan/read-log-file.js';
 import { readLogFile } from '../../format/scan/read-log-file.js';
 import { FileContent } from '../../format/sidecar/file-manifest.js';
@@ -78,14 +83,13 @@ export function* lookSteps(disk: Disk, copy: CopyToSeal, dropRot: boolean): Step
         `${RESTORING_MARKER} if the entry is gone`,
     );
   }
-  const manifestOffsets = new Set(
-    present.flatMap(({ kind, baseOffset }) => (kind === 'manifest' ? baseOffset : [])),
-  );
+  const names = new Set(note?.manifests);
+  for (const { name } of present) names.add(name);
   const files: FileToSeal[] = [];
   const isSealable = seal.endOffset >= seal.startOffset;
   for (const { kind, name, baseOffset } of isSealable ? present : []) {
     if (kind !== 'log') continue;
-    const content = manifestOffsets.has(baseOffset) ? new FileContent() : undefined;
+    const content = names.has(manifestPath(name)) ? new FileContent() : undefined;
     const options = { baseOffset, endOffset: seal.endOffset, content };
     files.push(
       yield* withLogFile(disk, join(directory, name), (source, kernel) =>

@@ -77,9 +77,12 @@ export const SCENARIOS: Record<string, { spec: CopySpec; outcome: string; kept: 
   },
 };
 
-export function settle(disk: Disk, copy: MadeCopy): SealResult {
+export function settle(
+  disk: Disk,
+  copy: MadeCopy,
+  quarantine: string | null = join(copy.root, 'quarantine'),
+): SealResult {
   const options = { apply: true, dropRot: false, assumeUnused: false };
-  const quarantine = join(copy.root, 'quarantine');
   return runToEnd(sealAtSteps(withoutProcesses(disk), copy, { ...options, quarantine }));
 }
 

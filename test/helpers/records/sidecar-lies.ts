@@ -109,8 +109,3 @@ export function expectNoNewLies(
   });
   expect(lies, `what stands beside the log, ${where}`).toEqual([]);
 }
-
-/** Files without their manifests: where a run was killed, the next one may leave none. */
-export function withoutManifests(tree: ReadonlyMap<string, string>): Map<string, string> {
-  return new Map([...tree].filter(([name]) => !name.endsWith('.manifest')));
-}

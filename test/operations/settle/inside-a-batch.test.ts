@@ -1,10 +1,11 @@
-import { readFileSync } from 'node:fs';
+import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
 import { nodeDisk } from '../../../src/disk/node-disk.js';
 import { packBatches } from '../../../src/format/batch/pack.js';
 import { RecordView, readBatch } from '../../../src/format/batch/record-view.js';
 import { memorySource } from '../../../src/format/scan/byte-source.js';
+import { believedBytes } from '../../../src/format/sidecar/file-manifest.js';
 import { frames, makeCopy } from '../../helpers/clusters/copies.js';
 import type { MadeCopy } from '../../helpers/clusters/copies.js';
 import { fixtures } from '../../helpers/clusters/golden.js';
@@ -56,6 +57,45 @@ test('a seal inside a batch leaves a batch of the same codec, whenever the work 
   });
   expect(crashes).toBeGreaterThan(200);
 });
+
+test.each([
+  { end: 4n, keeps: true },
+  { end: 6n, keeps: false },
+])(
+  'a cut file gets its manifest anew whenever the work is killed: end $end, quarantine $keeps',
+  ({ end, keeps }) => {
+    const manifestOf = ({ directory }: MadeCopy): string =>
+      join(directory, logName(0, '.manifest'));
+    const withManifest = (): MadeCopy => {
+      const copy = prepare();
+      writeFileSync(manifestOf(copy), 'of the whole file');
+      const byteSize = BigInt(frames(0, Number(end)).length);
+      return { ...copy, plannedBytes: null, seal: { startOffset: 0n, endOffset: end, byteSize } };
+    };
+    const quarantine = keeps ? undefined : null;
+    const copy = withManifest();
+    const before = readTree(copy.logRoot);
+    expect(settle(nodeDisk, copy, quarantine)).toMatchObject({ outcome: 'trimmed', error: null });
+    const storedBytes = batches(0, Number(end)).length;
+    expect(believedBytes(readFileSync(manifestOf(copy)), storedBytes)).toBe(
+      Number(copy.seal.byteSize),
+    );
+    const after = readTree(copy.logRoot);
+    forEachCrash<MadeCopy>({
+      prepare: withManifest,
+      losses: ['process killed', 'unsynced lost'],
+      root: ({ root }) => root,
+      work: (disk, one) => settle(disk, one, quarantine),
+      check: (one, where) => {
+        settle(nodeDisk, one, quarantine);
+        expect(readTree(one.logRoot), where).toEqual(after);
+        if (!keeps) return;
+        restoreAll(nodeDisk, one);
+        expect(readTree(one.logRoot), where).toEqual(before);
+      },
+    });
+  },
+);
 
 test('tombstones stay what they are', () => {
   const file = readFileSync(join(fixtures, 'golden-batch/tombstone-and-empty', logName(0)));

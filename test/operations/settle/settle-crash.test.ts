@@ -11,11 +11,7 @@ import {
   restoreAll,
   settle,
 } from '../../helpers/operations/settling.js';
-import {
-  expectNoNewLies,
-  givenCopy,
-  withoutManifests,
-} from '../../helpers/records/sidecar-lies.js';
+import { expectNoNewLies, givenCopy } from '../../helpers/records/sidecar-lies.js';
 import { readTree } from '../../helpers/disk/tree.js';
 import { sameAgain } from '../../helpers/disk/same-again.js';
 import { tempDirectory } from '../../helpers/disk/temp.js';
@@ -32,7 +28,7 @@ describe.each(Object.entries(SCENARIOS))('%s', (_, { spec, outcome, kept }) => {
   const made = () => [givenCopy(prepare().directory)];
 
   test('a crash at any step of settling leaves a log, and one more run finishes', () => {
-    const [before, after] = [untouched(), withoutManifests(settled())];
+    const [before, after] = [untouched(), settled()];
     const given = made();
     const crashes = forEachCrash<MadeCopy>({
       prepare,
@@ -43,7 +39,7 @@ describe.each(Object.entries(SCENARIOS))('%s', (_, { spec, outcome, kept }) => {
         expectNoNewLies(copy.directory, given, where);
         expect(settle(nodeDisk, copy).error, where).toBeNull();
         expectNoNewLies(copy.directory, given, `after one more run: ${where}`);
-        expect(withoutManifests(readTree(copy.logRoot)), where).toEqual(after);
+        expect(readTree(copy.logRoot), where).toEqual(after);
         restoreAll(nodeDisk, copy);
         expect(readTree(copy.logRoot), where).toEqual(before);
       },

@@ -14,11 +14,7 @@ import {
   restoreAll,
   settle,
 } from '../../helpers/operations/settling.js';
-import {
-  expectNoNewLies,
-  givenCopy,
-  withoutManifests,
-} from '../../helpers/records/sidecar-lies.js';
+import { expectNoNewLies, givenCopy } from '../../helpers/records/sidecar-lies.js';
 import { SeenBefore } from '../../helpers/disk/seen-before.js';
 import { readTree } from '../../helpers/disk/tree.js';
 import { sameAgain } from '../../helpers/disk/same-again.js';
@@ -91,7 +87,7 @@ describe.each(Object.entries(SCENARIOS))('%s', (_, { spec, kept }) => {
         if (isInQuarantine) expect(readTree(copy.logRoot), where).toEqual(before);
         expect(settle(nodeDisk, copy).error, where).toBeNull();
         // A manifest goes before its file changes; one that is absent is no damage.
-        expect(withoutManifests(readTree(copy.logRoot)), where).toEqual(withoutManifests(after));
+        expect(readTree(copy.logRoot), where).toEqual(after);
         expectNoNewLies(copy.directory, given, where);
         restoreAll(nodeDisk, copy);
         expect(readTree(copy.logRoot), where).toEqual(before);
