@@ -45,3 +45,10 @@ export interface FileFinding extends SealedFinding {
 export function wordOf({ term }: Explanation): string {
   return term.replaceAll('_', ' ');
 }
+
+/** What an answer says below its table of a word in it: the short of what `explain` says. */
+export function legendOf(word: string, { summary, next }: Legend): string {
+  return `${word}: ${summary}.${next === undefined ? '' : ` ${next}`}`;
+}
+
+export type Legend = Pick<Explanation, 'summary' | 'next'>;

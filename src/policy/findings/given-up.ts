@@ -13,7 +13,7 @@ export const filledRecords: Explanation = {
     'With --fill-lost the place of a record that is whole nowhere takes one without key and value, which the header ' +
     'malachi-repair pads to the lost size. All records behind it stay readable, and the copy is healthy.',
   node: 'It serves the empty record as any other: code that parses every value may fail on it.',
-  next: 'Tell the readers the offsets. "malachi repair --donor" puts the real record back; "malachi restore" undoes it.',
+  next: 'Tell the offsets to whoever parses the values. "malachi repair --donor" puts the real record back; "malachi restore" undoes it.',
 };
 
 /** Offsets of a segment that have empty records in the places of lost ones. */

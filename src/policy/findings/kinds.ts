@@ -6,6 +6,7 @@ import { missingCopy } from './copies/missing.js';
 import { orphanedFenceCopy } from './copies/orphaned-fence.js';
 import { shortCopy } from './copies/short.js';
 import { strayCopy } from './copies/stray.js';
+import { surplus } from './copies/surplus.js';
 import { unknownCopy } from './copies/unknown.js';
 import { badIndex } from './files/bad-index.js';
 import { badManifest } from './files/bad-manifest.js';
@@ -17,6 +18,7 @@ import { rot } from './files/rot.js';
 import { staleIndex } from './files/stale-index.js';
 import { torn } from './files/torn.js';
 import { unreadableFrame } from './files/unreadable-frame.js';
+import { filledRecords } from './given-up.js';
 import { changedFile } from './logs/changed.js';
 import { gaps } from './logs/gap.js';
 import { unreadableFile } from './logs/unreadable.js';
@@ -67,6 +69,9 @@ export const COPY_FINDINGS = {
   good_after_settle: goodAfterSettleCopy,
   good: goodCopy,
 };
+
+/** Of a copy beside its state: what its size alone tells, and what a repair gave up in it. */
+export const COPY_REMARKS = { surplus, filled: filledRecords };
 
 /** In all copies of a segment together, the most urgent first. */
 export const SEGMENT_FINDINGS = {

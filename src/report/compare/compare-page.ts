@@ -1,5 +1,9 @@
 import { itemAt } from '../../basics/lists.js';
 import type { ComparisonEnd } from '../../operations/compare/compare.js';
+import { damagedVerdict } from '../../policy/findings/copies/damaged.js';
+import { missingCopy } from '../../policy/findings/copies/missing.js';
+import type { Legend } from '../../policy/findings/finding.js';
+import { legendOf } from '../../policy/findings/finding.js';
 import type { CompareVerdict, ComparedSegment } from '../../policy/judge/compare-verdict.js';
 import { COMPARE_VERDICTS, passes } from '../../policy/judge/compare-verdict.js';
 import type { CommandCall } from '../../policy/command-call.js';
@@ -13,6 +17,7 @@ import {
   withDonors,
   hasOption,
 } from '../command-line.js';
+import { VERDICT_TERMS } from '../explanations/comparing.js';
 import type { Page } from '../page.js';
 import { unreachedText } from '../pages/seal-lines.js';
 import { listEntry, proposal } from '../prose.js';
@@ -48,19 +53,10 @@ const COPY_COLUMNS: readonly Column[] = [
 const SHOWN_DIGEST = 8;
 
 /** What to know where a verdict does not pass. */
-const ADVICE: Readonly<Record<CompareVerdict, string | null>> = {
-  damaged:
-    'damaged: verification refuses bytes of the copy, among its records or behind them, or it cannot be read.',
-  trailing_garbage: 'trailing_garbage: bytes that are no record stand behind the valid end.',
-  missing: 'missing: a node has no such directory. Check that the right volume is mounted.',
-  empty: 'empty: the directory is there, without a log file.',
-  extra:
-    'extra: the metadata does not list the segment. Is the snapshot complete? Else the node will delete the directory.',
-  lagging:
-    'lagging: only says that the numbers of records differ. NODES are the minority, and the minority may be right.',
-  length_mismatch: 'length_mismatch: the copies agree, and not with the recorded length.',
-  content:
-    'content: as many records, in other bytes. Next: malachi dump each copy and diff them; nothing here says which one is right.',
+const LEGENDS: Readonly<Record<CompareVerdict, Legend | null>> = {
+  ...VERDICT_TERMS,
+  missing: missingCopy,
+  damaged: damagedVerdict,
   benign: null,
   identical: null,
 };
@@ -159,9 +155,10 @@ function copyRows({ segment, copies, control, offSeal }: ComparedSegment): strin
 }
 
 function advice({ summary }: ComparisonEnd): string[] {
-  return COMPARE_VERDICTS.filter((verdict) => summary.verdicts[verdict] > 0).flatMap(
-    (verdict) => ADVICE[verdict] ?? [],
-  );
+  return COMPARE_VERDICTS.filter((verdict) => summary.verdicts[verdict] > 0).flatMap((verdict) => {
+    const legend = LEGENDS[verdict];
+    return legend ? legendOf(verdict, legend) : [];
+  });
 }
 
 /** Verdicts that other copies' records may help. */

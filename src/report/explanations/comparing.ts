@@ -1,54 +1,57 @@
+import type { Explanation } from '../../policy/findings/finding.js';
 import { METADATA_LINE } from '../command-line.js';
 import type { ExplanationGroup } from './explanation.js';
+
+/** Verdicts that do not pass, and are no kind of finding. */
+export const VERDICT_TERMS = {
+  trailing_garbage: {
+    term: 'trailing_garbage',
+    summary: 'bytes that are no record stand behind the valid end',
+    what: 'A copy has other bytes than zeros behind its last good record.',
+    next: '"malachi inspect" the copy that is named, then settle or recover it.',
+  },
+  empty: {
+    term: 'empty',
+    summary: 'a copy has no log file',
+    what: 'The directory is there and holds no record.',
+    node: 'It fills the copy from another one once it runs.',
+    next: '"malachi diagnose" tells what to do before the node is started.',
+  },
+  extra: {
+    term: 'extra',
+    summary: 'the metadata do not list the segment',
+    what: 'Copies are there of a segment that the control plane does not know, or no longer.',
+    next: 'Take the metadata of every topic anew before anything is removed: a node deletes the directories that are not listed.',
+  },
+  lagging: {
+    term: 'lagging',
+    summary: 'only says that the numbers of records differ',
+    what:
+      'On an active segment that is usual. On a sealed one, some copy is short or past the end: those that are ' +
+      '"not at the seal". Past it: "malachi plan-overrun", then settle. Short of it: a backfill.',
+    next: 'The nodes that are named are the minority, and the minority may be right.',
+  },
+  length_mismatch: {
+    term: 'length_mismatch',
+    summary: 'the copies agree, and not with the recorded length',
+    what:
+      'The segment is sealed, and a copy holds another number of records than the control plane recorded, or as ' +
+      'many at other offsets.',
+    next: `Take the metadata anew ("${METADATA_LINE}"); then plan and settle.`,
+  },
+  content: {
+    term: 'content',
+    summary: 'as many records, and different ones',
+    what: 'The digests over the records differ: at least one copy is not what was written.',
+    next: '"malachi dump" each copy and diff them: the minority is named, and nothing here says which one is right.',
+  },
+} satisfies Record<string, Explanation>;
 
 /** The verdicts of `compare`. */
 export const comparing: ExplanationGroup = {
   title: 'Verdicts of compare (the first that holds; see also damaged, unreadable)',
   terms: [
-    {
-      term: 'trailing_garbage',
-      summary: 'bytes that are no records behind a valid end',
-      what: 'A copy has other bytes than zeros behind its last good record.',
-      next: '"malachi inspect" the copy that is named, then settle or recover it.',
-    },
-    {
-      term: 'empty',
-      summary: 'a copy has no log file',
-      what: 'The directory is there and holds no record.',
-      node: 'It fills the copy from another one once it runs.',
-      next: '"malachi diagnose" tells what to do before the node is started.',
-    },
-    {
-      term: 'extra',
-      summary: 'the metadata do not list the segment',
-      what: 'Copies are there of a segment that the control plane does not know, or no longer.',
-      next: 'Take the metadata of every topic anew before anything is removed.',
-    },
-    {
-      term: 'lagging',
-      summary: 'copies hold different numbers of records',
-      what:
-        'It only says that the counts differ, not who is right: the nodes that are named are the minority, and ' +
-        'the minority may hold the good copy. On an active segment that is usual. On a sealed one, some copy is ' +
-        'short or past the end: those that are "not at the seal".',
-      next:
-        'Look at which copies are not at the seal. Past it: "malachi plan-overrun", then settle. Short of it: a ' +
-        'backfill.',
-    },
-    {
-      term: 'length_mismatch',
-      summary: 'the copies agree, and not with the recorded length',
-      what:
-        'The segment is sealed, and a copy holds another number of records than the control plane recorded, or as ' +
-        'many at other offsets.',
-      next: `Take the metadata anew ("${METADATA_LINE}"); then plan and settle.`,
-    },
-    {
-      term: 'content',
-      summary: 'as many records, and different ones',
-      what: 'The digests over the records differ: at least one copy is not what was written.',
-      next: 'The minority is named. Look at it with dump, and have it filled from one of the others.',
-    },
+    ...Object.values(VERDICT_TERMS),
     {
       term: 'benign',
       summary: 'the same records in other files',

@@ -1,5 +1,12 @@
-import { surplus } from '../../policy/findings/copies/good-after-settle.js';
+import type { Explanation } from '../../policy/findings/finding.js';
 import type { ExplanationGroup } from './explanation.js';
+
+export const staleCopy: Explanation = {
+  term: 'stale',
+  summary: 'the copy changed since it was planned',
+  what: 'An outcome of settle and repair: its files are not what the plan saw. Nothing was done to it.',
+  next: 'Make sure that the nodes are stopped, and run it again; make a saved plan anew.',
+};
 
 /** Copies of segments, and how they stand to what the control plane recorded. */
 export const copies: ExplanationGroup = {
@@ -30,7 +37,6 @@ export const copies: ExplanationGroup = {
         'The control plane has recorded no end for it. Its copies may differ in length at any moment; settle and ' +
         'the plan leave them alone.',
     },
-    surplus,
     {
       term: 'backfill',
       summary: 'a node fills its copy from another replica',
@@ -111,48 +117,46 @@ export const copies: ExplanationGroup = {
         'left out, so that it does not stand in the way of the others.',
       next: 'Mend the cause that the error names, and run the command again.',
     },
-    {
-      term: 'stale',
-      summary: 'outcome of settle: the copy changed since it was planned',
-      what: 'Its files are not what the plan saw. Nothing was done to it.',
-      next: 'Make sure that the node is stopped, and plan again.',
-    },
+    staleCopy,
   ],
 };
+
+/** Reasons that plans alone have. */
+export const SKIP_TERMS = {
+  replica_not_supplied: {
+    term: 'replica_not_supplied',
+    summary: "a replica's log root was not given, so the segment waits",
+    what: 'A segment is judged when all its replicas can be seen.',
+    next: 'Give the other nodes with --node, or their inventories, or add --partial to plan the other replicas.',
+  },
+  under_replicated: {
+    term: 'under_replicated',
+    summary: 'the segment has fewer replicas than it should',
+    what: 'Nothing is cut while copies are missing: they may be needed to fill others.',
+    next: 'Let the cluster restore the replicas first. --replication-factor sets what is expected.',
+  },
+  foreign_id: {
+    term: 'foreign_id',
+    summary: 'the segment has an id that names no directory',
+    what: 'Its topic or its number does not make a directory name that can be read back.',
+  },
+  not_in_metadata: {
+    term: 'not_in_metadata',
+    summary: 'a copy whose segment the metadata do not list',
+    what: 'The metadata are older than the copy, lack its topic, or the segment was deleted.',
+    node: 'It deletes directories that the control plane does not list, after about ten minutes.',
+    next: 'Take the metadata of every topic anew.',
+  },
+  not_a_replica: {
+    term: 'not_a_replica',
+    summary: 'a copy on a node that the replica set does not name',
+    what: 'It is measured against no seal, for it is no copy that the cluster counts on.',
+    node: 'It deletes the directory once the control plane does not list it there.',
+  },
+} satisfies Record<string, Explanation>;
 
 /** Why a plan passes a copy over. */
 export const skips: ExplanationGroup = {
   title: 'Why a plan leaves a copy out (see also active, failed)',
-  terms: [
-    {
-      term: 'replica_not_supplied',
-      summary: "a replica's log root was not given",
-      what: 'A segment is judged when all its replicas can be seen.',
-      next: 'Give the other nodes with --node, or their inventories, or add --partial.',
-    },
-    {
-      term: 'under_replicated',
-      summary: 'the segment has fewer replicas than it should',
-      what: 'Nothing is cut while copies are missing: they may be needed to fill others.',
-      next: 'Let the cluster restore the replicas first. --replication-factor sets what is expected.',
-    },
-    {
-      term: 'foreign_id',
-      summary: 'the segment has an id that names no directory',
-      what: 'Its topic or its number does not make a directory name that can be read back.',
-    },
-    {
-      term: 'not_in_metadata',
-      summary: 'a copy whose segment the metadata do not list',
-      what: 'The metadata are older than the copy, lack its topic, or the segment was deleted.',
-      node: 'It deletes directories that the control plane does not list, after about ten minutes.',
-      next: 'Take the metadata of every topic anew.',
-    },
-    {
-      term: 'not_a_replica',
-      summary: 'a copy on a node that the replica set does not name',
-      what: 'It is measured against no seal, for it is no copy that the cluster counts on.',
-      node: 'It deletes the directory once the control plane does not list it there.',
-    },
-  ],
+  terms: [...Object.values(SKIP_TERMS)],
 };

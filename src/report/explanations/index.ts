@@ -3,6 +3,7 @@ import {
   COPY_FINDINGS,
   SEGMENT_FINDINGS,
   LOG_FINDINGS,
+  COPY_REMARKS,
 } from '../../policy/findings/kinds.js';
 import type { Explanation } from '../../policy/findings/finding.js';
 import { asking } from './asking.js';
@@ -26,7 +27,9 @@ export const explanations: readonly ExplanationGroup[] = [
   halts,
   {
     title: 'What a copy is (see also bad_index, short)',
-    terms: Object.values(COPY_FINDINGS).filter((kind) => !inFiles.includes(kind)),
+    terms: Object.values<Explanation>({ ...COPY_FINDINGS, ...COPY_REMARKS }).filter(
+      (kind) => !inFiles.includes(kind),
+    ),
   },
   { title: 'What all copies of a segment show together', terms: Object.values(SEGMENT_FINDINGS) },
   needs,

@@ -1,9 +1,47 @@
-import { filledRecords } from '../../policy/findings/given-up.js';
+import type { Explanation } from '../../policy/findings/finding.js';
 import type { ExplanationGroup } from './explanation.js';
+
+const CHECK_IT =
+  'That can be wrong, if rarely: "malachi dump" the record at its offset, and look whether it makes sense.';
+
+/** Outcomes that leave something to do, and are no kind of finding. */
+export const OUTCOME_TERMS = {
+  healed: {
+    term: 'healed',
+    aliases: ['heal-bits', 'flipped bit'],
+    summary: 'a record was whole nowhere, and is with one bit flipped back',
+    what:
+      'With --heal-bits the ONE bit is looked for that explains why a record is damaged. It is believed only if the ' +
+      'record then has its checksum, parses, carries its offset and if no other bit would do. Damage of more bits ' +
+      'can look like that too: for a record of 1 KiB in two of a million damages. docs/healing.md has the numbers.',
+    next: CHECK_IT,
+  },
+  spliced: {
+    term: 'spliced',
+    aliases: ['splice'],
+    summary: 'a record was damaged in every copy, and put together from what still stands',
+    what:
+      'With --splice the parts in which the damaged versions differ are tried from each of them, in 256 combinations ' +
+      'at most. One is believed only if it has its checksum, parses, carries its offset and is the only one: wrong ' +
+      'in 0.06 of a million records at most.',
+    next: CHECK_IT,
+  },
+  incomplete: {
+    term: 'incomplete copy',
+    aliases: ['missing records'],
+    summary: 'a record is whole in no copy and no donor',
+    what: 'The missing offsets are named, with the times of the records around them.',
+    next:
+      'Look for the records elsewhere (a backup, a quarantine entry, a replica that was not given) and give ' +
+      'them with --donor. Without them the copy stays as it is, and this stays a finding. Where nothing else ' +
+      'is left, --heal-bits and --splice try to make them from what is damaged; at last --fill-lost gives them up, ' +
+      'and keeps all behind them.',
+  },
+} satisfies Record<string, Explanation>;
 
 /** What `repair` makes of copies. */
 export const repairing: ExplanationGroup = {
-  title: 'Outcomes of repair (see also conflict, unsettled, refused, failed and stale)',
+  title: 'Outcomes of repair (also filled, conflict, unsettled, refused, failed, stale)',
   terms: [
     {
       term: 'mended',
@@ -29,38 +67,7 @@ export const repairing: ExplanationGroup = {
         'Give the log roots of all nodes of the replica set with --node. --without NODE levels the others where its copy ' +
         'is lost for good: that node must never start with it again.',
     },
-    {
-      term: 'healed',
-      aliases: ['heal-bits', 'flipped bit'],
-      summary: 'a record was whole nowhere, and is with one bit flipped back',
-      what:
-        'With --heal-bits the ONE bit is looked for that explains why a record is damaged. It is believed only if the ' +
-        'record then has its checksum, parses, carries its offset and if no other bit would do. Damage of more bits ' +
-        'can look like that too: for a record of 1 KiB in two of a million damages. docs/healing.md has the numbers.',
-      next: '"malachi dump" the record at its offset, and look whether it makes sense.',
-    },
-    {
-      term: 'spliced',
-      aliases: ['splice'],
-      summary: 'a record was damaged in every copy, and put together from what still stands',
-      what:
-        'With --splice the parts in which the damaged versions differ are tried from each of them, in 256 combinations ' +
-        'at most. One is believed only if it has its checksum, parses, carries its offset and is the only one: wrong ' +
-        'in 0.06 of a million records at most.',
-      next: '"malachi dump" the record at its offset, and look whether it makes sense.',
-    },
-    filledRecords,
-    {
-      term: 'incomplete copy',
-      aliases: ['missing records'],
-      summary: 'a record is whole in no copy and no donor',
-      what:
-        'The copy stays as it is. The missing offsets are named, with the times of the records around them. It ' +
-        'stays a finding however often repair is run.',
-      next:
-        'Look for the records elsewhere (a backup, a quarantine entry, a replica that was not given) and give ' +
-        'them with --donor. If none has them: see filled.',
-    },
+    ...Object.values(OUTCOME_TERMS),
     {
       term: 'skipped',
       summary: "a copy that is none of this run's to mend",

@@ -1,8 +1,11 @@
+import type { Legend } from '../../policy/findings/finding.js';
+import { legendOf } from '../../policy/findings/finding.js';
 import type { CopyName } from '../../policy/orphaned-fence.js';
 import { measuredNothing, type PlanAnswer } from '../../operations/planning/plan-overrun.js';
 import type { SkipReason } from '../../policy/skipped-copies.js';
 import type { CommandCall } from '../../policy/command-call.js';
 import { nextBatchLine, readingLine, settlingLine } from '../command-line.js';
+import { SKIP_TERMS } from '../explanations/copies.js';
 import type { RunView } from '../page.js';
 import { joinSections, paragraph, paragraphs, proposal } from '../prose.js';
 import type { Style } from '../style.js';
@@ -30,17 +33,14 @@ const SHORT_COLUMNS: readonly Column[] = [
 
 const SKIP_COLUMNS: readonly Column[] = [COPY_COLUMN, { head: 'REASON' }];
 
-const REASONS: Readonly<Record<SkipReason, string>> = {
-  active: 'the segment is not sealed, so no length is decided',
-  under_replicated:
-    'the segment has fewer replicas than the replication factor; repair comes first',
-  replica_not_supplied:
-    "this replica's node is not supplied, so the segment waits; --partial plans the other replicas",
-  unreadable: 'this copy could not be measured, so the segment waits; --partial plans the others',
-  failed: 'latched as failed',
-  foreign_id: 'the id and the directory of the segment cannot be matched',
-  not_in_metadata: 'the metadata does not list the segment',
-  not_a_replica: 'the replica set of the segment does not name this node',
+const REASONS: Readonly<Record<SkipReason, Legend>> = {
+  ...SKIP_TERMS,
+  // These words say more elsewhere.
+  active: { summary: 'the segment is not sealed, so no length is decided' },
+  unreadable: {
+    summary: 'this copy could not be measured, so the segment waits; --partial plans the others',
+  },
+  failed: { summary: 'latched as failed' },
 };
 
 /** The answer for a person: the batch and its cursor, then what it leaves out and why. */
@@ -132,7 +132,7 @@ function renderSkipped({ skipped }: PlanAnswer, style: Style): string {
     reason,
   ]);
   const reasons = [...new Set(skipped.map(({ reason }) => reason))].sort();
-  const legend = reasons.map((reason) => `${reason}: ${REASONS[reason]}`);
+  const legend = reasons.map((reason) => legendOf(reason, REASONS[reason]));
   return section(style.chalk.dim('Skipped'), SKIP_COLUMNS, rows, style) + paragraphs(legend, style);
 }
 

@@ -4,9 +4,16 @@ import { REPAIR_OUTCOMES, mendsIn } from '../../operations/repair/repair-answer.
 import type { CommandCall, GivenOption } from '../../policy/command-call.js';
 import { optionsOf } from '../../policy/command-call.js';
 import { groupBy, itemAt } from '../../basics/lists.js';
+import { surplus } from '../../policy/findings/copies/surplus.js';
+import type { Legend } from '../../policy/findings/finding.js';
+import { legendOf } from '../../policy/findings/finding.js';
+import { filledRecords } from '../../policy/findings/given-up.js';
+import { conflictingRecords } from '../../policy/findings/segments/conflict.js';
 import { isCarried } from '../../policy/holdings/piece-calls.js';
 import { limitThatPasses } from '../../policy/repair/mend-limit.js';
 import { applyingLine, hasOption, valuesOf, restoringLine } from '../command-line.js';
+import { staleCopy } from '../explanations/copies.js';
+import { OUTCOME_TERMS } from '../explanations/repairing.js';
 import type { ChangeView, RunView } from '../page.js';
 import { indented, paragraphs } from '../prose.js';
 import { safeText } from '../safe-text.js';
@@ -20,25 +27,12 @@ import {
 } from '../pages/change-lines.js';
 
 /** What an outcome that is left asks of the operator. */
-const ADVICE: Partial<Record<RepairOutcome, string>> = {
-  healed:
-    'healed: one flipped bit was found in each record named above, by its checksum. That can be wrong, if rarely: ' +
-    'malachi explain healed.',
-  spliced:
-    'spliced: the records named above were put together from damaged versions, and passed their checksum. That can ' +
-    'be wrong, if rarely: malachi explain spliced.',
-  filled:
-    'filled: readers get an empty record at each offset named above; tell whoever parses their values. A --donor that has the real one takes its place back.',
-  incomplete:
-    'incomplete: look for the missing records elsewhere (a backup, a quarantine entry, a replica not given) and ' +
-    'give them with --donor. Without them these copies stay as they are, and this stays a finding. Where nothing else ' +
-    'is left, --heal-bits and --splice try to make them from what is damaged; at last --fill-lost gives them up, ' +
-    'and keeps all behind them.',
-  conflict:
-    'conflict: the same offset holds different records, and how many copies agree does not tell which is right. ' +
-    'Look at them with the commands above, and decide with --prefer NODE.',
-  unsettled: 'unsettled: malachi settle brings them down to their recorded end.',
-  stale: 'stale: the files were changed meanwhile. Run it again, with the nodes stopped.',
+const LEGENDS: Partial<Record<RepairOutcome, Legend>> = {
+  ...OUTCOME_TERMS,
+  filled: filledRecords,
+  conflict: conflictingRecords,
+  unsettled: surplus,
+  stale: staleCopy,
 };
 
 /** What was told of segments in front of it. */
@@ -71,8 +65,11 @@ export function renderRepairClosing(end: RepairEnd, tally: RepairTally, run: Cha
   }
   for (const outcome of REPAIR_OUTCOMES) {
     const isTold = summary[outcome] > 0 && (outcome !== 'conflict' || tally.differ);
-    const advice = isTold ? ADVICE[outcome] : undefined;
-    if (advice !== undefined) remarks.push(advice);
+    const legend = LEGENDS[outcome];
+    if (!isTold || !legend) continue;
+    remarks.push(legendOf(outcome, legend));
+    if (outcome === 'healed' || outcome === 'spliced')
+      remarks.push(`How rarely: malachi explain ${outcome}.`);
   }
   if (tally.absentSegments > 0) remarks.push(absentText(tally));
   if (foreign.length > 0) {

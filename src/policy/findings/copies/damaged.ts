@@ -2,14 +2,21 @@ import { isDamage } from '../../../format/scan/tail.js';
 import { hasFalseFrames } from '../../holdings/copy-holding.js';
 import type { UnsealedCopy, CopyFinding } from '../copy-facts.js';
 import { standingIn } from '../copy-facts.js';
+import type { Legend } from '../finding.js';
+
+/** As a verdict of compare, the word is wider. */
+export const damagedVerdict: Legend = {
+  summary:
+    'verification refuses bytes of the copy, among its records or behind them, or it cannot be read',
+};
 
 export const damagedCopy: CopyFinding = {
   term: 'damaged',
   summary: 'settle: damage below the end; compare: a copy that cannot be trusted',
   what:
     'For settle, the copy has rot, a gap, or whole records behind a tear below the recorded end, or its ' +
-    'records are not those of the seal. Nothing was cut. For compare, a copy is torn or rotten, has a bad ' +
-    'index, or could not be read.',
+    'records are not those of the seal. Nothing was cut. For compare, ' +
+    `${damagedVerdict.summary}: it is torn or rotten, say, or has a bad index.`,
   next: 'Have it filled from a good copy. Where there is none, "malachi salvage" gets what is whole.',
   tone: 'bad',
   meaning: 'Records in it are damaged, or are others than the recorded ones.',

@@ -1,7 +1,6 @@
 import { isDamage } from '../../../format/scan/tail.js';
 import { isMeasured } from '../../holdings/copy-holding.js';
 import type { CopyFinding } from '../copy-facts.js';
-import type { Explanation } from '../finding.js';
 
 export const goodAfterSettleCopy: CopyFinding = {
   term: 'good_after_settle',
@@ -26,16 +25,4 @@ export const goodAfterSettleCopy: CopyFinding = {
       isDamage(copy.status) || (records !== null && isMeasured(copy) && copy.records > records)
     );
   },
-};
-
-/** What plans call the same, which go by sizes alone. */
-export const surplus: Explanation = {
-  term: 'surplus',
-  aliases: ['overrun', 'sealed overrun', 'unsettled'],
-  summary: 'a copy that is larger than its sealed segment',
-  what:
-    'Its log files take more bytes than the control plane recorded: records past the end that were never ' +
-    'committed, a torn or a blank tail.',
-  node: 'It is reported as unsettled, and a repair may copy from it what the cluster never agreed on.',
-  next: '"malachi plan-overrun" lists such copies, "malachi settle" cuts and fences them.',
 };

@@ -4,10 +4,10 @@ import type { SegmentFinding } from '../segment-facts.js';
 export const conflictingRecords: SegmentFinding = {
   term: 'conflict',
   summary: 'the same offset holds different records',
-  what:
-    'Two readings of one record differ, and both are whole. How many copies have the one or the other says ' +
-    'nothing about which is right, so nothing is written to the segment.',
-  next: 'Look at both with the commands that "malachi repair" prints, and decide with --prefer NODE.',
+  what: 'Two readings of one record differ, and both are whole, so nothing is written to the segment.',
+  next:
+    'How many copies agree does not tell which is right. ' +
+    'Look at both with the commands that "malachi repair" prints, and decide with --prefer NODE.',
   tell: (segments) => segments.flatMap(({ conflictRecords }) => tellConflict(conflictRecords)),
 };
 
