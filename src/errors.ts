@@ -45,6 +45,10 @@ export function isExpected(error: unknown): error is MalachiError {
   return error instanceof MalachiError;
 }
 
+export function isInvalidInput(error: unknown): error is InvalidInputError {
+  return error instanceof InvalidInputError;
+}
+
 export function isStorageError(error: unknown): error is StorageError {
   return error instanceof StorageError;
 }
@@ -63,3 +67,14 @@ export function orNull<T>(look: () => T, isNoAnswer: (error: unknown) => boolean
     throw error;
   }
 }
+
+/** Whether an error says that the name is not there. */
+export const isMissing = hasCode('ENOENT', 'ENOTDIR');
+
+/** What `look` gives; `null` if what it looks at is not there. */
+export function unlessMissing<T>(look: () => T): T | null {
+  return orNull(look, isMissing);
+}
+
+/** 0 nothing needs attention, 1 findings, 2 invalid input, 3 the system failed, 4 refused for safety. */
+export type ExitCode = 0 | 1 | 2 | 3 | 4;

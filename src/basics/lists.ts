@@ -1,12 +1,23 @@
 /** The items by a trait, in the order in which they come. */
 export function groupBy<T, K>(items: readonly T[], keyOf: (item: T) => K): Map<K, T[]> {
   const groups = new Map<K, T[]>();
-  for (const item of items) {
-    const group = groups.get(keyOf(item));
-    if (group) group.push(item);
-    else groups.set(keyOf(item), [item]);
-  }
+  for (const item of items) addTo(groups, keyOf(item), item);
   return groups;
+}
+
+export function addTo<K, T>(groups: Map<K, T[]>, key: K, item: T): void {
+  const group = groups.get(key);
+  if (group) group.push(item);
+  else groups.set(key, [item]);
+}
+
+/** How often each kind is among the cases, in the order of the kinds. */
+export function countsOf<Kind extends string>(
+  kinds: readonly Kind[],
+  cases: readonly NoInfer<Kind>[] = [],
+): Record<Kind, number> {
+  const counts = kinds.map((kind) => [kind, cases.filter((one) => one === kind).length]);
+  return Object.fromEntries(counts) as Record<Kind, number>;
 }
 
 /**

@@ -1,10 +1,10 @@
+import type { ExitCode } from '../errors.js';
 import type { AnswerStream } from '../operations/work/stream.js';
 import { JsonPage, renderJson } from '../report/json.js';
 import type { Page, RunView } from '../report/page.js';
 import type { ResultSink } from '../report/result-writer.js';
 import { ResultWriter } from '../report/result-writer.js';
 import type { Context } from './context.js';
-import type { ExitCode } from './context.js';
 import type { QuarantineOptions } from './options/changing.js';
 import type { AnswerOptions } from './options/common.js';
 

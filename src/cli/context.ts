@@ -1,5 +1,7 @@
 import { availableParallelism } from 'node:os';
 import type { Disk, FileStat } from '../disk/disk.js';
+import type { ExitCode } from '../errors.js';
+import { isStorageError, orNull } from '../errors.js';
 import { autoRunner } from '../jobs/auto-runner.js';
 import type { JobRunner } from '../operations/work/jobs.js';
 import type { Progress } from '../operations/work/progress.js';
@@ -9,9 +11,6 @@ import { ProgressLine } from '../report/progress.js';
 import type { Style } from '../report/style.js';
 import type { ProgressOptions, RunnerOptions } from './options/common.js';
 
-/** 0 nothing needs attention, 1 findings, 2 invalid input, 3 the system failed, 4 refused for safety. */
-export type ExitCode = 0 | 1 | 2 | 3 | 4;
-
 /** Number of its file descriptor. */
 const STDOUT = 1;
 
@@ -19,11 +18,7 @@ const MOST_PIPED_BYTES = 500_000_000;
 
 /** What a word names on the disk; `null` where that cannot be told: whoever reads it says what is wrong. */
 export function statOf(disk: Disk, path: string): FileStat | null {
-  try {
-    return disk.stat(path);
-  } catch {
-    return null;
-  }
+  return orNull(() => disk.stat(path), isStorageError);
 }
 
 /** What a command works with. */

@@ -10,23 +10,15 @@ export async function withNewFile<Result>(
   write: (sink: ResultSink) => Promise<Result>,
   permissions?: number,
 ): Promise<Result> {
-  const { NewFile } = await import('../operations/output/new-file.js');
+  const { NewFile, writeNewFile } = await import('../operations/output/new-file.js');
   const file = new NewFile(context.disk, place, permissions);
-  const release = context.onInterrupt(() => file.discard());
-  try {
-    const result = await write({
+  return writeNewFile(file, context.onInterrupt, () =>
+    write({
       readerGone: false,
       result: (part) =>
         Promise.resolve(file.write(typeof part === 'string' ? Buffer.from(part) : part)),
-    });
-    file.finish();
-    return result;
-  } catch (error) {
-    file.discard();
-    throw error;
-  } finally {
-    release();
-  }
+    }),
+  );
 }
 
 /** @throws InvalidInputError if both the output and the answer would go to stdout. */

@@ -1,10 +1,10 @@
 import { RefusedError } from '../errors.js';
+import type { ExitCode } from '../errors.js';
 import { HeldResult } from '../report/result-writer.js';
 import type { Printable, WithProblems } from './answer.js';
 import { printAnswer, tellProblems, viewOf } from './answer.js';
 import { ask, canAsk } from './confirm.js';
 import type { Context } from './context.js';
-import type { ExitCode } from './context.js';
 import type { ApplyOptions, QuarantineOptions } from './options/changing.js';
 import type { AnswerOptions } from './options/common.js';
 
@@ -44,7 +44,7 @@ export async function planFirst<End extends WithProblems>(
   await result?.tell(context.output);
   if (!end) return null;
   if (!writes && command.changes(end) > 0) context.raise(1);
-  for (const code of command.exitCodes?.(end) ?? []) context.raise(code);
+  if (command.exitCodes) for (const code of command.exitCodes(end)) context.raise(code);
   tellProblems(context, end.errors);
   return end;
 }

@@ -1,3 +1,4 @@
+import { compareBigints } from '../basics/bigints.js';
 import { InvalidInputError } from '../errors.js';
 import { parseSegmentName, segmentName, type SegmentId } from '../format/layout/names.js';
 import { compareUtf8 } from './utf8-order.js';
@@ -13,8 +14,8 @@ export interface CopyKey {
 export function compareSegmentIds(a: SegmentId, b: SegmentId): number {
   return (
     compareUtf8(a.topic, b.topic) ||
-    compareNumbers(a.range, b.range) ||
-    compareNumbers(a.segment, b.segment)
+    compareBigints(a.range, b.range) ||
+    compareBigints(a.segment, b.segment)
   );
 }
 
@@ -41,7 +42,7 @@ export interface NamedSegment {
 }
 
 export function renderCopyKey(key: CopyKey): string {
-  return `${segmentName(key.segment)}/${key.replica}`;
+  return copyName({ segment: segmentName(key.segment), replica: key.replica });
 }
 
 /**
@@ -67,7 +68,10 @@ export function isNodeName(name: string): boolean {
   return name !== '' && !name.includes('/');
 }
 
-function compareNumbers(a: bigint, b: bigint): number {
-  if (a === b) return 0;
-  return a < b ? -1 : 1;
+/** A copy as answers, plans and `--after` name it. */
+export function copyName({
+  segment,
+  replica,
+}: Readonly<Record<'segment' | 'replica', string>>): string {
+  return `${segment}/${replica}`;
 }

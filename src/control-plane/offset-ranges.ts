@@ -1,5 +1,6 @@
 import { compareBigints } from '../basics/bigints.js';
 import { InvalidInputError } from '../errors.js';
+import { endOffset } from './listed-segment.js';
 import { compareUtf8 } from './utf8-order.js';
 import type { ListedSegment } from './listed-segment.js';
 import type { PlacedSegment } from './topic-answer.js';
@@ -28,7 +29,7 @@ function refuseOverlap({ entry: previous }: PlacedSegment, next: PlacedSegment):
   if (previous.state === 'active') {
     throw error(`an offset below ${previous.startOffset}, from where ${previous.name} is active`);
   }
-  const end = previous.startOffset + previous.length;
+  const end = endOffset(previous);
   if (startOffset < end) {
     throw error(`an offset of at least ${end}, where ${previous.name} ends`);
   }
@@ -58,7 +59,7 @@ export function unownedOffsets(
     segments.flatMap((segment, at) => {
       const next = segments[at + 1];
       if (segment.state !== 'sealed' || !next || !isSameRange(segment, next)) return [];
-      const first = segment.startOffset + segment.length;
+      const first = endOffset(segment);
       return first < next.startOffset
         ? [[segment.name, { first, last: next.startOffset - 1n }]]
         : [];

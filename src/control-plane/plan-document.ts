@@ -1,5 +1,5 @@
 import { parseSegmentName } from '../format/layout/names.js';
-import { isNodeName, parseCopyKey } from './copy-key.js';
+import { isNodeName, parseCopyKey, copyName } from './copy-key.js';
 import { parseJson, type JsonNode } from './json-node.js';
 import type { SourceText } from './snapshot.js';
 
@@ -65,7 +65,7 @@ function readActions(list: JsonNode): PlannedAction[] {
   const actions: PlannedAction[] = [];
   for (const element of list.elements('an array of actions')) {
     const action = readAction(element);
-    const key = `${action.segment}/${action.replica}`;
+    const key = copyName(action);
     if (keys.has(key)) throw element.error('each copy once', `${key} again`);
     keys.add(key);
     actions.push(action);

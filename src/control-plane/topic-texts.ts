@@ -83,7 +83,7 @@ function valuesOf({ source, text, linesBefore }: Part): Part[] {
   const values: Part[] = [];
   let lines = linesBefore;
   let from = 0;
-  for (let at = skipBetween(text, 0); at < text.length; at = skipBetween(text, from)) {
+  for (let at = skip(BETWEEN, text, 0); at < text.length; at = skip(BETWEEN, text, from)) {
     if (text[at] !== OPEN_BRACE && text[at] !== OPEN_BRACKET) return [];
     lines += countLines(text, from, at);
     from = endOfValue(text, at);
@@ -127,13 +127,13 @@ function splitList(text: Uint8Array): SplitList | null {
   while (isNext && text[at] === OPEN_BRACE) {
     const end = endOfValue(text, at);
     spans.push([at, end]);
-    at = skipSpace(text, end);
+    at = skip(SPACES, text, end);
     isNext = text[at] === COMMA;
-    if (isNext) at = skipSpace(text, at + 1);
+    if (isNext) at = skip(SPACES, text, at + 1);
   }
   for (const closing of isObject ? [CLOSE_BRACKET, CLOSE_BRACE] : [CLOSE_BRACKET]) {
     if (isNext || text[at] !== closing) return null;
-    at = skipSpace(text, at + 1);
+    at = skip(SPACES, text, at + 1);
   }
   return at === text.length ? { isObject, spans } : null;
 }
@@ -141,15 +141,9 @@ function splitList(text: Uint8Array): SplitList | null {
 /** White space, zeros and byte-order marks. */
 const BETWEEN = [...SPACES, 0, 0xef, 0xbb, 0xbf];
 
-function skipBetween(text: Uint8Array, from: number): number {
+function skip(bytes: readonly number[], text: Uint8Array, from: number): number {
   let at = from;
-  while (BETWEEN.includes(text[at] ?? QUOTE)) at++;
-  return at;
-}
-
-function skipSpace(text: Uint8Array, from: number): number {
-  let at = from;
-  while (SPACES.includes(text[at] ?? QUOTE)) at++;
+  while (bytes.includes(text[at] ?? QUOTE)) at++;
   return at;
 }
 

@@ -1,5 +1,5 @@
 import { basename, dirname, join } from 'node:path';
-import { hasCode, isStorageError, orNull } from '../errors.js';
+import { hasCode, isStorageError, orNull, unlessMissing } from '../errors.js';
 import { FORMAT_MARKER, isCopyName, parseLogName } from '../format/layout/names.js';
 import type { Disk, FileStat } from './disk.js';
 
@@ -17,12 +17,12 @@ const MOST_NEIGHBOURS = 32;
  * file beside it, of one in a directory beside its own, or of its log root's marker. `null` where there is none.
  */
 export function accessForFile(disk: Disk, path: string): FileAccess | null {
-  const replaced = ifThere(() => disk.lstat(path));
+  const replaced = unlessMissing(() => disk.lstat(path));
   if (replaced?.kind === 'file') return { ...replaced, model: path };
   const directory = dirname(path);
   if (!isCopyName(basename(directory))) return null;
   const near =
-    ifThere(() => logFileIn(disk, directory)) ??
+    unlessMissing(() => logFileIn(disk, directory)) ??
     logFileBeside(disk, directory) ??
     markerAbove(disk, directory);
   // Sealed files may have been made read-only; the next one is still to be written.
@@ -34,7 +34,7 @@ export function accessForFile(disk: Disk, path: string): FileAccess | null {
  * Where nothing tells whom a node lets read its records, its owner alone may.
  */
 export function accessForDirectory(disk: Disk, path: string): FileAccess {
-  const stat = ifThere(() => disk.stat(path));
+  const stat = unlessMissing(() => disk.stat(path));
   if (stat) return { ...stat, model: path };
   const near = logFileBeside(disk, path);
   if (near) return { ...disk.stat(dirname(near.path)), model: dirname(near.path) };
@@ -88,7 +88,8 @@ function logFileIn(disk: Disk, directory: string): Neighbour | null {
 /** Of another segment: one that cannot be looked at bars no work on this one. */
 function logFileBeside(disk: Disk, directory: string): Neighbour | null {
   const parent = dirname(directory);
-  const names = ifReadable(() => disk.someNames(parent, MOST_NEIGHBOURS)) ?? [];
+  const names = ifReadable(() => disk.someNames(parent, MOST_NEIGHBOURS));
+  if (!names) return null;
   for (const name of names.filter(isCopyName)) {
     const file = ifReadable(() => logFileIn(disk, join(parent, name)));
     if (file) return file;
@@ -106,10 +107,6 @@ function markerAbove(disk: Disk, directory: string): Neighbour | null {
 
 function neighbour(disk: Disk, path: string): Neighbour {
   return { path, stat: disk.stat(path) };
-}
-
-function ifThere<T>(look: () => T): T | null {
-  return orNull(look, hasCode('ENOENT', 'ENOTDIR'));
 }
 
 function ifReadable<T>(look: () => T): T | null {

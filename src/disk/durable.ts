@@ -1,5 +1,5 @@
 import { dirname } from 'node:path';
-import { StorageError, hasCode, isStorageError, orNull } from '../errors.js';
+import { StorageError, isStorageError, orNull, unlessMissing } from '../errors.js';
 import { accessForDirectory, accessForFile, forAnyGroup, giveAccess } from './access.js';
 import type { Disk } from './disk.js';
 
@@ -11,6 +11,15 @@ export function writeFully(disk: Disk, fd: number, bytes: Uint8Array, position: 
     if (writtenBytes === 0)
       throw new StorageError('EIO', `file descriptor ${fd}`, 'a write made no progress');
     doneBytes += writtenBytes;
+  }
+}
+
+/** Writes pieces one behind the other, from the file's start. */
+export function writeInTurn(disk: Disk, fd: number, pieces: Iterable<Uint8Array>): void {
+  let position = 0;
+  for (const piece of pieces) {
+    writeFully(disk, fd, piece, position);
+    position += piece.length;
   }
 }
 
@@ -119,14 +128,6 @@ export function replaceFileWith(disk: Disk, path: string, fill: (fd: number) => 
 /** Tidies up after an error as far as that is possible: the first error is the one to tell. */
 export function attempt(tidyUp: () => void): void {
   orNull(tidyUp, isStorageError);
-}
-
-/** Whether an error says that the name is not there. */
-export const isMissing = hasCode('ENOENT', 'ENOTDIR');
-
-/** What `look` gives; `null` if what it looks at is not there. */
-export function unlessMissing<T>(look: () => T): T | null {
-  return orNull(look, isMissing);
 }
 
 /** @returns whether there was anything to remove. */

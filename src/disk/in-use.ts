@@ -1,3 +1,4 @@
+import { sleepMs } from '../basics/sleep.js';
 import { RefusedError } from '../errors.js';
 import type { Disk, HeldAnswer } from './disk.js';
 import type { FileHolder, NamedProcess } from './file-holders.js';
@@ -51,7 +52,7 @@ export function requireUnused(
       inVain.add(watchedFiles.root);
       throw obstacle.error;
     }
-    pause(LOOK_AGAIN_MS);
+    sleepMs(LOOK_AGAIN_MS);
   }
 }
 
@@ -134,9 +135,4 @@ function inUse(reason: string, passes = false): Obstacle {
 function unchecked(reason: string, passes = false): Obstacle {
   const way = 'make sure that the node is stopped, then add --yes';
   return { error: new RefusedError('EUNCHECKED', `refused, ${reason}: ${way}`), passes };
-}
-
-/** Waits without a turn of the event loop, in which an interrupt could end a run between its steps. */
-function pause(ms: number): void {
-  Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, ms);
 }

@@ -1,7 +1,7 @@
 import { basename, dirname, join } from 'node:path';
-import { RefusedError, StorageError } from '../errors.js';
+import { RefusedError, StorageError, isMissing } from '../errors.js';
 import type { Disk } from './disk.js';
-import { isMissing, removeIfThere } from './durable.js';
+import { removeIfThere } from './durable.js';
 import type { ProcessIdentity } from './process-identity.js';
 import { currentProcess, processState } from './process-identity.js';
 

@@ -1,22 +1,18 @@
 import { randomBytes } from 'node:crypto';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { StorageError } from '../errors.js';
+import { StorageError, hasCode, orNull } from '../errors.js';
+import { readPieces } from '../format/scan/byte-source.js';
 import type { Disk } from './disk.js';
 import { FOR_ALL } from './disk.js';
-import { writeFully } from './durable.js';
+import { writeInTurn } from './durable.js';
 import { withFile } from './file-source.js';
 
 /** Makes a directory of its own below the system's directory for temporary files. */
 export function makeTemporaryDirectory(disk: Disk): string {
   for (;;) {
     const path = join(tmpdir(), `malachi-${randomBytes(6).toString('hex')}`);
-    try {
-      disk.makeDirectory(path);
-      return path;
-    } catch (error) {
-      if (!(error instanceof StorageError && error.code === 'EEXIST')) throw error;
-    }
+    if (orNull(() => disk.makeDirectory(path), hasCode('EEXIST')) !== null) return path;
   }
 }
 
@@ -54,17 +50,11 @@ export function copyTree(disk: Disk, from: string, to: string): void {
   }
 }
 
-const PIECE_BYTES = 1024 * 1024;
-
 function copyFile(disk: Disk, from: string, to: string): void {
   withFile(disk, from, (source) => {
     const fd = disk.open(to, 'create');
     try {
-      for (let at = 0; at < source.size; at += PIECE_BYTES) {
-        const piece = Buffer.alloc(Math.min(PIECE_BYTES, source.size - at));
-        source.readInto(piece, at);
-        writeFully(disk, fd, piece, at);
-      }
+      writeInTurn(disk, fd, readPieces(source, 0, source.size));
     } finally {
       disk.close(fd);
     }

@@ -2,7 +2,7 @@ import { nodeDisk } from '../disk/node-disk.js';
 import type { Comparison, ComparisonEnd } from '../operations/compare/compare.js';
 import { readMetadata } from '../operations/nodes/metadata.js';
 import type { AnswerStream } from '../operations/work/stream.js';
-import { readAnswer } from '../operations/work/stream.js';
+import { collectAnswer } from '../operations/work/stream.js';
 import type { ComparedSegment } from '../policy/judge/compare-verdict.js';
 import type { ReadingOptions } from './cluster-options.js';
 import { clusterOf, runnerOf } from './cluster-options.js';
@@ -13,10 +13,7 @@ import { clusterOf, runnerOf } from './cluster-options.js';
  * @throws InvalidInputError for bad options and documents. What cannot be read is among the answer's errors.
  */
 export async function compare(options: ReadingOptions): Promise<Comparison> {
-  const segments: ComparedSegment[] = [];
-  const end = await readAnswer(compareStream(options), (segment) => {
-    segments.push(segment);
-  });
+  const [segments, end] = await collectAnswer(compareStream(options));
   return { segments, ...end };
 }
 

@@ -1,3 +1,4 @@
+import { countsOf } from '../basics/lists.js';
 import type { CompareVerdict, ComparedSegment } from './judge/compare-verdict.js';
 import { COMPARE_VERDICTS, contentOf, fileLayout, passes } from './judge/compare-verdict.js';
 import type { CopyHolding } from './holdings/copy-holding.js';
@@ -24,9 +25,7 @@ export interface CompareSummary {
 
 /** Sums up a comparison, segment by segment. */
 export class ComparisonTally {
-  readonly #verdicts = Object.fromEntries(
-    COMPARE_VERDICTS.map((verdict) => [verdict, 0]),
-  ) as Record<CompareVerdict, number>;
+  readonly #verdicts = countsOf(COMPARE_VERDICTS);
   readonly #hasMetadata: boolean;
   #segments = 0;
   /** Segments with two copies or more. */

@@ -112,3 +112,11 @@ export class HeldTable {
     return this.#isEmpty ? '' : this.#text + this.#table.end() + below;
   }
 }
+
+export const COPY_COLUMN: Column = { head: 'COPY', flexible: true, title: true, nodes: true };
+
+/** What a table of log files begins with. */
+export const FILE_COLUMNS: readonly Column[] = [
+  { head: 'SEGMENT', flexible: true, title: true },
+  { head: 'BASE OFFSET', align: 'right' },
+];

@@ -1,7 +1,7 @@
-import { unlessMissing } from '../disk/durable.js';
 import { FileSource } from '../disk/file-source.js';
 import { nodeDisk } from '../disk/node-disk.js';
 import type { OwnDisk } from '../disk/own-disk.js';
+import { unlessMissing } from '../errors.js';
 import { RecordView } from '../format/batch/record-view.js';
 import { formatOf } from '../format/frame-format.js';
 import type { ByteSource } from '../format/scan/byte-source.js';

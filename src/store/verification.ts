@@ -1,6 +1,7 @@
 import type { Steps } from '../basics/steps.js';
-import { replaceFile, unlessMissing } from '../disk/durable.js';
+import { replaceFile } from '../disk/durable.js';
 import { readSmallFile, withFileSteps } from '../disk/file-source.js';
+import { unlessMissing } from '../errors.js';
 import type { SidecarVerdict } from '../format/sidecar/sidecar.js';
 import { SidecarBuilder, verifySidecar } from '../format/sidecar/sidecar.js';
 import type { OlderVerdict } from '../format/scan/tail.js';

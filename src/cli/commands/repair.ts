@@ -1,9 +1,8 @@
 import { InvalidInputError } from '../../errors.js';
 import { copiesIn, exitCodesOf, mendsIn } from '../../operations/repair/repair-answer.js';
-import type { RepairListener } from '../../operations/repair/repair.js';
 import { count } from '../../report/words.js';
 import { streamedAnswer } from '../answer.js';
-import { noteReading, noteUnseen } from '../change-notes.js';
+import { listenerFor } from '../change-notes.js';
 import type { CommandSpec } from '../command.js';
 import type { Context } from '../context.js';
 import { noteEmptyRoots } from '../notes.js';
@@ -136,14 +135,4 @@ function checkOptions({ nodes, donors, segments, apply, out }: Options): void {
       '--out: expected no --apply beside it, for it changes none of the copies',
     );
   }
-}
-
-function listenerFor(context: Context, options: Options): RepairListener {
-  return {
-    onInterrupt: context.onInterrupt,
-    unseen: (processes) => noteUnseen(context, processes),
-    reading: (processes) => noteReading(context, processes),
-    progress: context.progress(options),
-    runner: context.runner(options),
-  };
 }

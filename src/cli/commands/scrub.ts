@@ -1,11 +1,12 @@
 import { dirname, resolve } from 'node:path';
 import { InvalidInputError, StorageError } from '../../errors.js';
+import type { ExitCode } from '../../errors.js';
 import type { ScrubAnswer } from '../../operations/scrub/scrub-answer.js';
 import { LEAST_RATE } from '../../policy/scrub/pace.js';
 import { renderJson } from '../../report/json.js';
 import { tellProblems } from '../answer.js';
 import type { CommandSpec } from '../command.js';
-import type { Context, ExitCode } from '../context.js';
+import type { Context } from '../context.js';
 import { noteUnknownNodes, noteEmptyRoots } from '../notes.js';
 import { IGNORE_FORMAT, PROGRESS_OPTIONS } from '../options/common.js';
 import type { ValuesOf } from '../options/kinds.js';

@@ -1,10 +1,9 @@
 import { InvalidInputError } from '../../errors.js';
 import { settleExitCodes } from '../../operations/settle/settle-exit.js';
-import type { SettleListener } from '../../operations/settle/settle.js';
 import { inputsOf } from '../../report/command-line.js';
 import { count } from '../../report/words.js';
 import { tellProblems, wholeAnswer } from '../answer.js';
-import { noteLinked, noteReading, noteUnseen } from '../change-notes.js';
+import { listenerFor } from '../change-notes.js';
 import type { CommandSpec } from '../command.js';
 import type { Context } from '../context.js';
 import { noteEmptyRoots } from '../notes.js';
@@ -92,15 +91,4 @@ async function runSettle(context: Context, options: Options): Promise<void> {
   if (!end) return;
   const problems = end.results.flatMap(({ error }) => error ?? []);
   tellProblems(context, problems);
-}
-
-function listenerFor(context: Context, options: Options): SettleListener {
-  return {
-    locked: context.onInterrupt,
-    unseen: (processes) => noteUnseen(context, processes),
-    reading: (processes) => noteReading(context, processes),
-    linked: (file) => noteLinked(context, file),
-    progress: context.progress(options),
-    runner: context.runner(options),
-  };
 }

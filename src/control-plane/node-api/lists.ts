@@ -1,4 +1,5 @@
 import { stringify } from 'lossless-json';
+import { addTo } from '../../basics/lists.js';
 import type { JsonNode } from '../json-node.js';
 import { parseJson } from '../json-node.js';
 import { decodeUtf8 } from '../document-text.js';
@@ -50,11 +51,10 @@ export function topicOfSegments(name: string, segments: readonly JsonNode[]): st
   const ranges = new Map<bigint, object[]>();
   for (const segment of segments) {
     const range = segment.field('range').u64();
-    const siblings = ranges.get(range) ?? [];
-    ranges.set(range, siblings);
+
     const fields: Record<string, unknown> = { seq: segment.field('segment').value };
     for (const key of SAME_KEYS) fields[key] = segment.field(key).value ?? null;
-    siblings.push(fields);
+    addTo(ranges, range, fields);
   }
   const rangeList = [...ranges].map(([seq, of]) => ({ seq, segments: of }));
   // An object always has a text.

@@ -43,6 +43,11 @@ export function fileStem(baseOffset: bigint): string {
   return baseOffset.toString().padStart(BASE_OFFSET_DIGITS, '0');
 }
 
+/** Path of the sidecar index beside a `.log` file. */
+export function sidecarPath(logPath: string): string {
+  return logPath.slice(0, -LOG_SUFFIX.length) + SIDECAR_SUFFIX;
+}
+
 /** Path of the manifest beside a `.log` file. */
 export function manifestPath(logPath: string): string {
   return logPath.slice(0, -LOG_SUFFIX.length) + MANIFEST_SUFFIX;

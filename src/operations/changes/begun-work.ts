@@ -1,9 +1,9 @@
 import { basename, isAbsolute, join } from 'node:path';
 import { isDeepStrictEqual } from 'node:util';
 import type { Disk } from '../../disk/disk.js';
-import { isMissing, isThere, unlessMissing } from '../../disk/durable.js';
+import { isThere } from '../../disk/durable.js';
 import type { MalachiError } from '../../errors.js';
-import { RefusedError, isExpected } from '../../errors.js';
+import { RefusedError, isExpected, isMissing, unlessMissing } from '../../errors.js';
 import { NO_ENTRY } from '../../format/layout/markers.js';
 import { copyFileOf } from '../../format/layout/names.js';
 import type { FileChange } from '../../policy/copy-change.js';

@@ -1,5 +1,5 @@
 import type { Disk, DirectoryEntry } from '../../disk/disk.js';
-import { unlessMissing } from '../../disk/durable.js';
+import { unlessMissing } from '../../errors.js';
 import { WORK_NOTES } from '../../format/layout/names.js';
 import type { CopyPlace } from '../copies/copy-targets.js';
 import { listWithNotes } from '../copies/copy-directory.js';

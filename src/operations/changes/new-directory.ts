@@ -2,17 +2,18 @@ import { randomBytes } from 'node:crypto';
 import { basename, dirname, join, resolve } from 'node:path';
 import type { Disk } from '../../disk/disk.js';
 import { FOR_ALL } from '../../disk/disk.js';
-import { attempt, isThere, makeDirectoryForOwner, realDirectory } from '../../disk/durable.js';
+import { isThere, makeDirectoryForOwner, realDirectory } from '../../disk/durable.js';
 import { removeTree } from '../../disk/tree.js';
-import { InvalidInputError, RefusedError } from '../../errors.js';
+import { InvalidInputError, RefusedError, unlessMissing } from '../../errors.js';
 import { logRootAround } from '../copies/log-root.js';
+import type { OnInterrupt } from '../work/interrupt.js';
+import { orDiscard } from '../work/interrupt.js';
 
 /**
  * Makes a directory with all that `build` puts into it: under another name first, so that it is there as a
  * whole or not at all.
  *
  * @param path a name that is not taken, or an empty directory's.
- * @param onInterrupt registers what an interrupt has to clean up; its answer takes that back.
  * @param standsFor a directory whose owner and permissions it gets; default: this user's, less the process's mask.
  * @throws RefusedError `EEXIST` if something is there, `EINSIDE` if it would lie in a log root.
  * @throws InvalidInputError if there is no directory to put it in; whatever `build` throws.
@@ -20,7 +21,7 @@ import { logRootAround } from '../copies/log-root.js';
 export async function makeNewDirectory<T>(
   disk: Disk,
   path: string,
-  onInterrupt: (cleanUp: () => void) => () => void,
+  onInterrupt: OnInterrupt,
   build: (directory: string) => Promise<T>,
   standsFor?: string,
 ): Promise<T> {
@@ -28,19 +29,13 @@ export async function makeNewDirectory<T>(
   const temporary = join(dirname(target), `.${basename(target)}.${randomBytes(4).toString('hex')}`);
   if (standsFor === undefined) disk.makeDirectory(temporary, FOR_ALL);
   else makeDirectoryForOwner(disk, temporary, standsFor);
-  const remove = (): void => removeTree(disk, temporary);
-  const release = onInterrupt(() => attempt(remove));
-  try {
+  const remove = (): void => void unlessMissing(() => removeTree(disk, temporary));
+  return orDiscard(onInterrupt, remove, async () => {
     const answer = await build(temporary);
     disk.rename(temporary, target);
     disk.syncDirectory(dirname(target));
     return answer;
-  } catch (error) {
-    if (isThere(disk, temporary)) remove();
-    throw error;
-  } finally {
-    release();
-  }
+  });
 }
 
 function placeFor(disk: Disk, path: string): string {

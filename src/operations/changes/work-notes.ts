@@ -1,7 +1,8 @@
 import { join, basename, resolve } from 'node:path';
 import type { Disk } from '../../disk/disk.js';
-import { removeIfThere, replaceFile, unlessMissing } from '../../disk/durable.js';
+import { removeIfThere, replaceFile } from '../../disk/durable.js';
 import { readSmallFile } from '../../disk/file-source.js';
+import { unlessMissing } from '../../errors.js';
 import type { SettlingMarker } from '../../format/layout/markers.js';
 import { parseSettling, renderSettlingNote, NO_ENTRY } from '../../format/layout/markers.js';
 import {

@@ -1,5 +1,6 @@
 import pLimit from 'p-limit';
 import { join } from 'node:path';
+import { countsOf } from '../../basics/lists.js';
 import { InvalidInputError } from '../../errors.js';
 import { monotonicMs } from '../work/monotonic.js';
 import type { Problem } from '../work/problem.js';
@@ -68,18 +69,11 @@ export async function check(
     }),
   );
   errors.push(...cases.flatMap(({ error }) => error ?? []));
-  const count = (status: CaseReport['status']): number =>
-    cases.filter((one) => one.status === status).length;
-  return {
-    cases,
-    errors,
-    summary: {
-      cases: cases.length,
-      passed: count('passed'),
-      failed: count('failed'),
-      invalid: count('invalid'),
-    },
-  };
+  const counts = countsOf(
+    ['passed', 'failed', 'invalid'],
+    cases.map(({ status }) => status),
+  );
+  return { cases, errors, summary: { cases: cases.length, ...counts } };
 }
 
 async function runOne(tools: CheckTools, place: FoundCase): Promise<CaseReport> {

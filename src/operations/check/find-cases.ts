@@ -1,7 +1,6 @@
 import { join } from 'node:path';
 import type { Disk } from '../../disk/disk.js';
-import { isMissing } from '../../disk/durable.js';
-import { InvalidInputError } from '../../errors.js';
+import { InvalidInputError, isMissing } from '../../errors.js';
 import type { Problem } from '../work/problem.js';
 import { orProblem } from '../work/problem.js';
 

@@ -6,6 +6,7 @@ import { copyTree, makeTemporaryDirectory, removeTree } from '../../disk/tree.js
 import { InvalidInputError } from '../../errors.js';
 import type { Difference } from '../../policy/json-containment.js';
 import { missingFrom } from '../../policy/json-containment.js';
+import type { OnInterrupt } from '../work/interrupt.js';
 import type { CheckCase } from './case-file.js';
 import { CASE_FILE, type FoundCase } from './find-cases.js';
 
@@ -22,8 +23,7 @@ export interface CheckTools {
   readonly disk: Disk;
   /** Runs a command line of the toolkit in a directory, to its end. */
   readonly run: (args: readonly string[], directory: string) => Promise<FinishedRun>;
-  /** Registers what an interrupt has to clean up. @returns takes it back. */
-  readonly onInterrupt: (cleanUp: () => void) => () => void;
+  readonly onInterrupt: OnInterrupt;
 }
 
 /** How a case's run differs from what it asks for. */

@@ -1,7 +1,7 @@
 import type { Disk } from '../../disk/disk.js';
-import { replaceFile, unlessMissing } from '../../disk/durable.js';
+import { replaceFile } from '../../disk/durable.js';
 import { withFile } from '../../disk/file-source.js';
-import { RefusedError } from '../../errors.js';
+import { RefusedError, unlessMissing } from '../../errors.js';
 
 const XML_START = '<?xml';
 

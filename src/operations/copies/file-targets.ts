@@ -1,8 +1,8 @@
 import { basename, dirname, join, resolve } from 'node:path';
 import type { Disk } from '../../disk/disk.js';
-import { isThere, unlessMissing } from '../../disk/durable.js';
+import { isThere } from '../../disk/durable.js';
 import { withFile } from '../../disk/file-source.js';
-import { InvalidInputError } from '../../errors.js';
+import { InvalidInputError, unlessMissing } from '../../errors.js';
 import type { ByteSource } from '../../format/scan/byte-source.js';
 import { readBytes } from '../../format/scan/byte-source.js';
 import { FRAME_HEADER_BYTES, MIN_FRAME_BYTES } from '../../format/frame/frame.js';

@@ -1,9 +1,9 @@
 import { dirname, join, basename } from 'node:path';
 import type { DirectoryEntry, Disk } from '../../disk/disk.js';
 import { documentText } from '../../control-plane/document-text.js';
-import { isThere, unlessMissing } from '../../disk/durable.js';
+import { isThere } from '../../disk/durable.js';
 import { readSmallFile } from '../../disk/file-source.js';
-import { RefusedError } from '../../errors.js';
+import { RefusedError, unlessMissing } from '../../errors.js';
 import type { FormatVerdict } from '../../format/layout/markers.js';
 import { KNOWN_FORMAT, judgeFormat } from '../../format/layout/markers.js';
 import {

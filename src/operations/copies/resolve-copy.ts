@@ -1,7 +1,6 @@
 import { basename, dirname, resolve } from 'node:path';
 import type { Disk } from '../../disk/disk.js';
-import { unlessMissing } from '../../disk/durable.js';
-import { InvalidInputError } from '../../errors.js';
+import { InvalidInputError, unlessMissing } from '../../errors.js';
 import { parseLogName } from '../../format/layout/names.js';
 import type { FileTarget, TargetOptions } from './file-targets.js';
 import { NOTHING_BESIDE, resolveTargets } from './file-targets.js';

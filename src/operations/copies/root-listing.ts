@@ -1,8 +1,7 @@
 import { basename, dirname, join } from 'node:path';
 import { compareUtf8 } from '../../control-plane/utf8-order.js';
 import type { DirectoryEntry, Disk } from '../../disk/disk.js';
-import { unlessMissing } from '../../disk/durable.js';
-import { StorageError } from '../../errors.js';
+import { StorageError, unlessMissing } from '../../errors.js';
 import {
   isCopyName,
   isForeignDirectory,

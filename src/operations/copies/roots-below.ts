@@ -1,6 +1,6 @@
 import { basename, join } from 'node:path';
 import type { Disk } from '../../disk/disk.js';
-import { StorageError } from '../../errors.js';
+import { isStorageError, orNull } from '../../errors.js';
 import { isCopyName, isShardName, parseSegmentName } from '../../format/layout/names.js';
 import { hasFormatMarker } from './log-root.js';
 
@@ -18,16 +18,12 @@ export function directoriesIn(disk: Disk, directory: string): string[] {
 }
 
 export function looksLikeLogRoot(disk: Disk, path: string): boolean {
-  try {
-    const entries = disk.readDirectory(path);
-    const hasCopy = entries.some(
-      ({ name }) => parseSegmentName(name) !== null || isShardName(name),
-    );
-    return hasCopy || hasFormatMarker(entries);
-  } catch (error) {
-    if (error instanceof StorageError) return false;
-    throw error;
-  }
+  const entries = orNull(() => disk.readDirectory(path), isStorageError);
+  if (!entries) return false;
+  return (
+    hasFormatMarker(entries) ||
+    entries.some(({ name }) => parseSegmentName(name) !== null || isShardName(name))
+  );
 }
 
 /** Whether a log root, or a shard of it, has a copy. */

@@ -1,4 +1,5 @@
 import { join, basename } from 'node:path';
+import { addTo } from '../../basics/lists.js';
 import type { Disk } from '../../disk/disk.js';
 import { isThere } from '../../disk/durable.js';
 import { KEPT_DIRECTORY } from '../../policy/diagnosis/keeping.js';
@@ -34,7 +35,7 @@ export function keptCopies(
       problems,
       () => listCopyFiles(disk, directory).logFiles.length > 0,
     );
-    if (hasLog === true) bySegment.set(segment, [...(bySegment.get(segment) ?? []), directory]);
+    if (hasLog === true) addTo(bySegment, segment, directory);
   }
   return bySegment;
 }

@@ -1,3 +1,4 @@
+import { sumOf } from '../../basics/lists.js';
 import type { Disk } from '../../disk/disk.js';
 import type { FileTarget } from '../copies/file-targets.js';
 import { sizeOf } from '../copies/file-targets.js';
@@ -49,7 +50,7 @@ function bytesToRead(
   { fromOffset, limit }: DumpOptions,
 ): number | null {
   const isWhole = limit === Infinity && files.every(({ baseOffset }) => baseOffset >= fromOffset);
-  return isWhole ? files.reduce((sum, file) => sum + sizeOf(disk, file), 0) : null;
+  return isWhole ? sumOf(files, (file) => sizeOf(disk, file)) : null;
 }
 
 function* dumpInTurn(

@@ -1,4 +1,5 @@
 import { dirname } from 'node:path';
+import { countsOf } from '../../basics/lists.js';
 import type { Disk } from '../../disk/disk.js';
 import type { TailClass } from '../../format/scan/tail.js';
 import { isDamage } from '../../format/scan/tail.js';
@@ -13,12 +14,12 @@ import {
   unreadExtent,
   type SegmentGap,
 } from '../../policy/findings/logs/gap.js';
+import { collectAnswer } from '../work/stream.js';
 import { inspectJob } from './inspect-job.js';
 import type { JobRunner } from '../work/jobs.js';
 import { inProcessRunner, runEach } from '../work/jobs.js';
 import type { Problem } from '../work/problem.js';
 import type { AnswerStream } from '../work/stream.js';
-import { readAnswer } from '../work/stream.js';
 
 export interface InspectSummary extends Record<TailClass | FileFindingKey, number> {
   readonly files: number;
@@ -57,10 +58,7 @@ export async function inspect(
   options: InspectOptions = {},
   runner: JobRunner = inProcessRunner(disk),
 ): Promise<Inspection> {
-  const files: FileReport[] = [];
-  const end = await readAnswer(inspectStream(disk, paths, options, runner), (file) => {
-    files.push(file);
-  });
+  const [files, end] = await collectAnswer(inspectStream(disk, paths, options, runner));
   return { files, ...end };
 }
 
@@ -84,10 +82,7 @@ export async function* inspectStream(
     validBytes: 0,
     clean: 0,
     blank: 0,
-    ...(Object.fromEntries(FILE_FINDING_KEYS.map((key) => [key, 0])) as Record<
-      FileFindingKey,
-      number
-    >),
+    ...countsOf(FILE_FINDING_KEYS),
   };
   for await (const [target, outcome] of runEach(runner, inspectJob, targets.files, jobOf)) {
     findGaps(target, outcome.ok ? outcome.value.report : null);

@@ -1,7 +1,7 @@
 import { basename, dirname, join, resolve } from 'node:path';
 import type { Disk } from '../../disk/disk.js';
-import { isMissing, isThere } from '../../disk/durable.js';
-import { InvalidInputError, StorageError } from '../../errors.js';
+import { isThere } from '../../disk/durable.js';
+import { InvalidInputError, StorageError, isMissing } from '../../errors.js';
 import { isTakenForLog, parseLogName, parseSegmentName } from '../../format/layout/names.js';
 import { NOTHING_BESIDE } from '../copies/file-targets.js';
 import { checkFormat, logRootAround } from '../copies/log-root.js';

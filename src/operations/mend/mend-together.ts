@@ -3,6 +3,7 @@ import type { CopyMend } from '../../policy/repair/mend-plan.js';
 import { failureOf } from '../changes/change-copy.js';
 import type { ChangeOptions } from '../changes/change-copy.js';
 import { runBreathing } from '../work/breathe.js';
+import type { OnInterrupt } from '../work/interrupt.js';
 import type { Problem } from '../work/problem.js';
 import { toProblem } from '../work/problem.js';
 import { applyMend } from './apply.js';
@@ -10,8 +11,7 @@ import type { PreparedMend } from './prepare.js';
 import { discardPrepared, prepareMendSteps } from './prepare.js';
 
 export interface MendOptions extends ChangeOptions {
-  /** Registers what an interrupt has to clean up; its answer takes that back. */
-  readonly onInterrupt: (cleanUp: () => void) => () => void;
+  readonly onInterrupt: OnInterrupt;
   /** Hears of bytes that were written, or read back. */
   readonly onBytes?: (bytes: number) => void;
 }
@@ -33,30 +33,28 @@ export async function mendTogether(
   plans: readonly CopyMend[],
   options: MendOptions,
 ): Promise<MendOutcome[]> {
-  const ready = new Map<CopyMend, PreparedMend>();
   const begunPlans: CopyMend[] = [];
-  const outcomes = new Map<CopyMend, MendOutcome>();
-  const discardAll = (): void => {
+  const preparations: (PreparedMend | MendOutcome)[] = [];
+  const release = options.onInterrupt(() => {
     for (const plan of begunPlans) discardPrepared(disk, plan);
-  };
-  const release = options.onInterrupt(discardAll);
+  });
   for (const plan of plans) {
     begunPlans.push(plan);
     try {
-      ready.set(plan, await runBreathing(prepareMendSteps(disk, plan), options.onBytes));
+      preparations.push(await runBreathing(prepareMendSteps(disk, plan), options.onBytes));
     } catch (error) {
-      outcomes.set(plan, outcomeOf(plan, error));
+      preparations.push(outcomeOf(plan, error));
     }
   }
   release();
-  for (const [plan, mend] of ready) {
+  return preparations.map((mend) => {
+    if ('kind' in mend) return mend;
     try {
-      outcomes.set(plan, { kind: 'mended', quarantine: applyMend(disk, mend, options) });
+      return { kind: 'mended', quarantine: applyMend(disk, mend, options) };
     } catch (error) {
-      outcomes.set(plan, outcomeOf(plan, error));
+      return outcomeOf(mend.plan, error);
     }
-  }
-  return plans.flatMap((plan) => outcomes.get(plan) ?? []);
+  });
 }
 
 /** @throws what is no expected error. */

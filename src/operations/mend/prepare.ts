@@ -8,9 +8,8 @@ import {
   isThere,
   makeDirectoryForOwner,
   requireRoom,
-  unlessMissing,
 } from '../../disk/durable.js';
-import { RefusedError } from '../../errors.js';
+import { RefusedError, unlessMissing } from '../../errors.js';
 import {
   FENCE_MARKER,
   MANIFEST_SUFFIX,

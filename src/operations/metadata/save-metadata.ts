@@ -1,5 +1,6 @@
 import type { Disk } from '../../disk/disk.js';
 import { checkOutputPlace } from '../output/output-place.js';
+import type { OnInterrupt } from '../work/interrupt.js';
 import type { Problem } from '../work/problem.js';
 import type { Progress } from '../work/progress.js';
 import type { MetadataRequest, TakenMetadata } from './take-metadata.js';
@@ -27,7 +28,7 @@ export interface MetadataAnswer {
 
 export interface SaveRequest extends MetadataRequest {
   readonly out: string;
-  readonly onInterrupt?: (tidyUp: () => void) => () => void;
+  readonly onInterrupt?: OnInterrupt;
 }
 
 /**
@@ -48,7 +49,7 @@ export async function saveMetadata(
   const errors = [...metadata.errors, ...noTopics(url, metadata)];
   const written = errors.length === 0;
   const keptAside = written
-    ? writeMetadata(disk, placeOf(), metadata.topics, now(), onInterrupt)
+    ? await writeMetadata(disk, placeOf(), metadata.topics, now(), onInterrupt)
     : null;
   const processNames = new Set(metadata.topics.flatMap((topic) => topic.processNames));
   return {

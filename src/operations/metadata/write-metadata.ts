@@ -3,9 +3,10 @@ import { metadataPieces, topicsAhead } from '../../control-plane/node-api/topic-
 import type { Disk } from '../../disk/disk.js';
 import { replaceFile } from '../../disk/durable.js';
 import { readSmallFile } from '../../disk/file-source.js';
-import { InvalidInputError } from '../../errors.js';
-import { NewFile } from '../output/new-file.js';
+import { isInvalidInput, orNull } from '../../errors.js';
+import { NewFile, writeNewFile } from '../output/new-file.js';
 import type { OutputPlace } from '../output/output-place.js';
+import type { OnInterrupt } from '../work/interrupt.js';
 
 /** A file that was kept, for the one in its place knows less of some topics. */
 export interface KeptFile {
@@ -25,25 +26,18 @@ const MOST_BYTES = 500_000_000;
  * @param onInterrupt registers what an interrupted process tidies up. @returns takes that back.
  * @throws StorageError
  */
-export function writeMetadata(
+export async function writeMetadata(
   disk: Disk,
   place: OutputPlace,
   topics: readonly TopicText[],
   now: number,
-  onInterrupt: (tidyUp: () => void) => () => void = () => () => undefined,
-): KeptFile | null {
+  onInterrupt?: OnInterrupt,
+): Promise<KeptFile | null> {
   const backup = place.replaces ? keepAside(disk, place.path, topics, now) : null;
   const file = new NewFile(disk, place);
-  const takeBack = onInterrupt(() => file.discard());
-  try {
+  await writeNewFile(file, onInterrupt, () => {
     for (const piece of metadataPieces(topics)) file.write(Buffer.from(piece));
-    file.finish();
-  } catch (error) {
-    file.discard();
-    throw error;
-  } finally {
-    takeBack();
-  }
+  });
   return backup;
 }
 
@@ -55,23 +49,10 @@ function keepAside(
 ): KeptFile | null {
   const bytes = readSmallFile(disk, path, MOST_BYTES);
   if (bytes.length === 0) return null;
-  const ahead = aheadOrNull(path, bytes, topics);
+  const ahead = orNull(() => topicsAhead(path, bytes, topics), isInvalidInput);
   if (ahead?.length === 0) return null;
   const time = new Date(now).toISOString().replaceAll(/[-:]|\.\d+/g, '');
   const backup = `${path}.${time}`;
   replaceFile(disk, backup, bytes);
   return { path: backup, topics: ahead ?? [] };
-}
-
-function aheadOrNull(
-  path: string,
-  bytes: Uint8Array,
-  topics: readonly TopicText[],
-): string[] | null {
-  try {
-    return topicsAhead(path, bytes, topics);
-  } catch (error) {
-    if (error instanceof InvalidInputError) return null;
-    throw error;
-  }
 }

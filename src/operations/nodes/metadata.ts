@@ -2,9 +2,8 @@ import { documentText } from '../../control-plane/document-text.js';
 import { readSnapshot, type Snapshot, type SourceText } from '../../control-plane/snapshot.js';
 import { topicsOf } from '../../control-plane/topic-texts.js';
 import type { Disk } from '../../disk/disk.js';
-import { isMissing } from '../../disk/durable.js';
 import { readSmallFile } from '../../disk/file-source.js';
-import { InvalidInputError, StorageError } from '../../errors.js';
+import { InvalidInputError, StorageError, isMissing } from '../../errors.js';
 
 /** A cluster of a million segments has a snapshot of about 400 MB. */
 const METADATA_LIMIT_BYTES = 500_000_000;

@@ -1,8 +1,7 @@
 import { basename } from 'node:path';
 import type { Snapshot } from '../../control-plane/snapshot.js';
 import type { Disk } from '../../disk/disk.js';
-import { isMissing } from '../../disk/durable.js';
-import { InvalidInputError } from '../../errors.js';
+import { InvalidInputError, isMissing } from '../../errors.js';
 import { directoriesIn, looksLikeLogRoot } from '../copies/roots-below.js';
 import type { NodeRoot } from './nodes.js';
 

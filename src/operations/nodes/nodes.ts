@@ -1,8 +1,7 @@
 import { resolve } from 'node:path';
 import { isNodeName } from '../../control-plane/copy-key.js';
 import type { Disk } from '../../disk/disk.js';
-import { isMissing } from '../../disk/durable.js';
-import { InvalidInputError } from '../../errors.js';
+import { InvalidInputError, isMissing } from '../../errors.js';
 import { checkFormat } from '../copies/log-root.js';
 import { requireOneCluster } from './one-cluster.js';
 import { requireRootLevel } from './root-level.js';

@@ -4,6 +4,8 @@ import { FOR_ALL } from '../../disk/disk.js';
 import { createForOwner, removeIfThere, writeFully, attempt } from '../../disk/durable.js';
 import { answersSignals } from '../../disk/process-identity.js';
 import { RefusedError, hasCode } from '../../errors.js';
+import type { OnInterrupt } from '../work/interrupt.js';
+import { orDiscard } from '../work/interrupt.js';
 import type { OutputPlace } from './output-place.js';
 
 const BATCH_BYTES = 1024 * 1024;
@@ -117,4 +119,18 @@ function removeDeadParts(disk: Disk, path: string): void {
       removeIfThere(disk, join(dirname(path), name));
     }
   }
+}
+
+/** Makes a file of what `write` writes: whole, or not at all. */
+export function writeNewFile<T>(
+  file: NewFile,
+  onInterrupt: OnInterrupt | undefined,
+  write: () => T | Promise<T>,
+): Promise<T> {
+  const discard = (): void => file.discard();
+  return orDiscard(onInterrupt, discard, async () => {
+    const result = await write();
+    file.finish();
+    return result;
+  });
 }

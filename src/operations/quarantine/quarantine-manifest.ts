@@ -2,12 +2,12 @@ import { basename, dirname, join, resolve } from 'node:path';
 import { sumOf } from '../../basics/lists.js';
 import { parseJson, type JsonNode } from '../../control-plane/json-node.js';
 import type { Disk } from '../../disk/disk.js';
-import { isThere, unlessMissing } from '../../disk/durable.js';
+import { isThere } from '../../disk/durable.js';
 import { readSmallFile } from '../../disk/file-source.js';
 import { logRootOfCopy } from '../copies/log-root.js';
 import type { Digested } from './file-pieces.js';
 import { isEntryName } from './quarantine-name.js';
-import { InvalidInputError } from '../../errors.js';
+import { InvalidInputError, unlessMissing } from '../../errors.js';
 import { parseCopyFileName, copyFileOf } from '../../format/layout/names.js';
 
 export const MANIFEST_NAME = 'manifest.json';

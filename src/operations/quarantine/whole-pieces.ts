@@ -1,7 +1,7 @@
 import { basename, dirname } from 'node:path';
 import type { Disk, FileStat } from '../../disk/disk.js';
 import { overlay } from '../../disk/overlay.js';
-import { InvalidInputError } from '../../errors.js';
+import { isInvalidInput, orNull } from '../../errors.js';
 import { readManifest } from './quarantine-manifest.js';
 
 /** A piece of an entry: the log file that it was cut from, and which of its bytes it is. */
@@ -52,12 +52,7 @@ export function withWholePieces(disk: Disk): Disk {
 }
 
 function blankBehind(disk: Disk, path: string): number {
-  try {
-    const { files } = readManifest(disk, dirname(path));
-    const file = files.find(({ before }) => before?.piece?.file === basename(path));
-    return file?.before?.blankBytes ?? UNKNOWN_BLANK_BYTES;
-  } catch (error) {
-    if (error instanceof InvalidInputError) return UNKNOWN_BLANK_BYTES;
-    throw error;
-  }
+  const manifest = orNull(() => readManifest(disk, dirname(path)), isInvalidInput);
+  const file = manifest?.files.find(({ before }) => before?.piece?.file === basename(path));
+  return file?.before?.blankBytes ?? UNKNOWN_BLANK_BYTES;
 }

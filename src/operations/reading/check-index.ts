@@ -1,18 +1,13 @@
 import type { Disk } from '../../disk/disk.js';
 import { readSmallFile } from '../../disk/file-source.js';
 import { StorageError } from '../../errors.js';
+import { sidecarPath } from '../../format/layout/names.js';
 import type { ByteSource } from '../../format/scan/byte-source.js';
-import { LOG_SUFFIX, SIDECAR_SUFFIX } from '../../format/layout/names.js';
 import type { LogFileReading } from '../../format/scan/read-log-file.js';
 import type { SidecarJudgement } from '../../format/sidecar/judge-sidecar.js';
 import { intervalOf, judgeSidecar } from '../../format/sidecar/judge-sidecar.js';
 import { endNamedBy } from '../../format/sidecar/named-end.js';
 import { DEFAULT_INDEX_INTERVAL, SidecarBuilder } from '../../format/sidecar/sidecar.js';
-
-/** Path of the sidecar index beside a `.log` file. */
-export function sidecarPath(logPath: string): string {
-  return logPath.slice(0, -LOG_SUFFIX.length) + SIDECAR_SUFFIX;
-}
 
 /** A sidecar as it was found; `large` if it is larger than any of its file can be. */
 export type FoundIndex = Uint8Array | 'large' | StorageError;

@@ -1,7 +1,6 @@
 import type { Disk } from '../../disk/disk.js';
-import { isMissing } from '../../disk/durable.js';
 import { readSmallFile } from '../../disk/file-source.js';
-import { StorageError } from '../../errors.js';
+import { StorageError, isMissing } from '../../errors.js';
 import type { ScanState } from '../../format/kernel/scan-state.js';
 import { manifestPath } from '../../format/layout/names.js';
 import { believedBytes, recordsOfLonger } from '../../format/sidecar/file-manifest.js';

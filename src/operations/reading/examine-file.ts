@@ -3,7 +3,7 @@ import type { Disk } from '../../disk/disk.js';
 import type { Rules } from '../../format/frame-format.js';
 import { formatOf, hasMagic } from '../../format/frame-format.js';
 import type { FrameKernel } from '../../format/kernel/frame-kernel.js';
-import { manifestPath } from '../../format/layout/names.js';
+import { manifestPath, sidecarPath } from '../../format/layout/names.js';
 import type { ByteSource } from '../../format/scan/byte-source.js';
 import type { LogFileReading } from '../../format/scan/read-log-file.js';
 import { readLogFile } from '../../format/scan/read-log-file.js';
@@ -17,7 +17,7 @@ import type { FileTarget } from '../copies/file-targets.js';
 import type { Problem } from '../work/problem.js';
 import { orProblem } from '../work/problem.js';
 import type { FoundIndex } from './check-index.js';
-import { builderLike, endInIndex, findIndex, judgeIndex, sidecarPath } from './check-index.js';
+import { builderLike, endInIndex, findIndex, judgeIndex } from './check-index.js';
 import { endInManifest, findManifest, isBadManifest, manifestStatus } from './check-manifest.js';
 
 export interface Examination {

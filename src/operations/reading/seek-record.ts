@@ -3,10 +3,10 @@ import type { Disk } from '../../disk/disk.js';
 import { withFile } from '../../disk/file-source.js';
 import { StorageError } from '../../errors.js';
 import { RecordView } from '../../format/batch/record-view.js';
+import { sidecarPath } from '../../format/layout/names.js';
 import type { ByteSource } from '../../format/scan/byte-source.js';
 import { seekByIndex } from '../../format/sidecar/index-seek.js';
 import type { LogFile } from '../copies/copy-files.js';
-import { sidecarPath } from './check-index.js';
 
 /** Seeks as far as the index leads. */
 export const LAST_RECORD = MAX_U64;

@@ -135,15 +135,13 @@ function prepare(
   roots: WritableRoots,
   errors: Problem[],
 ): { readonly files: readonly FileTarget[]; readonly quarantine: string | null } {
-  const placedFiles = [...files].flatMap((target) => {
-    return (
-      orProblem(target.path, errors, () => [[target, placeOf(disk, target).logRoot] as const]) ?? []
-    );
-  });
-  const logRoots = new Set(placedFiles.map(([, logRoot]) => logRoot));
-  const place = quarantine === null ? null : resolveQuarantine(disk, quarantine, [...logRoots]);
-  const lockedFiles = placedFiles.flatMap(([target, logRoot]) => {
-    return orProblem(target.path, errors, () => (roots.lock(logRoot), [target])) ?? [];
-  });
+  const rootOf = new Map<FileTarget, string>();
+  for (const target of files)
+    orProblem(target.path, errors, () => rootOf.set(target, placeOf(disk, target).logRoot));
+  const logRoots = [...new Set(rootOf.values())];
+  const place = quarantine === null ? null : resolveQuarantine(disk, quarantine, logRoots);
+  const lockedFiles = [...rootOf]
+    .filter(([{ path }, logRoot]) => orProblem(path, errors, () => roots.lock(logRoot)) !== null)
+    .map(([target]) => target);
   return { files: lockedFiles, quarantine: place };
 }

@@ -1,12 +1,11 @@
 import { basename } from 'node:path';
 import type { Steps } from '../../basics/steps.js';
 import type { Disk } from '../../disk/disk.js';
-import { isMissing } from '../../disk/durable.js';
 import type { FileSource } from '../../disk/file-source.js';
 import { requireUnchanged } from '../../disk/file-source.js';
-import { StorageError } from '../../errors.js';
+import { StorageError, isMissing } from '../../errors.js';
 import type { FrameKernel } from '../../format/kernel/frame-kernel.js';
-import { manifestPath } from '../../format/layout/names.js';
+import { manifestPath, sidecarPath } from '../../format/layout/names.js';
 import { reaching } from '../../format/scan/walk.js';
 import { FileContent } from '../../format/sidecar/file-manifest.js';
 import { DEFAULT_INDEX_INTERVAL, SidecarBuilder } from '../../format/sidecar/sidecar.js';
@@ -24,13 +23,7 @@ import {
   manifestStatus,
   endInManifest,
 } from '../reading/check-manifest.js';
-import {
-  builderLike,
-  findIndex,
-  judgeIndex,
-  sidecarPath,
-  endInIndex,
-} from '../reading/check-index.js';
+import { builderLike, findIndex, judgeIndex, endInIndex } from '../reading/check-index.js';
 import { listPlace, placeOf } from '../copies/copy-targets.js';
 import type { FileTarget } from '../copies/file-targets.js';
 import type { WritableRoots } from '../changes/writable-roots.js';
@@ -54,8 +47,18 @@ export interface ReindexOptions extends WriteOptions {
  * - `damaged`: the file's records are damaged, so that none can be trusted
  * - `lost_end`: it tells of records that the sealed file does not have any more, and is the proof of them
  */
-export type IndexState =
-  'ok' | 'other' | 'partial' | 'stale' | 'bad' | 'missing' | 'damaged' | 'lost_end';
+export type IndexState = (typeof INDEX_STATES)[number];
+
+export const INDEX_STATES = [
+  'ok',
+  'other',
+  'partial',
+  'stale',
+  'bad',
+  'missing',
+  'damaged',
+  'lost_end',
+] as const;
 
 export interface ReindexedFile {
   readonly path: string;

@@ -1,4 +1,5 @@
 import { dirname } from 'node:path';
+import { countsOf } from '../../basics/lists.js';
 import type { Disk } from '../../disk/disk.js';
 import { placeOf } from '../copies/copy-targets.js';
 import type { FileTarget, TargetOptions } from '../copies/file-targets.js';
@@ -9,7 +10,7 @@ import { orProblem, toProblem } from '../work/problem.js';
 import type { Progress } from '../work/progress.js';
 import { totalBytes, withProgress, forwardOnly } from '../work/progress.js';
 import type { IndexState, ReindexedFile, ReindexOptions } from './reindex-file.js';
-import { reindexFilesSteps } from './reindex-file.js';
+import { reindexFilesSteps, INDEX_STATES } from './reindex-file.js';
 import { clearLeftOvers } from '../changes/left-overs.js';
 import { WritableRoots } from '../changes/writable-roots.js';
 
@@ -117,17 +118,12 @@ function clearAll(
 }
 
 function summarise(files: readonly ReindexedFile[], unsealed: number): ReindexAnswer['summary'] {
-  const count = (state: IndexState): number => files.filter((file) => file.state === state).length;
   return {
     files: files.length,
-    ok: count('ok'),
-    other: count('other'),
-    partial: count('partial'),
-    stale: count('stale'),
-    bad: count('bad'),
-    missing: count('missing'),
-    damaged: count('damaged'),
-    lost_end: count('lost_end'),
+    ...countsOf(
+      INDEX_STATES,
+      files.map(({ state }) => state),
+    ),
     rebuilt: files.filter((file) => file.rebuilt).length,
     unsealed,
   };

@@ -9,6 +9,7 @@ import { clearLeftOvers, isTraceOfWork } from '../changes/left-overs.js';
 import { listEarly } from '../copies/copy-files.js';
 import type { MendOptions, MendOutcome } from '../mend/mend-together.js';
 import { mendTogether } from '../mend/mend-together.js';
+import type { OnInterrupt } from '../work/interrupt.js';
 import type { Problem } from '../work/problem.js';
 import { orProblem } from '../work/problem.js';
 import type { Progress } from '../work/progress.js';
@@ -78,8 +79,8 @@ export async function* mendAll(
   }
 }
 
-interface MendListener {
-  readonly onInterrupt: (cleanUp: () => void) => () => void;
+export interface MendListener {
+  readonly onInterrupt: OnInterrupt;
   readonly progress?: Progress | undefined;
 }
 

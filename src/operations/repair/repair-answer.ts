@@ -1,3 +1,5 @@
+import { countsOf } from '../../basics/lists.js';
+import type { ExitCode } from '../../errors.js';
 import type { CopyReason } from '../../policy/judge/copy-reason.js';
 import type { Taken } from '../../policy/repair/layout.js';
 import type { NodeNeeds } from '../../policy/repair/mend-limit.js';
@@ -70,8 +72,7 @@ export interface RepairAnswer extends RepairEnd {
 }
 
 export function emptySummary(): Record<RepairOutcome, number> {
-  const counts = REPAIR_OUTCOMES.map((outcome) => [outcome, 0]);
-  return Object.fromEntries(counts) as Record<RepairOutcome, number>;
+  return countsOf(REPAIR_OUTCOMES);
 }
 
 /** Copies that are, or would be, written anew. */
@@ -83,9 +84,7 @@ export function copiesIn(summary: RepairEnd['summary']): number {
   return Object.values(summary).reduce((sum, copies) => sum + copies, 0);
 }
 
-type Code = 0 | 1 | 2 | 3 | 4;
-
-const CODE_OF: Readonly<Record<RepairOutcome, Code>> = {
+const CODE_OF: Readonly<Record<RepairOutcome, ExitCode>> = {
   whole: 0,
   mended: 0,
   healed: 0,
@@ -102,7 +101,7 @@ const CODE_OF: Readonly<Record<RepairOutcome, Code>> = {
 };
 
 /** The exit codes that a segment's copies ask for. */
-export function exitCodesOf(segment: RepairedSegment): Code[] {
+export function exitCodesOf(segment: RepairedSegment): ExitCode[] {
   const codes = segment.copies.map(({ outcome, error }) => error?.exitCode ?? CODE_OF[outcome]);
   return isLevel(segment) ? codes : [...codes, 1];
 }

@@ -14,6 +14,7 @@ import { checkNodeRoots, type NodeRoot } from '../nodes/nodes.js';
 import { refuseMisnamed } from '../nodes/segment-targets.js';
 import { ofClusterAround, requireOneCluster } from '../nodes/one-cluster.js';
 import { resolveQuarantine } from '../quarantine/quarantine-place.js';
+import type { OnInterrupt } from '../work/interrupt.js';
 import type { Job } from '../work/job-queue.js';
 import type { JobRunner } from '../work/jobs.js';
 import { runEach } from '../work/jobs.js';
@@ -22,8 +23,8 @@ import { uniqueProblems } from '../work/problem.js';
 import type { Progress } from '../work/progress.js';
 import { totalBytes } from '../work/progress.js';
 import type { AnswerStream } from '../work/stream.js';
-import { readAnswer } from '../work/stream.js';
 import { checkDonorFormat } from '../judging/donors.js';
+import { collectAnswer } from '../work/stream.js';
 import { endBegun, mendAll } from './mend-copies.js';
 import type { NodeToRepair } from './plan-tasks.js';
 import { planTasks } from './plan-tasks.js';
@@ -62,7 +63,7 @@ export interface RepairRequest {
 /** How a run speaks with whoever started it. */
 export interface RepairListener {
   /** What has to be put right if the process ends before its time. @returns takes it back. */
-  readonly onInterrupt: (cleanUp: () => void) => () => void;
+  readonly onInterrupt: OnInterrupt;
   /** Processes that may have files open, and could not be looked at. */
   unseen(processes: readonly NamedProcess[]): void;
   /** Commands of this toolkit that read files in the log roots meanwhile. */
@@ -154,10 +155,7 @@ export async function repair(
   request: RepairRequest,
   listener: RepairListener,
 ): Promise<RepairAnswer> {
-  const segments: RepairedSegment[] = [];
-  const end = await readAnswer(repairStream(disk, request, listener), (segment) => {
-    segments.push(segment);
-  });
+  const [segments, end] = await collectAnswer(repairStream(disk, request, listener));
   return { segments, ...end };
 }
 

@@ -8,7 +8,7 @@ import { makeNewDirectory } from '../changes/new-directory.js';
 import { allowBatches } from '../copies/root-release.js';
 import { writeFreshCopySteps } from '../mend/fresh-copy.js';
 import { breathe } from '../work/breathe.js';
-import type { Progress } from '../work/progress.js';
+import type { MendListener } from './mend-copies.js';
 import type { PlannedSegment } from './segment-answer.js';
 
 /** What a log root says of itself; a node's incarnation is its own, and never copied. */
@@ -27,7 +27,7 @@ export async function writeOut(
   out: string,
   roots: readonly string[],
   plans: readonly PlannedSegment[],
-  { onInterrupt, progress }: WriteListener,
+  { onInterrupt, progress }: MendListener,
 ): Promise<void> {
   const mends = plans.flatMap((plan) => plan.mends.flatMap((mend) => mend ?? []));
   if (mends.length === 0) return;
@@ -51,9 +51,4 @@ export async function writeOut(
     disk.syncDirectory(directory);
   };
   await makeNewDirectory(disk, out, onInterrupt, build, root);
-}
-
-interface WriteListener {
-  readonly onInterrupt: (cleanUp: () => void) => () => void;
-  readonly progress?: Progress | undefined;
 }

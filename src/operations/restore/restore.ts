@@ -1,8 +1,8 @@
 import { dirname, join } from 'node:path';
 import { sumOf } from '../../basics/lists.js';
 import type { Disk } from '../../disk/disk.js';
-import { isThere, requireRoom, unlessMissing } from '../../disk/durable.js';
-import { RefusedError } from '../../errors.js';
+import { isThere, requireRoom } from '../../disk/durable.js';
+import { RefusedError, unlessMissing } from '../../errors.js';
 import { parseLogName } from '../../format/layout/names.js';
 import type { FileUndo } from '../../policy/copy-change.js';
 import { orderUndoing } from '../../policy/copy-change.js';

@@ -1,6 +1,7 @@
 import { LOWEST_OFFSET } from '../../format/frame/frame.js';
 import type { HealedBit } from '../../format/healing/heal-bits.js';
 import type { FoundFrame } from '../../format/scan/resync.js';
+import type { Stretch } from '../../policy/holdings/stretches.js';
 import type { OffsetRange, OutOfSequenceReason } from '../../policy/sequence/split-run.js';
 import type { Damage } from './find-frames.js';
 
@@ -19,12 +20,6 @@ export interface OutOfSequenceFrame extends FoundFrame, InFile {
 }
 
 export interface HealedInFile extends HealedBit, InFile {}
-
-/** Offsets that the kept records pass over, ends included. */
-export interface OffsetGap {
-  readonly first: bigint;
-  readonly last: bigint;
-}
 
 /** Counts are of all; lists hold the first 1000. */
 export interface SalvageFindings {
@@ -47,7 +42,7 @@ export interface SalvageFindings {
   /** Records that are whole with one bit flipped back, which was asked for. */
   readonly healed: { readonly count: number; readonly list: readonly HealedInFile[] };
   /** Offsets that are missing in front of, between and, up to a bound, behind the records in sequence. */
-  readonly missing: { readonly offsets: bigint; readonly list: readonly OffsetGap[] };
+  readonly missing: { readonly offsets: bigint; readonly list: readonly Stretch[] };
   /** Zeros at the end of the files. */
   readonly blankTailBytes: number;
 }
@@ -68,7 +63,7 @@ export class SalvageLedger {
   #healed = 0;
   readonly #healedList: HealedInFile[] = [];
   readonly #otherList: OutOfSequenceFrame[] = [];
-  readonly #gapList: OffsetGap[] = [];
+  readonly #gapList: Stretch[] = [];
   readonly #damageList: SalvageDamage[] = [];
 
   /** @param base the offset that the first record is to carry, if that is known. */

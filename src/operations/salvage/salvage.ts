@@ -1,4 +1,5 @@
 import { basename, resolve } from 'node:path';
+import { sumOf } from '../../basics/lists.js';
 import type { Disk } from '../../disk/disk.js';
 import { storedPosition } from '../../format/frame-format.js';
 import { LOG_SUFFIX, fileStem } from '../../format/layout/names.js';
@@ -13,7 +14,7 @@ import { runBreathing } from '../work/breathe.js';
 import type { Problem } from '../work/problem.js';
 import { toProblem } from '../work/problem.js';
 import { forwardOnly, withProgress, type Progress } from '../work/progress.js';
-import type { FoundInFile } from './find-frames.js';
+import type { FoundInFile, Damage } from './find-frames.js';
 import { findSteps } from './find-frames.js';
 import { healDamages } from './heal-damages.js';
 import type { SpanWriter } from './frame-span.js';
@@ -62,7 +63,7 @@ export async function salvage(
   sink: SalvageSink,
 ): Promise<Salvage | null> {
   const view = withWholePieces(disk);
-  const total = inputs.reduce((sum, file) => sum + sizeOf(view, file), 0);
+  const total = sumOf(inputs, (file) => sizeOf(view, file));
   const files = inputs.map((file) => new SalvagedFile(view, file));
   const base = files[0]?.baseOffset ?? null;
   const ledger = new SalvageLedger(base, range);
@@ -144,7 +145,7 @@ async function find(
   reach: (position: number) => void,
 ): Promise<FoundInFile & { readonly fileBytes: number }> {
   return file.read(async (source) => {
-    const addDamage = (stretch: { position: number; bytes: number }): void => {
+    const addDamage = (stretch: Damage): void => {
       const position = storedPosition(source, stretch.position);
       const damage = {
         position,

@@ -1,15 +1,14 @@
 import type { Steps } from '../../basics/steps.js';
 import type { Disk } from '../../disk/disk.js';
-import { isMissing, unlessMissing } from '../../disk/durable.js';
-import { StorageError } from '../../errors.js';
+import { StorageError, isMissing, unlessMissing } from '../../errors.js';
 import type { FrameKernel } from '../../format/kernel/frame-kernel.js';
+import { sidecarPath } from '../../format/layout/names.js';
 import { reaching } from '../../format/scan/walk.js';
 import { findingsInSealed } from '../../policy/findings/in-sealed-file.js';
 import { unreadableAt } from '../../policy/findings/logs/unreadable.js';
 import type { SealedRead } from '../../policy/findings/logs/unstable.js';
 import { instabilityOf, restsOnFileAlone } from '../../policy/findings/logs/unstable.js';
 import type { Baseline } from '../../policy/findings/sealed-facts.js';
-import { sidecarPath } from '../reading/check-index.js';
 import type { Problem } from '../work/problem.js';
 import { toProblem } from '../work/problem.js';
 import { BriefSource, stampOfStat } from './brief-source.js';

@@ -1,3 +1,4 @@
+import { sleepMs } from '../../basics/sleep.js';
 import { monotonicMs } from '../work/monotonic.js';
 
 /** Time, for a run that paces itself; another one in tests. */
@@ -10,12 +11,8 @@ export interface Clock {
   sleepMs(ms: number): void;
 }
 
-const cell = new Int32Array(new SharedArrayBuffer(4));
-
 export const systemClock: Clock = {
   nowMs: monotonicMs,
   wallMs: () => Date.now(),
-  sleepMs: (ms) => {
-    Atomics.wait(cell, 0, 0, ms);
-  },
+  sleepMs,
 };

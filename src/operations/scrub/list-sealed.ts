@@ -1,6 +1,6 @@
 import { basename } from 'node:path';
 import type { Disk } from '../../disk/disk.js';
-import { unlessMissing } from '../../disk/durable.js';
+import { unlessMissing } from '../../errors.js';
 import type { CopyFiles } from '../copies/copy-files.js';
 import { listCopyFiles } from '../copies/copy-files.js';
 import { copyFilesBelow } from '../copies/root-listing.js';

@@ -1,7 +1,7 @@
 import { dirname, resolve } from 'node:path';
 import type { Disk } from '../../disk/disk.js';
-import { isThere, replaceFileWith, writeFully, unlessMissing } from '../../disk/durable.js';
-import { InvalidInputError, RefusedError } from '../../errors.js';
+import { isThere, replaceFileWith, writeFully } from '../../disk/durable.js';
+import { InvalidInputError, RefusedError, unlessMissing } from '../../errors.js';
 import type { NodeRoot } from '../nodes/nodes.js';
 import { logRootAround } from '../copies/log-root.js';
 

@@ -1,9 +1,8 @@
 import { basename } from 'node:path';
 import type { Steps } from '../../basics/steps.js';
 import type { Disk } from '../../disk/disk.js';
-import { InvalidInputError, StorageError } from '../../errors.js';
+import { StorageError, isInvalidInput, orNull } from '../../errors.js';
 import type { Baseline } from '../../policy/findings/sealed-facts.js';
-import type { Manifest } from '../quarantine/quarantine-manifest.js';
 import { entriesAt, readManifest } from '../quarantine/quarantine-manifest.js';
 import { toProblem } from '../work/problem.js';
 import type { CheckContext, CheckOutcome, CheckedFile } from './check-sealed-file.js';
@@ -72,7 +71,8 @@ function placeOf(segment: string, name: string): string {
 function leftFilesOf(disk: Disk, quarantine: string): Map<string, LeftFile[]> {
   const byFile = new Map<string, LeftFile[]>();
   for (const entry of entriesAt(disk, quarantine)) {
-    const manifest = manifestOf(disk, entry);
+    // An entry without a manifest says nothing.
+    const manifest = orNull(() => readManifest(disk, entry), isInvalidInput);
     if (!manifest) continue;
     for (const { name, after } of manifest.files) {
       if (!after) continue;
@@ -86,14 +86,4 @@ function leftFilesOf(disk: Disk, quarantine: string): Map<string, LeftFile[]> {
     }
   }
   return byFile;
-}
-
-/** An entry without a manifest says nothing. */
-function manifestOf(disk: Disk, entry: string): Manifest | null {
-  try {
-    return readManifest(disk, entry);
-  } catch (error) {
-    if (error instanceof InvalidInputError) return null;
-    throw error;
-  }
 }

@@ -1,5 +1,5 @@
 import { join } from 'node:path';
-import { sumOf } from '../../basics/lists.js';
+import { sumOf, countsOf } from '../../basics/lists.js';
 import { SCRUB_KINDS } from '../../policy/findings/in-sealed-file.js';
 import type { FileRow, FileTable } from '../../policy/scrub/file-table.js';
 import type { OpenFinding } from '../../policy/scrub/open-finding.js';
@@ -93,8 +93,9 @@ export function answerOf(store: StateStore, run: RunFacts): ScrubAnswer {
     nodes.reduce<number | null>((sum, { [key]: value }) => {
       return sum === null || value === null ? null : sum + value;
     }, 0);
-  const counts = Object.fromEntries(
-    SCRUB_KINDS.map((kind) => [kind, findings.filter((finding) => finding.kind === kind).length]),
+  const counts = countsOf(
+    SCRUB_KINDS,
+    findings.map(({ kind }) => kind),
   );
   return {
     startedAt: time(run.startedMs),

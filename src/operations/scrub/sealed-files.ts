@@ -3,7 +3,7 @@ import { itemAt } from '../../basics/lists.js';
 import type { SealedSegment } from '../../control-plane/listed-segment.js';
 import type { Snapshot } from '../../control-plane/snapshot.js';
 import type { Disk, FileStat } from '../../disk/disk.js';
-import { unlessMissing } from '../../disk/durable.js';
+import { unlessMissing } from '../../errors.js';
 import type { ExpectedEnd } from '../../policy/findings/sealed-facts.js';
 import { copyKey, fileKey, shortDigest } from '../../policy/scrub/file-key.js';
 import type { FileTable } from '../../policy/scrub/file-table.js';

@@ -1,6 +1,6 @@
 import { join } from 'node:path';
 import type { Disk } from '../../disk/disk.js';
-import { unlessMissing } from '../../disk/durable.js';
+import { unlessMissing } from '../../errors.js';
 import { parseSegmentName, segmentName } from '../../format/layout/names.js';
 import type { SegmentId } from '../../format/layout/names.js';
 import type { ExpectedEnd } from '../../policy/findings/sealed-facts.js';

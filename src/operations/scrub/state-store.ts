@@ -8,11 +8,12 @@ import {
   replaceFile,
   replaceFileWith,
   writeFully,
-  unlessMissing,
+  writeInTurn,
 } from '../../disk/durable.js';
 import { readSmallFile } from '../../disk/file-source.js';
 import type { LogRootLock } from '../../disk/lock.js';
 import { lockFile } from '../../disk/lock.js';
+import { unlessMissing } from '../../errors.js';
 import type { JournalEntry } from '../../policy/scrub/journal-format.js';
 import {
   applyEntry,
@@ -106,13 +107,7 @@ export class StateStore {
     this.#endJournal();
     const generation = this.#generation + 1;
     const pieces = encodeState({ ...this.state, generation });
-    replaceFileWith(this.#disk, this.#path, (fd) => {
-      let at = 0;
-      for (const piece of pieces) {
-        writeFully(this.#disk, fd, piece, at);
-        at += piece.length;
-      }
-    });
+    replaceFileWith(this.#disk, this.#path, (fd) => writeInTurn(this.#disk, fd, pieces));
     this.#generation = generation;
     removeIfThere(this.#disk, journalPath(this.#path));
   }

@@ -2,7 +2,7 @@ import { dirname } from 'node:path';
 import { larger } from '../../basics/bigints.js';
 import type { Steps } from '../../basics/steps.js';
 import type { Disk } from '../../disk/disk.js';
-import { unlessMissing } from '../../disk/durable.js';
+import { unlessMissing } from '../../errors.js';
 import type { Clock } from './clock.js';
 
 /** A copy that is filled from another one, or deleted, changes more often than this. */

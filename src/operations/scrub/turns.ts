@@ -1,7 +1,7 @@
 import { dirname, join } from 'node:path';
 import { itemAt } from '../../basics/lists.js';
 import type { Disk } from '../../disk/disk.js';
-import { unlessMissing } from '../../disk/durable.js';
+import { unlessMissing } from '../../errors.js';
 import { fileStem, LOG_SUFFIX } from '../../format/layout/names.js';
 import { NameList } from '../../policy/scrub/name-list.js';
 import type { WaitingFile } from '../../policy/scrub/order.js';

@@ -2,10 +2,9 @@ import { join, basename } from 'node:path';
 import { sumOf, itemAt } from '../../basics/lists.js';
 import type { Steps } from '../../basics/steps.js';
 import type { Disk } from '../../disk/disk.js';
-import { unlessMissing } from '../../disk/durable.js';
 import type { FileSource } from '../../disk/file-source.js';
 import { readSmallFile, requireUnchanged } from '../../disk/file-source.js';
-import { RefusedError } from '../../errors.js';
+import { RefusedError, unlessMissing } from '../../errors.js';
 import { FORMATS } from '../../format/frame-format.js';
 import type { FrameKernel } from '../../format/kernel/frame-kernel.js';
 import {

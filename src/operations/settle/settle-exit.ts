@@ -1,9 +1,8 @@
+import type { ExitCode } from '../../errors.js';
 import type { SealOutcome } from '../../policy/judge/seal-decision.js';
 import type { SettleAnswer } from './settle.js';
 
-type Code = 0 | 1 | 2 | 3 | 4;
-
-const CODE_OF: Readonly<Record<SealOutcome, Code>> = {
+const CODE_OF: Readonly<Record<SealOutcome, ExitCode>> = {
   trimmed: 0,
   fenced: 0,
   confirmed: 0,
@@ -15,7 +14,7 @@ const CODE_OF: Readonly<Record<SealOutcome, Code>> = {
 };
 
 /** The exit codes that an answer asks for: work left over is a finding, also the work of a dry run. */
-export function settleExitCodes(answer: SettleAnswer): Code[] {
+export function settleExitCodes(answer: SettleAnswer): ExitCode[] {
   const { applied, results, remaining, measured, waiting, errors } = answer;
   const { shortCopies, orphanedFences, unreached } = answer;
   const isDue = !applied && results.some(({ changedFiles }) => changedFiles > 0);

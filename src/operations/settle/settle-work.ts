@@ -1,13 +1,12 @@
 import { groupBy } from '../../basics/lists.js';
-import { renderCopyKey } from '../../control-plane/copy-key.js';
+import { renderCopyKey, copyName } from '../../control-plane/copy-key.js';
 import type { NodeCopies } from '../../control-plane/inventory.js';
 import { parsePlan, type PlannedAction } from '../../control-plane/plan-document.js';
 import { endOffset } from '../../control-plane/listed-segment.js';
 import type { Snapshot } from '../../control-plane/snapshot.js';
 import { compareUtf8 } from '../../control-plane/utf8-order.js';
 import type { Disk } from '../../disk/disk.js';
-import type { MalachiError } from '../../errors.js';
-import { InvalidInputError, RefusedError, StorageError, isExpected, orNull } from '../../errors.js';
+import { InvalidInputError, RefusedError, isExpected, orNull } from '../../errors.js';
 import type { Stretch } from '../../policy/holdings/stretches.js';
 import type { CopyName } from '../../policy/orphaned-fence.js';
 import type { CopyAtSeal, UnreachedSegment } from '../../policy/judge/seal-standing.js';
@@ -33,7 +32,7 @@ import type { Progress } from '../work/progress.js';
 /** One copy to settle, or why that is refused from the start. */
 export interface WorkItem {
   readonly copy: CopyToSeal;
-  readonly obstacle: MalachiError | null;
+  readonly obstacle: Omit<Problem, 'path'> | null;
 }
 
 /** What a plan says of copies that the run has nothing to do with. */
@@ -117,7 +116,8 @@ export async function workFromPlan(
 }
 
 function unownedIn(snapshot: Snapshot | null): PlanFindings['unowned'] {
-  return [...(snapshot?.unowned ?? [])].map(([segment, offsets]) => ({ segment, ...offsets }));
+  if (!snapshot?.unowned) return [];
+  return [...snapshot.unowned].map(([segment, offsets]) => ({ segment, ...offsets }));
 }
 
 function copiesElsewhere(actions: readonly PlannedAction[], gates: Gates): CopiesOfNode[] {
@@ -146,18 +146,18 @@ export async function workFromInputs(
   const { snapshot, supplied } = measurement;
   const failedKeys = new Set(inputs.failed.map(renderCopyKey));
   const copiesWithNotes = notedCopies(snapshot, supplied, gates).filter(
-    (copy) => !failedKeys.has(keyOf(copy)),
+    (copy) => !failedKeys.has(copyName(copy)),
   );
   const unfinishedItems = (await locate(disk, gates, copiesWithNotes)).filter(({ copy }) =>
     isUnfinished(disk, copy),
   );
-  const unfinishedKeys = new Set(unfinishedItems.map(({ copy }) => keyOf(copy)));
+  const unfinishedKeys = new Set(unfinishedItems.map(({ copy }) => copyName(copy)));
   // Where some actions are not for this run, the batch is chosen from all.
   const plansAll = all || unfinishedKeys.size > 0 || supplied.length > gates.size;
   const batchSize = plansAll ? Number.MAX_SAFE_INTEGER : inputs.batchSize;
   const answer = planMeasured(measurement, { ...inputs, batchSize });
   const ownCopies = [
-    ...answer.actions.filter((action) => !unfinishedKeys.has(keyOf(action))),
+    ...answer.actions.filter((action) => !unfinishedKeys.has(copyName(action))),
     ...(dropRot ? answer.confirmed : []),
   ].filter(({ replica }) => gates.has(replica));
   const batchCopies = (all ? ownCopies : ownCopies.slice(0, inputs.batchSize)).flatMap(
@@ -169,7 +169,7 @@ export async function workFromInputs(
   return {
     items: [...unfinishedItems, ...batch],
     counts: {
-      nextAfter: last ? keyOf(last.copy) : null,
+      nextAfter: last ? copyName(last.copy) : null,
       remaining: answer.remaining + ownCopies.length - batch.length,
       measured: answer.measured,
       waiting: inputs.partial ? 0 : waitingSegments(answer),
@@ -196,7 +196,7 @@ function standingsOf(snapshot: Snapshot, results: readonly SealResult[]): Map<st
     const listing = snapshot.byName.get(segment);
     if (heldRecords === null || keptBytes === null || listing?.state !== 'sealed') continue;
     const decision = { outcome, heldRecords, keptBytes };
-    standings.set(keyOf(result), standingOnceSettled(decision, sealOf(listing)));
+    standings.set(copyName(result), standingOnceSettled(decision, sealOf(listing)));
   }
   return standings;
 }
@@ -242,16 +242,12 @@ async function locate(disk: Disk, gates: Gates, copies: readonly DueCopy[]): Pro
     for (const dueCopy of ownCopies) {
       const copy = { logRoot, directory: listing.directoryOf(dueCopy.segment), ...dueCopy };
       const problem = listing.obstacleOf(dueCopy.segment);
-      items.set(dueCopy, { copy, obstacle: obstacle ?? (problem && errorOf(problem)) });
+      // Nothing has failed where a copy is there twice: to choose one is refused.
+      const exitCode = problem?.code === 'EDUPLICATE' ? 4 : 3;
+      items.set(dueCopy, { copy, obstacle: obstacle ?? (problem && { ...problem, exitCode }) });
     }
   }
   return copies.flatMap((copy) => items.get(copy) ?? []);
-}
-
-function errorOf({ code, path, message }: Problem): MalachiError {
-  return code === 'EDUPLICATE'
-    ? new RefusedError(code, message)
-    : new StorageError(code, path, message);
 }
 
 /** A note that cannot be read, or not be understood, is told of or dropped once the copy itself is looked at. */
@@ -283,8 +279,4 @@ function disagreement(
     `${segment}: refused, planned as sealed from ${seal.startOffset} to ${seal.endOffset} with ` +
       `${seal.byteSize} bytes, the metadata ${difference}: plan again`,
   );
-}
-
-function keyOf({ segment, replica }: { segment: string; replica: string }): string {
-  return `${segment}/${replica}`;
 }

@@ -1,6 +1,8 @@
+import { countsOf } from '../../basics/lists.js';
 import type { Disk } from '../../disk/disk.js';
 import type { FileHolder, NamedProcess } from '../../disk/file-holders.js';
 import type { SealOutcome } from '../../policy/judge/seal-decision.js';
+import { SEAL_OUTCOMES } from '../../policy/judge/seal-decision.js';
 import type { UnreachedSegment } from '../../policy/judge/seal-standing.js';
 import { breathe } from '../work/breathe.js';
 import type { LinkedListener } from '../changes/linked-files.js';
@@ -99,7 +101,11 @@ export async function settle(
     }
     const head = { applied: apply, results, ...work.counts, ...work.findings };
     const unreached = work.unreached?.(results) ?? null;
-    return { ...head, unreached, summary: summarise(results), errors };
+    const summary = countsOf(
+      SEAL_OUTCOMES,
+      results.map(({ outcome }) => outcome),
+    );
+    return { ...head, unreached, summary, errors };
   } finally {
     openedGates.release();
   }
@@ -140,19 +146,4 @@ const UNMEASURED_BYTES = 0n;
 function jobOf(copy: CopyToSeal, dropRot: boolean): Job<SettleInput> {
   const bytes = Number(copy.plannedBytes ?? UNMEASURED_BYTES);
   return { path: copy.directory, bytes, input: { copy, dropRot } };
-}
-
-function summarise(results: readonly SealResult[]): Record<SealOutcome, number> {
-  const count = (outcome: SealOutcome): number =>
-    results.filter((result) => result.outcome === outcome).length;
-  return {
-    trimmed: count('trimmed'),
-    fenced: count('fenced'),
-    confirmed: count('confirmed'),
-    short: count('short'),
-    damaged: count('damaged'),
-    failed: count('failed'),
-    refused: count('refused'),
-    stale: count('stale'),
-  };
 }

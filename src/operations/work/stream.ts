@@ -29,3 +29,11 @@ export async function* mapAnswer<Item, Other, End>(
     await answer.return(undefined as never);
   }
 }
+
+/** All items of an answer, and its end. */
+export async function collectAnswer<Item, End>(
+  answer: AnswerStream<Item, End>,
+): Promise<[Item[], End]> {
+  const items: Item[] = [];
+  return [items, await readAnswer(answer, (item) => void items.push(item))];
+}

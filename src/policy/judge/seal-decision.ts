@@ -39,8 +39,18 @@ export interface ScannedLogFile {
   readonly firstUnreadablePosition?: number;
 }
 
-export type SealOutcome =
-  'trimmed' | 'fenced' | 'confirmed' | 'short' | 'damaged' | 'failed' | 'refused' | 'stale';
+export type SealOutcome = (typeof SEAL_OUTCOMES)[number];
+
+export const SEAL_OUTCOMES = [
+  'trimmed',
+  'fenced',
+  'confirmed',
+  'short',
+  'damaged',
+  'failed',
+  'refused',
+  'stale',
+] as const;
 
 /** What is to be done to a copy (`seal_at`), and why. */
 export interface SealDecision {

@@ -1,4 +1,4 @@
-import { sumOf } from '../../basics/lists.js';
+import { sumOf, addTo } from '../../basics/lists.js';
 import type { ComparisonEnd } from '../../operations/compare/compare.js';
 import { notKnownSentences } from '../../policy/findings/segments/not-known.js';
 import type { CompareVerdict, ComparedSegment } from '../../policy/judge/compare-verdict.js';
@@ -29,23 +29,17 @@ export class SegmentNotes {
     const nodesByGap = new Map<string, string[]>();
     for (const [node, { gaps }] of copies) {
       this.nodes.add(node);
-      for (const gap of gaps) append(nodesByGap, safeText(gapText(gap)), node);
+      for (const gap of gaps) addTo(nodesByGap, safeText(gapText(gap)), node);
     }
     for (const [text, nodes] of nodesByGap) {
       this.gaps.push(`${safeText(segment)}: ${text} In ${safeText(nodes.join(', '))}.`);
     }
     this.differences.push(...differsText(comparison));
-    for (const node of stray) append(this.strays, node, segment);
-    for (const node of notSupplied) append(this.missing, node, segment);
+    for (const node of stray) addTo(this.strays, node, segment);
+    for (const node of notSupplied) addTo(this.missing, node, segment);
     if (passes(verdict) && offSeal.length > 0) this.offSeal++;
     if (seal && seal.goodAfterSettle.length > 0) this.wantsSettling = true;
   }
-}
-
-function append(lists: Map<string, string[]>, key: string, value: string): void {
-  const list = lists.get(key);
-  if (list) list.push(value);
-  else lists.set(key, [value]);
 }
 
 const BY_RANGES = 'Inventories tell of whole ranges: not every record in them need differ.';

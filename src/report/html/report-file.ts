@@ -1,4 +1,4 @@
-import { itemAt } from '../../basics/lists.js';
+import { itemAt, addTo } from '../../basics/lists.js';
 import type { ReportNode, SegmentRow } from '../../html-report/data/model.js';
 import type { NodeOrigin, Origin } from '../../operations/report/origin.js';
 import type { Step } from '../../policy/diagnosis/step.js';
@@ -57,7 +57,7 @@ export function* reportFile(
 function stepsBySegment(steps: readonly Step[]): Map<string, number[]> {
   const numbers = new Map<string, number[]>();
   for (const { number, segments } of steps) {
-    for (const name of segments) numbers.set(name, [...(numbers.get(name) ?? []), number]);
+    for (const name of segments) addTo(numbers, name, number);
   }
   return numbers;
 }

@@ -6,7 +6,7 @@ import { WARNING, wordOf } from '../../policy/findings/finding.js';
 import type { SegmentGap } from '../../policy/findings/logs/gap.js';
 import { gapText } from '../../policy/findings/logs/gap.js';
 import { renderCall } from '../command-line.js';
-import { paragraph } from '../prose.js';
+import { paragraph, indented } from '../prose.js';
 import { safeText } from '../safe-text.js';
 import { salvageLine } from '../salvage-line.js';
 import type { Style } from '../style.js';
@@ -50,7 +50,7 @@ export function renderFinding(file: FileReport, style: Style, rescues: () => str
   if (canSalvage) lines.push(`Next: ${salvageLine(file.path, rescues)}`);
   if (findings.some((kind) => kind.remedy(file) === 'reindex'))
     lines.push(`Next: ${renderCall({ name: 'reindex', operands: [file.path] })}`);
-  return `${paint(heading)} ${style.chalk.bold(safeText(file.path))}\n${lines.map((line) => `${INDENT}${line}\n`).join('')}`;
+  return `${paint(heading)} ${style.chalk.bold(safeText(file.path))}\n${indented(lines)}`;
 }
 
 /** A paragraph on a place where the files of a segment do not follow each other. */

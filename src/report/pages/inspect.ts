@@ -8,7 +8,8 @@ import { wordOf } from '../../policy/findings/finding.js';
 import type { GivenUp } from '../../policy/findings/given-up.js';
 import { givenUpLines } from '../../policy/findings/given-up.js';
 import { renderHexView } from '../hex-view.js';
-import { paragraph } from '../prose.js';
+import { paragraph, breakdown } from '../prose.js';
+import { FILE_COLUMNS } from '../table.js';
 import {
   paintState,
   renderFinding,
@@ -23,8 +24,7 @@ import type { Cell, Column } from '../table.js';
 import { count, number, sentenceList, shortenApart } from '../words.js';
 
 const COLUMNS: readonly Column[] = [
-  { head: 'SEGMENT', flexible: true, title: true },
-  { head: 'BASE OFFSET', align: 'right' },
+  ...FILE_COLUMNS,
   { head: 'STATE' },
   { head: 'NOTE' },
   { head: 'RECORDS', align: 'right' },
@@ -138,9 +138,9 @@ function mapNames(files: readonly FileReport[]): string[] {
 const MAP_WIDTH = 48;
 
 function closingLine({ summary, errors, gaps }: InspectionEnd, style: Style): string {
-  const states = (['clean', 'blank', 'torn', 'rot'] as const)
-    .filter((state) => summary[state] > 0)
-    .map((state) => paintState(state, style)(`${number(summary[state])} ${state}`));
+  const stateList = breakdown(['clean', 'blank', 'torn', 'rot'], summary, (amount, state) =>
+    paintState(state, style)(`${amount} ${state}`),
+  );
   const { red } = style.chalk;
   const among = FILE_FINDING_KEYS.flatMap((key) => {
     const { counted } = FILE_FINDINGS[key];
@@ -149,7 +149,7 @@ function closingLine({ summary, errors, gaps }: InspectionEnd, style: Style): st
   const totals = `${count(summary.files, 'file')}, ${count(summary.records, 'record')}`;
   const failures =
     errors.length > 0 ? `; ${count(errors.length, 'path')} could not be answered` : '';
-  const stateList = states.length > 0 ? `: ${sentenceList(states)}` : '';
+
   const rest = among.length > 0 ? `; among them ${sentenceList(among)}` : '';
   const breaks = gaps.length > 0 ? `; ${red(count(gaps.length, 'gap'))} between files` : '';
   return `${totals}${stateList}${rest}${breaks}${failures}.`;

@@ -1,3 +1,4 @@
+import { copyName } from '../../control-plane/copy-key.js';
 import type { Legend } from '../../policy/findings/finding.js';
 import { legendOf } from '../../policy/findings/finding.js';
 import type { CopyName } from '../../policy/orphaned-fence.js';
@@ -10,9 +11,8 @@ import type { RunView } from '../page.js';
 import { joinSections, paragraph, paragraphs, proposal } from '../prose.js';
 import type { Style } from '../style.js';
 import type { Row } from '../table.js';
-import { COPY_COLUMN, copyName } from './copy-name.js';
 import { unreachedText } from './seal-lines.js';
-import { renderTable, type Column } from '../table.js';
+import { renderTable, type Column, COPY_COLUMN } from '../table.js';
 import { count, number, sentenceList } from '../words.js';
 
 /** More rows than this nobody reads; a program has them in the JSON. */

@@ -5,6 +5,7 @@ import { mayBeRecordText } from '../../policy/findings/files/torn.js';
 import { restoringLine } from '../command-line.js';
 import type { ChangeView } from '../page.js';
 import { breakdown, paragraph } from '../prose.js';
+import { FILE_COLUMNS } from '../table.js';
 import { applyText, dryRunHead, goneForGood, undoneText } from './change-lines.js';
 import { paintState, renderGap } from './inspect-finding.js';
 import { RootTables } from './root-tables.js';
@@ -15,8 +16,7 @@ import type { Column, Row } from '../table.js';
 import { count, number, offsetsNote } from '../words.js';
 
 const COLUMNS: readonly Column[] = [
-  { head: 'SEGMENT', flexible: true, title: true },
-  { head: 'BASE OFFSET', align: 'right' },
+  ...FILE_COLUMNS,
   { head: 'STATE' },
   { head: 'OUTCOME' },
   { head: 'RECORDS', align: 'right' },

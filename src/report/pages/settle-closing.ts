@@ -3,6 +3,7 @@ import { sumOf } from '../../basics/lists.js';
 import type { SettleAnswer } from '../../operations/settle/settle.js';
 import { offsetsText } from '../../policy/findings/counting.js';
 import type { SealOutcome } from '../../policy/judge/seal-decision.js';
+import { SEAL_OUTCOMES } from '../../policy/judge/seal-decision.js';
 import {
   checkingLine,
   nextBatchLine,
@@ -48,13 +49,12 @@ export function renderSettlingClosing(answer: SettleAnswer, view: ChangeView): s
 
 /** What a dry run only announces; the other outcomes are what was found, whether or not it is applied. */
 export const SETTLED_OUTCOMES: readonly SealOutcome[] = ['trimmed', 'fenced', 'confirmed'];
-const OUTCOMES = [...SETTLED_OUTCOMES, 'short', 'damaged', 'failed', 'refused', 'stale'] as const;
 
 function summaryLine({ results, remaining, summary }: SettleAnswer, view: ChangeView): string {
   const head = dryRunHead(view, ':') + count(results.length, 'copy', 'copies');
   const restText =
     remaining > 0 ? `; ${count(remaining, 'copy is', 'copies are')} left for a later batch` : '';
-  return `${head}${outcomesText(OUTCOMES, SETTLED_OUTCOMES, summary, view)}${restText}.`;
+  return `${head}${outcomesText(SEAL_OUTCOMES, SETTLED_OUTCOMES, summary, view)}${restText}.`;
 }
 
 function unownedText({ unowned, results, applied }: SettleAnswer, style: Style): string {

@@ -1,15 +1,15 @@
+import { copyName } from '../../control-plane/copy-key.js';
 import { parseLogName } from '../../format/layout/names.js';
 import type { SealResult } from '../../operations/settle/seal-result.js';
 import type { SettleAnswer } from '../../operations/settle/settle.js';
 import type { SealOutcome } from '../../policy/judge/seal-decision.js';
 import type { RunView } from '../page.js';
 import { joinSections, paragraph, paragraphs } from '../prose.js';
-import { COPY_COLUMN, copyName } from './copy-name.js';
 import { renderSettlingClosing, SETTLED_OUTCOMES } from './settle-closing.js';
 import { safeText } from '../safe-text.js';
 import { type Style } from '../style.js';
 import type { Column, Row } from '../table.js';
-import { renderTable } from '../table.js';
+import { renderTable, COPY_COLUMN } from '../table.js';
 import { number, numberOr } from '../words.js';
 
 const COLUMNS: readonly Column[] = [

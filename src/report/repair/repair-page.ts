@@ -1,3 +1,4 @@
+import { copyName } from '../../control-plane/copy-key.js';
 import type {
   RepairedCopy,
   RepairedSegment,
@@ -12,9 +13,8 @@ import { indented, joinSections, paragraphs } from '../prose.js';
 import { safeText } from '../safe-text.js';
 import { type Style } from '../style.js';
 import type { Column, Row } from '../table.js';
-import { renderTable } from '../table.js';
+import { renderTable, COPY_COLUMN } from '../table.js';
 import { number, numberOr } from '../words.js';
-import { COPY_COLUMN, copyName } from '../pages/copy-name.js';
 import type { RepairTally } from './repair-closing.js';
 import { renderRepairClosing } from './repair-closing.js';
 import {
