@@ -21,8 +21,9 @@ import type { Seal } from '../../policy/judge/seal-decision.js';
  * is known for one, and can be finished or undone. A node ignores such a file.
  */
 
-/** Room for the names of half a million manifests. */
-const NOTE_LIMIT_BYTES = 16 * 1024 * 1024;
+const NOTE_LIMIT_BYTES = 65536;
+/** So many names fit into a note. The last ones are taken, where the cut is: a file can do without its manifest. */
+const MOST_MANIFESTS = 1500;
 
 const NOTE_OF = {
   settle: SETTLING_MARKER,
@@ -76,6 +77,7 @@ export function writeNote(disk: Disk, directory: string, work: Work, entry: stri
 function newManifests(changes: readonly FileChange[]): string[] {
   return changes
     .filter(({ kind, name }) => kind === 'write' && name.endsWith(MANIFEST_SUFFIX))
+    .slice(-MOST_MANIFESTS)
     .map(({ name }) => name);
 }
 
