@@ -17,3 +17,8 @@ export function rfc3339(epochMs: bigint): string | null {
   const ms = time - second * 1000;
   return `${textOfSecond}${ms < 10 ? '00' : ms < 100 ? '0' : ''}${ms}Z`;
 }
+
+/** To the second, in UTC. */
+export function utc(milliseconds: number): string {
+  return `${new Date(milliseconds).toISOString().slice(0, 19).replace('T', ' ')} UTC`;
+}

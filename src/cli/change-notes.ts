@@ -2,7 +2,7 @@ import type { FileHolder, NamedProcess } from '../disk/file-holders.js';
 import type { LinkedFile } from '../operations/changes/linked-files.js';
 import type { RepairListener } from '../operations/repair/repair.js';
 import type { SettleListener } from '../operations/settle/settle.js';
-import { count, sentenceList } from '../policy/findings/counting.js';
+import { count, sentenceList } from '../basics/counting.js';
 import { firstOf } from '../report/words.js';
 import type { Context } from './context.js';
 import type { RunnerOptions } from './options/common.js';

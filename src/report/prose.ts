@@ -1,4 +1,4 @@
-import { number, sentenceList } from '../policy/findings/counting.js';
+import { number, sentenceList } from '../basics/counting.js';
 import { safeText } from './safe-text.js';
 import type { Style } from './style.js';
 import { proseColumns } from './style.js';

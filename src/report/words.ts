@@ -1,8 +1,8 @@
 import { stripVTControlCharacters } from 'node:util';
-import { number, offsetsText } from '../policy/findings/counting.js';
+import { number, offsetsText } from '../basics/counting.js';
 import { safeText } from './safe-text.js';
 
-export { count, number, offsetsText, sentenceList } from '../policy/findings/counting.js';
+export { count, number, offsetsText, sentenceList } from '../basics/counting.js';
 
 /** Shortens a text in its middle, where names differ least. */
 export function shorten(text: string, width: number): string {

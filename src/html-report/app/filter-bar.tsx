@@ -1,6 +1,6 @@
 import type { JSX } from 'preact';
+import { number } from '../../basics/counting.js';
 import type { Overview } from '../data/model.js';
-import { digits } from '../data/text.js';
 
 /** What the operator chose, as the controls have it. */
 export interface FilterChoice {
@@ -60,7 +60,7 @@ export function FilterBar(props: FilterBarProps): JSX.Element {
         ['attention', 'What needs attention'],
         ['all', 'All segments'],
         ...segmentStates.flatMap(({ word }, at): [string, string][] =>
-          counts[at] ? [[String(at), `${word} (${digits(counts[at])})`]] : [],
+          counts[at] ? [[String(at), `${word} (${number(counts[at])})`]] : [],
         ),
       ])}
       {topics &&
@@ -74,7 +74,7 @@ export function FilterBar(props: FilterBarProps): JSX.Element {
         ['name', 'By name'],
       ])}
       <output aria-live="polite">
-        {digits(matches)} of {digits(size)}
+        {number(matches)} of {number(size)}
       </output>
     </form>
   );

@@ -1,7 +1,7 @@
 import type { ComponentChildren, JSX } from 'preact';
+import { number } from '../../basics/counting.js';
 import { itemAt } from '../../basics/lists.js';
 import type { CopyCell, Overview, SegmentRow } from '../data/model.js';
-import { digits } from '../data/text.js';
 import { SegmentLabel } from '../parts/findings.js';
 import { StateMark } from '../parts/mark.js';
 import type { Place } from './place.js';
@@ -57,7 +57,7 @@ export function MatrixRow(props: RowProps): JSX.Element {
     >
       {cell(0, null, 'rowheader', <span>{row.name}</span>)}
       {cell(1, null, 'gridcell', <SegmentLabel row={row} overview={overview} />)}
-      {cell(2, null, 'gridcell', row.length === null ? '–' : digits(row.length), 'number')}
+      {cell(2, null, 'gridcell', row.length === null ? '–' : number(row.length), 'number')}
       {nodes.map(({ name }, node) => {
         const copy = row.copies.find((one) => one.node === node);
         return cell(
@@ -84,7 +84,7 @@ function CopyInCell({ copy, row, overview }: CopyProps): JSX.Element {
     <>
       <StateMark state={state} />
       {surplus !== 0n && (
-        <span class="held"> {surplus > 0n ? `+${digits(surplus)}` : `−${digits(-surplus)}`}</span>
+        <span class="held"> {surplus > 0n ? `+${number(surplus)}` : `−${number(-surplus)}`}</span>
       )}
     </>
   );

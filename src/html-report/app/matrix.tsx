@@ -1,8 +1,8 @@
 import type { JSX } from 'preact';
 import { useLayoutEffect, useMemo, useRef, useState } from 'preact/hooks';
+import { number } from '../../basics/counting.js';
 import { itemAt } from '../../basics/lists.js';
 import type { Overview } from '../data/model.js';
-import { digits } from '../data/text.js';
 import type { GridCell } from './grid-keys.js';
 import { cellAfterKey } from './grid-keys.js';
 import { COLUMNS_BEFORE_NODES, MatrixRow } from './matrix-row.js';
@@ -85,7 +85,7 @@ export function Matrix({ overview, table, rows, open, openRow, onOpen }: MatrixP
         '--state-width': overview.lostRecords.length > 0 ? '190px' : '118px',
       }}
       role="grid"
-      aria-label={`${digits(rows.length)} segments, and each node's copy`}
+      aria-label={`${number(rows.length)} segments, and each node's copy`}
       aria-rowcount={rows.length + 1}
       aria-colcount={columns}
       onScroll={(event) => setScrolled(event.currentTarget.scrollTop)}

@@ -1,7 +1,7 @@
 import type { ComponentChildren, JSX } from 'preact';
+import { number, offsetsText } from '../../basics/counting.js';
 import { itemAt } from '../../basics/lists.js';
 import type { CopyCell, CopyDetails, OffsetRun, Overview, SegmentRow } from '../data/model.js';
-import { digits, offsets } from '../data/text.js';
 import { CopyLabel } from '../parts/findings.js';
 import { FileEntry } from './file-facts.js';
 
@@ -25,8 +25,8 @@ export function CopyFacts({ overview, row, copy, details, isOpen }: CopyProps): 
       </summary>
       {need !== null && <p>{need}</p>}
       <dl>
-        <Fact name="Records">{copy.records === null ? 'not known' : digits(copy.records)}</Fact>
-        <Fact name="Bytes">{copy.bytes === null ? 'not known' : digits(copy.bytes)}</Fact>
+        <Fact name="Records">{copy.records === null ? 'not known' : number(copy.records)}</Fact>
+        <Fact name="Bytes">{copy.bytes === null ? 'not known' : number(copy.bytes)}</Fact>
         {readable.length > 0 && <Fact name="Holds">{runsText(readable)}</Fact>}
         {behindDamage.length > 0 && (
           <Fact name="Also">{runsText(behindDamage)}, whole behind damage</Fact>
@@ -53,10 +53,7 @@ export function CopyFacts({ overview, row, copy, details, isOpen }: CopyProps): 
 const SHOWN_RUNS = 5;
 
 function runsText(runs: readonly OffsetRun[]): string {
-  const text = runs
-    .slice(0, SHOWN_RUNS)
-    .map(({ first, last }) => offsets(first, last))
-    .join(', ');
+  const text = runs.slice(0, SHOWN_RUNS).map(offsetsText).join(', ');
   return runs.length > SHOWN_RUNS ? `${text} and more` : text;
 }
 

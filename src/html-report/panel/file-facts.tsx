@@ -1,6 +1,6 @@
 import type { JSX } from 'preact';
+import { count, number } from '../../basics/counting.js';
 import type { DamageDetails, FileDetails } from '../data/model.js';
-import { counted, digits } from '../data/text.js';
 import { Sign } from '../parts/mark.js';
 import { HexLines } from './hex-lines.js';
 
@@ -10,7 +10,7 @@ export function FileEntry({ file }: { readonly file: FileDetails }): JSX.Element
     <div class="file">
       <p>
         <code>{file.name}</code> <Sign tone={file.tone} /> {file.state},{' '}
-        {counted(file.records, 'record')}, {digits(file.bytes)} bytes
+        {count(file.records, 'record')}, {number(file.bytes)} bytes
       </p>
       {file.damage && <DamageMap damage={file.damage} />}
       {file.damage?.hex && <HexLines hex={file.damage.hex} position={file.damage.position} />}
@@ -34,11 +34,11 @@ function DamageMap({ damage }: { readonly damage: DamageDetails }): JSX.Element 
     ['blank', damage.blankBytes],
   ] as const;
   const legend = parts.filter(([, bytes]) => bytes > 0);
-  const text = legend.map(([kind, bytes]) => `${digits(bytes)} bytes ${kind}`).join(', ');
+  const text = legend.map(([kind, bytes]) => `${number(bytes)} bytes ${kind}`).join(', ');
   return (
     <figure class="map">
       <figcaption>
-        Damaged from byte {digits(damage.position)} on: {damage.reason}
+        Damaged from byte {number(damage.position)} on: {damage.reason}
       </figcaption>
       <div class="map-cells" role="img" aria-label={text}>
         {[...damage.picture].map((cell, at) => (
@@ -48,7 +48,7 @@ function DamageMap({ damage }: { readonly damage: DamageDetails }): JSX.Element 
       <ul class="legend" aria-hidden="true">
         {legend.map(([kind, bytes]) => (
           <li key={kind}>
-            <i class={kind} /> {kind} {digits(bytes)}
+            <i class={kind} /> {kind} {number(bytes)}
           </li>
         ))}
       </ul>

@@ -1,7 +1,7 @@
 import type { JSX } from 'preact';
+import { number } from '../../basics/counting.js';
 import { itemAt } from '../../basics/lists.js';
 import type { Integer, OffsetRun, Overview, SegmentDetails, SegmentRow } from '../data/model.js';
-import { digits } from '../data/text.js';
 
 interface ChartProps {
   readonly overview: Overview;
@@ -48,8 +48,8 @@ export function SealChart({ overview, row, details }: ChartProps): JSX.Element |
   return (
     <figure class="seal-chart">
       <figcaption>
-        Records of each copy{row.length === null ? '' : ' against the seal'}, offsets {digits(from)}{' '}
-        to {digits(to)}
+        Records of each copy{row.length === null ? '' : ' against the seal'}, offsets {number(from)}{' '}
+        to {number(to)}
       </figcaption>
       <ul class="bars">
         {bars.map(({ name, copy, parts }) => (
@@ -64,8 +64,8 @@ export function SealChart({ overview, row, details }: ChartProps): JSX.Element |
               ))}
             </span>
             <span class="held">
-              {copy.records === null ? '?' : digits(copy.records)}
-              {row.length !== null && ` of ${digits(row.length)}`}
+              {copy.records === null ? '?' : number(copy.records)}
+              {row.length !== null && ` of ${number(row.length)}`}
             </span>
           </li>
         ))}

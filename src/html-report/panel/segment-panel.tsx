@@ -1,9 +1,9 @@
 import type { JSX } from 'preact';
 import { Fragment } from 'preact';
 import { useEffect, useRef } from 'preact/hooks';
+import { count, number, offsetsText } from '../../basics/counting.js';
 import { itemAt } from '../../basics/lists.js';
 import type { Overview, SegmentDetails, SegmentRow } from '../data/model.js';
-import { counted, digits, offsets } from '../data/text.js';
 import { StateMark } from '../parts/mark.js';
 import { CopyFacts } from './copy-facts.js';
 import { SealChart } from './seal-chart.js';
@@ -68,7 +68,7 @@ export function SegmentPanel({ overview, row, details, node, onClose }: PanelPro
           <ul>
             {details.lost.map((run) => (
               <li key={String(run.first)}>
-                {offsets(run.first, run.last)}
+                {offsetsText(run)}
                 {run.written !== null && `, written ${run.written}`}
               </li>
             ))}
@@ -81,7 +81,7 @@ export function SegmentPanel({ overview, row, details, node, onClose }: PanelPro
           <ul class="runs">
             {details.differs.map(({ first, last, nodes }) => (
               <li key={String(first)}>
-                {offsets(first, last)}: {nodes.join(', ')}
+                {offsetsText({ first, last })}: {nodes.join(', ')}
               </li>
             ))}
           </ul>
@@ -111,8 +111,8 @@ function SealText({ row }: { readonly row: SegmentRow }): JSX.Element {
   return (
     <span>
       Sealed with{' '}
-      {last < first ? 'no records' : `${counted(length, 'record')}, ${offsets(first, last)}`},{' '}
-      {digits(bytes)} bytes.
+      {last < first ? 'no records' : `${count(length, 'record')}, ${offsetsText({ first, last })}`},{' '}
+      {number(bytes)} bytes.
     </span>
   );
 }

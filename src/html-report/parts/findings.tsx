@@ -1,7 +1,7 @@
 import type { JSX } from 'preact';
+import { number } from '../../basics/counting.js';
 import { itemAt } from '../../basics/lists.js';
 import type { CopyCell, Overview, SegmentRow } from '../data/model.js';
-import { digits } from '../data/text.js';
 import { StateMark } from './mark.js';
 
 /** The segments that need attention, the worst first: for a page without script, and for print. */
@@ -17,7 +17,7 @@ export function FindingTable({ overview }: { readonly overview: Overview }): JSX
       <table>
         <caption>
           {total > findings.length
-            ? `The first ${digits(findings.length)} of ${digits(total)} segments that need attention, the worst first`
+            ? `The first ${number(findings.length)} of ${number(total)} segments that need attention, the worst first`
             : 'Segments that need attention, the worst first'}
         </caption>
         <thead>
@@ -55,7 +55,7 @@ function FindingRow({ row, overview }: RowProps): JSX.Element {
       <td>
         <SegmentLabel row={row} overview={overview} />
       </td>
-      <td class="number">{row.length === null ? '–' : digits(row.length)}</td>
+      <td class="number">{row.length === null ? '–' : number(row.length)}</td>
       {nodes.map(({ name }, node) => {
         const copy = row.copies.find((one) => one.node === node);
         return (
@@ -73,7 +73,7 @@ export function SegmentLabel({ row, overview }: RowProps): JSX.Element {
   return (
     <>
       <StateMark state={state} />
-      {loss && <span class="held"> {digits(loss.records)} in no copy</span>}
+      {loss && <span class="held"> {number(loss.records)} in no copy</span>}
     </>
   );
 }
@@ -91,8 +91,8 @@ export function CopyLabel({
       {copy.records !== null && copy.records !== row.length && (
         <span class="held">
           {' '}
-          {digits(copy.records)}
-          {row.length !== null && `/${digits(row.length)}`}
+          {number(copy.records)}
+          {row.length !== null && `/${number(row.length)}`}
         </span>
       )}
     </>

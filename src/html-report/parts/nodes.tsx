@@ -1,6 +1,7 @@
 import type { JSX } from 'preact';
+import { number } from '../../basics/counting.js';
+import { utc } from '../../basics/timestamp.js';
 import type { NodeSource, ReportNode } from '../data/model.js';
-import { digits, utc } from '../data/text.js';
 
 export function Nodes({ nodes }: { readonly nodes: readonly ReportNode[] }): JSX.Element {
   return (
@@ -22,8 +23,8 @@ export function Nodes({ nodes }: { readonly nodes: readonly ReportNode[] }): JSX
             <tr key={name}>
               <th scope="row">{name}</th>
               {source === null ? <td colSpan={3}>not given</td> : <SourceCells {...source} />}
-              <td class="number">{digits(copies)}</td>
-              <td class="number">{digits(unsound)}</td>
+              <td class="number">{number(copies)}</td>
+              <td class="number">{number(unsound)}</td>
             </tr>
           ))}
         </tbody>

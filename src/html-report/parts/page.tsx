@@ -1,6 +1,7 @@
 import type { JSX } from 'preact';
+import { number } from '../../basics/counting.js';
+import { utc } from '../../basics/timestamp.js';
 import type { Overview } from '../data/model.js';
-import { digits, utc } from '../data/text.js';
 import { FindingTable } from './findings.js';
 import { StateMark, Sign } from './mark.js';
 import { Nodes } from './nodes.js';
@@ -41,7 +42,7 @@ export function ReportPage({ overview }: { readonly overview: Overview }): JSX.E
           {segmentStates.map((state, at) =>
             counts[at] ? (
               <li key={state.word} data-state={at}>
-                <b>{digits(counts[at])}</b> <StateMark state={state} />
+                <b>{number(counts[at])}</b> <StateMark state={state} />
               </li>
             ) : null,
           )}

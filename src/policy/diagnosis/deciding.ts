@@ -1,6 +1,6 @@
 import { join } from 'node:path';
 import { callWords, optionsOf } from '../command-call.js';
-import { count } from '../findings/counting.js';
+import { count } from '../../basics/counting.js';
 import { fileWord } from '../holdings/piece-calls.js';
 import type { Stretch } from '../holdings/stretches.js';
 import { countOffsets, joined, overlapping, without, allWithout } from '../holdings/stretches.js';

@@ -2,7 +2,7 @@ import { groupBy } from '../../basics/lists.js';
 import type { CopyHolding } from '../holdings/copy-holding.js';
 import type { Stretch } from '../holdings/stretches.js';
 import { joined, countOffsets } from '../holdings/stretches.js';
-import { count, offsetsText, sentenceList } from './counting.js';
+import { count, offsetsText, sentenceList } from '../../basics/counting.js';
 import type { Explanation } from './finding.js';
 
 export const filledRecords: Explanation = {

@@ -1,5 +1,5 @@
 import { sumOf } from '../../basics/lists.js';
-import { stretchesText } from '../findings/counting.js';
+import { stretchesText } from '../../basics/counting.js';
 import { joined, overlapping } from '../holdings/stretches.js';
 import type { Remaking } from '../repair/made-record.js';
 import type { CopyRange } from './copy-range.js';

@@ -1,6 +1,6 @@
 import type { Tone } from '../../html-report/data/model.js';
 import type { Diagnosis } from '../../operations/diagnose/diagnose.js';
-import { count, number } from '../../policy/findings/counting.js';
+import { count, number } from '../../basics/counting.js';
 import { scopeOfLoss } from '../../policy/findings/segments/lost.js';
 
 /** What everybody reads of a diagnosis, on a terminal and in a report. Its sentences have no full stops. */

@@ -1,6 +1,6 @@
 import type { Tone } from '../../html-report/data/model.js';
 import type { Need } from '../../policy/judge/need.js';
-import { sentenceList } from '../../policy/findings/counting.js';
+import { sentenceList } from '../../basics/counting.js';
 import type { Style } from '../style.js';
 
 interface NeedWords {

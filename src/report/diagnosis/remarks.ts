@@ -4,7 +4,7 @@ import type { Diagnosis } from '../../operations/diagnose/diagnose.js';
 import { fetchableCopies } from '../../policy/diagnosis/backfills.js';
 import { notKnownSentences } from '../../policy/findings/segments/not-known.js';
 import type { SegmentDiagnosis } from '../../policy/judge/diagnose-segment.js';
-import { count, stretchesText, SHOWN_LOSSES, number } from '../../policy/findings/counting.js';
+import { count, stretchesText, SHOWN_LOSSES, number } from '../../basics/counting.js';
 import { givenUpLines } from '../../policy/findings/given-up.js';
 import { SEGMENT_FINDINGS } from '../../policy/findings/kinds.js';
 import { sentenceList } from '../words.js';

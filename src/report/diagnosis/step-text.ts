@@ -1,6 +1,6 @@
 import type { ShownStep } from '../../html-report/data/model.js';
 import type { Step, StepKind, StepCause } from '../../policy/diagnosis/step.js';
-import { number } from '../../policy/findings/counting.js';
+import { number } from '../../basics/counting.js';
 import { groupBy } from '../../basics/lists.js';
 import { renderWords } from '../command-line.js';
 import { count, offsetsText, sentenceList, firstOf } from '../words.js';

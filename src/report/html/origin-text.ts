@@ -1,5 +1,5 @@
+import { utc } from '../../basics/timestamp.js';
 import type { Fact } from '../../html-report/data/model.js';
-import { utc } from '../../html-report/data/text.js';
 import type { MetadataOrigin, Origin } from '../../operations/report/origin.js';
 import { count, sentenceList, firstOf } from '../words.js';
 

@@ -1,6 +1,6 @@
 import type { Problem } from '../../operations/work/problem.js';
 import { countUndone } from '../../operations/work/problem.js';
-import { count } from '../../policy/findings/counting.js';
+import { count } from '../../basics/counting.js';
 import { applyingLine, diagnosingLine } from '../command-line.js';
 import type { ChangeView, RunView } from '../page.js';
 import { breakdown, proposal } from '../prose.js';

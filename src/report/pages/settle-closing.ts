@@ -1,7 +1,7 @@
 import { dirname } from 'node:path';
 import { sumOf } from '../../basics/lists.js';
 import type { SettleAnswer } from '../../operations/settle/settle.js';
-import { offsetsText } from '../../policy/findings/counting.js';
+import { offsetsText } from '../../basics/counting.js';
 import type { SealOutcome } from '../../policy/judge/seal-decision.js';
 import { SEAL_OUTCOMES } from '../../policy/judge/seal-decision.js';
 import {

@@ -1,5 +1,5 @@
 import type { Beyond } from '../../../format/scan/resync.js';
-import { count, number } from '../counting.js';
+import { count, number } from '../../../basics/counting.js';
 import type { FileFacts } from '../file-facts.js';
 import type { Flaw, SealedFacts } from '../sealed-facts.js';
 

@@ -1,4 +1,4 @@
-import { offsetsText } from '../counting.js';
+import { offsetsText } from '../../../basics/counting.js';
 import type { FileFacts } from '../file-facts.js';
 import type { FileFinding } from '../finding.js';
 import { changesIn } from '../logs/changed.js';

@@ -1,4 +1,4 @@
-import { count, number } from '../counting.js';
+import { count, number } from '../../../basics/counting.js';
 import type { FileFinding } from '../finding.js';
 
 export const outOfSequence: FileFinding = {

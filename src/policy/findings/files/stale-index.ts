@@ -1,5 +1,5 @@
 import { ONLY_SLOWER } from './bad-index.js';
-import { count } from '../counting.js';
+import { count } from '../../../basics/counting.js';
 import type { FileFinding } from '../finding.js';
 
 export const staleIndex: FileFinding = {

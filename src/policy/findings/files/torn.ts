@@ -1,4 +1,4 @@
-import { count } from '../counting.js';
+import { count } from '../../../basics/counting.js';
 import { hasRecordsBehind, tellDamage, tellPreserved, damageFlaws } from './damage.js';
 import type { FileFacts } from '../file-facts.js';
 import type { FileFinding } from '../finding.js';

@@ -1,4 +1,4 @@
-import { count, number, offsetsText } from '../counting.js';
+import { count, number, offsetsText } from '../../../basics/counting.js';
 import type { FileFinding } from '../finding.js';
 
 export const unreadableFrame: FileFinding = {

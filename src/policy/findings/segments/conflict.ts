@@ -1,4 +1,4 @@
-import { count } from '../counting.js';
+import { count } from '../../../basics/counting.js';
 import type { SegmentFinding } from '../segment-facts.js';
 
 export const conflictingRecords: SegmentFinding = {

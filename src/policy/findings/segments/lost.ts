@@ -1,5 +1,5 @@
 import { rfc3339 } from '../../../basics/timestamp.js';
-import { offsetsText, sentenceList } from '../counting.js';
+import { offsetsText, sentenceList } from '../../../basics/counting.js';
 import type { LostRecords, SegmentFacts, SegmentFinding } from '../segment-facts.js';
 
 export const lostRecords: SegmentFinding = {

@@ -1,5 +1,5 @@
 import { groupBy } from '../../../basics/lists.js';
-import { SHOWN_LOSSES, count, sentenceList } from '../counting.js';
+import { SHOWN_LOSSES, count, sentenceList } from '../../../basics/counting.js';
 import type { SegmentFinding, NotKnown, SegmentLosses, SegmentNotKnown } from '../segment-facts.js';
 
 export const openQuestions: SegmentFinding = {

@@ -2,7 +2,7 @@ import type { CopyHolding } from '../../holdings/copy-holding.js';
 import { readIn } from '../../holdings/copy-holding.js';
 import type { Stretch } from '../../holdings/stretches.js';
 import { joined, overlapping } from '../../holdings/stretches.js';
-import { stretchesText } from '../counting.js';
+import { stretchesText } from '../../../basics/counting.js';
 import type { SegmentFinding } from '../segment-facts.js';
 
 export const unownedRecords: SegmentFinding = {

@@ -1,5 +1,5 @@
 import type { Stretch } from '../../holdings/stretches.js';
-import { offsetsText } from '../counting.js';
+import { offsetsText } from '../../../basics/counting.js';
 import type { SegmentFinding } from '../segment-facts.js';
 
 export const unsureRecords: SegmentFinding = {
