@@ -34,16 +34,16 @@ export function withEachFile(disk: Disk, argv: readonly string[]): string[] {
   let flag: string | undefined;
   let ending = '';
   for (const [at, word] of argv.entries()) {
-    const before = argv[at - 1];
-    if (before && REPEATED.includes(before)) {
-      flag = before;
+    const previousWord = argv[at - 1];
+    if (previousWord && REPEATED.includes(previousWord)) {
+      flag = previousWord;
       ending = extname(word);
     } else if (flag !== undefined) {
       if (ending !== '' && extname(word) === ending && statOf(disk, word)?.kind === 'file')
         words.push(flag);
       else flag = undefined;
     }
-    words.push(word === '-' && before && DOCUMENTS.has(before) ? '/dev/stdin' : word);
+    words.push(word === '-' && previousWord && DOCUMENTS.has(previousWord) ? '/dev/stdin' : word);
   }
   return words;
 }

@@ -55,13 +55,13 @@ export function readSnapshot(sources: Iterable<SourceText<string | Uint8Array>>)
   const segments = placedSegments.map(({ entry }) => entry).sort(compareSegmentIds);
   const byName = new Map<string, ListedSegment>();
   for (const segment of segments) byName.set(segment.name, segment);
-  const unowned = unownedOffsets(segments);
+  const gaps = unownedOffsets(segments);
   return {
     segments,
     byName,
     foreign: [...foreign.values()],
     nodes,
-    ...(unowned.size > 0 && { unowned }),
+    ...(gaps.size > 0 && { unowned: gaps }),
   };
 }
 

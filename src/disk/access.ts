@@ -17,8 +17,8 @@ const MOST_NEIGHBOURS = 32;
  * file beside it, of one in a directory beside its own, or of its log root's marker. `null` where there is none.
  */
 export function accessForFile(disk: Disk, path: string): FileAccess | null {
-  const replaced = unlessMissing(() => disk.lstat(path));
-  if (replaced?.kind === 'file') return { ...replaced, model: path };
+  const oldFile = unlessMissing(() => disk.lstat(path));
+  if (oldFile?.kind === 'file') return { ...oldFile, model: path };
   const directory = dirname(path);
   if (!isCopyName(basename(directory))) return null;
   const near =

@@ -9,9 +9,9 @@ export class FileSource extends DescriptorSource {
   /** As it was when it was opened. */
   readonly opened: FileStat;
 
-  private constructor(disk: Disk, path: string, fd: number, opened: FileStat) {
-    super(disk, fd, path, opened.size);
-    this.opened = opened;
+  private constructor(disk: Disk, path: string, fd: number, stat: FileStat) {
+    super(disk, fd, path, stat.size);
+    this.opened = stat;
   }
 
   /** @throws StorageError if it cannot be opened, or is no regular file (`EISDIR`, `ENOTREG`). */
@@ -19,8 +19,8 @@ export class FileSource extends DescriptorSource {
     const disk = wholeDisk(ownDisk);
     const fd = disk.open(path, 'read');
     try {
-      const opened = statRegularFile(disk, fd, path);
-      return new FileSource(disk, path, fd, opened);
+      const stat = statRegularFile(disk, fd, path);
+      return new FileSource(disk, path, fd, stat);
     } catch (error) {
       disk.close(fd);
       throw error;

@@ -92,14 +92,14 @@ function obstacleByKernel(
   blindSpot: string | null,
 ): Obstacle | null {
   const { directory } = watchedFiles;
-  const written = askAboutRoot(disk, watchedFiles);
-  if (written.kind === 'held') {
+  const writers = askAboutRoot(disk, watchedFiles);
+  if (writers.kind === 'held') {
     return inUse(
-      `a process that is not seen from here has ${written.path} open: stop the node first`,
+      `a process that is not seen from here has ${writers.path} open: stop the node first`,
     );
   }
   if (blindSpot === null) return null;
-  if (written.kind === 'unknown') return unchecked(`${blindSpot}, and ${written.reason}`);
+  if (writers.kind === 'unknown') return unchecked(`${blindSpot}, and ${writers.reason}`);
   if (directory === undefined) return null;
   const answer = disk.whoHolds([...logFilesBelow(disk, directory, watchedFiles)], 'anybody');
   if (answer.kind === 'free') return null;
@@ -117,14 +117,14 @@ const LASTS_TIMES = 10;
 
 function askAboutRoot(disk: Disk, watchedFiles: WatchedFiles): HeldAnswer {
   const { root } = watchedFiles;
-  const began = performance.now();
+  const startMs = performance.now();
   const earlier = answers.get(root);
-  if (earlier && began < earlier.until) return earlier.answer;
+  if (earlier && startMs < earlier.until) return earlier.answer;
   const answer = disk.whoHolds([...logFilesBelow(disk, root, watchedFiles)], 'writers');
-  const ended = performance.now();
-  const took = ended - began;
-  const isLong = took > SHORT_MS && answer.kind === 'free';
-  if (isLong) answers.set(root, { answer, until: ended + LASTS_TIMES * took });
+  const endMs = performance.now();
+  const durationMs = endMs - startMs;
+  const isLong = durationMs > SHORT_MS && answer.kind === 'free';
+  if (isLong) answers.set(root, { answer, until: endMs + LASTS_TIMES * durationMs });
   return answer;
 }
 

@@ -19,9 +19,9 @@ export async function keepPipe(disk: Disk, path: string, limit: number): Promise
   const pipe = openPipe(disk, path);
   if (!pipe) return null;
   const file = openWithoutName(disk);
-  const bounded = (pieces: AsyncIterable<Buffer>): AsyncGenerator<Buffer> =>
+  const limiter = (pieces: AsyncIterable<Buffer>): AsyncGenerator<Buffer> =>
     counted(path, limit, pieces);
-  await pipeline(pipe, bounded, createWriteStream('', { fd: file.toWrite }));
+  await pipeline(pipe, limiter, createWriteStream('', { fd: file.toWrite }));
   return `/dev/fd/${file.toRead}`;
 }
 

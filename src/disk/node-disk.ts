@@ -178,8 +178,8 @@ function isOfEntry(error: unknown): boolean {
 function listOneByOne(path: string): ListedEntry[] {
   return fs.readdirSync(path, { encoding: 'buffer' }).flatMap((name) => {
     const entry = Buffer.concat([Buffer.from(`${path}/`), name]);
-    const kinded = fs.lstatSync(entry, { throwIfNoEntry: false });
-    return kinded ? [{ name, kinded }] : [];
+    const stats = fs.lstatSync(entry, { throwIfNoEntry: false });
+    return stats ? [{ name, kinded: stats }] : [];
   });
 }
 

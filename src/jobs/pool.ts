@@ -93,13 +93,13 @@ export async function* runInPool<I, O>(
       heldJobs += batch.jobs.length;
       backlog.push(batch);
       hand.batches.add(batch);
-      const done = (outcomes: readonly Outcome<O>[]): void => {
+      const onDone = (outcomes: readonly Outcome<O>[]): void => {
         batch.outcomes = outcomes;
         hand.batches.delete(batch);
         feed(hand);
         wake();
       };
-      hand.carryOut(batch.jobs).then(done).catch(fail);
+      hand.carryOut(batch.jobs).then(onDone).catch(fail);
     }
   };
 

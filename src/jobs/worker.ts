@@ -14,8 +14,8 @@ let lastTold = monotonicMs();
 /** Jobs start in the order in which they come. */
 let limit: LimitFunction | null = null;
 
-function tell(done?: Answer['done']): void {
-  parentPort?.postMessage((done ? { doneBytes, done } : { doneBytes }) satisfies Answer);
+function tell(result?: Answer['done']): void {
+  parentPort?.postMessage((result ? { doneBytes, done: result } : { doneBytes }) satisfies Answer);
   doneBytes = 0;
   lastTold = monotonicMs();
 }

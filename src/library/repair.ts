@@ -59,8 +59,8 @@ export async function repair(options: RepairOptions): Promise<Repair> {
     progress: options.progress,
     runner: runnerOf(options),
   });
-  const applied = request.apply || request.out !== null;
-  return { ...answer, applied, isDone: isDone(answer, applied), unseenProcesses };
+  const isApplied = request.apply || request.out !== null;
+  return { ...answer, applied: isApplied, isDone: isDone(answer, isApplied), unseenProcesses };
 }
 
 const KNOWN: readonly string[] = [
@@ -121,11 +121,11 @@ function atExit(cleanUp: () => void): () => void {
   return () => process.off('exit', cleanUp);
 }
 
-function isDone({ segments, summary, errors }: RepairAnswer, applied: boolean): boolean {
+function isDone({ segments, summary, errors }: RepairAnswer, isApplied: boolean): boolean {
   return (
     errors.length === 0 &&
     copiesIn(summary) > summary.skipped &&
-    (applied || mendsIn(summary) === 0) &&
+    (isApplied || mendsIn(summary) === 0) &&
     segments.flatMap(exitCodesOf).every((code) => code === 0)
   );
 }

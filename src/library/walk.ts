@@ -43,10 +43,10 @@ export function classifyTail(halt: End, shape: TailShape): TailClass {
 export function integrityVerdict(
   halt: End,
   shape: TailShape,
-  sealed: boolean,
+  isSealed: boolean,
   preallocates: boolean,
 ): OlderVerdict | null {
-  return olderVerdict(tail.integrityVerdict(reached(halt), shape, sealed, preallocates));
+  return olderVerdict(tail.integrityVerdict(reached(halt), shape, isSealed, preallocates));
 }
 
 function reached(halt: End): OlderHalt {

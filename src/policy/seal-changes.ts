@@ -37,12 +37,12 @@ const EMPTY = new Uint8Array(0);
 export function sealChanges(
   decision: SealDecision,
   seal: Seal,
-  present: PresentNames,
+  presentFiles: PresentNames,
   sidecarsOf: (at: number, sizeBytes: number) => DueSidecars,
 ): FileChange[] {
   const changes: FileChange[] = [];
   const write = (name: string, bytes: Uint8Array): void => {
-    const file = present.get(name);
+    const file = presentFiles.get(name);
     const isRight = file && (file.bytes === undefined || isSame(file.bytes, bytes));
     if (!isRight) changes.push({ kind: 'write', name, bytes });
   };
@@ -57,7 +57,7 @@ export function sealChanges(
       continue;
     changes.push({ kind: 'cut', name: file.name, keepBytes: sizeBytes, sizeBytes });
   }
-  for (const name of isCut && decision.fence ? namesPastEnd(decision, present) : []) {
+  for (const name of isCut && decision.fence ? namesPastEnd(decision, presentFiles) : []) {
     changes.push({ kind: 'remove', name });
   }
   if (!decision.fence) return changes;
@@ -69,24 +69,24 @@ export function sealChanges(
     write(stem + SEALED_SUFFIX, EMPTY);
     const name = stem + MANIFEST_SUFFIX;
     if (manifest) write(name, manifest);
-    else if (present.has(name)) changes.push({ kind: 'remove', name });
+    else if (presentFiles.has(name)) changes.push({ kind: 'remove', name });
   }
   write(FENCE_MARKER, EMPTY);
   if (decision.outcome === 'confirmed') {
     // A node's own is empty, and says the same.
-    if (present.get(SETTLED_MARKER)?.bytes?.length === 0) return changes;
+    if (presentFiles.get(SETTLED_MARKER)?.bytes?.length === 0) return changes;
     write(SETTLED_MARKER, Buffer.from(renderSettled(settledMarker(decision, seal))));
-  } else if (present.has(SETTLED_MARKER)) {
+  } else if (presentFiles.has(SETTLED_MARKER)) {
     changes.push({ kind: 'remove', name: SETTLED_MARKER });
   }
   return changes;
 }
 
 /** The files that go, and sidecars and markers that no file that stays has. */
-function namesPastEnd(decision: SealDecision, present: PresentNames): string[] {
+function namesPastEnd(decision: SealDecision, presentFiles: PresentNames): string[] {
   const keptOffsets = new Set<bigint | null>(decision.keep.map(({ file }) => file.baseOffset));
   const names: string[] = [];
-  for (const [name, { baseOffset }] of present) {
+  for (const [name, { baseOffset }] of presentFiles) {
     if (baseOffset !== null && !keptOffsets.has(baseOffset)) names.push(name);
   }
   return names;

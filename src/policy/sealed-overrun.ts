@@ -28,7 +28,7 @@ export interface SealAction extends CopyKey {
  */
 export function plan(
   metadata: Snapshot,
-  unsettled: readonly CopyKey[],
+  copies: readonly CopyKey[],
   batchSize: number,
   afterKey: CopyKey | null = null,
 ): SealAction[] {
@@ -37,17 +37,17 @@ export function plan(
       `batch size: expected a whole number of 1 or more, found ${batchSize}`,
     );
   }
-  const actions = sealActions(metadata, unsettled);
+  const actions = sealActions(metadata, copies);
   const start = afterKey ? firstPast(actions, afterKey) : 0;
   const untilEnd = actions.slice(start, start + batchSize);
   return [...untilEnd, ...actions.slice(0, Math.min(start, batchSize - untilEnd.length))];
 }
 
 /** An action for every copy of a sealed segment, in order, each once. */
-function sealActions(metadata: Snapshot, unsettled: readonly CopyKey[]): SealAction[] {
+function sealActions(metadata: Snapshot, copies: readonly CopyKey[]): SealAction[] {
   const actions: SealAction[] = [];
   let previous: CopyKey | null = null;
-  for (const key of unsettled.toSorted(compareCopyKeys)) {
+  for (const key of copies.toSorted(compareCopyKeys)) {
     const isDuplicate = previous !== null && compareCopyKeys(previous, key) === 0;
     previous = key;
     const segment = metadata.byName.get(segmentName(key.segment));

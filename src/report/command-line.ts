@@ -30,8 +30,8 @@ export function applyingLine(call: CommandCall, additions: readonly GivenOption[
 }
 
 /** The command line of the batch behind a copy. */
-export function nextBatchLine(call: CommandCall, after: string): string {
-  return lineWith(call, [{ flag: '--after', value: after }]);
+export function nextBatchLine(call: CommandCall, cursor: string): string {
+  return lineWith(call, [{ flag: '--after', value: cursor }]);
 }
 
 /** The command line that settles what a plan holds; `null` if some of it lies on other hosts. */

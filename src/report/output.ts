@@ -44,11 +44,11 @@ export class Output {
     this.#isEmpty = false;
     if (!this.#stdout.write(text)) {
       await new Promise<void>((resolve) => {
-        const done = (): void => {
-          this.#stdout.off('drain', done).off('error', done).off('close', done);
+        const onDone = (): void => {
+          this.#stdout.off('drain', onDone).off('error', onDone).off('close', onDone);
           resolve();
         };
-        this.#stdout.on('drain', done).on('error', done).on('close', done);
+        this.#stdout.on('drain', onDone).on('error', onDone).on('close', onDone);
       });
     }
   }

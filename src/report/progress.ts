@@ -41,8 +41,8 @@ export class ProgressLine implements Progress {
     if (this.#depth === 1) this.#total = total;
   }
 
-  advance(done: number): void {
-    this.#done += done;
+  advance(amount: number): void {
+    this.#done += amount;
   }
 
   end(): void {

@@ -57,8 +57,8 @@ export class FrameReader {
   #bytes(position: number, length: number): Uint8Array {
     const from = position - this.#windowAt;
     if (from < 0 || from + length > this.#window.length) {
-      const filled = Math.min(WINDOW_BYTES, this.#source.size - position);
-      this.#window = readBytes(this.#source, position, filled);
+      const windowBytes = Math.min(WINDOW_BYTES, this.#source.size - position);
+      this.#window = readBytes(this.#source, position, windowBytes);
       this.#windowAt = position;
       return this.#window.subarray(0, length);
     }

@@ -36,6 +36,6 @@ export function writeMarker(disk: Disk, path: string): void {
  */
 export function removeCompanions(disk: Disk, files: SegmentFiles): void {
   const paths = [files.sealedPath, files.sidecarPath, manifestPath(files.logPath)];
-  const removed = paths.filter((path) => removeIfThere(disk, path));
-  if (removed.length > 0) disk.syncDirectory(files.directory);
+  const removedPaths = paths.filter((path) => removeIfThere(disk, path));
+  if (removedPaths.length > 0) disk.syncDirectory(files.directory);
 }

@@ -63,8 +63,8 @@ export function* recoverSegmentSteps(
   settings: StoreSettings,
 ): Steps<RecoveredFile> {
   const { disk, preallocBytes, indexInterval } = settings;
-  const sealed = isSealed(disk, files);
-  const fd = disk.open(files.logPath, sealed ? 'read' : 'write');
+  const hasSeal = isSealed(disk, files);
+  const fd = disk.open(files.logPath, hasSeal ? 'read' : 'write');
   let isHandedOver = false;
   try {
     const { size } = statRegularFile(disk, fd, files.logPath);
@@ -74,7 +74,7 @@ export function* recoverSegmentSteps(
     const report = yield* recoveryScanSteps(source, {
       kernel: settings.kernel(),
       baseOffset: files.baseOffset,
-      sealed,
+      sealed: hasSeal,
       preallocates: preallocBytes > 0,
       sidecar,
     });

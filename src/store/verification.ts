@@ -42,12 +42,12 @@ export type ScanSettings = Pick<
  */
 export function* verifySteps(files: SegmentFiles, settings: ScanSettings): Steps<VerifyResult> {
   const { disk, preallocBytes } = settings;
-  const sealed = isSealed(disk, files);
+  const hasSeal = isSealed(disk, files);
   return yield* withFileSteps(disk, files.logPath, function* (source) {
     const { baseOffset } = files;
     const reading = yield* readLogFile(source, settings.kernel(), { baseOffset, parse: false });
     const { halt, validBytes, tail, state } = reading;
-    const damage = olderVerdict(integrityVerdict(halt, tail, sealed, preallocBytes > 0));
+    const damage = olderVerdict(integrityVerdict(halt, tail, hasSeal, preallocBytes > 0));
     if (damage) return { kind: 'damaged', verdict: damage };
     const bytes = unlessMissing(() => readSmallFile(disk, files.sidecarPath, MAX_SIDECAR_BYTES));
     const verdict = bytes && verifySidecar(bytes, source, validBytes);

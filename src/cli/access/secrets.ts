@@ -59,7 +59,7 @@ async function readStdin(flag: string): Promise<Buffer> {
 
 /** Asks a person; what is typed is not shown. */
 async function askSecret(question: string): Promise<string> {
-  const silent = new Writable({ write: (_, __, done) => done() });
+  const silent = new Writable({ write: (_, __, onDone) => onDone() });
   // As a terminal, so that the system shows nothing of it either.
   const lines = createInterface({ input: process.stdin, output: silent, terminal: true });
   lines.on('SIGINT', () => process.kill(process.pid, 'SIGINT'));

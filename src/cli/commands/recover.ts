@@ -70,11 +70,12 @@ async function runRecover(context: Context, options: Options, paths: string[]): 
   };
   const { disk, runner } = await readerFor(context, options);
   await planFirst(context, options, {
-    run: (applied) =>
-      streamedAnswer(recoverStream(disk, paths, { ...request, apply: applied }, runner), {
-        head: { applied },
+    run: (isApplied) =>
+      streamedAnswer(recoverStream(disk, paths, { ...request, apply: isApplied }, runner), {
+        head: { applied: isApplied },
         list: 'files',
-        page: async (view) => new RecoveryPage({ ...view, applied }, await context.rescues()),
+        page: async (view) =>
+          new RecoveryPage({ ...view, applied: isApplied }, await context.rescues()),
         isShown: ({ outcome, begun }) =>
           !options.onlyFindings || outcome !== 'none' || begun !== null,
       }),

@@ -19,8 +19,8 @@ export function literal(lines: readonly string[]): string {
 export function argument(word: string): string {
   const text = escaped(word).replaceAll('"', '\\(dq');
   // A word that is a macro's name, or lone punctuation, would be taken for one.
-  const plain = /^([A-Z%][A-Za-z0-9]{1,2}|[[\]().,:;|?!])$/.test(text) ? `\\&${text}` : text;
-  return plain.includes(' ') ? `"${plain}"` : plain;
+  const literal = /^([A-Z%][A-Za-z0-9]{1,2}|[[\]().,:;|?!])$/.test(text) ? `\\&${text}` : text;
+  return literal.includes(' ') ? `"${literal}"` : literal;
 }
 
 /** The flags of an option, `-j, --jobs <n>`, or an argument, `<path...>`. */

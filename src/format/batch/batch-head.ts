@@ -168,10 +168,10 @@ export function frameBatch(
 
 export function batchHolds(window: SlidingWindow, position: number, head: BatchHead): boolean {
   let checksum = 0;
-  let uncovered = BATCH_HEADER_BYTES;
+  let headerBytes = BATCH_HEADER_BYTES;
   for (const piece of window.pieces(position, head.bytes)) {
-    checksum = crc32(piece.subarray(uncovered), checksum);
-    uncovered = Math.max(0, uncovered - piece.length);
+    checksum = crc32(piece.subarray(headerBytes), checksum);
+    headerBytes = Math.max(0, headerBytes - piece.length);
   }
   return checksum === head.checksum;
 }

@@ -50,9 +50,11 @@ export function entriesOf(frame: Buffer, head: BatchHead): Entries | null {
   const payload = frame.subarray(BATCH_FRONT_BYTES);
   const bytes = head.codec === 'zstd' ? inflate(payload, head.entriesBytes) : payload;
   if (bytes?.length !== head.entriesBytes) return null;
-  const fixed = frame.subarray(BATCH_HEADER_BYTES, BATCH_FRONT_BYTES);
+  const fixedFields = frame.subarray(BATCH_HEADER_BYTES, BATCH_FRONT_BYTES);
   const checksum =
-    bytes === payload ? crc32OfSuffix(head.checksum, crc32(fixed), payload.length) : crc32(bytes);
+    bytes === payload
+      ? crc32OfSuffix(head.checksum, crc32(fixedFields), payload.length)
+      : crc32(bytes);
   const entries = checksum === head.entriesChecksum ? parseEntries(bytes) : null;
   const isAsTold =
     entries?.records === head.records &&
@@ -167,8 +169,8 @@ export function encodeEntry({ key, value, timestamp, headers }: SegmentRecord): 
   };
   const text = (bytes: Uint8Array | null): Uint8Array[] =>
     bytes ? [ONE, ...field(bytes)] : [ZERO];
-  const fixed = Buffer.allocUnsafe(12);
-  fixed.writeUInt32BE(headers.length, fixed.writeBigUInt64BE(timestamp));
+  const fixedFields = Buffer.allocUnsafe(12);
+  fixedFields.writeUInt32BE(headers.length, fixedFields.writeBigUInt64BE(timestamp));
   const texts = headers.flatMap((header) => [...text(header.key), ...text(header.value)]);
-  return Buffer.concat([ZERO, ...text(key), ...field(value), fixed, ...texts]);
+  return Buffer.concat([ZERO, ...text(key), ...field(value), fixedFields, ...texts]);
 }

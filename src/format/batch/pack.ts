@@ -40,16 +40,17 @@ export function* packBatches(
 /**
  * Some records of a batch, as a batch of the same codec.
  *
- * @param skipped records in front of the first one that stays.
+ * @param skippedRecords records in front of the first one that stays.
  */
 export function cutBatch(
   { bytes }: Entries,
   head: BatchHead,
-  skipped: number,
+  skippedRecords: number,
   records: number,
 ): Buffer {
-  const rest = skipped === 0 ? bytes : bytes.subarray(firstEntries(bytes, skipped).bytes.length);
-  return batchOf(head.offset + BigInt(skipped), rest, head.codec, records);
+  const rest =
+    skippedRecords === 0 ? bytes : bytes.subarray(firstEntries(bytes, skippedRecords).bytes.length);
+  return batchOf(head.offset + BigInt(skippedRecords), rest, head.codec, records);
 }
 
 function batchOf(offset: bigint, bytes: Buffer, codec: Codec, records = Infinity): Buffer {
@@ -65,17 +66,17 @@ function firstEntries(bytes: Buffer, records: number): Entries {
 
 function* wholeFrames(pieces: Iterable<Uint8Array>): Generator<Buffer> {
   let queue: Buffer[] = [];
-  let lacking = FRAME_HEADER_BYTES;
+  let missingBytes = FRAME_HEADER_BYTES;
   for (const piece of pieces) {
     queue.push(Buffer.from(piece));
-    lacking -= piece.length;
-    if (lacking > 0) continue;
+    missingBytes -= piece.length;
+    if (missingBytes > 0) continue;
     let rest = Buffer.concat(queue);
     // Of a length that is not all there, the least that it can be.
     const frameBytes = (): number => FRAME_HEADER_BYTES + readU32(rest, 2);
     for (; frameBytes() <= rest.length; rest = rest.subarray(frameBytes()))
       yield rest.subarray(0, frameBytes());
     queue = [rest];
-    lacking = frameBytes() - rest.length;
+    missingBytes = frameBytes() - rest.length;
   }
 }

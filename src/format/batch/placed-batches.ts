@@ -41,31 +41,34 @@ export function* placedBatches(
   const search = new BatchSearch(source);
   let doubles: ReadonlySet<string> | undefined;
   let position = 0;
-  let before: Before = { kind: 'whole', due: baseOffset ?? LOWEST_OFFSET };
+  let predecessor: Before = { kind: 'whole', due: baseOffset ?? LOWEST_OFFSET };
   const damageHere = (): Before =>
-    before.kind === 'damage' ? before : { kind: 'damage', due: before.due, position };
+    predecessor.kind === 'damage'
+      ? predecessor
+      : { kind: 'damage', due: predecessor.due, position };
   for (let head = readBatchHead(source, 0); ;) {
     const next: BatchHead | null = head && readBatchHead(source, position + head.bytes);
     // Where the next one goes on from it, its checksum can wait until its records are asked for.
     if (!head || head.fault || !(next?.offset === endOf(head) || search.holds(position, head))) {
-      before = damageHere();
-      const behind = batchBehind(source, search, position);
-      if (!behind) return;
-      [head, position] = [behind, behind.position];
+      predecessor = damageHere();
+      const successor = batchBehind(source, search, position);
+      if (!successor) return;
+      [head, position] = [successor, successor.position];
       continue;
     }
     const batch: PlacedBatch = { ...head, position };
-    const believed: bigint | null = believedOffset(source, before, batch, next);
+    const trustedOffset: bigint | null = believedOffset(source, predecessor, batch, next);
     // A write that went to the wrong place leaves a whole batch twice: that is no rot of its offset.
     const isTwin: boolean =
-      believed !== null &&
-      believed !== head.offset &&
+      trustedOffset !== null &&
+      trustedOffset !== head.offset &&
       (doubles ??= doubledOffsets(source)).has(keyOf(head));
     const offset: bigint | null =
-      (isTwin ? null : believed) ?? (baseOffset === null ? head.offset : null);
+      (isTwin ? null : trustedOffset) ?? (baseOffset === null ? head.offset : null);
     if (offset !== null && isPossible(head))
       yield { ...batch, offset, isMoved: offset !== head.offset };
-    before = offset === null ? damageHere() : { kind: 'whole', due: offset + BigInt(head.records) };
+    predecessor =
+      offset === null ? damageHere() : { kind: 'whole', due: offset + BigInt(head.records) };
     position += head.bytes;
     head = next;
   }
@@ -92,21 +95,21 @@ function endOf({ offset, records }: BatchHead): bigint {
 
 function believedOffset(
   source: ByteSource,
-  before: Before,
+  predecessor: Before,
   batch: PlacedBatch,
   next: BatchHead | null,
 ): bigint | null {
   const { offset, position, bytes, records } = batch;
-  const { due } = before;
+  const { due } = predecessor;
   if (offset === due || next?.offset === endOf(batch)) return offset;
-  if (before.kind === 'whole') {
+  if (predecessor.kind === 'whole') {
     const isBorneOut =
       next?.offset === due + BigInt(records) || (position > 0 && (offset ^ due) >= FAR);
     return isBorneOut && isOneBit(offset ^ due) ? due : null;
   }
   // A damaged batch mostly still tells how many records it had.
-  const damagedHead = readBatchHead(source, before.position);
-  const isAdjacent = damagedHead !== null && before.position + damagedHead.bytes === position;
+  const damagedHead = readBatchHead(source, predecessor.position);
+  const isAdjacent = damagedHead !== null && predecessor.position + damagedHead.bytes === position;
   const countedOffset = isAdjacent ? due + BigInt(damagedHead.records) : null;
   if (offset === countedOffset) return offset;
   if (next)
@@ -114,10 +117,11 @@ function believedOffset(
       endOf(batch) + BigInt(next.records)
       ? offset
       : null;
-  const hasRoom = offset > due && offset - due <= (position - before.position) * RECORDS_A_BYTE;
+  const hasRoom =
+    offset > due && offset - due <= (position - predecessor.position) * RECORDS_A_BYTE;
   const isDenied = isAdjacent && countedOffset !== null && isOneBit(offset ^ countedOffset);
   return hasRoom &&
-    (!isDenied || holdsWithCount(source, before.position, damagedHead, offset - due))
+    (!isDenied || holdsWithCount(source, predecessor.position, damagedHead, offset - due))
     ? offset
     : null;
 }
@@ -162,7 +166,8 @@ function batchBehind(
       head = readBatchHead(source, from)
     )
       from += head.bytes;
-    const behind = readBytes(source, from, Math.min(BATCH_HEADER_BYTES, source.size - from));
-    if (from >= claimedEnd || isAllZero(behind) || startsWithBatchMagic(behind)) return batch;
+    const nextHeader = readBytes(source, from, Math.min(BATCH_HEADER_BYTES, source.size - from));
+    if (from >= claimedEnd || isAllZero(nextHeader) || startsWithBatchMagic(nextHeader))
+      return batch;
   }
 }

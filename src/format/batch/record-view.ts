@@ -47,13 +47,17 @@ export class RecordView implements ByteSource {
     };
     for (const batch of placedBatches(source, baseOffset)) {
       const bytes = batch.position - position;
-      const lost = Math.min(
+      const lostRecords = Math.min(
         dueOffset === null ? 0 : Number(batch.offset - dueOffset),
         bytes * MOST_LOST_A_BYTE,
       );
       // No node reads on at a batch that carries another offset than is due, so neither does a reader of the view.
       const isBreak = baseOffset !== null && (batch.isMoved || batch.offset !== dueOffset);
-      add('damage', bytes, Math.max(bytes, lost * MIN_FRAME_BYTES, isBreak ? MIN_FRAME_BYTES : 0));
+      add(
+        'damage',
+        bytes,
+        Math.max(bytes, lostRecords * MIN_FRAME_BYTES, isBreak ? MIN_FRAME_BYTES : 0),
+      );
       add(batch.offset, batch.bytes, batch.logicalBytes);
       dueOffset = batch.offset + BigInt(batch.records);
     }
@@ -108,10 +112,10 @@ export class RecordView implements ByteSource {
       const batch = part && this.#read(part);
       if (!batch) return;
       const { frame, head, entries } = batch;
-      const skipped = Number(firstOffset - head.offset) + doneRecords;
-      const share = Math.min(head.records - skipped, records - doneRecords);
-      if (skipped < 0 || share < 1) return;
-      yield share === head.records ? frame : cutBatch(entries, head, skipped, share);
+      const skippedRecords = Number(firstOffset - head.offset) + doneRecords;
+      const share = Math.min(head.records - skippedRecords, records - doneRecords);
+      if (skippedRecords < 0 || share < 1) return;
+      yield share === head.records ? frame : cutBatch(entries, head, skippedRecords, share);
       doneRecords += share;
     }
   }

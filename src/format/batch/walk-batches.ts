@@ -31,7 +31,7 @@ export function* walkBatches(
   /** Up to here the batches are judged one by one. */
   let lookedAt = from;
   let toldPosition = from;
-  const ended = (halt: Halt | 'limit'): WalkResult<Halt | 'limit'> => {
+  const endWith = (halt: Halt | 'limit'): WalkResult<Halt | 'limit'> => {
     if (position > from) state.lastOffset = state.nextOffset - 1n;
     return { halt, validBytes: position, state };
   };
@@ -43,9 +43,11 @@ export function* walkBatches(
       leftBytes,
     );
     if (head === 'blank') {
-      return ended((yield* zerosReachEnd(source, kernel.window, position)) ? 'blank' : 'bad_magic');
+      return endWith(
+        (yield* zerosReachEnd(source, kernel.window, position)) ? 'blank' : 'bad_magic',
+      );
     }
-    if (typeof head === 'string') return ended(head);
+    if (typeof head === 'string') return endWith(head);
     if (position >= lookedAt && head.codec === 'none' && head.bytes <= kernel.window.length) {
       const bytes = window.from(position, head.bytes);
       const takenBytes = takePlainBatches(kernel, bytes, position, state, options);
@@ -54,14 +56,14 @@ export function* walkBatches(
       // Else each of many odd batches could cost a look at all behind it.
       lookedAt = position + bytes.length;
     }
-    if (!batchHolds(window, position, head)) return ended('bad_crc');
-    if (head.fault) return ended(head.fault);
-    if (head.offset !== state.nextOffset) return ended('bad_offset');
-    if (state.records + head.records > recordLimit) return ended('limit');
+    if (!batchHolds(window, position, head)) return endWith('bad_crc');
+    if (head.fault) return endWith(head.fault);
+    if (head.offset !== state.nextOffset) return endWith('bad_offset');
+    if (state.records + head.records > recordLimit) return endWith('limit');
     takeBatch(window.bytes(position, head.bytes), head, position, state, options);
     position += head.bytes;
   }
-  return ended('eof');
+  return endWith('eof');
 }
 
 /** Takes the batches at the front of a piece of the kernel's window that need no closer look. @returns their bytes. */
@@ -78,8 +80,9 @@ function takePlainBatches(
   let at = 0;
   while (at < end && view.getBigUint64(at + BATCH_MAGIC.length) === state.nextOffset) {
     const batch = sumsAt(view, at);
-    const fixed = kernel.checksum(start + at + BATCH_HEADER_BYTES, FIXED_BODY_BYTES);
-    if (crc32OfBoth(fixed, batch.entriesChecksum, batch.entriesBytes) !== batch.checksum) break;
+    const fixedChecksum = kernel.checksum(start + at + BATCH_HEADER_BYTES, FIXED_BODY_BYTES);
+    if (crc32OfBoth(fixedChecksum, batch.entriesChecksum, batch.entriesBytes) !== batch.checksum)
+      break;
     if (state.records + batch.records > recordLimit) break;
     sidecar?.offer(bytes, position + at, at + BATCH_MAGIC.length);
     content?.addBatch(batch);

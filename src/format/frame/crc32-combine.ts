@@ -12,10 +12,10 @@ const ONE = 0x8000_0000;
 /** Product of two polynomials, modulo the checksum's. */
 function multiply(a: number, b: number): number {
   let product = 0;
-  let shifted = b;
+  let multiple = b;
   for (let bit = 31; bit >= 0; bit--) {
-    product ^= shifted & -((a >>> bit) & 1);
-    shifted = (shifted >>> 1) ^ (POLYNOMIAL & -(shifted & 1));
+    product ^= multiple & -((a >>> bit) & 1);
+    multiple = (multiple >>> 1) ^ (POLYNOMIAL & -(multiple & 1));
   }
   return product >>> 0;
 }
@@ -63,13 +63,13 @@ function timesPower(power: number, checksum: number): number {
  * Checksum of the last `suffixBytes` bytes (0 to 2^32-1) of a text, from the checksums of the text as a
  * whole and of the part in front of them.
  */
-export function crc32OfSuffix(whole: number, prefix: number, suffixBytes: number): number {
-  let shifted = prefix | 0;
+export function crc32OfSuffix(wholeChecksum: number, prefix: number, suffixBytes: number): number {
+  let shiftedPrefix = prefix | 0;
   for (let row = 0, rest = suffixBytes; rest > 0; row++, rest >>>= 8) {
     const digit = rest & 255;
-    if (digit > 0) shifted = timesPower(row * 256 + digit, shifted);
+    if (digit > 0) shiftedPrefix = timesPower(row * 256 + digit, shiftedPrefix);
   }
-  return (whole ^ shifted) >>> 0;
+  return (wholeChecksum ^ shiftedPrefix) >>> 0;
 }
 
 /** Checksum of two texts in a row, from those of each: taking a front off and putting it on are the same. */

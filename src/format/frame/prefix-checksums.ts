@@ -56,13 +56,13 @@ export class PrefixChecksums {
     let checksum = 0;
     let entry = 1;
     for (let at = start; at < source.size; at += piece.length) {
-      const filled = piece.subarray(0, Math.min(piece.length, source.size - at));
-      source.readInto(filled, at);
-      for (let doneBytes = 0; doneBytes < filled.length;) {
+      const part = piece.subarray(0, Math.min(piece.length, source.size - at));
+      source.readInto(part, at);
+      for (let doneBytes = 0; doneBytes < part.length;) {
         const next = start + entry * stepBytes - at;
-        checksum = crc32(filled.subarray(doneBytes, Math.min(next, filled.length)), checksum);
-        if (next <= filled.length) table[entry++] = checksum;
-        doneBytes = Math.min(next, filled.length);
+        checksum = crc32(part.subarray(doneBytes, Math.min(next, part.length)), checksum);
+        if (next <= part.length) table[entry++] = checksum;
+        doneBytes = Math.min(next, part.length);
       }
       yield from;
     }

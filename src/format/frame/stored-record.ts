@@ -53,7 +53,7 @@ export function readStoredRecord(
 ): StoredRecord | null {
   const payloadAt = position + FRAME_HEADER_BYTES;
   if (payloadAt + MIN_PAYLOAD_BYTES > end) return null;
-  const fixed = loadBytes(source, payloadAt, KEY_LENGTH_AT);
+  const fixedFields = loadBytes(source, payloadAt, KEY_LENGTH_AT);
   const key = readField(source, payloadAt + KEY_LENGTH_AT, end);
   const value = key && readField(source, fieldEnd(key), end);
   if (!key || !value || fieldEnd(value) + 4 > end) return null;
@@ -69,9 +69,9 @@ export function readStoredRecord(
   return {
     position,
     bytes: end - position,
-    offset: fixed.u64(payloadAt),
-    timestamp: fixed.u64(payloadAt + 8),
-    key: (fixed.u8(payloadAt + 16) & FLAG_HAS_KEY) === 0 ? null : key,
+    offset: fixedFields.u64(payloadAt),
+    timestamp: fixedFields.u64(payloadAt + 8),
+    key: (fixedFields.u8(payloadAt + 16) & FLAG_HAS_KEY) === 0 ? null : key,
     value,
     headerCount,
     headersAt,

@@ -16,7 +16,7 @@ export interface HealStep {
  * @throws whatever reading the source throws.
  */
 export function* healStretch(source: ByteSource, stretch: DamagedPlace): Generator<HealStep, void> {
-  const damaged = new DamagedRecords(source);
+  const damagedRecords = new DamagedRecords(source);
   let place = stretch;
   while (place.position < place.end && place.records !== 0) {
     const answer = healFrame(source, place);
@@ -24,7 +24,7 @@ export function* healStretch(source: ByteSource, stretch: DamagedPlace): Generat
     const next =
       answer.kind === 'healed'
         ? place.position + answer.frame.length
-        : damaged.endOf(place.position);
+        : damagedRecords.endOf(place.position);
     if (next === null) return;
     const records = place.records === null ? null : place.records - 1;
     place = { ...place, position: next, offset: place.offset + 1n, records };

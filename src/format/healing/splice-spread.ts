@@ -39,7 +39,7 @@ export interface Spread {
  */
 export function withMajority(versions: readonly SpliceVersion[], majority: boolean): Start {
   const base = Uint8Array.from(itemAt(versions, 0).bytes);
-  const open = new Uint8Array(base.length);
+  const doubts = new Uint8Array(base.length);
   const front = Buffer.alloc(6);
   front.writeUInt16BE(MAGIC);
   front.writeUInt32BE(base.length - FRAME_HEADER_BYTES, 2);
@@ -52,10 +52,10 @@ export function withMajority(versions: readonly SpliceVersion[], majority: boole
       continue;
     }
     const winner = majority ? favourite(versions.map(({ bytes }) => itemAt(bytes, at))) : null;
-    if (winner === null) open[at] = 1;
+    if (winner === null) doubts[at] = 1;
     else base[at] = winner;
   }
-  return { base, open };
+  return { base, open: doubts };
 }
 
 /** What two or more of these agree on, and more than on any other; `null` if there is no such value. */
@@ -98,17 +98,17 @@ export function finestSpread(
 }
 
 function* runs(
-  open: Uint8Array,
+  doubts: Uint8Array,
   gapBytes: number,
   together: (a: number, b: number) => boolean,
 ): Generator<{ at: number; end: number }> {
-  let at = open.indexOf(1);
+  let at = doubts.indexOf(1);
   while (at >= 0) {
     let last = at;
-    let next = open.indexOf(1, last + 1);
+    let next = doubts.indexOf(1, last + 1);
     while (next >= 0 && next - last - 1 <= gapBytes && together(at, next)) {
       last = next;
-      next = open.indexOf(1, last + 1);
+      next = doubts.indexOf(1, last + 1);
     }
     yield { at, end: last + 1 };
     at = next;

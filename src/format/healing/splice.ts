@@ -67,12 +67,12 @@ export function spliceFrame(versions: readonly SpliceVersion[], offset: bigint):
 }
 
 /** What is tried, in this order, as long as there are combinations left. */
-function* spreads(versions: readonly SpliceVersion[], left: () => number): Generator<Spread> {
+function* spreads(versions: readonly SpliceVersion[], remainder: () => number): Generator<Spread> {
   for (const majority of versions.length > 2 ? [true, false] : [false]) {
     const start = withMajority(versions, majority);
     // Disks lose whole sectors, so two differing ones beside each other may come from two copies.
     for (const bySector of [true, false]) {
-      const spread = finestSpread(versions, start, bySector, left());
+      const spread = finestSpread(versions, start, bySector, remainder());
       if (spread) yield spread;
     }
   }
@@ -84,14 +84,14 @@ function* passing({ base, parts, combinations }: Spread): Generator<Uint8Array> 
   const weights = parts.map(({ at, choices }) => choices.map((bytes) => weight(base, at, bytes)));
   for (let n = 0; n < combinations; n++) {
     let rest = n;
-    let left = syndrome;
+    let remainder = syndrome;
     const picks = weights.map((ofPart) => {
       const pick = rest % ofPart.length;
       rest = Math.floor(rest / ofPart.length);
-      left = (left ^ itemAt(ofPart, pick)) >>> 0;
+      remainder = (remainder ^ itemAt(ofPart, pick)) >>> 0;
       return pick;
     });
-    if (left !== 0) continue;
+    if (remainder !== 0) continue;
     const frame = Uint8Array.from(base);
     parts.forEach(({ at, choices }, part) => frame.set(itemAt(choices, itemAt(picks, part)), at));
     yield frame;

@@ -20,10 +20,10 @@ interface KernelExports {
     at: number,
     end: number,
     position: bigint,
-    expected: bigint,
+    dueOffset: bigint,
     limit: number,
     parse: number,
-    placed: number,
+    isPlaced: number,
     indexAt: number,
     indexInterval: number,
   ): number;
@@ -48,17 +48,17 @@ const STOPS: readonly (KernelStop | 'entries_full')[] = [
   'entries_full',
 ];
 
-let compiled: WebAssembly.Module | null = null;
+let wasmModule: WebAssembly.Module | null = null;
 
 /** A kernel in WebAssembly; `null` where that cannot start. */
 export function createWasmKernel(windowBytes: number): FrameKernel | null {
   try {
-    compiled ??= new WebAssembly.Module(Buffer.from(FRAME_KERNEL_WASM, 'base64'));
+    wasmModule ??= new WebAssembly.Module(Buffer.from(FRAME_KERNEL_WASM, 'base64'));
     const memory = new WebAssembly.Memory({
       initial: Math.ceil((WINDOW_AT + windowBytes + READ_PAST_BYTES) / PAGE_BYTES),
     });
     const bytes = Buffer.from(memory.buffer);
-    const instance = new WebAssembly.Instance(compiled, { env: { memory } });
+    const instance = new WebAssembly.Instance(wasmModule, { env: { memory } });
     const module = instance.exports as unknown as KernelExports;
     module.prepare();
     return new WasmKernel(module, bytes, windowBytes);
@@ -80,17 +80,17 @@ class WasmKernel implements FrameKernel {
   }
 
   run(job: KernelJob): KernelAnswer {
-    let consumed = 0;
+    let doneBytes = 0;
     let hasEmpty = false;
     for (;;) {
       // Past 2^64-1 no offset is in sequence; the module's 64 bits would start again at zero.
       if (job.state.nextOffset + BigInt(this.window.length) >= U64_LIMIT) {
-        return runPlain(this.window, job, consumed);
+        return runPlain(this.window, job, doneBytes);
       }
-      const stop = this.#runFrom(job, consumed);
-      consumed = this.#module.at.value - WINDOW_AT;
+      const stop = this.#runFrom(job, doneBytes);
+      doneBytes = this.#module.at.value - WINDOW_AT;
       hasEmpty ||= this.#module.hasEmpty.value !== 0;
-      if (stop !== 'entries_full') return { stop, consumed, hasEmpty };
+      if (stop !== 'entries_full') return { stop, consumed: doneBytes, hasEmpty };
     }
   }
 

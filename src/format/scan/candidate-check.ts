@@ -123,8 +123,8 @@ export class CandidateCheck {
 
   /** Whether payloads read directly are still no more than a multiple of the bytes searched. */
   #mayRead(position: number, length: number): boolean {
-    const searched = position - this.#searchedFrom;
-    return this.#readBytes + length <= ALLOWED_BYTES + searched * ALLOWED_FACTOR;
+    const searchedBytes = position - this.#searchedFrom;
+    return this.#readBytes + length <= ALLOWED_BYTES + searchedBytes * ALLOWED_FACTOR;
   }
 
   /** Where the header count stands, behind the key and the value; `null` if that is past the payload. */

@@ -104,9 +104,9 @@ export function classifyTail(halt: Halt, shape: TailShape): TailClass {
 }
 
 /** What recovery may do about it (`action_for/2`). */
-export function actionFor(tail: TailClass, sealed: boolean): TailAction {
+export function actionFor(tail: TailClass, isSealed: boolean): TailAction {
   if (tail === 'clean' || tail === 'blank') return 'none';
-  return tail === 'torn' && !sealed ? 'discard_tail' : 'preserve';
+  return tail === 'torn' && !isSealed ? 'discard_tail' : 'preserve';
 }
 
 /**
@@ -117,7 +117,7 @@ export function actionFor(tail: TailClass, sealed: boolean): TailAction {
 export function integrityVerdict(
   halt: Halt,
   shape: TailShape,
-  sealed: boolean,
+  isSealed: boolean,
   preallocates: boolean,
 ): IntegrityVerdict | null {
   const tail = classifyTail(halt, shape);
@@ -126,7 +126,7 @@ export function integrityVerdict(
     reason: tail === 'torn' || halt === 'eof' || halt === 'blank' ? 'incomplete' : halt,
     position: shape.position,
     unreadableBytes: shape.trailingBytes - (preallocates ? shape.blankTailBytes : 0),
-    sealed,
+    sealed: isSealed,
   };
 }
 

@@ -84,7 +84,7 @@ export function* walkSteps(
   const { window } = kernel;
   const file = new SlidingWindow(source, window);
   let position = from;
-  const ended = (halt: Halt | 'limit'): WalkResult<Halt | 'limit'> => {
+  const endWith = (halt: Halt | 'limit'): WalkResult<Halt | 'limit'> => {
     return { halt, validBytes: position, state };
   };
 
@@ -118,33 +118,33 @@ export function* walkSteps(
     position += consumed;
     options.onReached?.(state.records, position);
     yield position;
-    if (stop === 'limit') return ended(position < source.size ? 'limit' : 'eof');
+    if (stop === 'limit') return endWith(position < source.size ? 'limit' : 'eof');
     if (stop !== 'not_whole') {
       if (passes(stop)) continue;
-      return ended(stop);
+      return endWith(stop);
     }
 
     const leftBytes = remaining - consumed;
     if (leftBytes === 0) break;
     const head = readBytes(file, position, Math.min(FRAME_HEADER_BYTES, leftBytes));
     const front = placed ? judgeNewerFront(head, leftBytes) : judgeFront(head, leftBytes);
-    if (front === 'incomplete') return ended('eof');
-    if (front === 'bad_magic') return ended('bad_magic');
+    if (front === 'incomplete') return endWith('eof');
+    if (front === 'bad_magic') return endWith('bad_magic');
     if (front === 'zeros') {
-      return ended((yield* zerosReachEnd(source, window, position)) ? 'blank' : 'bad_magic');
+      return endWith((yield* zerosReachEnd(source, window, position)) ? 'blank' : 'bad_magic');
     }
     if (consumed === 0) {
       const answer = yield* checkLargeFrame(file, position, { ...options, parse }, state);
       if (typeof answer === 'string') {
         if (passes(answer)) continue;
-        return ended(answer);
+        return endWith(answer);
       }
       position = answer;
       options.onReached?.(state.records, position);
       yield position;
     }
   }
-  return ended('eof');
+  return endWith('eof');
 }
 
 /** Runs a walk, or any other stepwise work, to its end. */
@@ -196,9 +196,9 @@ function* checkLargeFrame(
   let at = position;
   let wholeFrame: Uint8Array | null = null;
   for (const piece of file.pieces(position, end - position)) {
-    const covered = piece.subarray(Math.max(0, position + FRAME_HEADER_BYTES - at));
-    checksum = crc32(covered, checksum);
-    parser?.push(covered);
+    const payloadPart = piece.subarray(Math.max(0, position + FRAME_HEADER_BYTES - at));
+    checksum = crc32(payloadPart, checksum);
+    parser?.push(payloadPart);
     if (piece.length === end - position) wholeFrame = piece;
     yield (at += piece.length);
   }

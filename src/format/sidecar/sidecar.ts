@@ -75,9 +75,9 @@ export class SidecarBuilder {
   }
 
   #makeRoom(bytes: number): void {
-    const needed = this.#length + bytes;
-    if (needed <= this.#bytes.length) return;
-    const larger = Buffer.alloc(Math.max(needed, this.#bytes.length * 2));
+    const neededBytes = this.#length + bytes;
+    if (neededBytes <= this.#bytes.length) return;
+    const larger = Buffer.alloc(Math.max(neededBytes, this.#bytes.length * 2));
     larger.set(this.#bytes);
     this.#bytes = larger;
   }

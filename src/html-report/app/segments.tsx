@@ -115,8 +115,8 @@ function useDetails(name: string | null, block: number | null): SegmentDetails |
   useEffect(() => {
     if (name === null || block === null) return;
     let isWanted = true;
-    void readBlock<SegmentDetails[]>(`data-details-${block}`).then((all) => {
-      if (isWanted) setRead({ name, details: all?.find((one) => one.name === name) ?? null });
+    void readBlock<SegmentDetails[]>(`data-details-${block}`).then((items) => {
+      if (isWanted) setRead({ name, details: items?.find((one) => one.name === name) ?? null });
     });
     return () => {
       isWanted = false;

@@ -23,8 +23,8 @@ export class VirtualRows {
   }
 
   /** Places of the rows to draw, the end not included. */
-  window(scrolled: number): { readonly from: number; readonly to: number } {
-    const first = Math.floor((scrolled * this.#ratio) / ROW_PIXELS);
+  window(scrollTop: number): { readonly from: number; readonly to: number } {
+    const first = Math.floor((scrollTop * this.#ratio) / ROW_PIXELS);
     const rowsInView = Math.ceil(this.viewPixels / ROW_PIXELS);
     return {
       from: Math.max(0, first - SPARE_ROWS),
@@ -33,16 +33,16 @@ export class VirtualRows {
   }
 
   /** Where a row stands in the element. */
-  top(row: number, scrolled: number): number {
-    return row * ROW_PIXELS - scrolled * this.#ratio + scrolled;
+  top(row: number, scrollTop: number): number {
+    return row * ROW_PIXELS - scrollTop * this.#ratio + scrollTop;
   }
 
   /** Where to scroll to so that a row is seen; as it is if it is. */
-  reveal(row: number, scrolled: number): number {
+  reveal(row: number, scrollTop: number): number {
     const top = row * ROW_PIXELS;
-    const first = scrolled * this.#ratio;
+    const first = scrollTop * this.#ratio;
     if (top < first) return top / this.#ratio;
     const last = first + this.viewPixels - ROW_PIXELS;
-    return top > last ? (top - this.viewPixels + ROW_PIXELS) / this.#ratio : scrolled;
+    return top > last ? (top - this.viewPixels + ROW_PIXELS) / this.#ratio : scrollTop;
   }
 }

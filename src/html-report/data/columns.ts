@@ -54,13 +54,13 @@ export function expectedOf(last: Expected, group: number): Expected {
 }
 
 export function expectedAfter(
-  expected: Expected,
+  forecast: Expected,
   number: number | null,
   { start, length }: Pick<SegmentRow, 'start' | 'length'>,
 ): Expected {
   return {
-    group: expected.group,
-    number: number === null ? expected.number : number + 1,
-    start: start === null || length === null ? expected.start : BigInt(start) + BigInt(length),
+    group: forecast.group,
+    number: number === null ? forecast.number : number + 1,
+    start: start === null || length === null ? forecast.start : BigInt(start) + BigInt(length),
   };
 }

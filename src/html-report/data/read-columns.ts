@@ -7,14 +7,14 @@ import type { CopyCell, CopySize, Integer, SegmentRow } from './model.js';
 export function readColumns(block: ColumnBlock, groups: readonly Group[]): SegmentRow[] {
   let last = NOTHING_EXPECTED;
   return block.group.map((group, at) => {
-    const expected = expectedOf(last, group);
+    const forecast = expectedOf(last, group);
     const { topic, prefix } = itemAt(groups, group);
     const difference = itemAt(block.number, at);
-    const number = difference === null ? null : difference + expected.number;
-    const start = plus(itemAt(block.start, at), expected.start);
+    const number = difference === null ? null : difference + forecast.number;
+    const start = plus(itemAt(block.start, at), forecast.start);
     const length = plus(itemAt(block.length, at), null);
     const bytes = plus(itemAt(block.bytes, at), null);
-    last = expectedAfter(expected, number, { start, length });
+    last = expectedAfter(forecast, number, { start, length });
     return {
       name: nameOf(prefix, number),
       topic,
@@ -33,28 +33,31 @@ export function readColumns(block: ColumnBlock, groups: readonly Group[]): Segme
 export function* namesOf(block: ColumnBlock, groups: readonly Group[]): Generator<string, void> {
   let last = NOTHING_EXPECTED;
   for (const [at, group] of block.group.entries()) {
-    const expected = expectedOf(last, group);
+    const forecast = expectedOf(last, group);
     const difference = itemAt(block.number, at);
-    const number = difference === null ? null : difference + expected.number;
-    last = expectedAfter(expected, number, { start: null, length: null });
+    const number = difference === null ? null : difference + forecast.number;
+    last = expectedAfter(forecast, number, { start: null, length: null });
     yield nameOf(itemAt(groups, group).prefix, number);
   }
 }
 
 function copiesOf(block: ColumnBlock, at: number, seal: CopySize): CopyCell[] {
   const copies: CopyCell[] = [];
-  let before = seal;
+  let previousSize = seal;
   for (const column of block.copies) {
     const node = itemAt(column.node, at);
     if (node === null) break;
     const copy = {
       node,
       state: itemAt(column.state, at),
-      records: plus(itemAt(column.records, at), before.records),
-      bytes: plus(itemAt(column.bytes, at), before.bytes),
+      records: plus(itemAt(column.records, at), previousSize.records),
+      bytes: plus(itemAt(column.bytes, at), previousSize.bytes),
     };
     copies.push(copy);
-    before = { records: copy.records ?? before.records, bytes: copy.bytes ?? before.bytes };
+    previousSize = {
+      records: copy.records ?? previousSize.records,
+      bytes: copy.bytes ?? previousSize.bytes,
+    };
   }
   return copies;
 }
@@ -63,7 +66,7 @@ function nameOf(prefix: string, number: number | null): string {
   return number === null ? prefix : `${prefix}${number}`;
 }
 
-function plus(difference: Integer | null, expected: Integer | null): bigint | null {
+function plus(difference: Integer | null, forecast: Integer | null): bigint | null {
   if (difference === null) return null;
-  return expected === null ? BigInt(difference) : BigInt(difference) + BigInt(expected);
+  return forecast === null ? BigInt(difference) : BigInt(difference) + BigInt(forecast);
 }

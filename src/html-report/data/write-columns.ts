@@ -27,14 +27,14 @@ export class ColumnWriter {
     const [, prefix = row.name, digits] = LAST_NUMBER.exec(row.name) ?? [];
     const group = this.#groupOf({ topic: row.topic, prefix });
     const number = digits === undefined ? null : Number(digits);
-    const expected: Expected = expectedOf(this.#expected, group);
-    this.#expected = expectedAfter(expected, number, row);
+    const forecast: Expected = expectedOf(this.#expected, group);
+    this.#expected = expectedAfter(forecast, number, row);
 
     block.group.push(group);
-    block.number.push(number === null ? null : number - expected.number);
+    block.number.push(number === null ? null : number - forecast.number);
     block.state.push(row.state);
     block.control.push(CONTROLS.indexOf(row.control));
-    block.start.push(less(row.start, expected.start));
+    block.start.push(less(row.start, forecast.start));
     block.length.push(less(row.length, null));
     block.bytes.push(less(row.bytes, null));
     block.details.push(row.details);
@@ -66,20 +66,23 @@ function addCopies(
   { copies, length, bytes }: SegmentRow,
 ): void {
   while (columns.length < copies.length) columns.push(emptyCopies(at));
-  let before: CopySize = { records: length, bytes };
+  let previousSize: CopySize = { records: length, bytes };
   for (const [n, column] of (columns as Writable<CopyColumns>[]).entries()) {
     const copy = copies[n] ?? NO_COPY;
     column.node.push(copy.node);
     column.state.push(copy.state);
-    column.records.push(less(copy.records, before.records));
-    column.bytes.push(less(copy.bytes, before.bytes));
-    before = { records: copy.records ?? before.records, bytes: copy.bytes ?? before.bytes };
+    column.records.push(less(copy.records, previousSize.records));
+    column.bytes.push(less(copy.bytes, previousSize.bytes));
+    previousSize = {
+      records: copy.records ?? previousSize.records,
+      bytes: copy.bytes ?? previousSize.bytes,
+    };
   }
 }
 
-function less(value: Integer | null, expected: Integer | null): Integer | null {
+function less(value: Integer | null, forecast: Integer | null): Integer | null {
   if (value === null) return null;
-  const difference = expected === null ? BigInt(value) : BigInt(value) - BigInt(expected);
+  const difference = forecast === null ? BigInt(value) : BigInt(value) - BigInt(forecast);
   const number = Number(difference);
   return Number.isSafeInteger(number) ? number : difference.toString();
 }

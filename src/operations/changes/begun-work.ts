@@ -77,8 +77,8 @@ export function endBegunRepair(
 ): BegunWork | null {
   const { directory, logRoot } = place;
   if (notedEntry(disk, directory, 'repair') === null) return null;
-  const present = listForChange(disk, logRoot, directory);
-  const copy = { ...place, present, operation: 'repair' } as const;
+  const presentFiles = listForChange(disk, logRoot, directory);
+  const copy = { ...place, presentFiles, operation: 'repair' } as const;
   const work = lookAtBegun(disk, copy, isOfEntry, (_, states) =>
     [...states]
       .filter(([, state]) => state === 'as_it_was' || state === 'between')
@@ -104,7 +104,7 @@ function lookAtBegun(
   try {
     const manifest = ownManifest(disk, entry, copy);
     requireWholeEntry(disk, entry, manifest);
-    const changes = changesLeft(entry, fileStates(disk, entry, manifest, copy.present, true));
+    const changes = changesLeft(entry, fileStates(disk, entry, manifest, copy.presentFiles, true));
     return { outcome: 'finished', entry, manifest, changes };
   } catch (error) {
     if (!isDoubt(error)) throw error;
@@ -112,7 +112,7 @@ function lookAtBegun(
   }
 }
 
-type NotedCopy = CopyPlace & Pick<CopyChange, 'operation' | 'present'>;
+type NotedCopy = CopyPlace & Pick<CopyChange, 'operation' | 'presentFiles'>;
 
 /** An entry counts only outside of all log roots, behind no link, and if it was made of this very copy by this kind of work. */
 function ownManifest(disk: Disk, entry: string, copy: NotedCopy): Manifest {

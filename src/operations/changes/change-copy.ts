@@ -14,7 +14,7 @@ import { removeNotes, writeNote } from './work-notes.js';
 import type { Work } from './work-notes.js';
 
 /** A copy, and its files as they were when it was judged what is to be done. */
-type ListedCopy = Pick<EndangeredCopy, 'logRoot' | 'directory' | 'present'>;
+type ListedCopy = Pick<EndangeredCopy, 'logRoot' | 'directory' | 'presentFiles'>;
 
 export type CopyChange = EndangeredCopy &
   Work & {
@@ -150,8 +150,8 @@ export function requireUntouched(disk: Disk, copy: ListedCopy, options: InUseOpt
   requireAsJudged(disk, copy);
 }
 
-function requireAsJudged(disk: Disk, { logRoot, directory, present }: ListedCopy): void {
-  if (isSameListing(present, listForChange(disk, logRoot, directory))) return;
+function requireAsJudged(disk: Disk, { logRoot, directory, presentFiles }: ListedCopy): void {
+  if (isSameListing(presentFiles, listForChange(disk, logRoot, directory))) return;
   const reason = 'the copy was changed while it was looked at';
   throw new RefusedError('EOUTDATED', `${directory}: refused, ${reason}`);
 }

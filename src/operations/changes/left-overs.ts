@@ -27,10 +27,10 @@ export function clearLeftOvers(
     if (!entries) return;
     const [first, ...others] = entries.filter(isLeftOver).map(({ name }) => name);
     if (first === undefined) return;
-    const { present, notes } = listWithNotes(disk, logRoot, directory);
+    const { presentFiles, notes } = listWithNotes(disk, logRoot, directory);
     if (notes.length > 0) return;
     if (options.apply) {
-      requireUntouched(disk, { ...place, present }, options);
+      requireUntouched(disk, { ...place, presentFiles }, options);
       removeLeftOvers(disk, directory);
       return;
     }

@@ -14,11 +14,11 @@ export type LinkedListener = (file: LinkedFile) => void;
 /** The files of a copy that have other names, such as in a backup of hard links, among those to be cut. */
 export function linkedFiles({
   directory,
-  present,
+  presentFiles,
   changes,
-}: Pick<EndangeredCopy, 'directory' | 'present' | 'changes'>): LinkedFile[] {
+}: Pick<EndangeredCopy, 'directory' | 'presentFiles' | 'changes'>): LinkedFile[] {
   const cutNames = changes.filter(({ kind }) => kind === 'cut').map(({ name }) => name);
-  return present
+  return presentFiles
     .filter(({ name, linkCount }) => linkCount > 1 && cutNames.includes(name))
     .map(({ name, linkCount }) => ({ path: join(directory, name), linkCount }));
 }

@@ -44,11 +44,11 @@ export function openGates(disk: Disk, nodes: readonly NodeRoot[], options: GateO
   for (const { node, root } of nodes) {
     let realRoot = root;
     let obstacle: MalachiError | null = null;
-    let readable = false;
+    let isReadable = false;
     try {
       realRoot = disk.realPath(root);
       if (!options.ignoreFormat) checkFormat(disk, lockedRoot(realRoot));
-      readable = true;
+      isReadable = true;
       if (options.apply) {
         locks.lock(lockedRoot(realRoot));
         const bystanders = requireUnused(disk, { root: realRoot }, options.assumeUnused);
@@ -62,7 +62,7 @@ export function openGates(disk: Disk, nodes: readonly NodeRoot[], options: GateO
       }
       obstacle = error;
     }
-    gates.set(node, { node, root, realRoot, obstacle, readable });
+    gates.set(node, { node, root, realRoot, obstacle, readable: isReadable });
   }
   return { gates, unseen: [...unseen.values()], reading: [...reading.values()], release };
 }

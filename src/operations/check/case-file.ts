@@ -53,8 +53,8 @@ export function readCase(disk: Disk, path: string): CheckCase {
   };
 }
 
-function words(node: JsonNode, expected: string): string[] {
-  return [...node.elements(expected)].map((element) => {
+function words(node: JsonNode, expectation: string): string[] {
+  return [...node.elements(expectation)].map((element) => {
     if (typeof element.value !== 'string') throw element.error('a text');
     return element.value;
   });

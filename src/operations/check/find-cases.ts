@@ -39,8 +39,8 @@ export function findCases(disk: Disk, directory: string, problems: Problem[]): F
     throw new InvalidInputError(`${directory}: no such directory`, 'ENOENT');
   }
   if (cases.length === 0 && problems.length === 0) {
-    const expected = `expected directories with a ${CASE_FILE} each, found none`;
-    throw new InvalidInputError(`${directory}: ${expected}`);
+    const complaint = `expected directories with a ${CASE_FILE} each, found none`;
+    throw new InvalidInputError(`${directory}: ${complaint}`);
   }
   return cases;
 }

@@ -75,14 +75,14 @@ function judge(checkCase: CheckCase, run: FinishedRun): CaseRun {
   };
 }
 
-function compareAnswer(expected: unknown, stdout: string): Difference[] {
+function compareAnswer(expectation: unknown, stdout: string): Difference[] {
   let answer: unknown;
   try {
     answer = parseJson('stdout', stdout).value;
   } catch (error) {
     if (!(error instanceof InvalidInputError)) throw error;
     // An answer that is no JSON is shown as the text that it is.
-    return [{ pointer: '', expected, found: stdout === '' ? undefined : stdout }];
+    return [{ pointer: '', expected: expectation, found: stdout === '' ? undefined : stdout }];
   }
-  return missingFrom(expected, answer);
+  return missingFrom(expectation, answer);
 }

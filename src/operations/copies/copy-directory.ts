@@ -23,7 +23,7 @@ export type PresentFile = CopyFileName & {
 /** What is in a copy that is to be changed. */
 export interface CopyListing {
   /** The files of the log. */
-  readonly present: readonly PresentFile[];
+  readonly presentFiles: readonly PresentFile[];
   /** Names of the notes of work that was not ended. */
   readonly notes: readonly string[];
 }
@@ -53,18 +53,18 @@ export function listWithNotes(disk: Disk, root: string, directory: string): Copy
   requireRealDirectory(disk, root, directory);
   const entries = disk.readDirectory(directory);
   const notes = requireOwnFiles(directory, entries);
-  const present = entries.flatMap(({ name }): PresentFile[] => {
+  const presentFiles = entries.flatMap(({ name }): PresentFile[] => {
     const fileName = parseCopyFileName(name);
     if (!fileName) return [];
     const { size, mtimeNs, identity, linkCount } = disk.lstat(join(directory, name));
     return [{ name, sizeBytes: size, mtimeNs, identity, linkCount, ...fileName }];
   });
-  return { present, notes };
+  return { presentFiles, notes };
 }
 
 /** The same without the notes. */
 export function listForChange(disk: Disk, root: string, directory: string): readonly PresentFile[] {
-  return listWithNotes(disk, root, directory).present;
+  return listWithNotes(disk, root, directory).presentFiles;
 }
 
 /** @param root links resolved. @throws RefusedError `ELINK` if the copy does not really lie in it. */

@@ -167,8 +167,9 @@ function* targetsOf(
   problems: Problem[],
 ): Generator<FileTarget> {
   problems.push(...copy.problems);
-  const settled = orProblem(copy.path, problems, () => readSettled(disk, copy).settled);
-  for (const file of copy.logFiles) yield { segment, fenced: copy.fenced, settled, ...file };
+  const marker = orProblem(copy.path, problems, () => readSettled(disk, copy).settled);
+  for (const file of copy.logFiles)
+    yield { segment, fenced: copy.fenced, settled: marker, ...file };
 }
 
 export function fileJob<O>(

@@ -78,9 +78,9 @@ export function checkFormat(disk: Disk, root: string, marker = readFormat(disk, 
 }
 
 function startProblems(path: string, requires: string | null, isPlain: boolean): Problem[] {
-  const missing = requires === null || requires === '';
-  if (isPlain && !missing) return [];
-  const [fault, advice] = missing
+  const lacksRelease = requires === null || requires === '';
+  if (isPlain && !lacksRelease) return [];
+  const [fault, advice] = lacksRelease
     ? [
         'a line requires=<release>, found none',
         `copy that line from another node's ${FORMAT_MARKER}`,

@@ -169,8 +169,8 @@ function* endSteps(
   }
   if (shownFrom !== null) return;
   const sizes = { fileBytes: file.size, validBytes, format: format.name };
-  const behind = verdict && (beyond ?? NOT_LOOKED_FOR);
-  yield { extent: extentOf({ path, baseOffset, nextOffset, ...sizes, beyond: behind }) };
+  const framesBehind = verdict && (beyond ?? NOT_LOOKED_FOR);
+  yield { extent: extentOf({ path, baseOffset, nextOffset, ...sizes, beyond: framesBehind }) };
 }
 
 /** Where a frame starts with so many records from it to the end, as good as always; 0 if it is not known. */
@@ -178,8 +178,8 @@ function seekBack(disk: Disk, target: FileTarget, file: ByteSource, records: num
   if (!Number.isFinite(records)) return 0;
   const last = seekRecord(disk, target, file, LAST_RECORD);
   if (last === 0) return 0;
-  const before = offsetAt(file, last) - BigInt(records);
-  return before > 0n ? seekRecord(disk, target, file, before) : 0;
+  const firstOffset = offsetAt(file, last) - BigInt(records);
+  return firstOffset > 0n ? seekRecord(disk, target, file, firstOffset) : 0;
 }
 
 function nextAfter(lastOffset: bigint | null, baseOffset: bigint): bigint {

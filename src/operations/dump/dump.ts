@@ -62,12 +62,14 @@ function* dumpInTurn(
   const errors: Problem[] = [];
   const extents: FileExtent[] = [];
   let records = 0;
-  const ended = (): DumpEnd => {
+  const sumUp = (): DumpEnd => {
     const inOrder = options.reverse ? extents.toReversed() : extents;
     const gaps = files[0] ? gapsOf(files[0].segment, inOrder) : [];
     return { records, damages, gaps, errors };
   };
-  const counted = function* (fileRecords: Iterable<StoredRecord>): Generator<StoredRecord, void> {
+  const countRecords = function* (
+    fileRecords: Iterable<StoredRecord>,
+  ): Generator<StoredRecord, void> {
     for (const record of fileRecords) {
       records++;
       yield record;
@@ -89,18 +91,18 @@ function* dumpInTurn(
         if (typeof step === 'number') {
           yield step;
         } else {
-          const stepRecords = counted(step.records);
+          const stepRecords = countRecords(step.records);
           yield { source: step.source, records: stepRecords };
           // Records that nobody took were dumped all the same.
           runToEnd(stepRecords);
         }
-        if (records === options.limit) return ended();
+        if (records === options.limit) return sumUp();
       }
     } catch (error) {
       errors.push(toProblem(file.path, error));
     }
   }
-  return ended();
+  return sumUp();
 }
 
 /** Leaves out the files that end before the offset asked for: those with a next one that starts up to it. */

@@ -100,8 +100,8 @@ export async function* inspectStream(
     for (const key of FILE_FINDING_KEYS) if (FILE_FINDINGS[key].holds(report)) summary[key]++;
     yield report;
   }
-  const all = [...targets.problems, ...errors];
-  return { gaps, errors: all, summary: { ...summary, gaps: gaps.length } };
+  const allProblems = [...targets.problems, ...errors];
+  return { gaps, errors: allProblems, summary: { ...summary, gaps: gaps.length } };
 }
 
 /** Takes file after file, those of one directory in a row and in order. */

@@ -35,9 +35,9 @@ export function applyMend(disk: Disk, mend: PreparedMend, options: ChangeOptions
 }
 
 /** @throws StorageError if the copy's log files are not those of the plan. */
-function requireMended(disk: Disk, { plan, present, changes }: PreparedMend): void {
+function requireMended(disk: Disk, { plan, presentFiles, changes }: PreparedMend): void {
   const { directory, logRoot, files, byteSize } = plan;
-  const sizes = new Map(present.map(({ name, sizeBytes }) => [name, sizeBytes]));
+  const sizes = new Map(presentFiles.map(({ name, sizeBytes }) => [name, sizeBytes]));
   for (const change of changes) if (change.kind === 'replace') sizes.set(change.name, change.bytes);
   const logs = listForChange(disk, logRoot, directory).filter(({ kind }) => kind === 'log');
   const isAsPlanned =

@@ -33,7 +33,7 @@ import { verifyLogFileSteps, writeLogFileSteps } from './new-log-file.js';
 export interface PreparedMend {
   readonly plan: CopyMend;
   /** The copy's files as they are. */
-  readonly present: readonly PresentFile[];
+  readonly presentFiles: readonly PresentFile[];
   readonly changes: readonly FileChange[];
   /** This run made the copy's directory. An empty one that was there may be a node's as well as a killed run's. */
   readonly directoryMade: boolean;
@@ -54,12 +54,12 @@ export function* prepareMendSteps(disk: Disk, plan: CopyMend): Steps<PreparedMen
   try {
     const directoryMade = makeIfMissing(disk, plan);
     removeLeftOvers(disk, directory);
-    const present = listForChange(disk, plan.logRoot, directory);
+    const presentFiles = listForChange(disk, plan.logRoot, directory);
     requireRoom(disk, directory, sumOf(plan.files, roomOf) + 2 * BLOCK_BYTES, 'for the new files');
-    const changes = yield* prepareFiles(disk, plan, present);
+    const changes = yield* prepareFiles(disk, plan, presentFiles);
     disk.syncDirectory(directory);
     requireAsSeen(disk, plan.seen);
-    return { plan, present, changes, directoryMade };
+    return { plan, presentFiles, changes, directoryMade };
   } catch (error) {
     discardPrepared(disk, plan);
     throw error;
@@ -96,15 +96,15 @@ function roomOf({ kept, bytes, sealed }: MendFile): number {
 function* prepareFiles(
   disk: Disk,
   { directory, files, removes, fence }: CopyMend,
-  present: readonly PresentFile[],
+  presentFiles: readonly PresentFile[],
 ): Steps<FileChange[]> {
-  const presentFiles = new Map(present.map((file) => [file.name, file]));
+  const byName = new Map(presentFiles.map((file) => [file.name, file]));
   const stays = new Set<string>();
   const changes: FileChange[] = [];
   const makeReady = (name: string, bytes: Uint8Array): void => {
     stays.add(name);
     const digest = { bytes: bytes.length, sha256: digestOf(bytes) };
-    if (presentFiles.has(name) && hasDigest(disk, join(directory, name), digest)) return;
+    if (byName.has(name) && hasDigest(disk, join(directory, name), digest)) return;
     createFile(disk, join(directory, name + READY_SUFFIX), bytes, join(directory, name));
     changes.push({ kind: 'replace', name, ...digest });
   };
@@ -119,20 +119,20 @@ function* prepareFiles(
     if (file.sealed) {
       makeReady(index, sidecar);
       makeReady(seal, new Uint8Array(0));
-      if (presentFiles.has(vouches)) makeReady(vouches, manifest);
+      if (byName.has(vouches)) makeReady(vouches, manifest);
     } else if (file.kept) {
       stays.add(seal).add(vouches);
       if (!file.badIndex) stays.add(index);
     }
   }
   if (fence) makeReady(FENCE_MARKER, new Uint8Array(0));
-  for (const { name, kind } of present) {
+  for (const { name, kind } of presentFiles) {
     const isOfFile = kind !== 'fence' && kind !== 'settled';
     if (isOfFile && !stays.has(name)) changes.push({ kind: 'remove', name });
   }
   // It vouches for what the copy held.
   const isChanged = changes.length > 0 || removes.includes(SETTLED_MARKER);
-  if (isChanged && presentFiles.has(SETTLED_MARKER)) {
+  if (isChanged && byName.has(SETTLED_MARKER)) {
     changes.push({ kind: 'remove', name: SETTLED_MARKER });
   }
   return changes;

@@ -41,7 +41,7 @@ export class ConsoleApi implements TopicSource {
   }
 
   async read(name: string): Promise<TopicReading> {
-    let before: string | null = null;
+    let previousText: string | null = null;
     for (let reading = 0; reading < MOST_READINGS; reading++) {
       if (reading > 0) await this.#sleep(PAUSE_MS);
       // A page that ends at a segment of a foreign name fails: others end elsewhere.
@@ -53,8 +53,9 @@ export class ConsoleApi implements TopicSource {
       const segments = paging.pages.flatMap(({ items }): readonly JsonNode[] => items);
       const text = topicOfSegments(name, segments);
       // Segments only ever go forward: what two readings tell alike was so all the while between them.
-      if (times.size === 1 || text === before) return { kind: 'topic', body: Buffer.from(text) };
-      before = text;
+      if (times.size === 1 || text === previousText)
+        return { kind: 'topic', body: Buffer.from(text) };
+      previousText = text;
     }
     return { kind: 'restless' };
   }
@@ -73,8 +74,8 @@ export class ConsoleApi implements TopicSource {
     for (let token: string | null = ''; token !== null;) {
       if (tokens.has(token)) return { kind: 'broken' };
       tokens.add(token);
-      const behind = token === '' ? '' : `&page_token=${encodeURIComponent(token)}`;
-      const reply = await this.#session.get(`${url}?page_size=${size}${behind}`);
+      const tokenQuery = token === '' ? '' : `&page_token=${encodeURIComponent(token)}`;
+      const reply = await this.#session.get(`${url}?page_size=${size}${tokenQuery}`);
       if (reply.kind === 'refused') {
         const { refusal } = reply;
         if (refusal.kind === 'not_found') return { kind: 'not_found' };

@@ -47,15 +47,15 @@ export async function saveMetadata(
   placeOf();
   const metadata = await takeMetadata(request, progress);
   const errors = [...metadata.errors, ...noTopics(url, metadata)];
-  const written = errors.length === 0;
-  const keptAside = written
+  const isWritten = errors.length === 0;
+  const keptAside = isWritten
     ? await writeMetadata(disk, placeOf(), metadata.topics, now(), onInterrupt)
     : null;
   const processNames = new Set(metadata.topics.flatMap((topic) => topic.processNames));
   return {
     url,
     out,
-    written,
+    written: isWritten,
     topics: metadata.topics.map(({ name, segments, takenAt }) => ({ name, segments, takenAt })),
     processNames: [...processNames],
     keptAside,

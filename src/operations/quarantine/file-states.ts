@@ -40,7 +40,7 @@ export function requireWholeEntry(disk: Disk, entry: string, manifest: Manifest)
 /**
  * Holds the copy against the manifest.
  *
- * @param present the copy's files now.
+ * @param presentFiles the copy's files now.
  * @param isBegun a run on this entry was cut short here, so that some files may be on their way.
  * @throws RefusedError `EOUTDATED` if the copy is neither as the cut left it, nor as it was, nor on its way.
  */
@@ -48,13 +48,15 @@ export function fileStates(
   disk: Disk,
   entry: string,
   manifest: Manifest,
-  present: readonly PresentFile[],
+  presentFiles: readonly PresentFile[],
   isBegun: boolean,
 ): FileStates {
   const entryNames = new Set(manifest.files.map(({ name }) => name));
-  const stranger = present.find(({ name, kind }) => kind !== 'manifest' && !entryNames.has(name));
+  const stranger = presentFiles.find(
+    ({ name, kind }) => kind !== 'manifest' && !entryNames.has(name),
+  );
   if (stranger) throw changed(manifest, `${stranger.name} has come since`);
-  const presentNames = new Set(present.map(({ name }) => name));
+  const presentNames = new Set(presentFiles.map(({ name }) => name));
   const states = new Map<ManifestFile, FileState>();
   for (const file of manifest.files) {
     const state = presentNames.has(file.name)

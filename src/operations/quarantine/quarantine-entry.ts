@@ -23,7 +23,7 @@ export interface EndangeredCopy {
   readonly segment: string;
   readonly logRoot: string;
   readonly directory: string;
-  readonly present: readonly PresentFile[];
+  readonly presentFiles: readonly PresentFile[];
   readonly changes: readonly FileChange[];
   /** The copy's directory was made by the command: it goes away again when it is restored. */
   readonly directoryMade?: boolean;
@@ -81,8 +81,8 @@ export function quarantineCopy(
 const KEPT_BESIDE_LOG_BYTES = 2 ** 30;
 
 /** @throws StorageError `EFBIG` if a file beside the log's is too large to be kept. */
-export function requireKeepable({ directory, present }: EndangeredCopy): void {
-  const large = present.find(
+export function requireKeepable({ directory, presentFiles }: EndangeredCopy): void {
+  const large = presentFiles.find(
     ({ kind, sizeBytes }) => kind !== 'log' && sizeBytes > KEPT_BESIDE_LOG_BYTES,
   );
   if (!large) return;
@@ -97,27 +97,30 @@ export function requireKeepable({ directory, present }: EndangeredCopy): void {
 interface FilePlan {
   readonly name: string;
   readonly path: string;
-  readonly present: PresentFile | null;
+  readonly file: PresentFile | null;
   readonly change: FileChange | null;
   readonly leftBytes: number;
   readonly keepTo: number;
 }
 
-export function planFiles(disk: Disk, { directory, present, changes }: EndangeredCopy): FilePlan[] {
+export function planFiles(
+  disk: Disk,
+  { directory, presentFiles, changes }: EndangeredCopy,
+): FilePlan[] {
   const changeOf = new Map(changes.map((change) => [change.name, change]));
-  const fileOf = new Map(present.map((file) => [file.name, file]));
+  const fileOf = new Map(presentFiles.map((file) => [file.name, file]));
   const names = [...new Set([...fileOf.keys(), ...changeOf.keys()])].sort();
   return names.map((name) => {
     const file = fileOf.get(name);
     const change = changeOf.get(name) ?? null;
     const path = join(directory, name);
-    if (!file) return { name, path, present: null, change, leftBytes: 0, keepTo: 0 };
+    if (!file) return { name, path, file: null, change, leftBytes: 0, keepTo: 0 };
     const leftBytes = leftInPlace(file, change);
     const keepTo =
       file.sizeBytes === leftBytes
         ? leftBytes
         : withFile(disk, path, (source) => writtenEnd(source, leftBytes));
-    return { name, path, present: file, change, leftBytes, keepTo };
+    return { name, path, file, change, leftBytes, keepTo };
   });
 }
 
@@ -127,13 +130,13 @@ function leftInPlace(file: PresentFile, change: FileChange | null): number {
 }
 
 function keepFile(disk: Disk, entry: string, plan: FilePlan): ManifestFile {
-  const { name, present, leftBytes, keepTo } = plan;
+  const { name, file, leftBytes, keepTo } = plan;
   const piece = keepTo > leftBytes ? keepPiece(disk, entry, plan) : null;
-  const before = present && {
-    bytes: present.sizeBytes,
+  const before = file && {
+    bytes: file.sizeBytes,
     leftBytes,
     piece,
-    blankBytes: present.sizeBytes - keepTo,
+    blankBytes: file.sizeBytes - keepTo,
   };
   return { name, before, after: stateAfter(disk, plan) };
 }
@@ -171,7 +174,7 @@ export function stateAfter(disk: Disk, { path, change, leftBytes }: FilePlan): D
 function cutRange(plans: readonly FilePlan[]): { fromByte: number; toByte: number } {
   let at = 0;
   let fromByte: number | null = null;
-  for (const { present: file, leftBytes } of plans) {
+  for (const { file, leftBytes } of plans) {
     if (file?.kind !== 'log') continue;
     if (leftBytes < file.sizeBytes) fromByte ??= at + leftBytes;
     at += file.sizeBytes;

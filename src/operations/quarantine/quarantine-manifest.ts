@@ -115,8 +115,9 @@ export function readManifest(disk: Disk, entry: string): Manifest {
 }
 
 function noManifest(disk: Disk, entry: string): InvalidInputError {
-  const expected = `${entry}: expected a quarantine entry, a directory with a ${MANIFEST_NAME}`;
-  if (!isThere(disk, entry)) return new InvalidInputError(`${expected}, found nothing`, 'ENOENT');
+  const expectation = `${entry}: expected a quarantine entry, a directory with a ${MANIFEST_NAME}`;
+  if (!isThere(disk, entry))
+    return new InvalidInputError(`${expectation}, found nothing`, 'ENOENT');
   if (isEntryName(basename(resolve(entry)))) {
     const reason =
       'a run was killed before its cut, or the manifest was lost since. Keep it until the copy is known to be whole: ' +
@@ -126,7 +127,7 @@ function noManifest(disk: Disk, entry: string): InvalidInputError {
       'EUNKEPT',
     );
   }
-  return new InvalidInputError(`${expected}, found none in it`, 'ENOENT');
+  return new InvalidInputError(`${expectation}, found none in it`, 'ENOENT');
 }
 
 /** The entries that a path stands for: itself, or all that a quarantine holds. */
@@ -219,9 +220,9 @@ function parseBefore(node: JsonNode, name: string): FileBefore {
 function parsePiece(piece: JsonNode, name: string, leftBytes: number): KeptPiece {
   const file = piece.field('file');
   const bytes = size(piece.field('bytes'));
-  const expected = pieceName(name, leftBytes, leftBytes + bytes);
-  if (file.text('a name') !== expected) throw file.error(`the name ${expected}`);
-  return { file: expected, bytes, sha256: piece.field('sha256').text('a checksum') };
+  const expectation = pieceName(name, leftBytes, leftBytes + bytes);
+  if (file.text('a name') !== expectation) throw file.error(`the name ${expectation}`);
+  return { file: expectation, bytes, sha256: piece.field('sha256').text('a checksum') };
 }
 
 /** Name of the entry's file with these bytes of a file. */

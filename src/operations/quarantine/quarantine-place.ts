@@ -17,13 +17,13 @@ export const ANOTHER_PLACE = 'give another place with --quarantine DIR';
  * @throws InvalidInputError if something that is no directory stands there.
  */
 export function resolveQuarantine(disk: Disk, path: string, logRoots: readonly string[]): string {
-  const missing: string[] = [];
-  let existing = resolve(path);
-  while (!isThere(disk, existing)) {
-    missing.unshift(existing);
-    existing = dirname(existing);
+  const missingPaths: string[] = [];
+  let ancestor = resolve(path);
+  while (!isThere(disk, ancestor)) {
+    missingPaths.unshift(ancestor);
+    ancestor = dirname(ancestor);
   }
-  const [realPath, root] = whereItIs(disk, path, existing, logRoots);
+  const [realPath, root] = whereItIs(disk, path, ancestor, logRoots);
   if (root !== null) {
     throw new RefusedError(
       'EINSIDE',
@@ -31,7 +31,7 @@ export function resolveQuarantine(disk: Disk, path: string, logRoots: readonly s
         `does not know: ${ANOTHER_PLACE}`,
     );
   }
-  const names = missing.map((parent) => parent.slice(dirname(parent).length));
+  const names = missingPaths.map((parent) => parent.slice(dirname(parent).length));
   return join(realPath, ...names);
 }
 
@@ -39,13 +39,13 @@ export function resolveQuarantine(disk: Disk, path: string, logRoots: readonly s
 function whereItIs(
   disk: Disk,
   path: string,
-  existing: string,
+  ancestor: string,
   logRoots: readonly string[],
 ): [string, string | null] {
   try {
-    const realPath = realDirectory(disk, existing);
+    const realPath = realDirectory(disk, ancestor);
     if (realPath !== null) return [realPath, logRootAround(disk, realPath, logRoots)];
-    throw new InvalidInputError(`${existing}: expected a directory for the quarantine`, 'ENOTDIR');
+    throw new InvalidInputError(`${ancestor}: expected a directory for the quarantine`, 'ENOTDIR');
   } catch (error) {
     if (!(error instanceof StorageError)) throw error;
     const message = `${path}: cannot be used as the quarantine (${error.code}): ${ANOTHER_PLACE}`;

@@ -78,33 +78,33 @@ export function* lookAtLastFileSteps(
   options: RecoverLookOptions,
 ): Steps<RecoveryPlan> {
   const place = placeOf(disk, target);
-  const { present, notes } = listPlace(disk, place);
-  requireLast(target, present);
+  const { presentFiles, notes } = listPlace(disk, place);
+  requireLast(target, presentFiles);
   const { report } = yield* inspectFileSteps(disk, target, options);
   const { path, segment, baseOffset, sealed, classification, action, beyond, mayBeRecord } = report;
   const { format, records, validBytes, fileBytes, otherRules } = report;
   const { outcome, afterBytes, reason, cut } = decideRecovery(report, options);
-  const changes = cut ? toFileChanges(target, present, cut) : [];
-  const change: CopyChange = { ...place, operation: 'recover', node: null, present, changes };
+  const changes = cut ? toFileChanges(target, presentFiles, cut) : [];
+  const change: CopyChange = { ...place, operation: 'recover', node: null, presentFiles, changes };
   const isNoted = outcome !== 'refused' && notes.includes(RECOVERING_MARKER);
   const file = { path, segment, baseOffset, sealed, classification, action, beyond, mayBeRecord };
   const sizes = { format, records, validBytes, fileBytes, ...(otherRules && { otherRules }) };
-  const begun = tellBegun(isNoted ? lookAtBegunChange(disk, change) : null, outcome);
+  const begunWork = tellBegun(isNoted ? lookAtBegunChange(disk, change) : null, outcome);
   return {
     change,
-    gaps: yield* gapsBefore(disk, target, present, report),
-    report: { ...file, ...sizes, outcome, afterBytes, reason, ...begun },
+    gaps: yield* gapsBefore(disk, target, presentFiles, report),
+    report: { ...file, ...sizes, outcome, afterBytes, reason, ...begunWork },
   };
 }
 
 /** A file on its way to where the earlier run was going is told as from the start. */
 function tellBegun(
-  begun: BegunWork | null,
+  begunWork: BegunWork | null,
   outcome: RecoveryOutcome,
 ): Pick<RecoveredFileReport, 'begun' | 'quarantine'> & Partial<RecoveredFileReport> {
-  if (!begun) return { begun: null, quarantine: null };
-  const { entry } = begun;
-  const files = begun.outcome === 'finished' ? begun.manifest.files : [];
+  if (!begunWork) return { begun: null, quarantine: null };
+  const { entry } = begunWork;
+  const files = begunWork.outcome === 'finished' ? begunWork.manifest.files : [];
   const [before] = logsBefore(files.filter((file) => !isUntouched(file)));
   if (!before) return { begun: { entry, outcome: 'dropped' }, quarantine: null };
   const isCut = outcome === 'discarded' || before.leftBytes < before.bytes;
@@ -120,18 +120,18 @@ function tellBegun(
 function* gapsBefore(
   disk: Disk,
   target: FileTarget,
-  present: readonly PresentFile[],
+  presentFiles: readonly PresentFile[],
   report: ScannedExtent,
 ): Steps<SegmentGap[]> {
   if (target.alone === true) return [];
   const extents: FileExtent[] = [];
-  const sidecars = present.filter(({ kind }) => kind === 'sidecar');
+  const sidecars = presentFiles.filter(({ kind }) => kind === 'sidecar');
   const withSidecar = new Set(sidecars.map(({ baseOffset }) => baseOffset));
-  for (const { kind, name, baseOffset } of present) {
+  for (const { kind, name, baseOffset } of presentFiles) {
     if (kind !== 'log' || baseOffset >= target.baseOffset) continue;
     const path = join(dirname(target.path), name);
-    const indexed = withSidecar.has(baseOffset);
-    extents.push(yield* findExtentSteps(disk, { path, baseOffset, indexed }));
+    const hasIndex = withSidecar.has(baseOffset);
+    extents.push(yield* findExtentSteps(disk, { path, baseOffset, indexed: hasIndex }));
   }
   return gapsOf(target.segment, [...extents, extentOf(report)]);
 }
@@ -151,8 +151,8 @@ export function recoverAsPlanned(
   return { ...report, quarantine: changeCopy(disk, { ...change, begun }, options) };
 }
 
-function requireLast(target: FileTarget, present: readonly PresentFile[]): void {
-  const later = present.find(
+function requireLast(target: FileTarget, presentFiles: readonly PresentFile[]): void {
+  const later = presentFiles.find(
     ({ kind, baseOffset }) => kind === 'log' && baseOffset > target.baseOffset,
   );
   if (!later) return;
@@ -163,10 +163,12 @@ function requireLast(target: FileTarget, present: readonly PresentFile[]): void 
 /** A node ignores what stands beside a file that is not sealed, and writes it anew when it seals the file. */
 function toFileChanges(
   { path, baseOffset }: FileTarget,
-  present: readonly PresentFile[],
+  presentFiles: readonly PresentFile[],
   change: TailChange,
 ): FileChange[] {
-  const beside = present.filter((file) => file.baseOffset === baseOffset && file.kind !== 'log');
+  const beside = presentFiles.filter(
+    (file) => file.baseOffset === baseOffset && file.kind !== 'log',
+  );
   const removals = beside.map(({ name }) => ({ kind: 'remove', name }) as const);
   return [...removals, { ...change, name: basename(path) }];
 }

@@ -118,13 +118,13 @@ function* lastOfEach(
   paths: readonly string[],
 ): Generator<FileTarget, void> {
   const operands = new Set(paths.map((path) => resolve(path)));
-  let before: FileTarget | null = null;
+  let previousFile: FileTarget | null = null;
   for (const file of files) {
-    const isLast = before && dirname(before.path) !== dirname(file.path);
-    if (before && (isLast || operands.has(resolve(before.path)))) yield before;
-    before = file;
+    const isLast = previousFile && dirname(previousFile.path) !== dirname(file.path);
+    if (previousFile && (isLast || operands.has(resolve(previousFile.path)))) yield previousFile;
+    previousFile = file;
   }
-  if (before) yield before;
+  if (previousFile) yield previousFile;
 }
 
 /** Finds out where the quarantine is, and locks the log roots. @returns the files that can be worked on. */

@@ -91,7 +91,7 @@ export function* reindexFilesSteps(
 ): Steps<ReindexedFile[]> {
   const place = placeOf(disk, targets[0]);
   if (options.apply) roots.lock(place.logRoot);
-  const { present } = listPlace(disk, place);
+  const { presentFiles } = listPlace(disk, place);
   const plans = new Map<ReindexedFile, FileChange[]>();
   let doneBytes = 0;
   for (const target of targets) {
@@ -110,7 +110,7 @@ export function* reindexFilesSteps(
     if (plans.delete(file)) onFailed(file.path, error);
   };
   try {
-    if (rebuilds.length > 0) requireUntouched(disk, { ...place, present }, options);
+    if (rebuilds.length > 0) requireUntouched(disk, { ...place, presentFiles }, options);
   } catch (error) {
     for (const [file] of rebuilds.splice(0)) fail(file, error);
   }

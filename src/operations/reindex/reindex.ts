@@ -69,8 +69,8 @@ export async function reindex(
   } finally {
     roots.release();
   }
-  const unsealed = allFiles.length - indexedFiles.length;
-  return { applied: request.apply, files, errors, summary: summarise(files, unsealed) };
+  const unsealedFiles = allFiles.length - indexedFiles.length;
+  return { applied: request.apply, files, errors, summary: summarise(files, unsealedFiles) };
 }
 
 /** The sidecars of about so many bytes of log files wait in memory at most. */
@@ -117,7 +117,10 @@ function clearAll(
   }
 }
 
-function summarise(files: readonly ReindexedFile[], unsealed: number): ReindexAnswer['summary'] {
+function summarise(
+  files: readonly ReindexedFile[],
+  unsealedFiles: number,
+): ReindexAnswer['summary'] {
   return {
     files: files.length,
     ...countsOf(
@@ -125,6 +128,6 @@ function summarise(files: readonly ReindexedFile[], unsealed: number): ReindexAn
       files.map(({ state }) => state),
     ),
     rebuilt: files.filter((file) => file.rebuilt).length,
-    unsealed,
+    unsealed: unsealedFiles,
   };
 }

@@ -71,14 +71,18 @@ export async function report(
 function* reportSegments(
   comparisons: readonly (ReportedSegment | ComparedSegment)[],
   diagnoses: readonly SegmentDiagnosis[],
-  damaged: ReadonlyMap<string, readonly DamagedFile[]>,
+  damagedFiles: ReadonlyMap<string, readonly DamagedFile[]>,
 ): Generator<ReportedSegment> {
   const bySegment = new Map(diagnoses.map((diagnosis) => [diagnosis.segment, diagnosis]));
   for (const segment of comparisons) {
     const diagnosis = bySegment.get(segment.segment);
     if ('need' in segment) yield segment;
     else if (diagnosis) {
-      yield unhealthySegment(segment, diagnosis, (directory) => damaged.get(directory) ?? null);
+      yield unhealthySegment(
+        segment,
+        diagnosis,
+        (directory) => damagedFiles.get(directory) ?? null,
+      );
     } else yield healthySegment(segment);
   }
 }
@@ -88,18 +92,18 @@ function chooseDamaged(
   segments: readonly SegmentDiagnosis[],
   pictures: ReadonlyMap<string, readonly DamagedFile[]>,
 ) {
-  const damaged = new Map<string, readonly DamagedFile[]>();
-  let unmapped = 0;
+  const damagedFiles = new Map<string, readonly DamagedFile[]>();
+  let unmappedCopies = 0;
   for (const { segment, copies } of segments) {
     for (const { node, directory } of copies.filter(({ status }) => isDamage(status))) {
       const files = pictures.get(`${segment}/${node}`);
-      if (!files || directory === null || damaged.size === MAPPED_COPIES) unmapped++;
+      if (!files || directory === null || damagedFiles.size === MAPPED_COPIES) unmappedCopies++;
       else
-        damaged.set(
+        damagedFiles.set(
           directory,
           files.map((file) => ({ ...file, path: join(directory, basename(file.path)) })),
         );
     }
   }
-  return { damaged, unmapped };
+  return { damaged: damagedFiles, unmapped: unmappedCopies };
 }

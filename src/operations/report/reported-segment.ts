@@ -75,12 +75,19 @@ export function unhealthySegment(
       const { bytes, fenced, firstOffset, nextOffset, digest, files } =
         facts.get(node) ?? unmeasured('unreadable');
       const damagedFiles = directory === null ? null : damagedIn(directory);
-      const mapped = damagedFiles !== null || !isDamage(status);
+      const isMapped = damagedFiles !== null || !isDamage(status);
       const behindDamage = copy.behindDamage.flatMap(({ first, last, doubtful }) =>
         doubtful ? [] : { first, last },
       );
       const holding = { fenced, firstOffset, nextOffset, digest, files, behindDamage };
-      const details = { need, from, directory, ...holding, damaged: damagedFiles ?? [], mapped };
+      const details = {
+        need,
+        from,
+        directory,
+        ...holding,
+        damaged: damagedFiles ?? [],
+        mapped: isMapped,
+      };
       return { node, state, records, bytes: whole(bytes), details };
     }),
     lost,

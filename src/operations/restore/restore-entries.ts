@@ -60,7 +60,7 @@ export async function restoreEntries(
   // `DIR/*` names them too; where nothing else was named, it is more likely a slip.
   const isUnfinished = ({ code }: Problem): boolean =>
     wholeEntries.length > 0 && code === 'EUNKEPT';
-  const unfinished = errors.filter(isUnfinished).map(({ path }) => path);
+  const unfinishedEntries = errors.filter(isUnfinished).map(({ path }) => path);
   errors = errors.filter((problem) => !isUnfinished(problem));
   wholeEntries.sort(latestFirst);
   const views = new Map<string, Disk>();
@@ -85,7 +85,7 @@ export async function restoreEntries(
       progress?.advance(one.bytes);
     }
   });
-  return { applied: options.apply, results, unfinished, errors };
+  return { applied: options.apply, results, unfinished: unfinishedEntries, errors };
 }
 
 /** Bytes that an entry holds, all of which are read to check it. */

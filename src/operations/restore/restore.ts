@@ -52,16 +52,16 @@ export function restoreEntry(
 ): Restoration {
   requireWholeEntry(disk, entry, manifest);
   const { directory, node, segment } = manifest;
-  const present = listCopy(disk, manifest);
-  const states = statesOrGiveUp(disk, entry, manifest, present, options);
-  const files = filesToUndo(states, present);
+  const presentFiles = listCopy(disk, manifest);
+  const states = statesOrGiveUp(disk, entry, manifest, presentFiles, options);
+  const files = filesToUndo(states, presentFiles);
   const undoing = orderUndoing(
     files.map((file) => ({ ...undoOf(entry, file), report: describe(file, states.get(file)) })),
   );
-  const neededBytes = roomFor(files, present);
+  const neededBytes = roomFor(files, presentFiles);
   if (neededBytes > 0) requireRoom(disk, directory, neededBytes, 'to put it back');
   if (options.apply && isThere(disk, directory)) {
-    undoChange(disk, { ...manifest, present }, entry, undoing, options);
+    undoChange(disk, { ...manifest, presentFiles }, entry, undoing, options);
     if (manifest.directoryMade) removeMade(disk, directory);
   }
   const restoredBytes = sumOf(logsBefore(files), ({ bytes, leftBytes }) => bytes - leftBytes);
@@ -76,7 +76,7 @@ export function restoreEntry(
 }
 
 /** What is not as it was, and can be put back: of a file that the change left alone nothing was kept. */
-function filesToUndo(states: FileStates, present: readonly PresentFile[]): ManifestFile[] {
+function filesToUndo(states: FileStates, presentFiles: readonly PresentFile[]): ManifestFile[] {
   const ownStates = [...states].filter(
     ([file, state]) => state !== 'between' || !isUntouched(file),
   );
@@ -86,7 +86,7 @@ function filesToUndo(states: FileStates, present: readonly PresentFile[]): Manif
   const names = new Set(ownStates.map(([{ name }]) => name));
   const logs = new Set(files.map(({ name }) => parseLogName(name)));
   // Manifests that have come since, beside log files that are to be changed, are none of what was there.
-  const newManifests = present.filter(
+  const newManifests = presentFiles.filter(
     ({ name, kind, baseOffset }) => kind === 'manifest' && !names.has(name) && logs.has(baseOffset),
   );
   return [...files, ...newManifests.map(({ name }) => ({ name, before: null, after: null }))];
@@ -107,13 +107,13 @@ function statesOrGiveUp(
   disk: Disk,
   entry: string,
   manifest: Manifest,
-  present: readonly PresentFile[],
+  presentFiles: readonly PresentFile[],
   { apply }: WriteOptions,
 ): FileStates {
   const { directory } = manifest;
   const operations = begunWith(disk, directory, entry);
   try {
-    return fileStates(disk, entry, manifest, present, operations.length > 0);
+    return fileStates(disk, entry, manifest, presentFiles, operations.length > 0);
   } catch (error) {
     if (!(error instanceof RefusedError && operations.includes('restore'))) throw error;
     if (apply) removeNotes(disk, directory);
@@ -124,11 +124,11 @@ function statesOrGiveUp(
 }
 
 /** What comes back takes room, its zeros too: a node had written them. */
-function roomFor(files: readonly ManifestFile[], present: readonly PresentFile[]): number {
+function roomFor(files: readonly ManifestFile[], presentFiles: readonly PresentFile[]): number {
   const growth = new Map(
     files.flatMap(({ name, before }) => (before ? [[name, before.bytes]] : [])),
   );
-  for (const { name, sizeBytes } of present) {
+  for (const { name, sizeBytes } of presentFiles) {
     const bytes = growth.get(name);
     if (bytes !== undefined) growth.set(name, bytes - sizeBytes);
   }
@@ -137,8 +137,8 @@ function roomFor(files: readonly ManifestFile[], present: readonly PresentFile[]
 
 function listCopy(disk: Disk, manifest: Manifest): readonly PresentFile[] {
   const { logRoot, directory } = manifest;
-  const present = unlessMissing(() => listForChange(disk, logRoot, directory));
-  if (present) return present;
+  const presentFiles = unlessMissing(() => listForChange(disk, logRoot, directory));
+  if (presentFiles) return presentFiles;
   if (wasEmpty(manifest)) return [];
   throw new RefusedError('EOUTDATED', `${directory}: refused, the copy is not there any more`);
 }

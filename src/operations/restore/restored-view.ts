@@ -37,13 +37,13 @@ export function restoredView(
 
   return overlay(disk, {
     open: (path, ...how) => {
-      const before = restoredFiles.get(path);
-      if (before === undefined) return disk.open(path, ...how);
-      if (before === null) throw missing(path);
-      const { leftBytes, piece } = before;
+      const original = restoredFiles.get(path);
+      if (original === undefined) return disk.open(path, ...how);
+      if (original === null) throw missing(path);
+      const { leftBytes, piece } = original;
       const leftFd = leftBytes > 0 ? disk.open(path, 'read') : null;
       const pieceFd = piece && disk.open(join(entry, piece.file), 'read');
-      openFiles.set(--lastDescriptor, { before, path, leftFd, pieceFd });
+      openFiles.set(--lastDescriptor, { before: original, path, leftFd, pieceFd });
       return lastDescriptor;
     },
     close: (fd) => {
@@ -61,9 +61,9 @@ export function restoredView(
       return file ? statOf(file.path, file.before) : disk.fstat(fd);
     },
     lstat: (path) => {
-      const before = restoredFiles.get(path);
-      if (before === null) throw missing(path);
-      return before ? statOf(path, before) : disk.lstat(path);
+      const original = restoredFiles.get(path);
+      if (original === null) throw missing(path);
+      return original ? statOf(path, original) : disk.lstat(path);
     },
     readDirectory: (path) => {
       const entries = disk.readDirectory(path);

@@ -62,7 +62,7 @@ export function* spansOf(
   let passedFrames = 0;
   for (let position = run.position; position < run.end && passedFrames < frameCount;) {
     const memory = loadBytes(source, position, Math.min(SPAN_BYTES, run.end - position));
-    const before = passedFrames;
+    const framesBefore = passedFrames;
     let start = position;
     let end = position;
     while (end + FRAME_HEADER_BYTES <= memory.size && passedFrames < frameCount) {
@@ -74,7 +74,7 @@ export function* spansOf(
     }
     position = end;
     if (passedFrames <= skippedFrames) continue;
-    const from = run.first + BigInt(Math.max(before, skippedFrames));
+    const from = run.first + BigInt(Math.max(framesBefore, skippedFrames));
     const span = { position: start, end, first: from, last: run.first + BigInt(passedFrames - 1) };
     yield { source: end > memory.size ? source : memory, span };
   }

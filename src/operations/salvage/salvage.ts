@@ -75,17 +75,17 @@ export async function salvage(
   return withProgress(progress, total, 'bytes', async () => {
     let fileBytes = 0;
     for (const [at, file] of files.entries()) {
-      const before = runs.length;
+      const runsBefore = runs.length;
       try {
-        const reached = (position: number): void => {
+        const onPosition = (position: number): void => {
           reach((fileBytes + position) / 2);
         };
-        if (healBits) await heal(file, at, ledger, files.length > 1, reached);
-        const extent = await find(file, at, runs, ledger, files.length > 1, reached);
+        if (healBits) await heal(file, at, ledger, files.length > 1, onPosition);
+        const extent = await find(file, at, runs, ledger, files.length > 1, onPosition);
         extents.push(extentOf({ ...file.named(), ...extent, format: file.format.name }));
       } catch (error) {
         if (files.length === 1) throw error;
-        runs.truncate(before);
+        runs.truncate(runsBefore);
         extents.push(unreadExtent(file.named()));
         errors.push(toProblem(file.path, error));
       }

@@ -107,12 +107,12 @@ function enter(
     ledger.addInSequence(first, last);
     return;
   }
-  const named = function* (): Generator<OutOfSequenceFrame> {
+  const listFrames = function* (): Generator<OutOfSequenceFrame> {
     for (const frame of framesWithin(source, run, part)) {
       yield { ...(path !== null && { path }), ...frame, reason };
     }
   };
-  ledger.addOutOfSequence(Number(last - first) + 1, named);
+  ledger.addOutOfSequence(Number(last - first) + 1, listFrames);
 }
 
 /** @returns the bytes that were written; `null` if the sink had enough. */

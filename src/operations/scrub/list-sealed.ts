@@ -24,7 +24,7 @@ export function* listSealed(
   const problems: Problem[] = [];
   const oddCopies: CopyFiles[] = [];
   const segments = new Set<string>();
-  const unsealed = { files: 0, bytes: 0, doubtful: 0 };
+  const unsealedFiles = { files: 0, bytes: 0, doubtful: 0 };
   try {
     for (const copy of copyFilesBelow(disk, root, problems)) {
       if (copy.problems.length > 0) oddCopies.push(copy);
@@ -35,9 +35,9 @@ export function* listSealed(
       );
       if (!listing) continue;
       if (listing.unsealed) {
-        unsealed.files++;
-        unsealed.bytes += listing.unsealed.sizeBytes;
-        if (!listing.unsealed.isActive) unsealed.doubtful++;
+        unsealedFiles.files++;
+        unsealedFiles.bytes += listing.unsealed.sizeBytes;
+        if (!listing.unsealed.isActive) unsealedFiles.doubtful++;
       }
       for (const file of listing.files) {
         tally.filesKnown++;
@@ -48,7 +48,7 @@ export function* listSealed(
   } catch (error) {
     problems.push(toProblem(root, error));
   }
-  tally.unsealed = unsealed;
+  tally.unsealed = unsealedFiles;
   if (snapshot?.nodes.has(node) === true && problems.length === 0) {
     tally.copiesAbsent = snapshot.segments.filter(
       ({ state, replicaSet, name }) =>
@@ -72,6 +72,6 @@ function wasDeleted(disk: Disk, { code, path }: Problem): boolean {
 /** What was wrong with a directory's files and still is: a node deletes them one by one. */
 function lastingProblems(disk: Disk, copy: CopyFiles): Problem[] {
   const now = orProblem(copy.path, [], () => listCopyFiles(disk, copy.path));
-  const before = new Set(copy.problems.map(({ path }) => path));
-  return now?.problems.filter(({ path }) => before.has(path)) ?? [];
+  const formerPaths = new Set(copy.problems.map(({ path }) => path));
+  return now?.problems.filter(({ path }) => formerPaths.has(path)) ?? [];
 }

@@ -12,14 +12,14 @@ const NO_DIGEST = Buffer.alloc(32);
 export function rowAfter(
   file: SealedFile,
   node: number,
-  before: FileRow | null,
+  oldRow: FileRow | null,
   { findings, facts }: CheckedFile,
   { nowMs, turn }: { readonly nowMs: number; readonly turn: number },
 ): FileRow {
   const baseline =
     facts && !findings.some(spoilsFrames)
       ? { digest: facts.digest, validBytes: facts.file.validBytes }
-      : { digest: before?.digest ?? NO_DIGEST, validBytes: before?.validBytes ?? null };
-  const goodMs = findings.length === 0 ? nowMs : (before?.goodMs ?? null);
+      : { digest: oldRow?.digest ?? NO_DIGEST, validBytes: oldRow?.validBytes ?? null };
+  const goodMs = findings.length === 0 ? nowMs : (oldRow?.goodMs ?? null);
   return { ...baseline, checkedMs: nowMs, goodMs, copy: file.copy, turn, node };
 }

@@ -184,16 +184,16 @@ export class ScrubRun {
   /** @returns `null` if the time was over before it was done. */
   async #checkOne({ files }: NodeTally, file: SealedFile): Promise<CheckOutcome | null> {
     const advance = forwardOnly(file.sizeBytes, (bytes) => this.#request.progress?.advance(bytes));
-    const before = knownRow(this.#store.state.table, file);
+    const oldRow = knownRow(this.#store.state.table, file);
     const path = resolve(file.path);
     const isAccepted = this.#request.accept.some(
       (place) => path === place || path.startsWith(`${place}/`),
     );
     const baseline =
-      !isAccepted && before && before.validBytes !== null
-        ? { validBytes: before.validBytes, digest: before.digest }
+      !isAccepted && oldRow && oldRow.validBytes !== null
+        ? { validBytes: oldRow.validBytes, digest: oldRow.digest }
         : null;
-    const goodMs = before?.goodMs ?? null;
+    const goodMs = oldRow?.goodMs ?? null;
     const steps = this.#ownChanges.check(this.#check, files, file, { baseline, goodMs });
     for (;;) {
       const step = steps.next();
@@ -241,16 +241,16 @@ export class ScrubRun {
     tally.filesChecked++;
     tally.bytesChecked += file.sizeBytes;
     const nowMs = this.#request.clock.wallMs();
-    const before = knownRow(table, file);
+    const oldRow = knownRow(table, file);
     const ofFile = {
       node,
       path: file.relativePath,
       segment: file.segment,
-      lastSeenGood: before?.goodMs ?? null,
+      lastSeenGood: oldRow?.goodMs ?? null,
     };
     const openFindings = keepOpen(ofFile, outcome.findings, formerFindings, nowMs);
-    const after = rowAfter(file, tally.id, before, outcome, { nowMs, turn: table.nextTurn() });
-    const row = table.set(file.key, after);
+    const newRow = rowAfter(file, tally.id, oldRow, outcome, { nowMs, turn: table.nextTurn() });
+    const row = table.set(file.key, newRow);
     table.markSeen(row, true);
     this.#store.note({
       row: table.rowBytes(row).toString('base64'),

@@ -86,7 +86,7 @@ export class SealedFiles {
       tie: keyOfCopy.readUInt32LE(TIE_AT),
     };
     const files: SealedFile[] = [];
-    let unsealed: UnsealedFile | null = null;
+    let unsealedFile: UnsealedFile | null = null;
     let bytesBefore = 0;
     for (const [at, log] of copy.logFiles.entries()) {
       const next = copy.logFiles[at + 1] ?? null;
@@ -103,9 +103,9 @@ export class SealedFiles {
       };
       bytesBefore += size;
       if (isSealed || log.sealed || next || knownRow(this.#table, file) !== null) files.push(file);
-      else unsealed = { sizeBytes: size, isActive: metadata?.state === 'active' };
+      else unsealedFile = { sizeBytes: size, isActive: metadata?.state === 'active' };
     }
-    return { files, unsealed };
+    return { files, unsealed: unsealedFile };
   }
 
   /** The same file as its directory shows it now; `null` if it has gone, or is no sealed one any more. @throws StorageError */

@@ -48,7 +48,7 @@ const SMALL_FILE_BYTES = 65536;
 
 /** What was found in a copy, and what is to be done about it. */
 export interface SealPlan {
-  readonly present: readonly PresentFile[];
+  readonly presentFiles: readonly PresentFile[];
   readonly storedBytes: number;
   readonly decision: SealDecision;
   readonly changes: readonly FileChange[];
@@ -67,7 +67,7 @@ export function* lookSteps(disk: Disk, copy: CopyToSeal, dropRot: boolean): Step
   const { logRoot, directory, segment, seal } = copy;
   const listing = unlessMissing(() => listWithNotes(disk, logRoot, directory));
   if (!listing) throw new RefusedError('EOUTDATED', `${segment}: the copy is not there any more`);
-  const { present, notes } = listing;
+  const { presentFiles, notes } = listing;
   // What stands ready beside a half repaired copy finishes it, and would go with the note.
   requireEnded(
     directory,
@@ -83,10 +83,10 @@ export function* lookSteps(disk: Disk, copy: CopyToSeal, dropRot: boolean): Step
     );
   }
   const names = new Set(note?.manifests);
-  for (const { name } of present) names.add(name);
+  for (const { name } of presentFiles) names.add(name);
   const files: FileToSeal[] = [];
   const isSealable = seal.endOffset >= seal.startOffset;
-  for (const { kind, name, baseOffset } of isSealable ? present : []) {
+  for (const { kind, name, baseOffset } of isSealable ? presentFiles : []) {
     if (kind !== 'log') continue;
     const content = names.has(manifestPath(name)) ? new FileContent() : undefined;
     const options = { baseOffset, endOffset: seal.endOffset, content };
@@ -96,14 +96,14 @@ export function* lookSteps(disk: Disk, copy: CopyToSeal, dropRot: boolean): Step
       ),
     );
   }
-  if (!isSameListing(present, listForChange(disk, logRoot, directory))) {
+  if (!isSameListing(presentFiles, listForChange(disk, logRoot, directory))) {
     throw new RefusedError('EOUTDATED', `${segment}: the copy was changed while it was looked at`);
   }
   const decision = decideSeal(files, seal, dropRot);
   const changes = sealChanges(
     decision,
     seal,
-    withBytes(disk, directory, present),
+    withBytes(disk, directory, presentFiles),
     (at, sizeBytes) => dueSidecars(itemAt(files, at), sizeBytes),
   );
   // A copy that needs nothing, or that an earlier run of this very plan has left half done, is no reason to stop.
@@ -111,8 +111,15 @@ export function* lookSteps(disk: Disk, copy: CopyToSeal, dropRot: boolean): Step
   if (changes.length > 0 && !isGoingOn) requireAsPlanned(disk, copy, files);
   const rewrite =
     decision.outcome === 'trimmed' ? itemAt(files, decision.keep.length - 1).rewrite : null;
-  const noted = notes.includes(SETTLING_MARKER);
-  return { rewrite, present, storedBytes: storedBytesOf(present), decision, changes, noted };
+  const hasNote = notes.includes(SETTLING_MARKER);
+  return {
+    rewrite,
+    presentFiles,
+    storedBytes: storedBytesOf(presentFiles),
+    decision,
+    changes,
+    noted: hasNote,
+  };
 }
 
 interface FileToSeal extends ScannedLogFile {
@@ -159,16 +166,20 @@ function dueSidecars(file: FileToSeal, sizeBytes: number): DueSidecars {
   return sizeBytes === file.validBytes ? file.sidecars : { ...file.sidecars, manifest: null };
 }
 
-function storedBytesOf(present: readonly PresentFile[]): number {
-  return sumOf(present, (file) => (file.kind === 'log' ? file.sizeBytes : 0));
+function storedBytesOf(presentFiles: readonly PresentFile[]): number {
+  return sumOf(presentFiles, (file) => (file.kind === 'log' ? file.sizeBytes : 0));
 }
 
 /** Sidecars are compared with what they should be, as is `SETTLED`; the other markers only need to be there. */
-function withBytes(disk: Disk, directory: string, present: readonly PresentFile[]): PresentNames {
+function withBytes(
+  disk: Disk,
+  directory: string,
+  presentFiles: readonly PresentFile[],
+): PresentNames {
   // An entry is smaller than the smallest frame.
-  const mostBytes = storedBytesOf(present) + SMALL_FILE_BYTES;
+  const mostBytes = storedBytesOf(presentFiles) + SMALL_FILE_BYTES;
   return new Map(
-    present.map((file) => {
+    presentFiles.map((file) => {
       const isCompared = ['sidecar', 'manifest', 'settled'].includes(file.kind);
       if (!isCompared) return [file.name, file];
       const path = join(directory, file.name);

@@ -54,11 +54,17 @@ export function sealAsPlanned(
 function apply(
   disk: Disk,
   copy: CopyToSeal,
-  { present, changes, rewrite, noted }: SealPlan,
+  { presentFiles, changes, rewrite, noted }: SealPlan,
   options: SealOptions,
 ): string | null {
   if (changes.length === 0 && !noted) return null;
-  let change: CopyChange = { ...copy, operation: 'settle', node: copy.replica, present, changes };
+  let change: CopyChange = {
+    ...copy,
+    operation: 'settle',
+    node: copy.replica,
+    presentFiles,
+    changes,
+  };
   try {
     if (rewrite) {
       requireUntouched(disk, change, options);
@@ -68,8 +74,8 @@ function apply(
         changes: changes.map((one) => (one.name === rewrite.name ? replacement : one)),
       };
     }
-    const begun = noted ? lookAtBegunChange(disk, change) : null;
-    return changeCopy(disk, { ...change, begun }, options);
+    const begunWork = noted ? lookAtBegunChange(disk, change) : null;
+    return changeCopy(disk, { ...change, begun: begunWork }, options);
   } catch (error) {
     if (rewrite && isExpected(error)) attempt(() => removeLeftOvers(disk, copy.directory));
     throw error;

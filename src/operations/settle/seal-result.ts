@@ -42,7 +42,7 @@ export interface SealResult {
 }
 
 export function resultOf(copy: CopyToSeal, plan: SealPlan, quarantine: string | null): SealResult {
-  const { decision, present } = plan;
+  const { decision, presentFiles } = plan;
   const keptBytes = sumOf(decision.keep, ({ sizeBytes }) => sizeBytes);
   return {
     ...headOf(copy),
@@ -52,7 +52,7 @@ export function resultOf(copy: CopyToSeal, plan: SealPlan, quarantine: string | 
     droppedBytes: Math.max(0, plan.storedBytes - keptBytes),
     byteSize: decision.keptBytes,
     changedFiles: plan.changes.length,
-    fenced: decision.fence || present.some(({ kind }) => kind === 'fence'),
+    fenced: decision.fence || presentFiles.some(({ kind }) => kind === 'fence'),
     quarantine,
     cut: cutRange(plan),
     reason: decision.reason,

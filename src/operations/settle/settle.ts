@@ -100,12 +100,12 @@ export async function settle(
       if (!obstacle) clearLeftOvers(disk, copy, request, errors);
     }
     const head = { applied: apply, results, ...work.counts, ...work.findings };
-    const unreached = work.unreached?.(results) ?? null;
+    const unreachedSegments = work.unreached?.(results) ?? null;
     const summary = countsOf(
       SEAL_OUTCOMES,
       results.map(({ outcome }) => outcome),
     );
-    return { ...head, unreached, summary, errors };
+    return { ...head, unreached: unreachedSegments, summary, errors };
   } finally {
     openedGates.release();
   }

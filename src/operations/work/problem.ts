@@ -31,8 +31,8 @@ export function orProblem<T>(path: string, problems: Problem[], use: () => T): T
 }
 
 /** A name in a log root or a copy that is not what the system writes, so that the file cannot be read as one. */
-export function badName(path: string, expected: string): StorageError {
-  return new StorageError('EBADNAME', path, `${path}: expected a name like ${expected}`);
+export function badName(path: string, pattern: string): StorageError {
+  return new StorageError('EBADNAME', path, `${path}: expected a name like ${pattern}`);
 }
 
 /** Code of a problem that only tells what a killed run has left beside a copy's files. */

@@ -10,8 +10,8 @@ export interface Progress {
   begin(total: number | null, unit: ProgressUnit): void;
   /** The total of what was begun last, once it is known. */
   know(total: number): void;
-  /** @param done what was done since the last call, in the work's unit. */
-  advance(done: number): void;
+  /** @param amount what was done since the last call, in the work's unit. */
+  advance(amount: number): void;
   /** Ends what was begun last. */
   end(): void;
 }

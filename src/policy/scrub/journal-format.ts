@@ -73,7 +73,7 @@ export function replayJournal(
   const head = headOf(journal.subarray(0, Math.max(0, firstEnd)), version);
   if (head !== null && head !== generation) return { whole: 0, damaged: 0 };
   let wholeEntries = 0;
-  let damaged = firstEnd < 0 || head !== null ? 0 : 1;
+  let damagedEntries = firstEnd < 0 || head !== null ? 0 : 1;
   let from = firstEnd + 1;
   for (let end = journal.indexOf(NEWLINE, from); end >= 0; end = journal.indexOf(NEWLINE, from)) {
     const line = journal.subarray(from, end);
@@ -82,11 +82,11 @@ export function replayJournal(
       applyEntry(state, entry);
       wholeEntries++;
     } else if (!line.includes(UNWRITTEN)) {
-      damaged++;
+      damagedEntries++;
     }
     from = end + 1;
   }
-  return { whole: wholeEntries, damaged };
+  return { whole: wholeEntries, damaged: damagedEntries };
 }
 
 /** The generation that a journal's first line names; `null` if that is damaged. */

@@ -25,12 +25,12 @@ export function keepOpen(
   nowMs: number,
 ): OpenFinding[] {
   return findings.map((finding) => {
-    const before = formerFindings.find((one) => isSameFinding(one, finding));
+    const twin = formerFindings.find((one) => isSameFinding(one, finding));
     return {
       ...file,
       ...finding,
-      lastSeenGood: file.lastSeenGood ?? before?.lastSeenGood ?? null,
-      firstSeen: before?.firstSeen ?? nowMs,
+      lastSeenGood: file.lastSeenGood ?? twin?.lastSeenGood ?? null,
+      firstSeen: twin?.firstSeen ?? nowMs,
       lastSeen: nowMs,
     };
   });

@@ -86,10 +86,10 @@ class AscentSearch {
     const isWithin =
       within >= 0 &&
       (endedRun < 0 || this.#compare(within, sum(within), endedRun, sum(endedRun)) > 0);
-    const before = isWithin ? within : endedRun;
-    this.#before[run] = before;
-    this.#totals[run] = (before < 0 ? 0 : sum(before)) + Number(last - first) + 1;
-    this.#starts[run] = before < 0 ? first : itemAt(this.#starts, before);
+    const predecessor = isWithin ? within : endedRun;
+    this.#before[run] = predecessor;
+    this.#totals[run] = (predecessor < 0 ? 0 : sum(predecessor)) + Number(last - first) + 1;
+    this.#starts[run] = predecessor < 0 ? first : itemAt(this.#starts, predecessor);
     this.#noteEnd(run, to);
     this.#noteOver(run, from + 1, to + 1);
   }
@@ -203,13 +203,13 @@ function lowHalf(number: bigint): number {
 function preferEarlier(pieces: readonly AscentPart[], lasts: BigUint64Array): AscentPart[] {
   const parts: AscentPart[] = [];
   for (const piece of pieces) {
-    const before = parts.at(-1);
-    if (before === undefined || itemAt(lasts, before.run) < piece.first) {
+    const predecessor = parts.at(-1);
+    if (predecessor === undefined || itemAt(lasts, predecessor.run) < piece.first) {
       parts.push(piece);
       continue;
     }
-    const last = smaller(itemAt(lasts, before.run), piece.last);
-    parts[parts.length - 1] = { ...before, last };
+    const last = smaller(itemAt(lasts, predecessor.run), piece.last);
+    parts[parts.length - 1] = { ...predecessor, last };
     if (last < piece.last) parts.push({ ...piece, first: last + 1n });
   }
   return parts;

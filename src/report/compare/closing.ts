@@ -122,13 +122,15 @@ function reasons(
   { skipped, errors, summary }: ComparisonEnd,
   { offSeal, missing }: SegmentNotes,
 ): string[] {
-  const failing = COMPARE_VERDICTS.filter((verdict) => !passes(verdict));
-  const disagreeing = sumOf(failing, (verdict) => summary.verdicts[verdict]);
+  const badVerdicts = COMPARE_VERDICTS.filter((verdict) => !passes(verdict));
+  const disagreements = sumOf(badVerdicts, (verdict) => summary.verdicts[verdict]);
   const total = count(summary.segments, 'segment');
   return [
     ...(summary.control === 'unavailable' ? ['no metadata'] : []),
     ...(summary.content === null ? ['nothing to compare, no two copies of a segment'] : []),
-    ...(disagreeing > 0 ? [`${number(disagreeing)} of ${total} neither identical nor benign`] : []),
+    ...(disagreements > 0
+      ? [`${number(disagreements)} of ${total} neither identical nor benign`]
+      : []),
     ...(offSeal > 0
       ? [`${number(offSeal)} of ${total} agreeing on records that are not the recorded ones`]
       : []),

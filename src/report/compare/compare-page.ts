@@ -173,17 +173,17 @@ function nextText(
 ): string {
   const { unknownNodes, summary } = answer;
   const isFound = (verdict: CompareVerdict): boolean => summary.verdicts[verdict] > 0;
-  const taking =
+  const metadataLine =
     summary.control === 'unavailable' ? renderCall(metadataCall([...notes.nodes])) : null;
-  const changing = withDonors(call, unknownNodes);
-  const looking = hasOption(call, '--node') && DAMAGE.some(isFound) ? lookingLine(call) : null;
-  const mending = MENDABLE.some(isFound) ? mendingLine(changing) : null;
-  const settling = notes.wantsSettling ? settlingLine(changing) : null;
+  const callWithDonors = withDonors(call, unknownNodes);
+  const inspectLine = hasOption(call, '--node') && DAMAGE.some(isFound) ? lookingLine(call) : null;
+  const repairLine = MENDABLE.some(isFound) ? mendingLine(callWithDonors) : null;
+  const settleLine = notes.wantsSettling ? settlingLine(callWithDonors) : null;
   return (
-    proposal('To take it from a node that runs, for --metadata', taking, style) +
-    proposal('To see the damage', looking, style) +
-    proposal('To see what can be mended', mending, style) +
-    proposal('To settle, first as a dry run', settling, style)
+    proposal('To take it from a node that runs, for --metadata', metadataLine, style) +
+    proposal('To see the damage', inspectLine, style) +
+    proposal('To see what can be mended', repairLine, style) +
+    proposal('To settle, first as a dry run', settleLine, style)
   );
 }
 

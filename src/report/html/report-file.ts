@@ -48,8 +48,16 @@ export function* reportFile(
     ...needStates.filter((_, at) => itemAt(counts, at) > 0),
     ...copyStates.filter((_, at) => usedStates.has(at)),
   ];
-  const undetailed = Math.max(0, worst.length - DETAILED);
-  const shownFacts = { ...facts, nodes, counts, words, findings, undetailed, unmapped };
+  const bareSegments = Math.max(0, worst.length - DETAILED);
+  const shownFacts = {
+    ...facts,
+    nodes,
+    counts,
+    words,
+    findings,
+    undetailed: bareSegments,
+    unmapped,
+  };
   yield* pageFile(overviewOf(diagnosis, origin, shownFacts), data.finish());
 }
 

@@ -100,8 +100,8 @@ function paragraphOf(
 }
 
 /** What becomes of the work of a run that was killed. */
-function begunWords({ outcome, entry }: BegunRecovery, applied: boolean): string {
-  const verb = applied ? 'is' : 'would be';
+function begunWords({ outcome, entry }: BegunRecovery, isApplied: boolean): string {
+  const verb = isApplied ? 'is' : 'would be';
   return outcome === 'finished'
     ? `A recovery that was cut short ${verb} finished, with what it has kept.`
     : `A recovery that was cut short ${verb} given up: the copy was changed since, or ` +
@@ -109,10 +109,10 @@ function begunWords({ outcome, entry }: BegunRecovery, applied: boolean): string
 }
 
 /** A restart loses these too, and says nothing of them. */
-function lostRecords(beyond: RecoveredFileReport['beyond'], applied: boolean): string {
+function lostRecords(beyond: RecoveredFileReport['beyond'], isApplied: boolean): string {
   if (!beyond || beyond.frames === 0) return '';
   const { frames, newFrames } = beyond;
-  const go = applied ? 'went' : 'would go';
+  const go = isApplied ? 'went' : 'would go';
   const oldFrames = frames - newFrames;
   const versions =
     oldFrames === 1 ? '1 old version of a record' : `${number(oldFrames)} old versions of records`;
@@ -136,11 +136,11 @@ function closing({ summary, errors }: RecoveryEnd, view: ChangeView): string {
 function wordsFor(
   outcome: RecoveredFileReport['outcome'],
   files: number,
-  applied: boolean,
+  isApplied: boolean,
 ): string {
   if (outcome === 'none') return files === 1 ? 'as it is' : 'as they are';
   if (outcome === 'discarded') {
-    return `${applied ? 'lost' : 'would lose'} ${files === 1 ? 'its tail' : 'their tails'}`;
+    return `${isApplied ? 'lost' : 'would lose'} ${files === 1 ? 'its tail' : 'their tails'}`;
   }
-  return outcome === 'extended' && !applied ? 'would be extended' : outcome;
+  return outcome === 'extended' && !isApplied ? 'would be extended' : outcome;
 }

@@ -8,10 +8,10 @@ const SHOWN = 10;
 const ALARM = 'NO COPY REACHES THE SEAL';
 
 /** Says loudly which segments no copy reaches, and what not to do then; empty if there is none. */
-export function unreachedText(unreached: readonly UnreachedSegment[], style: Style): string {
-  if (unreached.length === 0) return '';
+export function unreachedText(segments: readonly UnreachedSegment[], style: Style): string {
+  if (segments.length === 0) return '';
   const heads = firstOf(
-    unreached.map(headOf),
+    segments.map(headOf),
     SHOWN,
     (rest) => `${ALARM} of ${count(rest, 'more segment')}.`,
   );

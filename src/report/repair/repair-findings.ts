@@ -16,15 +16,15 @@ const SHOWN_DIGEST = 12;
  *
  * @param isAll whether every copy could be read.
  */
-export function missingText(missing: readonly LostRecords[], isAll: boolean): string[] {
-  if (missing.length === 0) return [];
-  const records = countOffsets(missing);
-  const lines = missing
+export function missingText(losses: readonly LostRecords[], isAll: boolean): string[] {
+  if (losses.length === 0) return [];
+  const records = countOffsets(losses);
+  const lines = losses
     .slice(0, SHOWN)
     .map((range) => `missing: ${[offsetsText(range), ...writtenTimes(range)].join(', ')}`);
   const where = isAll ? 'no copy and no donor' : 'none of the copies that could be read';
   const sum = `${count(records, 'record')} whole in ${where}.`;
-  return [sum, ...lines, ...more(missing.length)];
+  return [sum, ...lines, ...more(losses.length)];
 }
 
 /** Which records differ, and who has which. */
@@ -65,20 +65,20 @@ export function versionLines(
 }
 
 /** Which bit of which record was flipped back. */
-export function healedText(healed: readonly HealedRecord[]): string[] {
-  const lines = healed.slice(0, SHOWN).map(({ offset, path, field, position, bit }) => {
+export function healedText(records: readonly HealedRecord[]): string[] {
+  const lines = records.slice(0, SHOWN).map(({ offset, path, field, position, bit }) => {
     return `healed: offset ${offset}: bit ${bit} of byte ${position} (${field}) of ${path}`;
   });
-  return [...lines, ...more(healed.length)];
+  return [...lines, ...more(records.length)];
 }
 
 /** Which records were put together, and from which files. */
-export function splicedText(spliced: readonly SplicedRecord[]): string[] {
-  const lines = spliced.slice(0, SHOWN).map(({ offset, blocks }) => {
+export function splicedText(records: readonly SplicedRecord[]): string[] {
+  const lines = records.slice(0, SHOWN).map(({ offset, blocks }) => {
     const paths = new Set(blocks.flatMap((block) => block.paths.slice(0, 1)));
     return `spliced: offset ${offset}: ${count(blocks.length, 'part')} from ${sentenceList([...paths])}`;
   });
-  return [...lines, ...more(spliced.length)];
+  return [...lines, ...more(records.length)];
 }
 
 function more(total: number | bigint): string[] {

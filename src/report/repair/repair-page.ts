@@ -112,7 +112,7 @@ function painter(outcome: RepairOutcome, style: Style): (text: string) => string
 /** What is lost or disputed of a segment, and why a copy of it stays as it is. */
 function findingsText(
   { segment, ...rest }: RepairedSegment,
-  applied: boolean,
+  isApplied: boolean,
   style: Style,
 ): string {
   const { missing, conflicts, conflictRecords, healed, spliced, copies } = rest;
@@ -130,7 +130,7 @@ function findingsText(
       // The segment stands above.
       const name = copy.replica ?? copy.directory;
       return [
-        ...(begun ? [`${name}: ${begunWords(begun, applied)}`] : []),
+        ...(begun ? [`${name}: ${begunWords(begun, isApplied)}`] : []),
         ...(reason === null ? [] : [`${outcome}, ${name}: ${reason}.`]),
       ];
     }),
@@ -140,8 +140,8 @@ function findingsText(
 }
 
 /** What becomes of the work of a run that was killed. */
-function begunWords({ reason }: BegunRepair, applied: boolean): string {
-  const verb = applied ? 'is' : 'would be';
+function begunWords({ reason }: BegunRepair, isApplied: boolean): string {
+  const verb = isApplied ? 'is' : 'would be';
   return reason === null
     ? `a repair that was cut short ${verb} finished, with what it has kept.`
     : `a repair that was cut short ${verb} given up, and the copy is judged as it stands: ${reason}.`;

@@ -32,7 +32,7 @@ export function renderScrubMetrics(
     open: answer.findings.filter((finding) => finding.node === node.node),
   }));
   type Node = (typeof nodes)[number];
-  const each = (value: (node: Node) => number | null): Sample[] =>
+  const byNode = (value: (node: Node) => number | null): Sample[] =>
     nodes.map((node) => [node.labels, value(node)]);
   const byKind = (value: (node: Node, kind: string) => number | null): Sample[] =>
     nodes.flatMap((node) =>
@@ -42,12 +42,12 @@ export function renderScrubMetrics(
     counter(
       'checked_bytes_total',
       'Bytes of sealed files that were checked.',
-      each(({ counters }) => counters.checkedBytes),
+      byNode(({ counters }) => counters.checkedBytes),
     ),
     counter(
       'checked_files_total',
       'Checks of sealed files.',
-      each(({ counters }) => counters.checkedFiles),
+      byNode(({ counters }) => counters.checkedFiles),
     ),
     gauge(
       'findings',
@@ -64,77 +64,77 @@ export function renderScrubMetrics(
     gauge(
       'oldest_check_timestamp_seconds',
       'Time of the oldest check among the sealed files that were checked.',
-      each(({ oldestCheck }) => seconds(oldestCheck === null ? null : Date.parse(oldestCheck))),
+      byNode(({ oldestCheck }) => seconds(oldestCheck === null ? null : Date.parse(oldestCheck))),
     ),
     gauge(
       'never_checked_files',
       'Sealed files that were never checked.',
-      each(({ listed, neverChecked }) => (listed ? neverChecked : null)),
+      byNode(({ listed, neverChecked }) => (listed ? neverChecked : null)),
     ),
     gauge(
       'known_files',
       'Sealed files.',
-      each(({ listed, filesKnown }) => (listed ? filesKnown : null)),
+      byNode(({ listed, filesKnown }) => (listed ? filesKnown : null)),
     ),
     gauge(
       'known_bytes',
       'Bytes of sealed files.',
-      each(({ listed, bytesKnown }) => (listed ? bytesKnown : null)),
+      byNode(({ listed, bytesKnown }) => (listed ? bytesKnown : null)),
     ),
     gauge(
       'unsealed_files',
       'Files that were left out, for they are not known to be sealed.',
-      each(({ filesUnsealed }) => filesUnsealed),
+      byNode(({ filesUnsealed }) => filesUnsealed),
     ),
     gauge(
       'unsealed_bytes',
       'Bytes of the files that were left out.',
-      each(({ bytesUnsealed }) => bytesUnsealed),
+      byNode(({ bytesUnsealed }) => bytesUnsealed),
     ),
     gauge(
       'doubtful_files',
       'Files that were left out and may be sealed: no metadata says that they are written to.',
-      each(({ filesDoubtful }) => filesDoubtful),
+      byNode(({ filesDoubtful }) => filesDoubtful),
     ),
     gauge(
       'last_run_timestamp_seconds',
       'Time at which the last run ended.',
-      each(() => seconds(endedMs)),
+      byNode(() => seconds(endedMs)),
     ),
     gauge(
       'last_success_timestamp_seconds',
       'Time at which a run last came to its end and could read all it wanted to.',
       // One in the future was noted by a clock that was ahead.
-      each(({ counters: { lastSuccessMs } }) =>
+      byNode(({ counters: { lastSuccessMs } }) =>
         seconds(lastSuccessMs !== null && lastSuccessMs <= endedMs ? lastSuccessMs : null),
       ),
     ),
     gauge(
       'last_run_duration_seconds',
       'Duration of the last run.',
-      each(() => answer.elapsedMs / 1000),
+      byNode(() => answer.elapsedMs / 1000),
     ),
     gauge(
       'last_run_exit_code',
       'Exit code of the last run.',
-      each(() => exitCode),
+      byNode(() => exitCode),
     ),
     gauge(
       'rate_limit_bytes_per_second',
       'Most bytes that are read in a second.',
-      each(() => answer.pass.bytesPerSecond),
+      byNode(() => answer.pass.bytesPerSecond),
     ),
     gauge(
       'pass_estimate_seconds',
       'Time that one pass over all sealed files takes at the rate limit.',
-      each(({ listed, bytesKnown }) =>
+      byNode(({ listed, bytesKnown }) =>
         listed ? Math.ceil(bytesKnown / answer.pass.bytesPerSecond) : null,
       ),
     ),
     gauge(
       'goal_seconds',
       'Time in which every sealed file is to be checked.',
-      each(() => answer.pass.goalSeconds),
+      byNode(() => answer.pass.goalSeconds),
     ),
     family(
       'malachi_build_info',

@@ -29,11 +29,11 @@ function findingText(finding: FindingAnswer, style: Style): string {
     ...(position === null ? [] : [`byte ${number(position)}`]),
     ...(offset === null ? [] : [`offset ${offset}`]),
   ].join(', ');
-  const good = lastSeenGood === null ? 'never seen good' : `last seen good ${lastSeenGood}`;
+  const history = lastSeenGood === null ? 'never seen good' : `last seen good ${lastSeenGood}`;
   const at = place === '' ? '' : ` at ${place}`;
   return (
     entry(`${style.chalk.red(kind)}${at}: ${safeText(path)}`, style) +
-    paragraphs([detail, `first seen ${firstSeen}, ${good}`], style, 2)
+    paragraphs([detail, `first seen ${firstSeen}, ${history}`], style, 2)
   );
 }
 

@@ -63,7 +63,7 @@ export class Log {
     options: LogOptions,
     files: SegmentFiles[],
     last: SegmentStore,
-    fenced: boolean,
+    isFenced: boolean,
   ) {
     this.directory = directory;
     this.#options = options;
@@ -73,7 +73,7 @@ export class Log {
     this.#files = files;
     this.#last = last;
     this.#lastOpenedAtMs = this.#roll.clock();
-    this.#fenced = fenced;
+    this.#fenced = isFenced;
   }
 
   /** Opens a log in one go; see `openSteps`. */
@@ -94,23 +94,25 @@ export class Log {
       makeDirectoryForOwner(disk, directory);
       disk.syncDirectory(dirname(directory));
     }
-    const fenced = isThere(disk, join(directory, FENCE_MARKER));
+    const isFenced = isThere(disk, join(directory, FENCE_MARKER));
     const files = listSegmentFiles(disk, directory);
     const last = files.at(-1);
     if (last) {
       // A file that was just begun does not tell the format of its log.
-      const before = files.at(-2);
-      if (before)
-        withFile(disk, before.logPath, (source) => requireRecords(source, before.logPath));
+      const previousFile = files.at(-2);
+      if (previousFile)
+        withFile(disk, previousFile.logPath, (source) =>
+          requireRecords(source, previousFile.logPath),
+        );
       const { store, report } = yield* SegmentStore.recoverSteps(last, options);
-      return { log: new Log(directory, options, files, store, fenced), report };
+      return { log: new Log(directory, options, files, store, isFenced), report };
     }
-    if (fenced) {
+    if (isFenced) {
       throw new RefusedError('EFENCED', `${directory} is fenced and has no file to open`);
     }
     const first = segmentFiles(directory, options.startOffset ?? LOWEST_OFFSET);
     const store = SegmentStore.open(first, options);
-    return { log: new Log(directory, options, [first], store, fenced), report: null };
+    return { log: new Log(directory, options, [first], store, isFenced), report: null };
   }
 
   /** The files by ascending base offset. */

@@ -91,10 +91,10 @@ describe('an entry', () => {
 
   test('is never written over, also in the same moment', () => {
     const copy = makeCopy(tempDirectory(), { end: 1, files: [{ base: 0, records: 2 }] });
-    const present = listForChange(nodeDisk, copy.logRoot, copy.directory);
+    const presentFiles = listForChange(nodeDisk, copy.logRoot, copy.directory);
     const name = '00000000000000000000.log';
     const changes = [{ kind: 'cut', name, keepBytes: 10, sizeBytes: 10 }] as const;
-    const endangered = { ...copy, operation: 'settle', node: copy.replica, present, changes };
+    const endangered = { ...copy, operation: 'settle', node: copy.replica, presentFiles, changes };
     const quarantine = join(copy.root, 'quarantine');
     const first = quarantineCopy(nodeDisk, quarantine, endangered, now);
     const kept = readTree(first);
