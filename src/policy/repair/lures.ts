@@ -15,7 +15,7 @@ export function withoutLures(
   { files, runs }: Pick<Catalogue, 'files' | 'runs'>,
   bytesOf: FileBytes,
 ): Run[] {
-  const holders = new KnownRuns(runs, files.length);
+  const holders = new KnownRuns(runs, files.length, bytesOf);
   const ownRuns: Run[] = [];
   let anchor: Anchor | null = null;
   let anchoredFile = -1;
@@ -42,7 +42,7 @@ interface Anchor {
 
 /** How many of a found run's first records stand in the records of the damage before it, as part of their values. */
 function recordsInside(run: Run, anchor: Anchor, holders: KnownRuns, bytesOf: FileBytes): number {
-  const records = damagedRecords(run, anchor, holders, bytesOf);
+  const records = damagedRecords(run, anchor, holders);
   if (records.length === 0) return 0;
   const cursor = new RunCursor(run, bytesOf);
   while (cursor.record < run.records) {
@@ -64,20 +64,17 @@ const COMPARED_RECORDS = 16;
  * The bytes, as they stand elsewhere, of the records that a damage took. None if what was found stands where they
  * say that it has to.
  */
-function damagedRecords(
-  run: Run,
-  { position, offset }: Anchor,
-  holders: KnownRuns,
-  bytesOf: FileBytes,
-): Buffer[] {
+function damagedRecords(run: Run, { position, offset }: Anchor, holders: KnownRuns): Buffer[] {
   const records: Buffer[] = [];
+  const cursors = new Map<Run, RunCursor>();
   let end = position;
   for (let next = offset; next < offset + BigInt(COMPARED_RECORDS); next++) {
     if (end === run.position && next === run.firstOffset) return [];
     if (end >= run.position + run.bytes + COMPARED_BYTES) break;
     const holder = holders.covering(next, run.file);
     if (!holder) continue;
-    const cursor = new RunCursor(holder, bytesOf);
+    const cursor = cursors.get(holder) ?? holders.cursorAt(holder, next);
+    cursors.set(holder, cursor);
     cursor.seekOffset(next);
     const bytes = cursor.frameBytes();
     end += bytes;
@@ -106,13 +103,26 @@ function behind(run: Run, records: number, bytesOf: FileBytes): Run {
 /** Finds who holds an offset. */
 class KnownRuns {
   readonly #byFile: Run[][];
+  readonly #bytesOf: FileBytes;
+  readonly #bookmarks = new Map<Run, RunCursor>();
 
-  constructor(runs: readonly Run[], files: number) {
+  constructor(runs: readonly Run[], files: number, bytesOf: FileBytes) {
+    this.#bytesOf = bytesOf;
     this.#byFile = Array.from({ length: files }, () => []);
     for (const run of runs) this.#byFile[run.file]?.push(run);
     for (const list of this.#byFile) {
       list.sort((a, b) => compareBigints(a.firstOffset, b.firstOffset));
     }
+  }
+
+  /** Damages come in the order of their offsets: the way to each goes on from the one before. */
+  cursorAt(run: Run, offset: bigint): RunCursor {
+    const bookmark = this.#bookmarks.get(run) ?? new RunCursor(run, this.#bytesOf);
+    this.#bookmarks.set(run, bookmark);
+    bookmark.seekOffset(offset);
+    const cursor = new RunCursor(run, this.#bytesOf);
+    cursor.jump(bookmark.record, bookmark.position);
+    return cursor;
   }
 
   /** A run of another file that holds the record; one of a chain if there is one. */
