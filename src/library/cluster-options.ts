@@ -60,7 +60,7 @@ export function clusterOf(options: ReadingOptions): Cluster {
 }
 
 export function runnerOf({ jobs = 1, progress }: ClusterOptions): JobRunner {
-  return autoRunner(nodeDisk, wholeNumber('jobs', jobs, 1), progress);
+  return autoRunner(nodeDisk, requireWholeNumber('jobs', jobs, 1), progress);
 }
 
 export function listOf(option: string, value: OneOrMore = []): string[] {
@@ -74,7 +74,7 @@ export function textOf(option: string, value: unknown): string {
   throw new InvalidInputError(`${option}: expected a path or a name, found ${finding}`);
 }
 
-export function wholeNumber(option: string, value: number, least: number): number {
+export function requireWholeNumber(option: string, value: number, least: number): number {
   if (Number.isSafeInteger(value) && value >= least) return value;
   throw new InvalidInputError(
     `${option}: expected a whole number from ${least} on, found ${value}`,

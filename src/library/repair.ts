@@ -5,7 +5,7 @@ import type { RepairAnswer } from '../operations/repair/repair-answer.js';
 import { copiesIn, exitCodesOf, mendsIn } from '../operations/repair/repair-answer.js';
 import type { RepairRequest } from '../operations/repair/repair.js';
 import type { ClusterOptions, OneOrMore } from './cluster-options.js';
-import { clusterOf, listOf, runnerOf, textOf, wholeNumber } from './cluster-options.js';
+import { clusterOf, listOf, runnerOf, textOf, requireWholeNumber } from './cluster-options.js';
 
 /** The options of `malachi repair`, with the same defaults. */
 export interface RepairOptions extends ClusterOptions {
@@ -109,7 +109,7 @@ function requestOf(options: RepairOptions): RepairRequest {
       splice: options.splice === true,
       fillLost: options.fillLost === true,
     },
-    maxMend: maxMend === undefined ? null : wholeNumber('maxMend', maxMend, 0),
+    maxMend: maxMend === undefined ? null : requireWholeNumber('maxMend', maxMend, 0),
     quarantine: quarantine === false ? null : textOf('quarantine', quarantine),
     out: out === undefined ? null : textOf('out', out),
   };

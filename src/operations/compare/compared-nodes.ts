@@ -38,7 +38,7 @@ export class ComparedNodes {
   /** How inventories digested their records; `null` without an inventory. */
   readonly rule: RangeRule | null;
   readonly #listings: readonly ListedNode[];
-  readonly #recorded: InventoriedNodes;
+  readonly #distantNodes: InventoriedNodes;
   readonly #numbers: ReadonlyMap<string, number>;
 
   constructor(
@@ -49,13 +49,13 @@ export class ComparedNodes {
     this.nodes = nodes;
     this.rule = distantNodes.rule;
     this.#listings = listings;
-    this.#recorded = distantNodes;
+    this.#distantNodes = distantNodes;
     this.#numbers = new Map(nodes.map(({ node }, number) => [node, number]));
   }
 
   /** When the oldest inventory was taken, in milliseconds since the Unix epoch; `null` without one. */
   get takenAt(): bigint | null {
-    return this.#recorded.nodes.reduce<bigint | null>((oldest, { takenAt }) => {
+    return this.#distantNodes.nodes.reduce<bigint | null>((oldest, { takenAt }) => {
       return oldest === null || takenAt < oldest ? takenAt : oldest;
     }, null);
   }
@@ -63,12 +63,12 @@ export class ComparedNodes {
   /** Every segment that one of them has a copy of, in any order. */
   *segments(): Generator<string, void> {
     for (const { copies } of this.#listings) yield* copies.segments();
-    yield* this.#recorded.places.segments();
+    yield* this.#distantNodes.places.segments();
   }
 
   /** Those that have a copy of a segment, in the order given. */
   holders(segment: string): ComparedNode[] {
-    const { nodes, places } = this.#recorded;
+    const { nodes, places } = this.#distantNodes;
     const names = this.#listings
       .filter(({ copies }) => copies.has(segment))
       .map(({ node }) => node);

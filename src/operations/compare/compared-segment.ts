@@ -40,8 +40,8 @@ export function comparedSegment(findings: SegmentFindings): ComparedSegment {
   const { verdict, nodes } = compareHoldings(holdings);
   const atSeal = new Map<string, CopyAtSeal>();
   const seal = entry?.state === 'sealed' ? sealOf(entry) : null;
-  if (seal) {
-    for (const replica of entry?.replicaSet ?? []) atSeal.set(replica, UNKNOWN_COPY);
+  if (entry && seal) {
+    for (const replica of entry.replicaSet) atSeal.set(replica, UNKNOWN_COPY);
     // Copies that inventories have in the same words are one reading.
     const standings = new Map<CopyReading, CopyAtSeal>();
     for (const [node, reading] of readings) {

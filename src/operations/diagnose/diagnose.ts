@@ -32,7 +32,7 @@ import { toProblem, orProblem, uniqueProblems } from '../work/problem.js';
 import type { Progress } from '../work/progress.js';
 import { keptAlready } from './kept-already.js';
 import { keptCopies } from './kept-copies.js';
-import { keepsUp, recordsOnlyKept } from './second-look.js';
+import { doubtsOnPace, recordsOnlyKept } from './second-look.js';
 import type { DiagnoseRequest, Survey } from './survey.js';
 import { survey } from './survey.js';
 
@@ -96,7 +96,7 @@ export async function diagnose(
   ]);
   const copiesKept = keptCopies(disk, [...places], problems);
   const cluster = await survey(disk, request, { snapshot, kept: copiesKept, runner, progress });
-  const { compared, isApart, mendings, running } = cluster;
+  const { comparison, isApart, mendings, running } = cluster;
   const stranger = without.find(
     (node) => snapshot?.nodes.has(node) !== true || cluster.nodes.has(node),
   );
@@ -108,9 +108,14 @@ export async function diagnose(
 
   const unhealthy = [...cluster.unhealthy];
   const lagging: string[] = [];
+  const notKnown: SegmentNotKnown[] = [];
   for (const facts of cluster.lagging) {
-    if (await keepsUp(runner, facts)) lagging.push(facts.segment);
-    else unhealthy.push(facts);
+    const { segment } = facts;
+    const doubts = await doubtsOnPace(runner, facts);
+    if (doubts) {
+      lagging.push(segment);
+      notKnown.push(...notKnownOf(segment, mendings.get(segment) ?? NO_MENDING), ...doubts);
+    } else unhealthy.push(facts);
   }
   const keptRecords: KeptRecords[] = [];
   for (const facts of cluster.onceKept) {
@@ -140,7 +145,7 @@ export async function diagnose(
     wholeCopies: request.wholeCopies === true,
     overLimit: nodesPastLimit(needs.nodes, null),
     restoring: isApart ? new Map() : restoringIn(disk, segments),
-    strangers: compared.unknownNodes,
+    strangers: comparison.unknownNodes,
     isPart: request.segments !== undefined,
     unlisted: whyUnlisted(unhealthy, snapshot),
     outside,
@@ -148,15 +153,12 @@ export async function diagnose(
     keptAlready: isApart ? new Set() : keptAlready(disk, copiesKept, segments),
     run: stampOf(new Date()),
   });
-  const errors = uniqueProblems([...compared.errors, ...problems, ...cluster.problems]);
-  const notKnown = lagging.flatMap((segment) =>
-    notKnownOf(segment, mendings.get(segment) ?? NO_MENDING),
-  );
-  const total = compared.summary.segments;
+  const errors = uniqueProblems([...comparison.errors, ...problems, ...cluster.problems]);
+  const total = comparison.summary.segments;
   return {
     nodes: [...cluster.nodes.keys()],
     directory: disk.realPath('.'),
-    takenAt: compared.takenAt,
+    takenAt: comparison.takenAt,
     segments,
     running,
     without,
@@ -169,7 +171,7 @@ export async function diagnose(
       segments: total,
       healthy: total - segments.length,
       lostRecords: countOffsets(segments.flatMap(({ lost }) => lost)),
-      isHealthy: total > 0 && steps.length + compared.skipped.length + errors.length === 0,
+      isHealthy: total > 0 && steps.length + comparison.skipped.length + errors.length === 0,
     },
     errors,
   };

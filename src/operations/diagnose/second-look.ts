@@ -3,6 +3,7 @@ import { larger } from '../../basics/bigints.js';
 import { itemAt } from '../../basics/lists.js';
 import type { Disk } from '../../disk/disk.js';
 import { findFileHolders } from '../../disk/file-holders.js';
+import type { SegmentNotKnown } from '../../policy/findings/segment-facts.js';
 import type { ComparedFacts } from '../../policy/judge/copy-state.js';
 import type { KeptRecords } from '../../policy/diagnosis/keeping.js';
 import type { CopyHolding } from '../../policy/holdings/copy-holding.js';
@@ -36,24 +37,32 @@ export interface LocatedSegment extends ComparedFacts {
 }
 
 /**
- * Whether the copies of running nodes keep up. They were read one after the other, so that any may seem behind; by now the
+ * Finds out whether the copies of running nodes keep up. They were read one after the other, so that any may seem behind; by now the
  * primary must have all that another had. Of an inventory, taken at a time of its own, that cannot be told.
+ *
+ * @returns `null` if they do not; else what inventories leave open of it.
  */
-export async function keepsUp(
+export async function doubtsOnPace(
   runner: JobRunner,
-  { copies, primary, locations }: LocatedSegment,
-): Promise<boolean> {
+  { segment, copies, primary, locations }: LocatedSegment,
+): Promise<SegmentNotKnown[] | null> {
+  const doubts: SegmentNotKnown[] = [];
   const end = [...copies.values()].flatMap(({ nextOffset }) => nextOffset ?? []).reduce(larger);
   for (const [node, copy] of copies) {
     const least = node === primary ? end : end - USUAL_LAG;
     const reaches = ({ nextOffset }: CopyHolding): boolean =>
       nextOffset !== null && nextOffset >= least;
     const [directory] = directoriesOf(locations.filter((one) => one.node === node));
-    if (reaches(copy) || directory === undefined) continue;
+    if (reaches(copy)) continue;
+    if (directory === undefined) {
+      if (copy.nextOffset === null) return null;
+      doubts.push({ segment, what: 'keeps_up', node, first: copy.nextOffset, last: end - 1n });
+      continue;
+    }
     const { readings } = await readAgain(runner, [directory], []);
-    if (!readings.some(({ holding }) => reaches(holding))) return false;
+    if (!readings.some(({ holding }) => reaches(holding))) return null;
   }
-  return true;
+  return doubts;
 }
 
 /** What kept copies have, and a segment whose copies agree does not. */

@@ -53,7 +53,7 @@ export interface Survey extends Pick<
   StepInputs,
   'nodes' | 'absent' | 'running' | 'emptyNodes' | 'isApart' | 'mendings' | 'rangeRecords'
 > {
-  readonly compared: ComparisonEnd;
+  readonly comparison: ComparisonEnd;
   /** Those whose log roots have nothing in them that a node writes. */
   readonly bareNodes: readonly { readonly node: string }[];
   readonly unhealthy: readonly ComparedFacts[];
@@ -104,7 +104,7 @@ export async function survey(
     judging: { without, kept },
     drawn: request.drawn === true,
   };
-  const compared = await readAnswer(
+  const comparison = await readAnswer(
     examineStream(disk, roots, snapshot, options, runner),
     (examination) => {
       const { segment, readings, mending } = examination;
@@ -145,7 +145,7 @@ export async function survey(
   }
   const absentNodes = [
     ...unhealthy.flatMap(({ notSupplied }) => notSupplied),
-    ...compared.skipped.flatMap(({ segment }) => snapshot?.byName.get(segment)?.replicaSet ?? []),
+    ...comparison.skipped.flatMap(({ segment }) => snapshot?.byName.get(segment)?.replicaSet ?? []),
   ];
   const bareNodes = [
     ...emptyRoots(disk, roots),
@@ -153,7 +153,7 @@ export async function survey(
   ];
   const rangeRecords = heads[0]?.rule?.rangeRecords ?? null;
   return {
-    compared,
+    comparison,
     unhealthy,
     mendings,
     lagging,

@@ -45,10 +45,10 @@ export function judgeClusters(
   const [first] = witnesses;
   const other = witnesses.find(({ cluster }) => cluster !== first?.cluster);
   if (!first || !other) return { cluster: first?.cluster ?? null, apart: null };
-  const apart =
+  const mismatch =
     `${other.name}: expected the cluster ${JSON.stringify(first.cluster)}, as in ${first.name}, ` +
     `found ${JSON.stringify(other.cluster)}`;
-  return { cluster: null, apart };
+  return { cluster: null, apart: mismatch };
 }
 
 /** A file or a directory, with the cluster of the log root that it lies in, if it lies in one. */

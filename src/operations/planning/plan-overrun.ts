@@ -63,8 +63,8 @@ export function planMeasured(
   { snapshot, supplied, errors }: Measured,
   inputs: PlanInputs,
 ): PlanAnswer {
-  const failed = new Set(inputs.failed.map(renderCopyKey));
-  return { ...planOverrun(snapshot, supplied, { ...inputs, failed }), errors };
+  const failedCopies = new Set(inputs.failed.map(renderCopyKey));
+  return { ...planOverrun(snapshot, supplied, { ...inputs, failed: failedCopies }), errors };
 }
 
 /** What a plan is made from. @throws as `planFromInputs` */

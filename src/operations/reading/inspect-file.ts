@@ -61,13 +61,13 @@ export function inspectFileSteps(
     withKernel(function* (kernel) {
       const byRules = (rules: Rules) =>
         inspectSource(disk, source, kernel, target, { ...options, rules });
-      const older = yield* byRules('older');
-      if (!rulesMayDiffer(older.report)) return older;
-      const newer = yield* reaching(byRules('newer'), () => source.size);
+      const olderReading = yield* byRules('older');
+      if (!rulesMayDiffer(olderReading.report)) return olderReading;
+      const newerReading = yield* reaching(byRules('newer'), () => source.size);
       const isNewer = (options.rules ?? rulesAround(disk, dirname(target.path))) === 'newer';
       return isNewer
-        ? withOther(newer, older.report, 'older')
-        : withOther(older, newer.report, 'newer');
+        ? withOther(newerReading, olderReading.report, 'older')
+        : withOther(olderReading, newerReading.report, 'newer');
     }),
   );
 }

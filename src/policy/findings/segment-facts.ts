@@ -18,9 +18,12 @@ export interface LostRecords {
  * - `same_records`: whether copies whose digests cannot be held against each other agree in the records that they share
  * - `byte_size`: whether the records take the recorded bytes, where whole ranges do not add up to the seal's offsets
  * - `damaged_end`: whether another copy's records fill the damage at the end of one, where no metadata tells that end
+ * - `keeps_up`: whether a running node lacks them for good, or only had its inventory taken before the others
  */
 export interface NotKnown extends Stretch {
-  readonly what: 'same_records' | 'byte_size' | 'damaged_end';
+  readonly what: 'same_records' | 'byte_size' | 'damaged_end' | 'keeps_up';
+  /** Of `keeps_up`: the one that is behind. */
+  readonly node?: string;
 }
 
 export type SegmentNotKnown = NotKnown & { readonly segment: string };

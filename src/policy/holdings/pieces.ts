@@ -11,7 +11,7 @@ import type { Digests } from './digests.js';
 import { NO_DIGESTS } from './digests.js';
 import { uncheckedIn } from './other-versions.js';
 import type { Stretch } from './stretches.js';
-import { countOffsets, includes, overlapping } from './stretches.js';
+import { countOffsets, includes, overlapping, LARGEST_HOLE } from './stretches.js';
 
 export type PieceReason = 'missing' | 'differs' | 'damaged_end';
 
@@ -70,7 +70,7 @@ export function planPieces(
   const doubts = taker && isJoined ? uncheckedIn(taker, replicas) : [];
   // What was found behind the last record that can be read may be a part of a damaged one's value.
   const isEndOpen = !seal && activeFrom === null && isDamage(taker?.scanned.at(-1)?.classification);
-  const openFrom = isEndOpen && taker ? taker.holding.nextOffset : null;
+  const openFrom = isEndOpen && taker ? readableEnd(taker) : null;
   const wants: Want[] = [];
   for (const span of spans) {
     const versions = versionsOf(span);
@@ -113,6 +113,14 @@ export function planPieces(
         .map((one) => pieceOf(giver, 'differs', one)),
     ),
   ];
+}
+
+/** Where a node stops reading a copy, unless that comes from a file's wrong name. */
+function readableEnd({ holding: { nextOffset }, ranges }: DigestedCopy): bigint | null {
+  const last = ranges.at(-1)?.last;
+  return nextOffset !== null && last !== undefined && nextOffset - last > LARGEST_HOLE
+    ? last + 1n
+    : nextOffset;
 }
 
 /** Offsets that a copy is to get, and the sources that have them all. */

@@ -128,8 +128,8 @@ function decideAtEnd(
   dropRot: boolean,
 ): SealDecision {
   const keptFiles = files.slice(0, at + 1);
-  const past = files.slice(at + 1);
-  const early = past.find((file) => file.baseOffset < seal.endOffset);
+  const laterFiles = files.slice(at + 1);
+  const early = laterFiles.find((file) => file.baseOffset < seal.endOffset);
   if (early) return misplaced(files, files.indexOf(early), seal.endOffset);
 
   const keptBytes = sumOf(keptFiles, (file) => file.logicalBytesBelowEnd);
@@ -140,7 +140,7 @@ function decideAtEnd(
     return { ...untouched('damaged', files, reason), heldRecords, keptBytes };
   }
   const droppedRecords = heldRecords - keptRecords;
-  const decided = (
+  const decisionFor = (
     outcome: SealOutcome,
     keep: SealDecision['keep'],
     remove: SealDecision['remove'],
@@ -156,10 +156,10 @@ function decideAtEnd(
   });
   const hasRot = files.slice(at).some((file) => file.classification === 'rot');
   if (droppedRecords === 0 && hasRot && !dropRot) {
-    return decided('confirmed', asTheyAre(files), []);
+    return decisionFor('confirmed', asTheyAre(files), []);
   }
   const cut = keptFiles.map((file) => ({ file, sizeBytes: file.bytesBelowEnd }));
-  return decided(droppedRecords > 0 ? 'trimmed' : 'fenced', cut, past);
+  return decisionFor(droppedRecords > 0 ? 'trimmed' : 'fenced', cut, laterFiles);
 }
 
 function decideShort(files: readonly ScannedLogFile[], seal: Seal): SealDecision {
@@ -198,11 +198,11 @@ function misplaced(files: readonly ScannedLogFile[], at: number, dueOffset: bigi
 
 /** @param last the last file whose records can be read one after the other. */
 function damaged(files: readonly ScannedLogFile[], last: number, reason: string): SealDecision {
-  const readable = files.slice(0, last + 1);
+  const readableFiles = files.slice(0, last + 1);
   return {
     ...untouched('damaged', files, reason),
-    heldRecords: sumOf(readable, (file) => file.records),
-    keptBytes: sumOf(readable, (file) => file.logicalBytesBelowEnd),
+    heldRecords: sumOf(readableFiles, (file) => file.records),
+    keptBytes: sumOf(readableFiles, (file) => file.logicalBytesBelowEnd),
     fence: true,
   };
 }

@@ -100,15 +100,15 @@ function madeOf(
   const healed: HealedRecord[] = [];
   const spliced: SplicedRecord[] = [];
   for (const span of spans) {
-    const made = span.kind === 'known' ? span.version.made : undefined;
-    if (!made || made.kind === 'filled') continue;
+    const record = span.kind === 'known' ? span.version.made : undefined;
+    if (!record || record.kind === 'filled') continue;
     const { first: offset } = span;
-    if (made.kind === 'healed') {
-      healed.push({ offset, path: itemAt(files, made.file).path, ...made.flip });
+    if (record.kind === 'healed') {
+      healed.push({ offset, path: itemAt(files, record.file).path, ...record.flip });
       continue;
     }
-    const paths = made.files.map((file) => itemAt(files, file).path);
-    const blocks = made.blocks.map(({ at, bytes, from }) => {
+    const paths = record.files.map((file) => itemAt(files, file).path);
+    const blocks = record.blocks.map(({ at, bytes, from }) => {
       return { at, bytes, paths: from.flatMap((version) => paths[version] ?? []) };
     });
     spliced.push({ offset, blocks });

@@ -29,24 +29,24 @@ interface DueCopy {
 /**
  * The copies that need something, the worst first.
  *
- * @param each also where there are many of them.
+ * @param showsEach also where there are many of them.
  */
 export function renderCopies(
   segments: readonly SegmentDiagnosis[],
-  each: boolean,
+  showsEach: boolean,
   style: Style,
 ): string {
   const copies = dueCopies(segments);
   if (copies.length === 0) return '';
   const groups =
-    each || copies.length <= SHOWN_COPIES
+    showsEach || copies.length <= SHOWN_COPIES
       ? copies.map((one) => [one])
       : groupBy(copies, ({ copy: { node, state, need } }) => `${need} ${state} ${node}`).values();
-  const rows = [...groups].map((group) => rowOf(group, each, style));
+  const rows = [...groups].map((group) => rowOf(group, showsEach, style));
   return `${renderTable(COLUMNS, rows, style)}\n`;
 }
 
-function rowOf(group: readonly DueCopy[], each: boolean, style: Style): Row {
+function rowOf(group: readonly DueCopy[], showsEach: boolean, style: Style): Row {
   const { segment, copy, records } = itemAt(group, 0);
   const more = group.length > 1 ? ` and ${number(group.length - 1)} more` : '';
 
@@ -57,7 +57,7 @@ function rowOf(group: readonly DueCopy[], each: boolean, style: Style): Row {
     copy.node,
     group.every((other) => other.records === records) ? records : '…',
     state,
-    each ? fullNeed(copy) : copy.need,
+    showsEach ? fullNeed(copy) : copy.need,
   ];
 }
 

@@ -69,7 +69,7 @@ function damageText({ path, integrity, beyond }: DamagedFile): string {
   if (!integrity) return path;
   const { reason, position } = integrity;
   const why = findExplanation(reason)?.summary ?? reason;
-  const behind =
+  const remark =
     beyond && beyond.newFrames > 0 ? `; ${count(beyond.newFrames, 'whole record')} behind it` : '';
-  return `${basename(path)}, byte ${number(position)}: ${why}${behind}.`;
+  return `${basename(path)}, byte ${number(position)}: ${why}${remark}.`;
 }

@@ -35,7 +35,7 @@ function adviceOf(segment: SegmentDiagnosis, { steps }: Diagnosis) {
 }
 
 export const isKnown = ({ notKnown, unsure, copies }: SegmentDiagnosis): boolean =>
-  notKnown.length + unsure.length === 0 && copies.every(({ state }) => state !== 'unknown');
+  notKnown.length + unsure.length === 0 && copies.every(({ status }) => status !== 'unreadable');
 export const kindsOf = ({ steps }: Diagnosis) =>
   [...new Set(steps.map(({ kind }) => kind))].filter((kind) => !ERRANDS.includes(kind));
 
@@ -45,7 +45,12 @@ export function expectSameBothWays(
   byInventory: Diagnosis,
   name: string,
 ): number {
-  const namesIn = ({ segments }: Diagnosis) => segments.map(({ segment }) => segment).sort();
+  const openNames = new Set(byInventory.notKnown?.map(({ segment }) => segment));
+  const namesIn = ({ segments }: Diagnosis) =>
+    segments
+      .map(({ segment }) => segment)
+      .filter((one) => !openNames.has(one))
+      .sort();
   expect(namesIn(byInventory), name).toEqual(namesIn(byRoots));
   for (const segment of byInventory.segments) {
     const truth = byRoots.segments.find(
@@ -56,7 +61,7 @@ export function expectSameBothWays(
     if (!isKnown(segment)) continue;
     expect.soft(adviceOf(segment, byInventory), label).toEqual(adviceOf(truth, byRoots));
   }
-  if (byInventory.segments.every(isKnown))
+  if (openNames.size === 0 && byInventory.segments.every(isKnown))
     expect.soft(kindsOf(byInventory), name).toEqual(kindsOf(byRoots));
   return byInventory.segments.filter(isKnown).length;
 }

@@ -93,6 +93,14 @@ async function expectOneEnd(story: Story): Promise<void> {
   expectSameBothWays(...(await diagnoseBothWays(cluster, {}, 1)), 'by single records');
   const [byRoots, byInventory] = await diagnoseBothWays(cluster);
   expectSameBothWays(byRoots, byInventory, 'by ranges');
+  for (const options of [{ metadata: [] }, { running: true }])
+    expectSameBothWays(...(await diagnoseBothWays(cluster, options, 1)), JSON.stringify(options));
+  const twoNodes = { ...cluster, roots: new Map([...cluster.roots].slice(0, 2)) };
+  for (const without of [[], ['malachi@n3']])
+    expectSameBothWays(
+      ...(await diagnoseBothWays(twoNodes, { without }, 1)),
+      `two nodes, without [${without.join()}]`,
+    );
   // No command mends a link, a name or the metadata.
   if (byRoots.steps.some(({ kind }) => kind === 'look' || kind === 'retake')) return;
   expect(await follow(story, 'apart')).toEqual(await follow(story, 'here'));
@@ -106,6 +114,7 @@ function randomStory(seed: number): Story {
 }
 
 const STORIES: Story[] = [
+  ['active', ['a sealed last file cut short', 'n1 n2'], ['a file named far too high', ALL]],
   ['sealed', ['another history', 'n3'], ['a torn write', 'n1']],
   [
     'sealed',
@@ -206,4 +215,12 @@ test('what inventories of running nodes leave open is told, and finer ones find 
   });
   for (const { segments } of await diagnoseBothWays(cluster, { running: true }, 1))
     expect(segments).toMatchObject([{ differing: [{ first: 107n, last: 107n }] }]);
+});
+
+test('a running primary that is behind is not called healthy from inventories', async () => {
+  const cluster = clusterAfter(['active', ['a short copy', 'n1']]);
+  const [, { notKnown }] = await diagnoseBothWays(cluster, { running: true }, 1);
+  expect(notKnown).toMatchObject([
+    { what: 'keeps_up', node: 'malachi@n1', first: 109n, last: 111n },
+  ]);
 });
