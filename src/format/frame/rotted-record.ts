@@ -31,5 +31,12 @@ export function isUnfinished(source: ByteSource, validBytes: number): boolean {
   const leftBytes = source.size - validBytes;
   if (leftBytes < FRAME_HEADER_BYTES) return true;
   const header = readBytes(source, validBytes, FRAME_HEADER_BYTES);
-  return startsWithMagic(header) && !mayBeRecord(source, validBytes);
+  if (!startsWithMagic(header) || mayBeRecord(source, validBytes)) return false;
+  // Where anything was written behind it, it was finished: by its header, or by its fields if that has rotted.
+  const dataEnd = writtenEnd(source, validBytes);
+  const record = readStoredRecord(source, validBytes, source.size, HEADER_LIMIT);
+  return (
+    dataEnd <= validBytes + FRAME_HEADER_BYTES + readU32(header, 2) &&
+    (record === null || dataEnd <= record.fieldsEnd)
+  );
 }

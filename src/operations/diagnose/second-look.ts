@@ -82,10 +82,14 @@ export async function recordsOnlyKept(
     } = await readAgain(runner, [directory, ...samples], problems);
     if (!reading) continue;
     const { holding } = reading;
-    const keptOffsets = joined([
+    const wholeOffsets = joined([
       ...readInPlace(holding),
       ...(holding.behindDamage ?? []).filter(({ doubtful }) => !doubtful),
     ]);
+    // Those in front of its start are another segment's.
+    const keptOffsets = control
+      ? allWithout(wholeOffsets, [{ first: 0n, last: control.startOffset - 1n }])
+      : wholeOffsets;
     const surplus = allWithout(keptOffsets, clusterOffsets);
     const offsets = joined([
       ...surplus,

@@ -36,8 +36,9 @@ export function addDecision(
     const mending = mendingFor(segment, plan).copies.get(copy.node);
     return mending ? { ...copy, readable: mending.held } : copy;
   });
-  // Once pieces have failed, inventories may not show all that differs.
-  const dispute = plan.isApart && plan.wholeCopies ? wholeIn(holders) : differing;
+  // Inventories may not show all that differs.
+  const dispute =
+    plan.isApart && (plan.wholeCopies || notKnown.length > 0) ? wholeIn(holders) : differing;
   const parties = holders.filter((copy) => partsIn(copy, differing).length > 0);
   const candidates = parties.length > 0 ? parties : holders;
   const directoryOn = (host: string | null, { node, directory }: CopyDiagnosis): string =>

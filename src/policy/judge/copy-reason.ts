@@ -1,6 +1,7 @@
-import { sumOf } from '../../basics/lists.js';
+import { sumOf, itemAt } from '../../basics/lists.js';
 import { stretchesText } from '../../basics/counting.js';
-import { joined, overlapping } from '../holdings/stretches.js';
+import { isDamage } from '../../format/scan/tail.js';
+import { joined, allWithout } from '../holdings/stretches.js';
 import type { Remaking } from '../repair/made-record.js';
 import type { CopyRange } from './copy-range.js';
 import type { CopyOutcome } from './judge-copy.js';
@@ -22,7 +23,7 @@ export function reasonOf(
 ): CopyReason {
   if (copy.outcome === 'mended') {
     const cut = whatIsCut(outline, copy.range, question.remaking);
-    const reasons = [whatIsInFront(outline, copy.range), cut.reason].filter((one) => one !== null);
+    const reasons = [whatIsOutside(outline, copy.range), cut.reason].filter((one) => one !== null);
     return reasons.length > 0 ? { ...cut, reason: reasons.join('; ') } : cut;
   }
   return { reason: copy.outcome === 'incomplete' ? whyIncomplete(question) : copy.reason };
@@ -37,19 +38,18 @@ function whyIncomplete({ unread, absent, remaking }: Question): string | null {
   return `not filled: ${absent.join(', ')} may have what is missing. Give every copy, or add ${options}`;
 }
 
-/** Records in front of the start are none of this segment, but may be the last of another one. */
-function whatIsInFront(outline: Outline, { source, start }: CopyRange): string | null {
-  const offsets = overlapping(joined(chainsOf(outline, source).map(stretchOf)), {
-    first: 0n,
-    last: start - 1n,
-  });
+/** Records of other offsets than the segment's may be the last of another one. What stands behind a seal is nobody's. */
+function whatIsOutside(outline: Outline, { source, start, end, isSeal }: CopyRange): string | null {
+  // Behind a damage, a frame may be part of a value.
+  const isRecord = (run: RunOutline): boolean =>
+    run.chain || (start < end && !isDamage(itemAt(outline.files, run.file).verdict));
+  const runs = outline.runs.filter((run) => sourceOf(outline, run) === source && isRecord(run));
+  const offsets = allWithout(joined(runs.map(stretchOf)), [
+    { first: start, last: end - 1n },
+  ]).filter(({ first }) => !isSeal || first < start);
   return offsets.length > 0
-    ? `mending cuts off ${stretchesText(offsets)}, in front of the recorded start`
+    ? `mending cuts off ${stretchesText(offsets)}: whole, but with no place in this segment`
     : null;
-}
-
-function chainsOf(outline: Outline, source: number | null): RunOutline[] {
-  return outline.runs.filter((run) => run.chain && sourceOf(outline, run) === source);
 }
 
 /** No record is added behind a copy's last whole one unasked: it may never have been acknowledged. */
@@ -64,7 +64,7 @@ function whatIsCut(
     return { reason: records > 0 ? reason : null };
   }
   const size = damage.bytes === null ? '' : `${damage.bytes} bytes of `;
-  const cut = `mending cuts off ${size}damage behind its last whole record`;
+  const cut = `mending cuts off ${size}damage behind its last whole record, from offset ${end} on`;
   const run = outline.runs.find((one) => one.chain && holds(one, end));
   const giver = run && ownerOf(outline, run);
   if (giver && giver.role !== 'donor') {
@@ -73,8 +73,7 @@ function whatIsCut(
   }
   if (segmentFormat(outline, source) === 'batch') {
     return {
-      reason:
-        'what stands behind its last sound batch is cut off: a damaged batch, or one whose offset nothing bears out',
+      reason: `what stands behind its last sound batch is cut off, from offset ${end} on: a damaged batch, or one whose offset nothing bears out`,
     };
   }
   return {
@@ -86,9 +85,10 @@ function whatIsCut(
 
 /** How many records a node reads in a copy at other places than their offsets have. */
 function countMisplaced(outline: Outline, source: number | null): number {
+  const chains = outline.runs.filter((run) => run.chain && sourceOf(outline, run) === source);
   return (
     sumOf(filesOf(outline.files, source), (file) => file.records) -
-    sumOf(chainsOf(outline, source), (run) => run.records)
+    sumOf(chains, (run) => run.records)
   );
 }
 

@@ -38,14 +38,20 @@ test('records of a last file that is gone are named lost by its index, and the s
   });
 });
 
-test('a last record with one flipped bit is healed by the steps, not cut off', () => {
-  const damage = (bytes: Buffer): Buffer =>
-    bytes.fill(bytes.readUInt8(bytes.length - 1) ^ 1, bytes.length - 1);
-  const { place, directory } = activeCluster(
-    [{ from: 0, to: 6, damage }],
-    [{ from: 0, to: 5 }],
-    [{ from: 0, to: 5 }],
-  );
-  expect(followIn(place).status).toBe(0);
-  expect(readFileSync(join(directory('n3'), logName(0)))).toEqual(frames(0, 6));
-});
+test.each([[[6]], [[5, 6]]])(
+  'last records with one flipped bit each are healed by the steps, not cut off: %j',
+  (ends) => {
+    const damage = (bytes: Buffer): Buffer => {
+      for (const at of ends.map((end) => frames(0, end).length - 1))
+        bytes.writeUInt8(bytes.readUInt8(at) ^ 1, at);
+      return bytes;
+    };
+    const { place, directory } = activeCluster(
+      [{ from: 0, to: 6, damage }],
+      [{ from: 0, to: 6 - ends.length }],
+      [{ from: 0, to: 6 - ends.length }],
+    );
+    expect(followIn(place).status).toBe(0);
+    expect(readFileSync(join(directory('n3'), logName(0)))).toEqual(frames(0, 6));
+  },
+);

@@ -96,6 +96,8 @@ export const MISHAPS = {
   'rot in the first record': rot(START, 20),
   'rot in the last file': rot(ROLL, 130),
   'rot in the last record': rot(ROLL, -4),
+  'rot in the last two records': both(rot(ROLL, -4), rot(ROLL, -70)),
+  'a foreign record at the end': append(ROLL, frameOf(900)),
   'blank room in the first file': append(START, Buffer.alloc(300)),
   'blank room in the last file': append(ROLL, Buffer.alloc(300)),
   'a doubled last frame': append(ROLL, frameOf(END - 1)),

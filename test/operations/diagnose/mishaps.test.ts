@@ -82,7 +82,10 @@ async function follow(story: Story, place: Place): Promise<unknown> {
   const needs = segments.map(({ copies }) => copies[0]?.need).filter((need) => need !== 'seal');
   expect(needs, `${place}\n${operator.transcript}`).toEqual([]);
   if (operator.decided.size > 0) return null;
-  expect(heldRecords(cluster, segment, 'roots'), operator.transcript).toEqual(
+  const survivors = operator.transcript.includes('no place')
+    ? heldRecords(cluster, segment, 'kept')
+    : [];
+  expect([...heldRecords(cluster, segment, 'roots'), ...survivors], operator.transcript).toEqual(
     expect.arrayContaining(records),
   );
   return filled;
@@ -134,8 +137,10 @@ test.each(STORIES.map((story) => [story.join('; '), story] as const))(
 );
 
 test.each<[MishapName, string]>([
-  ['a sealed last file cut short', 'bytes of damage behind its last whole record'],
-  ['records in front', 'offsets 98 to 99, in front of the recorded start'],
+  ['a sealed last file cut short', 'from offset 111 on'],
+  ['records in front', 'offsets 98 to 99: whole, but with no place'],
+  ['a foreign record at the end', 'offset 900: whole, but with no place'],
+  ['rot in the last two records', 'from offset 110 on'],
 ])('what a repair cuts off is named and kept first: %s', async (mishap, words) => {
   for (const { segments, steps } of await diagnoseBothWays(
     clusterAfter(['active', [mishap, ALL]]),
