@@ -28,6 +28,8 @@ export interface RepairOptions extends ClusterOptions {
   readonly splice?: boolean;
   /** Put an empty record in the place of one that is whole nowhere, so that those behind it can be read. */
   readonly fillLost?: boolean;
+  /** The data shard for missing copies, where their node has no other of the topic. */
+  readonly shard?: number;
   /** Most copies to mend on one node without `yes`. */
   readonly maxMend?: number;
   /** Go on past `maxMend`, and where it cannot be checked that the nodes are stopped. */
@@ -66,7 +68,7 @@ export async function repair(options: RepairOptions): Promise<Repair> {
 const KNOWN: readonly string[] = [
   ...(['nodes', 'metadata', 'segments', 'ignoreFormat', 'jobs', 'progress', 'apply'] as const),
   ...(['out', 'quarantine', 'donors', 'prefer', 'without', 'healBits', 'splice'] as const),
-  ...(['fillLost', 'maxMend', 'yes'] as const),
+  ...(['fillLost', 'shard', 'maxMend', 'yes'] as const),
 ] satisfies (keyof RepairOptions)[];
 
 function requestOf(options: RepairOptions): RepairRequest {
@@ -109,6 +111,8 @@ function requestOf(options: RepairOptions): RepairRequest {
       splice: options.splice === true,
       fillLost: options.fillLost === true,
     },
+    shard:
+      options.shard === undefined ? null : BigInt(requireWholeNumber('shard', options.shard, 0)),
     maxMend: maxMend === undefined ? null : requireWholeNumber('maxMend', maxMend, 0),
     quarantine: quarantine === false ? null : textOf('quarantine', quarantine),
     out: out === undefined ? null : textOf('out', out),

@@ -11,7 +11,7 @@ import { IGNORE_FORMAT, RUNNER_OPTIONS } from '../options/common.js';
 import type { ValuesOf } from '../options/kinds.js';
 import { flagOption, parsedOption, textOption, listOption } from '../options/kinds.js';
 import { METADATA, NODES } from '../options/nodes.js';
-import { wholeNumber } from '../options/parsers.js';
+import { wholeNumber, parseOffset } from '../options/parsers.js';
 import { planFirst } from '../plan-first.js';
 
 const OPTIONS = {
@@ -34,6 +34,11 @@ const OPTIONS = {
     '--without <node>',
     'level and fill though its copy is not at hand: it is lost for good, or among the donors',
     String,
+  ),
+  shard: parsedOption(
+    '--shard <n>',
+    'the data shard for missing copies, where their node has no other of the topic',
+    parseOffset,
   ),
   out: textOption(
     '--out <dir>',

@@ -157,3 +157,13 @@ export function isForeignName(name: string): boolean {
   if (!/^[A-Za-z0-9_-]+$/.test(name) || name.length % 4 === 1) return false;
   return Buffer.from(name, 'base64url')[0] === 131;
 }
+
+export function shardName(shard: bigint): string {
+  return `shard_${shard}`;
+}
+
+/** The number of the shard that a copy lies in; `null` for the log root itself. */
+export function shardOf(copyPath: string): bigint | null {
+  const parent = copyPath.split('/').at(-2);
+  return parent !== undefined && isShardName(parent) ? BigInt(parent.slice('shard_'.length)) : null;
+}

@@ -41,7 +41,12 @@ export function* chooseSegments(
     const stray = others.map(({ node }) => node);
     const copies = (judging ? [...replicas, ...others] : replicas).map((holder) => {
       const { node, root } = holder;
-      return { node, root, place: locate(holder, segment), isStray: others.includes(holder) };
+      return {
+        node,
+        root,
+        place: locate(nodes, holder, segment),
+        isStray: others.includes(holder),
+      };
     });
     if (copies.length === 0) {
       skip({ segment, reason: 'replica_not_supplied', stray });
@@ -71,11 +76,16 @@ export function* chooseSegments(
   }
 }
 
-function locate({ copies, complete, problems }: ComparedNode, segment: string): CopyLocation {
+function locate(
+  nodes: ComparedNodes,
+  { node, copies, complete, problems }: ComparedNode,
+  segment: string,
+): CopyLocation {
   const place = copies.get(segment);
   if (typeof place === 'string') return { kind: 'directory', path: place };
   if (place) return { kind: 'inventory', entry: place };
-  if (complete && !copies.has(segment)) return { kind: 'missing' };
+  if (complete && !copies.has(segment))
+    return { kind: 'missing', path: nodes.placeFor(node, segment) };
   const obstacle = problems.find(({ path }) => basename(path) === segment) ?? problems[0] ?? null;
   return { kind: 'unreadable', obstacle };
 }

@@ -171,7 +171,7 @@ function localCopy(
     {
       node,
       logRoot: root,
-      directory: exists ? place.path : join(root, segment),
+      directory: ('path' in place ? place.path : null) ?? join(root, segment),
       exists,
       obstacle,
       skipped,

@@ -88,6 +88,17 @@ export class ComparedNodes {
     return isUnknown ? this.holders(segment) : this.nodes;
   }
 
+  /** Where a node's missing copy belongs; `null` if that is not known here. */
+  placeFor(name: string, segment: string): string | null {
+    const listing = this.#listings.find(({ node }) => node === name)?.copies;
+    return listing
+      ? listing.placeFor(
+          segment,
+          this.#listings.map(({ copies }) => copies),
+        )
+      : null;
+  }
+
   #named(names: readonly string[]): ComparedNode[] {
     const numbers: number[] = [];
     for (const name of names) {

@@ -16,7 +16,8 @@ export interface CopyToCompare {
 export type CopyLocation =
   | { readonly kind: 'directory'; readonly path: string }
   | { readonly kind: 'inventory'; readonly entry: EntryPlace }
-  | { readonly kind: 'missing' }
+  /** With where it belongs, if that is known here. */
+  | { readonly kind: 'missing'; readonly path: string | null }
   | { readonly kind: 'unreadable'; readonly obstacle: Problem | null };
 
 export function directoriesOf(copies: readonly CopyToCompare[]): string[] {

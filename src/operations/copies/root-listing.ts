@@ -8,6 +8,9 @@ import {
   isSegmentName,
   isShardName,
   mayHoldCopies,
+  parseSegmentName,
+  shardName,
+  shardOf,
 } from '../../format/layout/names.js';
 import { breathe } from '../work/breathe.js';
 import type { Problem } from '../work/problem.js';
@@ -112,6 +115,9 @@ export class RootListing {
   mayHoldBatches = true;
   readonly #parents = new Map<string, string>();
   readonly #obstacles = new Map<string, Problem>();
+  /** By topic, the shard that its copies lie in. */
+  readonly #shards = new Map<string, bigint>();
+  #hasShards = false;
 
   private constructor(root: string) {
     this.root = root;
@@ -131,8 +137,10 @@ export class RootListing {
         listing.problems.push(...checkFormat(disk, root, marker));
         listing.mayHoldBatches = takesBatches(disk, root, marker);
       }
+      const entries = disk.readDirectory(root);
+      listing.#hasShards = entries.some(({ name }) => isShardName(name));
       await withProgress(progress, null, 'copies', async () => {
-        for (const copy of copiesBelow(disk, root, obstacles)) {
+        for (const copy of copiesBelow(disk, root, obstacles, entries)) {
           listing.#add(copy);
           progress?.advance(1);
           await breathe();
@@ -169,6 +177,28 @@ export class RootListing {
     return join(this.#parents.get(segment) ?? this.root, segment);
   }
 
+  /**
+   * Where a copy that is missing belongs: a node with several data shards keeps each topic in one of them.
+   *
+   * @param fellows the other nodes' roots, which tell that shard where this one has lost the whole topic.
+   * @param shard the one to take then instead.
+   * @returns `null` if it has shards, and nothing tells which.
+   */
+  placeFor(
+    segment: string,
+    fellows: readonly RootListing[],
+    shard: bigint | null = null,
+  ): string | null {
+    if (!this.#hasShards && this.#parents.size > 0) return join(this.root, segment);
+    const topic = topicOf(segment);
+    const number =
+      this.#shards.get(topic) ??
+      shard ??
+      fellows.flatMap((fellow) => fellow.#shards.get(topic) ?? [])[0];
+    if (number !== undefined) return join(this.root, shardName(number), segment);
+    return this.#hasShards ? null : join(this.root, segment);
+  }
+
   /** Why it is not known which directory is a segment's copy, or whether there is one. */
   obstacleOf(segment: string): Problem | null {
     if (this.has(segment) || this.complete) return this.#obstacles.get(segment) ?? null;
@@ -179,6 +209,8 @@ export class RootListing {
   #add({ parent, name }: CopyEntry): void {
     if (!this.has(name)) {
       this.#parents.set(name, parent);
+      const shard = parent === this.root ? null : shardOf(join(parent, name));
+      if (shard !== null) this.#shards.set(topicOf(name), shard);
       return;
     }
     const path = join(parent, name);
@@ -197,6 +229,10 @@ export class RootListing {
     this.#parents.set(name, dirname(problem.path));
     this.#obstacles.set(name, problem);
   }
+}
+
+function topicOf(segment: string): string {
+  return parseSegmentName(segment)?.topic ?? segment;
 }
 
 /** Those that are not of copies of other segments alone. */

@@ -6,7 +6,7 @@ import type { JsonNode } from '../../control-plane/json-node.js';
 import { parseJson } from '../../control-plane/json-node.js';
 import { decodeUtf8 } from '../../control-plane/document-text.js';
 import type { Disk } from '../../disk/disk.js';
-import { fileStem, LOG_SUFFIX } from '../../format/layout/names.js';
+import { fileStem, LOG_SUFFIX, shardName } from '../../format/layout/names.js';
 import { TAIL_CLASSES } from '../../format/scan/tail.js';
 import { unmeasured, COPY_STATUSES } from '../../policy/holdings/copy-holding.js';
 import type { ComparedFile, CopyHolding } from '../../policy/holdings/copy-holding.js';
@@ -77,7 +77,7 @@ function readInventoryEntry(
   const isRead = holding.status !== 'unreadable';
   const files = [...log.field('files').elements('an array of files')];
   const scanned = isRead ? scannedFiles(files, holding.files, ranges, seal) : null;
-  const shard = copy.field('shard').nullable((number) => `shard_${number.u64()}`);
+  const shard = copy.field('shard').nullable((number) => shardName(number.u64()));
   const directory = shard === null ? segment : join(shard, segment);
   return {
     reading: {

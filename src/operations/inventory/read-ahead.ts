@@ -1,6 +1,7 @@
 import { basename } from 'node:path';
 import { itemAt } from '../../basics/lists.js';
 import type { Disk } from '../../disk/disk.js';
+import { shardOf } from '../../format/layout/names.js';
 import type { RangeRule } from '../../policy/holdings/held-range.js';
 import { listEarly } from '../copies/copy-files.js';
 import type { RootListing } from '../copies/root-listing.js';
@@ -10,7 +11,6 @@ import { totalBytes } from '../work/progress.js';
 import type { CopiesToInventory, InventoriedCopy, InventoryLine } from './inventory-copies.js';
 import { unreadCopy } from './inventory-copies.js';
 import { inventoryJob } from './inventory-job.js';
-import { shardOf } from './take-inventory.js';
 
 /** A smaller copy is read again sooner than held. */
 const WORTH_HOLDING_BYTES = 1024 * 1024;

@@ -1,9 +1,8 @@
-import { basename, dirname } from 'node:path';
 import type { MeasuredCopy } from '../../control-plane/inventory.js';
 import type { Disk } from '../../disk/disk.js';
 import { StorageError } from '../../errors.js';
 import type { SettledClaim } from '../../format/layout/markers.js';
-import { isShardName } from '../../format/layout/names.js';
+import { shardOf } from '../../format/layout/names.js';
 import { RootListing } from '../copies/root-listing.js';
 import type { RootOptions } from '../copies/root-listing.js';
 import { probeFile } from '../reading/probe.js';
@@ -109,9 +108,3 @@ export function measureCopy(disk: Disk, files: CopyFiles, hasBatches: boolean): 
 }
 
 export const UNMEASURED = { storedBytes: null, fenced: null, settled: null };
-
-/** Number of the shard directory that a copy lies in. */
-export function shardOf(copyPath: string): bigint | null {
-  const parent = basename(dirname(copyPath));
-  return isShardName(parent) ? BigInt(parent.slice('shard_'.length)) : null;
-}

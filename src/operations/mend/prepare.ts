@@ -17,6 +17,7 @@ import {
   SETTLED_MARKER,
   SIDECAR_SUFFIX,
   fileStem,
+  shardOf,
 } from '../../format/layout/names.js';
 import { DEFAULT_INDEX_INTERVAL, SIDECAR_ENTRY_BYTES } from '../../format/sidecar/sidecar.js';
 import type { FileChange } from '../../policy/copy-change.js';
@@ -52,7 +53,8 @@ export function* prepareMendSteps(disk: Disk, plan: CopyMend): Steps<PreparedMen
   requireAsSeen(disk, plan.seen);
   const { directory } = plan;
   try {
-    const directoryMade = makeIfMissing(disk, plan);
+    if (shardOf(directory) !== null) makeIfMissing(disk, dirname(directory));
+    const directoryMade = makeIfMissing(disk, directory);
     removeLeftOvers(disk, directory);
     const presentFiles = listForChange(disk, plan.logRoot, directory);
     requireRoom(disk, directory, sumOf(plan.files, roomOf) + 2 * BLOCK_BYTES, 'for the new files');
@@ -79,7 +81,7 @@ export function removeIfMade(disk: Disk, { directory, exists }: CopyMend): void 
   if (!exists && disk.readDirectory(directory).length === 0) disk.removeDirectory(directory);
 }
 
-function makeIfMissing(disk: Disk, { directory }: CopyMend): boolean {
+function makeIfMissing(disk: Disk, directory: string): boolean {
   if (isThere(disk, directory)) return false;
   makeDirectoryForOwner(disk, directory);
   disk.syncDirectory(dirname(directory));

@@ -2,7 +2,7 @@ import { join } from 'node:path';
 import type { ListedSegment } from '../../control-plane/listed-segment.js';
 import type { Snapshot } from '../../control-plane/snapshot.js';
 import type { Disk } from '../../disk/disk.js';
-import { InvalidInputError } from '../../errors.js';
+import { InvalidInputError, RefusedError } from '../../errors.js';
 import { aimOf, whySkipped } from '../../policy/judge/question.js';
 import { nearest } from '../../policy/nearest.js';
 import type { Remaking } from '../../policy/repair/made-record.js';
@@ -30,6 +30,8 @@ export interface TaskInputs {
   readonly donors: readonly string[];
   /** Nodes without whose copies the others are to do. */
   readonly without: readonly string[];
+  /** For missing copies of a topic of which their node has no other. */
+  readonly shard?: bigint | null;
   readonly prefer: string | null;
   readonly remaking: Remaking;
   /** Directory of the log root that new copies are to be written into. */
@@ -88,16 +90,22 @@ function chooseNames({ nodes, snapshot, segments }: TaskInputs): string[] {
 function taskOf(
   disk: Disk,
   segment: string,
-  { nodes, snapshot, without, prefer, remaking, out }: TaskInputs,
+  { nodes, snapshot, without, prefer, remaking, out, shard }: TaskInputs,
   donors: readonly Donor[],
 ): RepairTask {
   const entry = snapshot?.byName.get(segment) ?? null;
   const isLeftOut = isUnlisted(segment, snapshot);
   const nodeNames = nodes.map(({ gate }) => gate.node);
+  const placeIn = (listing: RootListing) =>
+    listing.placeFor(
+      segment,
+      nodes.flatMap((node) => node.listing ?? []),
+      shard,
+    );
   return {
     segment,
     ...aimOf(entry, nodeNames, without),
-    copies: nodes.flatMap((node) => copyOf(disk, segment, node, entry, isLeftOut) ?? []),
+    copies: nodes.flatMap((node) => copyOf(disk, segment, node, entry, isLeftOut, placeIn) ?? []),
     donors: donors.filter((donor) => donor.segment === segment),
     prefer,
     remaking,
@@ -112,19 +120,24 @@ function copyOf(
   { gate, listing }: NodeToRepair,
   entry: ListedSegment | null,
   isLeftOut: boolean,
+  placeIn: (listing: RootListing) => string | null,
 ): TaskCopy | null {
   const { node, realRoot } = gate;
   // Without metadata, a root that cannot be listed may have a copy of everything.
   const isReplica = entry ? entry.replicaSet.includes(node) : listing?.complete !== true;
   const exists = listing?.has(segment) === true;
   if (!exists && !isReplica) return null;
-  const directory = listing?.get(segment) ?? join(realRoot, segment);
+  const place = listing && (exists ? listing.directoryOf(segment) : placeIn(listing));
+  const directory = place ?? join(realRoot, segment);
   const obstacle = listing
     ? listing.obstacleOf(segment)
     : gate.obstacle && toProblem(directory, gate.obstacle);
   const early = exists && !obstacle ? listEarly(disk, directory) : null;
   const skipped = whySkipped(isLeftOut, entry !== null && !isReplica);
-  const barred = gate.readable && gate.obstacle ? toProblem(directory, gate.obstacle) : null;
+  const refusal =
+    (gate.readable ? gate.obstacle : null) ??
+    (listing && place === null ? withoutShard(directory) : null);
+  const barred = refusal && toProblem(directory, refusal);
   return {
     node,
     logRoot: realRoot,
@@ -136,4 +149,11 @@ function copyOf(
     barred,
     begun: null,
   };
+}
+
+function withoutShard(directory: string): RefusedError {
+  return new RefusedError(
+    'ENOSHARD',
+    `${directory}: refused, the node has data shards, and nothing tells which one has this topic: add --shard N`,
+  );
 }

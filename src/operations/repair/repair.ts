@@ -46,6 +46,8 @@ export interface RepairRequest {
   readonly prefer: string | null;
   /** Nodes whose copies are not at hand, and that the others are to do without. */
   readonly without: readonly string[];
+  /** For missing copies of a topic of which their node has no other. */
+  readonly shard?: bigint | null;
   /** What may be tried on records that are whole nowhere. */
   readonly remaking: Remaking;
   /** Copies that may be mended on one node; `null` for the usual limit. */

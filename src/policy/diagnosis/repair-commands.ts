@@ -1,7 +1,7 @@
 import type { GivenOption } from '../command-call.js';
 import { callWords, optionsOf } from '../command-call.js';
 import { groupBy } from '../../basics/lists.js';
-import { mendingCall } from '../holdings/piece-calls.js';
+import { mendingCall, shardOptions } from '../holdings/piece-calls.js';
 import { ALWAYS_ALLOWED } from '../repair/mend-limit.js';
 import { goesWhole, guestRoot, piecesFor } from './carrying.js';
 import { hasLogFile } from '../judge/copy-state.js';
@@ -111,6 +111,7 @@ function callThere(target: DueCopy, diagnosis: SegmentDiagnosis, plan: StepInput
     return [
       ...optionsOn(host, plan),
       ...guests,
+      ...shardOptions(others),
       ...namedSegments([target]),
       ...doWithout(others.filter((copy) => !hasLogFile(copy))),
       ...limit,

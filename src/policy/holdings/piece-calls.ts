@@ -1,7 +1,8 @@
 import { basename, join } from 'node:path';
 import { itemAt } from '../../basics/lists.js';
+import { shardOf } from '../../format/layout/names.js';
 import type { CommandCall, GivenOption } from '../command-call.js';
-import { callWords, isPipePath } from '../command-call.js';
+import { callWords, isPipePath, optionsOf } from '../command-call.js';
 import type { Piece } from './pieces.js';
 
 export type SegmentPiece = Piece & { readonly segment: string };
@@ -108,7 +109,7 @@ export function mendingCall(
     ...optionsThere(node, root, sharedOptions),
     { flag: '--segment', value: segment },
   ];
-  return { name: 'repair', options: [...options, ...donors] };
+  return { name: 'repair', options: [...options, ...shardOptions(pieces), ...donors] };
 }
 
 /** What a command that changes a node's copies is given on the node's host, whatever directory it runs in. */
@@ -126,4 +127,14 @@ export function optionsThere(
     ...sharedOptions.filter(({ flag }) => flag !== '--metadata'),
     { flag: '--quarantine', value: besideRoot(root, 'malachi-quarantine') },
   ];
+}
+
+/** A host that has lost a whole topic does not know its shard: other copies do. */
+export function shardOptions(
+  copies: readonly { readonly directory: string | null }[],
+): GivenOption[] {
+  const shards = copies.flatMap(
+    ({ directory }) => (directory === null ? null : shardOf(directory)) ?? [],
+  );
+  return optionsOf('--shard', shards.slice(0, 1).map(String));
 }

@@ -108,6 +108,11 @@ export const errorCodes: ExplanationGroup = {
       'Most likely the wrong volume is mounted, or none. If it is meant, add --yes or a larger --max-mend.',
     ),
     code(
+      'ENOSHARD',
+      'it is not known in which data shard a missing copy belongs',
+      'No given node has its topic. See in which shard_<n> another replica has it, and add --shard with that number.',
+    ),
+    code(
       'EBADNAME',
       'a name is not one that the system writes',
       'A log file is named by 20 digits and .log: its first offset. Other names cannot be read as one.',
