@@ -26,6 +26,12 @@ export interface RecordsRule {
   readonly algorithm: string;
   readonly rangeRecords: bigint;
   readonly rangeBytes: bigint;
+  /** Offsets around which each record has a digest of its own. */
+  readonly exact?: readonly {
+    readonly segment: string;
+    readonly first: bigint;
+    readonly last: bigint;
+  }[];
 }
 
 export interface InventoryNode {
@@ -139,6 +145,13 @@ function readRule(root: JsonNode): RecordsRule {
     algorithm: root.field('algorithm').text('the name of a digest'),
     rangeRecords: root.field('range_records').u64(),
     rangeBytes: root.field('range_bytes').u64(),
+    ...(root.has('exact') && {
+      exact: [...root.field('exact').elements('an array of offsets')].map((stretch) => ({
+        segment: stretch.object('offsets, an object').field('segment').text("a segment's name"),
+        first: stretch.field('first').u64(),
+        last: stretch.field('last').u64(),
+      })),
+    }),
   };
 }
 

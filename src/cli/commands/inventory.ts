@@ -17,9 +17,9 @@ import type { Context } from '../context.js';
 import { noteClusters, noteEmptyRoots } from '../notes.js';
 import { IGNORE_FORMAT, RUNNER_OPTIONS } from '../options/common.js';
 import type { ValuesOf } from '../options/kinds.js';
-import { flagOption, parsedOption, textOption } from '../options/kinds.js';
+import { flagOption, parsedOption, textOption, listOption } from '../options/kinds.js';
 import { NODES, requireNodes } from '../options/nodes.js';
-import { wholeNumber } from '../options/parsers.js';
+import { wholeNumber, parseSegmentStretch } from '../options/parsers.js';
 import { withNewFile } from '../output-file.js';
 import { maxRateOption, readerFor } from '../paced-reader.js';
 import { packageVersion } from '../version.js';
@@ -32,6 +32,11 @@ const OPTIONS = {
     '--range-records <n>',
     `with --records: offsets that are digested together (default: ${DEFAULT_RANGE_RULE.rangeRecords})`,
     wholeNumber(1, MAX_RANGE_RECORDS),
+  ),
+  exact: listOption(
+    '--exact <offsets>',
+    'with --records: digest each record of SEGMENT:FIRST-LAST alone; the same on all hosts',
+    parseSegmentStretch,
   ),
   maxRate: maxRateOption('with --records: '),
   out: textOption(
@@ -93,10 +98,15 @@ async function placeOf(
 }
 
 async function writeSizes(context: Context, options: Options, sink: ResultSink): Promise<void> {
-  const { nodes, rangeRecords, maxRate } = options;
-  if (rangeRecords !== null || maxRate !== null) {
-    const flag = rangeRecords === null ? '--max-rate' : '--range-records';
-    throw new InvalidInputError(`${flag}: expected --records beside it, found none`);
+  const { nodes, rangeRecords, maxRate, exact } = options;
+  const values = {
+    '--range-records': rangeRecords,
+    '--max-rate': maxRate,
+    '--exact': exact[0] ?? null,
+  };
+  for (const [flag, value] of Object.entries(values)) {
+    if (value !== null)
+      throw new InvalidInputError(`${flag}: expected --records beside it, found none`);
   }
   const { takeInventory } = await import('../../operations/inventory/take-inventory.js');
   const takenAt = Date.now();
@@ -116,6 +126,7 @@ async function writeRecords(context: Context, options: Options, sink: ResultSink
   const rule = {
     ...DEFAULT_RANGE_RULE,
     ...(options.rangeRecords !== null && { rangeRecords: options.rangeRecords }),
+    ...(options.exact.length > 0 && { exact: options.exact }),
   };
   const progress = context.progressBeside(options);
   const { disk, runner } = await readerFor(context, options);

@@ -1,6 +1,7 @@
 import { InvalidArgumentError } from 'commander';
 import { MAX_U64 } from '../../basics/bigints.js';
 import type { Rules } from '../../format/frame-format.js';
+import type { SegmentStretch } from '../../policy/holdings/stretches.js';
 
 const BYTE_UNITS: Readonly<Record<string, number>> = {
   '': 1,
@@ -58,6 +59,13 @@ export function parseOffset(text: string): bigint {
     throw new InvalidArgumentError('Expected a whole number from 0 to 2^64-1.');
   }
   return offset;
+}
+
+export function parseSegmentStretch(text: string): SegmentStretch {
+  const [, segment, first, last] = /^([^/]+):(\d+)-(\d+)$/.exec(text) ?? [];
+  if (!segment || !first || !last || BigInt(first) > BigInt(last))
+    throw new InvalidArgumentError('Expected a segment and offsets, such as orders-r0-s4:100-199.');
+  return { segment, first: parseOffset(first), last: parseOffset(last) };
 }
 
 export function parseRelease(text: string): Rules {

@@ -1,6 +1,7 @@
 import { basename } from 'node:path';
 import type { ListedSegment } from '../../control-plane/listed-segment.js';
 import type { Snapshot } from '../../control-plane/snapshot.js';
+import { ruleFor } from '../../policy/holdings/held-range.js';
 import { aimOf } from '../../policy/judge/question.js';
 import { isUnlisted, segmentNames } from '../nodes/segment-targets.js';
 import type { CopiesToCompare } from './compare-copies.js';
@@ -62,7 +63,7 @@ export function* chooseSegments(
       copies,
       live,
       drawn,
-      rule: nodes.rule,
+      rule: nodes.rule && ruleFor(nodes.rule, segment),
       // The pieces of a mere comparison level no copies: their nodes may run.
       aim: judging ? aim : { ...aim, activeFrom: null },
       ...(judging && {

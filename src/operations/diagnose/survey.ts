@@ -3,19 +3,20 @@ import type { InventoryHead } from '../../control-plane/inventory-head.js';
 import type { Snapshot } from '../../control-plane/snapshot.js';
 import type { Disk } from '../../disk/disk.js';
 import type { GivenOption } from '../../policy/command-call.js';
+import type { SegmentStretch } from '../../policy/holdings/stretches.js';
 import { passes } from '../../policy/judge/compare-verdict.js';
 import type { ComparedSegment } from '../../policy/judge/compare-verdict.js';
 import type { ComparedFacts } from '../../policy/judge/copy-state.js';
 import { isHealthy, onlyLags } from '../../policy/judge/health.js';
 import type { GivenNode, StepInputs } from '../../policy/diagnosis/step-inputs.js';
 import { DEFAULT_RANGE_RULE } from '../../policy/holdings/held-range.js';
-import type { Stretch } from '../../policy/holdings/stretches.js';
 import { joined } from '../../policy/holdings/stretches.js';
 import type { Mending } from '../../policy/judge/mending.js';
 import { standingOfSegment } from '../../policy/judge/seal-standing.js';
 import type { ComparisonEnd, ExaminedSegment } from '../compare/compare.js';
 import { examineStream } from '../compare/compare.js';
 import type { ListOptions } from '../compare/compared-nodes.js';
+import { ruleOf } from '../inventory/open-inventories.js';
 import { emptyRoots } from '../nodes/empty-roots.js';
 import type { NodeRoot } from '../nodes/nodes.js';
 import type { JobRunner } from '../work/jobs.js';
@@ -51,7 +52,7 @@ export interface DiagnoseRequest extends Pick<ListOptions, 'onInventories' | 'dr
 /** What comparing all copies came to. Of healthy segments next to nothing is held. */
 export interface Survey extends Pick<
   StepInputs,
-  'nodes' | 'absent' | 'running' | 'emptyNodes' | 'isApart' | 'mendings' | 'rangeRecords'
+  'nodes' | 'absent' | 'running' | 'emptyNodes' | 'isApart' | 'mendings' | 'rule'
 > {
   readonly comparison: ComparisonEnd;
   /** Those whose log roots have nothing in them that a node writes. */
@@ -63,7 +64,7 @@ export interface Survey extends Pick<
   readonly lagging: readonly LocatedSegment[];
   /** Segments whose given copies agree, and of which others were kept. */
   readonly onceKept: readonly LocatedSegment[];
-  readonly filled: readonly (Stretch & { readonly segment: string })[];
+  readonly filled: readonly SegmentStretch[];
 }
 
 interface Surroundings {
@@ -88,7 +89,7 @@ export async function survey(
   const unhealthy: ComparedFacts[] = [];
   const lagging: LocatedSegment[] = [];
   const onceKept: LocatedSegment[] = [];
-  const filled: Survey['filled'][number][] = [];
+  const filled: SegmentStretch[] = [];
   const mendings = new Map<string, Mending>();
   const options: ListOptions = {
     ignoreFormat,
@@ -151,7 +152,6 @@ export async function survey(
     ...emptyRoots(disk, roots),
     ...heads.flatMap((head) => head.nodes.filter(({ isEmpty }) => isEmpty)),
   ];
-  const rangeRecords = heads[0]?.rule?.rangeRecords ?? null;
   return {
     comparison,
     unhealthy,
@@ -166,7 +166,7 @@ export async function survey(
     running: [...nodes.keys()].filter(runs),
     bareNodes,
     emptyNodes: presence.emptyNodes(bareNodes, segments !== undefined),
-    rangeRecords: Number(rangeRecords) === DEFAULT_RANGE_RULE.rangeRecords ? null : rangeRecords,
+    rule: (heads[0] && ruleOf(heads[0])) ?? DEFAULT_RANGE_RULE,
   };
 }
 

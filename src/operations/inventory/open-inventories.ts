@@ -4,6 +4,7 @@ import type { Disk } from '../../disk/disk.js';
 import { withFile } from '../../disk/file-source.js';
 import { InvalidInputError } from '../../errors.js';
 import type { RangeRule } from '../../policy/holdings/held-range.js';
+import { exactWords } from '../../policy/holdings/held-range.js';
 import { withNamedFile } from '../nodes/metadata.js';
 import type { Copies } from '../nodes/segment-targets.js';
 import type { EntryPlace } from './entry-places.js';
@@ -71,6 +72,14 @@ function refuseOther(head: InventoryHead, first: InventoryHead): void {
   }
   const firstRule = first.rule;
   if (!firstRule) return;
+  const [ownWords, firstWords] = [rule, firstRule].map(
+    ({ exact }) => exactWords(exact).join(' ') || 'none',
+  );
+  if (ownWords !== firstWords) {
+    throw new InvalidInputError(
+      `${name}: expected the --exact of ${first.name} (${firstWords}), found ${ownWords}: take both with the same`,
+    );
+  }
   for (const [key, flag] of [
     ['rangeRecords', 'records'],
     ['rangeBytes', 'bytes'],
@@ -83,6 +92,12 @@ function refuseOther(head: InventoryHead, first: InventoryHead): void {
   }
 }
 
-function ruleOf({ rule }: InventoryHead): RangeRule | null {
-  return rule && { rangeRecords: Number(rule.rangeRecords), rangeBytes: Number(rule.rangeBytes) };
+export function ruleOf({ rule }: InventoryHead): RangeRule | null {
+  return (
+    rule && {
+      rangeRecords: Number(rule.rangeRecords),
+      rangeBytes: Number(rule.rangeBytes),
+      ...(rule.exact && { exact: rule.exact }),
+    }
+  );
 }

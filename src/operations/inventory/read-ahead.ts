@@ -3,6 +3,7 @@ import { itemAt } from '../../basics/lists.js';
 import type { Disk } from '../../disk/disk.js';
 import { shardOf } from '../../format/layout/names.js';
 import type { RangeRule } from '../../policy/holdings/held-range.js';
+import { ruleFor } from '../../policy/holdings/held-range.js';
 import { listEarly } from '../copies/copy-files.js';
 import type { RootListing } from '../copies/root-listing.js';
 import type { Job } from '../work/job-queue.js';
@@ -81,7 +82,11 @@ export class ReadAhead {
         this.#heldBytes += bytes;
         paths.push(other);
       }
-      yield { path, bytes: bytes * paths.length, input: { paths, early, rule } };
+      yield {
+        path,
+        bytes: bytes * paths.length,
+        input: { paths, early, rule: ruleFor(rule, segment) },
+      };
     }
   }
 }

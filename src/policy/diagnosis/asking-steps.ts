@@ -1,7 +1,10 @@
 import { join } from 'node:path';
 import { callWords, hostOf, metadataCall, optionsOf, isPipePath } from '../command-call.js';
 import { groupBy } from '../../basics/lists.js';
+import { notKnownOf, offsetsToDigest } from '../findings/segments/not-known.js';
+import { DEFAULT_RANGE_RULE, exactWords } from '../holdings/held-range.js';
 import { UNKNOWN_ROOT, fileWord, piecesDirectory } from '../holdings/piece-calls.js';
+import { joined, without } from '../holdings/stretches.js';
 import type { SegmentDiagnosis } from '../judge/diagnose-segment.js';
 import { keepCommands } from './keeping.js';
 import type { StepInputs } from './step-inputs.js';
@@ -68,6 +71,31 @@ export function addAbsent(
   }
 }
 
+/** More are asked about in the next round. */
+const MOST_QUESTIONS = 100;
+
+/** The plan with inventories that answer what the given ones leave open; `null` where the repairs will, or no inventory can. */
+export function withFinerRule(
+  segments: readonly SegmentDiagnosis[],
+  plan: StepInputs,
+): StepInputs | null {
+  const { rangeRecords, exact = [] } = plan.rule;
+  // Repairs change no stray copy; and where whole copies are asked for, they had their turn.
+  const doubts = segments
+    .filter(({ copies }) => plan.wholeCopies || copies.some(({ state }) => state === 'stray'))
+    .flatMap((diagnosis) => notKnownOf(diagnosis.segment, diagnosis));
+  const questions = offsetsToDigest(doubts).filter(
+    (stretch) =>
+      without(stretch, joined(exact.filter(({ segment }) => segment === stretch.segment))).length >
+      0,
+  );
+  if (rangeRecords === 1 || questions.length === 0) return null;
+  return {
+    ...plan,
+    rule: { ...plan.rule, exact: [...exact, ...questions.slice(0, MOST_QUESTIONS)] },
+  };
+}
+
 /** Has the given inventories taken anew. */
 export function addInventories(steps: StepList, plan: StepInputs): void {
   for (const [file, nodes] of groupBy([...plan.nodes], ([, { inventory }]) => inventory)) {
@@ -83,6 +111,7 @@ function takingInventory(
   plan: StepInputs,
 ): Partial<Step> {
   const [[host, root] = ['', null]] = roots;
+  const { rangeRecords, exact } = plan.rule;
   const from = join(piecesDirectory(root), `${fileWord(host)}.json`);
   const options = [
     { flag: '--records' },
@@ -90,7 +119,11 @@ function takingInventory(
       '--node',
       [...roots].map((pair) => pair.join('=')),
     ),
-    ...optionsOf('--range-records', plan.rangeRecords === null ? [] : [`${plan.rangeRecords}`]),
+    ...optionsOf(
+      '--range-records',
+      rangeRecords === DEFAULT_RANGE_RULE.rangeRecords ? [] : [`${rangeRecords}`],
+    ),
+    ...optionsOf('--exact', exactWords(exact)),
     ...plan.inputs.filter(({ flag }) => flag === '--ignore-format'),
     { flag: '--out', value: from },
   ];

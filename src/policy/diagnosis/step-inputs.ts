@@ -2,6 +2,7 @@ import { join } from 'node:path';
 import type { GivenOption } from '../command-call.js';
 import { optionsOf } from '../command-call.js';
 import { groupBy } from '../../basics/lists.js';
+import type { RangeRule } from '../holdings/held-range.js';
 import { optionsThere } from '../holdings/piece-calls.js';
 import type { Mending } from '../judge/mending.js';
 import { NO_MENDING } from '../judge/mending.js';
@@ -38,8 +39,8 @@ export interface StepInputs extends KeepingPlace {
   /** Paths; none if nobody knows what was recorded. */
   readonly metadata: readonly string[];
   readonly nodes: ReadonlyMap<string, GivenNode>;
-  /** How many offsets the given inventories digest together, if not the usual number. */
-  readonly rangeRecords: bigint | null;
+  /** How new inventories are to digest records: as the given ones do. */
+  readonly rule: RangeRule;
   /** Nodes of replica sets that were not given, and those that the others are to do without. */
   readonly absent: readonly string[];
   readonly without: readonly string[];

@@ -6,6 +6,7 @@ import {
   addListing,
   diagnosing,
   takingMetadata,
+  withFinerRule,
 } from './asking-steps.js';
 import type { CopyDiagnosis, SegmentDiagnosis } from '../judge/diagnose-segment.js';
 import { copiesToKeep, keepCommands, recordWords } from './keeping.js';
@@ -21,8 +22,8 @@ import { addFinishing } from './finishing.js';
 /** Plans the way to a healthy cluster; empty if it is one. Where something is not known yet, it ends in another diagnosis. */
 export function planSteps(diagnoses: readonly SegmentDiagnosis[], plan: StepInputs): Step[] {
   const steps = new StepList();
-  const again = (kind: StepKind, flags: readonly string[] = []): Step[] => {
-    if (steps.all.some((step) => step.kind !== 'look')) addInventories(steps, plan);
+  const again = (kind: StepKind, flags: readonly string[] = [], nextPlan = plan): Step[] => {
+    if (steps.all.some((step) => step.kind !== 'look')) addInventories(steps, nextPlan);
     steps.add(kind, diagnosing(steps, flags, plan));
     return steps.all;
   };
@@ -75,9 +76,12 @@ export function planSteps(diagnoses: readonly SegmentDiagnosis[], plan: StepInpu
     return steps.all;
   }
   // What a person has chosen, whether the seal had room for filling, and whether hosts came to one end is seen first.
+  const finerPlan = plan.running.length > 0 ? null : withFinerRule(segments, plan);
   const isOpen =
-    steps.has('decide', 'rescue', 'fill') || (plan.isApart && steps.has('repair', 'settle'));
-  if (isOpen) again('diagnose', plan.isApart ? ['--whole-copies'] : []);
+    finerPlan !== null ||
+    steps.has('decide', 'rescue', 'fill') ||
+    (plan.isApart && steps.has('repair', 'settle'));
+  if (isOpen) again('diagnose', plan.isApart ? ['--whole-copies'] : [], finerPlan ?? plan);
   const nodes = [...plan.nodes.keys()].filter((node) => !plan.running.includes(node));
   if (nodes.length > 0)
     steps.add('start', {

@@ -1,3 +1,5 @@
+import type { SegmentStretch } from './stretches.js';
+
 /** Records that a copy holds one behind the other, and a digest to tell whether another copy has the same. */
 export interface HeldRange {
   readonly first: bigint;
@@ -19,6 +21,22 @@ export interface RangeRule {
   readonly rangeRecords: number;
   /** One that takes more bytes is halved, down to single records. */
   readonly rangeBytes: number;
+  /** So is one that has any of these offsets, whatever it takes. */
+  readonly exact?: readonly SegmentStretch[];
+}
+
+/** The rule for the records of one segment. */
+export function ruleFor(rule: RangeRule, segment: string): RangeRule {
+  return rule.exact
+    ? { ...rule, exact: rule.exact.filter((one) => one.segment === segment) }
+    : rule;
+}
+
+/** As `inventory --exact` takes them. */
+export function exactWords(stretches: readonly SegmentStretch[] = []): string[] {
+  return [
+    ...new Set(stretches.map(({ segment, first, last }) => `${segment}:${first}-${last}`)),
+  ].sort();
 }
 
 export const DEFAULT_RANGE_RULE: RangeRule = {

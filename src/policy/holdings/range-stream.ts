@@ -4,6 +4,7 @@ import { itemAt } from '../../basics/lists.js';
 import { FRAME_HEADER_BYTES } from '../../format/frame/frame.js';
 import { readU32 } from '../../format/frame/frame-header.js';
 import type { HeldRange, RangeRule } from './held-range.js';
+import { overlapping } from './stretches.js';
 
 const FIRST_BYTES = 64 * 1024;
 
@@ -33,12 +34,16 @@ export class RangeStream {
   #part: CellPart;
   #later: CellPart[] = [];
 
+  /** The most that a range of the cell in hand takes, unless it is one record. */
+  #rangeBytes: number;
   /** Offsets went back, or a frame never ended: the ranges are not those of the rule. */
   isBroken = false;
 
+  /** @param rule for one segment. */
   constructor(rule: RangeRule) {
     this.#rule = rule;
     this.#part = { from: 0, end: rule.rangeRecords };
+    this.#rangeBytes = this.#bytesOfCell();
   }
 
   /** The next record has this offset. */
@@ -49,18 +54,18 @@ export class RangeStream {
     this.#endCell();
     this.#first = offset;
     this.#number = Number(offset % BigInt(this.#rule.rangeRecords));
+    this.#rangeBytes = this.#bytesOfCell();
   }
 
   /** @param frames in order and in any pieces. @returns how many bytes were taken: all but a header that is cut short. */
   push(frames: Uint8Array): number {
-    const { rangeBytes } = this.#rule;
     let from = 0;
     let at = 0;
     while (at < frames.length && !this.isBroken) {
       if (this.#lacking === 0) {
         if (at + FRAME_HEADER_BYTES > frames.length) break;
         this.#lacking = FRAME_HEADER_BYTES + readU32(frames, at + 2);
-        if (this.#filled + at - from + this.#lacking > rangeBytes) {
+        if (this.#filled + at - from + this.#lacking > this.#rangeBytes) {
           this.#keep(frames.subarray(from, at));
           from = at;
           this.#makeRoom();
@@ -100,7 +105,7 @@ export class RangeStream {
   /** Halves the part until the frame that begins fits in with what is in hand of it, or is alone. */
   #makeRoom(): void {
     let { from, end } = this.#part;
-    while (this.#filled + this.#lacking > this.#rule.rangeBytes && end - from > 1) {
+    while (this.#filled + this.#lacking > this.#rangeBytes && end - from > 1) {
       const middle = from + Math.floor((end - from) / 2);
       if (this.#number < middle) {
         this.#later.push({ from: middle, end });
@@ -118,7 +123,17 @@ export class RangeStream {
     this.#emit(this.#ends.length);
     const next = this.#later.pop();
     this.#part = next ?? { from: 0, end: this.#rule.rangeRecords };
-    if (!next) this.#number = 0;
+    if (next) return;
+    this.#number = 0;
+    this.#rangeBytes = this.#bytesOfCell();
+  }
+
+  #bytesOfCell(): number {
+    const { rangeRecords, rangeBytes, exact = [] } = this.#rule;
+    const first = this.#first - BigInt(this.#number);
+    return overlapping(exact, { first, last: first + BigInt(rangeRecords - 1) }).length > 0
+      ? 0
+      : rangeBytes;
   }
 
   #endCell(): void {

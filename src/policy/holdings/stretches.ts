@@ -4,6 +4,10 @@ export interface Stretch {
   readonly last: bigint;
 }
 
+export interface SegmentStretch extends Stretch {
+  readonly segment: string;
+}
+
 /** Joins what overlaps or touches; `stretches` may be in any order. */
 export function joined(stretches: readonly Stretch[]): Stretch[] {
   const result: Stretch[] = [];

@@ -21,9 +21,9 @@ export class InventoryPage {
   readonly #scan = new InventoryScan();
   #between = '';
 
-  start({ takenAt, cluster, host, version, rangeRecords, rangeBytes }: RecordsHead): string {
+  start({ takenAt, cluster, host, version, rangeRecords, rangeBytes, exact }: RecordsHead): string {
     const head = { schema: RECORDS_SCHEMA, takenAt, cluster, host, version, algorithm: 'sha256' };
-    const text = jsonLine({ ...head, rangeRecords, rangeBytes });
+    const text = jsonLine({ ...head, rangeRecords, rangeBytes, ...(exact && { exact }) });
     return this.#digested(`${text.slice(0, -1)},"nodes":[`);
   }
 

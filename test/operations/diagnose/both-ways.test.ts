@@ -5,7 +5,6 @@ import { itemAt } from '../../../src/basics/lists.js';
 import { nodeDisk } from '../../../src/disk/node-disk.js';
 import { diagnose } from '../../../src/operations/diagnose/diagnose.js';
 import { inProcessRunner } from '../../../src/operations/work/jobs.js';
-import type { SegmentDiagnosis } from '../../../src/policy/judge/diagnose-segment.js';
 import { DEFAULT_RANGE_RULE } from '../../../src/policy/holdings/held-range.js';
 import type { Diagnosis } from '../../../src/operations/diagnose/diagnose.js';
 import { remarksOf } from '../../../src/report/diagnosis/remarks.js';
@@ -30,12 +29,15 @@ import type { Random } from '../../helpers/records/random.js';
 const CLUSTERS = Number(process.env['DIAGNOSE_CLUSTERS'] ?? 60);
 const FIRST = Number(process.env['DIAGNOSE_FIRST'] ?? 1);
 
-/** With clusters in which a frame in a value carries an offset of another file, and one of its own chain. */
-const SEEDS = [501622, 502249, ...Array.from({ length: CLUSTERS }, (_, n) => FIRST + n)];
+/** With clusters in which a frame in a value carries an offset of another file, and one of its own chain; and with strays. */
+const SEEDS = [
+  501622,
+  501678,
+  504693,
+  502249,
+  ...Array.from({ length: CLUSTERS }, (_, n) => FIRST + n),
+];
 
-const hasOnlyStraysToKeep = ({ copies }: SegmentDiagnosis): boolean =>
-  copies.some(({ need }) => need === 'keep') &&
-  copies.every(({ swept, need }) => swept || need === 'nothing' || need === 'seal');
 function rewriteAsBatches(random: Random, cluster: AilingCluster): void {
   const segments = cluster.segments.map((segment) => {
     const truth = segment.truth.map((_, offset) => frames(offset, offset + 1));
@@ -95,10 +97,8 @@ test(
     for (const seed of SEEDS) {
       const [byRoots, byInventory] = await diagnoseBothWays(seed);
       knownSegments += expectSameBothWays(byRoots, byInventory, `seed ${seed}`);
-      if (
-        !byInventory.segments.every((segment) => isKnown(segment) || hasOnlyStraysToKeep(segment))
-      ) {
-        // What is open of a replica is looked at again before any node starts.
+      if (!byInventory.segments.every(isKnown)) {
+        // What is open is looked at again before any node starts.
         const lastLook = byInventory.steps.find(
           ({ kind }) => kind === 'diagnose' || kind === 'start',
         );

@@ -1,3 +1,4 @@
+import type { RangeRule } from '../../../src/policy/holdings/held-range.js';
 import { headlineOf } from '../../../src/report/diagnosis/headline.js';
 import { lossSentences, remarksOf } from '../../../src/report/diagnosis/remarks.js';
 import { runHere } from '../../helpers/cli/following.js';
@@ -35,6 +36,7 @@ const FIRST = Number(process.env['DIAGNOSE_FIRST'] ?? 1);
 
 const NAMES = Object.keys(MISHAPS) as MishapName[];
 const ALL = 'n1 n2 n3';
+const EXACT = { exact: [{ segment: MISHAP_SEGMENT, first: 100n, last: 107n }] };
 const STATES = ['sealed', 'active'] as const;
 
 /** The state of a segment, and what befalls it on which nodes. */
@@ -51,11 +53,11 @@ function clusterAfter([state, ...events]: Story): AilingCluster {
 async function diagnoseBothWays(
   { directory, roots }: AilingCluster,
   options: Partial<DiagnoseRequest> = {},
-  rangeRecords = 4096,
+  rule: Partial<RangeRule> = {},
 ): Promise<[Diagnosis, Diagnosis]> {
   const inventory = await writeRecords(join(directory, 'all.json'), roots, {
     ...DEFAULT_RANGE_RULE,
-    rangeRecords,
+    ...rule,
   });
   const request = { metadata: [join(directory, 'metadata.json')], ignoreFormat: false, ...options };
   const ask = (sources: Pick<DiagnoseRequest, 'nodes' | 'inventories'>) =>
@@ -93,15 +95,18 @@ async function follow(story: Story, place: Place): Promise<unknown> {
 
 async function expectOneEnd(story: Story): Promise<void> {
   const cluster = clusterAfter(story);
-  expectSameBothWays(...(await diagnoseBothWays(cluster, {}, 1)), 'by single records');
+  expectSameBothWays(...(await diagnoseBothWays(cluster, {}, EXACT)), 'by single records');
   const [byRoots, byInventory] = await diagnoseBothWays(cluster);
   expectSameBothWays(byRoots, byInventory, 'by ranges');
   for (const options of [{ metadata: [] }, { running: true }])
-    expectSameBothWays(...(await diagnoseBothWays(cluster, options, 1)), JSON.stringify(options));
+    expectSameBothWays(
+      ...(await diagnoseBothWays(cluster, options, EXACT)),
+      JSON.stringify(options),
+    );
   const twoNodes = { ...cluster, roots: new Map([...cluster.roots].slice(0, 2)) };
   for (const without of [[], ['malachi@n3']])
     expectSameBothWays(
-      ...(await diagnoseBothWays(twoNodes, { without }, 1)),
+      ...(await diagnoseBothWays(twoNodes, { without }, EXACT)),
       `two nodes, without [${without.join()}]`,
     );
   // No command mends a link, a name or the metadata.
@@ -208,7 +213,7 @@ test('what inventories of running nodes leave open is told, and finer ones find 
     { segment: MISHAP_SEGMENT, what: 'same_records', first: 100n, last: 107n },
   ]);
   expect(headlineOf(coarse).tone).toBe('unknown');
-  expect(remarksOf(coarse).join()).toContain('--range-records 1');
+  expect(remarksOf(coarse).join()).toContain('--exact orders-r0-s0:100-107');
   const { stdout } = await runHere([
     'compare',
     '--inventory',
@@ -218,13 +223,13 @@ test('what inventories of running nodes leave open is told, and finer ones find 
   expect(JSON.parse(stdout)).toMatchObject({
     not_known: [{ what: 'same_records', first: 100, last: 107 }],
   });
-  for (const { segments } of await diagnoseBothWays(cluster, { running: true }, 1))
+  for (const { segments } of await diagnoseBothWays(cluster, { running: true }, EXACT))
     expect(segments).toMatchObject([{ differing: [{ first: 107n, last: 107n }] }]);
 });
 
 test('a running primary that is behind is not called healthy from inventories', async () => {
   const cluster = clusterAfter(['active', ['a short copy', 'n1']]);
-  const [, { notKnown }] = await diagnoseBothWays(cluster, { running: true }, 1);
+  const [, { notKnown }] = await diagnoseBothWays(cluster, { running: true }, EXACT);
   expect(notKnown).toMatchObject([
     { what: 'keeps_up', node: 'malachi@n1', first: 109n, last: 111n },
   ]);

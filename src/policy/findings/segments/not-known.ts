@@ -1,5 +1,7 @@
 import { groupBy } from '../../../basics/lists.js';
 import { SHOWN_LOSSES, count, sentenceList } from '../../../basics/counting.js';
+import { exactWords } from '../../holdings/held-range.js';
+import type { SegmentStretch } from '../../holdings/stretches.js';
 import type { SegmentFinding, NotKnown, SegmentLosses, SegmentNotKnown } from '../segment-facts.js';
 
 export const openQuestions: SegmentFinding = {
@@ -11,16 +13,16 @@ export const openQuestions: SegmentFinding = {
     'not tell whether they agree (same_records), nor what the records take up to a seal inside it (byte_size), nor ' +
     'how many of them stood in the damage at the end of a copy (damaged_end). Inventories of running nodes are of different times: ' +
     'one that is behind may have caught up since (keeps_up).',
-  next: 'Follow the steps: repair and settle read the bytes on each host, and new inventories tell before the start.',
+  next:
+    'Follow the steps: repair and settle read the bytes on each host, and new inventories tell before the start. ' +
+    'To know at once, take all inventories with --exact SEGMENT:FIRST-LAST for the offsets in question.',
   tell: (segments) =>
     notKnownSentences(segments.flatMap((facts) => notKnownOf(facts.segment, facts))),
 };
 
-const FINER = '"malachi inventory --records --range-records 1"';
-
 const OPEN_QUESTIONS: Readonly<Record<NotKnown['what'], string>> = {
-  same_records: `agree in all records that they share. ${FINER} finds out`,
-  byte_size: `have the recorded size up to the seal. "malachi settle" finds out, as does ${FINER}`,
+  same_records: 'agree in all records that they share',
+  byte_size: 'have the recorded size up to the seal',
   damaged_end: 'can give each other all that stood in a damaged end. "malachi repair" finds out',
   keeps_up:
     'keep up. "malachi inventory --records" on one such node alone finds out: if that node is named again, stop the nodes and diagnose them',
@@ -38,6 +40,22 @@ export function notKnownSentences(doubts: readonly SegmentNotKnown[] = []): stri
       names.length > SHOWN_LOSSES ? count(names.length, 'segment') : sentenceList(names);
     const nodes = [...new Set(group.flatMap(({ node }) => node ?? []))];
     const where = nodes.length > 0 ? ` on ${sentenceList(nodes)}` : '';
-    return `Not known from inventories: whether the copies of ${which}${where} ${OPEN_QUESTIONS[what]}.`;
+    return `Not known from inventories: whether the copies of ${which}${where} ${OPEN_QUESTIONS[what]}.${finerInventory(group)}`;
   });
+}
+
+/** The offsets whose records, digested one by one, answer such questions. */
+export function offsetsToDigest(doubts: readonly SegmentNotKnown[]): SegmentStretch[] {
+  return doubts.flatMap(({ segment, what, first, last }) => {
+    if (what === 'same_records') return { segment, first, last };
+    return what === 'byte_size' ? { segment, first: last, last } : [];
+  });
+}
+
+function finerInventory(doubts: readonly SegmentNotKnown[]): string {
+  const options = exactWords(offsetsToDigest(doubts)).map((word) => `--exact ${word}`);
+  if (options.length === 0) return '';
+  const rest =
+    options.length > SHOWN_LOSSES ? ', with an --exact for each not_known of --json' : '';
+  return ` "malachi inventory --records ${options.slice(0, SHOWN_LOSSES).join(' ')}" on each host finds out${rest}.`;
 }

@@ -1,0 +1,77 @@
+import { readFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { expect, test } from 'vitest';
+import { runHere } from '../../helpers/cli/following.js';
+import { Operator, needsIn } from '../../helpers/cli/operator.js';
+import { writeMetadata } from '../../helpers/clusters/ailing-cluster.js';
+import type { AilingCluster, AilingSegment } from '../../helpers/clusters/ailing-cluster.js';
+import { MISHAPS, MISHAP_SEGMENT, soundCluster } from '../../helpers/clusters/mishaps.js';
+import { tempDirectory } from '../../helpers/disk/temp.js';
+
+async function takeInventory({ directory }: AilingCluster, node: string, ...options: string[]) {
+  const path = join(directory, `${node}.json`);
+  const root = `malachi@${node}=${join(directory, node, 'data')}`;
+  await runHere([
+    'inventory',
+    '--records',
+    '--range-records',
+    '4',
+    '--node',
+    root,
+    '--out',
+    path,
+    ...options,
+  ]);
+  return path;
+}
+
+test('only the ranges of the named offsets are digested record by record', async () => {
+  const cluster = soundCluster(tempDirectory(), 'active');
+  const path = await takeInventory(
+    cluster,
+    'n1',
+    '--exact',
+    'orders-r0-s0:105-105',
+    '--exact',
+    'other-r0-s0:100-111',
+  );
+  const ranges = [100, 104, 105, 106, 107, 108].map((first) => ({ first }));
+  expect(JSON.parse(readFileSync(path, 'utf8'))).toMatchObject({
+    nodes: [{ copies: [{ log: { ranges } }] }],
+  });
+  const { exitCode, stderr } = await runHere([
+    'compare',
+    '--inventory',
+    path,
+    '--inventory',
+    await takeInventory(cluster, 'n2'),
+  ]);
+  expect([exitCode, stderr]).toEqual([2, expect.stringContaining('--exact')]);
+});
+
+async function needsOnTheWay(
+  cluster: AilingCluster,
+  change: Partial<AilingSegment>,
+): Promise<string[]> {
+  writeMetadata({ ...cluster, segments: cluster.segments.map((one) => ({ ...one, ...change })) });
+  const operator = new Operator(cluster, () => 1);
+  await operator.untilStart(await operator.begin('apart'));
+  return operator.answers.map((answer) => needsIn(answer).join());
+}
+
+test('another history in a stray copy is found before a start', async () => {
+  const cluster = soundCluster(tempDirectory(), 'active');
+  MISHAPS['another, shorter history'](join(cluster.directory, 'n3/data', MISHAP_SEGMENT));
+  const needs = await needsOnTheWay(cluster, { replicaSet: ['malachi@n1', 'malachi@n2'] });
+  expect(needs.map((text) => text.includes('decide'))).toEqual([false, true, false]);
+});
+
+test('a wrong recorded size that digests cannot show ends the steps', async () => {
+  const cluster = soundCluster(tempDirectory(), 'sealed');
+  MISHAPS['more records'](join(cluster.directory, 'n1/data', MISHAP_SEGMENT));
+  MISHAPS['a short copy'](join(cluster.directory, 'n2/data', MISHAP_SEGMENT));
+  const needs = await needsOnTheWay(cluster, {
+    truth: Array.from({ length: 12 }, () => Buffer.alloc(54)),
+  });
+  expect(needs.at(-1)?.match(/retake/g)).toHaveLength(3);
+});
