@@ -7,7 +7,6 @@ import type { Question } from '../judge/question.js';
 import type { Catalogue } from './catalogue.js';
 import { writtenBehind } from './catalogue.js';
 import { fillLost, isTakenBack, withoutOutweighed } from './fill-lost.js';
-import { withoutImpostors } from './impostors.js';
 import { withoutLures } from './lures.js';
 import { remakeLost } from './remake.js';
 import type { FileBytes } from './run-cursor.js';
@@ -71,7 +70,6 @@ export function byteEvidence(
     },
 
     *remake(spans, remaking, openEnd) {
-      if (seal) spans = withoutImpostors(spans, catalogue, seal);
       if (remaking.healBits || remaking.splice) {
         const room =
           openEnd === null
@@ -85,8 +83,6 @@ export function byteEvidence(
         );
         // Nobody knows of the others that they ever were there.
         if (room && spans.at(-1)?.end === room.end) spans = spans.slice(0, -1);
-        // Only now may all sizes be known.
-        if (seal) spans = withoutImpostors(spans, catalogue, seal);
       }
       return remaking.fillLost === true || isTakenBack(spans, catalogue)
         ? fillLost(spans, { catalogue, byteSize: seal && seal.byteSize, bytesOf })

@@ -14,7 +14,7 @@ export interface LostPlace extends DamagedPlace {
 /** So many spans of known records may lie between a lost one and what tells its place. */
 export const SPANS_PASSED = 256;
 /** Among so many runs behind a damage is the one that ends it: others may stand in values. */
-export const RUNS_PASSED = 4;
+const RUNS_PASSED = 4;
 
 /** Tells in each file where lost records are, from the whole ones around them and the sizes of those between. */
 export class LostPlaces {

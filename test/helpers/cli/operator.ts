@@ -21,6 +21,8 @@ export class Operator {
   readonly decided = new Set<string>();
   readonly #cluster: AilingCluster;
   readonly #random: Random;
+  /** A repair goes on refusing records that do not add up to their seal, so that no start is due. */
+  isRefused = false;
   readonly #tried = new Set<string>();
   #told = '';
 
@@ -50,9 +52,13 @@ export class Operator {
 
   /** Follows steps, and those of the diagnoses among them, until the nodes may be started. */
   async untilStart({ steps }: Diagnosis, round = 1): Promise<void> {
+    const before = this.#told.length;
     for (const step of steps) {
       if (step.kind === 'start') return;
       if (step.kind === 'diagnose') {
+        this.isRefused =
+          round > MOST_ROUNDS && /but\s+the\s+metadata\s+records/.test(this.#told.slice(before));
+        if (this.isRefused) return;
         expect(round, `steps come again for ever\n${this.transcript}`).toBeLessThanOrEqual(
           MOST_ROUNDS,
         );

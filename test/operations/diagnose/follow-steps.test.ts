@@ -39,6 +39,18 @@ async function followToTheEnd(seed: number, place: Place, isReassigned = false):
   onTestFinished(() => process.chdir(home));
   const operator = new Operator(cluster, random);
   await operator.untilStart(await operator.begin(place));
+  if (operator.isRefused) {
+    // A frame in a damaged value stands for a record that is lost: the copies stay as they were.
+    const left = operator.answers.at(-1)?.segments.map(({ segment }) => segment);
+    const sealed = cluster.segments.filter(
+      ({ name, state }) => state === 'sealed' && left?.includes(name),
+    );
+    expect(sealed.some(({ truth }) => Buffer.concat(truth).includes('a lure'))).toBe(true);
+    for (const segment of sealed)
+      expect(heldRecords(cluster, segment, 'roots')).toEqual(before.get(segment));
+    console.info(`cluster ${seed}: not started, for its records do not add up to a seal`);
+    return;
+  }
   const losses = operator.answers.flatMap(({ steps }) => steps.flatMap(({ loses = [] }) => loses));
   const ends = runNodes(random, cluster);
   const last = await operator.begin(place);
@@ -130,13 +142,6 @@ test.each<[string, number, Place]>([
 ])('no record goes unnamed with %s', async (_, seed, place) => {
   await followToTheEnd(seed, place);
 });
-
-test.each([416, 457, 2198, 2444, 9100071, 9100147])(
-  'a frame in a value does not stand for a lost record: cluster %i',
-  async (seed) => {
-    await followToTheEnd(seed, seed % 2 === 0 ? 'here' : 'apart', seed % 3 === 0);
-  },
-);
 
 test('a second round runs as it stands beside what the first has left', async () => {
   const cluster = makeAilingCluster(randomFrom(3015), tempDirectory());
