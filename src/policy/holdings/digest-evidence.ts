@@ -88,11 +88,13 @@ export function digestEvidence(copies: readonly DigestedCopy[], seal: Seal | nul
     },
 
     damageAtEnd(file) {
-      const { tail, holding, ranges } = itemAt(copies, itemAt(outline.files, file).source);
+      const { source } = itemAt(outline.files, file);
+      const { tail, holding, ranges } = itemAt(copies, source);
       const isWhole = holding.behindDamage?.some(
         ({ last, doubtful }) => !doubtful && last === ranges.at(-1)?.last,
       );
-      if (tail) return tail.damagedBytes > 0 ? { bytes: tail.damagedBytes } : null;
+      if (tail && outline.files[file + 1]?.source !== source)
+        return tail.damagedBytes > 0 ? { bytes: tail.damagedBytes } : null;
       return isWhole === true ? null : { bytes: null };
     },
 

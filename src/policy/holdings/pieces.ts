@@ -1,3 +1,4 @@
+import { smaller } from '../../basics/bigints.js';
 import { sumOf, itemAt } from '../../basics/lists.js';
 import { isDamage } from '../../format/scan/tail.js';
 import { versionsOf } from '../judge/choice.js';
@@ -11,7 +12,7 @@ import type { Digests } from './digests.js';
 import { NO_DIGESTS } from './digests.js';
 import { uncheckedIn } from './other-versions.js';
 import type { Stretch } from './stretches.js';
-import { countOffsets, includes, overlapping, LARGEST_HOLE } from './stretches.js';
+import { countOffsets, includes, overlapping } from './stretches.js';
 
 export type PieceReason = 'missing' | 'differs' | 'damaged_end';
 
@@ -118,9 +119,7 @@ export function planPieces(
 /** Where a node stops reading a copy, unless that comes from a file's wrong name. */
 function readableEnd({ holding: { nextOffset }, ranges }: DigestedCopy): bigint | null {
   const last = ranges.at(-1)?.last;
-  return nextOffset !== null && last !== undefined && nextOffset - last > LARGEST_HOLE
-    ? last + 1n
-    : nextOffset;
+  return nextOffset !== null && last !== undefined ? smaller(nextOffset, last + 1n) : nextOffset;
 }
 
 /** Offsets that a copy is to get, and the sources that have them all. */

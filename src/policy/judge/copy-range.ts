@@ -50,7 +50,7 @@ export function rangeOf<V extends VersionOutline>(
   if (start === null) return null;
   const end = reachOf(outline, sources, start);
   const leavesUnfinished = !outline.runs.some((run) => holds(run, end));
-  const damage = damageOf(evidence, source, leavesUnfinished);
+  const damage = damageOf(evidence, source, end, leavesUnfinished);
   const range = { ...basis, start, end, isSeal: false, fence: fenced, leavesUnfinished };
   return damage ? { ...range, ...evidence.fillDamage(end, damage) } : range;
 }
@@ -77,7 +77,7 @@ function levelRange<V extends VersionOutline>(
   );
   const reach = reachOf(outline, itself, start);
   // What stood in the damage of a shorter copy is known.
-  const damage = reach === end ? damageOf(evidence, source, true) : null;
+  const damage = reach === end ? damageOf(evidence, source, end, true) : null;
   const basis = {
     source,
     damage,
@@ -105,12 +105,17 @@ function goOn(runs: readonly RunOutline[], from: bigint): bigint {
 function damageOf<V extends VersionOutline>(
   evidence: Evidence<V>,
   source: number | null,
+  end: bigint,
   leavesUnfinished: boolean,
 ): EndDamage | null {
   const { files } = evidence.outline;
-  const file = filesOf(files, source).at(-1);
+  const ownFiles = filesOf(files, source);
+  // An empty file with a wrong name hides no damage in front of it.
+  const file = ownFiles.findLast(
+    ({ baseOffset, records, verdict }) => baseOffset <= end || records > 0 || isDamage(verdict),
+  );
   if (!file || !isDamage(file.verdict)) return null;
-  if (leavesUnfinished && unfinishedWriteIn(file)) return null;
+  if (leavesUnfinished && file === ownFiles.at(-1) && unfinishedWriteIn(file)) return null;
   return evidence.damageAtEnd(files.indexOf(file));
 }
 
@@ -140,8 +145,9 @@ function reachOf(outline: Outline, sources: readonly number[], start: bigint): b
         run.chain && sourceOf(outline, run) !== source && ownerOf(outline, run).role !== 'donor',
     );
     let front = start;
-    for (const { baseOffset, records, namedEnd } of filesOf(files, source)) {
-      if (baseOffset - front > LARGEST_HOLE) break;
+    for (const { baseOffset, records, namedEnd, format } of filesOf(files, source)) {
+      // Batches may have nothing but that name to bear their offsets out.
+      if (baseOffset - front > LARGEST_HOLE && format !== 'batch') continue;
       front = larger(front, baseOffset + BigInt(records));
       reach = larger(reach, namedEnd ?? baseOffset);
       if (isOnlyCopy) reach = larger(reach, baseOffset + BigInt(records));

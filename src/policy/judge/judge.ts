@@ -76,9 +76,9 @@ function withUnread(question: Question): Question {
 }
 
 /** Why the recorded start is not believed: replicas have records in front of it, and no file begins there. Else `null`. */
-function startMisfit(outline: Outline, { seal, activeFrom, absent }: Question): string | null {
+function startMisfit(outline: Outline, { seal, activeFrom }: Question): string | null {
   const start = seal ? seal.startOffset : activeFrom;
-  if (start === null || absent.length > 0) return null;
+  if (start === null) return null;
   if (outline.files.some(({ baseOffset }) => baseOffset === start)) return null;
   const chains = outline.runs.filter(
     (run) => run.chain && ownerOf(outline, run).role === 'replica',

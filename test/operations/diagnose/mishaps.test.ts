@@ -1,9 +1,12 @@
+import { packBatches } from '../../../src/format/batch/pack.js';
 import type { RangeRule } from '../../../src/policy/holdings/held-range.js';
 import { headlineOf } from '../../../src/report/diagnosis/headline.js';
 import { lossSentences, remarksOf } from '../../../src/report/diagnosis/remarks.js';
 import { runHere } from '../../helpers/cli/following.js';
-import { snapshotTree } from '../../helpers/clusters/log-files.js';
+import { frames } from '../../helpers/clusters/copies.js';
+import { snapshotTree, writeLog } from '../../helpers/clusters/log-files.js';
 import { kindsOf } from '../../helpers/operations/both-ways.js';
+import { existsSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, onTestFinished, test } from 'vitest';
 import { itemAt } from '../../../src/basics/lists.js';
@@ -80,6 +83,16 @@ async function follow(story: Story, place: Place): Promise<unknown> {
   onTestFinished(() => process.chdir(home));
   const operator = new Operator(cluster, randomFrom(1));
   await operator.untilStart(await operator.begin(place));
+  if (operator.isRefused) {
+    // Records of the seal are gone, and others of another size stand for them: no choice fits, and nothing is changed.
+    expect(heldRecords(cluster, segment, 'roots').length).toBeLessThan(segment.truth.length);
+    expect(
+      existsSync(
+        join(cluster.directory, place === 'here' ? 'quarantine' : 'n1/malachi-quarantine'),
+      ),
+    ).toBe(false);
+    return 'refused';
+  }
   const { segments, filled } = await operator.begin('here');
   const needs = segments.map(({ copies }) => copies[0]?.need).filter((need) => need !== 'seal');
   expect(needs, `${place}\n${operator.transcript}`).toEqual([]);
@@ -122,6 +135,8 @@ function randomStory(seed: number): Story {
 }
 
 const STORIES: Story[] = [
+  ['active', ['a sealed last file cut short', 'n1'], ['a file named one too high', ALL]],
+  ['sealed', ['another history', 'n3'], ['rot in the last file', 'n1 n2']],
   ['active', ['a sealed last file cut short', 'n1 n2'], ['a file named far too high', ALL]],
   ['sealed', ['another history', 'n3'], ['a torn write', 'n1']],
   [
@@ -162,6 +177,35 @@ test.each(STATES)('no record goes for a start that no file bears out: %s', async
     expect(diagnosis.summary.lostRecords).toBe(0n);
     expect(kindsOf(diagnosis)).toEqual(['retake', 'start', 'check']);
   }
+});
+
+test('an empty file with a far name hides no damage in front of it', async () => {
+  const cluster = clusterAfter([
+    'active',
+    ['rot in the last record', ALL],
+    ['an empty file far past the end', ALL],
+  ]);
+  for (const { segments } of await diagnoseBothWays(cluster))
+    expect(lossSentences(segments)[0]).toContain('from offset 111 on');
+});
+
+test('no batch goes for the far name of its file', async () => {
+  const { directory, roots } = clusterAfter(['active', ['a lost directory', ALL]]);
+  for (const root of roots.values()) {
+    writeLog(join(root, MISHAP_SEGMENT), 100, Buffer.concat([...packBatches([frames(100, ROLL)])]));
+    writeLog(
+      join(root, MISHAP_SEGMENT),
+      2 ** 32 + ROLL,
+      Buffer.concat([...packBatches([frames(ROLL, END)])]),
+    );
+  }
+  const { stdout } = await runHere([
+    'repair',
+    '--cluster',
+    join(directory, 'cluster.json'),
+    '--json',
+  ]);
+  expect(JSON.parse(stdout)).toMatchObject({ summary: { incomplete: 3 } });
 });
 
 test('a name that no segment reaches tells of no loss', async () => {
