@@ -1,4 +1,6 @@
 import { join } from 'node:path';
+import { compareUtf8 } from '../../control-plane/utf8-order.js';
+import { isDamage } from '../../format/scan/tail.js';
 import { callWords, optionsOf } from '../command-call.js';
 import { count } from '../../basics/counting.js';
 import { fileWord } from '../holdings/piece-calls.js';
@@ -9,7 +11,7 @@ import { hasLogFile, hasAllRecords } from '../judge/copy-state.js';
 import type { CopyDiagnosis, SegmentDiagnosis } from '../judge/diagnose-segment.js';
 import { wholeIn } from '../judge/diagnose-segment.js';
 import { recordWords, keepCommands } from './keeping.js';
-import { FILLING, repairCommands } from './repair-commands.js';
+import { FILLING, repairCommands, REMAKING } from './repair-commands.js';
 import { APPLY, keepingOn, byHost, mendingFor } from './step-inputs.js';
 import type { StepInputs } from './step-inputs.js';
 import type { Choice, StepList } from './step.js';
@@ -61,7 +63,12 @@ export function addDecision(
     };
   });
 
+  // What can be healed of a damaged end is not to be cut off.
+  const isEndDamaged =
+    diagnosis.control?.state === 'active' && copies.some(({ status }) => isDamage(status));
+  const healing = isEndDamaged ? REMAKING : [];
   const choices = eligible(candidates).flatMap((favourite) => {
+    const pieces = piecesToPrefer(favourite, holders, dispute);
     const when = `To keep the records of ${favourite.node}${fills ? `, and give up ${price}` : ''}`;
     const repairs = hosts.map(({ host, copies: targets }): Choice => {
       const donor = join(
@@ -70,7 +77,7 @@ export function addDecision(
         `chosen.${fileWord(host ?? 'here')}.${plan.run}`,
         `${segment}.${fileWord(favourite.node)}`,
       );
-      const salvaging = piecesToPrefer(favourite, holders, dispute).map(({ copy, offsets }, at) =>
+      const salvaging = pieces.map(({ copy, offsets }, at) =>
         recordWords(directoryOn(host, copy), offsets, join(donor, `piece-${at + 1}.log`)),
       );
       const isGathered = salvaging.length > 0;
@@ -79,7 +86,7 @@ export function addDecision(
       const how = [
         ...optionsOf('--donor', isGathered ? [donor] : []),
         { flag: '--prefer', value: isGathered ? donor : source },
-        ...(fills ? FILLING : []),
+        ...(fills ? FILLING : healing),
         APPLY,
       ];
       const repairing = repairCommands(targets, [diagnosis], how, plan).flatMap(
@@ -120,7 +127,7 @@ function partsIn(copy: CopyDiagnosis, offsets: readonly Stretch[]): Stretch[] {
 
 /**
  * To prefer a node decides nothing where it has no record, or two behind a damage. Then one version of each is got out first:
- * its own that is in sequence, else the next copy's. None where the node's name will do.
+ * its own that is in sequence, else that of the next copy that reads it, or has it at all. None where the node's name will do.
  */
 function piecesToPrefer(
   favourite: CopyDiagnosis,
@@ -131,7 +138,13 @@ function piecesToPrefer(
   if (isSound && dispute.every((stretch) => without(stretch, favourite.readable).length === 0))
     return [];
   let rest = dispute;
-  return [favourite, ...holders].flatMap((copy) => {
+  const others = holders.toSorted((a, b) => compareUtf8(a.node, b.node));
+  const chains = others.map((copy) => ({
+    ...copy,
+    readable: allWithout(copy.readable, joined(copy.behindDamage)),
+    behindDamage: [],
+  }));
+  return [favourite, ...chains, ...others].flatMap((copy) => {
     const parts = partsIn(copy, rest);
     rest = allWithout(rest, parts);
     return parts.map((part) => ({ copy, offsets: [part] }));

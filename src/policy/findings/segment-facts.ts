@@ -16,12 +16,13 @@ export interface LostRecords {
  * What inventories leave open of some offsets, for a digest is over all records of a range together:
  *
  * - `same_records`: whether copies whose digests cannot be held against each other agree in the records that they share
+ * - `true_record`: whether a frame that differs from the others' is a record, where it was only found or is an empty one
  * - `byte_size`: whether the records take the recorded bytes, where whole ranges do not add up to the seal's offsets
  * - `damaged_end`: whether another copy's records fill the damage at the end of one, where no metadata tells that end
  * - `keeps_up`: whether a running node lacks them for good, or only had its inventory taken before the others
  */
 export interface NotKnown extends Stretch {
-  readonly what: 'same_records' | 'byte_size' | 'damaged_end' | 'keeps_up';
+  readonly what: 'same_records' | 'true_record' | 'byte_size' | 'damaged_end' | 'keeps_up';
   /** Of `keeps_up`: the one that is behind. */
   readonly node?: string;
 }

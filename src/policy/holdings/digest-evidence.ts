@@ -40,7 +40,7 @@ export function digestEvidence(copies: readonly DigestedCopy[], seal: Seal | nul
     if (includes(doubtful, offset)) return RANK.doubtful;
     return includes(filled, offset) ? RANK.filled : RANK.real;
   };
-  const notKnown = doubts.map((stretch): NotKnown => ({ what: 'same_records', ...stretch }));
+  const notKnown = [...doubts];
   const isCertain = doubts.length === 0 && flaws.every(({ doubtful }) => doubtful.length === 0);
   const size = seal
     ? sizeAtSeal(

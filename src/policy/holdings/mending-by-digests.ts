@@ -59,6 +59,7 @@ export function mendingByDigests(copies: readonly DistantCopy[], aim: PiecesAim)
     pieces,
     // Only the other copies tell which of two versions outweighs, and whether a misplaced frame stands for a lost record.
     needsAllCopies:
+      doubts.some(({ what }) => what === 'true_record') ||
       pieces.some(({ reason }) => reason === 'differs') ||
       (!aim.seal && givers.some(({ holding }) => holding.files.some(hasFalseFrames))),
   };

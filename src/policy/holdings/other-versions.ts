@@ -1,4 +1,5 @@
 import { groupBy, itemAt } from '../../basics/lists.js';
+import type { NotKnown } from '../findings/segment-facts.js';
 import { minorityOf } from '../minority.js';
 import type { Seal } from '../judge/seal-decision.js';
 import { comparableStretches } from './differ-by-ranges.js';
@@ -24,9 +25,11 @@ export interface OtherVersions extends Stretch {
 export function compareDigests(
   copies: readonly DigestedCopy[],
   seal: Seal | null,
-): { readonly disputes: OtherVersions[]; readonly doubts: Stretch[] } {
+): { readonly disputes: OtherVersions[]; readonly doubts: NotKnown[] } {
   const disputes: OtherVersions[] = [];
   const doubts = copies.flatMap((copy) => uncheckedIn(copy, copies));
+  // No finer digest tells more of these.
+  const singles: Stretch[] = [];
   const holders = copies.map((copy) => {
     const { node, ranges, holding } = copy;
     const { filled = [] } = holding;
@@ -53,7 +56,7 @@ export function compareDigests(
       // What stands behind a seal may differ as it likes.
       const isDue = !seal || parts.every(({ last }) => last < seal.endOffset);
       if (!isDue || peers.some(({ chain }) => allWithout(parts, chain).length > 0))
-        doubts.push(...parts);
+        (stretch.first === stretch.last ? singles : doubts).push(...parts);
       const parties = isDue ? peers.filter(({ suspects }) => keyOf(suspects) === '') : [];
       for (const rivals of groupBy(parties, ({ filled }) => keyOf(filled)).values()) {
         const nodes = dissenters(rivals);
@@ -65,14 +68,19 @@ export function compareDigests(
       }
     }
   }
+  const notKnown = (what: NotKnown['what'], stretches: readonly Stretch[]): NotKnown[] => {
+    const offsets = joined(stretches);
+    const dueOffsets = seal
+      ? overlapping(offsets, { first: seal.startOffset, last: seal.endOffset - 1n })
+      : offsets;
+    return dueOffsets.map((stretch) => ({ what, ...stretch }));
+  };
   const pairs = [...groupBy(disputes, ({ node, from }) => `${node} ${from}`).values()];
   return {
     disputes: pairs.flatMap((pair) =>
       joined(pair).map((part) => ({ ...itemAt(pair, 0), ...part })),
     ),
-    doubts: seal
-      ? overlapping(joined(doubts), { first: seal.startOffset, last: seal.endOffset - 1n })
-      : joined(doubts),
+    doubts: [...notKnown('same_records', doubts), ...notKnown('true_record', singles)],
   };
 }
 

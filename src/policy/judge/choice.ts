@@ -25,6 +25,8 @@ export interface Span<V> extends SpanBounds {
 export interface KnownSpan<V> extends SpanBounds {
   readonly kind: 'known';
   readonly version: V;
+  /** The other versions, which give way to it; absent if there are none. */
+  readonly rivals?: readonly V[];
 }
 
 /**
@@ -83,9 +85,9 @@ export function chooseVersions<V extends VersionOutline>(
       onlyWith(versions, (run) => isPreferred(run) && run.chain) ??
       onlyWith(versions, isPreferred) ??
       fromChain(versions);
-    return version
-      ? { kind: 'known', first, end, version }
-      : { kind: 'conflict', first, end, versions };
+    if (!version) return { kind: 'conflict', first, end, versions };
+    const rivals = versions.filter((other) => other !== version);
+    return { kind: 'known', first, end, version, ...(rivals.length > 0 && { rivals }) };
   });
 }
 

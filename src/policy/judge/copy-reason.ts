@@ -3,6 +3,8 @@ import { stretchesText } from '../../basics/counting.js';
 import { isDamage } from '../../format/scan/tail.js';
 import { joined, allWithout } from '../holdings/stretches.js';
 import type { Remaking } from '../repair/made-record.js';
+import type { KnownSpan, VersionOutline } from './choice.js';
+import { offsetsOf } from './choice.js';
 import type { CopyRange } from './copy-range.js';
 import type { CopyOutcome } from './judge-copy.js';
 import type { Outline, RunOutline } from './outline.js';
@@ -18,12 +20,16 @@ export interface CopyReason {
 
 export function reasonOf(
   outline: Outline,
-  copy: CopyOutcome<unknown>,
+  copy: CopyOutcome<VersionOutline>,
   question: Question,
 ): CopyReason {
   if (copy.outcome === 'mended') {
     const cut = whatIsCut(outline, copy.range, question.remaking);
-    const reasons = [whatIsOutside(outline, copy.range), cut.reason].filter((one) => one !== null);
+    const reasons = [
+      whatIsOutside(outline, copy.range),
+      whatGivesWay(outline, copy.range, copy.spans),
+      cut.reason,
+    ].filter((one) => one !== null);
     return reasons.length > 0 ? { ...cut, reason: reasons.join('; ') } : cut;
   }
   return { reason: copy.outcome === 'incomplete' ? whyIncomplete(question) : copy.reason };
@@ -36,6 +42,26 @@ function whyIncomplete({ unread, absent, remaking }: Question): string | null {
     return 'not filled: the metadata leaves no room for empty records there: take it anew';
   const options = absent.map((node) => `--without ${node}`).join(' ');
   return `not filled: ${absent.join(', ')} may have what is missing. Give every copy, or add ${options}`;
+}
+
+/** Frames that were only found give way unasked, though they may be another history. */
+function whatGivesWay(
+  outline: Outline,
+  { source }: CopyRange,
+  spans: readonly KnownSpan<VersionOutline>[],
+): string | null {
+  const ownRuns = ({ holders }: VersionOutline): RunOutline[] =>
+    holders.flatMap(({ run }) => (sourceOf(outline, run) === source ? run : []));
+  const offsets = offsetsOf(
+    spans.filter(
+      ({ version, rivals }) =>
+        rivals?.flatMap(ownRuns).some(({ chain }) => !chain) === true &&
+        ownRuns(version).length === 0,
+    ),
+  );
+  return offsets.length > 0
+    ? `mending replaces other versions of ${stretchesText(offsets)}, which stand behind a damage`
+    : null;
 }
 
 /** Records of other offsets than the segment's may be the last of another one. What stands behind a seal is nobody's. */

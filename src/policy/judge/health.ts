@@ -60,6 +60,10 @@ export function onlyLags(facts: ComparedFacts, mending: Mending): boolean {
   return (
     outcomes.every((outcome) => outcome === 'whole' || outcome === 'mended') &&
     states.includes('behind') &&
+    // A fenced copy takes no more writes.
+    [...copies].every(
+      ([node, { fenced }]) => fenced !== true || stateOf(facts, node) !== 'behind',
+    ) &&
     states.every((state) => state === 'good' || state === 'behind')
   );
 }

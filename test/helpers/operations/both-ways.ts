@@ -1,3 +1,12 @@
+import { join } from 'node:path';
+import { nodeDisk } from '../../../src/disk/node-disk.js';
+import { diagnose } from '../../../src/operations/diagnose/diagnose.js';
+import type { DiagnoseRequest } from '../../../src/operations/diagnose/survey.js';
+import { inProcessRunner } from '../../../src/operations/work/jobs.js';
+import { DEFAULT_RANGE_RULE } from '../../../src/policy/holdings/held-range.js';
+import type { RangeRule } from '../../../src/policy/holdings/held-range.js';
+import type { AilingCluster, AilingSegment } from '../clusters/ailing-cluster.js';
+import { writeRecords } from '../clusters/inventories.js';
 import { expect } from 'vitest';
 import type { Diagnosis } from '../../../src/operations/diagnose/diagnose.js';
 import type { StepKind } from '../../../src/policy/diagnosis/step.js';
@@ -7,6 +16,10 @@ import type {
   CopyDiagnosis,
   SegmentDiagnosis,
 } from '../../../src/policy/judge/diagnose-segment.js';
+import { MISHAPS, MISHAP_SEGMENT, soundCluster } from '../clusters/mishaps.js';
+import type { MishapName } from '../clusters/mishaps.js';
+import { withoutProcesses } from '../disk/quiet-disk.js';
+import { tempDirectory } from '../disk/temp.js';
 
 /** Steps that only bring files from host to host, or look again. */
 const ERRANDS: readonly StepKind[] = ['salvage', 'copy', 'unpack', 'inventory', 'diagnose'];
@@ -64,4 +77,33 @@ export function expectSameBothWays(
   if (openNames.size === 0 && byInventory.segments.every(isKnown))
     expect.soft(kindsOf(byInventory), name).toEqual(kindsOf(byRoots));
   return byInventory.segments.filter(isKnown).length;
+}
+
+/** The state of a segment, and what befalls it on which nodes. */
+export type Story = readonly [AilingSegment['state'], ...(readonly [MishapName, string])[]];
+
+export function clusterAfter([state, ...events]: Story): AilingCluster {
+  const cluster = soundCluster(tempDirectory(), state);
+  for (const [mishap, nodes] of events)
+    for (const node of nodes.split(' '))
+      MISHAPS[mishap](join(cluster.directory, node, 'data', MISHAP_SEGMENT));
+  return cluster;
+}
+
+export async function diagnoseBothWays(
+  { directory, roots }: AilingCluster,
+  options: Partial<DiagnoseRequest> = {},
+  rule: Partial<RangeRule> = {},
+): Promise<[Diagnosis, Diagnosis]> {
+  const inventory = await writeRecords(join(directory, 'all.json'), roots, {
+    ...DEFAULT_RANGE_RULE,
+    ...rule,
+  });
+  const request = { metadata: [join(directory, 'metadata.json')], ignoreFormat: false, ...options };
+  const ask = (sources: Pick<DiagnoseRequest, 'nodes' | 'inventories'>) =>
+    diagnose(withoutProcesses(nodeDisk), { ...request, ...sources }, inProcessRunner(nodeDisk));
+  return [
+    await ask({ nodes: [...roots].map(([node, root]) => ({ node, root })) }),
+    await ask({ nodes: [], inventories: [inventory] }),
+  ];
 }

@@ -1,37 +1,21 @@
 import { packBatches } from '../../../src/format/batch/pack.js';
-import type { RangeRule } from '../../../src/policy/holdings/held-range.js';
 import { headlineOf } from '../../../src/report/diagnosis/headline.js';
 import { lossSentences, remarksOf } from '../../../src/report/diagnosis/remarks.js';
 import { runHere } from '../../helpers/cli/following.js';
-import { frames } from '../../helpers/clusters/copies.js';
-import { snapshotTree, writeLog } from '../../helpers/clusters/log-files.js';
-import { kindsOf } from '../../helpers/operations/both-ways.js';
+import { frames, rotAt } from '../../helpers/clusters/copies.js';
+import { snapshotTree, writeLog, framesOf } from '../../helpers/clusters/log-files.js';
+import { kindsOf, clusterAfter, diagnoseBothWays } from '../../helpers/operations/both-ways.js';
 import { existsSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, onTestFinished, test } from 'vitest';
 import { itemAt } from '../../../src/basics/lists.js';
-import { nodeDisk } from '../../../src/disk/node-disk.js';
-import { diagnose } from '../../../src/operations/diagnose/diagnose.js';
-import type { Diagnosis } from '../../../src/operations/diagnose/diagnose.js';
-import type { DiagnoseRequest } from '../../../src/operations/diagnose/survey.js';
-import { inProcessRunner } from '../../../src/operations/work/jobs.js';
-import { DEFAULT_RANGE_RULE } from '../../../src/policy/holdings/held-range.js';
 import { Operator } from '../../helpers/cli/operator.js';
 import { heldRecords, writeMetadata } from '../../helpers/clusters/ailing-cluster.js';
-import type { AilingCluster } from '../../helpers/clusters/ailing-cluster.js';
-import { writeRecords } from '../../helpers/clusters/inventories.js';
 import type { Place } from '../../helpers/cli/operator.js';
-import {
-  END,
-  ROLL,
-  MISHAPS,
-  MISHAP_SEGMENT,
-  soundCluster,
-} from '../../helpers/clusters/mishaps.js';
+import { END, ROLL, MISHAPS, MISHAP_SEGMENT } from '../../helpers/clusters/mishaps.js';
 import type { MishapName } from '../../helpers/clusters/mishaps.js';
-import { withoutProcesses } from '../../helpers/disk/quiet-disk.js';
-import { tempDirectory } from '../../helpers/disk/temp.js';
 import { expectSameBothWays } from '../../helpers/operations/both-ways.js';
+import type { Story } from '../../helpers/operations/both-ways.js';
 import { randomFrom } from '../../helpers/records/random.js';
 
 const CLUSTERS = Number(process.env['DIAGNOSE_CLUSTERS'] ?? 20);
@@ -41,35 +25,6 @@ const NAMES = Object.keys(MISHAPS) as MishapName[];
 const ALL = 'n1 n2 n3';
 const EXACT = { exact: [{ segment: MISHAP_SEGMENT, first: 100n, last: 107n }] };
 const STATES = ['sealed', 'active'] as const;
-
-/** The state of a segment, and what befalls it on which nodes. */
-type Story = readonly [(typeof STATES)[number], ...(readonly [MishapName, string])[]];
-
-function clusterAfter([state, ...events]: Story): AilingCluster {
-  const cluster = soundCluster(tempDirectory(), state);
-  for (const [mishap, nodes] of events)
-    for (const node of nodes.split(' '))
-      MISHAPS[mishap](join(cluster.directory, node, 'data', MISHAP_SEGMENT));
-  return cluster;
-}
-
-async function diagnoseBothWays(
-  { directory, roots }: AilingCluster,
-  options: Partial<DiagnoseRequest> = {},
-  rule: Partial<RangeRule> = {},
-): Promise<[Diagnosis, Diagnosis]> {
-  const inventory = await writeRecords(join(directory, 'all.json'), roots, {
-    ...DEFAULT_RANGE_RULE,
-    ...rule,
-  });
-  const request = { metadata: [join(directory, 'metadata.json')], ignoreFormat: false, ...options };
-  const ask = (sources: Pick<DiagnoseRequest, 'nodes' | 'inventories'>) =>
-    diagnose(withoutProcesses(nodeDisk), { ...request, ...sources }, inProcessRunner(nodeDisk));
-  return [
-    await ask({ nodes: [...roots].map(([node, root]) => ({ node, root })) }),
-    await ask({ nodes: [], inventories: [inventory] }),
-  ];
-}
 
 /** Follows the steps until nothing is left to do. @returns the offsets that were given up, or `null` where a person chose. */
 async function follow(story: Story, place: Place): Promise<unknown> {
@@ -177,6 +132,41 @@ test.each(STATES)('no record goes for a start that no file bears out: %s', async
     expect(diagnosis.summary.lostRecords).toBe(0n);
     expect(kindsOf(diagnosis)).toEqual(['retake', 'start', 'check']);
   }
+});
+
+test('other versions behind a damage are named and kept before they give way', async () => {
+  const cluster = clusterAfter([
+    'sealed',
+    ['another history', 'n3'],
+    ['rot in the last file', 'n3'],
+  ]);
+  const diagnoses = await diagnoseBothWays(cluster, {}, EXACT);
+  expect(diagnoses[1].segments[0]?.notKnown).toMatchObject([{ what: 'true_record', first: 110n }]);
+  const copy = join(cluster.directory, 'n3/data', MISHAP_SEGMENT);
+  writeLog(copy, ROLL, Buffer.concat([rotAt(ROLL), framesOf(ROLL + 2, END, 'other')]));
+  for (const { segments, steps } of await diagnoseBothWays(cluster, {}, EXACT)) {
+    expect(lossSentences(segments)[0]).toContain('replaces other versions of offsets 108 to 111');
+    expect(steps[0]?.kind).toBe('keep');
+  }
+});
+
+test('a choice takes the same records both ways where its node has none, and heals a damaged end', async () => {
+  const cluster = clusterAfter([
+    'active',
+    ['another history', 'n3'],
+    ['rot in the last record', 'n1'],
+  ]);
+  for (const { steps } of await diagnoseBothWays(cluster, {}, EXACT)) {
+    const choice = steps.find(({ kind }) => kind === 'decide')?.choices?.[0];
+    expect(choice?.commands.at(-2)?.[2]).toMatch(/n2\/(data\/)?orders/);
+    expect(choice?.commands.at(-1)).toContain('--heal-bits');
+  }
+});
+
+test('a fenced follower that is behind does not just lag', async () => {
+  const cluster = clusterAfter(['active', ['a short copy', 'n2'], ['a fence', 'n2']]);
+  for (const { summary } of await diagnoseBothWays(cluster, { running: true }))
+    expect(summary.isHealthy).toBe(false);
 });
 
 test('an empty file with a far name hides no damage in front of it', async () => {

@@ -5,7 +5,7 @@ export const damageCutOff: SegmentFinding = {
   summary: 'damage at the end of a copy that may have been records',
   what:
     'No seal and no other copy tells where the copy is to end. A repair ends it behind its last whole record. ' +
-    'It also cuts off records whose offsets have no place in the segment.',
+    'It also cuts off records whose offsets have no place in the segment, and replaces versions behind a damage by those that other nodes read.',
   next: 'Keep the copy first, as "malachi diagnose" says: see keep and heal.',
   tell: (segments) =>
     segments.flatMap(({ segment, copies }) =>

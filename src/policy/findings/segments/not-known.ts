@@ -6,13 +6,14 @@ import type { SegmentFinding, NotKnown, SegmentLosses, SegmentNotKnown } from '.
 
 export const openQuestions: SegmentFinding = {
   term: 'not_known',
-  aliases: ['not known', 'same_records', 'keeps_up'],
+  aliases: ['not known', 'same_records', 'true_record', 'keeps_up'],
   summary: 'what inventories cannot tell',
   what:
     'An inventory has one digest and one size for a range of records. Of copies that hold different parts of a range it does ' +
     'not tell whether they agree (same_records), nor what the records take up to a seal inside it (byte_size), nor ' +
     'how many of them stood in the damage at the end of a copy (damaged_end). Inventories of running nodes are of different times: ' +
-    'one that is behind may have caught up since (keeps_up).',
+    'one that is behind may have caught up since (keeps_up). Whether a differing frame behind a damage is a record or part of ' +
+    'a value, only its bytes tell (true_record).',
   next:
     'Follow the steps: repair and settle read the bytes on each host, and new inventories tell before the start. ' +
     'To know at once, take all inventories with --exact SEGMENT:FIRST-LAST for the offsets in question.',
@@ -22,7 +23,9 @@ export const openQuestions: SegmentFinding = {
 
 const OPEN_QUESTIONS: Readonly<Record<NotKnown['what'], string>> = {
   same_records: 'agree in all records that they share',
-  byte_size: 'have the recorded size up to the seal',
+  true_record:
+    'differ in records, or only in frames that do not count. "malachi repair" with all copies finds out',
+  byte_size: 'have the recorded size up to the seal, which repair and settle check',
   damaged_end: 'can give each other all that stood in a damaged end. "malachi repair" finds out',
   keeps_up:
     'keep up. "malachi inventory --records" on one such node alone finds out: if that node is named again, stop the nodes and diagnose them',
