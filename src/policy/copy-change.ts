@@ -37,15 +37,31 @@ export type FileUndo = PutBack | Extract<FileChange, { kind: 'remove' }>;
 
 export type ChangeStep = FileChange | PutBack;
 
+/** The phases of a change, in the order in which they run. */
+const PHASE = {
+  /** Remove `SETTLED`, manifests and the indexes of replaced logs before they become wrong. */
+  invalidate: 0,
+  /** Shorten an index before its log, so that it never points past the end of the file. */
+  shortenIndexes: 1,
+  /** Highest first: a lower file can hold the only copy of a record that moves to a higher file. */
+  replaceLogs: 2,
+  /** Highest first, each log after its index and markers. */
+  removeFiles: 3,
+  truncateLogs: 4,
+  /** Write the index, seal marker and manifest of each remaining log. */
+  sealFiles: 5,
+  /** Last, so that an overrun is never fenced. `SETTLED` follows the fence. */
+  fence: 6,
+} as const;
+
+/** The phases of an undo. `putBack` is the first of one phase per entry of `PUT_BACK`. */
+const UNDO_PHASE = { unfence: 0, unsealFiles: 1, removeLogs: 2, putBack: 3 } as const;
+
 /**
- * Puts changes into an order in which the copy is, after each of them, a log that holds every record that
- * it is to keep, and nothing beside a log file says anything else than the file: what vouches for it goes first; then
- * the sidecar of a cut file is made shorter, so that it never points past the file's end; then come the log
- * files that take another's place, from the highest down, for those below may still have the only copy of a record that
- * is to stand in it; then the files that go, from the highest down, each after what belongs to it; then the cuts; then
- * what seals the files that stay; then the fence, so that nothing is ever fenced above its end; and last what vouches for it.
+ * Orders changes by `PHASE` for crash safety. After every step the copy holds all records that it
+ * must keep, and no index, manifest or marker contradicts its log file.
  *
- * @returns steps: a manifest that is to be another one goes, and comes again.
+ * @returns the changes, plus an early removal of each manifest or index that would be wrong meanwhile.
  */
 export function orderChanges(changes: readonly FileChange[]): FileChange[] {
   const cutLogs = logsAmong(changes.filter(({ kind }) => kind === 'cut'));
@@ -63,9 +79,14 @@ export function orderChanges(changes: readonly FileChange[]): FileChange[] {
 export function orderUndoing<T extends FileUndo>(undoing: readonly T[]): T[] {
   return sortedBy(undoing, ({ kind, name }) => {
     const file = copyFileOf(name);
-    if (kind === 'put_back') return [3 + PUT_BACK.indexOf(file.kind), upwards(file), 0];
-    if (file.kind === 'log') return [2, -upwards(file), 0];
-    return [file.baseOffset === null ? 0 : 1, upwards(file), 0];
+    if (kind === 'put_back')
+      return [UNDO_PHASE.putBack + PUT_BACK.indexOf(file.kind), upwards(file), 0];
+    if (file.kind === 'log') return [UNDO_PHASE.removeLogs, -upwards(file), 0];
+    return [
+      file.baseOffset === null ? UNDO_PHASE.unfence : UNDO_PHASE.unsealFiles,
+      upwards(file),
+      0,
+    ];
   });
 }
 
@@ -106,16 +127,20 @@ function rankOf(change: FileChange, cutLogs: Logs, newLogs: Logs): Rank {
   const file = copyFileOf(change.name);
   const position = upwards(file);
   const kind = KINDS.indexOf(file.kind);
-  const sealing: Rank = [file.baseOffset === null ? 6 : 5, position, kind];
+  const sealing: Rank = [file.baseOffset === null ? PHASE.fence : PHASE.sealFiles, position, kind];
   switch (change.kind) {
     case 'remove':
-      return file.kind === 'settled' || misleads(file, newLogs) ? [0, 0n, 0] : [3, -position, kind];
+      return file.kind === 'settled' || misleads(file, newLogs)
+        ? [PHASE.invalidate, 0n, 0]
+        : [PHASE.removeFiles, -position, kind];
     case 'cut':
-      return [4, -position, 0];
+      return [PHASE.truncateLogs, -position, 0];
     case 'replace':
-      return file.kind === 'log' ? [2, -position, 0] : sealing;
+      return file.kind === 'log' ? [PHASE.replaceLogs, -position, 0] : sealing;
     case 'write':
-      return file.kind === 'sidecar' && cutLogs.has(file.baseOffset) ? [1, -position, 0] : sealing;
+      return file.kind === 'sidecar' && cutLogs.has(file.baseOffset)
+        ? [PHASE.shortenIndexes, -position, 0]
+        : sealing;
   }
 }
 
