@@ -1,8 +1,8 @@
 import type { FileHolder, NamedProcess } from '../disk/file-holders.js';
-import type { LinkedFile } from '../operations/changes/linked-files.js';
+import { volatileQuarantine } from '../operations/quarantine/quarantine-durability.js';
 import type { RepairListener } from '../operations/repair/repair.js';
 import type { SettleListener } from '../operations/settle/settle.js';
-import { count, sentenceList } from '../basics/counting.js';
+import { sentenceList } from '../basics/counting.js';
 import { firstOf } from '../report/words.js';
 import type { Context } from './context.js';
 import type { RunnerOptions } from './options/common.js';
@@ -26,11 +26,22 @@ function noteReading({ output }: Context, processes: readonly FileHolder[]): voi
   }
 }
 
-/** A backup of hard links is none of a file that is cut in place. */
-export function noteLinked({ output }: Context, { path, linkCount }: LinkedFile): void {
+const VOLATILE_STORAGE = {
+  memory: 'is in memory (tmpfs) and will be lost when the host or container stops',
+  container: "is in a container's writable layer and will be lost with the container",
+};
+
+/** Warns if the quarantine is less durable than the logs that it backs up. */
+export function warnOfVolatileQuarantine(
+  { disk, output }: Context,
+  quarantine: string,
+  logPaths: readonly string[],
+): void {
+  const kind = volatileQuarantine(disk, quarantine, logPaths);
+  if (kind === null) return;
   output.note(
-    `${path} has ${count(linkCount - 1, 'other name')} (hard links): they share its bytes, so the cut changes them too. ` +
-      'Where such a link is a backup, copy the file first.',
+    `Warning: the quarantine ${quarantine} ${VOLATILE_STORAGE[kind]}. ` +
+      'Use --quarantine DIR on persistent storage, or copy the quarantine there after this run.',
   );
 }
 
@@ -44,7 +55,6 @@ export function listenerFor(
     locked: context.onInterrupt,
     unseen: (processes) => noteUnseen(context, processes),
     reading: (processes) => noteReading(context, processes),
-    linked: (file) => noteLinked(context, file),
     progress: context.progress(options),
     runner: context.runner(options),
   };

@@ -3,17 +3,23 @@ import type { ExitCode } from '../errors.js';
 import { HeldResult } from '../report/result-writer.js';
 import type { Printable, WithProblems } from './answer.js';
 import { printAnswer, tellProblems, viewOf } from './answer.js';
+import { warnOfVolatileQuarantine } from './change-notes.js';
 import { ask, canAsk } from './confirm.js';
 import type { Context } from './context.js';
 import type { ApplyOptions, QuarantineOptions } from './options/changing.js';
 import type { AnswerOptions } from './options/common.js';
+import type { ClusterOptions } from './options/nodes.js';
 
-type PlanFirstOptions = AnswerOptions & ApplyOptions & Partial<QuarantineOptions>;
+type PlanFirstOptions = AnswerOptions &
+  ApplyOptions &
+  Partial<QuarantineOptions & Pick<ClusterOptions, 'nodes'>>;
 
 /** How a command changes files, and how it tells beforehand what it will change. */
 interface PlannedRun<End> {
   /** Whether this run writes anything, if not only `--apply` makes it. */
   readonly writes?: boolean;
+  /** The logs to change, if the command does not take them from `--node`. */
+  readonly logPaths?: readonly string[];
   readonly run: (apply: boolean) => Printable<End> | Promise<Printable<End>>;
   /** How many things would be changed. */
   readonly changes: (plan: End) => number;
@@ -33,7 +39,10 @@ export async function planFirst<End extends WithProblems>(
   options: PlanFirstOptions,
   command: PlannedRun<End>,
 ): Promise<End | null> {
-  const { writes = options.apply } = command;
+  const { quarantine, nodes = [] } = options;
+  const { writes = options.apply, logPaths = nodes.map(({ root }) => root) } = command;
+  if (options.apply && typeof quarantine === 'string')
+    warnOfVolatileQuarantine(context, quarantine, logPaths);
   if (options.apply && !options.yes) await confirm(context, options, command);
 
   // Files are changed at their own pace, whoever reads the answer.

@@ -56,7 +56,12 @@ export interface Disk {
   isLocal(path: string): boolean;
   /** Asks the kernel whether anybody else has one of these files open, whether or not he can be seen from here. */
   whoHolds(paths: readonly string[], by: HeldBy): HeldAnswer;
+  /** What stores the files at `path`. Used only for warnings. */
+  storageKind?(path: string): StorageKind;
 }
+
+/** `container` is an overlay file system, such as the writable layer of a container. */
+export type StorageKind = 'memory' | 'container' | 'persistent';
 
 /** Who must not have a file open: who writes to it, or anybody. */
 export type HeldBy = 'writers' | 'anybody';

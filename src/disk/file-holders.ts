@@ -3,6 +3,7 @@ import { StorageError, isStorageError, orNull } from '../errors.js';
 import type { Disk, FileStat } from './disk.js';
 import { isThere } from './durable.js';
 import { isGone, pidNamespace, readOfProcess, isDenied } from './process-identity.js';
+import { isRaftWal } from './raft-wal.js';
 import type { WatchedFiles } from './watched-files.js';
 import { FilesOfRoot } from './watched-files.js';
 
@@ -17,7 +18,7 @@ export interface FileHolder extends NamedProcess {
   /** The file, as the process sees it. */
   readonly path: string;
   /**
-   * - `node`: whatever it does with the file
+   * - `node`: an Erlang VM in any access mode, or any process that writes to the Raft WAL
    * - `writer`: another program, which can write to it
    * - `reader`: another program, which reads
    * - `toolkit`: a command of this toolkit, which reads
@@ -48,7 +49,7 @@ export function findFileHolders(disk: Disk, watchedFiles: WatchedFiles): SeenPro
   for (const pid of listProcesses(disk)) {
     if (pid === self) continue;
     try {
-      const holder = findHolder(disk, pid, files);
+      const holder = findHolder(disk, pid, files, watchedFiles.root);
       if (holder) holders.push(holder);
     } catch (error) {
       // Whatever the system says of another process's files, it is no failure of this work.
@@ -94,7 +95,7 @@ function listProcesses(disk: Disk): number[] {
 const DEVICE = /^\/dev\/(?:null|zero|u?random|tty|pts\/)/;
 
 /** The worst that a process does with the wanted files; `null` if it has none open, or has ended. */
-function findHolder(disk: Disk, pid: number, files: FilesOfRoot): FileHolder | null {
+function findHolder(disk: Disk, pid: number, files: FilesOfRoot, root: string): FileHolder | null {
   const directory = `/proc/${pid}/fd`;
   const descriptors = orNull(() => disk.readDirectory(directory), isGone) ?? [];
   let holder: FileHolder | null = null;
@@ -102,7 +103,10 @@ function findHolder(disk: Disk, pid: number, files: FilesOfRoot): FileHolder | n
     const link = join(directory, number);
     const path = orNull(() => disk.readLink(link), isGone);
     if (path === null || !path.startsWith('/') || DEVICE.test(path)) continue;
-    if (!files.has(path, () => statOf(disk, link))) continue;
+    const stat = (): FileStat | null => statOf(disk, link);
+    if (isRaftWal(disk, root, path, stat) && useOf(disk, pid, number) === 'writer')
+      return { pid, name: processName(disk, pid), path, role: 'node' };
+    if (!files.has(path, stat)) continue;
     const name = processName(disk, pid);
     if (NODE_PROGRAM.test(name)) return { pid, name, path, role: 'node' };
     const use = useOf(disk, pid, number);

@@ -1,6 +1,6 @@
-import * as fs from 'node:fs';
 import { dirname } from 'node:path';
 import type { HeldAnswer, HeldBy } from './disk.js';
+import { isLocalFileSystem } from './file-systems.js';
 import { askInterpreter } from './interpreter.js';
 
 /*
@@ -11,22 +11,6 @@ import { askInterpreter } from './interpreter.js';
  * the replaced file afterwards.
  */
 
-/** File systems that one kernel alone works on, as `statfs` numbers them: through others a node elsewhere has files open. */
-const LOCAL_FILE_SYSTEMS = new Set([
-  0xef53, // ext2, ext3, ext4
-  0x58465342, // XFS
-  0x9123683e, // Btrfs
-  0x2fc12fc1, // ZFS
-  0xf2f52010, // F2FS
-  0xca451a4e, // bcachefs
-  0x01021994, // tmpfs
-  0x794c7630, // overlay
-]);
-
-export function isLocalFileSystem(path: string): boolean {
-  return LOCAL_FILE_SYSTEMS.has(fs.statfsSync(path).type);
-}
-
 /** Asks about files, in their order. */
 export function askWhoHolds(paths: readonly string[], by: HeldBy): HeldAnswer {
   if (process.platform !== 'linux') {
@@ -36,11 +20,13 @@ export function askWhoHolds(paths: readonly string[], by: HeldBy): HeldAnswer {
   if (![...directories].every(isLocalFileSystem)) {
     return { kind: 'unknown', reason: 'the file system may be shared with other machines' };
   }
-  const text = askInterpreter(by === 'writers' ? '0' : '1', paths);
-  const answer = text === null ? null : parseAnswer(paths, text);
-  return (
-    answer ?? { kind: 'unknown', reason: 'the kernel can be asked through perl or python3 alone' }
-  );
+  const result = askInterpreter(by, paths);
+  if (result.kind === 'unavailable') return checkFailed(result.reason);
+  return parseAnswer(paths, result.line) ?? checkFailed('the helper sent an invalid response');
+}
+
+function checkFailed(cause: string): HeldAnswer {
+  return { kind: 'unknown', reason: `the check for open files failed because ${cause}` };
 }
 
 function parseAnswer(paths: readonly string[], text: string): HeldAnswer | null {

@@ -3,6 +3,7 @@ import { RefusedError } from '../errors.js';
 import type { Disk, HeldAnswer } from './disk.js';
 import type { FileHolder, NamedProcess } from './file-holders.js';
 import { findFileHolders, mayBeNode } from './file-holders.js';
+import { checkRaftWals } from './raft-wal.js';
 import type { WatchedFiles } from './watched-files.js';
 import { logFilesBelow } from './watched-files.js';
 
@@ -56,6 +57,13 @@ export function requireUnused(
   }
 }
 
+/** Whether there is evidence of a running node. `false` does not prove that the node is stopped. */
+export function isNodeRunning(disk: Disk, root: string): boolean {
+  const { holders, unseen, blindness } = findFileHolders(disk, { root });
+  if (holders.some(({ role }) => role === 'node' || role === 'writer')) return true;
+  return (blindness !== null || unseen.length > 0) && checkRaftWals(disk, root).kind === 'held';
+}
+
 function whyUnseen(node: NamedProcess | undefined): string | null {
   if (!node) return null;
   return `process ${node.pid} (${node.name}) may be a node's, and which files it has open cannot be seen`;
@@ -92,7 +100,7 @@ function obstacleByKernel(
   blindSpot: string | null,
 ): Obstacle | null {
   const { directory } = watchedFiles;
-  const writers = askAboutRoot(disk, watchedFiles);
+  const writers = findWriters(disk, watchedFiles);
   if (writers.kind === 'held') {
     return inUse(
       `a process that is not seen from here has ${writers.path} open: stop the node first`,
@@ -106,6 +114,14 @@ function obstacleByKernel(
   const reason =
     answer.kind === 'held' ? `one of them reads ${answer.path}, a node maybe` : answer.reason;
   return unchecked(`${blindSpot}, and ${reason}`, answer.kind === 'held');
+}
+
+/** The WAL check is cheap, so it is never cached. An open file outranks an unknown result. */
+function findWriters(disk: Disk, watchedFiles: WatchedFiles): HeldAnswer {
+  const wals = checkRaftWals(disk, watchedFiles.root);
+  if (wals.kind === 'held') return wals;
+  const logs = askAboutRoot(disk, watchedFiles);
+  return logs.kind === 'free' ? wals : logs;
 }
 
 /** Answers about large log roots, which take long: when each was given, and until when it counts. */

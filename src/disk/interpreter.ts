@@ -1,8 +1,9 @@
 import type * as ChildProcess from 'node:child_process';
 import * as fs from 'node:fs';
 import { createRequire } from 'node:module';
-import { tmpdir } from 'node:os';
+import { constants, tmpdir } from 'node:os';
 import { join } from 'node:path';
+import type { HeldBy } from './disk.js';
 
 /*
  * System calls that Node.js does not offer: leases and access control lists. Perl and Python do, and one of them is on
@@ -10,24 +11,31 @@ import { join } from 'node:path';
  */
 
 /**
- * - `0`, `1`: which of the files a writer, or anybody, has open. The answer has the places of the first that is open and of
- *   the first that nothing is known of, and its errno. Who is not the owner may ask where root may take the owner's place.
- * - `acl`: the second file is to get the access control list of the first. The answer is an errno, or 0.
+ * - `writers`, `anybody`: finds a file that is open for writing, or open at all. The response has
+ *   the index of the first open file, the index of the first file that could not be checked (-1 for
+ *   none), and the errno of that check. Only the owner of a file and root can check it.
+ * - `acl`: copies the access control list of the first file to the second. The response is an errno, or 0.
  */
-export type InterpreterQuestion = '0' | '1' | 'acl';
+type InterpreterRequest = HeldBy | 'acl';
 
-/** @returns the answer's line; `null` where neither interpreter gives one. */
+interface Unavailable {
+  readonly kind: 'unavailable';
+  readonly reason: string;
+}
+
+/** Sends a request to the helper process, which is started on first use. */
 export function askInterpreter(
-  question: InterpreterQuestion,
+  request: InterpreterRequest,
   paths: readonly string[],
-): string | null {
+): { readonly kind: 'response'; readonly line: string } | Unavailable {
   for (let command; (command = interpreters[0]); interpreters.shift()) {
     standingBy ??= start(command);
-    const answer = standingBy?.([question, ...paths, '', ''].join('\0'));
-    if (answer) return answer;
+    if (typeof standingBy !== 'function') return standingBy;
+    const line = standingBy([request, ...paths, '', ''].join('\0'));
+    if (line) return { kind: 'response', line };
     standingBy = null;
   }
-  return null;
+  return { kind: 'unavailable', reason: 'neither perl nor python3 can be run' };
 }
 
 /** Loaded when it is needed: that takes a tenth of a run's start. */
@@ -41,28 +49,42 @@ const ATTRIBUTE_CALLS: Partial<Record<NodeJS.Architecture, string[]>> = {
   arm64: ['8', '6', '15'],
 };
 
-/** Both read a question and paths up to an empty one, a zero byte behind each. */
+const { EACCES, EAGAIN, ENODATA, ENOTSUP } = constants.errno;
+/** From the Linux headers. A writer prevents a read lease; any open descriptor prevents a write lease. */
+const F_SETLEASE = 1024;
+const F_RDLCK = 0;
+const F_WRLCK = 1;
+const XATTR_SIZE_MAX = 65536;
+const ACL_ATTRIBUTE = 'system.posix_acl_access';
+const PIPE_READ_BYTES = 65536;
+
+/**
+ * Both programs read NUL-terminated words: a request, its paths, and an empty word. They ignore
+ * SIGHUP because the parent can outlive its terminal.
+ */
 const PERL = `
-$SIG{IO} = 'IGNORE'; $| = 1; $/ = "\\0";
-sub lease { fcntl($_[0], 1024, $_[1] + 0) ? 0 : $! + 0 }
+$SIG{IO} = $SIG{HUP} = 'IGNORE'; $| = 1; $/ = "\\0";
+my %lease_type = (writers => ${F_RDLCK}, anybody => ${F_WRLCK});
+my ($getxattr, $lsetxattr, $lremovexattr) = map { $_ + 0 } @ARGV;
+sub lease { fcntl($_[0], ${F_SETLEASE}, $_[1] + 0) ? 0 : $! + 0 }
 sub ask {
   open(my $file, '<', $_[0]) or return $! + 0;
   my $errno = lease($file, $_[1]);
-  if ($errno == 13) { $> = (stat $file)[4]; $errno = lease($file, $_[1]); $> = $<; }
+  if ($errno == ${EACCES}) { $> = (stat $file)[4]; $errno = lease($file, $_[1]); $> = $<; }
   close $file;
   return $errno;
 }
 sub acl {
-  my ($from, $to, $name, $list) = (@_[0, 1], 'system.posix_acl_access', "\\0" x 65536);
-  return 95 unless @ARGV;
-  my $size = syscall($ARGV[0] + 0, $from, $name, $list, 65536);
-  return $! + 0 if $size < 0 && $! != 61;
-  my $done = $size < 0 ? syscall($ARGV[2] + 0, $to, $name) : syscall($ARGV[1] + 0, $to, $name, $list, $size, 0);
-  return $done < 0 && $! != 61 ? $! + 0 : 0;
+  my ($from, $to, $name, $list) = (@_[0, 1], '${ACL_ATTRIBUTE}', "\\0" x ${XATTR_SIZE_MAX});
+  return ${ENOTSUP} unless @ARGV;
+  my $size = syscall($getxattr, $from, $name, $list, ${XATTR_SIZE_MAX});
+  return $! + 0 if $size < 0 && $! != ${ENODATA};
+  my $done = $size < 0 ? syscall($lremovexattr, $to, $name) : syscall($lsetxattr, $to, $name, $list, $size, 0);
+  return $done < 0 && $! != ${ENODATA} ? $! + 0 : 0;
 }
-while (defined(my $type = <STDIN>)) {
-  chomp $type;
-  if ($type eq 'acl') {
+while (defined(my $request = <STDIN>)) {
+  chomp $request;
+  if ($request eq 'acl') {
     chomp(my @paths = map { scalar <STDIN> } 1 .. 3);
     print acl(@paths) . "\\n";
     next;
@@ -71,8 +93,8 @@ while (defined(my $type = <STDIN>)) {
   while (defined(my $path = <STDIN>)) {
     chomp $path;
     last if $path eq '';
-    my $errno = $held < 0 ? ask($path, $type) : 0;
-    if ($errno == 11) { $held = $at } elsif ($errno && $unknown < 0) { ($unknown, $why) = ($at, $errno) }
+    my $errno = $held < 0 ? ask($path, $lease_type{$request}) : 0;
+    if ($errno == ${EAGAIN}) { $held = $at } elsif ($errno && $unknown < 0) { ($unknown, $why) = ($at, $errno) }
     $at++;
   }
   print "$held $unknown $why\\n";
@@ -81,43 +103,45 @@ while (defined(my $type = <STDIN>)) {
 const PYTHON = `
 import fcntl, os, signal, sys
 signal.signal(signal.SIGIO, signal.SIG_IGN)
+signal.signal(signal.SIGHUP, signal.SIG_IGN)
+lease_type = {b'writers': ${F_RDLCK}, b'anybody': ${F_WRLCK}}
 def lease(file, type):
-  try: fcntl.fcntl(file, 1024, type)
+  try: fcntl.fcntl(file, ${F_SETLEASE}, type)
   except OSError as error: return error.errno
   return 0
 def ask(path, type):
   try: file = os.open(path, os.O_RDONLY)
   except OSError as error: return error.errno
   errno = lease(file, type)
-  if errno == 13 and os.geteuid() == 0:
+  if errno == ${EACCES} and os.geteuid() == 0:
     os.seteuid(os.fstat(file).st_uid)
     errno = lease(file, type)
     os.seteuid(0)
   os.close(file)
   return errno
-def acl(model, path, end, name='system.posix_acl_access'):
+def acl(model, path, end, name='${ACL_ATTRIBUTE}'):
   try:
     if name in os.listxattr(model): os.setxattr(path, name, os.getxattr(model, name), follow_symlinks=False)
     else: os.removexattr(path, name, follow_symlinks=False)
-  except OSError as error: return 0 if error.errno == 61 else error.errno
+  except OSError as error: return 0 if error.errno == ${ENODATA} else error.errno
   return 0
 def words():
   rest = b''
   while True:
-    more = os.read(0, 65536)
+    more = os.read(0, ${PIPE_READ_BYTES})
     if not more: return
     *whole, rest = (rest + more).split(b'\\0')
     yield from whole
 given = words()
-for type in given:
-  if type == b'acl':
+for request in given:
+  if request == b'acl':
     os.write(1, b'%d\\n' % acl(next(given), next(given), next(given)))
     continue
   at, held, unknown, why = 0, -1, -1, 0
   for path in given:
     if not path: break
-    errno = ask(path, int(type)) if held < 0 else 0
-    if errno == 11: held = at
+    errno = ask(path, lease_type[request]) if held < 0 else 0
+    if errno == ${EAGAIN}: held = at
     elif errno and unknown < 0: unknown, why = at, errno
     at += 1
   os.write(1, b'%d %d %d\\n' % (held, unknown, why))
@@ -132,12 +156,11 @@ const interpreters = [
 /** @returns nothing if there is no answer. */
 type Asker = (question: string) => string;
 
-let standingBy: Asker | null = null;
+let standingBy: Asker | Unavailable | null = null;
 
-/** @returns `null` if the program cannot be started. */
-function start([program = '', ...args]: readonly string[]): Asker | null {
+function start([program = '', ...args]: readonly string[]): Asker | Unavailable {
   const pipes = openPipes();
-  if (!pipes) return null;
+  if ('reason' in pipes) return pipes;
   const { toChild, fromChild } = pipes;
   const child = childProcess().spawn(program, args, {
     stdio: [toChild.read, fromChild.write, 'ignore'],
@@ -173,18 +196,25 @@ interface Pipe {
 }
 
 /** Pipes that block, which Node.js makes none of: an answer is waited for without a turn of the event loop. */
-function openPipes(): { readonly toChild: Pipe; readonly fromChild: Pipe } | null {
+function openPipes(): { readonly toChild: Pipe; readonly fromChild: Pipe } | Unavailable {
   let directory: string | null = null;
   try {
     directory = fs.mkdtempSync(join(tmpdir(), 'malachi-'));
     const paths = [join(directory, 'to'), join(directory, 'from')] as const;
-    if (childProcess().spawnSync('mkfifo', paths).status !== 0) return null;
+    const { error, status } = childProcess().spawnSync('mkfifo', paths);
+    if (error) return { kind: 'unavailable', reason: 'mkfifo cannot be run' };
+    if (status !== 0) return unusableTmpdir('mkfifo failed');
     return { toChild: openPipe(paths[0]), fromChild: openPipe(paths[1]) };
-  } catch {
-    return null;
+  } catch (error) {
+    return unusableTmpdir((error as NodeJS.ErrnoException).code ?? String(error));
   } finally {
     if (directory !== null) fs.rmSync(directory, { recursive: true, force: true });
   }
+}
+
+function unusableTmpdir(cause: string): Unavailable {
+  const reason = `${tmpdir()} is unusable (${cause}; set TMPDIR to a writable directory)`;
+  return { kind: 'unavailable', reason };
 }
 
 /** One end alone waits for the other to be opened; both at once do not. */

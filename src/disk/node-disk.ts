@@ -3,7 +3,8 @@ import { resolve } from 'node:path';
 import { getSystemErrorMap, getSystemErrorName } from 'node:util';
 import { StorageError } from '../errors.js';
 import type { DirectoryEntry, Disk, FileKind, FileStat, OpenMode } from './disk.js';
-import { askWhoHolds, isLocalFileSystem } from './held-files.js';
+import { isLocalFileSystem, storageKind } from './file-systems.js';
+import { askWhoHolds } from './held-files.js';
 import { askInterpreter, childProcess } from './interpreter.js';
 
 const { O_RDONLY, O_RDWR, O_WRONLY, O_CREAT, O_EXCL, O_NOFOLLOW, O_NONBLOCK } = fs.constants;
@@ -61,6 +62,7 @@ export const nodeDisk: Disk = {
   removeDirectory: (path) => attempt(path, () => fs.rmdirSync(path)),
   freeBytes: (path) => attempt(path, () => freeBytes(path)),
   isLocal: (path) => attempt(path, () => isLocalFileSystem(path)),
+  storageKind: (path) => attempt(path, () => storageKind(path)),
   whoHolds: (paths, by) =>
     paths[0] === undefined ? { kind: 'free' } : attempt(paths[0], () => askWhoHolds(paths, by)),
 };
@@ -80,7 +82,9 @@ function copyAccessList(model: string, fd: number): void {
   const path = openPaths.get(fd);
   if (process.platform !== 'linux' || path === undefined) return;
   // The interpreter stays in the directory in which it was started.
-  const errno = -Number(askInterpreter('acl', [resolve(model), resolve(path)]));
+  const result = askInterpreter('acl', [resolve(model), resolve(path)]);
+  if (result.kind === 'unavailable') return;
+  const errno = -Number(result.line);
   if (errno < 0) throw Object.assign(new Error(path), { errno, code: getSystemErrorName(errno) });
 }
 

@@ -242,19 +242,15 @@ describe('whole records that go with a discarded tail', () => {
   });
 });
 
-test('a file with other names is cut all the same, and the note tells of them, once', () => {
+test('truncates a hard-linked file without changing its other name', () => {
   const { cwd, root } = rootWith('torn-payload', 'five-records');
   for (const name of ['torn-payload', 'five-records']) {
     linkSync(join(root, name, '00000000000000000000.log'), join(cwd, `backup-of-${name}`));
   }
-  const note = `${join(root, 'torn-payload', '00000000000000000000.log')} has 1 other name (hard links)`;
-  for (const args of [[], ['--apply']]) {
-    const { stderr, status } = recover(cwd, 'n1', ...args);
-    expect(stderr.split('\n').filter((line) => line.startsWith(note))).toHaveLength(1);
-    expect(stderr).not.toContain('five-records');
-    expect(status).toBe(args.length === 0 ? 1 : 0);
-  }
-  expect(readFileSync(join(cwd, 'backup-of-torn-payload'))).toHaveLength(164);
+  const backup = readFileSync(join(cwd, 'backup-of-torn-payload'));
+  expect(recover(cwd, 'n1', '--apply').status).toBe(0);
+  expect(readFileSync(join(root, 'torn-payload', '00000000000000000000.log'))).toHaveLength(164);
+  expect(readFileSync(join(cwd, 'backup-of-torn-payload'))).toEqual(backup);
   expect(recover(cwd, 'n1').stderr).toBe('');
 });
 

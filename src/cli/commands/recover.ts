@@ -1,8 +1,6 @@
 import { Argument } from 'commander';
-import type { LinkedFile } from '../../operations/changes/linked-files.js';
 import { count } from '../../report/words.js';
 import { streamedAnswer } from '../answer.js';
-import { noteLinked } from '../change-notes.js';
 import type { CommandSpec } from '../command.js';
 import type { Context } from '../context.js';
 import { QUARANTINE_OPTIONS, applyOptions, keptWords } from '../options/changing.js';
@@ -66,10 +64,10 @@ async function runRecover(context: Context, options: Options, paths: string[]): 
     rules: options.release ?? undefined,
     assumeUnused: options.yes,
     onLock: context.onInterrupt,
-    onLinked: (file: LinkedFile) => noteLinked(context, file),
   };
   const { disk, runner } = await readerFor(context, options);
   await planFirst(context, options, {
+    logPaths: paths,
     run: (isApplied) =>
       streamedAnswer(recoverStream(disk, paths, { ...request, apply: isApplied }, runner), {
         head: { applied: isApplied },

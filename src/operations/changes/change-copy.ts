@@ -9,6 +9,7 @@ import { allowBatches } from '../copies/root-release.js';
 import { discardEntry, quarantineCopy } from '../quarantine/quarantine-entry.js';
 import type { EndangeredCopy } from '../quarantine/quarantine-entry.js';
 import type { Problem } from '../work/problem.js';
+import { requireRoomForLinkedFiles } from './linked-files.js';
 import { takeSteps, removeLeftOvers } from './take-steps.js';
 import { removeNotes, writeNote } from './work-notes.js';
 import type { Work } from './work-notes.js';
@@ -57,6 +58,7 @@ export function changeCopy(
   const { directory, logRoot, changes, begun } = copy;
   let entry = begun?.outcome === 'finished' ? begun.entry : null;
   try {
+    requireRoomForLinkedFiles(disk, copy, changes);
     if (entry === null && changes.length > 0 && options.quarantine !== null)
       entry = keep(disk, copy, options.quarantine, options);
     else requireUntouched(disk, copy, options);
@@ -91,6 +93,7 @@ export function undoChange(
   options: InUseOptions,
 ): void {
   requireUntouched(disk, copy, options);
+  requireRoomForLinkedFiles(disk, copy, undoing);
   if (undoing.length > 0)
     writeNote(disk, copy.directory, { operation: 'restore' }, disk.realPath(entry));
   finish(disk, copy.directory, undoSteps(undoing));

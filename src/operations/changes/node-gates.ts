@@ -1,4 +1,4 @@
-import { basename, dirname } from 'node:path';
+import { basename, dirname, resolve } from 'node:path';
 import type { Disk } from '../../disk/disk.js';
 import type { FileHolder, NamedProcess } from '../../disk/file-holders.js';
 import { requireUnused } from '../../disk/in-use.js';
@@ -51,7 +51,7 @@ export function openGates(disk: Disk, nodes: readonly NodeRoot[], options: GateO
       isReadable = true;
       if (options.apply) {
         locks.lock(lockedRoot(realRoot));
-        const bystanders = requireUnused(disk, { root: realRoot }, options.assumeUnused);
+        const bystanders = requireUnused(disk, { root: resolve(root) }, options.assumeUnused);
         for (const bystander of bystanders.unseen) unseen.set(bystander.pid, bystander);
         for (const bystander of bystanders.reading) reading.set(bystander.pid, bystander);
       }

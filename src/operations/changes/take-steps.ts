@@ -12,6 +12,7 @@ import { withFile } from '../../disk/file-source.js';
 import { LOG_SUFFIX } from '../../format/layout/names.js';
 import type { ChangeStep, PutBack } from '../../policy/copy-change.js';
 import { copyRange } from '../quarantine/file-pieces.js';
+import { breakHardLink, isInPlace } from './linked-files.js';
 
 /**
  * Changes the files of a copy step by step, each durable before the next begins. Running it again
@@ -29,6 +30,7 @@ export function takeSteps(disk: Disk, directory: string, steps: readonly ChangeS
   for (const step of steps) {
     const path = join(directory, step.name);
     if (step.kind !== 'remove') makeDurable();
+    if (isInPlace(step)) breakHardLink(disk, path);
     switch (step.kind) {
       case 'write':
         replaceFile(disk, path, step.bytes);

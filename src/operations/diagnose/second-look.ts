@@ -2,7 +2,7 @@ import { basename } from 'node:path';
 import { larger } from '../../basics/bigints.js';
 import { itemAt } from '../../basics/lists.js';
 import type { Disk } from '../../disk/disk.js';
-import { findFileHolders } from '../../disk/file-holders.js';
+import { isNodeRunning } from '../../disk/in-use.js';
 import type { SegmentNotKnown } from '../../policy/findings/segment-facts.js';
 import type { ComparedFacts } from '../../policy/judge/copy-state.js';
 import type { KeptRecords } from '../../policy/diagnosis/keeping.js';
@@ -23,12 +23,11 @@ import { orProblem } from '../work/problem.js';
 /** A follower of a node that runs may be so many records behind what another copy had a moment ago. */
 const USUAL_LAG = 4096n;
 
-/** The given nodes that are seen to run: a node's process, or one that writes, has a file of the log root open. */
+/** Lists the nodes that have their Raft WAL or a file of their log directory open. */
 export function runningNodes(disk: Disk, nodes: readonly NodeRoot[]): string[] {
-  return nodes.flatMap(({ node, root }) => {
-    const holders = orProblem(root, [], () => findFileHolders(disk, { root }).holders) ?? [];
-    return holders.some(({ role }) => role === 'node' || role === 'writer') ? node : [];
-  });
+  return nodes
+    .filter(({ root }) => orProblem(root, [], () => isNodeRunning(disk, root)))
+    .map(({ node }) => node);
 }
 
 /** A segment of which comparing has left a question, and where its copies are to be read once more. */

@@ -1,8 +1,6 @@
 import { dirname, resolve } from 'node:path';
 import type { Disk } from '../../disk/disk.js';
 import type { SegmentGap } from '../../policy/findings/logs/gap.js';
-import type { LinkedListener } from '../changes/linked-files.js';
-import { linkedFiles } from '../changes/linked-files.js';
 import { clearLeftOvers } from '../changes/left-overs.js';
 import { WritableRoots } from '../changes/writable-roots.js';
 import { placeOf } from '../copies/copy-targets.js';
@@ -37,7 +35,6 @@ export interface RecoveryEnd {
 export interface RecoverRequest extends RecoverOptions, TargetOptions {
   /** Hears how to give the locks back, should the process have to end. */
   readonly onLock: (release: () => void) => void;
-  readonly onLinked?: LinkedListener;
 }
 
 /**
@@ -83,7 +80,6 @@ export async function* recoverStream(
       }
       const { value } = outcome;
       gaps.push(...value.gaps);
-      for (const file of linkedFiles(value.change)) request.onLinked?.(file);
       const result = apply
         ? orProblem(target.path, errors, () =>
             recoverAsPlanned(disk, value, { ...request, quarantine }),

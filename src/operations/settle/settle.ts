@@ -5,9 +5,7 @@ import type { SealOutcome } from '../../policy/judge/seal-decision.js';
 import { SEAL_OUTCOMES } from '../../policy/judge/seal-decision.js';
 import type { UnreachedSegment } from '../../policy/judge/seal-standing.js';
 import { breathe } from '../work/breathe.js';
-import type { LinkedListener } from '../changes/linked-files.js';
 import { clearLeftOvers } from '../changes/left-overs.js';
-import { linkedFiles } from '../changes/linked-files.js';
 import { openGates } from '../changes/node-gates.js';
 import { checkNodeRoots } from '../nodes/nodes.js';
 import type { CopyToSeal } from './look-at-copy.js';
@@ -57,7 +55,6 @@ export interface SettleListener {
   unseen(processes: readonly NamedProcess[]): void;
   /** Commands of this toolkit that read files in the log roots meanwhile. */
   reading?(processes: readonly FileHolder[]): void;
-  readonly linked?: LinkedListener;
   readonly progress?: Progress | undefined;
   /** Reads the copies; in this thread if not given. */
   readonly runner?: JobRunner;
@@ -115,7 +112,7 @@ async function sealAll(
   disk: Disk,
   { items }: SettleWork,
   options: SettleRequest,
-  { linked, progress, runner = inProcessRunner(disk, progress) }: SettleListener,
+  { progress, runner = inProcessRunner(disk, progress) }: SettleListener,
 ): Promise<SealResult[]> {
   const results: SealResult[] = [];
   const jobs = items
@@ -130,7 +127,6 @@ async function sealAll(
         const problem = obstacle ?? (outcome?.ok === false ? outcome.problem : null);
         if (problem) results.push(failedResult(disk, copy, problem));
         if (problem || outcome?.ok !== true) continue;
-        for (const file of linkedFiles({ ...copy, ...outcome.value })) linked?.(file);
         results.push(sealAsPlanned(disk, copy, outcome.value, options));
       }
     } finally {

@@ -19,10 +19,11 @@ const after = (first: string, ...how: string[]): string[] => [
   ...['unshare', '--mount', ...how, 'sh', '-c', `${first} && exec "$@"`, 'sh'],
 ];
 const AS_NOBODY = ['setpriv', '--reuid', 'nobody', '--regid', 'nogroup', '--clear-groups'];
+const IN_CONTAINER = ['unshare', '--pid', '--fork', '--mount-proc'];
 
 /** What to put before a command line so that it does not see the processes of this test. */
 const WAYS: Record<string, readonly string[]> = {
-  'a container': ['unshare', '--pid', '--fork', '--mount-proc'],
+  'a container': IN_CONTAINER,
   'another user, with hidepid': [...after('mount -t proc -o hidepid=2 proc /proc'), ...AS_NOBODY],
   'no /proc': after('umount -l /proc'),
 };
@@ -119,4 +120,14 @@ test('where /proc has processes alone, copies are settled', (context) => {
     'malachi@n3 trimmed',
     'malachi@n1 fenced',
   ]);
+});
+
+test.for([
+  ['TMPDIR=/nowhere', '/nowhere is unusable (ENOENT; set TMPDIR to a writable directory)'],
+  ['PATH=/nowhere', 'mkfifo cannot be run'],
+] as const)('reports why open files cannot be checked with %s', ([variable, cause], context) => {
+  requirePossible(context, IN_CONTAINER);
+  const { status, stdout } = run([...IN_CONTAINER, 'env', variable], prepare().args);
+  expect(stdout).toContain(cause);
+  expect(status).toBe(4);
 });

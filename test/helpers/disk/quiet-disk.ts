@@ -8,7 +8,7 @@ export function withoutProcesses(disk: Disk): Disk {
         return (path: string) => (path === '/proc' ? [] : target.readDirectory(path));
       }
       if (key === 'whoHolds') return () => ({ kind: 'free' });
-      return Reflect.get(target, key).bind(target) as unknown;
+      return Reflect.get(target, key)?.bind(target) as unknown;
     },
   });
 }

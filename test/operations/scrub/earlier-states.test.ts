@@ -21,7 +21,7 @@ const longAgo: Disk = new Proxy(nodeDisk, {
   get: (target, key: keyof Disk) =>
     key === 'stat'
       ? (path: string) => ({ ...target.stat(path), birthNs: 1_000_000_000n })
-      : (Reflect.get(target, key).bind(target) as unknown),
+      : (Reflect.get(target, key)?.bind(target) as unknown),
 });
 
 function takeState(name: string, path: string): void {

@@ -84,7 +84,7 @@ test('what was seen is known after a reboot that gave the devices other numbers'
     get: (target, key: keyof Disk) => {
       if (key === 'stat' || key === 'lstat') return (path: string) => renumber(target[key](path));
       if (key === 'fstat') return (fd: number) => renumber(target.fstat(fd));
-      return Reflect.get(target, key).bind(target) as unknown;
+      return Reflect.get(target, key)?.bind(target) as unknown;
     },
   });
   expect((await scrubbed(root, state, { disk: rebooted })).summary['changed']).toBe(1);
@@ -169,7 +169,7 @@ test('a file that is replaced while it is read is left to the next run', async (
             }
             return target.open(asked, ...how);
           }
-        : (Reflect.get(target, key).bind(target) as unknown),
+        : (Reflect.get(target, key)?.bind(target) as unknown),
   });
   const answer = await scrubbed(root, state, { disk });
   expect(answer).toMatchObject({ findings: [], skipped: [{ path, reason: 'growing' }] });

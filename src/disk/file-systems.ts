@@ -1,0 +1,30 @@
+import * as fs from 'node:fs';
+import type { StorageKind } from './disk.js';
+
+/* File system types, as `statfs` numbers them on Linux. */
+
+const TMPFS = 0x01021994;
+const RAMFS = 0x858458f6;
+const OVERLAY = 0x794c7630;
+
+const LOCAL_FILE_SYSTEMS = new Set([
+  0xef53, // ext2, ext3, ext4
+  0x58465342, // XFS
+  0x9123683e, // Btrfs
+  0x2fc12fc1, // ZFS
+  0xf2f52010, // F2FS
+  0xca451a4e, // bcachefs
+  TMPFS,
+  OVERLAY,
+]);
+
+/** Whether only this kernel uses the file system, so that no other machine can have its files open. */
+export function isLocalFileSystem(path: string): boolean {
+  return LOCAL_FILE_SYSTEMS.has(fs.statfsSync(path).type);
+}
+
+export function storageKind(path: string): StorageKind {
+  const { type } = fs.statfsSync(path);
+  if (type === TMPFS || type === RAMFS) return 'memory';
+  return type === OVERLAY ? 'container' : 'persistent';
+}

@@ -1,0 +1,61 @@
+import { basename, dirname, join, resolve } from 'node:path';
+import { isStorageError, orNull, unlessMissing } from '../errors.js';
+import { isShardName } from '../format/layout/names.js';
+import type { Disk, FileStat, HeldAnswer } from './disk.js';
+
+/*
+ * An idle node can have every file of its log directory closed, but it always has its Raft
+ * write-ahead log open for writing: `ra/<node name>/<number>.wal`, beside the log directory.
+ */
+
+/** The name in the server's deployment templates, and the server's default name. */
+const RAFT_DIRECTORY_NAMES = ['ra', 'malachi_ra'];
+const WAL_SUFFIX = '.wal';
+
+/** Lists the possible Raft directories. If `root` is a symbolic link, both of its ends count. */
+function raftDirectories(disk: Disk, root: string): string[] {
+  const volumes = [resolve(root), disk.realPath(root)].map((path) =>
+    dirname(isShardName(basename(path)) ? dirname(path) : path),
+  );
+  return [...new Set(volumes)].flatMap((volume) =>
+    RAFT_DIRECTORY_NAMES.map((name) => join(volume, name)),
+  );
+}
+
+/**
+ * Whether an open file is a Raft WAL beside the log directory `root`.
+ *
+ * @param path as the other process sees it. A container can mount the volume anywhere.
+ */
+export function isRaftWal(
+  disk: Disk,
+  root: string,
+  path: string,
+  stat: () => FileStat | null,
+): boolean {
+  const openFile = path.endsWith(WAL_SUFFIX) ? stat() : null;
+  if (!openFile) return false;
+  return raftDirectories(disk, root).some((directory) => {
+    const wal = join(directory, basename(dirname(path)), basename(path));
+    return orNull(() => disk.stat(wal), isStorageError)?.identity === openFile.identity;
+  });
+}
+
+/** Asks the kernel whether any process, visible or not, writes to a Raft WAL beside `root`. */
+export function checkRaftWals(disk: Disk, root: string): HeldAnswer {
+  const list = (directory: string): string[] =>
+    (unlessMissing(() => disk.readDirectory(directory)) ?? []).map(({ name }) =>
+      join(directory, name),
+    );
+  try {
+    const wals = raftDirectories(disk, root)
+      .flatMap(list)
+      .filter((nodeDirectory) => basename(nodeDirectory).includes('@'))
+      .flatMap(list)
+      .filter((path) => path.endsWith(WAL_SUFFIX));
+    return wals.length === 0 ? { kind: 'free' } : disk.whoHolds(wals, 'writers');
+  } catch (error) {
+    if (!isStorageError(error)) throw error;
+    return { kind: 'unknown', reason: `the Raft directory cannot be read (${error.message})` };
+  }
+}
