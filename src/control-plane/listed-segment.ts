@@ -4,6 +4,8 @@ interface SegmentFacts extends SegmentId {
   /** The name of its directories, `<topic>-r<range>-s<segment>`. */
   readonly name: string;
   readonly startOffset: bigint;
+  /** Epoch milliseconds; absent or `null` if the metadata does not record it. */
+  readonly openedAt?: bigint | null;
   /** The first of the replica set. */
   readonly primary: string;
   /** The nodes that hold a copy, in the control plane's order; never empty, none twice. */

@@ -73,19 +73,47 @@ function readSegment(node: JsonNode, surroundings: Surroundings): void {
     answers.foreign.push({ label: name, replicaSet });
     return;
   }
-  const facts = { topic, range: rangeSeq, segment: seq, name, startOffset, primary, replicaSet };
+  const openedAt = readTime(node, 'opened_at');
+  const facts = {
+    topic,
+    range: rangeSeq,
+    segment: seq,
+    name,
+    startOffset,
+    openedAt,
+    primary,
+    replicaSet,
+  };
   answers.segments.push({ entry: entryOf(facts, seal), place: node.placed });
 }
 
 /** Written out, for a spread object takes half as much memory again, and there are a million of them. */
 function entryOf(facts: Omit<ActiveSegment, 'state'>, seal: Seal): ListedSegment {
-  const { topic, range, segment, name, startOffset, primary, replicaSet } = facts;
+  const { topic, range, segment, name, startOffset, primary, replicaSet, openedAt = null } = facts;
   const { state } = seal;
   if (state === 'active') {
-    return { topic, range, segment, name, startOffset, primary, replicaSet, state };
+    return { topic, range, segment, name, startOffset, primary, replicaSet, openedAt, state };
   }
   const { length, byteSize } = seal;
-  return { topic, range, segment, name, startOffset, primary, replicaSet, state, length, byteSize };
+  return {
+    topic,
+    range,
+    segment,
+    name,
+    startOffset,
+    primary,
+    replicaSet,
+    openedAt,
+    state,
+    length,
+    byteSize,
+  };
+}
+
+/** Times are only hints, so a missing or malformed value counts as unknown. */
+function readTime(node: JsonNode, key: string): bigint | null {
+  const text = String(node.field(key).value);
+  return /^\d+$/.test(text) ? BigInt(text) : null;
 }
 
 /** The number of a range or a segment; `null` for a foreign id. */

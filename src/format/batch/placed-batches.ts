@@ -103,6 +103,8 @@ function believedOffset(
   const { due } = predecessor;
   if (offset === due || next?.offset === endOf(batch)) return offset;
   if (predecessor.kind === 'whole') {
+    // A misnamed file, not bit rot. The caller still needs evidence for this offset.
+    if (position === 0 && offset < due && !isOneBit(offset ^ due)) return offset;
     const isBorneOut =
       next?.offset === due + BigInt(records) || (position > 0 && (offset ^ due) >= FAR);
     return isBorneOut && isOneBit(offset ^ due) ? due : null;

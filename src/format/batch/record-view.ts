@@ -8,13 +8,15 @@ import { SidecarBuilder } from '../sidecar/sidecar.js';
 import { BATCH_HEADER_BYTES, BATCH_MAGIC, readBatchHead } from './batch-head.js';
 import type { BatchHead } from './batch-head.js';
 import type { Entries } from './entries.js';
-import { entriesAsFrames, entriesOf } from './entries.js';
+import { entriesAsFrames, entriesOf, isPossible } from './entries.js';
 import { cutBatch } from './pack.js';
 import { placedBatches } from './placed-batches.js';
 
 /** Stands for damage: zeros would read as room that was never written. */
 const FILLER = 0xa5;
-/** The view has room for so many lost records for each damaged byte, where a batch behind them tells that there were. */
+/** Corrupt bytes are assumed to hold records at most this much denser than the batches seen. */
+const DENSITY_MARGIN = 8;
+/** Bounds the size of the view, whatever a corrupt header claims. */
 const MOST_LOST_A_BYTE = 64;
 
 /** A stretch of the file: where it starts there and in the view, and the offset of the batch that it is. */
@@ -40,6 +42,7 @@ export class RecordView implements ByteSource {
     let position = 0;
     let start = 0;
     let dueOffset = baseOffset;
+    let recordsPerByte = 0;
     const add = (content: Part['content'], storedBytes: number, shownBytes = storedBytes): void => {
       if (shownBytes > 0) this.#parts.push({ position, start, content });
       position += storedBytes;
@@ -47,9 +50,13 @@ export class RecordView implements ByteSource {
     };
     for (const batch of placedBatches(source, baseOffset)) {
       const bytes = batch.position - position;
+      const corruptBatch = bytes > 0 ? readBatchHead(source, position) : null;
+      for (const head of [batch, corruptBatch])
+        if (head && isPossible(head))
+          recordsPerByte = Math.max(recordsPerByte, head.records / head.bytes);
       const lostRecords = Math.min(
         dueOffset === null ? 0 : Number(batch.offset - dueOffset),
-        bytes * MOST_LOST_A_BYTE,
+        Math.floor(bytes * Math.min(MOST_LOST_A_BYTE, recordsPerByte * DENSITY_MARGIN)),
       );
       // No node reads on at a batch that carries another offset than is due, so neither does a reader of the view.
       const isBreak = baseOffset !== null && (batch.isMoved || batch.offset !== dueOffset);

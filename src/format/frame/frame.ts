@@ -13,6 +13,8 @@ import { crc32 } from './crc32.js';
  */
 export const MAGIC = 0x4d51;
 export const FRAME_HEADER_BYTES = 10;
+/** The position of the timestamp within a frame. */
+export const TIMESTAMP_AT = FRAME_HEADER_BYTES + 8;
 /** Offset, timestamp, flags, and the three length or count fields of an empty record. */
 export const MIN_PAYLOAD_BYTES = 29;
 export const MIN_FRAME_BYTES = FRAME_HEADER_BYTES + MIN_PAYLOAD_BYTES;

@@ -17,7 +17,7 @@ export const PLAIN_FILLED_BYTES = MIN_FRAME_BYTES + 8 + FILLED_HEADER.length;
 export const FILLED_FRONT_BYTES = PLAIN_FILLED_BYTES;
 
 /** From so many bytes on a frame has room for a header, if for no letter of its name. */
-const WITH_HEADER_BYTES = MIN_FRAME_BYTES + 8;
+export const WITH_HEADER_BYTES = MIN_FRAME_BYTES + 8;
 const BLANK = 0x20;
 const PIECE_BYTES = 64 * 1024;
 

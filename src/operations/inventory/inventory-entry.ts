@@ -91,6 +91,8 @@ function readInventoryEntry(
       ranges,
       doubtful,
       ...(log.has('in_place') && { inPlace: readStretches(log.field('in_place')) }),
+      ...(log.has('unverified') && { unverified: readStretches(log.field('unverified')) }),
+      ...(log.has('first_timestamp') && { firstTimestamp: log.field('first_timestamp').u64() }),
       ...(log.has('tail') && { tail: readTail(log.field('tail')) }),
     },
     directory,

@@ -40,7 +40,13 @@ export function resolveDonors(disk: Disk, name: string, segments: ReadonlySet<st
       `--donor ${name}: expected ${expectation}, found no log file in it`,
     );
   }
-  const claim = claimedSegment(disk, isDirectory ? path : dirname(path));
+  const directory = isDirectory ? path : dirname(path);
+  const claims = [claimedSegment(disk, directory), basename(path)].map(segmentIn);
+  // If the directory and the file name disagree, the name of another segment wins.
+  const claim =
+    claims.find((one) => one !== null && !segments.has(one)) ??
+    claims.findLast((one) => one !== null) ??
+    basename(directory);
   return [{ name, segment: segmentOf(name, claim, segments), files }];
 }
 
@@ -91,6 +97,11 @@ function claimedSegment(disk: Disk, directory: string): string {
     if (error instanceof InvalidInputError) return '';
     throw error;
   }
+}
+
+/** Extracts the segment from a name such as `orders-r0-s4.120-139.log` or `orders-r0-s4.bak`. */
+function segmentIn(name: string): string | null {
+  return /^.+-r\d+-s\d+(?=$|[._-])/.exec(name)?.[0] ?? null;
 }
 
 function segmentOf(name: string, claim: string, segments: ReadonlySet<string>): string {

@@ -64,6 +64,7 @@ export function* gatherSourcesSteps(
     const source = gathering.addSource({ name, role: 'donor' });
     const { length: filesBefore } = gathering.files;
     const { length: runsBefore } = gathering.runs;
+    const { length: problemsBefore } = problems;
     const onRead = (file: ReadFile): void => {
       // One that was read already, by whatever name, counts once.
       if (!gathering.identities.has(file.file.identity))
@@ -82,6 +83,7 @@ export function* gatherSourcesSteps(
     }
     if (gathering.files.length > filesBefore && gathering.runs.length === runsBefore)
       problems.push(withoutRecords(name));
+    if (problems.length > problemsBefore) unread.push({ name, role: 'donor' });
   }
   return { catalogue: gathering, copies, unread, problems };
 }

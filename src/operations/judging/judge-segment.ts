@@ -77,7 +77,9 @@ export function* judgeReadSteps(
     { ...task, unread },
   );
   const judgement = yield* reaching(steps, () => bytesRead);
-  const { outline, bytesOf } = evidence;
+  const { bytesOf } = evidence;
+  const { sources } = judgement.outline;
+  const outline = { ...evidence.outline, sources, defaultFormat: task.defaultFormat };
   const { bounds, absent, spans } = judgement;
   const plan = {
     startOffset: bounds && bounds.first,

@@ -1,3 +1,4 @@
+import type { FormatName } from '../../format/frame-format.js';
 import type { Aim } from '../../policy/judge/question.js';
 import type { Remaking } from '../../policy/repair/made-record.js';
 import type { EarlyListing } from '../copies/copy-files.js';
@@ -43,6 +44,8 @@ export interface RepairTask extends Aim {
   readonly donors: readonly Donor[];
   readonly prefer: string | null;
   readonly remaking: Remaking;
+  /** The format of placeholders if no file of the segment shows one. */
+  readonly defaultFormat?: FormatName | undefined;
   /** The directory of a new copy that is to be written, instead of changing the given ones. */
   readonly out: { readonly logRoot: string; readonly directory: string } | null;
 }

@@ -1,3 +1,4 @@
+import { itemAt } from '../../basics/lists.js';
 import type { Steps } from '../../basics/steps.js';
 import type { Disk } from '../../disk/disk.js';
 import { StorageError } from '../../errors.js';
@@ -5,10 +6,11 @@ import { isDamage } from '../../format/scan/tail.js';
 import { reaching } from '../../format/scan/walk.js';
 import { hasFalseFrames } from '../../policy/holdings/copy-holding.js';
 import type { Digests } from '../../policy/holdings/digests.js';
-import { joined } from '../../policy/holdings/stretches.js';
+import { allWithout, joined } from '../../policy/holdings/stretches.js';
 import { stretchOf } from '../../policy/judge/outline.js';
 import type { Run } from '../../policy/repair/catalogue.js';
-import { writtenBehind } from '../../policy/repair/catalogue.js';
+import { verifyRuns } from '../../policy/membership/verify-runs.js';
+import { firstTimestampOf, writtenBehind } from '../../policy/repair/catalogue.js';
 import { requireOwnFiles, requireRealDirectory } from '../copies/copy-directory.js';
 import type { CopyFiles, EarlyListing } from '../copies/copy-files.js';
 import { listCopyFiles } from '../copies/copy-files.js';
@@ -127,7 +129,18 @@ export function runsOf({ files }: ReadCopy): Run[] {
 }
 
 /** What the digests of a copy's records leave out, where its files are not plain. */
-export function flawsOf(copy: ReadCopy, openFiles: OpenFiles): Pick<Digests, 'inPlace' | 'tail'> {
+export function flawsOf(
+  copy: ReadCopy,
+  openFiles: OpenFiles,
+): Omit<Digests, 'ranges' | 'doubtful'> {
+  const files = copy.files.map(({ file }) => ({ ...file, source: 0 }));
+  const allRuns = copy.files.flatMap(({ runs }, file) => runs.map((run) => ({ ...run, file })));
+  const { runs } = verifyRuns(
+    { files, runs: allRuns },
+    (file) => openFiles.sourceOf(itemAt(copy.files, file).file),
+    { seal: null, activeFrom: null },
+  );
+  const firstTimestamp = firstTimestampOf(files);
   const hasMisplaced = copy.files.some(({ scanned }) => hasFalseFrames(scanned));
   return {
     ...(hasMisplaced && {
@@ -137,14 +150,26 @@ export function flawsOf(copy: ReadCopy, openFiles: OpenFiles): Pick<Digests, 'in
           .map(stretchOf),
       ),
     }),
-    ...tailOf(copy, openFiles),
+    ...(allRuns.some(({ chain }) => !chain) && {
+      unverified: allWithout(joined(allRuns.map(stretchOf)), joined(runs.map(stretchOf))),
+    }),
+    ...(firstTimestamp !== null && { firstTimestamp }),
+    ...tailOf(
+      copy,
+      runs.filter(({ file }) => file === files.length - 1),
+      openFiles,
+    ),
   };
 }
 
-function tailOf({ files }: ReadCopy, openFiles: OpenFiles): Pick<Digests, 'tail'> {
+function tailOf(
+  { files }: ReadCopy,
+  runs: readonly Run[],
+  openFiles: OpenFiles,
+): Pick<Digests, 'tail'> {
   const lastFile = files.at(-1);
   if (!lastFile || lastFile.file.verdict === 'clean') return {};
-  const { file, runs } = lastFile;
+  const { file } = lastFile;
   const damagedBytes = isDamage(file.verdict) ? writtenBehind(runs, openFiles.sourceOf(file)) : 0;
   return { tail: { sealed: file.sealed, damagedBytes, unfinished: file.unfinished !== null } };
 }

@@ -3,6 +3,9 @@ import type { Steps } from '../../basics/steps.js';
 import { StorageError } from '../../errors.js';
 import type { Md5 } from '../../format/digest/md5.js';
 import { formatOf } from '../../format/frame-format.js';
+import { readU64 } from '../../format/frame/frame-header.js';
+import { TIMESTAMP_AT } from '../../format/frame/frame.js';
+import { RunCursor } from '../../policy/repair/run-cursor.js';
 import type { FrameKernel } from '../../format/kernel/frame-kernel.js';
 import type { ByteSource } from '../../format/scan/byte-source.js';
 import { isDamage } from '../../format/scan/tail.js';
@@ -90,6 +93,7 @@ export function* readCopyFile(
   const sidecar = index && builderLike(index);
   const content = manifested ? new FileContent() : undefined;
   if (baseOffset !== null) onFrames?.begin(baseOffset);
+  let firstTimestamp: bigint | null = null;
   const scan = yield* scanRuns(source, kernel, {
     number,
     baseOffset,
@@ -100,11 +104,13 @@ export function* readCopyFile(
     onValidBytes: (bytes) => digester?.addStored(bytes),
     onWalked: (reading) => digester?.beginTail(reading),
     onRecords: (frames) => {
+      if (frames.length >= TIMESTAMP_AT + 8) firstTimestamp ??= readU64(frames, TIMESTAMP_AT);
       digester?.addRecords(frames);
       onFrames?.push(frames);
     },
   });
   const { stored, shown, view, runs, filled, unreadablePosition } = scan;
+  if (runs[0]) firstTimestamp ??= new RunCursor(runs[0], () => view).timestamp();
   const isDamaged = isDamage(stored.classification);
   // A sidecar that cannot be read is made anew like a bad one.
   const badIndex =
@@ -127,6 +133,7 @@ export function* readCopyFile(
       records: state.records,
       verdict: classification,
       filled,
+      firstTimestamp,
       badIndex,
       namedEnd: endInIndex(index, stored),
       unfinished: unfinishedAt(source, scan),

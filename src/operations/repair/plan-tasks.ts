@@ -14,6 +14,7 @@ import { toProblem } from '../work/problem.js';
 import type { Donor } from '../judging/donors.js';
 import { resolveDonors } from '../judging/donors.js';
 import type { RepairTask, TaskCopy } from '../judging/repair-task.js';
+import { neighbourFormat } from './neighbour-format.js';
 
 /** A node whose copies are to be repaired, and what is in its log root. */
 export interface NodeToRepair {
@@ -96,12 +97,8 @@ function taskOf(
   const entry = snapshot?.byName.get(segment) ?? null;
   const isLeftOut = isUnlisted(segment, snapshot);
   const nodeNames = nodes.map(({ gate }) => gate.node);
-  const placeIn = (listing: RootListing) =>
-    listing.placeFor(
-      segment,
-      nodes.flatMap((node) => node.listing ?? []),
-      shard,
-    );
+  const listings = nodes.flatMap((node) => node.listing ?? []);
+  const placeIn = (listing: RootListing) => listing.placeFor(segment, listings, shard);
   return {
     segment,
     ...aimOf(entry, nodeNames, without),
@@ -109,6 +106,7 @@ function taskOf(
     donors: donors.filter((donor) => donor.segment === segment),
     prefer,
     remaking,
+    ...(entry && remaking.fillLost && { defaultFormat: neighbourFormat(disk, entry, listings) }),
     out: out === null ? null : { logRoot: out, directory: join(out, segment) },
   };
 }

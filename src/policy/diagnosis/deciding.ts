@@ -1,11 +1,9 @@
 import { join } from 'node:path';
-import { compareUtf8 } from '../../control-plane/utf8-order.js';
 import { isDamage } from '../../format/scan/tail.js';
-import { callWords, optionsOf } from '../command-call.js';
+import { callWords } from '../command-call.js';
 import { count } from '../../basics/counting.js';
-import { fileWord } from '../holdings/piece-calls.js';
 import type { Stretch } from '../holdings/stretches.js';
-import { countOffsets, joined, overlapping, without, allWithout } from '../holdings/stretches.js';
+import { joined, overlapping } from '../holdings/stretches.js';
 import { guestRoot } from './carrying.js';
 import { hasLogFile, hasAllRecords } from '../judge/copy-state.js';
 import type { CopyDiagnosis, SegmentDiagnosis } from '../judge/diagnose-segment.js';
@@ -28,7 +26,7 @@ export function addDecision(
   fills: boolean,
   plan: StepInputs,
 ): void {
-  const { segment, copies, differing, notKnown, lost } = diagnosis;
+  const { segment, copies, differing, notKnown } = diagnosis;
   const replicas = replicasOf([diagnosis]);
   const hosts = repairCommands(replicas, [diagnosis], [], plan);
   const [first] = hosts;
@@ -38,17 +36,12 @@ export function addDecision(
     const mending = mendingFor(segment, plan).copies.get(copy.node);
     return mending ? { ...copy, readable: mending.held } : copy;
   });
-  // Inventories may not show all that differs.
-  const dispute =
-    plan.isApart && (plan.wholeCopies || notKnown.length > 0) ? wholeIn(holders) : differing;
   const parties = holders.filter((copy) => partsIn(copy, differing).length > 0);
   const candidates = parties.length > 0 ? parties : holders;
   const directoryOn = (host: string | null, { node, directory }: CopyDiagnosis): string =>
     host === null || host === node
       ? (directory ?? segment)
       : join(guestRoot(host, node, plan), segment);
-  const price =
-    lost.length > 0 ? count(countOffsets(lost), 'lost record') : 'any that is whole nowhere';
 
   // No repair changes a copy that its node is to delete: left there, it would differ for ever.
   const strays = [
@@ -67,36 +60,32 @@ export function addDecision(
   const isEndDamaged =
     diagnosis.control?.state === 'active' && copies.some(({ status }) => isDamage(status));
   const healing = isEndDamaged ? REMAKING : [];
-  const choices = eligible(candidates).flatMap((favourite) => {
-    const pieces = piecesToPrefer(favourite, holders, dispute);
-    const when = `To keep the records of ${favourite.node}${fills ? `, and give up ${price}` : ''}`;
+  // Digests cannot show what a choice costs, so from inventories every party is offered.
+  const { resolutions } = mendingFor(segment, plan);
+  const options = plan.isApart
+    ? eligible(copies).flatMap(({ node }) =>
+        [...candidates, ...resolutions].some((one) => one.node === node)
+          ? { node, lostRecords: null }
+          : [],
+      )
+    : copies.flatMap(({ node }) => resolutions.filter((one) => one.node === node));
+  const choices = options.flatMap(({ node, lostRecords }) => {
+    const isComplete = copies.some((copy) => copy.node === node && hasAllRecords(copy));
+    const needsFill = lostRecords === null ? fills || !isComplete : lostRecords > 0n;
+    const price =
+      lostRecords === null ? 'any that is whole nowhere' : count(lostRecords, 'lost record');
+    const when = `To keep the records of ${node}${needsFill ? `, and give up ${price}` : ''}`;
     const repairs = hosts.map(({ host, copies: targets }): Choice => {
-      const donor = join(
-        keepingOn(host, plan).outside,
-        'malachi-pieces',
-        `chosen.${fileWord(host ?? 'here')}.${plan.run}`,
-        `${segment}.${fileWord(favourite.node)}`,
-      );
-      const salvaging = pieces.map(({ copy, offsets }, at) =>
-        recordWords(directoryOn(host, copy), offsets, join(donor, `piece-${at + 1}.log`)),
-      );
-      const isGathered = salvaging.length > 0;
-      const isDonor = host !== null && plan.strangers.includes(favourite.node);
-      const source = isDonor ? guestRoot(host, favourite.node, plan) : favourite.node;
+      const isDonor = host !== null && plan.strangers.includes(node);
       const how = [
-        ...optionsOf('--donor', isGathered ? [donor] : []),
-        { flag: '--prefer', value: isGathered ? donor : source },
-        ...(fills ? FILLING : healing),
+        { flag: '--prefer', value: isDonor ? guestRoot(host, node, plan) : node },
+        ...(needsFill ? FILLING : healing),
         APPLY,
       ];
-      const repairing = repairCommands(targets, [diagnosis], how, plan).flatMap(
-        ({ commands }) => commands,
+      const commands = repairCommands(targets, [diagnosis], how, plan).flatMap(
+        (one) => one.commands,
       );
-      return {
-        when,
-        host,
-        commands: [...(isGathered ? [['mkdir', '-p', donor]] : []), ...salvaging, ...repairing],
-      };
+      return { when, host, commands };
     });
     return [...repairs, ...strays.map((moving) => ({ when, ...moving }))];
   });
@@ -123,32 +112,6 @@ function eligible(copies: readonly CopyDiagnosis[]): readonly CopyDiagnosis[] {
 function partsIn(copy: CopyDiagnosis, offsets: readonly Stretch[]): Stretch[] {
   const wholeOffsets = wholeIn([copy]);
   return offsets.flatMap((stretch) => overlapping(wholeOffsets, stretch));
-}
-
-/**
- * To prefer a node decides nothing where it has no record, or two behind a damage. Then one version of each is got out first:
- * its own that is in sequence, else that of the next copy that reads it, or has it at all. None where the node's name will do.
- */
-function piecesToPrefer(
-  favourite: CopyDiagnosis,
-  holders: readonly CopyDiagnosis[],
-  dispute: readonly Stretch[],
-): { readonly copy: CopyDiagnosis; readonly offsets: readonly Stretch[] }[] {
-  const isSound = favourite.status === 'ok' && favourite.state !== 'damaged';
-  if (isSound && dispute.every((stretch) => without(stretch, favourite.readable).length === 0))
-    return [];
-  let rest = dispute;
-  const others = holders.toSorted((a, b) => compareUtf8(a.node, b.node));
-  const chains = others.map((copy) => ({
-    ...copy,
-    readable: allWithout(copy.readable, joined(copy.behindDamage)),
-    behindDamage: [],
-  }));
-  return [favourite, ...chains, ...others].flatMap((copy) => {
-    const parts = partsIn(copy, rest);
-    rest = allWithout(rest, parts);
-    return parts.map((part) => ({ copy, offsets: [part] }));
-  });
 }
 
 /** As a table where a reader gets to all of them; behind damage they have to be searched for. */

@@ -5,7 +5,7 @@ import type { Span, VersionOutline } from '../judge/choice.js';
 import { sweepRuns } from '../judge/choice.js';
 import type { Evidence } from '../judge/evidence.js';
 import type { RunOutline } from '../judge/outline.js';
-import { ownerOf, sourceOf } from '../judge/outline.js';
+import { ownerOf, sourceOf, unverifiedOnly } from '../judge/outline.js';
 import type { Seal } from '../judge/seal-decision.js';
 import type { DigestedCopy } from './digested-copy.js';
 import { ambiguousIn, outlineOf, doubtfulIn } from './digested-copy.js';
@@ -40,7 +40,15 @@ export function digestEvidence(copies: readonly DigestedCopy[], seal: Seal | nul
     if (includes(doubtful, offset)) return RANK.doubtful;
     return includes(filled, offset) ? RANK.filled : RANK.real;
   };
-  const notKnown = [...doubts];
+  // The bytes of another copy, or the sealed size, may still verify these frames.
+  const { unverified = [] } = outline;
+  const notKnown = [
+    ...doubts,
+    ...unverifiedOnly(outline, unverified).map((stretch): NotKnown => ({
+      what: 'true_record',
+      ...stretch,
+    })),
+  ];
   const isCertain = doubts.length === 0 && flaws.every(({ doubtful }) => doubtful.length === 0);
   const size = seal
     ? sizeAtSeal(
@@ -55,6 +63,7 @@ export function digestEvidence(copies: readonly DigestedCopy[], seal: Seal | nul
     disputes,
     notKnown,
     sizeOf: () => size ?? ANY_SIZE,
+    firstTimestamp: (source) => itemAt(copies, source).firstTimestamp ?? null,
 
     *versions(start, end, cuts) {
       const stretches = [
@@ -63,7 +72,7 @@ export function digestEvidence(copies: readonly DigestedCopy[], seal: Seal | nul
         ...flaws.flatMap((flaw) => Object.values(flaw).flat()),
       ];
       const spans: Span<DigestedVersion>[] = [];
-      for (const { runs, ...bounds } of sweepRuns(outline.runs, start, end, [
+      for (const { runs, ...bounds } of sweepRuns([...outline.runs, ...unverified], start, end, [
         ...cuts,
         ...stretches.flatMap(edgesOf),
       ])) {

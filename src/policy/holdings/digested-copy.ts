@@ -1,5 +1,6 @@
 import { itemAt, sumOf } from '../../basics/lists.js';
 import { FORMATS } from '../../format/frame-format.js';
+import { MIN_FRAME_BYTES } from '../../format/frame/frame.js';
 import { isDamage } from '../../format/scan/tail.js';
 import type { TailClass } from '../../format/scan/tail.js';
 import type {
@@ -9,7 +10,7 @@ import type {
   Source,
   UnfinishedWrite,
 } from '../judge/outline.js';
-import { unfinishedWrite, roomBehind } from '../judge/outline.js';
+import { unfinishedWrite } from '../judge/outline.js';
 import type { ScannedLogFile } from '../judge/seal-decision.js';
 import type { MeasuredHolding } from './copy-holding.js';
 import { readInPlace, hasFalseFrames, readIn } from './copy-holding.js';
@@ -28,16 +29,18 @@ export interface DigestedCopy extends Digests, Pick<Source, 'role'> {
 export function outlineOf(copies: readonly DigestedCopy[]): Outline {
   const files: FileOutline[] = [];
   const runs: RunOutline[] = [];
+  const unverified: RunOutline[] = [];
   for (const [source, copy] of copies.entries()) {
     const { holding, scanned, ranges, tail } = copy;
-    const addRun = (at: number, chain: boolean, { first, last }: Stretch): void =>
-      void runs.push({
+    const addRun = (at: number, chain: boolean, { first, last }: Stretch, list = runs): void =>
+      void list.push({
         file: files.length + at,
         chain,
         firstOffset: first,
         records: Number(last - first + 1n),
       });
-    const amongMisplaced = allWithout(chainOf(copy), readInPlace(holding));
+    const prefix = chainOf(copy);
+    const amongMisplaced = allWithout(prefix, readInPlace(holding));
     for (const [at, file] of holding.files.entries()) {
       const places = readIn({ files: [file] });
       const stretches = hasFalseFrames(file)
@@ -45,9 +48,12 @@ export function outlineOf(copies: readonly DigestedCopy[]): Outline {
         : places;
       for (const stretch of stretches) addRun(at, true, stretch);
     }
-    const finds = allWithout(joined(ranges), chainOf(copy));
-    for (const stretch of scanned.length > 0 ? finds : [])
+    const finds = scanned.length > 0 ? allWithout(joined(ranges), prefix) : [];
+    const suspects = copy.unverified ?? finds.filter((stretch) => !hasRoom(scanned, stretch));
+    for (const stretch of allWithout(finds, suspects))
       addRun(likeliestFile(scanned, stretch.first), false, stretch);
+    for (const stretch of finds.flatMap((one) => overlapping(suspects, one)))
+      addRun(likeliestFile(scanned, stretch.first), false, stretch, unverified);
     for (const [at, file] of scanned.entries()) {
       const { format, baseOffset, records, logicalBytes, classification } = file;
       const isLast = at === scanned.length - 1;
@@ -73,7 +79,22 @@ export function outlineOf(copies: readonly DigestedCopy[]): Outline {
       });
     }
   }
-  return { sources: copies.map(({ node, role }) => ({ name: node, role })), files, runs };
+  return {
+    sources: copies.map(({ node, role }) => ({ name: node, role })),
+    files,
+    runs,
+    unverified,
+  };
+}
+
+/** Older inventories do not list unverified offsets. File sizes are the only evidence in them. */
+function hasRoom(files: readonly ScannedLogFile[], { last }: Stretch): boolean {
+  return files.some((file) => file.format === 'batch' || roomBehind(file, last + 1n) >= 0);
+}
+
+/** The spare bytes of a file that reaches an offset, allowing for half of its bytes to be lost. */
+function roomBehind({ baseOffset, sizeBytes }: ScannedLogFile, offset: bigint): number {
+  return 2 * sizeBytes - Number(offset - baseOffset) * MIN_FRAME_BYTES;
 }
 
 /** In which file a record was found, an inventory does not tell: it counts for the one that has most room for it. */
@@ -95,7 +116,8 @@ export function ambiguousIn({ ranges }: Digests): Stretch[] {
 
 /** Offsets whose records may be part of a value. Of one that is in a chain too, that record is the one that was digested. */
 export function doubtfulIn(copy: DigestedCopy): Stretch[] {
-  return allWithout(copy.doubtful, chainOf(copy));
+  const { doubtful, unverified = [] } = copy;
+  return allWithout(joined([...doubtful, ...unverified]), chainOf(copy));
 }
 
 /** Offsets of the records that a node reads in their places. */

@@ -14,6 +14,10 @@ export interface Digests {
   readonly doubtful: readonly Stretch[];
   /** Offsets whose records stand in their places; absent where all do that a node reads, and in inventories of earlier builds. */
   readonly inPlace?: readonly Stretch[];
+  /** Offsets in the ranges that this copy alone cannot verify. Absent if every frame is in a valid prefix, and in older inventories. */
+  readonly unverified?: readonly Stretch[];
+  /** The timestamp of the first intact frame. Absent if there is none, and in older inventories. */
+  readonly firstTimestamp?: bigint;
   /** Absent where the last file ends with its last record, and in inventories of earlier builds. */
   readonly tail?: LogTail;
 }

@@ -61,7 +61,6 @@ export function chooseVersions<V extends VersionOutline>(
   prefer: string | null,
   goesOn: boolean,
 ): ChosenSpan<V>[] {
-  const isPreferred = (run: RunOutline): boolean => ownerOf(outline, run).name === prefer;
   const nodesAmong = (holders: VersionOutline['holders']): Set<Source> =>
     new Set(holders.map(({ run }) => ownerOf(outline, run)).filter(({ role }) => role !== 'donor'));
   const fromChain = (versions: readonly V[]): V | null => {
@@ -82,13 +81,25 @@ export function chooseVersions<V extends VersionOutline>(
     if (versions.length === 0) return { kind: 'missing', first, end };
     const version =
       onlyWith(versions, () => true) ??
-      onlyWith(versions, (run) => isPreferred(run) && run.chain) ??
-      onlyWith(versions, isPreferred) ??
+      preferredVersion(versions, outline, prefer) ??
       fromChain(versions);
     if (!version) return { kind: 'conflict', first, end, versions };
     const rivals = versions.filter((other) => other !== version);
     return { kind: 'known', first, end, version, ...(rivals.length > 0 && { rivals }) };
   });
+}
+
+/** The version of the preferred source. If its files overlap, a node reads the later file. */
+export function preferredVersion<V extends VersionOutline>(
+  versions: readonly V[],
+  outline: Outline,
+  prefer: string | null,
+): V | null {
+  const [best] = versions
+    .flatMap((version) => version.holders.map(({ run }) => ({ version, run })))
+    .filter(({ run }) => ownerOf(outline, run).name === prefer)
+    .sort((a, b) => Number(b.run.chain) - Number(a.run.chain) || b.run.file - a.run.file);
+  return best ? best.version : null;
 }
 
 /** The version that stands in such a run, if no other does. */

@@ -1,19 +1,10 @@
 import { compareBigints, larger, smaller } from '../../basics/bigints.js';
-import { itemAt } from '../../basics/lists.js';
 import { isDamage } from '../../format/scan/tail.js';
-import { LARGEST_HOLE } from '../holdings/stretches.js';
+import { reachOf } from '../membership/reach.js';
 import type { VersionOutline } from './choice.js';
 import type { CopyEnd, EndDamage, Evidence } from './evidence.js';
 import type { FileOutline, NamedFile, Outline, RunOutline, Source } from './outline.js';
-import {
-  endOf,
-  filesOf,
-  holds,
-  ownerOf,
-  sourceOf,
-  unfinishedWriteIn,
-  roomBehind,
-} from './outline.js';
+import { endOf, filesOf, holds, ownerOf, unfinishedWriteIn } from './outline.js';
 import type { Aim, CopyToJudge } from './question.js';
 
 /** The offsets that a copy is to hold, the end excluded. */
@@ -48,7 +39,7 @@ export function rangeOf<V extends VersionOutline>(
   const sources = source === null ? sourcesAs(outline, 'replica', 'stray') : [source];
   const start = firstBase(outline, sources);
   if (start === null) return null;
-  const end = reachOf(outline, sources, start);
+  const end = furthestReach(outline, sources, start);
   const leavesUnfinished = !outline.runs.some((run) => holds(run, end));
   const damage = damageOf(evidence, source, end, leavesUnfinished);
   const range = { ...basis, start, end, isSeal: false, fence: fenced, leavesUnfinished };
@@ -71,11 +62,9 @@ function levelRange<V extends VersionOutline>(
 ): CopyRange {
   const { outline } = evidence;
   const itself = source === null ? [] : [source];
-  const end = goOn(
-    outline.runs,
-    larger(start, reachOf(outline, sourcesAs(outline, 'replica'), start)),
-  );
-  const reach = reachOf(outline, itself, start);
+  const runs = outline.runs.filter((run) => ownerOf(outline, run).rejectedFrom === undefined);
+  const end = goOn(runs, furthestReach(outline, sourcesAs(outline, 'replica'), start));
+  const reach = furthestReach(outline, itself, start);
   // What stood in the damage of a shorter copy is known.
   const damage = reach === end ? damageOf(evidence, source, end, true) : null;
   const basis = {
@@ -87,7 +76,7 @@ function levelRange<V extends VersionOutline>(
     leavesUnfinished: true,
   };
   if (!isBarred) return { ...basis, start, end, isShort: false };
-  const donations = outline.runs.filter((run) => ownerOf(outline, run).role === 'donor');
+  const donations = runs.filter((run) => ownerOf(outline, run).role === 'donor');
   const ownStart = firstBase(outline, itself) ?? start;
   const from = goOn(donations, start) < ownStart ? ownStart : start;
   const to = goOn(donations, larger(from, reach));
@@ -131,38 +120,8 @@ function firstBase({ files }: Outline, sources: readonly number[]): bigint | nul
   return bases.length > 0 ? bases.reduce(smaller) : null;
 }
 
-/**
- * Up to where copies reach: past the last whole record that they have at all; and a file's name says that the
- * records before it were there. Where no other copy tells what stands there, so do the places of the records that a
- * node reads in it, whatever offsets they carry.
- */
-function reachOf(outline: Outline, sources: readonly number[], start: bigint): bigint {
-  const { files, runs } = outline;
-  let reach = 0n;
-  for (const source of sources) {
-    const isOnlyCopy = !runs.some(
-      (run) =>
-        run.chain && sourceOf(outline, run) !== source && ownerOf(outline, run).role !== 'donor',
-    );
-    let front = start;
-    for (const { baseOffset, records, namedEnd, format } of filesOf(files, source)) {
-      // Batches may have nothing but that name to bear their offsets out.
-      if (baseOffset - front > LARGEST_HOLE && format !== 'batch') continue;
-      front = larger(front, baseOffset + BigInt(records));
-      reach = larger(reach, namedEnd ?? baseOffset);
-      if (isOnlyCopy) reach = larger(reach, baseOffset + BigInt(records));
-    }
-  }
-  for (const run of runs) {
-    const file = itemAt(files, run.file);
-    if (sources.includes(file.source) && isPlausible(file, run)) reach = larger(reach, endOf(run));
-  }
-  return reach;
-}
-
-/** An offset for which its file has no room was found inside some value. */
-function isPlausible({ baseOffset, sizeBytes }: FileOutline, run: RunOutline): boolean {
-  return run.chain || baseOffset === null || roomBehind({ baseOffset, sizeBytes }, endOf(run)) >= 0;
+function furthestReach(outline: Outline, sources: readonly number[], start: bigint): bigint {
+  return sources.map((source) => reachOf(outline, source, start)).reduce(larger, start);
 }
 
 /** The files of a copy that are to stay. What starts at a recorded end holds none of the records; a log that goes on has an empty file there. */

@@ -8,7 +8,15 @@ import { offsetsOf } from './choice.js';
 import type { CopyRange } from './copy-range.js';
 import type { CopyOutcome } from './judge-copy.js';
 import type { Outline, RunOutline } from './outline.js';
-import { filesOf, holds, ownerOf, segmentFormat, sourceOf, stretchOf } from './outline.js';
+import {
+  filesOf,
+  holds,
+  ownerOf,
+  segmentFormat,
+  sourceOf,
+  stretchOf,
+  unverifiedOnly,
+} from './outline.js';
 import type { Question } from './question.js';
 
 export interface CopyReason {
@@ -18,15 +26,22 @@ export interface CopyReason {
   readonly prefer?: string;
 }
 
+const REUSED_NAME =
+  'this copy may belong to an earlier segment of the same name: it shares no record with the ' +
+  'other copies, and it is fenced or much older than the segment. Choose a history with --prefer';
+
 export function reasonOf(
   outline: Outline,
   copy: CopyOutcome<VersionOutline>,
   question: Question,
+  isSuspect: boolean,
 ): CopyReason {
+  if (isSuspect && copy.outcome === 'conflict') return { reason: REUSED_NAME };
   if (copy.outcome === 'mended') {
     const cut = whatIsCut(outline, copy.range, question.remaking);
     const reasons = [
-      whatIsOutside(outline, copy.range),
+      describeRejection(outline, copy.range) ?? whatIsOutside(outline, copy.range),
+      describeUnverified(outline, copy.range),
       whatGivesWay(outline, copy.range, copy.spans),
       cut.reason,
     ].filter((one) => one !== null);
@@ -36,12 +51,31 @@ export function reasonOf(
 }
 
 function whyIncomplete({ unread, absent, remaking }: Question): string | null {
+  const donor = unread.find(({ role }) => role === 'donor');
+  if (donor)
+    return `--donor ${donor.name} could not be read and may have the missing records. Fix or omit it`;
   if (unread.length > 0) return 'a copy that cannot be read now may have what is missing';
   if (remaking.fillLost !== true) return null;
   if (absent.length === 0)
     return 'not filled: the metadata leaves no room for empty records there: take it anew';
   const options = absent.map((node) => `--without ${node}`).join(' ');
   return `not filled: ${absent.join(', ')} may have what is missing. Give every copy, or add ${options}`;
+}
+
+function describeRejection({ sources }: Outline, { source }: CopyRange): string | null {
+  const offset = source === null ? undefined : sources[source]?.rejectedFrom;
+  return offset === undefined
+    ? null
+    : `the repair replaces its records from offset ${offset} onward with the chosen history`;
+}
+
+function describeUnverified(outline: Outline, { source }: CopyRange): string | null {
+  const { unverified = [] } = outline;
+  const ownRuns = unverified.filter((run) => sourceOf(outline, run) === source);
+  const offsets = unverifiedOnly(outline, ownRuns);
+  return offsets.length > 0
+    ? `the repair removes unverified frames (${stretchesText(offsets)}), which do not fit their position in the file`
+    : null;
 }
 
 /** Frames that were only found give way unasked, though they may be another history. */

@@ -5,7 +5,7 @@ import { recordsAmong } from '../findings/segments/unowned.js';
 import type { CopyHolding, UnreadStretch } from '../holdings/copy-holding.js';
 import { readIn, isMeasured } from '../holdings/copy-holding.js';
 import type { Stretch } from '../holdings/stretches.js';
-import { joined } from '../holdings/stretches.js';
+import { joined, overlapping, without } from '../holdings/stretches.js';
 import type { Mending, MendingOfCopy } from './mending.js';
 import type { CopyState, ReplicaState, ComparedFacts } from './copy-state.js';
 import { COPY_STATES, isOrphanedFence, stateOf } from './copy-state.js';
@@ -69,6 +69,7 @@ export function diagnoseSegment(facts: ComparedFacts, mending: Mending): Segment
         from: ownMending.from,
         directory: ownMending.directory,
         reason: ownMending.reason,
+        behindDamage: verifiedParts(facts.copies.get(node), ownMending),
       }),
       // Repairing tells whether unsure records are there, and changes nothing if not.
       ...(ownMending?.outcome === 'mended' && unsure.length === 0 && { readable: ownMending.due }),
@@ -82,9 +83,19 @@ export function diagnoseSegment(facts: ComparedFacts, mending: Mending): Segment
   }
   copies.sort(compareCopyGravity);
   const primary = control?.state === 'active' ? facts.primary : null;
-  const atRisk = primary === null ? [] : lackedBy(primary, facts.copies);
+  const verified = joined([...mending.copies.values()].flatMap((copy) => copy.held));
+  const atRisk = (primary === null ? [] : lackedBy(primary, facts.copies)).flatMap((stretch) =>
+    mending.copies.size > 0 ? overlapping(verified, stretch) : stretch,
+  );
   const findings = { lost, unsure, conflictRecords, differing, notKnown, atRisk, unowned };
   return { segment, control, primary, verdict, copies, ...findings };
+}
+
+/** The frames after corruption in a copy that are verified records. */
+function verifiedParts(copy: CopyHolding | undefined, mending: MendingOfCopy): UnreadStretch[] {
+  return (copy?.behindDamage ?? []).flatMap((stretch) =>
+    without(stretch, mending.unverified).map((part) => ({ ...stretch, ...part })),
+  );
 }
 
 /** Offsets of the records that are whole in copies, behind damage too. */

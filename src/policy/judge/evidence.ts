@@ -10,6 +10,8 @@ export interface Evidence<V extends VersionOutline> {
   versions(start: bigint, end: bigint, cuts: readonly bigint[]): Steps<Span<V>[]>;
   /** What the records of a whole segment take. */
   sizeOf(spans: readonly KnownSpan<V>[]): SizeBounds;
+  /** The timestamp of a source's first record, in epoch milliseconds; `null` if unknown. */
+  firstTimestamp(source: number): bigint | null;
   /** The damage behind the last whole record of a file, by its number; `null` for none. */
   damageAtEnd(file: number): EndDamage | null;
   /** Takes another's records for those that stood in such damage. @returns the end behind them, and the damage left. */
@@ -23,6 +25,7 @@ export interface Evidence<V extends VersionOutline> {
     spans: readonly ChosenSpan<V>[],
     remaking: Remaking,
     openEnd: bigint | null,
+    sources: Outline['sources'],
   ): Steps<readonly ChosenSpan<V>[]>;
 }
 

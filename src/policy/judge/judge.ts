@@ -3,8 +3,12 @@ import { itemAt } from '../../basics/lists.js';
 import type { Steps } from '../../basics/steps.js';
 import { NO_REMAKING } from '../repair/made-record.js';
 import type { Remaking } from '../repair/made-record.js';
-import type { ChosenSpan, SpanBounds, VersionOutline } from './choice.js';
-import { chooseVersions } from './choice.js';
+import type { ChosenSpan, Span, SpanBounds, VersionOutline } from './choice.js';
+import { offsetsOf } from './choice.js';
+import { countOffsets } from '../holdings/stretches.js';
+import { chooseHistory } from '../membership/histories.js';
+import { findSuspects } from '../membership/reused-names.js';
+import { MIN_FRAME_BYTES } from '../../format/frame/frame.js';
 import type { CopyRange } from './copy-range.js';
 import { rangeOf } from './copy-range.js';
 import type { CopyReason } from './copy-reason.js';
@@ -24,6 +28,16 @@ export interface Judgement<V, Copy> {
   /** What is to be at each of them, and who has it. */
   readonly spans: readonly ChosenSpan<V>[];
   readonly copies: readonly CopyJudgement<V, Copy>[];
+  /** The evidence's outline, with rejected sources marked. */
+  readonly outline: Outline;
+  /** If there is a conflict: the values of `--prefer` that resolve it. */
+  readonly resolutions: readonly Resolution[];
+}
+
+export interface Resolution {
+  readonly node: string;
+  /** Records that this history lacks. They need placeholders. */
+  readonly lostRecords: bigint;
 }
 
 export type CopyJudgement<V, Copy> = CopyOutcome<V> & CopyReason & { readonly copy: Copy };
@@ -32,39 +46,80 @@ export type CopyJudgement<V, Copy> = CopyOutcome<V> & CopyReason & { readonly co
  * Says what each copy of a segment is to hold, what it lacks, who has that, and what is lost or in conflict. Repairs are
  * planned from this, and diagnoses made, from log roots and from inventories alike.
  */
-export function* judge<V extends VersionOutline, Copy extends CopyToJudge>(
-  evidence: Evidence<V>,
-  copies: readonly Copy[],
-  request: Question,
-): Steps<Judgement<V, Copy>> {
+export function* judge<
+  V extends VersionOutline,
+  Copy extends CopyToJudge & { readonly node: string },
+>(evidence: Evidence<V>, copies: readonly Copy[], request: Question): Steps<Judgement<V, Copy>> {
   const question = withUnread(request);
   const reason = startMisfit(evidence.outline, question);
   if (reason !== null) {
     const refusals = copies.map(
       (copy) => ({ outcome: 'conflict', reason, spans: [], copy }) as const,
     );
-    return { absent: question.absent, bounds: null, spans: [], copies: refusals };
+    return {
+      absent: question.absent,
+      bounds: null,
+      spans: [],
+      copies: refusals,
+      outline: evidence.outline,
+      resolutions: [],
+    };
   }
-  const ranges = copies.map((copy) => rangeOf(evidence, copy, question));
+  const versions = yield* findAllVersions(evidence, copies, question);
+  const suspects = findSuspects(evidence, versions, copies, question);
+  const choose = (prefer: string | null) => {
+    const isActive = question.activeFrom !== null;
+    const history = chooseHistory(versions, evidence.outline, { prefer, isActive, suspects });
+    const { outline } = history;
+    const ranges = copies.map((copy) => rangeOf({ ...evidence, outline }, copy, question));
+    const spans = history.spans.filter(({ first, end }) =>
+      ranges.some((range) => range && range.start <= first && range.end >= end),
+    );
+    return { outline, ranges, spans };
+  };
+  const { outline, ranges, spans: chosenSpans } = choose(question.prefer);
   const bounds = boundsOf(ranges);
-  const spans = bounds
-    ? yield* chooseSpans(
-        evidence,
-        ranges.filter((range) => range !== null),
-        bounds,
-        question,
-      )
-    : [];
+  let spans: readonly ChosenSpan<V>[] = chosenSpans;
+  if (bounds && evidence.remake) {
+    const isOpen = ranges.some((range) => range?.damage && range.end === bounds.end);
+    const openEnd = isOpen ? bounds.end : null;
+    spans = yield* evidence.remake(spans, allowedRemaking(question), openEnd, outline.sources);
+  }
   const finalRanges = ranges.map((range) => range && bounds && withMade(range, bounds, spans));
+  const nodes = spans.some(({ kind }) => kind === 'conflict')
+    ? [...copies.map(({ node }) => node), ...outline.sources.map(({ name }) => name)]
+    : [];
   return {
     absent: question.absent,
     bounds: boundsOf(finalRanges),
     spans,
+    outline,
+    resolutions: [...new Set(nodes)].flatMap((node) => {
+      const lostRecords = costOf(choose(node).spans, evidence, question);
+      return lostRecords === null ? [] : { node, lostRecords };
+    }),
     copies: copies.map((copy, at) => {
       const outcome = judgeCopy(evidence, copy, itemAt(finalRanges, at), question.seal, spans);
-      return { ...outcome, ...reasonOf(evidence.outline, outcome, question), copy };
+      const isSuspect = copy.source !== null && suspects.has(copy.source);
+      return { ...outcome, ...reasonOf(outline, outcome, question, isSuspect), copy };
     }),
   };
+}
+
+/** The number of records that a history lacks; `null` if it has a conflict or cannot fit the seal. */
+function costOf<V extends VersionOutline>(
+  spans: readonly ChosenSpan<V>[],
+  evidence: Evidence<V>,
+  { seal }: Question,
+): bigint | null {
+  if (spans.some(({ kind }) => kind === 'conflict')) return null;
+  const lostRecords = countOffsets(offsetsOf(spans.filter(({ kind }) => kind === 'missing')));
+  if (!seal) return lostRecords;
+  const { least, most } = evidence.sizeOf(spans.filter((span) => span.kind === 'known'));
+  const fits =
+    least + Number(lostRecords) * MIN_FRAME_BYTES <= seal.byteSize &&
+    (lostRecords > 0n || seal.byteSize <= most);
+  return fits ? lostRecords : null;
 }
 
 /** A replica that cannot be read is as little at hand as one that is not given; those that were given up do not count. */
@@ -94,33 +149,27 @@ function boundsOf(ranges: readonly (CopyRange | null)[]): SpanBounds | null {
   return edges.length > 0 ? { first: edges.reduce(smaller), end: edges.reduce(larger) } : null;
 }
 
-function* chooseSpans<V extends VersionOutline>(
+/** Finds the versions of every offset that any copy may have to hold, whichever history is chosen. */
+function* findAllVersions<V extends VersionOutline>(
   evidence: Evidence<V>,
-  ranges: readonly CopyRange[],
-  bounds: SpanBounds,
+  copies: readonly CopyToJudge[],
   question: Question,
-): Steps<readonly ChosenSpan<V>[]> {
-  const { outline } = evidence;
-  const cuts = [
+): Steps<Span<V>[]> {
+  const ranges = copies.flatMap((copy) => rangeOf(evidence, copy, question) ?? []);
+  const bounds = boundsOf(ranges);
+  if (!bounds) return [];
+  return yield* evidence.versions(bounds.first, bounds.end, [
     ...ranges.flatMap(({ start, end }) => [start, end]),
-    ...outline.files.flatMap(({ baseOffset }) => baseOffset ?? []),
-  ];
-  const versions = yield* evidence.versions(bounds.first, bounds.end, cuts);
-  const spans = chooseVersions(
-    versions,
-    outline,
-    question.prefer,
-    question.activeFrom !== null,
-  ).filter(({ first, end }) => ranges.some((range) => range.start <= first && range.end >= end));
-  if (!evidence.remake) return spans;
-  const isOpen = ranges.some(({ damage, end }) => damage && end === bounds.end);
-  return yield* evidence.remake(spans, allowedRemaking(question), isOpen ? bounds.end : null);
+    ...evidence.outline.files.flatMap(({ baseOffset, namedEnd }) =>
+      [baseOffset, namedEnd].filter((offset) => offset !== null),
+    ),
+  ]);
 }
 
 /** A record that is made up here may be whole in a copy that is not at hand. */
 function allowedRemaking({ remaking, unread, absent, seal, activeFrom }: Question): Remaking {
-  if (unread.length > 0) return NO_REMAKING;
-  const areAllHere = (seal !== null || activeFrom !== null) && absent.length === 0;
+  if (unread.some(({ role }) => role !== 'donor')) return NO_REMAKING;
+  const areAllHere = (seal !== null || activeFrom !== null) && absent.length + unread.length === 0;
   return areAllHere ? remaking : { ...remaking, fillLost: false };
 }
 

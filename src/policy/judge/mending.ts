@@ -1,18 +1,20 @@
 import type { GivenOption } from '../command-call.js';
 import type { SegmentLosses } from '../findings/segment-facts.js';
 import type { Stretch } from '../holdings/stretches.js';
-import { countOffsets, joined } from '../holdings/stretches.js';
+import { allWithout, countOffsets, joined } from '../holdings/stretches.js';
 import type { Piece } from '../holdings/pieces.js';
 import type { VersionOutline } from './choice.js';
 import { offsetsOf } from './choice.js';
 import type { CopyOutcome } from './judge-copy.js';
-import type { Judgement } from './judge.js';
-import type { Outline } from './outline.js';
+import type { Judgement, Resolution } from './judge.js';
+import type { Outline, RunOutline } from './outline.js';
 import { ownerOf, stretchOf } from './outline.js';
 
 /** What putting the records of all copies together would come to: all that a diagnosis keeps of a judgement. */
 export interface Mending extends SegmentLosses {
   readonly copies: ReadonlyMap<string, MendingOfCopy>;
+  /** The values of `--prefer` that resolve a conflict. */
+  readonly resolutions: readonly Resolution[];
   /** What a repair here takes beside the nodes: copies that were kept before, or whose records to prefer. */
   readonly options: readonly GivenOption[];
   /** What repairs on several hosts take from each other. */
@@ -26,6 +28,8 @@ export interface MendingOfCopy {
   /** Offsets of the records that are whole in it now, and of those that it is to hold. */
   readonly held: readonly Stretch[];
   readonly due: readonly Stretch[];
+  /** Offsets for which it has only unverified frames. */
+  readonly unverified: readonly Stretch[];
   /** From whom it would take records. */
   readonly from: readonly string[];
   /** Where it is, on its own host; `null` for one on another host that is not there. */
@@ -42,6 +46,7 @@ export const NO_MENDING: Mending = {
   conflictRecords: 0n,
   differing: [],
   notKnown: [],
+  resolutions: [],
   options: [],
   pieces: [],
   needsAllCopies: false,
@@ -57,12 +62,15 @@ interface GivenCopy extends Pick<MendingOfCopy, 'directory' | 'from'> {
 
 export function mendingOf(
   outline: Outline,
-  { spans, copies: judgements }: Judgement<VersionOutline, { readonly node: string }>,
+  { spans, resolutions, copies: judgements }: Judgement<VersionOutline, { readonly node: string }>,
   copies: readonly GivenCopy[],
 ): Mending {
   const ofCopy = ({ node, directory, from, skipped, refusal }: GivenCopy): MendingOfCopy => {
-    const runs = outline.runs.filter((run) => ownerOf(outline, run).name === node);
-    const basis = { directory, held: joined(runs.map(stretchOf)), due: [], from: [] };
+    const ownOffsets = (runs: readonly RunOutline[] = []): Stretch[] =>
+      joined(runs.filter((run) => ownerOf(outline, run).name === node).map(stretchOf));
+    const verified = ownOffsets(outline.runs);
+    const unverified = allWithout(ownOffsets(outline.unverified), verified);
+    const basis = { directory, held: verified, unverified, due: [], from: [] };
     const judgement = judgements.find(({ copy }) => copy.node === node);
     if (!judgement)
       return {
@@ -82,5 +90,6 @@ export function mendingOf(
     lost: holes.map((hole) => ({ ...hole, timestampBefore: null, timestampAfter: null })),
     conflictRecords: countOffsets(differing),
     differing,
+    resolutions,
   };
 }

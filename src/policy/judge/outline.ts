@@ -1,16 +1,20 @@
 import { compareBigints } from '../../basics/bigints.js';
 import { itemAt } from '../../basics/lists.js';
 import type { FormatName } from '../../format/frame-format.js';
-import { MIN_FRAME_BYTES } from '../../format/frame/frame.js';
 import type { TailClass } from '../../format/scan/tail.js';
 import { TAIL_WINDOW_BYTES } from '../../format/scan/tail.js';
 import type { Stretch } from '../holdings/stretches.js';
+import { allWithout, joined } from '../holdings/stretches.js';
 
 /** Who holds which offsets of a segment, and in which files: what a reading and an inventory both tell. */
 export interface Outline {
   readonly sources: readonly Source[];
   readonly files: readonly FileOutline[];
   readonly runs: readonly RunOutline[];
+  /** Intact frames without evidence that they belong to the segment. They are not in `runs`. */
+  readonly unverified?: readonly RunOutline[];
+  /** The format to use if no file has one. */
+  readonly defaultFormat?: FormatName | undefined;
 }
 
 /** A node's copy, or a donor. */
@@ -19,6 +23,8 @@ export interface Source {
   readonly name: string;
   /** `stray`: the metadata does not list it for its node. Others may take records from it, and it is owed none. */
   readonly role: 'replica' | 'stray' | 'donor';
+  /** Set if the operator chose another history: the first offset that this source may not supply. */
+  readonly rejectedFrom?: bigint;
 }
 
 /** Sizes are those of its records as record frames, in bytes. */
@@ -91,6 +97,16 @@ export function ownerOf(outline: Outline, run: RunOutline): Source {
   return itemAt(outline.sources, sourceOf(outline, run));
 }
 
+export function isRejectedAt(outline: Outline, run: RunOutline, offset: bigint): boolean {
+  const { rejectedFrom } = ownerOf(outline, run);
+  return rejectedFrom !== undefined && offset >= rejectedFrom;
+}
+
+/** The offsets of unverified runs that no source has a verified record for. */
+export function unverifiedOnly({ runs }: Outline, unverified: readonly RunOutline[]): Stretch[] {
+  return allWithout(joined(unverified.map(stretchOf)), joined(runs.map(stretchOf)));
+}
+
 export type NamedFile<File = FileOutline> = File & { readonly baseOffset: bigint };
 
 /** The log files of a copy, in the order of their offsets. */
@@ -104,19 +120,14 @@ export function filesOf<File extends FileOutline>(
 }
 
 /** The one format of a segment: what the copy's own files tell, else those of other nodes, which come before donors. */
-export function segmentFormat({ files }: Outline, source: number | null): FormatName {
+export function segmentFormat(
+  { files, defaultFormat }: Outline,
+  source: number | null,
+): FormatName {
   const witnesses = files.filter(({ records }) => records > 0);
   const file =
     witnesses.find((one) => one.source === source) ??
     witnesses[0] ??
     files.find(({ format }) => format !== null);
-  return file?.format ?? 'record';
-}
-
-/** Bytes that a file has to spare if it reaches up to an offset, also where half of its bytes are lost; negative if it cannot. */
-export function roomBehind(
-  { baseOffset, sizeBytes }: Pick<NamedFile, 'baseOffset' | 'sizeBytes'>,
-  offset: bigint,
-): number {
-  return 2 * sizeBytes - Number(offset - baseOffset) * MIN_FRAME_BYTES;
+  return file?.format ?? defaultFormat ?? 'record';
 }

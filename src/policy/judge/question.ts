@@ -9,6 +9,9 @@ export interface Aim {
   readonly seal: Seal | null;
   /** The first offset of a segment that goes on, whose copies are to end level; else `null`. */
   readonly activeFrom: bigint | null;
+  /** When the segment was opened, in epoch milliseconds. */
+  readonly openedAt?: bigint | null;
+  readonly primary?: string | null;
   /** Nodes of its replica set that are not given. */
   readonly absent: readonly string[];
   /** Nodes without whose copies the others are to do, as far as these are not at hand. */
@@ -24,6 +27,8 @@ export function aimOf(
   return {
     seal: entry?.state === 'sealed' ? sealOf(entry) : null,
     activeFrom: entry?.state === 'active' ? entry.startOffset : null,
+    openedAt: entry?.openedAt ?? null,
+    primary: entry && entry.primary,
     absent: entry ? entry.replicaSet.filter((node) => !nodes.includes(node)) : [],
     without,
   };

@@ -5,9 +5,9 @@ import type { Evidence } from '../judge/evidence.js';
 import { endOf, holds, ownerOf } from '../judge/outline.js';
 import type { Question } from '../judge/question.js';
 import type { Catalogue } from './catalogue.js';
-import { writtenBehind } from './catalogue.js';
+import { firstTimestampOf, writtenBehind } from './catalogue.js';
 import { fillLost, isTakenBack, withoutOutweighed } from './fill-lost.js';
-import { withoutLures } from './lures.js';
+import { verifyRuns } from '../membership/verify-runs.js';
 import { remakeLost } from './remake.js';
 import type { FileBytes } from './run-cursor.js';
 import { RunCursor } from './run-cursor.js';
@@ -26,11 +26,12 @@ export interface ByteEvidence extends Evidence<Version> {
 export function byteEvidence(
   sources: Catalogue,
   bytesOf: FileBytes,
-  { seal, prefer }: Pick<Question, 'seal' | 'prefer'>,
+  question: Pick<Question, 'seal' | 'activeFrom' | 'prefer'>,
 ): ByteEvidence {
-  const catalogue = { ...sources, runs: withoutLures(sources, bytesOf) };
-  const { files, runs } = catalogue;
+  const { seal, prefer } = question;
   const damagedBytesOf = aroundHoles(bytesOf);
+  const catalogue = { ...sources, ...verifyRuns(sources, damagedBytesOf, question) };
+  const { files, runs } = catalogue;
   return {
     outline: catalogue,
     bytesOf,
@@ -45,6 +46,8 @@ export function byteEvidence(
       const bytes = sumOf(spans, ({ version }) => version.bytes);
       return { least: bytes, most: bytes };
     },
+
+    firstTimestamp: (source) => firstTimestampOf(files.filter((file) => file.source === source)),
 
     damageAtEnd(file) {
       const bytes = writtenBehind(
@@ -69,7 +72,8 @@ export function byteEvidence(
       return { end, damage: { bytes } };
     },
 
-    *remake(spans, remaking, openEnd) {
+    *remake(spans, remaking, openEnd, owners) {
+      const history = { ...catalogue, sources: owners };
       if (remaking.healBits || remaking.splice) {
         const room =
           openEnd === null
@@ -77,7 +81,7 @@ export function byteEvidence(
             : ({ kind: 'missing', first: openEnd, end: openEnd + RECORDS_AT_END } as const);
         spans = yield* remakeLost(
           room ? [...spans, room] : spans,
-          catalogue,
+          history,
           remaking,
           damagedBytesOf,
         );
@@ -85,7 +89,7 @@ export function byteEvidence(
         if (room && spans.at(-1)?.end === room.end) spans = spans.slice(0, -1);
       }
       return remaking.fillLost === true || isTakenBack(spans, catalogue)
-        ? fillLost(spans, { catalogue, byteSize: seal && seal.byteSize, bytesOf })
+        ? fillLost(spans, { catalogue: history, byteSize: seal && seal.byteSize, bytesOf })
         : spans;
     },
   };

@@ -30,6 +30,14 @@ export interface CatalogueFile extends FileOutline, SeenFile {
   readonly likeness?: Likeness | null;
   /** Empty records in the places of lost ones. */
   readonly filled: readonly Stretch[];
+  /** The timestamp of its first intact frame, in epoch milliseconds. */
+  readonly firstTimestamp: bigint | null;
+}
+
+export function firstTimestampOf(
+  files: readonly Pick<CatalogueFile, 'firstTimestamp'>[],
+): bigint | null {
+  return files.find(({ firstTimestamp }) => firstTimestamp !== null)?.firstTimestamp ?? null;
 }
 
 /** The outline of copies that were read here, with where each record stands. */

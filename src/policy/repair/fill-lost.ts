@@ -4,11 +4,13 @@ import { FRAME_HEADER_BYTES, MIN_FRAME_BYTES } from '../../format/frame/frame.js
 import {
   FILLED_FRONT_BYTES,
   PLAIN_FILLED_BYTES,
+  WITH_HEADER_BYTES,
   isFilled,
   shareOf,
 } from '../../format/healing/filled-record.js';
 import { readBytes } from '../../format/scan/byte-source.js';
-import { joined, overlapping, LARGEST_HOLE } from '../holdings/stretches.js';
+import { ownerOf } from '../judge/outline.js';
+import { includes, joined, overlapping, LARGEST_HOLE } from '../holdings/stretches.js';
 import type { Catalogue } from './catalogue.js';
 import type { ChosenSpan, SpanBounds, Span } from '../judge/choice.js';
 import { LostPlaces, SPANS_PASSED } from './lost-places.js';
@@ -27,16 +29,24 @@ const NO_TIMESTAMP = 0n;
 /** Tells which versions are such empty records, and drops them where somebody has the real ones. */
 export function withoutOutweighed(
   spans: readonly Span<Version>[],
-  { files }: Catalogue,
+  catalogue: Catalogue,
   bytesOf: FileBytes,
 ): Span<Version>[] {
-  const fills = joined(files.flatMap((file) => file.filled));
+  const fills = joined(catalogue.files.flatMap((file) => file.filled));
   return spans.map((span) => {
-    const mayBeFilled =
-      span.versions.length > 1 ||
-      overlapping(fills, { first: span.first, last: span.first }).length > 0;
+    const mayBeFilled = span.versions.length > 1 || includes(fills, span.first);
     if (!mayBeFilled) return span;
     const realVersions = span.versions.filter((version) => !areFilled(version, bytesOf));
+    // A placeholder too small for its header could be a produced record. Only a donor overrides it.
+    const isAmbiguous = span.versions.some(
+      (version) =>
+        !realVersions.includes(version) && version.bytes < recordsOf(span) * WITH_HEADER_BYTES,
+    );
+    const hasDonor = realVersions.some(({ holders }) =>
+      holders.some(({ run }) => ownerOf(catalogue, run).role === 'donor'),
+    );
+    if (isAmbiguous && realVersions.length > 0 && !(hasDonor && includes(fills, span.first)))
+      return span;
     // Hosts that filled alone, and knew different things of a place: any will do, if all take the same.
     const [largest] = span.versions.toSorted((a, b) => b.bytes - a.bytes);
     return {

@@ -19,9 +19,11 @@ const RUNS_PASSED = 4;
 /** Tells in each file where lost records are, from the whole ones around them and the sizes of those between. */
 export class LostPlaces {
   readonly #files: Catalogue['files'];
+  readonly #sources: Catalogue['sources'];
   readonly #runsOf: Run[][];
 
-  constructor({ files, runs }: Pick<Catalogue, 'files' | 'runs'>) {
+  constructor({ sources, files, runs }: Catalogue) {
+    this.#sources = sources;
     this.#files = files;
     this.#runsOf = files.map(() => []);
     for (const run of runs) this.#runsOf[run.file]?.push(run);
@@ -38,7 +40,9 @@ export class LostPlaces {
     spansAfter: Iterable<ChosenSpan<Version>>,
   ): LostPlace[] {
     const knownSpans = [...known(spansAfter, end)];
-    return this.#files.flatMap(({ baseOffset, sizeBytes }, file) => {
+    return this.#files.flatMap(({ baseOffset, sizeBytes, source }, file) => {
+      const { rejectedFrom } = itemAt(this.#sources, source);
+      if (rejectedFrom !== undefined && rejectedFrom < end) return [];
       const runs = itemAt(this.#runsOf, file);
       const at = runs.findLastIndex((run) => endOf(run) <= first);
       const run = runs[at];

@@ -1,5 +1,5 @@
 import { basename } from 'node:path';
-import { SETTLED_MARKER } from '../../format/layout/names.js';
+import { FENCE_MARKER, SETTLED_MARKER } from '../../format/layout/names.js';
 import { versionsOf } from '../judge/choice.js';
 import type { CopyRange } from '../judge/copy-range.js';
 import type { CopyReason } from '../judge/copy-reason.js';
@@ -77,8 +77,8 @@ export function planRepair(
 }
 
 function mendOf(
-  { files }: Catalogue,
-  { node, segment, logRoot, directory, exists, settled, source }: CopyToRepair,
+  { files, sources }: Catalogue,
+  { node, segment, logRoot, directory, exists, fenced, settled, source }: CopyToRepair,
   { start, end, fence, goesOn }: CopyRange,
   seal: Seal | null,
   layout: CopyLayout,
@@ -90,6 +90,8 @@ function mendOf(
       pieces.flatMap((piece) => (piece.kind === 'range' ? piece.path : [])),
     ),
   );
+  // The fence of a rejected history would seal the chosen one.
+  const isRejected = source !== null && sources[source]?.rejectedFrom === start;
   return {
     node,
     segment,
@@ -104,6 +106,7 @@ function mendOf(
     removes: [
       ...ownFiles.map(({ path }) => basename(path)).filter((name) => !names.has(name)),
       ...(goesOn && settled ? [SETTLED_MARKER] : []),
+      ...(goesOn && fenced && isRejected ? [FENCE_MARKER] : []),
     ],
     seen: files.filter((file) => file.source === source || paths.has(file.path)).map(seenOf),
   };

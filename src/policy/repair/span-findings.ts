@@ -6,7 +6,7 @@ import type { LostRecords } from '../findings/segment-facts.js';
 import type { Stretch } from '../holdings/stretches.js';
 import { countOffsets } from '../holdings/stretches.js';
 import { offsetsOf } from '../judge/choice.js';
-import { ownerOf } from '../judge/outline.js';
+import { ownerOf, stretchOf } from '../judge/outline.js';
 import type { Catalogue } from './catalogue.js';
 import type { ChosenSpan } from '../judge/choice.js';
 import { isFilledSpan } from './fill-lost.js';
@@ -46,6 +46,10 @@ export interface SpanFindings {
   /** Offsets that were given up, now or before, and have empty records in their places. */
   readonly filled: readonly Stretch[];
   readonly filledRecords: bigint;
+  /** Intact frames without evidence that they belong to the segment. Absent if there are none. */
+  readonly unverified?: readonly (Stretch & { readonly in: string })[];
+  /** Sources that contradict the history chosen with `--prefer`. Absent if there are none. */
+  readonly rejected?: readonly { readonly in: string; readonly fromOffset: bigint }[];
 }
 
 /** So many conflicting offsets are shown one by one. */
@@ -90,7 +94,17 @@ export function findingsOf(
     filled,
     filledRecords: countOffsets(filled),
     ...madeOf(catalogue, spans),
+    ...unusedFrames(catalogue),
   };
+}
+
+function unusedFrames(catalogue: Catalogue): Pick<SpanFindings, 'unverified' | 'rejected'> {
+  const { sources, unverified: runs = [] } = catalogue;
+  const unverified = runs.map((run) => ({ in: ownerOf(catalogue, run).name, ...stretchOf(run) }));
+  const rejected = sources.flatMap(({ name, rejectedFrom }) =>
+    rejectedFrom === undefined ? [] : { in: name, fromOffset: rejectedFrom },
+  );
+  return { ...(unverified.length > 0 && { unverified }), ...(rejected.length > 0 && { rejected }) };
 }
 
 function madeOf(

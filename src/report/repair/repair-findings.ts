@@ -1,6 +1,11 @@
 import { itemAt } from '../../basics/lists.js';
 import type { LostRecords } from '../../policy/findings/segment-facts.js';
-import type { Conflict, HealedRecord, SplicedRecord } from '../../policy/repair/span-findings.js';
+import type {
+  Conflict,
+  HealedRecord,
+  SpanFindings,
+  SplicedRecord,
+} from '../../policy/repair/span-findings.js';
 import type { RepairedCopy } from '../../operations/repair/repair-answer.js';
 import { writtenTimes } from '../../policy/findings/segments/lost.js';
 import { countOffsets } from '../../policy/holdings/stretches.js';
@@ -25,6 +30,23 @@ export function missingText(losses: readonly LostRecords[], isAll: boolean): str
   const where = isAll ? 'no copy and no donor' : 'none of the copies that could be read';
   const sum = `${count(records, 'record')} whole in ${where}.`;
   return [sum, ...lines, ...more(losses.length)];
+}
+
+/** Lists the intact frames that the repair does not use, and why. */
+export function unusedText({ unverified = [], rejected = [] }: SpanFindings): string[] {
+  return [
+    ...unverified
+      .slice(0, SHOWN)
+      .map(
+        (run) =>
+          `unverified: ${offsetsText(run)} in ${run.in}: not used, because nothing shows that these frames belong to this segment.`,
+      ),
+    ...more(unverified.length),
+    ...rejected.map(
+      (source) =>
+        `rejected: ${source.in} contradicts the chosen history and is not used from offset ${source.fromOffset} onward.`,
+    ),
+  ];
 }
 
 /** Which records differ, and who has which. */

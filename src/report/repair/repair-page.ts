@@ -22,6 +22,7 @@ import {
   healedText,
   missingText,
   splicedText,
+  unusedText,
   versionLines,
 } from './repair-findings.js';
 
@@ -122,6 +123,7 @@ function findingsText(
       copies.every(({ error }) => error === null),
     ),
     ...conflictText(conflicts, conflictRecords),
+    ...unusedText(rest),
     ...healedText(healed),
     ...splicedText(spliced),
     ...givenUpLines(rest.filled.map((stretch) => ({ ...stretch, segment }))),

@@ -21,6 +21,7 @@ function looksFor(count: number): number {
         storedBytes: 0,
         filled: [],
         namedEnd: null,
+        firstTimestamp: null,
         unfinished: null,
       } as const;
       const seen = { mtimeNs: 0n, identity: path };

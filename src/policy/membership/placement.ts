@@ -1,0 +1,156 @@
+/*
+ * Finds the runs of one file whose positions and offsets fit the records around them.
+ *
+ * Offsets ascend within a file, and the bytes between two frames bound the gap between their
+ * offsets. Starting from the valid prefix, runs are tried in the order of their evidence. A run is
+ * accepted if it fits between its nearest accepted neighbours, so a weak run never displaces a
+ * strong one.
+ */
+import { itemAt } from '../../basics/lists.js';
+import { partitionPoint } from '../../basics/search.js';
+import { MIN_FRAME_BYTES } from '../../format/frame/frame.js';
+import type { ByteSource } from '../../format/scan/byte-source.js';
+import type { FileOutline } from '../judge/outline.js';
+import { endOf } from '../judge/outline.js';
+import type { Run } from '../repair/catalogue.js';
+import type { Boundary, Ending } from './surroundings.js';
+import {
+  boundaryAfter,
+  endingOf,
+  isUnwrittenSpace,
+  lengthsConnect,
+  skipZeros,
+  startOf,
+} from './surroundings.js';
+import type { Comparison } from './witnesses.js';
+import { MAX_VALUE_BYTES } from './witnesses.js';
+
+export interface FileContext {
+  readonly file: Pick<FileOutline, 'baseOffset' | 'format'>;
+  readonly bytes: () => ByteSource;
+  /** Where the previous file ends or the segment starts; `null` if unknown. */
+  readonly expectedStart: bigint | null;
+  /** Where the next file starts or the segment is sealed; `null` if unknown. */
+  readonly expectedEnd: bigint | null;
+  /** Compares a run with the valid prefixes of all files. */
+  readonly compare: (run: Run) => Comparison;
+}
+
+interface Candidate {
+  readonly run: Run;
+  readonly comparison: Comparison;
+  /** Length fields lead from the start of the file to this run. */
+  readonly isConnected: boolean;
+  readonly ending: Ending;
+}
+
+/** A run that ends the file's data outranks a rival that is larger by less than this. */
+const CLEAN_END_BONUS_BYTES = 64 * 1024;
+/** Bytes missing from a file can shrink the two records they touch below the minimum size. */
+const SHRUNKEN_RECORDS = 2;
+
+/** Returns the runs that fit, including the valid prefix. `runs` must be in file order. */
+export function placeRuns(runs: readonly Run[], context: FileContext): readonly Run[] {
+  if (runs.every(({ chain }) => chain)) return runs;
+  const start = fileStart(itemAt(runs, 0), context);
+  const candidates = describe(runs, start, context);
+  const accepted = candidates.filter(({ run }) => run.chain);
+  const tryAccept = (candidate: Candidate): boolean => {
+    const { run, comparison } = candidate;
+    const at = partitionPoint(
+      accepted.length,
+      (n) => itemAt(accepted, n).run.position < run.position,
+    );
+    const [previous, next] = [accepted[at - 1], accepted[at]];
+    if (!follows(previous ? boundaryAfter(previous.run) : start, candidate, context)) return false;
+    if (next && !follows(boundaryAfter(run), next, context)) return false;
+    // The file agrees with another replica again after this run, so it has not diverged.
+    if (comparison === 'different' && next?.comparison === 'same') return false;
+    // Bytes between two consecutive offsets mean that the first frame is inside a value.
+    if (next?.run.firstOffset === endOf(run) && mayBeEmbedded(candidate, context)) return false;
+    accepted.splice(at, 0, candidate);
+    return true;
+  };
+  const ranking = candidates.filter(({ run }) => !run.chain).sort(compareEvidence);
+  const rejected = new Set(ranking.filter((candidate) => !tryAccept(candidate)));
+  // A run can depend on a weaker neighbour that was accepted after it was tried.
+  for (const candidate of candidates) if (rejected.has(candidate)) tryAccept(candidate);
+  return accepted.map(({ run }) => run);
+}
+
+/** The file's name gives its first offset, unless its first frame continues the previous file. */
+function fileStart(first: Run, context: FileContext): Boundary | null {
+  const { baseOffset } = context.file;
+  if (gapBytes(0, first, context) === 0 && first.firstOffset === context.expectedStart)
+    return startOf(first);
+  return baseOffset === null ? null : { position: 0, offset: baseOffset };
+}
+
+function describe(runs: readonly Run[], start: Boundary | null, context: FileContext): Candidate[] {
+  const source = context.bytes();
+  let frontier = start;
+  return runs.map((run) => {
+    const isConnected =
+      run.chain || (frontier !== null && lengthsConnect(source, frontier, startOf(run)));
+    frontier = isConnected ? boundaryAfter(run) : null;
+    return {
+      run,
+      isConnected,
+      comparison: run.chain ? 'same' : context.compare(run),
+      ending: endingOf(source, run, run === runs.at(-1)),
+    };
+  });
+}
+
+/** Orders the strongest evidence first. */
+function compareEvidence(a: Candidate, b: Candidate): number {
+  const weight = (one: Candidate): number =>
+    one.run.bytes + (endsData(one) ? CLEAN_END_BONUS_BYTES : 0);
+  return (
+    Number(b.comparison === 'same') - Number(a.comparison === 'same') ||
+    Number(b.isConnected) - Number(a.isConnected) ||
+    weight(b) - weight(a)
+  );
+}
+
+/** A single frame before zeros does not count: a value is followed by zeros too. */
+function endsData({ run, ending }: Candidate): boolean {
+  return ending === 'eof' || (ending === 'blank' && run.records > 1);
+}
+
+/** Frames inside the values of a batch are never exposed as runs. */
+function mayBeEmbedded(candidate: Candidate, { file }: FileContext): boolean {
+  const { run, ending, comparison, isConnected } = candidate;
+  const isProven = isConnected || comparison === 'same' || file.format === 'batch';
+  return !isProven && run.records === 1 && ending !== 'eof' && ending !== 'next_record';
+}
+
+/** The record view of a batch file marks a break in the offsets with one minimal frame of filler. */
+function gapBytes(from: number, { position }: Run, { file }: FileContext): number {
+  return file.format === 'batch' && position - from === MIN_FRAME_BYTES ? 0 : position - from;
+}
+
+/** Whether a run can be the next intact run after a boundary; `null` if no boundary is known. */
+function follows(from: Boundary | null, candidate: Candidate, context: FileContext): boolean {
+  const { run, ending, comparison } = candidate;
+  const isLoneFrame = mayBeEmbedded(candidate, context);
+  if (from === null) return !isLoneFrame;
+  const records = Number(run.firstOffset - from.offset);
+  const bytes = gapBytes(from.position, run, context);
+  if (records < 0 || (isLoneFrame && ending === 'value_end')) return false;
+  const isLarge = run.bytes > MAX_VALUE_BYTES;
+  const isAnchored = isLarge || comparison === 'same' || endsData(candidate);
+  if (!isAnchored && isUnwrittenSpace(context.bytes(), from.position, run.position)) return false;
+  if (records === 0) {
+    // The run has the offset that was due before the gap, as a frame inside that record would.
+    if (bytes === 0 || isLarge || comparison === 'same' || ending === 'eof') return true;
+    const isBlankGap = skipZeros(context.bytes(), from.position, run.position) === run.position;
+    return isBlankGap && (isAnchored || ending === 'next_record');
+  }
+  if (records * MIN_FRAME_BYTES <= bytes) return true;
+  // The gap is too small for its offsets. Either bytes are missing, or the run is foreign.
+  if (endsData(candidate) && endOf(run) === context.expectedEnd) return true;
+  // A salvaged file skips offsets without leaving a gap.
+  if ((isLarge || (bytes === 0 && isAnchored)) && records <= run.records) return true;
+  return !isLoneFrame && records <= SHRUNKEN_RECORDS;
+}

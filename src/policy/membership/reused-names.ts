@@ -1,0 +1,48 @@
+import { itemAt } from '../../basics/lists.js';
+import type { Span, VersionOutline } from '../judge/choice.js';
+import type { Evidence } from '../judge/evidence.js';
+import { endOf, sourceOf } from '../judge/outline.js';
+import type { CopyToJudge, Question } from '../judge/question.js';
+import { sourcesOf } from './histories.js';
+
+/** Producers set timestamps, so only a large difference is worth a question. */
+const MAX_AGE_AT_OPENING_MS = 24n * 60n * 60n * 1000n;
+
+/**
+ * Finds copies that may belong to an earlier segment of the same name. Such a copy shares no record
+ * with a trusted source, and either its records predate the segment, or it is a fenced follower of
+ * an active segment that no other replica has written to.
+ */
+export function findSuspects<V extends VersionOutline>(
+  evidence: Evidence<V>,
+  spans: readonly Span<V>[],
+  copies: readonly CopyToJudge[],
+  { seal, activeFrom, openedAt = null, primary = null }: Question,
+): Set<number> {
+  const { outline } = evidence;
+  const groups = spans.flatMap(({ versions }) => versions.map((one) => sourcesOf(outline, one)));
+  const holders = [...new Set(groups.flat())];
+  const isOld = (source: number): boolean => {
+    const timestamp = evidence.firstTimestamp(source);
+    return timestamp !== null && openedAt !== null && openedAt - timestamp > MAX_AGE_AT_OPENING_MS;
+  };
+  const isSuspect = (source: number): boolean => {
+    const { name, role } = itemAt(outline.sources, source);
+    const sharesRecords = groups.some(
+      (group) => group.includes(source) && group.some((other) => other !== source),
+    );
+    const others = copies.filter((copy) => copy.source !== source);
+    if (role === 'donor' || sharesRecords || others.length === 0) return false;
+    const lastRun = outline.runs.findLast((run) => sourceOf(outline, run) === source);
+    if (lastRun && endOf(lastRun) === seal?.endOffset) return false;
+    if (isOld(source)) return holders.every((other) => other === source || !isOld(other));
+    const isFollower = activeFrom !== null && primary !== null && name !== primary;
+    return (
+      isFollower &&
+      holders.length === 1 &&
+      copies.some(({ fenced }) => fenced) &&
+      !others.some(({ fenced }) => fenced)
+    );
+  };
+  return new Set(holders.filter(isSuspect));
+}
