@@ -103,11 +103,13 @@ function believedOffset(
   const { due } = predecessor;
   if (offset === due || next?.offset === endOf(batch)) return offset;
   if (predecessor.kind === 'whole') {
-    // A misnamed file, not bit rot. The caller still needs evidence for this offset.
-    if (position === 0 && offset < due && !isOneBit(offset ^ due)) return offset;
     const isBorneOut =
       next?.offset === due + BigInt(records) || (position > 0 && (offset ^ due) >= FAR);
-    return isBorneOut && isOneBit(offset ^ due) ? due : null;
+    if (isBorneOut && isOneBit(offset ^ due)) return due;
+    // The file's name is probably wrong. The caller still needs evidence for the batch's offset.
+    const isMisnamed =
+      position === 0 && offset < due && (!isOneBit(offset ^ due) || due - offset >= FAR);
+    return isMisnamed ? offset : null;
   }
   // A damaged batch mostly still tells how many records it had.
   const damagedHead = readBatchHead(source, predecessor.position);

@@ -89,7 +89,7 @@ function fileStart(first: Run, context: FileContext): Boundary | null {
 function describe(runs: readonly Run[], start: Boundary | null, context: FileContext): Candidate[] {
   const source = context.bytes();
   let frontier = start;
-  return runs.map((run) => {
+  return runs.map((run, at) => {
     const isConnected =
       run.chain || (frontier !== null && lengthsConnect(source, frontier, startOf(run)));
     frontier = isConnected ? boundaryAfter(run) : null;
@@ -97,7 +97,7 @@ function describe(runs: readonly Run[], start: Boundary | null, context: FileCon
       run,
       isConnected,
       comparison: run.chain ? 'same' : context.compare(run),
-      ending: endingOf(source, run, run === runs.at(-1)),
+      ending: endingOf(source, run, runs[at + 1]),
     };
   });
 }

@@ -26,7 +26,7 @@ export function boundaryAfter(run: Run): Boundary {
  *
  * - `eof`: nothing
  * - `blank`: only zeros
- * - `next_record`: the remains of the record with the next offset
+ * - `next_record`: the remains of a frame header
  * - `value_end`: the last bytes of the file's data, which look like the end of an enclosing record
  * - `unknown`: other bytes
  */
@@ -36,18 +36,19 @@ const HEADER_COUNT_BYTES = 4;
 const OFFSET_END = FRAME_HEADER_BYTES + 8;
 const SECTOR_BYTES = 512;
 
-export function endingOf(source: ByteSource, run: Run, isLastInFile: boolean): Ending {
+export function endingOf(source: ByteSource, run: Run, nextRun: Run | undefined): Ending {
   const { position, offset } = boundaryAfter(run);
   const rest = source.size - position;
   if (rest === 0) return 'eof';
   const next = Buffer.from(readBytes(source, position, Math.min(rest, MIN_FRAME_BYTES + 4)));
-  if (rest < OFFSET_END ? startsWithMagic(next) : readU64(next, FRAME_HEADER_BYTES) === offset)
+  if (nextRun?.position === position) return 'unknown';
+  if (startsWithMagic(next) || (rest >= OFFSET_END && readU64(next, FRAME_HEADER_BYTES) === offset))
     return 'next_record';
-  if (!isLastInFile) return 'unknown';
+  if (nextRun) return 'unknown';
   const writtenBytes = writtenEnd(source, position) - position;
   if (writtenBytes === 0 && rest !== HEADER_COUNT_BYTES) return 'blank';
   // Every value is followed by a header count, whose first three bytes are zero in practice.
-  const hasHeaderCount = !startsWithMagic(next) && next.includes(Buffer.alloc(3));
+  const hasHeaderCount = next.includes(Buffer.alloc(3));
   return writtenBytes < MIN_FRAME_BYTES && hasHeaderCount ? 'value_end' : 'unknown';
 }
 

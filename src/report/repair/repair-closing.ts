@@ -71,6 +71,13 @@ export function renderRepairClosing(end: RepairEnd, tally: RepairTally, run: Cha
     if (outcome === 'healed' || outcome === 'spliced')
       remarks.push(`How rarely: malachi explain ${outcome}.`);
   }
+  const omittedNodes = valuesOf(call, '--without');
+  if (summary.filled > 0 && omittedNodes.length > 0) {
+    remarks.push(
+      `If a copy still exists on ${sentenceList(omittedNodes)}, repair it with this copy as --donor. ` +
+        'Do not run --fill-lost there separately: the placeholders could differ in size.',
+    );
+  }
   if (tally.absentSegments > 0) remarks.push(absentText(tally));
   if (foreign.length > 0) {
     const segments = count(foreign.length, 'segment');
