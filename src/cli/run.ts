@@ -1,13 +1,14 @@
 import type { CommanderError } from 'commander';
 import { nodeDisk } from '../disk/node-disk.js';
-import { MalachiError } from '../errors.js';
+import { MalachiError, isStorageError, orNull } from '../errors.js';
 import { turn } from '../operations/work/breathe.js';
 import { Output } from '../report/output.js';
 import { Context } from './context.js';
 import { asksForBuildFacts, asksForVersion, packageVersion } from './version.js';
 
-/** Exit codes of a process that a signal asked to end: 128 + its number, as shells have it. */
-const SIGNAL_EXIT = { SIGINT: 130, SIGTERM: 143 } as const;
+/** 128 plus the signal number, as in shells. */
+const SIGNAL_EXIT = { SIGHUP: 129, SIGINT: 130, SIGTERM: 143 } as const;
+const STDIO_DESCRIPTORS = [0, 1, 2];
 
 /**
  * Runs one command line.
@@ -18,12 +19,7 @@ const SIGNAL_EXIT = { SIGINT: 130, SIGTERM: 143 } as const;
 export async function run(argv: readonly string[]): Promise<number> {
   const output = new Output(process.stdout, process.stderr);
   const context = new Context(nodeDisk, output);
-  for (const [signal, code] of Object.entries(SIGNAL_EXIT)) {
-    process.once(signal, () => {
-      context.interrupt();
-      process.exit(code);
-    });
-  }
+  handleSignals(context);
   const failure = await tell(output, async () => {
     if (asksForVersion(argv)) return output.result(`${packageVersion(nodeDisk)}\n`);
     if (asksForBuildFacts(argv)) {
@@ -46,6 +42,30 @@ export async function run(argv: readonly string[]): Promise<number> {
   await turn();
   for (const error of [failure, outputFailure]) if (error) context.raise(error.exitCode);
   return context.exitCode;
+}
+
+/**
+ * Makes signals end the run cleanly. Handlers run on the event loop, so never during a change.
+ *
+ * Node.js discards the SIGHUP setting that `nohup` passes on. A run whose output is redirected,
+ * as under `nohup`, therefore ignores SIGHUP itself.
+ */
+function handleSignals(context: Context): void {
+  process.once('SIGHUP', () => process.once('exit', () => closeStdio(context)));
+  for (const [signal, code] of Object.entries(SIGNAL_EXIT)) {
+    // The shell and the kernel each send SIGHUP, so its handler must stay installed.
+    const isHangUp = signal === 'SIGHUP';
+    process[isHangUp ? 'on' : 'once'](signal, () => {
+      if (isHangUp && !process.stdout.isTTY) return;
+      context.interrupt();
+      process.exit(code);
+    });
+  }
+}
+
+/** On exit Node.js restores the settings of every open terminal, and aborts if that terminal is gone. */
+function closeStdio({ disk }: Context): void {
+  for (const fd of STDIO_DESCRIPTORS) orNull(() => disk.close(fd), isStorageError);
 }
 
 /** Why the work ended before it was done. */

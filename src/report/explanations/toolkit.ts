@@ -7,12 +7,12 @@ export const toolkit: ExplanationGroup = {
   terms: [
     {
       term: 'exit codes',
-      aliases: ['exit', 'exit code', '0', '1', '2', '3', '4', '130', '143'],
+      aliases: ['exit', 'exit code', '0', '1', '2', '3', '4', '129', '130', '143'],
       summary: '0 fine, 1 findings, 2 invalid input, 3 the system failed, 4 refused',
       what:
         'The largest that applies: 0 nothing needs attention; 1 findings, such as damage, a short copy, a ' +
         'disagreement, work left over; 2 a wrong command line or input; 3 the system failed and the answer is not ' +
-        'complete; 4 refused for safety. An interrupt ends with 130, a termination with 143.',
+        'complete; 4 refused for safety. An interrupt ends with 130, a termination with 143, a terminal hangup with 129.',
     },
     {
       term: 'dry run',

@@ -8,7 +8,7 @@ const requests = openSync(process.argv[2], 'r');
 const answers = openSync(process.argv[3], 'w');
 const bin = require.resolve('../../../bin/malachi.js');
 const { run } = require('../../../dist/bundle/main.js');
-const SIGNALS = ['SIGINT', 'SIGTERM'];
+const SIGNALS = ['SIGHUP', 'SIGINT', 'SIGTERM'];
 
 class Collected extends Writable {
   chunks = [];
