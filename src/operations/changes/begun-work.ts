@@ -17,10 +17,11 @@ import type { Manifest, ManifestFile } from '../quarantine/quarantine-manifest.j
 import { readManifest } from '../quarantine/quarantine-manifest.js';
 import { isEntryName } from '../quarantine/quarantine-name.js';
 import { resolveQuarantine } from '../quarantine/quarantine-place.js';
-import type { CopyChange, WriteOptions } from './change-copy.js';
+import type { ChangeOptions, CopyChange, WriteOptions } from './change-copy.js';
 import { finishChange } from './change-copy.js';
+import { remainingChanges } from './repair-intent.js';
 import { READY_SUFFIX } from './take-steps.js';
-import { notedEntry } from './work-notes.js';
+import { notedEntry, readRepairIntent } from './work-notes.js';
 
 /*
  * Going on after a kill. Anybody may have written the note, and the node may have run since: only what the bytes on disk say
@@ -33,7 +34,8 @@ export type BegunWork = Finishable | Dropped;
 interface Finishable {
   readonly outcome: 'finished';
   readonly entry: string;
-  readonly manifest: Manifest;
+  /** The files that the entry lists; none without a quarantine. */
+  readonly files: readonly ManifestFile[];
   /** What is left to do. */
   readonly changes: readonly FileChange[];
 }
@@ -73,20 +75,43 @@ export function lookAtBegunChange(disk: Disk, copy: CopyChange): BegunWork | nul
 export function endBegunRepair(
   disk: Disk,
   place: CopyPlace,
-  options: WriteOptions,
+  options: WriteOptions & Partial<ChangeOptions>,
 ): BegunWork | null {
   const { directory, logRoot } = place;
   if (notedEntry(disk, directory, 'repair') === null) return null;
   const presentFiles = listForChange(disk, logRoot, directory);
   const copy = { ...place, presentFiles, operation: 'repair' } as const;
-  const work = lookAtBegun(disk, copy, isOfEntry, (_, states) =>
-    [...states]
-      .filter(([, state]) => state === 'as_it_was' || state === 'between')
-      .map(([file]) => readyChange(disk, directory, file)),
-  );
+  const work =
+    lookAtRepairIntent(disk, copy, typeof options.quarantine === 'string') ??
+    lookAtBegun(disk, copy, isOfEntry, (_, states) =>
+      [...states]
+        .filter(([, state]) => state === 'as_it_was' || state === 'between')
+        .map(([file]) => readyChange(disk, directory, file)),
+    );
   if (options.apply)
     finishChange(disk, copy, work?.outcome === 'finished' ? work.changes : [], options);
   return work;
+}
+
+/**
+ * Checks an interrupted repair that ran without a quarantine; `null` if there is none.
+ *
+ * @param wantsBackup this run has a quarantine, so it must not discard a log file without a backup.
+ */
+function lookAtRepairIntent(disk: Disk, copy: NotedCopy, wantsBackup: boolean): BegunWork | null {
+  const { directory, presentFiles } = copy;
+  const intent = readRepairIntent(disk, directory);
+  if (intent === null) return null;
+  try {
+    const changes = remainingChanges(disk, directory, presentFiles, intent);
+    const names = new Set(changes.map(({ name }) => name));
+    if (wantsBackup && presentFiles.some(({ kind, name }) => kind === 'log' && names.has(name)))
+      throw doubt('resuming would replace log files without a backup');
+    return { outcome: 'finished', entry: NO_ENTRY, files: [], changes };
+  } catch (error) {
+    if (!isOfEntry(error)) throw error;
+    return { outcome: 'dropped', entry: NO_ENTRY, reason: error.message };
+  }
 }
 
 /**
@@ -105,7 +130,7 @@ function lookAtBegun(
     const manifest = ownManifest(disk, entry, copy);
     requireWholeEntry(disk, entry, manifest);
     const changes = changesLeft(entry, fileStates(disk, entry, manifest, copy.presentFiles, true));
-    return { outcome: 'finished', entry, manifest, changes };
+    return { outcome: 'finished', entry, files: manifest.files, changes };
   } catch (error) {
     if (!isDoubt(error)) throw error;
     return { outcome: 'dropped', entry, reason: error.message };

@@ -15,6 +15,8 @@ import {
 } from '../../format/layout/names.js';
 import type { FileChange } from '../../policy/copy-change.js';
 import type { Seal } from '../../policy/judge/seal-decision.js';
+import type { PresentFile } from '../copies/copy-directory.js';
+import { isRepairIntent, renderRepairIntent } from './repair-intent.js';
 
 /*
  * While a copy is changed, a note in its directory says what is being done, so that a run which was cut short
@@ -22,6 +24,8 @@ import type { Seal } from '../../policy/judge/seal-decision.js';
  */
 
 const NOTE_LIMIT_BYTES = 65536;
+/** The marker of a repair can list every file of the copy. */
+const REPAIR_NOTE_LIMIT_BYTES = 64 * 1024 * 1024;
 /** So many names fit into a note. The last ones are taken, where the cut is: a file can do without its manifest. */
 const MOST_MANIFESTS = 1500;
 
@@ -37,7 +41,12 @@ export type Operation = keyof typeof NOTE_OF;
 /** The command that changes a copy, and what its note tells beside the quarantine entry. */
 export type Work =
   | { readonly operation: 'settle'; readonly seal: Seal; readonly changes: readonly FileChange[] }
-  | { readonly operation: Exclude<Operation, 'settle'> };
+  | {
+      readonly operation: 'repair';
+      readonly presentFiles: readonly PresentFile[];
+      readonly changes: readonly FileChange[];
+    }
+  | { readonly operation: 'recover' | 'restore' };
 
 /** What a settling that was cut short was doing in a copy; `null` if there was none. */
 export function readSettlingNote(disk: Disk, directory: string): SettlingMarker | null {
@@ -47,9 +56,18 @@ export function readSettlingNote(disk: Disk, directory: string): SettlingMarker 
 
 /** The quarantine entry that the note of a run which was cut short names; `null` without such a note. */
 export function notedEntry(disk: Disk, directory: string, operation: Operation): string | null {
-  if (operation !== 'settle') return readNote(disk, join(directory, NOTE_OF[operation]));
+  if (operation !== 'settle') {
+    const text = readNote(disk, join(directory, NOTE_OF[operation]));
+    return text !== null && isRepairIntent(text) ? NO_ENTRY : text;
+  }
   const note = readSettlingNote(disk, directory);
   return note && (note.quarantine ?? NO_ENTRY);
+}
+
+/** Returns the marker of an interrupted repair that ran without a quarantine, or `null`. */
+export function readRepairIntent(disk: Disk, directory: string): string | null {
+  const text = readNote(disk, join(directory, REPAIRING_MARKER));
+  return text !== null && isRepairIntent(text) ? text : null;
 }
 
 /** The commands that were cut short at work with an entry, which is known by its name alone: a quarantine can be moved. */
@@ -63,15 +81,18 @@ export function begunWith(disk: Disk, directory: string, entry: string): Operati
 export function writeNote(disk: Disk, directory: string, work: Work, entry: string | null): void {
   // Any restart finishes a recovery: its note is there for the entry alone.
   if (work.operation === 'recover' && entry === null) return;
-  const text =
-    work.operation === 'settle'
-      ? renderSettlingNote({
-          ...work.seal,
-          quarantine: entry,
-          manifests: newManifests(work.changes),
-        })
-      : (entry ?? NO_ENTRY);
-  replaceFile(disk, join(directory, NOTE_OF[work.operation]), Buffer.from(text));
+  replaceFile(disk, join(directory, NOTE_OF[work.operation]), Buffer.from(renderNote(work, entry)));
+}
+
+function renderNote(work: Work, entry: string | null): string {
+  if (work.operation === 'settle') {
+    const manifests = newManifests(work.changes);
+    return renderSettlingNote({ ...work.seal, quarantine: entry, manifests });
+  }
+  if (entry !== null) return entry;
+  return work.operation === 'repair'
+    ? renderRepairIntent(work.presentFiles, work.changes)
+    : NO_ENTRY;
 }
 
 function newManifests(changes: readonly FileChange[]): string[] {
@@ -90,5 +111,6 @@ export function removeNotes(disk: Disk, directory: string): void {
 }
 
 function readNote(disk: Disk, path: string): string | null {
-  return unlessMissing(() => readSmallFile(disk, path, NOTE_LIMIT_BYTES).toString('utf8'));
+  const limit = basename(path) === REPAIRING_MARKER ? REPAIR_NOTE_LIMIT_BYTES : NOTE_LIMIT_BYTES;
+  return unlessMissing(() => readSmallFile(disk, path, limit).toString('utf8'));
 }

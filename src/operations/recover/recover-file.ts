@@ -104,7 +104,7 @@ function tellBegun(
 ): Pick<RecoveredFileReport, 'begun' | 'quarantine'> & Partial<RecoveredFileReport> {
   if (!begunWork) return { begun: null, quarantine: null };
   const { entry } = begunWork;
-  const files = begunWork.outcome === 'finished' ? begunWork.manifest.files : [];
+  const files = begunWork.outcome === 'finished' ? begunWork.files : [];
   const [before] = logsBefore(files.filter((file) => !isUntouched(file)));
   if (!before) return { begun: { entry, outcome: 'dropped' }, quarantine: null };
   const isCut = outcome === 'discarded' || before.leftBytes < before.bytes;

@@ -115,7 +115,7 @@ export function mend(
 ): MendRun {
   const quiet = withoutProcesses(disk);
   const place = { directory: copy.directory, logRoot: copy.logRoot, segment: copy.segment };
-  const begun = endBegunRepair(quiet, place, { apply: true, assumeUnused: false });
+  const begun = endBegunRepair(quiet, place, { apply: true, assumeUnused: false, quarantine });
   const prepared = runToEnd(prepareMendSteps(quiet, planNow(copy, scenario)));
   return { begun, entry: applyMend(quiet, prepared, { quarantine, assumeUnused: false }) };
 }
