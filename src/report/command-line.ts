@@ -110,9 +110,17 @@ export function diagnosingLine(call: CommandCall): string {
   return renderCall({ name: 'diagnose', options: inputsOf(call) });
 }
 
-/** The command line that undoes the cuts which quarantine entries, or all of a quarantine, were made for. */
-export function restoringLine(entries: readonly string[]): string {
-  return renderCall({ name: 'restore', operands: entries });
+/**
+ * The command line that restores quarantine entries.
+ *
+ * @param call the run that made the entries. If its `--node` options overrode a cluster file, they
+ *   are repeated: `MALACHI_CLUSTER` would otherwise direct the restore to other directories.
+ */
+export function restoringLine(entries: readonly string[], call?: CommandCall): string {
+  const given = call?.options ?? [];
+  const usesCluster = given.some(({ cluster }) => cluster !== undefined);
+  const nodes = given.filter(({ flag, cluster }) => flag === '--node' && cluster === undefined);
+  return renderCall({ name: 'restore', operands: entries, options: usesCluster ? nodes : [] });
 }
 
 /** The options that say what a command works on, or those of other names. */

@@ -18,6 +18,8 @@ import {
   readManifest,
   wasEmpty,
 } from '../quarantine/quarantine-manifest.js';
+import type { RelocateOptions } from './relocate.js';
+import { relocate } from './relocate.js';
 import type { Restoration } from './restore.js';
 import { restoreEntry } from './restore.js';
 import { restoredView } from './restored-view.js';
@@ -31,9 +33,10 @@ export interface RestoreAnswer {
   readonly errors: readonly Problem[];
 }
 
-export interface RestoreEntriesOptions extends WriteOptions {
+export interface RestoreEntriesOptions extends WriteOptions, RelocateOptions {
   /** Also work on log roots whose `malachi.format` is not understood. */
   readonly ignoreFormat?: boolean;
+  readonly onRelocated?: (recordedRoot: string, currentRoot: string) => void;
   readonly progress?: Progress | undefined;
 }
 
@@ -64,8 +67,11 @@ export async function restoreEntries(
   errors = errors.filter((problem) => !isUnfinished(problem));
   wholeEntries.sort(latestFirst);
   const views = new Map<string, Disk>();
-  const inTurn = ({ entry, manifest }: FoundEntry): void => {
+  const inTurn = ({ entry, manifest: recorded }: FoundEntry): void => {
+    const manifest = orProblem(entry, errors, () => relocate(disk, recorded, options));
+    if (!manifest) return;
     const { directory } = manifest;
+    if (directory !== recorded.directory) options.onRelocated?.(recorded.logRoot, manifest.logRoot);
     const view = views.get(directory) ?? disk;
     const restoration = orProblem(entry, errors, () => restoreOne(view, entry, manifest, options));
     if (!restoration) return;

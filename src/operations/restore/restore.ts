@@ -140,7 +140,11 @@ function listCopy(disk: Disk, manifest: Manifest): readonly PresentFile[] {
   const presentFiles = unlessMissing(() => listForChange(disk, logRoot, directory));
   if (presentFiles) return presentFiles;
   if (wasEmpty(manifest)) return [];
-  throw new RefusedError('EOUTDATED', `${directory}: refused, the copy is not there any more`);
+  const advice = `if the log directory has moved, add --node ${manifest.node ?? 'NAME'}=DIR`;
+  throw new RefusedError(
+    'EOUTDATED',
+    `${directory}: refused, the copy is not there any more; ${advice}`,
+  );
 }
 
 /** Takes away a directory that a repair made; what somebody else put into it stays. */

@@ -42,7 +42,7 @@ export function renderSettlingClosing(answer: SettleAnswer, view: ChangeView): s
   if (!asks && (!applied || answer.remaining > 0)) text += sizesText(answer, view);
   if (!applied) return text + applyText(view, isDue);
   const entries = results.flatMap(({ quarantine }) => quarantine ?? []);
-  text += undoText(hasCut ? 'cut' : 'replaced', entries, style);
+  text += undoText(hasCut ? 'cut' : 'replaced', entries, view);
   if (isDue) text += proposal('To check it', checkingLine(view.call), style);
   return text + nextText(answer, view);
 }
@@ -117,12 +117,16 @@ function leftText(
 }
 
 /** Where the quarantine's new entries are, and how to put them back; nothing if there is none. */
-function undoText(change: 'cut' | 'replaced', entries: readonly string[], style: Style): string {
+function undoText(
+  change: 'cut' | 'replaced',
+  entries: readonly string[],
+  { style, call }: RunView,
+): string {
   const [first] = entries;
   if (first === undefined) return '';
   const place = `What was ${change} is kept in ${safeText(dirname(first))}`;
   if (entries.length <= PASTED_ENTRIES)
-    return proposal(`${place}. To undo it`, restoringLine(entries), style);
+    return proposal(`${place}. To undo it`, restoringLine(entries, call), style);
   const text = `${place}, in ${number(entries.length)} entries. To undo it, and whatever else is kept there`;
-  return proposal(text, restoringLine([dirname(first)]), style);
+  return proposal(text, restoringLine([dirname(first)], call), style);
 }

@@ -90,7 +90,7 @@ export function renderRepairClosing(end: RepairEnd, tally: RepairTally, run: Cha
   }
   const text = paragraphs(remarks, style);
   const next = tally.areNew ? '' : nextText(run);
-  if (applied) return text + undoText(tally.entries) + next;
+  if (applied) return text + undoText(tally.entries, call) + next;
   if (mendsIn(summary) === 0) return text + next;
   if (asks) return text;
   const condition = overLimit.length > 0 ? ', if it is' : '';
@@ -150,10 +150,10 @@ function summaryLine(
   return `${dryRunHead(view, ':')}${head}${outcomesText(REPAIR_OUTCOMES, MENDS, summary, view)}.`;
 }
 
-function undoText(entries: readonly string[]): string {
+function undoText(entries: readonly string[], call: CommandCall): string {
   const [first] = entries;
   if (first === undefined) return '';
   const areFew = entries.length <= PASTED_ENTRIES;
   const purpose = `To undo${areFew ? '' : ' the first of them'}`;
-  return `What was replaced is kept in ${safeText(dirname(first))}. ${purpose}:\n  ${restoringLine(areFew ? entries : [first])}\n`;
+  return `What was replaced is kept in ${safeText(dirname(first))}. ${purpose}:\n  ${restoringLine(areFew ? entries : [first], call)}\n`;
 }
