@@ -28,7 +28,7 @@ const CORRECTED: Readonly<Record<string, { readonly exit: number; readonly why: 
   'restore kept': { exit: 0, why: 'a quarantine stands for its entries' },
 };
 
-const COMMITS = ['a24dc02', '00fbef0'];
+const COMMITS = ['a24dc02', '00fbef0', '0b24f10'];
 
 test.each(COMMITS)('every command and flag of %s is there', (commit) => {
   const today = optionsOf(run);

@@ -1,4 +1,4 @@
-import { cpSync } from 'node:fs';
+import { cpSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
 import { malachi } from '../helpers/cli/cli.js';
@@ -6,9 +6,13 @@ import { fixtures } from '../helpers/clusters/golden.js';
 import { tempCopy } from '../helpers/disk/temp.js';
 
 // The first commits that wrote them, and the released ones.
-const SIZES = ['3aad730', 'a24dc02', '00fbef0'];
-const RECORDS = ['964bf3d', '00fbef0'];
-const STATES = ['f1a6d56', '00fbef0'];
+const SIZES = ['3aad730', 'a24dc02', '00fbef0', '0b24f10'];
+const RECORDS = ['964bf3d', '00fbef0', '0b24f10'];
+const STATES = [
+  ['f1a6d56', '2026-12-19T00:34'],
+  ['00fbef0', '2026-12-19T00:34'],
+  ['0b24f10', '2026-12-25T11:00'],
+];
 
 const nodes = ['n1', 'n2', 'n3'].flatMap((name) => ['--node', `malachi@${name}=${name}`]);
 const metadata = ['--metadata', 'metadata.json'];
@@ -55,7 +59,7 @@ test.each(RECORDS)('an inventory of records of %s is compared as the log roots a
   expect(found).toEqual(verdicts(...nodes));
 });
 
-test.each(STATES)('a scrub goes on with the state of %s', (commit) => {
+test.each(STATES)('a scrub goes on with the state of %s', (commit, writtenAt) => {
   const cwd = place();
   const args = [
     'scrub',
@@ -67,6 +71,26 @@ test.each(STATES)('a scrub goes on with the state of %s', (commit) => {
   ];
   const { findings } = answer<{ findings: { kind: string; first_seen: string }[] }>(cwd, ...args);
   const rot = findings.find(({ kind }) => kind === 'rot');
-  // When the state was written.
-  expect(rot?.first_seen).toMatch(/^2026-12-19T00:34:/);
+  expect(rot?.first_seen).toContain(writtenAt);
+});
+
+test('reads a metadata file saved by 0b24f10', () => {
+  const cwd = place();
+  const compare = (file: string) =>
+    answer<Segments>(cwd, 'compare', '--metadata', file, ...nodes).segments;
+  const segments = compare('0b24f10-metadata.json');
+  expect(segments).toHaveLength(8);
+  expect(segments).toEqual(compare('metadata.json'));
+});
+
+test('recognizes placeholders of every size written by 0b24f10, and replaces them from a donor', () => {
+  const cwd = tempCopy(join(fixtures, 'released', '0b24f10', 'placeholders'));
+  const cluster = ['--node', 'malachi@n1=filled', ...metadata];
+  const log = (root: string) =>
+    readFileSync(join(cwd, root, 'events-r0-s0/00000000000000000000.log'));
+  expect(log('filled')).not.toEqual(log('original'));
+  expect(malachi(['diagnose', ...cluster], { cwd }).status).toBe(0);
+  const repair = ['repair', ...cluster, '--donor', 'original', '--apply', '--yes'];
+  expect(malachi(repair, { cwd }).status).toBe(0);
+  expect(log('filled')).toEqual(log('original'));
 });

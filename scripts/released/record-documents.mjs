@@ -1,0 +1,94 @@
+// node scripts/released/record-documents.mjs CHECKOUT COMMIT: records the documents and placeholder records written by
+// the release built in CHECKOUT.
+import { execFile } from 'node:child_process';
+import { once } from 'node:events';
+import { cpSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { createServer } from 'node:http';
+import { tmpdir } from 'node:os';
+import { join, resolve } from 'node:path';
+import { root } from '../source.mjs';
+
+const [checkout, commit] = [resolve(process.argv[2]), process.argv[3]];
+const released = join(root, 'fixtures/released');
+const documentPath = (name) => join(released, 'documents', `${commit}-${name}`);
+const cwd = mkdtempSync(join(tmpdir(), 'malachi-documents-'));
+
+/** Resolves to stdout. Exit code 1 reports findings and is not a failure. */
+function run(...args) {
+  const command = [join(checkout, 'bin/malachi.js'), ...args];
+  return new Promise((succeed, fail) => {
+    execFile(
+      process.execPath,
+      command,
+      { cwd, env: { PATH: process.env.PATH } },
+      (error, stdout) => (error && error.code !== 1 ? fail(error) : succeed(stdout)),
+    );
+  });
+}
+
+async function recordDocuments() {
+  const nodes = ['n1', 'n2', 'n3'].flatMap((name) => ['--node', `malachi@${name}=${name}`]);
+  const metadata = ['--metadata', 'metadata.json'];
+  const save = async (name, ...args) => writeFileSync(documentPath(name), await run(...args));
+  await save('inventory.json', 'inventory', ...nodes);
+  await save('records.json', 'inventory', '--records', ...nodes);
+  await save('plan.json', 'plan-overrun', '--json', ...metadata, ...nodes);
+  await run('scrub', '--node', 'malachi@n2=n2', ...metadata, '--state', 'state');
+  cpSync(join(cwd, 'state'), documentPath('scrub.state'));
+}
+
+/** Serves the fixture's topics from a mock dashboard. */
+async function recordMetadata() {
+  const { topics } = JSON.parse(readFileSync(join(cwd, 'metadata.json'), 'utf8'));
+  const routes = new Map([
+    ['/ready', {}],
+    ['/metrics', { topics }],
+    ...topics.map((topic) => [`/topic?name=${topic.name}`, topic]),
+  ]);
+  const server = createServer(({ url }, response) => {
+    response.writeHead(routes.has(url) ? 200 : 404).end(JSON.stringify(routes.get(url) ?? {}));
+  });
+  await once(server.listen(0, '127.0.0.1'), 'listening');
+  const url = `http://127.0.0.1:${server.address().port}`;
+  await run('metadata', '--url', url, '--out', 'saved.json').finally(() => server.close());
+  cpSync(join(cwd, 'saved.json'), documentPath('metadata.json'));
+}
+
+/** Loses one record of each size at which the placeholder's encoding changes. */
+async function recordPlaceholders() {
+  const records = [40, 46, 47, 54, 61, 5000].flatMap((frameBytes) => [
+    { value: 'intact' },
+    { value: 'x'.repeat(frameBytes - 39) },
+  ]);
+  records.push({ value: 'intact' });
+  const damage = [1, 3, 5, 7, 9, 11].map((frame) => ({ step: 'flip', at: { frame, part: 'crc' } }));
+  const copies = [
+    { path: 'original/events-r0-s0', records, sealed: true },
+    { path: 'filled/events-r0-s0', records, sealed: true, damage },
+  ];
+  writeFileSync(join(cwd, 'spec.json'), JSON.stringify({ copies }));
+  await run('fixture', 'spec.json', '--out', 'made');
+  const segment = {
+    seq: 0,
+    state: 'sealed',
+    start_offset: 0,
+    length: records.length,
+    byte_size: records.reduce((sum, { value }) => sum + 39 + value.length, 0),
+    primary: 'malachi@n1',
+    replica_set: ['malachi@n1'],
+  };
+  const topics = [{ name: 'events', ranges: [{ seq: 0, state: 'active', segments: [segment] }] }];
+  writeFileSync(join(cwd, 'made/metadata.json'), JSON.stringify({ topics }));
+  const cluster = ['--node', 'malachi@n1=made/filled', '--metadata', 'made/metadata.json'];
+  await run('repair', ...cluster, '--segment', 'events-r0-s0', '--fill-lost', '--apply', '--yes');
+  cpSync(join(cwd, 'made'), join(released, commit, 'placeholders'), { recursive: true });
+}
+
+try {
+  cpSync(join(root, 'fixtures/incident'), cwd, { recursive: true });
+  await recordDocuments();
+  await recordMetadata();
+  await recordPlaceholders();
+} finally {
+  rmSync(cwd, { recursive: true, force: true });
+}
