@@ -117,9 +117,9 @@ export function diagnosingLine(call: CommandCall): string {
  *   are repeated: `MALACHI_CLUSTER` would otherwise direct the restore to other directories.
  */
 export function restoringLine(entries: readonly string[], call?: CommandCall): string {
-  const given = call?.options ?? [];
-  const usesCluster = given.some(({ cluster }) => cluster !== undefined);
-  const nodes = given.filter(({ flag, cluster }) => flag === '--node' && cluster === undefined);
+  const options = call?.options ?? [];
+  const usesCluster = options.some(({ cluster }) => cluster !== undefined);
+  const nodes = options.filter(({ flag, cluster }) => flag === '--node' && cluster === undefined);
   return renderCall({ name: 'restore', operands: entries, options: usesCluster ? nodes : [] });
 }
 

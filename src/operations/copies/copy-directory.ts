@@ -35,7 +35,7 @@ export interface CopyListing {
  * @throws RefusedError `ELINK` if a file of the log is a link, or no regular file,
  *   `EBADNAME` if a `.log` file is not named by its first offset.
  */
-export function requireOwnFiles(directory: string, entries: readonly DirectoryEntry[]): string[] {
+function requireOwnFiles(directory: string, entries: readonly DirectoryEntry[]): string[] {
   for (const { name, kind } of entries) {
     const isOwn = parseCopyFileName(name) !== null || WORK_NOTES.has(name);
     if (isOwn ? kind === 'file' : !isTakenForLog(name)) continue;
@@ -46,6 +46,23 @@ export function requireOwnFiles(directory: string, entries: readonly DirectoryEn
     throw new RefusedError('ELINK', `${refusal} a regular file, found a ${what}`);
   }
   return entries.map(({ name }) => name).filter((name) => WORK_NOTES.has(name));
+}
+
+/**
+ * Refuses a copy whose directory or files cannot be changed safely.
+ *
+ * @param listing `null` if the directory could not be listed.
+ * @returns the names of the copy's intent markers.
+ * @throws RefusedError `ELINK`, `EBADNAME`
+ */
+export function requireChangeable(
+  disk: Disk,
+  root: string,
+  directory: string,
+  listing: { readonly entries: readonly DirectoryEntry[] } | null,
+): string[] {
+  requireRealDirectory(disk, root, directory);
+  return listing ? requireOwnFiles(directory, listing.entries) : [];
 }
 
 /** Lists a copy that is to be changed, with what tells later that its files are still the same. @throws RefusedError */
@@ -68,7 +85,7 @@ export function listForChange(disk: Disk, root: string, directory: string): read
 }
 
 /** @param root links resolved. @throws RefusedError `ELINK` if the copy does not really lie in it. */
-export function requireRealDirectory(disk: Disk, root: string, directory: string): void {
+function requireRealDirectory(disk: Disk, root: string, directory: string): void {
   const realPath = disk.realPath(directory);
   const isBelow = realPath.startsWith(root.endsWith('/') ? root : `${root}/`);
   if (disk.lstat(directory).kind !== 'directory' || !isBelow) {

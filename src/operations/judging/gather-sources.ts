@@ -6,7 +6,7 @@ import type { Question, CopyMarkers } from '../../policy/judge/question.js';
 import { sourceFor, NO_MARKERS } from '../../policy/judge/question.js';
 import type { Catalogue, CatalogueFile, Run } from '../../policy/repair/catalogue.js';
 import type { CopyToRepair } from '../../policy/repair/plan-repair.js';
-import { requireOwnFiles, requireRealDirectory } from '../copies/copy-directory.js';
+import { requireChangeable } from '../copies/copy-directory.js';
 import type { CopyFiles } from '../copies/copy-files.js';
 import { isWithoutLog } from '../copies/copy-files.js';
 import { requireEnded } from '../copies/copy-targets.js';
@@ -109,7 +109,7 @@ function addCopy(
   if (!reading) return { ...nothing, problem: obstacle };
   const { listing, files, failures } = reading;
   const problems: Problem[] = [];
-  orProblem(directory, problems, () => requireChangeable(disk, copy, listing));
+  orProblem(directory, problems, () => requireRepairable(disk, copy, listing));
   const claim = listing && orProblem(directory, problems, () => readSettled(disk, listing));
   const problem = problems[0] ?? failures[0] ?? null;
   if (!listing) return { ...nothing, problem };
@@ -125,15 +125,13 @@ function addCopy(
 }
 
 /** @throws RefusedError `ELINK`, `EBADNAME`, or `EUNFINISHED` where other work was cut short. */
-function requireChangeable(
+function requireRepairable(
   disk: Disk,
   { logRoot, directory, skipped }: TaskCopy,
   listing: CopyFiles | null,
 ): void {
   if (skipped !== null) return;
-  requireRealDirectory(disk, logRoot, directory);
-  if (!listing) return;
-  const notes = requireOwnFiles(directory, listing.entries);
+  const notes = requireChangeable(disk, logRoot, directory, listing);
   // What a repair has begun was looked at before.
   requireEnded(
     directory,

@@ -11,7 +11,7 @@ import { stretchOf } from '../../policy/judge/outline.js';
 import type { Run } from '../../policy/repair/catalogue.js';
 import { verifyRuns } from '../../policy/membership/verify-runs.js';
 import { firstTimestampOf, writtenBehind } from '../../policy/repair/catalogue.js';
-import { requireOwnFiles, requireRealDirectory } from '../copies/copy-directory.js';
+import { requireChangeable } from '../copies/copy-directory.js';
 import type { CopyFiles, EarlyListing } from '../copies/copy-files.js';
 import { listCopyFiles } from '../copies/copy-files.js';
 import { logRootOfCopy } from '../copies/log-root.js';
@@ -177,9 +177,8 @@ function tailOf(
 /** Why no command changes a copy that was read, for whoever judges it from afar; `null` if nothing is in the way. */
 export function whyUnchangeable(disk: Disk, { path, listing }: ReadCopy): string | null {
   const problems: Problem[] = [];
-  orProblem(path, problems, () => {
-    requireRealDirectory(disk, disk.realPath(logRootOfCopy(path)), path);
-    if (listing) requireOwnFiles(path, listing.entries);
-  });
+  orProblem(path, problems, () =>
+    requireChangeable(disk, disk.realPath(logRootOfCopy(path)), path, listing),
+  );
   return problems[0]?.message ?? null;
 }

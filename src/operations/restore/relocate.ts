@@ -24,7 +24,7 @@ export function relocate(disk: Disk, manifest: Manifest, options: RelocateOption
   const { nodes = [], onlyTheseNodes = false } = options;
   const { node, directory, logRoot } = manifest;
   const takesUnnamed = node === null && onlyTheseNodes && nodes.length === 1;
-  const target = nodes.find((given) => given.node === node || takesUnnamed);
+  const target = nodes.find((candidate) => candidate.node === node || takesUnnamed);
   if (target) return moveTo(disk, manifest, target);
   const advice = `give its current location with ${node === null ? 'a single --node NAME' : `--node ${node}`}=DIR`;
   if (!isThere(disk, logRoot))

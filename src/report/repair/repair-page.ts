@@ -145,6 +145,6 @@ function findingsText(
 function begunWords({ reason }: BegunRepair, isApplied: boolean): string {
   const verb = isApplied ? 'is' : 'would be';
   return reason === null
-    ? `a repair that was cut short ${verb} finished, with what it has kept.`
+    ? `a repair that was cut short ${verb} finished.`
     : `a repair that was cut short ${verb} given up, and the copy is judged as it stands: ${reason}.`;
 }
