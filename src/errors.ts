@@ -78,3 +78,14 @@ export function unlessMissing<T>(look: () => T): T | null {
 
 /** 0 nothing needs attention, 1 findings, 2 invalid input, 3 the system failed, 4 refused for safety. */
 export type ExitCode = 0 | 1 | 2 | 3 | 4;
+
+const MEDIA_ERROR_CODES = new Set(['EIO', 'EBADMSG', 'EUCLEAN', 'EREMOTEIO', 'ENODATA']);
+
+/** Whether an errno name indicates a failing device, as opposed to a permission or resource problem. */
+export function isMediaErrorCode(code: string): boolean {
+  return MEDIA_ERROR_CODES.has(code);
+}
+
+export function isMediaError(error: unknown): error is StorageError {
+  return error instanceof StorageError && isMediaErrorCode(error.code);
+}

@@ -1,4 +1,4 @@
-import { StorageError } from '../../errors.js';
+import { isMediaError, type StorageError } from '../../errors.js';
 import type { ByteSource } from './byte-source.js';
 
 /** The system reads no less than a page at a time. */
@@ -6,24 +6,50 @@ const BLOCK_BYTES = 4096;
 /** Stands in for bytes that cannot be read: zeros would read as space that was never written. */
 const FILLER = 0xa5;
 
+/** A byte range that could not be read. */
+export interface Hole {
+  readonly position: number;
+  readonly bytes: number;
+}
+
 /**
- * Reads around what cannot be read: a block that the system fails on costs no more than the records in it. Such
- * blocks are asked for once.
+ * Substitutes filler for bad sectors, so that they read as corruption and cost only the records in them. A block that
+ * fails twice is not read again. Errors other than media errors are thrown.
  */
 export class TolerantSource implements ByteSource {
   readonly size: number;
   readonly #source: ByteSource;
   readonly #bad = new Set<number>();
   #firstError: StorageError | null = null;
+  readonly #findsHoles: boolean;
 
-  constructor(source: ByteSource) {
+  /** @param knownHoles repeats an earlier read: exactly these ranges are skipped, and any read error is thrown. */
+  constructor(source: ByteSource, knownHoles: readonly Hole[] | null = null) {
     this.size = source.size;
     this.#source = source;
+    this.#findsHoles = knownHoles === null;
+    for (const { position, bytes } of knownHoles ?? []) {
+      const end = Math.min(position + bytes, this.size);
+      for (let at = position; at < end; at += BLOCK_BYTES) this.#bad.add(blockAt(at));
+    }
   }
 
   /** What the system said of the first of them. */
   get firstError(): StorageError | null {
     return this.#firstError;
+  }
+
+  /** The unreadable ranges found so far, in ascending order. */
+  get holes(): Hole[] {
+    const holes: { position: number; bytes: number }[] = [];
+    for (const block of [...this.#bad].sort((a, b) => a - b)) {
+      const position = block * BLOCK_BYTES;
+      const bytes = Math.min(BLOCK_BYTES, this.size - position);
+      const last = holes.at(-1);
+      if (last && last.position + last.bytes === position) last.bytes += bytes;
+      else holes.push({ position, bytes });
+    }
+    return holes;
   }
 
   /** Whether any of these bytes could not be read. */
@@ -34,16 +60,17 @@ export class TolerantSource implements ByteSource {
   }
 
   readInto(target: Uint8Array, position: number): void {
-    if (this.#bad.size > 0 && this.#touchesBad(target, position)) {
-      this.#readInHalves(target, position);
-      return;
-    }
+    const isKnownBad = this.#bad.size > 0 && this.#touchesBad(target, position);
+    if (isKnownBad || this.#tryRead(target, position)) this.#readInHalves(target, position);
+  }
+
+  #tryRead(target: Uint8Array, position: number): StorageError | null {
     try {
       this.#source.readInto(target, position);
+      return null;
     } catch (error) {
-      if (!(error instanceof StorageError) || error.code === 'ECHANGED') throw error;
-      this.#firstError ??= error;
-      this.#readInHalves(target, position);
+      if (this.#findsHoles && isMediaError(error)) return error;
+      throw error;
     }
   }
 
@@ -55,12 +82,17 @@ export class TolerantSource implements ByteSource {
     return false;
   }
 
-  /** Splits at a block's start, down to a single block, which is then given up. */
+  /** Splits at a block's start, down to a single block, which is retried once. */
   #readInHalves(target: Uint8Array, position: number): void {
     const first = blockAt(position);
     const blocks = blockAt(position + target.length - 1) - first + 1;
     if (blocks === 1) {
-      this.#bad.add(first);
+      if (!this.#bad.has(first)) {
+        const error = this.#tryRead(target, position);
+        if (!error) return;
+        this.#firstError ??= error;
+        this.#bad.add(first);
+      }
       target.fill(FILLER);
       return;
     }

@@ -1,7 +1,7 @@
 import type { Disk } from '../../disk/disk.js';
 import { attempt } from '../../disk/durable.js';
 import { requireUnused } from '../../disk/in-use.js';
-import { RefusedError, StorageError, isExpected, isStorageError } from '../../errors.js';
+import { RefusedError, isExpected } from '../../errors.js';
 import type { ChangeStep, FileChange, FileUndo } from '../../policy/copy-change.js';
 import { orderChanges, undoSteps } from '../../policy/copy-change.js';
 import { isSameListing, listForChange } from '../copies/copy-directory.js';
@@ -122,18 +122,8 @@ function keep(disk: Disk, copy: CopyChange, quarantine: string, options: InUseOp
     return entry;
   } catch (error) {
     if (entry !== null && isExpected(error)) discardEntry(disk, entry);
-    const isUnkept = entry === null && isStorageError(error) && error.code === 'EIO';
-    throw isUnkept && copy.operation === 'repair' ? unreadable(copy.directory, error) : error;
+    throw error;
   }
-}
-
-/** A disk that fails under the old file would else bar the way for good. */
-function unreadable(directory: string, error: StorageError): StorageError {
-  const way =
-    'what is replaced cannot be kept whole: copy what can be read of it elsewhere, then repair with --no-quarantine';
-  return new StorageError('EIO', directory, `${directory}: ${error.message}; ${way}`, {
-    cause: error,
-  });
 }
 
 /** When each log root was seen without a process that has a file of it open. */

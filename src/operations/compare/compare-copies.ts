@@ -74,7 +74,7 @@ export function* compareCopiesSteps(
   const segmentRead = yield* readCopiesSteps(disk, {
     ...request,
     paths: directoriesOf(request.copies),
-    tolerant: judging !== undefined && !rule,
+    tolerant: judging !== undefined,
     endOffset: aim.seal && aim.seal.endOffset,
   });
   let next = 0;

@@ -29,6 +29,7 @@ import type { OrderedSource } from './target-order.js';
 import { eachOnce, inPathOrder, overlap } from './target-order.js';
 import { orProblem, toProblem } from '../work/problem.js';
 import { logRootsBelow } from './roots-below.js';
+import { TolerantSource } from '../../format/scan/tolerant-source.js';
 
 /** A log file without sidecars and markers. */
 export const NOTHING_BESIDE = { sealed: false, indexed: false, manifested: false };
@@ -232,7 +233,7 @@ function freeFile(disk: Disk, path: string): FileTarget {
       'EBADNAME',
     );
   }
-  const baseOffset = withFile(disk, path, firstOffset);
+  const baseOffset = withFile(disk, path, (source) => firstOffset(new TolerantSource(source)));
   const segment = segmentOf(path);
   return { path, baseOffset, segment, ...NOTHING_BESIDE, fenced: false };
 }

@@ -35,6 +35,7 @@ import { keptCopies } from './kept-copies.js';
 import { doubtsOnPace, recordsOnlyKept } from './second-look.js';
 import type { DiagnoseRequest, Survey } from './survey.js';
 import { survey } from './survey.js';
+import { isBadSector } from '../work/bad-sectors.js';
 
 export type { DiagnoseRequest } from './survey.js';
 
@@ -150,6 +151,7 @@ export async function diagnose(
     unlisted: whyUnlisted(unhealthy, snapshot),
     outside,
     kept: keptRecords,
+    badSectorFiles: comparison.errors.filter(isBadSector).map(({ path }) => path),
     keptAlready: isApart ? new Set() : keptAlready(disk, copiesKept, segments),
     run: stampOf(new Date()),
   });

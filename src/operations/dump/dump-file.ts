@@ -7,7 +7,6 @@ import { parseLogName } from '../../format/layout/names.js';
 import { sumFrames } from '../../format/scan/resync.js';
 import type { Progress } from '../work/progress.js';
 import type { Disk } from '../../disk/disk.js';
-import type { FileSource } from '../../disk/file-source.js';
 import { withFileSteps, requireUnchanged } from '../../disk/file-source.js';
 import type { ByteSource } from '../../format/scan/byte-source.js';
 import { frontOf } from '../../format/scan/byte-source.js';
@@ -27,6 +26,9 @@ import type { FileTarget } from '../copies/file-targets.js';
 import { forwardOnly } from '../work/progress.js';
 import type { ReadEnd } from './reverse.js';
 import { recordsInReverse, reverseSteps } from './reverse.js';
+import { TolerantSource } from '../../format/scan/tolerant-source.js';
+import { badSectorsIn } from '../work/bad-sectors.js';
+import type { Problem } from '../work/problem.js';
 
 export interface DumpOptions {
   /** Only records that carry this offset or a higher one. */
@@ -59,7 +61,11 @@ const LIMITED_WINDOW_BYTES = 60 * 1024;
 const SEARCHED_BYTES = 1024 * 1024;
 
 type DumpStep =
-  number | DumpedRecords | { readonly damage: FileDamage } | { readonly extent: FileExtent };
+  | number
+  | DumpedRecords
+  | { readonly damage: FileDamage }
+  | { readonly extent: FileExtent }
+  | { readonly problem: Problem };
 
 /**
  * Yields the records of one file, its damage where it meets it, and its extent once its end is known.
@@ -73,7 +79,8 @@ export function dumpFileSteps(
 ): Generator<DumpStep, void> {
   const { limit, reverse, fromOffset } = options;
   const read = (kernel: FrameKernel): Generator<DumpStep, void> =>
-    withFileSteps(disk, target.path, function* (storedFile) {
+    withFileSteps(disk, target.path, function* (opened) {
+      const storedFile = new TolerantSource(opened);
       const format = formatOf(storedFile);
       const file = format.view(storedFile, parseLogName(basename(target.path)));
       const start = seekRecord(disk, target, file, fromOffset);
@@ -99,8 +106,13 @@ export function dumpFileSteps(
             file === storedFile ? step : yield* storedEnd(storedFile, file, format, step, target);
           for (const endStep of endSteps(target, storedFile, format, end, mostSearched)) {
             if (typeof endStep === 'number') reachInPass(endStep);
+            else if ('damage' in endStep)
+              requireUnchanged(opened, 'stop the node, or dump a copy of the file');
             yield endStep;
           }
+          const problem = badSectorsIn(target.path, storedFile);
+          // The dump of this file ends at a bad sector, so its output is incomplete.
+          if (problem) yield { problem: { ...problem, exitCode: 3 } };
         } else {
           yield { source: step.source, records: wantedOf(step, options) };
           lastEnd ??= step.until;
@@ -150,7 +162,7 @@ function* storedEnd(
 /** What is to be said where records that follow each other end. */
 function* endSteps(
   { path, sealed, baseOffset }: FileTarget,
-  file: FileSource,
+  file: ByteSource,
   format: FrameFormat,
   { halt, validBytes, lastOffset, shownFrom }: ReadEnd,
   mostSearched: number,
@@ -164,7 +176,6 @@ function* endSteps(
     const unreadableBytes = end - validBytes;
     if (unreadableBytes <= mostSearched)
       beyond = yield* sumFrames(format.find(frontOf(file, end), validBytes + 1), nextOffset);
-    requireUnchanged(file, 'stop the node, or dump a copy of the file');
     yield { damage: { path, ...verdict, unreadableBytes, beyond, shownFrom } };
   }
   if (shownFrom !== null) return;

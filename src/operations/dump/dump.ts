@@ -90,6 +90,8 @@ function* dumpInTurn(
         }
         if (typeof step === 'number') {
           yield step;
+        } else if ('problem' in step) {
+          errors.push(step.problem);
         } else {
           const stepRecords = countRecords(step.records);
           yield { source: step.source, records: stepRecords };

@@ -78,6 +78,7 @@ export function* inventoryCopiesSteps(
     early,
     endOffset: null,
     live: true,
+    tolerant: true,
     onFrames: stream,
   });
   const files = new OpenFiles(disk);

@@ -15,7 +15,7 @@ import type { CopiesRead, ReadCopy } from '../reading/read-copies.js';
 import type { AskedFile, ReadFile } from '../reading/read-in-step.js';
 import { readInStep } from '../reading/read-in-step.js';
 import type { Problem } from '../work/problem.js';
-import { orProblem, toProblem } from '../work/problem.js';
+import { orProblem } from '../work/problem.js';
 import type { RepairTask, TaskCopy } from './repair-task.js';
 
 interface SourceCopy extends CopyToRepair {
@@ -155,6 +155,6 @@ class Gathering implements Catalogue {
     const number = this.files.push({ ...file, source }) - 1;
     for (const run of runs) this.runs.push({ ...run, file: number });
     this.identities.add(file.identity);
-    if (unread) this.problems.push(toProblem(file.path, unread));
+    if (unread) this.problems.push(unread);
   }
 }

@@ -9,7 +9,7 @@ import {
   makeDirectoryForOwner,
   requireRoom,
 } from '../../disk/durable.js';
-import { RefusedError, unlessMissing } from '../../errors.js';
+import { RefusedError, isMediaError, orNull, unlessMissing } from '../../errors.js';
 import {
   FENCE_MARKER,
   MANIFEST_SUFFIX,
@@ -106,7 +106,11 @@ function* prepareFiles(
   const makeReady = (name: string, bytes: Uint8Array): void => {
     stays.add(name);
     const digest = { bytes: bytes.length, sha256: digestOf(bytes) };
-    if (byName.has(name) && hasDigest(disk, join(directory, name), digest)) return;
+    if (
+      byName.has(name) &&
+      orNull(() => hasDigest(disk, join(directory, name), digest), isMediaError)
+    )
+      return;
     createFile(disk, join(directory, name + READY_SUFFIX), bytes, join(directory, name));
     changes.push({ kind: 'replace', name, ...digest });
   };

@@ -14,6 +14,7 @@ import { digestPadded, hasDigest, isAsDigested } from './file-pieces.js';
 import type { Digested } from './file-pieces.js';
 import type { Manifest, ManifestFile, FileBefore } from './quarantine-manifest.js';
 import { isUntouched } from './quarantine-manifest.js';
+import { TolerantSource } from '../../format/scan/tolerant-source.js';
 
 /**
  * How a file of the copy stands against the manifest: as the cut left it, on its way back (a restore, or the
@@ -61,7 +62,12 @@ export function fileStates(
   for (const file of manifest.files) {
     const state = presentNames.has(file.name)
       ? withFile(disk, join(manifest.directory, file.name), (source) =>
-          stateOfPresent(disk, entry, file, source),
+          stateOfPresent(
+            disk,
+            entry,
+            file,
+            file.before?.piece?.holes ? new TolerantSource(source) : source,
+          ),
         )
       : stateOfAbsent(file);
     if (state === null) throw changed(manifest, `${file.name} is not as the cut left it`);

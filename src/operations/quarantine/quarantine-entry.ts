@@ -13,6 +13,7 @@ import { entryName } from './quarantine-name.js';
 import { ANOTHER_PLACE, makeQuarantine } from './quarantine-place.js';
 import type { KeptPiece, Manifest, ManifestFile } from './quarantine-manifest.js';
 import { MANIFEST_NAME, pieceName, renderManifest } from './quarantine-manifest.js';
+import { TolerantSource } from '../../format/scan/tolerant-source.js';
 
 /** A copy that is about to be changed. */
 export interface EndangeredCopy {
@@ -119,7 +120,7 @@ export function planFiles(
     const keepTo =
       file.sizeBytes === leftBytes
         ? leftBytes
-        : withFile(disk, path, (source) => writtenEnd(source, leftBytes));
+        : withFile(disk, path, (source) => writtenEnd(new TolerantSource(source), leftBytes));
     return { name, path, file, change, leftBytes, keepTo };
   });
 }
@@ -141,15 +142,18 @@ function keepFile(disk: Disk, entry: string, plan: FilePlan): ManifestFile {
   return { name, before, after: stateAfter(disk, plan) };
 }
 
+/** Bad sectors are stored as filler, and listed with the piece. */
 function keepPiece(disk: Disk, entry: string, plan: FilePlan): KeptPiece {
   const { name, path, leftBytes, keepTo } = plan;
   const file = pieceName(name, leftBytes, keepTo);
-  const sha256 = withFile(disk, path, (source) =>
-    writeAndClose(disk, disk.open(join(entry, file), 'create'), (fd) =>
+  return withFile(disk, path, (opened) => {
+    const source = new TolerantSource(opened);
+    const sha256 = writeAndClose(disk, disk.open(join(entry, file), 'create'), (fd) =>
       copyRange(disk, source, leftBytes, keepTo, fd, 0),
-    ),
-  );
-  return { file, bytes: keepTo - leftBytes, sha256 };
+    );
+    const { holes } = source;
+    return { file, bytes: keepTo - leftBytes, sha256, ...(holes.length > 0 && { holes }) };
+  });
 }
 
 /** What a file will be. */

@@ -9,6 +9,7 @@ import type { Digested } from './file-pieces.js';
 import { isEntryName } from './quarantine-name.js';
 import { InvalidInputError, unlessMissing } from '../../errors.js';
 import { parseCopyFileName, copyFileOf } from '../../format/layout/names.js';
+import type { Hole } from '../../format/scan/tolerant-source.js';
 
 export const MANIFEST_NAME = 'manifest.json';
 const MANIFEST_SCHEMA = 'malachi.quarantine/1';
@@ -18,6 +19,8 @@ const MANIFEST_LIMIT_BYTES = 64 * 1024 * 1024;
 export interface KeptPiece extends Digested {
   /** Its name in the entry. */
   readonly file: string;
+  /** Bad sectors of the original file. The piece has filler in their place. */
+  readonly holes?: readonly Hole[];
 }
 
 /** A file of the copy as it was. */
@@ -222,7 +225,19 @@ function parsePiece(piece: JsonNode, name: string, leftBytes: number): KeptPiece
   const bytes = size(piece.field('bytes'));
   const expectation = pieceName(name, leftBytes, leftBytes + bytes);
   if (file.text('a name') !== expectation) throw file.error(`the name ${expectation}`);
-  return { file: expectation, bytes, sha256: piece.field('sha256').text('a checksum') };
+  return {
+    file: expectation,
+    bytes,
+    sha256: piece.field('sha256').text('a checksum'),
+    ...(piece.has('holes') && { holes: parseHoles(piece.field('holes')) }),
+  };
+}
+
+function parseHoles(holes: JsonNode): Hole[] {
+  return [...holes.elements('an array of byte ranges')].map((hole) => ({
+    position: size(hole.field('position')),
+    bytes: size(hole.field('bytes')),
+  }));
 }
 
 /** Name of the entry's file with these bytes of a file. */

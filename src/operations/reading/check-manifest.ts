@@ -1,6 +1,6 @@
 import type { Disk } from '../../disk/disk.js';
 import { readSmallFile } from '../../disk/file-source.js';
-import { StorageError, isMissing } from '../../errors.js';
+import { StorageError, isMediaError, isMissing } from '../../errors.js';
 import type { ScanState } from '../../format/kernel/scan-state.js';
 import { manifestPath } from '../../format/layout/names.js';
 import { believedBytes, recordsOfLonger } from '../../format/sidecar/file-manifest.js';
@@ -13,6 +13,7 @@ const LIMIT_BYTES = 65536;
 export function findManifest(
   disk: Disk,
   { path, sealed, manifested }: Pick<LogFile, 'path' | 'sealed' | 'manifested'>,
+  toleratesBadSectors = false,
 ): Uint8Array | null {
   if (!sealed || !manifested) return null;
   try {
@@ -21,6 +22,7 @@ export function findManifest(
     if (isMissing(error)) return null;
     // As wrong as an empty one.
     if (error instanceof StorageError && error.code === 'EFBIG') return new Uint8Array(0);
+    if (toleratesBadSectors && isMediaError(error)) return new Uint8Array(0);
     throw error;
   }
 }

@@ -22,6 +22,8 @@ import type { OpenFiles } from './open-files.js';
 import type { FrameListener } from './read-copy-file.js';
 import type { AskedFile, InStepOptions, ReadFile } from './read-in-step.js';
 import { readInStep } from './read-in-step.js';
+import { TolerantSource } from '../../format/scan/tolerant-source.js';
+import type { ByteSource } from '../../format/scan/byte-source.js';
 
 export interface CopiesToRead extends InStepOptions {
   /** Their directories. */
@@ -137,7 +139,7 @@ export function flawsOf(
   const allRuns = copy.files.flatMap(({ runs }, file) => runs.map((run) => ({ ...run, file })));
   const { runs } = verifyRuns(
     { files, runs: allRuns },
-    (file) => openFiles.sourceOf(itemAt(copy.files, file).file),
+    (file) => sourceOf(itemAt(copy.files, file), openFiles),
     { seal: null, activeFrom: null },
   );
   const firstTimestamp = firstTimestampOf(files);
@@ -162,6 +164,11 @@ export function flawsOf(
   };
 }
 
+function sourceOf({ file, unread }: ReadFile, openFiles: OpenFiles): ByteSource {
+  const source = openFiles.sourceOf(file);
+  return unread ? new TolerantSource(source) : source;
+}
+
 function tailOf(
   { files }: ReadCopy,
   runs: readonly Run[],
@@ -170,7 +177,9 @@ function tailOf(
   const lastFile = files.at(-1);
   if (!lastFile || lastFile.file.verdict === 'clean') return {};
   const { file } = lastFile;
-  const damagedBytes = isDamage(file.verdict) ? writtenBehind(runs, openFiles.sourceOf(file)) : 0;
+  const damagedBytes = isDamage(file.verdict)
+    ? writtenBehind(runs, sourceOf(lastFile, openFiles))
+    : 0;
   return { tail: { sealed: file.sealed, damagedBytes, unfinished: file.unfinished !== null } };
 }
 

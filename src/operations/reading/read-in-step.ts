@@ -1,7 +1,7 @@
 import type { Steps } from '../../basics/steps.js';
 import type { Disk } from '../../disk/disk.js';
 import { FileSource } from '../../disk/file-source.js';
-import { StorageError } from '../../errors.js';
+import { StorageError, isMediaError } from '../../errors.js';
 import { withKernel } from '../../format/kernel/kernel-pool.js';
 import { TappedSource } from '../../format/scan/tapped-source.js';
 import { TolerantSource } from '../../format/scan/tolerant-source.js';
@@ -19,6 +19,8 @@ import { findManifest, isBadManifest, endInManifest } from './check-manifest.js'
 import { asItStood } from './live-file.js';
 import type { CopyFileReading, CopyFileToRead } from './read-copy-file.js';
 import { readCopyFile } from './read-copy-file.js';
+import { badSectorsIn } from '../work/bad-sectors.js';
+import { sidecarPath } from '../../format/layout/names.js';
 
 export interface FileToRead extends Omit<LogFile, 'baseOffset'> {
   /** `null` where its name tells none. */
@@ -35,9 +37,10 @@ export interface AskedFile
 /** Files that are the same share their runs, which have the number of one of them. */
 export interface ReadFile extends Pick<CopyFileReading, 'scanned' | 'runs' | 'digests' | 'damage'> {
   readonly file: Omit<CatalogueFile, 'source'>;
-  /** What the system said of a part of it, or of its index, that could not be read. */
-  readonly unread: StorageError | null;
-  readonly unreadIndex: StorageError | null;
+  /** The bad sectors in the log file. */
+  readonly unread: Problem | null;
+  /** Why the sidecar index could not be read. */
+  readonly unreadIndex: Problem | null;
 }
 
 export interface InStepOptions {
@@ -74,7 +77,7 @@ export function* readInStep(
   options: InStepOptions,
   looks = 0,
 ): Steps<number> {
-  const openFiles = files.flatMap((file) => open(disk, file) ?? []);
+  const openFiles = files.flatMap((file) => open(disk, file, options) ?? []);
   const changingFiles: AskedFile[] = [];
   let doneBytes = 0;
   try {
@@ -107,9 +110,9 @@ export function* readInStep(
   return doneBytes;
 }
 
-function open(disk: Disk, file: AskedFile): OpenedFile | null {
+function open(disk: Disk, file: AskedFile, { tolerant = false }: InStepOptions): OpenedFile | null {
   try {
-    const manifest = findManifest(disk, file);
+    const manifest = findManifest(disk, file, tolerant);
     const source = FileSource.open(disk, file.path);
     const index = file.indexed ? findIndex(disk, file.path, source.size) : null;
     return { ...file, source, index, manifest, likeness: null };
@@ -200,8 +203,14 @@ function* readAndAnswer(
         path,
         integrity: damage.integrity && { ...damage.integrity, sealed },
       },
-      unread,
-      unreadIndex: index instanceof StorageError && readable.badIndex ? index : null,
+      unread: around && badSectorsIn(path, around),
+      unreadIndex:
+        index instanceof StorageError && readable.badIndex
+          ? {
+              ...toProblem(sidecarPath(path), index),
+              ...(tolerant && isMediaError(index) && { exitCode: 1 }),
+            }
+          : null,
     });
   }
   return twins;

@@ -18,12 +18,13 @@ import type { FileExtent } from '../../policy/findings/logs/gap.js';
 import { NOT_LOOKED_FOR, extentOf, gapsOf } from '../../policy/findings/logs/gap.js';
 import { isWithoutLog, unfinishedIn } from '../copies/copy-files.js';
 import { readSettled } from '../copies/settled-marker.js';
-import { orProblem, toProblem } from '../work/problem.js';
+import { orProblem } from '../work/problem.js';
 import type { CopyReading } from './copy-reading.js';
 import { unreadable } from './copy-reading.js';
 import type { FileDigests } from './digester.js';
 import type { ReadCopy } from './read-copies.js';
 import type { ReadFile } from './read-in-step.js';
+import { isBadSector } from '../work/bad-sectors.js';
 
 /** What a copy holds, from its files as they were read with their digests: as an inventory tells it too. */
 export function sumUpCopy(
@@ -31,7 +32,7 @@ export function sumUpCopy(
   { path, listing, files: readings, failures }: ReadCopy,
 ): CopyReading {
   const errors = readings.flatMap(({ unread, unreadIndex }) => unread ?? unreadIndex ?? []);
-  const problems = [...failures, ...errors.map((error) => toProblem(path, error))].slice(0, 1);
+  const problems = [...failures, ...errors.filter((error) => !isBadSector(error))].slice(0, 1);
   if (listing && !listing.problems.every(isWithoutLog)) return unreadable(listing.problems);
   const claim =
     listing && problems.length === 0
@@ -65,7 +66,7 @@ export function sumUpCopy(
   };
   return {
     holding,
-    problems: listing.problems,
+    problems: [...listing.problems, ...errors],
     scanned: readings.map(({ scanned }) => scanned),
     ...claim,
     ...(damaged.length > 0 && { damaged }),

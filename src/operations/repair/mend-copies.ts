@@ -1,3 +1,4 @@
+import { dirname } from 'node:path';
 import { sumOf } from '../../basics/lists.js';
 import type { Disk } from '../../disk/disk.js';
 import { NO_ENTRY } from '../../format/layout/markers.js';
@@ -16,6 +17,7 @@ import type { Progress } from '../work/progress.js';
 import type { RepairedCopy } from './repair-answer.js';
 import type { BegunRepair, RepairTask, TaskCopy } from '../judging/repair-task.js';
 import type { PlannedSegment } from './segment-answer.js';
+import { isBadSector } from '../work/bad-sectors.js';
 
 /**
  * Looks for what an earlier run has begun, and ends it if copies are to be changed, so that they are judged as it would
@@ -89,6 +91,8 @@ function totalBytes(mends: readonly (CopyMend | null)[]): number {
   return sumOf(files, ({ bytes }) => bytes);
 }
 
+const REPLACED_BAD_SECTORS = 'a log file had bad sectors and was replaced; check the disk';
+
 /** Copies of one segment are mended together, for one may be the other's donor. */
 async function mendSegment(
   disk: Disk,
@@ -98,11 +102,22 @@ async function mendSegment(
   const { segment, mends } = plan;
   const dueMends = mends.flatMap((mend) => mend ?? []);
   const outcomes = (await mendTogether(disk, dueMends, options)).values();
+  let { problems } = plan;
   const copies = segment.copies.map((copy, at) => {
     const outcome = mends[at] ? outcomes.next().value : undefined;
-    return outcome ? afterwards(copy, outcome) : copy;
+    if (outcome?.kind !== 'mended') return outcome ? afterwards(copy, outcome) : copy;
+    // The files with bad sectors were replaced, so those errors become a note on the copy.
+    const resolved = problems.filter(
+      (problem) => isBadSector(problem) && dirname(problem.path) === copy.directory,
+    );
+    problems = problems.filter((problem) => !resolved.includes(problem));
+    const reason =
+      resolved.length > 0
+        ? [copy.reason ?? [], REPLACED_BAD_SECTORS].flat().join('; ')
+        : copy.reason;
+    return afterwards({ ...copy, reason }, outcome);
   });
-  return { ...plan, segment: { ...segment, copies } };
+  return { ...plan, problems, segment: { ...segment, copies } };
 }
 
 function afterwards(copy: RepairedCopy, outcome: MendOutcome): RepairedCopy {

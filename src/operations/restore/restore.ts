@@ -22,6 +22,8 @@ export interface RestoredFile {
   readonly change: 'extended' | 'created' | 'replaced' | 'removed';
   /** Its size once it is as it was; `null` if it goes. */
   readonly bytes: number | null;
+  /** Bytes in bad sectors, which the backup lacks. They are restored as filler. */
+  readonly unreadableBytes?: number;
 }
 
 export interface Restoration {
@@ -159,5 +161,11 @@ function describe(file: ManifestFile, state: FileState | undefined): RestoredFil
   if (!before) return { name, change: 'removed', bytes: null };
   const isThere = after !== null || state === 'between';
   const change = before.leftBytes > 0 ? 'extended' : isThere ? 'replaced' : 'created';
-  return { name, change, bytes: before.bytes };
+  const holes = before.piece?.holes;
+  return {
+    name,
+    change,
+    bytes: before.bytes,
+    ...(holes && { unreadableBytes: sumOf(holes, ({ bytes }) => bytes) }),
+  };
 }

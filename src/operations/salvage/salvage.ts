@@ -44,7 +44,7 @@ export interface Salvage extends SalvageFindings {
   readonly logName: string | null;
   /** Where the files do not follow each other. */
   readonly gaps: readonly SegmentGap[];
-  /** Of several files, those that could not be read. */
+  /** Bad sectors and, if there are several files, the files that could not be read. */
   readonly errors: readonly Problem[];
 }
 
@@ -83,6 +83,7 @@ export async function salvage(
         if (healBits) await heal(file, at, ledger, files.length > 1, onPosition);
         const extent = await find(file, at, runs, ledger, files.length > 1, onPosition);
         extents.push(extentOf({ ...file.named(), ...extent, format: file.format.name }));
+        if (file.badSectors) errors.push(file.badSectors);
       } catch (error) {
         if (files.length === 1) throw error;
         runs.truncate(runsBefore);
@@ -123,7 +124,7 @@ async function heal(
   reach: (position: number) => void,
 ): Promise<void> {
   const runs = new FrameRuns();
-  const bits = await file.read(async (source) => {
+  const bits = await file.scan(async (source) => {
     let damages = 0;
     const addDamage = (): void => void damages++;
     await runBreathing(findSteps(source, at, file.baseOffset, { runs, addDamage }), reach);
@@ -144,7 +145,7 @@ async function find(
   namesFile: boolean,
   reach: (position: number) => void,
 ): Promise<FoundInFile & { readonly fileBytes: number }> {
-  return file.read(async (source) => {
+  return file.scan(async (source) => {
     const addDamage = (stretch: Damage): void => {
       const position = storedPosition(source, stretch.position);
       const damage = {

@@ -6,6 +6,10 @@ import type { HealedBit } from '../../format/healing/heal-bits.js';
 import { HealedSource } from '../../format/healing/healed-source.js';
 import type { ByteSource } from '../../format/scan/byte-source.js';
 import type { InputFile } from './salvage-input.js';
+import { TolerantSource } from '../../format/scan/tolerant-source.js';
+import { badSectorsIn } from '../work/bad-sectors.js';
+import type { Problem } from '../work/problem.js';
+import type { Hole } from '../../format/scan/tolerant-source.js';
 
 const ADVICE = 'stop the node, or salvage a copy of the file';
 
@@ -16,8 +20,11 @@ export class SalvagedFile {
   /** Known once it was read. */
   format = FORMATS.record;
   size = 0;
+  /** Found by the latest `scan`. */
+  badSectors: Problem | null = null;
   readonly #disk: Disk;
   #firstStat: FileStat | null = null;
+  #holes: readonly Hole[] = [];
   #healed: readonly HealedBit[] = [];
 
   constructor(disk: Disk, { path, baseOffset }: InputFile) {
@@ -26,8 +33,23 @@ export class SalvagedFile {
     this.baseOffset = baseOffset;
   }
 
-  /** Opens it, hands its records as record frames to `use`, and closes it. @throws StorageError `ECHANGED` if it was written to. */
-  async read<T>(use: (source: ByteSource) => Promise<T>): Promise<T> {
+  /** Passes the file's records to `use` as record frames, skipping bad sectors. @throws StorageError `ECHANGED` */
+  scan<T>(use: (source: ByteSource) => Promise<T>): Promise<T> {
+    return this.#open(use, (source) => {
+      this.#holes = source.holes;
+      this.badSectors = badSectorsIn(this.path, source);
+    });
+  }
+
+  /** Reads the bytes that `scan` verified. @throws StorageError if another sector has failed since. */
+  read<T>(use: (source: ByteSource) => Promise<T>): Promise<T> {
+    return this.#open(use, null);
+  }
+
+  async #open<T>(
+    use: (source: ByteSource) => Promise<T>,
+    onScanned: ((source: TolerantSource) => void) | null,
+  ): Promise<T> {
     const source = FileSource.open(this.#disk, this.path);
     try {
       this.#firstStat ??= source.opened;
@@ -38,12 +60,14 @@ export class SalvagedFile {
         identity === this.#firstStat.identity;
       if (!isSame) throw writtenMeanwhile(this.path, ADVICE);
       this.size = size;
-      this.format = formatOf(source);
-      const view = this.format.view(source, this.baseOffset);
+      const tolerant = new TolerantSource(source, onScanned ? null : this.#holes);
+      this.format = formatOf(tolerant);
+      const view = this.format.view(tolerant, this.baseOffset);
       const result = await use(
         this.#healed.length === 0 ? view : new HealedSource(view, this.#healed),
       );
       requireUnchanged(source, ADVICE);
+      onScanned?.(tolerant);
       return result;
     } finally {
       source.close();

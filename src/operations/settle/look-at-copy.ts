@@ -30,6 +30,7 @@ import { probeFile } from '../reading/probe.js';
 import { readSettlingNote, notedEntry } from '../changes/work-notes.js';
 import { scannedOf, withLogFile } from '../reading/scan-log-file.js';
 import type { Rewrite } from './rewrite.js';
+import { TolerantSource } from '../../format/scan/tolerant-source.js';
 
 /** A copy that the control plane's seal is to be held against. */
 export interface CopyToSeal {
@@ -133,18 +134,22 @@ interface FileToSeal extends ScannedLogFile {
 function* readToSeal(
   source: FileSource,
   kernel: FrameKernel,
-  options: Pick<ReadLogFileOptions, 'baseOffset' | 'endOffset' | 'content'>,
+  options: Pick<ReadLogFileOptions, 'baseOffset' | 'content'> & Pick<Seal, 'endOffset'>,
 ): Steps<FileToSeal> {
   const name = basename(source.path);
   const sidecar = new SidecarBuilder(DEFAULT_INDEX_INTERVAL);
   const unreadable: number[] = [];
-  const reading = yield* readLogFile(source, kernel, {
+  const tolerant = new TolerantSource(source);
+  const reading = yield* readLogFile(tolerant, kernel, {
     ...options,
     parse: true,
     sidecar,
     onUnreadable: ({ position }) => void unreadable.push(position),
   });
-  const file = yield* scannedOf(source, kernel, name, reading);
+  const file = yield* scannedOf(tolerant, kernel, name, reading);
+  // A bad sector after the sealed end can be truncated. An earlier one needs a repair.
+  if (tolerant.firstError && reading.state.nextOffset < options.endOffset)
+    throw tolerant.firstError;
   requireUnchanged(source);
   const { bytes, lastBatch, index, manifest } = reading.belowEnd;
   if (!index) throw new RangeError('a file was read without its index');

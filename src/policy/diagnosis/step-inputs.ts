@@ -58,6 +58,8 @@ export interface StepInputs extends KeepingPlace {
   readonly restoring: ReadonlyMap<CopyDiagnosis, BegunRestore>;
   /** Directories of copies that were kept before, as they are now. */
   readonly keptAlready: ReadonlySet<string>;
+  /** Paths of the files with bad sectors. */
+  readonly badSectorFiles?: readonly string[];
   readonly kept: readonly KeptRecords[];
   readonly mendings: ReadonlyMap<string, Mending>;
   /** Copies are on other hosts: what is to be done to them, is done there. */

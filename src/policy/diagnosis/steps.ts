@@ -9,15 +9,16 @@ import {
   withFinerRule,
 } from './asking-steps.js';
 import type { CopyDiagnosis, SegmentDiagnosis } from '../judge/diagnose-segment.js';
-import { copiesToKeep, keepCommands, recordWords } from './keeping.js';
+import { copiesToKeep, recordWords } from './keeping.js';
 import { addMending, unitedSegments } from './mending-steps.js';
 import type { Need } from '../judge/need.js';
 import { startLosses } from './start-losses.js';
-import { APPLY, byHost, keepingOn, optionsOn } from './step-inputs.js';
+import { APPLY, byHost, optionsOn } from './step-inputs.js';
 import type { StepInputs } from './step-inputs.js';
 import type { Step, StepKind } from './step.js';
 import { copiesThatNeed, copiesWhere, obstaclesTo, StepList } from './step.js';
 import { addFinishing } from './finishing.js';
+import { backupCommands } from './backup-commands.js';
 
 /** Plans the way to a healthy cluster; empty if it is one. Where something is not known yet, it ends in another diagnosis. */
 export function planSteps(diagnoses: readonly SegmentDiagnosis[], plan: StepInputs): Step[] {
@@ -60,7 +61,7 @@ export function planSteps(diagnoses: readonly SegmentDiagnosis[], plan: StepInpu
     ({ copy }) => copy.directory === null || !plan.keptAlready.has(copy.directory),
   );
   for (const [host, targets] of byHost(endangeredCopies, plan)) {
-    steps.addFor('keep', targets, { host, commands: keepCommands(targets, keepingOn(host, plan)) });
+    steps.addFor('keep', targets, { host, commands: backupCommands(targets, host, plan) });
   }
   addMending(steps, segments, plan);
 

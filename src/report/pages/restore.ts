@@ -25,7 +25,13 @@ function renderCopy({ entry, directory, files }: Restoration, style: Style): str
   const title = `${style.chalk.bold(safeText(entry))}\nof ${safeText(directory)}\n`;
   if (files.length === 0) return `${title}nothing to put back: as it was already\n`;
   const rows = files.map(({ name, change, bytes }) => [name, change, numberOr('', bytes)]);
-  return title + renderTable(COLUMNS, rows, style);
+  const warnings = files.flatMap(({ name, unreadableBytes }) =>
+    unreadableBytes === undefined
+      ? []
+      : `${name}: ${count(unreadableBytes, 'byte')} in bad sectors were not backed up.\n` +
+        'The restored file is corrupt there. Repair the copy before starting the node.\n',
+  );
+  return title + renderTable(COLUMNS, rows, style) + warnings.join('');
 }
 
 function closing({ applied, results, errors }: RestoreAnswer, view: ChangeView): string {

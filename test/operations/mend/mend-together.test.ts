@@ -116,14 +116,15 @@ test('an interrupt while files are made ready leaves every copy as it was', asyn
   expect(looks).toBe(1);
 });
 
-test('where the old file cannot be read whole, the copy stays, and the way on is named', () => {
+test('replaces an old file that cannot be read', () => {
   const scenario = MEND_SCENARIOS['rot in the only file'] as MendScenario;
   const copy = makeBroken(tempDirectory(), scenario);
-  const before = readTree(copy.logRoot);
   const disk = new FaultyDisk().inject(
     { kind: 'fail', code: 'EIO' },
     ({ name, path }) => name === 'read' && path === join(copy.directory, LOG),
   );
-  expect(() => mend(disk, copy, scenario)).toThrow(/repair with --no-quarantine/);
-  expect(readTree(copy.logRoot)).toEqual(before);
+  const readable = makeBroken(tempDirectory(), scenario);
+  mend(nodeDisk, readable, scenario);
+  mend(disk, copy, scenario);
+  expect(readTree(copy.logRoot)).toEqual(readTree(readable.logRoot));
 });

@@ -31,7 +31,7 @@ function forEachFailure(
   isMeant: (call: DiskCall) => boolean,
   prepare: () => MadeCopy,
   work: (disk: Disk, copy: MadeCopy) => void,
-  check: (where: string) => void,
+  check: (where: string, failed: DiskCall, copy: MadeCopy) => void,
   goOn: (copy: MadeCopy, where: string, isInQuarantine: boolean) => void,
 ): number {
   const met = new SeenBefore();
@@ -49,7 +49,7 @@ function forEachFailure(
     const unclosed = failed.name === 'close' ? 1 : 0;
     const where = `${code} at ${failed.name} ${failed.path}`;
     expect(disk.openDescriptors, where).toBe(unclosed);
-    check(where);
+    check(where, failed, copy);
     const isInQuarantine = failed.path.startsWith(join(copy.root, 'quarantine'));
     if (met.count(copy.root, isInQuarantine) === 0) goOn(copy, where, isInQuarantine);
   }
@@ -79,8 +79,11 @@ describe.each(Object.entries(SCENARIOS))('%s', (_, { spec, kept }) => {
       isMeant,
       prepare,
       (disk, copy) => (result = settle(disk, copy)),
-      (where) => {
-        expect(result, where).toMatchObject({ outcome: 'failed', error: { code } });
+      (where, failed, copy) => {
+        // A read that succeeds on retry must give the undisturbed result.
+        if (failed.name === 'read' && result?.error === null)
+          expect(readTree(copy.logRoot), where).toEqual(after);
+        else expect(result, where).toMatchObject({ outcome: 'failed', error: { code } });
       },
       (copy, where, isInQuarantine) => {
         expectReadable(copy, kept, where);

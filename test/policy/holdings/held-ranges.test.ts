@@ -111,7 +111,7 @@ test('the files of a sound copy are read once', () => {
 test('of a copy that cannot be read to its end nothing is said', () => {
   let files = 0;
   const { log } = recorded((position) => {
-    if (position === 0 && ++files === 2) throw new StorageError('EIO', 'x.log', 'EIO: i/o error');
+    if (position === 0 && ++files === 2) throw new StorageError('ESTALE', 'x.log', 'stale handle');
   });
   expect(log).toMatchObject({ status: 'unreadable', ranges: [], missing: [] });
 });

@@ -1,5 +1,6 @@
 import type { SealedFinding } from '../finding.js';
 import type { ScrubFinding } from '../sealed-facts.js';
+import { isMediaErrorCode } from '../../../errors.js';
 
 export const unreadableFile: SealedFinding = {
   term: 'unreadable',
@@ -12,12 +13,9 @@ export const unreadableFile: SealedFinding = {
     "system's log, and move the copy to another device before it gets worse.",
 };
 
-/** What the system says when the medium is at fault, and not the permission or the process. */
-const MEDIUM_CODES = new Set(['EIO', 'EBADMSG', 'EUCLEAN', 'EREMOTEIO', 'ENODATA']);
-
 /** What an error at a position says of the file; `null` if nothing. */
 export function unreadableAt(position: number, code: string): ScrubFinding | null {
-  if (!MEDIUM_CODES.has(code)) return null;
+  if (!isMediaErrorCode(code)) return null;
   const detail = `${code} when it is read, at this byte or less than 1 MiB behind it`;
   return { kind: 'unreadable', position, offset: null, detail };
 }

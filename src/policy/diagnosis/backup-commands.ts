@@ -1,0 +1,39 @@
+import { basename, dirname, join, relative } from 'node:path';
+import { KEPT_DIRECTORY, keepCommands } from './keeping.js';
+import type { StepInputs } from './step-inputs.js';
+import { keepingOn, rootOf } from './step-inputs.js';
+import type { DueCopy } from './step.js';
+
+/** Backs up the copies on a host. `cp` stops at a bad sector, so `dd` copies the affected files first. */
+export function backupCommands(
+  targets: readonly DueCopy[],
+  host: string | null,
+  plan: StepInputs,
+): string[][] {
+  const place = keepingOn(host, plan);
+  const rescues = targets.flatMap(({ segment, copy: { node, directory } }) => {
+    const names = filesWithBadSectors(segment, node, plan);
+    if (directory === null || names.length === 0) return [];
+    const backup = join(place.outside, KEPT_DIRECTORY, place.run, node, segment);
+    return [
+      ['mkdir', '-p', backup],
+      ...names.map((name) => [
+        'dd',
+        `if=${join(directory, name)}`,
+        `of=${join(backup, name)}`,
+        'bs=4096',
+        'conv=noerror,sync,excl',
+      ]),
+    ];
+  });
+  return [...rescues, ...keepCommands(targets, place)];
+}
+
+function filesWithBadSectors(segment: string, node: string, plan: StepInputs): string[] {
+  const root = rootOf(node, plan);
+  if (root === null) return [];
+  const paths = (plan.badSectorFiles ?? []).filter(
+    (path) => basename(dirname(path)) === segment && !relative(root, path).startsWith('..'),
+  );
+  return [...new Set(paths.map((path) => basename(path)))];
+}
