@@ -16,7 +16,7 @@ export type { FrameKernel } from './format/kernel/frame-kernel.js';
 export { createKernel } from './format/kernel/create-kernel.js';
 export type { SegmentId } from './format/layout/names.js';
 export { fileStem, parseLogName, parseSegmentName, segmentName } from './format/layout/names.js';
-export type { FramesBeyond as Beyond, FoundFrame } from './format/scan/resync.js';
+export type { FoundFrame } from './format/scan/resync.js';
 export { findFrames } from './format/scan/resync.js';
 export { beyondSteps, sealAtSteps } from './library/steps.js';
 export type { SidecarEntry, SidecarVerdict } from './format/sidecar/sidecar.js';
@@ -55,12 +55,18 @@ export * as IntegrityProbe from './policy/integrity-probe.js';
 export * as OrphanedFence from './policy/orphaned-fence.js';
 export * as SealedOverrun from './policy/sealed-overrun.js';
 
-export type { FileReport, Inspection } from './library/inspect.js';
 export type {
+  FileReport as InspectedFile,
+  Inspection as InspectResult,
+} from './library/inspect.js';
+export type {
+  Beyond,
+  FileReport,
+  Inspection,
   InspectionEnd,
-  InspectOptions,
   InspectSummary,
-} from './operations/inspect/inspect.js';
+} from './library/compatible-types.js';
+export type { InspectOptions } from './operations/inspect/inspect.js';
 export { inspect, inspectStream } from './library/inspect.js';
 export type { AnswerStream } from './operations/work/stream.js';
 export { readAnswer } from './operations/work/stream.js';

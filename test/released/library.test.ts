@@ -44,6 +44,42 @@ test.each(commits)('what %s exported can be used as it could be there', (commit)
   expect(uses.filter(isKnown)).toHaveLength(apart.length);
 });
 
+/** Types whose releases contradict each other, as the closest type that still compiles. */
+const CONSTRUCTED_AS: Readonly<Record<string, string>> = {
+  // Later releases iterate over `gaps` with callbacks, which need its exact type.
+  'a24dc02 Inspection': 'released.Inspection & { gaps: [] }',
+};
+
+/** All exported types of a release, including the members of its namespaces. */
+function typeNames(commit: string): string[] {
+  const declarations = read(commit, 'declarations.d.ts');
+  const modules = declarations.split('declare module ');
+  const namespaces = [...declarations.matchAll(/export \* as (\w+) from ('.*')/g)];
+  const members = namespaces.flatMap(([, namespace, path = '']) => {
+    const text = modules.filter((module) => module.startsWith(path)).join('');
+    return [...text.matchAll(/export (?:interface|type) (\w+) /g)].map(
+      ([, name]) => `${namespace}.${name}`,
+    );
+  });
+  const names = read(commit, 'uses.ts').match(/(?<=export type \{ )\w+/g) ?? [];
+  return [...names, ...members].map((name) => (name === 'AnswerStream' ? `${name}<1, 2>` : name));
+}
+
+test.each(commits)('accepts values constructed for every exported type of %s', (commit) => {
+  const names = typeNames(commit);
+  expect(names).toContain('FileReport');
+  const lines = [
+    "import * as released from 'released/index';",
+    "import * as today from 'today/index';",
+    ...names.map((name) => {
+      const type = CONSTRUCTED_AS[`${commit} ${name}`] ?? `released.${name}`;
+      return `(value: ${type}): today.${name} => value;`;
+    }),
+  ];
+  const { problems } = compile({ ...surfaceOf(commit), 'uses.ts': lines.join('\n') });
+  expect(problems['uses.ts']).toEqual([]);
+});
+
 const programs = commits.flatMap((commit) =>
   readdirSync(join(released, commit, 'programs'))
     .filter((name) => name.endsWith('.ts'))
