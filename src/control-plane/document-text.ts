@@ -8,6 +8,9 @@ import { ByteList } from './byte-list.js';
  * whoever reads a document sees UTF-8 without a byte-order mark.
  */
 
+/** Limit for text held in memory. The metadata of a million segments takes about 400 MB. */
+export const MAX_DOCUMENT_BYTES = 500_000_000;
+
 interface Encoding {
   readonly name: 'utf-8' | 'utf-16le' | 'utf-16be';
   /** Bytes of its mark. */
@@ -59,6 +62,12 @@ export function textSource(name: string, source: ByteSource): ByteSource {
 }
 
 function toUtf8(name: string, source: ByteSource, encoding: Encoding): Uint8Array {
+  if (source.size > MAX_DOCUMENT_BYTES) {
+    throw new InvalidInputError(
+      `${name}: expected at most ${MAX_DOCUMENT_BYTES} bytes of UTF-16, found ${source.size}: save it as UTF-8`,
+      'EFBIG',
+    );
+  }
   const decoder = new TextDecoder(encoding.name, { fatal: true });
   const text = new ByteList();
   try {

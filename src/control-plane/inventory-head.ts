@@ -5,7 +5,8 @@ import { isNodeName } from './copy-key.js';
 import type { CopyText } from './inventory-scan.js';
 import { InventoryScan } from './inventory-scan.js';
 import { parseJson, type JsonNode } from './json-node.js';
-import { decodeUtf8, textSource } from './document-text.js';
+import { MAX_DOCUMENT_BYTES, decodeUtf8, textSource } from './document-text.js';
+import { OPEN_BRACE } from './json-bytes.js';
 
 /** Of copies by their sizes. */
 export const SIZES_SCHEMA = 'malachi.inventory/1';
@@ -88,6 +89,8 @@ export function readInventoryHead(
     const part = piece.subarray(0, Math.min(piece.length, source.size - at));
     source.readInto(part, at);
     scan.push(part);
+    // Near the end, reading on is cheap and gives a more precise error.
+    if (source.size - at > MOST_SHOWN_BYTES) requirePlausible(name, scan, part);
   }
   if (!scan.isWhole && source.size > 0) throw damaged(name, 'it ends too early');
   if (scan.documents > 1) {
@@ -132,6 +135,19 @@ function readRest(name: string, source: ByteSource, rest: Uint8Array): JsonNode 
     }
     throw error;
   }
+}
+
+/** Refuses a large file as soon as it cannot be an inventory. */
+function requirePlausible(name: string, scan: InventoryScan, latest: Buffer): void {
+  const refusal = (found: string) =>
+    new InvalidInputError(
+      `${name}: expected one uncompressed inventory, found ${found}: check the path`,
+    );
+  const [first = OPEN_BRACE] = scan.rest;
+  if (first !== OPEN_BRACE || latest.includes(0)) throw refusal('data that is not a JSON object');
+  if (scan.documents > 1) throw refusal('several JSON documents');
+  if (scan.heldBytes > MAX_DOCUMENT_BYTES)
+    throw refusal(`an entry of more than ${MAX_DOCUMENT_BYTES} bytes`);
 }
 
 function damaged(name: string, how: string): InvalidInputError {

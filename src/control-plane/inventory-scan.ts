@@ -121,6 +121,11 @@ export class InventoryScan {
     return this.#documents;
   }
 
+  /** Size of the document without its copies, plus the copy in progress. */
+  get heldBytes(): number {
+    return this.#rest.length + (this.#copyAt < 0 ? 0 : this.#position - this.#copyAt);
+  }
+
   /** The document without its copies, in UTF-8. */
   get rest(): Uint8Array {
     return this.#rest.bytes;

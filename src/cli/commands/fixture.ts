@@ -27,6 +27,7 @@ export const fixtureCommand: CommandSpec<typeof OPTIONS> = {
     'Steps: cut, flip, zero, garbage, torn, frame, payload, remove, mark. Instead of "copies", a "cluster" ' +
       'describes nodes and segments, and their metadata.json is made too. schemas/fixture-spec.schema.json has all ' +
       'of it.',
+    'Limits: 64 GiB and 50,000,000 records in all copies together, and 1 GiB per record.',
   ],
   examples: [
     '$ malachi fixture torn.json --out torn && malachi inspect torn',

@@ -1,12 +1,10 @@
-import { documentText } from '../../control-plane/document-text.js';
+import { MAX_DOCUMENT_BYTES, documentText } from '../../control-plane/document-text.js';
 import { readSnapshot, type Snapshot, type SourceText } from '../../control-plane/snapshot.js';
 import { topicsOf } from '../../control-plane/topic-texts.js';
 import type { Disk } from '../../disk/disk.js';
 import { readSmallFile } from '../../disk/file-source.js';
 import { InvalidInputError, StorageError, isMissing } from '../../errors.js';
 
-/** A cluster of a million segments has a snapshot of about 400 MB. */
-const METADATA_LIMIT_BYTES = 500_000_000;
 const NO_TEXT_FILE = new Set(['EISDIR', 'ENOTREG', 'EFBIG']);
 
 /**
@@ -39,7 +37,7 @@ export function readText(disk: Disk, path: string): string {
 }
 
 function readBytes(disk: Disk, path: string): Uint8Array {
-  return withNamedFile(path, () => readSmallFile(disk, path, METADATA_LIMIT_BYTES));
+  return withNamedFile(path, () => readSmallFile(disk, path, MAX_DOCUMENT_BYTES));
 }
 
 /** Works on a file that a user named. @throws InvalidInputError if it is not there, or no regular file. */
