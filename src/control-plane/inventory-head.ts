@@ -139,9 +139,9 @@ function readRest(name: string, source: ByteSource, rest: Uint8Array): JsonNode 
 
 /** Refuses a large file as soon as it cannot be an inventory. */
 function requirePlausible(name: string, scan: InventoryScan, latest: Buffer): void {
-  const refusal = (found: string) =>
+  const refusal = (content: string) =>
     new InvalidInputError(
-      `${name}: expected one uncompressed inventory, found ${found}: check the path`,
+      `${name}: expected one uncompressed inventory, found ${content}: check the path`,
     );
   const [first = OPEN_BRACE] = scan.rest;
   if (first !== OPEN_BRACE || latest.includes(0)) throw refusal('data that is not a JSON object');

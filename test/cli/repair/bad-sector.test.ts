@@ -15,7 +15,11 @@ const APPLY = ['--apply', '--yes'];
 /** A segment sealed at 300 records, on two nodes. One sector of a file on n2 is unreadable. */
 function clusterWithBadSector(position: number, overrides: object, file = LOG) {
   const segment = {
-    ...{ topic: 't', range: 0, segment: 0, state: 'sealed', length: 300 },
+    topic: 't',
+    range: 0,
+    segment: 0,
+    state: 'sealed',
+    length: 300,
     replica_set: ['a@n1', 'a@n2'],
     records: [{ count: 500, value: { size: 61, seed: 1 } }],
     ...overrides,
