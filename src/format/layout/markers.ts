@@ -55,6 +55,18 @@ export function judgeFormat(text: string): FormatVerdict {
   return { kind: 'known', format: Number(format), requires };
 }
 
+/** Describes what a booting node expects and this `malachi.format` lacks; `null` if the node accepts it. */
+export function formatMarkerFault(text: string): string | null {
+  const pairs = parseEdited(text);
+  if (!pairs) return 'lines of key=value';
+  const missing = ['requires', 'written_by'].find((key) => !pairs.get(key));
+  if (missing) return `a line ${missing}=<release>, found none`;
+  if (!text.endsWith('\n')) return 'a final newline, found none';
+  if (text.split('\n').filter((line) => line.trim() !== '').length > pairs.size)
+    return 'each key once, found a duplicate';
+  return Number(pairs.get('format')) >= 1 ? null : 'format 1 or higher';
+}
+
 /** The text of a `malachi.format` that lets batches stand in its log root, made of the one that it has. */
 export function raisedFormat(text = ''): string {
   const { format, requires } = BATCH_ROOT;

@@ -30,7 +30,7 @@ export interface ChosenSegment {
 export function* chooseSegments(
   nodes: ComparedNodes,
   snapshot: Snapshot | null,
-  { segments, judging, live = false, drawn = false }: ListOptions,
+  { segments, judging, drawn = false }: ListOptions,
   skip: (segment: UncomparedSegment) => void,
 ): Generator<ChosenSegment> {
   const selection = segments && new Set(segments);
@@ -61,9 +61,9 @@ export function* chooseSegments(
     const input: CopiesToCompare = {
       segment,
       copies,
-      live,
+      live: true,
       drawn,
-      rule: nodes.rule && ruleFor(nodes.rule, segment),
+      rule: nodes.rule && ruleFor(nodes.rule, segment, entry?.state !== 'sealed'),
       // The pieces of a mere comparison level no copies: their nodes may run.
       aim: judging ? aim : { ...aim, activeFrom: null },
       ...(judging && {

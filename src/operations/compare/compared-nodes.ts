@@ -120,8 +120,6 @@ export interface ListOptions {
   readonly refusesMisnamed?: boolean;
   /** Nothing is done about what is found: see `checkNodeRoots`. */
   readonly onlyLooks?: boolean;
-  /** Nodes run: a file that grows while it is read counts as it stood. */
-  readonly live?: boolean;
   readonly progress?: Progress | undefined;
   /** Hears what the inventories say of themselves. */
   readonly onInventories?: ((heads: readonly InventoryHead[]) => void) | undefined;

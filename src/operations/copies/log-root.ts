@@ -5,7 +5,7 @@ import { isThere } from '../../disk/durable.js';
 import { readSmallFile } from '../../disk/file-source.js';
 import { RefusedError, unlessMissing } from '../../errors.js';
 import type { FormatVerdict } from '../../format/layout/markers.js';
-import { KNOWN_FORMAT, judgeFormat } from '../../format/layout/markers.js';
+import { KNOWN_FORMAT, formatMarkerFault, judgeFormat } from '../../format/layout/markers.js';
 import {
   FENCE_MARKER,
   FORMAT_MARKER,
@@ -15,8 +15,7 @@ import {
   parseSegmentName,
 } from '../../format/layout/names.js';
 import type { Problem } from '../work/problem.js';
-
-const MARKER_LIMIT_BYTES = 65536;
+import { MARKER_LIMIT_BYTES, bootProblem } from './boot-markers.js';
 
 /** Whether a directory of this name and content is one replica's copy of a segment. */
 export function isCopyDirectory(name: string, entries: readonly DirectoryEntry[]): boolean {
@@ -74,20 +73,12 @@ export function checkFormat(disk: Disk, root: string, marker = readFormat(disk, 
       `${FORMAT_MARKER} has format ${verdict.format}, expected at most ${KNOWN_FORMAT}: it asks for ${release}`,
     );
   }
-  return startProblems(marker.path, verdict.requires, marker.isPlain);
-}
-
-function startProblems(path: string, requires: string | null, isPlain: boolean): Problem[] {
-  const lacksRelease = requires === null || requires === '';
-  if (isPlain && !lacksRelease) return [];
-  const [fault, advice] = lacksRelease
-    ? [
-        'a line requires=<release>, found none',
-        `copy that line from another node's ${FORMAT_MARKER}`,
-      ]
-    : ['plain text, found a byte-order mark or UTF-16', 'save it as UTF-8 without a mark'];
-  const message = `${path}: expected ${fault}: the node does not start like this (exit code 78): ${advice}`;
-  return [{ path, code: 'ENOSTART', message, exitCode: 1 }];
+  const fault = marker.isPlain
+    ? formatMarkerFault(marker.text)
+    : 'plain text, found a byte-order mark or UTF-16';
+  return fault === null
+    ? []
+    : [bootProblem(marker.path, fault, 'Copy the file from another node of this cluster')];
 }
 
 /**

@@ -21,6 +21,7 @@ import type { CopyFiles } from './copy-files.js';
 import { listCopyFiles } from './copy-files.js';
 import { checkFormat, hasFormatMarker, isCopyDirectory, readFormat } from './log-root.js';
 import { takesBatches } from './root-release.js';
+import { checkIdentityMarkers } from './boot-markers.js';
 
 /** A copy's directory: its name, and the log root or shard that it lies in. */
 interface CopyEntry {
@@ -138,6 +139,7 @@ export class RootListing {
         listing.mayHoldBatches = takesBatches(disk, root, marker);
       }
       const entries = disk.readDirectory(root);
+      listing.problems.push(...checkIdentityMarkers(disk, root));
       listing.#hasShards = entries.some(({ name }) => isShardName(name));
       await withProgress(progress, null, 'copies', async () => {
         for (const copy of copiesBelow(disk, root, obstacles, entries)) {

@@ -95,7 +95,6 @@ export async function survey(
     ignoreFormat,
     inventories,
     refusesMisnamed: true,
-    live: roots.some(({ node }) => runs(node)),
     progress,
     ...(segments && { segments }),
     onInventories: (inventoryHeads) => {

@@ -84,6 +84,7 @@ function readInventoryEntry(
       holding,
       problems,
       scanned,
+      ...(shard !== null && { shard }),
       ...readSettledClaim(copy),
       ...(copy.has('unfinished') && { unfinished: copy.field('unfinished').text('a command') }),
     },
@@ -189,6 +190,7 @@ function readRange(range: JsonNode): HeldRange {
     records: readNumber(range.field('records')),
     bytes: readNumber(range.field('bytes')),
     sha256: range.field('sha256').text('a SHA-256 digest'),
+    ...(range.has('checksums') && { checksums: range.field('checksums').text('base64') }),
   };
 }
 

@@ -1,7 +1,7 @@
 import { basename } from 'node:path';
 import { itemAt } from '../../basics/lists.js';
 import type { Disk } from '../../disk/disk.js';
-import { shardOf } from '../../format/layout/names.js';
+import { parseSegmentName, shardOf } from '../../format/layout/names.js';
 import type { RangeRule } from '../../policy/holdings/held-range.js';
 import { ruleFor } from '../../policy/holdings/held-range.js';
 import { listEarly } from '../copies/copy-files.js';
@@ -68,6 +68,7 @@ export class ReadAhead {
     queue: CopiesToInventory['paths'][],
   ): Generator<Job<CopiesToInventory>> {
     const [listing, ...later] = this.#listings.slice(at);
+    const newest = newestOfEachRange(listing?.segments() ?? []);
     for (const segment of listing?.segments() ?? []) {
       const path = listing?.get(segment);
       if (!path) continue;
@@ -85,10 +86,23 @@ export class ReadAhead {
       yield {
         path,
         bytes: bytes * paths.length,
-        input: { paths, early, rule: ruleFor(rule, segment) },
+        input: { paths, early, rule: ruleFor(rule, segment, newest.has(segment)) },
       };
     }
   }
+}
+
+/** Only the newest segment of a range can be active. */
+function newestOfEachRange(segments: Iterable<string>): Set<string> {
+  const newest = new Map<string, { name: string; number: bigint }>();
+  for (const name of segments) {
+    const id = parseSegmentName(name);
+    if (!id) continue;
+    const range = `${id.topic}/${id.range}`;
+    const known = newest.get(range);
+    if (!known || id.segment > known.number) newest.set(range, { name, number: id.segment });
+  }
+  return new Set([...newest.values()].map(({ name }) => name));
 }
 
 function named(path: string, copy: InventoriedCopy): InventoryLine {

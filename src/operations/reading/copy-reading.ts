@@ -14,6 +14,8 @@ export interface CopyReading extends SettledClaim {
   readonly scanned: readonly ScannedLogFile[] | null;
   /** The command of the toolkit that was cut short while it changed the copy, if one was. */
   readonly unfinished?: string;
+  /** The name of the copy's shard directory, if an inventory records one. */
+  readonly shard?: string;
   /** Pictures of its damaged files, where they were asked for and it has any. */
   readonly damaged?: readonly DamagedFile[];
 }

@@ -1,24 +1,16 @@
+import { basename, dirname } from 'node:path';
 import type { Steps } from '../../basics/steps.js';
 import type { Disk } from '../../disk/disk.js';
+import { findFileHolders } from '../../disk/file-holders.js';
 import { withFileSteps } from '../../disk/file-source.js';
 import { FORMATS } from '../../format/frame-format.js';
 import { withKernel } from '../../format/kernel/kernel-pool.js';
 import { isDamage } from '../../format/scan/tail.js';
+import type { ScannedLogFile } from '../../policy/judge/seal-decision.js';
 import type { CopyFileReading } from './read-copy-file.js';
 
-/**
- * What stood in a file that its node wrote to while it was read. A node only appends: what looked damaged behind the
- * last record is where it was writing, if a record is whole there by now.
- *
- * @returns `null` if that cannot be told yet.
- */
-export function* asItStood(
-  disk: Disk,
-  path: string,
-  reading: CopyFileReading,
-): Steps<CopyFileReading | null> {
-  const { scanned, readable, digests, runs } = reading;
-  if (!isDamage(scanned.classification)) return reading;
+/** Whether an intact frame now follows the last one that the scan found. */
+export function* hasGrown(disk: Disk, path: string, scanned: ScannedLogFile): Steps<boolean> {
   const next = {
     baseOffset: scanned.baseOffset + BigInt(scanned.records),
     from: scanned.validBytes,
@@ -27,7 +19,31 @@ export function* asItStood(
   const { validBytes } = yield* withFileSteps(disk, path, (source) =>
     withKernel((kernel) => FORMATS[scanned.format].walk(source, kernel, next)),
   );
-  if (validBytes === scanned.validBytes) return null;
+  return validBytes > scanned.validBytes;
+}
+
+function hasWriter(disk: Disk, path: string): boolean {
+  return findFileHolders(disk, { root: dirname(path) }).holders.some(
+    (holder) =>
+      ['node', 'writer'].includes(holder.role) && basename(holder.path) === basename(path),
+  );
+}
+
+/**
+ * Removes an append in progress from the reading of a file. A tail is an append in progress if an intact frame is there by
+ * now, or if it is a partial frame and a writer has the file open.
+ *
+ * @returns `null` if no append explains the corrupt tail.
+ */
+export function* asItStood(
+  disk: Disk,
+  path: string,
+  reading: CopyFileReading,
+): Steps<CopyFileReading | null> {
+  const { scanned, readable, digests, runs } = reading;
+  if (!isDamage(scanned.classification)) return reading;
+  const isBeingWritten = readable.unfinished !== null && hasWriter(disk, path);
+  if (!isBeingWritten && !(yield* hasGrown(disk, path, scanned))) return null;
   return {
     ...reading,
     damage: null,

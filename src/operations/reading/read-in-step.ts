@@ -159,7 +159,11 @@ function* readAndAnswer(
     readCopyFile(kernel, inStep, { ...lead, manifested, endOffset, drawn, onFrames }),
   );
   yield* inStep.finish();
+  const asRead = reading;
   if (source.changed()) reading = live ? yield* asItStood(disk, path, reading) : null;
+  // Modification times are coarse, so a write into preallocated space may not have changed them.
+  else if (live && endOffset === null && !lead.sealed && !around?.firstError)
+    reading = (yield* asItStood(disk, path, reading)) ?? reading;
   if (!reading)
     throw new StorageError(
       'ECHANGED',
@@ -175,7 +179,10 @@ function* readAndAnswer(
     throw unread;
   const twins = others.filter(
     (other) =>
-      !unread && areAlike(lead.likeness, other.likeness, 0, source.size) && !other.source.changed(),
+      !unread &&
+      reading === asRead &&
+      areAlike(lead.likeness, other.likeness, 0, source.size) &&
+      !other.source.changed(),
   );
   for (const { path, sealed, index, manifest, likeness, source, onRead } of [lead, ...twins]) {
     const { size: storedBytes, mtimeNs, identity } = source.opened;

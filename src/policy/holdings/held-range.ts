@@ -10,6 +10,8 @@ export interface HeldRange {
   readonly bytes: number;
   /** Of the frames' bytes, in order. */
   readonly sha256: string;
+  /** The CRC-32 of each record, big-endian, in base64. Present only near the end of a copy that may be active. */
+  readonly checksums?: string;
 }
 
 /**
@@ -23,13 +25,14 @@ export interface RangeRule {
   readonly rangeBytes: number;
   /** So is one that has any of these offsets, whatever it takes. */
   readonly exact?: readonly SegmentStretch[];
+  /** The segment may be active, so its last ranges get `checksums`. */
+  readonly mayGrow?: boolean;
 }
 
 /** The rule for the records of one segment. */
-export function ruleFor(rule: RangeRule, segment: string): RangeRule {
-  return rule.exact
-    ? { ...rule, exact: rule.exact.filter((one) => one.segment === segment) }
-    : rule;
+export function ruleFor(rule: RangeRule, segment: string, mayGrow = false): RangeRule {
+  const exact = rule.exact?.filter((one) => one.segment === segment);
+  return { ...rule, ...(exact && { exact }), mayGrow };
 }
 
 /** As `inventory --exact` takes them. */

@@ -8,6 +8,7 @@ import { ambiguousIn, doubtfulIn, chainOf } from './digested-copy.js';
 import type { Digests } from './digests.js';
 import type { Stretch } from './stretches.js';
 import { allWithout, edgesOf, joined, overlapping } from './stretches.js';
+import { checksumsAgree } from './tail-checksums.js';
 
 /** Records of which a copy has other versions than another one. */
 export interface OtherVersions extends Stretch {
@@ -27,7 +28,9 @@ export function compareDigests(
   seal: Seal | null,
 ): { readonly disputes: OtherVersions[]; readonly doubts: NotKnown[] } {
   const disputes: OtherVersions[] = [];
-  const doubts = copies.flatMap((copy) => uncheckedIn(copy, copies));
+  const doubts = copies
+    .flatMap((copy) => uncheckedIn(copy, copies))
+    .filter((offsets) => seal !== null || !checksumsAgree(copies, offsets));
   // No finer digest tells more of these.
   const singles: Stretch[] = [];
   const holders = copies.map((copy) => {

@@ -5,6 +5,7 @@ import { FRAME_HEADER_BYTES } from '../../format/frame/frame.js';
 import { readU32 } from '../../format/frame/frame-header.js';
 import type { HeldRange, RangeRule } from './held-range.js';
 import { overlapping } from './stretches.js';
+import { TailChecksums } from './tail-checksums.js';
 
 const FIRST_BYTES = 64 * 1024;
 
@@ -17,6 +18,7 @@ interface CellPart {
 /** Cuts records into ranges by the rule as they come, and digests them. It holds no more than the bytes of one range. */
 export class RangeStream {
   readonly #rule: RangeRule;
+  readonly #tail: TailChecksums | null;
   readonly #ranges: HeldRange[] = [];
   /** Of the frame in hand, if that alone is larger than a range should be: its bytes are not held. */
   #largeFrame: Hash | null = null;
@@ -42,6 +44,7 @@ export class RangeStream {
   /** @param rule for one segment. */
   constructor(rule: RangeRule) {
     this.#rule = rule;
+    this.#tail = rule.mayGrow === true ? new TailChecksums() : null;
     this.#part = { from: 0, end: rule.rangeRecords };
     this.#rangeBytes = this.#bytesOfCell();
   }
@@ -65,6 +68,7 @@ export class RangeStream {
       if (this.#lacking === 0) {
         if (at + FRAME_HEADER_BYTES > frames.length) break;
         this.#lacking = FRAME_HEADER_BYTES + readU32(frames, at + 2);
+        this.#tail?.add(readU32(frames, at + 6));
         if (this.#filled + at - from + this.#lacking > this.#rangeBytes) {
           this.#keep(frames.subarray(from, at));
           from = at;
@@ -87,7 +91,7 @@ export class RangeStream {
 
   finish(): HeldRange[] {
     this.#endCell();
-    return this.#ranges;
+    return this.#tail?.attachTo(this.#ranges) ?? this.#ranges;
   }
 
   #keep(bytes: Uint8Array): void {

@@ -23,6 +23,8 @@ export class SegmentNotes {
   /** Segments whose copies agree on records that are not the recorded ones. */
   offSeal = 0;
   wantsSettling = false;
+  /** Active segments whose copies differ in length, as they do while nodes write. */
+  activeLagging = 0;
 
   add(comparison: ComparedSegment): void {
     const { segment, copies, stray, notSupplied, verdict, offSeal, seal } = comparison;
@@ -37,6 +39,7 @@ export class SegmentNotes {
     this.differences.push(...differsText(comparison));
     for (const node of stray) addTo(this.strays, node, segment);
     for (const node of notSupplied) addTo(this.missing, node, segment);
+    if (verdict === 'lagging' && comparison.control?.state === 'active') this.activeLagging++;
     if (passes(verdict) && offSeal.length > 0) this.offSeal++;
     if (seal && seal.goodAfterSettle.length > 0) this.wantsSettling = true;
   }
@@ -47,7 +50,7 @@ const BY_RANGES = 'Inventories tell of whole ranges: not every record in them ne
 /** What the verdicts alone do not say: each thing once, with the segments that it is true of. */
 export function compareRemarks(
   { skipped, summary, takenAt, notKnown }: ComparisonEnd,
-  { gaps, differences, strays, missing }: SegmentNotes,
+  { gaps, differences, strays, missing, activeLagging }: SegmentNotes,
 ): string[] {
   const withoutNodes = skipped.filter(({ reason }) => reason === 'replica_not_supplied');
   const foreign = skipped.filter(({ reason }) => reason === 'foreign_id');
@@ -66,6 +69,11 @@ export function compareRemarks(
         `${safeText(node)}: not given, so its copies are not compared: ${names(ids)}.`,
     ),
   ];
+  if (activeLagging > 0) {
+    lines.push(
+      'Copies of an active segment differ in length while nodes write. Run "malachi diagnose" to check them, with --running if the nodes are running.',
+    );
+  }
   if (withoutNodes.length > 0) {
     lines.push(`Not compared, no node of the replica set was given: ${namesOf(withoutNodes)}.`);
   }

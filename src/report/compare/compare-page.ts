@@ -172,7 +172,8 @@ function nextText(
   style: Style,
 ): string {
   const { unknownNodes, summary } = answer;
-  const isFound = (verdict: CompareVerdict): boolean => summary.verdicts[verdict] > 0;
+  const isFound = (verdict: CompareVerdict): boolean =>
+    summary.verdicts[verdict] > (verdict === 'lagging' ? notes.activeLagging : 0);
   const metadataLine =
     summary.control === 'unavailable' ? renderCall(metadataCall([...notes.nodes])) : null;
   const callWithDonors = withDonors(call, unknownNodes);

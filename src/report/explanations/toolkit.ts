@@ -145,9 +145,9 @@ export const errorCodes: ExplanationGroup = {
     code(
       'ENOSTART',
       'a node would not start on this log root',
-      'Every node writes a line requires=<release> into malachi.format, and asks for it when it starts: without it, or where ' +
-        'the file is not plain text, it ends with exit code 78. The copies are not concerned. Copy the line from the ' +
-        'malachi.format of another node.',
+      'A node refuses to start if malachi.format, malachi.cluster or malachi.incarnation is malformed. The segment files are ' +
+        'not affected. Copy malachi.format or malachi.cluster from another node of the cluster. Move a malformed ' +
+        'malachi.incarnation out of the log directory: a node starts without it.',
     ),
     code(
       'ECLUSTER',

@@ -43,7 +43,7 @@ function rewriteAsBatches(random: Random, cluster: AilingCluster): void {
     const truth = segment.truth.map((_, offset) => frames(offset, offset + 1));
     for (const root of cluster.roots.values()) {
       rmSync(join(root, segment.name), { recursive: true, force: true });
-      writeFileSync(join(root, 'malachi.format'), 'format=2\nrequires=0.24.0\n');
+      writeFileSync(join(root, 'malachi.format'), 'format=2\nwritten_by=0.26.0\nrequires=0.24.0\n');
       writeBatches(random, join(root, segment.name), truth.length + random(5) - 2);
     }
     return { ...segment, start: 0n, truth };
