@@ -18,6 +18,8 @@ export interface SealedSegment extends SegmentFacts {
   readonly length: bigint;
   /** Bytes of those records' frames. */
   readonly byteSize: bigint;
+  /** Milliseconds since the Unix epoch, if known. */
+  readonly sealedAt?: bigint | null;
 }
 
 export interface ActiveSegment extends SegmentFacts {

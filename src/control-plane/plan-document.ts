@@ -19,12 +19,23 @@ export interface PlannedAction {
   readonly surplusBytes: bigint;
 }
 
+/** What `settle` needs from the metadata to detect a stale seal. */
+export interface SealContext {
+  readonly segment: string;
+  /** Milliseconds since the Unix epoch; `null` if unknown. */
+  readonly sealedAt: bigint | null;
+  /** The next segment starts later than this segment ends. */
+  readonly gapFollows: boolean;
+}
+
 /** A saved batch, as far as settling needs it. */
 export interface SavedPlan {
   readonly batchSize: bigint;
   /** `SEGMENT/NODE` just past which the batch started. */
   readonly after: string | null;
   readonly actions: readonly PlannedAction[];
+  /** Absent in plans from earlier releases. */
+  readonly seals?: readonly SealContext[];
   readonly nextAfter: string | null;
   /** Copies that were found unsettled, those of the batch included. */
   readonly unsettled: bigint;
@@ -48,9 +59,22 @@ export function parsePlan({ name, text }: SourceText): SavedPlan {
     batchSize: batchSize.u64(),
     after: root.field('after').nullable(readKey),
     actions: readActions(root.field('actions')),
+    ...(root.has('seals') && {
+      seals: [...root.field('seals').elements('an array of seals')].map(readSeal),
+    }),
     nextAfter: root.field('next_after').nullable(readKey),
     unsettled: root.field('unsettled').u64(),
     remaining: root.field('remaining').u64(),
+  };
+}
+
+function readSeal(node: JsonNode): SealContext {
+  const gapFollows = node.object('a seal, an object').field('gap_follows');
+  if (typeof gapFollows.value !== 'boolean') throw gapFollows.error('true or false');
+  return {
+    segment: node.field('segment').text("a segment's name"),
+    sealedAt: node.field('sealed_at').nullable((time) => time.u64()),
+    gapFollows: gapFollows.value,
   };
 }
 

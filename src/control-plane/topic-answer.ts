@@ -94,7 +94,7 @@ function entryOf(facts: Omit<ActiveSegment, 'state'>, seal: Seal): ListedSegment
   if (state === 'active') {
     return { topic, range, segment, name, startOffset, primary, replicaSet, openedAt, state };
   }
-  const { length, byteSize } = seal;
+  const { length, byteSize, sealedAt } = seal;
   return {
     topic,
     range,
@@ -107,6 +107,7 @@ function entryOf(facts: Omit<ActiveSegment, 'state'>, seal: Seal): ListedSegment
     state,
     length,
     byteSize,
+    sealedAt,
   };
 }
 
@@ -123,7 +124,12 @@ function readSeq(node: JsonNode): bigint | null {
 
 type Seal =
   | { readonly state: 'active' }
-  | { readonly state: 'sealed'; readonly length: bigint; readonly byteSize: bigint };
+  | {
+      readonly state: 'sealed';
+      readonly length: bigint;
+      readonly byteSize: bigint;
+      readonly sealedAt: bigint | null;
+    };
 
 function readSeal(node: JsonNode, startOffset: bigint): Seal {
   const stateNode = node.field('state');
@@ -144,7 +150,7 @@ function readSeal(node: JsonNode, startOffset: bigint): Seal {
   if (startOffset + length > MAX_U64) {
     throw lengthNode.error(`start_offset + length of at most ${MAX_U64}`);
   }
-  return { state: 'sealed', length, byteSize };
+  return { state: 'sealed', length, byteSize, sealedAt: readTime(node, 'sealed_at') };
 }
 
 function readReplicaSet(node: JsonNode): readonly string[] {

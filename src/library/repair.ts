@@ -22,6 +22,8 @@ export interface RepairOptions extends ClusterOptions {
   readonly prefer?: string;
   /** Nodes whose copies are lost for good, or among the donors: the others do without them. */
   readonly without?: OneOrMore;
+  /** Segments to repair even if their metadata looks stale. */
+  readonly trustMetadata?: OneOrMore;
   /** Of a record that is whole nowhere, look for the one flipped bit. */
   readonly healBits?: boolean;
   /** Put a record together that every copy has damaged at different bytes. */
@@ -68,7 +70,7 @@ export async function repair(options: RepairOptions): Promise<Repair> {
 const KNOWN: readonly string[] = [
   ...(['nodes', 'metadata', 'segments', 'ignoreFormat', 'jobs', 'progress', 'apply'] as const),
   ...(['out', 'quarantine', 'donors', 'prefer', 'without', 'healBits', 'splice'] as const),
-  ...(['fillLost', 'shard', 'maxMend', 'yes'] as const),
+  ...(['fillLost', 'shard', 'maxMend', 'yes', 'trustMetadata'] as const),
 ] satisfies (keyof RepairOptions)[];
 
 function requestOf(options: RepairOptions): RepairRequest {
@@ -105,6 +107,7 @@ function requestOf(options: RepairOptions): RepairRequest {
     yes,
     donors: listOf('donors', options.donors),
     without: listOf('without', options.without),
+    trustMetadata: listOf('trustMetadata', options.trustMetadata),
     prefer: prefer ?? null,
     remaking: {
       healBits: options.healBits === true,

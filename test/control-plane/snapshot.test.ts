@@ -43,6 +43,8 @@ test('every field is kept, integers exact, and unknown keys are ignored', () => 
       startOffset: 9007199254740993n,
       length: 2n,
       byteSize: 18446744073709551615n,
+      openedAt: null,
+      sealedAt: 1_700_000_000_000n,
       primary: 'a@h.org',
       replicaSet: ['a@h.org', 'b'],
     },

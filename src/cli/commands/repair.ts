@@ -10,7 +10,7 @@ import { QUARANTINE_OPTIONS, applyOptions, keptWords } from '../options/changing
 import { IGNORE_FORMAT, RUNNER_OPTIONS } from '../options/common.js';
 import type { ValuesOf } from '../options/kinds.js';
 import { flagOption, parsedOption, textOption, listOption } from '../options/kinds.js';
-import { METADATA, NODES } from '../options/nodes.js';
+import { METADATA, NODES, TRUST_METADATA } from '../options/nodes.js';
 import { wholeNumber, parseOffset } from '../options/parsers.js';
 import { planFirst } from '../plan-first.js';
 
@@ -20,6 +20,7 @@ const OPTIONS = {
   ...RUNNER_OPTIONS,
   nodes: NODES,
   metadata: METADATA,
+  trustMetadata: TRUST_METADATA,
   segments: listOption('--segment <name>', 'repair only this segment', String),
   donors: listOption(
     '--donor <path>',
@@ -86,7 +87,7 @@ export const repairCommand: CommandSpec<typeof OPTIONS> = {
   ],
   exitCodes: {
     0: 'every copy is whole, or was mended',
-    1: 'a dry run with work left; incomplete, conflicting or unsettled copies',
+    1: 'a dry run with work left; incomplete, conflicting or unsettled copies; stale metadata',
     2: 'invalid input',
     3: 'the system failed',
     4: 'refused: a file is open, the log root is locked, more to mend than --max-mend, a copy changed meanwhile',

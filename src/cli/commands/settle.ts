@@ -11,7 +11,7 @@ import { QUARANTINE_OPTIONS, applyOptions, keptWords } from '../options/changing
 import { RUNNER_OPTIONS } from '../options/common.js';
 import type { ValuesOf } from '../options/kinds.js';
 import { flagOption, textOption } from '../options/kinds.js';
-import { requireNodes } from '../options/nodes.js';
+import { TRUST_METADATA, requireNodes } from '../options/nodes.js';
 import { PLAN_OPTIONS } from '../options/planning.js';
 import { planFirst } from '../plan-first.js';
 
@@ -35,6 +35,7 @@ const OPTIONS = {
     '--plan <file>',
     'settle what malachi plan-overrun --json planned, on the nodes given',
   ),
+  trustMetadata: TRUST_METADATA,
   all: flagOption('--all', 'no limit to the batch'),
   dropRot: flagOption('--drop-rot', 'also cut damaged bytes behind the recorded end'),
 };
@@ -60,7 +61,7 @@ export const settleCommand: CommandSpec<typeof OPTIONS> = {
     1: 'short or damaged copies, orphaned fences, or work left over',
     2: 'invalid input',
     3: 'the system failed',
-    4: 'refused: a file is open, the log root is locked, the plan is out of date',
+    4: 'refused: a file is open, the log root is locked, the plan or the metadata is out of date',
   },
   run: runSettle,
 };

@@ -18,6 +18,12 @@ export const METADATA = listOption(
   String,
 );
 
+export const TRUST_METADATA = listOption(
+  '--trust-metadata <segment>',
+  'change this segment even if its metadata looks stale',
+  String,
+);
+
 /** Where the copies of a cluster are, and what they should hold. */
 export const CLUSTER_OPTIONS = {
   nodes: NODES,

@@ -1,20 +1,16 @@
 import { join, relative } from 'node:path';
-import { compareSegmentIds } from '../../control-plane/copy-key.js';
-import type { Snapshot } from '../../control-plane/snapshot.js';
 import type { Disk } from '../../disk/disk.js';
 import { isThere } from '../../disk/durable.js';
 import { InvalidInputError } from '../../errors.js';
-import { RESTORING_MARKER, parseSegmentName } from '../../format/layout/names.js';
-import type { SegmentId } from '../../format/layout/names.js';
+import { RESTORING_MARKER } from '../../format/layout/names.js';
 import type { GivenOption } from '../../policy/command-call.js';
 import { withBackfills } from '../../policy/diagnosis/backfills.js';
 import type { SegmentNotKnown } from '../../policy/findings/segment-facts.js';
 import { notKnownOf } from '../../policy/findings/segments/not-known.js';
-import type { ComparedFacts } from '../../policy/judge/copy-state.js';
 import type { SegmentDiagnosis } from '../../policy/judge/diagnose-segment.js';
 import { compareGravity, diagnoseSegment } from '../../policy/judge/diagnose-segment.js';
 import type { KeptRecords } from '../../policy/diagnosis/keeping.js';
-import type { Unlisted, BegunRestore, StepInputs } from '../../policy/diagnosis/step-inputs.js';
+import type { BegunRestore, StepInputs } from '../../policy/diagnosis/step-inputs.js';
 import type { Step } from '../../policy/diagnosis/step.js';
 import { copiesWhere } from '../../policy/diagnosis/step.js';
 import { planSteps } from '../../policy/diagnosis/steps.js';
@@ -32,6 +28,7 @@ import { toProblem, orProblem, uniqueProblems } from '../work/problem.js';
 import type { Progress } from '../work/progress.js';
 import { keptAlready } from './kept-already.js';
 import { keptCopies } from './kept-copies.js';
+import { MetadataReview, isEarlierBackup, withDoubt } from './metadata-review.js';
 import { doubtsOnPace, recordsOnlyKept } from './second-look.js';
 import type { DiagnoseRequest, Survey } from './survey.js';
 import { survey } from './survey.js';
@@ -58,6 +55,10 @@ export interface Diagnosis {
   /** Offsets whose records were given up, and have empty ones in their places. */
   readonly filled: Survey['filled'];
   readonly kept: readonly KeptRecords[];
+  /** Expired or purged segments that are still on disk. They count as healthy. */
+  readonly leftovers?: readonly string[];
+  /** Backup directories that probably belong to a deleted segment of the same name. */
+  readonly earlierBackups?: readonly string[];
   /** What to do, in this order. */
   readonly steps: readonly Step[];
   readonly summary: DiagnosisSummary;
@@ -96,7 +97,13 @@ export async function diagnose(
     ...nodes.map(({ root }) => relative('.', join(root, '..')) || '.'),
   ]);
   const copiesKept = keptCopies(disk, [...places], problems);
-  const cluster = await survey(disk, request, { snapshot, kept: copiesKept, runner, progress });
+  const review = new MetadataReview();
+  const cluster = await survey(disk, review.observe(request), {
+    snapshot,
+    kept: copiesKept,
+    runner,
+    progress,
+  });
   const { comparison, isApart, mendings, running } = cluster;
   const stranger = without.find(
     (node) => snapshot?.nodes.has(node) !== true || cluster.nodes.has(node),
@@ -107,7 +114,8 @@ export async function diagnose(
     );
   }
 
-  const unhealthy = [...cluster.unhealthy];
+  const { leftovers, ...findings } = review.findings(disk, snapshot, cluster.unhealthy);
+  const unhealthy = cluster.unhealthy.filter(({ segment }) => !leftovers.has(segment));
   const lagging: string[] = [];
   const notKnown: SegmentNotKnown[] = [];
   for (const facts of cluster.lagging) {
@@ -119,10 +127,14 @@ export async function diagnose(
     } else unhealthy.push(facts);
   }
   const keptRecords: KeptRecords[] = [];
+  const earlierBackups: string[] = [];
   for (const facts of cluster.onceKept) {
-    keptRecords.push(
-      ...(await recordsOnlyKept(runner, facts, copiesKept.get(facts.segment) ?? [], problems)),
-    );
+    const openedAt = snapshot?.byName.get(facts.segment)?.openedAt ?? null;
+    const directories = copiesKept.get(facts.segment) ?? [];
+    for (const backup of await recordsOnlyKept(runner, facts, directories, problems)) {
+      if (isEarlierBackup(disk, backup, facts, openedAt)) earlierBackups.push(backup.directory);
+      else keptRecords.push(backup);
+    }
   }
 
   const needs = new MendNeeds(cluster.bareNodes);
@@ -148,7 +160,7 @@ export async function diagnose(
     restoring: isApart ? new Map() : restoringIn(disk, segments),
     strangers: comparison.unknownNodes,
     isPart: request.segments !== undefined,
-    unlisted: whyUnlisted(unhealthy, snapshot),
+    ...findings,
     outside,
     kept: keptRecords,
     badSectorFiles: comparison.errors.filter(isBadSector).map(({ path }) => path),
@@ -156,45 +168,30 @@ export async function diagnose(
     run: stampOf(new Date()),
   });
   const errors = uniqueProblems([...comparison.errors, ...problems, ...cluster.problems]);
+  const reported = segments.map((one) => withDoubt(one, findings.doubts.get(one.segment)));
   const total = comparison.summary.segments;
   return {
     nodes: [...cluster.nodes.keys()],
     directory: disk.realPath('.'),
     takenAt: comparison.takenAt,
-    segments,
+    segments: reported,
     running,
     without,
     lagging,
     ...(notKnown.length > 0 && { notKnown }),
     filled: cluster.filled,
     kept: keptRecords,
+    ...(leftovers.size > 0 && { leftovers: [...leftovers] }),
+    ...(earlierBackups.length > 0 && { earlierBackups }),
     steps,
     summary: {
       segments: total,
       healthy: total - segments.length,
-      lostRecords: countOffsets(segments.flatMap(({ lost }) => lost)),
+      lostRecords: countOffsets(reported.flatMap(({ lost }) => lost)),
       isHealthy: total > 0 && steps.length + comparison.skipped.length + errors.length === 0,
     },
     errors,
   };
-}
-
-function whyUnlisted(
-  segments: readonly ComparedFacts[],
-  snapshot: Snapshot | null,
-): Map<string, Unlisted> {
-  // They come in the order of their ids, so that the last of a topic and of a range stays.
-  const newest = new Map<string, SegmentId>();
-  for (const id of snapshot?.segments ?? [])
-    newest.set(id.topic, id).set(`${id.topic}/${id.range}`, id);
-  return new Map(
-    segments.flatMap(({ segment, unlisted }): [string, Unlisted][] => {
-      const id = unlisted ? parseSegmentName(segment) : null;
-      if (!id) return [];
-      const last = newest.get(`${id.topic}/${id.range}`) ?? newest.get(id.topic);
-      return [[segment, !last ? 'topic' : compareSegmentIds(id, last) > 0 ? 'newer' : 'older']];
-    }),
-  );
 }
 
 /** What is known of the restores that were cut short. */

@@ -1,10 +1,12 @@
 import { renderCopyKey, type CopyKey } from '../../control-plane/copy-key.js';
 import { readInventory, type NodeCopies } from '../../control-plane/inventory.js';
 import type { MeasuredCopy } from '../../control-plane/inventory.js';
+import type { SealContext } from '../../control-plane/plan-document.js';
 import type { Snapshot } from '../../control-plane/snapshot.js';
 import type { Disk } from '../../disk/disk.js';
 import { withFile } from '../../disk/file-source.js';
 import { InvalidInputError } from '../../errors.js';
+import { sealContextOf } from '../../policy/metadata/check-seal.js';
 import { planOverrun, refuseNodes, type OverrunPlan } from '../../policy/overrun-plan.js';
 import type { RootOptions } from '../copies/root-listing.js';
 import { problemsOf } from '../copies/root-listing.js';
@@ -30,11 +32,15 @@ export interface PlanInputs extends RootOptions {
 }
 
 export interface PlanAnswer extends OverrunPlan {
+  /** One entry per segment with an action. */
+  readonly seals?: readonly SealContext[];
   /** What could not be measured, here or where an inventory was taken. */
   readonly errors: readonly Problem[];
 }
 
 interface Measured {
+  /** The complete metadata; `snapshot` has only the selected segments. */
+  readonly metadata: Snapshot;
   readonly snapshot: Snapshot;
   readonly supplied: readonly NodeCopies[];
   readonly errors: readonly Problem[];
@@ -56,7 +62,12 @@ export async function planFromInputs(
   progress?: Progress,
 ): Promise<PlannedFrom> {
   const measures = await measureInputs(disk, inputs, progress);
-  return { ...measures, answer: planMeasured(measures, inputs) };
+  const answer = planMeasured(measures, inputs);
+  const seals = [...new Set(answer.actions.map(({ segment }) => segment))].flatMap((name) => {
+    const entry = measures.metadata.byName.get(name);
+    return entry?.state === 'sealed' ? sealContextOf(entry, measures.metadata) : [];
+  });
+  return { ...measures, answer: { ...answer, seals } };
 }
 
 export function planMeasured(
@@ -111,7 +122,7 @@ export async function measureInputs(
     ...localNodes.flatMap((node) => node.errors),
     ...inventories.flatMap(({ problems }) => problems),
   ];
-  return { snapshot, supplied, errors: problemsOf(inputs.segments ?? [], errors) };
+  return { metadata, snapshot, supplied, errors: problemsOf(inputs.segments ?? [], errors) };
 }
 
 /** The metadata of the named segments; its nodes are all that there are. */

@@ -26,6 +26,8 @@ import type { AnswerStream } from '../work/stream.js';
 import { checkDonorFormat } from '../judging/donors.js';
 import { collectAnswer } from '../work/stream.js';
 import { endBegun, mendAll } from './mend-copies.js';
+import type { MetadataGuard } from './metadata-guard.js';
+import { metadataGuard } from './metadata-guard.js';
 import type { NodeToRepair } from './plan-tasks.js';
 import { planTasks } from './plan-tasks.js';
 import type { RepairAnswer, RepairedSegment, RepairEnd } from './repair-answer.js';
@@ -42,6 +44,8 @@ export interface RepairRequest {
   readonly metadata: readonly string[];
   /** Names; none for all. */
   readonly segments: readonly string[];
+  /** Segments to change even if their metadata looks stale. */
+  readonly trustMetadata?: readonly string[] | undefined;
   readonly donors: readonly string[];
   readonly prefer: string | null;
   /** Nodes whose copies are not at hand, and that the others are to do without. */
@@ -126,7 +130,8 @@ export async function* repairStream(
         ? endBegun(disk, freshTasks, { ...mending, apply: changes }, leftOvers)
         : freshTasks;
     const needs = new MendNeeds(emptyRoots(disk, nodes));
-    const planStream = planSegments(disk, tasks, snapshot, needs, listener.runner);
+    const guard = metadataGuard(disk, snapshot, listedNodes, request.trustMetadata);
+    const planStream = planSegments(disk, tasks, snapshot, guard, needs, listener.runner);
     const isWritten = changes || out !== null;
     const results = isWritten
       ? carryOut(disk, request, planStream, needs, mending, listener)
@@ -165,12 +170,13 @@ async function* planSegments(
   disk: Disk,
   tasks: Iterable<RepairTask>,
   snapshot: Snapshot | null,
+  guard: MetadataGuard,
   needs: MendNeeds,
   runner: JobRunner,
 ): AsyncGenerator<PlannedSegment, void> {
   const jobOf = (task: RepairTask) => jobFor(disk, task);
   for await (const [task, outcome] of runEach(runner, repairJob, tasks, jobOf)) {
-    const plan = planOf(task, snapshot?.byName.get(task.segment) ?? null, outcome);
+    const plan = guard(task, planOf(task, snapshot?.byName.get(task.segment) ?? null, outcome));
     for (const [at, { replica, outcome }] of plan.segment.copies.entries()) {
       if (replica === null || outcome === 'skipped') continue;
       needs.add(replica, countsAgainstLimit(plan.mends[at], task.activeFrom !== null));

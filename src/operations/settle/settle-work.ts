@@ -1,7 +1,11 @@
 import { groupBy } from '../../basics/lists.js';
 import { renderCopyKey, copyName } from '../../control-plane/copy-key.js';
 import type { NodeCopies } from '../../control-plane/inventory.js';
-import { parsePlan, type PlannedAction } from '../../control-plane/plan-document.js';
+import {
+  parsePlan,
+  type PlannedAction,
+  type SealContext,
+} from '../../control-plane/plan-document.js';
 import { endOffset } from '../../control-plane/listed-segment.js';
 import type { Snapshot } from '../../control-plane/snapshot.js';
 import { compareUtf8 } from '../../control-plane/utf8-order.js';
@@ -65,6 +69,10 @@ export interface BatchCounts {
 /** What one run is to settle. */
 export interface SettleWork {
   readonly items: readonly WorkItem[];
+  readonly metadata: Snapshot | null;
+  readonly plannedSeals: readonly SealContext[];
+  /** Selected segments that were skipped because the metadata lists them as active. */
+  readonly activeSegments: readonly string[];
   readonly counts: BatchCounts;
   readonly findings: PlanFindings;
   /** The segments that no copy reaches, once these were looked at; `null` with a saved plan. */
@@ -108,6 +116,9 @@ export async function workFromPlan(
   const { nextAfter, remaining } = plan;
   return {
     items,
+    metadata: snapshot,
+    plannedSeals: plan.seals ?? [],
+    activeSegments: [],
     counts: { nextAfter, remaining: Number(remaining), measured: null, waiting: 0 },
     findings: { shortCopies: null, orphanedFences: null, unowned: unownedIn(snapshot), elsewhere },
     unreached: null,
@@ -168,6 +179,11 @@ export async function workFromInputs(
   const last = batch.at(-1);
   return {
     items: [...unfinishedItems, ...batch],
+    metadata: measurement.metadata,
+    plannedSeals: [],
+    activeSegments: snapshot.segments.flatMap(({ state, name }) =>
+      state === 'active' ? name : [],
+    ),
     counts: {
       nextAfter: last ? copyName(last.copy) : null,
       remaining: answer.remaining + ownCopies.length - batch.length,

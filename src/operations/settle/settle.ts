@@ -9,6 +9,7 @@ import { clearLeftOvers } from '../changes/left-overs.js';
 import { openGates } from '../changes/node-gates.js';
 import { checkNodeRoots } from '../nodes/nodes.js';
 import type { CopyToSeal } from './look-at-copy.js';
+import { guardWork } from './metadata-guard.js';
 import type { SettleInput } from './settle-job.js';
 import { settleJob } from './settle-job.js';
 import type { Job } from '../work/job-queue.js';
@@ -29,6 +30,8 @@ export interface SettleRequest {
   readonly inputs: PlanInputs;
   /** Path of a saved plan to follow, instead of planning now. */
   readonly plan: string | null;
+  /** Segments to change even if their metadata looks stale. */
+  readonly trustMetadata?: readonly string[] | undefined;
   readonly apply: boolean;
   readonly all: boolean;
   readonly dropRot: boolean;
@@ -83,13 +86,14 @@ export async function settle(
   try {
     listener.unseen(openedGates.unseen);
     listener.reading?.(openedGates.reading);
-    const work =
+    const planned =
       request.plan === null
         ? await workFromInputs(disk, inputs, openedGates.gates, {
             ...request,
             progress: listener.progress,
           })
         : await workFromPlan(disk, request.plan, inputs.metadata, openedGates.gates);
+    const work = await guardWork(disk, planned, openedGates.gates.values(), request.trustMetadata);
     const results = await sealAll(disk, work, { ...request, quarantine }, listener);
 
     const errors = [...work.errors];

@@ -6,6 +6,7 @@ import type { RangeRule } from '../holdings/held-range.js';
 import { optionsThere } from '../holdings/piece-calls.js';
 import type { Mending } from '../judge/mending.js';
 import { NO_MENDING } from '../judge/mending.js';
+import type { MetadataDoubt } from '../metadata/doubt.js';
 import type { NodeNeeds } from '../repair/mend-limit.js';
 import type { CopyDiagnosis } from '../judge/diagnose-segment.js';
 import type { KeepingPlace, KeptRecords } from './keeping.js';
@@ -54,6 +55,8 @@ export interface StepInputs extends KeepingPlace {
   /** Only some segments were looked at: what a start does to the others is not known. */
   readonly isPart: boolean;
   readonly unlisted: ReadonlyMap<string, Unlisted>;
+  /** By segment. */
+  readonly doubts: ReadonlyMap<string, MetadataDoubt>;
   /** Of the copies that were being restored. */
   readonly restoring: ReadonlyMap<CopyDiagnosis, BegunRestore>;
   /** Directories of copies that were kept before, as they are now. */

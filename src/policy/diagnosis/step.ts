@@ -1,6 +1,7 @@
 import type { GivenOption } from '../command-call.js';
 import type { CopyDiagnosis, SegmentDiagnosis } from '../judge/diagnose-segment.js';
 import type { Need } from '../judge/need.js';
+import type { MetadataDoubt } from '../metadata/doubt.js';
 import type { StartLoss } from './start-losses.js';
 
 /** What there is to do, in the order in which it is done; `malachi explain` tells of each. */
@@ -74,6 +75,8 @@ export interface Step {
   readonly fetch?: { readonly from: string; readonly to: string };
   readonly choices?: readonly Choice[];
   readonly cause?: StepCause;
+  /** For `retake`: why the metadata of these segments may be stale. */
+  readonly doubt?: MetadataDoubt;
   /** Of filling: how many records are given up, and how many whole ones behind them can be read again. */
   readonly lostRecords?: bigint;
   readonly keptRecords?: bigint;

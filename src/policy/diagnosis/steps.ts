@@ -12,16 +12,21 @@ import type { CopyDiagnosis, SegmentDiagnosis } from '../judge/diagnose-segment.
 import { copiesToKeep, recordWords } from './keeping.js';
 import { addMending, unitedSegments } from './mending-steps.js';
 import type { Need } from '../judge/need.js';
+import { guardStep } from '../metadata/guard-steps.js';
 import { startLosses } from './start-losses.js';
 import { APPLY, byHost, optionsOn } from './step-inputs.js';
 import type { StepInputs } from './step-inputs.js';
 import type { Step, StepKind } from './step.js';
-import { copiesThatNeed, copiesWhere, obstaclesTo, StepList } from './step.js';
+import { copiesThatNeed, copiesWhere, obstaclesTo, replicasOf, StepList } from './step.js';
 import { addFinishing } from './finishing.js';
 import { backupCommands } from './backup-commands.js';
 
 /** Plans the way to a healthy cluster; empty if it is one. Where something is not known yet, it ends in another diagnosis. */
 export function planSteps(diagnoses: readonly SegmentDiagnosis[], plan: StepInputs): Step[] {
+  return listSteps(diagnoses, plan).map((step) => guardStep(step, plan.doubts));
+}
+
+function listSteps(diagnoses: readonly SegmentDiagnosis[], plan: StepInputs): Step[] {
   const steps = new StepList();
   const again = (kind: StepKind, flags: readonly string[] = [], nextPlan = plan): Step[] => {
     if (steps.all.some((step) => step.kind !== 'look')) addInventories(steps, nextPlan);
@@ -114,6 +119,12 @@ function addQuestions(
 ): void {
   const commands = takingMetadata(plan);
   if (plan.metadata.length === 0) steps.add('metadata', { commands });
+  const unquestioned = segments.filter(({ copies }) =>
+    copies.every(({ need }) => need !== 'retake'),
+  );
+  for (const [doubt, group] of groupBy(unquestioned, ({ segment }) => plan.doubts.get(segment))) {
+    if (doubt) steps.addFor('retake', replicasOf(group), { commands, doubt });
+  }
   for (const [isUnowned, group] of groupBy(segments, ({ unowned }) => unowned.length > 0)) {
     steps.addFor('retake', copiesThatNeed(group, 'retake'), {
       commands,

@@ -87,6 +87,8 @@ export function clusterDocument({
   notKnown,
   filled,
   kept,
+  leftovers,
+  earlierBackups,
   steps,
 }: Diagnosis): object {
   return {
@@ -96,6 +98,8 @@ export function clusterDocument({
     ...(notKnown && { notKnown }),
     filled,
     kept,
+    ...(leftovers && { leftovers }),
+    ...(earlierBackups && { earlierBackups }),
     steps: steps.map(stepAnswer),
   };
 }

@@ -7,14 +7,34 @@ import type { SegmentDiagnosis } from '../../policy/judge/diagnose-segment.js';
 import { count, stretchesText, SHOWN_LOSSES, number } from '../../basics/counting.js';
 import { givenUpLines } from '../../policy/findings/given-up.js';
 import { SEGMENT_FINDINGS } from '../../policy/findings/kinds.js';
-import { sentenceList } from '../words.js';
+import { firstOf, sentenceList } from '../words.js';
 import { withoutSentences } from './step-text.js';
 
 const SHOWN_KEPT = 3;
 
 /** What is worth knowing of a cluster, healthy or not: a sentence or two each. */
 export function remarksOf(diagnosis: Diagnosis): string[] {
-  return [...pastLossRemarks(diagnosis), ...nodeRemarks(diagnosis), ...backfillRemarks(diagnosis)];
+  return [
+    ...pastLossRemarks(diagnosis),
+    ...leftoverRemarks(diagnosis),
+    ...nodeRemarks(diagnosis),
+    ...backfillRemarks(diagnosis),
+  ];
+}
+
+function leftoverRemarks({ leftovers, earlierBackups }: Diagnosis): string[] {
+  const list = (names: readonly string[]): string =>
+    sentenceList(firstOf(names, SHOWN_KEPT, (rest) => `${number(rest)} more`));
+  const remarks: string[] = [];
+  if (leftovers)
+    remarks.push(
+      `Expired or purged, but still on disk: ${list(leftovers)}. Running nodes delete such copies.`,
+    );
+  if (earlierBackups)
+    remarks.push(
+      `Ignored backups whose timestamps suggest a deleted segment of the same name: ${list(earlierBackups)}.`,
+    );
+  return remarks;
 }
 
 /** More missing copies than these are a lost disk, which takes long to fill while all nodes stand still. */

@@ -1,5 +1,6 @@
 import type { ShownStep } from '../../html-report/data/model.js';
 import type { Step, StepKind, StepCause } from '../../policy/diagnosis/step.js';
+import { DOUBT_TEXT } from '../../policy/metadata/doubt.js';
 import { number } from '../../basics/counting.js';
 import { groupBy } from '../../basics/lists.js';
 import { renderWords } from '../command-line.js';
@@ -22,7 +23,10 @@ const NO_NODE = 'If none runs: malachi explain retake.';
 
 /** What each kind of step is, in a sentence or two. */
 const TEXT_OF: Readonly<Record<StepKind, (words: Words, step: Step) => string>> = {
-  retake: ({ segments }, { cause }) => retakeText(segments, cause),
+  retake: ({ segments }, { cause, doubt }) =>
+    doubt
+      ? `Refresh the metadata from a running node, then run malachi diagnose again: ${segments} ${DOUBT_TEXT[doubt]}. If the result is the same, continue with the next step. ${NO_NODE}`
+      : retakeText(segments, cause),
   metadata: ({ segments }) =>
     segments === ''
       ? `Take the metadata from a node that runs: without it nobody knows whether the copies are complete. ${NO_NODE}`

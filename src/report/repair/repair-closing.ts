@@ -145,7 +145,7 @@ function summaryLine(
   { segments, copies }: RepairTally,
   view: ChangeView,
 ): string {
-  if (copies === summary.skipped) return 'No copy to repair was found.';
+  if (copies === 0) return 'No copy to repair was found.';
   const head = `${count(copies, 'copy', 'copies')} of ${count(segments, 'segment')}`;
   return `${dryRunHead(view, ':')}${head}${outcomesText(REPAIR_OUTCOMES, MENDS, summary, view)}.`;
 }

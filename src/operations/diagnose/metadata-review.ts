@@ -1,0 +1,111 @@
+import type { Snapshot } from '../../control-plane/snapshot.js';
+import type { Disk } from '../../disk/disk.js';
+import type { KeptRecords } from '../../policy/diagnosis/keeping.js';
+import type { Unlisted } from '../../policy/diagnosis/step-inputs.js';
+import { recordsAmong } from '../../policy/findings/segments/unowned.js';
+import type { ComparedFacts } from '../../policy/judge/copy-state.js';
+import type { SegmentDiagnosis } from '../../policy/judge/diagnose-segment.js';
+import { MetadataCheck } from '../../policy/metadata/check-metadata.js';
+import type { MetadataDoubt } from '../../policy/metadata/doubt.js';
+import { isOfEarlierSegment } from '../../policy/metadata/earlier-backup.js';
+import type { CopyToCompare } from '../compare/copy-location.js';
+import { directoriesOf } from '../compare/copy-location.js';
+import { probeCopy } from '../nodes/cluster-files.js';
+import type { LocatedSegment } from './second-look.js';
+import type { DiagnoseRequest } from './survey.js';
+
+interface MetadataFindings {
+  readonly doubts: Map<string, MetadataDoubt>;
+  readonly unlisted: Map<string, Unlisted>;
+  /** Expired or purged segments that a node has not deleted yet. */
+  readonly leftovers: Set<string>;
+}
+
+/** Collects the input of the metadata check during a survey, from log directories and inventories. */
+export class MetadataReview {
+  /** Only unhealthy segments and their successors are stored. */
+  readonly #locations = new Map<string, readonly CopyToCompare[]>();
+  readonly #populatedNodes = new Set<string>();
+
+  /** Returns the request to pass to the survey. */
+  observe(request: DiagnoseRequest): DiagnoseRequest {
+    let wasHealthy = true;
+    return {
+      ...request,
+      onCompared: (examined, healthy) => {
+        const { segment, copies } = examined;
+        if (!healthy || !wasHealthy) this.#locations.set(segment.segment, copies);
+        wasHealthy = healthy;
+        for (const copy of copies) if (exists(copy)) this.#populatedNodes.add(copy.node);
+        request.onCompared?.(examined, healthy);
+      },
+    };
+  }
+
+  findings(
+    disk: Disk,
+    snapshot: Snapshot | null,
+    unhealthy: readonly ComparedFacts[],
+  ): MetadataFindings {
+    const findings: MetadataFindings = {
+      doubts: new Map(),
+      unlisted: new Map(),
+      leftovers: new Set(),
+    };
+    if (!snapshot || unhealthy.length === 0) return findings;
+    const locationsOf = (segment: string) => this.#locations.get(segment) ?? [];
+    const check = new MetadataCheck(snapshot, {
+      segments: this.#locations.keys(),
+      copiesOf: (segment) =>
+        locationsOf(segment)
+          .filter(exists)
+          .map((copy) => probeCopy(disk, copy.node, directoriesOf([copy])[0] ?? null)),
+      missingOn: (segment) =>
+        locationsOf(segment).flatMap(({ node, place }) =>
+          place.kind === 'missing' && this.#populatedNodes.has(node) ? node : [],
+        ),
+    });
+    for (const { segment, unowned, copies } of unhealthy) {
+      // Copies on other hosts cannot be probed, but their inventories list the offsets.
+      const hasUnowned = unowned && recordsAmong(unowned, copies).length > 0;
+      const doubt = check.doubtAbout(segment) ?? (hasUnowned ? 'unowned' : null);
+      const unlisted = check.whyUnlisted(segment);
+      if (doubt !== null) findings.doubts.set(segment, doubt);
+      if (unlisted !== null) findings.unlisted.set(segment, unlisted);
+      if (check.isLeftover(segment)) findings.leftovers.add(segment);
+    }
+    return findings;
+  }
+}
+
+function exists({ place }: CopyToCompare): boolean {
+  return place.kind === 'directory' || place.kind === 'inventory';
+}
+
+/** Until the metadata is refreshed, a doubtful entry justifies no change. */
+export function withDoubt(
+  diagnosis: SegmentDiagnosis,
+  doubt: MetadataDoubt | undefined,
+): SegmentDiagnosis {
+  if (doubt !== 'expired' && doubt !== 'reused') return diagnosis;
+  const copies = diagnosis.copies.map((copy) =>
+    copy.need === 'repair' ||
+    copy.need === 'settle' ||
+    (copy.need === 'keep' && copy.status === 'missing')
+      ? { ...copy, need: 'retake' as const }
+      : copy,
+  );
+  const isGone = copies.every(({ status }) => status === 'missing');
+  return { ...diagnosis, copies, ...(isGone && { lost: [] }) };
+}
+
+export function isEarlierBackup(
+  disk: Disk,
+  backup: KeptRecords,
+  { locations }: LocatedSegment,
+  openedAt: bigint | null,
+): boolean {
+  const [current = null] = directoriesOf(locations.filter(({ isStray }) => !isStray));
+  const startedAt = openedAt ?? probeCopy(disk, 'cluster', current).firstTimestamp();
+  return isOfEarlierSegment(backup, probeCopy(disk, 'backup', backup.directory), startedAt);
+}

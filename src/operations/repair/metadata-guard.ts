@@ -1,0 +1,65 @@
+import type { Snapshot } from '../../control-plane/snapshot.js';
+import type { Disk } from '../../disk/disk.js';
+import { MetadataCheck } from '../../policy/metadata/check-metadata.js';
+import { refusalText } from '../../policy/metadata/doubt.js';
+import { NOTHING_JUDGED } from '../judging/judged-segment.js';
+import type { RepairTask } from '../judging/repair-task.js';
+import { clusterFiles, metadataProblem } from '../nodes/cluster-files.js';
+import type { NodeToRepair } from './plan-tasks.js';
+import type { PlannedSegment } from './segment-answer.js';
+import { planOf } from './segment-answer.js';
+
+export type MetadataGuard = (task: RepairTask, plan: PlannedSegment) => PlannedSegment;
+
+/** Returns a filter that cancels plans based on doubtful metadata, and reports the segments that are left unrepaired. */
+export function metadataGuard(
+  disk: Disk,
+  snapshot: Snapshot | null,
+  nodes: readonly NodeToRepair[],
+  trusted: readonly string[] = [],
+): MetadataGuard {
+  if (!snapshot) return (_, plan) => reportOutOfSync(plan);
+  const listings = new Map(
+    nodes.flatMap(({ gate, listing }) => (listing ? [[gate.node, listing]] : [])),
+  );
+  const check = new MetadataCheck(snapshot, clusterFiles(disk, listings));
+  return (task, plan) => {
+    const { segment } = task;
+    if (check.whyUnlisted(segment) !== null && !check.isLeftover(segment)) {
+      return withProblem(
+        plan,
+        `${segment} is not in the metadata and was not checked. Refresh the metadata with "malachi metadata"`,
+      );
+    }
+    const isIntact =
+      plan.mends.every((mend) => mend === null) &&
+      plan.segment.copies.every(({ outcome }) => outcome === 'whole' || outcome === 'skipped');
+    const doubt = isIntact || trusted.includes(segment) ? null : check.doubtAbout(segment);
+    if (doubt === null) return plan;
+    const copies = task.copies.map((copy) => ({ ...copy, skipped: 'the metadata may be stale' }));
+    const entry = snapshot.byName.get(segment) ?? null;
+    const skipped = planOf({ ...task, copies }, entry, { ok: true, value: NOTHING_JUDGED });
+    const problems = [...plan.problems, ...plan.segment.copies.flatMap(({ error }) => error ?? [])];
+    return withProblem({ ...skipped, problems }, refusalText(segment, doubt));
+  };
+}
+
+/** Without metadata, a truncated copy cannot be distinguished from an overrun on the other replicas. */
+function reportOutOfSync(plan: PlannedSegment): PlannedSegment {
+  const { segment, copies } = plan.segment;
+  const counts = copies.flatMap(({ outcome, records }) =>
+    outcome === 'skipped' ? 0n : (records ?? []),
+  );
+  const isReported = copies.some(
+    ({ outcome }) => outcome === 'incomplete' || outcome === 'conflict',
+  );
+  if (isReported || new Set(counts).size < 2) return plan;
+  return withProblem(
+    plan,
+    `${segment}: the copies have different lengths (${counts.join(', ')} records). Add --metadata to resync them`,
+  );
+}
+
+function withProblem(plan: PlannedSegment, message: string): PlannedSegment {
+  return { ...plan, problems: [...plan.problems, metadataProblem(plan.segment.segment, message)] };
+}

@@ -1,0 +1,51 @@
+import type { Disk } from '../../disk/disk.js';
+import { RefusedError } from '../../errors.js';
+import { MetadataCheck } from '../../policy/metadata/check-metadata.js';
+import { checkSeal } from '../../policy/metadata/check-seal.js';
+import type { MetadataDoubt } from '../../policy/metadata/doubt.js';
+import { DOUBT_TEXT, refusalText } from '../../policy/metadata/doubt.js';
+import type { NodeGate } from '../changes/node-gates.js';
+import { RootListing } from '../copies/root-listing.js';
+import { ANY_FORMAT } from '../inventory/take-inventory.js';
+import { clusterFiles, metadataProblem } from '../nodes/cluster-files.js';
+import type { CopyToSeal } from './look-at-copy.js';
+import type { SettleWork } from './settle-work.js';
+
+/** Refuses the copies whose seal is doubtful, and reports active segments that may have been sealed since. */
+export async function guardWork(
+  disk: Disk,
+  work: SettleWork,
+  gates: Iterable<NodeGate>,
+  trusted: readonly string[] = [],
+): Promise<SettleWork> {
+  const listings = new Map<string, RootListing>();
+  for (const { node, realRoot, readable } of gates) {
+    if (readable) listings.set(node, await RootListing.of(disk, realRoot, ANY_FORMAT));
+  }
+  const files = clusterFiles(disk, listings);
+  const check = work.metadata && new MetadataCheck(work.metadata, files);
+  const planned = new Map(work.plannedSeals.map((context) => [context.segment, context]));
+  const doubtAbout = ({ segment, seal }: CopyToSeal): MetadataDoubt | null => {
+    if (trusted.includes(segment)) return null;
+    if (check) return check.doubtAbout(segment);
+    const context = planned.get(segment);
+    return context ? checkSeal(seal, context, files.copiesOf) : null;
+  };
+  const items = work.items.map((item) => {
+    const doubt = item.obstacle ? null : doubtAbout(item.copy);
+    if (doubt === null) return item;
+    return {
+      ...item,
+      obstacle: new RefusedError('EMETADATA', refusalText(item.copy.segment, doubt)),
+    };
+  });
+  const rolled = work.activeSegments
+    .filter((name) => !trusted.includes(name) && check?.doubtAbout(name) === 'rolled')
+    .map((name) =>
+      metadataProblem(
+        name,
+        `${name} ${DOUBT_TEXT.rolled}. Refresh the metadata with "malachi metadata"`,
+      ),
+    );
+  return { ...work, items, errors: [...work.errors, ...rolled] };
+}

@@ -1,0 +1,95 @@
+import { compareSegmentIds } from '../../control-plane/copy-key.js';
+import type { ListedSegment, SealedSegment } from '../../control-plane/listed-segment.js';
+import type { Snapshot } from '../../control-plane/snapshot.js';
+import type { SegmentId } from '../../format/layout/names.js';
+import { parseSegmentName } from '../../format/layout/names.js';
+import type { Unlisted } from '../diagnosis/step-inputs.js';
+import { sealOf } from '../judge/seal-decision.js';
+import type { CopyProbe } from './check-seal.js';
+import { checkSeal, sealContextOf } from './check-seal.js';
+import type { MetadataDoubt } from './doubt.js';
+
+/** The segment directories of the given nodes. */
+export interface ClusterFiles {
+  /** Includes every segment on disk that the metadata does not list. May contain duplicates. */
+  readonly segments: Iterable<string>;
+  readonly copiesOf: (segment: string) => readonly CopyProbe[];
+  /** Nodes that have other segments but not this one. An empty volume is no sign of retention. */
+  readonly missingOn: (segment: string) => readonly string[];
+}
+
+/** Checks, per segment, whether saved metadata still describes the files. */
+export class MetadataCheck {
+  readonly #snapshot: Snapshot;
+  readonly #files: ClusterFiles;
+  /** By range. */
+  readonly #oldest = new Map<string, ListedSegment>();
+  /** By range and by topic. */
+  readonly #newest = new Map<string, ListedSegment>();
+  /** Ranges with an unlisted new segment, and topics with an unlisted new range (a split or merge). */
+  readonly #advanced = new Set<string>();
+  readonly #expired = new Set<string>();
+
+  constructor(snapshot: Snapshot, files: ClusterFiles) {
+    this.#snapshot = snapshot;
+    this.#files = files;
+    // Retention removes the segments of a range in order, so only a prefix can have expired.
+    let isPrefix = false;
+    for (const entry of snapshot.segments) {
+      const range = rangeKey(entry);
+      if (!this.#oldest.has(range)) {
+        this.#oldest.set(range, entry);
+        isPrefix = true;
+      }
+      this.#newest.set(range, entry).set(entry.topic, entry);
+      if (entry.state === 'sealed' && entry.length === 0n) continue;
+      isPrefix &&= entry.state === 'sealed' && this.#isMostlyMissing(entry);
+      if (isPrefix) this.#expired.add(entry.name);
+    }
+    for (const name of files.segments) {
+      const id = this.whyUnlisted(name) === 'newer' ? parseSegmentName(name) : null;
+      if (id) this.#advanced.add(this.#newest.has(rangeKey(id)) ? rangeKey(id) : id.topic);
+    }
+  }
+
+  /** Returns why a listed segment's entry may be stale. May read records: skip it for healthy segments. */
+  doubtAbout(segment: string): MetadataDoubt | null {
+    const entry = this.#snapshot.byName.get(segment);
+    if (!entry) return null;
+    if (entry.state === 'active')
+      return this.#advanced.has(rangeKey(entry)) || this.#advanced.has(entry.topic)
+        ? 'rolled'
+        : null;
+    if (this.#expired.has(segment)) return 'expired';
+    return checkSeal(sealOf(entry), sealContextOf(entry, this.#snapshot), this.#files.copiesOf);
+  }
+
+  /** Returns `null` for a listed segment and for an invalid name. */
+  whyUnlisted(segment: string): Unlisted | null {
+    const id = this.#snapshot.byName.has(segment) ? null : parseSegmentName(segment);
+    if (!id) return null;
+    const newest = this.#newest.get(rangeKey(id)) ?? this.#newest.get(id.topic);
+    if (!newest) return 'topic';
+    return compareSegmentIds(id, newest) > 0 ? 'newer' : 'older';
+  }
+
+  /**
+   * Whether retention or a purge removed the segment from the metadata. The oldest listed segment must be on disk:
+   * otherwise the range may have expired completely and restarted at segment 0.
+   */
+  isLeftover(segment: string): boolean {
+    const id = parseSegmentName(segment);
+    const oldest = id && this.#oldest.get(rangeKey(id));
+    if (!oldest || id.segment >= oldest.segment) return false;
+    return this.#files.copiesOf(oldest.name).length > 0 && !this.#expired.has(oldest.name);
+  }
+
+  #isMostlyMissing({ name, replicaSet }: SealedSegment): boolean {
+    const missing = this.#files.missingOn(name).filter((node) => replicaSet.includes(node));
+    return missing.length * 2 > replicaSet.length;
+  }
+}
+
+function rangeKey({ topic, range }: SegmentId): string {
+  return `${topic}/${range}`;
+}

@@ -1,0 +1,22 @@
+/** Why the metadata entry of a segment may be stale. */
+export type MetadataDoubt = 'rolled' | 'expired' | 'reused' | 'unowned';
+
+export const TRUST_FLAG = '--trust-metadata';
+
+/** Each text follows the name of one or more segments. */
+export const DOUBT_TEXT: Readonly<Record<MetadataDoubt, string>> = {
+  rolled: 'may have been sealed since the metadata was saved (a newer segment exists on disk)',
+  expired:
+    'may have expired since the metadata was saved (oldest in the range, and missing on most or all replicas)',
+  reused:
+    'may have been deleted and recreated since the metadata was saved (the first record is newer than the seal)',
+  unowned:
+    'may have a wrong sealed length (the metadata assigns the following offsets to no segment)',
+};
+
+export function refusalText(segment: string, doubt: MetadataDoubt): string {
+  return (
+    `${segment} ${DOUBT_TEXT[doubt]}. Refresh the metadata with "malachi metadata". ` +
+    `If the metadata is current, add ${TRUST_FLAG} ${segment}`
+  );
+}
