@@ -33,6 +33,8 @@ import { doubtsOnPace, recordsOnlyKept } from './second-look.js';
 import type { DiagnoseRequest, Survey } from './survey.js';
 import { survey } from './survey.js';
 import { isBadSector } from '../work/bad-sectors.js';
+import type { FilelessSegment } from './observations.js';
+import { NO_START } from '../copies/boot-markers.js';
 
 export type { DiagnoseRequest } from './survey.js';
 
@@ -52,6 +54,8 @@ export interface Diagnosis {
   readonly lagging: readonly string[];
   /** What inventories leave open of those; absent if nothing. */
   readonly notKnown?: readonly SegmentNotKnown[];
+  /** Active segments with no log file on any replica; absent if there are none. */
+  readonly activeWithoutFiles?: readonly FilelessSegment[];
   /** Offsets whose records were given up, and have empty ones in their places. */
   readonly filled: Survey['filled'];
   readonly kept: readonly KeptRecords[];
@@ -149,6 +153,8 @@ export async function diagnose(
     return diagnoseSegment(facts, mending);
   });
   const segments = (backfill ? diagnoses.map(withBackfills) : diagnoses).sort(compareGravity);
+  const { volumes, shards, fileless } = cluster.placement;
+  const unverifiedEnds = notKnown.filter(({ what }) => what === 'same_records');
   const steps = planSteps(segments, {
     ...cluster,
     inputs: request.inputs ?? inputsOf(request),
@@ -163,6 +169,12 @@ export async function diagnose(
     ...findings,
     outside,
     kept: keptRecords,
+    swapped: request.segments ? [] : volumes.swapped(),
+    misplaced: shards.misplaced(),
+    badMarkers: comparison.errors.flatMap(({ code, message }) =>
+      code === NO_START ? message : [],
+    ),
+    unverifiedEnds,
     badSectorFiles: comparison.errors.filter(isBadSector).map(({ path }) => path),
     keptAlready: isApart ? new Set() : keptAlready(disk, copiesKept, segments),
     run: stampOf(new Date()),
@@ -179,6 +191,7 @@ export async function diagnose(
     without,
     lagging,
     ...(notKnown.length > 0 && { notKnown }),
+    ...(fileless.length > 0 && { activeWithoutFiles: fileless }),
     filled: cluster.filled,
     kept: keptRecords,
     ...(leftovers.size > 0 && { leftovers: [...leftovers] }),

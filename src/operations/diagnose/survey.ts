@@ -25,6 +25,7 @@ import type { Progress } from '../work/progress.js';
 import { readAnswer } from '../work/stream.js';
 import { runningNodes } from './second-look.js';
 import type { LocatedSegment } from './second-look.js';
+import { Placement, writingNodes } from './observations.js';
 
 export interface DiagnoseRequest extends Pick<ListOptions, 'onInventories' | 'drawn'> {
   readonly nodes: readonly NodeRoot[];
@@ -54,6 +55,7 @@ export interface Survey extends Pick<
   StepInputs,
   'nodes' | 'absent' | 'running' | 'emptyNodes' | 'isApart' | 'mendings' | 'rule'
 > {
+  readonly placement: Placement;
   readonly comparison: ComparisonEnd;
   /** Those whose log roots have nothing in them that a node writes. */
   readonly bareNodes: readonly { readonly node: string }[];
@@ -85,6 +87,7 @@ export async function survey(
   const runs = (node: string): boolean => request.running === true || seenRunning.includes(node);
   const problems: Problem[] = [];
   const heads: InventoryHead[] = [];
+  const placement = new Placement();
   const presence = new Presence();
   const unhealthy: ComparedFacts[] = [];
   const lagging: LocatedSegment[] = [];
@@ -122,6 +125,10 @@ export async function survey(
       const healthy = isHealthy(facts, mending);
       request.onCompared?.(examination, healthy);
       presence.add(facts, healthy);
+      const listed = snapshot?.byName.get(name);
+      if (listed) placement.add(listed, facts, examination);
+      if (!healthy && listed?.state !== 'sealed' && ![...copies.keys()].every(runs))
+        seenRunning.push(...writingNodes(disk, examination));
       const lags = !healthy && [...copies.keys()].every(runs) && onlyLags(facts, mending);
       if (!healthy) {
         if (lags) lagging.push({ ...facts, locations: examination.copies });
@@ -153,6 +160,7 @@ export async function survey(
   ];
   return {
     comparison,
+    placement,
     unhealthy,
     mendings,
     lagging,

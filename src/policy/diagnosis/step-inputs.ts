@@ -11,6 +11,8 @@ import type { NodeNeeds } from '../repair/mend-limit.js';
 import type { CopyDiagnosis } from '../judge/diagnose-segment.js';
 import type { KeepingPlace, KeptRecords } from './keeping.js';
 import type { DueCopy } from './step.js';
+import type { SegmentStretch } from '../holdings/stretches.js';
+import type { MisplacedCopy, SwappedVolume } from './placement.js';
 
 /** What is known of the quarantine entry from which a copy was being restored. */
 export type BegunRestore =
@@ -50,6 +52,12 @@ export interface StepInputs extends KeepingPlace {
   readonly overLimit: readonly NodeNeeds[];
   /** Nodes that should have copies, and have none at all. */
   readonly emptyNodes: readonly string[];
+  readonly swapped: readonly SwappedVolume[];
+  readonly misplaced: readonly MisplacedCopy[];
+  /** A message for each marker file that prevents a node from starting. */
+  readonly badMarkers: readonly string[];
+  /** Offsets at which the inventories of running nodes do not show that the copies agree. */
+  readonly unverifiedEnds: readonly SegmentStretch[];
   /** Given nodes that no replica set has. */
   readonly strangers: readonly string[];
   /** Only some segments were looked at: what a start does to the others is not known. */

@@ -3,6 +3,7 @@ import type { CopyDiagnosis, SegmentDiagnosis } from '../judge/diagnose-segment.
 import type { Need } from '../judge/need.js';
 import type { MetadataDoubt } from '../metadata/doubt.js';
 import type { StartLoss } from './start-losses.js';
+import type { SwappedVolume } from './placement.js';
 
 /** What there is to do, in the order in which it is done; `malachi explain` tells of each. */
 export const STEP_KINDS = [
@@ -75,6 +76,10 @@ export interface Step {
   readonly fetch?: { readonly from: string; readonly to: string };
   readonly choices?: readonly Choice[];
   readonly cause?: StepCause;
+  /** For a `look` step that corrects the log directory: copies outside their shard, or malformed marker files. */
+  readonly layout?: 'misplaced' | 'markers';
+  /** For a `volume` step: the log directories that appear to belong to other nodes. */
+  readonly swapped?: readonly SwappedVolume[];
   /** For `retake`: why the metadata of these segments may be stale. */
   readonly doubt?: MetadataDoubt;
   /** Of filling: how many records are given up, and how many whole ones behind them can be read again. */

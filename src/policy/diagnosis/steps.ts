@@ -20,6 +20,7 @@ import type { Step, StepKind } from './step.js';
 import { copiesThatNeed, copiesWhere, obstaclesTo, replicasOf, StepList } from './step.js';
 import { addFinishing } from './finishing.js';
 import { backupCommands } from './backup-commands.js';
+import { addMoves, withExactEnds } from './evidence-steps.js';
 
 /** Plans the way to a healthy cluster; empty if it is one. Where something is not known yet, it ends in another diagnosis. */
 export function planSteps(diagnoses: readonly SegmentDiagnosis[], plan: StepInputs): Step[] {
@@ -29,21 +30,33 @@ export function planSteps(diagnoses: readonly SegmentDiagnosis[], plan: StepInpu
 function listSteps(diagnoses: readonly SegmentDiagnosis[], plan: StepInputs): Step[] {
   const steps = new StepList();
   const again = (kind: StepKind, flags: readonly string[] = [], nextPlan = plan): Step[] => {
-    if (steps.all.some((step) => step.kind !== 'look')) addInventories(steps, nextPlan);
+    const hasChanges = steps.all.some((step) => step.kind !== 'look' || step.layout);
+    if (hasChanges || plan.unverifiedEnds.length > 0)
+      addInventories(steps, withExactEnds(nextPlan));
     steps.add(kind, diagnosing(steps, flags, plan));
     return steps.all;
   };
   const asNow = plan.running.length === plan.nodes.size + plan.absent.length ? ['--running'] : [];
+  const { swapped, badMarkers } = plan;
+  if (swapped.length > 0) steps.add('volume', { nodes: swapped.map(({ node }) => node), swapped });
+  if (badMarkers.length > 0) steps.add('look', { layout: 'markers', obstacles: badMarkers });
   const newerSegments = diagnoses.filter(({ segment }) => plan.unlisted.get(segment) === 'newer');
   if (newerSegments.length > 0) {
     addListing(steps, newerSegments, true, plan);
     return again('diagnose', asNow);
   }
   let segments = diagnoses.filter(({ segment }) => plan.unlisted.get(segment) !== 'topic');
-  if (hindersWork(segments, plan)) {
+  if (
+    hindersWork(segments, plan) ||
+    plan.misplaced.some(({ node }) => plan.running.includes(node))
+  ) {
     steps.add('retake', { cause: 'running', commands: takingMetadata(plan) });
     steps.add('stop', { nodes: plan.running });
     addAbsent(steps, segments, plan);
+    return again('diagnose');
+  }
+  if (plan.misplaced.length > 0) {
+    addMoves(steps, plan);
     return again('diagnose');
   }
   addQuestions(steps, diagnoses, plan);
@@ -58,7 +71,8 @@ function listSteps(diagnoses: readonly SegmentDiagnosis[], plan: StepInputs): St
   const suspects = new Set([...plan.overLimit.map(({ node }) => node), ...plan.emptyNodes]);
   if (suspects.size > 0) steps.add('volume', { nodes: [...suspects] });
   addRescue(steps, plan);
-  if (diagnoses.length + steps.all.length === 0) return [];
+  if (diagnoses.length + steps.all.length === 0)
+    return plan.unverifiedEnds.length > 0 ? again('check', ['--running']) : [];
 
   const unions = new Set(unitedSegments(segments, plan));
   const loses = startLosses(segments, unions);

@@ -31,14 +31,22 @@ export function headlineText({ verdict, loss }: Headline): string {
 
 /** That no copy needs anything does not make a cluster healthy. */
 function withoutNeeds(
-  { summary, steps, kept, errors, notKnown }: Diagnosis,
+  { summary, steps, kept, errors, notKnown, activeWithoutFiles }: Diagnosis,
   total: string,
 ): Headline {
   const doubt = (verdict: string): Headline => ({ tone: 'unknown', verdict });
   if (kept.length > 0)
     return doubt(`The copies of ${total} agree, but kept ones have other records`);
-  if (summary.isHealthy && notKnown)
+  if (steps.some(({ layout }) => layout))
+    return { tone: 'bad', verdict: `No damage in ${total}, but a log directory needs attention` };
+  if (notKnown?.some(({ what }) => what !== 'keeps_up'))
     return doubt(`No damage in ${total}; whether all copies agree is not known`);
+  if (summary.isHealthy && activeWithoutFiles)
+    return doubt(
+      `No damage in ${total}, but ${count(activeWithoutFiles.length, 'active segment has', 'active segments have')} no files`,
+    );
+  if (summary.isHealthy && notKnown)
+    return doubt(`No damage in ${total}; the copies agree, but replication lag is not known`);
   if (summary.isHealthy) return { tone: 'good', verdict: `Healthy: ${total}, nothing to do` };
   if (summary.segments === 0)
     return { tone: 'bad', verdict: 'No copy was found, so nothing can be said' };

@@ -64,9 +64,22 @@ export function pastLossRemarks({ filled, kept, steps }: Diagnosis): string[] {
   return remarks;
 }
 
+function filelessRemarks({ activeWithoutFiles = [] }: Diagnosis): string[] {
+  if (activeWithoutFiles.length === 0) return [];
+  const names = activeWithoutFiles.map(({ segment, openedAt }) =>
+    openedAt === null ? segment : `${segment} (opened at ${rfc3339(openedAt) ?? openedAt})`,
+  );
+  return [
+    `No replica has a log file for ${sentenceList(firstOf(names, SHOWN_LOSSES, (rest) => `${rest} more (see --json)`))}. ` +
+      'This is normal for an active segment that has received no records. ' +
+      'Any records produced since the segment was opened are lost, and the nodes will reuse their offsets.',
+  ];
+}
+
 /** Nodes that run, and those that are done without. */
-export function nodeRemarks({ running, without, lagging, notKnown, steps }: Diagnosis): string[] {
-  const remarks: string[] = [];
+export function nodeRemarks(diagnosis: Diagnosis): string[] {
+  const { running, without, lagging, notKnown, steps } = diagnosis;
+  const remarks = filelessRemarks(diagnosis);
   if (running.length > 0) remarks.push(`Running: ${sentenceList(running)}.`);
   if (lagging.length > 0) {
     remarks.push(

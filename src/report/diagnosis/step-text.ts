@@ -34,14 +34,17 @@ const TEXT_OF: Readonly<Record<StepKind, (words: Words, step: Step) => string>> 
   stop: ({ nodes }) =>
     `Stop ${nodes}, and every other node that runs: no copy is changed under a node that runs.`,
   look: ({ nodes, segments, obstacles }, step) =>
-    obstacles === null
+    layoutText(step, nodes, segments) ??
+    (obstacles === null
       ? `Take an inventory (correct the log root if it is elsewhere)${fetchText(step)}. Its copies may have records that no other has: a start would put them at risk.`
-      : `Mend what keeps the copies of ${segments} on ${nodes} from being read or changed${obstacles}.`,
+      : `Mend what keeps the copies of ${segments} on ${nodes} from being read or changed${obstacles}.`),
   finish: ({ segments, at, obstacles }) =>
     `Finish what was cut short on ${segments}${at}: what else there is to do can only be told then.` +
     (obstacles === null ? '' : ` In the way${obstacles}.`),
-  volume: ({ nodes }) =>
-    `See whether the right volume is mounted for ${nodes}: all copies there are missing, or very many are damaged. If it is, go on; if not, mount it and begin again.`,
+  volume: ({ nodes }, { swapped }) =>
+    swapped
+      ? swappedText(swapped)
+      : `See whether the right volume is mounted for ${nodes}: all copies there are missing, or very many are damaged. If it is, go on; if not, mount it and begin again.`,
   rescue: ({ segments }) =>
     `Rescue the records of ${segments} that only kept copies still have: this prints them.`,
   keep: ({ segments }) => `Keep the copies of ${segments}: they may have the last of some records.`,
@@ -93,6 +96,25 @@ function retakeText(segments: string, cause: StepCause | undefined): string {
     case undefined:
       return `${RETAKE}: all copies of ${segments} agree with each other, and not with it. ${BEGIN_AGAIN}`;
   }
+}
+
+function layoutText(
+  { layout, obstacles = [] }: Step,
+  nodes: string,
+  segments: string,
+): string | null {
+  if (layout === 'markers') return `Correct the marker files. ${someOf(obstacles)}.`;
+  return layout === 'misplaced'
+    ? `Move ${segments} into the topic's shard directory before you start ${nodes}. The node ignores copies outside that directory.`
+    : null;
+}
+
+function swappedText(swapped: NonNullable<Step['swapped']>): string {
+  const matches = swapped.map(({ node, owner }) => `${node} has the segments of ${owner}`);
+  return (
+    `Check the volumes and node names. The log directories look swapped: ${someOf(matches)}. ` +
+    'Correct the mounts or the --node options and diagnose again. Continue below only if both are already correct.'
+  );
 }
 
 function fetchText({ fetch }: Step): string {

@@ -107,7 +107,7 @@ test('the night of the manual: from one log root to a cluster that runs', () => 
     expect(Buffer.concat(records.slice(4))).toEqual(recordsOf(4, 10));
   for (const records of hosts.read('t-r0-s1'))
     expect(Buffer.concat(records)).toEqual(recordsOf(10, 20));
-  expect(hosts.run()).toMatch(/^No damage in 2 segments; whether all copies agree is not known/);
+  expect(hosts.run()).toMatch(/^Healthy: 2 segments/);
 
   const manual = readFileSync(new URL('../../../docs/bad-night.md', import.meta.url), 'utf8');
   const shown = manual.match(/^n\d\$ malachi (?!metadata).*/gm) ?? [];

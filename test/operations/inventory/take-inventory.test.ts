@@ -119,7 +119,12 @@ test('only markers are opened', async () => {
     'b-r0-s0/SETTLED': '',
   });
   await measure(root, disk);
-  expect(opened).toEqual(['read malachi.format', 'read SETTLED']);
+  expect(opened).toEqual([
+    'read malachi.format',
+    'read malachi.cluster',
+    'read malachi.incarnation',
+    'read SETTLED',
+  ]);
 });
 
 const unmeasured = { shard: null, storedBytes: null, fenced: null, settled: null };
