@@ -1,7 +1,8 @@
-import { cpSync, writeFileSync } from 'node:fs';
+import { cpSync, readFileSync, writeFileSync } from 'node:fs';
 import { basename, join } from 'node:path';
 import { expect } from 'vitest';
 import { DEFAULT_RANGE_RULE } from '../../../src/policy/holdings/held-range.js';
+import { writeMetadata } from '../clusters/ailing-cluster.js';
 import type { AilingCluster } from '../clusters/ailing-cluster.js';
 import { writeRecords } from '../clusters/inventories.js';
 import type { Random } from '../records/random.js';
@@ -21,8 +22,7 @@ export class Operator {
   readonly decided = new Set<string>();
   readonly #cluster: AilingCluster;
   readonly #random: Random;
-  /** A repair goes on refusing records that do not add up to their seal, so that no start is due. */
-  isRefused = false;
+  readonly #fills: string[][] = [];
   readonly #tried = new Set<string>();
   #told = '';
 
@@ -34,6 +34,11 @@ export class Operator {
   /** All that was typed and printed. */
   get transcript(): string {
     return this.#told.replaceAll(`${this.#cluster.directory}/`, '');
+  }
+
+  /** Whether a command with --fill-lost covered the segment. */
+  requestedFill(segment: string): boolean {
+    return this.#fills.some((words) => words.includes(segment) || !words.includes('--segment'));
   }
 
   async begin(place: Place): Promise<Diagnosis> {
@@ -52,14 +57,10 @@ export class Operator {
 
   /** Follows steps, and those of the diagnoses among them, until the nodes may be started. */
   async untilStart({ steps }: Diagnosis, round = 1): Promise<void> {
-    const before = this.#told.length;
     for (const step of steps) {
       if (step.kind === 'start') return;
       if (step.kind === 'diagnose') {
-        this.isRefused =
-          round > MOST_ROUNDS && /but\s+the\s+metadata\s+records/.test(this.#told.slice(before));
-        if (this.isRefused) return;
-        expect(round, `steps come again for ever\n${this.transcript}`).toBeLessThanOrEqual(
+        expect(round, `the steps do not terminate\n${this.transcript}`).toBeLessThanOrEqual(
           MOST_ROUNDS,
         );
         return this.untilStart(await this.#diagnose(step.commands.join()), round + 1);
@@ -75,22 +76,42 @@ export class Operator {
       cpSync(path, join(commands.join().split(' ').at(-1) ?? '', basename(path)));
     }
     if (fetch) cpSync(fetch.from, fetch.to);
+    // The choices of a refresh step apply only if the metadata did not change.
+    if ((kind === 'retake' || kind === 'metadata') && this.#refreshMetadata()) return;
     if (choices.length === 0) return;
+    let valid = choices;
     if (kind === 'decide') {
-      if (!printed.includes('conflict')) return;
+      const outdated = this.#cluster.segments.find(({ name }) =>
+        segments.includes(name),
+      )?.predecessorOn;
+      if (outdated !== undefined) valid = choices.filter(({ when }) => !when.includes(outdated));
+      else if (!printed.includes('conflict')) return;
+      expect(valid, `no choice is a history of ${segments.join()}\n${this.transcript}`).not.toEqual(
+        [],
+      );
       this.decided.add(segments.join());
     }
     // Where a step comes again, the choice that was taken has not helped.
-    const untried = choices.filter(({ when }) => !this.#tried.has(`${segments.join()} ${when}`));
-    const open = untried.length > 0 ? untried : choices;
+    const untried = valid.filter(({ when }) => !this.#tried.has(`${segments.join()} ${when}`));
+    const open = untried.length > 0 ? untried : valid;
     const chosen = open[this.#random(open.length)]?.when;
     this.#tried.add(`${segments.join()} ${chosen}`);
     await this.#type(choices.flatMap((choice) => (choice.when === chosen ? choice.commands : [])));
   }
 
+  /** @returns whether the saved metadata changed. */
+  #refreshMetadata(): boolean {
+    if (!this.#cluster.mayBeStale) return false;
+    const path = join(this.#cluster.directory, 'metadata.json');
+    const saved = readFileSync(path);
+    writeMetadata(this.#cluster);
+    return !saved.equals(readFileSync(path));
+  }
+
   async #type(lines: readonly string[]): Promise<string> {
     const before = this.#told.length;
     for (const line of lines) {
+      if (line.includes('--fill-lost')) this.#fills.push(line.split(' '));
       const { exitCode, stdout, stderr } = await follow(line, this.#cluster.directory);
       this.#told += `$ ${line}\n${stdout}${stderr}`;
       if (exitCode > 1) expect.fail(`exit ${exitCode}: ${stderr}\n${this.transcript}`);

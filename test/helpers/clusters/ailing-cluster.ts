@@ -14,6 +14,15 @@ export interface AilingSegment {
   state: 'sealed' | 'active';
   /** The first is the primary; none if the metadata does not list the segment. */
   replicaSet: readonly string[];
+  /** Records produced after the sealed length. */
+  overrun?: readonly Buffer[];
+  /** Defaults to the segment's index in the cluster. */
+  range?: number;
+  seq?: number;
+  openedAt?: number;
+  isExpired?: boolean;
+  /** A node whose copy is a deleted segment of the same name. */
+  predecessorOn?: string;
 }
 
 export interface AilingCluster {
@@ -21,6 +30,8 @@ export interface AilingCluster {
   /** Log roots by node. */
   readonly roots: ReadonlyMap<string, string>;
   readonly segments: readonly AilingSegment[];
+  /** The saved metadata may be older than `segments`. */
+  readonly mayBeStale?: boolean;
 }
 
 /** Several nodes and segments with every kind of damage, and a file for `--cluster`. */
@@ -44,7 +55,8 @@ export function makeAilingCluster(random: Random, directory: string): AilingClus
     for (const root of roots.values()) {
       if (random(10) > 0) writeCopy(random, join(root, name), start, written);
     }
-    return { name, start, state, replicaSet, truth: written.slice(0, written.length - surplus) };
+    const truth = written.slice(0, written.length - surplus);
+    return { name, start, state, replicaSet, truth, overrun: written.slice(truth.length) };
   });
   const cluster = { directory, roots, segments };
   writeMetadata(cluster);
@@ -66,11 +78,13 @@ export function takeCopiesAway(random: Random, cluster: AilingCluster): void {
 }
 
 export function writeMetadata({ directory, segments }: AilingCluster): void {
-  const ranges = segments.flatMap(({ state, start, truth, replicaSet }, seq) => {
-    if (replicaSet.length === 0) return [];
+  const byRange = new Map<number, string[]>();
+  segments.forEach(({ state, start, truth, replicaSet, range, seq = 0, openedAt }, index) => {
+    if (replicaSet.length === 0) return;
     const isSealed = state === 'sealed';
     const segment = JSON.stringify({
-      seq: 0,
+      seq,
+      opened_at: openedAt,
       state,
       primary: replicaSet[0],
       replica_set: replicaSet,
@@ -79,8 +93,11 @@ export function writeMetadata({ directory, segments }: AilingCluster): void {
       byte_size: isSealed ? Buffer.concat(truth).length : null,
       sealed_at: isSealed ? 1_700_000_000_000 : null,
     }).replace('"START"', start.toString());
+    byRange.set(range ?? index, [...(byRange.get(range ?? index) ?? []), segment]);
+  });
+  const ranges = [...byRange].map(([seq, listed]) => {
     const keys = `"key_start":${seq},"key_end":${seq + 1}`;
-    return `{"seq":${seq},${keys},"state":"active","parents":0,"segments":[${segment}]}`;
+    return `{"seq":${seq},${keys},"state":"active","parents":0,"segments":[${listed.join()}]}`;
   });
   const topic = `{"name":"orders","ranges":[${ranges.join(',')}]}`;
   writeFileSync(join(directory, 'metadata.json'), topic);

@@ -71,7 +71,12 @@ export function expectSameBothWays(
     ) as SegmentDiagnosis;
     const label = `${name}, ${segment.segment} ${segment.control?.state}`;
     expect.soft(verdictOf(segment), label).toEqual(verdictOf(truth));
-    if (!isKnown(segment)) continue;
+    if (!isKnown(segment)) {
+      // Incomplete evidence supports neither a healthy verdict nor additional losses.
+      expect.soft(byInventory.summary.isHealthy, label).toBe(false);
+      expect.soft(joined([...truth.lost, ...segment.lost]), label).toEqual(joined(truth.lost));
+      continue;
+    }
     expect.soft(adviceOf(segment, byInventory), label).toEqual(adviceOf(truth, byRoots));
   }
   if (openNames.size === 0 && byInventory.segments.every(isKnown))

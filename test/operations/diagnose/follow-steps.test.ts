@@ -1,4 +1,5 @@
 import { rmSync } from 'node:fs';
+import { join } from 'node:path';
 import { expect, test, onTestFinished } from 'vitest';
 import { Operator, needsIn } from '../../helpers/cli/operator.js';
 import type { Place } from '../../helpers/cli/operator.js';
@@ -8,8 +9,21 @@ import {
   takeCopiesAway,
   splitHistories,
 } from '../../helpers/clusters/ailing-cluster.js';
+import type { AilingCluster } from '../../helpers/clusters/ailing-cluster.js';
+import { parseLossless, runHere } from '../../helpers/cli/following.js';
+import { readTree } from '../../helpers/disk/tree.js';
 import { runActive, runNodes } from '../../helpers/clusters/node-model.js';
-import { randomFrom } from '../../helpers/records/random.js';
+import { addFaults, faultStream } from '../../helpers/ledger/faults.js';
+import { logPaths } from '../../helpers/ledger/frames.js';
+import {
+  Ledger,
+  checkSeed,
+  isQuarantined,
+  isUnverified,
+  offsetsInPlace,
+  type Unverified,
+} from '../../helpers/ledger/ledger.js';
+import { randomFrom, type Random } from '../../helpers/records/random.js';
 import { tempDirectory } from '../../helpers/disk/temp.js';
 
 import type { Diagnosis } from '../../helpers/cli/diagnosing.js';
@@ -25,11 +39,42 @@ function hasStrayToKeep(answers: readonly Diagnosis[], name: string): boolean {
 }
 
 /** Follows the steps for a random cluster, runs its nodes, and accounts for every record that was whole in some copy. */
-async function followToTheEnd(seed: number, place: Place, isReassigned = false): Promise<void> {
+async function followToTheEnd(
+  seed: number,
+  place: Place,
+  isReassigned = false,
+  hasFaults = false,
+): Promise<void> {
   const random = randomFrom(seed);
-  const cluster = makeAilingCluster(random, tempDirectory());
-  if (isReassigned) takeCopiesAway(random, cluster);
-  splitHistories(random, cluster);
+  const base = makeAilingCluster(random, tempDirectory());
+  if (isReassigned) takeCopiesAway(random, base);
+  splitHistories(random, base);
+  const { cluster, faults } = hasFaults
+    ? addFaults(faultStream(seed), base)
+    : { cluster: base, faults: [] };
+  const label = `steps-${seed}-${place}${hasFaults ? '-faults' : ''}`;
+  await checkSeed(label, cluster.directory, faults, () => checkInvariants(cluster, random, place));
+}
+
+async function checkInvariants(
+  cluster: AilingCluster,
+  random: Random,
+  place: Place,
+): Promise<void> {
+  const { directory, roots } = cluster;
+  const ledger = new Ledger(cluster);
+  const repair = ['repair', '--cluster', join(directory, 'cluster.json'), '--json'];
+  const preview = parseLossless<{ segments?: (Unverified & { segment: string })[] }>(
+    (await runHere(repair)).stdout || '{}',
+  );
+  const inPlace = new Map(
+    cluster.segments.map((segment) => {
+      const paths = segment.replicaSet.flatMap((node) =>
+        logPaths(join(roots.get(node) ?? '', segment.name)),
+      );
+      return [segment, offsetsInPlace(segment, paths)];
+    }),
+  );
   const before = new Map(
     cluster.segments.map((segment) => [segment, heldRecords(cluster, segment, 'roots')]),
   );
@@ -39,24 +84,19 @@ async function followToTheEnd(seed: number, place: Place, isReassigned = false):
   onTestFinished(() => process.chdir(home));
   const operator = new Operator(cluster, random);
   await operator.untilStart(await operator.begin(place));
-  if (operator.isRefused) {
-    // A frame in a damaged value stands for a record that is lost: the copies stay as they were.
-    const left = operator.answers.at(-1)?.segments.map(({ segment }) => segment);
-    const sealed = cluster.segments.filter(
-      ({ name, state }) => state === 'sealed' && left?.includes(name),
-    );
-    expect(sealed.some(({ truth }) => Buffer.concat(truth).includes('a lure'))).toBe(true);
-    for (const segment of sealed)
-      expect(heldRecords(cluster, segment, 'roots')).toEqual(before.get(segment));
-    console.info(`cluster ${seed}: not started, for its records do not add up to a seal`);
-    return;
-  }
+  const invented = ledger.invented((name) => operator.requestedFill(name));
+  expect(
+    invented,
+    `never produced: ${invented.slice(0, 5).join()}\n${operator.transcript}`,
+  ).toEqual([]);
   const losses = operator.answers.flatMap(({ steps }) => steps.flatMap(({ loses = [] }) => loses));
   const ends = runNodes(random, cluster);
   const last = await operator.begin(place);
   const { transcript, decided } = operator;
 
   for (const [segment, { reads, acknowledged }] of ends) {
+    // Retention deleted these records on purpose.
+    if (segment.isExpired) continue;
     const { name, start, replicaSet } = segment;
     const [read = []] = reads;
     for (const other of reads)
@@ -68,6 +108,13 @@ async function followToTheEnd(seed: number, place: Place, isReassigned = false):
     const kept = heldRecords(cluster, segment, 'kept');
     for (const { offset, frame } of before.get(segment) ?? []) {
       if (read[Number(offset - start)]?.equals(frame) === true) continue;
+      const isRecoverable = segment.rival === undefined && inPlace.get(segment)?.has(offset);
+      expect(
+        isRecoverable,
+        `${offset} of ${name} was intact in place but not recovered\n${transcript}`,
+      ).toBe(false);
+      const result = preview.segments?.find((one) => one.segment === name);
+      if (isUnverified(result, offset) && isQuarantined(directory, frame)) continue;
       const isNamed =
         replicaSet.length === 0 ||
         decided.has(name) ||
@@ -88,6 +135,11 @@ async function followToTheEnd(seed: number, place: Place, isReassigned = false):
   // The seals that the model played are not in the metadata.
   const left = last.segments.filter(({ copies }) => copies[0]?.need !== 'seal');
   expect(needsIn({ ...last, segments: left }), `not healthy\n${transcript}`).toEqual([]);
+  const files = () => [...roots.values()].map((root) => readTree(root));
+  const repaired = files();
+  await operator.untilStart(last);
+  await runHere([...repair, '--apply', '--yes']);
+  expect(files(), `a second run changed files\n${transcript}`).toEqual(repaired);
   rmSync(cluster.directory, { recursive: true });
 }
 
@@ -96,6 +148,16 @@ test.each(Array.from({ length: CLUSTERS }, (_, n) => FIRST + n))(
   async (seed) => {
     await followToTheEnd(seed, seed % 2 === 0 ? 'here' : 'apart', seed % 3 === 0);
   },
+);
+
+test.each(Array.from({ length: CLUSTERS }, (_, n) => FIRST + n))(
+  'keeps the invariants with added faults: cluster %i',
+  (seed) => followToTheEnd(seed, seed % 2 === 0 ? 'here' : 'apart', seed % 3 === 0, true),
+);
+
+test.each([2198, 2444, 416, 457, 9100071, 9100147])(
+  'terminates when a lost record embeds a frame: seed %i',
+  (seed) => followToTheEnd(seed, seed % 2 === 0 ? 'here' : 'apart', seed % 3 === 0),
 );
 
 test.each([

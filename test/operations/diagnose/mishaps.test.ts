@@ -5,7 +5,6 @@ import { runHere } from '../../helpers/cli/following.js';
 import { frames, rotAt } from '../../helpers/clusters/copies.js';
 import { snapshotTree, writeLog, framesOf } from '../../helpers/clusters/log-files.js';
 import { kindsOf, clusterAfter, diagnoseBothWays } from '../../helpers/operations/both-ways.js';
-import { existsSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, onTestFinished, test } from 'vitest';
 import { itemAt } from '../../../src/basics/lists.js';
@@ -16,6 +15,7 @@ import { END, ROLL, MISHAPS, MISHAP_SEGMENT } from '../../helpers/clusters/misha
 import type { MishapName } from '../../helpers/clusters/mishaps.js';
 import { expectSameBothWays } from '../../helpers/operations/both-ways.js';
 import type { Story } from '../../helpers/operations/both-ways.js';
+import { isQuarantined } from '../../helpers/ledger/ledger.js';
 import { randomFrom } from '../../helpers/records/random.js';
 
 const CLUSTERS = Number(process.env['DIAGNOSE_CLUSTERS'] ?? 20);
@@ -38,27 +38,18 @@ async function follow(story: Story, place: Place): Promise<unknown> {
   onTestFinished(() => process.chdir(home));
   const operator = new Operator(cluster, randomFrom(1));
   await operator.untilStart(await operator.begin(place));
-  if (operator.isRefused) {
-    // Records of the seal are gone, and others of another size stand for them: no choice fits, and nothing is changed.
-    expect(heldRecords(cluster, segment, 'roots').length).toBeLessThan(segment.truth.length);
-    expect(
-      existsSync(
-        join(cluster.directory, place === 'here' ? 'quarantine' : 'n1/malachi-quarantine'),
-      ),
-    ).toBe(false);
-    return 'refused';
-  }
   const { segments, filled } = await operator.begin('here');
   const needs = segments.map(({ copies }) => copies[0]?.need).filter((need) => need !== 'seal');
   expect(needs, `${place}\n${operator.transcript}`).toEqual([]);
-  if (operator.decided.size > 0) return null;
-  const survivors = operator.transcript.includes('no place')
-    ? heldRecords(cluster, segment, 'kept')
-    : [];
+  const hasDecided = operator.decided.size > 0;
+  const survivors =
+    hasDecided || operator.transcript.includes('no place')
+      ? heldRecords(cluster, segment, 'kept')
+      : [];
   expect([...heldRecords(cluster, segment, 'roots'), ...survivors], operator.transcript).toEqual(
     expect.arrayContaining(records),
   );
-  return filled;
+  return hasDecided ? null : filled;
 }
 
 async function expectOneEnd(story: Story): Promise<void> {
@@ -78,7 +69,24 @@ async function expectOneEnd(story: Story): Promise<void> {
       `two nodes, without [${without.join()}]`,
     );
   // No command mends a link, a name or the metadata.
-  if (byRoots.steps.some(({ kind }) => kind === 'look' || kind === 'retake')) return;
+  if (byRoots.steps.some(({ kind }) => kind === 'look' || kind === 'retake')) {
+    expect([byRoots.summary.isHealthy, byInventory.summary.isHealthy]).toEqual([false, false]);
+    const intact = () =>
+      heldRecords(cluster, itemAt(cluster.segments, 0), 'roots').map(({ frame }) => frame);
+    const before = intact();
+    await runHere([
+      'repair',
+      '--cluster',
+      join(cluster.directory, 'cluster.json'),
+      '--apply',
+      '--yes',
+    ]);
+    const after = intact();
+    expect(
+      before.filter((frame) => !after.includes(frame) && !isQuarantined(cluster.directory, frame)),
+    ).toEqual([]);
+    return;
+  }
   expect(await follow(story, 'apart')).toEqual(await follow(story, 'here'));
 }
 
@@ -246,6 +254,8 @@ test('what inventories of running nodes leave open is told, and finer ones find 
   expect(coarse.notKnown).toEqual([
     { segment: MISHAP_SEGMENT, what: 'same_records', first: 100n, last: 107n },
   ]);
+  expect(coarse.summary.isHealthy).toBe(false);
+  expect(coarse.steps.flatMap(({ commands }) => commands.flat())).toContain('--exact');
   expect(headlineOf(coarse).tone).toBe('unknown');
   expect(remarksOf(coarse).join()).toContain('--exact orders-r0-s0:100-107');
   const { stdout } = await runHere([
@@ -263,7 +273,8 @@ test('what inventories of running nodes leave open is told, and finer ones find 
 
 test('a running primary that is behind is not called healthy from inventories', async () => {
   const cluster = clusterAfter(['active', ['a short copy', 'n1']]);
-  const [, { notKnown }] = await diagnoseBothWays(cluster, { running: true }, EXACT);
+  const [, { notKnown, summary }] = await diagnoseBothWays(cluster, { running: true }, EXACT);
+  expect(summary.isHealthy).toBe(false);
   expect(notKnown).toMatchObject([
     { what: 'keeps_up', node: 'malachi@n1', first: 109n, last: 111n },
   ]);

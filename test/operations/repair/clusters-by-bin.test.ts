@@ -4,7 +4,8 @@ import { expect, it } from 'vitest';
 import { malachi, parseAnswer } from '../../helpers/cli/cli.js';
 import type { DamagedCluster } from '../../helpers/clusters/damaged-cluster.js';
 import { makeDamagedCluster } from '../../helpers/clusters/damaged-cluster.js';
-import { framesAnywhere, plainRecords } from '../../helpers/records/plain-records.js';
+import { plainRecords } from '../../helpers/records/plain-records.js';
+import { isUnverified, offsetsInPlace, type Unverified } from '../../helpers/ledger/ledger.js';
 import { randomFrom } from '../../helpers/records/random.js';
 import { allFiles, storedBytes } from '../../helpers/operations/repairing.js';
 import { activeJson, jsonText, sealedJson, topicJson } from '../../helpers/clusters/snapshots.js';
@@ -28,7 +29,7 @@ interface Copy {
   readonly quarantine: string | null;
 }
 
-interface Segment {
+interface Segment extends Unverified {
   readonly segment: string;
   readonly missing: readonly { first: number | bigint; last: number | bigint }[];
   readonly conflicts: readonly { offset: number | bigint }[];
@@ -40,21 +41,20 @@ interface Made extends DamagedCluster {
   readonly sealed: boolean;
   /** What was whole in any copy or donor, by its offset. */
   readonly whole: ReadonlyMap<bigint, ReadonlySet<string>>;
-  readonly anywhere: ReadonlySet<string>;
+  readonly inPlace: ReadonlySet<bigint>;
 }
 
 function make(place: string, seed: number): Made {
   const random = randomFrom(seed);
   const cluster = makeDamagedCluster(random, place, `orders-r${seed}-s0`);
   const whole = new Map<bigint, Set<string>>();
-  const anywhere = new Set<string>();
+  const inPlace = offsetsInPlace(cluster, allFiles(cluster));
   for (const path of allFiles(cluster)) {
-    for (const frame of framesAnywhere(path)) anywhere.add(frame);
     for (const { offset, bytes } of plainRecords(path)) {
       whole.set(offset, (whole.get(offset) ?? new Set()).add(bytes.toString('hex')));
     }
   }
-  return { ...cluster, seed, sealed: random(4) > 0, whole, anywhere };
+  return { ...cluster, seed, sealed: random(4) > 0, whole, inPlace };
 }
 
 function metadataOf(clusters: readonly Made[]): string {
@@ -79,35 +79,41 @@ function metadataOf(clusters: readonly Made[]): string {
   return jsonText({ ...topic, ranges });
 }
 
-function check(cluster: Made, { missing, conflicts, copies }: Segment): void {
-  const { seed, start, truth, whole, anywhere, roots, segment, sealed } = cluster;
+function check(cluster: Made, result: Segment): void {
+  const { missing, conflicts, copies } = result;
+  const { seed, start, truth, whole, inPlace, roots, segment, sealed } = cluster;
   const isSpared = (n: number): boolean =>
     whole.get(start + BigInt(n))?.has(truth[n]?.toString('hex') ?? '') === true;
+  const isExcused = (offset: bigint): boolean =>
+    !inPlace.has(offset) && isUnverified(result, offset);
   // Completeness: nothing that is whole somewhere is called missing.
   for (const { first, last } of missing) {
     for (let offset = BigInt(first); offset <= BigInt(last); offset++) {
-      expect(isSpared(Number(offset - start)), `seed ${seed}: ${offset} is missing`).toBe(false);
+      expect(
+        isSpared(Number(offset - start)) && !isExcused(offset),
+        `seed ${seed}: ${offset} is missing`,
+      ).toBe(false);
     }
   }
-  for (const { offset } of conflicts) {
-    const versions = whole.get(BigInt(offset))?.size;
-    expect(versions, `seed ${seed}: conflict at ${offset}`).toBeGreaterThan(1);
-  }
+  expect(conflicts, `seed ${seed}: conflicts in a single history`).toEqual([]);
   const isKnown = truth.every((_, n) => isSpared(n));
-  const isPlain = truth.every((_, n) => (whole.get(start + BigInt(n))?.size ?? 0) < 2);
+  const isVerified = truth.every((_, n) => !isExcused(start + BigInt(n)));
   for (const { replica, outcome, reason } of copies) {
     const what = `seed ${seed}, ${replica}: ${outcome} ${reason}`;
     expect(['refused', 'failed', 'stale'], what).not.toContain(outcome);
-    if (sealed && isKnown && isPlain)
+    if (sealed && isKnown && isVerified)
       expect(['whole', 'mended', 'unsettled'], what).toContain(outcome);
-    if (sealed && !isKnown) expect(['incomplete', 'conflict'], what).toContain(outcome);
+    if (sealed && !isKnown) expect(outcome, what).toBe('incomplete');
     if (outcome !== 'mended') continue;
     const directory = join(roots.get(replica) ?? '', segment);
     const names = readdirSync(directory).filter((name) => name.endsWith('.log'));
     const records = names.sort().flatMap((name) => plainRecords(join(directory, name)));
-    // Provenance: every frame was there, and they stand one behind the other.
-    for (const { bytes, chain } of records) {
-      expect(chain && anywhere.has(bytes.toString('hex')), what).toBe(true);
+    // Every frame was produced at its offset and is readable.
+    for (const { offset, bytes, chain } of records) {
+      expect(
+        chain && truth[Number(offset - start)]?.equals(bytes),
+        `${what}, offset ${offset}`,
+      ).toBe(true);
     }
     const stored = storedBytes(directory);
     expect(Buffer.concat(records.map(({ bytes }) => bytes)).equals(stored), what).toBe(true);
@@ -117,14 +123,14 @@ function check(cluster: Made, { missing, conflicts, copies }: Segment): void {
 
 /** What was guessed has to be what was written once. @returns the copy's outcome. */
 function checkRemade(cluster: Made, { replica, outcome }: Copy): string {
-  const { seed, start, truth, anywhere, roots, segment, sealed } = cluster;
+  const { seed, start, truth, roots, segment, sealed } = cluster;
   if (outcome !== 'healed' && outcome !== 'spliced') return outcome;
   const what = `seed ${seed}, ${replica}: ${outcome}`;
   const directory = join(roots.get(replica) ?? '', segment);
   const names = readdirSync(directory).filter((name) => name.endsWith('.log'));
   for (const { offset, bytes } of names.flatMap((name) => plainRecords(join(directory, name)))) {
     const isTrue = truth[Number(offset - start)]?.equals(bytes) === true;
-    expect(isTrue || (!sealed && anywhere.has(bytes.toString('hex'))), what).toBe(true);
+    expect(isTrue, what).toBe(true);
   }
   if (sealed) expect(storedBytes(directory).equals(Buffer.concat(truth)), what).toBe(true);
   return outcome;

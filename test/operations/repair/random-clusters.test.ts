@@ -5,34 +5,65 @@ import type { JudgedSegment } from '../../../src/operations/judging/judged-segme
 import type { CopyMend } from '../../../src/policy/repair/mend-plan.js';
 import type { DamagedCluster } from '../../helpers/clusters/damaged-cluster.js';
 import { makeDamagedCluster } from '../../helpers/clusters/damaged-cluster.js';
+import { faultStream, misdirectWrite } from '../../helpers/ledger/faults.js';
+import { checkSeed, isUnverified, offsetsInPlace } from '../../helpers/ledger/ledger.js';
+import { plainRecords } from '../../helpers/records/plain-records.js';
 import { randomFrom } from '../../helpers/records/random.js';
 import {
   allFiles,
   carryOut,
   judgeCluster,
   storedBytes,
-  wholeFrames,
 } from '../../helpers/operations/repairing.js';
 import { tempDirectory } from '../../helpers/disk/temp.js';
 
 const CLUSTERS = Number(process.env['REPAIR_CLUSTERS'] ?? 200);
 const FIRST = Number(process.env['REPAIR_FIRST'] ?? 1);
 
-function eachCluster(check: (cluster: DamagedCluster, seed: number) => void): void {
+const SEEDS = Array.from({ length: CLUSTERS }, (_, n) => FIRST + n);
+const VARIANTS = [
+  { title: 'corruption', seeds: [802407, 802144, ...SEEDS], hasFaults: false },
+  { title: 'added faults', seeds: SEEDS, hasFaults: true },
+];
+const OPTIONS = { timeout: 60_000 + 100 * CLUSTERS };
+
+/** Checks every seed and reports all failures together. */
+async function eachCluster(
+  { seeds, hasFaults }: (typeof VARIANTS)[number],
+  check: (cluster: DamagedCluster, seed: number) => void,
+): Promise<void> {
   const directory = tempDirectory();
-  for (let seed = FIRST; seed < FIRST + CLUSTERS; seed++) {
+  const failures: string[] = [];
+  for (const seed of seeds) {
     const place = join(directory, `${seed}`);
     mkdirSync(place);
-    check(makeDamagedCluster(randomFrom(seed), place), seed);
+    const cluster = makeDamagedCluster(randomFrom(seed), place);
+    const { roots, segment, start, truth } = cluster;
+    const random = faultStream(seed);
+    const copy = join(place, `n${1 + random(roots.size)}`, segment);
+    const faults = hasFaults ? misdirectWrite(random, copy, start, truth.length) : [];
+    await checkSeed(`repair-${seed}${hasFaults ? '-faults' : ''}`, place, faults, () =>
+      check(cluster, seed),
+    ).catch((error: unknown) => failures.push(String(error)));
     rmSync(place, { recursive: true });
   }
+  expect(failures).toEqual([]);
+}
+
+/** A displaced record may be reported as unverified. A record at its original position may not. */
+function excusedOffsets(
+  cluster: DamagedCluster,
+  result: JudgedSegment,
+): (offset: bigint) => boolean {
+  const inPlace = offsetsInPlace(cluster, allFiles(cluster));
+  return (offset) => !inPlace.has(offset) && isUnverified(result, offset);
 }
 
 /** Which frames an independent reading finds, by their offsets. */
 function versionsByOffset(cluster: DamagedCluster): Map<bigint, Set<string>> {
   const versions = new Map<bigint, Set<string>>();
   for (const path of allFiles(cluster)) {
-    for (const { offset, bytes } of wholeFrames(path)) {
+    for (const { offset, bytes } of plainRecords(path)) {
       versions.set(offset, (versions.get(offset) ?? new Set()).add(bytes.toString('hex')));
     }
   }
@@ -43,36 +74,41 @@ function mendsOf({ copies }: JudgedSegment): CopyMend[] {
   return copies.flatMap(({ judgement }) => judgement?.mend ?? []);
 }
 
-describe('random clusters of a sealed segment', () => {
-  it('are put together of all that is whole, of nothing else, and once', () => {
+describe.each(VARIANTS)('random clusters of a sealed segment, with $title', (variant) => {
+  it('are put together of all that is whole, of nothing else, and once', OPTIONS, async () => {
     const seen = new Map<string, number>();
-    eachCluster((cluster, seed) => {
+    await eachCluster(variant, (cluster, seed) => {
       const { start, truth } = cluster;
       const endOffset = start + BigInt(truth.length);
       const whole = Buffer.concat(truth);
       const seal = { startOffset: start, endOffset, byteSize: BigInt(whole.length) };
       const versions = versionsByOffset(cluster);
       const answer = judgeCluster(cluster, seal);
+      const isExcused = excusedOffsets(cluster, answer);
       const isSpared = (offset: bigint, frame: Buffer): boolean =>
         versions.get(offset)?.has(frame.toString('hex')) === true;
       const known = truth.every((frame, n) => isSpared(start + BigInt(n), frame));
-      const plain = truth.every((_, n) => (versions.get(start + BigInt(n))?.size ?? 0) < 2);
+      const isVerified = truth.every((_, n) => !isExcused(start + BigInt(n)));
       for (const { judgement, replica } of answer.copies) {
         const outcome = judgement?.outcome ?? 'none';
         const what = `seed ${seed}, ${replica}`;
         seen.set(outcome, (seen.get(outcome) ?? 0) + 1);
-        if (known && plain) expect(['whole', 'mended'], what).toContain(outcome);
-        if (!known) expect(['incomplete', 'conflict'], what).toContain(outcome);
+        if (known && isVerified) expect(['whole', 'mended'], what).toContain(outcome);
+        if (!known) expect(outcome, what).toBe('incomplete');
       }
       for (const { first, last } of answer.missing) {
         for (let offset = first; offset <= last; offset++) {
           const frame = truth[Number(offset - start)] ?? Buffer.alloc(0);
-          expect(isSpared(offset, frame), `seed ${seed}, ${offset} is missing`).toBe(false);
+          expect(
+            isSpared(offset, frame) && !isExcused(offset),
+            `seed ${seed}, ${offset} is missing`,
+          ).toBe(false);
         }
       }
-      for (const { offset } of answer.conflicts) {
-        expect(versions.get(offset)?.size, `seed ${seed}, ${offset}`).toBeGreaterThan(1);
-      }
+      expect(
+        answer.conflicts.map(({ offset }) => offset),
+        'conflicts in a single history',
+      ).toEqual([]);
       const mends = mendsOf(answer);
       carryOut(mends);
       for (const { directory } of mends) {
@@ -85,17 +121,21 @@ describe('random clusters of a sealed segment', () => {
   });
 });
 
-describe('random clusters of a log that goes on', () => {
-  it('have their holes filled, and nothing added behind their ends', () => {
+describe.each(VARIANTS)('random clusters of a log that goes on, with $title', (variant) => {
+  it('have their holes filled, and nothing added behind their ends', OPTIONS, async () => {
     const seen = new Map<string, number>();
-    eachCluster((cluster, seed) => {
+    await eachCluster(variant, (cluster, seed) => {
       const { start, truth, segment, roots } = cluster;
       const before = new Map(
         [...roots].map(([node, root]) => [node, ownFrames(join(root, segment))]),
       );
       const versions = versionsByOffset(cluster);
       const answer = judgeCluster(cluster, null);
-      const lured = new Set<string>();
+      const isExcused = excusedOffsets(cluster, answer);
+      expect(
+        answer.conflicts.map(({ offset }) => offset),
+        'conflicts in a single history',
+      ).toEqual([]);
       for (const { replica, judgement } of answer.copies) {
         const outcome = judgement?.outcome ?? 'none';
         seen.set(outcome, (seen.get(outcome) ?? 0) + 1);
@@ -107,17 +147,23 @@ describe('random clusters of a log that goes on', () => {
           Number(mend.startOffset - start),
           Number(mend.endOffset - start),
         );
-        expect(BigInt(wanted.length), what).toBe(mend.endOffset - mend.startOffset);
+        expect(BigInt(wanted.length), `${what}: extended to ${mend.endOffset}`).toBe(
+          mend.endOffset - mend.startOffset,
+        );
         // Every whole record of the copy that is one of the log's is among them.
         for (const { offset, bytes } of own) {
-          if (truth[Number(offset - start)]?.equals(bytes) !== true) continue;
-          expect(offset >= mend.startOffset && offset < mend.endOffset, what).toBe(true);
+          if (truth[Number(offset - start)]?.equals(bytes) !== true || isExcused(offset)) continue;
+          expect(
+            offset >= mend.startOffset && offset < mend.endOffset,
+            `${what}: dropped ${offset}`,
+          ).toBe(true);
         }
         for (const [n, frame] of wanted.entries()) {
-          const known = versions.get(mend.startOffset + BigInt(n));
-          // Where the record itself is whole nowhere, a lure at its offset may be all there is to see.
-          if (known && !known.has(frame.toString('hex'))) lured.add(mend.directory);
-          expect(known?.size, what).toBeGreaterThan(0);
+          const offset = mend.startOffset + BigInt(n);
+          expect(
+            versions.get(offset)?.has(frame.toString('hex')),
+            `${what}: invented ${offset}`,
+          ).toBe(true);
         }
       }
       const mends = mendsOf(answer);
@@ -126,7 +172,7 @@ describe('random clusters of a log that goes on', () => {
         const wanted = truth.slice(Number(startOffset - start), Number(endOffset - start));
         const what = `seed ${seed}, ${directory}`;
         const isTrue = storedBytes(directory).equals(Buffer.concat(wanted));
-        expect(isTrue || lured.has(directory), what).toBe(true);
+        expect(isTrue, what).toBe(true);
       }
       expect(mendsOf(judgeCluster(cluster, null)), `seed ${seed}, again`).toEqual([]);
     });
@@ -138,5 +184,5 @@ function ownFrames(directory: string): { offset: bigint; bytes: Buffer }[] {
   if (!existsSync(directory)) return [];
   return readdirSync(directory)
     .filter((name) => name.endsWith('.log'))
-    .flatMap((name) => wholeFrames(join(directory, name)));
+    .flatMap((name) => plainRecords(join(directory, name)));
 }

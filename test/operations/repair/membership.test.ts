@@ -1,0 +1,261 @@
+import { mkdirSync, readFileSync, writeFileSync } from 'node:fs';
+import { dirname, join } from 'node:path';
+import { gzipSync } from 'node:zlib';
+import { expect, test } from 'vitest';
+import { runHere } from '../../helpers/cli/following.js';
+import { logName } from '../../helpers/clusters/log-files.js';
+import {
+  NODES,
+  activeJson,
+  jsonText,
+  sealedJson,
+  topicJson,
+} from '../../helpers/clusters/snapshots.js';
+import { tempDirectory } from '../../helpers/disk/temp.js';
+import {
+  LONG_AGO,
+  NOW,
+  batches,
+  concat,
+  isPlaceholder,
+  logPaths,
+  overwrite,
+  record,
+  records,
+} from '../../helpers/ledger/frames.js';
+import { isQuarantined } from '../../helpers/ledger/ledger.js';
+import { plainRecords } from '../../helpers/records/plain-records.js';
+
+const FORMATS = [
+  ['records', records],
+  ['batches', batches],
+] as const;
+const EMPTY = Buffer.alloc(0);
+const ACTIVE = activeJson(0, { opened_at: NOW });
+const HOLE_AT_10 = overwrite(records(0, 30), 1050, Buffer.from('????'));
+
+const sealed = (length: number, seq = 0) =>
+  sealedJson(seq, {
+    start_offset: seq * length,
+    length,
+    byte_size: 100 * length,
+    opened_at: NOW,
+    sealed_at: NOW + 5000,
+  });
+
+/** A 100-byte record whose header is zeroed and whose value contains a valid frame. */
+const embedding = (offset: number): Buffer =>
+  overwrite(Buffer.alloc(100, '.').fill(0, 0, 40), 45, record(offset, Buffer.from('inner')));
+
+/** Writes one copy of t-r0-s0 per node: a single file, or files by base offset. */
+function setUp(copies: (Buffer | Record<number, Buffer>)[], segments = [ACTIVE]) {
+  const directory = tempDirectory();
+  const nodes = NODES.slice(0, copies.length);
+  const put = (name: string, bytes: Buffer | string): string => {
+    const path = join(directory, name);
+    mkdirSync(dirname(path), { recursive: true });
+    writeFileSync(path, bytes);
+    return path;
+  };
+  for (const [n, copy] of copies.entries()) {
+    put(`${nodes[n]}/malachi.format`, 'format=2\nwritten_by=0.28.0\nrequires=0.12.0\n');
+    for (const [base, bytes] of Object.entries(Buffer.isBuffer(copy) ? { 0: copy } : copy))
+      put(`${nodes[n]}/t-r0-s0/${logName(BigInt(base))}`, bytes);
+  }
+  const args = nodes.flatMap((node) => ['--node', `${node}=${join(directory, node)}`]);
+  const topic = topicJson(
+    't',
+    segments.map((segment) => ({ ...segment, replica_set: nodes })),
+  );
+  if (segments.length > 0) args.push('--metadata', put('metadata.json', jsonText(topic)));
+  const run = async (...words: string[]) => {
+    const { exitCode, stdout } = await runHere([...words, ...args, '--json']);
+    return { exitCode, ...(JSON.parse(stdout || '{}') as { steps?: { kind: string }[] }) };
+  };
+  const paths = (segment = 't-r0-s0') =>
+    nodes.map((node) => logPaths(join(directory, node, segment)));
+  const logs = (segment?: string) =>
+    paths(segment).map((files) => files.map((path) => readFileSync(path, 'latin1')).join(''));
+  return {
+    directory,
+    put,
+    logs,
+    diagnose: () => run('diagnose'),
+    repair: (...flags: string[]) =>
+      run('repair', '--apply', '--yes', '--quarantine', join(directory, 'quarantine'), ...flags),
+    expectLogs: (...expected: Buffer[]) =>
+      expect(logs()).toEqual(expected.map((bytes) => bytes.toString('latin1'))),
+    /** One character per readable record: `o` for produced, `_` for a placeholder, otherwise `?`. */
+    layouts: () =>
+      paths().map((files) =>
+        files
+          .flatMap(plainRecords)
+          .filter(({ chain }) => chain)
+          .map(({ offset, bytes }) =>
+            bytes.equals(records(offset, 1)) ? 'o' : isPlaceholder(bytes) ? '_' : '?',
+          )
+          .join(''),
+      ),
+  };
+}
+
+test.each(
+  FORMATS.flatMap(([format, encode]) => [
+    [format, 'between intact frames', encode, 4096, 99] as const,
+    [format, 'in the preallocated tail', encode, 12_288, 20_000] as const,
+  ]),
+)('quarantines foreign %s %s', async (_, __, encode, position, first) => {
+  const good = encode(0, 100);
+  const block = encode(first, 50, 'foreign').subarray(50, 4146);
+  const file = position > good.length ? concat(good, Buffer.alloc(20_000)) : good;
+  const cluster = setUp([good, overwrite(file, position, block), good]);
+  expect(await cluster.diagnose()).toMatchObject({ exitCode: 1, summary: { lost_records: 0 } });
+  expect(await cluster.repair('--heal-bits', '--splice', '--fill-lost')).toMatchObject({
+    exitCode: 0,
+    segments: [{ missing: [], conflicts: [], unverified: [{ in: 'malachi@n2' }] }],
+  });
+  cluster.expectLogs(good, good, good);
+  expect(isQuarantined(cluster.directory, block)).toBe(true);
+  expect(await cluster.diagnose()).toMatchObject({ exitCode: 0 });
+});
+
+test('does not extend an active segment with a frame embedded in a torn write', async () => {
+  const good = records(0, 6);
+  const cluster = setUp([concat(good, embedding(6)), good, good]);
+  expect(await cluster.repair()).toMatchObject({
+    exitCode: 0,
+    segments: [{ unverified: [{ first: 6, last: 6 }] }],
+  });
+  cluster.expectLogs(good, good, good);
+});
+
+test.each([
+  ['its own offset', [records(0, 2), embedding(2), records(3, 3)], 'oo_ooo'],
+  [
+    'another lost offset',
+    [records(0, 1), embedding(4), records(2, 2), Buffer.alloc(100), records(5, 1)],
+    'o_oo_o',
+  ],
+])('fills a lost record whose value embeds a frame with %s', async (_, parts, layout) => {
+  const cluster = setUp([concat(...parts)], [sealed(6)]);
+  expect((await cluster.diagnose()).steps?.map(({ kind }) => kind)).toContain('fill');
+  await cluster.repair('--segment', 't-r0-s0', '--fill-lost');
+  expect(cluster.layouts()).toEqual([layout]);
+  expect(await cluster.diagnose()).toMatchObject({ exitCode: 0 });
+});
+
+test('finishes in one run when an embedded frame has an offset below its file name', async () => {
+  const cluster = setUp(
+    [concat(records(0, 3), Buffer.alloc(50, 0xff)), { 3: concat(records(3, 2), embedding(1)) }],
+    [],
+  );
+  expect(await cluster.repair()).toMatchObject({ segments: [{ conflicts: [] }] });
+  const logs = cluster.logs();
+  expect(logs.join()).not.toContain('inner');
+  await cluster.repair();
+  expect(cluster.logs()).toEqual(logs);
+});
+
+test.each(
+  FORMATS.flatMap(([format, encode]) =>
+    [4004, 10 ** 12].map((name) => [format, name, encode] as const),
+  ),
+)('loses and fills nothing when a file of %s is misnamed %i', async (_, name, encode) => {
+  const cluster = setUp([encode(0, 8), { 0: encode(0, 4), [name]: encode(4, 4) }]);
+  expect(await cluster.diagnose()).toMatchObject({ summary: { lost_records: 0 } });
+  await cluster.repair('--fill-lost');
+  cluster.expectLogs(encode(0, 8), encode(0, 8));
+  expect(await cluster.diagnose()).toMatchObject({ exitCode: 0 });
+});
+
+test('does not mistake a produced record of one space for a placeholder', async () => {
+  const log = concat(records(0, 3), record(3, Buffer.from(' ')));
+  expect(await setUp([log, log]).diagnose()).toMatchObject({ exitCode: 0, filled: [] });
+  const cluster = setUp([log, log, records(0, 4)]);
+  expect(await cluster.repair()).toMatchObject({
+    exitCode: 1,
+    segments: [{ conflicts: [{ offset: 3 }] }],
+  });
+  cluster.expectLogs(log, log, records(0, 4));
+});
+
+test('takes nothing from a rejected history after the point of divergence', async () => {
+  const fork = concat(...[3, 4, 5].map((offset) => record(offset, Buffer.from('other'))));
+  const cluster = setUp([concat(records(0, 3), fork), records(0, 4)], [sealed(6)]);
+  await cluster.repair('--prefer', 'malachi@n2', '--fill-lost');
+  expect(cluster.layouts()).toEqual(['oooo__', 'oooo__']);
+  expect(isQuarantined(cluster.directory, fork)).toBe(true);
+  expect(await cluster.diagnose()).toMatchObject({ exitCode: 0 });
+});
+
+test.each(['unfenced', 'fenced'])(
+  'asks before replicating an earlier, %s segment of the same name',
+  async (state) => {
+    const old = records(0, 30, 'deleted', LONG_AGO);
+    const cluster = setUp([EMPTY, EMPTY, old]);
+    if (state === 'fenced') cluster.put('malachi@n3/t-r0-s0/SEALED', '');
+    expect((await cluster.diagnose()).steps?.map(({ kind }) => kind)).toContain('decide');
+    expect(await cluster.repair()).toMatchObject({ exitCode: 1 });
+    cluster.expectLogs(EMPTY, EMPTY, old);
+  },
+);
+
+test.each([0, 5])(
+  'keeps only the %i records of a recreated topic when preferred',
+  async (count) => {
+    const good = records(0, count);
+    const cluster = setUp([good, good, records(0, 30, 'deleted', LONG_AGO)]);
+    await cluster.repair('--prefer', 'malachi@n1');
+    cluster.expectLogs(good, good, good);
+    expect(await cluster.diagnose()).toMatchObject({ exitCode: 0 });
+  },
+);
+
+test('leaves a record missing when only a rejected donor has its offset', async () => {
+  const cluster = setUp([HOLE_AT_10], [sealed(30)]);
+  const donor = cluster.put(`backup/t-r0-s0/${logName(0)}`, records(0, 30, 'deleted', LONG_AGO));
+  expect(await cluster.repair('--donor', dirname(donor), '--prefer', 'malachi@n1')).toMatchObject({
+    exitCode: 1,
+    segments: [{ missing: [{ first: 10, last: 10 }] }],
+  });
+  cluster.expectLogs(HOLE_AT_10);
+});
+
+test.each(['-r0-s0.10-10.log', `-r0-s0/${logName(10)}`])(
+  'accepts the donor TOPIC%s only for its own segment',
+  async (suffix) => {
+    const cluster = setUp([HOLE_AT_10], [sealed(30)]);
+    const donate = (topic: string) =>
+      cluster.repair(
+        '--segment',
+        't-r0-s0',
+        '--donor',
+        cluster.put(topic + suffix, records(10, 1)),
+      );
+    expect((await donate('clicks')).exitCode).not.toBe(0);
+    cluster.expectLogs(HOLE_AT_10);
+    expect((await donate('t')).exitCode).toBe(0);
+    cluster.expectLogs(records(0, 30));
+  },
+);
+
+test('refuses to fill while a donor is unreadable', async () => {
+  const cluster = setUp([HOLE_AT_10], [sealed(30)]);
+  const donor = cluster.put('backup.tar.gz', gzipSync(records(0, 30)));
+  expect(
+    (await cluster.repair('--segment', 't-r0-s0', '--donor', donor, '--fill-lost')).exitCode,
+  ).not.toBe(0);
+  cluster.expectLogs(HOLE_AT_10);
+});
+
+test('fills a segment without files in the batch format of its neighbours', async () => {
+  const cluster = setUp(
+    [batches(0, 4)],
+    [0, 1, 2].map((seq) => sealed(4, seq)),
+  );
+  cluster.put(`malachi@n1/t-r0-s2/${logName(8)}`, batches(8, 4));
+  expect(await cluster.repair('--segment', 't-r0-s1', '--fill-lost')).toMatchObject({
+    summary: { filled: 1 },
+  });
+  expect(cluster.logs('t-r0-s1')[0]?.slice(0, 2)).toBe('MB');
+});
