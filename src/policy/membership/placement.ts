@@ -5,6 +5,9 @@
  * offsets. Starting from the valid prefix, runs are tried in the order of their evidence. A run is
  * accepted if it fits between its nearest accepted neighbours, so a weak run never displaces a
  * strong one.
+ *
+ * A misdirected write leaves an island: a short run with corrupt bytes on both sides. So do two
+ * separate corruptions. An island is accepted only if nothing else contradicts its position.
  */
 import { itemAt } from '../../basics/lists.js';
 import { partitionPoint } from '../../basics/search.js';
@@ -13,16 +16,11 @@ import type { ByteSource } from '../../format/scan/byte-source.js';
 import type { FileOutline } from '../judge/outline.js';
 import { endOf } from '../judge/outline.js';
 import type { Run } from '../repair/catalogue.js';
-import type { Boundary, Ending } from './surroundings.js';
-import {
-  boundaryAfter,
-  endingOf,
-  isUnwrittenSpace,
-  lengthsConnect,
-  skipZeros,
-  startOf,
-} from './surroundings.js';
-import type { Comparison } from './witnesses.js';
+import type { Boundary, GapEvidence } from './gap-evidence.js';
+import { examineGap } from './gap-evidence.js';
+import type { Ending } from './run-edges.js';
+import { boundaryAfter, endingOf, startOf } from './run-edges.js';
+import type { Comparison, Witnesses } from './witnesses.js';
 import { MAX_VALUE_BYTES } from './witnesses.js';
 
 export interface FileContext {
@@ -32,8 +30,10 @@ export interface FileContext {
   readonly expectedStart: bigint | null;
   /** Where the next file starts or the segment is sealed; `null` if unknown. */
   readonly expectedEnd: bigint | null;
-  /** Compares a run with the valid prefixes of all files. */
-  readonly compare: (run: Run) => Comparison;
+  /** The runs of all files that are verified so far. */
+  readonly verified: ReadonlySet<Run>;
+  readonly witnesses: Witnesses;
+  readonly acceptsIslands: boolean;
 }
 
 interface Candidate {
@@ -44,17 +44,20 @@ interface Candidate {
   readonly ending: Ending;
 }
 
-/** A run that ends the file's data outranks a rival that is larger by less than this. */
-const CLEAN_END_BONUS_BYTES = 64 * 1024;
+/** Longer runs are not treated as islands. A run that ends the file's data outranks any island. */
+const MAX_ISLAND_BYTES = 64 * 1024;
+/** A gap of this many records can be compared with the average record size, within this tolerance. */
+const AVERAGE = { records: 8, tolerance: 0.1 };
 /** Bytes missing from a file can shrink the two records they touch below the minimum size. */
 const SHRUNKEN_RECORDS = 2;
 
 /** Returns the runs that fit, including the valid prefix. `runs` must be in file order. */
 export function placeRuns(runs: readonly Run[], context: FileContext): readonly Run[] {
-  if (runs.every(({ chain }) => chain)) return runs;
+  const { verified, acceptsIslands } = context;
+  if (runs.every((run) => verified.has(run))) return runs;
   const start = fileStart(itemAt(runs, 0), context);
   const candidates = describe(runs, start, context);
-  const accepted = candidates.filter(({ run }) => run.chain);
+  const accepted = candidates.filter(({ run }) => verified.has(run));
   const tryAccept = (candidate: Candidate): boolean => {
     const { run, comparison } = candidate;
     const at = partitionPoint(
@@ -62,16 +65,19 @@ export function placeRuns(runs: readonly Run[], context: FileContext): readonly 
       (n) => itemAt(accepted, n).run.position < run.position,
     );
     const [previous, next] = [accepted[at - 1], accepted[at]];
-    if (!follows(previous ? boundaryAfter(previous.run) : start, candidate, context)) return false;
+    const from = previous ? boundaryAfter(previous.run) : start;
+    if (!follows(from, candidate, context)) return false;
     if (next && !follows(boundaryAfter(run), next, context)) return false;
     // The file agrees with another replica again after this run, so it has not diverged.
     if (comparison === 'different' && next?.comparison === 'same') return false;
     // Bytes between two consecutive offsets mean that the first frame is inside a value.
     if (next?.run.firstOffset === endOf(run) && mayBeEmbedded(candidate, context)) return false;
+    if (isIsland(candidate) && (!acceptsIslands || isDisputed(from, candidate, next, context)))
+      return false;
     accepted.splice(at, 0, candidate);
     return true;
   };
-  const ranking = candidates.filter(({ run }) => !run.chain).sort(compareEvidence);
+  const ranking = candidates.filter(({ run }) => !verified.has(run)).sort(compareEvidence);
   const rejected = new Set(ranking.filter((candidate) => !tryAccept(candidate)));
   // A run can depend on a weaker neighbour that was accepted after it was tried.
   for (const candidate of candidates) if (rejected.has(candidate)) tryAccept(candidate);
@@ -91,12 +97,12 @@ function describe(runs: readonly Run[], start: Boundary | null, context: FileCon
   let frontier = start;
   return runs.map((run, at) => {
     const isConnected =
-      run.chain || (frontier !== null && lengthsConnect(source, frontier, startOf(run)));
+      run.chain || (frontier !== null && gapBefore(frontier, run, context) === 'connected');
     frontier = isConnected ? boundaryAfter(run) : null;
     return {
       run,
       isConnected,
-      comparison: run.chain ? 'same' : context.compare(run),
+      comparison: run.chain ? 'same' : context.witnesses.compare(run),
       ending: endingOf(source, run, runs[at + 1]),
     };
   });
@@ -104,8 +110,7 @@ function describe(runs: readonly Run[], start: Boundary | null, context: FileCon
 
 /** Orders the strongest evidence first. */
 function compareEvidence(a: Candidate, b: Candidate): number {
-  const weight = (one: Candidate): number =>
-    one.run.bytes + (endsData(one) ? CLEAN_END_BONUS_BYTES : 0);
+  const weight = (one: Candidate): number => one.run.bytes + (endsData(one) ? MAX_ISLAND_BYTES : 0);
   return (
     Number(b.comparison === 'same') - Number(a.comparison === 'same') ||
     Number(b.isConnected) - Number(a.isConnected) ||
@@ -116,6 +121,44 @@ function compareEvidence(a: Candidate, b: Candidate): number {
 /** A single frame before zeros does not count: a value is followed by zeros too. */
 function endsData({ run, ending }: Candidate): boolean {
   return ending === 'eof' || (ending === 'blank' && run.records > 1);
+}
+
+function isIsland(candidate: Candidate): boolean {
+  const { run, comparison, isConnected } = candidate;
+  return (
+    comparison !== 'same' && !isConnected && !endsData(candidate) && run.bytes <= MAX_ISLAND_BYTES
+  );
+}
+
+function gapBefore(from: Boundary, run: Run, { bytes }: FileContext): GapEvidence {
+  return run.storedGap ?? examineGap(bytes(), 'record', from, startOf(run));
+}
+
+/** Whether another copy, or the corrupt bytes around an island, contradict its position. */
+function isDisputed(
+  from: Boundary | null,
+  { run, comparison }: Candidate,
+  next: Candidate | undefined,
+  context: FileContext,
+): boolean {
+  const evidenceOf = (start: Boundary, end: Run): GapEvidence => {
+    const evidence = gapBefore(start, end, context);
+    if (evidence === 'connected' || context.file.format === 'batch') return evidence;
+    const bytes = context.witnesses.sizeBetween(start.offset, end.firstOffset);
+    if (bytes === null || bytes === 0) return evidence;
+    return start.position + bytes === end.position ? 'connected' : 'contradicted';
+  };
+  const sides = [from && evidenceOf(from, run), next && evidenceOf(boundaryAfter(run), next.run)];
+  if (sides.includes('connected')) return false;
+  if (comparison === 'different') return true;
+  if (from === null || endOf(run) === context.expectedEnd) return false;
+  if (sides.includes('contradicted')) return true;
+  if (next || sides[0] !== 'unwritten') return false;
+  // This is either a stray block in preallocated space, or records whose first bytes were zeroed.
+  const records = Number(run.firstOffset - from.offset);
+  const sizeRatio = (run.position - from.position) / records / (run.bytes / run.records);
+  if (records < AVERAGE.records) return records > 1 || sizeRatio > 2;
+  return Math.abs(sizeRatio - 1) > AVERAGE.tolerance;
 }
 
 /** Frames inside the values of a batch are never exposed as runs. */
@@ -140,12 +183,10 @@ function follows(from: Boundary | null, candidate: Candidate, context: FileConte
   if (records < 0 || (isLoneFrame && ending === 'value_end')) return false;
   const isLarge = run.bytes > MAX_VALUE_BYTES;
   const isAnchored = isLarge || comparison === 'same' || endsData(candidate);
-  if (!isAnchored && isUnwrittenSpace(context.bytes(), from.position, run.position)) return false;
   if (records === 0) {
     // The run has the offset that was due before the gap, as a frame inside that record would.
     if (bytes === 0 || isLarge || comparison === 'same' || ending === 'eof') return true;
-    const isBlankGap = skipZeros(context.bytes(), from.position, run.position) === run.position;
-    return isBlankGap && (isAnchored || ending === 'next_record');
+    return (isAnchored || ending === 'next_record') && gapBefore(from, run, context) === 'blank';
   }
   if (records * MIN_FRAME_BYTES <= bytes) return true;
   // The gap is too small for its offsets. Either bytes are missing, or the run is foreign.

@@ -37,21 +37,27 @@ export function verifyRuns(
   const verified = new Set(runs.filter(({ chain }) => chain));
   if (verified.size === runs.length) return { runs, unverified: [] };
   const candidates = new Witnesses(runs, bytesOf).dropEmbedded(runs, files);
-  const prefixes = new Witnesses([...verified], bytesOf);
-  const sourceEnds = new Map<number, bigint>();
-  for (const [number, fileRuns] of groupBy(candidates, ({ file }) => file)) {
-    const file = itemAt(files, number);
-    const next = files[number + 1];
-    const placedRuns = placeRuns(fileRuns, {
-      file,
-      bytes: () => bytesOf(number),
-      expectedStart: sourceEnds.get(file.source) ?? seal?.startOffset ?? activeFrom,
-      expectedEnd: next?.source === file.source ? next.baseOffset : seal && seal.endOffset,
-      compare: (run) => prefixes.compare(run),
-    });
-    for (const run of placedRuns) {
-      verified.add(run);
-      sourceEnds.set(file.source, endOf(run));
+  const byFile = groupBy(candidates, ({ file }) => file);
+  // Runs with strong evidence go first in every file, so that they can disprove weak ones.
+  for (const acceptsIslands of [false, true]) {
+    const witnesses = new Witnesses([...verified], bytesOf);
+    const sourceEnds = new Map<number, bigint>();
+    for (const [number, fileRuns] of byFile) {
+      const file = itemAt(files, number);
+      const next = files[number + 1];
+      const placedRuns = placeRuns(fileRuns, {
+        file,
+        bytes: () => bytesOf(number),
+        expectedStart: sourceEnds.get(file.source) ?? seal?.startOffset ?? activeFrom,
+        expectedEnd: next?.source === file.source ? next.baseOffset : seal && seal.endOffset,
+        verified,
+        witnesses,
+        acceptsIslands,
+      });
+      for (const run of placedRuns) {
+        verified.add(run);
+        sourceEnds.set(file.source, endOf(run));
+      }
     }
   }
   const witnesses = new Witnesses([...verified], bytesOf);

@@ -1,4 +1,4 @@
-import { compareBigints, larger } from '../../basics/bigints.js';
+import { compareBigints, larger, smaller } from '../../basics/bigints.js';
 import { groupBy, itemAt } from '../../basics/lists.js';
 import { partitionPoint } from '../../basics/search.js';
 import { FILLED_FRONT_BYTES, isFilled } from '../../format/healing/filled-record.js';
@@ -32,6 +32,7 @@ export class Witnesses {
   compare(run: Run): Comparison {
     let result: Comparison = 'unknown';
     for (const witness of this.#overlapping(run.firstOffset, endOf(run))) {
+      if (witness === run) continue;
       const offset = larger(run.firstOffset, witness.firstOffset);
       const [own, other] = [this.#cursorAt(run, offset), this.#cursorAt(witness, offset)];
       const bytes = other.frameBytes();
@@ -50,6 +51,19 @@ export class Witnesses {
   sizeOf(run: Run, first: bigint, end: bigint): number {
     const { position } = this.#cursorAt(run, first);
     return this.#cursorAt(run, end).position - position;
+  }
+
+  /** The bytes of the records from `first` up to `end`; `null` if any of them is unknown. */
+  sizeBetween(first: bigint, end: bigint): number | null {
+    let bytes = 0;
+    for (let offset = first; offset < end;) {
+      const [run] = this.#overlapping(offset, offset + 1n);
+      if (!run) return null;
+      const next = smaller(end, endOf(run));
+      bytes += this.sizeOf(run, offset, next);
+      offset = next;
+    }
+    return bytes;
   }
 
   /** Removes runs that another file shows to be part of the value of a record that is corrupt here. */

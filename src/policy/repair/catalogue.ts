@@ -4,6 +4,7 @@ import { writtenEnd } from '../../format/scan/written-end.js';
 import type { Stretch } from '../holdings/stretches.js';
 import type { FileOutline, Outline, RunOutline } from '../judge/outline.js';
 import { endOf } from '../judge/outline.js';
+import type { GapEvidence } from '../membership/gap-evidence.js';
 import type { Likeness } from './likeness.js';
 import type { SeenFile } from './mend-plan.js';
 
@@ -23,6 +24,8 @@ export interface Run extends RunOutline {
   readonly bytes: number;
   /** Ascending, about every MiB, so that a record in the middle is found without reading all before it. */
   readonly marks: readonly Mark[];
+  /** In a batch file, whose record view hides corrupt bytes: what lies between the previous run and this one. */
+  readonly storedGap?: GapEvidence;
 }
 
 /** A log file as it was read. */

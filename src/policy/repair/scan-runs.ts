@@ -13,6 +13,9 @@ import { readLogFile } from '../../format/scan/read-log-file.js';
 import type { UnreadableFrame } from '../../format/scan/walk.js';
 import { reaching } from '../../format/scan/walk.js';
 import type { Stretch } from '../holdings/stretches.js';
+import type { Boundary } from '../membership/gap-evidence.js';
+import { examineGap } from '../membership/gap-evidence.js';
+import { boundaryAfter, startOf } from '../membership/run-edges.js';
 import type { Mark, Run } from './catalogue.js';
 import { RunCollector } from './catalogue.js';
 import { isDamage } from '../../format/scan/tail.js';
@@ -116,10 +119,29 @@ export function* scanRuns(
     stored,
     view,
     shown,
-    runs: collector.runs,
+    runs: isOwnView ? collector.runs : withStoredGaps(collector.runs, source, firstOffset, inFile),
     unreadablePosition,
     filled: filled.stretches,
   };
+}
+
+/** `inFile` maps a position in the record view to a position in the batch file. */
+function withStoredGaps(
+  runs: readonly Run[],
+  source: ByteSource,
+  baseOffset: bigint,
+  inFile: (position: number) => number,
+): Run[] {
+  const stored = ({ position, offset }: Boundary): Boundary => ({
+    position: inFile(position),
+    offset,
+  });
+  return runs.map((run, at) => {
+    if (run.chain) return run;
+    const previous = runs[at - 1];
+    const from = previous ? stored(boundaryAfter(previous)) : { position: 0, offset: baseOffset };
+    return { ...run, storedGap: examineGap(source, 'batch', from, stored(startOf(run))) };
+  });
 }
 
 /** Takes the frames that a walk reads by the offsets that they carry, of which some have another place. */
