@@ -15,7 +15,7 @@ import { inflate } from './zstd.js';
  */
 
 const MOST_ENTRIES_BYTES = 256 * 1024 * 1024;
-const MIN_ENTRY_BYTES = 18;
+export const MIN_ENTRY_BYTES = 18;
 /** Four bytes of zstd stand for 128 KiB at most. */
 const MOST_INFLATION = 32_768;
 

@@ -8,13 +8,13 @@ import { SidecarBuilder } from '../sidecar/sidecar.js';
 import { BATCH_HEADER_BYTES, BATCH_MAGIC, readBatchHead } from './batch-head.js';
 import type { BatchHead } from './batch-head.js';
 import type { Entries } from './entries.js';
-import { entriesAsFrames, entriesOf, isPossible } from './entries.js';
+import { MIN_ENTRY_BYTES, entriesAsFrames, entriesOf, isPossible } from './entries.js';
 import { cutBatch } from './pack.js';
 import { placedBatches } from './placed-batches.js';
 
 /** Stands for damage: zeros would read as room that was never written. */
 const FILLER = 0xa5;
-/** Corrupt bytes are assumed to hold records at most this much denser than the batches seen. */
+/** Corrupt bytes are assumed to hold records at most this much denser than the compressed batches seen. */
 const DENSITY_MARGIN = 8;
 /** Bounds the size of the view, whatever a corrupt header claims. */
 const MOST_LOST_A_BYTE = 64;
@@ -42,7 +42,7 @@ export class RecordView implements ByteSource {
     let position = 0;
     let start = 0;
     let dueOffset = baseOffset;
-    let recordsPerByte = 0;
+    let recordsPerByte = 1 / MIN_ENTRY_BYTES;
     const add = (content: Part['content'], storedBytes: number, shownBytes = storedBytes): void => {
       if (shownBytes > 0) this.#parts.push({ position, start, content });
       position += storedBytes;
@@ -52,11 +52,11 @@ export class RecordView implements ByteSource {
       const bytes = batch.position - position;
       const corruptBatch = bytes > 0 ? readBatchHead(source, position) : null;
       for (const head of [batch, corruptBatch])
-        if (head && isPossible(head))
-          recordsPerByte = Math.max(recordsPerByte, head.records / head.bytes);
+        if (head?.codec === 'zstd' && isPossible(head))
+          recordsPerByte = Math.max(recordsPerByte, (DENSITY_MARGIN * head.records) / head.bytes);
       const lostRecords = Math.min(
         dueOffset === null ? 0 : Number(batch.offset - dueOffset),
-        Math.floor(bytes * Math.min(MOST_LOST_A_BYTE, recordsPerByte * DENSITY_MARGIN)),
+        Math.floor(bytes * Math.min(MOST_LOST_A_BYTE, recordsPerByte)),
       );
       // No node reads on at a batch that carries another offset than is due, so neither does a reader of the view.
       const isBreak = baseOffset !== null && (batch.isMoved || batch.offset !== dueOffset);

@@ -28,6 +28,7 @@ import { conflictingRecords } from './segments/conflict.js';
 import { damageCutOff } from './segments/damage-cut-off.js';
 import { lostRecords } from './segments/lost.js';
 import { openQuestions } from './segments/not-known.js';
+import { reusedName } from './segments/reused-name.js';
 import { unownedRecords } from './segments/unowned.js';
 import { unsureRecords } from './segments/unsure.js';
 
@@ -75,6 +76,7 @@ export const COPY_REMARKS = { surplus, filled: filledRecords };
 
 /** In all copies of a segment together, the most urgent first. */
 export const SEGMENT_FINDINGS = {
+  reusedName,
   atRisk: recordsAtRisk,
   unowned: unownedRecords,
   lost: lostRecords,

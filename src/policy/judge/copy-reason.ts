@@ -1,6 +1,7 @@
 import { sumOf, itemAt } from '../../basics/lists.js';
 import { stretchesText } from '../../basics/counting.js';
 import { isDamage } from '../../format/scan/tail.js';
+import { REUSED_NAME_REASON } from '../findings/segments/reused-name.js';
 import { joined, allWithout } from '../holdings/stretches.js';
 import type { Remaking } from '../repair/made-record.js';
 import type { KnownSpan, VersionOutline } from './choice.js';
@@ -26,17 +27,13 @@ export interface CopyReason {
   readonly prefer?: string;
 }
 
-const REUSED_NAME =
-  'this copy may belong to an earlier segment of the same name: it shares no record with the ' +
-  'other copies, and it is fenced or much older than the segment. Choose a history with --prefer';
-
 export function reasonOf(
   outline: Outline,
   copy: CopyOutcome<VersionOutline>,
   question: Question,
   isSuspect: boolean,
 ): CopyReason {
-  if (isSuspect && copy.outcome === 'conflict') return { reason: REUSED_NAME };
+  if (isSuspect && copy.outcome === 'conflict') return { reason: REUSED_NAME_REASON };
   if (copy.outcome === 'mended') {
     const cut = whatIsCut(outline, copy.range, question.remaking);
     const reasons = [

@@ -46,7 +46,8 @@ export function examineGap(
     const header =
       format === 'batch' ? batchHeader(source, cursor) : recordHeader(source, cursor, to);
     if (!header || header.bytes < minimum) break;
-    const isTrusted = trusted === cursor && header.isIntact;
+    const isTrusted =
+      trusted === cursor && header.isIntact && cursor.position + header.bytes <= source.size;
     cursor = {
       position: cursor.position + header.bytes,
       offset: cursor.offset + BigInt(header.records),
@@ -62,7 +63,8 @@ export function examineGap(
     return 'contradicted';
   const zeros = countZeros(source, trusted.position, to.position);
   if (zeros === room) return 'blank';
-  return zeros >= FRAME_HEADER_BYTES ? 'unwritten' : 'unknown';
+  // Zeros after a corrupt record are usually the rest of that corruption.
+  return zeros >= (trusted === from ? FRAME_HEADER_BYTES : 2 * minimum) ? 'unwritten' : 'unknown';
 }
 
 function batchHeader(source: ByteSource, { position, offset }: Boundary): Header | null {

@@ -44,7 +44,7 @@ interface Candidate {
   readonly ending: Ending;
 }
 
-/** Longer runs are not treated as islands. A run that ends the file's data outranks any island. */
+/** Longer runs are not treated as islands. */
 const MAX_ISLAND_BYTES = 64 * 1024;
 /** A gap of this many records can be compared with the average record size, within this tolerance. */
 const AVERAGE = { records: 8, tolerance: 0.1 };
@@ -110,7 +110,9 @@ function describe(runs: readonly Run[], start: Boundary | null, context: FileCon
 
 /** Orders the strongest evidence first. */
 function compareEvidence(a: Candidate, b: Candidate): number {
-  const weight = (one: Candidate): number => one.run.bytes + (endsData(one) ? MAX_ISLAND_BYTES : 0);
+  // Islands keep their file order, so that each is measured from its nearest predecessor.
+  const weight = (one: Candidate): number =>
+    isIsland(one) ? Math.min(one.run.records, 2) : one.run.bytes;
   return (
     Number(b.comparison === 'same') - Number(a.comparison === 'same') ||
     Number(b.isConnected) - Number(a.isConnected) ||
@@ -137,7 +139,7 @@ function gapBefore(from: Boundary, run: Run, { bytes }: FileContext): GapEvidenc
 /** Whether another copy, or the corrupt bytes around an island, contradict its position. */
 function isDisputed(
   from: Boundary | null,
-  { run, comparison }: Candidate,
+  { run, comparison, ending }: Candidate,
   next: Candidate | undefined,
   context: FileContext,
 ): boolean {
@@ -153,7 +155,8 @@ function isDisputed(
   if (comparison === 'different') return true;
   if (from === null || endOf(run) === context.expectedEnd) return false;
   if (sides.includes('contradicted')) return true;
-  if (next || sides[0] !== 'unwritten') return false;
+  const endsInFrame = ending === 'next_record' || context.file.format === 'batch';
+  if (next || !endsInFrame || sides[0] !== 'unwritten') return false;
   // This is either a stray block in preallocated space, or records whose first bytes were zeroed.
   const records = Number(run.firstOffset - from.offset);
   const sizeRatio = (run.position - from.position) / records / (run.bytes / run.records);
@@ -186,7 +189,7 @@ function follows(from: Boundary | null, candidate: Candidate, context: FileConte
   if (records === 0) {
     // The run has the offset that was due before the gap, as a frame inside that record would.
     if (bytes === 0 || isLarge || comparison === 'same' || ending === 'eof') return true;
-    return (isAnchored || ending === 'next_record') && gapBefore(from, run, context) === 'blank';
+    return isAnchored && gapBefore(from, run, context) === 'blank';
   }
   if (records * MIN_FRAME_BYTES <= bytes) return true;
   // The gap is too small for its offsets. Either bytes are missing, or the run is foreign.

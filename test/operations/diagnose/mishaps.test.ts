@@ -122,7 +122,7 @@ test.each(STORIES.map((story) => [story.join('; '), story] as const))(
 test.each<[MishapName, string]>([
   ['a sealed last file cut short', 'from offset 111 on'],
   ['records in front', 'offsets 98 to 99: whole, but with no place'],
-  ['a foreign record at the end', 'offset 900: whole, but with no place'],
+  ['a foreign record at the end', 'unverified frames (offset 900)'],
   ['rot in the last two records', 'from offset 110 on'],
 ])('what a repair cuts off is named and kept first: %s', async (mishap, words) => {
   for (const { segments, steps } of await diagnoseBothWays(
@@ -158,7 +158,7 @@ test('other versions behind a damage are named and kept before they give way', a
   }
 });
 
-test('a choice takes the same records both ways where its node has none, and heals a damaged end', async () => {
+test('offers the same history from files and inventories, and heals a corrupt tail', async () => {
   const cluster = clusterAfter([
     'active',
     ['another history', 'n3'],
@@ -166,7 +166,7 @@ test('a choice takes the same records both ways where its node has none, and hea
   ]);
   for (const { steps } of await diagnoseBothWays(cluster, {}, EXACT)) {
     const choice = steps.find(({ kind }) => kind === 'decide')?.choices?.[0];
-    expect(choice?.commands.at(-2)?.[2]).toMatch(/n2\/(data\/)?orders/);
+    expect(choice?.commands.at(-1)?.join(' ')).toContain('--prefer malachi@n1');
     expect(choice?.commands.at(-1)).toContain('--heal-bits');
   }
 });
@@ -203,7 +203,10 @@ test('no batch goes for the far name of its file', async () => {
     join(directory, 'cluster.json'),
     '--json',
   ]);
-  expect(JSON.parse(stdout)).toMatchObject({ summary: { incomplete: 3 } });
+  expect(JSON.parse(stdout)).toMatchObject({
+    summary: { mended: 3 },
+    segments: [{ missing: [], copies: Array(3).fill({ records: END - 100 }) }],
+  });
 });
 
 test('a name that no segment reaches tells of no loss', async () => {

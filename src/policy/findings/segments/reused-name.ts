@@ -1,0 +1,18 @@
+import type { SegmentFinding } from '../segment-facts.js';
+
+export const REUSED_NAME_REASON =
+  'this copy may belong to an earlier segment of the same name: it shares no record with the ' +
+  'other copies, and it is fenced or much older than the segment';
+
+export const reusedName: SegmentFinding = {
+  term: 'reused name',
+  summary: 'a copy that may belong to a deleted segment of the same name',
+  what: 'A recreated topic starts again at segment 0. A node that missed the deletion still has the old files.',
+  next: 'Check the records with "malachi dump". Repair with --prefer for that node to keep them, or for another node to discard them.',
+  tell: (segments) =>
+    segments.flatMap(({ segment, copies }) =>
+      copies
+        .filter(({ reason }) => reason === REUSED_NAME_REASON)
+        .map(({ node, reason }) => `${segment} on ${node}: ${reason}.`),
+    ),
+};
