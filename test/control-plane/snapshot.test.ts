@@ -44,7 +44,7 @@ test('every field is kept, integers exact, and unknown keys are ignored', () => 
       length: 2n,
       byteSize: 18446744073709551615n,
       openedAt: null,
-      sealedAt: 1_700_000_000_000n,
+      sealedAt: null,
       primary: 'a@h.org',
       replicaSet: ['a@h.org', 'b'],
     },

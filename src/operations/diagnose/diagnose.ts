@@ -118,7 +118,7 @@ export async function diagnose(
     );
   }
 
-  const { leftovers, ...findings } = review.findings(disk, snapshot, cluster.unhealthy);
+  const { leftovers, ...findings } = review.findings(disk, snapshot, cluster);
   const unhealthy = cluster.unhealthy.filter(({ segment }) => !leftovers.has(segment));
   const lagging: string[] = [];
   const notKnown: SegmentNotKnown[] = [];

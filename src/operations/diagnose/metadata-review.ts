@@ -1,9 +1,10 @@
+import { sumOf } from '../../basics/lists.js';
 import type { Snapshot } from '../../control-plane/snapshot.js';
 import type { Disk } from '../../disk/disk.js';
 import type { KeptRecords } from '../../policy/diagnosis/keeping.js';
 import type { Unlisted } from '../../policy/diagnosis/step-inputs.js';
 import { recordsAmong } from '../../policy/findings/segments/unowned.js';
-import type { ComparedFacts } from '../../policy/judge/copy-state.js';
+import { isMeasured } from '../../policy/holdings/copy-holding.js';
 import type { SegmentDiagnosis } from '../../policy/judge/diagnose-segment.js';
 import { MetadataCheck } from '../../policy/metadata/check-metadata.js';
 import type { MetadataDoubt } from '../../policy/metadata/doubt.js';
@@ -12,7 +13,7 @@ import type { CopyToCompare } from '../compare/copy-location.js';
 import { directoriesOf } from '../compare/copy-location.js';
 import { probeCopy } from '../nodes/cluster-files.js';
 import type { LocatedSegment } from './second-look.js';
-import type { DiagnoseRequest } from './survey.js';
+import type { DiagnoseRequest, Survey } from './survey.js';
 
 interface MetadataFindings {
   readonly doubts: Map<string, MetadataDoubt>;
@@ -45,7 +46,7 @@ export class MetadataReview {
   findings(
     disk: Disk,
     snapshot: Snapshot | null,
-    unhealthy: readonly ComparedFacts[],
+    { unhealthy, mendings }: Survey,
   ): MetadataFindings {
     const findings: MetadataFindings = {
       doubts: new Map(),
@@ -68,7 +69,11 @@ export class MetadataReview {
     for (const { segment, unowned, copies } of unhealthy) {
       // Copies on other hosts cannot be probed, but their inventories list the offsets.
       const hasUnowned = unowned && recordsAmong(unowned, copies).length > 0;
-      const doubt = check.doubtAbout(segment) ?? (hasUnowned ? 'unowned' : null);
+      const agreeing = mendings.get(segment)?.conflictRecords === 0n ? [...copies.values()] : [];
+      const sizes = agreeing
+        .filter(isMeasured)
+        .map(({ files }) => sumOf(files, ({ size }) => size));
+      const doubt = check.doubtAbout(segment, sizes) ?? (hasUnowned ? 'unowned' : null);
       const unlisted = check.whyUnlisted(segment);
       if (doubt !== null) findings.doubts.set(segment, doubt);
       if (unlisted !== null) findings.unlisted.set(segment, unlisted);
@@ -87,7 +92,7 @@ export function withDoubt(
   diagnosis: SegmentDiagnosis,
   doubt: MetadataDoubt | undefined,
 ): SegmentDiagnosis {
-  if (doubt !== 'expired' && doubt !== 'reused') return diagnosis;
+  if (doubt === undefined) return diagnosis;
   const copies = diagnosis.copies.map((copy) =>
     copy.need === 'repair' ||
     copy.need === 'settle' ||

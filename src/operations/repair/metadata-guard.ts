@@ -34,7 +34,9 @@ export function metadataGuard(
     const isIntact =
       plan.mends.every((mend) => mend === null) &&
       plan.segment.copies.every(({ outcome }) => outcome === 'whole' || outcome === 'skipped');
-    const doubt = isIntact || trusted.includes(segment) ? null : check.doubtAbout(segment);
+    const agree = plan.segment.conflictRecords === 0n && task.prefer === null;
+    const sizes = agree ? task.copies.flatMap(({ early }) => early?.bytes ?? []) : [];
+    const doubt = isIntact || trusted.includes(segment) ? null : check.doubtAbout(segment, sizes);
     if (doubt === null) return plan;
     const copies = task.copies.map((copy) => ({ ...copy, skipped: 'the metadata may be stale' }));
     const entry = snapshot.byName.get(segment) ?? null;

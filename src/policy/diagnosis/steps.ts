@@ -133,12 +133,6 @@ function addQuestions(
 ): void {
   const commands = takingMetadata(plan);
   if (plan.metadata.length === 0) steps.add('metadata', { commands });
-  const unquestioned = segments.filter(({ copies }) =>
-    copies.every(({ need }) => need !== 'retake'),
-  );
-  for (const [doubt, group] of groupBy(unquestioned, ({ segment }) => plan.doubts.get(segment))) {
-    if (doubt) steps.addFor('retake', replicasOf(group), { commands, doubt });
-  }
   for (const [isUnowned, group] of groupBy(segments, ({ unowned }) => unowned.length > 0)) {
     steps.addFor('retake', copiesThatNeed(group, 'retake'), {
       commands,
@@ -165,6 +159,12 @@ function addQuestions(
     false,
     plan,
   );
+  const unquestioned = segments.filter(({ copies }) =>
+    copies.every(({ need }) => need !== 'retake'),
+  );
+  for (const [doubt, group] of groupBy(unquestioned, ({ segment }) => plan.doubts.get(segment))) {
+    if (doubt) steps.addFor('retake', replicasOf(group), { commands, doubt });
+  }
   addAbsent(steps, segments, plan);
   const unreadCopies = copiesWhere(segments, isUnread);
   steps.addFor('look', unreadCopies, { obstacles: obstaclesTo(unreadCopies) });

@@ -52,8 +52,12 @@ export class MetadataCheck {
     }
   }
 
-  /** Returns why a listed segment's entry may be stale. May read records: skip it for healthy segments. */
-  doubtAbout(segment: string): MetadataDoubt | null {
+  /**
+   * Returns why a listed segment's entry may be stale. May read records: skip it for healthy segments.
+   *
+   * @param agreeingSizes the sizes of the copies, if a full read found no divergence. A match saves reading them again.
+   */
+  doubtAbout(segment: string, agreeingSizes: readonly number[] = []): MetadataDoubt | null {
     const entry = this.#snapshot.byName.get(segment);
     if (!entry) return null;
     if (entry.state === 'active')
@@ -61,7 +65,9 @@ export class MetadataCheck {
         ? 'rolled'
         : null;
     if (this.#expired.has(segment)) return 'expired';
-    return checkSeal(sealOf(entry), sealContextOf(entry, this.#snapshot), this.#files.copiesOf);
+    const context = sealContextOf(entry, this.#snapshot);
+    if (agreeingSizes.includes(Number(entry.byteSize)) && !context.gapFollows) return null;
+    return checkSeal(sealOf(entry), context, this.#files.copiesOf);
   }
 
   /** Returns `null` for a listed segment and for an invalid name. */

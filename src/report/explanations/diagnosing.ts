@@ -26,11 +26,12 @@ export const needs: ExplanationGroup = {
     },
     {
       term: 'retake',
-      aliases: ['outdated'],
+      aliases: ['outdated', 'rolled', 'expired', 'reused'],
       summary: 'the metadata does not fit the files',
       what:
         'It ends before the newest segment (outdated), gives the offsets of some records to no segment (unowned), or records ' +
-        'another size than every copy has. Most likely it is old, or was changed.',
+        'another size than every copy has. Most likely it is old, or was changed. A listed segment may also have been sealed (rolled), ' +
+        'removed by retention (expired) or recreated (reused). repair and settle change such a segment only with --trust-metadata.',
       next:
         `Take it anew from a node that runs, and diagnose with that alone: "${METADATA_LINE}". If none runs, take the newest ` +
         'file that the service malachi-metadata has kept in /var/lib/malachi-metadata on any host. If none fits, copy every log ' +

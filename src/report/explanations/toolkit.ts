@@ -177,6 +177,11 @@ export const errorCodes: ExplanationGroup = {
       'Nothing was changed. Plan again.',
     ),
     code(
+      'EMETADATA',
+      'the metadata of a segment is missing or may be stale',
+      'Refresh it with "malachi metadata". If it is current, add --trust-metadata SEGMENT.',
+    ),
+    code(
       'EINSIDE',
       'the place lies inside a log root',
       'A node deletes there what it does not know. Give another place.',

@@ -34,7 +34,7 @@ test('an empty directory that is left over is nothing, and a deleted topic can b
   expect(cluster.text('diagnose')).toMatch(/^Healthy/);
 });
 
-test('records whose offsets belong to no segment are cut by no step, and by settle with a warning', () => {
+test('records whose offsets belong to no segment are truncated only on request, with a warning', () => {
   const cluster = new SmallCluster();
   cluster.record({ length: 8, byte_size: 8 * RECORD_BYTES });
   for (const inputs of [threeNodes, cluster.inventories()]) {
@@ -42,10 +42,11 @@ test('records whose offsets belong to no segment are cut by no step, and by sett
     expect(steps[0]).toMatchObject({ kind: 'retake', cause: 'unowned' });
     expect(steps.flatMap(({ commands }) => commands).join()).not.toContain('--apply');
   }
-  expect(cluster.text('settle', [...threeNodes, '--segment', 't-r0-s0'])).toContain(
+  const trusting = [...threeNodes, '--trust-metadata', 't-r0-s0'];
+  expect(cluster.text('settle', [...trusting, '--segment', 't-r0-s0'])).toContain(
     'in no segment of the metadata: offsets 8 to 9, behind t-r0-s0',
   );
-  expect(cluster.text('settle', [...threeNodes, '--apply'])).toMatch(
+  expect(cluster.text('settle', [...trusting, '--apply'])).toMatch(
     /were cut.* Before a node is started.* malachi diagnose /,
   );
 });
