@@ -40,12 +40,22 @@ export class Placement {
   }
 }
 
-/** Lists the nodes whose copies grew after they were read. These nodes are running, even if their processes are not visible. */
-export function writingNodes(disk: Disk, { copies, readings }: ExaminedSegment): string[] {
+/**
+ * Lists the nodes whose copies grew after they were read. These nodes are running, even if their processes are not visible.
+ *
+ * @param since epoch milliseconds; files last modified before then are not opened again.
+ */
+export function writingNodes(
+  disk: Disk,
+  { copies, readings }: ExaminedSegment,
+  since: number,
+): string[] {
   return copies.flatMap(({ node, place }) => {
     const last = readings.get(node)?.scanned?.at(-1);
     if (!last || place.kind !== 'directory') return [];
     const path = join(place.path, last.name);
-    return orProblem(path, [], () => runToEnd(hasGrown(disk, path, last))) ? node : [];
+    const isGrowing = (): boolean =>
+      disk.stat(path).mtimeNs >= BigInt(since) * 1_000_000n && runToEnd(hasGrown(disk, path, last));
+    return orProblem(path, [], isGrowing) ? node : [];
   });
 }

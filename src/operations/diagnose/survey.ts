@@ -87,6 +87,7 @@ export async function survey(
   const runs = (node: string): boolean => request.running === true || seenRunning.includes(node);
   const problems: Problem[] = [];
   const heads: InventoryHead[] = [];
+  const startedAt = Date.now();
   const placement = new Placement();
   const presence = new Presence();
   const unhealthy: ComparedFacts[] = [];
@@ -128,7 +129,7 @@ export async function survey(
       const listed = snapshot?.byName.get(name);
       if (listed) placement.add(listed, facts, examination);
       if (!healthy && listed?.state !== 'sealed' && ![...copies.keys()].every(runs))
-        seenRunning.push(...writingNodes(disk, examination));
+        seenRunning.push(...writingNodes(disk, examination, startedAt));
       const lags = !healthy && [...copies.keys()].every(runs) && onlyLags(facts, mending);
       if (!healthy) {
         if (lags) lagging.push({ ...facts, locations: examination.copies });

@@ -99,8 +99,9 @@ function newestOfEachRange(segments: Iterable<string>): Set<string> {
     const id = parseSegmentName(name);
     if (!id) continue;
     const range = `${id.topic}/${id.range}`;
-    const known = newest.get(range);
-    if (!known || id.segment > known.number) newest.set(range, { name, number: id.segment });
+    const candidate = newest.get(range);
+    if (!candidate || id.segment > candidate.number)
+      newest.set(range, { name, number: id.segment });
   }
   return new Set([...newest.values()].map(({ name }) => name));
 }

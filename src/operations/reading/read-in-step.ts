@@ -163,7 +163,7 @@ function* readAndAnswer(
   if (source.changed()) reading = live ? yield* asItStood(disk, path, reading) : null;
   // Modification times are coarse, so a write into preallocated space may not have changed them.
   else if (live && endOffset === null && !lead.sealed && !around?.firstError)
-    reading = (yield* asItStood(disk, path, reading)) ?? reading;
+    reading = (yield* asItStood(disk, path, reading, source)) ?? reading;
   if (!reading)
     throw new StorageError(
       'ECHANGED',

@@ -37,15 +37,15 @@ export class TailChecksums {
 
 /** Whether checksums show that the copies agree on every record they share in `offsets`. Missing checksums show nothing. */
 export function checksumsAgree(copies: readonly Digests[], offsets: Stretch): boolean {
-  const seen = new Map<bigint, number>();
+  const byOffset = new Map<bigint, number>();
   for (const { first, last, checksums = '' } of copies.flatMap(({ ranges }) => ranges)) {
     if (last < offsets.first || first > offsets.last) continue;
     const bytes = Buffer.from(checksums, 'base64');
     if (bytes.length !== Number(last - first + 1n) * CRC_BYTES) return false;
     for (let at = larger(first, offsets.first); at <= smaller(last, offsets.last); at++) {
       const crc = bytes.readUInt32BE(Number(at - first) * CRC_BYTES);
-      if ((seen.get(at) ?? crc) !== crc) return false;
-      seen.set(at, crc);
+      if ((byOffset.get(at) ?? crc) !== crc) return false;
+      byOffset.set(at, crc);
     }
   }
   return true;
