@@ -214,8 +214,8 @@ function jobFor(disk: Disk, task: RepairTask): Job<RepairTask> {
   return { path: task.segment, bytes, input: task };
 }
 
-function checkPreferred({ nodes, donors, prefer }: RepairRequest): void {
-  const givers = [...nodes.map(({ node }) => node), ...donors];
+function checkPreferred({ nodes, donors, without, prefer }: RepairRequest): void {
+  const givers = [...nodes.map(({ node }) => node), ...donors, ...without];
   if (prefer === null || givers.includes(prefer)) return;
   throw new InvalidInputError(`--prefer ${prefer}: expected a node or a donor that is given`);
 }

@@ -101,12 +101,9 @@ export function addDecision(
   });
 }
 
-/** Where a copy bears the seal out, no repair takes the records of one that add up to another size. */
+/** Excludes copies that have every offset of the seal but not its size: no repair accepts them. */
 function eligible(copies: readonly CopyDiagnosis[]): readonly CopyDiagnosis[] {
-  const isBorneOut = copies.some(hasAllRecords);
-  return copies.filter(
-    ({ state, records }) => !isBorneOut || state !== 'damaged' || records !== null,
-  );
+  return copies.filter(({ state, records }) => state !== 'damaged' || records !== null);
 }
 
 function partsIn(copy: CopyDiagnosis, offsets: readonly Stretch[]): Stretch[] {

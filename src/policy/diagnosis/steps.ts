@@ -99,7 +99,8 @@ function listSteps(diagnoses: readonly SegmentDiagnosis[], plan: StepInputs): St
   const finerPlan = plan.running.length > 0 ? null : withFinerRule(segments, plan);
   const isOpen =
     finerPlan !== null ||
-    steps.has('decide', 'rescue', 'fill') ||
+    steps.has('rescue', 'fill') ||
+    steps.all.some(({ kind, choices = [] }) => kind === 'decide' && choices.length > 0) ||
     (plan.isApart && steps.has('repair', 'settle'));
   if (isOpen) again('diagnose', plan.isApart ? ['--whole-copies'] : [], finerPlan ?? plan);
   const nodes = [...plan.nodes.keys()].filter((node) => !plan.running.includes(node));

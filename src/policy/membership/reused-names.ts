@@ -17,7 +17,7 @@ export function findSuspects<V extends VersionOutline>(
   evidence: Evidence<V>,
   spans: readonly Span<V>[],
   copies: readonly CopyToJudge[],
-  { seal, activeFrom, openedAt = null, primary = null }: Question,
+  { seal, activeFrom, prefer, without, openedAt = null, primary = null }: Question,
 ): Set<number> {
   const { outline } = evidence;
   const groups = spans.flatMap(({ versions }) => versions.map((one) => sourcesOf(outline, one)));
@@ -26,15 +26,25 @@ export function findSuspects<V extends VersionOutline>(
     const timestamp = evidence.firstTimestamp(source);
     return timestamp !== null && openedAt !== null && openedAt - timestamp > MAX_AGE_AT_OPENING_MS;
   };
+  const matchesSeal = (source: number): boolean => {
+    const lastRun = outline.runs.findLast((run) => sourceOf(outline, run) === source);
+    if (!seal || !lastRun || endOf(lastRun) !== seal.endOffset) return false;
+    const ownSpans = spans.flatMap(({ first, end, versions }) => {
+      const version = versions.find((one) => sourcesOf(outline, one).includes(source));
+      return version ? ({ kind: 'known', first, end, version } as const) : [];
+    });
+    const { least, most } = evidence.sizeOf(ownSpans);
+    return least <= seal.byteSize && (seal.byteSize <= most || ownSpans.length < spans.length);
+  };
   const isSuspect = (source: number): boolean => {
     const { name, role } = itemAt(outline.sources, source);
     const sharesRecords = groups.some(
       (group) => group.includes(source) && group.some((other) => other !== source),
     );
     const others = copies.filter((copy) => copy.source !== source);
-    if (role === 'donor' || sharesRecords || others.length === 0) return false;
-    const lastRun = outline.runs.findLast((run) => sourceOf(outline, run) === source);
-    if (lastRun && endOf(lastRun) === seal?.endOffset) return false;
+    // A replica that has no copy can be preferred from another host, where it is not given.
+    const hasAlternative = others.length > 0 || (prefer !== null && without.includes(prefer));
+    if (role === 'donor' || sharesRecords || !hasAlternative || matchesSeal(source)) return false;
     if (isOld(source)) return holders.every((other) => other === source || !isOld(other));
     const isFollower = activeFrom !== null && primary !== null && name !== primary;
     return (

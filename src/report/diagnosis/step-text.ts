@@ -19,6 +19,9 @@ export const HOW_TO_START = 'in any order, and wait for none to be ready';
 const RETAKE = 'Take the metadata anew from a node that runs';
 const BEGIN_AGAIN =
   'If it says something else then, begin again with malachi diagnose: the other steps rest on it.';
+const UNREPAIRABLE =
+  'No repair can fix this, and diagnose will continue to report it. A node treats a copy that is smaller ' +
+  'than the sealed size as corrupt and may delete it, so keep a backup of the copies.';
 const NO_NODE = 'If none runs: malachi explain retake.';
 
 /** What each kind of step is, in a sentence or two. */
@@ -56,11 +59,13 @@ const TEXT_OF: Readonly<Record<StepKind, (words: Words, step: Step) => string>> 
     '--donor. This tries what can be made of the damaged ones; with --apply it writes them. If none is found, go on.',
   repair: ({ segments, at }) =>
     `Repair ${segments}${at} from what is whole in any copy, so that all are level.`,
-  decide: ({ segments }, { cause }) =>
-    (cause === 'not_known'
-      ? `Only if a repair of ${segments} told of a conflict, decide whose records stay: `
-      : `Decide whose records of ${segments} stay: copies hold different ones at the same offsets, and `) +
-    "both may have been acknowledged. This names them, and shows each node's record by record. Produce those that go again afterwards.",
+  decide: ({ segments }, { cause, choices = [] }) =>
+    choices.length === 0
+      ? `The copies of ${segments} differ, and none of them fits the metadata. ${UNREPAIRABLE} These commands show the records.`
+      : (cause === 'not_known'
+          ? `Only if a repair of ${segments} told of a conflict, decide whose records stay: `
+          : `Decide whose records of ${segments} stay: copies hold different ones at the same offsets, and `) +
+        "both may have been acknowledged. This names them, and shows each node's record by record. Produce those that go again afterwards.",
   settle: ({ segments, at }, { commands }) =>
     `Settle ${segments}${at} at the recorded end.` +
     (commands.some((words) => words.includes('--drop-rot'))
@@ -94,7 +99,7 @@ function retakeText(segments: string, cause: StepCause | undefined): string {
     case 'not_known':
       return `${RETAKE}: no copy of ${segments} ends where it says, and whether its size is right is not known. ${BEGIN_AGAIN}`;
     case undefined:
-      return `${RETAKE}: all copies of ${segments} agree with each other, and not with it. ${BEGIN_AGAIN}`;
+      return `${RETAKE}: all copies of ${segments} agree with each other, and not with it. ${BEGIN_AGAIN} Otherwise continue. ${UNREPAIRABLE}`;
   }
 }
 

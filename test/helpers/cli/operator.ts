@@ -25,6 +25,9 @@ export class Operator {
   readonly #fills: string[][] = [];
   readonly #tried = new Set<string>();
   #told = '';
+  #place: Place = 'here';
+  /** The refreshed metadata differs, and the steps say to start over in that case. */
+  #restart = false;
 
   constructor(cluster: AilingCluster, random: Random) {
     this.#cluster = cluster;
@@ -43,6 +46,8 @@ export class Operator {
 
   async begin(place: Place): Promise<Diagnosis> {
     const { directory, roots } = this.#cluster;
+    this.#place = place;
+    this.#restart = false;
     const file = join(directory, place === 'here' ? 'cluster.json' : 'apart.json');
     if (place === 'apart') {
       const inventories: string[] = [];
@@ -66,6 +71,7 @@ export class Operator {
         return this.untilStart(await this.#diagnose(step.commands.join()), round + 1);
       }
       await this.take(step);
+      if (this.#restart) return this.untilStart(await this.begin(this.#place));
     }
   }
 
@@ -76,9 +82,8 @@ export class Operator {
       cpSync(path, join(commands.join().split(' ').at(-1) ?? '', basename(path)));
     }
     if (fetch) cpSync(fetch.from, fetch.to);
-    // The choices of a refresh step apply only if the metadata did not change.
-    if ((kind === 'retake' || kind === 'metadata') && this.#refreshMetadata()) return;
-    if (choices.length === 0) return;
+    this.#restart = (kind === 'retake' || kind === 'metadata') && this.#refreshMetadata();
+    if (this.#restart || choices.length === 0) return;
     let valid = choices;
     if (kind === 'decide') {
       const outdated = this.#cluster.segments.find(({ name }) =>

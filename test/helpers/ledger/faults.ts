@@ -74,7 +74,8 @@ export function addFaults(
         continue;
       }
       const isListed = random(2) === 0;
-      const leftover = random(2) ? node : 'no node';
+      // Only a minority misses the deletion. membership-limits.test.ts pins the other case.
+      const leftover = random(2) && (!isListed || replicaSet.length > 2) ? node : 'no node';
       saved.push(...(isListed ? [{ ...segment }] : []), next);
       segment.replicaSet = [];
       segment.isExpired = true;

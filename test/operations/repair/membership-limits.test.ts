@@ -1,0 +1,56 @@
+import { expect, test } from 'vitest';
+import { logName } from '../../helpers/clusters/log-files.js';
+import { NODES } from '../../helpers/clusters/snapshots.js';
+import { concat, record, records } from '../../helpers/ledger/frames.js';
+import { isQuarantined } from '../../helpers/ledger/ledger.js';
+import { sealed, setUp } from '../../helpers/ledger/one-segment.js';
+
+// Each input has the same bytes as a case that needs another result. See docs/record-verification.md.
+
+const JUNK = Buffer.alloc(100, 0x55);
+
+test('accepts foreign frames that exactly fit a hole that no replica covers', async () => {
+  const cluster = setUp([
+    concat(records(0, 2), JUNK, records(3, 2, 'foreign'), JUNK, records(6, 2)),
+  ]);
+  await cluster.repair('--fill-lost');
+  expect(cluster.layouts()).toEqual(['oo_??_oo']);
+});
+
+test('reports a conflict for fitting foreign frames at the end of a copy', async () => {
+  const copies = [records(0, 6), concat(records(0, 2), JUNK, records(3, 3, 'foreign'))];
+  const cluster = setUp(copies);
+  expect(await cluster.repair()).toMatchObject({ exitCode: 1, summary: { conflict: 2 } });
+  cluster.expectLogs(...copies);
+});
+
+test('quarantines a displaced single record, and accepts it from a donor', async () => {
+  const cluster = setUp([
+    concat(records(0, 2), JUNK.subarray(80), records(3, 1), JUNK, records(5, 2)),
+  ]);
+  expect(await cluster.repair('--fill-lost')).toMatchObject({
+    segments: [{ unverified: [{ first: 3, last: 3 }] }],
+  });
+  expect(isQuarantined(cluster.directory, records(3, 1))).toBe(true);
+  await cluster.repair('--donor', cluster.put('exported.log', records(3, 1)));
+  expect(cluster.layouts()).toEqual(['oo_o_oo']);
+});
+
+test('recreates an expired segment that one of two replicas still has', async () => {
+  const cluster = setUp([records(0, 5), {}], [sealed(5), sealed(5, 1)]);
+  for (const node of NODES.slice(0, 2)) cluster.put(`${node}/t-r0-s1/${logName(5)}`, records(5, 5));
+  await cluster.repair();
+  cluster.expectLogs(records(0, 5), records(0, 5));
+});
+
+test('offers no choice and no further diagnosis if no history fits the seal', async () => {
+  const history = (value: string) => concat(records(0, 2), record(2, Buffer.from(value)));
+  expect(await setUp([history('a'), history('bb')], [sealed(3)]).diagnose()).toMatchObject({
+    steps: [
+      { kind: 'keep' },
+      { kind: 'decide', choices: [] },
+      { kind: 'start' },
+      { kind: 'check' },
+    ],
+  });
+});
