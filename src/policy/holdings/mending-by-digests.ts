@@ -6,6 +6,7 @@ import type { Mending } from '../judge/mending.js';
 import { mendingOf } from '../judge/mending.js';
 import type { CopyMarkers } from '../judge/question.js';
 import { sourceFor } from '../judge/question.js';
+import { predates } from '../membership/reused-names.js';
 import { NO_REMAKING } from '../repair/made-record.js';
 import { hasFalseFrames } from './copy-holding.js';
 import { digestEvidence } from './digest-evidence.js';
@@ -51,6 +52,12 @@ export function mendingByDigests(copies: readonly DistantCopy[], aim: PiecesAim)
   const ends = pieces.flatMap(({ reason, firstOffset: first, lastOffset: last }) =>
     reason === 'damaged_end' ? { first, last } : [],
   );
+  // A much older copy may be an earlier segment of this name, and must not be exported unchecked.
+  const ages = new Set(
+    givers.flatMap(({ firstTimestamp }) =>
+      firstTimestamp === undefined ? [] : predates(firstTimestamp, aim.openedAt),
+    ),
+  );
   const guesses = joined(ends).map((stretch): NotKnown => ({ what: 'damaged_end', ...stretch }));
   return {
     ...mendingOf(evidence.outline, judgement, givenCopies),
@@ -59,6 +66,7 @@ export function mendingByDigests(copies: readonly DistantCopy[], aim: PiecesAim)
     pieces,
     // Only the other copies tell which of two versions outweighs, and whether a misplaced frame stands for a lost record.
     needsAllCopies:
+      ages.size > 1 ||
       doubts.some(({ what }) => what === 'true_record') ||
       pieces.some(({ reason }) => reason === 'differs') ||
       (!aim.seal && givers.some(({ holding }) => holding.files.some(hasFalseFrames))),

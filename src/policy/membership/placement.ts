@@ -183,7 +183,7 @@ function follows(from: Boundary | null, candidate: Candidate, context: FileConte
   if (from === null) return !isLoneFrame;
   const records = Number(run.firstOffset - from.offset);
   const bytes = gapBytes(from.position, run, context);
-  if (records < 0 || (isLoneFrame && ending === 'value_end')) return false;
+  if (records < 0 || (isLoneFrame && bytes > 0 && ending === 'value')) return false;
   const isLarge = run.bytes > MAX_VALUE_BYTES;
   const isAnchored = isLarge || comparison === 'same' || endsData(candidate);
   if (records === 0) {

@@ -8,6 +8,11 @@ import { sourcesOf } from './histories.js';
 /** Producers set timestamps, so only a large difference is worth a question. */
 const MAX_AGE_AT_OPENING_MS = 24n * 60n * 60n * 1000n;
 
+/** Whether a record is much older than the segment. `null` means unknown. */
+export function predates(timestamp: bigint | null = null, openedAt: bigint | null = null): boolean {
+  return timestamp !== null && openedAt !== null && openedAt - timestamp > MAX_AGE_AT_OPENING_MS;
+}
+
 /**
  * Finds copies that may belong to an earlier segment of the same name. Such a copy shares no record
  * with a trusted source, and either its records predate the segment, or it is a fenced follower of
@@ -22,10 +27,7 @@ export function findSuspects<V extends VersionOutline>(
   const { outline } = evidence;
   const groups = spans.flatMap(({ versions }) => versions.map((one) => sourcesOf(outline, one)));
   const holders = [...new Set(groups.flat())];
-  const isOld = (source: number): boolean => {
-    const timestamp = evidence.firstTimestamp(source);
-    return timestamp !== null && openedAt !== null && openedAt - timestamp > MAX_AGE_AT_OPENING_MS;
-  };
+  const isOld = (source: number): boolean => predates(evidence.firstTimestamp(source), openedAt);
   const matchesSeal = (source: number): boolean => {
     const lastRun = outline.runs.findLast((run) => sourceOf(outline, run) === source);
     if (!seal || !lastRun || endOf(lastRun) !== seal.endOffset) return false;

@@ -21,10 +21,10 @@ export function boundaryAfter(run: Run): Boundary {
  * - `eof`: nothing
  * - `blank`: only zeros
  * - `next_record`: the remains of a frame header
- * - `value_end`: the last bytes of the file's data, which look like the end of an enclosing record
+ * - `value`: what looks like the rest of an enclosing record: its last bytes, or an unrelated frame
  * - `unknown`: other bytes
  */
-export type Ending = 'eof' | 'blank' | 'next_record' | 'value_end' | 'unknown';
+export type Ending = 'eof' | 'blank' | 'next_record' | 'value' | 'unknown';
 
 const HEADER_COUNT_BYTES = 4;
 
@@ -33,7 +33,7 @@ export function endingOf(source: ByteSource, run: Run, nextRun: Run | undefined)
   const rest = source.size - position;
   if (rest === 0) return 'eof';
   const next = Buffer.from(readBytes(source, position, Math.min(rest, MIN_FRAME_BYTES + 4)));
-  if (nextRun?.position === position) return 'unknown';
+  if (nextRun?.position === position) return 'value';
   if (
     startsWithMagic(next) ||
     (rest >= TIMESTAMP_AT && readU64(next, FRAME_HEADER_BYTES) === offset)
@@ -44,5 +44,5 @@ export function endingOf(source: ByteSource, run: Run, nextRun: Run | undefined)
   if (writtenBytes === 0 && rest !== HEADER_COUNT_BYTES) return 'blank';
   // Every value is followed by a header count, whose first three bytes are zero in practice.
   const hasHeaderCount = next.includes(Buffer.alloc(3));
-  return writtenBytes < MIN_FRAME_BYTES && hasHeaderCount ? 'value_end' : 'unknown';
+  return writtenBytes < MIN_FRAME_BYTES && hasHeaderCount ? 'value' : 'unknown';
 }

@@ -75,7 +75,15 @@ export class Operator {
     }
   }
 
-  async take({ kind, segments, commands, files = [], fetch, choices = [] }: Step): Promise<void> {
+  async take({
+    kind,
+    cause,
+    segments,
+    commands,
+    files = [],
+    fetch,
+    choices = [],
+  }: Step): Promise<void> {
     const printed = await this.#type(commands);
     for (const file of files) {
       const path = file.replace(/^malachi@n\d:/, '');
@@ -90,7 +98,7 @@ export class Operator {
         segments.includes(name),
       )?.predecessorOn;
       if (outdated !== undefined) valid = choices.filter(({ when }) => !when.includes(outdated));
-      else if (!printed.includes('conflict')) return;
+      else if (cause === 'not_known' && !printed.includes('conflict')) return;
       expect(valid, `no choice is a history of ${segments.join()}\n${this.transcript}`).not.toEqual(
         [],
       );

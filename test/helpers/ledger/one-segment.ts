@@ -5,7 +5,7 @@ import { runHere } from '../cli/following.js';
 import { logName } from '../clusters/log-files.js';
 import { NODES, activeJson, jsonText, sealedJson, topicJson } from '../clusters/snapshots.js';
 import { tempDirectory } from '../disk/temp.js';
-import { NOW, isPlaceholder, logPaths, record, records } from './frames.js';
+import { NOW, isPlaceholder, logPaths, records } from './frames.js';
 import { plainRecords } from '../records/plain-records.js';
 
 export const ACTIVE = activeJson(0, { opened_at: NOW });

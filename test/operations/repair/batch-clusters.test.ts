@@ -47,7 +47,7 @@ test.each(CASES)('recovers every intact batch, with %s: cluster %i', async (vari
     mkdirSync(dirname(copy));
     writeFileSync(
       join(dirname(copy), 'malachi.format'),
-      `format=${isMissing ? 1 : 2}\nrequires=0.24.0\n`,
+      `format=${isMissing ? 1 : 2}\nwritten_by=0.28.0\nrequires=0.24.0\n`,
     );
     return isMissing
       ? []

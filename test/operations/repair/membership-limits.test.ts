@@ -7,13 +7,14 @@ import { sealed, setUp } from '../../helpers/ledger/one-segment.js';
 
 // Each input has the same bytes as a case that needs another result. See docs/record-verification.md.
 
+const SEGMENT = ['--segment', 't-r0-s0'];
 const JUNK = Buffer.alloc(100, 0x55);
 
 test('accepts foreign frames that exactly fit a hole that no replica covers', async () => {
   const cluster = setUp([
     concat(records(0, 2), JUNK, records(3, 2, 'foreign'), JUNK, records(6, 2)),
   ]);
-  await cluster.repair('--fill-lost');
+  await cluster.repair(...SEGMENT, '--fill-lost');
   expect(cluster.layouts()).toEqual(['oo_??_oo']);
 });
 
@@ -28,7 +29,7 @@ test('quarantines a displaced single record, and accepts it from a donor', async
   const cluster = setUp([
     concat(records(0, 2), JUNK.subarray(80), records(3, 1), JUNK, records(5, 2)),
   ]);
-  expect(await cluster.repair('--fill-lost')).toMatchObject({
+  expect(await cluster.repair(...SEGMENT, '--fill-lost')).toMatchObject({
     segments: [{ unverified: [{ first: 3, last: 3 }] }],
   });
   expect(isQuarantined(cluster.directory, records(3, 1))).toBe(true);

@@ -117,6 +117,15 @@ const OF_SEGMENTS: Record<
   },
   damageCutOff: { ...holding(NODES, 1, rotten(10, 20, 9)), words: 'cuts off 56 bytes of damage' },
   conflict: { ...holding(['n1'], 0, recordsOf(0, 10, 'new')), words: 'different' },
+  reusedName: {
+    segment: 0,
+    damage: (cluster) => {
+      cluster.record({ opened_at: 1_790_000_000_000 });
+      for (const node of NODES) cluster.write(node, 0, recordsOf(0, node === 'n3' ? 12 : 0));
+    },
+    beside: 'conflict',
+    words: 'may belong to an earlier segment',
+  },
   notKnown: {
     ...holding(NODES, 0, recordsOf(0, 12)),
     inputs: inventories,
