@@ -15,6 +15,8 @@ export interface Snapshot {
   readonly nodes: ReadonlySet<string>;
   /** Offsets that lie between two segments of a range, by the one in front of them; absent if there are none. */
   readonly unowned?: ReturnType<typeof unownedOffsets>;
+  /** Set for the output of `compare`, which lists only some segments of a topic. */
+  readonly isExcerpt?: boolean;
 }
 
 export interface SourceText<Text = string> {
@@ -35,11 +37,13 @@ export function readSnapshot(sources: Iterable<SourceText<string | Uint8Array>>)
   const entries = new Map<string, PlacedSegment>();
   const foreign = new Map<string, ForeignSegment>();
   const nodes = new Set<string>();
+  let isExcerpt = false;
   for (const { name, text } of sources) {
     const answers = readTopics(
       topicsOf(name, typeof text === 'string' ? Buffer.from(text) : text),
       replicaSets,
     );
+    isExcerpt ||= answers.nodes.length > 0;
     for (const node of answers.nodes) nodes.add(node);
     for (const segment of answers.foreign) {
       foreign.set(segment.label, segment);
@@ -61,6 +65,7 @@ export function readSnapshot(sources: Iterable<SourceText<string | Uint8Array>>)
     byName,
     foreign: [...foreign.values()],
     nodes,
+    ...(isExcerpt && { isExcerpt }),
     ...(gaps.size > 0 && { unowned: gaps }),
   };
 }

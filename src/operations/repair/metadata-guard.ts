@@ -11,12 +11,17 @@ import { planOf } from './segment-answer.js';
 
 export type MetadataGuard = (task: RepairTask, plan: PlannedSegment) => PlannedSegment;
 
+interface GuardOptions {
+  readonly segments: readonly string[];
+  readonly trustMetadata?: readonly string[] | undefined;
+}
+
 /** Returns a filter that cancels plans based on doubtful metadata, and reports the segments that are left unrepaired. */
 export function metadataGuard(
   disk: Disk,
   snapshot: Snapshot | null,
   nodes: readonly NodeToRepair[],
-  trusted: readonly string[] = [],
+  { segments: selected, trustMetadata: trusted = [] }: GuardOptions,
 ): MetadataGuard {
   if (!snapshot) return (_, plan) => reportOutOfSync(plan);
   const listings = new Map(
@@ -37,7 +42,9 @@ export function metadataGuard(
     const agree = plan.segment.conflictRecords === 0n && task.prefer === null;
     const sizes = agree ? task.copies.flatMap(({ early }) => early?.bytes ?? []) : [];
     const doubt = isIntact || trusted.includes(segment) ? null : check.doubtAbout(segment, sizes);
-    if (doubt === null) return plan;
+    // Naming a segment and supplying its backup is an explicit request to restore it.
+    const isRestore = task.donors.length > 0 && selected.includes(segment);
+    if (doubt === null || (doubt === 'expired' && isRestore)) return plan;
     const copies = task.copies.map((copy) => ({ ...copy, skipped: 'the metadata may be stale' }));
     const entry = snapshot.byName.get(segment) ?? null;
     const skipped = planOf({ ...task, copies }, entry, { ok: true, value: NOTHING_JUDGED });

@@ -130,7 +130,7 @@ export async function* repairStream(
         ? endBegun(disk, freshTasks, { ...mending, apply: changes }, leftOvers)
         : freshTasks;
     const needs = new MendNeeds(emptyRoots(disk, nodes));
-    const guard = metadataGuard(disk, snapshot, listedNodes, request.trustMetadata);
+    const guard = metadataGuard(disk, snapshot, listedNodes, request);
     const planStream = planSegments(disk, tasks, snapshot, guard, needs, listener.runner);
     const isWritten = changes || out !== null;
     const results = isWritten

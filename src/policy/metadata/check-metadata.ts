@@ -33,11 +33,13 @@ export class MetadataCheck {
   constructor(snapshot: Snapshot, files: ClusterFiles) {
     this.#snapshot = snapshot;
     this.#files = files;
+    // An excerpt shows neither the oldest segment of a range nor the ranges of a topic.
+    const isComplete = snapshot.isExcerpt !== true;
     // Retention removes the segments of a range in order, so only a prefix can have expired.
     let isPrefix = false;
     for (const entry of snapshot.segments) {
       const range = rangeKey(entry);
-      if (!this.#oldest.has(range)) {
+      if (isComplete && !this.#oldest.has(range)) {
         this.#oldest.set(range, entry);
         isPrefix = true;
       }
@@ -48,7 +50,9 @@ export class MetadataCheck {
     }
     for (const name of files.segments) {
       const id = this.whyUnlisted(name) === 'newer' ? parseSegmentName(name) : null;
-      if (id) this.#advanced.add(this.#newest.has(rangeKey(id)) ? rangeKey(id) : id.topic);
+      if (!id) continue;
+      if (this.#newest.has(rangeKey(id))) this.#advanced.add(rangeKey(id));
+      else if (isComplete) this.#advanced.add(id.topic);
     }
   }
 

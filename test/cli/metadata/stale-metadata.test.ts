@@ -95,6 +95,19 @@ test('does not resync a segment that has rolled since the metadata was saved', (
   }
 });
 
+test('an unlisted range suggests a split, unless the metadata is an excerpt', () => {
+  const cwd = cluster({ start: 0, count: 5, copies: { 'malachi@n2': { count: 3 } } });
+  cpSync(join(cwd, 'n1/t-r0-s0'), join(cwd, 'n1/t-r1-s0'), { recursive: true });
+  const args = ['repair', ...INPUTS, '--segment', 't-r0-s0'];
+  expectUnchanged(cwd, args, 1, 'may have been sealed');
+  const file = join(cwd, 'metadata.json');
+  writeFileSync(
+    file,
+    readFileSync(file, 'utf8').replace('"ranges"', '"known_nodes":["malachi@n1"],"ranges"'),
+  );
+  expect(malachi([...args, '--apply'], { cwd }).status).toBe(0);
+});
+
 describe('retention', () => {
   const threeSegments = () =>
     cluster(
