@@ -47,15 +47,17 @@ export function checkRaftWals(disk: Disk, root: string): HeldAnswer {
     (unlessMissing(() => disk.readDirectory(directory)) ?? []).map(({ name }) =>
       join(directory, name),
     );
+  const directories = raftDirectories(disk, root);
   try {
-    const wals = raftDirectories(disk, root)
+    const wals = directories
       .flatMap(list)
       .filter((nodeDirectory) => basename(nodeDirectory).includes('@'))
       .flatMap(list)
       .filter((path) => path.endsWith(WAL_SUFFIX));
     return wals.length === 0 ? { kind: 'free' } : disk.whoHolds(wals, 'writers');
   } catch (error) {
-    if (!isStorageError(error)) throw error;
+    // The Raft directory is often private to the node's user.
+    if (!isStorageError(error) || error.code !== 'EACCES') throw error;
     return { kind: 'unknown', reason: `the Raft directory cannot be read (${error.message})` };
   }
 }

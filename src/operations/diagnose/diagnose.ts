@@ -13,6 +13,7 @@ import type { KeptRecords } from '../../policy/diagnosis/keeping.js';
 import type { BegunRestore, StepInputs } from '../../policy/diagnosis/step-inputs.js';
 import type { Step } from '../../policy/diagnosis/step.js';
 import { copiesWhere } from '../../policy/diagnosis/step.js';
+import { mayBeScannedEarlier } from '../../policy/diagnosis/inventory-timing.js';
 import { planSteps } from '../../policy/diagnosis/steps.js';
 import { countOffsets } from '../../policy/holdings/stretches.js';
 import { NO_MENDING } from '../../policy/judge/mending.js';
@@ -154,7 +155,14 @@ export async function diagnose(
   });
   const segments = (backfill ? diagnoses.map(withBackfills) : diagnoses).sort(compareGravity);
   const { volumes, shards, fileless } = cluster.placement;
-  const unverifiedEnds = notKnown.filter(({ what }) => what === 'same_records');
+  const isStalledPrimary = ({ segment, node }: SegmentNotKnown): boolean =>
+    node !== undefined &&
+    node === snapshot?.byName.get(segment)?.primary &&
+    request.nodes.length === 0 &&
+    !mayBeScannedEarlier(node, cluster.inventoryHeads);
+  const unverifiedEnds = notKnown.filter(
+    (doubt) => doubt.what === 'same_records' || isStalledPrimary(doubt),
+  );
   const steps = planSteps(segments, {
     ...cluster,
     inputs: request.inputs ?? inputsOf(request),

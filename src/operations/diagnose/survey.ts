@@ -57,6 +57,7 @@ export interface Survey extends Pick<
 > {
   readonly placement: Placement;
   readonly comparison: ComparisonEnd;
+  readonly inventoryHeads: readonly InventoryHead[];
   /** Those whose log roots have nothing in them that a node writes. */
   readonly bareNodes: readonly { readonly node: string }[];
   readonly unhealthy: readonly ComparedFacts[];
@@ -161,6 +162,7 @@ export async function survey(
   ];
   return {
     comparison,
+    inventoryHeads: heads,
     placement,
     unhealthy,
     mendings,

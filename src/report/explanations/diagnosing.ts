@@ -45,6 +45,18 @@ export const needs: ExplanationGroup = {
       next: 'Run the command again, as diagnose says. It ends the work, or undoes it.',
     },
     {
+      term: 'misplaced',
+      summary: 'a copy outside the data shard of its topic',
+      what: 'The node does not look there, so it treats the copy as missing.',
+      next: 'Move the copy with the command that "malachi diagnose" prints.',
+    },
+    {
+      term: 'markers',
+      summary: 'the malachi.* files at the top of a log directory',
+      what: 'A node does not start if malachi.format, malachi.cluster or malachi.incarnation is malformed.',
+      next: 'Correct the file as "malachi diagnose" describes.',
+    },
+    {
       term: 'cluster file',
       aliases: ['--cluster', 'cluster', 'MALACHI_CLUSTER'],
       summary: 'names log roots, inventories, metadata and quarantine once',
