@@ -36,15 +36,15 @@ export default {
     {
       name: 'report-takes-no-part-in-the-work',
       severity: 'error',
-      from: { path: '^src/report' },
+      from: { path: '^src/output' },
       to: { path: '^src/(cli|jobs)/' },
     },
     {
       name: 'html-report-is-bundled-apart',
       comment: 'It runs in a browser; others know the form of its data alone.',
       severity: 'error',
-      from: { pathNot: '^src/html-report/' },
-      to: { path: '^src/html-report/', pathNot: '^src/html-report/data/' },
+      from: { pathNot: '^src/report-viewer/' },
+      to: { path: '^src/report-viewer/', pathNot: '^src/report-viewer/data/' },
     },
     {
       name: 'no-orphans',

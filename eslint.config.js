@@ -1,8 +1,8 @@
 import tseslint from 'typescript-eslint';
 
 const noPrinting = [
-  { object: 'process', property: 'stdout', message: 'Only report/ and cli/ print.' },
-  { object: 'process', property: 'stderr', message: 'Only report/ and cli/ print.' },
+  { object: 'process', property: 'stdout', message: 'Only output/ and cli/ print.' },
+  { object: 'process', property: 'stderr', message: 'Only output/ and cli/ print.' },
 ];
 
 const only = (room, names) =>
@@ -33,7 +33,7 @@ const inSource = [
 ];
 
 // Two boundaries carry the design: every system call goes through src/disk, and every request to another host
-// through src/network (so that faults can be injected there), and only src/report and src/cli print.
+// through src/network (so that faults can be injected there), and only src/output and src/cli print.
 export default tseslint.config(
   { ignores: ['dist', 'assembly', 'fixtures', 'coverage', '.dependency-cruiser.mjs'] },
   ...tseslint.configs.recommendedTypeChecked,
@@ -89,7 +89,7 @@ export default tseslint.config(
     rules: { 'no-restricted-imports': ['error', { paths: files }] },
   },
   {
-    files: ['src/report/**/*.ts', 'src/cli/**/*.ts'],
+    files: ['src/output/**/*.ts', 'src/cli/**/*.ts'],
     rules: { 'no-console': 'off', 'no-restricted-properties': 'off' },
   },
   {

@@ -20,7 +20,7 @@ const MOCKING = [
   'disk/node-disk',
   'format/digest/md5-refused',
   'format/kernel/fallback',
-  'report/progress',
+  'output/progress',
 ].map((name) => `test/${name}.test.ts`);
 
 export default defineConfig({

@@ -22,8 +22,8 @@ const directory = mkdtempSync(join(tmpdir(), 'malachi-bench-'));
 let browser;
 try {
   const { makeReport } = await server.ssrLoadModule('/test/helpers/clusters/report-data.ts');
-  const { pageFile } = await server.ssrLoadModule('/src/report/html/page-file.ts');
-  const { startBrowser } = await server.ssrLoadModule('/test/html-report/browser.ts');
+  const { pageFile } = await server.ssrLoadModule('/src/output/html/page-file.ts');
+  const { startBrowser } = await server.ssrLoadModule('/test/report-viewer/browser.ts');
   const { overview, blocks } = makeReport({ segments: SEGMENTS, nodes: 3, findingEvery: 100 });
   const path = join(directory, 'report.html');
   writeFileSync(path, [...pageFile(overview, blocks)].join(''));

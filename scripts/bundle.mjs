@@ -20,45 +20,45 @@ const INSPECT = [
   'cli/program',
   'cli/commands/inspect',
   'operations/inspect/inspect',
-  'operations/reading/inspect-file',
+  'engine/reading/inspect-file',
 ].map(source);
 /** What `inspect` needs to answer in text. */
 const TEXT = [
-  'report/pages/inspect',
-  'report/prose',
-  'report/style',
-  'operations/output/output-place',
+  'output/pages/inspect',
+  'output/prose',
+  'output/style',
+  'engine/output-files/output-place',
 ].map(source);
 /** What commands need that are given nodes and metadata. To load a file takes as long as 10 KiB more of another. */
 const NODES = [
   'cli/options/nodes',
   'cli/notes',
-  'operations/nodes/metadata',
-  'operations/inventory/take-inventory',
-  'operations/quarantine/quarantine-name',
-  'policy/overrun-plan',
+  'engine/cluster/metadata',
+  'engine/inventory/take-inventory',
+  'engine/quarantine/quarantine-name',
+  'policy/seal/overrun-plan',
 ].map(source);
 /** What many other commands need of that which follows: they are not to load all of it. */
 const COPIES = [
   'format/healing/heal-bits',
-  'operations/copies/copy-directory',
-  'operations/copies/copy-targets',
-  'operations/quarantine/quarantine-manifest',
-  'operations/quarantine/whole-pieces',
-  'operations/reading/scan-log-file',
+  'engine/copies/copy-directory',
+  'engine/copies/copy-targets',
+  'engine/quarantine/quarantine-manifest',
+  'engine/quarantine/whole-pieces',
+  'engine/reading/scan-log-file',
 ].map(source);
 /** What `compare`, `diagnose` and `report` share. */
 const COMPARE = [
   'operations/compare/compare',
   'operations/compare/compare-copies',
-  'operations/inventory/entry-texts',
-  'policy/judge/need',
-  'report/diagnosis/needs',
+  'engine/inventory/entry-texts',
+  'policy/model/need',
+  'output/diagnosis/needs',
 ].map(source);
 
-const DIAGNOSIS_TEXT = ['report/diagnosis/diagnosis-page'].map(source);
+const DIAGNOSIS_TEXT = ['output/diagnosis/diagnosis-page'].map(source);
 /** What a worker thread needs for `inspect`. */
-const JOB = ['jobs/worker', 'operations/reading/inspect-file'].map(source);
+const JOB = ['jobs/worker', 'engine/reading/inspect-file'].map(source);
 
 /** The modules, everything that they import, and what that imports in turn. */
 function closure(ids, getModuleInfo, found = new Set()) {
@@ -96,7 +96,7 @@ const withoutPrograms = {
       : undefined,
 };
 
-/** Chalk asks the terminal for its colours when it is loaded, with all of `node:tty`. `report/style.ts` tells it instead. */
+/** Chalk asks the terminal for its colours when it is loaded, with all of `node:tty`. `output/style.ts` tells it instead. */
 const withoutColourProbe = {
   name: 'without-colour-probe',
   load: (id) =>

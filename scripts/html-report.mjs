@@ -1,4 +1,4 @@
-// What the command line gets of src/html-report: its plain HTML, and what runs in the browser, bundled into one script
+// What the command line gets of src/report-viewer: its plain HTML, and what runs in the browser, bundled into one script
 // and one style sheet as texts.
 import { fileURLToPath } from 'node:url';
 import { build } from 'vite';
@@ -6,7 +6,7 @@ import { build } from 'vite';
 const ID = 'virtual:html-report';
 const LICENSES = 'licenses.md';
 const root = fileURLToPath(new URL('..', import.meta.url));
-const source = `${root}src/html-report/`;
+const source = `${root}src/report-viewer/`;
 
 export function htmlReport() {
   return {

@@ -51,9 +51,9 @@ export type { VerifyResult } from './store/verification.js';
 export type { CopyKey } from './control-plane/copy-key.js';
 export type { Snapshot, SourceText } from './control-plane/snapshot.js';
 export { readSnapshot } from './control-plane/snapshot.js';
-export * as IntegrityProbe from './policy/integrity-probe.js';
-export * as OrphanedFence from './policy/orphaned-fence.js';
-export * as SealedOverrun from './policy/sealed-overrun.js';
+export * as IntegrityProbe from './policy/seal/integrity-probe.js';
+export * as OrphanedFence from './policy/seal/orphaned-fence.js';
+export * as SealedOverrun from './policy/seal/sealed-overrun.js';
 
 export type {
   FileReport as InspectedFile,
@@ -68,19 +68,19 @@ export type {
 } from './library/compatible-types.js';
 export type { InspectOptions } from './operations/inspect/inspect.js';
 export { inspect, inspectStream } from './library/inspect.js';
-export type { AnswerStream } from './operations/work/stream.js';
-export { readAnswer } from './operations/work/stream.js';
+export type { AnswerStream } from './engine/runtime/stream.js';
+export { readAnswer } from './engine/runtime/stream.js';
 export type { CopyToSeal } from './operations/settle/look-at-copy.js';
 export type { SealOptions } from './operations/settle/seal-at.js';
 export type { SealResult } from './operations/settle/seal-result.js';
 
 export type { ClusterOptions, ReadingOptions } from './library/cluster-options.js';
-export type { Problem } from './operations/work/problem.js';
-export type { Progress } from './operations/work/progress.js';
+export type { Problem } from './engine/runtime/problem.js';
+export type { Progress } from './engine/runtime/progress.js';
 export type { Diagnosis, DiagnosisStep, DiagnoseOptions } from './library/diagnose.js';
 export { diagnose } from './library/diagnose.js';
-export type { CopyDiagnosis, SegmentDiagnosis } from './policy/judge/diagnose-segment.js';
-export type { ComparedSegment } from './policy/judge/compare-verdict.js';
+export type { CopyDiagnosis, SegmentDiagnosis } from './policy/assess/diagnose-segment.js';
+export type { ComparedSegment } from './policy/model/compare-verdict.js';
 export type { Comparison, ComparisonEnd } from './operations/compare/compare.js';
 export { compare, compareStream } from './library/compare.js';
 export type {

@@ -1,9 +1,9 @@
 import type { ExitCode } from '../errors.js';
-import type { AnswerStream } from '../operations/work/stream.js';
-import { JsonPage, renderJson } from '../report/json.js';
-import type { Page, RunView } from '../report/page.js';
-import type { ResultSink } from '../report/result-writer.js';
-import { ResultWriter } from '../report/result-writer.js';
+import type { AnswerStream } from '../engine/runtime/stream.js';
+import { JsonPage, renderJson } from '../output/json.js';
+import type { Page, RunView } from '../output/page.js';
+import type { ResultSink } from '../output/result-writer.js';
+import { ResultWriter } from '../output/result-writer.js';
 import type { Context } from './context.js';
 import type { QuarantineOptions } from './options/changing.js';
 import type { AnswerOptions } from './options/common.js';

@@ -1,9 +1,9 @@
 import type { FileHolder, NamedProcess } from '../disk/file-holders.js';
-import { volatileQuarantine } from '../operations/quarantine/quarantine-durability.js';
+import { volatileQuarantine } from '../engine/quarantine/quarantine-durability.js';
 import type { RepairListener } from '../operations/repair/repair.js';
 import type { SettleListener } from '../operations/settle/settle.js';
 import { sentenceList } from '../basics/counting.js';
-import { firstOf } from '../report/words.js';
+import { firstOf } from '../output/words.js';
 import type { Context } from './context.js';
 import type { RunnerOptions } from './options/common.js';
 

@@ -42,7 +42,7 @@ export async function applyCluster(context: Context, command: Command): Promise<
   const path = command.getOptionValue('cluster') as string | undefined;
   if (path === undefined || path === '' || !isWanted(command)) return;
   const { readClusterFile } = await import('../control-plane/cluster-file.js');
-  const { readText } = await import('../operations/nodes/metadata.js');
+  const { readText } = await import('../engine/cluster/metadata.js');
   const text = readText(context.disk, path);
   const home = context.isPipe(path) ? '.' : dirname(path);
   const cluster = resolved(readClusterFile({ name: path, text }), home);

@@ -3,12 +3,12 @@ import type { Disk, FileStat } from '../disk/disk.js';
 import type { ExitCode } from '../errors.js';
 import { isStorageError, orNull } from '../errors.js';
 import { autoRunner } from '../jobs/auto-runner.js';
-import type { JobRunner } from '../operations/work/jobs.js';
-import type { Progress } from '../operations/work/progress.js';
-import type { Output } from '../report/output.js';
-import type { CommandCall } from '../policy/command-call.js';
-import { ProgressLine } from '../report/progress.js';
-import type { Style } from '../report/style.js';
+import type { JobRunner } from '../engine/runtime/jobs.js';
+import type { Progress } from '../engine/runtime/progress.js';
+import type { Output } from '../output/output.js';
+import type { CommandCall } from '../policy/common/command-call.js';
+import { ProgressLine } from '../output/progress.js';
+import type { Style } from '../output/style.js';
 import type { ProgressOptions, RunnerOptions } from './options/common.js';
 
 /** Number of its file descriptor. */
@@ -81,7 +81,7 @@ export class Context {
     options: { readonly color: boolean },
     stream: NodeJS.WriteStream = process.stdout,
   ): Promise<Style> {
-    const { createStyle } = await import('../report/style.js');
+    const { createStyle } = await import('../output/style.js');
     const { env } = process;
     const choice = { noColorFlag: !options.color, environment: env, isTerminal: stream.isTTY };
     // A terminal that does not know its width says 0.
@@ -90,7 +90,7 @@ export class Context {
 
   /** Where a command that is proposed may write salvaged files, as seen from the working directory: looked up when asked. */
   async rescues(): Promise<() => string> {
-    const { rescueDirectory } = await import('../operations/output/output-place.js');
+    const { rescueDirectory } = await import('../engine/output-files/output-place.js');
     let directory: string | undefined;
     return () => (directory ??= rescueDirectory(this.disk, process.cwd()));
   }

@@ -1,8 +1,8 @@
 import { hostname } from 'node:os';
 import { InvalidInputError } from '../errors.js';
-import type { NodeRoot } from '../operations/nodes/nodes.js';
-import type { GivenOption } from '../policy/command-call.js';
-import { inputsOf } from '../report/command-line.js';
+import type { NodeRoot } from '../engine/cluster/nodes.js';
+import type { GivenOption } from '../policy/common/command-call.js';
+import { inputsOf } from '../output/command-line.js';
 import type { Context } from './context.js';
 import type { ClusterOptions } from './options/nodes.js';
 import { snapshotOf } from './options/nodes.js';
@@ -41,7 +41,7 @@ async function noteNamedRoots(
   directory: string,
   { metadata }: ClusterOptions,
 ): Promise<NodeRoot[]> {
-  const { namedRoot, namedRootsBelow } = await import('../operations/nodes/named-roots.js');
+  const { namedRoot, namedRootsBelow } = await import('../engine/cluster/named-roots.js');
   const snapshot = await snapshotOf(disk, metadata);
   const ownRoot = namedRoot(disk, directory, snapshot, hostname());
   if (ownRoot) {

@@ -1,7 +1,7 @@
 import type { Snapshot } from '../control-plane/snapshot.js';
-import { emptyRoots } from '../operations/nodes/empty-roots.js';
-import type { NodeRoot } from '../operations/nodes/nodes.js';
-import { judgeClusters } from '../operations/nodes/one-cluster.js';
+import { emptyRoots } from '../engine/cluster/empty-roots.js';
+import type { NodeRoot } from '../engine/cluster/nodes.js';
+import { judgeClusters } from '../engine/cluster/one-cluster.js';
 import type { Context } from './context.js';
 
 /** Notes the roots without any copy, which count as those of a node that has lost everything. */
@@ -25,7 +25,7 @@ export async function noteUnknownNodes(
   nodes: readonly string[],
 ): Promise<void> {
   for (const node of nodes.filter((name) => !snapshot.nodes.has(name))) {
-    const { unknownNodeText } = await import('../policy/overrun-plan.js');
+    const { unknownNodeText } = await import('../policy/seal/overrun-plan.js');
     output.note(unknownNodeText(snapshot, node));
   }
 }

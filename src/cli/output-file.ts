@@ -1,6 +1,6 @@
 import { InvalidInputError } from '../errors.js';
-import type { OutputPlace } from '../operations/output/output-place.js';
-import type { ResultSink } from '../report/result-writer.js';
+import type { OutputPlace } from '../engine/output-files/output-place.js';
+import type { ResultSink } from '../output/result-writer.js';
 import type { Context } from './context.js';
 
 /** Writes the file of `--out`: whole, or after an error or an interrupt not at all. */
@@ -10,7 +10,7 @@ export async function withNewFile<Result>(
   write: (sink: ResultSink) => Promise<Result>,
   permissions?: number,
 ): Promise<Result> {
-  const { NewFile, writeNewFile } = await import('../operations/output/new-file.js');
+  const { NewFile, writeNewFile } = await import('../engine/output-files/new-file.js');
   const file = new NewFile(context.disk, place, permissions);
   return writeNewFile(file, context.onInterrupt, () =>
     write({

@@ -1,5 +1,5 @@
 import type { Disk } from '../disk/disk.js';
-import type { JobRunner } from '../operations/work/jobs.js';
+import type { JobRunner } from '../engine/runtime/jobs.js';
 import { LEAST_RATE } from '../policy/scrub/pace.js';
 import type { Context } from './context.js';
 import type { RunnerOptions } from './options/common.js';
@@ -22,7 +22,7 @@ export async function readerFor(
   if (options.maxRate === null) return { disk, runner: context.runner(options) };
   const { pacedDisk } = await import('../operations/scrub/paced-disk.js');
   const { systemClock } = await import('../operations/scrub/clock.js');
-  const { inProcessRunner } = await import('../operations/work/jobs.js');
+  const { inProcessRunner } = await import('../engine/runtime/jobs.js');
   const { Pace } = await import('../policy/scrub/pace.js');
   const slowDisk = pacedDisk(disk, new Pace(options.maxRate), systemClock);
   return { disk: slowDisk, runner: inProcessRunner(slowDisk, context.progressBeside(options)) };

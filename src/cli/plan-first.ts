@@ -1,6 +1,6 @@
 import { RefusedError } from '../errors.js';
 import type { ExitCode } from '../errors.js';
-import { HeldResult } from '../report/result-writer.js';
+import { HeldResult } from '../output/result-writer.js';
 import type { Printable, WithProblems } from './answer.js';
 import { printAnswer, tellProblems, viewOf } from './answer.js';
 import { warnOfVolatileQuarantine } from './change-notes.js';

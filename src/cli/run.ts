@@ -1,8 +1,8 @@
 import type { CommanderError } from 'commander';
 import { nodeDisk } from '../disk/node-disk.js';
 import { MalachiError, isStorageError, orNull } from '../errors.js';
-import { turn } from '../operations/work/breathe.js';
-import { Output } from '../report/output.js';
+import { turn } from '../engine/runtime/breathe.js';
+import { Output } from '../output/output.js';
 import { Context } from './context.js';
 import { asksForBuildFacts, asksForVersion, packageVersion } from './version.js';
 
@@ -33,7 +33,7 @@ export async function run(argv: readonly string[]): Promise<number> {
     await program.parseAsync(words, { from: 'user' });
   });
   if (failure && argv.includes('--json') && output.isEmpty) {
-    const { renderJson } = await import('../report/json.js');
+    const { renderJson } = await import('../output/json.js');
     const { code, message } = failure;
     await output.result(renderJson('error', { errors: [{ code, message }] }));
   }

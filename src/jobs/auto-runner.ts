@@ -1,8 +1,8 @@
 import type { Disk } from '../disk/disk.js';
-import { JobQueue } from '../operations/work/job-queue.js';
-import type { JobRunner } from '../operations/work/jobs.js';
-import { runHere } from '../operations/work/jobs.js';
-import type { Progress } from '../operations/work/progress.js';
+import { JobQueue } from '../engine/runtime/job-queue.js';
+import type { JobRunner } from '../engine/runtime/jobs.js';
+import { runHere } from '../engine/runtime/jobs.js';
+import type { Progress } from '../engine/runtime/progress.js';
 
 /** Below this many bytes in all, starting a worker costs more than it saves. */
 const WORTH_A_WORKER_BYTES = 32 * 1024 * 1024;

@@ -1,10 +1,10 @@
 import { compareJob } from '../operations/compare/compare-job.js';
 import { inspectJob } from '../operations/inspect/inspect-job.js';
-import { inventoryJob } from '../operations/inventory/inventory-job.js';
+import { inventoryJob } from '../engine/inventory/inventory-job.js';
 import { recoverJob } from '../operations/recover/recover-job.js';
 import { repairJob } from '../operations/repair/repair-job.js';
 import { settleJob } from '../operations/settle/settle-job.js';
-import type { JobKind } from '../operations/work/jobs.js';
+import type { JobKind } from '../engine/runtime/jobs.js';
 
 /** A kind whose input and output only it knows. */
 export type AnyJobKind = JobKind<unknown, unknown>;

@@ -1,10 +1,10 @@
 import pLimit from 'p-limit';
 import { sumOf } from '../basics/lists.js';
 import { nodeDisk } from '../disk/node-disk.js';
-import type { Job, JobQueue } from '../operations/work/job-queue.js';
-import type { JobKind, Outcome } from '../operations/work/jobs.js';
-import { runFiled } from '../operations/work/jobs.js';
-import { totalBytes } from '../operations/work/progress.js';
+import type { Job, JobQueue } from '../engine/runtime/job-queue.js';
+import type { JobKind, Outcome } from '../engine/runtime/jobs.js';
+import { runFiled } from '../engine/runtime/jobs.js';
+import { totalBytes } from '../engine/runtime/progress.js';
 import { Thread } from './threads.js';
 
 /** Files are shared out in batches, so that tiny ones do not cost a message each. */

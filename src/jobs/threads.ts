@@ -1,7 +1,7 @@
 import { Worker } from 'node:worker_threads';
 import { EXECUTABLE_ENTRY, embeddedText, isExecutable } from '../executable.js';
-import type { Job } from '../operations/work/job-queue.js';
-import type { Outcome } from '../operations/work/jobs.js';
+import type { Job } from '../engine/runtime/job-queue.js';
+import type { Outcome } from '../engine/runtime/jobs.js';
 
 /** What a worker thread is asked to do. */
 export interface Order {

@@ -2,8 +2,8 @@ import { parentPort } from 'node:worker_threads';
 import type { LimitFunction } from 'p-limit';
 import pLimit from 'p-limit';
 import { nodeDisk } from '../disk/node-disk.js';
-import { runFiled } from '../operations/work/jobs.js';
-import { monotonicMs } from '../operations/work/monotonic.js';
+import { runFiled } from '../engine/runtime/jobs.js';
+import { monotonicMs } from '../engine/runtime/monotonic.js';
 import { jobKindNamed } from './job-table.js';
 import type { Answer, Order } from './threads.js';
 

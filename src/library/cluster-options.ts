@@ -2,9 +2,9 @@ import { isNodeName } from '../control-plane/copy-key.js';
 import { nodeDisk } from '../disk/node-disk.js';
 import { InvalidInputError } from '../errors.js';
 import { autoRunner } from '../jobs/auto-runner.js';
-import type { NodeRoot } from '../operations/nodes/nodes.js';
-import type { JobRunner } from '../operations/work/jobs.js';
-import type { Progress } from '../operations/work/progress.js';
+import type { NodeRoot } from '../engine/cluster/nodes.js';
+import type { JobRunner } from '../engine/runtime/jobs.js';
+import type { Progress } from '../engine/runtime/progress.js';
 
 /** One path or name, or several. */
 export type OneOrMore = string | readonly string[];

@@ -1,6 +1,6 @@
 import { nodeDisk } from '../disk/node-disk.js';
 import type * as inner from '../operations/diagnose/diagnose.js';
-import type { Step } from '../policy/diagnosis/step.js';
+import type { Step } from '../policy/runbook/step.js';
 import type { OneOrMore, ReadingOptions } from './cluster-options.js';
 import { clusterOf, listOf, runnerOf } from './cluster-options.js';
 
@@ -26,7 +26,7 @@ export interface Diagnosis extends inner.Diagnosis {
  */
 export async function diagnose(options: DiagnoseOptions): Promise<Diagnosis> {
   const operation = await import('../operations/diagnose/diagnose.js');
-  const { stepText } = await import('../report/diagnosis/step-text.js');
+  const { stepText } = await import('../output/diagnosis/step-text.js');
   const { running, wholeCopies, backfill } = options;
   const without = listOf('without', options.without);
   const answer = await operation.diagnose(

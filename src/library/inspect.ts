@@ -7,11 +7,11 @@ import type { OlderVerdict } from '../format/scan/tail.js';
 import { olderVerdict } from '../format/scan/tail.js';
 import type { InspectionEnd, InspectOptions } from '../operations/inspect/inspect.js';
 import * as inner from '../operations/inspect/inspect.js';
-import type { FileReport as ExactReport } from '../operations/reading/inspect-file.js';
-import type { Job } from '../operations/work/job-queue.js';
-import type { JobKind, JobRunner, Outcome } from '../operations/work/jobs.js';
-import type { AnswerStream } from '../operations/work/stream.js';
-import { mapAnswer } from '../operations/work/stream.js';
+import type { FileReport as ExactReport } from '../engine/reading/inspect-file.js';
+import type { Job } from '../engine/runtime/job-queue.js';
+import type { JobKind, JobRunner, Outcome } from '../engine/runtime/jobs.js';
+import type { AnswerStream } from '../engine/runtime/stream.js';
+import { mapAnswer } from '../engine/runtime/stream.js';
 
 /** The node's verdict on one file, and beside it what the bytes still hold. */
 export interface FileReport extends ExactReport {

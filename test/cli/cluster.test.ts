@@ -5,7 +5,7 @@ import { Context } from '../../src/cli/context.js';
 import { buildWholeProgram } from '../../src/cli/program.js';
 import { readClusterFile } from '../../src/control-plane/cluster-file.js';
 import { nodeDisk } from '../../src/disk/node-disk.js';
-import { Output } from '../../src/report/output.js';
+import { Output } from '../../src/output/output.js';
 import { malachi } from '../helpers/cli/cli.js';
 import { fixtures } from '../helpers/clusters/golden.js';
 import { faultsBy } from '../helpers/cli/schema.js';

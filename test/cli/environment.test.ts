@@ -1,7 +1,7 @@
 import { spawnSync } from 'node:child_process';
 import { expect, test } from 'vitest';
 import { schemaFaults } from '../helpers/cli/schema.js';
-import { createStyle } from '../../src/report/style.js';
+import { createStyle } from '../../src/output/style.js';
 import { bareEnvironment, bin, malachi, parseAnswer } from '../helpers/cli/cli.js';
 import { clusterRoot, metadataPath } from '../helpers/clusters/cluster.js';
 

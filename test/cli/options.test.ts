@@ -2,7 +2,7 @@ import { expect, test } from 'vitest';
 import { Context } from '../../src/cli/context.js';
 import { buildWholeProgram } from '../../src/cli/program.js';
 import { nodeDisk } from '../../src/disk/node-disk.js';
-import { Output } from '../../src/report/output.js';
+import { Output } from '../../src/output/output.js';
 import { malachi } from '../helpers/cli/cli.js';
 
 const context = new Context(nodeDisk, new Output(process.stdout, process.stderr));

@@ -3,7 +3,7 @@ import { Writable } from 'node:stream';
 import { readPipe } from '../../disk/kept-pipe.js';
 import { readSmallFile } from '../../disk/file-source.js';
 import { InvalidInputError } from '../../errors.js';
-import { withNamedFile } from '../../operations/nodes/metadata.js';
+import { withNamedFile } from '../../engine/cluster/metadata.js';
 import { canAsk } from '../confirm.js';
 import type { Context } from '../context.js';
 

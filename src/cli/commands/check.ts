@@ -50,7 +50,7 @@ export const checkCommand: CommandSpec<typeof OPTIONS> = {
 
 async function runCheck(context: Context, options: Options, directory: string): Promise<void> {
   const { check } = await import('../../operations/check/check.js');
-  const { checkDocument, renderCheck } = await import('../../report/pages/check.js');
+  const { checkDocument, renderCheck } = await import('../../output/pages/check.js');
   const { spawnToolkit } = await import('../spawn-toolkit.js');
   const { disk, onInterrupt } = context;
   const { filter, junit, timeoutSeconds } = options;
@@ -67,7 +67,7 @@ async function runCheck(context: Context, options: Options, directory: string): 
   await printAnswer(context, options, wholeAnswer(answer, renderCheck, checkDocument));
   tellProblems(context, answer.errors);
   if (junit === null) return;
-  const { renderJunit } = await import('../../report/junit.js');
+  const { renderJunit } = await import('../../output/junit.js');
   const { writeJunit } = await import('../../operations/check/write-junit.js');
   writeJunit(disk, junit, renderJunit(answer, directory));
 }

@@ -60,8 +60,8 @@ async function runCompare(context: Context, options: Options): Promise<void> {
   const answer = streamedAnswer(stream, {
     list: 'segments',
     page: async ({ call, style }) => {
-      const { ComparisonPage } = await import('../../report/compare/compare-page.js');
-      const { stampOf } = await import('../../operations/quarantine/quarantine-name.js');
+      const { ComparisonPage } = await import('../../output/compare/compare-page.js');
+      const { stampOf } = await import('../../engine/quarantine/quarantine-name.js');
       const detail = { copies, hasMetadata: snapshot !== null, run: stampOf(new Date()) };
       return new ComparisonPage(detail, call, style);
     },

@@ -51,7 +51,7 @@ async function runDiagnose(context: Context, options: Options, directory?: strin
   const request = { ...options, ...(await givenCluster(context, directory, options)) };
   const { diagnose } = await import('../../operations/diagnose/diagnose.js');
   const { diagnosisDocument, renderDiagnosis } =
-    await import('../../report/diagnosis/diagnosis-page.js');
+    await import('../../output/diagnosis/diagnosis-page.js');
   const runner = context.runner(options);
   const diagnosis = await diagnose(context.disk, request, runner, context.progress(options));
   if (!diagnosis.summary.isHealthy) context.raise(1);

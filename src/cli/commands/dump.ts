@@ -1,8 +1,8 @@
 import { Argument } from 'commander';
 import type { DumpEnd, dumpSteps } from '../../operations/dump/dump.js';
-import type { DumpRenderer } from '../../report/pages/dump.js';
-import { VALUE_FORMS } from '../../report/record-json.js';
-import { ResultWriter } from '../../report/result-writer.js';
+import type { DumpRenderer } from '../../output/pages/dump.js';
+import { VALUE_FORMS } from '../../output/record-json.js';
+import { ResultWriter } from '../../output/result-writer.js';
 import { tellProblems } from '../answer.js';
 import type { CommandSpec } from '../command.js';
 import type { Context } from '../context.js';
@@ -59,11 +59,11 @@ export const dumpCommand: CommandSpec<typeof OPTIONS> = {
 };
 
 async function runDump(context: Context, options: Options, path: string): Promise<void> {
-  const { resolveCopy } = await import('../../operations/copies/resolve-copy.js');
+  const { resolveCopy } = await import('../../engine/copies/resolve-copy.js');
   const { dumpSteps } = await import('../../operations/dump/dump.js');
   const { DumpRenderer, describeDamage, nextAfterDamage } =
-    await import('../../report/pages/dump.js');
-  const { gapLine } = await import('../../report/gap-text.js');
+    await import('../../output/pages/dump.js');
+  const { gapLine } = await import('../../output/gap-text.js');
 
   const { disk, output } = context;
 
@@ -99,7 +99,7 @@ async function writeRecords(
   writer: ResultWriter,
   output: Context['output'],
 ): Promise<DumpEnd | null> {
-  const { breathe } = await import('../../operations/work/breathe.js');
+  const { breathe } = await import('../../engine/runtime/breathe.js');
   try {
     for (;;) {
       const step = steps.next();

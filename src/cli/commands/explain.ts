@@ -1,8 +1,8 @@
 import { Argument } from 'commander';
 import { InvalidInputError } from '../../errors.js';
 import { parseSegmentName } from '../../format/layout/names.js';
-import { nearest } from '../../policy/nearest.js';
-import { inputsOf } from '../../report/command-line.js';
+import { nearest } from '../../policy/common/nearest.js';
+import { inputsOf } from '../../output/command-line.js';
 import { tellProblems, printAnswer, wholeAnswer } from '../answer.js';
 import type { CommandSpec } from '../command.js';
 import type { Context } from '../context.js';
@@ -43,9 +43,9 @@ async function runExplain(context: Context, options: Options, words: string[]): 
   const word = words.join(' ');
   if (words.length === 1 && parseSegmentName(word)) return explainSegment(context, options, word);
   const { explainedWords, explanations, findExplanation } =
-    await import('../../report/explanations/index.js');
+    await import('../../output/explanations/index.js');
   const { renderExplanation, renderTerms, termsDocument } =
-    await import('../../report/pages/explain.js');
+    await import('../../output/pages/explain.js');
   if (words.length === 0) {
     const answer = wholeAnswer(explanations, renderTerms, (groups) =>
       termsDocument(groups.flatMap(({ terms }) => terms)),
@@ -80,8 +80,8 @@ async function explainSegment(context: Context, options: Options, name: string):
     throw new InvalidInputError(`${name}: expected a segment that a given node holds`);
   }
   if (!diagnosis.summary.isHealthy) context.raise(1);
-  const { diagnosisDocument } = await import('../../report/diagnosis/diagnosis-page.js');
-  const { renderStory } = await import('../../report/diagnosis/segment-story.js');
+  const { diagnosisDocument } = await import('../../output/diagnosis/diagnosis-page.js');
+  const { renderStory } = await import('../../output/diagnosis/segment-story.js');
   const story = wholeAnswer(answer, renderStory, () => diagnosisDocument(diagnosis));
   await printAnswer(context, options, story);
   tellProblems(context, diagnosis.errors);

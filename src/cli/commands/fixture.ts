@@ -44,8 +44,8 @@ export const fixtureCommand: CommandSpec<typeof OPTIONS> = {
 
 async function runFixture(context: Context, options: Options, specPath: string): Promise<void> {
   const { makeFixture, readFixtureSpec } = await import('../../operations/fixture/fixture.js');
-  const { makeNewDirectory } = await import('../../operations/changes/new-directory.js');
-  const { renderFixture } = await import('../../report/pages/fixture.js');
+  const { makeNewDirectory } = await import('../../engine/commit/new-directory.js');
+  const { renderFixture } = await import('../../output/pages/fixture.js');
   const { disk, onInterrupt } = context;
   const { out } = options;
   const spec = readFixtureSpec(disk, specPath);

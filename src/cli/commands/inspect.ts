@@ -54,7 +54,7 @@ async function runInspect(context: Context, options: Options, paths: string[]): 
   const answer = streamedAnswer(stream, {
     list: 'files',
     page: async ({ style }) => {
-      const { InspectionPage } = await import('../../report/pages/inspect.js');
+      const { InspectionPage } = await import('../../output/pages/inspect.js');
       return new InspectionPage(style, await context.rescues());
     },
     isShown: (file) => !options.onlyFindings || hasFinding(file),

@@ -2,15 +2,15 @@ import { hostname } from 'node:os';
 import { withFile } from '../../disk/file-source.js';
 import { InvalidInputError } from '../../errors.js';
 import { readBytes } from '../../format/scan/byte-source.js';
-import type { NodeRoot } from '../../operations/nodes/nodes.js';
-import { atRealRoot } from '../../operations/nodes/nodes.js';
-import { judgeClusters } from '../../operations/nodes/one-cluster.js';
-import type { OutputPlace } from '../../operations/output/output-place.js';
-import { orProblem } from '../../operations/work/problem.js';
-import { DEFAULT_RANGE_RULE, MAX_RANGE_RECORDS } from '../../policy/holdings/held-range.js';
-import { jsonPieces } from '../../report/json.js';
-import type { ResultSink } from '../../report/result-writer.js';
-import { ResultWriter, writePieces } from '../../report/result-writer.js';
+import type { NodeRoot } from '../../engine/cluster/nodes.js';
+import { atRealRoot } from '../../engine/cluster/nodes.js';
+import { judgeClusters } from '../../engine/cluster/one-cluster.js';
+import type { OutputPlace } from '../../engine/output-files/output-place.js';
+import { orProblem } from '../../engine/runtime/problem.js';
+import { DEFAULT_RANGE_RULE, MAX_RANGE_RECORDS } from '../../policy/model/held-range.js';
+import { jsonPieces } from '../../output/json.js';
+import type { ResultSink } from '../../output/result-writer.js';
+import { ResultWriter, writePieces } from '../../output/result-writer.js';
 import { tellProblems } from '../answer.js';
 import type { CommandSpec } from '../command.js';
 import type { Context } from '../context.js';
@@ -88,7 +88,7 @@ async function placeOf(
   path: string,
   nodes: readonly NodeRoot[],
 ): Promise<OutputPlace> {
-  const { checkOutputPlace } = await import('../../operations/output/output-place.js');
+  const { checkOutputPlace } = await import('../../engine/output-files/output-place.js');
   const logRoots = nodes.map((node) => atRealRoot(disk, node).root);
   const head = orProblem(path, [], () =>
     withFile(disk, path, (source) => readBytes(source, 0, Math.min(source.size, HEAD_BYTES))),
@@ -108,7 +108,7 @@ async function writeSizes(context: Context, options: Options, sink: ResultSink):
     if (value !== null)
       throw new InvalidInputError(`${flag}: expected --records beside it, found none`);
   }
-  const { takeInventory } = await import('../../operations/inventory/take-inventory.js');
+  const { takeInventory } = await import('../../engine/inventory/take-inventory.js');
   const takenAt = Date.now();
   const { disk } = context;
   const inventories = await takeInventory(disk, nodes, options, context.progress(options));
@@ -118,9 +118,9 @@ async function writeSizes(context: Context, options: Options, sink: ResultSink):
 }
 
 async function writeRecords(context: Context, options: Options, sink: ResultSink): Promise<void> {
-  const { takeRecords } = await import('../../operations/inventory/take-records.js');
-  const { InventoryPage } = await import('../../report/pages/inventory.js');
-  const { gapLine } = await import('../../report/gap-text.js');
+  const { takeRecords } = await import('../../engine/inventory/take-records.js');
+  const { InventoryPage } = await import('../../output/pages/inventory.js');
+  const { gapLine } = await import('../../output/gap-text.js');
   const { output } = context;
   const takenAt = Date.now();
   const rule = {

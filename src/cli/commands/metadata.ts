@@ -2,7 +2,7 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { InvalidInputError, MalachiError } from '../../errors.js';
 import type { Credentials } from '../../operations/metadata/access.js';
 import type { MetadataAnswer } from '../../operations/metadata/save-metadata.js';
-import { monotonicMs } from '../../operations/work/monotonic.js';
+import { monotonicMs } from '../../engine/runtime/monotonic.js';
 import { accessOf, askForLogin, checkedUrl, wantsLogin, ACCESS_OPTIONS } from '../access/access.js';
 import { printAnswer, tellProblems, wholeAnswer } from '../answer.js';
 import type { CommandSpec } from '../command.js';
@@ -102,7 +102,7 @@ async function take(
 }
 
 async function tell(context: Context, options: Options, answer: MetadataAnswer): Promise<void> {
-  const { renderMetadata } = await import('../../report/metadata/metadata-page.js');
+  const { renderMetadata } = await import('../../output/metadata/metadata-page.js');
   await printAnswer(context, options, wholeAnswer(answer, renderMetadata));
   tellProblems(context, answer.errors);
 }

@@ -42,8 +42,8 @@ export const planOverrunCommand: CommandSpec<typeof OPTIONS> = {
 
 async function runPlanOverrun(context: Context, options: Options): Promise<void> {
   const { needsAttention, planFromInputs, unknownCopies } =
-    await import('../../operations/planning/plan-overrun.js');
-  const { renderPlan } = await import('../../report/pages/plan-overrun.js');
+    await import('../../engine/assess/plan-overrun.js');
+  const { renderPlan } = await import('../../output/pages/plan-overrun.js');
   const { disk, output } = context;
   const { snapshot, answer } = await planFromInputs(disk, options, context.progress(options));
   const keepUp = options.down.length > 0 ? await keptUp(snapshot, options.down) : undefined;
@@ -59,8 +59,8 @@ async function runPlanOverrun(context: Context, options: Options): Promise<void>
 
 /** @throws InvalidInputError for a node that no replica set names: that would be a slip. */
 async function keptUp(snapshot: Snapshot, down: readonly string[]): Promise<string[]> {
-  const { nodesToKeepUp } = await import('../../policy/keep-up.js');
-  const { unknownNodeText } = await import('../../policy/overrun-plan.js');
+  const { nodesToKeepUp } = await import('../../policy/runbook/keep-up.js');
+  const { unknownNodeText } = await import('../../policy/seal/overrun-plan.js');
   const stranger = down.find((node) => !snapshot.nodes.has(node));
   if (stranger !== undefined) throw new InvalidInputError(unknownNodeText(snapshot, stranger));
   return nodesToKeepUp(snapshot, new Set(down));

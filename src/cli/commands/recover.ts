@@ -1,5 +1,5 @@
 import { Argument } from 'commander';
-import { count } from '../../report/words.js';
+import { count } from '../../output/words.js';
 import { streamedAnswer } from '../answer.js';
 import type { CommandSpec } from '../command.js';
 import type { Context } from '../context.js';
@@ -58,7 +58,7 @@ export const recoverCommand: CommandSpec<typeof OPTIONS> = {
 
 async function runRecover(context: Context, options: Options, paths: string[]): Promise<void> {
   const { recoverStream } = await import('../../operations/recover/recover.js');
-  const { RecoveryPage } = await import('../../report/pages/recover.js');
+  const { RecoveryPage } = await import('../../output/pages/recover.js');
   const request = {
     ...options,
     rules: options.release ?? undefined,

@@ -1,5 +1,5 @@
 import { Argument } from 'commander';
-import { count } from '../../report/words.js';
+import { count } from '../../output/words.js';
 import { wholeAnswer } from '../answer.js';
 import type { CommandSpec } from '../command.js';
 import type { Context } from '../context.js';
@@ -50,7 +50,7 @@ export const reindexCommand: CommandSpec<typeof OPTIONS> = {
 
 async function runReindex(context: Context, options: Options, paths: string[]): Promise<void> {
   const { reindex } = await import('../../operations/reindex/reindex.js');
-  const { renderReindex } = await import('../../report/pages/reindex.js');
+  const { renderReindex } = await import('../../output/pages/reindex.js');
   const progress = context.progress(options);
   const request = { ...options, assumeUnused: options.yes, onLock: context.onInterrupt, progress };
   await planFirst(context, options, {

@@ -1,6 +1,6 @@
 import { InvalidInputError } from '../../errors.js';
 import { copiesIn, exitCodesOf, mendsIn } from '../../operations/repair/repair-answer.js';
-import { count } from '../../report/words.js';
+import { count } from '../../output/words.js';
 import { streamedAnswer } from '../answer.js';
 import { listenerFor } from '../change-notes.js';
 import type { CommandSpec } from '../command.js';
@@ -98,7 +98,7 @@ export const repairCommand: CommandSpec<typeof OPTIONS> = {
 async function runRepair(context: Context, options: Options): Promise<void> {
   checkOptions(options);
   const { repairStream } = await import('../../operations/repair/repair.js');
-  const { RepairPage } = await import('../../report/repair/repair-page.js');
+  const { RepairPage } = await import('../../output/repair/repair-page.js');
   const { healBits, splice, fillLost } = options;
   const request = { ...options, remaking: { healBits, splice, fillLost } };
   const listener = listenerFor(context, options);

@@ -1,10 +1,10 @@
 import { Argument } from 'commander';
 import { isThere } from '../../disk/durable.js';
 import { InvalidInputError } from '../../errors.js';
-import type { NodeRoot } from '../../operations/nodes/nodes.js';
-import type { OutputPlace } from '../../operations/output/output-place.js';
-import { writePieces } from '../../report/result-writer.js';
-import { safeText } from '../../report/safe-text.js';
+import type { NodeRoot } from '../../engine/cluster/nodes.js';
+import type { OutputPlace } from '../../engine/output-files/output-place.js';
+import { writePieces } from '../../output/result-writer.js';
+import { safeText } from '../../output/safe-text.js';
 import { tellProblems } from '../answer.js';
 import type { CommandSpec } from '../command.js';
 import type { Context } from '../context.js';
@@ -83,10 +83,10 @@ async function runReport(context: Context, options: Options, directory?: string)
 
   const pieces = async (): Promise<Iterable<string>> => {
     if (options.format === 'html') {
-      const { reportFile } = await import('../../report/html/report-file.js');
+      const { reportFile } = await import('../../output/html/report-file.js');
       return reportFile(answer, facts);
     }
-    const { renderReportMarkdown } = await import('../../report/html/report-markdown.js');
+    const { renderReportMarkdown } = await import('../../output/html/report-markdown.js');
     return [renderReportMarkdown(answer, facts.takenAt)];
   };
   // Records are not for everybody; a report without them is for a ticket.
@@ -99,10 +99,10 @@ async function runReport(context: Context, options: Options, directory?: string)
       permissions,
     );
   if (options.json) {
-    const { reportJson } = await import('../../report/html/report-json.js');
+    const { reportJson } = await import('../../output/html/report-json.js');
     await writePieces(output, reportJson(answer, facts));
   } else if (place) {
-    const { headlineOf, headlineText } = await import('../../report/diagnosis/headline.js');
+    const { headlineOf, headlineText } = await import('../../output/diagnosis/headline.js');
     await output.result(
       `${headlineText(headlineOf(answer.diagnosis))}.\nWritten: ${safeText(place.path)}\n`,
     );
@@ -130,7 +130,7 @@ async function placeOf(
   { force }: Options,
   out: string,
 ): Promise<OutputPlace> {
-  const { checkOutputPlace } = await import('../../operations/output/output-place.js');
+  const { checkOutputPlace } = await import('../../engine/output-files/output-place.js');
   const roots = nodes.map(({ root }) => root).filter((root) => isThere(disk, root));
   const logRoots = roots.map((root) => disk.realPath(root));
   return checkOutputPlace(disk, out, { logRoots, replace: force });

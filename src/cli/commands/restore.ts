@@ -1,5 +1,5 @@
 import { Argument } from 'commander';
-import { count } from '../../report/words.js';
+import { count } from '../../output/words.js';
 import { wholeAnswer } from '../answer.js';
 import type { CommandSpec } from '../command.js';
 import type { Context } from '../context.js';
@@ -46,7 +46,7 @@ export const restoreCommand: CommandSpec<typeof OPTIONS> = {
 
 async function runRestore(context: Context, options: Options, entries: string[]): Promise<void> {
   const { restoreEntries } = await import('../../operations/restore/restore-entries.js');
-  const { renderRestoration } = await import('../../report/pages/restore.js');
+  const { renderRestoration } = await import('../../output/pages/restore.js');
   const { disk, output } = context;
   const request = {
     ...options,

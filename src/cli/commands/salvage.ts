@@ -2,7 +2,7 @@ import { Argument } from 'commander';
 import { InvalidInputError } from '../../errors.js';
 import type { Salvage } from '../../operations/salvage/salvage.js';
 import type { SalvageInput } from '../../operations/salvage/salvage-input.js';
-import type { ResultSink } from '../../report/result-writer.js';
+import type { ResultSink } from '../../output/result-writer.js';
 import { tellProblems, printAnswer, wholeAnswer } from '../answer.js';
 import type { CommandSpec } from '../command.js';
 import type { Context } from '../context.js';
@@ -72,8 +72,8 @@ export const salvageCommand: CommandSpec<typeof OPTIONS> = {
 async function runSalvage(context: Context, options: Options, path: string): Promise<void> {
   const { resolveSalvageInput } = await import('../../operations/salvage/salvage-input.js');
   const { hasSalvageFinding } = await import('../../operations/salvage/ledger.js');
-  const { gapLine } = await import('../../report/gap-text.js');
-  const { placeLines, renderSalvage } = await import('../../report/pages/salvage.js');
+  const { gapLine } = await import('../../output/gap-text.js');
+  const { placeLines, renderSalvage } = await import('../../output/pages/salvage.js');
   const { disk, output } = context;
   const { out, format } = options;
   const toStdout = out === '-';
@@ -120,10 +120,10 @@ async function writeRecords(
   input: SalvageInput,
 ): Promise<Salvage | null> {
   const { checkOutputPlace, logRootsAbove } =
-    await import('../../operations/output/output-place.js');
+    await import('../../engine/output-files/output-place.js');
   const { salvage } = await import('../../operations/salvage/salvage.js');
   const { rawFrames } = await import('../../operations/salvage/frame-span.js');
-  const { framesJson } = await import('../../report/pages/salvage.js');
+  const { framesJson } = await import('../../output/pages/salvage.js');
   const { disk } = context;
   const { out, format, from, to } = options;
   const progress = out === '-' ? context.progressBeside(options) : context.progress(options);

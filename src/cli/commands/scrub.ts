@@ -3,7 +3,7 @@ import { InvalidInputError, StorageError } from '../../errors.js';
 import type { ExitCode } from '../../errors.js';
 import type { ScrubAnswer } from '../../operations/scrub/scrub-answer.js';
 import { LEAST_RATE } from '../../policy/scrub/pace.js';
-import { renderJson } from '../../report/json.js';
+import { renderJson } from '../../output/json.js';
 import { tellProblems } from '../answer.js';
 import type { CommandSpec } from '../command.js';
 import type { Context } from '../context.js';
@@ -102,7 +102,7 @@ async function runScrub(context: Context, options: Options): Promise<void> {
   const { ScrubRun } = await import('../../operations/scrub/scrub.js');
   const { systemClock } = await import('../../operations/scrub/clock.js');
   const { checkOutputFile, writeMetrics } = await import('../../operations/scrub/output-file.js');
-  const { renderScrubMetrics } = await import('../../report/scrub/scrub-metrics.js');
+  const { renderScrubMetrics } = await import('../../output/scrub/scrub-metrics.js');
   const snapshot = await snapshotOf(disk, options.metadata);
   if (metrics !== null) {
     if (!metrics.endsWith('.prom')) {
@@ -185,7 +185,7 @@ async function rendererFor(
   options: Options,
 ): Promise<(answer: ScrubAnswer) => string> {
   if (options.json) return (answer) => renderJson('scrub', answer);
-  const { renderScrub } = await import('../../report/scrub/scrub-page.js');
+  const { renderScrub } = await import('../../output/scrub/scrub-page.js');
   const style = await context.style(options);
   return (answer) => renderScrub(answer, style);
 }

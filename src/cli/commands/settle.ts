@@ -1,7 +1,7 @@
 import { InvalidInputError } from '../../errors.js';
 import { settleExitCodes } from '../../operations/settle/settle-exit.js';
-import { inputsOf } from '../../report/command-line.js';
-import { count } from '../../report/words.js';
+import { inputsOf } from '../../output/command-line.js';
+import { count } from '../../output/words.js';
 import { tellProblems, wholeAnswer } from '../answer.js';
 import { listenerFor } from '../change-notes.js';
 import type { CommandSpec } from '../command.js';
@@ -75,7 +75,7 @@ async function runSettle(context: Context, options: Options): Promise<void> {
     );
   }
   const { settle } = await import('../../operations/settle/settle.js');
-  const { renderSettling } = await import('../../report/pages/settle.js');
+  const { renderSettling } = await import('../../output/pages/settle.js');
   const request = { ...options, inputs: options, assumeUnused: options.yes };
   const listener = listenerFor(context, options);
   const end = await planFirst(context, options, {

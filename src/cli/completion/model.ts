@@ -1,5 +1,5 @@
 import type { Argument, Command, Option } from 'commander';
-import { explainedWords } from '../../report/explanations/index.js';
+import { explainedWords } from '../../output/explanations/index.js';
 
 /** What a value of an option or an argument is completed with. */
 export type Values =

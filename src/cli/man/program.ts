@@ -1,6 +1,6 @@
 import type { Command } from 'commander';
 import { nodeDisk } from '../../disk/node-disk.js';
-import { Output } from '../../report/output.js';
+import { Output } from '../../output/output.js';
 import { Context } from '../context.js';
 import { buildWholeProgram } from '../program.js';
 

@@ -1,4 +1,4 @@
-import { safeText } from '../../report/safe-text.js';
+import { safeText } from '../../output/safe-text.js';
 import type { TypedOption, ValuesOf } from './kinds.js';
 import { flagOption, textOption } from './kinds.js';
 

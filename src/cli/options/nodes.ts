@@ -1,8 +1,8 @@
 import type { Snapshot } from '../../control-plane/snapshot.js';
 import type { Disk } from '../../disk/disk.js';
 import { InvalidInputError } from '../../errors.js';
-import type { NodeRoot } from '../../operations/nodes/nodes.js';
-import { parseNodeRoot } from '../../operations/nodes/nodes.js';
+import type { NodeRoot } from '../../engine/cluster/nodes.js';
+import { parseNodeRoot } from '../../engine/cluster/nodes.js';
 import type { ValuesOf } from './kinds.js';
 import { flagOption, listOption } from './kinds.js';
 
@@ -70,6 +70,6 @@ export async function snapshotOf(
   metadata: readonly string[],
 ): Promise<Snapshot | null> {
   if (metadata.length === 0) return null;
-  const { readMetadata } = await import('../../operations/nodes/metadata.js');
+  const { readMetadata } = await import('../../engine/cluster/metadata.js');
   return readMetadata(disk, metadata);
 }

@@ -1,7 +1,7 @@
 import { InvalidArgumentError } from 'commander';
 import { MAX_U64 } from '../../basics/bigints.js';
 import type { Rules } from '../../format/frame-format.js';
-import type { SegmentStretch } from '../../policy/holdings/stretches.js';
+import type { SegmentStretch } from '../../policy/common/offset-ranges.js';
 
 const BYTE_UNITS: Readonly<Record<string, number>> = {
   '': 1,

@@ -4,7 +4,7 @@ import { parseJson } from '../../control-plane/json-node.js';
 import type { JsonNode } from '../../control-plane/json-node.js';
 import type { Disk } from '../../disk/disk.js';
 import { readSmallFile } from '../../disk/file-source.js';
-import { numberIn, onlyKeys, optional } from '../work/json-fields.js';
+import { numberIn, onlyKeys, optional } from '../../engine/runtime/json-fields.js';
 
 /** What a `case.json` asks for. */
 export interface CheckCase {

@@ -4,9 +4,9 @@ import type { Disk } from '../../disk/disk.js';
 import { attempt, isThere } from '../../disk/durable.js';
 import { copyTree, makeTemporaryDirectory, removeTree } from '../../disk/tree.js';
 import { InvalidInputError } from '../../errors.js';
-import type { Difference } from '../../policy/json-containment.js';
-import { missingFrom } from '../../policy/json-containment.js';
-import type { OnInterrupt } from '../work/interrupt.js';
+import type { Difference } from '../../policy/common/json-containment.js';
+import { missingFrom } from '../../policy/common/json-containment.js';
+import type { OnInterrupt } from '../../engine/runtime/interrupt.js';
 import type { CheckCase } from './case-file.js';
 import { CASE_FILE, type FoundCase } from './find-cases.js';
 

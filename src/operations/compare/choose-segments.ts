@@ -1,9 +1,9 @@
 import { basename } from 'node:path';
 import type { ListedSegment } from '../../control-plane/listed-segment.js';
 import type { Snapshot } from '../../control-plane/snapshot.js';
-import { ruleFor } from '../../policy/holdings/held-range.js';
-import { aimOf } from '../../policy/judge/question.js';
-import { isUnlisted, segmentNames } from '../nodes/segment-targets.js';
+import { ruleFor } from '../../policy/model/held-range.js';
+import { aimOf } from '../../policy/model/question.js';
+import { isUnlisted, segmentNames } from '../../engine/cluster/segment-targets.js';
 import type { CopiesToCompare } from './compare-copies.js';
 import type { ComparedNode, ListOptions } from './compared-nodes.js';
 import type { ComparedNodes } from './compared-nodes.js';

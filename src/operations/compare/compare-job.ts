@@ -1,4 +1,4 @@
-import type { JobKind } from '../work/jobs.js';
+import type { JobKind } from '../../engine/runtime/jobs.js';
 import type { CopiesCompared, CopiesToCompare } from './compare-copies.js';
 
 /** Reads the copies of one segment, by their directories. */
@@ -7,7 +7,7 @@ export const compareJob: JobKind<CopiesToCompare, CopiesCompared> = {
   abreast: 8,
   load: async () => {
     const { compareCopiesSteps } = await import('./compare-copies.js');
-    const { EntryTexts } = await import('../inventory/entry-texts.js');
+    const { EntryTexts } = await import('../../engine/inventory/entry-texts.js');
     const texts = new EntryTexts();
     return (disk, copies) => compareCopiesSteps(disk, copies, texts);
   },

@@ -5,18 +5,18 @@ import type { Snapshot } from '../../control-plane/snapshot.js';
 import { compareUtf8 } from '../../control-plane/utf8-order.js';
 import type { Disk } from '../../disk/disk.js';
 import { InvalidInputError } from '../../errors.js';
-import type { RangeRule } from '../../policy/holdings/held-range.js';
-import { RootListing } from '../copies/root-listing.js';
-import type { InventoriedNodes } from '../inventory/open-inventories.js';
-import { openInventories } from '../inventory/open-inventories.js';
-import type { EntryPlace } from '../inventory/entry-places.js';
-import { ANY_FORMAT } from '../inventory/take-inventory.js';
-import { checkNodeRoots, type NodeRoot } from '../nodes/nodes.js';
-import { requireOneCluster } from '../nodes/one-cluster.js';
-import type { Copies } from '../nodes/segment-targets.js';
-import { isUnlisted } from '../nodes/segment-targets.js';
-import type { Problem } from '../work/problem.js';
-import type { Progress } from '../work/progress.js';
+import type { RangeRule } from '../../policy/model/held-range.js';
+import { RootListing } from '../../engine/copies/root-listing.js';
+import type { InventoriedNodes } from '../../engine/inventory/open-inventories.js';
+import { openInventories } from '../../engine/inventory/open-inventories.js';
+import type { EntryPlace } from '../../engine/inventory/entry-places.js';
+import { ANY_FORMAT } from '../../engine/inventory/take-inventory.js';
+import { checkNodeRoots, type NodeRoot } from '../../engine/cluster/nodes.js';
+import { requireOneCluster } from '../../engine/cluster/one-cluster.js';
+import type { Copies } from '../../engine/cluster/segment-targets.js';
+import { isUnlisted } from '../../engine/cluster/segment-targets.js';
+import type { Problem } from '../../engine/runtime/problem.js';
+import type { Progress } from '../../engine/runtime/progress.js';
 
 /** One node whose copies are compared. */
 export interface ComparedNode {

@@ -1,16 +1,16 @@
 import type { ListedSegment } from '../../control-plane/listed-segment.js';
-import type { ControlFacts, ComparedSegment } from '../../policy/judge/compare-verdict.js';
-import { compareHoldings, nodesOffSeal, passes } from '../../policy/judge/compare-verdict.js';
-import type { Seal } from '../../policy/judge/seal-decision.js';
-import { sealOf } from '../../policy/judge/seal-decision.js';
-import type { CopyAtSeal } from '../../policy/judge/seal-standing.js';
+import type { ControlFacts, ComparedSegment } from '../../policy/model/compare-verdict.js';
+import { compareHoldings, nodesOffSeal, passes } from '../../policy/model/compare-verdict.js';
+import type { Seal } from '../../policy/seal/seal-decision.js';
+import { sealOf } from '../../policy/seal/seal-decision.js';
+import type { CopyAtSeal } from '../../policy/seal/seal-standing.js';
 import {
   standingOfRead,
   standingOfSegment,
   standingOfSize,
   UNKNOWN_COPY,
-} from '../../policy/judge/seal-standing.js';
-import type { CopyReading } from '../reading/copy-reading.js';
+} from '../../policy/seal/seal-standing.js';
+import type { CopyReading } from '../../engine/reading/copy-reading.js';
 
 /** What was found out of one segment. */
 export interface SegmentFindings extends Pick<

@@ -1,8 +1,8 @@
-import { unmeasured } from '../../policy/holdings/copy-holding.js';
-import type { EntryPlace } from '../inventory/entry-places.js';
-import type { CopyReading } from '../reading/copy-reading.js';
-import { unreadable } from '../reading/copy-reading.js';
-import type { Problem } from '../work/problem.js';
+import { unmeasured } from '../../policy/model/copy-holding.js';
+import type { EntryPlace } from '../../engine/inventory/entry-places.js';
+import type { CopyReading } from '../../engine/reading/copy-reading.js';
+import { unreadable } from '../../engine/reading/copy-reading.js';
+import type { Problem } from '../../engine/runtime/problem.js';
 
 export interface CopyToCompare {
   readonly node: string;

@@ -3,8 +3,8 @@ import type { Disk } from '../../disk/disk.js';
 import { withFile } from '../../disk/file-source.js';
 import { StorageError } from '../../errors.js';
 import { readPieces } from '../../format/scan/byte-source.js';
-import type { SegmentDiagnosis } from '../../policy/judge/diagnose-segment.js';
-import { listCopyFiles } from '../copies/copy-files.js';
+import type { SegmentDiagnosis } from '../../policy/assess/diagnose-segment.js';
+import { listCopyFiles } from '../../engine/copies/copy-files.js';
 
 /**
  * Finds the copies whose log files an earlier diagnosis had kept as they are: kept once more, they would fill the disk.

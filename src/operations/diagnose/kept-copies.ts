@@ -2,10 +2,10 @@ import { join, basename } from 'node:path';
 import { addTo } from '../../basics/lists.js';
 import type { Disk } from '../../disk/disk.js';
 import { isThere } from '../../disk/durable.js';
-import { KEPT_DIRECTORY } from '../../policy/diagnosis/keeping.js';
-import { listCopyFiles } from '../copies/copy-files.js';
-import type { Problem } from '../work/problem.js';
-import { orProblem } from '../work/problem.js';
+import { KEPT_DIRECTORY } from '../../policy/runbook/keeping.js';
+import { listCopyFiles } from '../../engine/copies/copy-files.js';
+import type { Problem } from '../../engine/runtime/problem.js';
+import { orProblem } from '../../engine/runtime/problem.js';
 
 /**
  * Finds the copies that earlier diagnoses had kept, before a start could cost them records.

@@ -1,17 +1,17 @@
 import { sumOf } from '../../basics/lists.js';
 import type { Snapshot } from '../../control-plane/snapshot.js';
 import type { Disk } from '../../disk/disk.js';
-import type { KeptRecords } from '../../policy/diagnosis/keeping.js';
-import type { Unlisted } from '../../policy/diagnosis/step-inputs.js';
+import type { KeptRecords } from '../../policy/runbook/keeping.js';
+import type { Unlisted } from '../../policy/runbook/step-inputs.js';
 import { recordsAmong } from '../../policy/findings/segments/unowned.js';
-import { isMeasured } from '../../policy/holdings/copy-holding.js';
-import type { SegmentDiagnosis } from '../../policy/judge/diagnose-segment.js';
+import { isMeasured } from '../../policy/model/copy-holding.js';
+import type { SegmentDiagnosis } from '../../policy/assess/diagnose-segment.js';
 import { MetadataCheck } from '../../policy/metadata/check-metadata.js';
 import type { MetadataDoubt } from '../../policy/metadata/doubt.js';
-import { isOfEarlierSegment } from '../../policy/metadata/earlier-backup.js';
+import { isOfEarlierSegment } from '../../policy/runbook/earlier-backup.js';
 import type { CopyToCompare } from '../compare/copy-location.js';
 import { directoriesOf } from '../compare/copy-location.js';
-import { probeCopy } from '../nodes/cluster-files.js';
+import { probeCopy } from '../../engine/cluster/cluster-files.js';
 import type { LocatedSegment } from './second-look.js';
 import type { DiagnoseRequest, Survey } from './survey.js';
 

@@ -3,12 +3,12 @@ import type { ListedSegment } from '../../control-plane/listed-segment.js';
 import type { Disk } from '../../disk/disk.js';
 import { shardName, shardOf } from '../../format/layout/names.js';
 import { runToEnd } from '../../format/scan/walk.js';
-import { ShardLayout, VolumeOwners } from '../../policy/diagnosis/placement.js';
-import type { ComparedFacts } from '../../policy/judge/copy-state.js';
-import { hasLogFile } from '../../policy/judge/copy-state.js';
+import { ShardLayout, VolumeOwners } from '../../policy/runbook/placement.js';
+import type { ComparedFacts } from '../../policy/assess/copy-state.js';
+import { hasLogFile } from '../../policy/assess/copy-state.js';
 import type { ExaminedSegment } from '../compare/compare.js';
-import { hasGrown } from '../reading/live-file.js';
-import { orProblem } from '../work/problem.js';
+import { hasGrown } from '../../engine/reading/live-file.js';
+import { orProblem } from '../../engine/runtime/problem.js';
 
 /** An active segment with no log file on any replica: it was either never written or deleted. */
 export interface FilelessSegment {

@@ -5,7 +5,7 @@ import { formatOf, storedPosition } from '../../format/frame-format.js';
 import { offsetAt } from '../../format/frame/frame-header.js';
 import { parseLogName } from '../../format/layout/names.js';
 import { sumFrames } from '../../format/scan/resync.js';
-import type { Progress } from '../work/progress.js';
+import type { Progress } from '../../engine/runtime/progress.js';
 import type { Disk } from '../../disk/disk.js';
 import { withFileSteps, requireUnchanged } from '../../disk/file-source.js';
 import type { ByteSource } from '../../format/scan/byte-source.js';
@@ -21,14 +21,14 @@ import type { IntegrityVerdict } from '../../format/scan/tail.js';
 import { integrityVerdict, readTailShape } from '../../format/scan/tail.js';
 import type { FileExtent } from '../../policy/findings/logs/gap.js';
 import { extentOf, NOT_LOOKED_FOR } from '../../policy/findings/logs/gap.js';
-import { LAST_RECORD, seekRecord } from '../reading/seek-record.js';
-import type { FileTarget } from '../copies/file-targets.js';
-import { forwardOnly } from '../work/progress.js';
+import { LAST_RECORD, seekRecord } from '../../engine/reading/seek-record.js';
+import type { FileTarget } from '../../engine/copies/file-targets.js';
+import { forwardOnly } from '../../engine/runtime/progress.js';
 import type { ReadEnd } from './reverse.js';
 import { recordsInReverse, reverseSteps } from './reverse.js';
 import { TolerantSource } from '../../format/scan/tolerant-source.js';
-import { badSectorsIn } from '../work/bad-sectors.js';
-import type { Problem } from '../work/problem.js';
+import { badSectorsIn } from '../../engine/runtime/bad-sectors.js';
+import type { Problem } from '../../engine/runtime/problem.js';
 
 export interface DumpOptions {
   /** Only records that carry this offset or a higher one. */

@@ -1,6 +1,6 @@
-import type { FileTarget } from '../copies/file-targets.js';
-import type { InspectedFile, InspectFileOptions } from '../reading/inspect-file.js';
-import type { JobKind } from '../work/jobs.js';
+import type { FileTarget } from '../../engine/copies/file-targets.js';
+import type { InspectedFile, InspectFileOptions } from '../../engine/reading/inspect-file.js';
+import type { JobKind } from '../../engine/runtime/jobs.js';
 
 /** Looks at one file. */
 export const inspectJob: JobKind<
@@ -9,7 +9,7 @@ export const inspectJob: JobKind<
 > = {
   name: 'inspect',
   load: async () => {
-    const { inspectFileSteps } = await import('../reading/inspect-file.js');
+    const { inspectFileSteps } = await import('../../engine/reading/inspect-file.js');
     return (disk, { target, options }) => inspectFileSteps(disk, target, options);
   },
 };

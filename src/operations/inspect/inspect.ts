@@ -5,21 +5,21 @@ import type { TailClass } from '../../format/scan/tail.js';
 import { isDamage } from '../../format/scan/tail.js';
 import { FILE_FINDINGS, FILE_FINDING_KEYS, findingsIn } from '../../policy/findings/kinds.js';
 import type { FileFindingKey } from '../../policy/findings/kinds.js';
-import type { FileReport, InspectFileOptions } from '../reading/inspect-file.js';
-import type { FileTarget, TargetOptions } from '../copies/file-targets.js';
-import { fileJob, resolveTargets } from '../copies/file-targets.js';
+import type { FileReport, InspectFileOptions } from '../../engine/reading/inspect-file.js';
+import type { FileTarget, TargetOptions } from '../../engine/copies/file-targets.js';
+import { fileJob, resolveTargets } from '../../engine/copies/file-targets.js';
 import {
   extentOf,
   GapFinder,
   unreadExtent,
   type SegmentGap,
 } from '../../policy/findings/logs/gap.js';
-import { collectAnswer } from '../work/stream.js';
+import { collectAnswer } from '../../engine/runtime/stream.js';
 import { inspectJob } from './inspect-job.js';
-import type { JobRunner } from '../work/jobs.js';
-import { inProcessRunner, runEach } from '../work/jobs.js';
-import type { Problem } from '../work/problem.js';
-import type { AnswerStream } from '../work/stream.js';
+import type { JobRunner } from '../../engine/runtime/jobs.js';
+import { inProcessRunner, runEach } from '../../engine/runtime/jobs.js';
+import type { Problem } from '../../engine/runtime/problem.js';
+import type { AnswerStream } from '../../engine/runtime/stream.js';
 
 export interface InspectSummary extends Record<TailClass | FileFindingKey, number> {
   readonly files: number;

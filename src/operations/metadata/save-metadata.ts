@@ -1,8 +1,8 @@
 import type { Disk } from '../../disk/disk.js';
-import { checkOutputPlace } from '../output/output-place.js';
-import type { OnInterrupt } from '../work/interrupt.js';
-import type { Problem } from '../work/problem.js';
-import type { Progress } from '../work/progress.js';
+import { checkOutputPlace } from '../../engine/output-files/output-place.js';
+import type { OnInterrupt } from '../../engine/runtime/interrupt.js';
+import type { Problem } from '../../engine/runtime/problem.js';
+import type { Progress } from '../../engine/runtime/progress.js';
 import type { MetadataRequest, TakenMetadata } from './take-metadata.js';
 import { takeMetadata } from './take-metadata.js';
 import type { KeptFile } from './write-metadata.js';

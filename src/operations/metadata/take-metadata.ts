@@ -1,10 +1,10 @@
 import type { TopicText } from '../../control-plane/node-api/topic-text.js';
 import { topicText } from '../../control-plane/node-api/topic-text.js';
 import { InvalidInputError, MalachiError } from '../../errors.js';
-import { nearest } from '../../policy/nearest.js';
-import type { Problem } from '../work/problem.js';
-import type { Progress } from '../work/progress.js';
-import { withProgress } from '../work/progress.js';
+import { nearest } from '../../policy/common/nearest.js';
+import type { Problem } from '../../engine/runtime/problem.js';
+import type { Progress } from '../../engine/runtime/progress.js';
+import { withProgress } from '../../engine/runtime/progress.js';
 import { ConsoleApi } from './console-api.js';
 import { Dashboard } from './dashboard.js';
 import type { Asking } from './session.js';

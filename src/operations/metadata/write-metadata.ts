@@ -4,9 +4,9 @@ import type { Disk } from '../../disk/disk.js';
 import { replaceFile } from '../../disk/durable.js';
 import { readSmallFile } from '../../disk/file-source.js';
 import { isInvalidInput, orNull } from '../../errors.js';
-import { NewFile, writeNewFile } from '../output/new-file.js';
-import type { OutputPlace } from '../output/output-place.js';
-import type { OnInterrupt } from '../work/interrupt.js';
+import { NewFile, writeNewFile } from '../../engine/output-files/new-file.js';
+import type { OutputPlace } from '../../engine/output-files/output-place.js';
+import type { OnInterrupt } from '../../engine/runtime/interrupt.js';
 
 /** A file that was kept, for the one in its place knows less of some topics. */
 export interface KeptFile {

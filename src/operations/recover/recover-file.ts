@@ -5,26 +5,26 @@ import { RefusedError } from '../../errors.js';
 import { RECOVERING_MARKER } from '../../format/layout/names.js';
 import type { Beyond } from '../../format/scan/resync.js';
 import type { TailAction, TailClass } from '../../format/scan/tail.js';
-import type { FileChange } from '../../policy/copy-change.js';
+import type { FileChange } from '../../policy/changes/copy-change.js';
 import type {
   RecoveryOutcome,
   TailChange,
   RecoveryOptions,
-} from '../../policy/recovery-decision.js';
-import { decideRecovery } from '../../policy/recovery-decision.js';
-import type { BegunWork } from '../changes/begun-work.js';
-import { lookAtBegunChange } from '../changes/begun-work.js';
-import type { ChangeOptions, CopyChange, WriteOptions } from '../changes/change-copy.js';
-import { changeCopy } from '../changes/change-copy.js';
-import type { PresentFile } from '../copies/copy-directory.js';
-import { listPlace, placeOf } from '../copies/copy-targets.js';
-import { isUntouched, logsBefore } from '../quarantine/quarantine-manifest.js';
-import type { FileReport, InspectFileOptions } from '../reading/inspect-file.js';
+} from '../../policy/changes/recovery-decision.js';
+import { decideRecovery } from '../../policy/changes/recovery-decision.js';
+import type { BegunWork } from '../../engine/commit/begun-work.js';
+import { lookAtBegunChange } from '../../engine/commit/begun-work.js';
+import type { ChangeOptions, CopyChange, WriteOptions } from '../../engine/commit/change-copy.js';
+import { changeCopy } from '../../engine/commit/change-copy.js';
+import type { PresentFile } from '../../engine/copies/copy-directory.js';
+import { listPlace, placeOf } from '../../engine/copies/copy-targets.js';
+import { isUntouched, logsBefore } from '../../engine/quarantine/quarantine-manifest.js';
+import type { FileReport, InspectFileOptions } from '../../engine/reading/inspect-file.js';
 import type { FileExtent, ScannedExtent, SegmentGap } from '../../policy/findings/logs/gap.js';
 import { extentOf, gapsOf } from '../../policy/findings/logs/gap.js';
-import { findExtentSteps } from '../reading/find-extent.js';
-import { inspectFileSteps } from '../reading/inspect-file.js';
-import type { FileTarget } from '../copies/file-targets.js';
+import { findExtentSteps } from '../../engine/reading/find-extent.js';
+import { inspectFileSteps } from '../../engine/reading/inspect-file.js';
+import type { FileTarget } from '../../engine/copies/file-targets.js';
 
 export type RecoverLookOptions = RecoveryOptions & Pick<InspectFileOptions, 'rules'>;
 

@@ -1,5 +1,5 @@
-import type { FileTarget } from '../copies/file-targets.js';
-import type { JobKind } from '../work/jobs.js';
+import type { FileTarget } from '../../engine/copies/file-targets.js';
+import type { JobKind } from '../../engine/runtime/jobs.js';
 import type { RecoveryPlan, RecoverLookOptions } from './recover-file.js';
 
 export interface RecoverInput {

@@ -11,24 +11,24 @@ import { FileContent } from '../../format/sidecar/file-manifest.js';
 import { DEFAULT_INDEX_INTERVAL, SidecarBuilder } from '../../format/sidecar/sidecar.js';
 import type { TailClass } from '../../format/scan/tail.js';
 import { readLogFile } from '../../format/scan/read-log-file.js';
-import type { FileChange } from '../../policy/copy-change.js';
+import type { FileChange } from '../../policy/changes/copy-change.js';
 import type { ManifestStatus } from '../../policy/findings/file-facts.js';
-import type { WriteOptions } from '../changes/change-copy.js';
-import { requireUntouched } from '../changes/change-copy.js';
-import { takeSteps } from '../changes/take-steps.js';
-import { sizeOf } from '../copies/file-targets.js';
+import type { WriteOptions } from '../../engine/commit/change-copy.js';
+import { requireUntouched } from '../../engine/commit/change-copy.js';
+import { takeSteps } from '../../engine/commit/take-steps.js';
+import { sizeOf } from '../../engine/copies/file-targets.js';
 import {
   findManifest,
   isBadManifest,
   manifestStatus,
   endInManifest,
-} from '../reading/check-manifest.js';
-import { builderLike, findIndex, judgeIndex, endInIndex } from '../reading/check-index.js';
-import { listPlace, placeOf } from '../copies/copy-targets.js';
-import type { FileTarget } from '../copies/file-targets.js';
-import type { WritableRoots } from '../changes/writable-roots.js';
+} from '../../engine/reading/check-manifest.js';
+import { builderLike, findIndex, judgeIndex, endInIndex } from '../../engine/reading/check-index.js';
+import { listPlace, placeOf } from '../../engine/copies/copy-targets.js';
+import type { FileTarget } from '../../engine/copies/file-targets.js';
+import type { WritableRoots } from '../../engine/commit/writable-roots.js';
 import { isDamage } from '../../format/scan/tail.js';
-import { withLogFile } from '../reading/scan-log-file.js';
+import { withLogFile } from '../../engine/reading/scan-log-file.js';
 
 export interface ReindexOptions extends WriteOptions {
   /** Least distance of two entries, in bytes; `null`: a node's default, and other right indexes stay. */

@@ -1,18 +1,18 @@
 import { dirname } from 'node:path';
 import { countsOf } from '../../basics/lists.js';
 import type { Disk } from '../../disk/disk.js';
-import { placeOf } from '../copies/copy-targets.js';
-import type { FileTarget, TargetOptions } from '../copies/file-targets.js';
-import { resolveTargets, sizeOf } from '../copies/file-targets.js';
-import { runBreathing } from '../work/breathe.js';
-import type { Problem } from '../work/problem.js';
-import { orProblem, toProblem } from '../work/problem.js';
-import type { Progress } from '../work/progress.js';
-import { totalBytes, withProgress, forwardOnly } from '../work/progress.js';
+import { placeOf } from '../../engine/copies/copy-targets.js';
+import type { FileTarget, TargetOptions } from '../../engine/copies/file-targets.js';
+import { resolveTargets, sizeOf } from '../../engine/copies/file-targets.js';
+import { runBreathing } from '../../engine/runtime/breathe.js';
+import type { Problem } from '../../engine/runtime/problem.js';
+import { orProblem, toProblem } from '../../engine/runtime/problem.js';
+import type { Progress } from '../../engine/runtime/progress.js';
+import { totalBytes, withProgress, forwardOnly } from '../../engine/runtime/progress.js';
 import type { IndexState, ReindexedFile, ReindexOptions } from './reindex-file.js';
 import { reindexFilesSteps, INDEX_STATES } from './reindex-file.js';
-import { clearLeftOvers } from '../changes/left-overs.js';
-import { WritableRoots } from '../changes/writable-roots.js';
+import { clearLeftOvers } from '../../engine/commit/left-overs.js';
+import { WritableRoots } from '../../engine/commit/writable-roots.js';
 
 export interface ReindexAnswer {
   readonly applied: boolean;

@@ -2,22 +2,22 @@ import { dirname } from 'node:path';
 import { sumOf } from '../../basics/lists.js';
 import type { Disk } from '../../disk/disk.js';
 import { NO_ENTRY } from '../../format/layout/markers.js';
-import type { CopyMend } from '../../policy/repair/mend-plan.js';
-import type { BegunWork } from '../changes/begun-work.js';
-import { endBegunRepair } from '../changes/begun-work.js';
-import type { ChangeOptions } from '../changes/change-copy.js';
-import { clearLeftOvers, isTraceOfWork } from '../changes/left-overs.js';
-import { listEarly } from '../copies/copy-files.js';
-import type { MendOptions, MendOutcome } from '../mend/mend-together.js';
-import { mendTogether } from '../mend/mend-together.js';
-import type { OnInterrupt } from '../work/interrupt.js';
-import type { Problem } from '../work/problem.js';
-import { orProblem } from '../work/problem.js';
-import type { Progress } from '../work/progress.js';
+import type { CopyMend } from '../../policy/model/repair-plan.js';
+import type { BegunWork } from '../../engine/commit/begun-work.js';
+import { endBegunRepair } from '../../engine/commit/begun-work.js';
+import type { ChangeOptions } from '../../engine/commit/change-copy.js';
+import { clearLeftOvers, isTraceOfWork } from '../../engine/commit/left-overs.js';
+import { listEarly } from '../../engine/copies/copy-files.js';
+import type { MendOptions, MendOutcome } from '../../engine/rebuild/mend-together.js';
+import { mendTogether } from '../../engine/rebuild/mend-together.js';
+import type { OnInterrupt } from '../../engine/runtime/interrupt.js';
+import type { Problem } from '../../engine/runtime/problem.js';
+import { orProblem } from '../../engine/runtime/problem.js';
+import type { Progress } from '../../engine/runtime/progress.js';
 import type { RepairedCopy } from './repair-answer.js';
-import type { BegunRepair, RepairTask, TaskCopy } from '../judging/repair-task.js';
+import type { BegunRepair, RepairTask, TaskCopy } from '../../engine/assess/repair-task.js';
 import type { PlannedSegment } from './segment-answer.js';
-import { isBadSector } from '../work/bad-sectors.js';
+import { isBadSector } from '../../engine/runtime/bad-sectors.js';
 
 /**
  * Looks for what an earlier run has begun, and ends it if copies are to be changed, so that they are judged as it would

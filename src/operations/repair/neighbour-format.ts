@@ -5,9 +5,9 @@ import type { FormatName } from '../../format/frame-format.js';
 import { formatOf } from '../../format/frame-format.js';
 import { segmentName } from '../../format/layout/names.js';
 import { isAllZero, readBytes } from '../../format/scan/byte-source.js';
-import { listCopyFiles } from '../copies/copy-files.js';
-import type { RootListing } from '../copies/root-listing.js';
-import { orProblem } from '../work/problem.js';
+import { listCopyFiles } from '../../engine/copies/copy-files.js';
+import type { RootListing } from '../../engine/copies/root-listing.js';
+import { orProblem } from '../../engine/runtime/problem.js';
 
 const MAX_DISTANCE = 64n;
 

@@ -3,17 +3,17 @@ import type { ListedSegment } from '../../control-plane/listed-segment.js';
 import type { Snapshot } from '../../control-plane/snapshot.js';
 import type { Disk } from '../../disk/disk.js';
 import { InvalidInputError, RefusedError } from '../../errors.js';
-import { aimOf, whySkipped } from '../../policy/judge/question.js';
-import { nearest } from '../../policy/nearest.js';
-import type { Remaking } from '../../policy/repair/made-record.js';
-import type { NodeGate } from '../changes/node-gates.js';
-import { listEarly } from '../copies/copy-files.js';
-import type { RootListing } from '../copies/root-listing.js';
-import { isUnlisted, segmentNames } from '../nodes/segment-targets.js';
-import { toProblem } from '../work/problem.js';
-import type { Donor } from '../judging/donors.js';
-import { resolveDonors } from '../judging/donors.js';
-import type { RepairTask, TaskCopy } from '../judging/repair-task.js';
+import { aimOf, whySkipped } from '../../policy/model/question.js';
+import { nearest } from '../../policy/common/nearest.js';
+import type { Remaking } from '../../policy/model/made-record.js';
+import type { NodeGate } from '../../engine/commit/node-gates.js';
+import { listEarly } from '../../engine/copies/copy-files.js';
+import type { RootListing } from '../../engine/copies/root-listing.js';
+import { isUnlisted, segmentNames } from '../../engine/cluster/segment-targets.js';
+import { toProblem } from '../../engine/runtime/problem.js';
+import type { Donor } from '../../engine/assess/donors.js';
+import { resolveDonors } from '../../engine/assess/donors.js';
+import type { RepairTask, TaskCopy } from '../../engine/assess/repair-task.js';
 import { neighbourFormat } from './neighbour-format.js';
 
 /** A node whose copies are to be repaired, and what is in its log root. */

@@ -1,12 +1,12 @@
 import { countsOf } from '../../basics/lists.js';
 import type { ExitCode } from '../../errors.js';
-import type { CopyReason } from '../../policy/judge/copy-reason.js';
+import type { CopyReason } from '../../policy/assess/copy-reason.js';
 import type { Taken } from '../../policy/repair/layout.js';
 import type { NodeNeeds } from '../../policy/repair/mend-limit.js';
 import type { CopyRepair } from '../../policy/repair/plan-repair.js';
-import type { JudgedSegment } from '../judging/judged-segment.js';
-import type { Problem } from '../work/problem.js';
-import type { BegunRepair } from '../judging/repair-task.js';
+import type { JudgedSegment } from '../../engine/assess/judged-segment.js';
+import type { Problem } from '../../engine/runtime/problem.js';
+import type { BegunRepair } from '../../engine/assess/repair-task.js';
 
 export const REPAIR_OUTCOMES = [
   'whole',

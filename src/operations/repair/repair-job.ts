@@ -1,13 +1,13 @@
-import { withWholePieces } from '../quarantine/whole-pieces.js';
-import type { JobKind } from '../work/jobs.js';
-import type { JudgedSegment } from '../judging/judged-segment.js';
-import type { RepairTask } from '../judging/repair-task.js';
+import { withWholePieces } from '../../engine/quarantine/whole-pieces.js';
+import type { JobKind } from '../../engine/runtime/jobs.js';
+import type { JudgedSegment } from '../../engine/assess/judged-segment.js';
+import type { RepairTask } from '../../engine/assess/repair-task.js';
 
 /** Reads the copies and donors of one segment, and judges what each copy needs. */
 export const repairJob: JobKind<RepairTask, JudgedSegment> = {
   name: 'repair',
   load: async () => {
-    const { judgeSegmentSteps } = await import('../judging/judge-segment.js');
+    const { judgeSegmentSteps } = await import('../../engine/assess/judge-segment.js');
     return (disk, task) => judgeSegmentSteps(withWholePieces(disk), task);
   },
 };

@@ -1,11 +1,11 @@
 import type { ListedSegment } from '../../control-plane/listed-segment.js';
-import type { CopyMend } from '../../policy/repair/mend-plan.js';
-import type { Outcome } from '../work/jobs.js';
-import type { Problem } from '../work/problem.js';
-import type { JudgedCopy, JudgedSegment } from '../judging/judged-segment.js';
-import { NOTHING_JUDGED } from '../judging/judged-segment.js';
+import type { CopyMend } from '../../policy/model/repair-plan.js';
+import type { Outcome } from '../../engine/runtime/jobs.js';
+import type { Problem } from '../../engine/runtime/problem.js';
+import type { JudgedCopy, JudgedSegment } from '../../engine/assess/judged-segment.js';
+import { NOTHING_JUDGED } from '../../engine/assess/judged-segment.js';
 import type { RepairedCopy, RepairedSegment } from './repair-answer.js';
-import type { RepairTask, TaskCopy } from '../judging/repair-task.js';
+import type { RepairTask, TaskCopy } from '../../engine/assess/repair-task.js';
 
 /** A segment's answer so far, and what is to be done to its copies; `null` for a copy that stays as it is. */
 export interface PlannedSegment {

@@ -3,11 +3,11 @@ import type { Disk } from '../../disk/disk.js';
 import { createFile, isThere } from '../../disk/durable.js';
 import { readSmallFile } from '../../disk/file-source.js';
 import { CLUSTER_MARKER, FORMAT_MARKER } from '../../format/layout/names.js';
-import { hasBatches } from '../../policy/repair/mend-plan.js';
-import { makeNewDirectory } from '../changes/new-directory.js';
-import { allowBatches } from '../copies/root-release.js';
-import { writeFreshCopySteps } from '../mend/fresh-copy.js';
-import { breathe } from '../work/breathe.js';
+import { hasBatches } from '../../policy/model/repair-plan.js';
+import { makeNewDirectory } from '../../engine/commit/new-directory.js';
+import { allowBatches } from '../../engine/copies/root-release.js';
+import { writeFreshCopySteps } from '../../engine/rebuild/fresh-copy.js';
+import { breathe } from '../../engine/runtime/breathe.js';
 import type { MendListener } from './mend-copies.js';
 import type { PlannedSegment } from './segment-answer.js';
 

@@ -1,6 +1,6 @@
 import { BATCH_MAGIC } from '../../format/batch/batch-head.js';
 import { MAGIC } from '../../format/frame/frame.js';
-import type { DamageView } from '../reading/damage-view.js';
+import type { DamageView } from '../../engine/reading/damage-view.js';
 
 /** Stands for a byte that is not shown. */
 export const HIDDEN_BYTE = '··';

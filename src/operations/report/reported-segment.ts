@@ -1,14 +1,14 @@
-import type { ControlFacts, ComparedSegment } from '../../policy/judge/compare-verdict.js';
-import type { CopyState } from '../../policy/judge/copy-state.js';
-import type { SegmentDiagnosis } from '../../policy/judge/diagnose-segment.js';
-import type { Need } from '../../policy/judge/need.js';
+import type { ControlFacts, ComparedSegment } from '../../policy/model/compare-verdict.js';
+import type { CopyState } from '../../policy/assess/copy-state.js';
+import type { SegmentDiagnosis } from '../../policy/assess/diagnose-segment.js';
+import type { Need } from '../../policy/model/need.js';
 import type { LostRecords } from '../../policy/findings/segment-facts.js';
-import type { CopyHolding } from '../../policy/holdings/copy-holding.js';
-import { unmeasured } from '../../policy/holdings/copy-holding.js';
-import type { DifferingRun } from '../../policy/holdings/differing-run.js';
-import type { Stretch } from '../../policy/holdings/stretches.js';
+import type { CopyHolding } from '../../policy/model/copy-holding.js';
+import { unmeasured } from '../../policy/model/copy-holding.js';
+import type { DifferingRun } from '../../policy/model/differing-run.js';
+import type { Stretch } from '../../policy/common/offset-ranges.js';
 import { isDamage } from '../../format/scan/tail.js';
-import type { DamagedFile } from '../reading/damaged-file.js';
+import type { DamagedFile } from '../../engine/reading/damaged-file.js';
 
 /** A segment with its copies as they were judged; what is wrong, only where something is. */
 export interface ReportedSegment {

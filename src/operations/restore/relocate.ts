@@ -3,9 +3,9 @@ import type { Disk } from '../../disk/disk.js';
 import { isThere, realDirectory } from '../../disk/durable.js';
 import { InvalidInputError, RefusedError } from '../../errors.js';
 import { isShardName } from '../../format/layout/names.js';
-import { logRootOfCopy } from '../copies/log-root.js';
-import type { NodeRoot } from '../nodes/nodes.js';
-import type { Manifest } from '../quarantine/quarantine-manifest.js';
+import { logRootOfCopy } from '../../engine/copies/log-root.js';
+import type { NodeRoot } from '../../engine/cluster/nodes.js';
+import type { Manifest } from '../../engine/quarantine/quarantine-manifest.js';
 
 export interface RelocateOptions {
   /** Current log directories. They override the paths that the entries recorded. */

@@ -4,20 +4,20 @@ import { isThere } from '../../disk/durable.js';
 import { lockLogRoot } from '../../disk/lock.js';
 import { RefusedError } from '../../errors.js';
 import { FENCE_MARKER, isCopyName, parseLogName } from '../../format/layout/names.js';
-import type { WriteOptions } from '../changes/change-copy.js';
-import { clearLeftOvers } from '../changes/left-overs.js';
-import { breathe } from '../work/breathe.js';
-import { checkFormat, logRootOfCopy } from '../copies/log-root.js';
-import type { Problem } from '../work/problem.js';
-import { orProblem } from '../work/problem.js';
-import { totalBytes, withProgress, type Progress } from '../work/progress.js';
-import type { FoundEntry, Manifest } from '../quarantine/quarantine-manifest.js';
+import type { WriteOptions } from '../../engine/commit/change-copy.js';
+import { clearLeftOvers } from '../../engine/commit/left-overs.js';
+import { breathe } from '../../engine/runtime/breathe.js';
+import { checkFormat, logRootOfCopy } from '../../engine/copies/log-root.js';
+import type { Problem } from '../../engine/runtime/problem.js';
+import { orProblem } from '../../engine/runtime/problem.js';
+import { totalBytes, withProgress, type Progress } from '../../engine/runtime/progress.js';
+import type { FoundEntry, Manifest } from '../../engine/quarantine/quarantine-manifest.js';
 import {
   entriesAt,
   latestFirst,
   readManifest,
   wasEmpty,
-} from '../quarantine/quarantine-manifest.js';
+} from '../../engine/quarantine/quarantine-manifest.js';
 import type { RelocateOptions } from './relocate.js';
 import { relocate } from './relocate.js';
 import type { Restoration } from './restore.js';

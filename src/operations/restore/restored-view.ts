@@ -3,7 +3,7 @@ import type { DirectoryEntry, Disk, FileStat } from '../../disk/disk.js';
 import { overlay } from '../../disk/overlay.js';
 import { StorageError } from '../../errors.js';
 import { WORK_NOTES } from '../../format/layout/names.js';
-import type { Manifest, FileBefore } from '../quarantine/quarantine-manifest.js';
+import type { Manifest, FileBefore } from '../../engine/quarantine/quarantine-manifest.js';
 
 /** A file as it will be, opened: the start that was left in place, then the piece, then zeros. */
 interface OpenFile {

@@ -1,7 +1,7 @@
 import { LOWEST_OFFSET } from '../../format/frame/frame.js';
 import type { HealedBit } from '../../format/healing/heal-bits.js';
 import type { FoundFrame } from '../../format/scan/resync.js';
-import type { Stretch } from '../../policy/holdings/stretches.js';
+import type { Stretch } from '../../policy/common/offset-ranges.js';
 import type { OffsetRange, OutOfSequenceReason } from '../../policy/sequence/split-run.js';
 import type { Damage } from './find-frames.js';
 

@@ -3,9 +3,9 @@ import type { Disk } from '../../disk/disk.js';
 import type { MalachiError } from '../../errors.js';
 import { InvalidInputError, RefusedError, StorageError } from '../../errors.js';
 import { parseLogName } from '../../format/layout/names.js';
-import type { TargetOptions } from '../copies/file-targets.js';
-import { resolveCopy } from '../copies/resolve-copy.js';
-import type { Problem } from '../work/problem.js';
+import type { TargetOptions } from '../../engine/copies/file-targets.js';
+import { resolveCopy } from '../../engine/copies/resolve-copy.js';
+import type { Problem } from '../../engine/runtime/problem.js';
 
 /** The files of one log, in order, or a single file of any name. */
 export interface SalvageInput {

@@ -8,12 +8,12 @@ import { extentOf, gapsOf, unreadExtent } from '../../policy/findings/logs/gap.j
 import { FrameRuns } from '../../policy/sequence/frame-runs.js';
 import { keptFrames } from '../../policy/sequence/kept-frames.js';
 import type { OffsetRange } from '../../policy/sequence/split-run.js';
-import { sizeOf } from '../copies/file-targets.js';
-import { withWholePieces } from '../quarantine/whole-pieces.js';
-import { runBreathing } from '../work/breathe.js';
-import type { Problem } from '../work/problem.js';
-import { toProblem } from '../work/problem.js';
-import { forwardOnly, withProgress, type Progress } from '../work/progress.js';
+import { sizeOf } from '../../engine/copies/file-targets.js';
+import { withWholePieces } from '../../engine/quarantine/whole-pieces.js';
+import { runBreathing } from '../../engine/runtime/breathe.js';
+import type { Problem } from '../../engine/runtime/problem.js';
+import { toProblem } from '../../engine/runtime/problem.js';
+import { forwardOnly, withProgress, type Progress } from '../../engine/runtime/progress.js';
 import type { FoundInFile, Damage } from './find-frames.js';
 import { findSteps } from './find-frames.js';
 import { healDamages } from './heal-damages.js';

@@ -4,7 +4,7 @@ import type { FrameRun, FrameRuns } from '../../policy/sequence/frame-runs.js';
 import type { AscentPart } from '../../policy/sequence/longest-ascent.js';
 import type { OffsetRange, RunPart } from '../../policy/sequence/split-run.js';
 import { splitRun } from '../../policy/sequence/split-run.js';
-import { breathe } from '../work/breathe.js';
+import { breathe } from '../../engine/runtime/breathe.js';
 import type { SpanWriter } from './frame-span.js';
 import { framesWithin, spansOf, rawFrames } from './frame-span.js';
 import type { OutOfSequenceFrame, SalvageLedger } from './ledger.js';

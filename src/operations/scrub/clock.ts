@@ -1,5 +1,5 @@
 import { sleepMs } from '../../basics/sleep.js';
-import { monotonicMs } from '../work/monotonic.js';
+import { monotonicMs } from '../../engine/runtime/monotonic.js';
 
 /** Time, for a run that paces itself; another one in tests. */
 export interface Clock {

@@ -1,5 +1,5 @@
-import type { NodeRoot } from '../nodes/nodes.js';
-import type { Problem } from '../work/problem.js';
+import type { NodeRoot } from '../../engine/cluster/nodes.js';
+import type { Problem } from '../../engine/runtime/problem.js';
 import { shortDigest } from '../../policy/scrub/file-key.js';
 import type { SealedFiles } from './sealed-files.js';
 

@@ -2,8 +2,8 @@ import { dirname, resolve } from 'node:path';
 import type { Disk } from '../../disk/disk.js';
 import { isThere, replaceFileWith, writeFully } from '../../disk/durable.js';
 import { InvalidInputError, RefusedError, unlessMissing } from '../../errors.js';
-import type { NodeRoot } from '../nodes/nodes.js';
-import { logRootAround } from '../copies/log-root.js';
+import type { NodeRoot } from '../../engine/cluster/nodes.js';
+import { logRootAround } from '../../engine/copies/log-root.js';
 
 /**
  * Checks where a file is to be that a scrub writes and replaces.

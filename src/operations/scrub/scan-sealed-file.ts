@@ -12,7 +12,7 @@ import type { Beyond } from '../../format/scan/resync.js';
 import { sumFrames } from '../../format/scan/resync.js';
 import { zerosReachEnd } from '../../format/scan/walk.js';
 import type { Baseline, SealedFacts, DamagedStretch } from '../../policy/findings/sealed-facts.js';
-import { examineFile } from '../reading/examine-file.js';
+import { examineFile } from '../../engine/reading/examine-file.js';
 import type { SealedFile } from './sealed-files.js';
 
 /** More damages of one file are counted, and not told one by one. */

@@ -5,7 +5,7 @@ import type { FileRow, FileTable } from '../../policy/scrub/file-table.js';
 import type { OpenFinding } from '../../policy/scrub/open-finding.js';
 import type { PassEstimate } from '../../policy/scrub/pass-estimate.js';
 import { estimatePass } from '../../policy/scrub/pass-estimate.js';
-import type { Problem } from '../work/problem.js';
+import type { Problem } from '../../engine/runtime/problem.js';
 import type { FileSkipReason } from './check-sealed-file.js';
 import type { NodeTally } from './node-tally.js';
 import type { KeptAside, StateStore } from './state-store.js';

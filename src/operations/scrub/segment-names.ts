@@ -4,8 +4,8 @@ import { unlessMissing } from '../../errors.js';
 import { parseSegmentName, segmentName } from '../../format/layout/names.js';
 import type { SegmentId } from '../../format/layout/names.js';
 import type { ExpectedEnd } from '../../policy/findings/sealed-facts.js';
-import { listCopyFiles } from '../copies/copy-files.js';
-import { copiesBelow } from '../copies/root-listing.js';
+import { listCopyFiles } from '../../engine/copies/copy-files.js';
+import { copiesBelow } from '../../engine/copies/root-listing.js';
 
 /**
  * What the names of a node's segments tell of each other without metadata: the control plane begins a segment only once it

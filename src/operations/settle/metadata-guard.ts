@@ -4,10 +4,10 @@ import { MetadataCheck } from '../../policy/metadata/check-metadata.js';
 import { checkSeal } from '../../policy/metadata/check-seal.js';
 import type { MetadataDoubt } from '../../policy/metadata/doubt.js';
 import { DOUBT_TEXT, refusalText } from '../../policy/metadata/doubt.js';
-import type { NodeGate } from '../changes/node-gates.js';
-import { RootListing } from '../copies/root-listing.js';
-import { ANY_FORMAT } from '../inventory/take-inventory.js';
-import { clusterFiles, metadataProblem } from '../nodes/cluster-files.js';
+import type { NodeGate } from '../../engine/commit/node-gates.js';
+import { RootListing } from '../../engine/copies/root-listing.js';
+import { ANY_FORMAT } from '../../engine/inventory/take-inventory.js';
+import { clusterFiles, metadataProblem } from '../../engine/cluster/cluster-files.js';
 import type { CopyToSeal } from './look-at-copy.js';
 import type { SettleWork } from './settle-work.js';
 

@@ -2,9 +2,9 @@ import { join } from 'node:path';
 import type { Disk } from '../../disk/disk.js';
 import { fillNewFile, removeIfThere, writeFully } from '../../disk/durable.js';
 import { withFile } from '../../disk/file-source.js';
-import type { FileChange } from '../../policy/copy-change.js';
-import { READY_SUFFIX } from '../changes/take-steps.js';
-import { copyRange, digestPadded } from '../quarantine/file-pieces.js';
+import type { FileChange } from '../../policy/changes/copy-change.js';
+import { READY_SUFFIX } from '../../engine/commit/take-steps.js';
+import { copyRange, digestPadded } from '../../engine/quarantine/file-pieces.js';
 
 /** A file that cannot be cut in place, for the recorded end lies inside one of its batches. */
 export interface Rewrite {

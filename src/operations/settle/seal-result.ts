@@ -4,11 +4,11 @@ import type { Disk } from '../../disk/disk.js';
 import { isThere } from '../../disk/durable.js';
 import { isExpected, orNull } from '../../errors.js';
 import { FENCE_MARKER } from '../../format/layout/names.js';
-import type { SealOutcome } from '../../policy/judge/seal-decision.js';
-import { failureOf } from '../changes/change-copy.js';
+import type { SealOutcome } from '../../policy/seal/seal-decision.js';
+import { failureOf } from '../../engine/commit/change-copy.js';
 import type { CopyToSeal, SealPlan } from './look-at-copy.js';
-import { readSettlingNote } from '../changes/work-notes.js';
-import type { Problem } from '../work/problem.js';
+import { readSettlingNote } from '../../engine/commit/work-notes.js';
+import type { Problem } from '../../engine/runtime/problem.js';
 
 /** What of a copy goes: from this position in the first file to the end of the last. */
 export interface CutRange {

@@ -1,5 +1,5 @@
 import type { ExitCode } from '../../errors.js';
-import type { SealOutcome } from '../../policy/judge/seal-decision.js';
+import type { SealOutcome } from '../../policy/seal/seal-decision.js';
 import type { SettleAnswer } from './settle.js';
 
 const CODE_OF: Readonly<Record<SealOutcome, ExitCode>> = {

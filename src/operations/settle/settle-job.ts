@@ -1,4 +1,4 @@
-import type { JobKind } from '../work/jobs.js';
+import type { JobKind } from '../../engine/runtime/jobs.js';
 import type { CopyToSeal, SealPlan } from './look-at-copy.js';
 
 export interface SettleInput {

@@ -11,27 +11,27 @@ import type { Snapshot } from '../../control-plane/snapshot.js';
 import { compareUtf8 } from '../../control-plane/utf8-order.js';
 import type { Disk } from '../../disk/disk.js';
 import { InvalidInputError, RefusedError, isExpected, orNull } from '../../errors.js';
-import type { Stretch } from '../../policy/holdings/stretches.js';
-import type { CopyName } from '../../policy/orphaned-fence.js';
-import type { CopyAtSeal, UnreachedSegment } from '../../policy/judge/seal-standing.js';
-import { sealOf } from '../../policy/judge/seal-decision.js';
-import { standingOnceSettled } from '../../policy/judge/seal-standing.js';
-import { findUnreached } from '../../policy/unreached-segments.js';
-import type { NodeGate } from '../changes/node-gates.js';
-import { RootListing } from '../copies/root-listing.js';
-import { ANY_FORMAT } from '../inventory/take-inventory.js';
+import type { Stretch } from '../../policy/common/offset-ranges.js';
+import type { CopyName } from '../../policy/seal/orphaned-fence.js';
+import type { CopyAtSeal, UnreachedSegment } from '../../policy/seal/seal-standing.js';
+import { sealOf } from '../../policy/seal/seal-decision.js';
+import { standingOnceSettled } from '../../policy/seal/seal-standing.js';
+import { findUnreached } from '../../policy/seal/unreached-segments.js';
+import type { NodeGate } from '../../engine/commit/node-gates.js';
+import { RootListing } from '../../engine/copies/root-listing.js';
+import { ANY_FORMAT } from '../../engine/inventory/take-inventory.js';
 import type { CopyToSeal } from './look-at-copy.js';
 import type { SealResult } from './seal-result.js';
-import { readSettlingNote } from '../changes/work-notes.js';
-import { readMetadata, readText } from '../nodes/metadata.js';
+import { readSettlingNote } from '../../engine/commit/work-notes.js';
+import { readMetadata, readText } from '../../engine/cluster/metadata.js';
 import {
   type PlanAnswer,
   type PlanInputs,
   measureInputs,
   planMeasured,
-} from '../planning/plan-overrun.js';
-import type { Problem } from '../work/problem.js';
-import type { Progress } from '../work/progress.js';
+} from '../../engine/assess/plan-overrun.js';
+import type { Problem } from '../../engine/runtime/problem.js';
+import type { Progress } from '../../engine/runtime/progress.js';
 
 /** One copy to settle, or why that is refused from the start. */
 export interface WorkItem {

@@ -1,5 +1,5 @@
-import type { CopyHolding } from '../holdings/copy-holding.js';
-import type { CopyAtSeal, Standing } from '../judge/seal-standing.js';
+import type { CopyHolding } from '../model/copy-holding.js';
+import type { CopyAtSeal, Standing } from '../seal/seal-standing.js';
 import type { Explanation } from './finding.js';
 
 /** A replica's copy beside its seal and the other copies. */

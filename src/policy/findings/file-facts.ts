@@ -3,7 +3,7 @@ import type { Halt } from '../../format/scan/halt.js';
 import type { Beyond } from '../../format/scan/resync.js';
 import type { IntegrityVerdict, TailAction, TailClass, TailShape } from '../../format/scan/tail.js';
 import type { UnreadableFrame } from '../../format/scan/walk.js';
-import type { Stretch } from '../holdings/stretches.js';
+import type { Stretch } from '../common/offset-ranges.js';
 
 /**
  * What the manifest beside a file is worth:

@@ -1,4 +1,4 @@
-import type { Seal } from '../judge/seal-decision.js';
+import type { Seal } from '../seal/seal-decision.js';
 import type { FileFacts } from './file-facts.js';
 
 /** What a scrub knows of a sealed file: what every look at it finds, and what it is held against. */

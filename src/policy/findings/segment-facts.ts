@@ -1,7 +1,7 @@
-import type { ControlFacts } from '../judge/compare-verdict.js';
-import type { Need } from '../judge/need.js';
-import type { CopyStatus } from '../holdings/copy-holding.js';
-import type { Stretch } from '../holdings/stretches.js';
+import type { ControlFacts } from '../model/compare-verdict.js';
+import type { Need } from '../model/need.js';
+import type { CopyStatus } from '../model/copy-holding.js';
+import type { Stretch } from '../common/offset-ranges.js';
 import type { Explanation } from './finding.js';
 
 /** Offsets whose records are whole nowhere, ends included, and the times (epoch ms) of the records around them. */

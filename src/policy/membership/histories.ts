@@ -4,10 +4,10 @@
  * choice covers a whole history, so a rejected source contributes nothing after it diverges.
  */
 import { itemAt } from '../../basics/lists.js';
-import type { ChosenSpan, Span, VersionOutline } from '../judge/choice.js';
-import { chooseVersions, preferredVersion } from '../judge/choice.js';
-import type { Outline } from '../judge/outline.js';
-import { filesOf, isRejectedAt, sourceOf } from '../judge/outline.js';
+import type { ChosenSpan, Span, VersionOutline } from '../model/choice.js';
+import { chooseVersions, preferredVersion } from '../model/choice.js';
+import type { Outline } from '../model/outline.js';
+import { filesOf, isRejectedAt, sourceOf } from '../model/outline.js';
 
 export interface HistoryChoice {
   readonly prefer: string | null;

@@ -1,7 +1,7 @@
 import { larger, smaller } from '../../basics/bigints.js';
-import { LARGEST_HOLE } from '../holdings/stretches.js';
-import type { NamedFile, Outline } from '../judge/outline.js';
-import { endOf, filesOf, ownerOf, sourceOf } from '../judge/outline.js';
+import { LARGEST_HOLE } from '../common/offset-ranges.js';
+import type { NamedFile, Outline } from '../model/outline.js';
+import { endOf, filesOf, ownerOf, sourceOf } from '../model/outline.js';
 
 /**
  * The offset up to which a copy proves that records existed. Verified records prove it, and so does

@@ -1,8 +1,8 @@
 import { itemAt } from '../../basics/lists.js';
-import type { Span, VersionOutline } from '../judge/choice.js';
-import type { Evidence } from '../judge/evidence.js';
-import { endOf, sourceOf } from '../judge/outline.js';
-import type { CopyToJudge, Question } from '../judge/question.js';
+import type { Span, VersionOutline } from '../model/choice.js';
+import type { Evidence } from '../model/evidence.js';
+import { endOf, sourceOf } from '../model/outline.js';
+import type { CopyToJudge, Question } from '../model/question.js';
 import { sourcesOf } from './histories.js';
 
 /** Producers set timestamps, so only a large difference is worth a question. */

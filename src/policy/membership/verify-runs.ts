@@ -13,12 +13,12 @@
  * loss or causes a conflict. histories.ts then chooses between sources whose records differ.
  */
 import { groupBy, itemAt } from '../../basics/lists.js';
-import { sweepRuns } from '../judge/choice.js';
-import { endOf } from '../judge/outline.js';
-import type { Aim } from '../judge/question.js';
-import type { Seal } from '../judge/seal-decision.js';
-import type { Catalogue, Run } from '../repair/catalogue.js';
-import type { FileBytes } from '../repair/run-cursor.js';
+import { sweepRuns } from '../model/choice.js';
+import { endOf } from '../model/outline.js';
+import type { Aim } from '../model/question.js';
+import type { Seal } from '../seal/seal-decision.js';
+import type { Catalogue, Run } from '../runs/catalogue.js';
+import type { FileBytes } from '../runs/run-cursor.js';
 import { placeRuns } from './placement.js';
 import { Witnesses } from './witnesses.js';
 

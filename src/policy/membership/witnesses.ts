@@ -3,10 +3,10 @@ import { groupBy, itemAt } from '../../basics/lists.js';
 import { partitionPoint } from '../../basics/search.js';
 import { FILLED_FRONT_BYTES, isFilled } from '../../format/healing/filled-record.js';
 import { readBytes } from '../../format/scan/byte-source.js';
-import { endOf } from '../judge/outline.js';
-import type { Catalogue, Run } from '../repair/catalogue.js';
-import type { FileBytes } from '../repair/run-cursor.js';
-import { RunCursor, rangesEqual } from '../repair/run-cursor.js';
+import { endOf } from '../model/outline.js';
+import type { Catalogue, Run } from '../runs/catalogue.js';
+import type { FileBytes } from '../runs/run-cursor.js';
+import { RunCursor, rangesEqual } from '../runs/run-cursor.js';
 
 /** `unknown`: no witness has a record at any offset of the run. */
 export type Comparison = 'same' | 'different' | 'unknown';

@@ -3,8 +3,8 @@ import type { ListedSegment, SealedSegment } from '../../control-plane/listed-se
 import type { Snapshot } from '../../control-plane/snapshot.js';
 import type { SegmentId } from '../../format/layout/names.js';
 import { parseSegmentName } from '../../format/layout/names.js';
-import type { Unlisted } from '../diagnosis/step-inputs.js';
-import { sealOf } from '../judge/seal-decision.js';
+import type { Unlisted } from '../runbook/step-inputs.js';
+import { sealOf } from '../seal/seal-decision.js';
 import type { CopyProbe } from './check-seal.js';
 import { checkSeal, sealContextOf } from './check-seal.js';
 import type { MetadataDoubt } from './doubt.js';

@@ -2,7 +2,7 @@ import type { SealedSegment } from '../../control-plane/listed-segment.js';
 import type { SealContext } from '../../control-plane/plan-document.js';
 import type { Snapshot } from '../../control-plane/snapshot.js';
 import { parseSegmentName, segmentName } from '../../format/layout/names.js';
-import type { Seal } from '../judge/seal-decision.js';
+import type { Seal } from '../seal/seal-decision.js';
 import type { MetadataDoubt } from './doubt.js';
 
 /** Facts about one copy, read on demand. `null` means unknown. */

@@ -1,18 +1,18 @@
 import { sumOf } from '../../basics/lists.js';
 import { TolerantSource } from '../../format/scan/tolerant-source.js';
-import { edgesOf } from '../holdings/stretches.js';
-import type { Evidence } from '../judge/evidence.js';
-import { endOf, holds, ownerOf } from '../judge/outline.js';
-import type { Question } from '../judge/question.js';
-import type { Catalogue } from './catalogue.js';
-import { firstTimestampOf, writtenBehind } from './catalogue.js';
+import { edgesOf } from '../common/offset-ranges.js';
+import type { Evidence } from '../model/evidence.js';
+import { endOf, holds, ownerOf } from '../model/outline.js';
+import type { Question } from '../model/question.js';
+import type { Catalogue } from '../runs/catalogue.js';
+import { firstTimestampOf, writtenBehind } from '../runs/catalogue.js';
 import { fillLost, isTakenBack, withoutOutweighed } from './fill-lost.js';
 import { verifyRuns } from '../membership/verify-runs.js';
 import { remakeLost } from './remake.js';
-import type { FileBytes } from './run-cursor.js';
-import { RunCursor } from './run-cursor.js';
-import type { Version } from './span.js';
-import { findVersions } from './versions.js';
+import type { FileBytes } from '../runs/run-cursor.js';
+import { RunCursor } from '../runs/run-cursor.js';
+import type { Version } from '../runs/span.js';
+import { findVersions } from '../runs/versions.js';
 
 /** So many records are looked for in the damage at the end of copies. */
 const RECORDS_AT_END = 10_000n;

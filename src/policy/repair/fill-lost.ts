@@ -9,14 +9,14 @@ import {
   shareOf,
 } from '../../format/healing/filled-record.js';
 import { readBytes } from '../../format/scan/byte-source.js';
-import { ownerOf } from '../judge/outline.js';
-import { includes, joined, overlapping, LARGEST_HOLE } from '../holdings/stretches.js';
-import type { Catalogue } from './catalogue.js';
-import type { ChosenSpan, SpanBounds, Span } from '../judge/choice.js';
+import { ownerOf } from '../model/outline.js';
+import { includes, joined, overlapping, LARGEST_HOLE } from '../common/offset-ranges.js';
+import type { Catalogue } from '../runs/catalogue.js';
+import type { ChosenSpan, SpanBounds, Span } from '../model/choice.js';
 import { LostPlaces, SPANS_PASSED } from './lost-places.js';
-import type { FileBytes } from './run-cursor.js';
-import { timestampAt } from './span-records.js';
-import type { Version } from './span.js';
+import type { FileBytes } from '../runs/run-cursor.js';
+import { timestampAt } from '../runs/span-records.js';
+import type { Version } from '../runs/span.js';
 
 /*
  * Empty records in the places of those that are whole nowhere. Their bytes follow from the records around them and from the

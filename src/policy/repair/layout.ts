@@ -3,14 +3,14 @@ import { groupBy, itemAt, sumOf } from '../../basics/lists.js';
 import { FORMATS } from '../../format/frame-format.js';
 import { LOG_SUFFIX, fileStem } from '../../format/layout/names.js';
 import { isDamage } from '../../format/scan/tail.js';
-import type { CopyRange } from '../judge/copy-range.js';
-import { filesInRange } from '../judge/copy-range.js';
-import type { NamedFile } from '../judge/outline.js';
-import { filesOf, ownerOf, sourceOf, segmentFormat } from '../judge/outline.js';
-import type { Catalogue, CatalogueFile } from './catalogue.js';
-import type { KnownSpan } from '../judge/choice.js';
-import type { MendFile, MendPiece } from './mend-plan.js';
-import type { Holder, Version } from './span.js';
+import type { CopyRange } from '../assess/copy-range.js';
+import { filesInRange } from '../assess/copy-range.js';
+import type { NamedFile } from '../model/outline.js';
+import { filesOf, ownerOf, sourceOf, segmentFormat } from '../model/outline.js';
+import type { Catalogue, CatalogueFile } from '../runs/catalogue.js';
+import type { KnownSpan } from '../model/choice.js';
+import type { MendFile, MendPiece } from '../model/repair-plan.js';
+import type { Holder, Version } from '../runs/span.js';
 
 /** Records that come from another than the copy itself; both ends included. */
 export interface Taken {

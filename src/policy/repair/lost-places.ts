@@ -1,9 +1,9 @@
 import { itemAt } from '../../basics/lists.js';
 import type { DamagedPlace } from '../../format/healing/heal-bits.js';
-import { endOf } from '../judge/outline.js';
-import type { Catalogue, Run } from './catalogue.js';
-import type { ChosenSpan, KnownSpan } from '../judge/choice.js';
-import type { Version } from './span.js';
+import { endOf } from '../model/outline.js';
+import type { Catalogue, Run } from '../runs/catalogue.js';
+import type { ChosenSpan, KnownSpan } from '../model/choice.js';
+import type { Version } from '../runs/span.js';
 
 /** Where records that are whole nowhere have to stand in one file. */
 export interface LostPlace extends DamagedPlace {

@@ -1,5 +1,5 @@
-import type { GivenOption } from '../command-call.js';
-import type { CopyMend } from './mend-plan.js';
+import type { GivenOption } from '../common/command-call.js';
+import type { CopyMend } from '../model/repair-plan.js';
 
 /** What one node's log root needs. */
 export interface NodeNeeds {

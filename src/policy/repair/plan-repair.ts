@@ -1,18 +1,18 @@
 import { basename } from 'node:path';
 import { FENCE_MARKER, SETTLED_MARKER } from '../../format/layout/names.js';
-import { versionsOf } from '../judge/choice.js';
-import type { CopyRange } from '../judge/copy-range.js';
-import type { CopyReason } from '../judge/copy-reason.js';
-import type { CopyOutcome } from '../judge/judge-copy.js';
-import type { CopyJudgement } from '../judge/judge.js';
-import { sourceOf } from '../judge/outline.js';
-import type { CopyToJudge } from '../judge/question.js';
-import type { Seal } from '../judge/seal-decision.js';
-import type { Catalogue } from './catalogue.js';
+import { versionsOf } from '../model/choice.js';
+import type { CopyRange } from '../assess/copy-range.js';
+import type { CopyReason } from '../assess/copy-reason.js';
+import type { CopyOutcome } from '../assess/judge-copy.js';
+import type { CopyJudgement } from '../assess/judge.js';
+import { sourceOf } from '../model/outline.js';
+import type { CopyToJudge } from '../model/question.js';
+import type { Seal } from '../seal/seal-decision.js';
+import type { Catalogue } from '../runs/catalogue.js';
 import type { CopyLayout, Taken } from './layout.js';
 import { layOutCopy } from './layout.js';
-import type { CopyMend, SeenFile } from './mend-plan.js';
-import type { Version } from './span.js';
+import type { CopyMend, SeenFile } from '../model/repair-plan.js';
+import type { Version } from '../runs/span.js';
 
 /** A copy that is judged where it can be changed. */
 export interface CopyToRepair extends CopyToJudge {

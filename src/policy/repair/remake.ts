@@ -4,13 +4,13 @@ import { readU32 } from '../../format/frame/frame-header.js';
 import { healFrame } from '../../format/healing/heal-bits.js';
 import { spliceFrame } from '../../format/healing/splice.js';
 import { readBytes } from '../../format/scan/byte-source.js';
-import type { Catalogue } from './catalogue.js';
-import type { ChosenSpan } from '../judge/choice.js';
+import type { Catalogue } from '../runs/catalogue.js';
+import type { ChosenSpan } from '../model/choice.js';
 import type { LostPlace } from './lost-places.js';
 import { LostPlaces } from './lost-places.js';
-import type { MadeRecord, Remaking } from './made-record.js';
-import type { FileBytes } from './run-cursor.js';
-import type { Version } from './span.js';
+import type { MadeRecord, Remaking } from '../model/made-record.js';
+import type { FileBytes } from '../runs/run-cursor.js';
+import type { Version } from '../runs/span.js';
 
 /** So many records of a segment are made, at most: their bytes are held in memory. */
 const MADE_AT_MOST = 10_000;

@@ -3,16 +3,16 @@ import { itemAt } from '../../basics/lists.js';
 import type { HealedBit } from '../../format/healing/heal-bits.js';
 import { readPieces } from '../../format/scan/byte-source.js';
 import type { LostRecords } from '../findings/segment-facts.js';
-import type { Stretch } from '../holdings/stretches.js';
-import { countOffsets } from '../holdings/stretches.js';
-import { offsetsOf } from '../judge/choice.js';
-import { ownerOf, stretchOf } from '../judge/outline.js';
-import type { Catalogue } from './catalogue.js';
-import type { ChosenSpan } from '../judge/choice.js';
+import type { Stretch } from '../common/offset-ranges.js';
+import { countOffsets } from '../common/offset-ranges.js';
+import { offsetsOf } from '../model/choice.js';
+import { ownerOf, stretchOf } from '../model/outline.js';
+import type { Catalogue } from '../runs/catalogue.js';
+import type { ChosenSpan } from '../model/choice.js';
 import { isFilledSpan } from './fill-lost.js';
-import type { FileBytes } from './run-cursor.js';
-import { cursorAt, timestampAt } from './span-records.js';
-import type { Version } from './span.js';
+import type { FileBytes } from '../runs/run-cursor.js';
+import { cursorAt, timestampAt } from '../runs/span-records.js';
+import type { Version } from '../runs/span.js';
 
 export interface Conflict {
   readonly offset: bigint;

@@ -1,8 +1,8 @@
 import { readFileSync } from 'node:fs';
 import { expect, test } from 'vitest';
-import { STEP_KINDS } from '../../../src/policy/diagnosis/step.js';
+import { STEP_KINDS } from '../../../src/policy/runbook/step.js';
 import { writtenTimes } from '../../../src/policy/findings/segments/lost.js';
-import { findExplanation } from '../../../src/report/explanations/index.js';
+import { findExplanation } from '../../../src/output/explanations/index.js';
 import { malachi } from '../../helpers/cli/cli.js';
 import { diagnose, threeNodes } from '../../helpers/cli/diagnosing.js';
 import {

@@ -3,15 +3,15 @@ import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { describe, expect, test } from 'vitest';
 import { REPAIR_OUTCOMES } from '../../../src/operations/repair/repair-answer.js';
-import { COMPARE_VERDICTS } from '../../../src/policy/judge/compare-verdict.js';
-import { COPY_STATES } from '../../../src/policy/judge/copy-state.js';
-import { NEEDS } from '../../../src/policy/judge/need.js';
-import { STEP_KINDS } from '../../../src/policy/diagnosis/step.js';
+import { COMPARE_VERDICTS } from '../../../src/policy/model/compare-verdict.js';
+import { COPY_STATES } from '../../../src/policy/assess/copy-state.js';
+import { NEEDS } from '../../../src/policy/model/need.js';
+import { STEP_KINDS } from '../../../src/policy/runbook/step.js';
 import {
   explainedWords,
   explanations,
   findExplanation,
-} from '../../../src/report/explanations/index.js';
+} from '../../../src/output/explanations/index.js';
 import { malachi, parseAnswer } from '../../helpers/cli/cli.js';
 import { schemaFaults } from '../../helpers/cli/schema.js';
 

@@ -6,7 +6,7 @@ import { join } from 'node:path';
 import { expect, test } from 'vitest';
 import { readSnapshot } from '../../../src/control-plane/snapshot.js';
 import { endOffset } from '../../../src/control-plane/listed-segment.js';
-import { readText } from '../../../src/operations/nodes/metadata.js';
+import { readText } from '../../../src/engine/cluster/metadata.js';
 import { nodeDisk } from '../../../src/disk/node-disk.js';
 import { runToEnd } from '../../../src/format/scan/walk.js';
 import { sealAtSteps } from '../../../src/operations/settle/seal-at.js';

@@ -5,7 +5,7 @@ import { Context } from '../../../src/cli/context.js';
 import { buildProgram } from '../../../src/cli/program.js';
 import { nodeDisk } from '../../../src/disk/node-disk.js';
 import { MalachiError } from '../../../src/errors.js';
-import { Output } from '../../../src/report/output.js';
+import { Output } from '../../../src/output/output.js';
 import { withoutProcesses } from '../disk/quiet-disk.js';
 import { asksNode, requireOwnServer } from './own-server.js';
 

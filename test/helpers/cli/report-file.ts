@@ -1,7 +1,7 @@
 import { gunzipSync } from 'node:zlib';
-import type { ColumnBlock, Group } from '../../../src/html-report/data/columns.js';
-import type { Overview, SegmentDetails, SegmentRow } from '../../../src/html-report/data/model.js';
-import { readColumns } from '../../../src/html-report/data/read-columns.js';
+import type { ColumnBlock, Group } from '../../../src/report-viewer/data/columns.js';
+import type { Overview, SegmentDetails, SegmentRow } from '../../../src/report-viewer/data/model.js';
+import { readColumns } from '../../../src/report-viewer/data/read-columns.js';
 
 export interface ReadReport {
   readonly overview: Overview;

@@ -2,7 +2,7 @@ import { existsSync, readFileSync, readdirSync, statSync } from 'node:fs';
 import { join } from 'node:path';
 import { parse } from 'lossless-json';
 import type { MeasuredCopy, NodeCopies } from '../../../src/control-plane/inventory.js';
-import type { PlanInputs } from '../../../src/operations/planning/plan-overrun.js';
+import type { PlanInputs } from '../../../src/engine/assess/plan-overrun.js';
 import { fixtures } from './golden.js';
 
 export const clusterRoot = join(fixtures, 'golden-cluster');

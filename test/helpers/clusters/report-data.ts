@@ -5,9 +5,9 @@ import type {
   SegmentDetails,
   SegmentRow,
   State,
-} from '../../../src/html-report/data/model.js';
-import type { DataBlock } from '../../../src/report/html/data-blocks.js';
-import { DataBlocks } from '../../../src/report/html/data-blocks.js';
+} from '../../../src/report-viewer/data/model.js';
+import type { DataBlock } from '../../../src/output/html/data-blocks.js';
+import { DataBlocks } from '../../../src/output/html/data-blocks.js';
 import { randomFrom } from '../records/random.js';
 
 const SEGMENT_STATES: readonly State[] = [

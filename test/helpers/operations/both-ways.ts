@@ -2,20 +2,20 @@ import { join } from 'node:path';
 import { nodeDisk } from '../../../src/disk/node-disk.js';
 import { diagnose } from '../../../src/operations/diagnose/diagnose.js';
 import type { DiagnoseRequest } from '../../../src/operations/diagnose/survey.js';
-import { inProcessRunner } from '../../../src/operations/work/jobs.js';
-import { DEFAULT_RANGE_RULE } from '../../../src/policy/holdings/held-range.js';
-import type { RangeRule } from '../../../src/policy/holdings/held-range.js';
+import { inProcessRunner } from '../../../src/engine/runtime/jobs.js';
+import { DEFAULT_RANGE_RULE } from '../../../src/policy/model/held-range.js';
+import type { RangeRule } from '../../../src/policy/model/held-range.js';
 import type { AilingCluster, AilingSegment } from '../clusters/ailing-cluster.js';
 import { writeRecords } from '../clusters/inventories.js';
 import { expect } from 'vitest';
 import type { Diagnosis } from '../../../src/operations/diagnose/diagnose.js';
-import type { StepKind } from '../../../src/policy/diagnosis/step.js';
+import type { StepKind } from '../../../src/policy/runbook/step.js';
 import { losesDamage } from '../../../src/policy/findings/segments/damage-cut-off.js';
-import { joined } from '../../../src/policy/holdings/stretches.js';
+import { joined } from '../../../src/policy/common/offset-ranges.js';
 import type {
   CopyDiagnosis,
   SegmentDiagnosis,
-} from '../../../src/policy/judge/diagnose-segment.js';
+} from '../../../src/policy/assess/diagnose-segment.js';
 import { MISHAPS, MISHAP_SEGMENT, soundCluster } from '../clusters/mishaps.js';
 import type { MishapName } from '../clusters/mishaps.js';
 import { withoutProcesses } from '../disk/quiet-disk.js';

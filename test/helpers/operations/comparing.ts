@@ -3,10 +3,10 @@ import type { Disk } from '../../../src/disk/disk.js';
 import type { Comparison } from '../../../src/operations/compare/compare.js';
 import { compareStream } from '../../../src/operations/compare/compare.js';
 import type { ListOptions } from '../../../src/operations/compare/compared-nodes.js';
-import type { NodeRoot } from '../../../src/operations/nodes/nodes.js';
-import type { JobRunner } from '../../../src/operations/work/jobs.js';
-import { readAnswer } from '../../../src/operations/work/stream.js';
-import type { ComparedSegment } from '../../../src/policy/judge/compare-verdict.js';
+import type { NodeRoot } from '../../../src/engine/cluster/nodes.js';
+import type { JobRunner } from '../../../src/engine/runtime/jobs.js';
+import { readAnswer } from '../../../src/engine/runtime/stream.js';
+import type { ComparedSegment } from '../../../src/policy/model/compare-verdict.js';
 
 /** Compares copies as `malachi compare` does, and answers once all segments are there. */
 export async function compare(

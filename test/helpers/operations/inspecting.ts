@@ -1,7 +1,7 @@
 import { join } from 'node:path';
 import type { Inspection } from '../../../src/operations/inspect/inspect.js';
-import { InspectionPage } from '../../../src/report/pages/inspect.js';
-import type { Style } from '../../../src/report/style.js';
+import { InspectionPage } from '../../../src/output/pages/inspect.js';
+import type { Style } from '../../../src/output/style.js';
 import { malachi, parseAnswer } from '../cli/cli.js';
 import { goldenRoot } from '../clusters/golden.js';
 

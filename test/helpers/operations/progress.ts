@@ -1,4 +1,4 @@
-import type { Progress, ProgressUnit } from '../../../src/operations/work/progress.js';
+import type { Progress, ProgressUnit } from '../../../src/engine/runtime/progress.js';
 
 /** One stretch of work, as it told of itself. */
 export interface HeardWork {

@@ -3,11 +3,11 @@ import { join } from 'node:path';
 import type { Disk } from '../../../src/disk/disk.js';
 import { nodeDisk } from '../../../src/disk/node-disk.js';
 import { runToEnd } from '../../../src/format/scan/walk.js';
-import { resolveTargets } from '../../../src/operations/copies/file-targets.js';
+import { resolveTargets } from '../../../src/engine/copies/file-targets.js';
 import {
   latestFirst,
   readManifest,
-} from '../../../src/operations/quarantine/quarantine-manifest.js';
+} from '../../../src/engine/quarantine/quarantine-manifest.js';
 import type {
   RecoveredFileReport,
   RecoverOptions,

@@ -1,8 +1,8 @@
 import type { Disk } from '../../../src/disk/disk.js';
 import { runToEnd } from '../../../src/format/scan/walk.js';
-import { clearLeftOvers } from '../../../src/operations/changes/left-overs.js';
-import { placeOf } from '../../../src/operations/copies/copy-targets.js';
-import { resolveTargets } from '../../../src/operations/copies/file-targets.js';
+import { clearLeftOvers } from '../../../src/engine/commit/left-overs.js';
+import { placeOf } from '../../../src/engine/copies/copy-targets.js';
+import { resolveTargets } from '../../../src/engine/copies/file-targets.js';
 import type { ReindexedFile } from '../../../src/operations/reindex/reindex-file.js';
 import { reindexFilesSteps } from '../../../src/operations/reindex/reindex-file.js';
 import { withoutProcesses } from '../disk/quiet-disk.js';

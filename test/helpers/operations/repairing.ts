@@ -4,12 +4,12 @@ import type { Disk } from '../../../src/disk/disk.js';
 import { nodeDisk } from '../../../src/disk/node-disk.js';
 import { filledFrames } from '../../../src/format/healing/filled-record.js';
 import { runToEnd } from '../../../src/format/scan/walk.js';
-import { resolveDonors } from '../../../src/operations/judging/donors.js';
-import type { JudgedSegment } from '../../../src/operations/judging/judged-segment.js';
-import { judgeSegmentSteps } from '../../../src/operations/judging/judge-segment.js';
-import type { CopyMend } from '../../../src/policy/repair/mend-plan.js';
-import { NO_REMAKING } from '../../../src/policy/repair/made-record.js';
-import type { Seal } from '../../../src/policy/judge/seal-decision.js';
+import { resolveDonors } from '../../../src/engine/assess/donors.js';
+import type { JudgedSegment } from '../../../src/engine/assess/judged-segment.js';
+import { judgeSegmentSteps } from '../../../src/engine/assess/judge-segment.js';
+import type { CopyMend } from '../../../src/policy/model/repair-plan.js';
+import { NO_REMAKING } from '../../../src/policy/model/made-record.js';
+import type { Seal } from '../../../src/policy/seal/seal-decision.js';
 import type { DamagedCluster } from '../clusters/damaged-cluster.js';
 import { naiveFrames } from '../records/naive-resync.js';
 

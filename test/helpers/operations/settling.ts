@@ -11,7 +11,7 @@ import { runToEnd, walkSteps } from '../../../src/format/scan/walk.js';
 import {
   latestFirst,
   readManifest,
-} from '../../../src/operations/quarantine/quarantine-manifest.js';
+} from '../../../src/engine/quarantine/quarantine-manifest.js';
 import { restoreEntry } from '../../../src/operations/restore/restore.js';
 import { sealAtSteps } from '../../../src/operations/settle/seal-at.js';
 import type { SealResult } from '../../../src/operations/settle/seal-result.js';

@@ -7,8 +7,8 @@ import type { Disk } from '../../../src/disk/disk.js';
 import { nodeDisk } from '../../../src/disk/node-disk.js';
 import { StorageError } from '../../../src/errors.js';
 import { compare } from '../../helpers/operations/comparing.js';
-import { inProcessRunner } from '../../../src/operations/work/jobs.js';
-import { ComparisonPage } from '../../../src/report/compare/compare-page.js';
+import { inProcessRunner } from '../../../src/engine/runtime/jobs.js';
+import { ComparisonPage } from '../../../src/output/compare/compare-page.js';
 import { framesOf, writeLog } from '../../helpers/clusters/log-files.js';
 import { tempDirectory } from '../../helpers/disk/temp.js';
 

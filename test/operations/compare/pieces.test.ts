@@ -3,7 +3,7 @@ import { join } from 'node:path';
 import { expect, test } from 'vitest';
 import { nodeDisk } from '../../../src/disk/node-disk.js';
 import { compare } from '../../helpers/operations/comparing.js';
-import { inProcessRunner } from '../../../src/operations/work/jobs.js';
+import { inProcessRunner } from '../../../src/engine/runtime/jobs.js';
 import { makeDamagedCluster, SEGMENT } from '../../helpers/clusters/damaged-cluster.js';
 import { heldIn } from '../../helpers/records/held.js';
 import { writeRecords } from '../../helpers/clusters/inventories.js';

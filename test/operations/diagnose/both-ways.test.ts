@@ -4,10 +4,10 @@ import { expect, test } from 'vitest';
 import { itemAt } from '../../../src/basics/lists.js';
 import { nodeDisk } from '../../../src/disk/node-disk.js';
 import { diagnose } from '../../../src/operations/diagnose/diagnose.js';
-import { inProcessRunner } from '../../../src/operations/work/jobs.js';
-import { DEFAULT_RANGE_RULE } from '../../../src/policy/holdings/held-range.js';
+import { inProcessRunner } from '../../../src/engine/runtime/jobs.js';
+import { DEFAULT_RANGE_RULE } from '../../../src/policy/model/held-range.js';
 import type { Diagnosis } from '../../../src/operations/diagnose/diagnose.js';
-import { remarksOf } from '../../../src/report/diagnosis/remarks.js';
+import { remarksOf } from '../../../src/output/diagnosis/remarks.js';
 import { kindsOf } from '../../helpers/operations/both-ways.js';
 import {
   makeAilingCluster,

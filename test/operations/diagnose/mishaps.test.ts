@@ -1,6 +1,6 @@
 import { packBatches } from '../../../src/format/batch/pack.js';
-import { headlineOf } from '../../../src/report/diagnosis/headline.js';
-import { lossSentences, remarksOf } from '../../../src/report/diagnosis/remarks.js';
+import { headlineOf } from '../../../src/output/diagnosis/headline.js';
+import { lossSentences, remarksOf } from '../../../src/output/diagnosis/remarks.js';
 import { runHere } from '../../helpers/cli/following.js';
 import { frames, rotAt } from '../../helpers/clusters/copies.js';
 import { snapshotTree, writeLog, framesOf } from '../../helpers/clusters/log-files.js';

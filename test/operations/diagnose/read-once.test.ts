@@ -2,7 +2,7 @@ import { join } from 'node:path';
 import { expect, test } from 'vitest';
 import type { Disk } from '../../../src/disk/disk.js';
 import { nodeDisk } from '../../../src/disk/node-disk.js';
-import { inProcessRunner } from '../../../src/operations/work/jobs.js';
+import { inProcessRunner } from '../../../src/engine/runtime/jobs.js';
 import { fixtures } from '../../helpers/clusters/golden.js';
 import { framesOf, writeLog } from '../../helpers/clusters/log-files.js';
 import { writeCopy, SEGMENT, writeActive } from '../../helpers/clusters/repair-files.js';

@@ -14,7 +14,7 @@ import { readBytes } from '../../../src/format/scan/byte-source.js';
 import type { DumpOptions } from '../../../src/operations/dump/dump-file.js';
 import type { DumpEnd } from '../../../src/operations/dump/dump.js';
 import { dumpSteps } from '../../../src/operations/dump/dump.js';
-import { resolveCopy } from '../../../src/operations/copies/resolve-copy.js';
+import { resolveCopy } from '../../../src/engine/copies/resolve-copy.js';
 import { goldenCases } from '../../helpers/clusters/golden.js';
 import {
   encodeIndex,

@@ -5,7 +5,7 @@ import fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { nodeDisk } from '../../../src/disk/node-disk.js';
 import { dumpSteps } from '../../../src/operations/dump/dump.js';
-import { resolveTargets } from '../../../src/operations/copies/file-targets.js';
+import { resolveTargets } from '../../../src/engine/copies/file-targets.js';
 import { inspect } from '../../../src/operations/inspect/inspect.js';
 import { runToEnd } from '../../../src/format/scan/walk.js';
 import { renderInspection } from '../../helpers/operations/inspecting.js';

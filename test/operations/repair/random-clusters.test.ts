@@ -1,8 +1,8 @@
 import { existsSync, mkdirSync, readdirSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
 import { describe, expect, it } from 'vitest';
-import type { JudgedSegment } from '../../../src/operations/judging/judged-segment.js';
-import type { CopyMend } from '../../../src/policy/repair/mend-plan.js';
+import type { JudgedSegment } from '../../../src/engine/assess/judged-segment.js';
+import type { CopyMend } from '../../../src/policy/model/repair-plan.js';
 import type { DamagedCluster } from '../../helpers/clusters/damaged-cluster.js';
 import { makeDamagedCluster } from '../../helpers/clusters/damaged-cluster.js';
 import { faultStream, misdirectWrite } from '../../helpers/ledger/faults.js';

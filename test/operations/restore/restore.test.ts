@@ -12,7 +12,7 @@ import { describe, expect, test } from 'vitest';
 import { lockLogRoot } from '../../../src/disk/lock.js';
 import { nodeDisk } from '../../../src/disk/node-disk.js';
 import { runToEnd } from '../../../src/format/scan/walk.js';
-import { readManifest } from '../../../src/operations/quarantine/quarantine-manifest.js';
+import { readManifest } from '../../../src/engine/quarantine/quarantine-manifest.js';
 import { restoreEntry } from '../../../src/operations/restore/restore.js';
 import { restoreEntries } from '../../../src/operations/restore/restore-entries.js';
 import { sealAtSteps } from '../../../src/operations/settle/seal-at.js';

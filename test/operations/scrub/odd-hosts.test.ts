@@ -4,7 +4,7 @@ import { describe, expect, test } from 'vitest';
 import type { Disk, FileStat, OpenMode } from '../../../src/disk/disk.js';
 import { nodeDisk } from '../../../src/disk/node-disk.js';
 import { StateStore } from '../../../src/operations/scrub/state-store.js';
-import { renderScrubMetrics } from '../../../src/report/scrub/scrub-metrics.js';
+import { renderScrubMetrics } from '../../../src/output/scrub/scrub-metrics.js';
 import { framesOf } from '../../helpers/clusters/log-files.js';
 import { FaultyDisk } from '../../helpers/disk/faulty-disk.js';
 import { place, scrubbed, TestClock } from '../../helpers/operations/scrubbing.js';

@@ -1,10 +1,10 @@
 import { writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { expect, test } from 'vitest';
-import type { CopyState } from '../../../src/policy/judge/copy-state.js';
+import type { CopyState } from '../../../src/policy/assess/copy-state.js';
 import { wordOf } from '../../../src/policy/findings/finding.js';
 import { COPY_FINDINGS, SEGMENT_FINDINGS } from '../../../src/policy/findings/kinds.js';
-import { findExplanation } from '../../../src/report/explanations/index.js';
+import { findExplanation } from '../../../src/output/explanations/index.js';
 import { NODES, RECORD_BYTES, SmallCluster, recordsOf } from '../../helpers/cli/small-cluster.js';
 import { diagnose, threeNodes } from '../../helpers/cli/diagnosing.js';
 import { logName } from '../../helpers/clusters/log-files.js';

@@ -11,7 +11,7 @@ import {
 } from '../../../src/policy/findings/kinds.js';
 import type { FileFindingKey } from '../../../src/policy/findings/kinds.js';
 import { wordOf } from '../../../src/policy/findings/finding.js';
-import { findExplanation } from '../../../src/report/explanations/index.js';
+import { findExplanation } from '../../../src/output/explanations/index.js';
 import { malachi } from '../../helpers/cli/cli.js';
 import { schemaFaults } from '../../helpers/cli/schema.js';
 import { logName } from '../../helpers/clusters/log-files.js';

@@ -6,7 +6,7 @@ import { nodeDisk } from '../../../src/disk/node-disk.js';
 import { inspect } from '../../../src/operations/inspect/inspect.js';
 import { SCRUB_KINDS } from '../../../src/policy/findings/in-sealed-file.js';
 import { LOG_FINDINGS, findingsIn } from '../../../src/policy/findings/kinds.js';
-import { findExplanation } from '../../../src/report/explanations/index.js';
+import { findExplanation } from '../../../src/output/explanations/index.js';
 import { malachi } from '../../helpers/cli/cli.js';
 import { framesOf, logName, writeLog } from '../../helpers/clusters/log-files.js';
 import { sealedJson, snapshotOf, topicJson } from '../../helpers/clusters/snapshots.js';

@@ -1,8 +1,8 @@
 import { expect, test } from 'vitest';
-import type { CatalogueFile, Run } from '../../../src/policy/repair/catalogue.js';
-import type { KnownSpan } from '../../../src/policy/judge/choice.js';
+import type { CatalogueFile, Run } from '../../../src/policy/runs/catalogue.js';
+import type { KnownSpan } from '../../../src/policy/model/choice.js';
 import { layOutCopy } from '../../../src/policy/repair/layout.js';
-import type { Version } from '../../../src/policy/repair/span.js';
+import type { Version } from '../../../src/policy/runs/span.js';
 
 const FRAME_BYTES = 45;
 

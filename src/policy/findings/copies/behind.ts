@@ -1,5 +1,5 @@
-import { hasFalseFrames } from '../../holdings/copy-holding.js';
-import { LARGEST_HOLE } from '../../holdings/stretches.js';
+import { hasFalseFrames } from '../../model/copy-holding.js';
+import { LARGEST_HOLE } from '../../common/offset-ranges.js';
 import type { UnsealedCopy, CopyFinding } from '../copy-facts.js';
 
 export const behindCopy: CopyFinding = {

@@ -1,5 +1,5 @@
 import { isDamage } from '../../../format/scan/tail.js';
-import { hasFalseFrames } from '../../holdings/copy-holding.js';
+import { hasFalseFrames } from '../../model/copy-holding.js';
 import type { UnsealedCopy, CopyFinding } from '../copy-facts.js';
 import { standingIn } from '../copy-facts.js';
 import type { Legend } from '../finding.js';

@@ -1,5 +1,5 @@
 import { isDamage } from '../../../format/scan/tail.js';
-import { isMeasured } from '../../holdings/copy-holding.js';
+import { isMeasured } from '../../model/copy-holding.js';
 import type { CopyFinding } from '../copy-facts.js';
 
 export const goodAfterSettleCopy: CopyFinding = {

@@ -1,6 +1,6 @@
 import { FORMATS } from '../../../format/frame-format.js';
 import { isDamage } from '../../../format/scan/tail.js';
-import { standingOfSize } from '../../judge/seal-standing.js';
+import { standingOfSize } from '../../seal/seal-standing.js';
 import { standingIn } from '../copy-facts.js';
 import type { CopyFinding } from '../copy-facts.js';
 import type { FileFacts } from '../file-facts.js';

@@ -1,7 +1,7 @@
 import { groupBy } from '../../../basics/lists.js';
 import { SHOWN_LOSSES, count, sentenceList } from '../../../basics/counting.js';
-import { exactWords } from '../../holdings/held-range.js';
-import type { SegmentStretch } from '../../holdings/stretches.js';
+import { exactWords } from '../../model/held-range.js';
+import type { SegmentStretch } from '../../common/offset-ranges.js';
 import type { SegmentFinding, NotKnown, SegmentLosses, SegmentNotKnown } from '../segment-facts.js';
 
 export const openQuestions: SegmentFinding = {

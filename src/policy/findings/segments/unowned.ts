@@ -1,7 +1,7 @@
-import type { CopyHolding } from '../../holdings/copy-holding.js';
-import { readIn } from '../../holdings/copy-holding.js';
-import type { Stretch } from '../../holdings/stretches.js';
-import { joined, overlapping } from '../../holdings/stretches.js';
+import type { CopyHolding } from '../../model/copy-holding.js';
+import { readIn } from '../../model/copy-holding.js';
+import type { Stretch } from '../../common/offset-ranges.js';
+import { joined, overlapping } from '../../common/offset-ranges.js';
 import { stretchesText } from '../../../basics/counting.js';
 import type { SegmentFinding } from '../segment-facts.js';
 

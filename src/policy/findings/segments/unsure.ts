@@ -1,4 +1,4 @@
-import type { Stretch } from '../../holdings/stretches.js';
+import type { Stretch } from '../../common/offset-ranges.js';
 import { offsetsText } from '../../../basics/counting.js';
 import type { SegmentFinding } from '../segment-facts.js';
 

@@ -1,0 +1,117 @@
+import { basename, dirname, join, resolve } from 'node:path';
+import type { Disk } from '../../disk/disk.js';
+import { isThere } from '../../disk/durable.js';
+import { InvalidInputError, StorageError, isMissing } from '../../errors.js';
+import { isTakenForLog, parseLogName, parseSegmentName } from '../../format/layout/names.js';
+import { NOTHING_BESIDE } from '../copies/file-targets.js';
+import { checkFormat, logRootAround } from '../copies/log-root.js';
+import { copiesBelow, problemsOf } from '../copies/root-listing.js';
+import { MANIFEST_NAME, readManifest } from '../quarantine/quarantine-manifest.js';
+import { isPieceOfLog } from '../quarantine/whole-pieces.js';
+import type { FileToRead } from '../reading/read-in-step.js';
+import type { Problem } from '../runtime/problem.js';
+
+/** Files that records may be taken from, and that are never changed. */
+export interface Donor {
+  /** As it was given. */
+  readonly name: string;
+  readonly segment: string;
+  readonly files: readonly FileToRead[];
+}
+
+/**
+ * Finds the files that a donor stands for: a log file, a salvaged file, a segment directory, the pieces of a quarantine
+ * entry, or the copies in a log root. Of an entry's manifest nothing is believed but the name of its segment.
+ *
+ * @param segments those that are repaired: a donor that does not say its own is of the only one.
+ * @throws InvalidInputError if it is not there, holds no log file, or is of none of the segments.
+ */
+export function resolveDonors(disk: Disk, name: string, segments: ReadonlySet<string>): Donor[] {
+  const path = resolve(name);
+  const isDirectory = kindOf(disk, name) === 'directory';
+  const files = isDirectory ? filesIn(disk, path) : [fileToRead(path)];
+  if (files.length === 0) {
+    const copies = copiesIn(disk, path, segments).map((copy) => {
+      return { name, segment: basename(copy), files: filesIn(disk, copy) };
+    });
+    if (copies.length > 0) return copies;
+    const expectation = 'a log file, a segment directory, a quarantine entry or a log root';
+    throw new InvalidInputError(
+      `--donor ${name}: expected ${expectation}, found no log file in it`,
+    );
+  }
+  const directory = isDirectory ? path : dirname(path);
+  const claims = [claimedSegment(disk, directory), basename(path)].map(segmentIn);
+  // If the directory and the file name disagree, the name of another segment wins.
+  const claim =
+    claims.find((one) => one !== null && !segments.has(one)) ??
+    claims.findLast((one) => one !== null) ??
+    basename(directory);
+  return [{ name, segment: segmentOf(name, claim, segments), files }];
+}
+
+/** @throws RefusedError `EFORMAT` for one in a log root whose format is not understood. */
+export function checkDonorFormat(disk: Disk, name: string): void {
+  // Finding its files tells what is missing.
+  if (!isThere(disk, name)) return;
+  const root = logRootAround(disk, disk.realPath(name), []);
+  if (root !== null) checkFormat(disk, root);
+}
+
+/** The copies of these segments in a log root, below its shards too. */
+function copiesIn(disk: Disk, logRoot: string, segments: ReadonlySet<string>): string[] {
+  const problems: Problem[] = [];
+  const copies = [...copiesBelow(disk, logRoot, problems)].filter(({ name }) => segments.has(name));
+  const [problem] = problemsOf([...segments], problems);
+  if (problem) throw new StorageError(problem.code, problem.path, problem.message);
+  return copies.map(({ parent, name }) => join(parent, name));
+}
+
+function kindOf(disk: Disk, path: string): string {
+  try {
+    return disk.stat(path).kind;
+  } catch (error) {
+    if (!isMissing(error)) throw error;
+    throw new InvalidInputError(`--donor ${path}: no such file or directory`, 'ENOENT');
+  }
+}
+
+function filesIn(disk: Disk, directory: string): FileToRead[] {
+  return disk
+    .readDirectory(directory)
+    .filter(({ name, kind }) => {
+      return kind !== 'directory' && (isTakenForLog(name) || isPieceOfLog(name));
+    })
+    .map(({ name }) => fileToRead(join(directory, name)));
+}
+
+function fileToRead(path: string): FileToRead {
+  return { path, baseOffset: parseLogName(basename(path)), ...NOTHING_BESIDE };
+}
+
+function claimedSegment(disk: Disk, directory: string): string {
+  if (!isThere(disk, join(directory, MANIFEST_NAME))) return basename(directory);
+  try {
+    return readManifest(disk, directory).segment;
+  } catch (error) {
+    if (error instanceof InvalidInputError) return '';
+    throw error;
+  }
+}
+
+/** Extracts the segment from a name such as `orders-r0-s4.120-139.log` or `orders-r0-s4.bak`. */
+function segmentIn(name: string): string | null {
+  return /^.+-r\d+-s\d+(?=$|[._-])/.exec(name)?.[0] ?? null;
+}
+
+function segmentOf(name: string, claim: string, segments: ReadonlySet<string>): string {
+  if (segments.has(claim)) return claim;
+  const [only] = segments;
+  const isOther = parseSegmentName(claim) !== null;
+  if (only !== undefined && segments.size === 1 && !isOther) return only;
+  throw new InvalidInputError(
+    isOther
+      ? `--donor ${name}: expected records of a segment that is repaired, found those of ${claim}`
+      : `--donor ${name}: expected one --segment that it is of, for its name does not tell`,
+  );
+}

@@ -1,0 +1,77 @@
+import { join, relative } from 'node:path';
+import type { Steps } from '../../basics/steps.js';
+import type { Disk } from '../../disk/disk.js';
+import type { GivenOption } from '../../policy/common/command-call.js';
+import { nodeToPrefer } from '../../policy/assess/copy-reason.js';
+import type { Mending } from '../../policy/assess/mending.js';
+import { mendingOf } from '../../policy/assess/mending.js';
+import type { Aim } from '../../policy/model/question.js';
+import { NO_REMAKING } from '../../policy/model/made-record.js';
+import type { OpenFiles } from '../reading/open-files.js';
+import type { CopiesRead } from '../reading/read-copies.js';
+import type { Problem } from '../runtime/problem.js';
+import { orProblem } from '../runtime/problem.js';
+import { resolveDonors } from './donors.js';
+import { judgeReadSteps } from './judge-segment.js';
+import type { JudgedSegment } from './judged-segment.js';
+import type { RepairTask, TaskCopy } from './repair-task.js';
+
+/** What has to be known of a segment, beside what its copies hold, to tell how it can be mended. */
+export interface MendingQuestion extends Aim {
+  readonly segment: string;
+  readonly copies: readonly Pick<
+    TaskCopy,
+    'node' | 'logRoot' | 'directory' | 'exists' | 'skipped' | 'obstacle'
+  >[];
+  /** Directories of copies that were kept before. */
+  readonly kept: readonly string[];
+}
+
+/** Judges copies that were read as a repair does; and again where a preference, or kept copies, would save records. */
+export function* foreseeMendingSteps(
+  disk: Disk,
+  question: MendingQuestion,
+  segmentRead: CopiesRead,
+  files: OpenFiles,
+): Steps<{ readonly mending: Mending; readonly problems: readonly Problem[] }> {
+  const copies = question.copies.map((copy) => {
+    const logRoot = orProblem(copy.logRoot, [], () => disk.realPath(copy.logRoot)) ?? copy.logRoot;
+    const place = join(logRoot, relative(copy.logRoot, copy.directory));
+    return { ...copy, logRoot, place, early: null, barred: null, begun: null };
+  });
+  const task = { ...question, copies, donors: [], prefer: null, remaking: NO_REMAKING, out: null };
+  let best = {
+    ...(yield* judgeReadSteps(disk, task, segmentRead, files)),
+    options: [] as GivenOption[],
+  };
+  for (const [extras, options] of furtherTries(disk, best.plan, question)) {
+    const attempt = yield* judgeReadSteps(disk, { ...task, ...extras }, segmentRead, files);
+    // Where the log went on after a start, what was kept is another one's past.
+    if (attempt.plan.conflictRecords <= best.plan.conflictRecords) best = { ...attempt, options };
+  }
+  const { outline, judgement, plan, options } = best;
+  const givenCopies = copies.map(({ node, place, skipped }) => {
+    const { judgement: repair, problem } =
+      plan.copies.find(({ replica }) => replica === node) ?? {};
+    const from = repair ? repair.taken.map((part) => part.from) : [];
+    return { node, directory: place, from, skipped, refusal: problem ? problem.message : null };
+  });
+  // The bytes also tell when the records around a loss were written.
+  const mending = { ...mendingOf(outline, judgement, givenCopies), lost: plan.missing, options };
+  return { mending, problems: plan.problems };
+}
+
+function* furtherTries(
+  disk: Disk,
+  { copies, conflictRecords, missing }: JudgedSegment,
+  { segment, kept }: MendingQuestion,
+): Generator<[Partial<RepairTask>, GivenOption[]]> {
+  const prefer = nodeToPrefer({
+    copies: copies.flatMap(({ judgement }) => judgement ?? []),
+    conflictRecords,
+  });
+  if (prefer !== null) yield [{ prefer }, [{ flag: '--prefer', value: prefer }]];
+  if (missing.length === 0 || kept.length === 0) return;
+  const donors = kept.flatMap((path) => resolveDonors(disk, path, new Set([segment])));
+  yield [{ donors }, kept.map((value) => ({ flag: '--donor', value }))];
+}

@@ -1,0 +1,160 @@
+import type { Steps } from '../../basics/steps.js';
+import type { Disk } from '../../disk/disk.js';
+import { REPAIRING_MARKER } from '../../format/layout/names.js';
+import type { Source } from '../../policy/model/outline.js';
+import type { Question, CopyMarkers } from '../../policy/model/question.js';
+import { sourceFor, NO_MARKERS } from '../../policy/model/question.js';
+import type { Catalogue, CatalogueFile, Run } from '../../policy/runs/catalogue.js';
+import type { CopyToRepair } from '../../policy/repair/plan-repair.js';
+import { requireChangeable } from '../copies/copy-directory.js';
+import type { CopyFiles } from '../copies/copy-files.js';
+import { isWithoutLog } from '../copies/copy-files.js';
+import { requireEnded } from '../copies/copy-targets.js';
+import { readSettled } from '../copies/settled-marker.js';
+import type { CopiesRead, ReadCopy } from '../reading/read-copies.js';
+import type { AskedFile, ReadFile } from '../reading/read-in-step.js';
+import { readInStep } from '../reading/read-in-step.js';
+import type { Problem } from '../runtime/problem.js';
+import { orProblem } from '../runtime/problem.js';
+import type { RepairTask, TaskCopy } from './repair-task.js';
+
+interface SourceCopy extends CopyToRepair {
+  /** Why it cannot be judged or changed. */
+  readonly problem: Problem | null;
+}
+
+export interface ReadSources extends Pick<Question, 'unread'> {
+  readonly catalogue: Catalogue;
+  /** Those that are to be repaired. */
+  readonly copies: readonly SourceCopy[];
+  /** Donors' files that could not be read, and places of any file that were read around. */
+  readonly problems: readonly Problem[];
+}
+
+/** The directories of the copies that can be read. */
+export function readablePaths({ copies }: RepairTask): string[] {
+  return copies.flatMap(({ directory, exists, obstacle }) =>
+    exists && !obstacle ? directory : [],
+  );
+}
+
+/**
+ * Puts together what the copies of a segment hold, and reads its donors. Yields the position reached in those.
+ */
+export function* gatherSourcesSteps(
+  disk: Disk,
+  task: RepairTask,
+  segmentRead: CopiesRead,
+): Steps<ReadSources> {
+  const gathering = new Gathering();
+  const copies = task.copies.flatMap((copy) => {
+    const { node, logRoot, directory, exists, skipped } = copy;
+    const state = addCopy(
+      disk,
+      gathering,
+      copy,
+      segmentRead.copies.find(({ path }) => path === directory),
+    );
+    return skipped === null
+      ? { node, segment: task.segment, logRoot, directory, exists, ...state }
+      : [];
+  });
+  const { problems, unread } = gathering;
+  for (const { name, files } of task.donors) {
+    const source = gathering.addSource({ name, role: 'donor' });
+    const { length: filesBefore } = gathering.files;
+    const { length: runsBefore } = gathering.runs;
+    const { length: problemsBefore } = problems;
+    const onRead = (file: ReadFile): void => {
+      // One that was read already, by whatever name, counts once.
+      if (!gathering.identities.has(file.file.identity))
+        gathering.add({ ...file, file: { ...file.file, likeness: null } }, source);
+    };
+    for (const file of files) {
+      const request: AskedFile = {
+        ...file,
+        number: 0,
+        before: 'none',
+        onFrames: null,
+        onRead,
+        onFailed: (problem) => problems.push(problem),
+      };
+      yield* readInStep(disk, [request], { endOffset: null, tolerant: true });
+    }
+    if (gathering.files.length > filesBefore && gathering.runs.length === runsBefore)
+      problems.push(withoutRecords(name));
+    if (problems.length > problemsBefore) unread.push({ name, role: 'donor' });
+  }
+  return { catalogue: gathering, copies, unread, problems };
+}
+
+/** It may be a file of another kind, or damaged all over. */
+function withoutRecords(donor: string): Problem {
+  const message = `--donor ${donor}: expected records, found no whole one in it`;
+  return { path: donor, code: 'ENORECORD', message, exitCode: 1 };
+}
+
+function addCopy(
+  disk: Disk,
+  gathering: Gathering,
+  copy: TaskCopy,
+  reading: ReadCopy | undefined,
+): CopyMarkers & Pick<SourceCopy, 'source' | 'problem'> {
+  const { directory, obstacle } = copy;
+  const owner = sourceFor(copy);
+  // A log file with a bad name is not read, and may have any record.
+  const isListed = reading?.listing?.problems.every(isWithoutLog) === true;
+  if (reading ? reading.failures.length > 0 || !isListed : obstacle) gathering.unread.push(owner);
+  const nothing = { source: null, ...NO_MARKERS };
+  if (!reading) return { ...nothing, problem: obstacle };
+  const { listing, files, failures } = reading;
+  const problems: Problem[] = [];
+  orProblem(directory, problems, () => requireRepairable(disk, copy, listing));
+  const claim = listing && orProblem(directory, problems, () => readSettled(disk, listing));
+  const problem = problems[0] ?? failures[0] ?? null;
+  if (!listing) return { ...nothing, problem };
+  const source = gathering.addSource(owner);
+  for (const file of files) gathering.add(file, source);
+  return {
+    source,
+    problem,
+    fenced: listing.fenced,
+    settled: listing.settledMarker,
+    settledByNode: claim?.settledByNode === true,
+  };
+}
+
+/** @throws RefusedError `ELINK`, `EBADNAME`, or `EUNFINISHED` where other work was cut short. */
+function requireRepairable(
+  disk: Disk,
+  { logRoot, directory, skipped }: TaskCopy,
+  listing: CopyFiles | null,
+): void {
+  if (skipped !== null) return;
+  const notes = requireChangeable(disk, logRoot, directory, listing);
+  // What a repair has begun was looked at before.
+  requireEnded(
+    directory,
+    notes.filter((name) => name !== REPAIRING_MARKER),
+  );
+}
+
+class Gathering implements Catalogue {
+  readonly sources: Source[] = [];
+  readonly files: CatalogueFile[] = [];
+  readonly runs: Run[] = [];
+  readonly problems: Problem[] = [];
+  readonly unread: Source[] = [];
+  readonly identities = new Set<string>();
+
+  addSource(source: Source): number {
+    return this.sources.push(source) - 1;
+  }
+
+  add({ file, runs, unread }: ReadFile, source: number): void {
+    const number = this.files.push({ ...file, source }) - 1;
+    for (const run of runs) this.runs.push({ ...run, file: number });
+    this.identities.add(file.identity);
+    if (unread) this.problems.push(unread);
+  }
+}

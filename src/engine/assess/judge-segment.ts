@@ -1,0 +1,102 @@
+import { sumOf } from '../../basics/lists.js';
+import type { Steps } from '../../basics/steps.js';
+import type { Disk } from '../../disk/disk.js';
+import { RefusedError } from '../../errors.js';
+import { reaching } from '../../format/scan/walk.js';
+import type { Judgement } from '../../policy/assess/judge.js';
+import { judge } from '../../policy/assess/judge.js';
+import type { Outline } from '../../policy/model/outline.js';
+import { NO_MARKERS } from '../../policy/model/question.js';
+import { byteEvidence } from '../../policy/repair/byte-evidence.js';
+import type { CopyToRepair } from '../../policy/repair/plan-repair.js';
+import { planRepair } from '../../policy/repair/plan-repair.js';
+import type { Version } from '../../policy/runs/span.js';
+import type { CopiesRead } from '../reading/read-copies.js';
+import { readCopiesSteps } from '../reading/read-copies.js';
+import type { Problem } from '../runtime/problem.js';
+import { findingsOf } from '../../policy/repair/span-findings.js';
+import type { JudgedSegment } from './judged-segment.js';
+import { NOTHING_JUDGED } from './judged-segment.js';
+import { OpenFiles } from '../reading/open-files.js';
+import { gatherSourcesSteps, readablePaths } from './gather-sources.js';
+import type { RepairTask } from './repair-task.js';
+
+/** Reads all copies and donors of a segment, and judges what each copy needs. Yields the bytes read so far. */
+export function* judgeSegmentSteps(disk: Disk, task: RepairTask): Steps<JudgedSegment> {
+  if (task.copies.every(({ skipped }) => skipped !== null)) return NOTHING_JUDGED;
+  const segmentRead = yield* readCopiesSteps(disk, {
+    paths: readablePaths(task),
+    early: task.copies.map(({ early }) => early),
+    endOffset: null,
+    tolerant: true,
+    undigested: true,
+  });
+  const files = new OpenFiles(disk);
+  try {
+    refuseChanged(segmentRead.copies.flatMap(({ failures }) => failures));
+    const { plan } = yield* judgeReadSteps(disk, task, segmentRead, files);
+    refuseChanged(plan.problems);
+    return plan;
+  } finally {
+    files.close();
+  }
+}
+
+/** Without a file that was written to meanwhile, others could get what it disproves. */
+function refuseChanged(problems: readonly Problem[]): void {
+  const problem = problems.find(({ code }) => code === 'ECHANGED');
+  if (problem) throw new RefusedError(problem.code, problem.message);
+}
+
+export interface JudgedFiles {
+  readonly outline: Outline;
+  readonly judgement: Judgement<Version, CopyToRepair>;
+  readonly plan: JudgedSegment;
+}
+
+/** Puts what was read of all copies before the judge, and plans their repair. */
+export function* judgeReadSteps(
+  disk: Disk,
+  task: RepairTask,
+  segmentRead: CopiesRead,
+  files: OpenFiles,
+): Steps<JudgedFiles> {
+  const bytesRead = sumOf(segmentRead.files.values(), ({ storedBytes }) => storedBytes);
+  const { catalogue, copies, unread, problems } = yield* reaching(
+    gatherSourcesSteps(disk, task, segmentRead),
+    (position) => bytesRead + position,
+  );
+  const evidence = byteEvidence(catalogue, files.of(new Map(catalogue.files.entries())), task);
+  const { segment, out, seal } = task;
+  const targets = out
+    ? [{ node: '', segment, ...out, ...NO_MARKERS, exists: false, source: null, problem: null }]
+    : copies;
+  const steps = judge(
+    evidence,
+    targets.filter(({ problem }) => !problem),
+    { ...task, unread },
+  );
+  const judgement = yield* reaching(steps, () => bytesRead);
+  const { bytesOf } = evidence;
+  const { sources } = judgement.outline;
+  const outline = { ...evidence.outline, sources, defaultFormat: task.defaultFormat };
+  const { bounds, absent, spans } = judgement;
+  const plan = {
+    startOffset: bounds && bounds.first,
+    endOffset: bounds && bounds.end,
+    absent,
+    ...findingsOf(outline, spans, bytesOf),
+    copies: targets.map((target) => {
+      const { node, directory, problem } = target;
+      const verdict = judgement.copies.find(({ copy }) => copy === target);
+      return {
+        replica: out ? null : node,
+        directory,
+        judgement: verdict ? planRepair(outline, verdict, seal) : null,
+        problem,
+      };
+    }),
+    problems,
+  };
+  return { outline, judgement, plan };
+}

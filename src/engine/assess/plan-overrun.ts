@@ -1,0 +1,177 @@
+import { renderCopyKey, type CopyKey } from '../../control-plane/copy-key.js';
+import { readInventory, type NodeCopies } from '../../control-plane/inventory.js';
+import type { MeasuredCopy } from '../../control-plane/inventory.js';
+import type { SealContext } from '../../control-plane/plan-document.js';
+import type { Snapshot } from '../../control-plane/snapshot.js';
+import type { Disk } from '../../disk/disk.js';
+import { withFile } from '../../disk/file-source.js';
+import { InvalidInputError } from '../../errors.js';
+import { sealContextOf } from '../../policy/metadata/check-seal.js';
+import { planOverrun, refuseNodes, type OverrunPlan } from '../../policy/seal/overrun-plan.js';
+import type { RootOptions } from '../copies/root-listing.js';
+import { problemsOf } from '../copies/root-listing.js';
+import { readMetadata, withNamedFile } from '../cluster/metadata.js';
+import { checkNodeRoots, type NodeRoot } from '../cluster/nodes.js';
+import { requireOneCluster } from '../cluster/one-cluster.js';
+import type { Problem } from '../runtime/problem.js';
+import type { Progress } from '../runtime/progress.js';
+import { ANY_FORMAT, measureRoot } from '../inventory/take-inventory.js';
+
+export interface PlanInputs extends RootOptions {
+  /** Paths of metadata snapshots. */
+  readonly metadata: readonly string[];
+  readonly nodes: readonly NodeRoot[];
+  /** Paths of inventories that were taken on other hosts. */
+  readonly inventories: readonly string[];
+  readonly batchSize: number;
+  readonly after: CopyKey | null;
+  readonly replicationFactor: number | null;
+  readonly partial: boolean;
+  /** Copies that are latched as failed. */
+  readonly failed: readonly CopyKey[];
+}
+
+export interface PlanAnswer extends OverrunPlan {
+  /** One entry per segment with an action. */
+  readonly seals?: readonly SealContext[];
+  /** What could not be measured, here or where an inventory was taken. */
+  readonly errors: readonly Problem[];
+}
+
+interface Measured {
+  /** The complete metadata; `snapshot` has only the selected segments. */
+  readonly metadata: Snapshot;
+  readonly snapshot: Snapshot;
+  readonly supplied: readonly NodeCopies[];
+  readonly errors: readonly Problem[];
+}
+
+export interface PlannedFrom extends Measured {
+  readonly answer: PlanAnswer;
+}
+
+/**
+ * Plans one batch of settling from metadata snapshots and the nodes' log roots or inventories.
+ *
+ * @throws {InvalidInputError} for a bad document, a node given twice, one that no replica set names, and a segment that the
+ *   metadata does not list.
+ */
+export async function planFromInputs(
+  disk: Disk,
+  inputs: PlanInputs,
+  progress?: Progress,
+): Promise<PlannedFrom> {
+  const measures = await measureInputs(disk, inputs, progress);
+  const answer = planMeasured(measures, inputs);
+  const seals = [...new Set(answer.actions.map(({ segment }) => segment))].flatMap((name) => {
+    const entry = measures.metadata.byName.get(name);
+    return entry?.state === 'sealed' ? sealContextOf(entry, measures.metadata) : [];
+  });
+  return { ...measures, answer: { ...answer, seals } };
+}
+
+export function planMeasured(
+  { snapshot, supplied, errors }: Measured,
+  inputs: PlanInputs,
+): PlanAnswer {
+  const failedCopies = new Set(inputs.failed.map(renderCopyKey));
+  return { ...planOverrun(snapshot, supplied, { ...inputs, failed: failedCopies }), errors };
+}
+
+/** What a plan is made from. @throws as `planFromInputs` */
+export async function measureInputs(
+  disk: Disk,
+  inputs: PlanInputs,
+  progress?: Progress,
+): Promise<Measured> {
+  if (inputs.metadata.length === 0) {
+    throw new InvalidInputError(
+      'expected a --metadata, found none: "malachi metadata" takes it from a running node',
+    );
+  }
+  if (inputs.nodes.length + inputs.inventories.length === 0) {
+    throw new InvalidInputError('expected a --node or an --inventory, found neither');
+  }
+  const metadata = readMetadata(disk, inputs.metadata);
+  const snapshot = onlySegments(metadata, inputs.segments ?? []);
+  const inventories = inputs.inventories.map((name) => {
+    const read = () => withFile(disk, name, (source) => readInventory(name, source, metadata));
+    return { name, ...withNamedFile(name, read) };
+  });
+  checkNodeRoots(disk, inputs.nodes, { ...ANY_FORMAT, onlyLooks: true });
+  requireOneCluster(disk, inputs.nodes, inventories);
+  const distantNodes = inventories.flatMap(({ nodes }) => nodes);
+  refuseNodes(
+    snapshot,
+    [...inputs.nodes, ...distantNodes].map(({ node }) => node),
+  );
+
+  const localNodes: (NodeCopies & { readonly errors: readonly Problem[] })[] = [];
+  for (const { node, root } of inputs.nodes) {
+    const copies = new Map<string, MeasuredCopy | null>();
+    const end = await measureRoot(disk, root, inputs, progress, (segment, copy) => {
+      // The metadata's string serves all nodes: there may be a million copies.
+      copies.set(metadata.byName.get(segment)?.name ?? segment, copy);
+    });
+    localNodes.push({ node, copies, ...end });
+  }
+  const supplied = [...localNodes, ...distantNodes].map((node) =>
+    snapshot === metadata ? node : { ...node, copies: listedCopies(node, snapshot) },
+  );
+  const errors = [
+    ...localNodes.flatMap((node) => node.errors),
+    ...inventories.flatMap(({ problems }) => problems),
+  ];
+  return { metadata, snapshot, supplied, errors: problemsOf(inputs.segments ?? [], errors) };
+}
+
+/** The metadata of the named segments; its nodes are all that there are. */
+function onlySegments(snapshot: Snapshot, names: readonly string[]): Snapshot {
+  if (names.length === 0) return snapshot;
+  const unknownName = names.find((name) => !snapshot.byName.has(name));
+  if (unknownName !== undefined) {
+    throw new InvalidInputError(
+      `--segment ${unknownName}: expected a segment that the metadata lists`,
+    );
+  }
+  const selection = new Set(names);
+  const segments = snapshot.segments.filter(({ name }) => selection.has(name));
+  return {
+    segments,
+    byName: new Map(segments.map((segment) => [segment.name, segment])),
+    foreign: [],
+    nodes: snapshot.nodes,
+    ...(snapshot.unowned && { unowned: snapshot.unowned }),
+  };
+}
+
+function listedCopies({ copies }: NodeCopies, { byName }: Snapshot): NodeCopies['copies'] {
+  return new Map([...copies].filter(([segment]) => byName.has(segment)));
+}
+
+/** Whether the plan says that something needs attention; a plan that could measure nothing does. */
+export function needsAttention(plan: OverrunPlan): boolean {
+  return (
+    plan.unsettled > 0 ||
+    plan.short.length > 0 ||
+    plan.orphanedFences.length > 0 ||
+    plan.unreached.length > 0 ||
+    measuredNothing(plan)
+  );
+}
+
+/**
+ * Whether no copy could be held against a seal although there may be reason to: sealed segments wait for
+ * replicas, or the metadata lists none of the copies.
+ */
+export function measuredNothing({ measured, skipped }: OverrunPlan): boolean {
+  return measured === 0 && skipped.some(({ reason }) => reason !== 'active');
+}
+
+/** Keys that name no replica of the snapshot: most likely a slip of the pen. */
+export function unknownCopies(snapshot: Snapshot, keys: readonly CopyKey[]): string[] {
+  return keys.map(renderCopyKey).filter((key) => {
+    const [segment = '', replica = ''] = key.split('/');
+    return snapshot.byName.get(segment)?.replicaSet.includes(replica) !== true;
+  });
+}

@@ -1,0 +1,77 @@
+import { sumOf } from '../../basics/lists.js';
+import type { Disk } from '../../disk/disk.js';
+import { withFile } from '../../disk/file-source.js';
+import { formatOf } from '../../format/frame-format.js';
+import { readChain, recordsOf } from '../../format/frame/frame-chain.js';
+import { FRAME_HEADER_BYTES } from '../../format/frame/frame.js';
+import { withKernel } from '../../format/kernel/kernel-pool.js';
+import { frontOf } from '../../format/scan/byte-source.js';
+import { loadBytes } from '../../format/scan/loaded-bytes.js';
+import { runToEnd } from '../../format/scan/walk.js';
+import type { ClusterFiles } from '../../policy/metadata/check-metadata.js';
+import type { CopyProbe } from '../../policy/metadata/check-seal.js';
+import type { LogFile } from '../copies/copy-files.js';
+import { listCopyFiles } from '../copies/copy-files.js';
+import type { RootListing } from '../copies/root-listing.js';
+import { probeFile } from '../reading/probe.js';
+import type { Problem } from '../runtime/problem.js';
+import { orProblem } from '../runtime/problem.js';
+
+/** Provides the input of the metadata check from the listing of each node. */
+export function clusterFiles(disk: Disk, listings: ReadonlyMap<string, RootListing>): ClusterFiles {
+  const nodes = [...listings];
+  const populated = nodes.filter(([, listing]) => {
+    const [first] = listing.segments();
+    return listing.complete && first !== undefined;
+  });
+  return {
+    segments: nodes.flatMap(([, listing]) => [...listing.segments()]),
+    copiesOf: (segment) =>
+      nodes.flatMap(([node, listing]) =>
+        listing.has(segment) ? probeCopy(disk, node, listing.directoryOf(segment)) : [],
+      ),
+    missingOn: (segment) =>
+      populated.flatMap(([node, listing]) => (listing.has(segment) ? [] : node)),
+  };
+}
+
+/**
+ * Read errors yield "unknown"; commands report them when they read the full copy.
+ *
+ * @param directory `null` for a copy on another host.
+ */
+export function probeCopy(disk: Disk, node: string, directory: string | null): CopyProbe {
+  const probe = (read: (files: readonly LogFile[]) => bigint | null) => () =>
+    directory === null
+      ? null
+      : orProblem(directory, [], () => read(listCopyFiles(disk, directory).logFiles));
+  return {
+    node,
+    baseOffset: probe(([first]) => first?.baseOffset ?? null),
+    firstTimestamp: probe(([first]) => (first ? firstTimestamp(disk, first) : null)),
+    logicalBytes: probe((files) => BigInt(sumOf(files, (file) => probeFile(disk, file)))),
+  };
+}
+
+function firstTimestamp(disk: Disk, { path, baseOffset }: LogFile): bigint | null {
+  return withFile(disk, path, (file) => {
+    const source = formatOf(file).view(file, baseOffset);
+    if (source.size < FRAME_HEADER_BYTES) return null;
+    const end = FRAME_HEADER_BYTES + loadBytes(source, 0, FRAME_HEADER_BYTES).u32(2);
+    if (end > source.size) return null;
+    return runToEnd(
+      withKernel(function* (kernel) {
+        for (const run of readChain(frontOf(source, end), kernel, 0)) {
+          if (typeof run === 'number') yield run;
+          else for (const record of recordsOf(run)) return record.timestamp;
+        }
+        return null;
+      }),
+    );
+  });
+}
+
+/** Reports work that is left undone because the metadata is stale or missing. */
+export function metadataProblem(path: string, message: string): Problem {
+  return { path, code: 'EMETADATA', message, exitCode: 1 };
+}

@@ -1,0 +1,45 @@
+import { join } from 'node:path';
+import type { Disk } from '../../disk/disk.js';
+import { readSmallFile } from '../../disk/file-source.js';
+import { unlessMissing } from '../../errors.js';
+import { CLUSTER_MARKER } from '../../format/layout/names.js';
+import type { Problem } from '../runtime/problem.js';
+import { orProblem } from '../runtime/problem.js';
+
+export const MARKER_LIMIT_BYTES = 65536;
+/** The code of a problem that prevents a node from starting. */
+export const NO_START = 'ENOSTART';
+
+const IDENTITY_MARKERS = [
+  {
+    name: CLUSTER_MARKER,
+    pattern: /^[ \t]*cluster[ \t]*=[ \t]*[^\s\0][^\n\0]*\n+$/,
+    expected: 'one line cluster=<name> that ends with a newline',
+    advice: 'Copy the file from another node of this cluster',
+  },
+  {
+    name: 'malachi.incarnation',
+    pattern: /^\s*\+?\d+\s*$/,
+    expected: 'one non-negative integer',
+    advice: 'Move the file out of the log directory. Do not copy it from another node',
+  },
+];
+
+export function bootProblem(path: string, expected: string, advice: string): Problem {
+  const message = `${path}: expected ${expected}. The node will not start. ${advice}`;
+  return { path, code: NO_START, message, exitCode: 1 };
+}
+
+/** Checks the cluster and incarnation markers as a booting node does. Both may be absent. */
+export function checkIdentityMarkers(disk: Disk, root: string): Problem[] {
+  const problems: Problem[] = [];
+  for (const { name, pattern, expected, advice } of IDENTITY_MARKERS) {
+    const path = join(root, name);
+    const bytes = orProblem(path, problems, () =>
+      unlessMissing(() => readSmallFile(disk, path, MARKER_LIMIT_BYTES)),
+    );
+    if (bytes && !pattern.test(bytes.toString('latin1')))
+      problems.push(bootProblem(path, expected, advice));
+  }
+  return problems;
+}

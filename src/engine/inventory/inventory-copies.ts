@@ -1,0 +1,166 @@
+import { itemAt } from '../../basics/lists.js';
+import type { Steps } from '../../basics/steps.js';
+import type { Disk } from '../../disk/disk.js';
+import type { TailClass } from '../../format/scan/tail.js';
+import type { ComparedFile, CopyHolding } from '../../policy/model/copy-holding.js';
+import { hasFalseFrames } from '../../policy/model/copy-holding.js';
+import { areSameRuns } from '../../policy/digests/differ-by-records.js';
+import type { RangeRule } from '../../policy/model/held-range.js';
+import type { Digests } from '../../policy/digests/digests.js';
+import { digestRuns, NO_DIGESTS } from '../../policy/digests/digests.js';
+import { RangeStream } from '../../policy/digests/range-stream.js';
+import type { Run } from '../../policy/runs/catalogue.js';
+import type { Stretch } from '../../policy/common/offset-ranges.js';
+import { without } from '../../policy/common/offset-ranges.js';
+import { listCopyFiles } from '../copies/copy-files.js';
+import { logRootOfCopy } from '../copies/log-root.js';
+import { takesBatches } from '../copies/root-release.js';
+import { claimOf } from '../copies/settled-marker.js';
+import type { CopyReading } from '../reading/copy-reading.js';
+import { unreadable } from '../reading/copy-reading.js';
+import { OpenFiles } from '../reading/open-files.js';
+import { readCopiesSteps, runsOf, flawsOf, whyUnchangeable } from '../reading/read-copies.js';
+import type { CopiesToRead } from '../reading/read-copies.js';
+import { sumUpCopy } from '../reading/sum-up-copy.js';
+import type { Problem } from '../runtime/problem.js';
+import { orProblem } from '../runtime/problem.js';
+import type { CopyInventory } from './take-inventory.js';
+import { measureCopy, UNMEASURED } from './take-inventory.js';
+
+/** What an inventory says of a copy whose files were read: all that comparing it asks of them. */
+export type InventoriedLog = CopyHolding &
+  Digests & {
+    readonly files: readonly InventoriedFile[];
+    /** Offsets between the ranges. */
+    readonly missing: readonly Stretch[];
+  };
+
+export interface InventoriedFile extends ComparedFile {
+  readonly classification: TailClass;
+  /** Whole frames behind the first unreadable byte of a torn file. */
+  readonly framesBeyond: number;
+}
+
+/** As in an inventory of sizes; null for what could not be measured. */
+type Measured = Omit<CopyInventory, 'segment' | 'shard'>;
+
+/** One copy as an inventory of records lists it. */
+export interface InventoriedCopy extends Measured {
+  /** Why no command changes it; absent if nothing is in the way. */
+  readonly refusal?: string;
+  readonly log: InventoriedLog;
+  readonly errors: readonly Problem[];
+}
+
+/** The same with where it was found. */
+export interface InventoryLine extends InventoriedCopy {
+  /** Name of its directory. */
+  readonly segment: string;
+  /** Number of the shard directory that it lies in; null for the root itself. */
+  readonly shard: bigint | null;
+}
+
+export interface CopiesToInventory extends Pick<CopiesToRead, 'paths' | 'early'> {
+  readonly rule: RangeRule;
+}
+
+/**
+ * Reads copies of a segment for an inventory, in step: those that are the same are digested once. Yields how many bytes
+ * were read, now and then.
+ */
+export function* inventoryCopiesSteps(
+  disk: Disk,
+  { paths, early, rule }: CopiesToInventory,
+): Steps<InventoriedCopy[]> {
+  const stream = new RangeStream(rule);
+  const segmentRead = yield* readCopiesSteps(disk, {
+    paths,
+    early,
+    endOffset: null,
+    live: true,
+    tolerant: true,
+    onFrames: stream,
+  });
+  const files = new OpenFiles(disk);
+  try {
+    const originals: { readonly runs: readonly Run[]; readonly digests: Digests }[] = [];
+    const copies: InventoriedCopy[] = [];
+    for (const [at, copy] of segmentRead.copies.entries()) {
+      const reading = sumUpCopy(disk, copy);
+      const runs = reading.scanned ? runsOf(copy) : [];
+      const twin = originals.find((one) => areSameRuns(one.runs, runs));
+      const digests =
+        twin?.digests ??
+        (at === 0 && !reading.holding.files.some(hasFalseFrames)
+          ? seenWhole(stream, runs)
+          : null) ??
+        (yield* digestRuns(runs, files.of(segmentRead.files), rule));
+      if (!twin) originals.push({ runs, digests });
+      const log = inventoriedLog(reading, {
+        ...digests,
+        ...(reading.scanned && flawsOf(copy, files)),
+      });
+      const refusal = whyUnchangeable(disk, copy);
+      copies.push({
+        ...measure(disk, copy.path, reading),
+        ...(refusal !== null && { refusal }),
+        log,
+        errors: reading.problems,
+      });
+    }
+    return copies;
+  } finally {
+    files.close();
+  }
+}
+
+/** `null` if more counts, or less, than the frames that were seen: those behind damage, or of a copy that failed. */
+function seenWhole(stream: RangeStream, runs: readonly Run[]): Digests | null {
+  const isSeen = runs.length > 0 && runs.every(({ chain }) => chain);
+  return isSeen && !stream.isBroken ? { ranges: stream.finish(), doubtful: [] } : null;
+}
+
+/** What an inventory of sizes would say; of a copy that was read it is known. */
+function measure(disk: Disk, path: string, reading: CopyReading): Measured {
+  const { holding, unfinished } = reading;
+  if (holding.fenced !== null && holding.files.every((file) => file.logicalBytes === undefined)) {
+    const storedBytes = holding.files.reduce((sum, { size }) => sum + BigInt(size), 0n);
+    return {
+      storedBytes,
+      fenced: holding.fenced,
+      ...claimOf(reading),
+      ...(unfinished && { unfinished }),
+    };
+  }
+  // What is wrong with the copy was found by who could not read it.
+  return (
+    orProblem(path, [], () =>
+      measureCopy(
+        disk,
+        listCopyFiles(disk, path),
+        holding.fenced !== null || takesBatches(disk, logRootOfCopy(path)),
+      ),
+    ) ?? UNMEASURED
+  );
+}
+
+/** Of a copy that is there and was not read. */
+export function unreadCopy(errors: readonly Problem[]): InventoriedCopy {
+  return { ...UNMEASURED, log: inventoriedLog(unreadable([]), NO_DIGESTS), errors };
+}
+
+function inventoriedLog(
+  { holding, scanned }: Pick<CopyReading, 'holding' | 'scanned'>,
+  digests: Digests,
+): InventoriedLog {
+  const files = (scanned ?? []).map(({ classification, framesBeyond }, at): InventoriedFile => {
+    return { ...itemAt(holding.files, at), classification, framesBeyond };
+  });
+  return { ...holding, files, ...digests, missing: holesOf(digests) };
+}
+
+function holesOf({ ranges }: Digests): Stretch[] {
+  const [first] = ranges;
+  const last = ranges.at(-1);
+  return first && last ? without({ first: first.first, last: last.last }, ranges) : [];
+}

@@ -1,0 +1,242 @@
+import { join } from 'node:path';
+import { itemAt } from '../../basics/lists.js';
+import { readSettledClaim } from '../../control-plane/inventory.js';
+import { readProblems } from '../../control-plane/inventory-head.js';
+import type { JsonNode } from '../../control-plane/json-node.js';
+import { parseJson } from '../../control-plane/json-node.js';
+import { decodeUtf8 } from '../../control-plane/document-text.js';
+import type { Disk } from '../../disk/disk.js';
+import { fileStem, LOG_SUFFIX, shardName } from '../../format/layout/names.js';
+import { TAIL_CLASSES } from '../../format/scan/tail.js';
+import { unmeasured, COPY_STATUSES } from '../../policy/model/copy-holding.js';
+import type { ComparedFile, CopyHolding } from '../../policy/model/copy-holding.js';
+import type { HeldRange } from '../../policy/model/held-range.js';
+import type { Digests, LogTail } from '../../policy/digests/digests.js';
+import { sizeWithin } from '../../policy/digests/size-bounds.js';
+import type { Stretch } from '../../policy/common/offset-ranges.js';
+import type { SizeBounds } from '../../policy/model/evidence.js';
+import type { ScannedLogFile, Seal } from '../../policy/seal/seal-decision.js';
+import type { SegmentGap } from '../../policy/findings/logs/gap.js';
+import type { CopyReading } from '../reading/copy-reading.js';
+import { oneOf } from '../runtime/json-fields.js';
+import type { EntryPlace } from './entry-places.js';
+import type { EntryTexts } from './entry-texts.js';
+
+export interface InventoryEntry {
+  /** As reading the copy's files would have come to. */
+  readonly reading: CopyReading;
+  readonly digests: Digests;
+  /** Its directory below the node's log root. */
+  readonly directory: string;
+  /** Why no command changes it; else `null`. */
+  readonly refusal: string | null;
+}
+
+/** Takes the copies of one segment from inventories of records; `null` for those that are in none. */
+export function readEntries(
+  disk: Disk,
+  texts: EntryTexts,
+  places: readonly (EntryPlace | null)[],
+  seal: Seal | null,
+): (InventoryEntry | null)[] {
+  const byFingerprint = new Map<number, InventoryEntry>();
+  return places.map((place) => {
+    if (!place) return null;
+    const copy =
+      byFingerprint.get(place.fingerprint) ??
+      readInventoryEntry(place, texts.read(disk, place), seal);
+    byFingerprint.set(place.fingerprint, copy);
+    return copy;
+  });
+}
+
+/**
+ * Takes one copy from an inventory of records.
+ *
+ * @param text its JSON.
+ * @param seal what the metadata records of its segment, if it is sealed.
+ * @throws {InvalidInputError} for what no inventory says.
+ */
+function readInventoryEntry(
+  { inventory, segment }: EntryPlace,
+  text: Uint8Array,
+  seal: Seal | null,
+): InventoryEntry {
+  const copy = parseJson(inventory, decodeUtf8(inventory, text));
+  const nameField = copy.field('segment');
+  if (nameField.value !== segment) {
+    throw nameField.error(
+      `${JSON.stringify(segment)}, as it was before: the file was changed meanwhile`,
+    );
+  }
+  const log = copy.field('log').object('what was read of the copy, an object');
+  const problems = readProblems(copy);
+  const holding = readFacts(log);
+  const ranges = [...log.field('ranges').elements('an array of ranges')].map(readRange);
+  const doubtful = readStretches(log.field('doubtful'));
+  const isRead = holding.status !== 'unreadable';
+  const files = [...log.field('files').elements('an array of files')];
+  const scanned = isRead ? scannedFiles(files, holding.files, ranges, seal) : null;
+  const shard = copy.field('shard').nullable((number) => shardName(number.u64()));
+  const directory = shard === null ? segment : join(shard, segment);
+  return {
+    reading: {
+      holding,
+      problems,
+      scanned,
+      ...(shard !== null && { shard }),
+      ...readSettledClaim(copy),
+      ...(copy.has('unfinished') && { unfinished: copy.field('unfinished').text('a command') }),
+    },
+    digests: {
+      ranges,
+      doubtful,
+      ...(log.has('in_place') && { inPlace: readStretches(log.field('in_place')) }),
+      ...(log.has('unverified') && { unverified: readStretches(log.field('unverified')) }),
+      ...(log.has('first_timestamp') && { firstTimestamp: log.field('first_timestamp').u64() }),
+      ...(log.has('tail') && { tail: readTail(log.field('tail')) }),
+    },
+    directory,
+    refusal: copy.has('refusal') ? copy.field('refusal').text('a sentence') : null,
+  };
+}
+
+function readFacts(log: JsonNode): CopyHolding {
+  const status = oneOf(log.field('status'), COPY_STATUSES);
+  if (status === 'missing' || status === 'unreadable') return unmeasured(status);
+  return {
+    status,
+    fenced: log.field('fenced').boolean(),
+    records: readNumber(log.field('records')),
+    bytes: readNumber(log.field('bytes')),
+    firstOffset: log.field('first_offset').nullable((offset) => offset.u64()),
+    nextOffset: log.field('next_offset').nullable((offset) => offset.u64()),
+    gaps: [...log.field('gaps').elements('an array of gaps')].map(readGap),
+    digest: log.field('digest').text('an MD5 digest'),
+    trailing: readNumber(log.field('trailing')),
+    files: [...log.field('files').elements('an array of files')].map(readFile),
+    ...(log.has('filled') && {
+      filled: readStretches(log.field('filled')),
+    }),
+    ...(log.has('unfinished_write') &&
+      log.field('unfinished_write').boolean() && { unfinishedWrite: true }),
+    ...(log.has('behind_damage') && {
+      behindDamage: [...log.field('behind_damage').elements('an array of offsets')].map((run) => {
+        const discarded = run.field('discarded').boolean();
+        // Inventories of earlier builds do not say.
+        const doubtful = run.has('doubtful') && run.field('doubtful').boolean();
+        return { ...readStretch(run), discarded, doubtful };
+      }),
+    }),
+  };
+}
+
+function readTail(tail: JsonNode): LogTail {
+  return {
+    sealed: tail.object('the end of its last file, an object').field('sealed').boolean(),
+    damagedBytes: readNumber(tail.field('damaged_bytes')),
+    unfinished: tail.field('unfinished').boolean(),
+  };
+}
+
+function readNumber(node: JsonNode): number {
+  return Number(node.u64());
+}
+
+function readFile(file: JsonNode): ComparedFile {
+  return {
+    baseOffset: file.object('a file, an object').field('base_offset').u64(),
+    size: readNumber(file.field('size')),
+    md5: file.field('md5').text('an MD5 digest'),
+    records: readNumber(file.field('records')),
+    valid: readNumber(file.field('valid')),
+    ...(file.has('logical_bytes') && { logicalBytes: readNumber(file.field('logical_bytes')) }),
+    ...(file.has(UNREADABLE) && { firstUnreadablePosition: readNumber(file.field(UNREADABLE)) }),
+    ...(file.has('named_end') && { namedEnd: file.field('named_end').u64() }),
+    ...(file.has(OUT_OF_SEQUENCE) && {
+      firstOutOfSequencePosition: readNumber(file.field(OUT_OF_SEQUENCE)),
+    }),
+  };
+}
+
+const UNREADABLE = 'first_unreadable_position';
+const OUT_OF_SEQUENCE = 'first_out_of_sequence_position';
+
+function readGap(gap: JsonNode): SegmentGap {
+  return {
+    segment: gap.object('a gap, an object').field('segment').text("a directory's name"),
+    kind: oneOf(gap.field('kind'), ['missing', 'overlap']),
+    first: gap.field('first').u64(),
+    last: gap.field('last').u64(),
+    after: gap.field('after').text('a path'),
+    before: gap.field('before').text('a path'),
+  };
+}
+
+function readStretches(list: JsonNode): Stretch[] {
+  return [...list.elements('an array of offsets')].map(readStretch);
+}
+
+function readStretch(range: JsonNode): Stretch {
+  const first = range.object('offsets, an object').field('first').u64();
+  return { first, last: range.field('last').u64() };
+}
+
+function readRange(range: JsonNode): HeldRange {
+  const { first, last } = readStretch(range);
+  return {
+    first,
+    last,
+    records: readNumber(range.field('records')),
+    bytes: readNumber(range.field('bytes')),
+    sha256: range.field('sha256').text('a SHA-256 digest'),
+    ...(range.has('checksums') && { checksums: range.field('checksums').text('base64') }),
+  };
+}
+
+function scannedFiles(
+  nodes: readonly JsonNode[],
+  files: readonly ComparedFile[],
+  ranges: readonly HeldRange[],
+  seal: Seal | null,
+): ScannedLogFile[] {
+  let bytesBefore = 0;
+  return files.map((file, at): ScannedLogFile => {
+    const { baseOffset, size, records, valid, firstOutOfSequencePosition: other } = file;
+    const { logicalBytes = valid, firstUnreadablePosition } = file;
+    const node = itemAt(nodes, at);
+    const classification = oneOf(node.field('classification'), TAIL_CLASSES);
+    const end = baseOffset + BigInt(records);
+    const isWhole = seal === null || seal.endOffset >= end;
+    const recordsBelowEnd = isWhole ? records : Math.max(0, Number(seal.endOffset - baseOffset));
+    const bytesBelowEnd = isWhole
+      ? logicalBytes
+      : nearestTo(
+          Number(seal.byteSize) - bytesBefore,
+          sizeWithin(ranges, baseOffset, seal.endOffset),
+        );
+    bytesBefore += bytesBelowEnd;
+    return {
+      name: fileStem(baseOffset) + LOG_SUFFIX,
+      baseOffset,
+      sizeBytes: size,
+      records,
+      validBytes: valid,
+      recordsBelowEnd,
+      // Where in a file of batches the end lies, an inventory does not tell.
+      bytesBelowEnd: file.logicalBytes === undefined ? bytesBelowEnd : valid,
+      format: file.logicalBytes === undefined ? 'record' : 'batch',
+      logicalBytes,
+      logicalBytesBelowEnd: bytesBelowEnd,
+      ...(firstUnreadablePosition !== undefined && { firstUnreadablePosition }),
+      classification,
+      framesBeyond: readNumber(node.field('frames_beyond')),
+      ...(other !== undefined && { firstOutOfSequencePosition: other }),
+    };
+  });
+}
+
+/** A copy is taken to fit its seal unless its ranges show otherwise; the judge tells that this is not known. */
+function nearestTo(bytes: number, { least, most }: SizeBounds): number {
+  return Math.min(Math.max(bytes, least), most);
+}

@@ -1,0 +1,12 @@
+import type { JobKind } from '../runtime/jobs.js';
+import type { CopiesToInventory, InventoriedCopy } from './inventory-copies.js';
+
+/** Reads the copies of one segment for an inventory, by their directories. */
+export const inventoryJob: JobKind<CopiesToInventory, readonly InventoriedCopy[]> = {
+  name: 'inventory',
+  abreast: 8,
+  load: async () => {
+    const { inventoryCopiesSteps } = await import('./inventory-copies.js');
+    return inventoryCopiesSteps;
+  },
+};

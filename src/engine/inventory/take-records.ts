@@ -1,0 +1,65 @@
+import { itemAt } from '../../basics/lists.js';
+import type { Disk } from '../../disk/disk.js';
+import type { RangeRule } from '../../policy/model/held-range.js';
+import { RootListing } from '../copies/root-listing.js';
+import type { RootOptions } from '../copies/root-listing.js';
+import { emptyRoots } from '../cluster/empty-roots.js';
+import { checkNodeRoots, type NodeRoot } from '../cluster/nodes.js';
+import type { JobRunner } from '../runtime/jobs.js';
+import type { Problem } from '../runtime/problem.js';
+import type { Progress } from '../runtime/progress.js';
+import { ReadAhead } from './read-ahead.js';
+import type { InventoryLine } from './inventory-copies.js';
+import { unreadCopy } from './inventory-copies.js';
+import { ANY_FORMAT } from './take-inventory.js';
+
+/** Of each node first its name, then its copies, and at last what was wrong with the listing. */
+export type RecordsPart =
+  | { readonly kind: 'node'; readonly node: NodeRoot }
+  | { readonly kind: 'copy'; readonly copy: InventoryLine }
+  | {
+      readonly kind: 'node_end';
+      readonly isEmpty: boolean;
+      readonly complete: boolean;
+      readonly errors: readonly Problem[];
+    };
+
+export interface RecordsOptions extends RootOptions {
+  readonly rule: RangeRule;
+  readonly progress?: Progress | undefined;
+}
+
+/**
+ * Reads the copies in each node's log root, and tells of each what comparing it asks: no copy is held once it is
+ * handed on. What cannot be read is told beside it and stops nothing.
+ *
+ * @throws {InvalidInputError} for a node given twice, and for a root that is missing or under two names.
+ */
+export async function* takeRecords(
+  disk: Disk,
+  nodes: readonly NodeRoot[],
+  options: RecordsOptions,
+  runner: JobRunner,
+): AsyncGenerator<RecordsPart, void> {
+  checkNodeRoots(disk, nodes, { ...ANY_FORMAT, onlyLooks: true });
+  const listings: RootListing[] = [];
+  for (const node of nodes) {
+    listings.push(await RootListing.of(disk, node.root, options, options.progress));
+  }
+  const ahead = new ReadAhead(disk, listings);
+  for (const [at, node] of nodes.entries()) {
+    yield { kind: 'node', node };
+    const listing = itemAt(listings, at);
+    for await (const copy of ahead.copiesOf(at, options.rule, runner)) yield { kind: 'copy', copy };
+    for (const segment of listing.segments()) {
+      if (!listing.obstacleOf(segment)) continue;
+      yield { kind: 'copy', copy: { segment, shard: null, ...unreadCopy([]) } };
+    }
+    yield {
+      kind: 'node_end',
+      isEmpty: emptyRoots(disk, [node]).length > 0,
+      complete: listing.complete,
+      errors: listing.problems,
+    };
+  }
+}

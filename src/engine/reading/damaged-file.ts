@@ -1,0 +1,50 @@
+import type { Steps } from '../../basics/steps.js';
+import type { FrameKernel } from '../../format/kernel/frame-kernel.js';
+import type { ByteSource } from '../../format/scan/byte-source.js';
+import { beyondOf } from '../../format/scan/read-log-file.js';
+import type { FoundFrame } from '../../format/scan/resync.js';
+import { sumFrames } from '../../format/scan/resync.js';
+import { integrityVerdict } from '../../format/scan/tail.js';
+import type { FileFacts } from '../../policy/findings/file-facts.js';
+import type { ScannedRuns } from '../../policy/runs/scan-runs.js';
+import type { DamageView } from './damage-view.js';
+import { readDamageView } from './damage-view.js';
+import type { FileMap } from './file-map.js';
+import { FileMapBuilder } from './file-map.js';
+
+/** A damaged file as a report shows it. */
+export interface DamagedFile extends Pick<
+  FileFacts,
+  'path' | 'baseOffset' | 'classification' | 'integrity' | 'beyond'
+> {
+  readonly map?: FileMap;
+  readonly hex?: DamageView;
+}
+
+/** Draws a damaged file from what a scan found in it. Yields the position reached, where it has to search. */
+export function* drawDamage(
+  source: ByteSource,
+  kernel: FrameKernel,
+  path: string,
+  { stored, view, runs }: ScannedRuns,
+): Steps<DamagedFile> {
+  const { validBytes, halt, tail, classification, state } = stored;
+  const map = new FileMapBuilder(source.size, validBytes);
+  const onFrame = (frame: FoundFrame): void => map.recoverable(frame);
+  const finds = runs.flatMap((run) =>
+    run.position > validBytes ? { ...run, offset: run.firstOffset } : [],
+  );
+  // Runs tell positions in the file, and frames, only where that is its own view.
+  const beyond = yield* view === source
+    ? sumFrames(finds, state.nextOffset, onFrame)
+    : beyondOf(source, kernel, stored, onFrame);
+  return {
+    path,
+    baseOffset: state.baseOffset,
+    classification,
+    integrity: integrityVerdict(halt, tail, false, false),
+    beyond: view === source ? { ...beyond, frames: beyond.records } : beyond,
+    map: map.finish(classification, source),
+    hex: readDamageView(source, validBytes),
+  };
+}

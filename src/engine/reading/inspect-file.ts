@@ -1,0 +1,131 @@
+import { dirname } from 'node:path';
+import type { Steps } from '../../basics/steps.js';
+import type { Disk } from '../../disk/disk.js';
+import type { FileSource } from '../../disk/file-source.js';
+import { withFileSteps } from '../../disk/file-source.js';
+import { StorageError } from '../../errors.js';
+import type { Rules } from '../../format/frame-format.js';
+import { FRAME_HEADER_BYTES } from '../../format/frame/frame.js';
+import { FilledRecords } from '../../format/healing/filled-records.js';
+import type { FrameKernel } from '../../format/kernel/frame-kernel.js';
+import { withKernel } from '../../format/kernel/kernel-pool.js';
+import { reaching } from '../../format/scan/walk.js';
+import { beyondOf } from '../../format/scan/read-log-file.js';
+import type { FileFacts } from '../../policy/findings/file-facts.js';
+import { rulesAround } from '../copies/root-release.js';
+import type { DamageView } from './damage-view.js';
+import { readDamageView } from './damage-view.js';
+import { examineFile } from './examine-file.js';
+import type { FileMap } from './file-map.js';
+import { FileMapBuilder } from './file-map.js';
+import type { FileTarget } from '../copies/file-targets.js';
+import type { Problem } from '../runtime/problem.js';
+import { isDamage } from '../../format/scan/tail.js';
+
+/** The node's verdict on one file, and beside it what the bytes still hold, with the pictures that were asked for. */
+export interface FileReport extends FileFacts {
+  readonly map?: FileMap;
+  readonly hex?: DamageView;
+}
+
+export interface InspectFileOptions {
+  /** Whose rules count; default: the newest that the log root gives away. */
+  readonly rules?: Rules | undefined;
+  /** Preallocation size that the node runs with, in bytes; 0 for none. */
+  readonly preallocBytes: number;
+  /** Add the picture of the file. */
+  readonly map?: boolean;
+  /** Add the bytes around the damage. */
+  readonly hex?: boolean;
+}
+
+export interface InspectedFile {
+  readonly report: FileReport;
+  /** What went wrong beside the file: its sidecar could not be read. */
+  readonly problems: readonly Problem[];
+}
+
+/**
+ * Looks at one file as a node's recovery does, and behind the damage. Changes nothing. Yields the
+ * position reached, now and then.
+ *
+ * @throws StorageError if the file cannot be read, or (`ECHANGED`) if it was written to meanwhile and
+ *   what was seen is no sound base for calling it damaged.
+ */
+export function inspectFileSteps(
+  disk: Disk,
+  target: FileTarget,
+  options: InspectFileOptions,
+): Steps<InspectedFile> {
+  return withFileSteps(disk, target.path, (source) =>
+    withKernel(function* (kernel) {
+      const byRules = (rules: Rules) =>
+        inspectSource(disk, source, kernel, target, { ...options, rules });
+      const olderReading = yield* byRules('older');
+      if (!rulesMayDiffer(olderReading.report)) return olderReading;
+      const newerReading = yield* reaching(byRules('newer'), () => source.size);
+      const isNewer = (options.rules ?? rulesAround(disk, dirname(target.path))) === 'newer';
+      return isNewer
+        ? withOther(newerReading, olderReading.report, 'older')
+        : withOther(olderReading, newerReading.report, 'newer');
+    }),
+  );
+}
+
+/** Releases differ on records that do not parse or are out of place, and on tails of less than a header. */
+function rulesMayDiffer({ batches, halt, offsets, integrity, tail }: FileReport): boolean {
+  const isShortTail = integrity !== null && tail.writtenBytes < FRAME_HEADER_BYTES;
+  return batches === 0 && (halt === 'bad_payload' || offsets.outOfSequence > 0 || isShortTail);
+}
+
+function withOther(file: InspectedFile, other: FileReport, rules: Rules): InspectedFile {
+  const { halt, classification, action, records, validBytes } = other;
+  if (classification === file.report.classification && validBytes === file.report.validBytes)
+    return file;
+  return {
+    ...file,
+    report: {
+      ...file.report,
+      otherRules: { rules, halt, classification, action, records, validBytes },
+    },
+  };
+}
+
+function* inspectSource(
+  disk: Disk,
+  source: FileSource,
+  kernel: FrameKernel,
+  target: FileTarget,
+  options: InspectFileOptions,
+): Steps<InspectedFile> {
+  const filled = new FilledRecords();
+  const newMap = (validBytes: number) =>
+    options.map === true ? new FileMapBuilder(source.size, validBytes) : null;
+  let map: FileMapBuilder | null | undefined;
+  const { facts, problems } = yield* examineFile(disk, source, kernel, target, {
+    rules: options.rules,
+    preallocates: options.preallocBytes > 0,
+    listeners: { filled },
+    lookBehind: (reading) => {
+      map = newMap(reading.validBytes);
+      return beyondOf(source, kernel, reading, (frame) => map?.recoverable(frame));
+    },
+  });
+  const { classification, validBytes, index, manifest } = facts;
+  const isDamaged = isDamage(classification);
+  const hasBadSidecar =
+    index.status === 'bad' || index.status === 'stale' || manifest.status === 'bad';
+  if ((isDamaged || hasBadSidecar) && source.changed()) throw changed(target.path);
+  map ??= newMap(validBytes);
+  const report: FileReport = Object.assign(facts, {
+    ...(filled.stretches.length > 0 && { filled: filled.stretches }),
+    ...(map && { map: map.finish(classification, source) }),
+    ...(options.hex === true && isDamaged && { hex: readDamageView(source, validBytes) }),
+  });
+  return { report, problems };
+}
+
+function changed(path: string): StorageError {
+  const message = `${path} was written to while it was read: stop the node, or look at a copy of the file`;
+  return new StorageError('ECHANGED', path, message);
+}

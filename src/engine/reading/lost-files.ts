@@ -1,0 +1,38 @@
+import { basename } from 'node:path';
+import { larger } from '../../basics/bigints.js';
+import type { Disk } from '../../disk/disk.js';
+import { readSmallFile } from '../../disk/file-source.js';
+import { FORMATS } from '../../format/frame-format.js';
+import { parseCopyFileName } from '../../format/layout/names.js';
+import { endNamedBy } from '../../format/sidecar/named-end.js';
+import type { CopyFiles } from '../copies/copy-files.js';
+import { isWithoutLog } from '../copies/copy-files.js';
+import { orProblem } from '../runtime/problem.js';
+import { endInManifest } from './check-manifest.js';
+import type { ReadFile } from './read-in-step.js';
+
+const MOST_SIDECAR_BYTES = 64 * 1024 * 1024;
+
+/** Behind the last record that the sidecars of log files tell of which are gone themselves; `null` if they tell of none. */
+function endOfLostFiles(disk: Disk, { problems }: CopyFiles): bigint | null {
+  const ends = problems.filter(isWithoutLog).flatMap(({ path }) => {
+    const { kind, baseOffset = null } = parseCopyFileName(basename(path)) ?? {};
+    const bytes = orProblem(path, [], () => readSmallFile(disk, path, MOST_SIDECAR_BYTES));
+    if (!bytes || baseOffset === null) return [];
+    const end =
+      kind === 'manifest'
+        ? endInManifest(bytes, { baseOffset, records: 0 }, 0)
+        : endNamedBy(bytes, baseOffset, 0, FORMATS.batch.leastRecordBytes);
+    return end ?? [];
+  });
+  return ends.length === 0 ? null : ends.reduce(larger);
+}
+
+/** The last file of a copy, which ends before what such sidecars tell. */
+export function withLostFiles(disk: Disk, listing: CopyFiles, last: ReadFile): ReadFile {
+  const namedEnd = endOfLostFiles(disk, listing);
+  const ownEnd = last.file.namedEnd ?? last.scanned.baseOffset + BigInt(last.scanned.records);
+  return namedEnd !== null && namedEnd > ownEnd
+    ? { ...last, file: { ...last.file, namedEnd } }
+    : last;
+}

@@ -1,0 +1,82 @@
+import type { Disk } from '../../disk/disk.js';
+import { FileSource } from '../../disk/file-source.js';
+import { StorageError } from '../../errors.js';
+import { recordsIn, FORMATS } from '../../format/frame-format.js';
+import { BufferedSource } from '../../format/scan/buffered-source.js';
+import type { ByteSource } from '../../format/scan/byte-source.js';
+import type { CatalogueFile } from '../../policy/runs/catalogue.js';
+import type { FileBytes, KnownSource } from '../../policy/runs/run-cursor.js';
+
+const OPEN_AT_MOST = 64;
+
+/** Reads ahead where that can be done: what lies behind the bytes that are asked for may not be readable. */
+function readingAhead(file: ByteSource): ByteSource {
+  const ahead = new BufferedSource(file);
+  return {
+    size: file.size,
+    readInto: (target, position) => {
+      try {
+        ahead.readInto(target, position);
+      } catch (error) {
+        if (!(error instanceof StorageError)) throw error;
+        file.readInto(target, position);
+      }
+    },
+  };
+}
+
+type KnownFile = Pick<CatalogueFile, 'path' | 'format' | 'baseOffset' | 'sizeBytes' | 'likeness'>;
+
+/** Files that are looked into once more: each is opened when that happens, and whoever has waited longest is closed. */
+export class OpenFiles {
+  readonly #disk: Disk;
+  readonly #open = new Map<string, { readonly file: FileSource; readonly bytes: ByteSource }>();
+
+  constructor(disk: Disk) {
+    this.#disk = disk;
+  }
+
+  /** The records of files that were read before, as record frames, by the files' numbers. */
+  of(files: ReadonlyMap<number, KnownFile>): FileBytes {
+    return (number) => {
+      const file = files.get(number);
+      if (!file) throw new RangeError(`no file ${number} was read`);
+      return this.sourceOf(file);
+    };
+  }
+
+  sourceOf(file: KnownFile): KnownSource {
+    const { sizeBytes: size, likeness = null } = file;
+    return {
+      size,
+      likeness,
+      readInto: (target, position) => this.#bytesOf(file).readInto(target, position),
+    };
+  }
+
+  close(): void {
+    for (const { file } of this.#open.values()) file.close();
+    this.#open.clear();
+  }
+
+  #bytesOf({ path, format, baseOffset }: KnownFile): ByteSource {
+    const handle = this.#open.get(path);
+    if (handle) {
+      if (this.#open.size > OPEN_AT_MOST / 2) {
+        this.#open.delete(path);
+        this.#open.set(path, handle);
+      }
+      return handle.bytes;
+    }
+    const [oldest] = this.#open;
+    if (oldest && this.#open.size >= OPEN_AT_MOST) {
+      oldest[1].file.close();
+      this.#open.delete(oldest[0]);
+    }
+    const file = FileSource.open(this.#disk, path);
+    const view = recordsIn(file, baseOffset, FORMATS[format ?? 'record']);
+    const bytes = view === file ? readingAhead(file) : view;
+    this.#open.set(path, { file, bytes });
+    return bytes;
+  }
+}

@@ -1,0 +1,193 @@
+import { itemAt } from '../../basics/lists.js';
+import type { Steps } from '../../basics/steps.js';
+import type { Disk } from '../../disk/disk.js';
+import { StorageError } from '../../errors.js';
+import { isDamage } from '../../format/scan/tail.js';
+import { reaching } from '../../format/scan/walk.js';
+import { hasFalseFrames } from '../../policy/model/copy-holding.js';
+import type { Digests } from '../../policy/digests/digests.js';
+import { allWithout, joined } from '../../policy/common/offset-ranges.js';
+import { stretchOf } from '../../policy/model/outline.js';
+import type { Run } from '../../policy/runs/catalogue.js';
+import { verifyRuns } from '../../policy/membership/verify-runs.js';
+import { firstTimestampOf, writtenBehind } from '../../policy/runs/catalogue.js';
+import { requireChangeable } from '../copies/copy-directory.js';
+import type { CopyFiles, EarlyListing } from '../copies/copy-files.js';
+import { listCopyFiles } from '../copies/copy-files.js';
+import { logRootOfCopy } from '../copies/log-root.js';
+import type { Problem } from '../runtime/problem.js';
+import { orProblem } from '../runtime/problem.js';
+import { withLostFiles } from './lost-files.js';
+import type { OpenFiles } from './open-files.js';
+import type { FrameListener } from './read-copy-file.js';
+import type { AskedFile, InStepOptions, ReadFile } from './read-in-step.js';
+import { readInStep } from './read-in-step.js';
+import { TolerantSource } from '../../format/scan/tolerant-source.js';
+import type { ByteSource } from '../../format/scan/byte-source.js';
+
+export interface CopiesToRead extends InStepOptions {
+  /** Their directories. */
+  readonly paths: readonly string[];
+  /** What was in them when the job was queued, as far as they were listed then. */
+  readonly early?: readonly (EarlyListing | null)[] | undefined;
+  /** Leave out the digests, which only a comparison needs. */
+  readonly undigested?: boolean;
+  /** Sees the good frames of the first copy's files on the way; a file begins anew where they were another's. */
+  readonly onFrames?: FrameListener;
+}
+
+/** One copy as its files were read. */
+export interface ReadCopy {
+  readonly path: string;
+  /** `null` if it cannot be listed. */
+  readonly listing: CopyFiles | null;
+  readonly files: ReadFile[];
+  /** Why it, or some of its files, could not be read. */
+  readonly failures: Problem[];
+}
+
+/** The copies of one segment that were read together. */
+export interface CopiesRead {
+  readonly copies: readonly ReadCopy[];
+  /** By the numbers that runs have. */
+  readonly files: ReadonlyMap<number, ReadFile['file']>;
+}
+
+/**
+ * Reads the copies of a segment, once for every question about them. Yields how many bytes were read, now and then. What cannot
+ * be read stops nothing else.
+ */
+export function* readCopiesSteps(
+  disk: Disk,
+  { paths, early = [], undigested = false, onFrames, ...options }: CopiesToRead,
+): Steps<CopiesRead> {
+  const copies = listCopies(disk, paths, early);
+  const files = new Map<number, ReadFile['file']>();
+  let doneBytes = 0;
+  for (let at = 0; ; at++) {
+    const requests = copies.flatMap((copy, place): AskedFile[] => {
+      const file = copy.listing?.logFiles[at];
+      if (!file) return [];
+      const number = at * copies.length + place;
+      const onRead = (reading: ReadFile): void => {
+        const { listing } = copy;
+        copy.files.push(
+          listing?.logFiles.at(-1) === file ? withLostFiles(disk, listing, reading) : reading,
+        );
+        files.set(number, reading.file);
+      };
+      const before = undigested ? 'none' : (copy.files.at(-1)?.digests?.records ?? null);
+      return [
+        {
+          ...file,
+          number,
+          before,
+          onFrames: (place === 0 && onFrames) || null,
+          onRead,
+          onFailed: (problem) => copy.failures.push(problem),
+        },
+      ];
+    });
+    if (requests.length === 0) return { copies, files };
+    const bytesBefore = doneBytes;
+    doneBytes += yield* reaching(
+      readInStep(disk, requests, options),
+      (bytes) => bytesBefore + bytes,
+    );
+  }
+}
+
+function listCopies(
+  disk: Disk,
+  paths: readonly string[],
+  early: readonly (EarlyListing | null)[],
+): ReadCopy[] {
+  const byIdentity = new Map<string, string>();
+  return paths.map((path) => {
+    const failures: Problem[] = [];
+    const listing = orProblem(path, failures, () => {
+      const { identity, mtimeNs } = disk.stat(path);
+      const earlyListing = early.find(
+        (then) => then?.identity === identity && then.mtimeNs === mtimeNs,
+      );
+      const files = listCopyFiles(disk, path, earlyListing?.entries);
+      const other = byIdentity.get(identity) ?? path;
+      byIdentity.set(identity, other);
+      if (other === path) return files;
+      // A link to another node's copy keeps no record that the other one loses.
+      throw new StorageError(
+        'EDUPLICATE',
+        path,
+        `${path}: expected a copy of its own, found the directory of ${other} behind a link`,
+      );
+    });
+    return { path, listing, files: [], failures };
+  });
+}
+
+/** What is whole in a copy. */
+export function runsOf({ files }: ReadCopy): Run[] {
+  return files.flatMap(({ runs }) => runs);
+}
+
+/** What the digests of a copy's records leave out, where its files are not plain. */
+export function flawsOf(
+  copy: ReadCopy,
+  openFiles: OpenFiles,
+): Omit<Digests, 'ranges' | 'doubtful'> {
+  const files = copy.files.map(({ file }) => ({ ...file, source: 0 }));
+  const allRuns = copy.files.flatMap(({ runs }, file) => runs.map((run) => ({ ...run, file })));
+  const { runs } = verifyRuns(
+    { files, runs: allRuns },
+    (file) => sourceOf(itemAt(copy.files, file), openFiles),
+    { seal: null, activeFrom: null },
+  );
+  const firstTimestamp = firstTimestampOf(files);
+  const hasMisplaced = copy.files.some(({ scanned }) => hasFalseFrames(scanned));
+  return {
+    ...(hasMisplaced && {
+      inPlace: joined(
+        runsOf(copy)
+          .filter(({ chain }) => chain)
+          .map(stretchOf),
+      ),
+    }),
+    ...(allRuns.some(({ chain }) => !chain) && {
+      unverified: allWithout(joined(allRuns.map(stretchOf)), joined(runs.map(stretchOf))),
+    }),
+    ...(firstTimestamp !== null && { firstTimestamp }),
+    ...tailOf(
+      copy,
+      runs.filter(({ file }) => file === files.length - 1),
+      openFiles,
+    ),
+  };
+}
+
+function sourceOf({ file, unread }: ReadFile, openFiles: OpenFiles): ByteSource {
+  const source = openFiles.sourceOf(file);
+  return unread ? new TolerantSource(source) : source;
+}
+
+function tailOf(
+  { files }: ReadCopy,
+  runs: readonly Run[],
+  openFiles: OpenFiles,
+): Pick<Digests, 'tail'> {
+  const lastFile = files.at(-1);
+  if (!lastFile || lastFile.file.verdict === 'clean') return {};
+  const { file } = lastFile;
+  const damagedBytes = isDamage(file.verdict)
+    ? writtenBehind(runs, sourceOf(lastFile, openFiles))
+    : 0;
+  return { tail: { sealed: file.sealed, damagedBytes, unfinished: file.unfinished !== null } };
+}
+
+/** Why no command changes a copy that was read, for whoever judges it from afar; `null` if nothing is in the way. */
+export function whyUnchangeable(disk: Disk, { path, listing }: ReadCopy): string | null {
+  const problems: Problem[] = [];
+  orProblem(path, problems, () =>
+    requireChangeable(disk, disk.realPath(logRootOfCopy(path)), path, listing),
+  );
+  return problems[0]?.message ?? null;
+}

@@ -1,0 +1,241 @@
+import type { Steps } from '../../basics/steps.js';
+import type { Disk } from '../../disk/disk.js';
+import { FileSource } from '../../disk/file-source.js';
+import { StorageError, isMediaError } from '../../errors.js';
+import { withKernel } from '../../format/kernel/kernel-pool.js';
+import { TappedSource } from '../../format/scan/tapped-source.js';
+import { TolerantSource } from '../../format/scan/tolerant-source.js';
+import { reaching } from '../../format/scan/walk.js';
+import type { CatalogueFile } from '../../policy/runs/catalogue.js';
+import type { Deviation, Likeness } from '../../policy/runs/likeness.js';
+import { areAlike } from '../../policy/runs/likeness.js';
+import type { LogFile } from '../copies/copy-files.js';
+import { digestOf } from '../quarantine/file-pieces.js';
+import type { Problem } from '../runtime/problem.js';
+import { toProblem } from '../runtime/problem.js';
+import type { FoundIndex } from './check-index.js';
+import { findIndex } from './check-index.js';
+import { findManifest, isBadManifest, endInManifest } from './check-manifest.js';
+import { asItStood } from './live-file.js';
+import type { CopyFileReading, CopyFileToRead } from './read-copy-file.js';
+import { readCopyFile } from './read-copy-file.js';
+import { badSectorsIn } from '../runtime/bad-sectors.js';
+import { sidecarPath } from '../../format/layout/names.js';
+
+export interface FileToRead extends Omit<LogFile, 'baseOffset'> {
+  /** `null` where its name tells none. */
+  readonly baseOffset: bigint | null;
+}
+
+/** A file, and who is told of it. */
+export interface AskedFile
+  extends FileToRead, Pick<CopyFileToRead, 'number' | 'before' | 'onFrames'> {
+  readonly onRead: (file: ReadFile) => void;
+  readonly onFailed: (problem: Problem) => void;
+}
+
+/** Files that are the same share their runs, which have the number of one of them. */
+export interface ReadFile extends Pick<CopyFileReading, 'scanned' | 'runs' | 'digests' | 'damage'> {
+  readonly file: Omit<CatalogueFile, 'source'>;
+  /** The bad sectors in the log file. */
+  readonly unread: Problem | null;
+  /** Why the sidecar index could not be read. */
+  readonly unreadIndex: Problem | null;
+}
+
+export interface InStepOptions {
+  /** The recorded end of their segment, if there is one. */
+  readonly endOffset: bigint | null;
+  /** Their node may be running: a file that it writes to meanwhile is taken as it stood. */
+  readonly live?: boolean;
+  /** Read around blocks that the system fails on. */
+  readonly tolerant?: boolean;
+  /** Make pictures of damaged files. */
+  readonly drawn?: boolean;
+}
+
+interface OpenedFile extends AskedFile {
+  readonly source: FileSource;
+  readonly index: FoundIndex | null;
+  readonly manifest: Uint8Array | null;
+  likeness: (Likeness & { readonly deviations: Deviation[] }) | null;
+}
+
+const MOST_LOOKS_AGAIN = 5;
+/** A file that deviates in more pieces has nothing to do with the other one. */
+const MOST_DEVIATIONS = 16;
+const PIECE_BYTES = 256 * 1024;
+const theirs = Buffer.allocUnsafe(PIECE_BYTES);
+
+/**
+ * Reads files of several copies that may be the same: one is checked and hashed for all that are. Each is opened once, and one
+ * that differs is read a second time. Yields how many bytes were read, now and then. @returns those of all.
+ */
+export function* readInStep(
+  disk: Disk,
+  files: readonly AskedFile[],
+  options: InStepOptions,
+  looks = 0,
+): Steps<number> {
+  const openFiles = files.flatMap((file) => open(disk, file, options) ?? []);
+  const changingFiles: AskedFile[] = [];
+  let doneBytes = 0;
+  try {
+    // The sidecar of the first one is judged; those without one can go with it.
+    let queue = openFiles.toSorted((a, b) => Number(b.indexed) - Number(a.indexed));
+    for (let lead; (lead = queue.shift());) {
+      const { size } = lead.source;
+      const others = queue.filter(mayBeSameAs(lead));
+      const group = [lead];
+      try {
+        const steps = readAndAnswer(disk, lead, others, options);
+        group.push(
+          ...(yield* reaching(steps, (position) => doneBytes + position * (1 + others.length))),
+        );
+      } catch (error) {
+        const problem = toProblem(lead.path, error);
+        if (options.live === true && problem.code === 'ECHANGED' && looks < MOST_LOOKS_AGAIN)
+          changingFiles.push(lead);
+        else lead.onFailed(problem);
+        for (const other of others) other.likeness = null;
+      }
+      doneBytes += size * group.length;
+      queue = queue.filter((file) => !group.includes(file));
+    }
+  } finally {
+    for (const { source } of openFiles) source.close();
+  }
+  if (changingFiles.length > 0)
+    yield* reaching(readInStep(disk, changingFiles, options, looks + 1), () => doneBytes);
+  return doneBytes;
+}
+
+function open(disk: Disk, file: AskedFile, { tolerant = false }: InStepOptions): OpenedFile | null {
+  try {
+    const manifest = findManifest(disk, file, tolerant);
+    const source = FileSource.open(disk, file.path);
+    const index = file.indexed ? findIndex(disk, file.path, source.size) : null;
+    return { ...file, source, index, manifest, likeness: null };
+  } catch (error) {
+    file.onFailed(toProblem(file.path, error));
+    return null;
+  }
+}
+
+function mayBeSameAs(lead: OpenedFile): (other: OpenedFile) => boolean {
+  return ({ baseOffset, source, before, index }) =>
+    baseOffset === lead.baseOffset &&
+    source.size === lead.source.size &&
+    before === lead.before &&
+    (index === null ||
+      (index instanceof Uint8Array &&
+        lead.index instanceof Uint8Array &&
+        Buffer.compare(index, lead.index) === 0));
+}
+
+/** @returns those of the others that turned out to be the same. @throws StorageError of the first one. */
+function* readAndAnswer(
+  disk: Disk,
+  lead: OpenedFile,
+  others: readonly OpenedFile[],
+  { endOffset, live = false, tolerant = false, drawn = false }: InStepOptions,
+): Steps<OpenedFile[]> {
+  const { path, source } = lead;
+  const around = tolerant ? new TolerantSource(source) : null;
+  // One that was read in step before is known against the others already.
+  const followers = lead.likeness ? [] : others.filter(({ likeness }) => !likeness);
+  for (const file of [lead, ...followers])
+    file.likeness ??= { family: lead.number, deviations: [] };
+  const inStep = new TappedSource(
+    around ?? source,
+    followers.length > 0 ? 0 : source.size,
+    (bytes, position) => {
+      for (const follower of followers) follow(follower, bytes, position);
+    },
+  );
+  const onFrames = [lead, ...others].find((file) => file.onFrames)?.onFrames ?? null;
+  const manifested = [lead, ...others].some(({ manifest }) => manifest !== null);
+  let reading: CopyFileReading | null = yield* withKernel((kernel) =>
+    readCopyFile(kernel, inStep, { ...lead, manifested, endOffset, drawn, onFrames }),
+  );
+  yield* inStep.finish();
+  const asRead = reading;
+  if (source.changed()) reading = live ? yield* asItStood(disk, path, reading) : null;
+  // Modification times are coarse, so a write into preallocated space may not have changed them.
+  else if (live && endOffset === null && !lead.sealed && !around?.firstError)
+    reading = (yield* asItStood(disk, path, reading, source)) ?? reading;
+  if (!reading)
+    throw new StorageError(
+      'ECHANGED',
+      path,
+      `${path} was written to while it was read: stop the node, or work on copies of the files`,
+    );
+  const unread = around && around.firstError;
+  const { scanned, readable, runs, digests, damage } = reading;
+  // Positions of runs are those in the file.
+  const isStored = scanned.format === 'record';
+  // Bytes that were never read cannot be vouched for, whatever the checksum says of what stands in for them.
+  if (unread && isStored && runs.some((run) => around.hasHole(run.position, run.bytes)))
+    throw unread;
+  const twins = others.filter(
+    (other) =>
+      !unread &&
+      reading === asRead &&
+      areAlike(lead.likeness, other.likeness, 0, source.size) &&
+      !other.source.changed(),
+  );
+  for (const { path, sealed, index, manifest, likeness, source, onRead } of [lead, ...twins]) {
+    const { size: storedBytes, mtimeNs, identity } = source.opened;
+    const file = {
+      ...readable,
+      path,
+      storedBytes,
+      mtimeNs,
+      identity,
+      sealed,
+      // Views are known to be the same only where all of their files is: a family of their own.
+      likeness: isStored ? likeness : { family: -1 - lead.number, deviations: [] },
+      badIndex: (index !== null && readable.badIndex) || isBadManifest(manifest, reading.manifest),
+      namedEnd:
+        endInManifest(manifest, scanned, scanned.validBytes) ??
+        (index !== null && sealed ? readable.namedEnd : null),
+    };
+    onRead({
+      file,
+      scanned,
+      runs,
+      digests,
+      damage: damage && {
+        ...damage,
+        path,
+        integrity: damage.integrity && { ...damage.integrity, sealed },
+      },
+      unread: around && badSectorsIn(path, around),
+      unreadIndex:
+        index instanceof StorageError && readable.badIndex
+          ? {
+              ...toProblem(sidecarPath(path), index),
+              ...(tolerant && isMediaError(index) && { exitCode: 1 }),
+            }
+          : null,
+    });
+  }
+  return twins;
+}
+
+/** Holds a file against the bytes of the one that is read. */
+function follow(file: OpenedFile, bytes: Uint8Array, position: number): void {
+  try {
+    for (let at = 0; at < bytes.length && file.likeness; at += PIECE_BYTES) {
+      const piece = theirs.subarray(0, Math.min(PIECE_BYTES, bytes.length - at));
+      file.source.readInto(piece, position + at);
+      if (piece.equals(bytes.subarray(at, at + piece.length))) continue;
+      const deviation = { position: position + at, bytes: piece.length, sha256: digestOf(piece) };
+      if (file.likeness.deviations.push(deviation) > MOST_DEVIATIONS) file.likeness = null;
+    }
+  } catch (error) {
+    // It is told when it is that file's turn.
+    if (!(error instanceof StorageError)) throw error;
+    file.likeness = null;
+  }
+}

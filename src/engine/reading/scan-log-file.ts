@@ -1,0 +1,45 @@
+import type { Steps } from '../../basics/steps.js';
+import type { Disk } from '../../disk/disk.js';
+import type { FileSource } from '../../disk/file-source.js';
+import { withFileSteps } from '../../disk/file-source.js';
+import type { FrameKernel } from '../../format/kernel/frame-kernel.js';
+import { withKernel } from '../../format/kernel/kernel-pool.js';
+import type { ByteSource } from '../../format/scan/byte-source.js';
+import type { LogFileReading } from '../../format/scan/read-log-file.js';
+import { beyondOf } from '../../format/scan/read-log-file.js';
+import type { ScannedLogFile } from '../../policy/seal/seal-decision.js';
+
+/** Opens a file, and lends a kernel to read it with. */
+export function withLogFile<T>(
+  disk: Disk,
+  path: string,
+  read: (source: FileSource, kernel: FrameKernel) => Steps<T>,
+): Steps<T> {
+  return withFileSteps(disk, path, (source) => withKernel((kernel) => read(source, kernel)));
+}
+
+/** What a seal is held against, of a file that was read. Yields the position reached behind a tear. */
+export function* scannedOf(
+  source: ByteSource,
+  kernel: FrameKernel,
+  name: string,
+  reading: LogFileReading,
+): Steps<ScannedLogFile> {
+  const { validBytes, logicalBytes, classification, belowEnd } = reading;
+  const { baseOffset, records, firstOutOfSequencePosition } = reading.state;
+  return {
+    name,
+    baseOffset,
+    format: reading.format.name,
+    sizeBytes: source.size,
+    records,
+    validBytes,
+    logicalBytes,
+    recordsBelowEnd: belowEnd.records,
+    bytesBelowEnd: belowEnd.bytes + (belowEnd.lastBatch ? belowEnd.lastBatch.length : 0),
+    logicalBytesBelowEnd: belowEnd.logicalBytes,
+    classification,
+    framesBeyond: classification === 'torn' ? (yield* beyondOf(source, kernel, reading)).frames : 0,
+    ...(firstOutOfSequencePosition !== null && { firstOutOfSequencePosition }),
+  };
+}

@@ -1,0 +1,151 @@
+import { basename } from 'node:path';
+import { sumOf } from '../../basics/lists.js';
+import type { Disk } from '../../disk/disk.js';
+import { Md5 } from '../../format/digest/md5.js';
+import { FORMATS } from '../../format/frame-format.js';
+import { isDamage } from '../../format/scan/tail.js';
+import type {
+  ComparedFile,
+  CopyStatus,
+  UnreadStretch,
+} from '../../policy/model/copy-holding.js';
+import { isDoubtful } from '../../policy/digests/doubtful.js';
+import type { Stretch } from '../../policy/common/offset-ranges.js';
+import { joined, allWithout } from '../../policy/common/offset-ranges.js';
+import { stretchOf } from '../../policy/model/outline.js';
+import type { Run } from '../../policy/runs/catalogue.js';
+import type { FileExtent } from '../../policy/findings/logs/gap.js';
+import { NOT_LOOKED_FOR, extentOf, gapsOf } from '../../policy/findings/logs/gap.js';
+import { isWithoutLog, unfinishedIn } from '../copies/copy-files.js';
+import { readSettled } from '../copies/settled-marker.js';
+import { orProblem } from '../runtime/problem.js';
+import type { CopyReading } from './copy-reading.js';
+import { unreadable } from './copy-reading.js';
+import type { FileDigests } from './digester.js';
+import type { ReadCopy } from './read-copies.js';
+import type { ReadFile } from './read-in-step.js';
+import { isBadSector } from '../runtime/bad-sectors.js';
+
+/** What a copy holds, from its files as they were read with their digests: as an inventory tells it too. */
+export function sumUpCopy(
+  disk: Disk,
+  { path, listing, files: readings, failures }: ReadCopy,
+): CopyReading {
+  const errors = readings.flatMap(({ unread, unreadIndex }) => unread ?? unreadIndex ?? []);
+  const problems = [...failures, ...errors.filter((error) => !isBadSector(error))].slice(0, 1);
+  if (listing && !listing.problems.every(isWithoutLog)) return unreadable(listing.problems);
+  const claim =
+    listing && problems.length === 0
+      ? orProblem(path, problems, () => readSettled(disk, listing))
+      : null;
+  if (!listing || !claim) return unreadable(problems);
+
+  const files = readings.map(comparedFile);
+  const damaged = readings.flatMap(({ damage }) => damage ?? []);
+  const last = readings.at(-1);
+  const filled = joined(readings.flatMap(({ file }) => file.filled));
+  const behindDamage = readings.flatMap((file) => behindDamageIn(file, file === last));
+  const isUnfinished =
+    last?.file.unfinished === 'dropped' &&
+    !last.file.sealed &&
+    ['ok', 'empty'].includes(statusOf(readings.slice(0, -1)));
+  const holding = {
+    status: statusOf(readings),
+    fenced: listing.fenced,
+    records: sumOf(readings, ({ scanned }) => scanned.records),
+    bytes: sumOf(readings, ({ scanned }) => scanned.logicalBytes),
+    firstOffset: files[0]?.baseOffset ?? null,
+    nextOffset: last ? nextOffsetOf(last) : null,
+    gaps: gapsOf(basename(path), readings.map(extentOfFile)),
+    digest: (last ? digestsOf(last).records.copy() : new Md5()).digest(),
+    trailing: sumOf(readings, (file) => digestsOf(file).trailing),
+    files,
+    ...(filled.length > 0 && { filled }),
+    ...(isUnfinished && { unfinishedWrite: true as const }),
+    ...(behindDamage.length > 0 && { behindDamage }),
+  };
+  return {
+    holding,
+    problems: [...listing.problems, ...errors],
+    scanned: readings.map(({ scanned }) => scanned),
+    ...claim,
+    ...(damaged.length > 0 && { damaged }),
+    ...unfinishedIn(listing),
+  };
+}
+
+/** A sidecar that is bad must not hide a later file's damage: it costs no record. */
+function statusOf(files: readonly ReadFile[]): Exclude<CopyStatus, 'missing' | 'unreadable'> {
+  const damage = files.map(({ scanned }) => scanned.classification).find(isDamage);
+  if (damage) return damage;
+  if (files.length === 0) return 'empty';
+  return files.some(({ file }) => file.badIndex) ? 'bad_index' : 'ok';
+}
+
+function comparedFile(reading: ReadFile): ComparedFile {
+  const {
+    baseOffset,
+    sizeBytes,
+    records,
+    validBytes,
+    format,
+    logicalBytes,
+    firstOutOfSequencePosition,
+    firstUnreadablePosition,
+  } = reading.scanned;
+  const { namedEnd } = reading.file;
+  return {
+    baseOffset,
+    size: sizeBytes,
+    md5: digestsOf(reading).md5,
+    records,
+    valid: validBytes,
+    ...(!FORMATS[format].countsBySize && { logicalBytes }),
+    ...(firstOutOfSequencePosition !== undefined && { firstOutOfSequencePosition }),
+    ...(firstUnreadablePosition !== undefined && { firstUnreadablePosition }),
+    ...(namedEnd !== null && { namedEnd }),
+  };
+}
+
+function digestsOf({ digests }: ReadFile): FileDigests {
+  if (!digests) throw new RangeError('a copy was read without its digests');
+  return digests;
+}
+
+function nextOffsetOf({ scanned }: ReadFile): bigint {
+  return scanned.baseOffset + BigInt(scanned.records);
+}
+
+function extentOfFile(reading: ReadFile): FileExtent {
+  const { baseOffset, sizeBytes: fileBytes, validBytes, format, classification } = reading.scanned;
+  const beyond = isDamage(classification) ? NOT_LOOKED_FOR : null;
+  return extentOf({
+    path: reading.file.path,
+    baseOffset,
+    nextOffset: nextOffsetOf(reading),
+    fileBytes,
+    validBytes,
+    format,
+    beyond,
+  });
+}
+
+function behindDamageIn(reading: ReadFile, isLast: boolean): UnreadStretch[] {
+  const { file, scanned, runs } = reading;
+  // Of its log, a node recovers the last file alone.
+  const discarded = isLast && scanned.classification === 'torn' && !file.sealed;
+  return [false, true].flatMap((doubtful) => {
+    const group = runs.filter((run) => isDoubtful(run, file.sizeBytes) === doubtful);
+    return foundFrom(nextOffsetOf(reading), group).map((stretch) => ({
+      ...stretch,
+      discarded,
+      doubtful,
+    }));
+  });
+}
+
+/** Offsets of the records that were only found behind damage, from one on. */
+function foundFrom(next: bigint, runs: readonly Run[]): Stretch[] {
+  const finds = joined(runs.filter(({ chain }) => !chain).map(stretchOf));
+  return allWithout(finds, [{ first: 0n, last: next - 1n }]);
+}

@@ -1,0 +1,112 @@
+import { createHash } from 'node:crypto';
+import { basename } from 'node:path';
+import type { Steps } from '../../basics/steps.js';
+import type { Disk } from '../../disk/disk.js';
+import { createForOwner, writeFully } from '../../disk/durable.js';
+import { withFileSteps } from '../../disk/file-source.js';
+import { RefusedError, StorageError } from '../../errors.js';
+import { FORMATS, recordsIn, storedAs } from '../../format/frame-format.js';
+import type { FormatName } from '../../format/frame-format.js';
+import { filledFrames } from '../../format/healing/filled-record.js';
+import { parseLogName } from '../../format/layout/names.js';
+import { readLogFile } from '../../format/scan/read-log-file.js';
+import { reaching } from '../../format/scan/walk.js';
+import { FileContent } from '../../format/sidecar/file-manifest.js';
+import { DEFAULT_INDEX_INTERVAL, SidecarBuilder } from '../../format/sidecar/sidecar.js';
+import type { MendFile, MendPiece } from '../../policy/model/repair-plan.js';
+import type { Digested } from '../quarantine/file-pieces.js';
+import { withWholePieces } from '../quarantine/whole-pieces.js';
+import { withLogFile } from '../reading/scan-log-file.js';
+
+/** What a log file was found to hold, read whole from the disk. */
+export interface VerifiedFile extends Digested {
+  /** The index that it is due. */
+  readonly sidecar: Uint8Array;
+  /** The manifest that it is due, where nodes keep them. */
+  readonly manifest: Uint8Array;
+}
+
+/**
+ * Writes a log file from its pieces, makes it durable, and reads it back from the disk. Yields the bytes of each
+ * step: those written, then those read.
+ *
+ * @param path a name that is not taken.
+ * @param standsFor the one that it is to have later, whose owner and permissions it gets.
+ * @throws RefusedError `EOUTDATED` if what the pieces bring is not what was planned; StorageError.
+ */
+export function* writeLogFileSteps(
+  disk: Disk,
+  path: string,
+  standsFor: string,
+  file: MendFile,
+): Steps<VerifiedFile> {
+  const fileHash = createHash('sha256');
+  const fd = createForOwner(disk, path, standsFor);
+  try {
+    let at = 0;
+    for (const piece of file.pieces) {
+      for (const bytes of bytesOf(disk, piece, file.format)) {
+        writeFully(disk, fd, bytes, at);
+        fileHash.update(bytes);
+        at += bytes.length;
+        yield bytes.length;
+      }
+    }
+    disk.sync(fd);
+  } finally {
+    disk.close(fd);
+  }
+  const verification = yield* verifyLogFileSteps(disk, path, file);
+  if (verification.sha256 === fileHash.digest('hex')) return verification;
+  throw new StorageError('EIO', path, `${path} was not read back as it was written`);
+}
+
+function bytesOf(disk: Disk, piece: MendPiece, format: FormatName): Iterable<Uint8Array> {
+  if (piece.kind !== 'range')
+    return FORMATS[format].pack(piece.kind === 'bytes' ? [piece.bytes] : filledFrames(piece));
+  return withFileSteps(withWholePieces(disk), piece.path, function* (source) {
+    yield* storedAs(format, recordsIn(source, parseLogName(basename(piece.path))), piece);
+  });
+}
+
+/**
+ * Reads a log file as a node does and holds it against the plan: its frames and nothing else, as many as
+ * there have to be. Yields the bytes that were read.
+ *
+ * @throws RefusedError `EOUTDATED` if it is anything else; StorageError.
+ */
+export function* verifyLogFileSteps(
+  disk: Disk,
+  path: string,
+  { baseOffset, bytes, records }: Pick<MendFile, 'baseOffset' | 'bytes' | 'records'>,
+): Steps<VerifiedFile> {
+  const hash = createHash('sha256');
+  const sidecar = new SidecarBuilder(DEFAULT_INDEX_INTERVAL);
+  const content = new FileContent();
+  const onValidBytes = (valid: Uint8Array): void => void hash.update(valid);
+  const options = { baseOffset, parse: true, sidecar, content, onValidBytes };
+  const steps = withLogFile(disk, path, (source, kernel) => readLogFile(source, kernel, options));
+  let lastPosition = 0;
+  const { validBytes, logicalBytes, classification, state, tail } = yield* reaching(
+    steps,
+    (position) => {
+      const stepBytes = position - lastPosition;
+      lastPosition = position;
+      return stepBytes;
+    },
+  );
+  const size = validBytes + tail.trailingBytes;
+  if (classification === 'clean' && logicalBytes === bytes && state.records === records) {
+    return {
+      bytes: size,
+      sha256: hash.digest('hex'),
+      sidecar: sidecar.bytes(),
+      manifest: content.manifest(size),
+    };
+  }
+  const contents = `${state.records} records in ${validBytes} of ${size} bytes`;
+  throw new RefusedError(
+    'EOUTDATED',
+    `${path}: expected ${records} records in ${bytes} bytes, found ${contents}: something changed since it was planned`,
+  );
+}

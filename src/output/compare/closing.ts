@@ -1,0 +1,150 @@
+import { sumOf, addTo } from '../../basics/lists.js';
+import type { ComparisonEnd } from '../../operations/compare/compare.js';
+import { notKnownSentences } from '../../policy/findings/segments/not-known.js';
+import type { CompareVerdict, ComparedSegment } from '../../policy/model/compare-verdict.js';
+import { COMPARE_VERDICTS, passes } from '../../policy/model/compare-verdict.js';
+import { gapText } from '../../policy/findings/logs/gap.js';
+import { breakdown, paragraph } from '../prose.js';
+import { safeText } from '../safe-text.js';
+import type { Style } from '../style.js';
+import { count, number, offsetsText, sentenceList, firstOf } from '../words.js';
+
+/** Of a list so many names are shown to a person; a program gets all. */
+const SHOWN_NAMES = 10;
+
+/** What the lines below the tables tell of the segments, which are not kept themselves. */
+export class SegmentNotes {
+  readonly nodes = new Set<string>();
+  readonly gaps: string[] = [];
+  readonly differences: string[] = [];
+  /** Names of segments, by the node that has a stray copy, and by the replica that was not given. */
+  readonly strays = new Map<string, string[]>();
+  readonly missing = new Map<string, string[]>();
+  /** Segments whose copies agree on records that are not the recorded ones. */
+  offSeal = 0;
+  wantsSettling = false;
+  /** Active segments whose copies differ in length, as they do while nodes write. */
+  activeLagging = 0;
+
+  add(comparison: ComparedSegment): void {
+    const { segment, copies, stray, notSupplied, verdict, offSeal, seal } = comparison;
+    const nodesByGap = new Map<string, string[]>();
+    for (const [node, { gaps }] of copies) {
+      this.nodes.add(node);
+      for (const gap of gaps) addTo(nodesByGap, safeText(gapText(gap)), node);
+    }
+    for (const [text, nodes] of nodesByGap) {
+      this.gaps.push(`${safeText(segment)}: ${text} In ${safeText(nodes.join(', '))}.`);
+    }
+    this.differences.push(...differsText(comparison));
+    for (const node of stray) addTo(this.strays, node, segment);
+    for (const node of notSupplied) addTo(this.missing, node, segment);
+    if (verdict === 'lagging' && comparison.control?.state === 'active') this.activeLagging++;
+    if (passes(verdict) && offSeal.length > 0) this.offSeal++;
+    if (seal && seal.goodAfterSettle.length > 0) this.wantsSettling = true;
+  }
+}
+
+const BY_RANGES = 'Inventories tell of whole ranges: not every record in them need differ.';
+
+/** What the verdicts alone do not say: each thing once, with the segments that it is true of. */
+export function compareRemarks(
+  { skipped, summary, takenAt, notKnown }: ComparisonEnd,
+  { gaps, differences, strays, missing, activeLagging }: SegmentNotes,
+): string[] {
+  const withoutNodes = skipped.filter(({ reason }) => reason === 'replica_not_supplied');
+  const foreign = skipped.filter(({ reason }) => reason === 'foreign_id');
+  const namesOf = (list: typeof skipped): string => names(list.map(({ segment }) => segment));
+  const lines = [
+    ...gaps,
+    ...differences,
+    ...(takenAt !== null && differences.length > 0 ? [BY_RANGES] : []),
+    ...notKnownSentences(notKnown).map(safeText),
+    ...[...strays].map(
+      ([node, ids]) =>
+        `${safeText(node)}: has a copy and is not of the replica set: ${names(ids)}.`,
+    ),
+    ...[...missing].map(
+      ([node, ids]) =>
+        `${safeText(node)}: not given, so its copies are not compared: ${names(ids)}.`,
+    ),
+  ];
+  if (activeLagging > 0) {
+    lines.push(
+      'Copies of an active segment differ in length while nodes write. Run "malachi diagnose" to check them, with --running if the nodes are running.',
+    );
+  }
+  if (withoutNodes.length > 0) {
+    lines.push(`Not compared, no node of the replica set was given: ${namesOf(withoutNodes)}.`);
+  }
+  if (foreign.length > 0) {
+    lines.push(`Not compared, the directories cannot be told by name: ${namesOf(foreign)}.`);
+  }
+  if (summary.control === 'unavailable') {
+    lines.push('No metadata: whether the copies are complete is not known.');
+  }
+  return lines;
+}
+
+/** Of one segment's differing places so many are shown to a person. */
+const SHOWN_RUNS = 3;
+
+function differsText({ segment, differs, copies }: ComparedSegment): string[] {
+  if (differs.length === 0) return [];
+  const runs = differs.map(({ first, last, nodes }) => {
+    return `${offsetsText({ first, last })} (${nodes.length === copies.size ? 'all' : safeText(nodes.join(', '))})`;
+  });
+  const places = firstOf(runs, SHOWN_RUNS, (rest) => count(rest, 'more place'));
+  return [`${safeText(segment)}: the copies differ at ${sentenceList(places)}.`];
+}
+
+function names(list: readonly string[]): string {
+  const rest = list.length - SHOWN_NAMES;
+  const more = rest > 0 ? ` and ${number(rest)} more` : '';
+  return `${safeText(list.slice(0, SHOWN_NAMES).join(', '))}${more}`;
+}
+
+/** The sum, and whether the comparison passed; if not, why. */
+export function closingLines(
+  answer: ComparisonEnd,
+  notes: SegmentNotes,
+  paint: (verdict: CompareVerdict) => (text: string) => string,
+  style: Style,
+): string {
+  const { verdicts, control, passed, segments } = answer.summary;
+  const states = breakdown(COMPARE_VERDICTS, verdicts, (amount, verdict) =>
+    paint(verdict)(`${amount} ${verdict}`),
+  );
+  const result = passed
+    ? style.chalk.green('Passed.')
+    : `${style.chalk.red('Not passed')}: ${reasons(answer, notes).join('; ') || ALL_EMPTY}.`;
+  return [`${count(segments, 'segment')}${states}.`, `Control ${control}. ${result}`]
+    .map((line) => paragraph(line, style))
+    .join('');
+}
+
+const ALL_EMPTY = 'every log root is empty, and may be a volume that is not mounted';
+
+/** Every other reason for which a comparison does not pass. */
+function reasons(
+  { skipped, errors, summary }: ComparisonEnd,
+  { offSeal, missing }: SegmentNotes,
+): string[] {
+  const badVerdicts = COMPARE_VERDICTS.filter((verdict) => !passes(verdict));
+  const disagreements = sumOf(badVerdicts, (verdict) => summary.verdicts[verdict]);
+  const total = count(summary.segments, 'segment');
+  return [
+    ...(summary.control === 'unavailable' ? ['no metadata'] : []),
+    ...(summary.content === null ? ['nothing to compare, no two copies of a segment'] : []),
+    ...(disagreements > 0
+      ? [`${number(disagreements)} of ${total} neither identical nor benign`]
+      : []),
+    ...(offSeal > 0
+      ? [`${number(offSeal)} of ${total} agreeing on records that are not the recorded ones`]
+      : []),
+    ...(summary.gaps > 0 ? [`${count(summary.gaps, 'gap')} between files`] : []),
+    ...(missing.size > 0 ? [`replicas not given (${names([...missing.keys()])})`] : []),
+    ...(skipped.length > 0 ? [`${count(skipped.length, 'segment')} not compared`] : []),
+    ...(errors.length > 0 ? [`${count(errors.length, 'path')} not read`] : []),
+  ];
+}

@@ -1,0 +1,191 @@
+import { itemAt } from '../../basics/lists.js';
+import type { ComparisonEnd } from '../../operations/compare/compare.js';
+import { damagedVerdict } from '../../policy/findings/copies/damaged.js';
+import { missingCopy } from '../../policy/findings/copies/missing.js';
+import type { Legend } from '../../policy/findings/finding.js';
+import { legendOf } from '../../policy/findings/finding.js';
+import type { CompareVerdict, ComparedSegment } from '../../policy/model/compare-verdict.js';
+import { COMPARE_VERDICTS, passes } from '../../policy/model/compare-verdict.js';
+import type { CommandCall } from '../../policy/common/command-call.js';
+import { metadataCall } from '../../policy/common/command-call.js';
+import { givenUpIn, givenUpLines } from '../../policy/findings/given-up.js';
+import {
+  lookingLine,
+  mendingLine,
+  renderCall,
+  settlingLine,
+  withDonors,
+  hasOption,
+} from '../command-line.js';
+import { VERDICT_TERMS } from '../explanations/comparing.js';
+import type { Page } from '../page.js';
+import { unreachedText } from '../pages/seal-lines.js';
+import { listEntry, proposal } from '../prose.js';
+import { safeText } from '../safe-text.js';
+import { HeldTable, Table } from '../table.js';
+import { NeedsTable } from './needs-table.js';
+import { renderPieces } from './piece-lines.js';
+import { closingLines, compareRemarks, SegmentNotes } from './closing.js';
+import type { Style } from '../style.js';
+import type { Column } from '../table.js';
+import { number, numberOr } from '../words.js';
+
+const SEGMENT_COLUMNS: readonly Column[] = [
+  { head: 'SEGMENT', title: true },
+  { head: 'CONTROL' },
+  { head: 'RECORDS', align: 'right' },
+  { head: 'VERDICT' },
+  { head: 'NODES', flexible: true, nodes: true },
+];
+
+const COPY_COLUMNS: readonly Column[] = [
+  { head: 'SEGMENT', title: true },
+  { head: 'NODE', flexible: true, nodes: true },
+  { head: 'STATE' },
+  { head: 'SEAL' },
+  { head: 'FILES', align: 'right' },
+  { head: 'RECORDS', align: 'right' },
+  { head: 'BYTES', align: 'right' },
+  { head: 'DIGEST' },
+];
+
+/** Enough to tell digests apart; all of them are in the JSON. */
+const SHOWN_DIGEST = 8;
+
+/** What to know where a verdict does not pass. */
+const LEGENDS: Readonly<Record<CompareVerdict, Legend | null>> = {
+  ...VERDICT_TERMS,
+  missing: missingCopy,
+  damaged: damagedVerdict,
+  benign: null,
+  identical: null,
+};
+
+export interface CompareReportOptions {
+  /** Also show a line for each copy. */
+  readonly copies: boolean;
+  readonly hasMetadata: boolean;
+  /** Names the files that hosts are to give each other, as no other answer does. */
+  readonly run: string;
+}
+
+/** The answer for a person: a line a segment as they come, then what to do about each kind of disagreement, and a sum. */
+export class ComparisonPage implements Page<ComparedSegment, ComparisonEnd> {
+  readonly #options: CompareReportOptions;
+  readonly #call: CommandCall;
+  readonly #style: Style;
+  readonly #copies: HeldTable;
+  readonly #needs: NeedsTable;
+  readonly #notes = new SegmentNotes();
+  readonly #givenUp: ReturnType<typeof givenUpIn> = [];
+  #segments: Table | null = null;
+
+  constructor(options: CompareReportOptions, call: CommandCall, style: Style) {
+    this.#options = options;
+    this.#call = call;
+    this.#style = style;
+    this.#copies = new HeldTable(COPY_COLUMNS, style);
+    this.#needs = new NeedsTable(style);
+  }
+
+  item(segment: ComparedSegment): string {
+    if (this.#options.copies) for (const row of copyRows(segment)) this.#copies.add(row);
+    this.#needs.add(segment);
+    this.#notes.add(segment);
+    this.#givenUp.push(...givenUpIn(segment));
+    this.#segments ??= new Table(SEGMENT_COLUMNS, this.#style);
+    return this.#segments.add(segmentRow(segment, this.#options.hasMetadata, this.#style));
+  }
+
+  end(answer: ComparisonEnd): string {
+    const style = this.#style;
+    const notes = this.#notes;
+    let text = this.#segments ? `${this.#segments.end()}\n` : '';
+    text += this.#copies.end('\n') + this.#needs.end();
+    const lines = [
+      ...advice(answer),
+      ...compareRemarks(answer, notes),
+      ...givenUpLines(this.#givenUp).map(safeText),
+    ];
+    for (const line of lines) text += listEntry('', line, style, 2);
+    text += nextText(answer, notes, this.#call, style);
+    text += renderPieces({ pieces: answer.pieces, run: this.#options.run }, this.#call, style);
+    const alarm = unreachedText(answer.unreached, style);
+    if (alarm !== '') text += `\n${alarm}`;
+    const closing = closingLines(answer, notes, (verdict) => paintVerdict(verdict, style), style);
+    return `${text}${lines.length > 0 ? '\n' : ''}${closing}`;
+  }
+}
+
+function segmentRow(segment: ComparedSegment, hasMetadata: boolean, style: Style) {
+  const { verdict, copies, nodes } = segment;
+  const counts = [...copies.values()].map(({ records }) => records?.toString() ?? '-');
+
+  return [
+    segment.segment,
+    hasMetadata ? controlText(segment) : '-',
+    new Set(counts).size === 1 ? itemAt(counts, 0) : counts.join('/'),
+    { text: verdict, paint: paintVerdict(verdict, style) },
+    nodes.length > 1 && nodes.length === copies.size ? `all ${nodes.length}` : nodes.join(' '),
+  ];
+}
+
+function controlText({ control, unlisted }: ComparedSegment): string {
+  if (control === null) return unlisted ? 'not listed' : 'unknown';
+  return control.state === 'sealed' ? `sealed at ${control.length}` : 'active';
+}
+
+function paintVerdict(verdict: CompareVerdict, style: Style): (text: string) => string {
+  const { green, yellow, red } = style.chalk;
+  if (passes(verdict)) return green;
+  return verdict === 'lagging' || verdict === 'extra' ? yellow : red;
+}
+
+function copyRows({ segment, copies, control, offSeal }: ComparedSegment): string[][] {
+  return [...copies].map(([node, copy]) => [
+    segment,
+    node,
+    copy.fenced === true ? `${copy.status}, fenced` : copy.status,
+    control?.state === 'sealed' ? (offSeal.includes(node) ? 'off' : 'met') : '',
+    copy.status === 'missing' || copy.status === 'unreadable' ? '-' : number(copy.files.length),
+    numberOr('-', copy.records),
+    numberOr('-', copy.bytes),
+    copy.digest?.slice(0, SHOWN_DIGEST) ?? '-',
+  ]);
+}
+
+function advice({ summary }: ComparisonEnd): string[] {
+  return COMPARE_VERDICTS.filter((verdict) => summary.verdicts[verdict] > 0).flatMap((verdict) => {
+    const legend = LEGENDS[verdict];
+    return legend ? legendOf(verdict, legend) : [];
+  });
+}
+
+/** Verdicts that other copies' records may help. */
+const MENDABLE: readonly CompareVerdict[] = ['damaged', 'missing', 'empty', 'lagging', 'content'];
+
+/** The commands to go on with, on lines of their own. */
+function nextText(
+  answer: ComparisonEnd,
+  notes: SegmentNotes,
+  call: CommandCall,
+  style: Style,
+): string {
+  const { unknownNodes, summary } = answer;
+  const isFound = (verdict: CompareVerdict): boolean =>
+    summary.verdicts[verdict] > (verdict === 'lagging' ? notes.activeLagging : 0);
+  const metadataLine =
+    summary.control === 'unavailable' ? renderCall(metadataCall([...notes.nodes])) : null;
+  const callWithDonors = withDonors(call, unknownNodes);
+  const inspectLine = hasOption(call, '--node') && DAMAGE.some(isFound) ? lookingLine(call) : null;
+  const repairLine = MENDABLE.some(isFound) ? mendingLine(callWithDonors) : null;
+  const settleLine = notes.wantsSettling ? settlingLine(callWithDonors) : null;
+  return (
+    proposal('To take it from a node that runs, for --metadata', metadataLine, style) +
+    proposal('To see the damage', inspectLine, style) +
+    proposal('To see what can be mended', repairLine, style) +
+    proposal('To settle, first as a dry run', settleLine, style)
+  );
+}
+
+const DAMAGE: readonly CompareVerdict[] = ['damaged', 'trailing_garbage'];

@@ -1,0 +1,55 @@
+import { itemAt } from '../../basics/lists.js';
+import type { ComparedSegment } from '../../policy/model/compare-verdict.js';
+import { NEEDS, needAtSeal } from '../../policy/model/need.js';
+import type { Need } from '../../policy/model/need.js';
+import type { SegmentStanding } from '../../policy/seal/seal-standing.js';
+import { NEED_WORDS, paintNeed } from '../diagnosis/needs.js';
+import { listEntry } from '../prose.js';
+import type { Style } from '../style.js';
+import type { Column } from '../table-layout.js';
+import { HeldTable } from '../table.js';
+import { recordsOfSeal } from '../words.js';
+
+const COLUMNS: readonly Column[] = [
+  { head: 'SEGMENT', title: true },
+  { head: 'NODE', flexible: true, nodes: true },
+  { head: 'OF THE SEAL', align: 'right' },
+  { head: 'STANDING' },
+  { head: 'NEEDS', nodes: true },
+];
+
+/** What each copy of a sealed segment needs whose copies are not all good, whatever the verdict is. */
+export class NeedsTable {
+  readonly #needs = new Set<Need>();
+  readonly #table: HeldTable;
+  readonly #style: Style;
+
+  constructor(style: Style) {
+    this.#table = new HeldTable(COLUMNS, style);
+    this.#style = style;
+  }
+
+  add({ segment, seal, control }: ComparedSegment): void {
+    const length = control?.length ?? null;
+    if (!seal || length === null || seal.good.length === seal.copies.size) return;
+    for (const [node, copy] of seal.copies) {
+      const need = needAtSeal(copy.standing, seal.reached);
+      this.#needs.add(need);
+      const standing = { text: copy.standing, paint: paintNeed(need, this.#style) };
+      const records = recordsOfSeal(copy.records, length);
+      this.#table.add([segment, node, records, standing, needText(need, seal)]);
+    }
+  }
+
+  end(): string {
+    const legend = NEEDS.filter((need) => this.#needs.has(need)).flatMap((need) => {
+      const { atSeal } = NEED_WORDS[need];
+      return atSeal === undefined ? [] : listEntry('', `${need}: ${atSeal}`, this.#style, 2);
+    });
+    return this.#table.end(`${legend.join('')}\n`);
+  }
+}
+
+function needText(need: Need, { good, goodAfterSettle }: SegmentStanding): string {
+  return need === 'repair' ? `repair from ${itemAt([...good, ...goodAfterSettle], 0)}` : need;
+}

@@ -1,0 +1,74 @@
+import type { CopyDiagnosis, SegmentDiagnosis } from '../../policy/assess/diagnose-segment.js';
+import { groupBy, itemAt } from '../../basics/lists.js';
+import { wordOf } from '../../policy/findings/finding.js';
+import { COPY_FINDINGS } from '../../policy/findings/kinds.js';
+import type { Style } from '../style.js';
+import type { Column, Row } from '../table.js';
+import { renderTable } from '../table.js';
+import { number, recordsOfSeal } from '../words.js';
+import { paintNeed } from './needs.js';
+
+const COLUMNS: readonly Column[] = [
+  { head: 'SEGMENT', flexible: true, title: true },
+  { head: 'COPY', nodes: true },
+  { head: 'RECORDS', align: 'right' },
+  { head: 'STATE' },
+  { head: 'TO DO', nodes: true },
+];
+
+/** More copies than these are told in groups that are alike, so that the steps are on the first screen too. */
+const SHOWN_COPIES = 8;
+
+interface DueCopy {
+  readonly segment: string;
+  /** Against those of the seal. */
+  readonly records: string;
+  readonly copy: CopyDiagnosis;
+}
+
+/**
+ * The copies that need something, the worst first.
+ *
+ * @param showsEach also where there are many of them.
+ */
+export function renderCopies(
+  segments: readonly SegmentDiagnosis[],
+  showsEach: boolean,
+  style: Style,
+): string {
+  const copies = dueCopies(segments);
+  if (copies.length === 0) return '';
+  const groups =
+    showsEach || copies.length <= SHOWN_COPIES
+      ? copies.map((one) => [one])
+      : groupBy(copies, ({ copy: { node, state, need } }) => `${need} ${state} ${node}`).values();
+  const rows = [...groups].map((group) => rowOf(group, showsEach, style));
+  return `${renderTable(COLUMNS, rows, style)}\n`;
+}
+
+function rowOf(group: readonly DueCopy[], showsEach: boolean, style: Style): Row {
+  const { segment, copy, records } = itemAt(group, 0);
+  const more = group.length > 1 ? ` and ${number(group.length - 1)} more` : '';
+
+  const paint = paintNeed(copy.need, style);
+  const state = { text: wordOf(COPY_FINDINGS[copy.state]), paint };
+  return [
+    `${segment}${more}`,
+    copy.node,
+    group.every((other) => other.records === records) ? records : '…',
+    state,
+    showsEach ? fullNeed(copy) : copy.need,
+  ];
+}
+
+export function dueCopies(segments: readonly SegmentDiagnosis[]): DueCopy[] {
+  return segments.flatMap(({ segment, control, copies }) =>
+    copies
+      .filter(({ need }) => need !== 'nothing')
+      .map((copy) => ({ segment, copy, records: recordsOfSeal(copy.records, control?.length) })),
+  );
+}
+
+function fullNeed({ need, from }: CopyDiagnosis): string {
+  return need === 'repair' && from.length > 0 ? `repair from ${from.join(', ')}` : need;
+}

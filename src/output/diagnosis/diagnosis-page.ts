@@ -1,0 +1,107 @@
+import type { Diagnosis } from '../../operations/diagnose/diagnose.js';
+import type { SegmentDiagnosis } from '../../policy/assess/diagnose-segment.js';
+import type { Step } from '../../policy/runbook/step.js';
+import { schemaOf } from '../json.js';
+import { indented, listEntry, paragraph, paragraphs } from '../prose.js';
+import { safeText } from '../safe-text.js';
+import type { Style } from '../style.js';
+import { renderCopies } from './copy-table.js';
+import { headlineOf } from './headline.js';
+import { remarksOf, ageSentence, lossSentences } from './remarks.js';
+import { shownStep, stepAnswer, stepsTitle, textBehind, HOW_TO_START } from './step-text.js';
+
+export interface DiagnosisView {
+  /** A row for each copy, however many they are. */
+  readonly copies: boolean;
+}
+
+/** The answer for a person: how bad it is, which copies, what is lost, and what to do. */
+export function renderDiagnosis(answer: Diagnosis, view: DiagnosisView, style: Style): string {
+  const { segments, steps } = answer;
+  return [
+    `${headline(answer, style)}\n`,
+    ageText(answer, style),
+    renderCopies(segments, view.copies, style),
+    renderLosses(segments, style),
+    paragraphs([...remarksOf(answer), ...leaveToStart(answer)], style),
+    renderSteps(steps, style),
+  ].join('');
+}
+
+function leaveToStart({ summary, running }: Diagnosis): string[] {
+  return summary.isHealthy && running.length === 0
+    ? [`If the nodes are stopped, start them ${HOW_TO_START}.`]
+    : [];
+}
+
+function headline(answer: Diagnosis, { chalk }: Style): string {
+  const { tone, verdict, loss } = headlineOf(answer);
+  if (answer.segments.length > 0)
+    return `${chalk.bold(`${verdict}.`)}${loss === undefined ? '' : ` ${chalk.red(`${loss}.`)}`}\n`;
+  const paint = tone === 'good' ? chalk.green : tone === 'bad' ? chalk.red : chalk.yellow;
+  return paint(`${verdict}.`);
+}
+
+/** From when the copies on other hosts are known; empty if there are none. */
+function ageText({ takenAt, segments }: Diagnosis, style: Style): string {
+  if (takenAt === null) return '';
+  return paragraph(ageSentence(takenAt), style) + (segments.length > 0 ? '\n' : '');
+}
+
+/** Which records cannot be had any more; empty if there are none. */
+export function renderLosses(segments: readonly SegmentDiagnosis[], style: Style): string {
+  const text = paragraphs(lossSentences(segments), style);
+  return text === '' ? '' : `${text}\n`;
+}
+
+/** What to do, in its order; empty if there is nothing. */
+export function renderSteps(steps: readonly Step[], style: Style): string {
+  const head = steps.length > 1 ? paragraph(`${stepsTitle(steps)}:`, style) : '';
+  return `${head}${steps.map((step) => renderStep(step, steps.length, style)).join('')}`;
+}
+
+function renderStep(step: Step, steps: number, style: Style): string {
+  const { text, commands, choices } = shownStep(step);
+  const indent = `${steps}. `.length;
+  return [
+    listEntry(`${step.number}.`.padEnd(indent), safeText(textBehind(step, text)), style),
+    indented(commands, indent + 2),
+    ...choices.map(
+      (choice) => paragraphs([choice.text], style, indent) + indented(choice.commands, indent + 2),
+    ),
+  ].join('');
+}
+
+export function diagnosisDocument(answer: Diagnosis): object {
+  const { takenAt, segments, summary, errors } = answer;
+  // Also where `explain` answers with it.
+  const schema = schemaOf('diagnose');
+  return { schema, takenAt, segments, ...clusterDocument(answer), summary, errors };
+}
+
+/** What the JSON of a diagnosis and of a report tells of the cluster as a whole. */
+export function clusterDocument({
+  running,
+  without,
+  lagging,
+  notKnown,
+  activeWithoutFiles,
+  filled,
+  kept,
+  leftovers,
+  earlierBackups,
+  steps,
+}: Diagnosis): object {
+  return {
+    running,
+    without,
+    lagging,
+    ...(notKnown && { notKnown }),
+    ...(activeWithoutFiles && { activeWithoutFiles }),
+    filled,
+    kept,
+    ...(leftovers && { leftovers }),
+    ...(earlierBackups && { earlierBackups }),
+    steps: steps.map(stepAnswer),
+  };
+}

@@ -1,0 +1,75 @@
+import { basename } from 'node:path';
+import { fileStem } from '../../format/layout/names.js';
+import type { Diagnosis } from '../../operations/diagnose/diagnose.js';
+import type { DamagedFile } from '../../engine/reading/damaged-file.js';
+import type { Report } from '../../operations/report/report.js';
+import type { ReportedCopy, ReportedSegment } from '../../operations/report/reported-segment.js';
+import { COPY_FINDINGS } from '../../policy/findings/kinds.js';
+import { findExplanation } from '../explanations/index.js';
+import type { RunView } from '../page.js';
+import { listEntry } from '../prose.js';
+import { safeText } from '../safe-text.js';
+import type { Style } from '../style.js';
+import { count, number, sentenceList } from '../words.js';
+import { renderLosses, renderSteps } from './diagnosis-page.js';
+
+/** One segment over all nodes: what is broken where, what is still whole, who has the rest, and what to do. */
+export function renderStory({ diagnosis, segments }: Report, { style }: RunView): string {
+  const [segment] = segments();
+  if (!segment) throw new RangeError('no segment to tell of');
+  const entry = (text: string, indent = ''): string =>
+    listEntry(indent, safeText(text), style, indent.length + 2);
+  const copies = segment.copies.flatMap((copy) => [
+    entry(`${copy.node}: ${copyText(copy, segment)}`),
+    ...damagesOf(copy).map((text) => entry(text, '  ')),
+  ]);
+
+  return `${entry(headOf(segment))}${copies.join('')}\n${adviceText(diagnosis, style)}`;
+}
+
+function adviceText({ summary, segments, steps }: Diagnosis, style: Style): string {
+  if (summary.isHealthy) return `${style.chalk.green('Nothing is to be done.')}\n`;
+  return renderLosses(segments, style) + renderSteps(steps, style);
+}
+
+function headOf({ segment, control }: ReportedSegment): string {
+  if (!control) return `${segment}: no metadata tells what it should hold.`;
+  const { state, startOffset, length } = control;
+  if (state === 'active') return `${segment}: active, from offset ${startOffset} on.`;
+  const offsets = length > 0n ? `, offsets ${startOffset} to ${startOffset + length - 1n}` : '';
+  return `${segment}: sealed with ${count(length, 'record')}${offsets}.`;
+}
+
+function copyText({ state, records, details }: ReportedCopy, { control }: ReportedSegment): string {
+  const from = details?.need === 'repair' || details?.need === 'backfill' ? details.from : [];
+  const rest = from.length > 0 ? `; the rest is on ${sentenceList(from)}` : '';
+  return `${COPY_FINDINGS[state].story(recordsText(records, control?.length))}${rest}.`;
+}
+
+function recordsText(records: bigint | null, length: bigint | null = null): string {
+  if (records === null) return 'its records';
+  return length === null || records === length
+    ? count(records, 'record')
+    : `${number(records)} of ${count(length, 'record')}`;
+}
+
+function damagesOf({ details }: ReportedCopy): string[] {
+  if (!details) return [];
+  if (details.mapped) return details.damaged.map(damageText);
+  // Of a copy on another host it is known where its records end, and not what stands there.
+  return details.files
+    .filter(({ size, valid }) => valid < size)
+    .map(({ baseOffset, valid }) => {
+      return `${fileStem(baseOffset)}.log, byte ${number(valid)}: no record can be read from there on.`;
+    });
+}
+
+/** The file, the byte, and what stands behind it. */
+function damageText({ path, integrity, beyond }: DamagedFile): string {
+  if (!integrity) return path;
+  const { reason, position } = integrity;
+  const why = findExplanation(reason)?.summary ?? reason;
+  const remark =
+    beyond && beyond.newFrames > 0 ? `; ${count(beyond.newFrames, 'whole record')} behind it` : '';
+  return `${basename(path)}, byte ${number(position)}: ${why}${remark}.`;
+}

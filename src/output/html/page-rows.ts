@@ -1,0 +1,113 @@
+import { basename } from 'node:path';
+import { parseSegmentName } from '../../format/layout/names.js';
+import type {
+  CopyDetails,
+  DamageDetails,
+  FileDetails,
+  SegmentDetails,
+  SegmentRow,
+} from '../../report-viewer/data/model.js';
+import type { DamagedFile } from '../../engine/reading/damaged-file.js';
+import type { ReportedCopy, ReportedSegment } from '../../operations/report/reported-segment.js';
+import { COPY_STATES } from '../../policy/assess/copy-state.js';
+import { NEEDS } from '../../policy/model/need.js';
+import { fileStem } from '../../format/layout/names.js';
+import { tellConflict } from '../../policy/findings/segments/conflict.js';
+import { writtenTimes } from '../../policy/findings/segments/lost.js';
+import { doubtSentence } from '../../policy/findings/segments/unsure.js';
+import { readIn } from '../../policy/model/copy-holding.js';
+import { NEED_WORDS } from '../diagnosis/needs.js';
+import { sentenceList } from '../words.js';
+import { findExplanation } from '../explanations/index.js';
+
+/** @param nodes the names, in the order of the columns. */
+export function rowOf(
+  { segment, control, need, copies }: ReportedSegment,
+  nodes: readonly string[],
+): Omit<SegmentRow, 'details'> {
+  return {
+    name: segment,
+    topic: parseSegmentName(segment)?.topic ?? segment,
+    state: NEEDS.indexOf(need),
+    control: control?.state ?? null,
+    start: control?.startOffset ?? null,
+    length: control?.length ?? null,
+    bytes: control?.byteSize ?? null,
+    copies: copies.map(({ node, state, records, bytes }) => {
+      return { node: nodes.indexOf(node), state: COPY_STATES.indexOf(state), records, bytes };
+    }),
+  };
+}
+
+/**
+ * What the page shows of a segment when it is opened; `null` for one that nothing is wrong with.
+ *
+ * @param steps numbers of those that concern it.
+ */
+export function detailsOf(
+  { segment, copies, lost, unsure = [], conflictRecords = 0n, differs = [] }: ReportedSegment,
+  steps: readonly number[],
+): SegmentDetails | null {
+  if (lost === undefined) return null;
+  const sentences = unsure.map((run) => doubtSentence(segment, run));
+  sentences.push(...tellConflict(conflictRecords));
+  return {
+    name: segment,
+    sentences,
+    steps,
+    differs,
+    lost: lost.map((run) => {
+      const times = writtenTimes(run);
+      return {
+        first: run.first,
+        last: run.last,
+        written: times.length > 0 ? sentenceList(times) : null,
+      };
+    }),
+    copies: copies.flatMap((copy) => copyDetails(copy)),
+  };
+}
+
+function copyDetails({ node, details }: ReportedCopy): CopyDetails[] {
+  if (!details) return [];
+  const { need, from, directory, fenced, behindDamage, digest } = details;
+  const files = details.files.map(({ baseOffset, size, records, valid }): FileDetails => {
+    const damagedFile = details.damaged.find((file) => file.baseOffset === baseOffset);
+    const isKnown = details.mapped || valid === size;
+    const tail = isKnown ? 'blank tail' : 'other bytes behind its records, not mapped';
+    return {
+      name: damagedFile ? basename(damagedFile.path) : `${fileStem(baseOffset)}.log`,
+      bytes: size,
+      records,
+      state: damagedFile?.classification ?? (valid < size ? tail : 'clean'),
+      tone: damagedFile ? 'bad' : isKnown ? 'good' : 'unknown',
+      damage: damagedFile ? damageOf(damagedFile) : null,
+    };
+  });
+  return [
+    {
+      node,
+      path: directory,
+      fenced,
+      readable: readIn(details),
+      behindDamage,
+      need: NEED_WORDS[need].advice(from),
+      digest,
+      files,
+    },
+  ];
+}
+
+function damageOf({ integrity, map, hex }: DamagedFile): DamageDetails | null {
+  if (!integrity || !map) return null;
+  const { reason, position } = integrity;
+  const { goodBytes, damagedBytes, recoverableBytes, blankBytes, picture } = map;
+  const bytes = { goodBytes, damagedBytes, recoverableBytes, blankBytes };
+  return {
+    position,
+    reason: findExplanation(reason)?.summary ?? reason,
+    ...bytes,
+    picture,
+    hex: hex ?? null,
+  };
+}

@@ -1,0 +1,98 @@
+import { itemAt, addTo } from '../../basics/lists.js';
+import type { ReportNode, SegmentRow } from '../../report-viewer/data/model.js';
+import type { NodeOrigin, Origin } from '../../operations/report/origin.js';
+import type { Step } from '../../policy/runbook/step.js';
+import type { Report } from '../../operations/report/report.js';
+import { DataBlocks } from './data-blocks.js';
+import type { OverviewFacts } from './overview.js';
+import { overviewOf } from './overview.js';
+import { pageFile } from './page-file.js';
+import { detailsOf, rowOf } from './page-rows.js';
+import { copyStates, needStates } from './states.js';
+
+/** Segments that the page names without script. */
+const SHOWN_FINDINGS = 200;
+/** Segments with details beside their row, the worst first: a node that is gone would fill the file. */
+const DETAILED = 5000;
+
+export type ReportFacts = Pick<OverviewFacts, 'takenAt' | 'toolVersion' | 'withRecords'>;
+
+/** The report as one HTML file, in pieces. */
+export function* reportFile(
+  { origin, diagnosis, segments, unmapped }: Report,
+  facts: ReportFacts,
+): Generator<string> {
+  const nodes = reportNodes(segments(), origin, diagnosis.nodes);
+  const steps = stepsBySegment(diagnosis.steps);
+  const names = nodes.map(({ name }) => name);
+  const worst = diagnosis.segments.map(({ segment }) => segment);
+  const worstRows = new Map<string, SegmentRow | null>(
+    worst.slice(0, SHOWN_FINDINGS).map((name) => [name, null]),
+  );
+  const namesWithDetails = new Set(worst.slice(0, DETAILED));
+  const counts = needStates.map(() => 0);
+  const usedStates = new Set<number>();
+  const data = new DataBlocks();
+  for (const segment of segments()) {
+    const row = rowOf(segment, names);
+    counts[row.state] = itemAt(counts, row.state) + 1;
+    for (const { state } of row.copies) usedStates.add(state);
+    data.add(
+      row,
+      namesWithDetails.has(row.name) ? detailsOf(segment, steps.get(row.name) ?? []) : null,
+    );
+    if (worstRows.has(row.name)) worstRows.set(row.name, { ...row, details: null });
+  }
+  const findings = [...worstRows.values()].filter((row) => row !== null);
+  const words = [
+    ...needStates.filter((_, at) => itemAt(counts, at) > 0),
+    ...copyStates.filter((_, at) => usedStates.has(at)),
+  ];
+  const bareSegments = Math.max(0, worst.length - DETAILED);
+  const shownFacts = {
+    ...facts,
+    nodes,
+    counts,
+    words,
+    findings,
+    undetailed: bareSegments,
+    unmapped,
+  };
+  yield* pageFile(overviewOf(diagnosis, origin, shownFacts), data.finish());
+}
+
+/** Numbers of the steps that concern each segment. */
+function stepsBySegment(steps: readonly Step[]): Map<string, number[]> {
+  const numbers = new Map<string, number[]>();
+  for (const { number, segments } of steps) {
+    for (const name of segments) addTo(numbers, name, number);
+  }
+  return numbers;
+}
+
+/** The nodes that were given, in their order, and then those whose copies were not. */
+function reportNodes(
+  segments: ReturnType<Report['segments']>,
+  origin: Origin,
+  givenNodes: readonly string[],
+): ReportNode[] {
+  const origins = new Map(origin.nodes.map((one) => [one.node, one]));
+  const nodes = new Map(givenNodes.map((node) => [node, emptyNode(node, origins.get(node))]));
+  for (const { copies } of segments) {
+    for (const { node, state } of copies) {
+      const entry = nodes.get(node) ?? emptyNode(node);
+      nodes.set(node, entry);
+      entry.copies++;
+      if (state !== 'good') entry.unsound++;
+    }
+  }
+  return [...nodes.values()];
+}
+
+function emptyNode(
+  name: string,
+  origin?: NodeOrigin,
+): { -readonly [K in keyof ReportNode]: ReportNode[K] } {
+  const source = origin ? { host: origin.host, root: origin.root, takenAt: origin.takenAt } : null;
+  return { name, source, copies: 0, unsound: 0 };
+}

@@ -1,0 +1,74 @@
+import { LosslessNumber, stringify } from 'lossless-json';
+import type { CaseReport, CheckAnswer } from '../../operations/check/check.js';
+import type { Difference } from '../../policy/common/json-containment.js';
+import type { RunView } from '../page.js';
+import { breakdown } from '../prose.js';
+import { safeText } from '../safe-text.js';
+import { count, number } from '../words.js';
+
+/** The answer for a person: what failed, and a closing line. */
+export function renderCheck({ cases, summary }: CheckAnswer, { style }: RunView): string {
+  let text = '';
+  for (const report of cases) {
+    if (report.status !== 'failed') continue;
+    const lines = failureLines(report).map((line) => `  ${safeText(line)}\n`);
+    text += `${style.chalk.red('failed')} ${style.chalk.bold(safeText(report.name))}\n${lines.join('')}\n`;
+  }
+  const { green, red } = style.chalk;
+  const outcome = breakdown(['passed', 'failed', 'invalid'], summary, (amount, status) =>
+    (status === 'passed' ? green : red)(`${amount} ${status}`),
+  );
+  return `${text}${count(summary.cases, 'case')}${outcome}.\n`;
+}
+
+/** What differs in a case's run, a line a difference, and what the run said of it. */
+export function failureLines({ exit, differences = [], stderr = '' }: CaseReport): string[] {
+  const lines: string[] = [];
+  if (exit && exit.expected !== exit.found) {
+    const ending = exit.found === null ? 'an end by a signal' : exit.found;
+    lines.push(`exit code: expected ${exit.expected}, found ${ending}`);
+  }
+  lines.push(...differences.map(differenceLine));
+  const messages = stderr.split('\n').filter((line) => line !== '');
+  return [...lines, ...messages.map((line) => `stderr: ${line}`)];
+}
+
+function differenceLine({ pointer, expected, found }: Difference): string {
+  const place = pointer === '' ? 'the answer' : pointer;
+  if (Array.isArray(expected) && Array.isArray(found)) {
+    const elements = count(expected.length, 'element');
+    return `${place}: expected ${elements}, found ${number(found.length)}: ${valueText(found)}`;
+  }
+  return `${place}: expected ${valueText(expected)}, found ${valueText(found)}`;
+}
+
+const SHOWN_CHARACTERS = 200;
+
+function valueText(value: unknown): string {
+  const text = stringify(value);
+  if (text === undefined) return 'nothing';
+  return text.length <= SHOWN_CHARACTERS ? text : `${text.slice(0, SHOWN_CHARACTERS)}…`;
+}
+
+/** The answer for a program: what was expected and found stands there as it was read. */
+export function checkDocument(answer: CheckAnswer): object {
+  const cases = answer.cases.map(({ differences, ...rest }) => ({
+    ...rest,
+    ...(differences && {
+      differences: differences.map(({ pointer, expected, found }) => ({
+        pointer,
+        expected: asData(expected),
+        found: asData(found),
+      })),
+    }),
+  }));
+  return { ...answer, cases };
+}
+
+/** A parsed value with its objects as maps, whose keys are data. */
+function asData(value: unknown): unknown {
+  if (value instanceof LosslessNumber) return Number(value.value);
+  if (Array.isArray(value)) return value.map(asData);
+  if (typeof value !== 'object' || value === null) return value;
+  return new Map(Object.entries(value).map(([key, part]) => [key, asData(part)]));
+}

@@ -1,0 +1,156 @@
+import { dirname } from 'node:path';
+import { itemAt } from '../../basics/lists.js';
+import type { FileReport } from '../../engine/reading/inspect-file.js';
+import type { InspectionEnd } from '../../operations/inspect/inspect.js';
+import { hasFinding } from '../../operations/inspect/inspect.js';
+import { FILE_FINDINGS, FILE_FINDING_KEYS, findingsIn } from '../../policy/findings/kinds.js';
+import { wordOf } from '../../policy/findings/finding.js';
+import type { GivenUp } from '../../policy/findings/given-up.js';
+import { givenUpLines } from '../../policy/findings/given-up.js';
+import { renderHexView } from '../hex-view.js';
+import { paragraph, breakdown } from '../prose.js';
+import { FILE_COLUMNS } from '../table.js';
+import {
+  paintState,
+  renderFinding,
+  renderGap,
+  renderGoodCopyAdvice,
+  wantsGoodCopy,
+} from './inspect-finding.js';
+import { RootTables } from './root-tables.js';
+import { safeText } from '../safe-text.js';
+import type { Style } from '../style.js';
+import type { Cell, Column } from '../table.js';
+import { count, number, sentenceList, shortenApart } from '../words.js';
+
+const COLUMNS: readonly Column[] = [
+  ...FILE_COLUMNS,
+  { head: 'STATE' },
+  { head: 'NOTE' },
+  { head: 'RECORDS', align: 'right' },
+  { head: 'VALID', align: 'right' },
+  { head: 'TAIL', align: 'right' },
+];
+
+/** The answer for a person: a table a directory, a paragraph a finding, and a closing line. */
+export class InspectionPage {
+  readonly #style: Style;
+  readonly #rescues: () => string;
+  readonly #tables: RootTables<FileReport>;
+  readonly #mapped: FileReport[] = [];
+  readonly #givenUp: GivenUp[] = [];
+  #findings = '';
+  #wantsGoodCopy = false;
+
+  /** @param rescues gives a directory for salvaged files. */
+  constructor(style: Style, rescues: () => string) {
+    this.#style = style;
+    this.#rescues = rescues;
+    this.#tables = new RootTables(COLUMNS, (file) => rowOf(file, style), style);
+  }
+
+  item(file: FileReport): string {
+    if (file.map) this.#mapped.push(file);
+    for (const stretch of file.filled ?? [])
+      this.#givenUp.push({ segment: file.segment, ...stretch });
+    if (hasFinding(file) || file.otherRules) {
+      this.#findings += `${renderFinding(file, this.#style, this.#rescues)}${hexView(file, this.#style)}\n`;
+      this.#wantsGoodCopy ||= wantsGoodCopy(file);
+    }
+    return this.#tables.add(file);
+  }
+
+  end(end: InspectionEnd): string {
+    const closing = [...givenUpLines(this.#givenUp).map(safeText), closingLine(end, this.#style)]
+      .map((line) => paragraph(line, this.#style))
+      .join('');
+    const repair = this.#wantsGoodCopy ? renderGoodCopyAdvice(this.#style) : '';
+    const maps = renderMaps(this.#mapped, this.#style);
+    const gaps = end.gaps.map((gap) => renderGap(gap, this.#style)).join('');
+    return `${this.#tables.end()}${maps}${this.#findings}${gaps}${repair}${closing}`;
+  }
+}
+
+function hexView({ hex }: FileReport, style: Style): string {
+  return hex ? `\n${renderHexView(hex, style)}` : '';
+}
+
+function rowOf(file: FileReport, style: Style): (Cell | string)[] {
+  return [
+    file.segment,
+    file.baseOffset.toString(),
+    { text: file.classification, paint: paintState(file.classification, style) },
+    noteOf(file, style),
+    number(file.records),
+    number(file.validBytes),
+    number(file.tail.trailingBytes),
+  ];
+}
+
+function noteOf(file: FileReport, style: Style): Cell {
+  const { fenced, sealed } = file;
+  const findings = findingsIn(file)
+    .filter(({ counted }) => counted)
+    .map(wordOf);
+  const marker = fenced ? ['fenced'] : sealed ? ['sealed'] : [];
+  const text = [...marker, ...findings].join(', ');
+  return findings.length > 0 ? { text, paint: style.chalk.red } : { text };
+}
+
+const PICTURE: Readonly<Record<string, 'green' | 'red' | 'yellow' | 'dim'>> = {
+  '#': 'green',
+  '!': 'red',
+  '+': 'yellow',
+  '*': 'yellow',
+  '.': 'dim',
+};
+
+function renderMaps(files: readonly FileReport[], style: Style): string {
+  const names = mapNames(files);
+  const shortNames = shortenApart(names, style.columns - MAP_WIDTH - 4);
+  let text = '';
+  for (const [at, { map }] of files.entries()) {
+    if (!map) continue;
+    const picture = map.picture.replace(/(.)\1*/g, (run) => {
+      const colour = PICTURE[run.charAt(0)];
+      return colour ? style.chalk[colour](run) : run;
+    });
+    const padding = ' '.repeat(MAP_WIDTH - map.picture.length);
+    const name = itemAt(names, at);
+    text += `[${picture}]${padding}  ${shortNames.get(name) ?? name}\n`;
+  }
+  return text === '' ? '' : `${text}# good  ! damaged  + recoverable  * both  . blank\n\n`;
+}
+
+/** The files' names beside their pictures; from several directories with what sets these apart. */
+function mapNames(files: readonly FileReport[]): string[] {
+  const roots = files.map(({ path }) => dirname(dirname(path)).split('/'));
+  const [first = []] = roots;
+  const differs = first.findIndex((part, at) => roots.some((root) => root[at] !== part));
+  const isOne = roots.every((root) => root.join('/') === first.join('/'));
+  return files.map(({ segment, baseOffset }, at) => {
+    const root = itemAt(roots, at).slice(differs < 0 ? first.length : differs);
+    const place = isOne || root.length === 0 ? '' : `${root.join('/')}/`;
+    return safeText(`${place}${segment} @${baseOffset}`);
+  });
+}
+
+const MAP_WIDTH = 48;
+
+function closingLine({ summary, errors, gaps }: InspectionEnd, style: Style): string {
+  const stateList = breakdown(['clean', 'blank', 'torn', 'rot'], summary, (amount, state) =>
+    paintState(state, style)(`${amount} ${state}`),
+  );
+  const { red } = style.chalk;
+  const among = FILE_FINDING_KEYS.flatMap((key) => {
+    const { counted } = FILE_FINDINGS[key];
+    return counted && summary[key] > 0 ? red(`${number(summary[key])} ${counted}`) : [];
+  });
+  const totals = `${count(summary.files, 'file')}, ${count(summary.records, 'record')}`;
+  const failures =
+    errors.length > 0 ? `; ${count(errors.length, 'path')} could not be answered` : '';
+
+  const rest = among.length > 0 ? `; among them ${sentenceList(among)}` : '';
+  const breaks = gaps.length > 0 ? `; ${red(count(gaps.length, 'gap'))} between files` : '';
+  return `${totals}${stateList}${rest}${breaks}${failures}.`;
+}

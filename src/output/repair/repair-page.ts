@@ -1,0 +1,150 @@
+import { copyName } from '../../control-plane/copy-key.js';
+import type {
+  RepairedCopy,
+  RepairedSegment,
+  RepairEnd,
+  RepairOutcome,
+} from '../../operations/repair/repair-answer.js';
+import type { BegunRepair } from '../../engine/assess/repair-task.js';
+import { givenUpLines } from '../../policy/findings/given-up.js';
+import { nodeToPrefer } from '../../policy/assess/copy-reason.js';
+import type { ChangeView } from '../page.js';
+import { indented, joinSections, paragraphs } from '../prose.js';
+import { safeText } from '../safe-text.js';
+import { type Style } from '../style.js';
+import type { Column, Row } from '../table.js';
+import { renderTable, COPY_COLUMN } from '../table.js';
+import { number, numberOr } from '../words.js';
+import type { RepairTally } from './repair-closing.js';
+import { renderRepairClosing } from './repair-closing.js';
+import {
+  conflictText,
+  healedText,
+  missingText,
+  splicedText,
+  unusedText,
+  versionLines,
+} from './repair-findings.js';
+
+const COLUMNS: readonly Column[] = [
+  COPY_COLUMN,
+  { head: 'OUTCOME' },
+  { head: 'RECORDS', align: 'right' },
+  { head: 'BYTES', align: 'right' },
+  { head: 'TAKEN', align: 'right' },
+  { head: 'FROM', nodes: true },
+];
+
+/** For a person only what is not whole is shown copy by copy. */
+export class RepairPage {
+  readonly #run: ChangeView;
+  readonly #rows: Row[] = [];
+  readonly #findings: string[] = [];
+  readonly #tally: RepairTally = {
+    segments: 0,
+    copies: 0,
+    areNew: false,
+    differ: false,
+    absent: new Set(),
+    absentSegments: 0,
+    entries: [],
+    preferences: [],
+  };
+
+  constructor(run: ChangeView) {
+    this.#run = run;
+  }
+
+  item(segment: RepairedSegment): string {
+    const { applied, style } = this.#run;
+    this.#tally.segments++;
+    const node = nodeToPrefer(segment);
+    if (node !== null) this.#tally.preferences.push({ segment: segment.segment, node });
+    this.#tally.differ ||= segment.conflictRecords > 0n;
+    const isRead = segment.copies.some(({ records }) => records !== null);
+    if (segment.control?.state === 'active' && segment.absent.length > 0 && isRead) {
+      this.#tally.absentSegments++;
+      for (const node of segment.absent) this.#tally.absent.add(node);
+    }
+    for (const copy of segment.copies) {
+      const { outcome, replica, quarantine } = copy;
+      this.#tally.copies++;
+      this.#tally.areNew ||= replica === null;
+      if (quarantine !== null) this.#tally.entries.push(quarantine);
+      if (outcome !== 'whole' || replica === null) {
+        this.#rows.push(rowOf(segment.segment, copy, style));
+      }
+    }
+    this.#findings.push(findingsText(segment, applied, style));
+    return '';
+  }
+
+  end(end: RepairEnd): string {
+    const table = this.#rows.length === 0 ? '' : renderTable(COLUMNS, this.#rows, this.#run.style);
+    const sections = [table, ...this.#findings, renderRepairClosing(end, this.#tally, this.#run)];
+    return joinSections(sections);
+  }
+}
+
+function rowOf(segment: string, copy: RepairedCopy, style: Style): Row {
+  const { replica, outcome, records, bytes, taken } = copy;
+
+  const takenRecords = taken.reduce((sum, one) => sum + one.records, 0n);
+  const from = [...new Set(taken.map((one) => one.from))].join(' ');
+  return [
+    replica === null ? copy.directory : copyName({ segment, replica }),
+    { text: outcome, paint: painter(outcome, style) },
+    numberOr('-', records),
+    numberOr('-', bytes),
+    taken.length === 0 ? '' : number(takenRecords),
+    from,
+  ];
+}
+
+const IN_PART: ReadonlySet<RepairOutcome> = new Set(['short', 'unsettled', 'skipped', 'stale']);
+
+function painter(outcome: RepairOutcome, style: Style): (text: string) => string {
+  const { green, yellow, red } = style.chalk;
+  if (outcome === 'whole' || outcome === 'mended') return green;
+  if (outcome === 'healed' || outcome === 'spliced' || outcome === 'filled') return yellow;
+  return IN_PART.has(outcome) ? yellow : red;
+}
+
+/** What is lost or disputed of a segment, and why a copy of it stays as it is. */
+function findingsText(
+  { segment, ...rest }: RepairedSegment,
+  isApplied: boolean,
+  style: Style,
+): string {
+  const { missing, conflicts, conflictRecords, healed, spliced, copies } = rest;
+  const lines = [
+    ...missingText(
+      missing,
+      copies.every(({ error }) => error === null),
+    ),
+    ...conflictText(conflicts, conflictRecords),
+    ...unusedText(rest),
+    ...healedText(healed),
+    ...splicedText(spliced),
+    ...givenUpLines(rest.filled.map((stretch) => ({ ...stretch, segment }))),
+    ...copies.flatMap((copy) => {
+      const { reason, outcome, begun } = copy;
+      // The segment stands above.
+      const name = copy.replica ?? copy.directory;
+      return [
+        ...(begun ? [`${name}: ${begunWords(begun, isApplied)}`] : []),
+        ...(reason === null ? [] : [`${outcome}, ${name}: ${reason}.`]),
+      ];
+    }),
+  ];
+  if (lines.length === 0) return '';
+  return `${safeText(segment)}\n${paragraphs(lines, style, 2)}${indented(versionLines(conflicts, copies), 4)}`;
+}
+
+/** What becomes of the work of a run that was killed. */
+function begunWords({ reason }: BegunRepair, isApplied: boolean): string {
+  const verb = isApplied ? 'is' : 'would be';
+  return reason === null
+    ? `a repair that was cut short ${verb} finished.`
+    : `a repair that was cut short ${verb} given up, and the copy is judged as it stands: ${reason}.`;
+}

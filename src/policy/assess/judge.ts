@@ -1,0 +1,181 @@
+import { larger, smaller } from '../../basics/bigints.js';
+import { itemAt } from '../../basics/lists.js';
+import type { Steps } from '../../basics/steps.js';
+import { NO_REMAKING } from '../model/made-record.js';
+import type { Remaking } from '../model/made-record.js';
+import type { ChosenSpan, Span, SpanBounds, VersionOutline } from '../model/choice.js';
+import { offsetsOf } from '../model/choice.js';
+import { countOffsets } from '../common/offset-ranges.js';
+import { chooseHistory } from '../membership/histories.js';
+import { findSuspects } from '../membership/reused-names.js';
+import { MIN_FRAME_BYTES } from '../../format/frame/frame.js';
+import type { CopyRange } from './copy-range.js';
+import { rangeOf } from './copy-range.js';
+import type { CopyReason } from './copy-reason.js';
+import { reasonOf } from './copy-reason.js';
+import type { Evidence } from '../model/evidence.js';
+import type { CopyOutcome } from './judge-copy.js';
+import { judgeCopy } from './judge-copy.js';
+import type { Outline } from '../model/outline.js';
+import { ownerOf } from '../model/outline.js';
+import type { CopyToJudge, Question } from '../model/question.js';
+
+export interface Judgement<V, Copy> {
+  /** Nodes of the replica set whose copies are not at hand, and may have what no other has. */
+  readonly absent: readonly string[];
+  /** The offsets that the copies should hold, taken together; `null` where there is nothing to tell them by. */
+  readonly bounds: SpanBounds | null;
+  /** What is to be at each of them, and who has it. */
+  readonly spans: readonly ChosenSpan<V>[];
+  readonly copies: readonly CopyJudgement<V, Copy>[];
+  /** The evidence's outline, with rejected sources marked. */
+  readonly outline: Outline;
+  /** If there is a conflict: the values of `--prefer` that resolve it. */
+  readonly resolutions: readonly Resolution[];
+}
+
+export interface Resolution {
+  readonly node: string;
+  /** Records that this history lacks. They need placeholders. */
+  readonly lostRecords: bigint;
+}
+
+export type CopyJudgement<V, Copy> = CopyOutcome<V> & CopyReason & { readonly copy: Copy };
+
+/**
+ * Says what each copy of a segment is to hold, what it lacks, who has that, and what is lost or in conflict. Repairs are
+ * planned from this, and diagnoses made, from log roots and from inventories alike.
+ */
+export function* judge<
+  V extends VersionOutline,
+  Copy extends CopyToJudge & { readonly node: string },
+>(evidence: Evidence<V>, copies: readonly Copy[], request: Question): Steps<Judgement<V, Copy>> {
+  const question = withUnread(request);
+  const reason = startMisfit(evidence.outline, question);
+  if (reason !== null) {
+    const refusals = copies.map(
+      (copy) => ({ outcome: 'conflict', reason, spans: [], copy }) as const,
+    );
+    return {
+      absent: question.absent,
+      bounds: null,
+      spans: [],
+      copies: refusals,
+      outline: evidence.outline,
+      resolutions: [],
+    };
+  }
+  const versions = yield* findAllVersions(evidence, copies, question);
+  const suspects = findSuspects(evidence, versions, copies, question);
+  const choose = (prefer: string | null) => {
+    const isActive = question.activeFrom !== null;
+    const history = chooseHistory(versions, evidence.outline, { prefer, isActive, suspects });
+    const { outline } = history;
+    const ranges = copies.map((copy) => rangeOf({ ...evidence, outline }, copy, question));
+    const spans = history.spans.filter(({ first, end }) =>
+      ranges.some((range) => range && range.start <= first && range.end >= end),
+    );
+    return { outline, ranges, spans };
+  };
+  const { outline, ranges, spans: chosenSpans } = choose(question.prefer);
+  const bounds = boundsOf(ranges);
+  let spans: readonly ChosenSpan<V>[] = chosenSpans;
+  if (bounds && evidence.remake) {
+    const isOpen = ranges.some((range) => range?.damage && range.end === bounds.end);
+    const openEnd = isOpen ? bounds.end : null;
+    spans = yield* evidence.remake(spans, allowedRemaking(question), openEnd, outline.sources);
+  }
+  const finalRanges = ranges.map((range) => range && bounds && withMade(range, bounds, spans));
+  const nodes = spans.some(({ kind }) => kind === 'conflict')
+    ? [...copies.map(({ node }) => node), ...outline.sources.map(({ name }) => name)]
+    : [];
+  return {
+    absent: question.absent,
+    bounds: boundsOf(finalRanges),
+    spans,
+    outline,
+    resolutions: [...new Set(nodes)].flatMap((node) => {
+      const lostRecords = costOf(choose(node).spans, evidence, question);
+      return lostRecords === null ? [] : { node, lostRecords };
+    }),
+    copies: copies.map((copy, at) => {
+      const outcome = judgeCopy(evidence, copy, itemAt(finalRanges, at), question.seal, spans);
+      const isSuspect = copy.source !== null && suspects.has(copy.source);
+      return { ...outcome, ...reasonOf(outline, outcome, question, isSuspect), copy };
+    }),
+  };
+}
+
+/** The number of records that a history lacks; `null` if it has a conflict or cannot fit the seal. */
+function costOf<V extends VersionOutline>(
+  spans: readonly ChosenSpan<V>[],
+  evidence: Evidence<V>,
+  { seal }: Question,
+): bigint | null {
+  if (spans.some(({ kind }) => kind === 'conflict')) return null;
+  const lostRecords = countOffsets(offsetsOf(spans.filter(({ kind }) => kind === 'missing')));
+  if (!seal) return lostRecords;
+  const { least, most } = evidence.sizeOf(spans.filter((span) => span.kind === 'known'));
+  const fits =
+    least + Number(lostRecords) * MIN_FRAME_BYTES <= seal.byteSize &&
+    (lostRecords > 0n || seal.byteSize <= most);
+  return fits ? lostRecords : null;
+}
+
+/** A replica that cannot be read is as little at hand as one that is not given; those that were given up do not count. */
+function withUnread(question: Question): Question {
+  const counts = (node: string): boolean => !question.without.includes(node);
+  const unread = question.unread.filter(({ name }) => counts(name));
+  const replicas = unread.flatMap(({ name, role }) => (role === 'replica' ? name : []));
+  return { ...question, unread, absent: [...question.absent.filter(counts), ...replicas] };
+}
+
+/** Why the recorded start is not believed: replicas have records in front of it, and no file begins there. Else `null`. */
+function startMisfit(outline: Outline, { seal, activeFrom }: Question): string | null {
+  const start = seal ? seal.startOffset : activeFrom;
+  if (start === null) return null;
+  if (outline.files.some(({ baseOffset }) => baseOffset === start)) return null;
+  const chains = outline.runs.filter(
+    (run) => run.chain && ownerOf(outline, run).role === 'replica',
+  );
+  const first = chains.map(({ firstOffset }) => firstOffset).reduce(smaller, start);
+  return first < start
+    ? `the records begin at offset ${first}, but the metadata records ${start}: take it anew`
+    : null;
+}
+
+function boundsOf(ranges: readonly (CopyRange | null)[]): SpanBounds | null {
+  const edges = ranges.flatMap((range) => (range ? [range.start, range.end] : []));
+  return edges.length > 0 ? { first: edges.reduce(smaller), end: edges.reduce(larger) } : null;
+}
+
+/** Finds the versions of every offset that any copy may have to hold, whichever history is chosen. */
+function* findAllVersions<V extends VersionOutline>(
+  evidence: Evidence<V>,
+  copies: readonly CopyToJudge[],
+  question: Question,
+): Steps<Span<V>[]> {
+  const ranges = copies.flatMap((copy) => rangeOf(evidence, copy, question) ?? []);
+  const bounds = boundsOf(ranges);
+  if (!bounds) return [];
+  return yield* evidence.versions(bounds.first, bounds.end, [
+    ...ranges.flatMap(({ start, end }) => [start, end]),
+    ...evidence.outline.files.flatMap(({ baseOffset, namedEnd }) =>
+      [baseOffset, namedEnd].filter((offset) => offset !== null),
+    ),
+  ]);
+}
+
+/** A record that is made up here may be whole in a copy that is not at hand. */
+function allowedRemaking({ remaking, unread, absent, seal, activeFrom }: Question): Remaking {
+  if (unread.some(({ role }) => role !== 'donor')) return NO_REMAKING;
+  const areAllHere = (seal !== null || activeFrom !== null) && absent.length + unread.length === 0;
+  return areAllHere ? remaking : { ...remaking, fillLost: false };
+}
+
+/** Has a copy that ends in damage, or is to end like the others, reach as far as records were made of that damage. */
+function withMade(range: CopyRange, bounds: SpanBounds, spans: readonly SpanBounds[]): CopyRange {
+  const { end } = spans.at(-1) ?? bounds;
+  const grows = range.end === bounds.end && end > range.end && (range.goesOn || range.damage);
+  return grows ? { ...range, end, damage: null } : range;
+}

@@ -1,0 +1,43 @@
+import type { ControlFacts, SegmentCopies } from '../model/compare-verdict.js';
+import { contentOf } from '../model/compare-verdict.js';
+import type { CopyHolding } from '../model/copy-holding.js';
+import { readIn } from '../model/copy-holding.js';
+import type { Stretch } from '../common/offset-ranges.js';
+import { joined, without, overlapping } from '../common/offset-ranges.js';
+import type { Need } from '../model/need.js';
+
+/**
+ * What a copy on a node outside of the replica set needs. That node deletes it once it runs, so that it is to be kept where
+ * it has records that no other has.
+ *
+ * @param offsets what can be read in the copies of the replica set, once they are repaired.
+ */
+export function needOfStray(
+  copy: CopyHolding,
+  { control, copies }: SegmentCopies,
+  offsets: readonly Stretch[],
+): Need {
+  const others = joined(offsets);
+  const isWanted = (stretch: Stretch): boolean => without(stretch, others).length > 0;
+  const seal = control?.state === 'sealed' ? control : null;
+  if (seal && !sealStretch(seal).some(isWanted)) return 'nothing';
+  if (copy.status === 'unreadable') return 'look';
+  const ownOffsets = [...readIn(copy), ...(copy.behindDamage ?? [])];
+  if (seal) return withinSeal(ownOffsets, seal).some(isWanted) ? 'keep' : 'nothing';
+  // Of an active segment it may hold another history.
+  const isCopy =
+    copy.status === 'ok' &&
+    [...copies.values()].some((other) => contentOf(other) === contentOf(copy));
+  return ownOffsets.length > 0 && !isCopy ? 'keep' : 'nothing';
+}
+
+type Sealed = Pick<Extract<ControlFacts, { state: 'sealed' }>, 'startOffset' | 'length'>;
+
+/** Behind the recorded end of a segment, offsets are the next one's. */
+export function withinSeal(stretches: readonly Stretch[], seal: Sealed): Stretch[] {
+  return overlapping(stretches, { first: 0n, last: seal.startOffset + seal.length - 1n });
+}
+
+function sealStretch({ startOffset, length }: Sealed): Stretch[] {
+  return length > 0n ? [{ first: startOffset, last: startOffset + length - 1n }] : [];
+}

@@ -1,0 +1,11 @@
+import { groupBy } from '../../basics/lists.js';
+
+/** Those outside the largest group of equals; all if two groups are the largest, none if there is one group. */
+export function minorityOf<K>(traits: ReadonlyMap<K, string | number | null>): K[] {
+  const groups = groupBy([...traits.keys()], (who) => traits.get(who));
+  const [largest, second] = [...groups.values()].sort((a, b) => b.length - a.length);
+  if (!largest || !second) return [];
+  return [...traits.keys()].filter(
+    (who) => largest.length === second.length || !largest.includes(who),
+  );
+}

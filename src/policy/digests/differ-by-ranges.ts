@@ -1,0 +1,50 @@
+import { compareBigints, larger } from '../../basics/bigints.js';
+import { itemAt } from '../../basics/lists.js';
+import { minorityOf } from '../common/minority.js';
+import type { DifferingRun } from '../model/differing-run.js';
+import { DifferingRuns } from '../model/differing-run.js';
+import type { HeldRange } from '../model/held-range.js';
+import type { Stretch } from '../common/offset-ranges.js';
+
+/** What one copy holds, in the order of the offsets. */
+export interface CopyRanges {
+  readonly node: string;
+  readonly ranges: readonly HeldRange[];
+}
+
+/**
+ * Where copies differ, as far as the digests of their ranges tell: whole ranges, in which at least one record
+ * differs. Ranges that overlap without being the same are looked at as one.
+ */
+export function differByRanges(copies: readonly CopyRanges[]): DifferingRun[] {
+  const differences = new DifferingRuns();
+  for (const { first, last, digests } of comparableStretches(copies)) {
+    differences.add(first, last, minorityOf(digests));
+  }
+  return differences.runs;
+}
+
+export interface ComparableStretch extends Stretch {
+  /** By node, what tells apart those that hold other records there. */
+  readonly digests: ReadonlyMap<string, string>;
+}
+
+/** The smallest stretches of which the digests tell whether copies hold the same. */
+export function* comparableStretches(copies: readonly CopyRanges[]): Generator<ComparableStretch> {
+  const ranges = copies
+    .flatMap(({ node, ranges }) => ranges.map((range) => ({ node, ...range })))
+    .sort((a, b) => compareBigints(a.first, b.first));
+  for (let at = 0; at < ranges.length;) {
+    const { first } = itemAt(ranges, at);
+    const digests = new Map(copies.map(({ node }) => [node, '']));
+    let last = first;
+    for (let range; (range = ranges[at]) && range.first <= last; at++) {
+      digests.set(
+        range.node,
+        `${digests.get(range.node)}${range.first} ${range.last} ${range.bytes} ${range.sha256} `,
+      );
+      last = larger(last, range.last);
+    }
+    yield { first, last, digests };
+  }
+}

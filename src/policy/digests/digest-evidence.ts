@@ -1,0 +1,130 @@
+import { smaller } from '../../basics/bigints.js';
+import { groupBy, itemAt } from '../../basics/lists.js';
+import type { NotKnown } from '../findings/segment-facts.js';
+import type { Span, VersionOutline } from '../model/choice.js';
+import { sweepRuns } from '../model/choice.js';
+import type { Evidence } from '../model/evidence.js';
+import type { RunOutline } from '../model/outline.js';
+import { ownerOf, sourceOf, unverifiedOnly } from '../model/outline.js';
+import type { Seal } from '../seal/seal-decision.js';
+import type { DigestedCopy } from './digested-copy.js';
+import { ambiguousIn, outlineOf, doubtfulIn } from './digested-copy.js';
+import type { OtherVersions } from './other-versions.js';
+import { compareDigests, uncheckedIn } from './other-versions.js';
+import { ANY_SIZE, sizeAtSeal } from './size-bounds.js';
+import { allWithout, edgesOf, includes, joined } from '../common/offset-ranges.js';
+
+export interface DigestedVersion extends VersionOutline {
+  /** Else its frames may be part of a damaged record's value, or one of several that a copy has of an offset. */
+  readonly isSure: boolean;
+}
+
+export interface DigestEvidence extends Evidence<DigestedVersion> {
+  readonly disputes: readonly OtherVersions[];
+  /** Where its answers are not borne out: it takes records to be the same, and to fit the seal, unless digests show otherwise. */
+  readonly notKnown: readonly NotKnown[];
+}
+
+/** Answers the judge from digests, for copies whose bytes are on several hosts. */
+export function digestEvidence(copies: readonly DigestedCopy[], seal: Seal | null): DigestEvidence {
+  const outline = outlineOf(copies);
+  const { disputes, doubts } = compareDigests(copies, seal);
+  const flaws = copies.map((copy) => {
+    const { filled = [] } = copy.holding;
+    return { doubtful: doubtfulIn(copy), ambiguous: ambiguousIn(copy), filled };
+  });
+  /** How little a run's record is worth; a copy that has a worse one than another is to take that one's. */
+  const rankOf = (run: RunOutline, offset: bigint): number => {
+    const { doubtful, ambiguous, filled } = itemAt(flaws, sourceOf(outline, run));
+    if (includes(ambiguous, offset)) return RANK.ambiguous;
+    if (includes(doubtful, offset)) return RANK.doubtful;
+    return includes(filled, offset) ? RANK.filled : RANK.real;
+  };
+  // The bytes of another copy, or the sealed size, may still verify these frames.
+  const { unverified = [] } = outline;
+  const notKnown = [
+    ...doubts,
+    ...unverifiedOnly(outline, unverified).map((stretch): NotKnown => ({
+      what: 'true_record',
+      ...stretch,
+    })),
+  ];
+  const isCertain = doubts.length === 0 && flaws.every(({ doubtful }) => doubtful.length === 0);
+  const size = seal
+    ? sizeAtSeal(
+        copies.flatMap(({ ranges }) => ranges),
+        seal,
+        isCertain,
+      )
+    : null;
+  if (size?.unmeasured) notKnown.push({ what: 'byte_size', ...size.unmeasured });
+  return {
+    outline,
+    disputes,
+    notKnown,
+    sizeOf: () => size ?? ANY_SIZE,
+    firstTimestamp: (source) => itemAt(copies, source).firstTimestamp ?? null,
+
+    *versions(start, end, cuts) {
+      const stretches = [
+        ...disputes,
+        ...copies.flatMap((copy) => uncheckedIn(copy, copies)),
+        ...flaws.flatMap((flaw) => Object.values(flaw).flat()),
+      ];
+      const spans: Span<DigestedVersion>[] = [];
+      for (const { runs, ...bounds } of sweepRuns([...outline.runs, ...unverified], start, end, [
+        ...cuts,
+        ...stretches.flatMap(edgesOf),
+      ])) {
+        const ranks = runs.map((run) => rankOf(run, bounds.first));
+        const rank = Math.min(...ranks);
+        const holders = runs.flatMap((run, at) => (ranks[at] === rank ? { run } : []));
+        const sides = groupBy(holders, ({ run }) =>
+          disputes.find(
+            (one) => one.node === ownerOf(outline, run).name && includes([one], bounds.first),
+          ),
+        );
+        spans.push({
+          ...bounds,
+          versions: [...sides.values()].map((side) => ({
+            holders: side,
+            isSure: rank < RANK.doubtful,
+          })),
+        });
+        yield 0;
+      }
+      return spans;
+    },
+
+    damageAtEnd(file) {
+      const { source } = itemAt(outline.files, file);
+      const { tail, holding, ranges } = itemAt(copies, source);
+      const isWhole = holding.behindDamage?.some(
+        ({ last, doubtful }) => !doubtful && last === ranges.at(-1)?.last,
+      );
+      if (tail && outline.files[file + 1]?.source !== source)
+        return tail.damagedBytes > 0 ? { bytes: tail.damagedBytes } : null;
+      return isWhole === true ? null : { bytes: null };
+    },
+
+    // From whoever has them for sure. How many fit is guessed by their usual size: the repair on the host measures it.
+    fillDamage(end, damage) {
+      for (const copy of copies) {
+        const { ranges } = copy;
+        const range = ranges.find((one) => includes([one], end));
+        const offer = allWithout(joined(ranges), doubtfulIn(copy)).find((one) =>
+          includes([one], end),
+        );
+        if (!range || !offer) continue;
+        const room =
+          damage.bytes === null
+            ? range.records
+            : Math.round((damage.bytes * range.records) / range.bytes);
+        return { end: smaller(offer.last + 1n, end + BigInt(Math.max(1, room))), damage: null };
+      }
+      return { end, damage };
+    },
+  };
+}
+
+const RANK = { real: 0, filled: 1, doubtful: 2, ambiguous: 3 } as const;

@@ -1,0 +1,126 @@
+import { itemAt, sumOf } from '../../basics/lists.js';
+import { FORMATS } from '../../format/frame-format.js';
+import { MIN_FRAME_BYTES } from '../../format/frame/frame.js';
+import { isDamage } from '../../format/scan/tail.js';
+import type { TailClass } from '../../format/scan/tail.js';
+import type {
+  FileOutline,
+  Outline,
+  RunOutline,
+  Source,
+  UnfinishedWrite,
+} from '../model/outline.js';
+import { unfinishedWrite } from '../model/outline.js';
+import type { ScannedLogFile } from '../seal/seal-decision.js';
+import type { MeasuredHolding } from '../model/copy-holding.js';
+import { readInPlace, hasFalseFrames, readIn } from '../model/copy-holding.js';
+import type { Digests } from './digests.js';
+import type { Stretch } from '../common/offset-ranges.js';
+import { allWithout, joined, overlapping } from '../common/offset-ranges.js';
+
+/** A copy of which the digests are known, from its files or from an inventory. */
+export interface DigestedCopy extends Digests, Pick<Source, 'role'> {
+  readonly node: string;
+  readonly holding: MeasuredHolding;
+  readonly scanned: readonly ScannedLogFile[];
+}
+
+/** Tells from the files of copies and from their ranges in which file each record stands. */
+export function outlineOf(copies: readonly DigestedCopy[]): Outline {
+  const files: FileOutline[] = [];
+  const runs: RunOutline[] = [];
+  const unverified: RunOutline[] = [];
+  for (const [source, copy] of copies.entries()) {
+    const { holding, scanned, ranges, tail } = copy;
+    const addRun = (at: number, chain: boolean, { first, last }: Stretch, list = runs): void =>
+      void list.push({
+        file: files.length + at,
+        chain,
+        firstOffset: first,
+        records: Number(last - first + 1n),
+      });
+    const prefix = chainOf(copy);
+    const amongMisplaced = allWithout(prefix, readInPlace(holding));
+    for (const [at, file] of holding.files.entries()) {
+      const places = readIn({ files: [file] });
+      const stretches = hasFalseFrames(file)
+        ? places.flatMap((place) => overlapping(amongMisplaced, place))
+        : places;
+      for (const stretch of stretches) addRun(at, true, stretch);
+    }
+    const finds = scanned.length > 0 ? allWithout(joined(ranges), prefix) : [];
+    const suspects = copy.unverified ?? finds.filter((stretch) => !hasRoom(scanned, stretch));
+    for (const stretch of allWithout(finds, suspects))
+      addRun(likeliestFile(scanned, stretch.first), false, stretch);
+    for (const stretch of finds.flatMap((one) => overlapping(suspects, one)))
+      addRun(likeliestFile(scanned, stretch.first), false, stretch, unverified);
+    for (const [at, file] of scanned.entries()) {
+      const { format, baseOffset, records, logicalBytes, classification } = file;
+      const isLast = at === scanned.length - 1;
+      // Batches behind a damage take more room as records than they do in the file.
+      const isPacked = isDamage(classification) && !FORMATS[format].countsBySize;
+      files.push({
+        source,
+        format,
+        baseOffset,
+        records,
+        validBytes: logicalBytes,
+        sizeBytes:
+          logicalBytes +
+          file.sizeBytes -
+          file.validBytes +
+          (isPacked ? sumOf(ranges, ({ bytes }) => bytes) : 0),
+        verdict: classification,
+        sealed: !isLast || tail?.sealed === true,
+        // An inventory does not tell which file has it; the copy is to be mended either way.
+        badIndex: holding.status === 'bad_index',
+        namedEnd: itemAt(holding.files, at).namedEnd ?? null,
+        unfinished: isLast ? unfinishedIn(copy, classification) : null,
+      });
+    }
+  }
+  return {
+    sources: copies.map(({ node, role }) => ({ name: node, role })),
+    files,
+    runs,
+    unverified,
+  };
+}
+
+/** Older inventories do not list unverified offsets. File sizes are the only evidence in them. */
+function hasRoom(files: readonly ScannedLogFile[], { last }: Stretch): boolean {
+  return files.some((file) => file.format === 'batch' || roomBehind(file, last + 1n) >= 0);
+}
+
+/** The spare bytes of a file that reaches an offset, allowing for half of its bytes to be lost. */
+function roomBehind({ baseOffset, sizeBytes }: ScannedLogFile, offset: bigint): number {
+  return 2 * sizeBytes - Number(offset - baseOffset) * MIN_FRAME_BYTES;
+}
+
+/** In which file a record was found, an inventory does not tell: it counts for the one that has most room for it. */
+function likeliestFile(files: readonly ScannedLogFile[], offset: bigint): number {
+  const candidates = files.filter((file) => isDamage(file.classification) || hasFalseFrames(file));
+  const [file] = candidates.sort((a, b) => roomBehind(b, offset) - roomBehind(a, offset));
+  return file ? files.indexOf(file) : files.length - 1;
+}
+
+function unfinishedIn({ tail, holding }: DigestedCopy, verdict: TailClass): UnfinishedWrite | null {
+  if (tail) return tail.unfinished ? unfinishedWrite(verdict, tail.damagedBytes) : null;
+  return holding.unfinishedWrite ? 'dropped' : null;
+}
+
+/** Offsets of which a copy has several versions. */
+export function ambiguousIn({ ranges }: Digests): Stretch[] {
+  return joined(ranges.filter(({ first, last, records }) => BigInt(records) !== last - first + 1n));
+}
+
+/** Offsets whose records may be part of a value. Of one that is in a chain too, that record is the one that was digested. */
+export function doubtfulIn(copy: DigestedCopy): Stretch[] {
+  const { doubtful, unverified = [] } = copy;
+  return allWithout(joined([...doubtful, ...unverified]), chainOf(copy));
+}
+
+/** Offsets of the records that a node reads in their places. */
+export function chainOf({ inPlace, holding }: DigestedCopy): readonly Stretch[] {
+  return inPlace ?? readInPlace(holding);
+}

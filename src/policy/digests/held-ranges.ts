@@ -1,0 +1,73 @@
+import { hash } from 'node:crypto';
+import { compareBigints } from '../../basics/bigints.js';
+import { itemAt } from '../../basics/lists.js';
+import type { Steps } from '../../basics/steps.js';
+import { readBytes } from '../../format/scan/byte-source.js';
+import type { SpanBounds } from '../model/choice.js';
+import type { Run } from '../runs/catalogue.js';
+import type { FileBytes } from '../runs/run-cursor.js';
+import { RunCursor } from '../runs/run-cursor.js';
+import type { Version } from '../runs/span.js';
+import { findVersions } from '../runs/versions.js';
+import { extentOfRuns, heldVersions } from './differ-by-records.js';
+import type { HeldRange, RangeRule } from '../model/held-range.js';
+import { RangeStream } from './range-stream.js';
+
+/** Digests what one copy holds, range by range. Yields the bytes that were read, now and then. */
+export function* heldRanges(
+  runs: readonly Run[],
+  bytesOf: FileBytes,
+  rule: RangeRule,
+): Steps<HeldRange[]> {
+  const extent = extentOfRuns(runs);
+  if (!extent) return [];
+  const stream = new RangeStream(rule);
+  const ambiguities: HeldRange[] = [];
+  const ownRuns = new Set(runs);
+  for (const span of yield* findVersions(runs, extent.first, extent.end, [], bytesOf)) {
+    const versions = heldVersions(span, ownRuns);
+    if (versions.length > 1) {
+      for (const range of rangesOfVersions(span, versions, bytesOf)) {
+        ambiguities.push(range);
+        yield range.bytes;
+      }
+    } else if (versions[0]) {
+      const { holders, bytes } = versions[0];
+      const { run, position } = itemAt(holders, 0);
+      stream.begin(span.first);
+      for (let at = 0; at < bytes;) {
+        const piece = buffer.subarray(0, Math.min(buffer.length, bytes - at));
+        bytesOf(run.file).readInto(piece, position + at);
+        // Only in a file that was changed meanwhile can a piece be less than a header.
+        at += Math.max(1, stream.push(piece));
+        yield piece.length;
+      }
+    }
+  }
+  return [...stream.finish(), ...ambiguities].sort((a, b) => compareBigints(a.first, b.first));
+}
+
+const buffer = Buffer.allocUnsafe(1024 * 1024);
+
+/** Each offset of which a copy has several versions is a range of its own. */
+function* rangesOfVersions(
+  { first, end }: SpanBounds,
+  versions: readonly Version[],
+  bytesOf: FileBytes,
+): Generator<HeldRange> {
+  const cursors = versions.map(({ holders }) => new RunCursor(itemAt(holders, 0).run, bytesOf));
+  for (let offset = first; offset < end; offset++) {
+    const frames = cursors.map((cursor) => {
+      cursor.seekOffset(offset);
+      return Buffer.from(readBytes(cursor.source, cursor.position, cursor.frameBytes()));
+    });
+    const bytes = Buffer.concat(frames.sort((a, b) => a.compare(b)));
+    yield {
+      first: offset,
+      last: offset,
+      records: frames.length,
+      bytes: bytes.length,
+      sha256: hash('sha256', bytes),
+    };
+  }
+}

@@ -1,0 +1,74 @@
+import { runToEnd } from '../../format/scan/walk.js';
+import type { NotKnown } from '../findings/segment-facts.js';
+import { offsetsOf, versionsOf } from '../model/choice.js';
+import { judge } from '../assess/judge.js';
+import type { Mending } from '../assess/mending.js';
+import { mendingOf } from '../assess/mending.js';
+import type { CopyMarkers } from '../model/question.js';
+import { sourceFor } from '../model/question.js';
+import { predates } from '../membership/reused-names.js';
+import { NO_REMAKING } from '../model/made-record.js';
+import { hasFalseFrames } from '../model/copy-holding.js';
+import { digestEvidence } from './digest-evidence.js';
+import type { Giver, PiecesAim } from './pieces.js';
+import { planPieces } from './pieces.js';
+import { joined } from '../common/offset-ranges.js';
+
+/** A given copy of a segment whose copies are not all on this host. */
+export interface DistantCopy extends CopyMarkers {
+  readonly node: string;
+  /** Why it is only a source for others; `null` if it is to be mended. */
+  readonly skipped: string | null;
+  /** Why no command changes it; else `null`. */
+  readonly refusal: string | null;
+  readonly content: Giver | 'missing' | 'unreadable';
+}
+
+/** Puts the digests of copies before the judge, and plans what their hosts are to take from each other. */
+export function mendingByDigests(copies: readonly DistantCopy[], aim: PiecesAim): Mending {
+  const givers = copies.flatMap(({ content }) => (typeof content === 'string' ? [] : content));
+  const evidence = digestEvidence(givers, aim.seal);
+  const targets = copies.flatMap(({ content, ...copy }) => {
+    if (copy.skipped !== null || copy.refusal !== null || content === 'unreadable') return [];
+    const source = content === 'missing' ? null : givers.indexOf(content);
+    return { ...copy, source, exists: source !== null };
+  });
+  const unread = copies.filter(({ content }) => content === 'unreadable').map(sourceFor);
+  const judgement = runToEnd(
+    judge(evidence, targets, { ...aim, unread, prefer: null, remaking: NO_REMAKING }),
+  );
+  const pieces = judgement.copies.flatMap((copy) => planPieces(evidence, givers, copy, aim));
+  const givenCopies = copies.map(({ node, skipped, refusal, content }) => ({
+    node,
+    skipped,
+    refusal,
+    directory: typeof content === 'string' ? null : content.directory,
+    from: pieces.flatMap((piece) => (piece.for === node ? piece.from : [])),
+  }));
+  const { spans } = judgement;
+  // Nobody asks for the size of records that are not all there.
+  const isComplete = spans.every(({ kind }) => kind === 'known');
+  const doubts = evidence.notKnown.filter(({ what }) => isComplete || what !== 'byte_size');
+  const ends = pieces.flatMap(({ reason, firstOffset: first, lastOffset: last }) =>
+    reason === 'damaged_end' ? { first, last } : [],
+  );
+  // A much older copy may be an earlier segment of this name, and must not be exported unchecked.
+  const ages = new Set(
+    givers.flatMap(({ firstTimestamp }) =>
+      firstTimestamp === undefined ? [] : predates(firstTimestamp, aim.openedAt),
+    ),
+  );
+  const guesses = joined(ends).map((stretch): NotKnown => ({ what: 'damaged_end', ...stretch }));
+  return {
+    ...mendingOf(evidence.outline, judgement, givenCopies),
+    unsure: offsetsOf(spans.filter((span) => versionsOf(span).some(({ isSure }) => !isSure))),
+    notKnown: spans.length === 0 ? [] : [...doubts, ...guesses],
+    pieces,
+    // Only the other copies tell which of two versions outweighs, and whether a misplaced frame stands for a lost record.
+    needsAllCopies:
+      ages.size > 1 ||
+      doubts.some(({ what }) => what === 'true_record') ||
+      pieces.some(({ reason }) => reason === 'differs') ||
+      (!aim.seal && givers.some(({ holding }) => holding.files.some(hasFalseFrames))),
+  };
+}

@@ -1,0 +1,151 @@
+import { smaller } from '../../basics/bigints.js';
+import { sumOf, itemAt } from '../../basics/lists.js';
+import { isDamage } from '../../format/scan/tail.js';
+import { versionsOf } from '../model/choice.js';
+import type { CopyJudgement } from '../assess/judge.js';
+import { sourceOf } from '../model/outline.js';
+import type { Aim, CopyToJudge } from '../model/question.js';
+import type { DigestEvidence, DigestedVersion } from './digest-evidence.js';
+import type { DigestedCopy } from './digested-copy.js';
+import type { HeldRange } from '../model/held-range.js';
+import type { Digests } from './digests.js';
+import { NO_DIGESTS } from './digests.js';
+import { uncheckedIn } from './other-versions.js';
+import type { Stretch } from '../common/offset-ranges.js';
+import { countOffsets, includes, overlapping } from '../common/offset-ranges.js';
+
+export type PieceReason = 'missing' | 'differs' | 'damaged_end';
+
+/** Records that one node lacks and another has whole: what to salvage there, and to give to `repair` here. */
+export interface Piece {
+  /** Node that lacks them. */
+  readonly for: string;
+  readonly from: string;
+  /**
+   * `differs`: it has records there, and others have other ones; `damaged_end`: they stood in the damage at the end of its
+   * log, which repairing cuts off unless they are preferred.
+   */
+  readonly reason: PieceReason;
+  readonly firstOffset: bigint;
+  readonly lastOffset: bigint;
+  readonly records: number;
+  /** To copy; as near as ranges tell it where they hold more than the piece. */
+  readonly bytes: number;
+  /** Of the copy that has it, on that one's host. */
+  readonly directory: string;
+  /** The log root of the node that has it, on its host; `null` where an inventory does not tell. */
+  readonly fromRoot: string | null;
+}
+
+/** A copy that pieces can be got from. */
+export interface Giver extends DigestedCopy {
+  readonly root: string | null;
+  readonly directory: string;
+}
+
+export interface PiecesAim extends Aim {
+  /** A copy of a sealed segment also gets records that it has, where no digest shows them to be the others'. */
+  readonly crossChecks?: boolean;
+}
+
+/**
+ * Plans what is to be brought to a copy's host so that it can be mended there. One that holds other versions of some records
+ * gets the others' too: `repair` then names the very offsets, and decides nothing.
+ *
+ * @param givers the sources of the evidence.
+ */
+export function planPieces(
+  { outline, disputes }: DigestEvidence,
+  givers: readonly Giver[],
+  {
+    copy: { node, source },
+    spans,
+    outcome,
+  }: CopyJudgement<DigestedVersion, CopyToJudge & { readonly node: string }>,
+  { seal, activeFrom, crossChecks = false }: PiecesAim,
+): Piece[] {
+  const taker = source === null ? null : itemAt(givers, source);
+  // Two histories must not be joined, and only the taker's host can hold what digests leave open against each other.
+  const replicas = givers.filter(({ role }) => role === 'replica');
+  const isJoined = activeFrom !== null || (crossChecks && seal !== null && outcome === 'mended');
+  const doubts = taker && isJoined ? uncheckedIn(taker, replicas) : [];
+  // What was found behind the last record that can be read may be a part of a damaged one's value.
+  const isEndOpen = !seal && activeFrom === null && isDamage(taker?.scanned.at(-1)?.classification);
+  const openFrom = isEndOpen && taker ? readableEnd(taker) : null;
+  const wants: Want[] = [];
+  for (const span of spans) {
+    const versions = versionsOf(span);
+    const isSure = versions.every((version) => version.isSure);
+    const holders = versions.flatMap((version) =>
+      version.holders.map(({ run }) => sourceOf(outline, run)),
+    );
+    const sources = holders.filter((holder) => holder !== source);
+    const hasIt = isSure && sources.length < holders.length && !includes(doubts, span.first);
+    if (!hasIt && sources.length > 0)
+      addWant(wants, { first: span.first, last: span.end - 1n, sources, isSure });
+  }
+  const pieceOf = (giver: Giver, reason: PieceReason, { first, last }: Stretch): Piece => ({
+    for: node,
+    from: giver.node,
+    reason,
+    firstOffset: first,
+    lastOffset: last,
+    records: Number(last - first + 1n),
+    bytes: sumOf(giver.ranges, (range) => {
+      const records = Number(countOffsets(overlapping([range], { first, last })));
+      return records > 0 ? shareOf(range, records, taker ?? NO_DIGESTS) : 0;
+    }),
+    directory: giver.directory,
+    fromRoot: giver.root,
+  });
+  return [
+    ...wants.map((want) => {
+      // To prefer a part of a value to a record would be to lose that.
+      const isEnd = want.isSure && openFrom !== null && want.last >= openFrom;
+      return pieceOf(
+        itemAt(givers, Math.min(...want.sources)),
+        isEnd ? 'damaged_end' : 'missing',
+        want,
+      );
+    }),
+    ...givers.flatMap((giver) =>
+      disputes
+        .filter((one) => one.node === node && one.from === giver.node)
+        .map((one) => pieceOf(giver, 'differs', one)),
+    ),
+  ];
+}
+
+/** Where a node stops reading a copy, unless that comes from a file's wrong name. */
+function readableEnd({ holding: { nextOffset }, ranges }: DigestedCopy): bigint | null {
+  const last = ranges.at(-1)?.last;
+  return nextOffset !== null && last !== undefined ? smaller(nextOffset, last + 1n) : nextOffset;
+}
+
+/** Offsets that a copy is to get, and the sources that have them all. */
+interface Want extends Stretch {
+  readonly sources: readonly number[];
+  readonly isSure: boolean;
+}
+
+/** Takes as much as possible from one source in one go. */
+function addWant(wants: Want[], want: Want): void {
+  const front = wants.at(-1);
+  const sources = want.sources.filter((source) => front?.sources.includes(source));
+  if (front?.last === want.first - 1n && front.isSure === want.isSure && sources.length > 0) {
+    wants[wants.length - 1] = { ...want, first: front.first, sources };
+  } else wants.push(want);
+}
+
+/** Bytes of some of a range's records: exact for all of them, and for all that the copy lacks of them. */
+function shareOf(range: HeldRange, wantedRecords: number, { ranges }: Digests): number {
+  let records = Number(range.last - range.first + 1n);
+  let { bytes } = range;
+  const ownRanges = ranges.filter(({ first, last }) => first >= range.first && last <= range.last);
+  const heldRecords = sumOf(ownRanges, (part) => Number(part.last - part.first + 1n));
+  if (wantedRecords <= records - heldRecords) {
+    records -= heldRecords;
+    bytes -= sumOf(ownRanges, (part) => part.bytes);
+  }
+  return Math.max(0, Math.round((wantedRecords / records) * bytes));
+}

@@ -1,0 +1,52 @@
+import { larger, smaller } from '../../basics/bigints.js';
+import type { Digests } from './digests.js';
+import type { HeldRange } from '../model/held-range.js';
+import type { Stretch } from '../common/offset-ranges.js';
+
+/*
+ * Copies of an active segment end at different offsets, so the digest of the shorter copy's last range has no counterpart.
+ * The CRC-32 values of the most recent records make that range comparable.
+ */
+
+const TAIL_RECORDS = 32_768;
+const CRC_BYTES = 4;
+
+/** A ring buffer of the checksums of a copy's most recent records. */
+export class TailChecksums {
+  readonly #ring: number[] = [];
+  #count = 0;
+
+  add(crc: number): void {
+    this.#ring[this.#count++ % TAIL_RECORDS] = crc;
+  }
+
+  /** Adds `checksums` to the ranges that the buffer covers. The ranges must hold exactly the added records. */
+  attachTo(ranges: readonly HeldRange[]): HeldRange[] {
+    const oldest = this.#count % TAIL_RECORDS;
+    const bytes = Buffer.alloc(this.#ring.length * CRC_BYTES);
+    for (const [at, crc] of [...this.#ring.slice(oldest), ...this.#ring.slice(0, oldest)].entries())
+      bytes.writeUInt32BE(crc, at * CRC_BYTES);
+    let end = bytes.length - this.#count * CRC_BYTES;
+    return ranges.map((range) => {
+      const start = end;
+      end += range.records * CRC_BYTES;
+      return start < 0 ? range : { ...range, checksums: bytes.toString('base64', start, end) };
+    });
+  }
+}
+
+/** Whether checksums show that the copies agree on every record they share in `offsets`. Missing checksums show nothing. */
+export function checksumsAgree(copies: readonly Digests[], offsets: Stretch): boolean {
+  const byOffset = new Map<bigint, number>();
+  for (const { first, last, checksums = '' } of copies.flatMap(({ ranges }) => ranges)) {
+    if (last < offsets.first || first > offsets.last) continue;
+    const bytes = Buffer.from(checksums, 'base64');
+    if (bytes.length !== Number(last - first + 1n) * CRC_BYTES) return false;
+    for (let at = larger(first, offsets.first); at <= smaller(last, offsets.last); at++) {
+      const crc = bytes.readUInt32BE(Number(at - first) * CRC_BYTES);
+      if ((byOffset.get(at) ?? crc) !== crc) return false;
+      byOffset.set(at, crc);
+    }
+  }
+  return true;
+}

@@ -1,0 +1,89 @@
+import { countsOf } from '../../basics/lists.js';
+import type { CompareVerdict, ComparedSegment } from './compare-verdict.js';
+import { COMPARE_VERDICTS, contentOf, fileLayout, passes } from './compare-verdict.js';
+import type { CopyHolding } from './copy-holding.js';
+
+export type TalliedSegment = Pick<
+  ComparedSegment,
+  'copies' | 'verdict' | 'unlisted' | 'offSeal' | 'notSupplied'
+>;
+
+export interface CompareSummary {
+  readonly segments: number;
+  /** Whether all files of all copies are the same to the byte; `null` if nothing was compared. */
+  readonly wholeFile: 'same' | 'differs' | null;
+  /** Whether all copies hold the same records; `null` if nothing was compared. */
+  readonly content: 'same' | 'differs' | null;
+  /** Whether the copies are what the metadata says; `unavailable` without metadata. */
+  readonly control: 'ok' | 'mismatch' | 'unavailable';
+  /** Places in all copies where the files do not follow each other. */
+  readonly gaps: number;
+  /** How many segments got each verdict. */
+  readonly verdicts: Readonly<Record<CompareVerdict, number>>;
+  readonly passed: boolean;
+}
+
+/** Sums up a comparison, segment by segment. */
+export class ComparisonTally {
+  readonly #verdicts = countsOf(COMPARE_VERDICTS);
+  readonly #hasMetadata: boolean;
+  #segments = 0;
+  /** Segments with two copies or more. */
+  #compared = 0;
+  #sameFiles = true;
+  #sameContent = true;
+  #mismatch = false;
+  #agree = true;
+  #gaps = 0;
+
+  constructor(hasMetadata: boolean) {
+    this.#hasMetadata = hasMetadata;
+  }
+
+  add({ copies, verdict, unlisted, offSeal, notSupplied }: TalliedSegment): void {
+    const holdings = [...copies.values()];
+    this.#segments++;
+    this.#verdicts[verdict]++;
+    if (holdings.length > 1) {
+      this.#compared++;
+      this.#sameFiles &&= allEqual(holdings, fileLayout);
+      this.#sameContent &&= allEqual(holdings, contentOf);
+    }
+    this.#agree &&= passes(verdict) && notSupplied.length === 0;
+    this.#mismatch ||= offSeal.length > 0 || (unlisted && verdict !== 'benign');
+    for (const { gaps } of holdings) this.#gaps += gaps.length;
+  }
+
+  /**
+   * It passes only if copies were compared, with each other and with the metadata, and nothing disagreed; what was not
+   * compared never passes.
+   *
+   * @param complete whether everything that was to be compared was.
+   */
+  summary(complete: boolean): CompareSummary {
+    const wordFor = (isSame: boolean): 'same' | 'differs' | null =>
+      this.#compared === 0 ? null : isSame ? 'same' : 'differs';
+    const control = !this.#hasMetadata ? 'unavailable' : this.#mismatch ? 'mismatch' : 'ok';
+    const isSound = this.#agree && this.#gaps === 0 && this.#compared > 0;
+    return {
+      segments: this.#segments,
+      wholeFile: wordFor(this.#sameFiles),
+      content: wordFor(this.#sameContent),
+      control,
+      gaps: this.#gaps,
+      verdicts: this.#verdicts,
+      passed: complete && isSound && control === 'ok',
+    };
+  }
+}
+
+/** A copy that could not be read equals no other. */
+function allEqual(copies: readonly CopyHolding[], trait: (copy: CopyHolding) => string): boolean {
+  const [first] = copies;
+  return copies.every(
+    (copy) =>
+      copy.status !== 'unreadable' &&
+      first !== undefined &&
+      (copy === first || trait(copy) === trait(first)),
+  );
+}

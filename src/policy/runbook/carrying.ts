@@ -1,0 +1,129 @@
+import { basename, dirname, join } from 'node:path';
+import { groupBy } from '../../basics/lists.js';
+import { losesDamage } from '../findings/segments/damage-cut-off.js';
+import type { SegmentPiece } from '../digests/piece-calls.js';
+import { fileWord, filesToCopy, piecesDirectory, salvagingWords } from '../digests/piece-calls.js';
+import { hasLogFile } from '../assess/copy-state.js';
+import type { SegmentDiagnosis } from '../assess/diagnose-segment.js';
+import type { StepInputs } from './step-inputs.js';
+import { rootOf, sharedOptions, mendingFor } from './step-inputs.js';
+import type { DueCopy, StepList } from './step.js';
+import { copiesThatNeed, copiesWhere, fullyKnown, replicasOf } from './step.js';
+
+/*
+ * What goes from host to host. Mostly pieces do: the records that a copy lacks. Where inventories cannot tell what a repair
+ * comes to, each host gets the others' whole copies, and repairs as if all log roots were there: from the same bytes all come
+ * to the same end.
+ */
+
+/** Whether hosts get each other's whole copies of a segment. */
+export function goesWhole(diagnosis: SegmentDiagnosis, plan: StepInputs): boolean {
+  const { control, copies, lost, unsure, conflictRecords } = diagnosis;
+  if (!plan.isApart || !control || fullyKnown([diagnosis]).length === 0) return false;
+  if (lost.length + unsure.length > 0 || conflictRecords > 0n || copies.some(losesDamage))
+    return true;
+  if (mendingFor(diagnosis.segment, plan).needsAllCopies) return true;
+  return plan.wholeCopies && copies.some(({ need }) => need === 'repair' || need === 'settle');
+}
+
+/** The pieces that a copy gets. */
+export function piecesFor({ segment, copy }: DueCopy, plan: StepInputs): SegmentPiece[] {
+  const { pieces } = mendingFor(segment, plan);
+  return pieces.flatMap((piece) => (piece.for === copy.node ? { ...piece, segment } : []));
+}
+
+/** The log root on a host into which another node's copies are unpacked. */
+export function guestRoot(host: string, node: string, plan: StepInputs): string {
+  return join(piecesDirectory(rootOf(host, plan)), `${fileWord(host)}.${plan.run}`, fileWord(node));
+}
+
+/** One node's whole copy on its way to another. */
+interface Archive extends Pick<SegmentPiece, 'segment' | 'from' | 'for' | 'directory'> {
+  readonly name: string;
+}
+
+function archivesOf({ segment, copies }: SegmentDiagnosis, { run }: StepInputs): Archive[] {
+  return copies.filter(hasLogFile).flatMap(({ node: from, directory }) => {
+    if (directory === null) return [];
+    const name = `${segment}.${fileWord(from)}.${run}.tar.gz`;
+    const takers = copies.filter(({ node, swept }) => !swept && node !== from);
+    return takers.map(({ node }) => ({ segment, from, for: node, directory, name }));
+  });
+}
+
+/** Adds the steps that bring each host the files that its commands name. */
+export function addCarrying(
+  steps: StepList,
+  segments: readonly SegmentDiagnosis[],
+  plan: StepInputs,
+): void {
+  const { run } = plan;
+  const wholeSegments = segments.filter((segment) => goesWhole(segment, plan));
+  const others = segments.filter((segment) => !goesWhole(segment, plan));
+  const takers = copiesThatNeed(others, 'repair');
+  const pieces = takers.flatMap((taker) => piecesFor(taker, plan));
+  const archives = wholeSegments.flatMap((segment) => archivesOf(segment, plan));
+  const placeOn = (host: string, name = ''): string =>
+    join(piecesDirectory(rootOf(host, plan)), name);
+
+  for (const [host, parcels] of groupBy([...pieces, ...archives], ({ from }) => from)) {
+    const directories = new Map(
+      archives.filter(({ from }) => from === host).map(({ name, directory }) => [name, directory]),
+    );
+    steps.add('salvage', {
+      host,
+      nodes: [...new Set(parcels.map((parcel) => parcel.for))],
+      segments: [...new Set(parcels.map(({ segment }) => segment))],
+      commands: [
+        ...salvagingWords({ pieces: pieces.filter(({ from }) => from === host), run }),
+        ...(directories.size > 0 ? [['mkdir', '-p', placeOn(host)]] : []),
+        ...[...directories].map(([name, copy]) => [
+          'tar',
+          '-czhf',
+          placeOn(host, name),
+          '-C',
+          dirname(copy),
+          basename(copy),
+        ]),
+      ],
+    });
+  }
+  const overruns = copiesWhere(
+    others,
+    ({ state, need }) => need === 'settle' || state === 'good_after_settle',
+  );
+  for (const [host, copies] of groupBy(
+    [...takers, ...replicasOf(wholeSegments), ...overruns],
+    ({ copy }) => copy.node,
+  )) {
+    const files = [
+      ...filesToCopy(
+        { pieces: pieces.filter((piece) => piece.for === host), run },
+        sharedOptions(plan),
+      ),
+      ...archives
+        .filter((archive) => archive.for === host)
+        .map(({ from, name }) => `${from}:${placeOn(from, name)}`),
+    ];
+    if (files.length > 0)
+      steps.addFor('copy', copies, { host, commands: [['mkdir', '-p', placeOn(host)]], files });
+  }
+  for (const [host, arrivals] of groupBy(archives, (archive) => archive.for)) {
+    const nodes = [...new Set(arrivals.map(({ from }) => from))];
+    steps.add('unpack', {
+      host,
+      nodes,
+      segments: [...new Set(arrivals.map(({ segment }) => segment))],
+      commands: [
+        ['mkdir', '-p', ...nodes.map((node) => guestRoot(host, node, plan))],
+        ...arrivals.map(({ from, name }) => [
+          'tar',
+          '-xzf',
+          placeOn(host, name),
+          '-C',
+          guestRoot(host, from, plan),
+        ]),
+      ],
+    });
+  }
+}

@@ -1,0 +1,128 @@
+import { join } from 'node:path';
+import { isDamage } from '../../format/scan/tail.js';
+import { callWords } from '../common/command-call.js';
+import { count } from '../../basics/counting.js';
+import type { Stretch } from '../common/offset-ranges.js';
+import { joined, overlapping } from '../common/offset-ranges.js';
+import { guestRoot } from './carrying.js';
+import { hasLogFile, hasAllRecords } from '../assess/copy-state.js';
+import type { CopyDiagnosis, SegmentDiagnosis } from '../assess/diagnose-segment.js';
+import { wholeIn } from '../assess/diagnose-segment.js';
+import { recordWords, keepCommands } from './keeping.js';
+import { FILLING, repairCommands, REMAKING } from './repair-commands.js';
+import { APPLY, keepingOn, byHost, mendingFor } from './step-inputs.js';
+import type { StepInputs } from './step-inputs.js';
+import type { Choice, StepList } from './step.js';
+import { replicasOf, copiesWhere } from './step.js';
+
+/**
+ * Shows each node's records where they differ, and offers the commands for each node's.
+ *
+ * @param fills records may be lost too, without whose places no copy can be written.
+ */
+export function addDecision(
+  steps: StepList,
+  diagnosis: SegmentDiagnosis,
+  fills: boolean,
+  plan: StepInputs,
+): void {
+  const { segment, copies, differing, notKnown } = diagnosis;
+  const replicas = replicasOf([diagnosis]);
+  const hosts = repairCommands(replicas, [diagnosis], [], plan);
+  const [first] = hosts;
+  if (!first) return;
+  // What counts is what each has now: the repair that would give it more has not come about.
+  const holders = copies.filter(hasLogFile).map((copy) => {
+    const mending = mendingFor(segment, plan).copies.get(copy.node);
+    return mending ? { ...copy, readable: mending.held } : copy;
+  });
+  const parties = holders.filter((copy) => partsIn(copy, differing).length > 0);
+  const candidates = parties.length > 0 ? parties : holders;
+  const directoryOn = (host: string | null, { node, directory }: CopyDiagnosis): string =>
+    host === null || host === node
+      ? (directory ?? segment)
+      : join(guestRoot(host, node, plan), segment);
+
+  // No repair changes a copy that its node is to delete: left there, it would differ for ever.
+  const strays = [
+    ...byHost(
+      copiesWhere([diagnosis], ({ swept }) => swept),
+      plan,
+    ),
+  ].map(([host, group]) => {
+    return {
+      host,
+      commands: keepCommands(group, { ...keepingOn(host, plan), run: `${plan.run}.stray` }, ['mv']),
+    };
+  });
+
+  // What can be healed of a damaged end is not to be cut off.
+  const isEndDamaged =
+    diagnosis.control?.state === 'active' && copies.some(({ status }) => isDamage(status));
+  const healing = isEndDamaged ? REMAKING : [];
+  // Digests cannot show what a choice costs, so from inventories every party is offered.
+  const { resolutions } = mendingFor(segment, plan);
+  const options = plan.isApart
+    ? eligible(copies).flatMap(({ node }) =>
+        [...candidates, ...resolutions].some((one) => one.node === node)
+          ? { node, lostRecords: null }
+          : [],
+      )
+    : copies.flatMap(({ node }) => resolutions.filter((one) => one.node === node));
+  const choices = options.flatMap(({ node, lostRecords }) => {
+    const isComplete = copies.some((copy) => copy.node === node && hasAllRecords(copy));
+    const needsFill = lostRecords === null ? fills || !isComplete : lostRecords > 0n;
+    const price =
+      lostRecords === null ? 'any that is whole nowhere' : count(lostRecords, 'lost record');
+    const when = `To keep the records of ${node}${needsFill ? `, and give up ${price}` : ''}`;
+    const repairs = hosts.map(({ host, copies: targets }): Choice => {
+      const isDonor = host !== null && plan.strangers.includes(node);
+      const how = [
+        { flag: '--prefer', value: isDonor ? guestRoot(host, node, plan) : node },
+        ...(needsFill ? FILLING : healing),
+        APPLY,
+      ];
+      const commands = repairCommands(targets, [diagnosis], how, plan).flatMap(
+        (one) => one.commands,
+      );
+      return { when, host, commands };
+    });
+    return [...repairs, ...strays.map((moving) => ({ when, ...moving }))];
+  });
+  const offsets = differing.length > 0 ? differing : joined(notKnown);
+  steps.addFor('decide', replicas, {
+    host: first.host,
+    commands: [
+      ...first.commands,
+      ...candidates.map((copy) => showingWords(directoryOn(first.host, copy), copy, offsets)),
+    ],
+    choices,
+    ...(differing.length === 0 && { cause: 'not_known' }),
+  });
+}
+
+/** Excludes copies that have every offset of the seal but not its size: no repair accepts them. */
+function eligible(copies: readonly CopyDiagnosis[]): readonly CopyDiagnosis[] {
+  return copies.filter(({ state, records }) => state !== 'damaged' || records !== null);
+}
+
+function partsIn(copy: CopyDiagnosis, offsets: readonly Stretch[]): Stretch[] {
+  const wholeOffsets = wholeIn([copy]);
+  return offsets.flatMap((stretch) => overlapping(wholeOffsets, stretch));
+}
+
+/** As a table where a reader gets to all of them; behind damage they have to be searched for. */
+function showingWords(
+  directory: string,
+  { status }: CopyDiagnosis,
+  offsets: readonly Stretch[],
+): string[] {
+  const [first, last] = [offsets[0]?.first, offsets.at(-1)?.last];
+  if (status !== 'ok' || first === undefined || last === undefined)
+    return recordWords(directory, offsets);
+  const options = [
+    { flag: '--from-offset', value: `${first}` },
+    { flag: '--limit', value: `${last - first + 1n}` },
+  ];
+  return callWords({ name: 'dump', operands: [directory], options });
+}

@@ -1,0 +1,20 @@
+import type { KeptRecords } from './keeping.js';
+import type { CopyProbe } from '../metadata/check-seal.js';
+
+/** A range must be idle for this long before it can expire completely and reuse its segment names. */
+const IDLE_RANGE_MS = 7n * 86_400_000n;
+
+/**
+ * Whether a backup probably belongs to a deleted segment of the same name: it shares no record with the current
+ * segment, and its first record is much older than the start of that segment.
+ */
+export function isOfEarlierSegment(
+  { offsets }: KeptRecords,
+  backup: CopyProbe,
+  startedAt: bigint | null,
+): boolean {
+  if (startedAt === null || offsets.length > 1 || offsets[0]?.first !== backup.baseOffset())
+    return false;
+  const timestamp = backup.firstTimestamp();
+  return timestamp !== null && startedAt - timestamp > IDLE_RANGE_MS;
+}

@@ -1,0 +1,53 @@
+import type { GivenOption } from '../common/command-call.js';
+import { callWords } from '../common/command-call.js';
+import { metadataToCopy, piecesDirectory } from '../digests/piece-calls.js';
+import type { BegunRestore, StepInputs } from './step-inputs.js';
+import { byHost, optionsOn, sharedOptions, rootOf, APPLY } from './step-inputs.js';
+import type { DueCopy, StepList } from './step.js';
+
+/** Adds what ends the work that was cut short: the same command again, where the copies are. */
+export function addFinishing(steps: StepList, copies: readonly DueCopy[], plan: StepInputs): void {
+  const { restoring } = plan;
+  for (const [host, group] of byHost(copies, plan)) {
+    if (host !== null) {
+      const commands = [['mkdir', '-p', piecesDirectory(rootOf(host, plan))]];
+      steps.addFor('copy', group, { host, commands, files: metadataToCopy(sharedOptions(plan)) });
+    }
+    const options = optionsOn(host, plan);
+    const commands = group.flatMap((one) => finishing(one, options, restoring));
+    const byLine = new Map(commands.map((words) => [words.join(' '), words]));
+    const obstacles = group.flatMap(({ copy }) => obstacleTo(restoring.get(copy)));
+    const inTheWay = obstacles.length > 0 ? { obstacles } : {};
+    steps.addFor('finish', group, { host, commands: [...byLine.values()], ...inTheWay });
+  }
+}
+
+function obstacleTo(restore: BegunRestore | undefined): string[] {
+  if (restore?.kind === 'unreadable') return [restore.reason];
+  if (restore?.kind !== 'gone') return [];
+  const { entry, note } = restore;
+  return [
+    `${note} names ${entry === '' ? 'no entry' : entry}, which is not there: bring it back, or remove the note`,
+  ];
+}
+
+function finishing(
+  { segment, copy }: DueCopy,
+  inputs: readonly GivenOption[],
+  restoring: StepInputs['restoring'],
+): string[][] {
+  const { unfinished, directory } = copy;
+  const segmentOptions = [...inputs, { flag: '--segment', value: segment }];
+  if (unfinished === 'settle') {
+    return [callWords({ name: 'settle', options: [...segmentOptions, { flag: '--all' }, APPLY] })];
+  }
+  if (unfinished === 'repair') {
+    return [callWords({ name: 'repair', options: [...segmentOptions, APPLY] })];
+  }
+  const restore = restoring.get(copy);
+  if (restore?.kind === 'gone') return [['rm', restore.note]];
+  const entry = restore?.kind === 'there' ? restore.entry : undefined;
+  const operand = unfinished === 'restore' ? entry : directory;
+  if (unfinished === null || operand === undefined || operand === null) return [];
+  return [callWords({ name: unfinished, operands: [operand], options: [APPLY] })];
+}

@@ -1,0 +1,48 @@
+import type { Step } from './step.js';
+import type { MetadataDoubt } from '../metadata/doubt.js';
+import { TRUST_FLAG } from '../metadata/doubt.js';
+
+type Command = readonly string[];
+
+const CONDITION = 'Only if refreshed metadata gives the same result';
+
+/** Turns the commands that change a segment with doubtful metadata into a choice for the operator. */
+export function guardStep(step: Step, doubts: ReadonlyMap<string, MetadataDoubt>): Step {
+  const doubted = step.segments.filter((segment) => doubts.has(segment));
+  if (doubted.length === 0) return step;
+  const targetsOf = (command: Command): readonly string[] => {
+    if (command[0] !== 'malachi' || (command[1] !== 'repair' && command[1] !== 'settle')) return [];
+    const named = command.filter((_, at) => command[at - 1] === '--segment');
+    return named.length > 0 ? named : step.segments;
+  };
+  const doubtedIn = (command: Command) => targetsOf(command).filter((name) => doubts.has(name));
+  const trusting = (command: Command): Command => [
+    ...command,
+    ...doubtedIn(command).flatMap((name) => [TRUST_FLAG, name]),
+  ];
+
+  const commands: Command[] = [];
+  const guarded: Command[] = [];
+  for (const command of step.commands) {
+    if (!command.includes('--apply') || doubtedIn(command).length === 0) {
+      commands.push(trusting(command));
+      continue;
+    }
+    const others = targetsOf(command).filter((name) => !doubts.has(name));
+    if (others.length > 0) commands.push(restrictTo(others, command));
+    guarded.push(trusting(restrictTo(doubtedIn(command), command)));
+  }
+  const choices = (step.choices ?? []).map((choice) => ({
+    ...choice,
+    commands: choice.commands.map(trusting),
+  }));
+  if (guarded.length > 0) choices.push({ when: CONDITION, host: step.host, commands: guarded });
+  return { ...step, commands, ...(choices.length > 0 && { choices }) };
+}
+
+function restrictTo(segments: readonly string[], command: Command): Command {
+  return [
+    ...command.filter((word, at) => word !== '--segment' && command[at - 1] !== '--segment'),
+    ...segments.flatMap((name) => ['--segment', name]),
+  ];
+}

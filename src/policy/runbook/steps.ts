@@ -1,0 +1,232 @@
+import { callWords, optionsOf } from '../common/command-call.js';
+import { groupBy } from '../../basics/lists.js';
+import {
+  addAbsent,
+  addInventories,
+  addListing,
+  diagnosing,
+  takingMetadata,
+  withFinerRule,
+} from './asking-steps.js';
+import type { CopyDiagnosis, SegmentDiagnosis } from '../assess/diagnose-segment.js';
+import { copiesToKeep, recordWords } from './keeping.js';
+import { addMending, unitedSegments } from './mending-steps.js';
+import type { Need } from '../model/need.js';
+import { guardStep } from './guard-steps.js';
+import { startLosses } from './start-losses.js';
+import { APPLY, byHost, optionsOn } from './step-inputs.js';
+import type { StepInputs } from './step-inputs.js';
+import type { Step, StepKind } from './step.js';
+import { copiesThatNeed, copiesWhere, obstaclesTo, replicasOf, StepList } from './step.js';
+import { addFinishing } from './finishing.js';
+import { backupCommands } from './backup-commands.js';
+import { addMoves, withExactEnds } from './evidence-steps.js';
+
+/** Plans the way to a healthy cluster; empty if it is one. Where something is not known yet, it ends in another diagnosis. */
+export function planSteps(diagnoses: readonly SegmentDiagnosis[], plan: StepInputs): Step[] {
+  return listSteps(diagnoses, plan).map((step) => guardStep(step, plan.doubts));
+}
+
+function listSteps(diagnoses: readonly SegmentDiagnosis[], plan: StepInputs): Step[] {
+  const steps = new StepList();
+  const again = (kind: StepKind, flags: readonly string[] = [], nextPlan = plan): Step[] => {
+    const hasChanges = steps.all.some((step) => step.kind !== 'look' || step.layout);
+    if (hasChanges || plan.unverifiedEnds.length > 0)
+      addInventories(steps, withExactEnds(nextPlan));
+    steps.add(kind, diagnosing(steps, flags, plan));
+    return steps.all;
+  };
+  const asNow = plan.running.length === plan.nodes.size + plan.absent.length ? ['--running'] : [];
+  const { swapped, badMarkers } = plan;
+  if (swapped.length > 0) steps.add('volume', { nodes: swapped.map(({ node }) => node), swapped });
+  if (badMarkers.length > 0) steps.add('look', { layout: 'markers', obstacles: badMarkers });
+  const newerSegments = diagnoses.filter(({ segment }) => plan.unlisted.get(segment) === 'newer');
+  if (newerSegments.length > 0) {
+    addListing(steps, newerSegments, true, plan);
+    return again('diagnose', asNow);
+  }
+  let segments = diagnoses.filter(({ segment }) => plan.unlisted.get(segment) !== 'topic');
+  if (
+    hindersWork(segments, plan) ||
+    plan.misplaced.some(({ node }) => plan.running.includes(node))
+  ) {
+    steps.add('retake', { cause: 'running', commands: takingMetadata(plan) });
+    steps.add('stop', { nodes: plan.running });
+    addAbsent(steps, segments, plan);
+    return again('diagnose');
+  }
+  if (plan.misplaced.length > 0) {
+    addMoves(steps, plan);
+    return again('diagnose');
+  }
+  addQuestions(steps, diagnoses, plan);
+
+  const unfinishedCopies = copiesThatNeed(segments, 'finish');
+  if (unfinishedCopies.length > 0) {
+    addFinishing(steps, unfinishedCopies, plan);
+    if (!unfinishedCopies.some(({ copy }) => isStuck(copy, plan))) return again('check');
+    // What cannot be ended here is no reason to leave the others.
+    segments = segments.filter((segment) => copiesThatNeed([segment], 'finish').length === 0);
+  }
+  const suspects = new Set([...plan.overLimit.map(({ node }) => node), ...plan.emptyNodes]);
+  if (suspects.size > 0) steps.add('volume', { nodes: [...suspects] });
+  addRescue(steps, plan);
+  if (diagnoses.length + steps.all.length === 0)
+    return plan.unverifiedEnds.length > 0 ? again('check', ['--running']) : [];
+
+  const unions = new Set(unitedSegments(segments, plan));
+  const loses = startLosses(segments, unions);
+  const endangeredCopies = copiesToKeep(segments, loses, unions).filter(
+    ({ copy }) => copy.directory === null || !plan.keptAlready.has(copy.directory),
+  );
+  for (const [host, targets] of byHost(endangeredCopies, plan)) {
+    steps.addFor('keep', targets, { host, commands: backupCommands(targets, host, plan) });
+  }
+  addMending(steps, segments, plan);
+
+  // What a start costs the others, or a copy that was not read, only the next diagnosis can tell.
+  const isAllSeen =
+    !plan.isPart &&
+    plan.metadata.length > 0 &&
+    !steps.has('look') &&
+    segments.length === diagnoses.length;
+  if (!isAllSeen) {
+    again('diagnose', asNow);
+    addSealing(steps, plan.isPart ? segments : [], plan);
+    return steps.all;
+  }
+  // What a person has chosen, whether the seal had room for filling, and whether hosts came to one end is seen first.
+  const finerPlan = plan.running.length > 0 ? null : withFinerRule(segments, plan);
+  const isOpen =
+    finerPlan !== null ||
+    steps.has('rescue', 'fill') ||
+    steps.all.some(({ kind, choices = [] }) => kind === 'decide' && choices.length > 0) ||
+    (plan.isApart && steps.has('repair', 'settle'));
+  if (isOpen) again('diagnose', plan.isApart ? ['--whole-copies'] : [], finerPlan ?? plan);
+  const nodes = [...plan.nodes.keys()].filter((node) => !plan.running.includes(node));
+  if (nodes.length > 0)
+    steps.add('start', {
+      nodes,
+      loses,
+      unseen: plan.without,
+      ...(isOpen && { cause: 'not_known' }),
+    });
+  addSealing(steps, segments, plan);
+  return again('check', ['--running']);
+}
+
+const CHANGES: ReadonlySet<Need> = new Set(['finish', 'keep', 'decide', 'repair', 'settle']);
+
+/** Whether a node runs whose copy is to be changed, or that writes on in a segment of which one is. */
+function hindersWork(segments: readonly SegmentDiagnosis[], { running }: StepInputs): boolean {
+  return segments.some(({ control, copies }) => {
+    const targets = copies.filter(({ need, swept }) => !swept && CHANGES.has(need));
+    const parties = control?.state === 'active' && targets.length > 0 ? copies : targets;
+    return parties.some(({ node }) => running.includes(node));
+  });
+}
+
+/** Asks for what is lacking or in doubt. */
+function addQuestions(
+  steps: StepList,
+  segments: readonly SegmentDiagnosis[],
+  plan: StepInputs,
+): void {
+  const commands = takingMetadata(plan);
+  if (plan.metadata.length === 0) steps.add('metadata', { commands });
+  for (const [isUnowned, group] of groupBy(segments, ({ unowned }) => unowned.length > 0)) {
+    steps.addFor('retake', copiesThatNeed(group, 'retake'), {
+      commands,
+      ...(isUnowned && { cause: 'unowned' }),
+    });
+  }
+  const unmeasuredSegments = segments.filter(({ notKnown }) =>
+    notKnown.some(({ what }) => what === 'byte_size'),
+  );
+  steps.addFor(
+    'retake',
+    copiesWhere(
+      unmeasuredSegments,
+      ({ need, swept }) => !swept && (need === 'settle' || need === 'keep'),
+    ),
+    {
+      commands,
+      cause: 'not_known',
+    },
+  );
+  addListing(
+    steps,
+    segments.filter(({ segment }) => plan.unlisted.has(segment)),
+    false,
+    plan,
+  );
+  const unquestioned = segments.filter(({ copies }) =>
+    copies.every(({ need }) => need !== 'retake'),
+  );
+  for (const [doubt, group] of groupBy(unquestioned, ({ segment }) => plan.doubts.get(segment))) {
+    if (doubt) steps.addFor('retake', replicasOf(group), { commands, doubt });
+  }
+  addAbsent(steps, segments, plan);
+  const unreadCopies = copiesWhere(segments, isUnread);
+  steps.addFor('look', unreadCopies, { obstacles: obstaclesTo(unreadCopies) });
+}
+
+/** Offers what can be done with records that a start has cut off, and that a kept copy still has. */
+function addRescue(steps: StepList, plan: StepInputs): void {
+  for (const [segment, keptCopies] of groupBy(
+    plan.kept.filter(({ isCut }) => isCut),
+    (one) => one.segment,
+  )) {
+    const directories = keptCopies.map(({ directory }) => directory);
+    const donor = keptCopies.find(({ followsEnd }) => followsEnd)?.directory;
+    const options = [
+      ...optionsOn(null, plan),
+      ...optionsOf('--segment', [segment]),
+      ...optionsOf('--donor', donor === undefined ? [] : [donor]),
+      ...optionsOf('--without', plan.without),
+      APPLY,
+    ];
+    const back = {
+      when: 'To put back those that follow on its end, with the nodes stopped',
+      host: null,
+      commands: [callWords({ name: 'repair', options })],
+    };
+    const aside = {
+      when: 'Once they are produced again, or given up',
+      host: null,
+      commands: directories.map((directory) => ['mv', directory, `${directory}.done`]),
+    };
+    const commands = keptCopies.map(({ directory, offsets }) => recordWords(directory, offsets));
+    steps.add('rescue', {
+      segments: [segment],
+      commands,
+      choices: plan.isApart || donor === undefined ? [aside] : [back, aside],
+    });
+  }
+}
+
+function addSealing(
+  steps: StepList,
+  segments: readonly SegmentDiagnosis[],
+  plan: StepInputs,
+): void {
+  const choices = [
+    { when: 'Once the nodes run, to see the seal', host: null, commands: takingMetadata(plan) },
+  ];
+  steps.addFor(
+    'seal',
+    copiesWhere(segments, ({ orphanedFence }) => orphanedFence),
+    { choices },
+  );
+}
+
+/** Whether no command ends what was cut short in a copy. */
+function isStuck(copy: CopyDiagnosis, { restoring }: StepInputs): boolean {
+  return restoring.get(copy)?.kind === 'unreadable';
+}
+
+/** Whether a copy was given, and what it holds is not known all the same. */
+function isUnread({ need, status, swept }: CopyDiagnosis): boolean {
+  // One that the metadata does not list is to be looked at because of that.
+  return need === 'look' && (swept ? status === 'unreadable' : status !== null);
+}

@@ -1,0 +1,128 @@
+import { sumOf, itemAt } from '../../basics/lists.js';
+import type { Steps } from '../../basics/steps.js';
+import type { Span } from '../model/choice.js';
+import type { RunCursor } from './run-cursor.js';
+import { rangesEqual } from './run-cursor.js';
+import type { Holder, Version } from './span.js';
+
+/** Cursors that stand before the same bytes. */
+interface Group {
+  readonly cursors: RunCursor[];
+  readonly holders: Holder[];
+  readonly bytes: number;
+}
+
+/**
+ * Compares the records from `first` up to `end` that every one of the cursors stands in front of, and leaves
+ * them behind these records. Yields the bytes that were compared.
+ */
+export function* compareRuns(
+  cursors: readonly RunCursor[],
+  first: bigint,
+  end: bigint,
+): Steps<Span<Version>[]> {
+  const spans = new SpanList();
+  const [lead] = cursors;
+  let offset = first;
+  while (offset < end) {
+    const rest = Number(end - offset);
+    // What only one holds, or nobody, needs no look.
+    const count = lead && cursors.length > 1 ? Math.min(rest, lead.nextMark() - lead.record) : rest;
+    const groups = groupEqual(cursors, count);
+    yield sumOf(groups, ({ bytes }) => bytes);
+    if (groups.length < 2 || count === 1) spans.add(offset, offset + BigInt(count), groups);
+    else yield* compareRecords(groups, offset, count, spans);
+    offset += BigInt(count);
+  }
+  return spans.spans;
+}
+
+/** Goes record by record through a stretch whose bytes differ. */
+function* compareRecords(
+  groups: readonly Group[],
+  first: bigint,
+  count: number,
+  spans: SpanList,
+): Steps<void> {
+  for (const { cursors, holders } of groups) {
+    cursors.forEach((cursor, n) => {
+      cursor.jump(cursor.record - count, itemAt(holders, n).position);
+    });
+  }
+  for (let n = 0; n < count; n++) {
+    const offset = first + BigInt(n);
+    // Those of one group hold the same bytes, so one of them is looked at for all.
+    const leads = groups.flatMap(({ cursors: [cursor] }) => cursor ?? []);
+    const membersOf = new Map(leads.map((lead, at) => [lead, itemAt(groups, at).cursors]));
+    const recordGroups = groupEqual(leads, 1).map(({ cursors, bytes }) => {
+      const members = cursors.flatMap((lead) => membersOf.get(lead) ?? []);
+      const holders = members.map((cursor) => {
+        const { run, position } = cursor;
+        const isLead = cursors.includes(cursor);
+        if (!isLead) cursor.jump(cursor.record + 1, position + bytes);
+        return { run, position: isLead ? position - bytes : position };
+      });
+      return { cursors: members, holders, bytes };
+    });
+    spans.add(offset, offset + 1n, recordGroups);
+    if (n % RECORDS_A_STEP === 0) yield 0;
+  }
+}
+
+const RECORDS_A_STEP = 1000;
+
+/** Moves the cursors behind their next records, and groups those that have the same bytes there. */
+function groupEqual(cursors: readonly RunCursor[], count: number): Group[] {
+  const groups: Group[] = [];
+  for (const cursor of cursors) {
+    const { run, position } = cursor;
+    const twin = groups.find(({ holders: [holder], cursors: [lead], bytes }) => {
+      if (!holder || !lead || cursor.bytesLeft < bytes) return false;
+      return rangesEqual(lead.source, holder.position, cursor.source, position, bytes);
+    });
+    if (twin) {
+      cursor.jump(cursor.record + count, position + twin.bytes);
+      twin.cursors.push(cursor);
+      twin.holders.push({ run, position });
+    } else {
+      cursor.seek(cursor.record + count);
+      const holders = [{ run, position }];
+      groups.push({ cursors: [cursor], holders, bytes: cursor.position - position });
+    }
+  }
+  return groups;
+}
+
+/** Joins stretches in which the same runs agree. */
+class SpanList {
+  readonly spans: Span<Version>[] = [];
+
+  add(first: bigint, end: bigint, groups: readonly Group[]): void {
+    const versions = groups.map(({ bytes, holders }) => ({ bytes, holders }));
+    const last = this.spans.at(-1);
+    if (!last || !isSamePartition(last.versions, versions)) {
+      this.spans.push({ first, end, versions });
+      return;
+    }
+    this.spans[this.spans.length - 1] = {
+      first: last.first,
+      end,
+      versions: last.versions.map(({ bytes, holders }, at) => ({
+        bytes: bytes + itemAt(versions, at).bytes,
+        holders,
+      })),
+    };
+  }
+}
+
+function isSamePartition(a: readonly Version[], b: readonly Version[]): boolean {
+  return (
+    a.length === b.length &&
+    a.every(({ holders }, at) => {
+      const others = itemAt(b, at).holders;
+      return (
+        holders.length === others.length && holders.every(({ run }, n) => run === others[n]?.run)
+      );
+    })
+  );
+}

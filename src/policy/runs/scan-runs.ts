@@ -1,0 +1,171 @@
+import type { Steps } from '../../basics/steps.js';
+import { FORMATS, storedPosition } from '../../format/frame-format.js';
+import type { FrameFormat } from '../../format/frame-format.js';
+import { FRAME_HEADER_BYTES, MIN_FRAME_BYTES } from '../../format/frame/frame.js';
+import { FilledRecords } from '../../format/healing/filled-records.js';
+import type { FrameKernel } from '../../format/kernel/frame-kernel.js';
+import type { ByteSource } from '../../format/scan/byte-source.js';
+import { readBytes } from '../../format/scan/byte-source.js';
+import { framesBehind } from '../../format/scan/frames-behind.js';
+import type { LogFileReading, ReadLogFileOptions } from '../../format/scan/read-log-file.js';
+import { findFrames } from '../../format/scan/resync.js';
+import { readLogFile } from '../../format/scan/read-log-file.js';
+import type { UnreadableFrame } from '../../format/scan/walk.js';
+import { reaching } from '../../format/scan/walk.js';
+import type { Stretch } from '../common/offset-ranges.js';
+import type { Boundary } from './gap-evidence.js';
+import { examineGap } from './gap-evidence.js';
+import { boundaryAfter, startOf } from './run-edges.js';
+import type { Mark, Run } from './catalogue.js';
+import { RunCollector } from './catalogue.js';
+import { isDamage } from '../../format/scan/tail.js';
+
+/** What a node says of one file, and what is whole in it. */
+export interface ScannedRuns {
+  /** As verification reads it, which parses and inflates nothing. */
+  readonly stored: LogFileReading;
+  /** Its records as record frames, which is the file itself unless it holds batches; and as a reader of those reads it. */
+  readonly view: ByteSource;
+  readonly shown: LogFileReading;
+  /** At positions of the view. */
+  readonly runs: readonly Run[];
+  /** Where in the file the first frame stands that verification takes and no reader does; `null` if there is none. */
+  readonly unreadablePosition: number | null;
+  /** Empty records in the places of lost ones. */
+  readonly filled: readonly Stretch[];
+}
+
+export interface FileToScan extends Pick<
+  ReadLogFileOptions,
+  'endOffset' | 'sidecar' | 'content' | 'onValidBytes'
+> {
+  /** The number that it is to have in runs. */
+  readonly number: number;
+  /** `null` if its name tells none: then all its records count by the offsets that they carry. */
+  readonly baseOffset: bigint | null;
+  readonly format: FrameFormat;
+  /** Hears where its good frames end, before anything behind them is searched. */
+  readonly onWalked?: (stored: LogFileReading) => void;
+  /** Sees the records of its good frames as record frames, in order and in pieces. */
+  readonly onRecords?: (frames: Uint8Array) => void;
+}
+
+/**
+ * Finds every whole record of a file: those of the chain that a walk reads, and behind it those that are found, which
+ * count by the offset that they carry. So do records of the chain that carry another offset than their place has: a
+ * record is missing before them, or they are another segment's. Yields the position reached.
+ */
+export function* scanRuns(
+  source: ByteSource,
+  kernel: FrameKernel,
+  { number: file, baseOffset, onRecords, onWalked, ...options }: FileToScan,
+): Steps<ScannedRuns> {
+  const view = options.format.view(source, baseOffset);
+  const isOwnView = view === source;
+  const firstOffset = baseOffset ?? carriedOffset(view);
+  const marks: Mark[] = [];
+  const onReached = (record: number, position: number): void =>
+    void marks.push({ record, position });
+  const filled = new FilledRecords();
+  const unparsedFrames: UnreadableFrame[] = [];
+  const onValidBytes = (bytes: Uint8Array): void => {
+    options.onValidBytes?.(bytes);
+    onRecords?.(bytes);
+  };
+  const stored = yield* readLogFile(source, kernel, {
+    ...options,
+    baseOffset: firstOffset,
+    parse: false,
+    ...(isOwnView && {
+      onReached,
+      onValidBytes,
+      filled,
+      onUnreadable: (frame) => void unparsedFrames.push(frame),
+    }),
+  });
+  onWalked?.(stored);
+  let shown = stored;
+  if (!isOwnView || unparsedFrames.length > 0) {
+    marks.length = 0;
+    const listeners = isOwnView ? {} : { filled, ...(onRecords && { onValidBytes: onRecords }) };
+    const steps = readLogFile(view, kernel, {
+      baseOffset: firstOffset,
+      parse: true,
+      format: FORMATS.record,
+      onReached,
+      ...listeners,
+    });
+    shown = yield* reaching(steps, () => stored.validBytes);
+  }
+  const { state, validBytes: bytes } = shown;
+  const { records } = state;
+  const collector = new RunCollector(file);
+  const inFile = (position: number): number => storedPosition(view, position);
+  if (state.outOfSequence > 0)
+    yield* reaching(collectMisplaced(view, kernel, baseOffset, bytes, collector), inFile);
+  else if (records > 0)
+    collector.runs.push({ file, chain: true, firstOffset, records, position: 0, bytes, marks });
+  if (isDamage(shown.classification)) {
+    // Without a name or a record in front, any offset may be the first.
+    const behindLast = state.lastOffset === null ? 0n : state.lastOffset + 1n;
+    const dueOffset = baseOffset === null ? behindLast : state.nextOffset;
+    for (const frame of framesBehind(view, bytes, dueOffset, kernel)) {
+      if (typeof frame === 'number') yield inFile(frame);
+      else collector.add(frame, false);
+    }
+  }
+  const unreadablePosition = records < stored.state.records ? inFile(bytes) : null;
+  return {
+    stored,
+    view,
+    shown,
+    runs: isOwnView ? collector.runs : withStoredGaps(collector.runs, source, firstOffset, inFile),
+    unreadablePosition,
+    filled: filled.stretches,
+  };
+}
+
+/** `inFile` maps a position in the record view to a position in the batch file. */
+function withStoredGaps(
+  runs: readonly Run[],
+  source: ByteSource,
+  baseOffset: bigint,
+  inFile: (position: number) => number,
+): Run[] {
+  const stored = ({ position, offset }: Boundary): Boundary => ({
+    position: inFile(position),
+    offset,
+  });
+  return runs.map((run, at) => {
+    if (run.chain) return run;
+    const previous = runs[at - 1];
+    const from = previous ? stored(boundaryAfter(previous)) : { position: 0, offset: baseOffset };
+    return { ...run, storedGap: examineGap(source, 'batch', from, stored(startOf(run))) };
+  });
+}
+
+/** Takes the frames that a walk reads by the offsets that they carry, of which some have another place. */
+function* collectMisplaced(
+  source: ByteSource,
+  kernel: FrameKernel,
+  baseOffset: bigint | null,
+  validBytes: number,
+  collector: RunCollector,
+): Steps<void> {
+  let place = baseOffset;
+  for (const frame of findFrames(source, 0, kernel)) {
+    if (typeof frame === 'number') {
+      yield frame;
+      continue;
+    }
+    if (frame.position >= validBytes) return;
+    collector.add(frame, place === null || place === frame.offset);
+    if (place !== null) place++;
+  }
+}
+
+/** What the first bytes say where a first record carries its offset, whatever they are. */
+function carriedOffset(source: ByteSource): bigint {
+  if (source.size < MIN_FRAME_BYTES) return 0n;
+  return Buffer.from(readBytes(source, FRAME_HEADER_BYTES, 8)).readBigUInt64BE();
+}

@@ -1,0 +1,43 @@
+import { renderCopyKey } from '../../control-plane/copy-key.js';
+import type { NodeCopies } from '../../control-plane/inventory.js';
+import type { SealedSegment } from '../../control-plane/listed-segment.js';
+import type { Snapshot } from '../../control-plane/snapshot.js';
+import type { Seal } from './seal-decision.js';
+import { sealOf } from './seal-decision.js';
+import type { CopyAtSeal, UnreachedSegment } from './seal-standing.js';
+import {
+  standingOfSegment,
+  standingOfSize,
+  UNKNOWN_COPY,
+  unreachedSegment,
+} from './seal-standing.js';
+
+/**
+ * The sealed segments whose seal no supplied copy reaches: by the sizes of their log files, and better where more is
+ * known.
+ *
+ * @param standings what reading a copy came to, by its key `SEGMENT/NODE`.
+ */
+export function findUnreached(
+  snapshot: Snapshot,
+  nodes: ReadonlyMap<string, NodeCopies>,
+  standings: ReadonlyMap<string, CopyAtSeal> = new Map(),
+): UnreachedSegment[] {
+  return snapshot.segments.flatMap((segment) => {
+    if (segment.state === 'active') return [];
+    const seal = sealOf(segment);
+    const copies = segment.replicaSet.map((replica): [string, CopyAtSeal] => {
+      const standing =
+        standings.size > 0 ? standings.get(renderCopyKey({ segment, replica })) : undefined;
+      return [replica, standing ?? bySize(segment, seal, nodes.get(replica))];
+    });
+    return unreachedSegment(segment.name, seal, standingOfSegment(new Map(copies))) ?? [];
+  });
+}
+
+function bySize({ name }: SealedSegment, seal: Seal, node: NodeCopies | undefined): CopyAtSeal {
+  const copy = node?.copies.get(name);
+  if (copy) return standingOfSize(copy.storedBytes, seal, copy);
+  const isAbsent = copy === undefined && node?.complete === true;
+  return isAbsent ? standingOfSize(0n, seal, null) : UNKNOWN_COPY;
+}

@@ -1,0 +1,117 @@
+import { spawnSync } from 'node:child_process';
+import { appendFileSync, mkdirSync, readFileSync, readdirSync, writeFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { describe, expect, onTestFinished, test } from 'vitest';
+import type { Disk } from '../../../src/disk/disk.js';
+import { nodeDisk } from '../../../src/disk/node-disk.js';
+import { runToEnd } from '../../../src/format/scan/walk.js';
+import { resolveTargets } from '../../../src/engine/copies/file-targets.js';
+import { applyMend } from '../../../src/engine/rebuild/apply.js';
+import { prepareMendSteps } from '../../../src/engine/rebuild/prepare.js';
+import {
+  lookAtLastFileSteps,
+  recoverAsPlanned,
+} from '../../../src/operations/recover/recover-file.js';
+import { sealAtSteps } from '../../../src/operations/settle/seal-at.js';
+import { frameOf, makeCopy } from '../../helpers/clusters/copies.js';
+import { tempDirectory } from '../../helpers/disk/temp.js';
+import type { MadeCopy } from '../../helpers/clusters/copies.js';
+import { MEND_SCENARIOS, makeBroken, planNow } from '../../helpers/operations/mending.js';
+import { SCENARIOS } from '../../helpers/operations/settling.js';
+
+/** A disk on which something else happens once what goes from the copy is durable in the quarantine. */
+function onceKept({ root }: MadeCopy, meanwhile: () => void): Disk {
+  const syncDirectory = (path: string): void => {
+    nodeDisk.syncDirectory(path);
+    if (path === join(root, 'quarantine')) meanwhile();
+  };
+  return { ...nodeDisk, syncDirectory };
+}
+
+interface Writer {
+  readonly prepare: () => MadeCopy;
+  readonly run: (disk: Disk, copy: MadeCopy) => void;
+}
+
+const quarantineOf = ({ root }: MadeCopy): string => join(root, 'quarantine');
+const OPTIONS = { apply: true, assumeUnused: false };
+const trimmed = SCENARIOS['trimmed over three files'];
+const broken = MEND_SCENARIOS['a file missing, the last one torn'];
+if (!trimmed || !broken) throw new Error('the scenarios have other names');
+
+const WRITERS: Record<string, Writer> = {
+  settle: {
+    prepare: () => makeCopy(tempDirectory(), trimmed.spec),
+    run: (disk, copy) => {
+      const options = { ...OPTIONS, dropRot: false, quarantine: quarantineOf(copy) };
+      const { error } = runToEnd(sealAtSteps(disk, copy, options));
+      if (error) throw Object.assign(new Error(error.message), { code: error.code });
+    },
+  },
+  repair: {
+    prepare: () => makeBroken(tempDirectory(), broken),
+    run: (disk, copy) => {
+      const prepared = runToEnd(prepareMendSteps(disk, planNow(copy, broken)));
+      applyMend(disk, prepared, { ...OPTIONS, quarantine: quarantineOf(copy) });
+    },
+  },
+  recover: {
+    prepare: () => makeCopy(tempDirectory(), trimmed.spec),
+    run: (disk, copy) => {
+      const target = [...resolveTargets(disk, [copy.directory], {}).files].at(-1);
+      if (!target) throw new Error('the copy has no file');
+      const options = { ...OPTIONS, preallocBytes: 0, discardRecoverable: false };
+      const looked = runToEnd(lookAtLastFileSteps(disk, target, options));
+      recoverAsPlanned(disk, looked, { ...options, quarantine: quarantineOf(copy) });
+    },
+  },
+};
+
+function lastLog({ directory }: MadeCopy): string {
+  const name = readdirSync(directory).findLast((one) => one.endsWith('.log'));
+  return join(directory, name ?? '');
+}
+
+/** The bytes of the copy, by name. */
+function filesOf({ directory }: MadeCopy): Record<string, string> {
+  return Object.fromEntries(
+    readdirSync(directory).map((name) => [name, readFileSync(join(directory, name), 'base64')]),
+  );
+}
+
+describe.each(Object.keys(WRITERS))('%s, while a node starts and what goes is kept', (name) => {
+  const { prepare, run } = WRITERS[name] ?? { prepare: () => null as never, run: () => undefined };
+
+  test('leaves a copy that was appended to', () => {
+    const copy = prepare();
+    let then = {};
+    const disk = onceKept(copy, () => {
+      appendFileSync(lastLog(copy), frameOf(9));
+      then = filesOf(copy);
+    });
+    expect(() => run(disk, copy)).toThrow(expect.objectContaining({ code: 'EOUTDATED' }));
+    for (const [file, bytes] of Object.entries(then)) {
+      if (!file.endsWith('.malachi-new')) expect(filesOf(copy)[file], file).toBe(bytes);
+    }
+    expect(readdirSync(quarantineOf(copy))).toEqual([]);
+  });
+
+  test('leaves a copy beside one that the node has opened', () => {
+    const copy = prepare();
+    const before = filesOf(copy);
+    const other = join(copy.logRoot, 'orders-r0-s0');
+    mkdirSync(other);
+    writeFileSync(join(other, '00000000000000000000.log'), frameOf(0));
+    const disk = onceKept(copy, () => holdOpen(join(other, '00000000000000000000.log')));
+    expect(() => run(disk, copy)).toThrow(expect.objectContaining({ code: 'EINUSE' }));
+    expect(filesOf(copy)).toEqual(before);
+    expect(readdirSync(quarantineOf(copy))).toEqual([]);
+  });
+});
+
+/** Starts a process that has the file open for writing when this returns, and until the test ends. */
+function holdOpen(path: string): void {
+  const script = 'exec 3<>"$1"; sleep 600 >/dev/null 2>&1 & echo $!';
+  const { stdout } = spawnSync('sh', ['-c', script, 'sh', path], { encoding: 'utf8' });
+  onTestFinished(() => void process.kill(Number(stdout), 'SIGKILL'));
+}

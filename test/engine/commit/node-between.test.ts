@@ -1,0 +1,132 @@
+import { existsSync, readdirSync, writeFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { describe, expect, test } from 'vitest';
+import type { Disk } from '../../../src/disk/disk.js';
+import { nodeDisk } from '../../../src/disk/node-disk.js';
+import {
+  latestFirst,
+  readManifest,
+} from '../../../src/engine/quarantine/quarantine-manifest.js';
+import { restoreEntry } from '../../../src/operations/restore/restore.js';
+import type { MadeCopy } from '../../helpers/clusters/copies.js';
+import { makeCopy } from '../../helpers/clusters/copies.js';
+import { forEachCrash } from '../../helpers/disk/crashes.js';
+import { goldenCases } from '../../helpers/clusters/golden.js';
+import {
+  NODE_RUNS,
+  expectNoneLost,
+  orRefused,
+  runNode,
+  wholeRecords,
+} from '../../helpers/clusters/node-run.js';
+import { withoutProcesses } from '../../helpers/disk/quiet-disk.js';
+import type { CopyInRoot } from '../../helpers/operations/recovering.js';
+import { goldenCopy, recoverCopy } from '../../helpers/operations/recovering.js';
+import { reindexCopy } from '../../helpers/operations/reindexing.js';
+import { SCENARIOS, settle } from '../../helpers/operations/settling.js';
+import { sameAgain } from '../../helpers/disk/same-again.js';
+import { tempDirectory } from '../../helpers/disk/temp.js';
+
+/*
+ * The toolkit is killed at any step of changing a copy; then the node is started, appends records and is stopped; then
+ * the toolkit goes on. No record that the node left may be gone then.
+ */
+
+interface Work<T extends CopyInRoot> {
+  readonly prepare: () => T;
+  readonly run: (disk: Disk, copy: T) => unknown;
+}
+
+/** Puts back what can be put back, the latest entry first. */
+function undoAll(disk: Disk, { root }: CopyInRoot): void {
+  const quarantine = join(root, 'quarantine');
+  const entries = existsSync(quarantine) ? readdirSync(quarantine) : [];
+  const whole = entries.map((name) => join(quarantine, name));
+  const found = whole
+    .filter((entry) => existsSync(join(entry, 'manifest.json')))
+    .map((entry) => ({ entry, manifest: readManifest(nodeDisk, entry) }));
+  for (const { entry, manifest } of found.sort(latestFirst)) {
+    const options = { apply: true, assumeUnused: false };
+    orRefused(() => restoreEntry(withoutProcesses(disk), entry, manifest, options));
+  }
+}
+
+/** @param start what comes after the crash and the node: the same again. */
+function loseNothing<T extends CopyInRoot>({ prepare, run }: Work<T>): void {
+  let appended = 0;
+  forEachCrash<T>({
+    prepare,
+    root: ({ root }) => root,
+    work: (disk, copy) => void run(disk, copy),
+    looks: NODE_RUNS.length,
+    check: (copy, where, look) => {
+      const before = wholeRecords(copy.directory).length;
+      runNode(copy.directory, NODE_RUNS[look] ?? {});
+      const records = wholeRecords(copy.directory);
+      if (records.length > before) appended++;
+      for (const [step, goOn] of [run, undoAll, run].entries()) {
+        orRefused(() => goOn(nodeDisk, copy));
+        expectNoneLost(records, copy, `${where}, then step ${step + 1}`);
+      }
+    },
+  });
+  expect(appended).toBeGreaterThan(10);
+}
+
+const golden = (name: string, change?: (copy: CopyInRoot) => void) => (): CopyInRoot => {
+  const found = goldenCases.find((one) => one.name === name);
+  if (!found) throw new Error(`no golden case ${name}`);
+  const copy = goldenCopy(tempDirectory(), found);
+  change?.(copy);
+  return copy;
+};
+
+describe('recover', () => {
+  test.each([
+    ['torn-payload', 0],
+    ['torn-payload', 4096],
+    ['torn-prealloc-payload', 8192],
+    ['rot-length-up', 0],
+    ['rot-length-up', 4096],
+  ])('%s with preallocation of %i', (name, preallocBytes) => {
+    const options = { preallocBytes, discardRecoverable: true };
+    loseNothing({
+      prepare: golden(name),
+      run: (disk, copy) => recoverCopy(disk, copy, options),
+    });
+  });
+});
+
+const scenario = (name: string) => (): MadeCopy => {
+  const { spec } = SCENARIOS[name] ?? { spec: { files: [], end: 0 } };
+  return makeCopy(tempDirectory(), spec);
+};
+
+describe.each(['trimmed over three files', 'fenced, with a blank and a torn tail', 'short'])(
+  'a copy that is %s',
+  (name) => {
+    test('settle', () => {
+      loseNothing({ prepare: scenario(name), run: settle });
+    });
+
+    test('restore', () => {
+      const prepare = sameAgain(() => {
+        const copy = scenario(name)();
+        expect(settle(nodeDisk, copy).error).toBeNull();
+        return copy;
+      });
+      loseNothing({ prepare, run: undoAll });
+    });
+  },
+);
+
+test('reindex', () => {
+  const spoilIndex = ({ directory }: CopyInRoot): void => {
+    const log = readdirSync(directory).find((name) => name.endsWith('.log')) ?? '';
+    writeFileSync(join(directory, log.replace('.log', '.idx')), 'no index at all!');
+  };
+  loseNothing({
+    prepare: golden('five-records', spoilIndex),
+    run: (disk, copy) => reindexCopy(disk, copy, null),
+  });
+});

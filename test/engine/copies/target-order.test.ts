@@ -1,0 +1,78 @@
+import fc from 'fast-check';
+import { mkdirSync } from 'node:fs';
+import { join, relative } from 'node:path';
+import { expect, test } from 'vitest';
+import { nodeDisk } from '../../../src/disk/node-disk.js';
+import type { Disk } from '../../../src/disk/disk.js';
+import { resolveTargets } from '../../../src/engine/copies/file-targets.js';
+import { inPathOrder } from '../../../src/engine/copies/target-order.js';
+import { framesOf, writeLog } from '../../helpers/clusters/log-files.js';
+import { tempDirectory } from '../../helpers/disk/temp.js';
+
+const byBytes = (a: string, b: string): number => Buffer.compare(Buffer.from(a), Buffer.from(b));
+
+test('sources that come one after the other, or mixed, or twice, are merged in the order of bytes', () => {
+  const name = fc.string({ unit: 'binary', maxLength: 4 });
+  const source = fc.record({ front: name, rest: fc.array(name, { maxLength: 6 }) });
+  fc.assert(
+    fc.property(fc.array(source, { maxLength: 6 }), (sources) => {
+      const lists = sources.map(({ front, rest }) => ({
+        front,
+        paths: rest.map((text) => front + text).sort(byBytes),
+      }));
+      const merged = inPathOrder(
+        lists.map(({ front, paths }) => ({
+          front,
+          files: paths.map((path) => ({ path })).values(),
+        })),
+      );
+      const all = lists.flatMap(({ paths }) => paths);
+      expect([...merged].map(({ path }) => path)).toEqual(all.sort(byBytes));
+    }),
+  );
+});
+
+/** A log root whose names sort otherwise as paths than as names. */
+function trickyRoot(): string {
+  const root = tempDirectory();
+  for (const place of ['a-r0-s1', 'a-r0-s1-r0-s0', 'a-r0-s10', 'shard_0/b-r0-s0', 'z-r0-s0']) {
+    mkdirSync(join(root, place), { recursive: true });
+    writeLog(join(root, place), 0, framesOf(0, 1));
+    writeLog(join(root, place), 1, framesOf(1, 1));
+  }
+  return root;
+}
+
+const pathsOf = (paths: readonly string[], disk: Disk = nodeDisk): string[] =>
+  [...resolveTargets(disk, paths, {}).files].map(({ path }) => path);
+
+test('files come in the order of their paths, each once, however they are named', () => {
+  const root = trickyRoot();
+  const all = pathsOf([root]);
+  expect(all).toHaveLength(10);
+  expect(all).toEqual([...all].sort(byBytes));
+  const copies = ['z-r0-s0', 'a-r0-s1'].map((name) => join(root, name));
+  expect(pathsOf([...copies, root, ...copies, all[3] ?? ''])).toEqual(all);
+  expect(pathsOf([`${root}/../${relative(join(root, '..'), root)}`, root])).toEqual(all);
+  const shown = pathsOf([relative('.', root), copies[0] ?? '']);
+  expect(shown).toHaveLength(10);
+  expect(shown).toEqual([...shown].sort(byBytes));
+});
+
+test('a directory is listed when its turn comes, and once', () => {
+  const listed: string[] = [];
+  const disk: Disk = {
+    ...nodeDisk,
+    readDirectory: (path) => {
+      listed.push(path);
+      return nodeDisk.readDirectory(path);
+    },
+  };
+  const root = trickyRoot();
+  const files = resolveTargets(disk, [root], {}).files[Symbol.iterator]();
+  expect(listed).toEqual([]);
+  files.next();
+  expect(listed).toEqual([root, join(root, 'a-r0-s1-r0-s0')]);
+  while (files.next().done !== true);
+  expect(new Set(listed).size).toBe(listed.length);
+});

@@ -1,0 +1,166 @@
+import { writeFileSync } from 'node:fs';
+import { dirname, join } from 'node:path';
+import { describe, expect, test } from 'vitest';
+import { nodeDisk } from '../../../src/disk/node-disk.js';
+import { packBatches } from '../../../src/format/batch/pack.js';
+import { runToEnd } from '../../../src/format/scan/walk.js';
+import { resolveTargets } from '../../../src/engine/copies/file-targets.js';
+import { dumpSteps } from '../../../src/operations/dump/dump.js';
+import { findExtentSteps } from '../../../src/engine/reading/find-extent.js';
+import { inspect } from '../../../src/operations/inspect/inspect.js';
+import { recoverStream } from '../../../src/operations/recover/recover.js';
+import { readAnswer } from '../../../src/engine/runtime/stream.js';
+import { malachi, parseAnswer } from '../../helpers/cli/cli.js';
+import type { FileSpec } from '../../helpers/clusters/copies.js';
+import { makeCopy, rotAt, SEGMENT, tornAt, frames } from '../../helpers/clusters/copies.js';
+import { framesOf, logName, writeLog } from '../../helpers/clusters/log-files.js';
+import { schemaFaults } from '../../helpers/cli/schema.js';
+import { SidecarBuilder } from '../../../src/format/sidecar/sidecar.js';
+import { createKernel } from '../../../src/format/kernel/create-kernel.js';
+import { memorySource } from '../../../src/format/scan/byte-source.js';
+import { walkSteps } from '../../../src/format/scan/walk.js';
+import { tempDirectory } from '../../helpers/disk/temp.js';
+
+const apart: FileSpec[] = [
+  { base: 0, records: 5 },
+  { base: 10, records: 5 },
+];
+const gap = { segment: SEGMENT, kind: 'missing', first: 5n, last: 9n };
+
+function copyOf(...files: FileSpec[]): string {
+  return makeCopy(tempDirectory(), { files, end: 1 }).directory;
+}
+
+describe('dump names the gaps between the files that it shows', () => {
+  const gapsOf = (directory: string, options = {}) => {
+    const files = [...resolveTargets(nodeDisk, [directory], {}).files];
+    const all = { fromOffset: 0n, limit: Infinity, reverse: false, ...options };
+    return runToEnd(dumpSteps(nodeDisk, files, all)).gaps;
+  };
+
+  test.each<[string, object, object[]]>([
+    ['all', {}, [gap]],
+    ['in reverse', { reverse: true }, [gap]],
+    ['with a limit behind it', { limit: 6 }, [gap]],
+    ['with a limit in front of it', { limit: 4 }, []],
+    ['in reverse with a limit behind it', { reverse: true, limit: 6 }, [gap]],
+    ['in reverse with a limit in front of it', { reverse: true, limit: 4 }, []],
+    ['from an offset behind it', { fromOffset: 12n }, []],
+  ])('%s', (_, options, gaps) => {
+    expect(gapsOf(copyOf(...apart), options)).toMatchObject(gaps);
+  });
+
+  test('the real command: exit 1, one line, and JSON by its schema', () => {
+    const directory = copyOf(...apart);
+    const { status, stderr } = malachi(['dump', directory]);
+    expect({ status, stderr }).toEqual({
+      status: 1,
+      stderr: expect.stringContaining('missing: Offsets 5 to 9 are missing:') as string,
+    });
+    const json = malachi(['dump', directory, '--json']);
+    expect(schemaFaults(json.stdout)).toEqual([]);
+    expect(parseAnswer(json.stdout)).toMatchObject({
+      gaps: [{ ...gap, first: 5, last: 9, before: join(directory, logName(10)) }],
+      summary: { records: 10, gaps: 1 },
+    });
+    expect(malachi(['dump', join(directory, logName(10))]).status).toBe(0);
+  });
+});
+
+describe('recover names the gaps in front of a last file', () => {
+  const request = {
+    apply: false,
+    preallocBytes: 0,
+    discardRecoverable: false,
+    assumeUnused: true,
+    quarantine: null,
+    onLock: () => undefined,
+  };
+  const recovered = async (path: string) => {
+    const outcomes: string[] = [];
+    const end = await readAnswer(recoverStream(nodeDisk, [path], request), ({ outcome }) => {
+      outcomes.push(outcome);
+    });
+    return { outcomes, ...end };
+  };
+  test('as inspect does', async () => {
+    const directory = copyOf(...apart);
+    const answer = await recovered(directory);
+    expect(answer.gaps).toEqual((await inspect(nodeDisk, [directory])).gaps);
+    expect(answer).toMatchObject({ outcomes: ['none'], gaps: [gap], summary: { gaps: 1 } });
+    const alone = await recovered(join(directory, logName(10)));
+    expect(alone.gaps).toEqual([]);
+  });
+
+  test('the real command: exit 1, a paragraph, and JSON by its schema', () => {
+    const directory = copyOf(...apart);
+    const { status, stdout } = malachi(['recover', directory]);
+    expect(status).toBe(1);
+    expect(stdout.replaceAll(/\n */g, ' ')).toContain('Offsets 5 to 9 are missing:');
+    expect(schemaFaults(malachi(['recover', directory, '--json']).stdout)).toEqual([]);
+  });
+});
+
+test('inventory names them on stderr too, and measures the copy', () => {
+  const root = dirname(copyOf(...apart));
+  const { status, stdout, stderr } = malachi(['inventory', '--records', '--node', `n1=${root}`]);
+  expect({ status, stderr }).toEqual({
+    status: 0,
+    stderr: expect.stringContaining('missing: Offsets 5 to 9 are missing:') as string,
+  });
+  const { nodes } = parseAnswer<{ nodes: object[] }>(stdout);
+  expect(nodes).toMatchObject([{ copies: [{ log: { gaps: [{ ...gap, first: 5, last: 9 }] } }] }]);
+});
+
+test.each<[string, FileSpec]>([
+  ['whole', { base: 0, records: 5 }],
+  ['empty', { base: 0, records: 0 }],
+  ['torn', { base: 0, records: 4, tail: tornAt(4) }],
+  ['rot', { base: 0, records: 3, tail: rotAt(3) }],
+  ['blank', { base: 0, records: 3, tail: Buffer.alloc(99) }],
+])('the end of a file alone tells of the same gap as all of it: %s', async (_, file) => {
+  const directory = copyOf(file, { base: 30, records: 1 });
+  const { gaps } = await inspect(nodeDisk, [directory]);
+  expect(gaps).toHaveLength(1);
+  const path = join(directory, logName(0));
+  const extent = runToEnd(findExtentSteps(nodeDisk, { path, baseOffset: 0n, indexed: false }));
+  expect(extent.lostUpTo).toBe(gaps[0]?.first);
+});
+
+test('with an index only the end of a file is read', () => {
+  const directory = join(tempDirectory(), SEGMENT);
+  const bytes = framesOf(0, 20_000, 'x'.repeat(60));
+  const path = writeLog(directory, 0, bytes);
+  const sidecar = new SidecarBuilder(4096);
+  const walk = { baseOffset: 0n, parse: true, sidecar };
+  runToEnd(walkSteps(memorySource(bytes), createKernel(), walk));
+  writeFileSync(path.replace(/log$/, 'idx'), sidecar.bytes());
+  let read = 0;
+  const counting = {
+    ...nodeDisk,
+    read: (fd: number, target: Uint8Array, position: number) => {
+      const got = nodeDisk.read(fd, target, position);
+      read += got;
+      return got;
+    },
+  };
+  const extent = findExtentSteps(counting, { path, baseOffset: 0n, indexed: true });
+  expect(runToEnd(extent)).toMatchObject({ nextOffset: 20_000n, lostUpTo: 20_000n });
+  expect(read).toBeLessThan(bytes.length / 2);
+});
+
+test('what a damaged batch may have held is no gap, to any command', () => {
+  const directory = copyOf({ base: 0, records: 0 });
+  const batch = (from: number, to: number) => Buffer.concat([...packBatches([frames(from, to)])]);
+  // Compressed, 500 records can take as few bytes as these.
+  writeFileSync(
+    join(directory, logName(0)),
+    Buffer.concat([batch(0, 5), batch(5, 15).fill(7, 70, 80)]),
+  );
+  writeFileSync(join(directory, logName(505)), batch(505, 510));
+  const out = join(tempDirectory(), 'salvaged.log');
+  for (const command of [['inspect'], ['recover'], ['dump'], ['salvage', '--out', out]]) {
+    const { stdout } = malachi([...command, directory, '--json']);
+    expect(parseAnswer(stdout), command[0]).toMatchObject({ gaps: [] });
+  }
+});

@@ -1,0 +1,139 @@
+import { cpSync, readFileSync, readdirSync, renameSync, rmSync, writeFileSync } from 'node:fs';
+import { basename, join } from 'node:path';
+import { describe, expect, test } from 'vitest';
+import { nodeDisk } from '../../../src/disk/node-disk.js';
+import { endBegunRepair } from '../../../src/engine/commit/begun-work.js';
+import type { MadeCopy } from '../../helpers/clusters/copies.js';
+import { frameOf, frames } from '../../helpers/clusters/copies.js';
+import { CrashError, FaultyDisk } from '../../helpers/disk/faulty-disk.js';
+import { MEND_SCENARIOS, logsOf, makeBroken, mend } from '../../helpers/operations/mending.js';
+import { tempDirectory } from '../../helpers/disk/temp.js';
+
+const scenario = MEND_SCENARIOS['a file missing, the last one torn'];
+if (!scenario) throw new Error('the scenario is gone');
+const { end } = scenario;
+
+/** A copy whose mending was killed between its first and its second rename. */
+function halfMended(): MadeCopy & { readonly entry: string; readonly quarantine: string } {
+  const copy = makeBroken(tempDirectory(), scenario as NonNullable<typeof scenario>);
+  const disk = new FaultyDisk().inject(
+    { kind: 'crash', when: 'after' },
+    ({ name, path }) => name === 'rename' && path.endsWith('.log.malachi-new'),
+    1,
+  );
+  expect(() => mend(disk, copy, scenario as NonNullable<typeof scenario>)).toThrow(CrashError);
+  const quarantine = join(copy.root, 'quarantine');
+  return { ...copy, quarantine, entry: join(quarantine, readdirSync(quarantine)[0] ?? '') };
+}
+
+const look = (copy: MadeCopy) =>
+  endBegunRepair(nodeDisk, copy, { apply: false, assumeUnused: false });
+
+test.each<[string, string | null]>([
+  ['the same quarantine', 'quarantine'],
+  ['another one', 'other'],
+  ['none', null],
+])('a begun repair is finished where all is as it left it, by a run with %s', (_, quarantine) => {
+  const copy = halfMended();
+  expect(look(copy)).toMatchObject({ outcome: 'finished', entry: copy.entry });
+  const kept = quarantine === null ? null : join(copy.root, quarantine);
+  const { begun, entry } = mend(nodeDisk, copy, scenario, kept);
+  expect([begun?.outcome, entry]).toEqual(['finished', null]);
+  expect(Buffer.concat([...logsOf(copy).values()]).equals(frames(0, end))).toBe(true);
+});
+
+const firstPiece = ({ entry }: { readonly entry: string }): string =>
+  join(entry, readdirSync(entry).find((name) => name.includes('.log.')) ?? '');
+const readyFile = ({ directory }: MadeCopy): string =>
+  join(directory, readdirSync(directory).find((name) => name.endsWith('.malachi-new')) ?? '');
+const editManifest = (entry: string, from: string, to: string): void => {
+  const path = join(entry, 'manifest.json');
+  const text = readFileSync(path, 'utf8');
+  expect(text).toContain(from);
+  writeFileSync(path, text.replaceAll(from, to));
+};
+
+type Half = ReturnType<typeof halfMended>;
+
+describe('a begun repair is dropped, and nothing is done on its word, where', () => {
+  test.each<[string, (copy: Half) => void, RegExp]>([
+    [
+      'its entry has gone',
+      ({ root, quarantine }) => {
+        renameSync(quarantine, join(root, 'elsewhere'));
+      },
+      /is not there/,
+    ],
+    [
+      'the note names an entry in the log root',
+      ({ entry, logRoot, directory }) => {
+        cpSync(entry, join(logRoot, basename(entry)), { recursive: true });
+        writeFileSync(join(directory, 'REPAIRING'), join(logRoot, basename(entry)));
+      },
+      /is not there/,
+    ],
+    [
+      'a piece of the entry is cut short',
+      (copy) => {
+        const piece = firstPiece(copy);
+        writeFileSync(piece, readFileSync(piece).subarray(1));
+      },
+      /SHA-256/,
+    ],
+    [
+      'the entry is of another copy',
+      ({ entry }) => {
+        editManifest(entry, 'events-r0-s1', 'events-r0-s2');
+      },
+      /of another copy/,
+    ],
+    [
+      'the entry is of another command',
+      ({ entry }) => {
+        editManifest(entry, '"repair"', '"settle"');
+      },
+      /of another copy/,
+    ],
+    [
+      'what stood ready has gone',
+      (copy) => {
+        rmSync(readyFile(copy));
+      },
+      /does not stand ready/,
+    ],
+    [
+      'what stood ready is other bytes',
+      (copy) => {
+        const path = readyFile(copy);
+        const bytes = readFileSync(path);
+        bytes[bytes.length - 1] = 7;
+        writeFileSync(path, bytes);
+      },
+      /does not stand ready/,
+    ],
+    [
+      'records were appended meanwhile',
+      (copy) => {
+        const [name, bytes] = [...logsOf(copy)].at(-1) ?? ['', Buffer.alloc(0)];
+        const grown = Buffer.concat([bytes.subarray(0, frameOf(6).length), frameOf(1)]);
+        writeFileSync(join(copy.directory, name), grown);
+      },
+      /not as the cut left it/,
+    ],
+    [
+      'a file has come meanwhile',
+      ({ directory }) => {
+        writeFileSync(join(directory, '00000000000000000009.log'), frameOf(9));
+      },
+      /has come since/,
+    ],
+  ])('%s', (_, change, reason) => {
+    const copy = halfMended();
+    change(copy);
+    const before = logsOf(copy);
+    const begun = look(copy);
+    expect(begun).toMatchObject({ outcome: 'dropped' });
+    expect(begun?.outcome === 'dropped' && begun.reason).toMatch(reason);
+    expect(logsOf(copy)).toEqual(before);
+  });
+});

@@ -1,0 +1,83 @@
+import { appendFileSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { expect, test } from 'vitest';
+import { nodeDisk } from '../../../src/disk/node-disk.js';
+import { endBegunRepair } from '../../../src/engine/commit/begun-work.js';
+import type { MadeCopy } from '../../helpers/clusters/copies.js';
+import { frameOf } from '../../helpers/clusters/copies.js';
+import { logName } from '../../helpers/clusters/log-files.js';
+import { forEachCrash } from '../../helpers/disk/crashes.js';
+import { CrashError, FaultyDisk } from '../../helpers/disk/faulty-disk.js';
+import { tempDirectory } from '../../helpers/disk/temp.js';
+import { readTree } from '../../helpers/disk/tree.js';
+import { MEND_SCENARIOS, logsOf, makeBroken, mend } from '../../helpers/operations/mending.js';
+import { restoreAll } from '../../helpers/operations/settling.js';
+
+test.each(Object.entries(MEND_SCENARIOS))(
+  'a killed repair resumes to the same files: %s',
+  (_, scenario) => {
+    const prepare = (): MadeCopy => makeBroken(tempDirectory(), scenario);
+    const undisturbed = prepare();
+    mend(nodeDisk, undisturbed, scenario, null);
+    forEachCrash({
+      prepare,
+      // The simulated power loss rewrites files, which changes their modification times.
+      losses: ['process killed'],
+      root: ({ root }) => root,
+      work: (disk, copy) => mend(disk, copy, scenario, null),
+      check: (copy, where) => {
+        expect(mend(nodeDisk, copy, scenario, null).begun?.outcome, where).not.toBe('dropped');
+        expect(readTree(copy.logRoot), where).toEqual(readTree(undisturbed.logRoot));
+      },
+    });
+  },
+);
+
+const SHORT = { spec: { end: 6, files: [{ base: 0, records: 4 }] }, end: 6, bases: [0] };
+
+function killedBeforeRename(): MadeCopy {
+  const copy = makeBroken(tempDirectory(), SHORT);
+  const disk = new FaultyDisk().inject(
+    { kind: 'crash', when: 'before' },
+    ({ name, path }) => name === 'rename' && path.endsWith('.log.malachi-new'),
+  );
+  expect(() => mend(disk, copy, SHORT, null)).toThrow(CrashError);
+  return copy;
+}
+
+test.each<[string, string, (path: string) => void]>([
+  ['a record was appended', logName(0), (path) => appendFileSync(path, frameOf(4))],
+  ['a log was added', logName(4), (path) => writeFileSync(path, frameOf(4))],
+  ['the log was removed', logName(0), rmSync],
+  ['a prepared file is corrupt', `${logName(0)}.malachi-new`, (path) => appendFileSync(path, 'x')],
+  ['the marker is malformed', 'REPAIRING', (path) => writeFileSync(path, '{"before":')],
+  [
+    'the marker names another directory',
+    'REPAIRING',
+    (path) =>
+      writeFileSync(
+        path,
+        readFileSync(path, 'utf8').replace(
+          '"changes":[',
+          '$&{"kind":"remove","name":"../SEALED"},',
+        ),
+      ),
+  ],
+])('does not resume if %s', (_, name, change) => {
+  const copy = killedBeforeRename();
+  change(join(copy.directory, name));
+  const logs = logsOf(copy);
+  expect(endBegunRepair(nodeDisk, copy, { apply: true, assumeUnused: true })?.outcome).toBe(
+    'dropped',
+  );
+  expect(logsOf(copy)).toEqual(logs);
+});
+
+test('a rerun with a quarantine backs up the logs that it replaces', () => {
+  const copy = killedBeforeRename();
+  const logs = logsOf(copy);
+  mend(nodeDisk, copy, SHORT);
+  expect(logsOf(copy)).not.toEqual(logs);
+  restoreAll(nodeDisk, copy);
+  expect(logsOf(copy)).toEqual(logs);
+});

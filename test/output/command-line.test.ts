@@ -1,0 +1,89 @@
+import { spawnSync } from 'node:child_process';
+import fc from 'fast-check';
+import { expect, test } from 'vitest';
+import {
+  applyingLine,
+  checkingLine,
+  nextBatchLine,
+  renderCall,
+  restoringLine,
+  settlingLine,
+} from '../../src/output/command-line.js';
+
+/** What a real shell makes of a line's words. */
+function shellWords(line: string): string[] {
+  const script = `malachi() { printf '%s\\0' "$@"; }\n${line}\n`;
+  const { stdout, status } = spawnSync('bash', ['-c', script], { encoding: 'utf8' });
+  expect(status).toBe(0);
+  return stdout.split('\0').slice(0, -1);
+}
+
+const word = fc
+  .string({ unit: 'binary', minLength: 1, maxLength: 12 })
+  .filter((text) => !text.includes('\0'));
+
+test('whatever its words hold, a call is one printable line that a shell reads as it was meant', () => {
+  fc.assert(
+    fc.property(fc.array(word, { maxLength: 4 }), word, (operands, value) => {
+      const options = [{ flag: '--partial' }, { flag: '--quarantine', value }];
+      const line = renderCall({ name: 'recover', operands, options });
+      expect(line).toMatch(/^[^\p{Cc}\u2028\u202e]*$/u);
+      const behind = operands.some((operand) => operand.startsWith('-'));
+      const given = [
+        '--partial',
+        ...(value.startsWith('-') ? [`--quarantine=${value}`] : ['--quarantine', value]),
+      ];
+      expect(shellWords(line)).toEqual([
+        'recover',
+        ...(behind ? [...given, '--', ...operands] : [...operands, ...given]),
+      ]);
+    }),
+    { numRuns: 60 },
+  );
+});
+
+test('a plain call is told plainly', () => {
+  expect(restoringLine(['/q/malachi@n3.events-r0-s1.1-2.T'])).toBe(
+    'malachi restore /q/malachi@n3.events-r0-s1.1-2.T',
+  );
+  expect(restoringLine(['=x', "a b's", 'c\nd'])).toBe(
+    "malachi restore '=x' 'a b'\\''s' $'c\\012d'",
+  );
+});
+
+const options = [
+  { flag: '--all' },
+  { flag: '--node', value: 'a=/x' },
+  { flag: '--metadata', value: 'm' },
+  { flag: '--after', value: 'a' },
+  { flag: '--partial' },
+];
+
+test('the next command line differs in nothing but what it must', () => {
+  const call = { name: 'settle', options: [...options, { flag: '--dry-run' }] };
+  expect(applyingLine(call)).toBe(
+    'malachi settle --all --node a=/x --metadata m --after a --partial --apply',
+  );
+  expect(nextBatchLine({ name: 'settle', options }, 'b')).toBe(
+    'malachi settle --all --node a=/x --metadata m --partial --after b',
+  );
+});
+
+test('what settled is checked by the inputs that it was planned from; what is planned is settled by them', () => {
+  const applied = [...options, { flag: '--apply' }, { flag: '--yes' }];
+  expect(checkingLine({ name: 'settle', options: applied })).toBe(
+    'malachi plan-overrun --node a=/x --metadata m --partial',
+  );
+  const followed = [
+    { flag: '--plan', value: 'p' },
+    { flag: '--node', value: 'a=/x' },
+  ];
+  expect(checkingLine({ name: 'settle', options: [...followed, { flag: '--apply' }] })).toBe(
+    'malachi settle --plan p --node a=/x',
+  );
+  expect(settlingLine({ name: 'plan-overrun', options })).toBe(
+    'malachi settle --node a=/x --metadata m --after a --partial',
+  );
+  const elsewhere = { flag: '--inventory', value: 'n2.json' };
+  expect(settlingLine({ name: 'plan-overrun', options: [...options, elsewhere] })).toBeNull();
+});

@@ -1,0 +1,257 @@
+import { Chalk } from 'chalk';
+import { describe, expect, test } from 'vitest';
+import type { SealResult } from '../../../src/operations/settle/seal-result.js';
+import type { SettleAnswer } from '../../../src/operations/settle/settle.js';
+import type { CommandCall } from '../../../src/policy/common/command-call.js';
+import { renderRestoration } from '../../../src/output/pages/restore.js';
+import { renderSettling } from '../../../src/output/pages/settle.js';
+
+const style = { chalk: new Chalk({ level: 0 }), columns: 80 };
+const inputs = [
+  { flag: '--metadata', value: 'my topics.json' },
+  { flag: '--node', value: 'malachi@n1=/mnt/n1' },
+];
+const call: CommandCall = { name: 'settle', options: inputs };
+
+const trimmed: SealResult = {
+  replica: 'malachi@n3',
+  segment: 'events-r0-s1',
+  startOffset: 3n,
+  endOffset: 6n,
+  outcome: 'trimmed',
+  heldRecords: 4,
+  droppedRecords: 1,
+  droppedBytes: 1041,
+  byteSize: 123,
+  changedFiles: 3,
+  fenced: true,
+  quarantine: null,
+  cut: {
+    firstFile: '00000000000000000003.log',
+    position: 123,
+    lastFile: '00000000000000000006.log',
+  },
+  reason: null,
+  error: null,
+};
+
+function answerWith(results: SealResult[], more: Partial<SettleAnswer> = {}): SettleAnswer {
+  const count = (outcome: string): number =>
+    results.filter((result) => result.outcome === outcome).length;
+  return {
+    applied: false,
+    results,
+    nextAfter: 'events-r0-s1/malachi@n3',
+    remaining: 0,
+    measured: 3,
+    waiting: 0,
+    shortCopies: 0,
+    orphanedFences: 0,
+    elsewhere: [],
+    unowned: [],
+    unreached: [],
+    summary: {
+      trimmed: count('trimmed'),
+      fenced: 0,
+      confirmed: 0,
+      short: count('short'),
+      damaged: count('damaged'),
+      failed: 0,
+      refused: 0,
+      stale: 0,
+    },
+    errors: [],
+    ...more,
+  };
+}
+
+describe('what settle tells a person', () => {
+  test('a seal that no copy reaches is told loudly, and what not to do', () => {
+    const best = { replica: 'malachi@n1', records: 7n, bytes: 70n };
+    const lost = { segment: 'events-r0-s3', length: 8n, byteSize: 80n, best, unknown: [] };
+    const bySize = {
+      ...lost,
+      segment: 'a-r0-s0',
+      best: { ...best, records: null },
+      unknown: ['n9'],
+    };
+    const text = renderSettling(answerWith([], { unreached: [lost, bySize] }), { call, style });
+    expect(text.split('\n').slice(0, 7)).toEqual([
+      'NO COPY REACHES THE SEAL of events-r0-s3: the best one, on malachi@n1, has 7 of',
+      '8 records.',
+      'NO COPY REACHES THE SEAL of a-r0-s0: the best one, on malachi@n1, has at most 70',
+      'of 80 bytes (not looked at: n9).',
+      'No copy alone can fill the others, so no backfill helps. Keep every copy, and do',
+      'not start the nodes: they may discard what is left. malachi diagnose tells',
+      'whether all copies together hold every record.',
+    ]);
+  });
+
+  test('says of each copy how much goes, and from which file to which, in 80 columns', () => {
+    const text = renderSettling(answerWith([trimmed]), { call, style });
+    const row = text.split('\n').find((line) => line.startsWith('events-r0-s1'));
+    expect(row?.split(/ {2,}/)).toEqual([
+      'events-r0-s1/malachi@n3',
+      'trimmed',
+      '4',
+      '1',
+      '1,041',
+      '3@123',
+      '6',
+    ]);
+    const pasted = '  malachi settle';
+    for (const line of text.split('\n')) {
+      if (!line.startsWith(pasted)) expect(line.length).toBeLessThanOrEqual(80);
+    }
+  });
+
+  test('a dry run ends with the command that does it; one that would do nothing does not', () => {
+    expect(renderSettling(answerWith([trimmed]), { call, style })).toContain(
+      "To do it:\n  malachi settle --metadata 'my topics.json' --node malachi@n1=/mnt/n1 --apply\n",
+    );
+    const idle = answerWith([{ ...trimmed, changedFiles: 0 }]);
+    expect(renderSettling(idle, { call, style })).not.toContain('To do it');
+    expect(renderSettling(answerWith([]), { call, style })).toBe(
+      'Nothing to settle.\nOf the copies only the sizes were looked at: one of the recorded size can be\n' +
+        "damaged. To read the records:\n  malachi compare --metadata 'my topics.json' --node malachi@n1=/mnt/n1\n",
+    );
+  });
+
+  test('a batch ends with what remains, where the rest is kept, and the command to go on', () => {
+    const quarantine = '/q/malachi@n3.events-r0-s1.123-1164.20260101T000000.000Z';
+    const applied = answerWith([{ ...trimmed, quarantine }], {
+      applied: true,
+      remaining: 7,
+      waiting: 2,
+    });
+    const options = [...inputs, { flag: '--after', value: 'a-r0-s0/n' }, { flag: '--apply' }];
+    const appliedCall = { ...call, options };
+    const text = renderSettling(applied, { call: appliedCall, style });
+    const wanted = [
+      '1 copy: 1 trimmed; 7 copies are left for a later batch.',
+      '2 segments wait for a replica whose node is not given: give it, or add',
+      '--partial.',
+      'Of the other copies only the sizes were looked at: one of the recorded size can',
+      'be damaged. To read the records:',
+      "  malachi compare --metadata 'my topics.json' --node malachi@n1=/mnt/n1",
+      'What was cut is kept in /q. To undo it:',
+      `  malachi restore ${quarantine}`,
+      'To check it:',
+      "  malachi plan-overrun --metadata 'my topics.json' --node malachi@n1=/mnt/n1",
+      'The next batch:',
+      "  malachi settle --metadata 'my topics.json' --node malachi@n1=/mnt/n1 --apply --after events-r0-s1/malachi@n3",
+    ];
+    expect(text.trimEnd().endsWith(wanted.join('\n'))).toBe(true);
+  });
+
+  test('a saved plan is followed by another plan, not by itself', () => {
+    const applied = answerWith([trimmed], { applied: true, remaining: 7, measured: null });
+    const options = [{ flag: '--plan', value: 'plan.json' }, { flag: '--apply' }];
+    const followed = { name: 'settle', options };
+    const text = renderSettling(applied, { call: followed, style });
+    expect(text).toContain(
+      'To check it:\n  malachi settle --plan plan.json\n' +
+        'For the next batch, plan again with --after events-r0-s1/malachi@n3.\n',
+    );
+  });
+
+  test('the undo of many entries is one line for the whole quarantine', () => {
+    const results = [1, 2, 3, 4].map((n) => ({ ...trimmed, quarantine: `/q/entry-${n}` }));
+    const many = renderSettling(answerWith(results, { applied: true }), { call, style });
+    expect(many).toContain(
+      'kept in /q, in 4 entries. To undo it, and whatever else is kept\nthere:\n  malachi restore /q\n',
+    );
+    const few = renderSettling(answerWith(results.slice(1), { applied: true }), { call, style });
+    expect(few).toContain('\n  malachi restore /q/entry-2 /q/entry-3 /q/entry-4\n');
+  });
+
+  test('short copies, orphaned fences and copies elsewhere are told, with the next step', () => {
+    const text = renderSettling(
+      answerWith([], {
+        shortCopies: 1200,
+        orphanedFences: 1,
+        elsewhere: [
+          { replica: 'malachi@n1', copies: 4 },
+          { replica: 'malachi@n3', copies: 1 },
+        ],
+      }),
+      { call, style },
+    );
+    expect(text.split('\n')).toEqual([
+      'Nothing to settle.',
+      'Found 1,200 short copies and 1 orphaned fence, which settling does not help.',
+      'What they need:',
+      "  malachi plan-overrun --metadata 'my topics.json' --node malachi@n1=/mnt/n1",
+      '5 copies of the plan are on nodes that are not given: 4 on malachi@n1 and 1 on',
+      'malachi@n3. Settle them on their hosts.',
+      'Of the copies only the sizes were looked at: one of the recorded size can be',
+      'damaged. To read the records:',
+      "  malachi compare --metadata 'my topics.json' --node malachi@n1=/mnt/n1",
+      '',
+    ]);
+  });
+
+  test('a dry run says what would be, and that without a quarantine it is gone for good', () => {
+    const dry = renderSettling(answerWith([trimmed]), { call, style, keepsNothing: true });
+    expect(dry).toContain(
+      'Dry run, nothing was changed: 1 copy: 1 would be trimmed. Nothing is kept: the\ncut is gone for good.\n',
+    );
+    const asking = renderSettling(answerWith([trimmed]), { call, style, asks: true });
+    expect(asking).not.toContain('To do it');
+    expect(asking).toContain('1 copy: 1 would be trimmed.\n');
+    expect(asking).not.toContain('Dry run');
+    expect(asking).not.toContain('gone for good');
+  });
+
+  test('names the copies that are not settled, and why, with nothing raw from outside', () => {
+    const replica = 'malachi@\u001b[2Jn';
+    const reason = 'x.log is rot below the recorded end';
+    const text = renderSettling(
+      answerWith([{ ...trimmed, replica, outcome: 'damaged', cut: null, reason }]),
+      {
+        call: { ...call, options: [...inputs, { flag: '--node', value: `${replica}=/mnt` }] },
+        style,
+      },
+    );
+    expect(text).toContain('damaged events-r0-s1/malachi@\\u001b[2Jn\n  x.log is rot below');
+    expect(text).not.toContain('\u001b');
+  });
+});
+
+test('restore says of each file what becomes of it', () => {
+  const copy = {
+    entry: '/q/e',
+    node: null,
+    segment: 'events-r0-s1',
+    directory: '/mnt/n1/events-r0-s1',
+    restoredBytes: 41,
+    files: [
+      { name: 'SEALED', change: 'removed', bytes: null },
+      { name: '00000000000000000003.log', change: 'extended', bytes: 1164 },
+    ],
+  } as const;
+  const dry = { applied: false, results: [copy], unfinished: [], errors: [] };
+  expect(
+    renderRestoration(dry, { call: { name: 'restore', operands: ['/q/e'] }, style }).split('\n'),
+  ).toEqual([
+    '/q/e',
+    'of /mnt/n1/events-r0-s1',
+    'FILE                      CHANGE    BYTES THEN',
+    'SEALED                    removed',
+    '00000000000000000003.log  extended       1,164',
+    '',
+    'Dry run, nothing was changed: 1 copy, 41 bytes of log would come back.',
+    'To do it:',
+    '  malachi restore /q/e --apply',
+    '',
+  ]);
+  const done = {
+    applied: true,
+    results: [copy, { ...copy, files: [] }],
+    unfinished: [],
+    errors: [],
+  };
+  expect(renderRestoration(done, { call: { name: 'restore' }, style })).toContain(
+    'Restored 1 copy, 41 bytes of log.',
+  );
+});

@@ -1,0 +1,21 @@
+import { expect, test } from 'vitest';
+import { callWords, metadataCall } from '../../../src/policy/common/command-call.js';
+
+const typed = (...given: Parameters<typeof metadataCall>): string =>
+  callWords(metadataCall(...given)).join(' ');
+
+test('the line asks the first node whose name tells its host', () => {
+  expect(typed(['lone', 'malachi@n1.example.org', 'malachi@n2'])).toBe(
+    'malachi metadata --url http://n1.example.org:4041 --out metadata.json',
+  );
+  for (const nodes of [[], ['#PID<0.807.0>'], ['malachi@nohost/x'], ['malachi@']]) {
+    expect(typed(nodes)).toBe('malachi metadata --url http://NODE:4041 --out metadata.json');
+  }
+});
+
+test('a file that is there is written anew, what a pipe gave is not', () => {
+  const out = (given: readonly string[]) => typed([], given).replace(/.* --out /, '');
+  expect(out(['/srv/topics.json'])).toBe('/srv/topics.json');
+  expect(out(['/dev/fd/63'])).toBe('metadata.json');
+  expect(out(['a.json', 'b.json'])).toBe('metadata.json');
+});

@@ -1,0 +1,173 @@
+import { cpSync, readFileSync, writeFileSync } from 'node:fs';
+import { createRequire } from 'node:module';
+import { join } from 'node:path';
+import { pathToFileURL } from 'node:url';
+import type Axe from 'axe-core';
+import type { Browser, BrowserContextOptions, Page } from 'playwright-core';
+import { afterAll, beforeAll, expect, test } from 'vitest';
+import { pageFile } from '../../src/output/html/page-file.js';
+import { malachi } from '../helpers/cli/cli.js';
+import { fixtures } from '../helpers/clusters/golden.js';
+import type { MadeReport } from '../helpers/clusters/report-data.js';
+import { makeReport } from '../helpers/clusters/report-data.js';
+import { tempDirectory } from '../helpers/disk/temp.js';
+import { describeInBrowser, startBrowser } from './browser.js';
+
+const axe = readFileSync(createRequire(import.meta.url).resolve('axe-core/axe.min.js'), 'utf8');
+const SMALL = { segments: 60, nodes: 3, findingEvery: 10 };
+let browser: Browser;
+
+declare global {
+  interface Window {
+    readonly axe: typeof Axe;
+  }
+}
+
+function write({ overview, blocks }: MadeReport): string {
+  const path = join(tempDirectory(), 'report.html');
+  writeFileSync(path, [...pageFile(overview, blocks)].join(''));
+  return pathToFileURL(path).href;
+}
+
+const small = (): string => write(makeReport(SMALL));
+
+interface OpenPage {
+  readonly page: Page;
+  /** Whatever the page complained of, and whatever it asked for beside itself. */
+  readonly complaints: string[];
+}
+
+async function open(url: string, options: BrowserContextOptions = {}): Promise<OpenPage> {
+  const context = await browser.newContext(options);
+  const page = await context.newPage();
+  const complaints: string[] = [];
+  page.on('console', (message) => complaints.push(message.text()));
+  page.on('pageerror', (error) => complaints.push(error.message));
+  page.on('dialog', (dialog) => void dialog.dismiss().then(() => complaints.push('a dialog')));
+  page.on('request', (request) => {
+    if (request.url() !== url.replace(/#.*/u, '')) complaints.push(`asked for ${request.url()}`);
+  });
+  await page.goto(url);
+  if (options.javaScriptEnabled !== false) await page.waitForSelector('.live .grid');
+  return { page, complaints };
+}
+
+describeInBrowser('the page of a report', () => {
+  beforeAll(async () => {
+    browser = await startBrowser();
+  });
+  afterAll(() => browser.close());
+
+  test('shows what is wrong, worst first, and asks for nothing', async () => {
+    const { page, complaints } = await open(small());
+    expect(await page.locator('h1').innerText()).toContain('6 of 60 segments need attention');
+    const names = page.locator('.grid [role=rowheader]');
+    expect(await names.allInnerTexts()).toEqual(
+      [7, 37, 17, 47, 27, 57].map((seq) => `orders-r0-s${seq}`),
+    );
+    expect(complaints).toEqual([]);
+  });
+
+  test('shows one lost record as one, with the whole ones behind it', async () => {
+    const home = tempDirectory();
+    cpSync(join(fixtures, 'incident'), home, { recursive: true });
+    for (const node of ['n1', 'n3']) {
+      cpSync(join(home, 'n2/orders-r0-s4'), join(home, node, 'orders-r0-s4'), { recursive: true });
+    }
+    malachi(['report', '.', '--metadata', 'metadata.json', '--out', 'report.html'], { cwd: home });
+    const { page } = await open(pathToFileURL(join(home, 'report.html')).href);
+    expect(await page.locator('.losses').innerText()).toContain('orders-r0-s4: offset 131,');
+    await page.locator('.grid').getByText('1 in no copy').click();
+    await page.waitForSelector('.track .lost');
+    const parts = await page
+      .locator('.bars li:first-child .track > span')
+      .evaluateAll((spans) => spans.map(({ className, style }) => `${className} ${style.width}`));
+    expect(parts).toEqual(['seal 100%', 'readable 44%', 'behind 52%', 'lost 4%']);
+  });
+
+  test('stands without script and style', async () => {
+    const { page, complaints } = await open(small(), { javaScriptEnabled: false });
+    expect(await page.locator('.findings tbody tr').count()).toBe(6);
+    expect(await page.locator('.findings tbody tr').first().innerText()).toMatch(
+      /orders-r0-s7\s.*lost/u,
+    );
+    expect(await page.locator('pre').first().innerText()).toMatch(
+      /^malachi repair --node .* --apply$/u,
+    );
+    expect(complaints).toEqual([]);
+  });
+
+  test('is used with the keyboard alone, and an address leads to a copy', async () => {
+    const { page } = await open(small());
+    await page.locator('.grid [tabindex="0"]').focus();
+    for (const key of ['ArrowDown', 'ArrowDown', 'End', 'ArrowLeft', 'Enter']) {
+      await page.keyboard.press(key);
+      await page.waitForTimeout(30);
+    }
+    expect(await page.locator('.panel h3').innerText()).toBe('orders-r0-s17');
+    expect(decodeURIComponent(new URL(page.url()).hash)).toBe('#orders-r0-s17/malachi@n2');
+    expect(await page.locator('.panel details[open]').innerText()).toContain('short');
+    await page.keyboard.press('Escape');
+    expect(await page.locator('.panel').count()).toBe(0);
+    expect(await page.locator(':focus').getAttribute('aria-colindex')).toBe('5');
+
+    const linked = await open(`${small()}#orders-r0-s7/malachi%40n2`);
+    await linked.page.waitForSelector('.panel .hex');
+    expect(
+      await linked.page
+        .locator('.panel details[open] .map-cells')
+        .first()
+        .getAttribute('aria-label'),
+    ).toMatch(/300 bytes damaged/u);
+  });
+
+  test('filters by name, state and node', async () => {
+    const { page } = await open(small());
+    const shown = page.locator('.filters output');
+    await page.getByLabel('Show').selectOption('all');
+    expect(await shown.innerText()).toBe('60 of 60');
+    await page.getByLabel('Find').fill('s1');
+    expect(await shown.innerText()).toBe('11 of 60');
+    await page.getByLabel('Copy not good on').selectOption('malachi@n2');
+    expect(await shown.innerText()).toBe('1 of 60');
+    await page.getByLabel('Find').fill('nothing such');
+    expect(await shown.innerText()).toBe('0 of 60');
+  });
+
+  test('names do no harm, whatever is in them', async () => {
+    const hostile = '</script><img src=x onerror=alert(1)><style>*{}</style>\u202e"\'&\u0007';
+    const made = makeReport({ ...SMALL, odd: hostile });
+    const { page, complaints } = await open(write(made));
+    expect(await page.locator('img').count()).toBe(0);
+    const text = await page.locator('.grid [role=rowheader]').first().innerText();
+    expect(text).toBe(hostile.replace('\u202e', '\\u202e').replace('\u0007', '\\u0007'));
+    expect(complaints).toEqual([]);
+  });
+
+  test.each(['light', 'dark'] as const)('axe finds nothing serious, %s', async (colorScheme) => {
+    // The page's own policy keeps foreign scripts out.
+    const { page } = await open(`${small()}#orders-r0-s7/malachi%40n2`, {
+      colorScheme,
+      bypassCSP: true,
+    });
+    await page.waitForSelector('.panel .hex');
+    await page.addScriptTag({ content: axe });
+    const found = await page.evaluate(async () => {
+      const { violations } = await window.axe.run();
+      return violations.map(({ id, impact, nodes }) => `${impact} ${id}: ${nodes[0]?.html}`);
+    });
+    expect(found).toEqual([]);
+  });
+
+  test('100,000 segments of three copies are small, in the file and in the document', async () => {
+    const url = write(makeReport({ segments: 100_000, nodes: 3, findingEvery: 100 }));
+    expect(readFileSync(new URL(url)).length).toBeLessThan(3_000_000);
+    const { page } = await open(url);
+    await page.getByLabel('Show').selectOption('all');
+    const grid = page.locator('.grid');
+    expect(await grid.getAttribute('aria-rowcount')).toBe('100001');
+    await grid.evaluate((element) => element.scrollTo({ top: 80_000 * 32 }));
+    await page.waitForSelector('[aria-rowindex="80010"]');
+    expect(await page.evaluate(() => document.querySelectorAll('*').length)).toBeLessThan(20_000);
+  });
+});
