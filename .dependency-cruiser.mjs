@@ -1,11 +1,27 @@
-/** Rooms that capabilities share; every other room of src/operations stands alone. */
-const SHARED =
-  'work|nodes|copies|reading|judging|changes|quarantine|inventory|planning|mend|output';
+/** The folders of src/policy, lowest first. Each may import only the folders before it. */
+const POLICY_LAYERS = [
+  'common',
+  'changes',
+  'seal',
+  'model',
+  'runs',
+  'membership',
+  'findings',
+  'assess',
+  'digests',
+  'repair',
+  'metadata',
+  'runbook',
+  'sequence',
+  'scrub',
+];
 
-/** A room, and what it may import beside itself and `basics`. Imports run down this list, never up. */
-const FLOORS = [
+const BELOW_ENGINE = ['errors.ts', 'format', 'disk', 'network', 'store', 'control-plane', 'policy'];
+
+/** Each module, and the modules that it may import in addition to itself and `basics`. */
+const LAYERS = [
   ['basics', []],
-  ['html-report', []],
+  ['report-viewer', []],
   ['errors.ts', []],
   ['disk', ['errors.ts', 'format']],
   ['network', ['errors.ts']],
@@ -13,35 +29,45 @@ const FLOORS = [
   ['store', ['errors.ts', 'format', 'disk']],
   ['control-plane', ['errors.ts', 'format']],
   ['policy', ['errors.ts', 'format', 'control-plane']],
-  ['operations', ['errors.ts', 'format', 'disk', 'network', 'store', 'control-plane', 'policy']],
+  ['engine', BELOW_ENGINE],
+  ['operations', [...BELOW_ENGINE, 'engine']],
 ];
 
 export default {
   forbidden: [
-    { name: 'no-circles', severity: 'error', from: {}, to: { circular: true } },
+    { name: 'no-cycles', severity: 'error', from: {}, to: { circular: true } },
     {
-      name: 'capabilities-stand-alone',
+      name: 'commands-are-independent',
       comment:
-        'What two capabilities need belongs to a shared room. Only diagnose and report ask others.',
+        'Shared code belongs in src/engine. Only diagnose and report build on other commands.',
       severity: 'error',
       from: { path: '^src/operations/(?!diagnose/|report/)([^/]+)/' },
-      to: { path: '^src/operations/', pathNot: `^src/operations/($1|${SHARED})/` },
+      to: { path: '^src/operations/', pathNot: '^src/operations/$1/' },
     },
-    ...FLOORS.map(([room, below]) => ({
-      name: `${room}-imports-downwards`,
+    ...POLICY_LAYERS.map((folder, at) => ({
+      name: `policy-${folder}-imports-downwards`,
       severity: 'error',
-      from: { path: `^src/${room}` },
-      to: { path: '^src/', pathNot: `^src/(${[room, 'basics', ...below].join('|')})` },
+      from: { path: `^src/policy/${folder}/` },
+      to: {
+        path: '^src/policy/',
+        pathNot: `^src/policy/(${POLICY_LAYERS.slice(0, at + 1).join('|')})/`,
+      },
+    })),
+    ...LAYERS.map(([layer, below]) => ({
+      name: `${layer}-imports-downwards`,
+      severity: 'error',
+      from: { path: `^src/${layer}` },
+      to: { path: '^src/', pathNot: `^src/(${[layer, 'basics', ...below].join('|')})` },
     })),
     {
-      name: 'report-takes-no-part-in-the-work',
+      name: 'output-only-renders',
       severity: 'error',
       from: { path: '^src/output' },
       to: { path: '^src/(cli|jobs)/' },
     },
     {
-      name: 'html-report-is-bundled-apart',
-      comment: 'It runs in a browser; others know the form of its data alone.',
+      name: 'report-viewer-is-bundled-separately',
+      comment: 'The viewer runs in a browser. Other modules may import only its data types.',
       severity: 'error',
       from: { pathNot: '^src/report-viewer/' },
       to: { path: '^src/report-viewer/', pathNot: '^src/report-viewer/data/' },

@@ -1,5 +1,5 @@
 import { dirname } from 'node:path';
-import type { SegmentGap } from '../policy/findings/logs/gap.js';
+import type { SegmentGap } from '../policy/model/copy-holding.js';
 import { gapText } from '../policy/findings/logs/gap.js';
 import { safeText } from './safe-text.js';
 

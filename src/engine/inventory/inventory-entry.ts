@@ -16,7 +16,7 @@ import { sizeWithin } from '../../policy/digests/size-bounds.js';
 import type { Stretch } from '../../policy/common/offset-ranges.js';
 import type { SizeBounds } from '../../policy/model/evidence.js';
 import type { ScannedLogFile, Seal } from '../../policy/seal/seal-decision.js';
-import type { SegmentGap } from '../../policy/findings/logs/gap.js';
+import type { SegmentGap } from '../../policy/model/copy-holding.js';
 import type { CopyReading } from '../reading/copy-reading.js';
 import { oneOf } from '../runtime/json-fields.js';
 import type { EntryPlace } from './entry-places.js';

@@ -2,7 +2,7 @@ import { sumOf } from '../../basics/lists.js';
 import type { Snapshot } from '../../control-plane/snapshot.js';
 import type { Disk } from '../../disk/disk.js';
 import type { KeptRecords } from '../../policy/runbook/keeping.js';
-import type { Unlisted } from '../../policy/runbook/step-inputs.js';
+import type { Unlisted } from '../../policy/metadata/doubt.js';
 import { recordsAmong } from '../../policy/findings/segments/unowned.js';
 import { isMeasured } from '../../policy/model/copy-holding.js';
 import type { SegmentDiagnosis } from '../../policy/assess/diagnose-segment.js';

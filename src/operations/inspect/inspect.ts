@@ -8,12 +8,8 @@ import type { FileFindingKey } from '../../policy/findings/kinds.js';
 import type { FileReport, InspectFileOptions } from '../../engine/reading/inspect-file.js';
 import type { FileTarget, TargetOptions } from '../../engine/copies/file-targets.js';
 import { fileJob, resolveTargets } from '../../engine/copies/file-targets.js';
-import {
-  extentOf,
-  GapFinder,
-  unreadExtent,
-  type SegmentGap,
-} from '../../policy/findings/logs/gap.js';
+import { extentOf, GapFinder, unreadExtent } from '../../policy/findings/logs/gap.js';
+import type { SegmentGap } from '../../policy/model/copy-holding.js';
 import { collectAnswer } from '../../engine/runtime/stream.js';
 import { inspectJob } from './inspect-job.js';
 import type { JobRunner } from '../../engine/runtime/jobs.js';

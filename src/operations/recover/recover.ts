@@ -1,6 +1,6 @@
 import { dirname, resolve } from 'node:path';
 import type { Disk } from '../../disk/disk.js';
-import type { SegmentGap } from '../../policy/findings/logs/gap.js';
+import type { SegmentGap } from '../../policy/model/copy-holding.js';
 import { clearLeftOvers } from '../../engine/commit/left-overs.js';
 import { WritableRoots } from '../../engine/commit/writable-roots.js';
 import { placeOf } from '../../engine/copies/copy-targets.js';

@@ -3,7 +3,7 @@ import type { FileReport } from '../../engine/reading/inspect-file.js';
 import { hasRecordsBehind, tellOtherRules } from '../../policy/findings/files/damage.js';
 import { findingsIn } from '../../policy/findings/kinds.js';
 import { WARNING, wordOf } from '../../policy/findings/finding.js';
-import type { SegmentGap } from '../../policy/findings/logs/gap.js';
+import type { SegmentGap } from '../../policy/model/copy-holding.js';
 import { gapText } from '../../policy/findings/logs/gap.js';
 import { renderCall } from '../command-line.js';
 import { paragraph, indented } from '../prose.js';

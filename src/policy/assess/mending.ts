@@ -2,7 +2,7 @@ import type { GivenOption } from '../common/command-call.js';
 import type { SegmentLosses } from '../findings/segment-facts.js';
 import type { Stretch } from '../common/offset-ranges.js';
 import { allWithout, countOffsets, joined } from '../common/offset-ranges.js';
-import type { Piece } from '../digests/pieces.js';
+import type { Piece } from '../model/piece.js';
 import type { VersionOutline } from '../model/choice.js';
 import { offsetsOf } from '../model/choice.js';
 import type { CopyOutcome } from './judge-copy.js';

@@ -1,5 +1,4 @@
 import { larger, smaller } from '../../basics/bigints.js';
-import type { Digests } from './digests.js';
 import type { HeldRange } from '../model/held-range.js';
 import type { Stretch } from '../common/offset-ranges.js';
 
@@ -36,7 +35,7 @@ export class TailChecksums {
 }
 
 /** Whether checksums show that the copies agree on every record they share in `offsets`. Missing checksums show nothing. */
-export function checksumsAgree(copies: readonly Digests[], offsets: Stretch): boolean {
+export function checksumsAgree(copies: readonly { readonly ranges: readonly HeldRange[] }[], offsets: Stretch): boolean {
   const byOffset = new Map<bigint, number>();
   for (const { first, last, checksums = '' } of copies.flatMap(({ ranges }) => ranges)) {
     if (last < offsets.first || first > offsets.last) continue;

@@ -3,7 +3,7 @@ import type { ListedSegment, SealedSegment } from '../../control-plane/listed-se
 import type { Snapshot } from '../../control-plane/snapshot.js';
 import type { SegmentId } from '../../format/layout/names.js';
 import { parseSegmentName } from '../../format/layout/names.js';
-import type { Unlisted } from '../runbook/step-inputs.js';
+import type { Unlisted } from './doubt.js';
 import { sealOf } from '../seal/seal-decision.js';
 import type { CopyProbe } from './check-seal.js';
 import { checkSeal, sealContextOf } from './check-seal.js';

@@ -20,3 +20,9 @@ export function refusalText(segment: string, doubt: MetadataDoubt): string {
     `If the metadata is current, add ${TRUST_FLAG} ${segment}`
   );
 }
+
+/**
+ * Why the metadata may not list a segment: it is `newer` than all that are listed of its range, of a `topic` that is not
+ * listed at all, or `older`, as one that has expired is.
+ */
+export type Unlisted = 'newer' | 'topic' | 'older';

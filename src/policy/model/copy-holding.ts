@@ -1,4 +1,3 @@
-import type { SegmentGap } from '../findings/logs/gap.js';
 import type { Stretch } from '../common/offset-ranges.js';
 import { joined } from '../common/offset-ranges.js';
 
@@ -113,4 +112,15 @@ export function readIn({ files }: Pick<CopyHolding, 'files'>): Stretch[] {
 /** The same without files whose records do not all carry the offsets of their places. */
 export function readInPlace({ files }: Pick<CopyHolding, 'files'>): Stretch[] {
   return readIn({ files: files.filter((file) => !hasFalseFrames(file)) });
+}
+
+export interface SegmentGap {
+  readonly segment: string;
+  readonly kind: 'missing' | 'overlap';
+  /** Offsets that no file holds, or that two do; ends included. */
+  readonly first: bigint;
+  readonly last: bigint;
+  /** Paths of the two files, in the order of their offsets. */
+  readonly after: string;
+  readonly before: string;
 }

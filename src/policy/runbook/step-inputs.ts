@@ -1,3 +1,4 @@
+import type { Unlisted } from '../metadata/doubt.js';
 import { join } from 'node:path';
 import type { GivenOption } from '../common/command-call.js';
 import { optionsOf } from '../common/command-call.js';
@@ -28,12 +29,6 @@ export interface GivenNode {
   /** The file that tells of it; `null` where its log root is here. */
   readonly inventory: string | null;
 }
-
-/**
- * Why the metadata may not list a segment: it is `newer` than all that are listed of its range, of a `topic` that is not
- * listed at all, or `older`, as one that has expired is.
- */
-export type Unlisted = 'newer' | 'topic' | 'older';
 
 /** What the steps are planned from, beside the segments. */
 export interface StepInputs extends KeepingPlace {

@@ -1,10 +1,7 @@
 import fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
-import type {
-  FileExtent,
-  ScannedExtent,
-  SegmentGap,
-} from '../../../src/policy/findings/logs/gap.js';
+import type { FileExtent, ScannedExtent } from '../../../src/policy/findings/logs/gap.js';
+import type { SegmentGap } from '../../../src/policy/model/copy-holding.js';
 import { extentOf, GapFinder } from '../../../src/policy/findings/logs/gap.js';
 
 function gapsOf(files: readonly FileExtent[]): SegmentGap[] {

@@ -5,7 +5,7 @@ import { ComparisonTally } from '../../../src/policy/model/compare-summary.js';
 import type { ControlFacts, SegmentCopies } from '../../../src/policy/model/compare-verdict.js';
 import type { CopyHolding, MeasuredHolding } from '../../../src/policy/model/copy-holding.js';
 import { unmeasured } from '../../../src/policy/model/copy-holding.js';
-import type { SegmentGap } from '../../../src/policy/findings/logs/gap.js';
+import type { SegmentGap } from '../../../src/policy/model/copy-holding.js';
 import {
   COMPARE_VERDICTS,
   compareHoldings,

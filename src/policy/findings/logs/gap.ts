@@ -1,3 +1,4 @@
+import type { SegmentGap } from '../../model/copy-holding.js';
 import { basename } from 'node:path';
 import { FORMATS } from '../../../format/frame-format.js';
 import type { FormatName } from '../../../format/frame-format.js';
@@ -38,17 +39,6 @@ export function gapText({ kind, first, last, after, before }: SegmentGap): strin
   return kind === 'missing'
     ? `${offsets} missing: no record of them stands in ${one} or ${other}, or between them.`
     : `${offsets} claimed twice: ${other} starts before ${one} ends.`;
-}
-
-export interface SegmentGap {
-  readonly segment: string;
-  readonly kind: 'missing' | 'overlap';
-  /** Offsets that no file holds, or that two do; ends included. */
-  readonly first: bigint;
-  readonly last: bigint;
-  /** Paths of the two files, in the order of their offsets. */
-  readonly after: string;
-  readonly before: string;
 }
 
 /** The offsets of one file of a log. */
