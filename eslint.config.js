@@ -58,6 +58,7 @@ export default tseslint.config(
       ],
       'no-restricted-syntax': ['error', ...everywhere],
       eqeqeq: 'error',
+      'no-duplicate-imports': 'error',
       'max-lines': ['error', 300],
     },
   },

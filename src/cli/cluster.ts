@@ -1,7 +1,6 @@
 import type { EventEmitter } from 'node:events';
 import { dirname, isAbsolute, join } from 'node:path';
-import type { Command } from 'commander';
-import { Option } from 'commander';
+import { Option, type Command } from 'commander';
 import { itemAt } from '../basics/lists.js';
 import type { ClusterFile } from '../control-plane/cluster-file.js';
 import { parseSegmentName } from '../format/layout/names.js';

@@ -1,11 +1,8 @@
-import { Command } from 'commander';
-import type { Argument } from 'commander';
+import { Command, type Argument } from 'commander';
 import { addClusterOption } from './cluster.js';
 import type { Context } from './context.js';
-import type { Guide } from './guide.js';
-import { guideText } from './guide.js';
-import type { OptionTable, ValuesOf } from './options/kinds.js';
-import { readOptions } from './options/kinds.js';
+import { guideText, type Guide } from './guide.js';
+import { readOptions, type OptionTable, type ValuesOf } from './options/kinds.js';
 
 /** All that there is to say of a command: its parser, help, completions and manual page are made of this. */
 export interface CommandSpec<Table extends OptionTable = OptionTable> extends Guide {

@@ -1,8 +1,7 @@
 import { extname } from 'node:path';
 import type { Disk } from '../disk/disk.js';
 import { isThere } from '../disk/durable.js';
-import type { CommandCall } from '../policy/common/command-call.js';
-import { isPipePath } from '../policy/common/command-call.js';
+import { isPipePath, type CommandCall } from '../policy/common/command-call.js';
 import { statOf } from './context.js';
 
 /** Options whose value names a JSON document, and what such a document is called. */

@@ -4,8 +4,7 @@ import type { NodeRoot } from '../engine/cluster/nodes.js';
 import type { GivenOption } from '../policy/common/command-call.js';
 import { inputsOf } from '../output/command-line.js';
 import type { Context } from './context.js';
-import type { ClusterOptions } from './options/nodes.js';
-import { snapshotOf } from './options/nodes.js';
+import { snapshotOf, type ClusterOptions } from './options/nodes.js';
 
 export interface GivenCluster {
   readonly nodes: readonly NodeRoot[];

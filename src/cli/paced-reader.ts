@@ -3,8 +3,7 @@ import type { JobRunner } from '../engine/runtime/jobs.js';
 import { LEAST_RATE } from '../policy/scrub/pace.js';
 import type { Context } from './context.js';
 import type { RunnerOptions } from './options/common.js';
-import type { TypedOption } from './options/kinds.js';
-import { parsedOption } from './options/kinds.js';
+import { parsedOption, type TypedOption } from './options/kinds.js';
 import { parseBytes } from './options/parsers.js';
 
 /** For commands that read whole log roots beside a running node. */

@@ -1,8 +1,6 @@
-import { RefusedError } from '../errors.js';
-import type { ExitCode } from '../errors.js';
+import { RefusedError, type ExitCode } from '../errors.js';
 import { HeldResult } from '../output/result-writer.js';
-import type { Printable, WithProblems } from './answer.js';
-import { printAnswer, tellProblems, viewOf } from './answer.js';
+import { printAnswer, tellProblems, viewOf, type Printable, type WithProblems } from './answer.js';
 import { warnOfVolatileQuarantine } from './change-notes.js';
 import { ask, canAsk } from './confirm.js';
 import type { Context } from './context.js';

@@ -1,6 +1,5 @@
 import { InvalidInputError } from '../errors.js';
-import type { ByteSource } from '../format/scan/byte-source.js';
-import { memorySource, readBytes } from '../format/scan/byte-source.js';
+import { memorySource, readBytes, type ByteSource } from '../format/scan/byte-source.js';
 import { ByteList } from './byte-list.js';
 
 /*

@@ -1,9 +1,7 @@
 import { InvalidInputError } from '../errors.js';
-import type { ByteSource } from '../format/scan/byte-source.js';
-import { readBytes } from '../format/scan/byte-source.js';
+import { readBytes, type ByteSource } from '../format/scan/byte-source.js';
 import { isNodeName } from './copy-key.js';
-import type { CopyText } from './inventory-scan.js';
-import { InventoryScan } from './inventory-scan.js';
+import { InventoryScan, type CopyText } from './inventory-scan.js';
 import { parseJson, type JsonNode } from './json-node.js';
 import { MAX_DOCUMENT_BYTES, decodeUtf8, textSource } from './document-text.js';
 import { OPEN_BRACE } from './json-bytes.js';

@@ -1,10 +1,8 @@
 import type { ByteSource } from '../format/scan/byte-source.js';
 import type { SettledClaim, SettledMarker } from '../format/layout/markers.js';
-import type { InventoryProblem } from './inventory-head.js';
-import { readInventoryHead, readProblems } from './inventory-head.js';
+import { readInventoryHead, readProblems, type InventoryProblem } from './inventory-head.js';
 import type { CopyText } from './inventory-scan.js';
-import type { JsonNode } from './json-node.js';
-import { nodeAt } from './json-node.js';
+import { nodeAt, type JsonNode } from './json-node.js';
 import { decodeUtf8 } from './document-text.js';
 import { parseJsonText } from './json-text.js';
 import type { ListedSegment } from './listed-segment.js';

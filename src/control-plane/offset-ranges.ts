@@ -1,8 +1,7 @@
 import { compareBigints } from '../basics/bigints.js';
 import { InvalidInputError } from '../errors.js';
-import { endOffset } from './listed-segment.js';
+import { endOffset, type ListedSegment } from './listed-segment.js';
 import { compareUtf8 } from './utf8-order.js';
-import type { ListedSegment } from './listed-segment.js';
 import type { PlacedSegment } from './topic-answer.js';
 
 /**

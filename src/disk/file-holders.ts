@@ -4,8 +4,7 @@ import type { Disk, FileStat } from './disk.js';
 import { isThere } from './durable.js';
 import { isGone, pidNamespace, readOfProcess, isDenied } from './process-identity.js';
 import { isRaftWal } from './raft-wal.js';
-import type { WatchedFiles } from './watched-files.js';
-import { FilesOfRoot } from './watched-files.js';
+import { FilesOfRoot, type WatchedFiles } from './watched-files.js';
 
 export interface NamedProcess {
   readonly pid: number;

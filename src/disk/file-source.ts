@@ -1,8 +1,7 @@
 import { StorageError } from '../errors.js';
 import { DescriptorSource } from './descriptor-source.js';
 import type { Disk, FileStat } from './disk.js';
-import type { OwnDisk } from './own-disk.js';
-import { wholeDisk } from './own-disk.js';
+import { wholeDisk, type OwnDisk } from './own-disk.js';
 
 /** A regular file opened for reading, as a source of bytes of the size seen at opening. */
 export class FileSource extends DescriptorSource {

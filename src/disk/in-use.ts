@@ -1,11 +1,9 @@
 import { sleepMs } from '../basics/sleep.js';
 import { RefusedError } from '../errors.js';
 import type { Disk, HeldAnswer } from './disk.js';
-import type { FileHolder, NamedProcess } from './file-holders.js';
-import { findFileHolders, mayBeNode } from './file-holders.js';
+import { findFileHolders, mayBeNode, type FileHolder, type NamedProcess } from './file-holders.js';
 import { checkRaftWals } from './raft-wal.js';
-import type { WatchedFiles } from './watched-files.js';
-import { logFilesBelow } from './watched-files.js';
+import { logFilesBelow, type WatchedFiles } from './watched-files.js';
 
 /** Processes that do not keep a run from its work, and are worth a note. */
 export interface Bystanders {

@@ -2,8 +2,7 @@ import { basename, dirname, join } from 'node:path';
 import { RefusedError, StorageError, isMissing } from '../errors.js';
 import type { Disk } from './disk.js';
 import { removeIfThere } from './durable.js';
-import type { ProcessIdentity } from './process-identity.js';
-import { currentProcess, processState } from './process-identity.js';
+import { currentProcess, processState, type ProcessIdentity } from './process-identity.js';
 
 /*
  * The lock on a log root (or on a file, then beside it) is a symbolic link in it, for a link is made whole, with what it says: the process

@@ -3,8 +3,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { StorageError, hasCode, orNull } from '../errors.js';
 import { readPieces } from '../format/scan/byte-source.js';
-import type { Disk } from './disk.js';
-import { FOR_ALL } from './disk.js';
+import { FOR_ALL, type Disk } from './disk.js';
 import { writeInTurn } from './durable.js';
 import { withFile } from './file-source.js';
 

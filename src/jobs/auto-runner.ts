@@ -1,7 +1,6 @@
 import type { Disk } from '../disk/disk.js';
 import { JobQueue } from '../engine/runtime/job-queue.js';
-import type { JobRunner } from '../engine/runtime/jobs.js';
-import { runHere } from '../engine/runtime/jobs.js';
+import { runHere, type JobRunner } from '../engine/runtime/jobs.js';
 import type { Progress } from '../engine/runtime/progress.js';
 
 /** Below this many bytes in all, starting a worker costs more than it saves. */

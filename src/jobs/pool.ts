@@ -2,8 +2,7 @@ import pLimit from 'p-limit';
 import { sumOf } from '../basics/lists.js';
 import { nodeDisk } from '../disk/node-disk.js';
 import type { Job, JobQueue } from '../engine/runtime/job-queue.js';
-import type { JobKind, Outcome } from '../engine/runtime/jobs.js';
-import { runFiled } from '../engine/runtime/jobs.js';
+import { runFiled, type JobKind, type Outcome } from '../engine/runtime/jobs.js';
 import { totalBytes } from '../engine/runtime/progress.js';
 import { Thread } from './threads.js';
 

@@ -1,11 +1,9 @@
 import { nodeDisk } from '../disk/node-disk.js';
 import type { Comparison, ComparisonEnd } from '../operations/compare/compare.js';
 import { readMetadata } from '../engine/cluster/metadata.js';
-import type { AnswerStream } from '../engine/runtime/stream.js';
-import { collectAnswer } from '../engine/runtime/stream.js';
+import { collectAnswer, type AnswerStream } from '../engine/runtime/stream.js';
 import type { ComparedSegment } from '../policy/model/compare-verdict.js';
-import type { ReadingOptions } from './cluster-options.js';
-import { clusterOf, runnerOf } from './cluster-options.js';
+import { clusterOf, runnerOf, type ReadingOptions } from './cluster-options.js';
 
 /**
  * Whether the copies of each segment hold the same records, as `malachi compare` tells it. Changes nothing.

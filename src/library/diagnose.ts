@@ -1,8 +1,13 @@
 import { nodeDisk } from '../disk/node-disk.js';
 import type * as inner from '../operations/diagnose/diagnose.js';
 import type { Step } from '../policy/runbook/step.js';
-import type { OneOrMore, ReadingOptions } from './cluster-options.js';
-import { clusterOf, listOf, runnerOf } from './cluster-options.js';
+import {
+  clusterOf,
+  listOf,
+  runnerOf,
+  type OneOrMore,
+  type ReadingOptions,
+} from './cluster-options.js';
 
 export interface DiagnosisStep extends Step {
   /** What to do, for a person. */

@@ -1,17 +1,13 @@
 import type { Steps } from '../basics/steps.js';
-import type { OwnDisk } from '../disk/own-disk.js';
-import { wholeDisk } from '../disk/own-disk.js';
-import type { NewerFault, OlderHalt } from '../format/scan/halt.js';
-import { isNewerFault, olderWord } from '../format/scan/halt.js';
-import type { OlderVerdict } from '../format/scan/tail.js';
-import { olderVerdict } from '../format/scan/tail.js';
+import { wholeDisk, type OwnDisk } from '../disk/own-disk.js';
+import { isNewerFault, olderWord, type NewerFault, type OlderHalt } from '../format/scan/halt.js';
+import { olderVerdict, type OlderVerdict } from '../format/scan/tail.js';
 import type { InspectionEnd, InspectOptions } from '../operations/inspect/inspect.js';
 import * as inner from '../operations/inspect/inspect.js';
 import type { FileReport as ExactReport } from '../engine/reading/inspect-file.js';
 import type { Job } from '../engine/runtime/job-queue.js';
 import type { JobKind, JobRunner, Outcome } from '../engine/runtime/jobs.js';
-import type { AnswerStream } from '../engine/runtime/stream.js';
-import { mapAnswer } from '../engine/runtime/stream.js';
+import { mapAnswer, type AnswerStream } from '../engine/runtime/stream.js';
 
 /** The node's verdict on one file, and beside it what the bytes still hold. */
 export interface FileReport extends ExactReport {

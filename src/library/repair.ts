@@ -1,11 +1,22 @@
 import type { NamedProcess } from '../disk/file-holders.js';
 import { nodeDisk } from '../disk/node-disk.js';
 import { InvalidInputError, RefusedError } from '../errors.js';
-import type { RepairAnswer } from '../operations/repair/repair-answer.js';
-import { copiesIn, exitCodesOf, mendsIn } from '../operations/repair/repair-answer.js';
+import {
+  copiesIn,
+  exitCodesOf,
+  mendsIn,
+  type RepairAnswer,
+} from '../operations/repair/repair-answer.js';
 import type { RepairRequest } from '../operations/repair/repair.js';
-import type { ClusterOptions, OneOrMore } from './cluster-options.js';
-import { clusterOf, listOf, runnerOf, textOf, requireWholeNumber } from './cluster-options.js';
+import {
+  clusterOf,
+  listOf,
+  runnerOf,
+  textOf,
+  requireWholeNumber,
+  type ClusterOptions,
+  type OneOrMore,
+} from './cluster-options.js';
 
 /** The options of `malachi repair`, with the same defaults. */
 export interface RepairOptions extends ClusterOptions {

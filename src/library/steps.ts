@@ -1,7 +1,6 @@
 /** Functions of the package that take their arguments in the form of any release. */
 import type { Steps } from '../basics/steps.js';
-import type { OwnDisk } from '../disk/own-disk.js';
-import { wholeDisk } from '../disk/own-disk.js';
+import { wholeDisk, type OwnDisk } from '../disk/own-disk.js';
 import type { FrameKernel } from '../format/kernel/frame-kernel.js';
 import type { ByteSource } from '../format/scan/byte-source.js';
 import type { FramesBeyond, FoundFrame } from '../format/scan/resync.js';

@@ -1,11 +1,14 @@
 import type { Steps } from '../basics/steps.js';
 import type { FrameKernel } from '../format/kernel/frame-kernel.js';
 import type { ByteSource } from '../format/scan/byte-source.js';
-import type { OlderHalt } from '../format/scan/halt.js';
-import { olderWord } from '../format/scan/halt.js';
-import type { OlderVerdict, TailClass, TailShape } from '../format/scan/tail.js';
+import { olderWord, type OlderHalt } from '../format/scan/halt.js';
+import {
+  olderVerdict,
+  type OlderVerdict,
+  type TailClass,
+  type TailShape,
+} from '../format/scan/tail.js';
 import * as tail from '../format/scan/tail.js';
-import { olderVerdict } from '../format/scan/tail.js';
 import type { WalkOptions } from '../format/scan/walk.js';
 import * as walk from '../format/scan/walk.js';
 

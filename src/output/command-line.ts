@@ -1,5 +1,9 @@
-import type { CommandCall, GivenOption } from '../policy/common/command-call.js';
-import { callWords, metadataCall } from '../policy/common/command-call.js';
+import {
+  callWords,
+  metadataCall,
+  type CommandCall,
+  type GivenOption,
+} from '../policy/common/command-call.js';
 import { shellWord } from './words.js';
 
 /** The command line that makes a call: one line, ready to paste. */

@@ -1,7 +1,6 @@
 import { number, sentenceList } from '../basics/counting.js';
 import { safeText } from './safe-text.js';
-import type { Style } from './style.js';
-import { proseColumns } from './style.js';
+import { proseColumns, type Style } from './style.js';
 import { wrap } from './words.js';
 
 /** Running text, wrapped. It may be coloured, so names in it have to be safe already. */

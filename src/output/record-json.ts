@@ -1,10 +1,14 @@
 import { isUtf8 } from 'node:buffer';
 import type { ByteSource } from '../format/scan/byte-source.js';
-import type { LoadedBytes } from '../format/scan/loaded-bytes.js';
-import { loadBytes } from '../format/scan/loaded-bytes.js';
+import { loadBytes, type LoadedBytes } from '../format/scan/loaded-bytes.js';
 import { isUtf8Throughout, textPieces } from '../format/frame/field-text.js';
-import type { StoredField, StoredRecord } from '../format/frame/stored-record.js';
-import { PIECE_BYTES, fieldPieces, storedHeaders } from '../format/frame/stored-record.js';
+import {
+  PIECE_BYTES,
+  fieldPieces,
+  storedHeaders,
+  type StoredField,
+  type StoredRecord,
+} from '../format/frame/stored-record.js';
 import { isPlain, quoted } from './safe-text.js';
 import { rfc3339 } from '../basics/timestamp.js';
 

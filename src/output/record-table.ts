@@ -1,8 +1,11 @@
 import { parse, stringify } from 'lossless-json';
 import type { ByteSource } from '../format/scan/byte-source.js';
 import { loadBytes } from '../format/scan/loaded-bytes.js';
-import type { StoredField, StoredRecord } from '../format/frame/stored-record.js';
-import { storedHeaders } from '../format/frame/stored-record.js';
+import {
+  storedHeaders,
+  type StoredField,
+  type StoredRecord,
+} from '../format/frame/stored-record.js';
 import type { ValueForm } from './record-json.js';
 import { safeText } from './safe-text.js';
 import type { Style } from './style.js';

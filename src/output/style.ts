@@ -1,5 +1,4 @@
-import type { ChalkInstance } from 'chalk';
-import { Chalk } from 'chalk';
+import { Chalk, type ChalkInstance } from 'chalk';
 
 /** How text is made up for where it goes. */
 export interface Style {

@@ -2,8 +2,7 @@ import { itemAt } from '../basics/lists.js';
 import { displayWidth } from './display-width.js';
 import { safeText } from './safe-text.js';
 import type { Style } from './style.js';
-import type { Cell, Column } from './table-layout.js';
-import { GAP, INDENT, layOutTable, widthsOf } from './table-layout.js';
+import { GAP, INDENT, layOutTable, widthsOf, type Cell, type Column } from './table-layout.js';
 
 export type { Cell, Column } from './table-layout.js';
 

@@ -1,8 +1,6 @@
-import type { ByteSource } from '../format/scan/byte-source.js';
-import { readBytes } from '../format/scan/byte-source.js';
+import { readBytes, type ByteSource } from '../format/scan/byte-source.js';
 import { crc32 } from '../format/frame/crc32.js';
-import type { SegmentRecord } from '../format/frame/frame.js';
-import { decodePayload, FRAME_HEADER_BYTES } from '../format/frame/frame.js';
+import { decodePayload, FRAME_HEADER_BYTES, type SegmentRecord } from '../format/frame/frame.js';
 import { judgeFront, readU32, checksumHolds } from '../format/frame/frame-header.js';
 
 /** One record of a file, and where its frame stands. In bytes. */

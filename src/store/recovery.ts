@@ -5,11 +5,17 @@ import { formatOf } from '../format/frame-format.js';
 import type { ByteSource } from '../format/scan/byte-source.js';
 import type { FrameKernel } from '../format/kernel/frame-kernel.js';
 import type { ScanState } from '../format/kernel/scan-state.js';
-import type { OlderHalt } from '../format/scan/halt.js';
-import { olderWord } from '../format/scan/halt.js';
+import { olderWord, type OlderHalt } from '../format/scan/halt.js';
 import type { SidecarBuilder } from '../format/sidecar/sidecar.js';
-import type { OlderVerdict, TailAction, TailClass, TailShape } from '../format/scan/tail.js';
-import { actionFor, integrityVerdict, olderVerdict } from '../format/scan/tail.js';
+import {
+  actionFor,
+  integrityVerdict,
+  olderVerdict,
+  type OlderVerdict,
+  type TailAction,
+  type TailClass,
+  type TailShape,
+} from '../format/scan/tail.js';
 import { readLogFile } from '../format/scan/read-log-file.js';
 import { zerosReachEnd } from '../format/scan/walk.js';
 import { writeZeros } from './preallocation.js';

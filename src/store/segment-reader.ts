@@ -6,8 +6,7 @@ import { RecordView } from '../format/batch/record-view.js';
 import { formatOf } from '../format/frame-format.js';
 import type { ByteSource } from '../format/scan/byte-source.js';
 import { FailureLatch } from './failure-latch.js';
-import type { ReadLimits, RecordPage } from './page.js';
-import { readPage } from './page.js';
+import { readPage, type ReadLimits, type RecordPage } from './page.js';
 import type { SegmentFiles } from './segment-files.js';
 
 /** A file opened for reading: nothing is scanned, nothing changed, and its sidecar is a hint to seek by. */

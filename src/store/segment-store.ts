@@ -3,22 +3,17 @@ import { DescriptorSource } from '../disk/descriptor-source.js';
 import type { Disk } from '../disk/disk.js';
 import { writeFully } from '../disk/durable.js';
 import { memorySource } from '../format/scan/byte-source.js';
-import type { SegmentRecord } from '../format/frame/frame.js';
-import { encodeFrame, FRAME_HEADER_BYTES } from '../format/frame/frame.js';
+import { encodeFrame, FRAME_HEADER_BYTES, type SegmentRecord } from '../format/frame/frame.js';
 import { runToEnd } from '../format/scan/walk.js';
 import { FailureLatch } from './failure-latch.js';
-import type { ReadLimits, RecordPage } from './page.js';
-import { readPage } from './page.js';
+import { readPage, type ReadLimits, type RecordPage } from './page.js';
 import type { RecoveryReport } from './recovery.js';
 import type { SegmentFiles } from './segment-files.js';
-import type { OpenSegment } from './segment-opening.js';
-import { createSegment, recoverSegmentSteps } from './segment-opening.js';
+import { createSegment, recoverSegmentSteps, type OpenSegment } from './segment-opening.js';
 import { SegmentReader } from './segment-reader.js';
 import { writeSeal } from './sealing.js';
-import type { SegmentStoreOptions, StoreSettings } from './settings.js';
-import { storeSettings } from './settings.js';
-import type { VerifyResult } from './verification.js';
-import { rebuildIndexSteps, verifySteps } from './verification.js';
+import { storeSettings, type SegmentStoreOptions, type StoreSettings } from './settings.js';
+import { rebuildIndexSteps, verifySteps, type VerifyResult } from './verification.js';
 import { WriteBuffer } from './write-buffer.js';
 
 /** A record to append; the store gives it its offset. */

@@ -6,8 +6,7 @@ import { expect, test } from 'vitest';
 import { malachi, parseAnswer } from '../helpers/cli/cli.js';
 import { fixtures } from '../helpers/clusters/golden.js';
 import { tempCopy, tempDirectory } from '../helpers/disk/temp.js';
-import type { Diagnosis } from '../helpers/cli/diagnosing.js';
-import { threeNodes as inputs } from '../helpers/cli/diagnosing.js';
+import { threeNodes as inputs, type Diagnosis } from '../helpers/cli/diagnosing.js';
 
 type Answer = Diagnosis & { summary: { segments: bigint; healthy: bigint } };
 

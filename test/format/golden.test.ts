@@ -12,8 +12,7 @@ import {
   readTailShape,
 } from '../../src/format/scan/tail.js';
 import { runToEnd, walkSteps } from '../../src/format/scan/walk.js';
-import type { ExpectedRecovery } from '../helpers/clusters/golden.js';
-import { goldenCases } from '../helpers/clusters/golden.js';
+import { goldenCases, type ExpectedRecovery } from '../helpers/clusters/golden.js';
 
 test('all 71 golden cases are here', () => {
   expect(goldenCases).toHaveLength(71);

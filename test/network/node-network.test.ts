@@ -1,5 +1,4 @@
-import type { AddressInfo } from 'node:net';
-import { connect, createServer } from 'node:net';
+import { connect, createServer, type AddressInfo } from 'node:net';
 import { expect, onTestFinished, test } from 'vitest';
 import { nodeNetwork } from '../../src/network/node-network.js';
 import { playNode, send } from '../helpers/network/played-node.js';

@@ -2,11 +2,9 @@ import fc from 'fast-check';
 import { parse } from 'lossless-json';
 import { expect, test } from 'vitest';
 import { memorySource } from '../../src/format/scan/byte-source.js';
-import { encodeFrame } from '../../src/format/frame/frame.js';
-import type { SegmentRecord } from '../../src/format/frame/frame.js';
+import { encodeFrame, type SegmentRecord } from '../../src/format/frame/frame.js';
 import { readStoredRecord } from '../../src/format/frame/stored-record.js';
-import type { ValueForm } from '../../src/output/record-json.js';
-import { VALUE_FORMS, recordJson } from '../../src/output/record-json.js';
+import { VALUE_FORMS, recordJson, type ValueForm } from '../../src/output/record-json.js';
 import { anyRecord } from '../helpers/records/arbitraries.js';
 import { recordAt } from '../helpers/clusters/log-files.js';
 

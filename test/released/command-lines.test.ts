@@ -2,8 +2,7 @@ import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { expect, test } from 'vitest';
-import type { Answered } from '../../scripts/released/lines.mjs';
-import { optionsOf, runLines } from '../../scripts/released/lines.mjs';
+import { optionsOf, runLines, type Answered } from '../../scripts/released/lines.mjs';
 import { malachi } from '../helpers/cli/cli.js';
 
 interface Recorded {

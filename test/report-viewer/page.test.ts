@@ -8,8 +8,7 @@ import { afterAll, beforeAll, expect, test } from 'vitest';
 import { pageFile } from '../../src/output/html/page-file.js';
 import { malachi } from '../helpers/cli/cli.js';
 import { fixtures } from '../helpers/clusters/golden.js';
-import type { MadeReport } from '../helpers/clusters/report-data.js';
-import { makeReport } from '../helpers/clusters/report-data.js';
+import { makeReport, type MadeReport } from '../helpers/clusters/report-data.js';
 import { tempDirectory } from '../helpers/disk/temp.js';
 import { describeInBrowser, startBrowser } from './browser.js';
 

@@ -1,8 +1,7 @@
 import { existsSync, readFileSync, statSync, truncateSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { describe, expect, test } from 'vitest';
-import type { SegmentFiles } from '../../src/store/segment-files.js';
-import { segmentFiles, segmentFilesOf } from '../../src/store/segment-files.js';
+import { segmentFiles, segmentFilesOf, type SegmentFiles } from '../../src/store/segment-files.js';
 import { SegmentStore } from '../../src/store/segment-store.js';
 import { storageCode } from '../helpers/disk/crashes.js';
 import { FaultyDisk } from '../helpers/disk/faulty-disk.js';

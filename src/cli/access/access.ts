@@ -2,8 +2,7 @@ import { InvalidInputError, MalachiError } from '../../errors.js';
 import type { Credentials } from '../../operations/metadata/access.js';
 import { askLine, canAsk } from '../confirm.js';
 import type { Context } from '../context.js';
-import type { ValuesOf } from '../options/kinds.js';
-import { parsedOption, textOption } from '../options/kinds.js';
+import { parsedOption, textOption, type ValuesOf } from '../options/kinds.js';
 import { readSecret } from './secrets.js';
 
 /** Who asks a node. */

@@ -4,8 +4,7 @@ import { printAnswer, tellProblems, wholeAnswer } from '../answer.js';
 import type { CommandSpec } from '../command.js';
 import type { Context } from '../context.js';
 import { PROGRESS_OPTIONS } from '../options/common.js';
-import type { ValuesOf } from '../options/kinds.js';
-import { defaultOption, textOption } from '../options/kinds.js';
+import { defaultOption, textOption, type ValuesOf } from '../options/kinds.js';
 import { parseSeconds } from '../options/parsers.js';
 
 const OPTIONS = {

@@ -4,8 +4,7 @@ import type { CommandSpec } from '../command.js';
 import type { Context } from '../context.js';
 import { noteUnknownNodes, noteClusters, noteEmptyRoots } from '../notes.js';
 import { IGNORE_FORMAT, RUNNER_OPTIONS, onlyFindingsOption } from '../options/common.js';
-import type { ValuesOf } from '../options/kinds.js';
-import { flagOption } from '../options/kinds.js';
+import { flagOption, type ValuesOf } from '../options/kinds.js';
 import { CLUSTER_OPTIONS, snapshotOf } from '../options/nodes.js';
 
 const OPTIONS = {

@@ -5,8 +5,7 @@ import type { Context } from '../context.js';
 import { givenCluster } from '../named-roots.js';
 import { noteEmptyRoots } from '../notes.js';
 import { IGNORE_FORMAT, RUNNER_OPTIONS } from '../options/common.js';
-import type { ValuesOf } from '../options/kinds.js';
-import { flagOption } from '../options/kinds.js';
+import { flagOption, type ValuesOf } from '../options/kinds.js';
 import { CLUSTER_OPTIONS, DIAGNOSIS_OPTIONS } from '../options/nodes.js';
 
 const OPTIONS = {

@@ -7,8 +7,13 @@ import { tellProblems } from '../answer.js';
 import type { CommandSpec } from '../command.js';
 import type { Context } from '../context.js';
 import { IGNORE_FORMAT, PROGRESS_OPTIONS } from '../options/common.js';
-import type { ValuesOf } from '../options/kinds.js';
-import { choiceOption, defaultOption, flagOption, parsedOption } from '../options/kinds.js';
+import {
+  choiceOption,
+  defaultOption,
+  flagOption,
+  parsedOption,
+  type ValuesOf,
+} from '../options/kinds.js';
 import { parseOffset, wholeNumber } from '../options/parsers.js';
 
 const OPTIONS = {

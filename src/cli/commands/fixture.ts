@@ -4,8 +4,7 @@ import { printAnswer, wholeAnswer } from '../answer.js';
 import type { CommandSpec } from '../command.js';
 import type { Context } from '../context.js';
 import { ANSWER_OPTIONS } from '../options/common.js';
-import type { ValuesOf } from '../options/kinds.js';
-import { requiredOption } from '../options/kinds.js';
+import { requiredOption, type ValuesOf } from '../options/kinds.js';
 
 const OPTIONS = { ...ANSWER_OPTIONS, out: requiredOption('--out <dir>', 'a new directory for it') };
 type Options = ValuesOf<typeof OPTIONS>;

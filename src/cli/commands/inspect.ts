@@ -8,8 +8,7 @@ import {
   RUNNER_OPTIONS,
   onlyFindingsOption,
 } from '../options/common.js';
-import type { ValuesOf } from '../options/kinds.js';
-import { flagOption } from '../options/kinds.js';
+import { flagOption, type ValuesOf } from '../options/kinds.js';
 
 const OPTIONS = {
   ...RESTART_OPTIONS,

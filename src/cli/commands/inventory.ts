@@ -2,22 +2,25 @@ import { hostname } from 'node:os';
 import { withFile } from '../../disk/file-source.js';
 import { InvalidInputError } from '../../errors.js';
 import { readBytes } from '../../format/scan/byte-source.js';
-import type { NodeRoot } from '../../engine/cluster/nodes.js';
-import { atRealRoot } from '../../engine/cluster/nodes.js';
+import { atRealRoot, type NodeRoot } from '../../engine/cluster/nodes.js';
 import { judgeClusters } from '../../engine/cluster/one-cluster.js';
 import type { OutputPlace } from '../../engine/output-files/output-place.js';
 import { orProblem } from '../../engine/runtime/problem.js';
 import { DEFAULT_RANGE_RULE, MAX_RANGE_RECORDS } from '../../policy/model/held-range.js';
 import { jsonPieces } from '../../output/json.js';
-import type { ResultSink } from '../../output/result-writer.js';
-import { ResultWriter, writePieces } from '../../output/result-writer.js';
+import { ResultWriter, writePieces, type ResultSink } from '../../output/result-writer.js';
 import { tellProblems } from '../answer.js';
 import type { CommandSpec } from '../command.js';
 import type { Context } from '../context.js';
 import { noteClusters, noteEmptyRoots } from '../notes.js';
 import { IGNORE_FORMAT, RUNNER_OPTIONS } from '../options/common.js';
-import type { ValuesOf } from '../options/kinds.js';
-import { flagOption, parsedOption, textOption, listOption } from '../options/kinds.js';
+import {
+  flagOption,
+  parsedOption,
+  textOption,
+  listOption,
+  type ValuesOf,
+} from '../options/kinds.js';
 import { NODES, requireNodes } from '../options/nodes.js';
 import { wholeNumber, parseSegmentStretch } from '../options/parsers.js';
 import { withNewFile } from '../output-file.js';

@@ -8,13 +8,13 @@ import { printAnswer, tellProblems, wholeAnswer } from '../answer.js';
 import type { CommandSpec } from '../command.js';
 import type { Context } from '../context.js';
 import { PROGRESS_OPTIONS } from '../options/common.js';
-import type { ValuesOf } from '../options/kinds.js';
 import {
   defaultOption,
   parsedOption,
   requiredOption,
   textOption,
   listOption,
+  type ValuesOf,
 } from '../options/kinds.js';
 import { parseSeconds } from '../options/parsers.js';
 

@@ -5,8 +5,7 @@ import type { CommandSpec } from '../command.js';
 import type { Context } from '../context.js';
 import { noteEmptyRoots } from '../notes.js';
 import { PROGRESS_OPTIONS } from '../options/common.js';
-import type { ValuesOf } from '../options/kinds.js';
-import { listOption } from '../options/kinds.js';
+import { listOption, type ValuesOf } from '../options/kinds.js';
 import { PLAN_OPTIONS } from '../options/planning.js';
 
 const OPTIONS = {

@@ -10,8 +10,7 @@ import {
   RUNNER_OPTIONS,
   onlyFindingsOption,
 } from '../options/common.js';
-import type { ValuesOf } from '../options/kinds.js';
-import { flagOption } from '../options/kinds.js';
+import { flagOption, type ValuesOf } from '../options/kinds.js';
 import { maxRateOption, readerFor } from '../paced-reader.js';
 import { planFirst } from '../plan-first.js';
 

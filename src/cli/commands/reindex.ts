@@ -5,8 +5,7 @@ import type { CommandSpec } from '../command.js';
 import type { Context } from '../context.js';
 import { applyOptions } from '../options/changing.js';
 import { IGNORE_FORMAT, PROGRESS_OPTIONS } from '../options/common.js';
-import type { ValuesOf } from '../options/kinds.js';
-import { parsedOption } from '../options/kinds.js';
+import { parsedOption, type ValuesOf } from '../options/kinds.js';
 import { wholeNumber } from '../options/parsers.js';
 import { planFirst } from '../plan-first.js';
 

@@ -8,8 +8,13 @@ import type { Context } from '../context.js';
 import { noteEmptyRoots } from '../notes.js';
 import { QUARANTINE_OPTIONS, applyOptions, keptWords } from '../options/changing.js';
 import { IGNORE_FORMAT, RUNNER_OPTIONS } from '../options/common.js';
-import type { ValuesOf } from '../options/kinds.js';
-import { flagOption, parsedOption, textOption, listOption } from '../options/kinds.js';
+import {
+  flagOption,
+  parsedOption,
+  textOption,
+  listOption,
+  type ValuesOf,
+} from '../options/kinds.js';
 import { METADATA, NODES, TRUST_METADATA } from '../options/nodes.js';
 import { wholeNumber, parseOffset } from '../options/parsers.js';
 import { planFirst } from '../plan-first.js';

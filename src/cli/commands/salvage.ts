@@ -7,8 +7,13 @@ import { tellProblems, printAnswer, wholeAnswer } from '../answer.js';
 import type { CommandSpec } from '../command.js';
 import type { Context } from '../context.js';
 import { IGNORE_FORMAT, PROGRESS_OPTIONS } from '../options/common.js';
-import type { ValuesOf } from '../options/kinds.js';
-import { choiceOption, flagOption, parsedOption, requiredOption } from '../options/kinds.js';
+import {
+  choiceOption,
+  flagOption,
+  parsedOption,
+  requiredOption,
+  type ValuesOf,
+} from '../options/kinds.js';
 import { parseOffset } from '../options/parsers.js';
 import { requireOneOnStdout, withNewFile } from '../output-file.js';
 

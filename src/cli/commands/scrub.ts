@@ -1,6 +1,5 @@
 import { dirname, resolve } from 'node:path';
-import { InvalidInputError, StorageError } from '../../errors.js';
-import type { ExitCode } from '../../errors.js';
+import { InvalidInputError, StorageError, type ExitCode } from '../../errors.js';
 import type { ScrubAnswer } from '../../operations/scrub/scrub-answer.js';
 import { LEAST_RATE } from '../../policy/scrub/pace.js';
 import { renderJson } from '../../output/json.js';
@@ -9,13 +8,13 @@ import type { CommandSpec } from '../command.js';
 import type { Context } from '../context.js';
 import { noteUnknownNodes, noteEmptyRoots } from '../notes.js';
 import { IGNORE_FORMAT, PROGRESS_OPTIONS } from '../options/common.js';
-import type { ValuesOf } from '../options/kinds.js';
 import {
   defaultOption,
   listOption,
   parsedOption,
   requiredOption,
   textOption,
+  type ValuesOf,
 } from '../options/kinds.js';
 import { METADATA, NODES, snapshotOf, requireNodes } from '../options/nodes.js';
 import { parseBytes, parseSeconds } from '../options/parsers.js';

@@ -1,6 +1,5 @@
 import { safeText } from '../../output/safe-text.js';
-import type { TypedOption, ValuesOf } from './kinds.js';
-import { flagOption, textOption } from './kinds.js';
+import { flagOption, textOption, type TypedOption, type ValuesOf } from './kinds.js';
 
 /** Of a command that is a dry run until it is told to write. */
 export function applyOptions(

@@ -1,5 +1,10 @@
-import type { TypedOption, ValuesOf } from './kinds.js';
-import { defaultOption, flagOption, parsedOption } from './kinds.js';
+import {
+  defaultOption,
+  flagOption,
+  parsedOption,
+  type TypedOption,
+  type ValuesOf,
+} from './kinds.js';
 import { parseRelease, wholeNumber } from './parsers.js';
 
 /** Of a command that has no answer in JSON. */

@@ -1,10 +1,8 @@
 import type { Snapshot } from '../../control-plane/snapshot.js';
 import type { Disk } from '../../disk/disk.js';
 import { InvalidInputError } from '../../errors.js';
-import type { NodeRoot } from '../../engine/cluster/nodes.js';
-import { parseNodeRoot } from '../../engine/cluster/nodes.js';
-import type { ValuesOf } from './kinds.js';
-import { flagOption, listOption } from './kinds.js';
+import { parseNodeRoot, type NodeRoot } from '../../engine/cluster/nodes.js';
+import { flagOption, listOption, type ValuesOf } from './kinds.js';
 
 export const NODES = listOption(
   '--node <name=root>',

@@ -1,7 +1,6 @@
 import { stringify } from 'lossless-json';
 import { addTo } from '../../basics/lists.js';
-import type { JsonNode } from '../json-node.js';
-import { parseJson } from '../json-node.js';
+import { parseJson, type JsonNode } from '../json-node.js';
 import { decodeUtf8 } from '../document-text.js';
 
 /** The names in what the dashboard's `/metrics` answers. @throws InvalidInputError for another text. */

@@ -1,8 +1,7 @@
 import { refuseOverlaps } from '../offset-ranges.js';
 import { parseJson } from '../json-node.js';
 import { decodeUtf8 } from '../document-text.js';
-import type { PlacedSegment } from '../topic-answer.js';
-import { readTopics } from '../topic-answer.js';
+import { readTopics, type PlacedSegment } from '../topic-answer.js';
 import { topicsOf } from '../topic-texts.js';
 
 /** What a node says of one topic, as it stands in a metadata file. */

@@ -2,20 +2,21 @@ import type { Steps } from '../../basics/steps.js';
 import type { Disk } from '../../disk/disk.js';
 import { REPAIRING_MARKER } from '../../format/layout/names.js';
 import type { Source } from '../../policy/model/outline.js';
-import type { Question, CopyMarkers } from '../../policy/model/question.js';
-import { sourceFor, NO_MARKERS } from '../../policy/model/question.js';
+import {
+  sourceFor,
+  NO_MARKERS,
+  type Question,
+  type CopyMarkers,
+} from '../../policy/model/question.js';
 import type { Catalogue, CatalogueFile, Run } from '../../policy/runs/catalogue.js';
 import type { CopyToRepair } from '../../policy/repair/plan-repair.js';
 import { requireChangeable } from '../copies/copy-directory.js';
-import type { CopyFiles } from '../copies/copy-files.js';
-import { isWithoutLog } from '../copies/copy-files.js';
+import { isWithoutLog, type CopyFiles } from '../copies/copy-files.js';
 import { requireEnded } from '../copies/copy-targets.js';
 import { readSettled } from '../copies/settled-marker.js';
 import type { CopiesRead, ReadCopy } from '../reading/read-copies.js';
-import type { AskedFile, ReadFile } from '../reading/read-in-step.js';
-import { readInStep } from '../reading/read-in-step.js';
-import type { Problem } from '../runtime/problem.js';
-import { orProblem } from '../runtime/problem.js';
+import { readInStep, type AskedFile, type ReadFile } from '../reading/read-in-step.js';
+import { orProblem, type Problem } from '../runtime/problem.js';
 import type { RepairTask, TaskCopy } from './repair-task.js';
 
 interface SourceCopy extends CopyToRepair {

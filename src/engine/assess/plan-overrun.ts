@@ -1,6 +1,9 @@
 import { renderCopyKey, type CopyKey } from '../../control-plane/copy-key.js';
-import { readInventory, type NodeCopies } from '../../control-plane/inventory.js';
-import type { MeasuredCopy } from '../../control-plane/inventory.js';
+import {
+  readInventory,
+  type NodeCopies,
+  type MeasuredCopy,
+} from '../../control-plane/inventory.js';
 import type { SealContext } from '../../control-plane/plan-document.js';
 import type { Snapshot } from '../../control-plane/snapshot.js';
 import type { Disk } from '../../disk/disk.js';
@@ -8,8 +11,7 @@ import { withFile } from '../../disk/file-source.js';
 import { InvalidInputError } from '../../errors.js';
 import { sealContextOf } from '../../policy/metadata/check-seal.js';
 import { planOverrun, refuseNodes, type OverrunPlan } from '../../policy/seal/overrun-plan.js';
-import type { RootOptions } from '../copies/root-listing.js';
-import { problemsOf } from '../copies/root-listing.js';
+import { problemsOf, type RootOptions } from '../copies/root-listing.js';
 import { readMetadata, withNamedFile } from '../cluster/metadata.js';
 import { checkNodeRoots, type NodeRoot } from '../cluster/nodes.js';
 import { requireOneCluster } from '../cluster/one-cluster.js';

@@ -10,12 +10,10 @@ import { loadBytes } from '../../format/scan/loaded-bytes.js';
 import { runToEnd } from '../../format/scan/walk.js';
 import type { ClusterFiles } from '../../policy/metadata/check-metadata.js';
 import type { CopyProbe } from '../../policy/metadata/check-seal.js';
-import type { LogFile } from '../copies/copy-files.js';
-import { listCopyFiles } from '../copies/copy-files.js';
+import { listCopyFiles, type LogFile } from '../copies/copy-files.js';
 import type { RootListing } from '../copies/root-listing.js';
 import { probeFile } from '../reading/probe.js';
-import type { Problem } from '../runtime/problem.js';
-import { orProblem } from '../runtime/problem.js';
+import { orProblem, type Problem } from '../runtime/problem.js';
 
 /** Provides the input of the metadata check from the listing of each node. */
 export function clusterFiles(disk: Disk, listings: ReadonlyMap<string, RootListing>): ClusterFiles {

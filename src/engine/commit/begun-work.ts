@@ -2,23 +2,34 @@ import { basename, isAbsolute, join } from 'node:path';
 import { isDeepStrictEqual } from 'node:util';
 import type { Disk } from '../../disk/disk.js';
 import { isThere } from '../../disk/durable.js';
-import type { MalachiError } from '../../errors.js';
-import { RefusedError, isExpected, isMissing, unlessMissing } from '../../errors.js';
+import {
+  RefusedError,
+  isExpected,
+  isMissing,
+  unlessMissing,
+  type MalachiError,
+} from '../../errors.js';
 import { NO_ENTRY } from '../../format/layout/markers.js';
 import { copyFileOf } from '../../format/layout/names.js';
 import type { FileChange } from '../../policy/changes/copy-change.js';
 import { listForChange } from '../copies/copy-directory.js';
 import type { CopyPlace } from '../copies/copy-targets.js';
 import { hasDigest } from '../quarantine/file-pieces.js';
-import type { FileStates } from '../quarantine/file-states.js';
-import { fileStates, requireWholeEntry } from '../quarantine/file-states.js';
+import { fileStates, requireWholeEntry, type FileStates } from '../quarantine/file-states.js';
 import { planFiles, requireKeepable, stateAfter } from '../quarantine/quarantine-entry.js';
-import type { Manifest, ManifestFile } from '../quarantine/quarantine-manifest.js';
-import { readManifest } from '../quarantine/quarantine-manifest.js';
+import {
+  readManifest,
+  type Manifest,
+  type ManifestFile,
+} from '../quarantine/quarantine-manifest.js';
 import { isEntryName } from '../quarantine/quarantine-name.js';
 import { resolveQuarantine } from '../quarantine/quarantine-place.js';
-import type { ChangeOptions, CopyChange, WriteOptions } from './change-copy.js';
-import { finishChange } from './change-copy.js';
+import {
+  finishChange,
+  type ChangeOptions,
+  type CopyChange,
+  type WriteOptions,
+} from './change-copy.js';
 import { remainingChanges } from './repair-intent.js';
 import { READY_SUFFIX } from './take-steps.js';
 import { notedEntry, readRepairIntent } from './work-notes.js';

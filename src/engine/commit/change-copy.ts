@@ -2,17 +2,24 @@ import type { Disk } from '../../disk/disk.js';
 import { attempt } from '../../disk/durable.js';
 import { requireUnused } from '../../disk/in-use.js';
 import { RefusedError, isExpected } from '../../errors.js';
-import type { ChangeStep, FileChange, FileUndo } from '../../policy/changes/copy-change.js';
-import { orderChanges, undoSteps } from '../../policy/changes/copy-change.js';
+import {
+  orderChanges,
+  undoSteps,
+  type ChangeStep,
+  type FileChange,
+  type FileUndo,
+} from '../../policy/changes/copy-change.js';
 import { isSameListing, listForChange } from '../copies/copy-directory.js';
 import { allowBatches } from '../copies/root-release.js';
-import { discardEntry, quarantineCopy } from '../quarantine/quarantine-entry.js';
-import type { EndangeredCopy } from '../quarantine/quarantine-entry.js';
+import {
+  discardEntry,
+  quarantineCopy,
+  type EndangeredCopy,
+} from '../quarantine/quarantine-entry.js';
 import type { Problem } from '../runtime/problem.js';
 import { requireRoomForLinkedFiles } from './linked-files.js';
 import { takeSteps, removeLeftOvers } from './take-steps.js';
-import { removeNotes, writeNote } from './work-notes.js';
-import type { Work } from './work-notes.js';
+import { removeNotes, writeNote, type Work } from './work-notes.js';
 
 /** A copy, and its files as they were when it was judged what is to be done. */
 type ListedCopy = Pick<EndangeredCopy, 'logRoot' | 'directory' | 'presentFiles'>;

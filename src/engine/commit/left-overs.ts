@@ -3,10 +3,8 @@ import { unlessMissing } from '../../errors.js';
 import { WORK_NOTES } from '../../format/layout/names.js';
 import type { CopyPlace } from '../copies/copy-targets.js';
 import { listWithNotes } from '../copies/copy-directory.js';
-import type { Problem } from '../runtime/problem.js';
-import { LEFT_OVER, orProblem } from '../runtime/problem.js';
-import type { WriteOptions } from './change-copy.js';
-import { requireUntouched } from './change-copy.js';
+import { LEFT_OVER, orProblem, type Problem } from '../runtime/problem.js';
+import { requireUntouched, type WriteOptions } from './change-copy.js';
 import { isLeftOver, removeLeftOvers } from './take-steps.js';
 
 /**

@@ -1,13 +1,11 @@
 import { randomBytes } from 'node:crypto';
 import { basename, dirname, join, resolve } from 'node:path';
-import type { Disk } from '../../disk/disk.js';
-import { FOR_ALL } from '../../disk/disk.js';
+import { FOR_ALL, type Disk } from '../../disk/disk.js';
 import { isThere, makeDirectoryForOwner, realDirectory } from '../../disk/durable.js';
 import { removeTree } from '../../disk/tree.js';
 import { InvalidInputError, RefusedError, unlessMissing } from '../../errors.js';
 import { logRootAround } from '../copies/log-root.js';
-import type { OnInterrupt } from '../runtime/interrupt.js';
-import { orDiscard } from '../runtime/interrupt.js';
+import { orDiscard, type OnInterrupt } from '../runtime/interrupt.js';
 
 /**
  * Makes a directory with all that `build` puts into it: under another name first, so that it is there as a

@@ -3,8 +3,12 @@ import type { Disk } from '../../disk/disk.js';
 import { removeIfThere, replaceFile } from '../../disk/durable.js';
 import { readSmallFile } from '../../disk/file-source.js';
 import { unlessMissing } from '../../errors.js';
-import type { SettlingMarker } from '../../format/layout/markers.js';
-import { parseSettling, renderSettlingNote, NO_ENTRY } from '../../format/layout/markers.js';
+import {
+  parseSettling,
+  renderSettlingNote,
+  NO_ENTRY,
+  type SettlingMarker,
+} from '../../format/layout/markers.js';
 import {
   RECOVERING_MARKER,
   REPAIRING_MARKER,

@@ -1,6 +1,5 @@
 import type { Disk } from '../../disk/disk.js';
-import type { LogRootLock } from '../../disk/lock.js';
-import { lockLogRoot } from '../../disk/lock.js';
+import { lockLogRoot, type LogRootLock } from '../../disk/lock.js';
 import { MalachiError } from '../../errors.js';
 
 /** The log roots that a run changes, each locked the first time that it is asked for. */

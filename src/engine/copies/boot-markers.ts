@@ -3,8 +3,7 @@ import type { Disk } from '../../disk/disk.js';
 import { readSmallFile } from '../../disk/file-source.js';
 import { unlessMissing } from '../../errors.js';
 import { CLUSTER_MARKER } from '../../format/layout/names.js';
-import type { Problem } from '../runtime/problem.js';
-import { orProblem } from '../runtime/problem.js';
+import { orProblem, type Problem } from '../runtime/problem.js';
 
 export const MARKER_LIMIT_BYTES = 65536;
 /** The code of a problem that prevents a node from starting. */

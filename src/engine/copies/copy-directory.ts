@@ -1,12 +1,12 @@
 import { basename, join } from 'node:path';
 import type { Disk, DirectoryEntry } from '../../disk/disk.js';
 import { RefusedError } from '../../errors.js';
-import type { CopyFileName } from '../../format/layout/names.js';
 import {
   LOG_SUFFIX,
   WORK_NOTES,
   isTakenForLog,
   parseCopyFileName,
+  type CopyFileName,
 } from '../../format/layout/names.js';
 
 /** One file of a log, as it stands in a copy's directory. */

@@ -14,8 +14,7 @@ import {
   parseCopyFileName,
   parseLogName,
 } from '../../format/layout/names.js';
-import type { Problem } from '../runtime/problem.js';
-import { badName, toProblem, orProblem } from '../runtime/problem.js';
+import { badName, toProblem, orProblem, type Problem } from '../runtime/problem.js';
 
 const NOTES = [...WORK_NOTES];
 

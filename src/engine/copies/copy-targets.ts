@@ -2,8 +2,7 @@ import { basename, dirname, join, resolve } from 'node:path';
 import type { Disk } from '../../disk/disk.js';
 import { RefusedError } from '../../errors.js';
 import { REPAIRING_MARKER, RESTORING_MARKER, SETTLING_MARKER } from '../../format/layout/names.js';
-import type { CopyListing } from './copy-directory.js';
-import { listWithNotes } from './copy-directory.js';
+import { listWithNotes, type CopyListing } from './copy-directory.js';
 import type { FileTarget } from './file-targets.js';
 import { logRootOfCopy } from './log-root.js';
 

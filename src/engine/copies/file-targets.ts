@@ -3,8 +3,7 @@ import type { Disk } from '../../disk/disk.js';
 import { isThere } from '../../disk/durable.js';
 import { withFile } from '../../disk/file-source.js';
 import { InvalidInputError, unlessMissing } from '../../errors.js';
-import type { ByteSource } from '../../format/scan/byte-source.js';
-import { readBytes } from '../../format/scan/byte-source.js';
+import { readBytes, type ByteSource } from '../../format/scan/byte-source.js';
 import { FRAME_HEADER_BYTES, MIN_FRAME_BYTES } from '../../format/frame/frame.js';
 import { judgeFront } from '../../format/frame/frame-header.js';
 import {
@@ -20,14 +19,11 @@ import {
 import type { SettledMarker } from '../../format/layout/markers.js';
 import { copyFilesBelow } from './root-listing.js';
 import { readSettled } from './settled-marker.js';
-import type { CopyFiles, LogFile } from './copy-files.js';
-import { listCopyFiles } from './copy-files.js';
+import { listCopyFiles, type CopyFiles, type LogFile } from './copy-files.js';
 import { checkFormat, hasFormatMarker, isCopyDirectory, logRootOfCopy } from './log-root.js';
 import type { Job } from '../runtime/job-queue.js';
-import type { Problem } from '../runtime/problem.js';
-import type { OrderedSource } from './target-order.js';
-import { eachOnce, inPathOrder, overlap } from './target-order.js';
-import { orProblem, toProblem } from '../runtime/problem.js';
+import { orProblem, toProblem, type Problem } from '../runtime/problem.js';
+import { eachOnce, inPathOrder, overlap, type OrderedSource } from './target-order.js';
 import { logRootsBelow } from './roots-below.js';
 import { TolerantSource } from '../../format/scan/tolerant-source.js';
 

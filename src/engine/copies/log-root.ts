@@ -4,8 +4,12 @@ import { documentText } from '../../control-plane/document-text.js';
 import { isThere } from '../../disk/durable.js';
 import { readSmallFile } from '../../disk/file-source.js';
 import { RefusedError, unlessMissing } from '../../errors.js';
-import type { FormatVerdict } from '../../format/layout/markers.js';
-import { KNOWN_FORMAT, formatMarkerFault, judgeFormat } from '../../format/layout/markers.js';
+import {
+  KNOWN_FORMAT,
+  formatMarkerFault,
+  judgeFormat,
+  type FormatVerdict,
+} from '../../format/layout/markers.js';
 import {
   FENCE_MARKER,
   FORMAT_MARKER,

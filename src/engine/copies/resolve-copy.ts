@@ -2,8 +2,12 @@ import { basename, dirname, resolve } from 'node:path';
 import type { Disk } from '../../disk/disk.js';
 import { InvalidInputError, unlessMissing } from '../../errors.js';
 import { parseLogName } from '../../format/layout/names.js';
-import type { FileTarget, TargetOptions } from './file-targets.js';
-import { NOTHING_BESIDE, resolveTargets } from './file-targets.js';
+import {
+  NOTHING_BESIDE,
+  resolveTargets,
+  type FileTarget,
+  type TargetOptions,
+} from './file-targets.js';
 import type { Problem } from '../runtime/problem.js';
 
 export interface CopyTargets {

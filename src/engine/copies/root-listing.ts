@@ -13,12 +13,9 @@ import {
   shardOf,
 } from '../../format/layout/names.js';
 import { breathe } from '../runtime/breathe.js';
-import type { Problem } from '../runtime/problem.js';
-import { badName, orProblem, toProblem } from '../runtime/problem.js';
-import type { Progress } from '../runtime/progress.js';
-import { withProgress } from '../runtime/progress.js';
-import type { CopyFiles } from './copy-files.js';
-import { listCopyFiles } from './copy-files.js';
+import { badName, orProblem, toProblem, type Problem } from '../runtime/problem.js';
+import { withProgress, type Progress } from '../runtime/progress.js';
+import { listCopyFiles, type CopyFiles } from './copy-files.js';
 import { checkFormat, hasFormatMarker, isCopyDirectory, readFormat } from './log-root.js';
 import { takesBatches } from './root-release.js';
 import { checkIdentityMarkers } from './boot-markers.js';

@@ -1,8 +1,7 @@
 import { join } from 'node:path';
 import type { Disk } from '../../disk/disk.js';
 import { readSmallFile } from '../../disk/file-source.js';
-import type { SettledClaim } from '../../format/layout/markers.js';
-import { parseSettled } from '../../format/layout/markers.js';
+import { parseSettled, type SettledClaim } from '../../format/layout/markers.js';
 import { SETTLED_MARKER } from '../../format/layout/names.js';
 import type { CopyFiles } from './copy-files.js';
 

@@ -2,8 +2,7 @@ import { textSource } from '../../control-plane/document-text.js';
 import type { Disk } from '../../disk/disk.js';
 import { withFile } from '../../disk/file-source.js';
 import { BufferedSource } from '../../format/scan/buffered-source.js';
-import type { ByteSource } from '../../format/scan/byte-source.js';
-import { readBytes } from '../../format/scan/byte-source.js';
+import { readBytes, type ByteSource } from '../../format/scan/byte-source.js';
 import type { EntryPlace } from './entry-places.js';
 
 /** Kept of each inventory: some twenty copies. */

@@ -2,30 +2,33 @@ import { itemAt } from '../../basics/lists.js';
 import type { Steps } from '../../basics/steps.js';
 import type { Disk } from '../../disk/disk.js';
 import type { TailClass } from '../../format/scan/tail.js';
-import type { ComparedFile, CopyHolding } from '../../policy/model/copy-holding.js';
-import { hasFalseFrames } from '../../policy/model/copy-holding.js';
+import {
+  hasFalseFrames,
+  type ComparedFile,
+  type CopyHolding,
+} from '../../policy/model/copy-holding.js';
 import { areSameRuns } from '../../policy/digests/differ-by-records.js';
 import type { RangeRule } from '../../policy/model/held-range.js';
-import type { Digests } from '../../policy/digests/digests.js';
-import { digestRuns, NO_DIGESTS } from '../../policy/digests/digests.js';
+import { digestRuns, NO_DIGESTS, type Digests } from '../../policy/digests/digests.js';
 import { RangeStream } from '../../policy/digests/range-stream.js';
 import type { Run } from '../../policy/runs/catalogue.js';
-import type { Stretch } from '../../policy/common/offset-ranges.js';
-import { without } from '../../policy/common/offset-ranges.js';
+import { without, type Stretch } from '../../policy/common/offset-ranges.js';
 import { listCopyFiles } from '../copies/copy-files.js';
 import { logRootOfCopy } from '../copies/log-root.js';
 import { takesBatches } from '../copies/root-release.js';
 import { claimOf } from '../copies/settled-marker.js';
-import type { CopyReading } from '../reading/copy-reading.js';
-import { unreadable } from '../reading/copy-reading.js';
+import { unreadable, type CopyReading } from '../reading/copy-reading.js';
 import { OpenFiles } from '../reading/open-files.js';
-import { readCopiesSteps, runsOf, flawsOf, whyUnchangeable } from '../reading/read-copies.js';
-import type { CopiesToRead } from '../reading/read-copies.js';
+import {
+  readCopiesSteps,
+  runsOf,
+  flawsOf,
+  whyUnchangeable,
+  type CopiesToRead,
+} from '../reading/read-copies.js';
 import { sumUpCopy } from '../reading/sum-up-copy.js';
-import type { Problem } from '../runtime/problem.js';
-import { orProblem } from '../runtime/problem.js';
-import type { CopyInventory } from './take-inventory.js';
-import { measureCopy, UNMEASURED } from './take-inventory.js';
+import { orProblem, type Problem } from '../runtime/problem.js';
+import { measureCopy, UNMEASURED, type CopyInventory } from './take-inventory.js';
 
 /** What an inventory says of a copy whose files were read: all that comparing it asks of them. */
 export type InventoriedLog = CopyHolding &

@@ -2,21 +2,24 @@ import { join } from 'node:path';
 import { itemAt } from '../../basics/lists.js';
 import { readSettledClaim } from '../../control-plane/inventory.js';
 import { readProblems } from '../../control-plane/inventory-head.js';
-import type { JsonNode } from '../../control-plane/json-node.js';
-import { parseJson } from '../../control-plane/json-node.js';
+import { parseJson, type JsonNode } from '../../control-plane/json-node.js';
 import { decodeUtf8 } from '../../control-plane/document-text.js';
 import type { Disk } from '../../disk/disk.js';
 import { fileStem, LOG_SUFFIX, shardName } from '../../format/layout/names.js';
 import { TAIL_CLASSES } from '../../format/scan/tail.js';
-import { unmeasured, COPY_STATUSES } from '../../policy/model/copy-holding.js';
-import type { ComparedFile, CopyHolding } from '../../policy/model/copy-holding.js';
+import {
+  unmeasured,
+  COPY_STATUSES,
+  type ComparedFile,
+  type CopyHolding,
+  type SegmentGap,
+} from '../../policy/model/copy-holding.js';
 import type { HeldRange } from '../../policy/model/held-range.js';
 import type { Digests, LogTail } from '../../policy/digests/digests.js';
 import { sizeWithin } from '../../policy/digests/size-bounds.js';
 import type { Stretch } from '../../policy/common/offset-ranges.js';
 import type { SizeBounds } from '../../policy/model/evidence.js';
 import type { ScannedLogFile, Seal } from '../../policy/seal/seal-decision.js';
-import type { SegmentGap } from '../../policy/model/copy-holding.js';
 import type { CopyReading } from '../reading/copy-reading.js';
 import { oneOf } from '../runtime/json-fields.js';
 import type { EntryPlace } from './entry-places.js';

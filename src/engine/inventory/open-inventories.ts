@@ -1,14 +1,16 @@
-import type { InventoryHead, InventoryNode } from '../../control-plane/inventory-head.js';
-import { readInventoryHead, RECORDS_SCHEMA } from '../../control-plane/inventory-head.js';
+import {
+  readInventoryHead,
+  RECORDS_SCHEMA,
+  type InventoryHead,
+  type InventoryNode,
+} from '../../control-plane/inventory-head.js';
 import type { Disk } from '../../disk/disk.js';
 import { withFile } from '../../disk/file-source.js';
 import { InvalidInputError } from '../../errors.js';
-import type { RangeRule } from '../../policy/model/held-range.js';
-import { exactWords } from '../../policy/model/held-range.js';
+import { exactWords, type RangeRule } from '../../policy/model/held-range.js';
 import { withNamedFile } from '../cluster/metadata.js';
 import type { Copies } from '../cluster/segment-targets.js';
-import type { EntryPlace } from './entry-places.js';
-import { EntryPlaces } from './entry-places.js';
+import { EntryPlaces, type EntryPlace } from './entry-places.js';
 
 /** One node as an inventory of records has it. */
 export interface InventoriedNode extends InventoryNode {

@@ -2,15 +2,18 @@ import { basename } from 'node:path';
 import { itemAt } from '../../basics/lists.js';
 import type { Disk } from '../../disk/disk.js';
 import { parseSegmentName, shardOf } from '../../format/layout/names.js';
-import type { RangeRule } from '../../policy/model/held-range.js';
-import { ruleFor } from '../../policy/model/held-range.js';
+import { ruleFor, type RangeRule } from '../../policy/model/held-range.js';
 import { listEarly } from '../copies/copy-files.js';
 import type { RootListing } from '../copies/root-listing.js';
 import type { Job } from '../runtime/job-queue.js';
 import type { JobRunner } from '../runtime/jobs.js';
 import { totalBytes } from '../runtime/progress.js';
-import type { CopiesToInventory, InventoriedCopy, InventoryLine } from './inventory-copies.js';
-import { unreadCopy } from './inventory-copies.js';
+import {
+  unreadCopy,
+  type CopiesToInventory,
+  type InventoriedCopy,
+  type InventoryLine,
+} from './inventory-copies.js';
 import { inventoryJob } from './inventory-job.js';
 
 /** A smaller copy is read again sooner than held. */

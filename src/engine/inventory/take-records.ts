@@ -1,16 +1,14 @@
 import { itemAt } from '../../basics/lists.js';
 import type { Disk } from '../../disk/disk.js';
 import type { RangeRule } from '../../policy/model/held-range.js';
-import { RootListing } from '../copies/root-listing.js';
-import type { RootOptions } from '../copies/root-listing.js';
+import { RootListing, type RootOptions } from '../copies/root-listing.js';
 import { emptyRoots } from '../cluster/empty-roots.js';
 import { checkNodeRoots, type NodeRoot } from '../cluster/nodes.js';
 import type { JobRunner } from '../runtime/jobs.js';
 import type { Problem } from '../runtime/problem.js';
 import type { Progress } from '../runtime/progress.js';
 import { ReadAhead } from './read-ahead.js';
-import type { InventoryLine } from './inventory-copies.js';
-import { unreadCopy } from './inventory-copies.js';
+import { unreadCopy, type InventoryLine } from './inventory-copies.js';
 import { ANY_FORMAT } from './take-inventory.js';
 
 /** Of each node first its name, then its copies, and at last what was wrong with the listing. */

@@ -1,11 +1,9 @@
 import { basename, dirname, join } from 'node:path';
-import type { Disk } from '../../disk/disk.js';
-import { FOR_ALL } from '../../disk/disk.js';
+import { FOR_ALL, type Disk } from '../../disk/disk.js';
 import { createForOwner, removeIfThere, writeFully, attempt } from '../../disk/durable.js';
 import { answersSignals } from '../../disk/process-identity.js';
 import { RefusedError, hasCode } from '../../errors.js';
-import type { OnInterrupt } from '../runtime/interrupt.js';
-import { orDiscard } from '../runtime/interrupt.js';
+import { orDiscard, type OnInterrupt } from '../runtime/interrupt.js';
 import type { OutputPlace } from './output-place.js';
 
 const BATCH_BYTES = 1024 * 1024;

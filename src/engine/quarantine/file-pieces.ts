@@ -1,10 +1,8 @@
-import type { Hash } from 'node:crypto';
-import { createHash } from 'node:crypto';
+import { createHash, type Hash } from 'node:crypto';
 import { writeFully } from '../../disk/durable.js';
 import type { Disk } from '../../disk/disk.js';
 import { withFile } from '../../disk/file-source.js';
-import type { ByteSource } from '../../format/scan/byte-source.js';
-import { readPieces } from '../../format/scan/byte-source.js';
+import { readPieces, type ByteSource } from '../../format/scan/byte-source.js';
 
 const PIECE_BYTES = 1024 * 1024;
 const zeros = Buffer.alloc(PIECE_BYTES);

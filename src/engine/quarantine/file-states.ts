@@ -4,16 +4,18 @@ import { withFile } from '../../disk/file-source.js';
 import { RefusedError } from '../../errors.js';
 import { withKernel } from '../../format/kernel/kernel-pool.js';
 import { copyFileOf } from '../../format/layout/names.js';
-import type { ByteSource } from '../../format/scan/byte-source.js';
-import { readPieces, readBytes } from '../../format/scan/byte-source.js';
+import { readPieces, readBytes, type ByteSource } from '../../format/scan/byte-source.js';
 import { readLogFile } from '../../format/scan/read-log-file.js';
 import { runToEnd } from '../../format/scan/walk.js';
 import type { PresentFile } from '../copies/copy-directory.js';
 import { writtenEnd } from '../../format/scan/written-end.js';
-import { digestPadded, hasDigest, isAsDigested } from './file-pieces.js';
-import type { Digested } from './file-pieces.js';
-import type { Manifest, ManifestFile, FileBefore } from './quarantine-manifest.js';
-import { isUntouched } from './quarantine-manifest.js';
+import { digestPadded, hasDigest, isAsDigested, type Digested } from './file-pieces.js';
+import {
+  isUntouched,
+  type Manifest,
+  type ManifestFile,
+  type FileBefore,
+} from './quarantine-manifest.js';
 import { TolerantSource } from '../../format/scan/tolerant-source.js';
 
 /**

@@ -7,12 +7,17 @@ import { StorageError } from '../../errors.js';
 import type { FileChange } from '../../policy/changes/copy-change.js';
 import type { PresentFile } from '../copies/copy-directory.js';
 import { writtenEnd } from '../../format/scan/written-end.js';
-import { copyRange, digestOf, digestPadded } from './file-pieces.js';
-import type { Digested } from './file-pieces.js';
+import { copyRange, digestOf, digestPadded, type Digested } from './file-pieces.js';
 import { entryName } from './quarantine-name.js';
 import { ANOTHER_PLACE, makeQuarantine } from './quarantine-place.js';
-import type { KeptPiece, Manifest, ManifestFile } from './quarantine-manifest.js';
-import { MANIFEST_NAME, pieceName, renderManifest } from './quarantine-manifest.js';
+import {
+  MANIFEST_NAME,
+  pieceName,
+  renderManifest,
+  type KeptPiece,
+  type Manifest,
+  type ManifestFile,
+} from './quarantine-manifest.js';
 import { TolerantSource } from '../../format/scan/tolerant-source.js';
 
 /** A copy that is about to be changed. */

@@ -4,8 +4,11 @@ import { StorageError } from '../../errors.js';
 import { sidecarPath } from '../../format/layout/names.js';
 import type { ByteSource } from '../../format/scan/byte-source.js';
 import type { LogFileReading } from '../../format/scan/read-log-file.js';
-import type { SidecarJudgement } from '../../format/sidecar/judge-sidecar.js';
-import { intervalOf, judgeSidecar } from '../../format/sidecar/judge-sidecar.js';
+import {
+  intervalOf,
+  judgeSidecar,
+  type SidecarJudgement,
+} from '../../format/sidecar/judge-sidecar.js';
 import { endNamedBy } from '../../format/sidecar/named-end.js';
 import { DEFAULT_INDEX_INTERVAL, SidecarBuilder } from '../../format/sidecar/sidecar.js';
 

@@ -1,6 +1,5 @@
 import type { SettledClaim } from '../../format/layout/markers.js';
-import { unmeasured } from '../../policy/model/copy-holding.js';
-import type { CopyHolding } from '../../policy/model/copy-holding.js';
+import { unmeasured, type CopyHolding } from '../../policy/model/copy-holding.js';
 import type { ScannedLogFile } from '../../policy/seal/seal-decision.js';
 import type { Problem } from '../runtime/problem.js';
 import type { DamagedFile } from './damaged-file.js';

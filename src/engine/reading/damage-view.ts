@@ -1,5 +1,4 @@
-import type { ByteSource } from '../../format/scan/byte-source.js';
-import { readBytes } from '../../format/scan/byte-source.js';
+import { readBytes, type ByteSource } from '../../format/scan/byte-source.js';
 
 /** Some bytes around a damage. */
 export interface DamageView {

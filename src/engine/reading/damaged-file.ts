@@ -2,15 +2,12 @@ import type { Steps } from '../../basics/steps.js';
 import type { FrameKernel } from '../../format/kernel/frame-kernel.js';
 import type { ByteSource } from '../../format/scan/byte-source.js';
 import { beyondOf } from '../../format/scan/read-log-file.js';
-import type { FoundFrame } from '../../format/scan/resync.js';
-import { sumFrames } from '../../format/scan/resync.js';
+import { sumFrames, type FoundFrame } from '../../format/scan/resync.js';
 import { integrityVerdict } from '../../format/scan/tail.js';
 import type { FileFacts } from '../../policy/findings/file-facts.js';
 import type { ScannedRuns } from '../../policy/runs/scan-runs.js';
-import type { DamageView } from './damage-view.js';
-import { readDamageView } from './damage-view.js';
-import type { FileMap } from './file-map.js';
-import { FileMapBuilder } from './file-map.js';
+import { readDamageView, type DamageView } from './damage-view.js';
+import { FileMapBuilder, type FileMap } from './file-map.js';
 
 /** A damaged file as a report shows it. */
 export interface DamagedFile extends Pick<

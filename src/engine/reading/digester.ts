@@ -1,9 +1,7 @@
 import type { Steps } from '../../basics/steps.js';
 import { Md5 } from '../../format/digest/md5.js';
-import { FORMATS } from '../../format/frame-format.js';
-import type { FrameFormat } from '../../format/frame-format.js';
-import type { ByteSource } from '../../format/scan/byte-source.js';
-import { isAllZero, readPieces } from '../../format/scan/byte-source.js';
+import { FORMATS, type FrameFormat } from '../../format/frame-format.js';
+import { isAllZero, readPieces, type ByteSource } from '../../format/scan/byte-source.js';
 import type { LogFileReading } from '../../format/scan/read-log-file.js';
 import { TappedSource } from '../../format/scan/tapped-source.js';
 

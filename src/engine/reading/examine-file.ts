@@ -1,12 +1,10 @@
 import type { Steps } from '../../basics/steps.js';
 import type { Disk } from '../../disk/disk.js';
-import type { Rules } from '../../format/frame-format.js';
-import { formatOf, hasMagic } from '../../format/frame-format.js';
+import { formatOf, hasMagic, type Rules } from '../../format/frame-format.js';
 import type { FrameKernel } from '../../format/kernel/frame-kernel.js';
 import { manifestPath, sidecarPath } from '../../format/layout/names.js';
 import type { ByteSource } from '../../format/scan/byte-source.js';
-import type { LogFileReading } from '../../format/scan/read-log-file.js';
-import { readLogFile } from '../../format/scan/read-log-file.js';
+import { readLogFile, type LogFileReading } from '../../format/scan/read-log-file.js';
 import type { Beyond } from '../../format/scan/resync.js';
 import { actionFor, integrityVerdict, isDamage } from '../../format/scan/tail.js';
 import type { UnreadableFrame, WalkOptions } from '../../format/scan/walk.js';
@@ -14,10 +12,8 @@ import { FileContent } from '../../format/sidecar/file-manifest.js';
 import type { SidecarBuilder } from '../../format/sidecar/sidecar.js';
 import type { FileFacts, IndexReport } from '../../policy/findings/file-facts.js';
 import type { FileTarget } from '../copies/file-targets.js';
-import type { Problem } from '../runtime/problem.js';
-import { orProblem } from '../runtime/problem.js';
-import type { FoundIndex } from './check-index.js';
-import { builderLike, endInIndex, findIndex, judgeIndex } from './check-index.js';
+import { orProblem, type Problem } from '../runtime/problem.js';
+import { builderLike, endInIndex, findIndex, judgeIndex, type FoundIndex } from './check-index.js';
 import { endInManifest, findManifest, isBadManifest, manifestStatus } from './check-manifest.js';
 
 export interface Examination {

@@ -11,19 +11,14 @@ import type { ByteSource } from '../../format/scan/byte-source.js';
 import { isDamage } from '../../format/scan/tail.js';
 import { writtenEnd } from '../../format/scan/written-end.js';
 import { FileContent } from '../../format/sidecar/file-manifest.js';
-import type { UnfinishedWrite } from '../../policy/model/outline.js';
-import { unfinishedWrite } from '../../policy/model/outline.js';
+import { unfinishedWrite, type UnfinishedWrite } from '../../policy/model/outline.js';
 import type { CatalogueFile, Run } from '../../policy/runs/catalogue.js';
-import type { ScannedRuns } from '../../policy/runs/scan-runs.js';
-import { scanRuns } from '../../policy/runs/scan-runs.js';
+import { scanRuns, type ScannedRuns } from '../../policy/runs/scan-runs.js';
 import type { ScannedLogFile } from '../../policy/seal/seal-decision.js';
 import type { SeenFile } from '../../policy/model/repair-plan.js';
-import type { FoundIndex } from './check-index.js';
-import { builderLike, endInIndex, judgeIndex } from './check-index.js';
-import type { DamagedFile } from './damaged-file.js';
-import { drawDamage } from './damaged-file.js';
-import { Digester } from './digester.js';
-import type { FileDigests } from './digester.js';
+import { builderLike, endInIndex, judgeIndex, type FoundIndex } from './check-index.js';
+import { drawDamage, type DamagedFile } from './damaged-file.js';
+import { Digester, type FileDigests } from './digester.js';
 import { scannedOf } from './scan-log-file.js';
 
 /** A file of a copy or a donor, opened, and what reading it has to know. */

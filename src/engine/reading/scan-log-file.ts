@@ -1,12 +1,10 @@
 import type { Steps } from '../../basics/steps.js';
 import type { Disk } from '../../disk/disk.js';
-import type { FileSource } from '../../disk/file-source.js';
-import { withFileSteps } from '../../disk/file-source.js';
+import { withFileSteps, type FileSource } from '../../disk/file-source.js';
 import type { FrameKernel } from '../../format/kernel/frame-kernel.js';
 import { withKernel } from '../../format/kernel/kernel-pool.js';
 import type { ByteSource } from '../../format/scan/byte-source.js';
-import type { LogFileReading } from '../../format/scan/read-log-file.js';
-import { beyondOf } from '../../format/scan/read-log-file.js';
+import { beyondOf, type LogFileReading } from '../../format/scan/read-log-file.js';
 import type { ScannedLogFile } from '../../policy/seal/seal-decision.js';
 
 /** Opens a file, and lends a kernel to read it with. */

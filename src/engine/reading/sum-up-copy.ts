@@ -4,23 +4,21 @@ import type { Disk } from '../../disk/disk.js';
 import { Md5 } from '../../format/digest/md5.js';
 import { FORMATS } from '../../format/frame-format.js';
 import { isDamage } from '../../format/scan/tail.js';
-import type {
-  ComparedFile,
-  CopyStatus,
-  UnreadStretch,
-} from '../../policy/model/copy-holding.js';
+import type { ComparedFile, CopyStatus, UnreadStretch } from '../../policy/model/copy-holding.js';
 import { isDoubtful } from '../../policy/digests/doubtful.js';
-import type { Stretch } from '../../policy/common/offset-ranges.js';
-import { joined, allWithout } from '../../policy/common/offset-ranges.js';
+import { joined, allWithout, type Stretch } from '../../policy/common/offset-ranges.js';
 import { stretchOf } from '../../policy/model/outline.js';
 import type { Run } from '../../policy/runs/catalogue.js';
-import type { FileExtent } from '../../policy/findings/logs/gap.js';
-import { NOT_LOOKED_FOR, extentOf, gapsOf } from '../../policy/findings/logs/gap.js';
+import {
+  NOT_LOOKED_FOR,
+  extentOf,
+  gapsOf,
+  type FileExtent,
+} from '../../policy/findings/logs/gap.js';
 import { isWithoutLog, unfinishedIn } from '../copies/copy-files.js';
 import { readSettled } from '../copies/settled-marker.js';
 import { orProblem } from '../runtime/problem.js';
-import type { CopyReading } from './copy-reading.js';
-import { unreadable } from './copy-reading.js';
+import { unreadable, type CopyReading } from './copy-reading.js';
 import type { FileDigests } from './digester.js';
 import type { ReadCopy } from './read-copies.js';
 import type { ReadFile } from './read-in-step.js';

@@ -3,11 +3,9 @@ import type { Disk } from '../../disk/disk.js';
 import { attempt } from '../../disk/durable.js';
 import { StorageError, isExpected } from '../../errors.js';
 import { hasBatches } from '../../policy/model/repair-plan.js';
-import type { ChangeOptions } from '../commit/change-copy.js';
-import { changeCopy } from '../commit/change-copy.js';
+import { changeCopy, type ChangeOptions } from '../commit/change-copy.js';
 import { listForChange } from '../copies/copy-directory.js';
-import type { PreparedMend } from './prepare.js';
-import { removeIfMade } from './prepare.js';
+import { removeIfMade, type PreparedMend } from './prepare.js';
 
 /**
  * Lets the files that stand ready take their places, in one go: each rename, what seals them, the fence. The caller holds

@@ -1,14 +1,11 @@
 import type { Disk } from '../../disk/disk.js';
 import type { CopyMend } from '../../policy/model/repair-plan.js';
-import { failureOf } from '../commit/change-copy.js';
-import type { ChangeOptions } from '../commit/change-copy.js';
+import { failureOf, type ChangeOptions } from '../commit/change-copy.js';
 import { runBreathing } from '../runtime/breathe.js';
 import type { OnInterrupt } from '../runtime/interrupt.js';
-import type { Problem } from '../runtime/problem.js';
-import { toProblem } from '../runtime/problem.js';
+import { toProblem, type Problem } from '../runtime/problem.js';
 import { applyMend } from './apply.js';
-import type { PreparedMend } from './prepare.js';
-import { discardPrepared, prepareMendSteps } from './prepare.js';
+import { discardPrepared, prepareMendSteps, type PreparedMend } from './prepare.js';
 
 export interface MendOptions extends ChangeOptions {
   readonly onInterrupt: OnInterrupt;

@@ -23,12 +23,10 @@ import { DEFAULT_INDEX_INTERVAL, SIDECAR_ENTRY_BYTES } from '../../format/sideca
 import type { FileChange } from '../../policy/changes/copy-change.js';
 import type { CopyMend, MendFile, SeenFile } from '../../policy/model/repair-plan.js';
 import { READY_SUFFIX, removeLeftOvers } from '../commit/take-steps.js';
-import type { PresentFile } from '../copies/copy-directory.js';
-import { listForChange } from '../copies/copy-directory.js';
+import { listForChange, type PresentFile } from '../copies/copy-directory.js';
 import { digestOf, hasDigest } from '../quarantine/file-pieces.js';
 import { withWholePieces } from '../quarantine/whole-pieces.js';
-import type { VerifiedFile } from './new-log-file.js';
-import { verifyLogFileSteps, writeLogFileSteps } from './new-log-file.js';
+import { verifyLogFileSteps, writeLogFileSteps, type VerifiedFile } from './new-log-file.js';
 
 /** A copy whose new files stand ready beside the old ones, whole and durable, under names that no node looks at. */
 export interface PreparedMend {

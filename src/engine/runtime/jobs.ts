@@ -1,12 +1,9 @@
 import type { Steps } from '../../basics/steps.js';
 import type { Disk } from '../../disk/disk.js';
 import { runBreathing } from './breathe.js';
-import type { Job } from './job-queue.js';
-import { JobQueue } from './job-queue.js';
-import type { Problem } from './problem.js';
-import { toProblem } from './problem.js';
-import type { Progress } from './progress.js';
-import { forwardOnly } from './progress.js';
+import { JobQueue, type Job } from './job-queue.js';
+import { toProblem, type Problem } from './problem.js';
+import { forwardOnly, type Progress } from './progress.js';
 
 /** Work on one file or one copy: plain data in, plain data out, so that a worker thread can do it. */
 export type JobSteps<Input, Output> = (disk: Disk, input: Input) => Steps<Output>;

@@ -1,7 +1,6 @@
 import { crc32 } from '../frame/crc32.js';
 import { readU32 } from '../frame/frame-header.js';
-import type { ByteSource } from '../scan/byte-source.js';
-import { readBytes } from '../scan/byte-source.js';
+import { readBytes, type ByteSource } from '../scan/byte-source.js';
 import type { Halt } from '../scan/halt.js';
 import type { SlidingWindow } from '../scan/sliding-window.js';
 import { asZstdFrame } from './zstd.js';

@@ -1,9 +1,18 @@
 import { crc32OfSuffix } from '../frame/crc32-combine.js';
 import { crc32 } from '../frame/crc32.js';
-import type { SegmentRecord } from '../frame/frame.js';
-import { FRAME_HEADER_BYTES, KEY_LENGTH_AT, MAGIC, MIN_FRAME_BYTES } from '../frame/frame.js';
-import { BATCH_FRONT_BYTES, BATCH_HEADER_BYTES } from './batch-head.js';
-import type { BatchContent, BatchHead } from './batch-head.js';
+import {
+  FRAME_HEADER_BYTES,
+  KEY_LENGTH_AT,
+  MAGIC,
+  MIN_FRAME_BYTES,
+  type SegmentRecord,
+} from '../frame/frame.js';
+import {
+  BATCH_FRONT_BYTES,
+  BATCH_HEADER_BYTES,
+  type BatchContent,
+  type BatchHead,
+} from './batch-head.js';
 import { inflate } from './zstd.js';
 
 /*

@@ -10,8 +10,8 @@ import {
   BATCH_MAGIC,
   judgeBatchFront,
   batchHolds,
+  type BatchHead,
 } from './batch-head.js';
-import type { BatchHead } from './batch-head.js';
 import { SlidingWindow } from '../scan/sliding-window.js';
 
 export interface PlacedBatch extends BatchHead {

@@ -1,9 +1,7 @@
 import { readU32 } from '../frame/frame-header.js';
 import { FRAME_HEADER_BYTES, decodePayload } from '../frame/frame.js';
-import type { BatchHead, Codec } from './batch-head.js';
-import { frameBatch } from './batch-head.js';
-import type { Entries } from './entries.js';
-import { encodeEntry, parseEntries } from './entries.js';
+import { frameBatch, type BatchHead, type Codec } from './batch-head.js';
+import { encodeEntry, parseEntries, type Entries } from './entries.js';
 
 export interface Packing {
   readonly codec: Codec;

@@ -1,8 +1,7 @@
 import { crc32 } from '../frame/crc32.js';
 import { readU32 } from '../frame/frame-header.js';
 import { LOWEST_OFFSET } from '../frame/frame.js';
-import type { ByteSource } from '../scan/byte-source.js';
-import { isAllZero, readBytes } from '../scan/byte-source.js';
+import { isAllZero, readBytes, type ByteSource } from '../scan/byte-source.js';
 import { runToEnd } from '../scan/walk.js';
 import {
   BATCH_FRONT_BYTES,
@@ -10,11 +9,10 @@ import {
   lengthsAgree,
   readBatchHead,
   startsWithBatchMagic,
+  type BatchHead,
 } from './batch-head.js';
-import type { BatchHead } from './batch-head.js';
 import { isPossible } from './entries.js';
-import { BatchSearch } from './find-batches.js';
-import type { PlacedBatch } from './find-batches.js';
+import { BatchSearch, type PlacedBatch } from './find-batches.js';
 
 /** A damaged stretch is taken to have held no more than so many records for each of its bytes. */
 export const RECORDS_A_BYTE = 4;

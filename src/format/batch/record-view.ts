@@ -1,14 +1,17 @@
 import { partitionPoint } from '../../basics/search.js';
 import { crc32 } from '../frame/crc32.js';
 import { MIN_FRAME_BYTES, FRAME_HEADER_BYTES } from '../frame/frame.js';
-import type { ByteSource } from '../scan/byte-source.js';
-import { memorySource, readBytes } from '../scan/byte-source.js';
+import { memorySource, readBytes, type ByteSource } from '../scan/byte-source.js';
 import { writtenEnd } from '../scan/written-end.js';
 import { SidecarBuilder } from '../sidecar/sidecar.js';
-import { BATCH_HEADER_BYTES, BATCH_MAGIC, readBatchHead } from './batch-head.js';
-import type { BatchHead } from './batch-head.js';
-import type { Entries } from './entries.js';
-import { MIN_ENTRY_BYTES, entriesAsFrames, entriesOf, isPossible } from './entries.js';
+import { BATCH_HEADER_BYTES, BATCH_MAGIC, readBatchHead, type BatchHead } from './batch-head.js';
+import {
+  MIN_ENTRY_BYTES,
+  entriesAsFrames,
+  entriesOf,
+  isPossible,
+  type Entries,
+} from './entries.js';
 import { cutBatch } from './pack.js';
 import { placedBatches } from './placed-batches.js';
 

@@ -4,8 +4,7 @@ import type { FrameKernel } from '../kernel/frame-kernel.js';
 import { ScanState } from '../kernel/scan-state.js';
 import type { ByteSource } from '../scan/byte-source.js';
 import type { Halt } from '../scan/halt.js';
-import type { WalkOptions, WalkResult } from '../scan/walk.js';
-import { zerosReachEnd } from '../scan/walk.js';
+import { zerosReachEnd, type WalkOptions, type WalkResult } from '../scan/walk.js';
 import {
   BATCH_FRONT_BYTES,
   BATCH_MAGIC,
@@ -14,8 +13,9 @@ import {
   FIXED_BODY_BYTES,
   batchHolds,
   sumsAt,
+  type BatchHead,
+  type BatchSums,
 } from './batch-head.js';
-import type { BatchHead, BatchSums } from './batch-head.js';
 import { entriesAsFrames, entriesOf } from './entries.js';
 import { SlidingWindow } from '../scan/sliding-window.js';
 

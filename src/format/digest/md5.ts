@@ -1,7 +1,5 @@
-import type { Hash } from 'node:crypto';
-import { createHash } from 'node:crypto';
-import type { Sequence } from './md5-lanes.js';
-import { BLOCK_BYTES, Md5Lanes } from './md5-lanes.js';
+import { createHash, type Hash } from 'node:crypto';
+import { BLOCK_BYTES, Md5Lanes, type Sequence } from './md5-lanes.js';
 
 const PIECE_BYTES = 1024 * 1024;
 

@@ -1,5 +1,4 @@
-import type { ByteSource } from '../scan/byte-source.js';
-import { isAllZero, readBytes } from '../scan/byte-source.js';
+import { isAllZero, readBytes, type ByteSource } from '../scan/byte-source.js';
 import { FRAME_HEADER_BYTES, KEY_LENGTH_AT, MIN_FRAME_BYTES, MIN_PAYLOAD_BYTES } from './frame.js';
 import { readU32, startsWithMagic, readFrameHead, checksumHolds } from './frame-header.js';
 import { readStoredRecord } from './stored-record.js';

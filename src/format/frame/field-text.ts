@@ -1,6 +1,5 @@
 import type { ByteSource } from '../scan/byte-source.js';
-import type { StoredField } from './stored-record.js';
-import { fieldPieces } from './stored-record.js';
+import { fieldPieces, type StoredField } from './stored-record.js';
 
 /** Whether a field of any size is UTF-8, read piece by piece. */
 export function isUtf8Throughout(source: ByteSource, field: StoredField): boolean {

@@ -4,8 +4,7 @@ import { LoadedBytes, loadBytes } from '../scan/loaded-bytes.js';
 import { walkSteps } from '../scan/walk.js';
 import type { FrameKernel } from '../kernel/frame-kernel.js';
 import { FRAME_HEADER_BYTES } from './frame.js';
-import type { StoredRecord } from './stored-record.js';
-import { readStoredRecord } from './stored-record.js';
+import { readStoredRecord, type StoredRecord } from './stored-record.js';
 
 /** Good frames that follow each other; `source` has their bytes until the next step. */
 export interface GoodFrames {

@@ -1,5 +1,4 @@
-import type { ByteSource } from '../scan/byte-source.js';
-import { readBytes, readPieces } from '../scan/byte-source.js';
+import { readBytes, readPieces, type ByteSource } from '../scan/byte-source.js';
 import { crc32 } from './crc32.js';
 import { MAGIC, FRAME_HEADER_BYTES, MIN_PAYLOAD_BYTES, MIN_FRAME_BYTES } from './frame.js';
 

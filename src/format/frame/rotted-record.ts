@@ -2,8 +2,7 @@ import { HEADER_LIMIT } from './damaged-record.js';
 import { FRAME_HEADER_BYTES, MIN_FRAME_BYTES, MIN_PAYLOAD_BYTES } from './frame.js';
 import { readU32, startsWithMagic } from './frame-header.js';
 import { readStoredRecord } from './stored-record.js';
-import type { ByteSource } from '../scan/byte-source.js';
-import { readBytes } from '../scan/byte-source.js';
+import { readBytes, type ByteSource } from '../scan/byte-source.js';
 import { writtenEnd } from '../scan/written-end.js';
 
 /** A record without headers, and with an empty value, ends in as many zeros. */

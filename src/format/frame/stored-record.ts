@@ -1,5 +1,4 @@
-import type { ByteSource } from '../scan/byte-source.js';
-import { readBytes } from '../scan/byte-source.js';
+import { readBytes, type ByteSource } from '../scan/byte-source.js';
 import { LoadedBytes, loadBytes } from '../scan/loaded-bytes.js';
 import { FLAG_HAS_KEY, FRAME_HEADER_BYTES, KEY_LENGTH_AT, MIN_PAYLOAD_BYTES } from './frame.js';
 import { readU32 } from './frame-header.js';

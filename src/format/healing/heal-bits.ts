@@ -2,11 +2,9 @@ import { itemAt } from '../../basics/lists.js';
 import { crc32 } from '../frame/crc32.js';
 import { FRAME_HEADER_BYTES, MAGIC, MIN_FRAME_BYTES, MIN_PAYLOAD_BYTES } from '../frame/frame.js';
 import { readU32, readU16 } from '../frame/frame-header.js';
-import type { ByteSource } from '../scan/byte-source.js';
-import { readBytes } from '../scan/byte-source.js';
+import { readBytes, type ByteSource } from '../scan/byte-source.js';
 import { isSoundRecord } from './sound-record.js';
-import type { BitPlace } from './syndrome.js';
-import { bitsOfSyndrome } from './syndrome.js';
+import { bitsOfSyndrome, type BitPlace } from './syndrome.js';
 
 const MAGIC_BYTES = 2;
 

@@ -1,7 +1,6 @@
 import { DamagedRecords } from '../frame/damaged-record.js';
 import type { ByteSource } from '../scan/byte-source.js';
-import type { DamagedPlace, HealAnswer } from './heal-bits.js';
-import { healFrame } from './heal-bits.js';
+import { healFrame, type DamagedPlace, type HealAnswer } from './heal-bits.js';
 
 /** What healing said of one record of a stretch. */
 export interface HealStep {

@@ -4,8 +4,7 @@ import { crc32 } from '../frame/crc32.js';
 import { FRAME_HEADER_BYTES, MIN_FRAME_BYTES } from '../frame/frame.js';
 import { readU32 } from '../frame/frame-header.js';
 import { isSoundRecord } from './sound-record.js';
-import type { SpliceVersion, Spread } from './splice-spread.js';
-import { finestSpread, withMajority } from './splice-spread.js';
+import { finestSpread, withMajority, type SpliceVersion, type Spread } from './splice-spread.js';
 
 export type { SpliceVersion } from './splice-spread.js';
 

@@ -1,5 +1,4 @@
-import type { FrameKernel } from './frame-kernel.js';
-import { WINDOW_BYTES } from './frame-kernel.js';
+import { WINDOW_BYTES, type FrameKernel } from './frame-kernel.js';
 import { createPlainKernel } from './plain-kernel.js';
 import { createWasmKernel } from './wasm-kernel.js';
 

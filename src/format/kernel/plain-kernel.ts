@@ -1,8 +1,12 @@
 import { crc32 } from '../frame/crc32.js';
 import { FRAME_HEADER_BYTES, KEY_LENGTH_AT, MIN_PAYLOAD_BYTES } from '../frame/frame.js';
 import { readU32, startsWithMagic, readU64 } from '../frame/frame-header.js';
-import type { FrameKernel, KernelAnswer, KernelJob } from './frame-kernel.js';
-import { WINDOW_BYTES } from './frame-kernel.js';
+import {
+  WINDOW_BYTES,
+  type FrameKernel,
+  type KernelAnswer,
+  type KernelJob,
+} from './frame-kernel.js';
 import { payloadParses } from '../frame/payload-parser.js';
 
 /** The plain kernel: one checksum call a frame. The other kernel answers as this one does. */

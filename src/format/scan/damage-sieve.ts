@@ -3,8 +3,7 @@ import { offsetAt, readFrameHead, checksumHolds } from '../frame/frame-header.js
 import type { FrameKernel } from '../kernel/frame-kernel.js';
 import { BufferedSource } from './buffered-source.js';
 import type { ByteSource } from './byte-source.js';
-import type { FoundFrame } from './resync.js';
-import { findFrames } from './resync.js';
+import { findFrames, type FoundFrame } from './resync.js';
 
 /** What is known of frames once another one was found behind them, in the order in which they stand. */
 export interface SiftedFrames {

@@ -2,18 +2,14 @@ import type { Steps } from '../../basics/steps.js';
 import { readBatchHead, BATCH_MAGIC } from '../batch/batch-head.js';
 import { cutBatch } from '../batch/pack.js';
 import { readBatch } from '../batch/record-view.js';
-import type { FrameFormat } from '../frame-format.js';
-import { formatOf } from '../frame-format.js';
+import { formatOf, type FrameFormat } from '../frame-format.js';
 import type { FrameKernel } from '../kernel/frame-kernel.js';
 import type { ScanState } from '../kernel/scan-state.js';
 import { FileContent } from '../sidecar/file-manifest.js';
-import type { ByteSource } from './byte-source.js';
-import { memorySource } from './byte-source.js';
+import { memorySource, type ByteSource } from './byte-source.js';
 import type { Halt } from './halt.js';
-import type { Beyond, FoundFrame } from './resync.js';
-import { sumFrames } from './resync.js';
-import type { TailClass, TailShape } from './tail.js';
-import { classifyTail, readTailShape } from './tail.js';
+import { sumFrames, type Beyond, type FoundFrame } from './resync.js';
+import { classifyTail, readTailShape, type TailClass, type TailShape } from './tail.js';
 import type { WalkOptions, WalkResult } from './walk.js';
 
 export interface ReadLogFileOptions extends Omit<WalkOptions, 'recordLimit' | 'state'> {

@@ -1,9 +1,7 @@
-import type { ByteSource } from './byte-source.js';
-import { readBytes } from './byte-source.js';
+import { readBytes, type ByteSource } from './byte-source.js';
 import { FRAME_HEADER_BYTES } from '../frame/frame.js';
 import { readU32, startsWithMagic } from '../frame/frame-header.js';
-import type { FrameFault, Halt, OlderFault } from './halt.js';
-import { olderWord } from './halt.js';
+import { olderWord, type FrameFault, type Halt, type OlderFault } from './halt.js';
 
 /** The tail is judged by its first bytes alone, as the system does (`classify_tail/2`). */
 export const TAIL_WINDOW_BYTES = 65536;

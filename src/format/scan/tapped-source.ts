@@ -1,6 +1,5 @@
 import type { Steps } from '../../basics/steps.js';
-import type { ByteSource } from './byte-source.js';
-import { readBytes, readPieces } from './byte-source.js';
+import { readBytes, readPieces, type ByteSource } from './byte-source.js';
 
 /** A read that begins no further ahead than this is a part of the same pass. */
 const NEAR_BYTES = 4096;

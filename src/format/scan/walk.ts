@@ -1,8 +1,7 @@
 import type { Steps } from '../../basics/steps.js';
 import { FILLED_FRONT_BYTES } from '../healing/filled-record.js';
 import type { FilledRecords } from '../healing/filled-records.js';
-import type { ByteSource } from './byte-source.js';
-import { isAllZero, readBytes } from './byte-source.js';
+import { isAllZero, readBytes, type ByteSource } from './byte-source.js';
 import { crc32 } from '../frame/crc32.js';
 import { FRAME_HEADER_BYTES } from '../frame/frame.js';
 import { judgeFront, readU32, judgeNewerFront, readU64 } from '../frame/frame-header.js';

@@ -1,6 +1,5 @@
 import type { Steps } from '../../basics/steps.js';
-import type { ByteSource } from './byte-source.js';
-import { isAllZero } from './byte-source.js';
+import { isAllZero, type ByteSource } from './byte-source.js';
 import { runToEnd } from './walk.js';
 
 const PIECE_BYTES = 1024 * 1024;

@@ -1,9 +1,7 @@
 import { partitionPoint } from '../../basics/search.js';
 import { readFrameHead, readU64 } from '../frame/frame-header.js';
-import type { ByteSource } from '../scan/byte-source.js';
-import { readBytes } from '../scan/byte-source.js';
-import type { SidecarEntry } from './sidecar.js';
-import { SIDECAR_ENTRY_BYTES } from './sidecar.js';
+import { readBytes, type ByteSource } from '../scan/byte-source.js';
+import { SIDECAR_ENTRY_BYTES, type SidecarEntry } from './sidecar.js';
 
 /*
  * A sidecar is a hint without a checksum. An entry that lies may point at a frame all the same: at one that

@@ -1,10 +1,11 @@
 import type { ByteSource } from '../scan/byte-source.js';
-import type { SidecarBuilder, SidecarEntry } from './sidecar.js';
 import {
   DEFAULT_INDEX_INTERVAL,
   SIDECAR_ENTRY_BYTES,
   decodeSidecar,
   verifySidecar,
+  type SidecarBuilder,
+  type SidecarEntry,
 } from './sidecar.js';
 
 /**

@@ -1,7 +1,6 @@
 import { isAbsolute, normalize, sep } from 'node:path';
 import { documentText } from '../../control-plane/document-text.js';
-import { parseJson } from '../../control-plane/json-node.js';
-import type { JsonNode } from '../../control-plane/json-node.js';
+import { parseJson, type JsonNode } from '../../control-plane/json-node.js';
 import type { Disk } from '../../disk/disk.js';
 import { readSmallFile } from '../../disk/file-source.js';
 import { numberIn, onlyKeys, optional } from '../../engine/runtime/json-fields.js';

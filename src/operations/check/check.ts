@@ -3,14 +3,11 @@ import { join } from 'node:path';
 import { countsOf } from '../../basics/lists.js';
 import { InvalidInputError } from '../../errors.js';
 import { monotonicMs } from '../../engine/runtime/monotonic.js';
-import type { Problem } from '../../engine/runtime/problem.js';
-import { toProblem } from '../../engine/runtime/problem.js';
+import { toProblem, type Problem } from '../../engine/runtime/problem.js';
 import { withProgress, type Progress } from '../../engine/runtime/progress.js';
 import { readCase } from './case-file.js';
-import type { FoundCase } from './find-cases.js';
-import { CASE_FILE, findCases } from './find-cases.js';
-import type { CaseRun, CheckTools } from './run-case.js';
-import { runCase } from './run-case.js';
+import { CASE_FILE, findCases, type FoundCase } from './find-cases.js';
+import { runCase, type CaseRun, type CheckTools } from './run-case.js';
 
 export interface CaseReport extends Partial<CaseRun> {
   readonly name: string;

@@ -1,8 +1,7 @@
 import { join } from 'node:path';
 import type { Disk } from '../../disk/disk.js';
 import { InvalidInputError, isMissing } from '../../errors.js';
-import type { Problem } from '../../engine/runtime/problem.js';
-import { orProblem } from '../../engine/runtime/problem.js';
+import { orProblem, type Problem } from '../../engine/runtime/problem.js';
 
 export const CASE_FILE = 'case.json';
 

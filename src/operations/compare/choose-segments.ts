@@ -5,8 +5,7 @@ import { ruleFor } from '../../policy/model/held-range.js';
 import { aimOf } from '../../policy/model/question.js';
 import { isUnlisted, segmentNames } from '../../engine/cluster/segment-targets.js';
 import type { CopiesToCompare } from './compare-copies.js';
-import type { ComparedNode, ListOptions } from './compared-nodes.js';
-import type { ComparedNodes } from './compared-nodes.js';
+import type { ComparedNode, ListOptions, ComparedNodes } from './compared-nodes.js';
 import type { CopyLocation } from './copy-location.js';
 
 /**

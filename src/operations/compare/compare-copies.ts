@@ -3,33 +3,32 @@ import { itemAt } from '../../basics/lists.js';
 import type { Steps } from '../../basics/steps.js';
 import type { Disk } from '../../disk/disk.js';
 import { contentOf } from '../../policy/model/compare-verdict.js';
-import type { CopyStatus } from '../../policy/model/copy-holding.js';
-import { hasFalseFrames, isMeasured } from '../../policy/model/copy-holding.js';
+import { hasFalseFrames, isMeasured, type CopyStatus } from '../../policy/model/copy-holding.js';
 import { differByRanges } from '../../policy/digests/differ-by-ranges.js';
 import { differByRecords } from '../../policy/digests/differ-by-records.js';
 import type { DifferingRun } from '../../policy/model/differing-run.js';
 import type { RangeRule } from '../../policy/model/held-range.js';
-import { digestRuns } from '../../policy/digests/digests.js';
-import type { Digests } from '../../policy/digests/digests.js';
-import type { DistantCopy } from '../../policy/digests/mending-by-digests.js';
-import { mendingByDigests } from '../../policy/digests/mending-by-digests.js';
+import { digestRuns, type Digests } from '../../policy/digests/digests.js';
+import { mendingByDigests, type DistantCopy } from '../../policy/digests/mending-by-digests.js';
 import type { Giver, PiecesAim } from '../../policy/digests/pieces.js';
 import type { Mending } from '../../policy/assess/mending.js';
-import type { Aim } from '../../policy/model/question.js';
-import { sourceFor, whySkipped } from '../../policy/model/question.js';
-import { readEntries } from '../../engine/inventory/inventory-entry.js';
-import type { InventoryEntry } from '../../engine/inventory/inventory-entry.js';
+import { sourceFor, whySkipped, type Aim } from '../../policy/model/question.js';
+import { readEntries, type InventoryEntry } from '../../engine/inventory/inventory-entry.js';
 import type { EntryTexts } from '../../engine/inventory/entry-texts.js';
-import type { MendingQuestion } from '../../engine/assess/foresee-mending.js';
-import { foreseeMendingSteps } from '../../engine/assess/foresee-mending.js';
+import { foreseeMendingSteps, type MendingQuestion } from '../../engine/assess/foresee-mending.js';
 import type { CopyReading } from '../../engine/reading/copy-reading.js';
 import { OpenFiles } from '../../engine/reading/open-files.js';
-import { readCopiesSteps, runsOf, flawsOf, whyUnchangeable } from '../../engine/reading/read-copies.js';
-import type { CopiesToRead, ReadCopy } from '../../engine/reading/read-copies.js';
+import {
+  readCopiesSteps,
+  runsOf,
+  flawsOf,
+  whyUnchangeable,
+  type CopiesToRead,
+  type ReadCopy,
+} from '../../engine/reading/read-copies.js';
 import { sumUpCopy } from '../../engine/reading/sum-up-copy.js';
 import type { Problem } from '../../engine/runtime/problem.js';
-import type { CopyToCompare } from './copy-location.js';
-import { directoriesOf, unreadAt } from './copy-location.js';
+import { directoriesOf, unreadAt, type CopyToCompare } from './copy-location.js';
 
 export interface CopiesToCompare extends Pick<CopiesToRead, 'early' | 'live' | 'drawn'> {
   readonly segment: string;

@@ -7,14 +7,12 @@ import type { Disk } from '../../disk/disk.js';
 import { InvalidInputError } from '../../errors.js';
 import type { RangeRule } from '../../policy/model/held-range.js';
 import { RootListing } from '../../engine/copies/root-listing.js';
-import type { InventoriedNodes } from '../../engine/inventory/open-inventories.js';
-import { openInventories } from '../../engine/inventory/open-inventories.js';
+import { openInventories, type InventoriedNodes } from '../../engine/inventory/open-inventories.js';
 import type { EntryPlace } from '../../engine/inventory/entry-places.js';
 import { ANY_FORMAT } from '../../engine/inventory/take-inventory.js';
 import { checkNodeRoots, type NodeRoot } from '../../engine/cluster/nodes.js';
 import { requireOneCluster } from '../../engine/cluster/one-cluster.js';
-import type { Copies } from '../../engine/cluster/segment-targets.js';
-import { isUnlisted } from '../../engine/cluster/segment-targets.js';
+import { isUnlisted, type Copies } from '../../engine/cluster/segment-targets.js';
 import type { Problem } from '../../engine/runtime/problem.js';
 import type { Progress } from '../../engine/runtime/progress.js';
 

@@ -1,14 +1,18 @@
 import type { ListedSegment } from '../../control-plane/listed-segment.js';
-import type { ControlFacts, ComparedSegment } from '../../policy/model/compare-verdict.js';
-import { compareHoldings, nodesOffSeal, passes } from '../../policy/model/compare-verdict.js';
-import type { Seal } from '../../policy/seal/seal-decision.js';
-import { sealOf } from '../../policy/seal/seal-decision.js';
-import type { CopyAtSeal } from '../../policy/seal/seal-standing.js';
+import {
+  compareHoldings,
+  nodesOffSeal,
+  passes,
+  type ControlFacts,
+  type ComparedSegment,
+} from '../../policy/model/compare-verdict.js';
+import { sealOf, type Seal } from '../../policy/seal/seal-decision.js';
 import {
   standingOfRead,
   standingOfSegment,
   standingOfSize,
   UNKNOWN_COPY,
+  type CopyAtSeal,
 } from '../../policy/seal/seal-standing.js';
 import type { CopyReading } from '../../engine/reading/copy-reading.js';
 

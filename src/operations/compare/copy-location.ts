@@ -1,7 +1,6 @@
 import { unmeasured } from '../../policy/model/copy-holding.js';
 import type { EntryPlace } from '../../engine/inventory/entry-places.js';
-import type { CopyReading } from '../../engine/reading/copy-reading.js';
-import { unreadable } from '../../engine/reading/copy-reading.js';
+import { unreadable, type CopyReading } from '../../engine/reading/copy-reading.js';
 import type { Problem } from '../../engine/runtime/problem.js';
 
 export interface CopyToCompare {

@@ -7,12 +7,14 @@ import type { GivenOption } from '../../policy/common/command-call.js';
 import { withBackfills } from '../../policy/runbook/backfills.js';
 import type { SegmentNotKnown } from '../../policy/findings/segment-facts.js';
 import { notKnownOf } from '../../policy/findings/segments/not-known.js';
-import type { SegmentDiagnosis } from '../../policy/assess/diagnose-segment.js';
-import { compareGravity, diagnoseSegment } from '../../policy/assess/diagnose-segment.js';
+import {
+  compareGravity,
+  diagnoseSegment,
+  type SegmentDiagnosis,
+} from '../../policy/assess/diagnose-segment.js';
 import type { KeptRecords } from '../../policy/runbook/keeping.js';
 import type { BegunRestore, StepInputs } from '../../policy/runbook/step-inputs.js';
-import type { Step } from '../../policy/runbook/step.js';
-import { copiesWhere } from '../../policy/runbook/step.js';
+import { copiesWhere, type Step } from '../../policy/runbook/step.js';
 import { mayBeScannedEarlier } from '../../policy/runbook/inventory-timing.js';
 import { planSteps } from '../../policy/runbook/steps.js';
 import { countOffsets } from '../../policy/common/offset-ranges.js';
@@ -24,15 +26,18 @@ import { readMetadata } from '../../engine/cluster/metadata.js';
 import type { NodeRoot } from '../../engine/cluster/nodes.js';
 import { stampOf } from '../../engine/quarantine/quarantine-name.js';
 import type { JobRunner } from '../../engine/runtime/jobs.js';
-import type { Problem } from '../../engine/runtime/problem.js';
-import { toProblem, orProblem, uniqueProblems } from '../../engine/runtime/problem.js';
+import {
+  toProblem,
+  orProblem,
+  uniqueProblems,
+  type Problem,
+} from '../../engine/runtime/problem.js';
 import type { Progress } from '../../engine/runtime/progress.js';
 import { keptAlready } from './kept-already.js';
 import { keptCopies } from './kept-copies.js';
 import { MetadataReview, isEarlierBackup, withDoubt } from './metadata-review.js';
 import { doubtsOnPace, recordsOnlyKept } from './second-look.js';
-import type { DiagnoseRequest, Survey } from './survey.js';
-import { survey } from './survey.js';
+import { survey, type DiagnoseRequest, type Survey } from './survey.js';
 import { isBadSector } from '../../engine/runtime/bad-sectors.js';
 import type { FilelessSegment } from './observations.js';
 import { NO_START } from '../../engine/copies/boot-markers.js';

@@ -4,8 +4,7 @@ import type { Disk } from '../../disk/disk.js';
 import { isThere } from '../../disk/durable.js';
 import { KEPT_DIRECTORY } from '../../policy/runbook/keeping.js';
 import { listCopyFiles } from '../../engine/copies/copy-files.js';
-import type { Problem } from '../../engine/runtime/problem.js';
-import { orProblem } from '../../engine/runtime/problem.js';
+import { orProblem, type Problem } from '../../engine/runtime/problem.js';
 
 /**
  * Finds the copies that earlier diagnoses had kept, before a start could cost them records.

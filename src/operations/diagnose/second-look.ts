@@ -6,19 +6,16 @@ import { isNodeRunning } from '../../disk/in-use.js';
 import type { SegmentNotKnown } from '../../policy/findings/segment-facts.js';
 import type { ComparedFacts } from '../../policy/assess/copy-state.js';
 import type { KeptRecords } from '../../policy/runbook/keeping.js';
-import type { CopyHolding } from '../../policy/model/copy-holding.js';
-import { readIn, readInPlace } from '../../policy/model/copy-holding.js';
+import { readIn, readInPlace, type CopyHolding } from '../../policy/model/copy-holding.js';
 import { joined, overlapping, allWithout } from '../../policy/common/offset-ranges.js';
 import { aimOf } from '../../policy/model/question.js';
 import type { CopiesCompared } from '../compare/compare-copies.js';
 import { compareJob } from '../compare/compare-job.js';
-import type { CopyToCompare } from '../compare/copy-location.js';
-import { directoriesOf } from '../compare/copy-location.js';
+import { directoriesOf, type CopyToCompare } from '../compare/copy-location.js';
 import { isWithoutLog } from '../../engine/copies/copy-files.js';
 import type { NodeRoot } from '../../engine/cluster/nodes.js';
 import type { JobRunner } from '../../engine/runtime/jobs.js';
-import type { Problem } from '../../engine/runtime/problem.js';
-import { orProblem } from '../../engine/runtime/problem.js';
+import { orProblem, type Problem } from '../../engine/runtime/problem.js';
 
 /** A follower of a node that runs may be so many records behind what another copy had a moment ago. */
 const USUAL_LAG = 4096n;

@@ -1,17 +1,18 @@
 import { sumOf } from '../../basics/lists.js';
 import type { Disk } from '../../disk/disk.js';
-import type { FileTarget } from '../../engine/copies/file-targets.js';
-import { sizeOf } from '../../engine/copies/file-targets.js';
+import { sizeOf, type FileTarget } from '../../engine/copies/file-targets.js';
 import type { StoredRecord } from '../../format/frame/stored-record.js';
 import { runToEnd } from '../../format/scan/walk.js';
-import type { FileExtent } from '../../policy/findings/logs/gap.js';
+import { gapsOf, unreadExtent, type FileExtent } from '../../policy/findings/logs/gap.js';
 import type { SegmentGap } from '../../policy/model/copy-holding.js';
-import { gapsOf, unreadExtent } from '../../policy/findings/logs/gap.js';
 import { withWholePieces } from '../../engine/quarantine/whole-pieces.js';
-import type { Problem } from '../../engine/runtime/problem.js';
-import { toProblem } from '../../engine/runtime/problem.js';
-import type { DumpedRecords, DumpOptions, FileDamage } from './dump-file.js';
-import { dumpFileSteps } from './dump-file.js';
+import { toProblem, type Problem } from '../../engine/runtime/problem.js';
+import {
+  dumpFileSteps,
+  type DumpedRecords,
+  type DumpOptions,
+  type FileDamage,
+} from './dump-file.js';
 
 export interface DumpEnd {
   readonly records: number;

@@ -1,7 +1,11 @@
 import type { Steps } from '../../basics/steps.js';
 import type { ByteSource } from '../../format/scan/byte-source.js';
-import type { ChainEnd, GoodFrames } from '../../format/frame/frame-chain.js';
-import { readChain, recordsOf } from '../../format/frame/frame-chain.js';
+import {
+  readChain,
+  recordsOf,
+  type ChainEnd,
+  type GoodFrames,
+} from '../../format/frame/frame-chain.js';
 import { readStoredRecord, type StoredRecord } from '../../format/frame/stored-record.js';
 import type { FrameKernel } from '../../format/kernel/frame-kernel.js';
 

@@ -1,21 +1,26 @@
 import { dirname } from 'node:path';
 import { countsOf } from '../../basics/lists.js';
 import type { Disk } from '../../disk/disk.js';
-import type { TailClass } from '../../format/scan/tail.js';
-import { isDamage } from '../../format/scan/tail.js';
-import { FILE_FINDINGS, FILE_FINDING_KEYS, findingsIn } from '../../policy/findings/kinds.js';
-import type { FileFindingKey } from '../../policy/findings/kinds.js';
+import { isDamage, type TailClass } from '../../format/scan/tail.js';
+import {
+  FILE_FINDINGS,
+  FILE_FINDING_KEYS,
+  findingsIn,
+  type FileFindingKey,
+} from '../../policy/findings/kinds.js';
 import type { FileReport, InspectFileOptions } from '../../engine/reading/inspect-file.js';
-import type { FileTarget, TargetOptions } from '../../engine/copies/file-targets.js';
-import { fileJob, resolveTargets } from '../../engine/copies/file-targets.js';
+import {
+  fileJob,
+  resolveTargets,
+  type FileTarget,
+  type TargetOptions,
+} from '../../engine/copies/file-targets.js';
 import { extentOf, GapFinder, unreadExtent } from '../../policy/findings/logs/gap.js';
 import type { SegmentGap } from '../../policy/model/copy-holding.js';
-import { collectAnswer } from '../../engine/runtime/stream.js';
+import { collectAnswer, type AnswerStream } from '../../engine/runtime/stream.js';
 import { inspectJob } from './inspect-job.js';
-import type { JobRunner } from '../../engine/runtime/jobs.js';
-import { inProcessRunner, runEach } from '../../engine/runtime/jobs.js';
+import { inProcessRunner, runEach, type JobRunner } from '../../engine/runtime/jobs.js';
 import type { Problem } from '../../engine/runtime/problem.js';
-import type { AnswerStream } from '../../engine/runtime/stream.js';
 
 export interface InspectSummary extends Record<TailClass | FileFindingKey, number> {
   readonly files: number;

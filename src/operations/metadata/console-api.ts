@@ -1,6 +1,10 @@
 import type { JsonNode } from '../../control-plane/json-node.js';
-import type { ConsolePage } from '../../control-plane/node-api/lists.js';
-import { segmentsPage, topicOfSegments, topicsPage } from '../../control-plane/node-api/lists.js';
+import {
+  segmentsPage,
+  topicOfSegments,
+  topicsPage,
+  type ConsolePage,
+} from '../../control-plane/node-api/lists.js';
 import type { Session } from './session.js';
 import type { TopicReading, TopicSource } from './topic-source.js';
 

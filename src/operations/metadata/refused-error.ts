@@ -1,6 +1,5 @@
 import type { Refusal } from '../../control-plane/node-api/refusal.js';
-import type { MalachiError } from '../../errors.js';
-import { InvalidInputError, StorageError } from '../../errors.js';
+import { InvalidInputError, StorageError, type MalachiError } from '../../errors.js';
 import type { Credentials } from './access.js';
 
 /** What to tell of a refusal that no repetition helps. It names neither password nor token, nor what the node wrote. */

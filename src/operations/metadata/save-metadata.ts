@@ -3,10 +3,8 @@ import { checkOutputPlace } from '../../engine/output-files/output-place.js';
 import type { OnInterrupt } from '../../engine/runtime/interrupt.js';
 import type { Problem } from '../../engine/runtime/problem.js';
 import type { Progress } from '../../engine/runtime/progress.js';
-import type { MetadataRequest, TakenMetadata } from './take-metadata.js';
-import { takeMetadata } from './take-metadata.js';
-import type { KeptFile } from './write-metadata.js';
-import { writeMetadata } from './write-metadata.js';
+import { takeMetadata, type MetadataRequest, type TakenMetadata } from './take-metadata.js';
+import { writeMetadata, type KeptFile } from './write-metadata.js';
 
 /** What came of taking the metadata. */
 export interface MetadataAnswer {

@@ -1,7 +1,6 @@
 import { refusalOf, type Refusal } from '../../control-plane/node-api/refusal.js';
 import { MalachiError, StorageError } from '../../errors.js';
-import type { HttpAnswer, Network } from '../../network/network.js';
-import { LOST_CODES } from '../../network/network.js';
+import { LOST_CODES, type HttpAnswer, type Network } from '../../network/network.js';
 import type { Credentials } from './access.js';
 import { notNodeError, refusedError } from './refused-error.js';
 

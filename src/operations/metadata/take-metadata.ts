@@ -1,14 +1,11 @@
-import type { TopicText } from '../../control-plane/node-api/topic-text.js';
-import { topicText } from '../../control-plane/node-api/topic-text.js';
+import { topicText, type TopicText } from '../../control-plane/node-api/topic-text.js';
 import { InvalidInputError, MalachiError } from '../../errors.js';
 import { nearest } from '../../policy/common/nearest.js';
 import type { Problem } from '../../engine/runtime/problem.js';
-import type { Progress } from '../../engine/runtime/progress.js';
-import { withProgress } from '../../engine/runtime/progress.js';
+import { withProgress, type Progress } from '../../engine/runtime/progress.js';
 import { ConsoleApi } from './console-api.js';
 import { Dashboard } from './dashboard.js';
-import type { Asking } from './session.js';
-import { Session } from './session.js';
+import { Session, type Asking } from './session.js';
 import type { TopicSource } from './topic-source.js';
 
 export interface MetadataRequest extends Asking {

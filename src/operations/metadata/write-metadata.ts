@@ -1,5 +1,8 @@
-import type { TopicText } from '../../control-plane/node-api/topic-text.js';
-import { metadataPieces, topicsAhead } from '../../control-plane/node-api/topic-text.js';
+import {
+  metadataPieces,
+  topicsAhead,
+  type TopicText,
+} from '../../control-plane/node-api/topic-text.js';
 import type { Disk } from '../../disk/disk.js';
 import { replaceFile } from '../../disk/durable.js';
 import { readSmallFile } from '../../disk/file-source.js';

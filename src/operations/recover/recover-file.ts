@@ -6,25 +6,35 @@ import { RECOVERING_MARKER } from '../../format/layout/names.js';
 import type { Beyond } from '../../format/scan/resync.js';
 import type { TailAction, TailClass } from '../../format/scan/tail.js';
 import type { FileChange } from '../../policy/changes/copy-change.js';
-import type {
-  RecoveryOutcome,
-  TailChange,
-  RecoveryOptions,
+import {
+  decideRecovery,
+  type RecoveryOutcome,
+  type TailChange,
+  type RecoveryOptions,
 } from '../../policy/changes/recovery-decision.js';
-import { decideRecovery } from '../../policy/changes/recovery-decision.js';
-import type { BegunWork } from '../../engine/commit/begun-work.js';
-import { lookAtBegunChange } from '../../engine/commit/begun-work.js';
-import type { ChangeOptions, CopyChange, WriteOptions } from '../../engine/commit/change-copy.js';
-import { changeCopy } from '../../engine/commit/change-copy.js';
+import { lookAtBegunChange, type BegunWork } from '../../engine/commit/begun-work.js';
+import {
+  changeCopy,
+  type ChangeOptions,
+  type CopyChange,
+  type WriteOptions,
+} from '../../engine/commit/change-copy.js';
 import type { PresentFile } from '../../engine/copies/copy-directory.js';
 import { listPlace, placeOf } from '../../engine/copies/copy-targets.js';
 import { isUntouched, logsBefore } from '../../engine/quarantine/quarantine-manifest.js';
-import type { FileReport, InspectFileOptions } from '../../engine/reading/inspect-file.js';
-import type { FileExtent, ScannedExtent } from '../../policy/findings/logs/gap.js';
+import {
+  inspectFileSteps,
+  type FileReport,
+  type InspectFileOptions,
+} from '../../engine/reading/inspect-file.js';
+import {
+  extentOf,
+  gapsOf,
+  type FileExtent,
+  type ScannedExtent,
+} from '../../policy/findings/logs/gap.js';
 import type { SegmentGap } from '../../policy/model/copy-holding.js';
-import { extentOf, gapsOf } from '../../policy/findings/logs/gap.js';
 import { findExtentSteps } from '../../engine/reading/find-extent.js';
-import { inspectFileSteps } from '../../engine/reading/inspect-file.js';
 import type { FileTarget } from '../../engine/copies/file-targets.js';
 
 export type RecoverLookOptions = RecoveryOptions & Pick<InspectFileOptions, 'rules'>;

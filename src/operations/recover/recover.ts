@@ -4,16 +4,17 @@ import type { SegmentGap } from '../../policy/model/copy-holding.js';
 import { clearLeftOvers } from '../../engine/commit/left-overs.js';
 import { WritableRoots } from '../../engine/commit/writable-roots.js';
 import { placeOf } from '../../engine/copies/copy-targets.js';
-import type { FileTarget, TargetOptions } from '../../engine/copies/file-targets.js';
-import { fileJob, resolveTargets } from '../../engine/copies/file-targets.js';
+import {
+  fileJob,
+  resolveTargets,
+  type FileTarget,
+  type TargetOptions,
+} from '../../engine/copies/file-targets.js';
 import { resolveQuarantine } from '../../engine/quarantine/quarantine-place.js';
-import type { JobRunner } from '../../engine/runtime/jobs.js';
-import { inProcessRunner, runEach } from '../../engine/runtime/jobs.js';
-import type { Problem } from '../../engine/runtime/problem.js';
-import { orProblem } from '../../engine/runtime/problem.js';
+import { inProcessRunner, runEach, type JobRunner } from '../../engine/runtime/jobs.js';
+import { orProblem, type Problem } from '../../engine/runtime/problem.js';
 import type { AnswerStream } from '../../engine/runtime/stream.js';
-import type { RecoveredFileReport, RecoverOptions } from './recover-file.js';
-import { recoverAsPlanned } from './recover-file.js';
+import { recoverAsPlanned, type RecoveredFileReport, type RecoverOptions } from './recover-file.js';
 import { recoverJob } from './recover-job.js';
 
 /** What is known once every file was looked at. */

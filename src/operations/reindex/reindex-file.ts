@@ -1,33 +1,34 @@
 import { basename } from 'node:path';
 import type { Steps } from '../../basics/steps.js';
 import type { Disk } from '../../disk/disk.js';
-import type { FileSource } from '../../disk/file-source.js';
-import { requireUnchanged } from '../../disk/file-source.js';
+import { requireUnchanged, type FileSource } from '../../disk/file-source.js';
 import { StorageError, isMissing } from '../../errors.js';
 import type { FrameKernel } from '../../format/kernel/frame-kernel.js';
 import { manifestPath, sidecarPath } from '../../format/layout/names.js';
 import { reaching } from '../../format/scan/walk.js';
 import { FileContent } from '../../format/sidecar/file-manifest.js';
 import { DEFAULT_INDEX_INTERVAL, SidecarBuilder } from '../../format/sidecar/sidecar.js';
-import type { TailClass } from '../../format/scan/tail.js';
+import { isDamage, type TailClass } from '../../format/scan/tail.js';
 import { readLogFile } from '../../format/scan/read-log-file.js';
 import type { FileChange } from '../../policy/changes/copy-change.js';
 import type { ManifestStatus } from '../../policy/findings/file-facts.js';
-import type { WriteOptions } from '../../engine/commit/change-copy.js';
-import { requireUntouched } from '../../engine/commit/change-copy.js';
+import { requireUntouched, type WriteOptions } from '../../engine/commit/change-copy.js';
 import { takeSteps } from '../../engine/commit/take-steps.js';
-import { sizeOf } from '../../engine/copies/file-targets.js';
+import { sizeOf, type FileTarget } from '../../engine/copies/file-targets.js';
 import {
   findManifest,
   isBadManifest,
   manifestStatus,
   endInManifest,
 } from '../../engine/reading/check-manifest.js';
-import { builderLike, findIndex, judgeIndex, endInIndex } from '../../engine/reading/check-index.js';
+import {
+  builderLike,
+  findIndex,
+  judgeIndex,
+  endInIndex,
+} from '../../engine/reading/check-index.js';
 import { listPlace, placeOf } from '../../engine/copies/copy-targets.js';
-import type { FileTarget } from '../../engine/copies/file-targets.js';
 import type { WritableRoots } from '../../engine/commit/writable-roots.js';
-import { isDamage } from '../../format/scan/tail.js';
 import { withLogFile } from '../../engine/reading/scan-log-file.js';
 
 export interface ReindexOptions extends WriteOptions {

@@ -2,15 +2,27 @@ import { dirname } from 'node:path';
 import { countsOf } from '../../basics/lists.js';
 import type { Disk } from '../../disk/disk.js';
 import { placeOf } from '../../engine/copies/copy-targets.js';
-import type { FileTarget, TargetOptions } from '../../engine/copies/file-targets.js';
-import { resolveTargets, sizeOf } from '../../engine/copies/file-targets.js';
+import {
+  resolveTargets,
+  sizeOf,
+  type FileTarget,
+  type TargetOptions,
+} from '../../engine/copies/file-targets.js';
 import { runBreathing } from '../../engine/runtime/breathe.js';
-import type { Problem } from '../../engine/runtime/problem.js';
-import { orProblem, toProblem } from '../../engine/runtime/problem.js';
-import type { Progress } from '../../engine/runtime/progress.js';
-import { totalBytes, withProgress, forwardOnly } from '../../engine/runtime/progress.js';
-import type { IndexState, ReindexedFile, ReindexOptions } from './reindex-file.js';
-import { reindexFilesSteps, INDEX_STATES } from './reindex-file.js';
+import { orProblem, toProblem, type Problem } from '../../engine/runtime/problem.js';
+import {
+  totalBytes,
+  withProgress,
+  forwardOnly,
+  type Progress,
+} from '../../engine/runtime/progress.js';
+import {
+  reindexFilesSteps,
+  INDEX_STATES,
+  type IndexState,
+  type ReindexedFile,
+  type ReindexOptions,
+} from './reindex-file.js';
 import { clearLeftOvers } from '../../engine/commit/left-overs.js';
 import { WritableRoots } from '../../engine/commit/writable-roots.js';
 

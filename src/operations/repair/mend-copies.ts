@@ -3,16 +3,17 @@ import { sumOf } from '../../basics/lists.js';
 import type { Disk } from '../../disk/disk.js';
 import { NO_ENTRY } from '../../format/layout/markers.js';
 import type { CopyMend } from '../../policy/model/repair-plan.js';
-import type { BegunWork } from '../../engine/commit/begun-work.js';
-import { endBegunRepair } from '../../engine/commit/begun-work.js';
+import { endBegunRepair, type BegunWork } from '../../engine/commit/begun-work.js';
 import type { ChangeOptions } from '../../engine/commit/change-copy.js';
 import { clearLeftOvers, isTraceOfWork } from '../../engine/commit/left-overs.js';
 import { listEarly } from '../../engine/copies/copy-files.js';
-import type { MendOptions, MendOutcome } from '../../engine/rebuild/mend-together.js';
-import { mendTogether } from '../../engine/rebuild/mend-together.js';
+import {
+  mendTogether,
+  type MendOptions,
+  type MendOutcome,
+} from '../../engine/rebuild/mend-together.js';
 import type { OnInterrupt } from '../../engine/runtime/interrupt.js';
-import type { Problem } from '../../engine/runtime/problem.js';
-import { orProblem } from '../../engine/runtime/problem.js';
+import { orProblem, type Problem } from '../../engine/runtime/problem.js';
 import type { Progress } from '../../engine/runtime/progress.js';
 import type { RepairedCopy } from './repair-answer.js';
 import type { BegunRepair, RepairTask, TaskCopy } from '../../engine/assess/repair-task.js';

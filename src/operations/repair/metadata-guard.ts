@@ -6,8 +6,7 @@ import { NOTHING_JUDGED } from '../../engine/assess/judged-segment.js';
 import type { RepairTask } from '../../engine/assess/repair-task.js';
 import { clusterFiles, metadataProblem } from '../../engine/cluster/cluster-files.js';
 import type { NodeToRepair } from './plan-tasks.js';
-import type { PlannedSegment } from './segment-answer.js';
-import { planOf } from './segment-answer.js';
+import { planOf, type PlannedSegment } from './segment-answer.js';
 
 export type MetadataGuard = (task: RepairTask, plan: PlannedSegment) => PlannedSegment;
 

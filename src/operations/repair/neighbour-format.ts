@@ -1,8 +1,7 @@
 import type { ListedSegment } from '../../control-plane/listed-segment.js';
 import type { Disk } from '../../disk/disk.js';
 import { withFile } from '../../disk/file-source.js';
-import type { FormatName } from '../../format/frame-format.js';
-import { formatOf } from '../../format/frame-format.js';
+import { formatOf, type FormatName } from '../../format/frame-format.js';
 import { segmentName } from '../../format/layout/names.js';
 import { isAllZero, readBytes } from '../../format/scan/byte-source.js';
 import { listCopyFiles } from '../../engine/copies/copy-files.js';

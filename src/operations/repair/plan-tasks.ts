@@ -11,8 +11,7 @@ import { listEarly } from '../../engine/copies/copy-files.js';
 import type { RootListing } from '../../engine/copies/root-listing.js';
 import { isUnlisted, segmentNames } from '../../engine/cluster/segment-targets.js';
 import { toProblem } from '../../engine/runtime/problem.js';
-import type { Donor } from '../../engine/assess/donors.js';
-import { resolveDonors } from '../../engine/assess/donors.js';
+import { resolveDonors, type Donor } from '../../engine/assess/donors.js';
 import type { RepairTask, TaskCopy } from '../../engine/assess/repair-task.js';
 import { neighbourFormat } from './neighbour-format.js';
 

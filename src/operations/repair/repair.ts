@@ -16,26 +16,23 @@ import { ofClusterAround, requireOneCluster } from '../../engine/cluster/one-clu
 import { resolveQuarantine } from '../../engine/quarantine/quarantine-place.js';
 import type { OnInterrupt } from '../../engine/runtime/interrupt.js';
 import type { Job } from '../../engine/runtime/job-queue.js';
-import type { JobRunner } from '../../engine/runtime/jobs.js';
-import { runEach } from '../../engine/runtime/jobs.js';
-import type { Problem } from '../../engine/runtime/problem.js';
-import { uniqueProblems } from '../../engine/runtime/problem.js';
-import type { Progress } from '../../engine/runtime/progress.js';
-import { totalBytes } from '../../engine/runtime/progress.js';
-import type { AnswerStream } from '../../engine/runtime/stream.js';
+import { runEach, type JobRunner } from '../../engine/runtime/jobs.js';
+import { uniqueProblems, type Problem } from '../../engine/runtime/problem.js';
+import { totalBytes, type Progress } from '../../engine/runtime/progress.js';
+import { collectAnswer, type AnswerStream } from '../../engine/runtime/stream.js';
 import { checkDonorFormat } from '../../engine/assess/donors.js';
-import { collectAnswer } from '../../engine/runtime/stream.js';
 import { endBegun, mendAll } from './mend-copies.js';
-import type { MetadataGuard } from './metadata-guard.js';
-import { metadataGuard } from './metadata-guard.js';
-import type { NodeToRepair } from './plan-tasks.js';
-import { planTasks } from './plan-tasks.js';
-import type { RepairAnswer, RepairedSegment, RepairEnd } from './repair-answer.js';
-import { emptySummary } from './repair-answer.js';
+import { metadataGuard, type MetadataGuard } from './metadata-guard.js';
+import { planTasks, type NodeToRepair } from './plan-tasks.js';
+import {
+  emptySummary,
+  type RepairAnswer,
+  type RepairedSegment,
+  type RepairEnd,
+} from './repair-answer.js';
 import { repairJob } from './repair-job.js';
 import type { RepairTask } from '../../engine/assess/repair-task.js';
-import type { PlannedSegment } from './segment-answer.js';
-import { planOf } from './segment-answer.js';
+import { planOf, type PlannedSegment } from './segment-answer.js';
 import { writeOut } from './write-out.js';
 
 export interface RepairRequest {

@@ -2,8 +2,11 @@ import type { ListedSegment } from '../../control-plane/listed-segment.js';
 import type { CopyMend } from '../../policy/model/repair-plan.js';
 import type { Outcome } from '../../engine/runtime/jobs.js';
 import type { Problem } from '../../engine/runtime/problem.js';
-import type { JudgedCopy, JudgedSegment } from '../../engine/assess/judged-segment.js';
-import { NOTHING_JUDGED } from '../../engine/assess/judged-segment.js';
+import {
+  NOTHING_JUDGED,
+  type JudgedCopy,
+  type JudgedSegment,
+} from '../../engine/assess/judged-segment.js';
 import type { RepairedCopy, RepairedSegment } from './repair-answer.js';
 import type { RepairTask, TaskCopy } from '../../engine/assess/repair-task.js';
 

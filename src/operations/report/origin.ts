@@ -2,8 +2,7 @@ import { hostname } from 'node:os';
 import type { InventoryHead } from '../../control-plane/inventory-head.js';
 import type { Disk } from '../../disk/disk.js';
 import { withNamedFile, metadataTakenAt } from '../../engine/cluster/metadata.js';
-import { atRealRoot } from '../../engine/cluster/nodes.js';
-import type { NodeRoot } from '../../engine/cluster/nodes.js';
+import { atRealRoot, type NodeRoot } from '../../engine/cluster/nodes.js';
 import { judgeClusters } from '../../engine/cluster/one-cluster.js';
 
 /** What a report rests on: who finds it in a ticket has not seen the command. */

@@ -5,16 +5,13 @@ import { isDamage } from '../../format/scan/tail.js';
 import type { ComparedSegment } from '../../policy/model/compare-verdict.js';
 import type { SegmentDiagnosis } from '../../policy/assess/diagnose-segment.js';
 import type { ExaminedSegment } from '../compare/compare.js';
-import type { Diagnosis, DiagnoseRequest } from '../diagnose/diagnose.js';
-import { diagnose } from '../diagnose/diagnose.js';
+import { diagnose, type Diagnosis, type DiagnoseRequest } from '../diagnose/diagnose.js';
 import type { DamagedFile } from '../../engine/reading/damaged-file.js';
 import type { JobRunner } from '../../engine/runtime/jobs.js';
 import type { Progress } from '../../engine/runtime/progress.js';
 import { withoutRecords } from './mask-records.js';
-import type { Origin } from './origin.js';
-import { metadataOrigins, originOf } from './origin.js';
-import type { ReportedSegment } from './reported-segment.js';
-import { healthySegment, unhealthySegment } from './reported-segment.js';
+import { metadataOrigins, originOf, type Origin } from './origin.js';
+import { healthySegment, unhealthySegment, type ReportedSegment } from './reported-segment.js';
 
 export interface ReportRequest extends DiagnoseRequest {
   /** Put bytes of keys and values into the report. */

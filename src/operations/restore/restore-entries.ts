@@ -8,20 +8,18 @@ import type { WriteOptions } from '../../engine/commit/change-copy.js';
 import { clearLeftOvers } from '../../engine/commit/left-overs.js';
 import { breathe } from '../../engine/runtime/breathe.js';
 import { checkFormat, logRootOfCopy } from '../../engine/copies/log-root.js';
-import type { Problem } from '../../engine/runtime/problem.js';
-import { orProblem } from '../../engine/runtime/problem.js';
+import { orProblem, type Problem } from '../../engine/runtime/problem.js';
 import { totalBytes, withProgress, type Progress } from '../../engine/runtime/progress.js';
-import type { FoundEntry, Manifest } from '../../engine/quarantine/quarantine-manifest.js';
 import {
   entriesAt,
   latestFirst,
   readManifest,
   wasEmpty,
+  type FoundEntry,
+  type Manifest,
 } from '../../engine/quarantine/quarantine-manifest.js';
-import type { RelocateOptions } from './relocate.js';
-import { relocate } from './relocate.js';
-import type { Restoration } from './restore.js';
-import { restoreEntry } from './restore.js';
+import { relocate, type RelocateOptions } from './relocate.js';
+import { restoreEntry, type Restoration } from './restore.js';
 import { restoredView } from './restored-view.js';
 
 export interface RestoreAnswer {

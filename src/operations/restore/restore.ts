@@ -4,17 +4,23 @@ import type { Disk } from '../../disk/disk.js';
 import { isThere, requireRoom } from '../../disk/durable.js';
 import { RefusedError, unlessMissing } from '../../errors.js';
 import { parseLogName } from '../../format/layout/names.js';
-import type { FileUndo } from '../../policy/changes/copy-change.js';
-import { orderUndoing } from '../../policy/changes/copy-change.js';
-import type { WriteOptions } from '../../engine/commit/change-copy.js';
-import { undoChange } from '../../engine/commit/change-copy.js';
-import type { PresentFile } from '../../engine/copies/copy-directory.js';
-import { listForChange } from '../../engine/copies/copy-directory.js';
-import type { FileStates, FileState } from '../../engine/quarantine/file-states.js';
-import { fileStates, requireWholeEntry } from '../../engine/quarantine/file-states.js';
-import type { Manifest, ManifestFile } from '../../engine/quarantine/quarantine-manifest.js';
+import { orderUndoing, type FileUndo } from '../../policy/changes/copy-change.js';
+import { undoChange, type WriteOptions } from '../../engine/commit/change-copy.js';
+import { listForChange, type PresentFile } from '../../engine/copies/copy-directory.js';
+import {
+  fileStates,
+  requireWholeEntry,
+  type FileStates,
+  type FileState,
+} from '../../engine/quarantine/file-states.js';
+import {
+  isUntouched,
+  logsBefore,
+  wasEmpty,
+  type Manifest,
+  type ManifestFile,
+} from '../../engine/quarantine/quarantine-manifest.js';
 import { removeNotes, begunWith } from '../../engine/commit/work-notes.js';
-import { isUntouched, logsBefore, wasEmpty } from '../../engine/quarantine/quarantine-manifest.js';
 
 /** One file that comes back, or goes because it was not there. */
 export interface RestoredFile {

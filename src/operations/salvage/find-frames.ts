@@ -2,13 +2,11 @@ import type { Steps } from '../../basics/steps.js';
 import { LOWEST_OFFSET } from '../../format/frame/frame.js';
 import { createKernel } from '../../format/kernel/create-kernel.js';
 import type { ByteSource } from '../../format/scan/byte-source.js';
-import { DamageSieve } from '../../format/scan/damage-sieve.js';
-import type { SiftedFrames } from '../../format/scan/damage-sieve.js';
+import { DamageSieve, type SiftedFrames } from '../../format/scan/damage-sieve.js';
 import type { FoundFrame } from '../../format/scan/resync.js';
 import { walkSteps } from '../../format/scan/walk.js';
 import { writtenEndSteps } from '../../format/scan/written-end.js';
-import type { ScannedExtent } from '../../policy/findings/logs/gap.js';
-import { NOT_LOOKED_FOR } from '../../policy/findings/logs/gap.js';
+import { NOT_LOOKED_FOR, type ScannedExtent } from '../../policy/findings/logs/gap.js';
 import type { FrameRuns } from '../../policy/sequence/frame-runs.js';
 
 /** Bytes between two good frames, or behind the last one, that are none. */

@@ -1,9 +1,7 @@
-import { FORMATS, storedAs } from '../../format/frame-format.js';
-import type { FormatName } from '../../format/frame-format.js';
+import { FORMATS, storedAs, type FormatName } from '../../format/frame-format.js';
 import { FRAME_HEADER_BYTES } from '../../format/frame/frame.js';
 import { readU32 } from '../../format/frame/frame-header.js';
-import type { ByteSource } from '../../format/scan/byte-source.js';
-import { readBytes } from '../../format/scan/byte-source.js';
+import { readBytes, type ByteSource } from '../../format/scan/byte-source.js';
 import { loadBytes } from '../../format/scan/loaded-bytes.js';
 import type { FoundFrame } from '../../format/scan/resync.js';
 import type { FrameRun } from '../../policy/sequence/frame-runs.js';

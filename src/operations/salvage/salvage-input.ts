@@ -1,7 +1,6 @@
 import { basename } from 'node:path';
 import type { Disk } from '../../disk/disk.js';
-import type { MalachiError } from '../../errors.js';
-import { InvalidInputError, RefusedError, StorageError } from '../../errors.js';
+import { InvalidInputError, RefusedError, StorageError, type MalachiError } from '../../errors.js';
 import { parseLogName } from '../../format/layout/names.js';
 import type { TargetOptions } from '../../engine/copies/file-targets.js';
 import { resolveCopy } from '../../engine/copies/resolve-copy.js';

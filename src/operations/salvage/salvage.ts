@@ -3,28 +3,23 @@ import { sumOf } from '../../basics/lists.js';
 import type { Disk } from '../../disk/disk.js';
 import { storedPosition } from '../../format/frame-format.js';
 import { LOG_SUFFIX, fileStem } from '../../format/layout/names.js';
-import type { FileExtent } from '../../policy/findings/logs/gap.js';
+import { extentOf, gapsOf, unreadExtent, type FileExtent } from '../../policy/findings/logs/gap.js';
 import type { SegmentGap } from '../../policy/model/copy-holding.js';
-import { extentOf, gapsOf, unreadExtent } from '../../policy/findings/logs/gap.js';
 import { FrameRuns } from '../../policy/sequence/frame-runs.js';
 import { keptFrames } from '../../policy/sequence/kept-frames.js';
 import type { OffsetRange } from '../../policy/sequence/split-run.js';
 import { sizeOf } from '../../engine/copies/file-targets.js';
 import { withWholePieces } from '../../engine/quarantine/whole-pieces.js';
 import { runBreathing } from '../../engine/runtime/breathe.js';
-import type { Problem } from '../../engine/runtime/problem.js';
-import { toProblem } from '../../engine/runtime/problem.js';
+import { toProblem, type Problem } from '../../engine/runtime/problem.js';
 import { forwardOnly, withProgress, type Progress } from '../../engine/runtime/progress.js';
-import type { FoundInFile, Damage } from './find-frames.js';
-import { findSteps } from './find-frames.js';
+import { findSteps, type FoundInFile, type Damage } from './find-frames.js';
 import { healDamages } from './heal-damages.js';
 import type { SpanWriter } from './frame-span.js';
-import type { SalvageFindings } from './ledger.js';
-import { SalvageLedger } from './ledger.js';
+import { SalvageLedger, type SalvageFindings } from './ledger.js';
 import type { SalvageInput } from './salvage-input.js';
 import { SalvagedFile } from './salvaged-file.js';
-import type { SalvageSink } from './write-frames.js';
-import { writeFrames } from './write-frames.js';
+import { writeFrames, type SalvageSink } from './write-frames.js';
 
 export interface SalvageRequest {
   /** Also keep the valid frames that are not in sequence, or lie inside a damaged record. */

@@ -6,10 +6,9 @@ import type { HealedBit } from '../../format/healing/heal-bits.js';
 import { HealedSource } from '../../format/healing/healed-source.js';
 import type { ByteSource } from '../../format/scan/byte-source.js';
 import type { InputFile } from './salvage-input.js';
-import { TolerantSource } from '../../format/scan/tolerant-source.js';
+import { TolerantSource, type Hole } from '../../format/scan/tolerant-source.js';
 import { badSectorsIn } from '../../engine/runtime/bad-sectors.js';
 import type { Problem } from '../../engine/runtime/problem.js';
-import type { Hole } from '../../format/scan/tolerant-source.js';
 
 const ADVICE = 'stop the node, or salvage a copy of the file';
 

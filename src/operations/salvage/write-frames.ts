@@ -2,11 +2,9 @@ import { BufferedSource } from '../../format/scan/buffered-source.js';
 import type { ByteSource } from '../../format/scan/byte-source.js';
 import type { FrameRun, FrameRuns } from '../../policy/sequence/frame-runs.js';
 import type { AscentPart } from '../../policy/sequence/longest-ascent.js';
-import type { OffsetRange, RunPart } from '../../policy/sequence/split-run.js';
-import { splitRun } from '../../policy/sequence/split-run.js';
+import { splitRun, type OffsetRange, type RunPart } from '../../policy/sequence/split-run.js';
 import { breathe } from '../../engine/runtime/breathe.js';
-import type { SpanWriter } from './frame-span.js';
-import { framesWithin, spansOf, rawFrames } from './frame-span.js';
+import { framesWithin, spansOf, rawFrames, type SpanWriter } from './frame-span.js';
 import type { OutOfSequenceFrame, SalvageLedger } from './ledger.js';
 import type { SalvagedFile } from './salvaged-file.js';
 

@@ -6,11 +6,13 @@ import { sidecarPath } from '../../format/layout/names.js';
 import { reaching } from '../../format/scan/walk.js';
 import { findingsInSealed } from '../../policy/findings/in-sealed-file.js';
 import { unreadableAt } from '../../policy/findings/logs/unreadable.js';
-import type { SealedRead } from '../../policy/findings/logs/unstable.js';
-import { instabilityOf, restsOnFileAlone } from '../../policy/findings/logs/unstable.js';
+import {
+  instabilityOf,
+  restsOnFileAlone,
+  type SealedRead,
+} from '../../policy/findings/logs/unstable.js';
 import type { Baseline } from '../../policy/findings/sealed-facts.js';
-import type { Problem } from '../../engine/runtime/problem.js';
-import { toProblem } from '../../engine/runtime/problem.js';
+import { toProblem, type Problem } from '../../engine/runtime/problem.js';
 import { BriefSource, stampOfStat } from './brief-source.js';
 import type { Clock } from './clock.js';
 import { scanSealedFile } from './scan-sealed-file.js';

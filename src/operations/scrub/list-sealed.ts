@@ -1,11 +1,9 @@
 import { basename } from 'node:path';
 import type { Disk } from '../../disk/disk.js';
 import { unlessMissing } from '../../errors.js';
-import type { CopyFiles } from '../../engine/copies/copy-files.js';
-import { listCopyFiles } from '../../engine/copies/copy-files.js';
+import { listCopyFiles, type CopyFiles } from '../../engine/copies/copy-files.js';
 import { copyFilesBelow } from '../../engine/copies/root-listing.js';
-import type { Problem } from '../../engine/runtime/problem.js';
-import { orProblem, toProblem } from '../../engine/runtime/problem.js';
+import { orProblem, toProblem, type Problem } from '../../engine/runtime/problem.js';
 import type { NodeTally } from './node-tally.js';
 import type { SealedFile } from './sealed-files.js';
 

@@ -5,8 +5,12 @@ import { StorageError, isInvalidInput, orNull } from '../../errors.js';
 import type { Baseline } from '../../policy/findings/sealed-facts.js';
 import { entriesAt, readManifest } from '../../engine/quarantine/quarantine-manifest.js';
 import { toProblem } from '../../engine/runtime/problem.js';
-import type { CheckContext, CheckOutcome, CheckedFile } from './check-sealed-file.js';
-import { checkSealedFile } from './check-sealed-file.js';
+import {
+  checkSealedFile,
+  type CheckContext,
+  type CheckOutcome,
+  type CheckedFile,
+} from './check-sealed-file.js';
 import type { SealedFile, SealedFiles } from './sealed-files.js';
 
 /** An entry is made before the change, and to keep gigabytes takes a while, in which a file can still be found good. */

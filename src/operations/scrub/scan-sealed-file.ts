@@ -1,5 +1,4 @@
-import type { Hash } from 'node:crypto';
-import { createHash } from 'node:crypto';
+import { createHash, type Hash } from 'node:crypto';
 import type { Steps } from '../../basics/steps.js';
 import type { Disk } from '../../disk/disk.js';
 import { StorageError } from '../../errors.js';
@@ -8,8 +7,7 @@ import type { FrameKernel } from '../../format/kernel/frame-kernel.js';
 import type { ByteSource } from '../../format/scan/byte-source.js';
 import { BufferedSource } from '../../format/scan/buffered-source.js';
 import type { LogFileReading } from '../../format/scan/read-log-file.js';
-import type { Beyond } from '../../format/scan/resync.js';
-import { sumFrames } from '../../format/scan/resync.js';
+import { sumFrames, type Beyond } from '../../format/scan/resync.js';
 import { zerosReachEnd } from '../../format/scan/walk.js';
 import type { Baseline, SealedFacts, DamagedStretch } from '../../policy/findings/sealed-facts.js';
 import { examineFile } from '../../engine/reading/examine-file.js';

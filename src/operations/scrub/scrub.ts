@@ -7,29 +7,28 @@ import { createKernel } from '../../format/kernel/create-kernel.js';
 import { keyOfPath } from '../../policy/scrub/file-key.js';
 import { keepOpen } from '../../policy/scrub/open-finding.js';
 import { MAX_READ_BYTES, Pace } from '../../policy/scrub/pace.js';
-import type { NodeCounters } from '../../policy/scrub/counters.js';
-import { countMore, NO_COUNTERS } from '../../policy/scrub/counters.js';
-import { checkNodeRoots } from '../../engine/cluster/nodes.js';
-import type { NodeRoot } from '../../engine/cluster/nodes.js';
+import { countMore, NO_COUNTERS, type NodeCounters } from '../../policy/scrub/counters.js';
+import { checkNodeRoots, type NodeRoot } from '../../engine/cluster/nodes.js';
 import { breathe, turn } from '../../engine/runtime/breathe.js';
-import type { Progress } from '../../engine/runtime/progress.js';
-import { forwardOnly, withProgress } from '../../engine/runtime/progress.js';
-import type { CheckContext, CheckOutcome, Unchecked, CheckedFile } from './check-sealed-file.js';
-import { GROWING } from './check-sealed-file.js';
+import { forwardOnly, withProgress, type Progress } from '../../engine/runtime/progress.js';
+import {
+  GROWING,
+  type CheckContext,
+  type CheckOutcome,
+  type Unchecked,
+  type CheckedFile,
+} from './check-sealed-file.js';
 import type { Clock } from './clock.js';
 import { NodeTally } from './node-tally.js';
 import { checkOutputFile } from './output-file.js';
 import { OwnChanges } from './own-changes.js';
 import { pacedDisk } from './paced-disk.js';
 import { rowAfter } from './row-after.js';
-import type { ScrubAnswer, SkippedFile } from './scrub-answer.js';
-import { answerOf } from './scrub-answer.js';
+import { answerOf, type ScrubAnswer, type SkippedFile } from './scrub-answer.js';
 import { knownRow } from './known-row.js';
-import type { SealedFile } from './sealed-files.js';
-import { SealedFiles } from './sealed-files.js';
+import { SealedFiles, type SealedFile } from './sealed-files.js';
 import { StateStore } from './state-store.js';
-import type { Candidate } from './turns.js';
-import { Turns } from './turns.js';
+import { Turns, type Candidate } from './turns.js';
 
 /** Of suspect files no more than this comes first in one run: else many of them would keep all others waiting. */
 const SUSPECT_BYTES = 1 << 30;

@@ -6,15 +6,12 @@ import type { Disk, FileStat } from '../../disk/disk.js';
 import { unlessMissing } from '../../errors.js';
 import type { ExpectedEnd } from '../../policy/findings/sealed-facts.js';
 import { copyKey, fileKey, shortDigest } from '../../policy/scrub/file-key.js';
-import type { FileTable } from '../../policy/scrub/file-table.js';
-import { COPY_BYTES } from '../../policy/scrub/file-table.js';
+import { COPY_BYTES, type FileTable } from '../../policy/scrub/file-table.js';
 import { sealOf } from '../../policy/seal/seal-decision.js';
-import type { CopyFiles } from '../../engine/copies/copy-files.js';
-import { listCopyFiles } from '../../engine/copies/copy-files.js';
+import { listCopyFiles, type CopyFiles } from '../../engine/copies/copy-files.js';
 import type { FileTarget } from '../../engine/copies/file-targets.js';
 import type { NodeRoot } from '../../engine/cluster/nodes.js';
-import type { FileIdentity } from './known-row.js';
-import { knownRow } from './known-row.js';
+import { knownRow, type FileIdentity } from './known-row.js';
 import { SegmentNames } from './segment-names.js';
 
 const TIE_AT = 8;

@@ -1,8 +1,7 @@
 import { join } from 'node:path';
 import type { Disk } from '../../disk/disk.js';
 import { unlessMissing } from '../../errors.js';
-import { parseSegmentName, segmentName } from '../../format/layout/names.js';
-import type { SegmentId } from '../../format/layout/names.js';
+import { parseSegmentName, segmentName, type SegmentId } from '../../format/layout/names.js';
 import type { ExpectedEnd } from '../../policy/findings/sealed-facts.js';
 import { listCopyFiles } from '../../engine/copies/copy-files.js';
 import { copiesBelow } from '../../engine/copies/root-listing.js';

@@ -11,23 +11,22 @@ import {
   writeInTurn,
 } from '../../disk/durable.js';
 import { readSmallFile } from '../../disk/file-source.js';
-import type { LogRootLock } from '../../disk/lock.js';
-import { lockFile } from '../../disk/lock.js';
+import { lockFile, type LogRootLock } from '../../disk/lock.js';
 import { unlessMissing } from '../../errors.js';
-import type { JournalEntry } from '../../policy/scrub/journal-format.js';
 import {
   applyEntry,
   journalHead,
   journalLine,
   replayJournal,
+  type JournalEntry,
 } from '../../policy/scrub/journal-format.js';
-import type { ScrubState } from '../../policy/scrub/state-format.js';
 import {
   STATE_VERSION,
   decodeState,
   emptyState,
   encodeState,
   renewState,
+  type ScrubState,
 } from '../../policy/scrub/state-format.js';
 import type { Clock } from './clock.js';
 

@@ -2,8 +2,7 @@ import { join, basename } from 'node:path';
 import { sumOf, itemAt } from '../../basics/lists.js';
 import type { Steps } from '../../basics/steps.js';
 import type { Disk } from '../../disk/disk.js';
-import type { FileSource } from '../../disk/file-source.js';
-import { readSmallFile, requireUnchanged } from '../../disk/file-source.js';
+import { readSmallFile, requireUnchanged, type FileSource } from '../../disk/file-source.js';
 import { RefusedError, unlessMissing } from '../../errors.js';
 import { FORMATS } from '../../format/frame-format.js';
 import type { FrameKernel } from '../../format/kernel/frame-kernel.js';
@@ -13,17 +12,27 @@ import {
   REPAIRING_MARKER,
   manifestPath,
 } from '../../format/layout/names.js';
-import type { ReadLogFileOptions } from '../../format/scan/read-log-file.js';
-import { readLogFile } from '../../format/scan/read-log-file.js';
+import { readLogFile, type ReadLogFileOptions } from '../../format/scan/read-log-file.js';
 import { FileContent } from '../../format/sidecar/file-manifest.js';
 import { DEFAULT_INDEX_INTERVAL, SidecarBuilder } from '../../format/sidecar/sidecar.js';
 import type { FileChange } from '../../policy/changes/copy-change.js';
-import type { DueSidecars, PresentNames } from '../../policy/seal/seal-changes.js';
-import { sealChanges } from '../../policy/seal/seal-changes.js';
-import type { Seal, SealDecision, ScannedLogFile } from '../../policy/seal/seal-decision.js';
-import { decideSeal } from '../../policy/seal/seal-decision.js';
-import type { PresentFile } from '../../engine/copies/copy-directory.js';
-import { isSameListing, listForChange, listWithNotes } from '../../engine/copies/copy-directory.js';
+import {
+  sealChanges,
+  type DueSidecars,
+  type PresentNames,
+} from '../../policy/seal/seal-changes.js';
+import {
+  decideSeal,
+  type Seal,
+  type SealDecision,
+  type ScannedLogFile,
+} from '../../policy/seal/seal-decision.js';
+import {
+  isSameListing,
+  listForChange,
+  listWithNotes,
+  type PresentFile,
+} from '../../engine/copies/copy-directory.js';
 import { listCopyFiles } from '../../engine/copies/copy-files.js';
 import { requireEnded } from '../../engine/copies/copy-targets.js';
 import { probeFile } from '../../engine/reading/probe.js';

@@ -3,14 +3,17 @@ import type { Disk } from '../../disk/disk.js';
 import { attempt } from '../../disk/durable.js';
 import { MalachiError, isExpected } from '../../errors.js';
 import { lookAtBegunChange } from '../../engine/commit/begun-work.js';
-import type { ChangeOptions, CopyChange, WriteOptions } from '../../engine/commit/change-copy.js';
-import { changeCopy, requireUntouched } from '../../engine/commit/change-copy.js';
+import {
+  changeCopy,
+  requireUntouched,
+  type ChangeOptions,
+  type CopyChange,
+  type WriteOptions,
+} from '../../engine/commit/change-copy.js';
 import { removeLeftOvers } from '../../engine/commit/take-steps.js';
-import type { CopyToSeal, SealPlan } from './look-at-copy.js';
-import { lookSteps } from './look-at-copy.js';
+import { lookSteps, type CopyToSeal, type SealPlan } from './look-at-copy.js';
 import { prepareRewrite } from './rewrite.js';
-import type { SealResult } from './seal-result.js';
-import { failedResult, resultOf } from './seal-result.js';
+import { failedResult, resultOf, type SealResult } from './seal-result.js';
 
 export interface SealOptions extends ChangeOptions, WriteOptions {
   /** Also give up rot behind the recorded end. */

@@ -13,9 +13,12 @@ import type { Disk } from '../../disk/disk.js';
 import { InvalidInputError, RefusedError, isExpected, orNull } from '../../errors.js';
 import type { Stretch } from '../../policy/common/offset-ranges.js';
 import type { CopyName } from '../../policy/seal/orphaned-fence.js';
-import type { CopyAtSeal, UnreachedSegment } from '../../policy/seal/seal-standing.js';
+import {
+  standingOnceSettled,
+  type CopyAtSeal,
+  type UnreachedSegment,
+} from '../../policy/seal/seal-standing.js';
 import { sealOf } from '../../policy/seal/seal-decision.js';
-import { standingOnceSettled } from '../../policy/seal/seal-standing.js';
 import { findUnreached } from '../../policy/seal/unreached-segments.js';
 import type { NodeGate } from '../../engine/commit/node-gates.js';
 import { RootListing } from '../../engine/copies/root-listing.js';

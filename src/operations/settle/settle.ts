@@ -1,8 +1,7 @@
 import { countsOf } from '../../basics/lists.js';
 import type { Disk } from '../../disk/disk.js';
 import type { FileHolder, NamedProcess } from '../../disk/file-holders.js';
-import type { SealOutcome } from '../../policy/seal/seal-decision.js';
-import { SEAL_OUTCOMES } from '../../policy/seal/seal-decision.js';
+import { SEAL_OUTCOMES, type SealOutcome } from '../../policy/seal/seal-decision.js';
 import type { UnreachedSegment } from '../../policy/seal/seal-standing.js';
 import { breathe } from '../../engine/runtime/breathe.js';
 import { clearLeftOvers } from '../../engine/commit/left-overs.js';
@@ -10,21 +9,22 @@ import { openGates } from '../../engine/commit/node-gates.js';
 import { checkNodeRoots } from '../../engine/cluster/nodes.js';
 import type { CopyToSeal } from './look-at-copy.js';
 import { guardWork } from './metadata-guard.js';
-import type { SettleInput } from './settle-job.js';
-import { settleJob } from './settle-job.js';
+import { settleJob, type SettleInput } from './settle-job.js';
 import type { Job } from '../../engine/runtime/job-queue.js';
-import type { JobRunner } from '../../engine/runtime/jobs.js';
-import { inProcessRunner } from '../../engine/runtime/jobs.js';
+import { inProcessRunner, type JobRunner } from '../../engine/runtime/jobs.js';
 import type { PlanInputs } from '../../engine/assess/plan-overrun.js';
 import type { Problem } from '../../engine/runtime/problem.js';
-import type { Progress } from '../../engine/runtime/progress.js';
-import { totalBytes, withProgress } from '../../engine/runtime/progress.js';
+import { totalBytes, withProgress, type Progress } from '../../engine/runtime/progress.js';
 import { resolveQuarantine } from '../../engine/quarantine/quarantine-place.js';
 import { sealAsPlanned } from './seal-at.js';
-import type { SealResult } from './seal-result.js';
-import { failedResult } from './seal-result.js';
-import type { PlanFindings, SettleWork, BatchCounts } from './settle-work.js';
-import { workFromInputs, workFromPlan } from './settle-work.js';
+import { failedResult, type SealResult } from './seal-result.js';
+import {
+  workFromInputs,
+  workFromPlan,
+  type PlanFindings,
+  type SettleWork,
+  type BatchCounts,
+} from './settle-work.js';
 
 export interface SettleRequest {
   readonly inputs: PlanInputs;

@@ -1,8 +1,12 @@
 import { sumOf, addTo } from '../../basics/lists.js';
 import type { ComparisonEnd } from '../../operations/compare/compare.js';
 import { notKnownSentences } from '../../policy/findings/segments/not-known.js';
-import type { CompareVerdict, ComparedSegment } from '../../policy/model/compare-verdict.js';
-import { COMPARE_VERDICTS, passes } from '../../policy/model/compare-verdict.js';
+import {
+  COMPARE_VERDICTS,
+  passes,
+  type CompareVerdict,
+  type ComparedSegment,
+} from '../../policy/model/compare-verdict.js';
 import { gapText } from '../../policy/findings/logs/gap.js';
 import { breakdown, paragraph } from '../prose.js';
 import { safeText } from '../safe-text.js';

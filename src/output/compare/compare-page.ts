@@ -2,12 +2,14 @@ import { itemAt } from '../../basics/lists.js';
 import type { ComparisonEnd } from '../../operations/compare/compare.js';
 import { damagedVerdict } from '../../policy/findings/copies/damaged.js';
 import { missingCopy } from '../../policy/findings/copies/missing.js';
-import type { Legend } from '../../policy/findings/finding.js';
-import { legendOf } from '../../policy/findings/finding.js';
-import type { CompareVerdict, ComparedSegment } from '../../policy/model/compare-verdict.js';
-import { COMPARE_VERDICTS, passes } from '../../policy/model/compare-verdict.js';
-import type { CommandCall } from '../../policy/common/command-call.js';
-import { metadataCall } from '../../policy/common/command-call.js';
+import { legendOf, type Legend } from '../../policy/findings/finding.js';
+import {
+  COMPARE_VERDICTS,
+  passes,
+  type CompareVerdict,
+  type ComparedSegment,
+} from '../../policy/model/compare-verdict.js';
+import { metadataCall, type CommandCall } from '../../policy/common/command-call.js';
 import { givenUpIn, givenUpLines } from '../../policy/findings/given-up.js';
 import {
   lookingLine,
@@ -22,12 +24,11 @@ import type { Page } from '../page.js';
 import { unreachedText } from '../pages/seal-lines.js';
 import { listEntry, proposal } from '../prose.js';
 import { safeText } from '../safe-text.js';
-import { HeldTable, Table } from '../table.js';
+import { HeldTable, Table, type Column } from '../table.js';
 import { NeedsTable } from './needs-table.js';
 import { renderPieces } from './piece-lines.js';
 import { closingLines, compareRemarks, SegmentNotes } from './closing.js';
 import type { Style } from '../style.js';
-import type { Column } from '../table.js';
 import { number, numberOr } from '../words.js';
 
 const SEGMENT_COLUMNS: readonly Column[] = [

@@ -1,7 +1,6 @@
 import { itemAt } from '../../basics/lists.js';
 import type { ComparedSegment } from '../../policy/model/compare-verdict.js';
-import { NEEDS, needAtSeal } from '../../policy/model/need.js';
-import type { Need } from '../../policy/model/need.js';
+import { NEEDS, needAtSeal, type Need } from '../../policy/model/need.js';
 import type { SegmentStanding } from '../../policy/seal/seal-standing.js';
 import { NEED_WORDS, paintNeed } from '../diagnosis/needs.js';
 import { listEntry } from '../prose.js';

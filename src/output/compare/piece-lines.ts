@@ -1,13 +1,12 @@
 import type { PlacedPiece } from '../../operations/compare/compare.js';
-import type { CommandCall } from '../../policy/common/command-call.js';
+import { optionsOf, type CommandCall } from '../../policy/common/command-call.js';
 import { groupBy, itemAt, sumOf } from '../../basics/lists.js';
-import { optionsOf } from '../../policy/common/command-call.js';
-import type { NamedPieces } from '../../policy/digests/piece-calls.js';
 import {
   filesToCopy,
   mendingCall,
   piecesDirectory,
   salvagingWords,
+  type NamedPieces,
 } from '../../policy/digests/piece-calls.js';
 import { renderCall, renderWords, valuesOf } from '../command-line.js';
 import { indented, paragraph } from '../prose.js';

@@ -3,8 +3,7 @@ import { groupBy, itemAt } from '../../basics/lists.js';
 import { wordOf } from '../../policy/findings/finding.js';
 import { COPY_FINDINGS } from '../../policy/findings/kinds.js';
 import type { Style } from '../style.js';
-import type { Column, Row } from '../table.js';
-import { renderTable } from '../table.js';
+import { renderTable, type Column, type Row } from '../table.js';
 import { number, recordsOfSeal } from '../words.js';
 import { paintNeed } from './needs.js';
 

@@ -1,6 +1,5 @@
 import { METADATA_LINE } from '../command-line.js';
-import type { ExplanationGroup } from './explanation.js';
-import { code } from './explanation.js';
+import { code, type ExplanationGroup } from './explanation.js';
 
 /** What there is to know of asking a node that runs. */
 export const asking: ExplanationGroup = {

@@ -1,5 +1,4 @@
-import type { ExplanationGroup } from './explanation.js';
-import { code } from './explanation.js';
+import { code, type ExplanationGroup } from './explanation.js';
 
 /** How the toolkit works. */
 export const toolkit: ExplanationGroup = {

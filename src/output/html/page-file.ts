@@ -1,8 +1,7 @@
 import { createHash } from 'node:crypto';
 import { renderPage, script, style } from 'virtual:html-report';
 import type { Overview } from '../../report-viewer/data/model.js';
-import type { DataBlock } from './data-blocks.js';
-import { dataBlock, dataText } from './data-blocks.js';
+import { dataBlock, dataText, type DataBlock } from './data-blocks.js';
 
 /** Nothing is loaded from anywhere, and nothing runs but what the file was made with. */
 const POLICY = [

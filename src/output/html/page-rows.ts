@@ -1,5 +1,5 @@
 import { basename } from 'node:path';
-import { parseSegmentName } from '../../format/layout/names.js';
+import { parseSegmentName, fileStem } from '../../format/layout/names.js';
 import type {
   CopyDetails,
   DamageDetails,
@@ -11,7 +11,6 @@ import type { DamagedFile } from '../../engine/reading/damaged-file.js';
 import type { ReportedCopy, ReportedSegment } from '../../operations/report/reported-segment.js';
 import { COPY_STATES } from '../../policy/assess/copy-state.js';
 import { NEEDS } from '../../policy/model/need.js';
-import { fileStem } from '../../format/layout/names.js';
 import { tellConflict } from '../../policy/findings/segments/conflict.js';
 import { writtenTimes } from '../../policy/findings/segments/lost.js';
 import { doubtSentence } from '../../policy/findings/segments/unsure.js';

@@ -1,5 +1,4 @@
-import type { Problem } from '../../engine/runtime/problem.js';
-import { countUndone } from '../../engine/runtime/problem.js';
+import { countUndone, type Problem } from '../../engine/runtime/problem.js';
 import { count } from '../../basics/counting.js';
 import { applyingLine, diagnosingLine } from '../command-line.js';
 import type { ChangeView, RunView } from '../page.js';

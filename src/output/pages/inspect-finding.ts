@@ -9,8 +9,7 @@ import { renderCall } from '../command-line.js';
 import { paragraph, indented } from '../prose.js';
 import { safeText } from '../safe-text.js';
 import { salvageLine } from '../salvage-line.js';
-import type { Style } from '../style.js';
-import { proseColumns } from '../style.js';
+import { proseColumns, type Style } from '../style.js';
 import { wrap } from '../words.js';
 
 /** Colours for the classes; each also has its word. */

@@ -1,15 +1,13 @@
 import { dirname } from 'node:path';
 import { itemAt } from '../../basics/lists.js';
 import type { FileReport } from '../../engine/reading/inspect-file.js';
-import type { InspectionEnd } from '../../operations/inspect/inspect.js';
-import { hasFinding } from '../../operations/inspect/inspect.js';
+import { hasFinding, type InspectionEnd } from '../../operations/inspect/inspect.js';
 import { FILE_FINDINGS, FILE_FINDING_KEYS, findingsIn } from '../../policy/findings/kinds.js';
 import { wordOf } from '../../policy/findings/finding.js';
-import type { GivenUp } from '../../policy/findings/given-up.js';
-import { givenUpLines } from '../../policy/findings/given-up.js';
+import { givenUpLines, type GivenUp } from '../../policy/findings/given-up.js';
 import { renderHexView } from '../hex-view.js';
 import { paragraph, breakdown } from '../prose.js';
-import { FILE_COLUMNS } from '../table.js';
+import { FILE_COLUMNS, type Cell, type Column } from '../table.js';
 import {
   paintState,
   renderFinding,
@@ -20,7 +18,6 @@ import {
 import { RootTables } from './root-tables.js';
 import { safeText } from '../safe-text.js';
 import type { Style } from '../style.js';
-import type { Cell, Column } from '../table.js';
 import { count, number, sentenceList, shortenApart } from '../words.js';
 
 const COLUMNS: readonly Column[] = [

@@ -1,6 +1,5 @@
 import { copyName } from '../../control-plane/copy-key.js';
-import type { Legend } from '../../policy/findings/finding.js';
-import { legendOf } from '../../policy/findings/finding.js';
+import { legendOf, type Legend } from '../../policy/findings/finding.js';
 import type { CopyName } from '../../policy/seal/orphaned-fence.js';
 import { measuredNothing, type PlanAnswer } from '../../engine/assess/plan-overrun.js';
 import type { SkipReason } from '../../policy/seal/skipped-copies.js';
@@ -10,9 +9,8 @@ import { SKIP_TERMS } from '../explanations/copies.js';
 import type { RunView } from '../page.js';
 import { joinSections, paragraph, paragraphs, proposal } from '../prose.js';
 import type { Style } from '../style.js';
-import type { Row } from '../table.js';
+import { renderTable, COPY_COLUMN, type Row, type Column } from '../table.js';
 import { unreachedText } from './seal-lines.js';
-import { renderTable, type Column, COPY_COLUMN } from '../table.js';
 import { count, number, sentenceList } from '../words.js';
 
 /** More rows than this nobody reads; a program has them in the JSON. */

@@ -5,14 +5,13 @@ import { mayBeRecordText } from '../../policy/findings/files/torn.js';
 import { restoringLine } from '../command-line.js';
 import type { ChangeView } from '../page.js';
 import { breakdown, paragraph } from '../prose.js';
-import { FILE_COLUMNS } from '../table.js';
+import { FILE_COLUMNS, type Column, type Row } from '../table.js';
 import { applyText, dryRunHead, goneForGood, undoneText } from './change-lines.js';
 import { paintState, renderGap } from './inspect-finding.js';
 import { RootTables } from './root-tables.js';
 import { salvageLine } from '../salvage-line.js';
 import { safeText } from '../safe-text.js';
 import { type Style } from '../style.js';
-import type { Column, Row } from '../table.js';
 import { count, number, offsetsNote } from '../words.js';
 
 const COLUMNS: readonly Column[] = [

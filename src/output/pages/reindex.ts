@@ -2,11 +2,10 @@ import type { ReindexedFile } from '../../operations/reindex/reindex-file.js';
 import type { ReindexAnswer } from '../../operations/reindex/reindex.js';
 import type { RunView, ChangeView } from '../page.js';
 import { breakdown, paragraph } from '../prose.js';
-import { FILE_COLUMNS } from '../table.js';
+import { FILE_COLUMNS, type Column, type Row } from '../table.js';
 import { applyText, dryRunHead, undoneText } from './change-lines.js';
 import { RootTables } from './root-tables.js';
 import { type Style } from '../style.js';
-import type { Column, Row } from '../table.js';
 import { count, number, numberOr } from '../words.js';
 
 const COLUMNS: readonly Column[] = [

@@ -4,8 +4,7 @@ import type { Restoration } from '../../operations/restore/restore.js';
 import type { RunView, ChangeView } from '../page.js';
 import { safeText } from '../safe-text.js';
 import type { Style } from '../style.js';
-import type { Column } from '../table.js';
-import { renderTable } from '../table.js';
+import { renderTable, type Column } from '../table.js';
 import { count, numberOr } from '../words.js';
 import { applyText, dryRunHead } from './change-lines.js';
 

@@ -1,8 +1,7 @@
 import { dirname } from 'node:path';
 import { safeText } from '../safe-text.js';
 import type { Style } from '../style.js';
-import type { Column, Row } from '../table.js';
-import { Table } from '../table.js';
+import { Table, type Column, type Row } from '../table.js';
 
 /** A table for each directory that holds segment directories, for files that come one at a time. */
 export class RootTables<T extends { readonly path: string }> {

@@ -1,8 +1,7 @@
 import { basename, dirname, join } from 'node:path';
 import type { ByteSource } from '../../format/scan/byte-source.js';
 import { readStoredRecord } from '../../format/frame/stored-record.js';
-import type { FrameSpan } from '../../operations/salvage/frame-span.js';
-import { framesOf } from '../../operations/salvage/frame-span.js';
+import { framesOf, type FrameSpan } from '../../operations/salvage/frame-span.js';
 import type { Salvage } from '../../operations/salvage/salvage.js';
 import type { OutOfSequenceReason } from '../../policy/sequence/split-run.js';
 import { paragraph } from '../prose.js';

@@ -2,8 +2,7 @@ import { dirname } from 'node:path';
 import { sumOf } from '../../basics/lists.js';
 import type { SettleAnswer } from '../../operations/settle/settle.js';
 import { offsetsText } from '../../basics/counting.js';
-import type { SealOutcome } from '../../policy/seal/seal-decision.js';
-import { SEAL_OUTCOMES } from '../../policy/seal/seal-decision.js';
+import { SEAL_OUTCOMES, type SealOutcome } from '../../policy/seal/seal-decision.js';
 import {
   checkingLine,
   nextBatchLine,

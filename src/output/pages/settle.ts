@@ -8,8 +8,7 @@ import { joinSections, paragraph, paragraphs } from '../prose.js';
 import { renderSettlingClosing, SETTLED_OUTCOMES } from './settle-closing.js';
 import { safeText } from '../safe-text.js';
 import { type Style } from '../style.js';
-import type { Column, Row } from '../table.js';
-import { renderTable, COPY_COLUMN } from '../table.js';
+import { renderTable, COPY_COLUMN, type Column, type Row } from '../table.js';
 import { number, numberOr } from '../words.js';
 
 const COLUMNS: readonly Column[] = [

@@ -1,12 +1,14 @@
 import { dirname } from 'node:path';
-import type { RepairEnd, RepairOutcome } from '../../operations/repair/repair-answer.js';
-import { REPAIR_OUTCOMES, mendsIn } from '../../operations/repair/repair-answer.js';
-import type { CommandCall, GivenOption } from '../../policy/common/command-call.js';
-import { optionsOf } from '../../policy/common/command-call.js';
+import {
+  REPAIR_OUTCOMES,
+  mendsIn,
+  type RepairEnd,
+  type RepairOutcome,
+} from '../../operations/repair/repair-answer.js';
+import { optionsOf, type CommandCall, type GivenOption } from '../../policy/common/command-call.js';
 import { groupBy, itemAt } from '../../basics/lists.js';
 import { surplus } from '../../policy/findings/copies/surplus.js';
-import type { Legend } from '../../policy/findings/finding.js';
-import { legendOf } from '../../policy/findings/finding.js';
+import { legendOf, type Legend } from '../../policy/findings/finding.js';
 import { filledRecords } from '../../policy/findings/given-up.js';
 import { conflictingRecords } from '../../policy/findings/segments/conflict.js';
 import { isCarried } from '../../policy/digests/piece-calls.js';

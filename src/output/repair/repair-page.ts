@@ -12,11 +12,9 @@ import type { ChangeView } from '../page.js';
 import { indented, joinSections, paragraphs } from '../prose.js';
 import { safeText } from '../safe-text.js';
 import { type Style } from '../style.js';
-import type { Column, Row } from '../table.js';
-import { renderTable, COPY_COLUMN } from '../table.js';
+import { renderTable, COPY_COLUMN, type Column, type Row } from '../table.js';
 import { number, numberOr } from '../words.js';
-import type { RepairTally } from './repair-closing.js';
-import { renderRepairClosing } from './repair-closing.js';
+import { renderRepairClosing, type RepairTally } from './repair-closing.js';
 import {
   conflictText,
   healedText,

@@ -1,7 +1,6 @@
 import type { ScrubAnswer } from '../../operations/scrub/scrub-answer.js';
 import { SCRUB_KINDS } from '../../policy/findings/in-sealed-file.js';
-import type { NodeCounters } from '../../policy/scrub/counters.js';
-import { timesFound } from '../../policy/scrub/counters.js';
+import { timesFound, type NodeCounters } from '../../policy/scrub/counters.js';
 
 /** What of the end of a run is no part of its answer. */
 export interface RunEnd {

@@ -3,8 +3,18 @@ import { isDamage } from '../../format/scan/tail.js';
 import { reachOf } from '../membership/reach.js';
 import type { VersionOutline } from '../model/choice.js';
 import type { CopyEnd, EndDamage, Evidence } from '../model/evidence.js';
-import type { FileOutline, NamedFile, Outline, RunOutline, Source } from '../model/outline.js';
-import { endOf, filesOf, holds, ownerOf, unfinishedWriteIn } from '../model/outline.js';
+import {
+  endOf,
+  filesOf,
+  holds,
+  ownerOf,
+  unfinishedWriteIn,
+  type FileOutline,
+  type NamedFile,
+  type Outline,
+  type RunOutline,
+  type Source,
+} from '../model/outline.js';
 import type { Aim, CopyToJudge } from '../model/question.js';
 
 /** The offsets that a copy is to hold, the end excluded. */

@@ -4,11 +4,9 @@ import { isDamage } from '../../format/scan/tail.js';
 import { REUSED_NAME_REASON } from '../findings/segments/reused-name.js';
 import { joined, allWithout } from '../common/offset-ranges.js';
 import type { Remaking } from '../model/made-record.js';
-import type { KnownSpan, VersionOutline } from '../model/choice.js';
-import { offsetsOf } from '../model/choice.js';
+import { offsetsOf, type KnownSpan, type VersionOutline } from '../model/choice.js';
 import type { CopyRange } from './copy-range.js';
 import type { CopyOutcome } from './judge-copy.js';
-import type { Outline, RunOutline } from '../model/outline.js';
 import {
   filesOf,
   holds,
@@ -17,6 +15,8 @@ import {
   sourceOf,
   stretchOf,
   unverifiedOnly,
+  type Outline,
+  type RunOutline,
 } from '../model/outline.js';
 import type { Question } from '../model/question.js';
 

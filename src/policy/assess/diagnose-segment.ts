@@ -2,15 +2,18 @@ import type { CompareVerdict } from '../model/compare-verdict.js';
 import type { CopyNeed, SegmentFacts } from '../findings/segment-facts.js';
 import { lackedBy, lacksPrimary } from '../findings/segments/at-risk.js';
 import { recordsAmong } from '../findings/segments/unowned.js';
-import type { CopyHolding, UnreadStretch } from '../model/copy-holding.js';
-import { readIn, isMeasured } from '../model/copy-holding.js';
-import type { Stretch } from '../common/offset-ranges.js';
-import { joined, overlapping, without } from '../common/offset-ranges.js';
+import { readIn, isMeasured, type CopyHolding, type UnreadStretch } from '../model/copy-holding.js';
+import { joined, overlapping, without, type Stretch } from '../common/offset-ranges.js';
 import type { Mending, MendingOfCopy } from './mending.js';
-import type { CopyState, ReplicaState, ComparedFacts } from './copy-state.js';
-import { COPY_STATES, isOrphanedFence, stateOf } from './copy-state.js';
-import type { Need } from '../model/need.js';
-import { NEEDS, needAtSeal } from '../model/need.js';
+import {
+  COPY_STATES,
+  isOrphanedFence,
+  stateOf,
+  type CopyState,
+  type ReplicaState,
+  type ComparedFacts,
+} from './copy-state.js';
+import { NEEDS, needAtSeal, type Need } from '../model/need.js';
 import { needOfStray } from './stray-copies.js';
 
 export interface CopyDiagnosis extends CopyNeed {

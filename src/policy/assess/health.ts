@@ -1,10 +1,7 @@
-import type { CompareVerdict } from '../model/compare-verdict.js';
-import { compareHoldings, passes } from '../model/compare-verdict.js';
-import type { CopyHolding } from '../model/copy-holding.js';
-import { isMeasured, readIn } from '../model/copy-holding.js';
+import { compareHoldings, passes, type CompareVerdict } from '../model/compare-verdict.js';
+import { isMeasured, readIn, type CopyHolding } from '../model/copy-holding.js';
 import type { Mending } from './mending.js';
-import { hasLogFile, stateOf } from './copy-state.js';
-import type { ComparedFacts } from './copy-state.js';
+import { hasLogFile, stateOf, type ComparedFacts } from './copy-state.js';
 import { needOfStray } from './stray-copies.js';
 
 /** Whether there is nothing to do for any copy of a segment. */

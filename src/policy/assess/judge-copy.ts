@@ -2,11 +2,15 @@ import { FORMATS } from '../../format/frame-format.js';
 import { isDamage } from '../../format/scan/tail.js';
 import type { Seal } from '../seal/seal-decision.js';
 import type { ChosenSpan, KnownSpan, VersionOutline } from '../model/choice.js';
-import type { CopyRange } from './copy-range.js';
-import { filesInRange } from './copy-range.js';
+import { filesInRange, type CopyRange } from './copy-range.js';
 import type { Evidence, SizeBounds } from '../model/evidence.js';
-import type { FileOutline, NamedFile, Outline } from '../model/outline.js';
-import { filesOf, unfinishedWriteIn } from '../model/outline.js';
+import {
+  filesOf,
+  unfinishedWriteIn,
+  type FileOutline,
+  type NamedFile,
+  type Outline,
+} from '../model/outline.js';
 import type { CopyToJudge } from '../model/question.js';
 
 /** What a copy is, held against the records that it is due. `mended`: all of them are known, and it has to be written anew. */

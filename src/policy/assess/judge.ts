@@ -1,23 +1,23 @@
 import { larger, smaller } from '../../basics/bigints.js';
 import { itemAt } from '../../basics/lists.js';
 import type { Steps } from '../../basics/steps.js';
-import { NO_REMAKING } from '../model/made-record.js';
-import type { Remaking } from '../model/made-record.js';
-import type { ChosenSpan, Span, SpanBounds, VersionOutline } from '../model/choice.js';
-import { offsetsOf } from '../model/choice.js';
+import { NO_REMAKING, type Remaking } from '../model/made-record.js';
+import {
+  offsetsOf,
+  type ChosenSpan,
+  type Span,
+  type SpanBounds,
+  type VersionOutline,
+} from '../model/choice.js';
 import { countOffsets } from '../common/offset-ranges.js';
 import { chooseHistory } from '../membership/histories.js';
 import { findSuspects } from '../membership/reused-names.js';
 import { MIN_FRAME_BYTES } from '../../format/frame/frame.js';
-import type { CopyRange } from './copy-range.js';
-import { rangeOf } from './copy-range.js';
-import type { CopyReason } from './copy-reason.js';
-import { reasonOf } from './copy-reason.js';
+import { rangeOf, type CopyRange } from './copy-range.js';
+import { reasonOf, type CopyReason } from './copy-reason.js';
 import type { Evidence } from '../model/evidence.js';
-import type { CopyOutcome } from './judge-copy.js';
-import { judgeCopy } from './judge-copy.js';
-import type { Outline } from '../model/outline.js';
-import { ownerOf } from '../model/outline.js';
+import { judgeCopy, type CopyOutcome } from './judge-copy.js';
+import { ownerOf, type Outline } from '../model/outline.js';
 import type { CopyToJudge, Question } from '../model/question.js';
 
 export interface Judgement<V, Copy> {

@@ -1,14 +1,11 @@
 import type { GivenOption } from '../common/command-call.js';
 import type { SegmentLosses } from '../findings/segment-facts.js';
-import type { Stretch } from '../common/offset-ranges.js';
-import { allWithout, countOffsets, joined } from '../common/offset-ranges.js';
+import { allWithout, countOffsets, joined, type Stretch } from '../common/offset-ranges.js';
 import type { Piece } from '../model/piece.js';
-import type { VersionOutline } from '../model/choice.js';
-import { offsetsOf } from '../model/choice.js';
+import { offsetsOf, type VersionOutline } from '../model/choice.js';
 import type { CopyOutcome } from './judge-copy.js';
 import type { Judgement, Resolution } from './judge.js';
-import type { Outline, RunOutline } from '../model/outline.js';
-import { ownerOf, stretchOf } from '../model/outline.js';
+import { ownerOf, stretchOf, type Outline, type RunOutline } from '../model/outline.js';
 
 /** What putting the records of all copies together would come to: all that a diagnosis keeps of a judgement. */
 export interface Mending extends SegmentLosses {

@@ -1,9 +1,6 @@
-import type { ControlFacts, SegmentCopies } from '../model/compare-verdict.js';
-import { contentOf } from '../model/compare-verdict.js';
-import type { CopyHolding } from '../model/copy-holding.js';
-import { readIn } from '../model/copy-holding.js';
-import type { Stretch } from '../common/offset-ranges.js';
-import { joined, without, overlapping } from '../common/offset-ranges.js';
+import { contentOf, type ControlFacts, type SegmentCopies } from '../model/compare-verdict.js';
+import { readIn, type CopyHolding } from '../model/copy-holding.js';
+import { joined, without, overlapping, type Stretch } from '../common/offset-ranges.js';
 import type { Need } from '../model/need.js';
 
 /**

@@ -1,5 +1,4 @@
-import type { CopyFileName } from '../../format/layout/names.js';
-import { copyFileOf, parseLogName } from '../../format/layout/names.js';
+import { copyFileOf, parseLogName, type CopyFileName } from '../../format/layout/names.js';
 
 /** What is to become of one file of a copy. Sizes in bytes. */
 export type FileChange =

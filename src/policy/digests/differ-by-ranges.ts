@@ -1,8 +1,7 @@
 import { compareBigints, larger } from '../../basics/bigints.js';
 import { itemAt } from '../../basics/lists.js';
 import { minorityOf } from '../common/minority.js';
-import type { DifferingRun } from '../model/differing-run.js';
-import { DifferingRuns } from '../model/differing-run.js';
+import { DifferingRuns, type DifferingRun } from '../model/differing-run.js';
 import type { HeldRange } from '../model/held-range.js';
 import type { Stretch } from '../common/offset-ranges.js';
 

@@ -8,8 +8,7 @@ import type { Run } from '../runs/catalogue.js';
 import type { FileBytes } from '../runs/run-cursor.js';
 import type { Version } from '../runs/span.js';
 import { findVersions } from '../runs/versions.js';
-import type { DifferingRun } from '../model/differing-run.js';
-import { DifferingRuns } from '../model/differing-run.js';
+import { DifferingRuns, type DifferingRun } from '../model/differing-run.js';
 
 /** What is whole in one copy. Copies that were found to be the same may share their runs. */
 export interface CopyRuns {

@@ -1,16 +1,12 @@
 import { smaller } from '../../basics/bigints.js';
 import { groupBy, itemAt } from '../../basics/lists.js';
 import type { NotKnown } from '../findings/segment-facts.js';
-import type { Span, VersionOutline } from '../model/choice.js';
-import { sweepRuns } from '../model/choice.js';
+import { sweepRuns, type Span, type VersionOutline } from '../model/choice.js';
 import type { Evidence } from '../model/evidence.js';
-import type { RunOutline } from '../model/outline.js';
-import { ownerOf, sourceOf, unverifiedOnly } from '../model/outline.js';
+import { ownerOf, sourceOf, unverifiedOnly, type RunOutline } from '../model/outline.js';
 import type { Seal } from '../seal/seal-decision.js';
-import type { DigestedCopy } from './digested-copy.js';
-import { ambiguousIn, outlineOf, doubtfulIn } from './digested-copy.js';
-import type { OtherVersions } from './other-versions.js';
-import { compareDigests, uncheckedIn } from './other-versions.js';
+import { ambiguousIn, outlineOf, doubtfulIn, type DigestedCopy } from './digested-copy.js';
+import { compareDigests, uncheckedIn, type OtherVersions } from './other-versions.js';
 import { ANY_SIZE, sizeAtSeal } from './size-bounds.js';
 import { allWithout, edgesOf, includes, joined } from '../common/offset-ranges.js';
 

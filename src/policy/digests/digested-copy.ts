@@ -1,22 +1,24 @@
 import { itemAt, sumOf } from '../../basics/lists.js';
 import { FORMATS } from '../../format/frame-format.js';
 import { MIN_FRAME_BYTES } from '../../format/frame/frame.js';
-import { isDamage } from '../../format/scan/tail.js';
-import type { TailClass } from '../../format/scan/tail.js';
-import type {
-  FileOutline,
-  Outline,
-  RunOutline,
-  Source,
-  UnfinishedWrite,
+import { isDamage, type TailClass } from '../../format/scan/tail.js';
+import {
+  unfinishedWrite,
+  type FileOutline,
+  type Outline,
+  type RunOutline,
+  type Source,
+  type UnfinishedWrite,
 } from '../model/outline.js';
-import { unfinishedWrite } from '../model/outline.js';
 import type { ScannedLogFile } from '../seal/seal-decision.js';
-import type { MeasuredHolding } from '../model/copy-holding.js';
-import { readInPlace, hasFalseFrames, readIn } from '../model/copy-holding.js';
+import {
+  readInPlace,
+  hasFalseFrames,
+  readIn,
+  type MeasuredHolding,
+} from '../model/copy-holding.js';
 import type { Digests } from './digests.js';
-import type { Stretch } from '../common/offset-ranges.js';
-import { allWithout, joined, overlapping } from '../common/offset-ranges.js';
+import { allWithout, joined, overlapping, type Stretch } from '../common/offset-ranges.js';
 
 /** A copy of which the digests are known, from its files or from an inventory. */
 export interface DigestedCopy extends Digests, Pick<Source, 'role'> {

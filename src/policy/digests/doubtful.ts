@@ -1,7 +1,6 @@
 import { stretchOf } from '../model/outline.js';
 import type { Run } from '../runs/catalogue.js';
-import type { Stretch } from '../common/offset-ranges.js';
-import { joined } from '../common/offset-ranges.js';
+import { joined, type Stretch } from '../common/offset-ranges.js';
 
 /** Frames inside of a value that is larger are not looked for when copies are mended, either. */
 const VALUE_BYTES = 1024 * 1024;

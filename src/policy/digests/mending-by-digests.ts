@@ -2,16 +2,13 @@ import { runToEnd } from '../../format/scan/walk.js';
 import type { NotKnown } from '../findings/segment-facts.js';
 import { offsetsOf, versionsOf } from '../model/choice.js';
 import { judge } from '../assess/judge.js';
-import type { Mending } from '../assess/mending.js';
-import { mendingOf } from '../assess/mending.js';
-import type { CopyMarkers } from '../model/question.js';
-import { sourceFor } from '../model/question.js';
+import { mendingOf, type Mending } from '../assess/mending.js';
+import { sourceFor, type CopyMarkers } from '../model/question.js';
 import { predates } from '../membership/reused-names.js';
 import { NO_REMAKING } from '../model/made-record.js';
 import { hasFalseFrames } from '../model/copy-holding.js';
 import { digestEvidence } from './digest-evidence.js';
-import type { Giver, PiecesAim } from './pieces.js';
-import { planPieces } from './pieces.js';
+import { planPieces, type Giver, type PiecesAim } from './pieces.js';
 import { joined } from '../common/offset-ranges.js';
 
 /** A given copy of a segment whose copies are not all on this host. */

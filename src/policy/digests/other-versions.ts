@@ -3,11 +3,9 @@ import type { NotKnown } from '../findings/segment-facts.js';
 import { minorityOf } from '../common/minority.js';
 import type { Seal } from '../seal/seal-decision.js';
 import { comparableStretches } from './differ-by-ranges.js';
-import type { DigestedCopy } from './digested-copy.js';
-import { ambiguousIn, doubtfulIn, chainOf } from './digested-copy.js';
+import { ambiguousIn, doubtfulIn, chainOf, type DigestedCopy } from './digested-copy.js';
 import type { Digests } from './digests.js';
-import type { Stretch } from '../common/offset-ranges.js';
-import { allWithout, edgesOf, joined, overlapping } from '../common/offset-ranges.js';
+import { allWithout, edgesOf, joined, overlapping, type Stretch } from '../common/offset-ranges.js';
 import { checksumsAgree } from './tail-checksums.js';
 
 /** Records of which a copy has other versions than another one. */

@@ -1,8 +1,13 @@
 import { basename, join } from 'node:path';
 import { itemAt } from '../../basics/lists.js';
 import { shardOf } from '../../format/layout/names.js';
-import type { CommandCall, GivenOption } from '../common/command-call.js';
-import { callWords, isPipePath, optionsOf } from '../common/command-call.js';
+import {
+  callWords,
+  isPipePath,
+  optionsOf,
+  type CommandCall,
+  type GivenOption,
+} from '../common/command-call.js';
 import type { Piece } from '../model/piece.js';
 
 export type SegmentPiece = Piece & { readonly segment: string };

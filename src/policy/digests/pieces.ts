@@ -9,11 +9,9 @@ import type { Aim, CopyToJudge } from '../model/question.js';
 import type { DigestEvidence, DigestedVersion } from './digest-evidence.js';
 import type { DigestedCopy } from './digested-copy.js';
 import type { HeldRange } from '../model/held-range.js';
-import type { Digests } from './digests.js';
-import { NO_DIGESTS } from './digests.js';
+import { NO_DIGESTS, type Digests } from './digests.js';
 import { uncheckedIn } from './other-versions.js';
-import type { Stretch } from '../common/offset-ranges.js';
-import { countOffsets, includes, overlapping } from '../common/offset-ranges.js';
+import { countOffsets, includes, overlapping, type Stretch } from '../common/offset-ranges.js';
 
 /** A copy that pieces can be got from. */
 export interface Giver extends DigestedCopy {

@@ -1,5 +1,4 @@
-import type { Hash } from 'node:crypto';
-import { createHash, hash } from 'node:crypto';
+import { createHash, hash, type Hash } from 'node:crypto';
 import { itemAt } from '../../basics/lists.js';
 import { FRAME_HEADER_BYTES } from '../../format/frame/frame.js';
 import { readU32 } from '../../format/frame/frame-header.js';

@@ -35,7 +35,10 @@ export class TailChecksums {
 }
 
 /** Whether checksums show that the copies agree on every record they share in `offsets`. Missing checksums show nothing. */
-export function checksumsAgree(copies: readonly { readonly ranges: readonly HeldRange[] }[], offsets: Stretch): boolean {
+export function checksumsAgree(
+  copies: readonly { readonly ranges: readonly HeldRange[] }[],
+  offsets: Stretch,
+): boolean {
   const byOffset = new Map<bigint, number>();
   for (const { first, last, checksums = '' } of copies.flatMap(({ ranges }) => ranges)) {
     if (last < offsets.first || first > offsets.last) continue;

@@ -1,7 +1,6 @@
 import { groupBy } from '../../basics/lists.js';
 import type { CopyHolding } from '../model/copy-holding.js';
-import type { Stretch } from '../common/offset-ranges.js';
-import { joined, countOffsets } from '../common/offset-ranges.js';
+import { joined, countOffsets, type Stretch } from '../common/offset-ranges.js';
 import { count, offsetsText, sentenceList } from '../../basics/counting.js';
 import type { Explanation } from './finding.js';
 

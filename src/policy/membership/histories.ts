@@ -4,10 +4,14 @@
  * choice covers a whole history, so a rejected source contributes nothing after it diverges.
  */
 import { itemAt } from '../../basics/lists.js';
-import type { ChosenSpan, Span, VersionOutline } from '../model/choice.js';
-import { chooseVersions, preferredVersion } from '../model/choice.js';
-import type { Outline } from '../model/outline.js';
-import { filesOf, isRejectedAt, sourceOf } from '../model/outline.js';
+import {
+  chooseVersions,
+  preferredVersion,
+  type ChosenSpan,
+  type Span,
+  type VersionOutline,
+} from '../model/choice.js';
+import { filesOf, isRejectedAt, sourceOf, type Outline } from '../model/outline.js';
 
 export interface HistoryChoice {
   readonly prefer: string | null;

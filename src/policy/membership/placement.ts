@@ -13,15 +13,11 @@ import { itemAt } from '../../basics/lists.js';
 import { partitionPoint } from '../../basics/search.js';
 import { MIN_FRAME_BYTES } from '../../format/frame/frame.js';
 import type { ByteSource } from '../../format/scan/byte-source.js';
-import type { FileOutline } from '../model/outline.js';
-import { endOf } from '../model/outline.js';
+import { endOf, type FileOutline } from '../model/outline.js';
 import type { Run } from '../runs/catalogue.js';
-import type { Boundary, GapEvidence } from '../runs/gap-evidence.js';
-import { examineGap } from '../runs/gap-evidence.js';
-import type { Ending } from '../runs/run-edges.js';
-import { boundaryAfter, endingOf, startOf } from '../runs/run-edges.js';
-import type { Comparison, Witnesses } from './witnesses.js';
-import { MAX_VALUE_BYTES } from './witnesses.js';
+import { examineGap, type Boundary, type GapEvidence } from '../runs/gap-evidence.js';
+import { boundaryAfter, endingOf, startOf, type Ending } from '../runs/run-edges.js';
+import { MAX_VALUE_BYTES, type Comparison, type Witnesses } from './witnesses.js';
 
 export interface FileContext {
   readonly file: Pick<FileOutline, 'baseOffset' | 'format'>;

@@ -1,7 +1,13 @@
 import { larger, smaller } from '../../basics/bigints.js';
 import { LARGEST_HOLE } from '../common/offset-ranges.js';
-import type { NamedFile, Outline } from '../model/outline.js';
-import { endOf, filesOf, ownerOf, sourceOf } from '../model/outline.js';
+import {
+  endOf,
+  filesOf,
+  ownerOf,
+  sourceOf,
+  type NamedFile,
+  type Outline,
+} from '../model/outline.js';
 
 /**
  * The offset up to which a copy proves that records existed. Verified records prove it, and so does

@@ -5,8 +5,7 @@ import { FILLED_FRONT_BYTES, isFilled } from '../../format/healing/filled-record
 import { readBytes } from '../../format/scan/byte-source.js';
 import { endOf } from '../model/outline.js';
 import type { Catalogue, Run } from '../runs/catalogue.js';
-import type { FileBytes } from '../runs/run-cursor.js';
-import { RunCursor, rangesEqual } from '../runs/run-cursor.js';
+import { RunCursor, rangesEqual, type FileBytes } from '../runs/run-cursor.js';
 
 /** `unknown`: no witness has a record at any offset of the run. */
 export type Comparison = 'same' | 'different' | 'unknown';

@@ -1,13 +1,10 @@
 import { compareSegmentIds } from '../../control-plane/copy-key.js';
 import type { ListedSegment, SealedSegment } from '../../control-plane/listed-segment.js';
 import type { Snapshot } from '../../control-plane/snapshot.js';
-import type { SegmentId } from '../../format/layout/names.js';
-import { parseSegmentName } from '../../format/layout/names.js';
-import type { Unlisted } from './doubt.js';
+import { parseSegmentName, type SegmentId } from '../../format/layout/names.js';
+import type { Unlisted, MetadataDoubt } from './doubt.js';
 import { sealOf } from '../seal/seal-decision.js';
-import type { CopyProbe } from './check-seal.js';
-import { checkSeal, sealContextOf } from './check-seal.js';
-import type { MetadataDoubt } from './doubt.js';
+import { checkSeal, sealContextOf, type CopyProbe } from './check-seal.js';
 
 /** The segment directories of the given nodes. */
 export interface ClusterFiles {

@@ -1,9 +1,7 @@
 import { compareBigints } from '../../basics/bigints.js';
 import { itemAt } from '../../basics/lists.js';
-import type { Stretch } from '../common/offset-ranges.js';
-import { joined } from '../common/offset-ranges.js';
-import type { Outline, RunOutline, Source } from './outline.js';
-import { endOf, ownerOf, sourceOf } from './outline.js';
+import { joined, type Stretch } from '../common/offset-ranges.js';
+import { endOf, ownerOf, sourceOf, type Outline, type RunOutline, type Source } from './outline.js';
 
 /** One reading of the records of a span: all its holders have the same. */
 export interface VersionOutline {

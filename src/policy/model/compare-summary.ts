@@ -1,6 +1,12 @@
 import { countsOf } from '../../basics/lists.js';
-import type { CompareVerdict, ComparedSegment } from './compare-verdict.js';
-import { COMPARE_VERDICTS, contentOf, fileLayout, passes } from './compare-verdict.js';
+import {
+  COMPARE_VERDICTS,
+  contentOf,
+  fileLayout,
+  passes,
+  type CompareVerdict,
+  type ComparedSegment,
+} from './compare-verdict.js';
 import type { CopyHolding } from './copy-holding.js';
 
 export type TalliedSegment = Pick<

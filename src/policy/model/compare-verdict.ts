@@ -1,5 +1,10 @@
-import type { CopyHolding, CopyStatus, ComparedFile } from './copy-holding.js';
-import { hasFalseFrames, isMeasured } from './copy-holding.js';
+import {
+  hasFalseFrames,
+  isMeasured,
+  type CopyHolding,
+  type CopyStatus,
+  type ComparedFile,
+} from './copy-holding.js';
 import type { DifferingRun } from './differing-run.js';
 import { minorityOf } from '../common/minority.js';
 import type { SegmentStanding } from '../seal/seal-standing.js';

@@ -1,5 +1,4 @@
-import type { Stretch } from '../common/offset-ranges.js';
-import { joined } from '../common/offset-ranges.js';
+import { joined, type Stretch } from '../common/offset-ranges.js';
 
 /**
  * What reading one copy came to. `torn`, `rot` and `bad_index` are refused by verification; `unreadable`

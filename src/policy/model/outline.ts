@@ -1,10 +1,8 @@
 import { compareBigints } from '../../basics/bigints.js';
 import { itemAt } from '../../basics/lists.js';
 import type { FormatName } from '../../format/frame-format.js';
-import type { TailClass } from '../../format/scan/tail.js';
-import { TAIL_WINDOW_BYTES } from '../../format/scan/tail.js';
-import type { Stretch } from '../common/offset-ranges.js';
-import { allWithout, joined } from '../common/offset-ranges.js';
+import { TAIL_WINDOW_BYTES, type TailClass } from '../../format/scan/tail.js';
+import { allWithout, joined, type Stretch } from '../common/offset-ranges.js';
 
 /** Who holds which offsets of a segment, and in which files: what a reading and an inventory both tell. */
 export interface Outline {

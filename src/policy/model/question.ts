@@ -1,7 +1,6 @@
 import type { ListedSegment } from '../../control-plane/listed-segment.js';
 import type { Remaking } from './made-record.js';
-import type { Seal } from '../seal/seal-decision.js';
-import { sealOf } from '../seal/seal-decision.js';
+import { sealOf, type Seal } from '../seal/seal-decision.js';
 import type { Source } from './outline.js';
 
 /** What the metadata asks of the copies of a segment; without metadata, each keeps its own bounds. */

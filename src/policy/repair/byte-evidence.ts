@@ -4,13 +4,11 @@ import { edgesOf } from '../common/offset-ranges.js';
 import type { Evidence } from '../model/evidence.js';
 import { endOf, holds, ownerOf } from '../model/outline.js';
 import type { Question } from '../model/question.js';
-import type { Catalogue } from '../runs/catalogue.js';
-import { firstTimestampOf, writtenBehind } from '../runs/catalogue.js';
+import { firstTimestampOf, writtenBehind, type Catalogue } from '../runs/catalogue.js';
 import { fillLost, isTakenBack, withoutOutweighed } from './fill-lost.js';
 import { verifyRuns } from '../membership/verify-runs.js';
 import { remakeLost } from './remake.js';
-import type { FileBytes } from '../runs/run-cursor.js';
-import { RunCursor } from '../runs/run-cursor.js';
+import { RunCursor, type FileBytes } from '../runs/run-cursor.js';
 import type { Version } from '../runs/span.js';
 import { findVersions } from '../runs/versions.js';
 

@@ -9,8 +9,7 @@ import { sourceOf } from '../model/outline.js';
 import type { CopyToJudge } from '../model/question.js';
 import type { Seal } from '../seal/seal-decision.js';
 import type { Catalogue } from '../runs/catalogue.js';
-import type { CopyLayout, Taken } from './layout.js';
-import { layOutCopy } from './layout.js';
+import { layOutCopy, type CopyLayout, type Taken } from './layout.js';
 import type { CopyMend, SeenFile } from '../model/repair-plan.js';
 import type { Version } from '../runs/span.js';
 

@@ -7,10 +7,8 @@ import { UNKNOWN_ROOT, fileWord, piecesDirectory } from '../digests/piece-calls.
 import { joined, without } from '../common/offset-ranges.js';
 import type { SegmentDiagnosis } from '../assess/diagnose-segment.js';
 import { keepCommands } from './keeping.js';
-import type { StepInputs } from './step-inputs.js';
-import { byHost, keepingOn, withNodesWritten } from './step-inputs.js';
-import type { Step, StepList } from './step.js';
-import { copiesWhere } from './step.js';
+import { byHost, keepingOn, withNodesWritten, type StepInputs } from './step-inputs.js';
+import { copiesWhere, type Step, type StepList } from './step.js';
 
 /*
  * Steps that bring in what a diagnosis lacks: the metadata, and what other hosts hold.

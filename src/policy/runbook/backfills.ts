@@ -1,6 +1,9 @@
 import { hasAllRecords } from '../assess/copy-state.js';
-import type { CopyDiagnosis, SegmentDiagnosis } from '../assess/diagnose-segment.js';
-import { compareCopyGravity } from '../assess/diagnose-segment.js';
+import {
+  compareCopyGravity,
+  type CopyDiagnosis,
+  type SegmentDiagnosis,
+} from '../assess/diagnose-segment.js';
 
 /** The copies of sealed segments that are not there at all, and that their nodes can fetch from one that has every record. */
 export function fetchableCopies({ control, copies }: SegmentDiagnosis): CopyDiagnosis[] {

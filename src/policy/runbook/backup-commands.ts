@@ -1,7 +1,6 @@
 import { basename, dirname, join, relative } from 'node:path';
 import { KEPT_DIRECTORY, keepCommands } from './keeping.js';
-import type { StepInputs } from './step-inputs.js';
-import { keepingOn, rootOf } from './step-inputs.js';
+import { keepingOn, rootOf, type StepInputs } from './step-inputs.js';
 import type { DueCopy } from './step.js';
 
 /** Backs up the copies on a host. `cp` stops at a bad sector, so `dd` copies the affected files first. */

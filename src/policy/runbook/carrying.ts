@@ -1,14 +1,24 @@
 import { basename, dirname, join } from 'node:path';
 import { groupBy } from '../../basics/lists.js';
 import { losesDamage } from '../findings/segments/damage-cut-off.js';
-import type { SegmentPiece } from '../digests/piece-calls.js';
-import { fileWord, filesToCopy, piecesDirectory, salvagingWords } from '../digests/piece-calls.js';
+import {
+  fileWord,
+  filesToCopy,
+  piecesDirectory,
+  salvagingWords,
+  type SegmentPiece,
+} from '../digests/piece-calls.js';
 import { hasLogFile } from '../assess/copy-state.js';
 import type { SegmentDiagnosis } from '../assess/diagnose-segment.js';
-import type { StepInputs } from './step-inputs.js';
-import { rootOf, sharedOptions, mendingFor } from './step-inputs.js';
-import type { DueCopy, StepList } from './step.js';
-import { copiesThatNeed, copiesWhere, fullyKnown, replicasOf } from './step.js';
+import { rootOf, sharedOptions, mendingFor, type StepInputs } from './step-inputs.js';
+import {
+  copiesThatNeed,
+  copiesWhere,
+  fullyKnown,
+  replicasOf,
+  type DueCopy,
+  type StepList,
+} from './step.js';
 
 /*
  * What goes from host to host. Mostly pieces do: the records that a copy lacks. Where inventories cannot tell what a repair

@@ -2,18 +2,14 @@ import { join } from 'node:path';
 import { isDamage } from '../../format/scan/tail.js';
 import { callWords } from '../common/command-call.js';
 import { count } from '../../basics/counting.js';
-import type { Stretch } from '../common/offset-ranges.js';
-import { joined, overlapping } from '../common/offset-ranges.js';
+import { joined, overlapping, type Stretch } from '../common/offset-ranges.js';
 import { guestRoot } from './carrying.js';
 import { hasLogFile, hasAllRecords } from '../assess/copy-state.js';
-import type { CopyDiagnosis, SegmentDiagnosis } from '../assess/diagnose-segment.js';
-import { wholeIn } from '../assess/diagnose-segment.js';
+import { wholeIn, type CopyDiagnosis, type SegmentDiagnosis } from '../assess/diagnose-segment.js';
 import { recordWords, keepCommands } from './keeping.js';
 import { FILLING, repairCommands, REMAKING } from './repair-commands.js';
-import { APPLY, keepingOn, byHost, mendingFor } from './step-inputs.js';
-import type { StepInputs } from './step-inputs.js';
-import type { Choice, StepList } from './step.js';
-import { replicasOf, copiesWhere } from './step.js';
+import { APPLY, keepingOn, byHost, mendingFor, type StepInputs } from './step-inputs.js';
+import { replicasOf, copiesWhere, type Choice, type StepList } from './step.js';
 
 /**
  * Shows each node's records where they differ, and offers the commands for each node's.

@@ -2,8 +2,7 @@ import { join } from 'node:path';
 import { smaller } from '../../basics/bigints.js';
 import { groupBy } from '../../basics/lists.js';
 import { UNKNOWN_ROOT } from '../digests/piece-calls.js';
-import type { StepInputs } from './step-inputs.js';
-import { rootOf } from './step-inputs.js';
+import { rootOf, type StepInputs } from './step-inputs.js';
 import type { StepList } from './step.js';
 
 /** Adds the steps that move copies into their shards. Paths change, so a new diagnosis must follow. */

@@ -1,8 +1,14 @@
-import type { GivenOption } from '../common/command-call.js';
-import { callWords } from '../common/command-call.js';
+import { callWords, type GivenOption } from '../common/command-call.js';
 import { metadataToCopy, piecesDirectory } from '../digests/piece-calls.js';
-import type { BegunRestore, StepInputs } from './step-inputs.js';
-import { byHost, optionsOn, sharedOptions, rootOf, APPLY } from './step-inputs.js';
+import {
+  byHost,
+  optionsOn,
+  sharedOptions,
+  rootOf,
+  APPLY,
+  type BegunRestore,
+  type StepInputs,
+} from './step-inputs.js';
 import type { DueCopy, StepList } from './step.js';
 
 /** Adds what ends the work that was cut short: the same command again, where the copies are. */

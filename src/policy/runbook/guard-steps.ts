@@ -1,6 +1,5 @@
 import type { Step } from './step.js';
-import type { MetadataDoubt } from '../metadata/doubt.js';
-import { TRUST_FLAG } from '../metadata/doubt.js';
+import { TRUST_FLAG, type MetadataDoubt } from '../metadata/doubt.js';
 
 type Command = readonly string[];
 

@@ -1,20 +1,23 @@
-import type { GivenOption } from '../common/command-call.js';
-import { callWords } from '../common/command-call.js';
+import { callWords, type GivenOption } from '../common/command-call.js';
 import { groupBy } from '../../basics/lists.js';
 import { losesDamage } from '../findings/segments/damage-cut-off.js';
-import type { Stretch } from '../common/offset-ranges.js';
-import { countOffsets, without } from '../common/offset-ranges.js';
+import { countOffsets, without, type Stretch } from '../common/offset-ranges.js';
 import { addCarrying, goesWhole } from './carrying.js';
 import { hasLogFile } from '../assess/copy-state.js';
 import { addDecision } from './deciding.js';
-import type { SegmentDiagnosis } from '../assess/diagnose-segment.js';
-import { wholeIn } from '../assess/diagnose-segment.js';
-import type { HostCommands } from './repair-commands.js';
-import { repairCommands, FILLING, REMAKING } from './repair-commands.js';
-import { APPLY, byHost, optionsOn, withNodesWritten } from './step-inputs.js';
-import type { StepInputs } from './step-inputs.js';
-import type { Choice, DueCopy, StepList } from './step.js';
-import { copiesThatNeed, copiesWhere, fullyKnown, namedSegments, replicasOf } from './step.js';
+import { wholeIn, type SegmentDiagnosis } from '../assess/diagnose-segment.js';
+import { repairCommands, FILLING, REMAKING, type HostCommands } from './repair-commands.js';
+import { APPLY, byHost, optionsOn, withNodesWritten, type StepInputs } from './step-inputs.js';
+import {
+  copiesThatNeed,
+  copiesWhere,
+  fullyKnown,
+  namedSegments,
+  replicasOf,
+  type Choice,
+  type DueCopy,
+  type StepList,
+} from './step.js';
 import { withinSeal } from '../assess/stray-copies.js';
 
 /** Segments whose replicas end alike once a person has chosen between their records, or the lost ones are given up. */

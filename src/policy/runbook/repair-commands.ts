@@ -1,15 +1,20 @@
-import type { GivenOption } from '../common/command-call.js';
-import { callWords, optionsOf } from '../common/command-call.js';
+import { callWords, optionsOf, type GivenOption } from '../common/command-call.js';
 import { groupBy } from '../../basics/lists.js';
 import { mendingCall, shardOptions } from '../digests/piece-calls.js';
 import { ALWAYS_ALLOWED } from '../repair/mend-limit.js';
 import { goesWhole, guestRoot, piecesFor } from './carrying.js';
 import { hasLogFile } from '../assess/copy-state.js';
 import type { CopyDiagnosis, SegmentDiagnosis } from '../assess/diagnose-segment.js';
-import { APPLY, byHost, optionsOn, rootOf, sharedOptions, mendingFor } from './step-inputs.js';
-import type { StepInputs } from './step-inputs.js';
-import type { DueCopy, Step } from './step.js';
-import { namedSegments } from './step.js';
+import {
+  APPLY,
+  byHost,
+  optionsOn,
+  rootOf,
+  sharedOptions,
+  mendingFor,
+  type StepInputs,
+} from './step-inputs.js';
+import { namedSegments, type DueCopy, type Step } from './step.js';
 
 export const REMAKING: readonly GivenOption[] = [{ flag: '--heal-bits' }, { flag: '--splice' }];
 export const FILLING: readonly GivenOption[] = [...REMAKING, { flag: '--fill-lost' }];

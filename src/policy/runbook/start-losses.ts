@@ -1,8 +1,6 @@
 import type { UnreadStretch } from '../model/copy-holding.js';
-import type { Stretch } from '../common/offset-ranges.js';
-import { joined, without } from '../common/offset-ranges.js';
-import type { CopyDiagnosis, SegmentDiagnosis } from '../assess/diagnose-segment.js';
-import { wholeIn } from '../assess/diagnose-segment.js';
+import { joined, without, type Stretch } from '../common/offset-ranges.js';
+import { wholeIn, type CopyDiagnosis, type SegmentDiagnosis } from '../assess/diagnose-segment.js';
 import { withinSeal } from '../assess/stray-copies.js';
 
 /** Whole records that a copy holds, and no longer once the nodes were started. */

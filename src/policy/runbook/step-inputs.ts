@@ -1,13 +1,10 @@
-import type { Unlisted } from '../metadata/doubt.js';
+import type { Unlisted, MetadataDoubt } from '../metadata/doubt.js';
 import { join } from 'node:path';
-import type { GivenOption } from '../common/command-call.js';
-import { optionsOf } from '../common/command-call.js';
+import { optionsOf, type GivenOption } from '../common/command-call.js';
 import { groupBy } from '../../basics/lists.js';
 import type { RangeRule } from '../model/held-range.js';
 import { optionsThere } from '../digests/piece-calls.js';
-import type { Mending } from '../assess/mending.js';
-import { NO_MENDING } from '../assess/mending.js';
-import type { MetadataDoubt } from '../metadata/doubt.js';
+import { NO_MENDING, type Mending } from '../assess/mending.js';
 import type { NodeNeeds } from '../repair/mend-limit.js';
 import type { CopyDiagnosis } from '../assess/diagnose-segment.js';
 import type { KeepingPlace, KeptRecords } from './keeping.js';

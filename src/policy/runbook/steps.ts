@@ -14,10 +14,16 @@ import { addMending, unitedSegments } from './mending-steps.js';
 import type { Need } from '../model/need.js';
 import { guardStep } from './guard-steps.js';
 import { startLosses } from './start-losses.js';
-import { APPLY, byHost, optionsOn } from './step-inputs.js';
-import type { StepInputs } from './step-inputs.js';
-import type { Step, StepKind } from './step.js';
-import { copiesThatNeed, copiesWhere, obstaclesTo, replicasOf, StepList } from './step.js';
+import { APPLY, byHost, optionsOn, type StepInputs } from './step-inputs.js';
+import {
+  copiesThatNeed,
+  copiesWhere,
+  obstaclesTo,
+  replicasOf,
+  StepList,
+  type Step,
+  type StepKind,
+} from './step.js';
 import { addFinishing } from './finishing.js';
 import { backupCommands } from './backup-commands.js';
 import { addMoves, withExactEnds } from './evidence-steps.js';

@@ -1,8 +1,7 @@
 import { sumOf, itemAt } from '../../basics/lists.js';
 import type { Steps } from '../../basics/steps.js';
 import type { Span } from '../model/choice.js';
-import type { RunCursor } from './run-cursor.js';
-import { rangesEqual } from './run-cursor.js';
+import { rangesEqual, type RunCursor } from './run-cursor.js';
 import type { Holder, Version } from './span.js';
 
 /** Cursors that stand before the same bytes. */

@@ -5,8 +5,7 @@ import { HEADER_LIMIT } from '../../format/frame/damaged-record.js';
 import { readU32, readU64, startsWithMagic } from '../../format/frame/frame-header.js';
 import { FRAME_HEADER_BYTES, MIN_FRAME_BYTES, TIMESTAMP_AT } from '../../format/frame/frame.js';
 import { readStoredRecord } from '../../format/frame/stored-record.js';
-import type { ByteSource } from '../../format/scan/byte-source.js';
-import { isAllZero, readBytes } from '../../format/scan/byte-source.js';
+import { isAllZero, readBytes, type ByteSource } from '../../format/scan/byte-source.js';
 
 /** A record boundary: a position in a file, and the offset of the record that starts there. */
 export interface Boundary {

@@ -1,12 +1,10 @@
 import { itemAt } from '../../basics/lists.js';
 import { partitionPoint } from '../../basics/search.js';
-import type { ByteSource } from '../../format/scan/byte-source.js';
-import { readBytes } from '../../format/scan/byte-source.js';
+import { readBytes, type ByteSource } from '../../format/scan/byte-source.js';
 import { FRAME_HEADER_BYTES } from '../../format/frame/frame.js';
 import { readU32 } from '../../format/frame/frame-header.js';
 import type { Run } from './catalogue.js';
-import type { Likeness } from './likeness.js';
-import { areAlike } from './likeness.js';
+import { areAlike, type Likeness } from './likeness.js';
 
 /** Gives the bytes of a catalogue's file, by its number; small reads that go forward cost little. */
 export type FileBytes = (file: number) => KnownSource;

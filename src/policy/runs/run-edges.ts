@@ -1,7 +1,6 @@
 import { readU64, startsWithMagic } from '../../format/frame/frame-header.js';
 import { FRAME_HEADER_BYTES, MIN_FRAME_BYTES, TIMESTAMP_AT } from '../../format/frame/frame.js';
-import type { ByteSource } from '../../format/scan/byte-source.js';
-import { readBytes } from '../../format/scan/byte-source.js';
+import { readBytes, type ByteSource } from '../../format/scan/byte-source.js';
 import { writtenEnd } from '../../format/scan/written-end.js';
 import { endOf } from '../model/outline.js';
 import type { Run } from './catalogue.js';

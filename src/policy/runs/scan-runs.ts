@@ -1,23 +1,21 @@
 import type { Steps } from '../../basics/steps.js';
-import { FORMATS, storedPosition } from '../../format/frame-format.js';
-import type { FrameFormat } from '../../format/frame-format.js';
+import { FORMATS, storedPosition, type FrameFormat } from '../../format/frame-format.js';
 import { FRAME_HEADER_BYTES, MIN_FRAME_BYTES } from '../../format/frame/frame.js';
 import { FilledRecords } from '../../format/healing/filled-records.js';
 import type { FrameKernel } from '../../format/kernel/frame-kernel.js';
-import type { ByteSource } from '../../format/scan/byte-source.js';
-import { readBytes } from '../../format/scan/byte-source.js';
+import { readBytes, type ByteSource } from '../../format/scan/byte-source.js';
 import { framesBehind } from '../../format/scan/frames-behind.js';
-import type { LogFileReading, ReadLogFileOptions } from '../../format/scan/read-log-file.js';
+import {
+  readLogFile,
+  type LogFileReading,
+  type ReadLogFileOptions,
+} from '../../format/scan/read-log-file.js';
 import { findFrames } from '../../format/scan/resync.js';
-import { readLogFile } from '../../format/scan/read-log-file.js';
-import type { UnreadableFrame } from '../../format/scan/walk.js';
-import { reaching } from '../../format/scan/walk.js';
+import { reaching, type UnreadableFrame } from '../../format/scan/walk.js';
 import type { Stretch } from '../common/offset-ranges.js';
-import type { Boundary } from './gap-evidence.js';
-import { examineGap } from './gap-evidence.js';
+import { examineGap, type Boundary } from './gap-evidence.js';
 import { boundaryAfter, startOf } from './run-edges.js';
-import type { Mark, Run } from './catalogue.js';
-import { RunCollector } from './catalogue.js';
+import { RunCollector, type Mark, type Run } from './catalogue.js';
 import { isDamage } from '../../format/scan/tail.js';
 
 /** What a node says of one file, and what is whole in it. */

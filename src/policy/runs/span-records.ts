@@ -1,7 +1,6 @@
 import { FRAME_HEADER_BYTES } from '../../format/frame/frame.js';
 import type { ChosenSpan } from '../model/choice.js';
-import type { FileBytes } from './run-cursor.js';
-import { RunCursor } from './run-cursor.js';
+import { RunCursor, type FileBytes } from './run-cursor.js';
 import type { Version } from './span.js';
 
 /** The time that a record of a span carries; `null` if the span does not know it. */

@@ -1,10 +1,8 @@
 import type { Steps } from '../../basics/steps.js';
-import { sweepRuns } from '../model/choice.js';
-import type { Span } from '../model/choice.js';
+import { sweepRuns, type Span } from '../model/choice.js';
 import type { Run } from './catalogue.js';
 import { compareRuns } from './compare-runs.js';
-import type { FileBytes } from './run-cursor.js';
-import { RunCursor } from './run-cursor.js';
+import { RunCursor, type FileBytes } from './run-cursor.js';
 import type { Version } from './span.js';
 
 /**

@@ -1,5 +1,4 @@
-import type { OpenFinding } from './open-finding.js';
-import { isSameFinding } from './open-finding.js';
+import { isSameFinding, type OpenFinding } from './open-finding.js';
 
 /** What a node's scrubs have done in all. */
 export interface NodeCounters {

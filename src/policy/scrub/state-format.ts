@@ -2,8 +2,7 @@ import { createHash } from 'node:crypto';
 import { FileTable, renewRow, ROW_BYTES } from './file-table.js';
 import type { NodeCounters } from './counters.js';
 import { keyOfPath } from './file-key.js';
-import type { OpenFinding } from './open-finding.js';
-import { isSameFinding, mergeFindings } from './open-finding.js';
+import { isSameFinding, mergeFindings, type OpenFinding } from './open-finding.js';
 import { toJson, tryJson } from './state-json.js';
 
 /*

@@ -1,6 +1,4 @@
-import { renderSettled } from '../../format/layout/markers.js';
-import type { SettledMarker } from '../../format/layout/markers.js';
-import type { CopyFileName } from '../../format/layout/names.js';
+import { renderSettled, type SettledMarker } from '../../format/layout/markers.js';
 import {
   FENCE_MARKER,
   MANIFEST_SUFFIX,
@@ -8,6 +6,7 @@ import {
   SETTLED_MARKER,
   SIDECAR_SUFFIX,
   fileStem,
+  type CopyFileName,
 } from '../../format/layout/names.js';
 import type { FileChange } from '../changes/copy-change.js';
 import type { Seal, SealDecision } from './seal-decision.js';

@@ -1,8 +1,7 @@
 import { FORMATS } from '../../format/frame-format.js';
 import type { SettledClaim } from '../../format/layout/markers.js';
 import { isDamage } from '../../format/scan/tail.js';
-import type { ScannedLogFile, Seal, SealDecision } from './seal-decision.js';
-import { decideSeal } from './seal-decision.js';
+import { decideSeal, type ScannedLogFile, type Seal, type SealDecision } from './seal-decision.js';
 
 /*
  * Where the copies of one sealed segment stand to what the control plane recorded of it: the one judgement that the

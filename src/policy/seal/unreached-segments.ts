@@ -2,14 +2,14 @@ import { renderCopyKey } from '../../control-plane/copy-key.js';
 import type { NodeCopies } from '../../control-plane/inventory.js';
 import type { SealedSegment } from '../../control-plane/listed-segment.js';
 import type { Snapshot } from '../../control-plane/snapshot.js';
-import type { Seal } from './seal-decision.js';
-import { sealOf } from './seal-decision.js';
-import type { CopyAtSeal, UnreachedSegment } from './seal-standing.js';
+import { sealOf, type Seal } from './seal-decision.js';
 import {
   standingOfSegment,
   standingOfSize,
   UNKNOWN_COPY,
   unreachedSegment,
+  type CopyAtSeal,
+  type UnreachedSegment,
 } from './seal-standing.js';
 
 /**

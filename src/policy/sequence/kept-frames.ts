@@ -1,8 +1,7 @@
 import { MAX_U64 } from '../../basics/bigints.js';
 import { itemAt } from '../../basics/lists.js';
 import type { FrameKind, FrameRuns } from './frame-runs.js';
-import type { AscentPart } from './longest-ascent.js';
-import { longestAscent } from './longest-ascent.js';
+import { longestAscent, type AscentPart } from './longest-ascent.js';
 
 /**
  * Which frames of a log are its records: the longest run of them with offsets that ascend, of equals the one

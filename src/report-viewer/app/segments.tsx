@@ -3,13 +3,10 @@ import { useEffect, useMemo, useState } from 'preact/hooks';
 import type { Overview, SegmentDetails } from '../data/model.js';
 import { SegmentPanel } from '../panel/segment-panel.js';
 import { readBlock } from './data-blocks.js';
-import type { FilterChoice } from './filter-bar.js';
-import { FilterBar } from './filter-bar.js';
-import type { Filter } from './filter.js';
-import { selectRows } from './filter.js';
+import { FilterBar, type FilterChoice } from './filter-bar.js';
+import { selectRows, type Filter } from './filter.js';
 import { Matrix } from './matrix.js';
-import type { Place } from './place.js';
-import { placeHash, readPlace } from './place.js';
+import { placeHash, readPlace, type Place } from './place.js';
 import type { SegmentTable } from './segment-table.js';
 
 /** More are not offered in a list. */

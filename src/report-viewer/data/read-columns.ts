@@ -1,6 +1,12 @@
 import { itemAt } from '../../basics/lists.js';
-import type { ColumnBlock, Group } from './columns.js';
-import { CONTROLS, expectedAfter, expectedOf, NOTHING_EXPECTED } from './columns.js';
+import {
+  CONTROLS,
+  expectedAfter,
+  expectedOf,
+  NOTHING_EXPECTED,
+  type ColumnBlock,
+  type Group,
+} from './columns.js';
 import type { CopyCell, CopySize, Integer, SegmentRow } from './model.js';
 
 /** The rows of a block. @param groups those of this block and of all before it. */

@@ -1,5 +1,13 @@
-import type { ColumnBlock, CopyColumns, Expected, Group } from './columns.js';
-import { CONTROLS, expectedAfter, expectedOf, NOTHING_EXPECTED } from './columns.js';
+import {
+  CONTROLS,
+  expectedAfter,
+  expectedOf,
+  NOTHING_EXPECTED,
+  type ColumnBlock,
+  type CopyColumns,
+  type Expected,
+  type Group,
+} from './columns.js';
 import type { CopySize, Integer, SegmentRow } from './model.js';
 
 type Writable<T> = {

@@ -1,5 +1,4 @@
-import type { JSX } from 'preact';
-import { Fragment } from 'preact';
+import { Fragment, type JSX } from 'preact';
 import { useEffect, useRef } from 'preact/hooks';
 import { count, number, offsetsText } from '../../basics/counting.js';
 import { itemAt } from '../../basics/lists.js';

@@ -1,5 +1,4 @@
-import type { JSX } from 'preact';
-import { Fragment } from 'preact';
+import { Fragment, type JSX } from 'preact';
 import { itemAt } from '../../basics/lists.js';
 import type { ShownStep } from '../data/model.js';
 

@@ -1,6 +1,5 @@
 import { DEFAULT_SEGMENT_AGE_MS, NODE_SEGMENT_BYTES } from '../defaults.js';
-import type { SegmentStoreOptions } from '../settings.js';
-import { atLeast } from '../settings.js';
+import { atLeast, type SegmentStoreOptions } from '../settings.js';
 
 export interface LogOptions extends SegmentStoreOptions {
   /** Offset of the first record where the directory has no file yet. Default 0. */

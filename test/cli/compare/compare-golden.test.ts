@@ -3,8 +3,12 @@ import { join } from 'node:path';
 import { expect, test } from 'vitest';
 import { malachi, parseAnswer } from '../../helpers/cli/cli.js';
 import { clusterRoot, metadataPath } from '../../helpers/clusters/cluster.js';
-import type { PlainFile } from '../../helpers/records/independent.js';
-import { md5, readPlainCopy, recordDigest } from '../../helpers/records/independent.js';
+import {
+  md5,
+  readPlainCopy,
+  recordDigest,
+  type PlainFile,
+} from '../../helpers/records/independent.js';
 
 interface Listed {
   seq: number;

@@ -10,8 +10,7 @@ import {
 } from 'node:fs';
 import { join } from 'node:path';
 import { describe, expect, onTestFinished, test } from 'vitest';
-import { diagnose, threeNodes } from '../../helpers/cli/diagnosing.js';
-import type { Diagnosis } from '../../helpers/cli/diagnosing.js';
+import { diagnose, threeNodes, type Diagnosis } from '../../helpers/cli/diagnosing.js';
 import {
   NODES,
   RECORD_BYTES,

@@ -8,8 +8,7 @@ import { fixtures } from '../../helpers/clusters/golden.js';
 import { activeJson, topicJson } from '../../helpers/clusters/snapshots.js';
 import { tempCopy, tempDirectory } from '../../helpers/disk/temp.js';
 import { malachiBeside, start } from '../../helpers/network/beside.js';
-import type { PlayedNode } from '../../helpers/network/played-node.js';
-import { PASSWORD, playNode, USER } from '../../helpers/network/played-node.js';
+import { PASSWORD, playNode, USER, type PlayedNode } from '../../helpers/network/played-node.js';
 
 const events = topicJson('events', [activeJson(0)]);
 

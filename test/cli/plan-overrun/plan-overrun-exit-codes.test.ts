@@ -5,8 +5,13 @@ import { describe, expect, test } from 'vitest';
 import { bareEnvironment, malachi, parseAnswer } from '../../helpers/cli/cli.js';
 import { NOBODY, binForAll } from '../../helpers/cli/other-user.js';
 import { clusterRoot, expectedCluster, metadataPath } from '../../helpers/clusters/cluster.js';
-import type { PlanAnswerJson } from '../../helpers/cli/plan.js';
-import { expectGolden, metadata, nodesOf, plan } from '../../helpers/cli/plan.js';
+import {
+  expectGolden,
+  metadata,
+  nodesOf,
+  plan,
+  type PlanAnswerJson,
+} from '../../helpers/cli/plan.js';
 import { jsonText, NODES, sealedJson, topicJson } from '../../helpers/clusters/snapshots.js';
 import { tempCopy, tempDirectory } from '../../helpers/disk/temp.js';
 

@@ -13,9 +13,8 @@ import {
   recoverAsPlanned,
 } from '../../../src/operations/recover/recover-file.js';
 import { sealAtSteps } from '../../../src/operations/settle/seal-at.js';
-import { frameOf, makeCopy } from '../../helpers/clusters/copies.js';
+import { frameOf, makeCopy, type MadeCopy } from '../../helpers/clusters/copies.js';
 import { tempDirectory } from '../../helpers/disk/temp.js';
-import type { MadeCopy } from '../../helpers/clusters/copies.js';
 import { MEND_SCENARIOS, makeBroken, planNow } from '../../helpers/operations/mending.js';
 import { SCENARIOS } from '../../helpers/operations/settling.js';
 

@@ -3,13 +3,9 @@ import { join } from 'node:path';
 import { describe, expect, test } from 'vitest';
 import type { Disk } from '../../../src/disk/disk.js';
 import { nodeDisk } from '../../../src/disk/node-disk.js';
-import {
-  latestFirst,
-  readManifest,
-} from '../../../src/engine/quarantine/quarantine-manifest.js';
+import { latestFirst, readManifest } from '../../../src/engine/quarantine/quarantine-manifest.js';
 import { restoreEntry } from '../../../src/operations/restore/restore.js';
-import type { MadeCopy } from '../../helpers/clusters/copies.js';
-import { makeCopy } from '../../helpers/clusters/copies.js';
+import { makeCopy, type MadeCopy } from '../../helpers/clusters/copies.js';
 import { forEachCrash } from '../../helpers/disk/crashes.js';
 import { goldenCases } from '../../helpers/clusters/golden.js';
 import {
@@ -20,8 +16,7 @@ import {
   wholeRecords,
 } from '../../helpers/clusters/node-run.js';
 import { withoutProcesses } from '../../helpers/disk/quiet-disk.js';
-import type { CopyInRoot } from '../../helpers/operations/recovering.js';
-import { goldenCopy, recoverCopy } from '../../helpers/operations/recovering.js';
+import { goldenCopy, recoverCopy, type CopyInRoot } from '../../helpers/operations/recovering.js';
 import { reindexCopy } from '../../helpers/operations/reindexing.js';
 import { SCENARIOS, settle } from '../../helpers/operations/settling.js';
 import { sameAgain } from '../../helpers/disk/same-again.js';

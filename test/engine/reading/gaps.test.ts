@@ -3,7 +3,7 @@ import { dirname, join } from 'node:path';
 import { describe, expect, test } from 'vitest';
 import { nodeDisk } from '../../../src/disk/node-disk.js';
 import { packBatches } from '../../../src/format/batch/pack.js';
-import { runToEnd } from '../../../src/format/scan/walk.js';
+import { runToEnd, walkSteps } from '../../../src/format/scan/walk.js';
 import { resolveTargets } from '../../../src/engine/copies/file-targets.js';
 import { dumpSteps } from '../../../src/operations/dump/dump.js';
 import { findExtentSteps } from '../../../src/engine/reading/find-extent.js';
@@ -11,14 +11,19 @@ import { inspect } from '../../../src/operations/inspect/inspect.js';
 import { recoverStream } from '../../../src/operations/recover/recover.js';
 import { readAnswer } from '../../../src/engine/runtime/stream.js';
 import { malachi, parseAnswer } from '../../helpers/cli/cli.js';
-import type { FileSpec } from '../../helpers/clusters/copies.js';
-import { makeCopy, rotAt, SEGMENT, tornAt, frames } from '../../helpers/clusters/copies.js';
+import {
+  makeCopy,
+  rotAt,
+  SEGMENT,
+  tornAt,
+  frames,
+  type FileSpec,
+} from '../../helpers/clusters/copies.js';
 import { framesOf, logName, writeLog } from '../../helpers/clusters/log-files.js';
 import { schemaFaults } from '../../helpers/cli/schema.js';
 import { SidecarBuilder } from '../../../src/format/sidecar/sidecar.js';
 import { createKernel } from '../../../src/format/kernel/create-kernel.js';
 import { memorySource } from '../../../src/format/scan/byte-source.js';
-import { walkSteps } from '../../../src/format/scan/walk.js';
 import { tempDirectory } from '../../helpers/disk/temp.js';
 
 const apart: FileSpec[] = [

@@ -1,12 +1,9 @@
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
 import { nodeDisk } from '../../../src/disk/node-disk.js';
-import type { MendOutcome } from '../../../src/engine/rebuild/mend-together.js';
-import { mendTogether } from '../../../src/engine/rebuild/mend-together.js';
+import { mendTogether, type MendOutcome } from '../../../src/engine/rebuild/mend-together.js';
 import type { CopyMend, MendPiece } from '../../../src/policy/model/repair-plan.js';
-import type { MadeCopy } from '../../helpers/clusters/copies.js';
-import { frames, rotAt } from '../../helpers/clusters/copies.js';
-import type { MendScenario } from '../../helpers/operations/mending.js';
+import { frames, rotAt, type MadeCopy } from '../../helpers/clusters/copies.js';
 import {
   MEND_SCENARIOS,
   donorOf,
@@ -14,6 +11,7 @@ import {
   makeBroken,
   mend,
   planNow,
+  type MendScenario,
 } from '../../helpers/operations/mending.js';
 import { FaultyDisk } from '../../helpers/disk/faulty-disk.js';
 import { withoutProcesses } from '../../helpers/disk/quiet-disk.js';

@@ -2,8 +2,11 @@ import fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
 import { referenceCrc32 } from '../../../src/format/frame/crc32.js';
 import { encodeFrame } from '../../../src/format/frame/frame.js';
-import type { DamagedPlace, HealAnswer } from '../../../src/format/healing/heal-bits.js';
-import { healFrame } from '../../../src/format/healing/heal-bits.js';
+import {
+  healFrame,
+  type DamagedPlace,
+  type HealAnswer,
+} from '../../../src/format/healing/heal-bits.js';
 import { memorySource } from '../../../src/format/scan/byte-source.js';
 import { anyRecord } from '../../helpers/records/arbitraries.js';
 import { forceChecksum, frameWithChecksum } from '../../helpers/records/forced-checksum.js';

@@ -1,10 +1,8 @@
 import fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
 import { referenceCrc32 } from '../../../src/format/frame/crc32.js';
-import type { SegmentRecord } from '../../../src/format/frame/frame.js';
-import { encodeFrame } from '../../../src/format/frame/frame.js';
-import type { SpliceAnswer } from '../../../src/format/healing/splice.js';
-import { spliceFrame } from '../../../src/format/healing/splice.js';
+import { encodeFrame, type SegmentRecord } from '../../../src/format/frame/frame.js';
+import { spliceFrame, type SpliceAnswer } from '../../../src/format/healing/splice.js';
 import { frameWithChecksum } from '../../helpers/records/forced-checksum.js';
 import { randomBytes, randomFrom } from '../../helpers/records/random.js';
 

@@ -1,7 +1,6 @@
 import fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
-import type { ByteSource } from '../../../src/format/scan/byte-source.js';
-import { memorySource } from '../../../src/format/scan/byte-source.js';
+import { memorySource, type ByteSource } from '../../../src/format/scan/byte-source.js';
 import { crc32 } from '../../../src/format/frame/crc32.js';
 import { encodeFrame } from '../../../src/format/frame/frame.js';
 import { createPlainKernel } from '../../../src/format/kernel/plain-kernel.js';

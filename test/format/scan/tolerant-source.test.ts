@@ -1,7 +1,6 @@
 import { expect, test } from 'vitest';
 import { StorageError } from '../../../src/errors.js';
-import type { ByteSource } from '../../../src/format/scan/byte-source.js';
-import { readBytes } from '../../../src/format/scan/byte-source.js';
+import { readBytes, type ByteSource } from '../../../src/format/scan/byte-source.js';
 import { TolerantSource } from '../../../src/format/scan/tolerant-source.js';
 
 /** 10,000 bytes of ones. Reads beyond the first block fail. */

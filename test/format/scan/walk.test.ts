@@ -2,8 +2,12 @@ import { readFileSync } from 'node:fs';
 import fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
 import { memorySource } from '../../../src/format/scan/byte-source.js';
-import { FRAME_HEADER_BYTES, decodePayload, encodeFrame } from '../../../src/format/frame/frame.js';
-import type { SegmentRecord } from '../../../src/format/frame/frame.js';
+import {
+  FRAME_HEADER_BYTES,
+  decodePayload,
+  encodeFrame,
+  type SegmentRecord,
+} from '../../../src/format/frame/frame.js';
 import { createKernel } from '../../../src/format/kernel/create-kernel.js';
 import { classifyTail, readTailShape } from '../../../src/format/scan/tail.js';
 import { runToEnd, walkSteps } from '../../../src/format/scan/walk.js';

@@ -1,10 +1,13 @@
 import fc from 'fast-check';
 import { expect, test } from 'vitest';
-import { memorySource } from '../../../src/format/scan/byte-source.js';
-import type { ByteSource } from '../../../src/format/scan/byte-source.js';
+import { memorySource, type ByteSource } from '../../../src/format/scan/byte-source.js';
 import { seekByIndex } from '../../../src/format/sidecar/index-seek.js';
-import type { FrameIndexEntry } from '../../helpers/clusters/log-files.js';
-import { encodeIndex, frameAt, framesOf } from '../../helpers/clusters/log-files.js';
+import {
+  encodeIndex,
+  frameAt,
+  framesOf,
+  type FrameIndexEntry,
+} from '../../helpers/clusters/log-files.js';
 
 const BASE = 100;
 

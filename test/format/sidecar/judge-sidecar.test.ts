@@ -4,8 +4,11 @@ import { describe, expect, test } from 'vitest';
 import { memorySource } from '../../../src/format/scan/byte-source.js';
 import { createKernel } from '../../../src/format/kernel/create-kernel.js';
 import { runToEnd, walkSteps } from '../../../src/format/scan/walk.js';
-import type { SidecarJudgement } from '../../../src/format/sidecar/judge-sidecar.js';
-import { intervalOf, judgeSidecar } from '../../../src/format/sidecar/judge-sidecar.js';
+import {
+  intervalOf,
+  judgeSidecar,
+  type SidecarJudgement,
+} from '../../../src/format/sidecar/judge-sidecar.js';
 import { SidecarBuilder } from '../../../src/format/sidecar/sidecar.js';
 import { frames } from '../../helpers/clusters/copies.js';
 import { goldenCases } from '../../helpers/clusters/golden.js';

@@ -1,10 +1,8 @@
-import type { SpawnSyncReturns } from 'node:child_process';
-import { spawnSync } from 'node:child_process';
+import { spawnSync, type SpawnSyncReturns } from 'node:child_process';
 import { fileURLToPath } from 'node:url';
 import { parse } from 'lossless-json';
-import type { Ran } from './standby.js';
+import { Standby, type Ran } from './standby.js';
 import { requireOwnServer } from './own-server.js';
-import { Standby } from './standby.js';
 
 export const bin = fileURLToPath(new URL('../../../bin/malachi.js', import.meta.url));
 

@@ -1,6 +1,10 @@
 import { gunzipSync } from 'node:zlib';
 import type { ColumnBlock, Group } from '../../../src/report-viewer/data/columns.js';
-import type { Overview, SegmentDetails, SegmentRow } from '../../../src/report-viewer/data/model.js';
+import type {
+  Overview,
+  SegmentDetails,
+  SegmentRow,
+} from '../../../src/report-viewer/data/model.js';
 import { readColumns } from '../../../src/report-viewer/data/read-columns.js';
 
 export interface ReadReport {

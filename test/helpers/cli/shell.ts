@@ -1,5 +1,4 @@
-import type { SpawnSyncReturns } from 'node:child_process';
-import { spawnSync } from 'node:child_process';
+import { spawnSync, type SpawnSyncReturns } from 'node:child_process';
 import { bareEnvironment, bin, malachi } from './cli.js';
 import type { Ran } from './standby.js';
 

@@ -6,8 +6,7 @@ import { MIN_FRAME_BYTES, encodeFrame } from '../../../src/format/frame/frame.js
 import { fileStem } from '../../../src/format/layout/names.js';
 import { tempDirectory } from '../disk/temp.js';
 import { malachi } from './cli.js';
-import type { Diagnosis } from './diagnosing.js';
-import { threeNodes } from './diagnosing.js';
+import { threeNodes, type Diagnosis } from './diagnosing.js';
 
 export const NODES = ['n1', 'n2', 'n3'];
 export const RECORD_BYTES = 60;

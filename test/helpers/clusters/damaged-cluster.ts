@@ -3,8 +3,7 @@ import { dirname, join } from 'node:path';
 import { crc32 } from 'node:zlib';
 import { encodeFrame } from '../../../src/format/frame/frame.js';
 import { fileStem } from '../../../src/format/layout/names.js';
-import type { Random } from '../records/random.js';
-import { randomBytes } from '../records/random.js';
+import { randomBytes, type Random } from '../records/random.js';
 
 /*
  * Clusters made at random: every node had the same records once, in files of its own boundaries, and then each

@@ -1,7 +1,6 @@
 import { mkdirSync, readFileSync, readdirSync, statSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { encodeFrame } from '../../../src/format/frame/frame.js';
-import type { SegmentRecord } from '../../../src/format/frame/frame.js';
+import { encodeFrame, type SegmentRecord } from '../../../src/format/frame/frame.js';
 
 export const TIMESTAMP = 1_700_000_000_000n;
 

@@ -9,9 +9,8 @@ import {
   writeFileSync,
 } from 'node:fs';
 import { join } from 'node:path';
-import type { AilingCluster, AilingSegment } from './ailing-cluster.js';
+import { writeMetadata, type AilingCluster, type AilingSegment } from './ailing-cluster.js';
 import { frameOf, frames, tornAt } from './copies.js';
-import { writeMetadata } from './ailing-cluster.js';
 import { encodeIndex, framesOf, logName, writeLog } from './log-files.js';
 
 export const [START, ROLL, END] = [100, 106, 112];

@@ -1,10 +1,11 @@
 import type { Disk } from '../../../src/disk/disk.js';
 import { nodeDisk } from '../../../src/disk/node-disk.js';
 import { runToEnd } from '../../../src/format/scan/walk.js';
-import type { InventoriedCopy } from '../../../src/engine/inventory/inventory-copies.js';
-import { inventoryCopiesSteps } from '../../../src/engine/inventory/inventory-copies.js';
-import type { RangeRule } from '../../../src/policy/model/held-range.js';
-import { DEFAULT_RANGE_RULE } from '../../../src/policy/model/held-range.js';
+import {
+  inventoryCopiesSteps,
+  type InventoriedCopy,
+} from '../../../src/engine/inventory/inventory-copies.js';
+import { DEFAULT_RANGE_RULE, type RangeRule } from '../../../src/policy/model/held-range.js';
 
 /** One copy as an inventory of records has it, read alone. */
 export function recordAlone(

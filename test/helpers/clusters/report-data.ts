@@ -6,8 +6,7 @@ import type {
   SegmentRow,
   State,
 } from '../../../src/report-viewer/data/model.js';
-import type { DataBlock } from '../../../src/output/html/data-blocks.js';
-import { DataBlocks } from '../../../src/output/html/data-blocks.js';
+import { DataBlocks, type DataBlock } from '../../../src/output/html/data-blocks.js';
 import { randomFrom } from '../records/random.js';
 
 const SEGMENT_STATES: readonly State[] = [

@@ -1,8 +1,7 @@
 import type { Disk } from '../../../src/disk/disk.js';
 import { StorageError } from '../../../src/errors.js';
 import type { PowerLoss, Tree } from './durable-image.js';
-import type { CrashMoment, DiskCall } from './faulty-disk.js';
-import { CrashError, FaultyDisk } from './faulty-disk.js';
+import { CrashError, FaultyDisk, type CrashMoment, type DiskCall } from './faulty-disk.js';
 import { SeenBefore } from './seen-before.js';
 
 /** What is left of changes that no fsync followed. */

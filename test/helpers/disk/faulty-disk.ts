@@ -9,8 +9,7 @@ import type {
 } from '../../../src/disk/disk.js';
 import { nodeDisk } from '../../../src/disk/node-disk.js';
 import { StorageError } from '../../../src/errors.js';
-import type { PowerLoss, Tree } from './durable-image.js';
-import { changed, DurableImage, synced } from './durable-image.js';
+import { changed, DurableImage, synced, type PowerLoss, type Tree } from './durable-image.js';
 
 /** One operation asked of the disk. */
 export interface DiskCall {

@@ -1,10 +1,12 @@
 import { mkdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { writeMetadata } from '../clusters/ailing-cluster.js';
-import type { AilingCluster, AilingSegment } from '../clusters/ailing-cluster.js';
+import {
+  writeMetadata,
+  type AilingCluster,
+  type AilingSegment,
+} from '../clusters/ailing-cluster.js';
 import { logName } from '../clusters/log-files.js';
-import { randomFrom } from '../records/random.js';
-import type { Random } from '../records/random.js';
+import { randomFrom, type Random } from '../records/random.js';
 import { LONG_AGO, NOW, concat, logPaths, overwrite, records } from './frames.js';
 
 /** `near` and `far` are misdirected writes. CLUSTER_FAULTS selects a subset. */

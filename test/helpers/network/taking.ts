@@ -1,8 +1,7 @@
 import type { Credentials } from '../../../src/operations/metadata/access.js';
 import type { MetadataRequest } from '../../../src/operations/metadata/take-metadata.js';
 import { nodeNetwork } from '../../../src/network/node-network.js';
-import type { PlayedNode } from './played-node.js';
-import { PASSWORD, USER } from './played-node.js';
+import { PASSWORD, USER, type PlayedNode } from './played-node.js';
 
 export const login: Credentials = { kind: 'login', user: USER, password: PASSWORD };
 

@@ -1,14 +1,12 @@
 import { join } from 'node:path';
 import { nodeDisk } from '../../../src/disk/node-disk.js';
-import { diagnose } from '../../../src/operations/diagnose/diagnose.js';
+import { diagnose, type Diagnosis } from '../../../src/operations/diagnose/diagnose.js';
 import type { DiagnoseRequest } from '../../../src/operations/diagnose/survey.js';
 import { inProcessRunner } from '../../../src/engine/runtime/jobs.js';
-import { DEFAULT_RANGE_RULE } from '../../../src/policy/model/held-range.js';
-import type { RangeRule } from '../../../src/policy/model/held-range.js';
+import { DEFAULT_RANGE_RULE, type RangeRule } from '../../../src/policy/model/held-range.js';
 import type { AilingCluster, AilingSegment } from '../clusters/ailing-cluster.js';
 import { writeRecords } from '../clusters/inventories.js';
 import { expect } from 'vitest';
-import type { Diagnosis } from '../../../src/operations/diagnose/diagnose.js';
 import type { StepKind } from '../../../src/policy/runbook/step.js';
 import { losesDamage } from '../../../src/policy/findings/segments/damage-cut-off.js';
 import { joined } from '../../../src/policy/common/offset-ranges.js';
@@ -16,8 +14,7 @@ import type {
   CopyDiagnosis,
   SegmentDiagnosis,
 } from '../../../src/policy/assess/diagnose-segment.js';
-import { MISHAPS, MISHAP_SEGMENT, soundCluster } from '../clusters/mishaps.js';
-import type { MishapName } from '../clusters/mishaps.js';
+import { MISHAPS, MISHAP_SEGMENT, soundCluster, type MishapName } from '../clusters/mishaps.js';
 import { withoutProcesses } from '../disk/quiet-disk.js';
 import { tempDirectory } from '../disk/temp.js';
 

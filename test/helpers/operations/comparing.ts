@@ -1,7 +1,6 @@
 import type { Snapshot } from '../../../src/control-plane/snapshot.js';
 import type { Disk } from '../../../src/disk/disk.js';
-import type { Comparison } from '../../../src/operations/compare/compare.js';
-import { compareStream } from '../../../src/operations/compare/compare.js';
+import { compareStream, type Comparison } from '../../../src/operations/compare/compare.js';
 import type { ListOptions } from '../../../src/operations/compare/compared-nodes.js';
 import type { NodeRoot } from '../../../src/engine/cluster/nodes.js';
 import type { JobRunner } from '../../../src/engine/runtime/jobs.js';

@@ -3,8 +3,7 @@ import { expect } from 'vitest';
 import { malachi, parseAnswer } from '../cli/cli.js';
 import { schemaFaults } from '../cli/schema.js';
 import { frames } from '../clusters/copies.js';
-import type { LogSpec } from '../clusters/repair-files.js';
-import { SEGMENT, writeActive, writeCopy } from '../clusters/repair-files.js';
+import { SEGMENT, writeActive, writeCopy, type LogSpec } from '../clusters/repair-files.js';
 import { tempDirectory } from '../disk/temp.js';
 
 /*

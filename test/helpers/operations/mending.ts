@@ -4,8 +4,7 @@ import type { Disk } from '../../../src/disk/disk.js';
 import { nodeDisk } from '../../../src/disk/node-disk.js';
 import { fileStem } from '../../../src/format/layout/names.js';
 import { runToEnd } from '../../../src/format/scan/walk.js';
-import type { BegunWork } from '../../../src/engine/commit/begun-work.js';
-import { endBegunRepair } from '../../../src/engine/commit/begun-work.js';
+import { endBegunRepair, type BegunWork } from '../../../src/engine/commit/begun-work.js';
 import { applyMend } from '../../../src/engine/rebuild/apply.js';
 import { prepareMendSteps } from '../../../src/engine/rebuild/prepare.js';
 import type {
@@ -14,8 +13,16 @@ import type {
   MendPiece,
   SeenFile,
 } from '../../../src/policy/model/repair-plan.js';
-import type { CopySpec, MadeCopy } from '../clusters/copies.js';
-import { SEGMENT, frameOf, frames, makeCopy, rotAt, tornAt } from '../clusters/copies.js';
+import {
+  SEGMENT,
+  frameOf,
+  frames,
+  makeCopy,
+  rotAt,
+  tornAt,
+  type CopySpec,
+  type MadeCopy,
+} from '../clusters/copies.js';
 import { withoutProcesses } from '../disk/quiet-disk.js';
 
 /** How a copy is, and how its files are to be afterwards. */

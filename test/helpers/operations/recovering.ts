@@ -4,17 +4,12 @@ import type { Disk } from '../../../src/disk/disk.js';
 import { nodeDisk } from '../../../src/disk/node-disk.js';
 import { runToEnd } from '../../../src/format/scan/walk.js';
 import { resolveTargets } from '../../../src/engine/copies/file-targets.js';
-import {
-  latestFirst,
-  readManifest,
-} from '../../../src/engine/quarantine/quarantine-manifest.js';
-import type {
-  RecoveredFileReport,
-  RecoverOptions,
-} from '../../../src/operations/recover/recover-file.js';
+import { latestFirst, readManifest } from '../../../src/engine/quarantine/quarantine-manifest.js';
 import {
   lookAtLastFileSteps,
   recoverAsPlanned,
+  type RecoveredFileReport,
+  type RecoverOptions,
 } from '../../../src/operations/recover/recover-file.js';
 import { restoreEntry } from '../../../src/operations/restore/restore.js';
 import type { GoldenCase } from '../clusters/golden.js';

@@ -3,8 +3,10 @@ import { runToEnd } from '../../../src/format/scan/walk.js';
 import { clearLeftOvers } from '../../../src/engine/commit/left-overs.js';
 import { placeOf } from '../../../src/engine/copies/copy-targets.js';
 import { resolveTargets } from '../../../src/engine/copies/file-targets.js';
-import type { ReindexedFile } from '../../../src/operations/reindex/reindex-file.js';
-import { reindexFilesSteps } from '../../../src/operations/reindex/reindex-file.js';
+import {
+  reindexFilesSteps,
+  type ReindexedFile,
+} from '../../../src/operations/reindex/reindex-file.js';
 import { withoutProcesses } from '../disk/quiet-disk.js';
 import type { CopyInRoot } from './recovering.js';
 

@@ -4,8 +4,7 @@ import type { Disk } from '../../../src/disk/disk.js';
 import { nodeDisk } from '../../../src/disk/node-disk.js';
 import type { Clock } from '../../../src/operations/scrub/clock.js';
 import type { ScrubAnswer } from '../../../src/operations/scrub/scrub-answer.js';
-import type { ScrubRequest } from '../../../src/operations/scrub/scrub.js';
-import { ScrubRun } from '../../../src/operations/scrub/scrub.js';
+import { ScrubRun, type ScrubRequest } from '../../../src/operations/scrub/scrub.js';
 import { tempDirectory } from '../disk/temp.js';
 import { framesOf, logName, writeLog } from '../clusters/log-files.js';
 

@@ -8,15 +8,11 @@ import { memorySource } from '../../../src/format/scan/byte-source.js';
 import { parseLogName } from '../../../src/format/layout/names.js';
 import { verifySidecar } from '../../../src/format/sidecar/sidecar.js';
 import { runToEnd, walkSteps } from '../../../src/format/scan/walk.js';
-import {
-  latestFirst,
-  readManifest,
-} from '../../../src/engine/quarantine/quarantine-manifest.js';
+import { latestFirst, readManifest } from '../../../src/engine/quarantine/quarantine-manifest.js';
 import { restoreEntry } from '../../../src/operations/restore/restore.js';
 import { sealAtSteps } from '../../../src/operations/settle/seal-at.js';
 import type { SealResult } from '../../../src/operations/settle/seal-result.js';
-import type { CopySpec, MadeCopy } from '../clusters/copies.js';
-import { frames, rotAt, tornAt } from '../clusters/copies.js';
+import { frames, rotAt, tornAt, type CopySpec, type MadeCopy } from '../clusters/copies.js';
 import { withoutProcesses } from '../disk/quiet-disk.js';
 
 const zeros = Buffer.alloc(100);

@@ -1,6 +1,5 @@
 import fc from 'fast-check';
-import { encodeFrame } from '../../../src/format/frame/frame.js';
-import type { SegmentRecord } from '../../../src/format/frame/frame.js';
+import { encodeFrame, type SegmentRecord } from '../../../src/format/frame/frame.js';
 
 const MAX_U64 = 0xffff_ffff_ffff_ffffn;
 const bytes = fc.oneof(

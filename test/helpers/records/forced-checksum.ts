@@ -1,6 +1,5 @@
 import { referenceCrc32 } from '../../../src/format/frame/crc32.js';
-import type { SegmentRecord } from '../../../src/format/frame/frame.js';
-import { encodeFrame } from '../../../src/format/frame/frame.js';
+import { encodeFrame, type SegmentRecord } from '../../../src/format/frame/frame.js';
 
 const POLYNOMIAL = 0xedb88320;
 

@@ -2,8 +2,7 @@ import { existsSync, readFileSync, readdirSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect } from 'vitest';
 import { crc32 } from 'node:zlib';
-import type { PlainRecord } from './plain-records.js';
-import { plainRecords } from './plain-records.js';
+import { plainRecords, type PlainRecord } from './plain-records.js';
 
 /*
  * Whether what stands beside the log files of a copy says what these hold, told from the description of the format alone:

@@ -4,8 +4,11 @@ import { nodeDisk } from '../../../src/disk/node-disk.js';
 import type { Comparison } from '../../../src/operations/compare/compare.js';
 import { compare } from '../../helpers/operations/comparing.js';
 import { inProcessRunner } from '../../../src/engine/runtime/jobs.js';
-import type { DamagedCluster } from '../../helpers/clusters/damaged-cluster.js';
-import { makeDamagedCluster, SEGMENT } from '../../helpers/clusters/damaged-cluster.js';
+import {
+  makeDamagedCluster,
+  SEGMENT,
+  type DamagedCluster,
+} from '../../helpers/clusters/damaged-cluster.js';
 import { writeRecords } from '../../helpers/clusters/inventories.js';
 import { randomFrom } from '../../helpers/records/random.js';
 import { activeJson, sealedJson, snapshotOf, topicJson } from '../../helpers/clusters/snapshots.js';

@@ -3,28 +3,26 @@ import { join } from 'node:path';
 import { expect, test } from 'vitest';
 import { itemAt } from '../../../src/basics/lists.js';
 import { nodeDisk } from '../../../src/disk/node-disk.js';
-import { diagnose } from '../../../src/operations/diagnose/diagnose.js';
+import { diagnose, type Diagnosis } from '../../../src/operations/diagnose/diagnose.js';
 import { inProcessRunner } from '../../../src/engine/runtime/jobs.js';
 import { DEFAULT_RANGE_RULE } from '../../../src/policy/model/held-range.js';
-import type { Diagnosis } from '../../../src/operations/diagnose/diagnose.js';
 import { remarksOf } from '../../../src/output/diagnosis/remarks.js';
-import { kindsOf } from '../../helpers/operations/both-ways.js';
+import { kindsOf, expectSameBothWays, isKnown } from '../../helpers/operations/both-ways.js';
 import {
   makeAilingCluster,
   splitHistories,
   takeCopiesAway,
   writeMetadata,
+  type AilingCluster,
+  type AilingSegment,
 } from '../../helpers/clusters/ailing-cluster.js';
-import type { AilingCluster, AilingSegment } from '../../helpers/clusters/ailing-cluster.js';
 import { writeBatches } from '../../helpers/clusters/batch-copy.js';
 import { frames } from '../../helpers/clusters/copies.js';
 import { writeRecords } from '../../helpers/clusters/inventories.js';
 import { writeLog } from '../../helpers/clusters/log-files.js';
 import { withoutProcesses } from '../../helpers/disk/quiet-disk.js';
 import { tempDirectory } from '../../helpers/disk/temp.js';
-import { expectSameBothWays, isKnown } from '../../helpers/operations/both-ways.js';
-import { randomFrom } from '../../helpers/records/random.js';
-import type { Random } from '../../helpers/records/random.js';
+import { randomFrom, type Random } from '../../helpers/records/random.js';
 
 const CLUSTERS = Number(process.env['DIAGNOSE_CLUSTERS'] ?? 60);
 const FIRST = Number(process.env['DIAGNOSE_FIRST'] ?? 1);

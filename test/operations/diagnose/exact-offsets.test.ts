@@ -3,8 +3,11 @@ import { join } from 'node:path';
 import { expect, test } from 'vitest';
 import { runHere } from '../../helpers/cli/following.js';
 import { Operator, needsIn } from '../../helpers/cli/operator.js';
-import { writeMetadata } from '../../helpers/clusters/ailing-cluster.js';
-import type { AilingCluster, AilingSegment } from '../../helpers/clusters/ailing-cluster.js';
+import {
+  writeMetadata,
+  type AilingCluster,
+  type AilingSegment,
+} from '../../helpers/clusters/ailing-cluster.js';
 import { MISHAPS, MISHAP_SEGMENT, soundCluster } from '../../helpers/clusters/mishaps.js';
 import { tempDirectory } from '../../helpers/disk/temp.js';
 

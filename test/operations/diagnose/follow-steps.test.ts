@@ -1,15 +1,14 @@
 import { rmSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, test, onTestFinished } from 'vitest';
-import { Operator, needsIn } from '../../helpers/cli/operator.js';
-import type { Place } from '../../helpers/cli/operator.js';
+import { Operator, needsIn, type Place } from '../../helpers/cli/operator.js';
 import {
   heldRecords,
   makeAilingCluster,
   takeCopiesAway,
   splitHistories,
+  type AilingCluster,
 } from '../../helpers/clusters/ailing-cluster.js';
-import type { AilingCluster } from '../../helpers/clusters/ailing-cluster.js';
 import { parseLossless, runHere } from '../../helpers/cli/following.js';
 import { readTree } from '../../helpers/disk/tree.js';
 import { runActive, runNodes } from '../../helpers/clusters/node-model.js';

@@ -4,17 +4,25 @@ import { lossSentences, remarksOf } from '../../../src/output/diagnosis/remarks.
 import { runHere } from '../../helpers/cli/following.js';
 import { frames, rotAt } from '../../helpers/clusters/copies.js';
 import { snapshotTree, writeLog, framesOf } from '../../helpers/clusters/log-files.js';
-import { kindsOf, clusterAfter, diagnoseBothWays } from '../../helpers/operations/both-ways.js';
+import {
+  kindsOf,
+  clusterAfter,
+  diagnoseBothWays,
+  expectSameBothWays,
+  type Story,
+} from '../../helpers/operations/both-ways.js';
 import { join } from 'node:path';
 import { expect, onTestFinished, test } from 'vitest';
 import { itemAt } from '../../../src/basics/lists.js';
-import { Operator } from '../../helpers/cli/operator.js';
+import { Operator, type Place } from '../../helpers/cli/operator.js';
 import { heldRecords, writeMetadata } from '../../helpers/clusters/ailing-cluster.js';
-import type { Place } from '../../helpers/cli/operator.js';
-import { END, ROLL, MISHAPS, MISHAP_SEGMENT } from '../../helpers/clusters/mishaps.js';
-import type { MishapName } from '../../helpers/clusters/mishaps.js';
-import { expectSameBothWays } from '../../helpers/operations/both-ways.js';
-import type { Story } from '../../helpers/operations/both-ways.js';
+import {
+  END,
+  ROLL,
+  MISHAPS,
+  MISHAP_SEGMENT,
+  type MishapName,
+} from '../../helpers/clusters/mishaps.js';
 import { isQuarantined } from '../../helpers/ledger/ledger.js';
 import { randomFrom } from '../../helpers/records/random.js';
 

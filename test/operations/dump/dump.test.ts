@@ -12,8 +12,7 @@ import type { Disk } from '../../../src/disk/disk.js';
 import { nodeDisk } from '../../../src/disk/node-disk.js';
 import { readBytes } from '../../../src/format/scan/byte-source.js';
 import type { DumpOptions } from '../../../src/operations/dump/dump-file.js';
-import type { DumpEnd } from '../../../src/operations/dump/dump.js';
-import { dumpSteps } from '../../../src/operations/dump/dump.js';
+import { dumpSteps, type DumpEnd } from '../../../src/operations/dump/dump.js';
 import { resolveCopy } from '../../../src/engine/copies/resolve-copy.js';
 import { goldenCases } from '../../helpers/clusters/golden.js';
 import {

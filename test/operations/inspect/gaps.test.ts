@@ -7,8 +7,7 @@ import { fileStem } from '../../../src/format/layout/names.js';
 import { inspect } from '../../../src/operations/inspect/inspect.js';
 import { renderInspection } from '../../helpers/operations/inspecting.js';
 import { malachi, parseAnswer } from '../../helpers/cli/cli.js';
-import type { FileSpec } from '../../helpers/clusters/copies.js';
-import { makeCopy, rotAt, SEGMENT, tornAt } from '../../helpers/clusters/copies.js';
+import { makeCopy, rotAt, SEGMENT, tornAt, type FileSpec } from '../../helpers/clusters/copies.js';
 import { schemaFaults } from '../../helpers/cli/schema.js';
 import { tempDirectory } from '../../helpers/disk/temp.js';
 

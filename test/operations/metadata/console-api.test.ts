@@ -2,8 +2,7 @@ import { expect, test } from 'vitest';
 import { parse } from 'lossless-json';
 import { takeMetadata } from '../../../src/operations/metadata/take-metadata.js';
 import { activeJson, sealedJson, topicJson } from '../../helpers/clusters/snapshots.js';
-import type { PlayedNode } from '../../helpers/network/played-node.js';
-import { playNode } from '../../helpers/network/played-node.js';
+import { playNode, type PlayedNode } from '../../helpers/network/played-node.js';
 import { requestOf } from '../../helpers/network/taking.js';
 
 /** Sealed segments of three records each, and the one behind them that is written to. */

@@ -2,11 +2,12 @@ import { describe, expect, test } from 'vitest';
 import { StorageError } from '../../../src/errors.js';
 import { readSnapshot } from '../../../src/control-plane/snapshot.js';
 import { metadataPieces } from '../../../src/control-plane/node-api/topic-text.js';
-import type { TakenMetadata } from '../../../src/operations/metadata/take-metadata.js';
-import { takeMetadata } from '../../../src/operations/metadata/take-metadata.js';
+import {
+  takeMetadata,
+  type TakenMetadata,
+} from '../../../src/operations/metadata/take-metadata.js';
 import { activeJson, sealedJson, topicJson } from '../../helpers/clusters/snapshots.js';
-import type { PlayedNode, Release } from '../../helpers/network/played-node.js';
-import { playNode } from '../../helpers/network/played-node.js';
+import { playNode, type PlayedNode, type Release } from '../../helpers/network/played-node.js';
 import { requestOf } from '../../helpers/network/taking.js';
 
 const bills = topicJson('bills', [sealedJson(0), activeJson(1, { start_offset: 3 })]);

@@ -14,8 +14,7 @@ import { frames } from '../../helpers/clusters/copies.js';
 import { forEachCrash } from '../../helpers/disk/crashes.js';
 import { tempDirectory } from '../../helpers/disk/temp.js';
 import { readTree } from '../../helpers/disk/tree.js';
-import type { CopyInRoot } from '../../helpers/operations/recovering.js';
-import { recoverCopy, restoreAll } from '../../helpers/operations/recovering.js';
+import { recoverCopy, restoreAll, type CopyInRoot } from '../../helpers/operations/recovering.js';
 
 const WRITTEN_BYTES = 150_000;
 const records = frames(0, 5);

@@ -5,8 +5,12 @@ import { nodeDisk } from '../../../src/disk/node-disk.js';
 import { forEachCrash, storageCode } from '../../helpers/disk/crashes.js';
 import { FaultyDisk } from '../../helpers/disk/faulty-disk.js';
 import { goldenCases } from '../../helpers/clusters/golden.js';
-import type { CopyInRoot } from '../../helpers/operations/recovering.js';
-import { goldenCopy, recoverCopy, restoreAll } from '../../helpers/operations/recovering.js';
+import {
+  goldenCopy,
+  recoverCopy,
+  restoreAll,
+  type CopyInRoot,
+} from '../../helpers/operations/recovering.js';
 import { plainRecords } from '../../helpers/records/plain-records.js';
 import { expectNoNewLies, givenCopy, manifestOf } from '../../helpers/records/sidecar-lies.js';
 import { readTree } from '../../helpers/disk/tree.js';

@@ -4,8 +4,11 @@ import { basename, join } from 'node:path';
 import { describe, expect, test } from 'vitest';
 import { nodeDisk } from '../../../src/disk/node-disk.js';
 import { isAllZero } from '../../../src/format/scan/byte-source.js';
-import type { ExpectedRecovery, GoldenCase } from '../../helpers/clusters/golden.js';
-import { goldenCases } from '../../helpers/clusters/golden.js';
+import {
+  goldenCases,
+  type ExpectedRecovery,
+  type GoldenCase,
+} from '../../helpers/clusters/golden.js';
 import { goldenCopy, recoverCopy, restoreAll } from '../../helpers/operations/recovering.js';
 import { readTree } from '../../helpers/disk/tree.js';
 import { tempDirectory } from '../../helpers/disk/temp.js';

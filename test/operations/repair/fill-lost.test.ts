@@ -4,8 +4,7 @@ import { describe, expect, test } from 'vitest';
 import { malachi } from '../../helpers/cli/cli.js';
 import { frames } from '../../helpers/clusters/copies.js';
 import { logName } from '../../helpers/clusters/log-files.js';
-import type { LogSpec } from '../../helpers/clusters/repair-files.js';
-import { rotIn, writeSealed } from '../../helpers/clusters/repair-files.js';
+import { rotIn, writeSealed, type LogSpec } from '../../helpers/clusters/repair-files.js';
 import { activeCluster } from '../../helpers/operations/levelling.js';
 
 const lacking = (...offsets: number[]): LogSpec[] => [

@@ -2,8 +2,13 @@ import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { describe, expect, it } from 'vitest';
 import { frames } from '../../helpers/clusters/copies.js';
-import type { LogSpec } from '../../helpers/clusters/repair-files.js';
-import { SEGMENT, otherIn, rotIn, writeCopy } from '../../helpers/clusters/repair-files.js';
+import {
+  SEGMENT,
+  otherIn,
+  rotIn,
+  writeCopy,
+  type LogSpec,
+} from '../../helpers/clusters/repair-files.js';
 import { FaultyDisk } from '../../helpers/disk/faulty-disk.js';
 import { tempDirectory } from '../../helpers/disk/temp.js';
 import { carryOut, judgeCluster, storedBytes } from '../../helpers/operations/repairing.js';

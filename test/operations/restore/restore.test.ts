@@ -16,8 +16,7 @@ import { readManifest } from '../../../src/engine/quarantine/quarantine-manifest
 import { restoreEntry } from '../../../src/operations/restore/restore.js';
 import { restoreEntries } from '../../../src/operations/restore/restore-entries.js';
 import { sealAtSteps } from '../../../src/operations/settle/seal-at.js';
-import type { MadeCopy } from '../../helpers/clusters/copies.js';
-import { frames, makeCopy, rotAt, tornAt } from '../../helpers/clusters/copies.js';
+import { frames, makeCopy, rotAt, tornAt, type MadeCopy } from '../../helpers/clusters/copies.js';
 import { runNode } from '../../helpers/clusters/node-run.js';
 import { recoverCopy } from '../../helpers/operations/recovering.js';
 import { settle } from '../../helpers/operations/settling.js';

@@ -14,8 +14,14 @@ import { runToEnd } from '../../../src/format/scan/walk.js';
 import { inspect } from '../../../src/operations/inspect/inspect.js';
 import { sealAtSteps } from '../../../src/operations/settle/seal-at.js';
 import { Log } from '../../../src/store/log/log.js';
-import type { CopySpec, MadeCopy } from '../../helpers/clusters/copies.js';
-import { frames, makeCopy, rotAt, tornAt } from '../../helpers/clusters/copies.js';
+import {
+  frames,
+  makeCopy,
+  rotAt,
+  tornAt,
+  type CopySpec,
+  type MadeCopy,
+} from '../../helpers/clusters/copies.js';
 import { SCENARIOS, settle } from '../../helpers/operations/settling.js';
 import { readTree } from '../../helpers/disk/tree.js';
 import { tempDirectory } from '../../helpers/disk/temp.js';

@@ -2,8 +2,7 @@ import { existsSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { describe, expect, test } from 'vitest';
 import { nodeDisk } from '../../../src/disk/node-disk.js';
-import type { MadeCopy } from '../../helpers/clusters/copies.js';
-import { makeCopy } from '../../helpers/clusters/copies.js';
+import { makeCopy, type MadeCopy } from '../../helpers/clusters/copies.js';
 import { forEachCrash } from '../../helpers/disk/crashes.js';
 import {
   SCENARIOS,

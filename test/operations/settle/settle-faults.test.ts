@@ -4,10 +4,8 @@ import { describe, expect, test } from 'vitest';
 import type { Disk } from '../../../src/disk/disk.js';
 import { nodeDisk } from '../../../src/disk/node-disk.js';
 import { StorageError } from '../../../src/errors.js';
-import type { MadeCopy } from '../../helpers/clusters/copies.js';
-import { makeCopy } from '../../helpers/clusters/copies.js';
-import type { DiskCall } from '../../helpers/disk/faulty-disk.js';
-import { FaultyDisk } from '../../helpers/disk/faulty-disk.js';
+import { makeCopy, type MadeCopy } from '../../helpers/clusters/copies.js';
+import { FaultyDisk, type DiskCall } from '../../helpers/disk/faulty-disk.js';
 import {
   SCENARIOS,
   expectReadable,

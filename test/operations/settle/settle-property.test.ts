@@ -5,8 +5,14 @@ import { expect, test } from 'vitest';
 import { nodeDisk } from '../../../src/disk/node-disk.js';
 import { runToEnd } from '../../../src/format/scan/walk.js';
 import { sealAtSteps } from '../../../src/operations/settle/seal-at.js';
-import type { CopySpec, MadeCopy } from '../../helpers/clusters/copies.js';
-import { frames, makeCopy, rotAt, tornAt } from '../../helpers/clusters/copies.js';
+import {
+  frames,
+  makeCopy,
+  rotAt,
+  tornAt,
+  type CopySpec,
+  type MadeCopy,
+} from '../../helpers/clusters/copies.js';
 import { withoutProcesses } from '../../helpers/disk/quiet-disk.js';
 import { restoreAll, settle } from '../../helpers/operations/settling.js';
 import { readTree } from '../../helpers/disk/tree.js';

@@ -5,8 +5,11 @@ import { describe, expect, test } from 'vitest';
 import type { Disk } from '../../../src/disk/disk.js';
 import { nodeDisk } from '../../../src/disk/node-disk.js';
 import { settleExitCodes } from '../../../src/operations/settle/settle-exit.js';
-import type { SettleListener, SettleRequest } from '../../../src/operations/settle/settle.js';
-import { settle } from '../../../src/operations/settle/settle.js';
+import {
+  settle,
+  type SettleListener,
+  type SettleRequest,
+} from '../../../src/operations/settle/settle.js';
 import { clusterInputs, clusterRoot, expectedCluster } from '../../helpers/clusters/cluster.js';
 import { FaultyDisk } from '../../helpers/disk/faulty-disk.js';
 import { withoutProcesses } from '../../helpers/disk/quiet-disk.js';

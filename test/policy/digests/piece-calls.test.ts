@@ -1,9 +1,9 @@
 import { expect, test } from 'vitest';
-import type { SegmentPiece } from '../../../src/policy/digests/piece-calls.js';
 import {
   filesToCopy,
   mendingCall,
   salvagingWords,
+  type SegmentPiece,
 } from '../../../src/policy/digests/piece-calls.js';
 
 const forN2: SegmentPiece = {

@@ -8,8 +8,8 @@ import {
   FILE_FINDINGS,
   FILE_FINDING_KEYS,
   findingsIn,
+  type FileFindingKey,
 } from '../../../src/policy/findings/kinds.js';
-import type { FileFindingKey } from '../../../src/policy/findings/kinds.js';
 import { wordOf } from '../../../src/policy/findings/finding.js';
 import { findExplanation } from '../../../src/output/explanations/index.js';
 import { malachi } from '../../helpers/cli/cli.js';

@@ -1,8 +1,12 @@
 import fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
-import type { FileExtent, ScannedExtent } from '../../../src/policy/findings/logs/gap.js';
+import {
+  extentOf,
+  GapFinder,
+  type FileExtent,
+  type ScannedExtent,
+} from '../../../src/policy/findings/logs/gap.js';
 import type { SegmentGap } from '../../../src/policy/model/copy-holding.js';
-import { extentOf, GapFinder } from '../../../src/policy/findings/logs/gap.js';
 
 function gapsOf(files: readonly FileExtent[]): SegmentGap[] {
   const finder = new GapFinder('events-r0-s3');

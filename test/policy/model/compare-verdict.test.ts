@@ -1,16 +1,19 @@
 import fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
-import type { CompareSummary } from '../../../src/policy/model/compare-summary.js';
-import { ComparisonTally } from '../../../src/policy/model/compare-summary.js';
-import type { ControlFacts, SegmentCopies } from '../../../src/policy/model/compare-verdict.js';
-import type { CopyHolding, MeasuredHolding } from '../../../src/policy/model/copy-holding.js';
-import { unmeasured } from '../../../src/policy/model/copy-holding.js';
-import type { SegmentGap } from '../../../src/policy/model/copy-holding.js';
+import { ComparisonTally, type CompareSummary } from '../../../src/policy/model/compare-summary.js';
 import {
   COMPARE_VERDICTS,
   compareHoldings,
   nodesOffSeal,
+  type ControlFacts,
+  type SegmentCopies,
 } from '../../../src/policy/model/compare-verdict.js';
+import {
+  unmeasured,
+  type CopyHolding,
+  type MeasuredHolding,
+  type SegmentGap,
+} from '../../../src/policy/model/copy-holding.js';
 
 const BYTES = 41;
 

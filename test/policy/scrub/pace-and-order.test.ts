@@ -1,8 +1,7 @@
 import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { NameList } from '../../../src/policy/scrub/name-list.js';
-import type { WaitingFile } from '../../../src/policy/scrub/order.js';
-import { surelyDue, WaitingFiles } from '../../../src/policy/scrub/order.js';
+import { surelyDue, WaitingFiles, type WaitingFile } from '../../../src/policy/scrub/order.js';
 import { LEAST_RATE, MAX_READ_BYTES, Pace } from '../../../src/policy/scrub/pace.js';
 
 test('in any second at most 1.05 of the rate is read, in reads of 1 MiB or less, and the rate is kept up', () => {

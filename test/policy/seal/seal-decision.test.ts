@@ -1,6 +1,9 @@
 import { describe, expect, test } from 'vitest';
-import type { ScannedLogFile, Seal } from '../../../src/policy/seal/seal-decision.js';
-import { decideSeal } from '../../../src/policy/seal/seal-decision.js';
+import {
+  decideSeal,
+  type ScannedLogFile,
+  type Seal,
+} from '../../../src/policy/seal/seal-decision.js';
 
 const RECORD_BYTES = 41;
 

@@ -1,13 +1,14 @@
 import { describe, expect, test } from 'vitest';
 import { needAtSeal } from '../../../src/policy/model/need.js';
 import type { ScannedLogFile, Seal } from '../../../src/policy/seal/seal-decision.js';
-import type { CopyAtSeal, SegmentStanding } from '../../../src/policy/seal/seal-standing.js';
 import {
   standingOfRead,
   standingOfSegment,
   standingOfSize,
   UNKNOWN_COPY,
   unreachedSegment,
+  type CopyAtSeal,
+  type SegmentStanding,
 } from '../../../src/policy/seal/seal-standing.js';
 
 /** Eight records of 10 bytes, from offset 100 on. */

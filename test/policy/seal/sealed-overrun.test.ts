@@ -1,6 +1,10 @@
 import fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
-import { compareCopyKeys, renderCopyKey, type CopyKey } from '../../../src/control-plane/copy-key.js';
+import {
+  compareCopyKeys,
+  renderCopyKey,
+  type CopyKey,
+} from '../../../src/control-plane/copy-key.js';
 import type { Snapshot } from '../../../src/control-plane/snapshot.js';
 import { InvalidInputError } from '../../../src/errors.js';
 import { plan } from '../../../src/policy/seal/sealed-overrun.js';

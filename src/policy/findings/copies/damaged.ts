@@ -1,7 +1,6 @@
 import { isDamage } from '../../../format/scan/tail.js';
 import { hasFalseFrames } from '../../model/copy-holding.js';
-import type { UnsealedCopy, CopyFinding } from '../copy-facts.js';
-import { standingIn } from '../copy-facts.js';
+import { standingIn, type UnsealedCopy, type CopyFinding } from '../copy-facts.js';
 import type { Legend } from '../finding.js';
 
 /** As a verdict of compare, the word is wider. */

@@ -1,5 +1,4 @@
-import { standingIn } from '../copy-facts.js';
-import type { CopyFinding } from '../copy-facts.js';
+import { standingIn, type CopyFinding } from '../copy-facts.js';
 
 export const missingCopy: CopyFinding = {
   term: 'missing',

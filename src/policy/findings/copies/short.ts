@@ -1,8 +1,7 @@
 import { FORMATS } from '../../../format/frame-format.js';
 import { isDamage } from '../../../format/scan/tail.js';
 import { standingOfSize } from '../../seal/seal-standing.js';
-import { standingIn } from '../copy-facts.js';
-import type { CopyFinding } from '../copy-facts.js';
+import { standingIn, type CopyFinding } from '../copy-facts.js';
 import type { FileFacts } from '../file-facts.js';
 import type { SealedFinding } from '../finding.js';
 import { changesIn } from '../logs/changed.js';

@@ -1,7 +1,6 @@
 import type { SegmentGap } from '../../model/copy-holding.js';
 import { basename } from 'node:path';
-import { FORMATS } from '../../../format/frame-format.js';
-import type { FormatName } from '../../../format/frame-format.js';
+import { FORMATS, type FormatName } from '../../../format/frame-format.js';
 import type { Beyond } from '../../../format/scan/resync.js';
 import type { SealedFinding } from '../finding.js';
 

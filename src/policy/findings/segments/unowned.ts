@@ -1,7 +1,5 @@
-import type { CopyHolding } from '../../model/copy-holding.js';
-import { readIn } from '../../model/copy-holding.js';
-import type { Stretch } from '../../common/offset-ranges.js';
-import { joined, overlapping } from '../../common/offset-ranges.js';
+import { readIn, type CopyHolding } from '../../model/copy-holding.js';
+import { joined, overlapping, type Stretch } from '../../common/offset-ranges.js';
 import { stretchesText } from '../../../basics/counting.js';
 import type { SegmentFinding } from '../segment-facts.js';
 
