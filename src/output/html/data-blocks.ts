@@ -4,16 +4,16 @@ import { ColumnWriter } from '../../report-viewer/data/write-columns.js';
 import { safeText } from '../safe-text.js';
 
 const ROWS = 4096;
-/** Characters of JSON after which a block of details ends. */
+/** A details block is flushed once its JSON exceeds this many characters. */
 const DETAILS_LENGTH = 256 * 1024;
 
-/** One block of the report's data, compressed, in base64. */
+/** A block of report data: gzipped JSON, encoded as base64. */
 export interface DataBlock {
   readonly id: string;
   readonly base64: string;
 }
 
-/** Takes the segments one after another and holds them compressed: some ten bytes a segment. */
+/** Accumulates segments in compressed blocks, using about ten bytes per segment. */
 export class DataBlocks {
   readonly blocks: DataBlock[] = [];
   readonly #rows = new ColumnWriter();
@@ -35,7 +35,7 @@ export class DataBlocks {
     if (this.#rows.rows === ROWS) this.#endRows();
   }
 
-  /** Every block, once all segments are there. */
+  /** Flushes pending data and returns all blocks. Call after adding the last segment. */
   finish(): readonly DataBlock[] {
     if (this.#rows.rows > 0) this.#endRows();
     if (this.#details.length > 0) this.#endDetails();
@@ -58,8 +58,8 @@ export function dataBlock(name: string, json: string): DataBlock {
 }
 
 /**
- * A value as JSON that a browser reads without loss: an integer that a double cannot hold is text. What could act on
- * a reader (controls, marks that reorder text) is escaped for good.
+ * Serializes a value for the browser. Integers that would lose precision as doubles become strings.
+ * Control and bidirectional characters are replaced with visible escapes, which survive parsing.
  */
 export function dataText(value: object): string {
   return JSON.stringify(value, (_, part: unknown) => {

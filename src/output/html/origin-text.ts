@@ -6,12 +6,12 @@ import { count, sentenceList, firstOf } from '../words.js';
 const SHOWN_HOSTS = 8;
 const MINUTE_MS = 60_000;
 
-/** @param now when the report is made, in milliseconds since the Unix epoch. */
+/** @param now the report's creation time, in milliseconds since the Unix epoch. */
 export function originFacts({ cluster, nodes, metadata }: Origin, now: number): Fact[] {
   const hosts = [...new Set(nodes.map(({ node, host }) => host ?? `the host of ${node}`))];
   const names = firstOf(hosts, SHOWN_HOSTS, (rest) => `${rest} more`);
   return [
-    { name: 'Cluster', text: cluster ?? 'not known: no log root names it' },
+    { name: 'Cluster', text: cluster ?? 'unknown (not recorded in any log directory)' },
     { name: 'Hosts', text: `${count(nodes.length, 'node')}, read on ${sentenceList(names)}` },
     { name: 'Metadata', text: metadataText(metadata, now) },
   ];
@@ -19,22 +19,21 @@ export function originFacts({ cluster, nodes, metadata }: Origin, now: number): 
 
 function metadataText(files: readonly MetadataOrigin[], now: number): string {
   const timeOf = ({ takenAt, writtenAt }: MetadataOrigin): bigint | null => takenAt ?? writtenAt;
-  if (files.some((file) => timeOf(file) === null))
-    return 'its age is not known: it came through a pipe';
+  if (files.some((file) => timeOf(file) === null)) return 'age unknown (read from a pipe)';
   const [oldest] = files.toSorted((a, b) => Number(timeOf(a)) - Number(timeOf(b)));
-  if (!oldest) return 'not given: nobody can tell whether the copies are complete';
+  if (!oldest) return 'not provided, so the copies were not checked for completeness';
   const name =
     files.length > 1 ? `${oldest.path}, the oldest of ${files.length} files,` : oldest.path;
   const time = Number(timeOf(oldest));
   const age = `${ageText(now - time)} (${utc(time)})`;
   return oldest.takenAt === null
-    ? `${name} was written ${age}; what it says may be older`
+    ? `${name} was written ${age}; its contents may be older`
     : `${name} was taken ${age}`;
 }
 
 function ageText(ageMs: number): string {
   const minutes = Math.trunc(ageMs / MINUTE_MS);
-  if (minutes < 0) return 'by a clock that is ahead';
+  if (minutes < 0) return 'on a host whose clock is ahead';
   if (minutes === 0) return 'less than a minute before this report';
   const hours = Math.trunc(minutes / 60);
   if (hours < 2) return `${count(minutes, 'minute')} before this report`;

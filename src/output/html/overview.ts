@@ -10,20 +10,19 @@ import { count, number, firstOf } from '../words.js';
 import { originFacts } from './origin-text.js';
 import { copyStates, needStates } from './states.js';
 
-/** What the top of the page tells beside the diagnosis. */
+/** The parts of the overview that do not come from the diagnosis. */
 export interface OverviewFacts extends Pick<
   Overview,
   'takenAt' | 'toolVersion' | 'withRecords' | 'nodes' | 'counts' | 'words' | 'findings'
 > {
-  /** Segments that need attention, and of which the page has no details. */
+  /** Number of segments that need attention but whose details are omitted. */
   readonly undetailed: number;
-  /** Damaged copies of which it has no map. */
+  /** Number of corrupt copies without a corruption map. */
   readonly unmapped: number;
 }
 
-/** Of a list of messages so many are shown. */
 const SHOWN_ERRORS = 10;
-/** Segments whose rows tell how many records are lost, the worst first. */
+/** Maximum number of segments that show a lost-record count, most severe first. */
 const COUNTED_LOSSES = 5000;
 
 export function overviewOf(
@@ -56,7 +55,7 @@ export function overviewOf(
       ...firstOf(problems, SHOWN_ERRORS, (rest) => `Not read: ${number(rest)} more.`),
       ...(undetailed > 0
         ? [
-            `Details are left out of ${count(undetailed, 'segment')}: this file has those of the worst.`,
+            `Details are omitted for ${count(undetailed, 'segment')}. Only the most severe cases are included.`,
           ]
         : []),
       ...(unmapped > 0 ? [unmappedSentence(unmapped)] : []),
@@ -66,13 +65,15 @@ export function overviewOf(
 
 function unmappedSentence(copies: number): string {
   return (
-    `The damage of ${count(copies, 'copy', 'copies')} is not mapped: only the worst ${number(MAPPED_COPIES)} are, and ` +
-    'none on another host. malachi inspect --map shows it there.'
+    `No corruption map is included for ${count(copies, 'copy', 'copies')}. Maps cover only the ${number(MAPPED_COPIES)} most ` +
+    'severely affected local copies. Run malachi inspect --map on the host that stores the copy.'
   );
 }
 
-/** Where the steps' commands are to be run: in a ticket nobody can tell what their paths are relative to. */
+/** States the working directory for the commands, since their paths may be relative. */
 export function placeSentences({ steps, directory }: Diagnosis, origin: Origin): string[] {
   const isHere = steps.some(({ host, commands }) => host === null && commands.length > 0);
-  return isHere ? [`Commands without a host are to be run in ${directory} on ${origin.host}.`] : [];
+  return isHere
+    ? [`Unless a step specifies a host, run its commands in ${directory} on ${origin.host}.`]
+    : [];
 }

@@ -3,7 +3,7 @@ import { renderPage, script, style } from 'virtual:html-report';
 import type { Overview } from '../../report-viewer/data/model.js';
 import { dataBlock, dataText, type DataBlock } from './data-blocks.js';
 
-/** Nothing is loaded from anywhere, and nothing runs but what the file was made with. */
+/** Blocks all external resources and allows only the bundled script and style sheet. */
 const POLICY = [
   "default-src 'none'",
   `script-src ${hashSource(script)}`,
@@ -12,9 +12,9 @@ const POLICY = [
   "form-action 'none'",
 ].join('; ');
 
-/** The report as one HTML file, in pieces. */
+/** Yields the HTML document in chunks: static page, data blocks, then the script. */
 export function* pageFile(overview: Overview, blocks: readonly DataBlock[]): Generator<string> {
-  // Rendered from what is read back, so that the page shows the same characters escaped as the data has.
+  // Round-trip through dataText so that the static page and the data use the same escaping.
   const safeOverview = JSON.parse(dataText(overview)) as Overview;
   yield `<!doctype html>
 <html lang="en">

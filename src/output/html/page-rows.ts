@@ -19,7 +19,7 @@ import { NEED_WORDS } from '../diagnosis/needs.js';
 import { sentenceList } from '../words.js';
 import { findExplanation } from '../explanations/index.js';
 
-/** @param nodes the names, in the order of the columns. */
+/** @param nodes node names in column order. */
 export function rowOf(
   { segment, control, need, copies }: ReportedSegment,
   nodes: readonly string[],
@@ -39,9 +39,9 @@ export function rowOf(
 }
 
 /**
- * What the page shows of a segment when it is opened; `null` for one that nothing is wrong with.
+ * Builds the contents of a segment's details panel. Returns `null` for a healthy segment.
  *
- * @param steps numbers of those that concern it.
+ * @param steps numbers of the recovery steps that affect the segment.
  */
 export function detailsOf(
   { segment, copies, lost, unsure = [], conflictRecords = 0n, differs = [] }: ReportedSegment,
@@ -73,7 +73,7 @@ function copyDetails({ node, details }: ReportedCopy): CopyDetails[] {
   const files = details.files.map(({ baseOffset, size, records, valid }): FileDetails => {
     const damagedFile = details.damaged.find((file) => file.baseOffset === baseOffset);
     const isKnown = details.mapped || valid === size;
-    const tail = isKnown ? 'blank tail' : 'other bytes behind its records, not mapped';
+    const tail = isKnown ? 'blank tail' : 'trailing bytes (not analyzed)';
     return {
       name: damagedFile ? basename(damagedFile.path) : `${fileStem(baseOffset)}.log`,
       bytes: size,

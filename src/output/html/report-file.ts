@@ -1,3 +1,8 @@
+/*
+ * Writes the self-contained HTML report. The overview and the most severe findings are rendered as
+ * static HTML. The full segment list is embedded as compressed data blocks, which the bundled
+ * viewer (src/report-viewer) displays when JavaScript is enabled.
+ */
 import { itemAt, addTo } from '../../basics/lists.js';
 import type { ReportNode, SegmentRow } from '../../report-viewer/data/model.js';
 import type { NodeOrigin, Origin } from '../../operations/report/origin.js';
@@ -9,14 +14,14 @@ import { pageFile } from './page-file.js';
 import { detailsOf, rowOf } from './page-rows.js';
 import { copyStates, needStates } from './states.js';
 
-/** Segments that the page names without script. */
+/** Maximum number of segments listed in the static HTML. */
 const SHOWN_FINDINGS = 200;
-/** Segments with details beside their row, the worst first: a node that is gone would fill the file. */
+/** Maximum number of segments with details. Bounds the file size when an entire node is lost. */
 const DETAILED = 5000;
 
 export type ReportFacts = Pick<OverviewFacts, 'takenAt' | 'toolVersion' | 'withRecords'>;
 
-/** The report as one HTML file, in pieces. */
+/** Yields the HTML report in chunks. */
 export function* reportFile(
   { origin, diagnosis, segments, unmapped }: Report,
   facts: ReportFacts,
@@ -60,7 +65,7 @@ export function* reportFile(
   yield* pageFile(overviewOf(diagnosis, origin, shownFacts), data.finish());
 }
 
-/** Numbers of the steps that concern each segment. */
+/** Maps each segment to the numbers of the steps that affect it. */
 function stepsBySegment(steps: readonly Step[]): Map<string, number[]> {
   const numbers = new Map<string, number[]>();
   for (const { number, segments } of steps) {
@@ -69,7 +74,7 @@ function stepsBySegment(steps: readonly Step[]): Map<string, number[]> {
   return numbers;
 }
 
-/** The nodes that were given, in their order, and then those whose copies were not. */
+/** Lists the supplied nodes in order, followed by replica nodes that were not supplied. */
 function reportNodes(
   segments: ReturnType<Report['segments']>,
   origin: Origin,

@@ -4,7 +4,7 @@ import { clusterDocument } from '../diagnosis/diagnosis-page.js';
 import { JsonPage } from '../json.js';
 import type { ReportFacts } from './report-file.js';
 
-/** The report's data as JSON, in pieces. */
+/** Yields the report as JSON, in chunks. */
 export function* reportJson(
   { origin, diagnosis, segments, unmapped }: Report,
   facts: ReportFacts,

@@ -8,14 +8,14 @@ import { count } from '../words.js';
 import { originFacts } from './origin-text.js';
 import { placeSentences } from './overview.js';
 
-/** Of the copies so many are named; the others are counted. */
+/** Maximum number of copies in the table. The rest are summarized as a count. */
 const SHOWN_COPIES = 50;
 const TABLE_HEAD = [
   '| Segment | Copy | Records | State | To do |',
   '| --- | --- | --: | --- | --- |',
 ];
 
-/** The findings and what to do, for a ticket that takes Markdown. */
+/** Renders the findings and recovery steps as Markdown, for pasting into a ticket. */
 export function renderReportMarkdown({ diagnosis, origin }: Report, now: number): string {
   const { takenAt, segments, steps, errors } = diagnosis;
   const rows = dueCopies(segments).map(
@@ -51,14 +51,14 @@ export function renderReportMarkdown({ diagnosis, origin }: Report, now: number)
   return `${parts.join('\n\n')}\n`;
 }
 
-/** A name that stands as it is: no markup, no cell's end. */
+/** Formats text as an inline code span that is safe inside a table cell. */
 function code(text: string): string {
   const content = safeText(text).replaceAll('|', '\\|');
   const ticks = '`'.repeat(longestRun(content) + 1);
   return ticks.length > 1 ? `${ticks} ${content} ${ticks}` : `\`${content}\``;
 }
 
-/** Text in which nothing is markup. */
+/** Escapes Markdown syntax. */
 function plain(text: string): string {
   return safeText(text).replace(/[\\`*_{}[\]<>#|~&]/g, '\\$&');
 }

@@ -1,10 +1,13 @@
-/** The page, bundled when the kit is built (`scripts/html-report.mjs`): its types need a browser's. */
+/**
+ * The report viewer, bundled at build time by `scripts/html-report.mjs`. It is declared here
+ * because importing its source would require the DOM types.
+ */
 declare module 'virtual:html-report' {
   import type { Overview } from '../../report-viewer/data/model.js';
 
-  /** The body that stands without script, as HTML. */
+  /** Renders the static HTML body. */
   export function renderPage(overview: Overview): string;
-  /** What runs in the browser. */
+  /** The browser bundle. */
   export const script: string;
   export const style: string;
 }

@@ -1,6 +1,6 @@
 const SAYS_COPIED_MS = 2000;
 
-/** Puts a button beside each command that copies it. */
+/** Adds a copy-to-clipboard button to each command block. */
 export function addCopyButtons(): void {
   for (const block of document.querySelectorAll<HTMLElement>('pre.commands')) {
     const button = document.createElement('button');
@@ -18,7 +18,7 @@ async function copy(block: HTMLElement, button: HTMLElement): Promise<void> {
     await navigator.clipboard.writeText(block.textContent);
     button.textContent = 'Copied';
   } catch {
-    // A page that may not write there leaves the text selected, for the keyboard to copy.
+    // Without clipboard access, select the text so that the user can copy it manually.
     getSelection()?.selectAllChildren(block);
     button.textContent = 'Selected';
   }

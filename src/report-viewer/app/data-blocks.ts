@@ -1,4 +1,4 @@
-/** The data stands in elements that a browser does not run: JSON, compressed, in base64. */
+/** Decodes the gzipped, base64-encoded JSON in an element. Returns `null` if there is none. */
 export async function readBlock<T>(id: string): Promise<T | null> {
   const element = document.getElementById(id);
   if (element === null) return null;

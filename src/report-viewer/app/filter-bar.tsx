@@ -2,20 +2,20 @@ import type { JSX } from 'preact';
 import { number } from '../../basics/counting.js';
 import type { Overview } from '../data/model.js';
 
-/** What the operator chose, as the controls have it. */
+/** The current values of the filter controls. */
 export interface FilterChoice {
   readonly search: string;
-  /** `attention`, `all`, or the place of a state. */
+  /** `attention`, `all`, or an index into the segment states. */
   readonly state: string;
   readonly topic: string;
-  /** A node's place; empty for any. */
+  /** A node index, or empty for any node. */
   readonly node: string;
   readonly order: 'worst' | 'name';
 }
 
 interface FilterBarProps {
   readonly overview: Overview;
-  /** `null` where there are too many to choose from: the search finds them. */
+  /** `null` hides the dropdown when there are too many topics. Search still finds them. */
   readonly topics: readonly string[] | null;
   readonly choice: FilterChoice;
   readonly onChoose: (choice: FilterChoice) => void;
@@ -57,7 +57,7 @@ export function FilterBar(props: FilterBarProps): JSX.Element {
         />
       </label>
       {select('Show', 'state', [
-        ['attention', 'What needs attention'],
+        ['attention', 'Needs attention'],
         ['all', 'All segments'],
         ...segmentStates.flatMap(({ word }, at): [string, string][] =>
           counts[at] ? [[String(at), `${word} (${number(counts[at])})`]] : [],
@@ -65,7 +65,7 @@ export function FilterBar(props: FilterBarProps): JSX.Element {
       ])}
       {topics &&
         select('Topic', 'topic', [['', 'Any'], ...topics.map((one) => [one, one] as const)])}
-      {select('Copy not good on', 'node', [
+      {select('Problem on node', 'node', [
         ['', 'Any node'],
         ...nodes.map(({ name }, at) => [String(at), name] as const),
       ])}

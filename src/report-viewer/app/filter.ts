@@ -3,21 +3,21 @@ import type { ColumnBlock } from '../data/columns.js';
 import { namesOf } from '../data/read-columns.js';
 import type { SegmentTable } from './segment-table.js';
 
-/** Which rows are shown; `null` for any. */
+/** Row selection criteria. A `null` field matches every row. */
 export interface Filter {
-  /** Part of a name. */
+  /** Substring of the segment name. */
   readonly search: string;
-  /** Places among the segments' states. */
+  /** Indexes into the segment states. */
   readonly states: ReadonlySet<number> | null;
   readonly topic: string | null;
-  /** A node: the segments of which it has, or should have, a copy in one of these states. */
+  /** Matches segments whose copy on this node, present or expected, is in one of `states`. */
   readonly node: { readonly number: number; readonly states: ReadonlySet<number> } | null;
 }
 
 /**
- * Places of the rows that pass.
+ * Returns the indexes of the matching rows.
  *
- * @param worstFirst in the order of their states, not of their names.
+ * @param worstFirst sort by severity instead of by name.
  */
 export function selectRows(table: SegmentTable, filter: Filter, worstFirst: boolean): Uint32Array {
   const byState: number[][] = [];

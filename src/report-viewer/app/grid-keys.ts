@@ -1,4 +1,4 @@
-/** A place in the grid, its head not counted. */
+/** Zero-based cell coordinates, excluding the header row. */
 export interface GridCell {
   readonly row: number;
   readonly column: number;
@@ -7,11 +7,11 @@ export interface GridCell {
 export interface GridSize {
   readonly rows: number;
   readonly columns: number;
-  /** Rows that a page passes. */
+  /** Number of rows moved by Page Up and Page Down. */
   readonly page: number;
 }
 
-/** Where a key moves the focus, as in every grid; `null` for a key that is none of the grid's. */
+/** Returns the cell to focus after a key press, or `null` if it is not a navigation key. */
 export function cellAfterKey(
   { key, ctrlKey, metaKey }: Pick<KeyboardEvent, 'key' | 'ctrlKey' | 'metaKey'>,
   { row, column }: GridCell,

@@ -7,7 +7,10 @@ import { SegmentTable } from './segment-table.js';
 import { Segments } from './segments.js';
 import '../style/page.css';
 
-/** Adds to the page what needs script. Until it has, and where it cannot, the page stands as it is. */
+/**
+ * Browser entry point. Decodes the embedded data and replaces the static findings table with the
+ * interactive matrix. The static page stays usable while loading, and if loading fails.
+ */
 async function enliven(): Promise<void> {
   addCopyButtons();
   const overview = await readBlock<Overview>('data-overview');

@@ -10,9 +10,9 @@ import type { Place } from './place.js';
 export const COLUMNS_BEFORE_NODES = 3;
 
 interface RowProps {
-  /** Its place among the rows that are shown. */
+  /** Index among the filtered rows. */
   readonly at: number;
-  /** Pixels. */
+  /** Vertical position in pixels. */
   readonly top: number;
   readonly row: SegmentRow;
   readonly overview: Overview;
@@ -75,7 +75,10 @@ interface CopyProps extends Pick<RowProps, 'row' | 'overview'> {
   readonly copy: CopyCell;
 }
 
-/** A copy's state, and how many records it has more or less than the seal. */
+/**
+ * Shows a copy's state and its overrun in records. A shortfall is left to the details panel: one
+ * corrupt record makes all later records unreadable, so a bare number would overstate the loss.
+ */
 function CopyInCell({ copy, row, overview }: CopyProps): JSX.Element {
   const state = itemAt(overview.copyStates, copy.state);
   const isKnown = copy.records !== null && row.length !== null;
@@ -83,9 +86,7 @@ function CopyInCell({ copy, row, overview }: CopyProps): JSX.Element {
   return (
     <>
       <StateMark state={state} />
-      {surplus !== 0n && (
-        <span class="held"> {surplus > 0n ? `+${number(surplus)}` : `−${number(-surplus)}`}</span>
-      )}
+      {surplus > 0n && <span class="held"> +{number(surplus)}</span>}
     </>
   );
 }

@@ -12,18 +12,18 @@ import { ROW_PIXELS, VirtualRows } from './virtual-rows.js';
 interface MatrixProps {
   readonly overview: Overview;
   readonly table: SegmentTable;
-  /** Places in the table, in the order in which they are shown. */
+  /** Table indexes in display order. */
   readonly rows: Uint32Array;
   readonly open: Place | null;
-  /** Place of the open segment in the table; -1 for none. */
+  /** Table index of the selected segment, or -1. */
   readonly openRow: number;
   readonly onOpen: (place: Place) => void;
 }
 
-/** More nodes than these get a narrow column each, with signs alone. */
+/** Above this many nodes, the node columns shrink to show only the status symbol. */
 const WIDE_NODES = 6;
 
-/** Segments by nodes. Only the rows that are seen are in the document, and the one that has the focus. */
+/** A grid of segments by nodes. Only the visible rows and the focused row are in the DOM. */
 export function Matrix({ overview, table, rows, open, openRow, onOpen }: MatrixProps): JSX.Element {
   const { nodes } = overview;
   const scroller = useRef<HTMLDivElement>(null);
@@ -81,7 +81,7 @@ export function Matrix({ overview, table, rows, open, openRow, onOpen }: MatrixP
       class={nodes.length > WIDE_NODES ? 'grid narrow' : 'grid'}
       style={{
         '--nodes': String(nodes.length),
-        '--state-width': overview.lostRecords.length > 0 ? '190px' : '118px',
+        '--state-width': overview.lostRecords.length > 0 ? '250px' : '136px',
       }}
       role="grid"
       aria-label={`${number(rows.length)} segments, and each node's copy`}
@@ -92,7 +92,7 @@ export function Matrix({ overview, table, rows, open, openRow, onOpen }: MatrixP
     >
       <div role="rowgroup" class="grid-head">
         <div role="row" class="grid-row" aria-rowindex={1}>
-          {['Segment', 'To do', 'Records', ...nodes.map(({ name }) => name)].map(
+          {['Segment', 'Status', 'Records', ...nodes.map(({ name }) => name)].map(
             (title, column) => (
               <div key={column} role="columnheader" aria-colindex={column + 1} title={title}>
                 <span>{title}</span>

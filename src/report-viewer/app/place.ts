@@ -1,4 +1,4 @@
-/** What the address points at: `#segment` or `#segment/node`, percent-encoded. */
+/** The selection in the URL fragment: `#segment` or `#segment/node`, percent-encoded. */
 export interface Place {
   readonly segment: string;
   readonly node: string | null;
@@ -14,7 +14,7 @@ export function placeHash({ segment, node }: Place): string {
   return `#${path.map(encodeURIComponent).join('/')}`;
 }
 
-/** As it stands, if it is no encoded text. */
+/** Returns the text unchanged if its percent-encoding is invalid. */
 function decoded(text: string): string {
   try {
     return decodeURIComponent(text);

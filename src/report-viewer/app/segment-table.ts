@@ -3,14 +3,14 @@ import type { ColumnBlock, Group } from '../data/columns.js';
 import type { SegmentRow } from '../data/model.js';
 import { namesOf, readColumns } from '../data/read-columns.js';
 
-/** Rows of so many blocks are kept as objects; the others are columns. */
+/** Capacity of the LRU cache of decoded blocks. */
 const BLOCKS_READ = 8;
 
-/** Every segment of the report, by its place in their order. */
+/** Provides access to segments by index, decoding column blocks on demand. */
 export class SegmentTable {
   readonly blocks: ColumnBlock[] = [];
   readonly groups: Group[] = [];
-  /** Place of each block's first row, and at last the number of rows. */
+  /** The index of each block's first row, followed by the total row count. */
   readonly #starts = [0];
   readonly #read = new Map<number, readonly SegmentRow[]>();
 
@@ -30,7 +30,7 @@ export class SegmentTable {
     return itemAt(this.#rowsOf(block), at - itemAt(this.#starts, block));
   }
 
-  /** Place of a segment; -1 if it is not there. */
+  /** Returns the segment's index, or -1 if it is not found. */
   find(name: string): number {
     let at = 0;
     for (const block of this.blocks) {

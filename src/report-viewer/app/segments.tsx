@@ -9,7 +9,7 @@ import { Matrix } from './matrix.js';
 import { placeHash, readPlace, type Place } from './place.js';
 import type { SegmentTable } from './segment-table.js';
 
-/** More are not offered in a list. */
+/** The topic dropdown is hidden above this many topics. */
 const MOST_TOPICS = 300;
 
 interface SegmentsProps {
@@ -17,7 +17,7 @@ interface SegmentsProps {
   readonly table: SegmentTable;
 }
 
-/** The matrix with its filters, and the segment that the address points at. */
+/** The filters, the matrix, and the details panel for the segment in the URL fragment. */
 export function Segments({ overview, table }: SegmentsProps): JSX.Element {
   const badStates = placesOf(overview.segmentStates);
   const hasFindings = overview.counts.some((count, at) => count > 0 && badStates.has(at));
@@ -37,7 +37,7 @@ export function Segments({ overview, table }: SegmentsProps): JSX.Element {
   useEffect(() => {
     const follow = (): void => {
       const place = readPlace(location.hash);
-      // Other links lead to other parts of the page.
+      // Ignore fragments that link to other parts of the page, such as a step.
       if (place === null || table.find(place.segment) >= 0) setOpen(place);
     };
     addEventListener('hashchange', follow);
@@ -106,7 +106,7 @@ function filterOf({ search, state, topic, node }: FilterChoice, overview: Overvi
   };
 }
 
-/** Reads a segment's details when it is opened. @returns `undefined` until they are there. */
+/** Loads a segment's details. Returns `undefined` while loading, `null` if there are none. */
 function useDetails(name: string | null, block: number | null): SegmentDetails | null | undefined {
   const [read, setRead] = useState<{ name: string; details: SegmentDetails | null } | null>(null);
   useEffect(() => {

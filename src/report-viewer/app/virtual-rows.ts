@@ -1,15 +1,15 @@
-/** Height of a row in pixels; the style sheet has the same. */
+/** Must match `--row` in matrix.css. */
 export const ROW_PIXELS = 32;
-/** Browsers cut elements that are higher than about 16.7 million pixels. */
+/** Browsers limit element height to about 16.7 million pixels. */
 const MOST_PIXELS = 15_000_000;
-/** Rows beside those that are seen, so that a quick turn of the wheel shows no gap. */
+/** Extra rows rendered above and below the viewport, to avoid gaps during fast scrolling. */
 const SPARE_ROWS = 6;
 
-/** Where a list of rows of one height stands that is scrolled to a place. */
+/** Scroll geometry for a virtualized list of fixed-height rows. */
 export class VirtualRows {
-  /** Of the element that is scrolled. */
+  /** Height of the scrollable content. */
   readonly pixels: number;
-  /** Pixels of rows that one pixel of scrolling passes: above 1 only where the list is cut in height. */
+  /** Content pixels per scrolled pixel. Exceeds 1 only when the height is capped. */
   readonly #ratio: number;
 
   constructor(
@@ -22,7 +22,7 @@ export class VirtualRows {
       totalPixels === this.pixels ? 1 : (totalPixels - viewPixels) / (this.pixels - viewPixels);
   }
 
-  /** Places of the rows to draw, the end not included. */
+  /** Returns the range of row indexes to render. `to` is exclusive. */
   window(scrollTop: number): { readonly from: number; readonly to: number } {
     const first = Math.floor((scrollTop * this.#ratio) / ROW_PIXELS);
     const rowsInView = Math.ceil(this.viewPixels / ROW_PIXELS);
@@ -32,12 +32,12 @@ export class VirtualRows {
     };
   }
 
-  /** Where a row stands in the element. */
+  /** Returns a row's vertical position within the scrollable content. */
   top(row: number, scrollTop: number): number {
     return row * ROW_PIXELS - scrollTop * this.#ratio + scrollTop;
   }
 
-  /** Where to scroll to so that a row is seen; as it is if it is. */
+  /** Returns the nearest scroll position at which the row is visible. */
   reveal(row: number, scrollTop: number): number {
     const top = row * ROW_PIXELS;
     const first = scrollTop * this.#ratio;

@@ -1,38 +1,39 @@
 import type { Integer, SegmentRow } from './model.js';
 
 /*
- * Segments as columns: JSON lists of small numbers, most of them 0, that compress to a few bytes a segment. What a
- * row can be expected to say by the one before it, or a copy by the copy before it, is left out of the number.
+ * Columnar encoding of segment rows. Values are stored as deltas from a prediction based on the
+ * previous row or the previous copy. Most deltas are 0, so the JSON arrays compress to a few bytes
+ * per segment.
  */
 
-/** Rows of one block; each list has an entry a row. */
+/** A block of rows. Each column has one entry per row. */
 export interface ColumnBlock {
-  /** Groups that appear first in this block, numbered on from those of the blocks before it. */
+  /** Groups first used in this block. Their numbering continues from the previous blocks. */
   readonly groups: readonly Group[];
   readonly group: readonly number[];
-  /** Number at the name's end, less the expected one; `null` if it ends in none. */
+  /** The name's numeric suffix minus the predicted suffix; `null` if there is no suffix. */
   readonly number: readonly (number | null)[];
   readonly state: readonly number[];
   readonly control: readonly number[];
-  /** Less the end of the row before it in its group. */
+  /** The start offset minus the end offset of the previous row in the group. */
   readonly start: readonly (Integer | null)[];
   readonly length: readonly (Integer | null)[];
   readonly bytes: readonly (Integer | null)[];
   readonly details: readonly (number | null)[];
-  /** The first copy of each row, the second one, and so on. */
+  /** Element n describes the nth copy of every row. */
   readonly copies: readonly CopyColumns[];
 }
 
 export interface CopyColumns {
-  /** `null` where a row has no such copy. */
+  /** `null` if the row has fewer copies. */
   readonly node: readonly (number | null)[];
   readonly state: readonly number[];
-  /** Less those of the copy before it; of the first, less the seal's. */
+  /** Delta from the previous copy or, for the first copy, from the sealed length. */
   readonly records: readonly (Integer | null)[];
   readonly bytes: readonly (Integer | null)[];
 }
 
-/** Segments whose names differ in the number at their end. */
+/** Segments whose names differ only in their numeric suffix. */
 export interface Group {
   readonly topic: string;
   readonly prefix: string;
@@ -40,7 +41,7 @@ export interface Group {
 
 export const CONTROLS = [null, 'active', 'sealed'] as const;
 
-/** What the next row of a group is expected to have. */
+/** Predicted values for the next row of a group. */
 export interface Expected {
   readonly group: number;
   readonly number: number;

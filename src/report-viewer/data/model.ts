@@ -1,21 +1,22 @@
 /*
- * What the report shows. It was judged elsewhere: the page knows words and their tones, not what makes a copy good.
+ * The report's view model. The viewer only displays labels and severities; all assessment happens
+ * before the report is written.
  */
 
-/** A whole number of up to 64 bits; in the page, one that a double cannot hold is text. */
+/** An integer of up to 64 bits. In the browser, values outside the safe range are strings. */
 export type Integer = bigint | number | string;
 
-/** How much a state asks of an operator: it chooses the sign and the colour beside the word. */
+/** The severity of a state, which determines its symbol and colour. */
 export type Tone = 'lost' | 'bad' | 'work' | 'unknown' | 'good';
 
 export interface State {
   readonly word: string;
   readonly tone: Tone;
-  /** One sentence. */
+  /** A one-sentence explanation. */
   readonly meaning: string;
 }
 
-/** What stands at the top, in plain HTML. */
+/** The data for the static part of the page. */
 export interface Overview {
   readonly headline: string;
   readonly tone: Tone;
@@ -24,26 +25,26 @@ export interface Overview {
   readonly toolVersion: string;
   readonly withRecords: boolean;
   readonly cluster: string | null;
-  /** What the report rests on. */
+  /** The report's sources: cluster, hosts and metadata. */
   readonly origin: readonly Fact[];
-  /** Which records cannot be had any more, one sentence each. */
+  /** One sentence for each loss of records. */
   readonly losses: readonly string[];
-  /** How many records are whole in no copy, of the segments that have such. */
+  /** The number of unrecoverable records in each affected segment. */
   readonly lostRecords: readonly { readonly segment: string; readonly records: Integer }[];
   readonly nodes: readonly ReportNode[];
-  /** Of segments, the worst first. */
+  /** Most severe first. */
   readonly segmentStates: readonly State[];
-  /** Of copies, the worst first. */
+  /** Most severe first. */
   readonly copyStates: readonly State[];
-  /** How many segments are in each state, in the order of the states. */
+  /** The number of segments in each state, indexed like `segmentStates`. */
   readonly counts: readonly number[];
-  /** The states that occur, to be explained. */
+  /** The states used in this report, for the legend. */
   readonly words: readonly State[];
   readonly stepsTitle: string;
   readonly steps: readonly ShownStep[];
-  /** The segments that need attention, the worst first: the first of very many. */
+  /** Segments that need attention, most severe first. Long lists are truncated. */
   readonly findings: readonly SegmentRow[];
-  /** What the judgement does not cover, one sentence each. */
+  /** Caveats about the assessment, one sentence each. */
   readonly remarks: readonly string[];
 }
 
@@ -52,31 +53,31 @@ export interface Fact {
   readonly text: string;
 }
 
-/** Where a node's files were read; `null` for what an inventory does not tell. */
+/** Where a node's files were read. Fields that its inventory omits are `null`. */
 export interface NodeSource {
   readonly host: string | null;
   readonly root: string | null;
-  /** When its inventory was taken; `null` for a log root that was read for the report. */
+  /** When the inventory was taken; `null` if the log directory was read directly. */
   readonly takenAt: Integer | null;
 }
 
 export interface ReportNode {
   readonly name: string;
-  /** `null` for one that was not given. */
+  /** `null` if the node was not supplied. */
   readonly source: NodeSource | null;
   readonly copies: number;
-  /** Of these, copies that are not good. */
+  /** The number of copies in any state other than `good`. */
   readonly unsound: number;
 }
 
-/** A step as a person is shown it. */
+/** A recovery step, formatted for display. */
 export interface ShownStep {
   readonly text: string;
-  /** As they are typed, in order. */
+  /** Shell command lines, in execution order. */
   readonly commands: readonly string[];
-  /** Commands that a person decides on, and when to take each. */
+  /** Alternatives for the operator to choose from, each with its condition. */
   readonly choices: readonly Pick<ShownStep, 'text' | 'commands'>[];
-  /** Numbers of the steps that must be done before, from 1. */
+  /** Numbers of the prerequisite steps, starting at 1. */
   readonly after: readonly number[];
 }
 
@@ -84,15 +85,15 @@ export interface ShownStep {
 export interface SegmentRow {
   readonly name: string;
   readonly topic: string;
-  /** Place among the segments' states. */
+  /** Index into `Overview.segmentStates`. */
   readonly state: number;
   readonly control: 'sealed' | 'active' | null;
   readonly start: Integer | null;
-  /** Records and bytes of the seal; `null` where none is recorded. */
+  /** The sealed length and sealed size; `null` if no seal is recorded. */
   readonly length: Integer | null;
   readonly bytes: Integer | null;
   readonly copies: readonly CopyCell[];
-  /** Number of the block that has its details. */
+  /** Index of the data block that contains the segment's details. */
   readonly details: number | null;
 }
 
@@ -102,33 +103,33 @@ export interface CopySize {
 }
 
 export interface CopyCell extends CopySize {
-  /** Place among the nodes. */
+  /** Index into `Overview.nodes`. */
   readonly node: number;
-  /** Place among the copies' states. */
+  /** Index into `Overview.copyStates`. */
   readonly state: number;
 }
 
-/** What is known beside its row of a segment that needs attention. */
+/** The details panel's data for a segment that needs attention. */
 export interface SegmentDetails {
   readonly name: string;
-  /** What is wrong with it, and what comes of it. */
+  /** Descriptions of the problems and their consequences. */
   readonly sentences: readonly string[];
-  /** Numbers of the steps that mend it, from 1. */
+  /** Numbers of the steps that repair the segment, starting at 1. */
   readonly steps: readonly number[];
   readonly differs: readonly DisputedRun[];
-  /** Records that no copy holds whole. */
+  /** Records that are not intact on any replica. */
   readonly lost: readonly LostRun[];
   readonly copies: readonly CopyDetails[];
 }
 
-/** Both ends included. */
+/** An inclusive offset range. */
 export interface OffsetRun {
   readonly first: Integer;
   readonly last: Integer;
 }
 
 export interface LostRun extends OffsetRun {
-  /** When, as far as the records around it tell. */
+  /** The approximate write time, inferred from the neighbouring records. */
   readonly written: string | null;
 }
 
@@ -140,12 +141,13 @@ export interface CopyDetails {
   readonly node: string;
   readonly path: string | null;
   readonly fenced: boolean | null;
-  /** The records that its node reads, and the whole ones that it does not get to. */
+  /** Records that the node can read. */
   readonly readable: readonly OffsetRun[];
+  /** Intact records that the node cannot reach because they follow the corruption. */
   readonly behindDamage: readonly OffsetRun[];
-  /** What it needs, in a sentence. */
+  /** The recommended action, as a sentence. */
   readonly need: string | null;
-  /** Where copies disagree: over their records in order. */
+  /** A digest of the records in order. Set only when the copies differ. */
   readonly digest: string | null;
   readonly files: readonly FileDetails[];
 }
@@ -166,15 +168,18 @@ export interface DamageDetails {
   readonly damagedBytes: number;
   readonly recoverableBytes: number;
   readonly blankBytes: number;
-  /** A character for each equal part of the file: `#` good, `!` damaged, `+` recoverable, `*` both, `.` blank. */
+  /**
+   * One character per equal-sized slice of the file: `#` intact, `!` corrupt, `+` recoverable, `*`
+   * both corrupt and recoverable, `.` blank.
+   */
   readonly picture: string;
-  /** Bytes around the damage. */
+  /** The bytes around the corruption. */
   readonly hex: HexView | null;
 }
 
 export interface HexView {
   /** Position of the first byte. */
   readonly start: number;
-  /** Two hexadecimal digits a byte; `··` for one that is not shown. */
+  /** Two hex digits per byte, or `··` for a redacted byte. */
   readonly bytes: string;
 }

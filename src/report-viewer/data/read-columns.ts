@@ -9,7 +9,7 @@ import {
 } from './columns.js';
 import type { CopyCell, CopySize, Integer, SegmentRow } from './model.js';
 
-/** The rows of a block. @param groups those of this block and of all before it. */
+/** Decodes a block. `groups` must include the groups of this block and all earlier blocks. */
 export function readColumns(block: ColumnBlock, groups: readonly Group[]): SegmentRow[] {
   let last = NOTHING_EXPECTED;
   return block.group.map((group, at) => {
@@ -35,7 +35,7 @@ export function readColumns(block: ColumnBlock, groups: readonly Group[]): Segme
   });
 }
 
-/** Only the names, for a search that goes through all of them. */
+/** Decodes only the segment names, which keeps searching fast. */
 export function* namesOf(block: ColumnBlock, groups: readonly Group[]): Generator<string, void> {
   let last = NOTHING_EXPECTED;
   for (const [at, group] of block.group.entries()) {

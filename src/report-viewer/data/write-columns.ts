@@ -17,10 +17,10 @@ type Writable<T> = {
 /** A number of at most 15 digits, without leading zeros. */
 const LAST_NUMBER = /^(.*?)(0|[1-9]\d{0,14})$/su;
 
-/** Stands where a row has fewer copies than others. */
+/** Padding for rows that have fewer copies than others. */
 const NO_COPY = { node: null, state: 0, records: null, bytes: null };
 
-/** Takes segments one after another, and gives them as blocks. */
+/** Encodes segment rows into column blocks. */
 export class ColumnWriter {
   readonly #groups = new Map<string, number>();
   #block = emptyBlock();
@@ -49,7 +49,7 @@ export class ColumnWriter {
     addCopies(block.copies, block.group.length - 1, row);
   }
 
-  /** The rows since the last block. */
+  /** Returns the current block and starts a new one. */
   take(): ColumnBlock {
     const block = this.#block;
     this.#block = emptyBlock();
@@ -67,7 +67,7 @@ export class ColumnWriter {
   }
 }
 
-/** @param at the row's place in the block. */
+/** @param at the row's index in the block. */
 function addCopies(
   columns: CopyColumns[],
   at: number,
@@ -100,7 +100,7 @@ function emptyBlock(): Writable<ColumnBlock> {
   return { groups: [], ...lists, details: [], copies: [] };
 }
 
-/** For rows that came before the first one with so many copies. */
+/** Creates the columns for an additional copy, padded for the rows already written. */
 function emptyCopies(rows: number): CopyColumns {
   const nothing = Array.from({ length: rows }, () => null);
   return { node: nothing, state: nothing.map(() => 0), records: [...nothing], bytes: [...nothing] };

@@ -25,11 +25,11 @@ export function CopyFacts({ overview, row, copy, details, isOpen }: CopyProps): 
       </summary>
       {need !== null && <p>{need}</p>}
       <dl>
-        <Fact name="Records">{copy.records === null ? 'not known' : number(copy.records)}</Fact>
-        <Fact name="Bytes">{copy.bytes === null ? 'not known' : number(copy.bytes)}</Fact>
-        {readable.length > 0 && <Fact name="Holds">{runsText(readable)}</Fact>}
+        <Fact name="Records">{copy.records === null ? 'unknown' : number(copy.records)}</Fact>
+        <Fact name="Bytes">{copy.bytes === null ? 'unknown' : number(copy.bytes)}</Fact>
+        {readable.length > 0 && <Fact name="Readable">{runsText(readable)}</Fact>}
         {behindDamage.length > 0 && (
-          <Fact name="Also">{runsText(behindDamage)}, whole behind damage</Fact>
+          <Fact name="Intact">{runsText(behindDamage)}, after the corruption</Fact>
         )}
         {fenced !== null && <Fact name="Fenced">{fenced ? 'yes' : 'no'}</Fact>}
         {path !== null && (

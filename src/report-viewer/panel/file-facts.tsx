@@ -4,7 +4,7 @@ import type { DamageDetails, FileDetails } from '../data/model.js';
 import { Sign } from '../parts/mark.js';
 import { HexLines } from './hex-lines.js';
 
-/** A file of a copy; of a damaged one its map, and the bytes where the damage starts. */
+/** Summarizes a log file. A corrupt file also gets a corruption map and a hex dump. */
 export function FileEntry({ file }: { readonly file: FileDetails }): JSX.Element {
   return (
     <div class="file">
@@ -38,7 +38,7 @@ function DamageMap({ damage }: { readonly damage: DamageDetails }): JSX.Element 
   return (
     <figure class="map">
       <figcaption>
-        Damaged from byte {number(damage.position)} on: {damage.reason}
+        Corruption starts at byte {number(damage.position)}: {damage.reason}
       </figcaption>
       <div class="map-cells" role="img" aria-label={text}>
         {[...damage.picture].map((cell, at) => (

@@ -2,10 +2,10 @@ import type { JSX } from 'preact';
 import type { HexView } from '../data/model.js';
 
 const LINE_BYTES = 16;
-/** Stands for a byte that may be part of a key or a value. */
+/** Replaces a byte that may belong to a record key or value. */
 const HIDDEN = '··';
 
-/** Bytes around a damage, those from its start on marked. */
+/** A hex dump, highlighted from `position`, where the corruption starts. */
 export function HexLines({
   hex,
   position,
@@ -21,7 +21,7 @@ export function HexLines({
   const isMasked = bytes.includes(HIDDEN);
   return (
     <>
-      <pre class="hex" tabIndex={0} role="group" aria-label="Bytes at the damage">
+      <pre class="hex" tabIndex={0} role="group" aria-label="Bytes around the corruption">
         {lines.map((at) => {
           const line = bytes.slice(at, at + LINE_BYTES);
           const sound = Math.max(0, Math.min(line.length, position - hex.start - at));
@@ -40,8 +40,9 @@ export function HexLines({
       </pre>
       {isMasked && (
         <p class="hint">
-          Marked from the start of the damage. Bytes that may be keys or values (<code>··</code>)
-          are not in this file; <code>malachi report --with-records</code> puts them in.
+          The highlight starts at the corruption. Bytes that may belong to keys or values are
+          redacted (<code>··</code>). Run <code>malachi report --with-records</code> to include
+          them.
         </p>
       )}
     </>

@@ -9,15 +9,15 @@ interface ChartProps {
   readonly details: SegmentDetails | null;
 }
 
-/** What a part of a bar can be, in the order in which they are painted. */
+/** Legend labels for the sections of a bar, in paint order. */
 const KINDS = {
   readable: 'readable',
-  behind: 'whole behind damage',
+  behind: 'intact after the corruption',
   differs: 'differs',
-  lost: 'whole in no copy',
+  lost: 'unrecoverable',
 } as const;
 
-/** Where the records of each copy stand against the seal: a bar a copy, one scale of offsets for all. */
+/** Compares each copy with the sealed range: one bar per copy, on a shared offset axis. */
 export function SealChart({ overview, row, details }: ChartProps): JSX.Element | null {
   const seal = runOf(row.start, row.length);
   const bars = row.copies.map((copy) => {
@@ -27,7 +27,7 @@ export function SealChart({ overview, row, details }: ChartProps): JSX.Element |
       readable: facts?.readable ?? runOf(row.start, copy.records),
       behind: facts?.behindDamage ?? [],
       differs: details?.differs.filter(({ nodes }) => nodes.includes(name)) ?? [],
-      // Of a copy that was not read nobody knows what it lacks.
+      // Do not mark records as lost on a copy that was not read.
       lost: details && copy.records !== null ? details.lost : [],
     };
     const parts = Object.entries(runs).flatMap(([kind, list]) =>
@@ -48,8 +48,8 @@ export function SealChart({ overview, row, details }: ChartProps): JSX.Element |
   return (
     <figure class="seal-chart">
       <figcaption>
-        Records of each copy{row.length === null ? '' : ' against the seal'}, offsets {number(from)}{' '}
-        to {number(to)}
+        Records in each copy{row.length === null ? '' : ' compared with the sealed length'}, offsets{' '}
+        {number(from)} to {number(to)}
       </figcaption>
       <ul class="bars">
         {bars.map(({ name, copy, parts }) => (
@@ -83,7 +83,7 @@ export function SealChart({ overview, row, details }: ChartProps): JSX.Element |
   );
 }
 
-/** None where there are no records, or their offsets are not known. */
+/** Returns a single range, or no range if there are no records or the offsets are unknown. */
 function runOf(first: Integer | null, records: Integer | null): OffsetRun[] {
   if (first === null || records === null || BigInt(records) === 0n) return [];
   return [{ first, last: BigInt(first) + BigInt(records) - 1n }];

@@ -10,13 +10,13 @@ import { SealChart } from './seal-chart.js';
 export interface PanelProps {
   readonly overview: Overview;
   readonly row: SegmentRow;
-  /** `null` for a segment that nothing is wrong with; `undefined` while they are read. */
+  /** `null` if the report has no details for the segment; `undefined` while loading. */
   readonly details: SegmentDetails | null | undefined;
   readonly node: string | null;
   readonly onClose: () => void;
 }
 
-/** One segment: what is wrong with it, where its copies stand, and the facts of each. */
+/** The details panel: a segment's problems, a chart of its copies, and each copy's files. */
 export function SegmentPanel({ overview, row, details, node, onClose }: PanelProps): JSX.Element {
   const title = useRef<HTMLHeadingElement>(null);
   const state = itemAt(overview.segmentStates, row.state);
@@ -45,7 +45,7 @@ export function SegmentPanel({ overview, row, details, node, onClose }: PanelPro
         <StateMark state={state} /> <SealText row={row} />
       </p>
       {details === null && state.tone !== 'good' && (
-        <p>This file has the details of the worst segments only, and not of this one.</p>
+        <p>Details are omitted for this segment. Only the most severe cases are included.</p>
       )}
       {details?.sentences.map((sentence) => (
         <p key={sentence}>{sentence}</p>
@@ -63,7 +63,7 @@ export function SegmentPanel({ overview, row, details, node, onClose }: PanelPro
       <SealChart overview={overview} row={row} details={details ?? null} />
       {details && details.lost.length > 0 && (
         <>
-          <h4>Whole in no copy</h4>
+          <h4>Unrecoverable records</h4>
           <ul>
             {details.lost.map((run) => (
               <li key={String(run.first)}>
@@ -103,7 +103,7 @@ export function SegmentPanel({ overview, row, details, node, onClose }: PanelPro
 
 function SealText({ row }: { readonly row: SegmentRow }): JSX.Element {
   const { start, length, bytes } = row;
-  if (start === null) return <span>Not in the metadata that was given.</span>;
+  if (start === null) return <span>Not listed in the supplied metadata.</span>;
   if (length === null || bytes === null) return <span>Active, from offset {start}.</span>;
   const first = BigInt(start);
   const last = first + BigInt(length) - 1n;

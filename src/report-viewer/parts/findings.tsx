@@ -4,7 +4,7 @@ import { itemAt } from '../../basics/lists.js';
 import type { CopyCell, Overview, SegmentRow } from '../data/model.js';
 import { StateMark } from './mark.js';
 
-/** The segments that need attention, the worst first: for a page without script, and for print. */
+/** The static table of segments that need attention, used in print and without JavaScript. */
 export function FindingTable({ overview }: { readonly overview: Overview }): JSX.Element {
   const { findings, nodes, segmentStates, counts } = overview;
   const total = segmentStates.reduce(
@@ -17,13 +17,13 @@ export function FindingTable({ overview }: { readonly overview: Overview }): JSX
       <table>
         <caption>
           {total > findings.length
-            ? `The first ${number(findings.length)} of ${number(total)} segments that need attention, the worst first`
-            : 'Segments that need attention, the worst first'}
+            ? `The first ${number(findings.length)} of ${number(total)} segments that need attention, most severe first`
+            : 'Segments that need attention, most severe first'}
         </caption>
         <thead>
           <tr>
             <th scope="col">Segment</th>
-            <th scope="col">To do</th>
+            <th scope="col">Status</th>
             <th scope="col">Records</th>
             {nodes.map(({ name }) => (
               <th key={name} scope="col">
@@ -66,19 +66,19 @@ function FindingRow({ row, overview }: RowProps): JSX.Element {
   );
 }
 
-/** What a segment needs, and how many of its records no copy has: far fewer, often, than its copies cannot read. */
+/** Shows a segment's state and, if it has unrecoverable records, how many. */
 export function SegmentLabel({ row, overview }: RowProps): JSX.Element {
   const state = itemAt(overview.segmentStates, row.state);
   const loss = overview.lostRecords.find(({ segment }) => segment === row.name);
   return (
     <>
-      <StateMark state={state} />
-      {loss && <span class="held"> {number(loss.records)} in no copy</span>}
+      <StateMark state={loss && state.tone === 'lost' ? { ...state, word: 'data loss' } : state} />
+      {loss && <span class="held"> {number(loss.records)} unrecoverable</span>}
     </>
   );
 }
 
-/** A copy's state, and its records of those of the seal where that is not all of them. */
+/** Shows a copy's state, and its readable records if they differ from the sealed length. */
 export function CopyLabel({
   copy,
   row,
@@ -92,7 +92,7 @@ export function CopyLabel({
         <span class="held">
           {' '}
           {number(copy.records)}
-          {row.length !== null && `/${number(row.length)}`}
+          {row.length !== null && `/${number(row.length)}`} readable
         </span>
       )}
     </>

@@ -1,7 +1,7 @@
 import type { JSX } from 'preact';
 import type { State, Tone } from '../data/model.js';
 
-/** Each tone has a sign of its own, so that colour is never needed. */
+/** Each severity has a distinct symbol, so the report is readable without colour. */
 const SIGNS: Readonly<Record<Tone, string>> = {
   lost: '■',
   bad: '✕',
@@ -18,7 +18,7 @@ export function Sign({ tone }: { readonly tone: Tone }): JSX.Element {
   );
 }
 
-/** A state's sign and word. */
+/** A badge with the state's symbol and label. */
 export function StateMark({ state }: { readonly state: State }): JSX.Element {
   return (
     <span class={`mark tone-${state.tone}`} title={state.meaning}>

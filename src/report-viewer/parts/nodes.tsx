@@ -12,10 +12,10 @@ export function Nodes({ nodes }: { readonly nodes: readonly ReportNode[] }): JSX
           <tr>
             <th scope="col">Node</th>
             <th scope="col">Host</th>
-            <th scope="col">Log root</th>
-            <th scope="col">Read</th>
+            <th scope="col">Log directory</th>
+            <th scope="col">Source</th>
             <th scope="col">Copies</th>
-            <th scope="col">Not good</th>
+            <th scope="col">With problems</th>
           </tr>
         </thead>
         <tbody>
@@ -36,9 +36,9 @@ export function Nodes({ nodes }: { readonly nodes: readonly ReportNode[] }): JSX
 function SourceCells({ host, root, takenAt }: NodeSource): JSX.Element {
   return (
     <>
-      <td>{host ?? 'not known'}</td>
-      <td>{root === null ? 'not known' : <code>{root}</code>}</td>
-      <td>{takenAt === null ? 'for this report' : `for an inventory, ${utc(Number(takenAt))}`}</td>
+      <td>{host ?? 'unknown'}</td>
+      <td>{root === null ? 'unknown' : <code>{root}</code>}</td>
+      <td>{takenAt === null ? 'read directly' : `inventory taken ${utc(Number(takenAt))}`}</td>
     </>
   );
 }

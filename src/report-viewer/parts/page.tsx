@@ -7,7 +7,7 @@ import { StateMark, Sign } from './mark.js';
 import { Nodes } from './nodes.js';
 import { StepList } from './steps.js';
 
-/** What stands in the file as plain HTML, and reads well without any script or style. */
+/** The static page. It must stay readable without JavaScript or CSS. */
 export function ReportPage({ overview }: { readonly overview: Overview }): JSX.Element {
   const { segmentStates, counts, steps, remarks } = overview;
   return (
@@ -35,8 +35,8 @@ export function ReportPage({ overview }: { readonly overview: Overview }): JSX.E
         <p class="taken">
           Read on <time>{utc(overview.takenAt)}</time> by malachi {overview.toolVersion}.{' '}
           {overview.withRecords
-            ? 'This file has keys and values of records in it.'
-            : 'No keys or values of records are in this file.'}
+            ? 'This report contains record keys and values.'
+            : 'This report contains no record keys or values.'}
         </p>
         <ul class="counts" aria-label="Segments by state">
           {segmentStates.map((state, at) =>
@@ -62,7 +62,7 @@ export function ReportPage({ overview }: { readonly overview: Overview }): JSX.E
         </section>
         <Nodes nodes={overview.nodes} />
         <section id="words" aria-labelledby="words-title">
-          <h2 id="words-title">What the words mean</h2>
+          <h2 id="words-title">Legend</h2>
           <dl>
             {overview.words.map((state) => (
               <div key={state.word}>

@@ -2,7 +2,7 @@ import { renderToString } from 'preact-render-to-string';
 import type { Overview } from '../data/model.js';
 import { ReportPage } from './page.js';
 
-/** The page's body as HTML. */
+/** Renders the static page body to an HTML string. */
 export function renderPage(overview: Overview): string {
   return renderToString(<ReportPage overview={overview} />);
 }

@@ -7,20 +7,20 @@ interface StepsProps {
   readonly steps: readonly ShownStep[];
 }
 
-/** What to do, in order, each step with what is to be typed. */
+/** The numbered recovery steps and their commands. Steps that discard data are highlighted. */
 export function StepList({ title, steps }: StepsProps): JSX.Element {
   return (
     <section id="steps" aria-labelledby="steps-title">
       <h2 id="steps-title">{title}</h2>
       <ol>
         {steps.map((step, at) => (
-          <li key={at} id={`step-${at + 1}`}>
+          <li key={at} id={`step-${at + 1}`} class={dataLossClass(step.text)}>
             <StepText text={step.text} />
             {step.after.length > 0 && <p class="after">After {stepNames(step.after)}.</p>}
             {step.commands.length > 0 && <Commands lines={step.commands} />}
             {step.choices.map(({ text, commands }) => (
               <Fragment key={text}>
-                <p>{text}</p>
+                <p class={dataLossClass(text)}>{text}</p>
                 <Commands lines={commands} />
               </Fragment>
             ))}
@@ -29,6 +29,10 @@ export function StepList({ title, steps }: StepsProps): JSX.Element {
       </ol>
     </section>
   );
+}
+
+function dataLossClass(text: string): string | undefined {
+  return text.includes('DATA LOSS:') ? 'data-loss' : undefined;
 }
 
 function Commands({ lines }: { readonly lines: readonly string[] }): JSX.Element {
@@ -46,9 +50,12 @@ function Commands({ lines }: { readonly lines: readonly string[] }): JSX.Element
   );
 }
 
-/** What to do stands out; why, behind the first colon or sentence, does not. */
+/**
+ * Shows the instruction in bold and its explanation in normal weight. The instruction ends at the
+ * first colon or full stop, ignoring the "On HOST:" and "DATA LOSS:" prefixes.
+ */
 function StepText({ text }: { readonly text: string }): JSX.Element {
-  const end = text.search(/(?<!^On \S+)[:.] /) + 1;
+  const end = text.search(/(?<!^On \S+|DATA LOSS)[:.] /) + 1;
   return end === 0 ? (
     <h3>{text}</h3>
   ) : (
@@ -58,7 +65,7 @@ function StepText({ text }: { readonly text: string }): JSX.Element {
   );
 }
 
-/** A command whose lines break between its words, not at the dashes of an option. */
+/** Renders a command so that lines wrap between words, never at an option's hyphens. */
 function Command({ text }: { readonly text: string }): JSX.Element {
   return (
     <>
