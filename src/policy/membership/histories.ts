@@ -71,7 +71,7 @@ function findRejections<V extends VersionOutline>(
   const start = spans[0]?.first;
   const preferred = outline.sources.findIndex(({ name }) => name === prefer);
   if (prefer === null || start === undefined) return rejections;
-  for (const source of suspects) if (source !== preferred) rejections.set(source, start);
+  if (!suspects.has(preferred)) for (const source of suspects) rejections.set(source, start);
   // An exported range is not a history. It decides only the offsets that it contains.
   if (filesOf(outline.files, preferred).length === 0) return rejections;
   const lastAgreement = new Map<number, bigint>();

@@ -42,8 +42,13 @@ interface Candidate {
 
 /** Longer runs are not treated as islands. */
 const MAX_ISLAND_BYTES = 64 * 1024;
-/** A gap of this many records can be compared with the average record size, within this tolerance. */
-const AVERAGE = { records: 8, tolerance: 0.1 };
+/** A run after a skip in the offsets must be this many times longer than the skip. */
+const SKIP_RATIO = 10;
+/** How far the average size of zeroed records may differ from that of the records before them. */
+const SIZE_TOLERANCE = 0.1;
+const BLOCK_SIZE_TOLERANCE = 0.25;
+const SECTOR_BYTES = 512;
+const PAGE_BYTES = 4096;
 /** Bytes missing from a file can shrink the two records they touch below the minimum size. */
 const SHRUNKEN_RECORDS = 2;
 
@@ -70,6 +75,7 @@ export function placeRuns(runs: readonly Run[], context: FileContext): readonly 
     if (next?.run.firstOffset === endOf(run) && mayBeEmbedded(candidate, context)) return false;
     if (isIsland(candidate) && (!acceptsIslands || isDisputed(from, candidate, next, context)))
       return false;
+    if (from && !next && isStrayBlock(from, previous?.run, candidate, context)) return false;
     accepted.splice(at, 0, candidate);
     return true;
   };
@@ -135,7 +141,7 @@ function gapBefore(from: Boundary, run: Run, { bytes }: FileContext): GapEvidenc
 /** Whether another copy, or the corrupt bytes around an island, contradict its position. */
 function isDisputed(
   from: Boundary | null,
-  { run, comparison, ending }: Candidate,
+  { run, comparison }: Candidate,
   next: Candidate | undefined,
   context: FileContext,
 ): boolean {
@@ -149,15 +155,43 @@ function isDisputed(
   const sides = [from && evidenceOf(from, run), next && evidenceOf(boundaryAfter(run), next.run)];
   if (sides.includes('connected')) return false;
   if (comparison === 'different') return true;
-  if (from === null || endOf(run) === context.expectedEnd) return false;
-  if (sides.includes('contradicted')) return true;
-  const endsInFrame = ending === 'next_record' || context.file.format === 'batch';
-  if (next || !endsInFrame || sides[0] !== 'unwritten') return false;
-  // This is either a stray block in preallocated space, or records whose first bytes were zeroed.
+  return endOf(run) !== context.expectedEnd && sides.includes('contradicted');
+}
+
+/** Whether the last run of a file was written into preallocated space, after the end of the log. */
+function isStrayBlock(
+  from: Boundary,
+  previous: Run | undefined,
+  candidate: Candidate,
+  context: FileContext,
+): boolean {
+  const { run, comparison, isConnected, ending } = candidate;
+  const { witnesses, expectedEnd, file } = context;
   const records = Number(run.firstOffset - from.offset);
-  const sizeRatio = (run.position - from.position) / records / (run.bytes / run.records);
-  if (records < AVERAGE.records) return records > 1 || sizeRatio > 2;
-  return Math.abs(sizeRatio - 1) > AVERAGE.tolerance;
+  const bytes = run.position - from.position;
+  if (comparison === 'same' || isConnected || records === 0 || endOf(run) === expectedEnd)
+    return false;
+  const gap = gapBefore(from, run, context);
+  if (gap === 'connected') return false;
+  if (witnesses.sizeBetween(from.offset, run.firstOffset) === bytes) return false;
+  const isBlock = isIsland(candidate) && (ending === 'next_record' || file.format === 'batch');
+  const startsBlank = gap === 'unwritten' || gap === 'blank';
+  const sizeError = (sample: Run): number =>
+    Math.abs(bytes / records / (sample.bytes / sample.records) - 1);
+  // A block with records of another size is foreign, unless the gap could be a corrupt sector.
+  const isMismatch =
+    file.format !== 'batch' && records > SHRUNKEN_RECORDS && sizeError(run) > BLOCK_SIZE_TOLERANCE;
+  if (isBlock && isMismatch && (gap === 'unwritten' || bytes < SECTOR_BYTES)) return true;
+  if (!startsBlank) return false;
+  // Zeroed records are unlikely to start exactly where the other copies end.
+  const othersEndHere = witnesses.othersEndAt(from.offset, run.file);
+  if (othersEndHere && bytes > 2 * PAGE_BYTES) return true;
+  if (sizeError(previous ?? run) <= (records === 1 ? 1 : SIZE_TOLERANCE)) return false;
+  return (
+    (othersEndHere && bytes > SECTOR_BYTES) ||
+    (bytes > MAX_ISLAND_BYTES && bytes > run.bytes) ||
+    (isBlock && gap === 'unwritten')
+  );
 }
 
 /** Frames inside the values of a batch are never exposed as runs. */
@@ -189,8 +223,11 @@ function follows(from: Boundary | null, candidate: Candidate, context: FileConte
   }
   if (records * MIN_FRAME_BYTES <= bytes) return true;
   // The gap is too small for its offsets. Either bytes are missing, or the run is foreign.
+  if (comparison === 'different') return false;
   if (endsData(candidate) && endOf(run) === context.expectedEnd) return true;
+  // The first frame of the file contradicts the file's name.
+  if (from.position === 0 && bytes === 0) return false;
   // A salvaged file skips offsets without leaving a gap.
-  if ((isLarge || (bytes === 0 && isAnchored)) && records <= run.records) return true;
+  if ((isLarge || (bytes === 0 && isAnchored)) && records * SKIP_RATIO <= run.records) return true;
   return !isLoneFrame && records <= SHRUNKEN_RECORDS;
 }

@@ -1,7 +1,7 @@
 import { itemAt } from '../../basics/lists.js';
 import type { Span, VersionOutline } from '../model/choice.js';
 import type { Evidence } from '../model/evidence.js';
-import { endOf, sourceOf } from '../model/outline.js';
+import { endOf, filesOf, sourceOf } from '../model/outline.js';
 import type { CopyToJudge, Question } from '../model/question.js';
 import { sourcesOf } from './histories.js';
 
@@ -38,23 +38,26 @@ export function findSuspects<V extends VersionOutline>(
     const { least, most } = evidence.sizeOf(ownSpans);
     return least <= seal.byteSize && (seal.byteSize <= most || ownSpans.length < spans.length);
   };
-  const isSuspect = (source: number): boolean => {
-    const { name, role } = itemAt(outline.sources, source);
-    const sharesRecords = groups.some(
-      (group) => group.includes(source) && group.some((other) => other !== source),
-    );
-    const others = copies.filter((copy) => copy.source !== source);
-    // A replica that has no copy can be preferred from another host, where it is not given.
-    const hasAlternative = others.length > 0 || (prefer !== null && without.includes(prefer));
-    if (role === 'donor' || sharesRecords || !hasAlternative || matchesSeal(source)) return false;
-    if (isOld(source)) return holders.every((other) => other === source || !isOld(other));
-    const isFollower = activeFrom !== null && primary !== null && name !== primary;
-    return (
-      isFollower &&
-      holders.length === 1 &&
-      copies.some(({ fenced }) => fenced) &&
-      !others.some(({ fenced }) => fenced)
-    );
-  };
-  return new Set(holders.filter(isSuspect));
+  const nameOf = (source: number): string => itemAt(outline.sources, source).name;
+  const isLoneFence = (source: number): boolean =>
+    activeFrom !== null &&
+    primary !== null &&
+    nameOf(source) !== primary &&
+    holders.length === 1 &&
+    copies.some((copy) => copy.source === source) &&
+    copies.every((copy) => copy.fenced === (copy.source === source));
+  // An exported range is passed on purpose, and is too short to share records with anything.
+  const suspects = holders.filter(
+    (source) => filesOf(outline.files, source).length > 0 && (isOld(source) || isLoneFence(source)),
+  );
+  const isSuspect = (source: number | null): boolean => suspects.some((one) => one === source);
+  const isConfirmed =
+    groups.some((group) => group.some(isSuspect) && !group.every(isSuspect)) ||
+    (suspects.length > 1 && suspects.some((source) => nameOf(source) === primary)) ||
+    suspects.some(matchesSeal);
+  // A replica that has no copy can be preferred from another host, where it is not given.
+  const hasAlternative =
+    copies.some(({ source }) => !isSuspect(source)) ||
+    (prefer !== null && without.includes(prefer));
+  return new Set(isConfirmed || !hasAlternative ? [] : suspects);
 }

@@ -65,6 +65,14 @@ export class Witnesses {
     return bytes;
   }
 
+  /** Whether another file ends just before an offset, and no file has that offset. */
+  othersEndAt(offset: bigint, ownFile: number): boolean {
+    return (
+      this.#overlapping(offset, offset + 1n).length === 0 &&
+      this.#overlapping(offset - 1n, offset).some(({ file }) => file !== ownFile)
+    );
+  }
+
   /** Removes runs that another file shows to be part of the value of a record that is corrupt here. */
   dropEmbedded(runs: readonly Run[], files: Catalogue['files']): Run[] {
     const remaining: Run[] = [];

@@ -184,3 +184,36 @@ test('fills a segment without files in the batch format of its neighbours', asyn
   });
   expect(cluster.logs('t-r0-s1')[0]?.slice(0, 2)).toBe('MB');
 });
+
+const preallocated = (bytes: Buffer): Buffer => Buffer.concat([bytes], 1 << 20);
+
+test.each([
+  ['another file at byte 0', 0, records(110, 120, 'foreign')],
+  ['the last block of another file', 409_600, records(4096, 20, 'foreign').subarray(50)],
+  ['128 KiB of another file', 409_600, records(5000, 1400, 'foreign').subarray(50, 131_122)],
+])('does not spread %s', async (_, position, block) => {
+  const good = records(0, 100);
+  const cluster = setUp([good, overwrite(preallocated(good), position, block), good]);
+  await cluster.repair('--fill-lost');
+  cluster.expectLogs(good, good, good);
+});
+
+test.each([10_000, 10_240])(
+  'recovers records between zeros at byte %i and a torn tail',
+  async (at) => {
+    const leader = overwrite(records(0, 130), at, Buffer.alloc(512)).subarray(0, -30);
+    const cluster = setUp([preallocated(leader), records(0, 100)]);
+    await cluster.repair('--fill-lost');
+    const layout = `${'o'.repeat(Math.floor(at / 100))}______`.padEnd(129, 'o');
+    expect(cluster.layouts()).toEqual([layout, layout]);
+  },
+);
+
+test('asks before spreading a deleted segment that two followers kept', async () => {
+  const old = records(0, 30, 'deleted', LONG_AGO);
+  const cluster = setUp([EMPTY, old, old]);
+  expect(await cluster.repair()).toMatchObject({ exitCode: 1 });
+  cluster.expectLogs(EMPTY, old, old);
+  await cluster.repair('--prefer', 'malachi@n1');
+  cluster.expectLogs(EMPTY, EMPTY, EMPTY);
+});
