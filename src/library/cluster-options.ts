@@ -9,22 +9,22 @@ import type { Progress } from '../engine/runtime/progress.js';
 /** One path or name, or several. */
 export type OneOrMore = string | readonly string[];
 
-/** What `diagnose`, `compare` and `repair` all take. */
+/** Options shared by `diagnose`, `compare` and `repair`. */
 export interface ClusterOptions {
-  /** Log roots, by the names that the control plane has for their nodes. */
+  /** Log directories, keyed by the node names used in the metadata. */
   readonly nodes?: Readonly<Record<string, string>>;
-  /** Files as `malachi metadata` writes them. Without one, nobody can tell whether a copy is complete. */
+  /** Files written by `malachi metadata`. Required to determine whether a copy is complete. */
   readonly metadata?: OneOrMore;
   /** Only these segments; all by default. */
   readonly segments?: OneOrMore;
-  /** Also take log roots whose `malachi.format` is not understood. */
+  /** Proceed even if `malachi.format` is not recognized. */
   readonly ignoreFormat?: boolean;
-  /** Threads that read; by default the caller's alone. */
+  /** Number of reader threads. Defaults to 1, the calling thread. */
   readonly jobs?: number;
   readonly progress?: Progress;
 }
 
-/** For what only reads: it can do with inventories in the place of log roots. */
+/** Options for read-only operations, which accept inventories in place of log directories. */
 export interface ReadingOptions extends ClusterOptions {
   /** Files that `malachi inventory --records` wrote on other hosts. */
   readonly inventories?: OneOrMore;
@@ -43,12 +43,14 @@ export function clusterOf(options: ReadingOptions): Cluster {
   const nodes = nodeRoots(options.nodes ?? {});
   const inventories = listOf('inventories', options.inventories);
   if (nodes.length + inventories.length === 0) {
-    throw new InvalidInputError('nodes: expected a log root, found none');
+    throw new InvalidInputError('nodes: expected a log directory, found none');
   }
   const segments = listOf('segments', options.segments);
-  // A filter that has left nothing must not turn into work on everything.
+  // An empty filter must not be mistaken for "all segments".
   if (options.segments !== undefined && segments.length === 0) {
-    throw new InvalidInputError('segments: expected a name, found none: leave it out for all');
+    throw new InvalidInputError(
+      'segments: expected a name, found none: omit the option to select all segments',
+    );
   }
   return {
     nodes,
@@ -67,7 +69,10 @@ export function listOf(option: string, value: OneOrMore = []): string[] {
   return [value].flat().map((element) => textOf(option, element));
 }
 
-/** An empty path is a variable that was not set, and would stand for the working directory. */
+/**
+ * Rejects empty strings, which usually come from an unset variable and would resolve to the working
+ * directory.
+ */
 export function textOf(option: string, value: unknown): string {
   if (typeof value === 'string' && value !== '') return value;
   const finding = value === '' ? 'an empty one' : typeof value;
@@ -77,7 +82,7 @@ export function textOf(option: string, value: unknown): string {
 export function requireWholeNumber(option: string, value: number, least: number): number {
   if (Number.isSafeInteger(value) && value >= least) return value;
   throw new InvalidInputError(
-    `${option}: expected a whole number from ${least} on, found ${value}`,
+    `${option}: expected an integer of at least ${least}, found ${value}`,
   );
 }
 
@@ -88,7 +93,7 @@ function nodeRoots(roots: Readonly<Record<string, string>>): NodeRoot[] {
     !Object.keys(roots).every(isNodeName)
   ) {
     throw new InvalidInputError(
-      "nodes: expected log roots by the names of their nodes, such as { 'malachi@n1': '/mnt/n1' }",
+      "nodes: expected log directories keyed by node name, such as { 'malachi@n1': '/mnt/n1' }",
     );
   }
   return Object.entries(roots).map(([node, root]) => ({

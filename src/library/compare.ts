@@ -6,16 +6,17 @@ import type { ComparedSegment } from '../policy/model/compare-verdict.js';
 import { clusterOf, runnerOf, type ReadingOptions } from './cluster-options.js';
 
 /**
- * Whether the copies of each segment hold the same records, as `malachi compare` tells it. Changes nothing.
+ * Checks whether replicas contain the same records, like `malachi compare`. Changes nothing.
  *
- * @throws InvalidInputError for bad options and documents. What cannot be read is among the answer's errors.
+ * @throws InvalidInputError for invalid options or input files. Unreadable copies are reported in
+ *   the result's `errors`.
  */
 export async function compare(options: ReadingOptions): Promise<Comparison> {
   const [segments, end] = await collectAnswer(compareStream(options));
   return { segments, ...end };
 }
 
-/** The same segment by segment, for any number of them, and at last the rest. */
+/** Streaming form of `compare`: yields each segment, then returns the summary. */
 export async function* compareStream(
   options: ReadingOptions,
 ): AnswerStream<ComparedSegment, ComparisonEnd> {

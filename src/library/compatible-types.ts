@@ -1,11 +1,15 @@
-/* Exported types that gained required properties after their first release. Functions return the exact types. */
+/*
+ * Exported types that gained required properties after their first release. Functions return the
+ * exact types.
+ */
 import type * as resync from '../format/scan/resync.js';
 import type * as operation from '../operations/inspect/inspect.js';
 import type * as library from './inspect.js';
 
 /**
- * Older programs omit the `Added` properties when they construct a `T`. Newer programs read them without checking for
- * `undefined`. Only an optional `any` compiles for both. Do not extend these lists: declare new properties as optional.
+ * Older programs omit the `Added` properties when they construct a `T`. Newer programs read them
+ * without checking for `undefined`. Only an optional `any` compiles for both. Do not extend these
+ * lists: declare new properties as optional.
  */
 // eslint-disable-next-line @typescript-eslint/no-explicit-any
 type Compatible<T, Added extends keyof T> = Omit<T, Added> & Partial<Record<Added, any>>;

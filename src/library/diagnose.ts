@@ -10,13 +10,13 @@ import {
 } from './cluster-options.js';
 
 export interface DiagnosisStep extends Step {
-  /** What to do, for a person. */
+  /** Human-readable description of the step. */
   readonly what: string;
 }
 
 export interface DiagnoseOptions
   extends ReadingOptions, Pick<inner.DiagnoseRequest, 'running' | 'wholeCopies' | 'backfill'> {
-  /** Nodes whose copies are lost for good: the others are to do without them. */
+  /** Permanently lost nodes. Recovery is planned without their replicas. */
   readonly without?: OneOrMore;
 }
 
@@ -25,9 +25,11 @@ export interface Diagnosis extends inner.Diagnosis {
 }
 
 /**
- * What is wrong with the copies of a cluster, and what to do in which order, as `malachi diagnose` tells it. Changes nothing.
+ * Finds a cluster's problems and lists the recovery steps in order, like `malachi diagnose`.
+ * Changes nothing.
  *
- * @throws InvalidInputError for bad options and documents. What cannot be read is among the answer's errors.
+ * @throws InvalidInputError for invalid options or input files. Unreadable copies are reported in
+ *   the result's `errors`.
  */
 export async function diagnose(options: DiagnoseOptions): Promise<Diagnosis> {
   const operation = await import('../operations/diagnose/diagnose.js');

@@ -9,16 +9,16 @@ import type { Job } from '../engine/runtime/job-queue.js';
 import type { JobKind, JobRunner, Outcome } from '../engine/runtime/jobs.js';
 import { mapAnswer, type AnswerStream } from '../engine/runtime/stream.js';
 
-/** The node's verdict on one file, and beside it what the bytes still hold. */
+/** How a node would classify one file, and which of its records are still recoverable. */
 export interface FileReport extends ExactReport {
   readonly halt: OlderHalt;
   readonly integrity: OlderVerdict | null;
-  /** Where nodes since 0.26 have a word of their own for what `halt` calls `bad_magic`. */
+  /** The more specific reason that Malachi 0.26 and later give when `halt` is `bad_magic`. */
   readonly fault?: NewerFault;
 }
 
 export interface Inspection extends InspectionEnd {
-  /** In the order of their paths. */
+  /** Sorted by path. */
   readonly files: readonly FileReport[];
 }
 
@@ -32,7 +32,7 @@ function forPrograms(file: ExactReport): FileReport {
   };
 }
 
-/** Runs jobs as a program wants them run, on a disk that it may bring. */
+/** A caller-supplied job runner, which may use its own disk implementation. */
 interface OwnRunner {
   run<I, O>(kind: OwnJobKind<I, O>, jobs: Iterable<Job<I>>): AsyncGenerator<Outcome<O>, void>;
 }
@@ -50,9 +50,9 @@ function wholeRunner(runner: OwnRunner): JobRunner {
 }
 
 /**
- * Looks at every segment file that the paths (files, segment directories, log roots) stand for, as a
- * node's recovery would. Opens files for reading only and changes nothing. What cannot be answered is
- * among the errors and stops nothing else.
+ * Scans all segment files under `paths` (files, segment directories or log directories) the way a
+ * node does at startup. Opens files read-only. A file that cannot be inspected is reported in
+ * `errors` and does not stop the scan.
  */
 export async function inspect(
   disk: OwnDisk,
@@ -69,7 +69,7 @@ export async function inspect(
   return { ...answer, files: answer.files.map(forPrograms) };
 }
 
-/** The same file by file, for any number of them: in the order of their paths, and at last the rest. */
+/** Streaming form of `inspect`: yields each file in path order, then returns the summary. */
 export function inspectStream(
   disk: OwnDisk,
   paths: readonly string[],

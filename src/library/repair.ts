@@ -21,48 +21,53 @@ import {
 /** The options of `malachi repair`, with the same defaults. */
 export interface RepairOptions extends ClusterOptions {
   readonly nodes: Readonly<Record<string, string>>;
-  /** Change the copies. Without it, and without `out`, the answer tells what would be done. */
+  /** Modify the copies. Without `apply` or `out`, the call is a dry run. */
   readonly apply?: boolean;
-  /** Write good copies into this new log root, and change none. */
+  /** Write repaired copies to this new log directory and leave the originals unchanged. */
   readonly out?: string;
-  /** Where what is replaced is kept; `./malachi-quarantine` by default. `false` keeps nothing, and needs `yes`. */
+  /**
+   * Backup directory for replaced data; `./malachi-quarantine` by default. `false` disables backups
+   * and requires `yes`.
+   */
   readonly quarantine?: string | false;
-  /** More places to take records from: log files, segment directories, quarantine entries, log roots. */
+  /** Extra record sources: log files, segment directories, quarantine entries, log directories. */
   readonly donors?: OneOrMore;
-  /** The node or donor whose records count where versions differ. */
+  /** The node or donor whose records are used if replicas diverge. */
   readonly prefer?: string;
-  /** Nodes whose copies are lost for good, or among the donors: the others do without them. */
+  /** Proceed without these nodes, whose replicas are permanently lost or given as donors. */
   readonly without?: OneOrMore;
   /** Segments to repair even if their metadata looks stale. */
   readonly trustMetadata?: OneOrMore;
-  /** Of a record that is whole nowhere, look for the one flipped bit. */
+  /** Try to correct a single flipped bit in records that are corrupt on every replica. */
   readonly healBits?: boolean;
-  /** Put a record together that every copy has damaged at different bytes. */
+  /** Reconstruct records that are corrupt at different bytes on each replica. */
   readonly splice?: boolean;
-  /** Put an empty record in the place of one that is whole nowhere, so that those behind it can be read. */
+  /** DATA LOSS: replace unrecoverable records with placeholders to make later records readable. */
   readonly fillLost?: boolean;
-  /** The data shard for missing copies, where their node has no other of the topic. */
+  /** Data shard in which to create a missing copy if its node has no other segment of the topic. */
   readonly shard?: number;
-  /** Most copies to mend on one node without `yes`. */
+  /** Maximum copies to repair per node without `yes`. */
   readonly maxMend?: number;
-  /** Go on past `maxMend`, and where it cannot be checked that the nodes are stopped. */
+  /** Proceed even if `maxMend` is exceeded or the nodes cannot be verified as stopped. */
   readonly yes?: boolean;
 }
 
 export interface Repair extends RepairAnswer {
   /** False for a dry run. */
   readonly applied: boolean;
-  /** Every copy is whole or was mended, and nothing is left to do: the command would exit with 0. */
+  /** True if every copy is intact or was repaired, so that the command would exit with 0. */
   readonly isDone: boolean;
-  /** Processes that may have had files open, and could not be looked at. */
+  /** Processes whose open files could not be checked. */
   readonly unseenProcesses: readonly NamedProcess[];
 }
 
 /**
- * Mends damaged, short and missing copies from what is whole in any of them, as `malachi repair` does and behind the same
- * guards. The nodes must be stopped: a copy that is in use has the outcome `refused`.
+ * Repairs corrupt, short and missing copies from the intact records of all replicas, with the same
+ * safety checks as `malachi repair`. The nodes must be stopped: a copy that is in use has the
+ * outcome `refused`.
  *
- * @throws InvalidInputError for bad options and documents, RefusedError where the whole run is refused.
+ * @throws InvalidInputError for invalid options or input files.
+ * @throws RefusedError if a safety check rejects the entire run.
  */
 export async function repair(options: RepairOptions): Promise<Repair> {
   const request = requestOf(options);
@@ -85,7 +90,7 @@ const KNOWN: readonly string[] = [
 ] satisfies (keyof RepairOptions)[];
 
 function requestOf(options: RepairOptions): RepairRequest {
-  // A mistyped `segments` must not turn into work on everything.
+  // Reject unknown keys: a misspelled `segments` would otherwise repair every segment.
   const unknownKey = Object.keys(options).find((key) => !KNOWN.includes(key));
   if (unknownKey !== undefined)
     throw new InvalidInputError(`${unknownKey}: expected one of the options ${KNOWN.join(', ')}`);
@@ -100,13 +105,13 @@ function requestOf(options: RepairOptions): RepairRequest {
   const yes = options.yes === true;
   if (apply && out !== undefined) {
     throw new InvalidInputError(
-      'out: expected no apply beside it, for it changes none of the copies',
+      'out: cannot be combined with apply, because out leaves the original copies unchanged',
     );
   }
   if (apply && quarantine === false && !yes) {
     throw new RefusedError(
       'EWANTSYES',
-      'refused: without a quarantine what is cut is gone for good; add yes if that is meant',
+      'refused: without a quarantine, removed data is lost permanently; set yes: true to confirm',
     );
   }
   return {
@@ -133,7 +138,7 @@ function requestOf(options: RepairOptions): RepairRequest {
   };
 }
 
-/** Signals are the program's own business: locks are given back when it exits. */
+/** Releases locks on process exit. Signal handling is left to the calling program. */
 function atExit(cleanUp: () => void): () => void {
   process.prependOnceListener('exit', cleanUp);
   return () => process.off('exit', cleanUp);

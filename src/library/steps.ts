@@ -1,4 +1,4 @@
-/** Functions of the package that take their arguments in the form of any release. */
+/** Wrappers that accept the call signatures of all earlier releases. */
 import type { Steps } from '../basics/steps.js';
 import { wholeDisk, type OwnDisk } from '../disk/own-disk.js';
 import type { FrameKernel } from '../format/kernel/frame-kernel.js';
@@ -13,11 +13,11 @@ import type { SealResult } from '../operations/settle/seal-result.js';
 type OnFrame = (frame: FoundFrame) => void;
 
 /**
- * Sums up the valid frames from `from` to the end of the file; yields the position reached now and then.
+ * Summarizes the valid frames from `from` to the end of the file. Periodically yields its position.
  *
- * @param nextOffset offset that the next record of the file is to have: frames from there on are the new ones.
- * @param onFrame sees each frame.
- * @param kernel as for `findFrames`.
+ * @param nextOffset the next expected offset. Frames at or above it count as new.
+ * @param onFrame called for each frame.
+ * @param kernel see `findFrames`.
  */
 export function beyondSteps(
   source: ByteSource,
@@ -26,7 +26,7 @@ export function beyondSteps(
   onFrame?: OnFrame,
   kernel?: FrameKernel,
 ): Steps<FramesBeyond>;
-/** The same where it is not known which offset is the next: every frame counts as new. */
+/** Overload for an unknown next offset: every frame counts as new. */
 export function beyondSteps(
   source: ByteSource,
   from: number,
@@ -47,7 +47,10 @@ export function beyondSteps(
   return resync.beyondSteps(source, from, nextOffset, onFrame, kernel);
 }
 
-/** As `seal_at`: brings one copy down to its recorded end and fences it there, or tells why not. */
+/**
+ * Like the server's `seal_at`: truncates one copy to its sealed length and fences it, or returns
+ * the reason why it cannot.
+ */
 export function sealAtSteps(
   disk: OwnDisk,
   copy: CopyToSeal,

@@ -12,16 +12,18 @@ import * as tail from '../format/scan/tail.js';
 import type { WalkOptions } from '../format/scan/walk.js';
 import * as walk from '../format/scan/walk.js';
 
-/** Why a walk ended: `limit` if its record limit did that before the file ended. */
+/**
+ * Why a scan stopped. `limit` means that it reached its record limit before the end of the file.
+ */
 type End = OlderHalt | 'limit';
 
 export type WalkResult<Ended = End> = walk.WalkResult<Ended>;
 
 /**
- * Reads frames one after another until the first answer that is no frame. Yields the position reached, now
- * and then, so that the caller can show progress or let others run.
+ * Reads frames sequentially until no valid frame follows. Periodically yields its position, so that
+ * the caller can show progress or run other work.
  *
- * @throws StorageError if the source cannot be read: that is a storage failure, never damage.
+ * @throws StorageError if the source cannot be read. Read errors are never treated as corruption.
  */
 export function* walkSteps(
   source: ByteSource,
@@ -32,16 +34,21 @@ export function* walkSteps(
   return { ...result, halt: olderWord(result.halt) };
 }
 
-/** What the bytes past the last valid frame are. @throws RangeError if the walk did not come that far: `limit`. */
+/**
+ * Classifies the bytes after the last valid frame.
+ *
+ * @throws RangeError if `halt` is `limit`, because the scan did not reach the tail.
+ */
 export function classifyTail(halt: End, shape: TailShape): TailClass {
   return tail.classifyTail(reached(halt), shape);
 }
 
 /**
- * The node's verdict on a scanned file; `null` when nothing is wrong.
+ * Returns the integrity error that a node would report for a scanned file, or `null` if none.
  *
- * @param preallocates whether the store runs with preallocation: a blank tail is then not unreadable.
- * @throws RangeError as `classifyTail`.
+ * @param preallocates whether the store preallocates files, in which case a blank tail does not
+ *   count as unreadable.
+ * @throws RangeError if `halt` is `limit`.
  */
 export function integrityVerdict(
   halt: End,
@@ -54,5 +61,5 @@ export function integrityVerdict(
 
 function reached(halt: End): OlderHalt {
   if (halt !== 'limit') return halt;
-  throw new RangeError('a walk that ended at its record limit has not seen the tail');
+  throw new RangeError('cannot classify the tail: the scan stopped at its record limit');
 }
