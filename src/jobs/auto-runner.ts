@@ -3,13 +3,13 @@ import { JobQueue } from '../engine/runtime/job-queue.js';
 import { runHere, type JobRunner } from '../engine/runtime/jobs.js';
 import type { Progress } from '../engine/runtime/progress.js';
 
-/** Below this many bytes in all, starting a worker costs more than it saves. */
+/** Below this total size, starting a worker costs more time than it saves. */
 const WORTH_A_WORKER_BYTES = 32 * 1024 * 1024;
 
 /**
- * Runs jobs in this thread where there is little to do, else in `workers` threads.
+ * Runs small workloads in the calling thread and larger ones in a pool.
  *
- * @param workers 1 or more; 1 always runs in this thread.
+ * @param workers number of threads, at least 1. With 1, no worker is started.
  */
 export function autoRunner(disk: Disk, workers: number, progress?: Progress): JobRunner {
   return {

@@ -6,10 +6,10 @@ import { repairJob } from '../operations/repair/repair-job.js';
 import { settleJob } from '../operations/settle/settle-job.js';
 import type { JobKind } from '../engine/runtime/jobs.js';
 
-/** A kind whose input and output only it knows. */
+/** A job kind with its input and output types erased. */
 export type AnyJobKind = JobKind<unknown, unknown>;
 
-/** Every kind of job that a worker thread can be asked for. */
+/** The job kinds that a worker thread can run. */
 const kinds = [
   inspectJob,
   compareJob,
@@ -19,9 +19,9 @@ const kinds = [
   repairJob,
 ] as readonly AnyJobKind[];
 
-/** @throws RangeError for a name that no kind has. */
+/** @throws RangeError if the name is unknown. */
 export function jobKindNamed(name: string): AnyJobKind {
   const match = kinds.find((kind) => kind.name === name);
-  if (!match) throw new RangeError(`no kind of job has the name ${name}`);
+  if (!match) throw new RangeError(`unknown job kind: ${name}`);
   return match;
 }

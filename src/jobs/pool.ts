@@ -1,3 +1,8 @@
+/*
+ * Thread pool with ordered results. Jobs are taken from the queue in batches and assigned to any
+ * thread with spare capacity. Finished batches wait in a bounded backlog until all earlier batches
+ * are done, so output order does not depend on scheduling.
+ */
 import pLimit from 'p-limit';
 import { sumOf } from '../basics/lists.js';
 import { nodeDisk } from '../disk/node-disk.js';
@@ -6,13 +11,13 @@ import { runFiled, type JobKind, type Outcome } from '../engine/runtime/jobs.js'
 import { totalBytes } from '../engine/runtime/progress.js';
 import { Thread } from './threads.js';
 
-/** Files are shared out in batches, so that tiny ones do not cost a message each. */
+/** Jobs are batched to avoid one message per small file. */
 const BATCH_JOBS = 64;
 const BATCH_BYTES = 16 * 1024 * 1024;
-/** Batches that a thread has ahead, so that it need not wait for this one: up to so many, and so many bytes. */
+/** Limits on the work queued per worker, which keeps it busy while the main thread is occupied. */
 const BATCHES_AHEAD = 8;
 const BYTES_AHEAD = 128 * 1024 * 1024;
-/** Jobs whose outcomes are held because an earlier one is not done. */
+/** Maximum number of jobs that have been dispatched but whose outcomes are not yet yielded. */
 const MOST_HELD_JOBS = 4096;
 
 interface Batch<I, O> {
@@ -21,18 +26,18 @@ interface Batch<I, O> {
   outcomes: readonly Outcome<O>[] | null;
 }
 
-/** A thread that takes part. */
+/** A thread that runs jobs: the main thread or a worker. */
 interface Hand<I, O> {
   carryOut(jobs: readonly Job<I>[]): Promise<readonly Outcome<O>[]>;
-  /** It has to wait for this thread before it hears of more. */
+  /** True for workers, which receive new jobs only when the main thread is free to send them. */
   readonly isFar: boolean;
-  /** What it has not done yet. */
+  /** Assigned batches that have not finished. */
   readonly batches: Set<Batch<I, O>>;
 }
 
 /**
- * Runs jobs on the real file system in so many threads. This one takes part: it works while the others are
- * still starting, and alone where the system gives no more.
+ * Runs jobs on the real file system in up to `threads` threads. The calling thread is one of them,
+ * so work proceeds while workers start, and even if none can be started.
  */
 export async function* runInPool<I, O>(
   kind: JobKind<I, O>,
@@ -41,7 +46,7 @@ export async function* runInPool<I, O>(
 ): AsyncGenerator<Outcome<O>, void> {
   const steps = await kind.load();
   const { abreast = 1 } = kind;
-  /** In the order of their jobs: begun, and not handed on. */
+  /** Batches that were dispatched but not yet yielded, in job order. */
   const backlog: Batch<I, O>[] = [];
   let heldJobs = 0;
   let isOver = false;
@@ -54,7 +59,7 @@ export async function* runInPool<I, O>(
 
   const limit = pLimit(abreast);
   const advance = (bytes: number): void => {
-    if (isOver) throw new Error('nobody waits for the outcomes');
+    if (isOver) throw new Error('the job pool was stopped');
     queue.advance(bytes);
   };
   const here: Hand<I, O> = {
@@ -67,7 +72,7 @@ export async function* runInPool<I, O>(
   const hands = [
     here,
     ...others.map((thread): Hand<I, O> => {
-      // What a kind of job answers is what its name stands for in the table.
+      // The cast is safe: the worker looks up the same job kind by name.
       const carryOut = (jobs: readonly Job<I>[]) =>
         thread.carryOut(kind.name, jobs) as Promise<readonly Outcome<O>[]>;
       return { carryOut, isFar: true, batches: new Set() };
@@ -81,7 +86,7 @@ export async function* runInPool<I, O>(
       const undone = sumOf(hands, (hand) => totalBytes([...hand.batches]));
       return bytes < (undone + queue.waitingBytes) / hands.length;
     }
-    // Towards the end a thread has less ahead, so that all end at about the same time.
+    // Queue less work near the end, so that all threads finish at about the same time.
     const fairBytes = Math.min(BYTES_AHEAD, queue.waitingBytes / hands.length);
     return isFar && batches.size < BATCHES_AHEAD && bytes < fairBytes;
   };
@@ -134,7 +139,7 @@ function takeBatch<I, O>(queue: JobQueue<I>): Batch<I, O> | null {
   return jobs.length > 0 ? { jobs, bytes, outcomes: null } : null;
 }
 
-/** So many threads that wait for their orders; fewer where the system has no more. */
+/** Starts `count` workers, or as many as the operating system allows. */
 function startThreads(
   count: number,
   advance: (bytes: number) => void,
@@ -144,7 +149,7 @@ function startThreads(
   try {
     while (threads.length < count) threads.push(new Thread(advance, fail));
   } catch {
-    // This thread works too: it needs none of them.
+    // The main thread also runs jobs, so workers are optional.
   }
   return threads;
 }

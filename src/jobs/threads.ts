@@ -3,28 +3,28 @@ import { EXECUTABLE_ENTRY, embeddedText, isExecutable } from '../executable.js';
 import type { Job } from '../engine/runtime/job-queue.js';
 import type { Outcome } from '../engine/runtime/jobs.js';
 
-/** What a worker thread is asked to do. */
+/** A batch of jobs sent to a worker. */
 export interface Order {
   readonly number: number;
-  /** Name of the jobs' kind. */
+  /** The name of the job kind. */
   readonly kind: string;
   readonly jobs: readonly Job<unknown>[];
 }
 
-/** What it says: now and then that it goes on, and the outcomes of each order once that is done. */
+/** A worker's progress update. Includes the outcomes when a batch has finished. */
 export interface Answer {
-  /** What it has done since it last spoke. */
+  /** Bytes processed since the previous message. */
   readonly doneBytes: number;
   readonly done?: { readonly number: number; readonly outcomes: readonly Outcome<unknown>[] };
 }
 
-/** A thread beside this one. */
+/** The main thread's handle to a worker. */
 export class Thread {
   readonly #worker = startWorker();
   readonly #answered = new Map<number, (outcomes: readonly Outcome<unknown>[]) => void>();
   #orders = 0;
 
-  /** @param fail hears of the thread's end, if that comes before its work's. */
+  /** @param fail called if the worker throws or exits abnormally. */
   constructor(advance: (bytes: number) => void, fail: (error: unknown) => void) {
     this.#worker.on('message', ({ doneBytes, done }: Answer) => {
       advance(doneBytes);
@@ -33,7 +33,7 @@ export class Thread {
       this.#answered.delete(done.number);
     });
     this.#worker.once('error', fail).once('exit', (code) => {
-      if (code !== 0) fail(new Error('a worker thread ended before its work did'));
+      if (code !== 0) fail(new Error('a worker thread exited before finishing its jobs'));
     });
   }
 

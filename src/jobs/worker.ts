@@ -11,7 +11,7 @@ const TOLD_EVERY_MS = 100;
 
 let doneBytes = 0;
 let lastTold = monotonicMs();
-/** Jobs start in the order in which they come. */
+/** Shared by all batches, so that jobs start in arrival order. */
 let limit: LimitFunction | null = null;
 
 function tell(result?: Answer['done']): void {
@@ -35,5 +35,5 @@ async function carryOut({ number, kind: name, jobs }: Order): Promise<void> {
   tell({ number, outcomes });
 }
 
-// What is thrown here ends the thread, which the other one hears.
+// An unhandled rejection terminates the worker and raises an error event in the main thread.
 parentPort?.on('message', (order: Order) => void carryOut(order));
