@@ -1,37 +1,38 @@
 /**
- * The one door to the network, as `Disk` is to the file system: whoever asks a node is handed one, so that a test can
- * make any answer late, wrong or the last.
+ * All HTTP access goes through this interface, as file access goes through `Disk`, so that tests
+ * can inject slow, invalid or missing responses.
  */
 export interface Network {
   /**
-   * Sends one request over a connection of its own, and takes the whole answer, whatever its status. A redirect is an
-   * answer like others.
+   * Sends one request on a new connection and returns the full response, whatever its status.
+   * Redirects are not followed.
    *
-   * @throws StorageError where none comes: the errno name as its code, or one of `LOST_CODES`.
+   * @throws StorageError if no response arrives. The code is an errno name or one of
+   *   `RETRYABLE_CODES`.
    */
   ask(request: HttpRequest): Promise<HttpAnswer>;
 }
 
 export interface HttpRequest {
-  /** With `http:` or `https:`, and without a user or a password. */
+  /** An `http:` or `https:` URL without credentials. */
   readonly url: string;
   readonly headers: Readonly<Record<string, string>>;
   /** Sent with POST; a request without one is a GET. */
   readonly body?: string;
-  /** Where to connect to, if not to any address that the host's name stands for. */
+  /** IP address to connect to instead of resolving the host name. */
   readonly address?: string;
-  /** Of a longer answer than this nothing is taken (`EFBIG`). */
+  /** Size limit for the response body. A larger response fails with `EFBIG`. */
   readonly mostBytes: number;
 }
 
 export interface HttpAnswer {
   readonly status: number;
-  /** By their names in lower case. */
+  /** Keyed by lowercase header name. */
   readonly headers: Readonly<Record<string, string | readonly string[] | undefined>>;
   readonly body: Uint8Array;
-  /** Which address has answered, if the system tells. */
+  /** The IP address that responded, if known. */
   readonly address: string | undefined;
 }
 
-/** A node that was reached closed the connection without an answer, or let it stay silent: it may answer the next time. */
+/** The node accepted the connection but closed it or timed out. A retry may succeed. */
 export const LOST_CODES: readonly string[] = ['ECONNRESET', 'ESILENT'];

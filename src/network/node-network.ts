@@ -5,25 +5,24 @@ import { StorageError } from '../errors.js';
 import type { HttpAnswer, HttpRequest, Network } from './network.js';
 
 export interface Patience {
-  /** How long a node may send nothing. */
+  /** Maximum time without receiving data. */
   readonly silenceMs: number;
-  /** How long one answer may take in all, however steadily it drips. */
+  /** Maximum total time per request, even if data keeps arriving. */
   readonly answerMs: number;
 }
 
-/** Of a name's several addresses each gets so long before the next is tried; by default only a quarter of a second. */
+/** Connect timeout per address if a host name has several. Node's default is only 250 ms. */
 const ADDRESS_MS = 2500;
 
-/** How far a request has come. */
 interface RequestState {
   isConnected: boolean;
-  /** That took the connection; the system no longer tells it of one that was reset at once. */
+  /** Saved on connect, because the peer address is unavailable after a connection reset. */
   address: string | undefined;
-  /** Why it was not waited for any longer. */
+  /** Set when the request times out. */
   gaveUp: StorageError | null;
 }
 
-/** The network of this host. */
+/** Implements `Network` with Node's HTTP client. */
 export function nodeNetwork(patience: Patience): Network {
   return { ask: (request) => ask(request, patience) };
 }
@@ -33,7 +32,7 @@ async function ask(request: HttpRequest, patience: Patience): Promise<HttpAnswer
   const send = url.startsWith('https:') ? requestSecure : requestPlain;
   const options = {
     method: body === undefined ? 'GET' : 'POST',
-    // A node's dashboard closes after every answer without a word: a connection that is kept would be a dead one.
+    // The dashboard silently closes the connection after each response, so it cannot be reused.
     agent: false as const,
     headers: {
       ...headers,
@@ -63,7 +62,7 @@ async function ask(request: HttpRequest, patience: Patience): Promise<HttpAnswer
     const { statusCode: status = 0, headers: answerHeaders } = answer;
     return { status, headers: answerHeaders, body: bytes, address: state.address };
   } catch (error) {
-    // Once a part of the answer is there, a request that is given up ends like one that the node broke off.
+    // A timeout during the body surfaces as a connection reset, so report the timeout instead.
     if (state.gaveUp) throw state.gaveUp;
     throw error instanceof StorageError ? error : networkError(url, error);
   } finally {
@@ -76,7 +75,7 @@ async function ask(request: HttpRequest, patience: Patience): Promise<HttpAnswer
 function answerOf(call: ClientRequest, body: string | undefined): Promise<IncomingMessage> {
   return new Promise((resolve, reject) => {
     call.once('response', resolve);
-    // Also once the answer is there: nobody else hears of a connection that breaks then.
+    // Keep listening after the response starts: a later error would otherwise be unhandled.
     call.on('error', reject);
     call.end(body);
   });
@@ -101,7 +100,7 @@ async function bodyOf(
   return Buffer.concat(pieces, length);
 }
 
-/** A name stands for one address: another one may be another node's. */
+/** Pins DNS lookups to one address, because the name's other addresses may be other nodes. */
 function always(address: string): LookupFunction {
   const family = isIP(address);
   return (_, options, callback) => {
@@ -112,33 +111,29 @@ function always(address: string): LookupFunction {
 
 function silent(url: string, isConnected: boolean): StorageError {
   return isConnected
-    ? new StorageError(
-        'ESILENT',
-        url,
-        `${url}: the node took the request and did not answer in time`,
-      )
-    : new StorageError('ETIMEDOUT', url, `${url}: no connection in time: is this host up?`);
+    ? new StorageError('ESILENT', url, `${url}: connected, but timed out waiting for a response`)
+    : new StorageError('ETIMEDOUT', url, `${url}: connection timed out: check that the host is up`);
 }
 
 const REASONS: Readonly<Record<string, string>> = {
-  ECONNREFUSED: 'nothing listens there: does the node run, and is this the port of its dashboard?',
-  ECONNRESET: 'the connection was closed without a whole answer',
-  EPIPE: 'the connection was closed without an answer',
-  ENOTFOUND: 'no host of this name is known',
-  EAI_AGAIN: 'the name of the host cannot be looked up now',
-  EHOSTUNREACH: 'no way leads to this host',
-  ENETUNREACH: 'no way leads to this host',
+  ECONNREFUSED: 'connection refused: check that the node is running and this is its dashboard port',
+  ECONNRESET: 'the connection was closed before the response was complete',
+  EPIPE: 'the connection was closed without a response',
+  ENOTFOUND: 'host not found',
+  EAI_AGAIN: 'temporary DNS failure',
+  EHOSTUNREACH: 'no route to host',
+  ENETUNREACH: 'network is unreachable',
 };
 
-/** What went wrong, without anything that was sent. */
+/** Describes a network failure without quoting the request, which may contain credentials. */
 function networkError(url: string, error: unknown): StorageError {
   const code = codeOf(error);
   if (code === null) throw error;
   const isCertificate = /CERT|SIGNATURE|ISSUER/.test(code);
   const reason = isCertificate
-    ? 'its certificate is not trusted: name the file of its authority in NODE_EXTRA_CA_CERTS'
+    ? 'the TLS certificate is not trusted: set NODE_EXTRA_CA_CERTS to the CA certificate file'
     : code.startsWith('HPE_') || code.includes('SSL') || code === 'EPROTO'
-      ? 'what answers does not speak HTTP as it was spoken to: http or https?'
+      ? 'protocol error: check whether the URL should use http or https'
       : REASONS[code];
   const text = reason === undefined ? code : `${reason} (${code})`;
   return new StorageError(code === 'EPIPE' ? 'ECONNRESET' : code, url, `${url}: ${text}`);
