@@ -1,11 +1,10 @@
 /**
- * The exceptional, as few classes, each with a stable `code` and the exit code it leads to. Damage to
- * bytes is never one of these: damage is data.
+ * Base class of expected errors, each with a stable `code` and an exit code. Corruption is never
+ * thrown: it is reported as part of a result.
  */
 export abstract class MalachiError extends Error {
-  /** Stable identifier: an errno name, or one of the toolkit's own codes. */
+  /** Stable identifier: an errno name or a code specific to `malachi`. */
   readonly code: string;
-  /** The process exit code that this error asks for. */
   abstract readonly exitCode: 2 | 3 | 4;
 
   constructor(code: string, message: string, options?: ErrorOptions) {
@@ -15,7 +14,7 @@ export abstract class MalachiError extends Error {
   }
 }
 
-/** The command line or an input file is wrong: says the thing, what was expected and what was found. */
+/** Invalid command line or input file. Messages read "PATH: expected X, found Y". */
 export class InvalidInputError extends MalachiError {
   readonly exitCode = 2;
 
@@ -24,10 +23,10 @@ export class InvalidInputError extends MalachiError {
   }
 }
 
-/** The system failed (`EIO`, `EACCES`, `ENOSPC`…), or a file changed under a read (`ECHANGED`). */
+/** A system call failed (`EIO`, `ENOSPC`…), or a file changed while being read (`ECHANGED`). */
 export class StorageError extends MalachiError {
   readonly exitCode = 3;
-  /** The path or description of what was worked on. */
+  /** The path or description of the affected resource. */
   readonly path: string;
 
   constructor(code: string, path: string, message: string, options?: ErrorOptions) {
@@ -53,12 +52,12 @@ export function isStorageError(error: unknown): error is StorageError {
   return error instanceof StorageError;
 }
 
-/** Tells the failures of the system that have one of these codes. */
+/** Returns a predicate that matches storage errors with any of these codes. */
 export function hasCode(...codes: string[]): (error: unknown) => boolean {
   return (error) => isStorageError(error) && codes.includes(error.code);
 }
 
-/** What `look` gives; `null` after an error of the kind that `isNoAnswer` tells. */
+/** Returns the result of `action`, or `null` if it throws an error that matches `isIgnored`. */
 export function orNull<T>(look: () => T, isNoAnswer: (error: unknown) => boolean): T | null {
   try {
     return look();
@@ -68,20 +67,20 @@ export function orNull<T>(look: () => T, isNoAnswer: (error: unknown) => boolean
   }
 }
 
-/** Whether an error says that the name is not there. */
+/** Whether an error means that the path does not exist. */
 export const isMissing = hasCode('ENOENT', 'ENOTDIR');
 
-/** What `look` gives; `null` if what it looks at is not there. */
+/** Returns the result of `action`, or `null` if it fails because a path does not exist. */
 export function unlessMissing<T>(look: () => T): T | null {
   return orNull(look, isMissing);
 }
 
-/** 0 nothing needs attention, 1 findings, 2 invalid input, 3 the system failed, 4 refused for safety. */
+/** 0 success, 1 findings, 2 invalid input, 3 I/O or system error, 4 refused for safety. */
 export type ExitCode = 0 | 1 | 2 | 3 | 4;
 
 const MEDIA_ERROR_CODES = new Set(['EIO', 'EBADMSG', 'EUCLEAN', 'EREMOTEIO', 'ENODATA']);
 
-/** Whether an errno name indicates a failing device, as opposed to a permission or resource problem. */
+/** Whether an errno name indicates a failing device, not a permission or resource problem. */
 export function isMediaErrorCode(code: string): boolean {
   return MEDIA_ERROR_CODES.has(code);
 }

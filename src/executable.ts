@@ -1,12 +1,12 @@
 import { getAsset, isSea } from 'node:sea';
 
-/** Whether the toolkit runs as the single executable, which has none of its own files on disk. */
+/** Whether this is the single executable, whose package files are embedded instead of on disk. */
 export const isExecutable = isSea();
 
-/** A text that was put into the single executable. */
+/** Reads a text asset embedded in the single executable. */
 export function embeddedText(name: string): string {
   return getAsset(name, 'utf8');
 }
 
-/** Name of the text that the single executable starts with, and each of its threads. */
+/** Asset name of the entry script for the single executable and its worker threads. */
 export const EXECUTABLE_ENTRY = 'entry.cjs';

@@ -1,6 +1,6 @@
 /**
- * The library's face: diagnosing, comparing and repairing clusters, the segment store, the rules a node judges by,
- * and the planning of `seal_at` calls, without the command line.
+ * Public library API: cluster diagnosis, comparison and repair, the segment store, the server's
+ * recovery rules, and `seal_at` planning.
  */
 export { InvalidInputError, MalachiError, RefusedError, StorageError } from './errors.js';
 export type { DirectoryEntry, FileKind, OpenMode } from './disk/disk.js';

@@ -1,9 +1,9 @@
-/** A text is the digits of one that JSON cannot hold. */
+/** Strings carry integers that are too large for a JSON number. */
 type Whole = number | bigint | string;
 
 type Offsets = Readonly<Record<'first' | 'last', Whole>>;
 
-/** A whole number with its thousands set apart: `1,048,576`. (Intl takes 13 ms to start.) */
+/** Adds thousands separators: `1,048,576`. Avoids Intl, which takes 13 ms to initialize. */
 export function number(value: Whole): string {
   return value.toString().replace(/\B(?=(\d{3})+$)/g, ',');
 }
@@ -18,13 +18,13 @@ export function offsetsText({ first, last }: Offsets): string {
   return BigInt(first) === BigInt(last) ? `offset ${first}` : `offsets ${first} to ${last}`;
 }
 
-/** Joins what there is of a list of parts: `a, b and c`. */
+/** Joins parts as `a, b and c`. */
 export function sentenceList(parts: readonly string[]): string {
   if (parts.length <= 2) return parts.join(' and ');
   return `${parts.slice(0, -1).join(', ')} and ${parts.at(-1)}`;
 }
 
-/** Of a list so many are shown to a person; a program gets all. */
+/** Maximum ranges listed in text output. JSON output includes all of them. */
 export const SHOWN_LOSSES = 3;
 
 export function stretchesText(stretches: readonly Offsets[]): string {

@@ -1,4 +1,4 @@
-/** The items by a trait, in the order in which they come. */
+/** Groups items by key, preserving their order. */
 export function groupBy<T, K>(items: readonly T[], keyOf: (item: T) => K): Map<K, T[]> {
   const groups = new Map<K, T[]>();
   for (const item of items) addTo(groups, keyOf(item), item);
@@ -11,7 +11,7 @@ export function addTo<K, T>(groups: Map<K, T[]>, key: K, item: T): void {
   else groups.set(key, [item]);
 }
 
-/** How often each kind is among the cases, in the order of the kinds. */
+/** Counts the occurrences of each kind in `cases`. Keys follow the order of `kinds`. */
 export function countsOf<Kind extends string>(
   kinds: readonly Kind[],
   cases: readonly NoInfer<Kind>[] = [],
@@ -21,9 +21,9 @@ export function countsOf<Kind extends string>(
 }
 
 /**
- * The item at an index that is known to be in the list.
+ * Returns the item at an index that must exist.
  *
- * @throws RangeError if it is not: a made-up value in its place would become part of an answer.
+ * @throws RangeError if it does not. A fallback value would silently produce a wrong result.
  */
 export function itemAt<T>(items: ArrayLike<T>, index: number): T {
   const item = items[index];

@@ -1,4 +1,7 @@
-/** By binary search: how many of so many items come before what is looked for. Those that do stand in front of the others. */
+/**
+ * Binary search for the first index at which `isBefore` is false, or `length` if there is none. All
+ * indexes that satisfy `isBefore` must come first.
+ */
 export function partitionPoint(length: number, isBefore: (index: number) => boolean): number {
   let low = 0;
   let high = length;

@@ -1,6 +1,6 @@
 const cell = new Int32Array(new SharedArrayBuffer(4));
 
-/** Waits without a turn of the event loop, in which an interrupt could end a run between its steps. */
+/** Sleeps without yielding to the event loop, so no signal handler can run mid-operation. */
 export function sleepMs(ms: number): void {
   Atomics.wait(cell, 0, 0, ms);
 }

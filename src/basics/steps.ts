@@ -1,2 +1,5 @@
-/** Long work that yields the position reached, now and then, so that it can show progress and be interrupted. */
+/**
+ * Long-running work that periodically yields its position, so that the caller can show progress or
+ * interrupt it.
+ */
 export type Steps<Result> = Generator<number, Result>;

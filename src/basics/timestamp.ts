@@ -1,11 +1,11 @@
-/** The first millisecond that RFC 3339, whose years have four digits, cannot write: year 10000. */
+/** Start of the year 10000, which RFC 3339's four-digit years cannot represent. */
 const END_MS = 253_402_300_800_000n;
 
-/** Records of one second follow each other: the text of the last one, up to its seconds. */
+/** Caches the last formatted second, which consecutive records usually share. */
 let lastSecond = 0;
 let textOfSecond = '1970-01-01T00:00:00.';
 
-/** A time as RFC 3339 in UTC, with milliseconds; `null` if it lies past the year 9999. */
+/** Formats a time as RFC 3339 in UTC with milliseconds. Returns `null` after the year 9999. */
 export function rfc3339(epochMs: bigint): string | null {
   if (epochMs >= END_MS) return null;
   const time = Number(epochMs);
@@ -18,7 +18,7 @@ export function rfc3339(epochMs: bigint): string | null {
   return `${textOfSecond}${ms < 10 ? '00' : ms < 100 ? '0' : ''}${ms}Z`;
 }
 
-/** To the second, in UTC. */
+/** Formats a time as `2026-01-01 12:00:00 UTC`. */
 export function utc(milliseconds: number): string {
   return `${new Date(milliseconds).toISOString().slice(0, 19).replace('T', ' ')} UTC`;
 }
