@@ -7,7 +7,7 @@ import type { Context } from './context.js';
 import type { QuarantineOptions } from './options/changing.js';
 import type { AnswerOptions } from './options/common.js';
 
-/** What is wrong with one item of an answer. */
+/** An error that affects one item of a result. */
 interface ItemProblem {
   readonly message: string;
   readonly exitCode?: ExitCode;
@@ -17,18 +17,22 @@ export interface WithProblems {
   readonly errors: readonly ItemProblem[];
 }
 
-/** Whom an answer is written for. */
+/** Where and in which format a result is printed. */
 interface Audience {
   readonly sink: ResultSink;
-  /** The view of a person, or for `--json` the command that names the schema. */
+  /** The text view or, for `--json`, the command name that identifies the schema. */
   readonly form: RunView | string;
   readonly raise: (codes: readonly ExitCode[]) => void;
 }
 
-/** Writes an answer. @returns what is known at its end; `null` if nobody read that far. */
+/** Prints a result. Resolves to its summary, or to `null` if the reader closed the pipe early. */
 export type Printable<End> = (audience: Audience) => Promise<End | null>;
 
-/** An answer that is known before it is written. @param documentOf what stands in the JSON. */
+/**
+ * Wraps a result that is complete before printing starts.
+ *
+ * @param documentOf converts the result to its JSON document.
+ */
 export function wholeAnswer<Answer extends object>(
   answer: Answer,
   render: (answer: Answer, view: RunView) => string,
@@ -43,7 +47,7 @@ export function wholeAnswer<Answer extends object>(
 }
 
 interface StreamLayout<Item, End> {
-  /** What stands in the JSON in front of the items, and their key. */
+  /** JSON properties that precede the items. `list` is the key of the item array. */
   readonly head?: object;
   readonly list: string;
   readonly page: (view: RunView) => Promise<Page<Item, End>>;
@@ -51,7 +55,7 @@ interface StreamLayout<Item, End> {
   readonly exitCodes?: (item: Item) => readonly ExitCode[];
 }
 
-/** An answer that is written while it comes, at the pace of its reader. The work stops where nobody reads any more. */
+/** Prints items as they are produced, with backpressure. Stops if the reader closes the pipe. */
 export function streamedAnswer<Item extends object, End extends object>(
   stream: AnswerStream<Item, End>,
   { head = {}, list, page: textPage, isShown = () => true, exitCodes }: StreamLayout<Item, End>,
@@ -77,7 +81,7 @@ export function streamedAnswer<Item extends object, End extends object>(
   };
 }
 
-/** Prints an answer: as the document of `--json`, or as a page for a person. */
+/** Prints a result as JSON (`--json`) or as text. */
 export async function printAnswer<End>(
   context: Context,
   options: AnswerOptions & Partial<QuarantineOptions>,
@@ -97,7 +101,7 @@ export async function viewOf(
   return { call: context.call, style, keepsNothing: options.hasQuarantine === false };
 }
 
-/** What could not be answered goes to stderr, each once, and counts for the exit code. */
+/** Prints each distinct error to stderr and raises the exit code accordingly. */
 export function tellProblems(context: Context, problems: readonly ItemProblem[]): void {
   for (const { exitCode = 0 } of problems) context.raise(exitCode);
   for (const message of new Set(problems.map((problem) => problem.message))) {

@@ -5,7 +5,7 @@ import { WINDOW_BYTES } from '../format/kernel/frame-kernel.js';
 import { createWasmKernel } from '../format/kernel/wasm-kernel.js';
 import { ownText, packageVersion } from './version.js';
 
-/** What to name in a report of a fault: the version, the build, what it runs on and which checksum code it uses. */
+/** Details for bug reports: version, commit, runtime and checksum implementations. */
 export function buildFacts(disk: Disk): string {
   const form = isExecutable ? 'single executable' : 'from files';
   const kernel = createWasmKernel(WINDOW_BYTES) ? 'WebAssembly' : 'JavaScript';
@@ -20,7 +20,7 @@ export function buildFacts(disk: Disk): string {
   ].join('\n');
 }
 
-/** The commit that was built, if the build knew it. */
+/** The commit recorded at build time, if any. */
 function commit(disk: Disk): string | null {
   try {
     return (JSON.parse(ownText(disk, 'dist/build.json')) as { commit: string | null }).commit;

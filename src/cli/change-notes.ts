@@ -7,10 +7,10 @@ import { firstOf } from '../output/words.js';
 import type { Context } from './context.js';
 import type { RunnerOptions } from './options/common.js';
 
-/** Processes that are named where very many could not be seen. */
+/** Maximum number of unchecked processes to list by name. */
 const NAMED_PROCESSES = 3;
 
-/** Notes, in one line, what may have a file open without it being seen. */
+/** Warns about processes whose open files could not be checked. */
 export function noteUnseen({ output }: Context, processes: readonly NamedProcess[]): void {
   if (processes.length === 0) return;
   const names = processes.map(({ pid, name }) => `${pid} (${name})`);
@@ -19,10 +19,10 @@ export function noteUnseen({ output }: Context, processes: readonly NamedProcess
   output.note(`${noun} ${list} could not be checked for open files.`);
 }
 
-/** Notes who reads files that are to be changed; that keeps nobody from the work. */
+/** Warns about processes that are reading files about to change. Readers do not block changes. */
 function noteReading({ output }: Context, processes: readonly FileHolder[]): void {
   for (const { pid, name, path } of processes) {
-    output.note(`Process ${pid} (${name}) reads ${path}: it may find files changed.`);
+    output.note(`Process ${pid} (${name}) is reading ${path} and may see files change.`);
   }
 }
 
@@ -45,7 +45,7 @@ export function warnOfVolatileQuarantine(
   );
 }
 
-/** Hears what the work on whole nodes has to tell. */
+/** Connects repair and settle events to the CLI's warnings, progress line and signal handling. */
 export function listenerFor(
   context: Context,
   options: RunnerOptions,

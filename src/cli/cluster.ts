@@ -6,7 +6,7 @@ import type { ClusterFile } from '../control-plane/cluster-file.js';
 import { parseSegmentName } from '../format/layout/names.js';
 import type { Context } from './context.js';
 
-/** The options that a cluster's file can stand for: the attribute, the flag and what the file says. */
+/** Options that a cluster file can supply, keyed by commander's attribute name. */
 const FILE_OPTIONS = {
   node: { flag: '--node', textsOf: nodesOf },
   inventory: { flag: '--inventory', textsOf: ({ inventories }: ClusterFile) => inventories },
@@ -22,7 +22,7 @@ const FILE_OPTIONS = {
 } as const;
 type FileOption = keyof typeof FILE_OPTIONS;
 
-/** Adds `--cluster` to a command that takes any of what it names. */
+/** Adds `--cluster` if the command has any option that a cluster file can supply. */
 export function addClusterOption(command: Command): void {
   const takesSome = Object.values(FILE_OPTIONS).some(({ flag }) =>
     command.options.some(({ long }) => long === flag),
@@ -31,12 +31,13 @@ export function addClusterOption(command: Command): void {
   command.addOption(
     new Option(
       '--cluster <file>',
-      'a file that names log roots, inventories, metadata, quarantine and release; options win over it',
+      'read log directories, inventories, metadata, quarantine and release from this file; ' +
+        'explicit options take precedence',
     ).env('MALACHI_CLUSTER'),
   );
 }
 
-/** Gives a command what the cluster's file names and its command line does not. */
+/** Fills in options from the cluster file unless they were given on the command line. */
 export async function applyCluster(context: Context, command: Command): Promise<void> {
   const path = command.getOptionValue('cluster') as string | undefined;
   if (path === undefined || path === '' || !isWanted(command)) return;
@@ -55,7 +56,7 @@ export async function applyCluster(context: Context, command: Command): Promise<
   });
   for (const { flag, textsOf } of openNames.map((name) => FILE_OPTIONS[name])) {
     for (const value of textsOf(cluster)) {
-      // As if it stood on the command line, so that it is parsed and checked alike.
+      // Emit the option event so that the value is parsed and validated like a typed one.
       (command as Command & EventEmitter).emit(`option:${flag.slice(2)}`, value);
       callOptions.push({ flag, value, cluster: path });
     }
@@ -63,14 +64,17 @@ export async function applyCluster(context: Context, command: Command): Promise<
   context.call = { ...context.call, options: callOptions };
 }
 
-/** A variable is set for all commands: the one that explains words has no need of it, but for a segment. */
+/** `MALACHI_CLUSTER` applies to every command, but `explain` needs it only for a segment name. */
 function isWanted(command: Command): boolean {
   if (command.getOptionValueSource('cluster') !== 'env' || command.name() !== 'explain')
     return true;
   return command.args.length === 1 && parseSegmentName(itemAt(command.args, 0)) !== null;
 }
 
-/** Log roots and inventories say together which copies there are; a saved plan is a batch of its own. */
+/**
+ * Whether the command line overrides an option. Nodes and inventories together define the set of
+ * copies, so giving either overrides both. A saved plan replaces the inventories.
+ */
 function isGiven(command: Command, name: FileOption): boolean {
   const isOnLine = (key: string): boolean => command.getOptionValueSource(key) === 'cli';
   if (name === 'inventory' && isOnLine('plan')) return true;
@@ -79,7 +83,7 @@ function isGiven(command: Command, name: FileOption): boolean {
     : isOnLine(name);
 }
 
-/** Whether a directory of log roots is given (`diagnose DIR`). */
+/** Whether a directory argument was given (`diagnose DIR`). */
 function hasDirectory({ registeredArguments, args }: Command): boolean {
   const at = registeredArguments.findIndex((argument) => argument.name() === 'dir');
   return at >= 0 && args[at] !== undefined;
@@ -89,7 +93,7 @@ function nodesOf({ nodes }: ClusterFile): string[] {
   return [...nodes].map(([node, root]) => `${node}=${root}`);
 }
 
-/** Paths in the file are its directory's. */
+/** Resolves relative paths against the cluster file's directory. */
 function resolved(cluster: ClusterFile, directory: string): ClusterFile {
   const resolve = (path: string): string => (isAbsolute(path) ? path : join(directory, path));
   const { nodes, inventories, metadata, quarantine } = cluster;

@@ -4,13 +4,13 @@ import type { Context } from './context.js';
 import { guideText, type Guide } from './guide.js';
 import { readOptions, type OptionTable, type ValuesOf } from './options/kinds.js';
 
-/** All that there is to say of a command: its parser, help, completions and manual page are made of this. */
+/** Defines a command. Its parser, help, completions and man page are generated from this. */
 export interface CommandSpec<Table extends OptionTable = OptionTable> extends Guide {
   readonly summary: string;
   readonly description: string;
   readonly argument?: Argument;
   readonly options: Table;
-  /** @param operand the argument's value: a list where it takes several. */
+  /** @param operand the positional argument; an array if the argument is variadic. */
   run(
     context: Context,
     options: ValuesOf<Table>,

@@ -1,6 +1,6 @@
 import { createInterface } from 'node:readline/promises';
 
-/** Whether there is a person to ask: questions go to stderr, answers come from stdin. */
+/** Whether prompting is possible. Prompts are written to stderr and answered on stdin. */
 export function canAsk(): boolean {
   return process.stdin.isTTY && process.stderr.isTTY;
 }
@@ -10,10 +10,10 @@ export async function ask(question: string): Promise<boolean> {
   return /^y(es)?$/i.test(await askLine(`${question} [y/N] `));
 }
 
-/** Asks for a line. @returns it without blanks around it; empty where the terminal is closed. */
+/** Prompts for a line and trims it. Returns an empty string if the terminal is closed. */
 export async function askLine(question: string): Promise<string> {
   const lines = createInterface({ input: process.stdin, output: process.stderr });
-  // A terminal that is read line by line hands Ctrl-C to the reader; it is meant for the process.
+  // readline intercepts Ctrl-C, so forward it to the process.
   lines.on('SIGINT', () => process.kill(process.pid, 'SIGINT'));
   const closing = new Promise<string>((resolve) => {
     lines.once('close', () => resolve(''));

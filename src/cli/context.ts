@@ -10,21 +10,20 @@ import { ProgressLine } from '../output/progress.js';
 import type { Style } from '../output/style.js';
 import type { ProgressOptions, RunnerOptions } from './options/common.js';
 
-/** Number of its file descriptor. */
 const STDOUT = 1;
 
 const MOST_PIPED_BYTES = 500_000_000;
 
-/** What a word names on the disk; `null` where that cannot be told: whoever reads it says what is wrong. */
+/** Returns `null` if `stat` fails. The code that later reads the path reports the error. */
 export function statOf(disk: Disk, path: string): FileStat | null {
   return orNull(() => disk.stat(path), isStorageError);
 }
 
-/** What a command works with. */
+/** State of one invocation: disk, output, exit code, progress line and interrupt handlers. */
 export class Context {
   disk: Disk;
   readonly output: Output;
-  /** What is run, once its words are read. */
+  /** The command line, filled in during parsing. */
   call: CommandCall = { name: 'help' };
   readonly #cleanUps: (() => void)[] = [];
   #exitCode: ExitCode = 0;
@@ -36,7 +35,7 @@ export class Context {
     this.output = output;
   }
 
-  /** Takes what comes out of a file's place that is a pipe, so that it can be read like a file. */
+  /** Buffers each path that is a pipe, so that it can be read like a regular file. */
   async keepPipes(paths: readonly string[]): Promise<void> {
     for (const path of paths) {
       if (this.#keptPipes.has(path) || statOf(this.disk, path)?.kind !== 'other') continue;
@@ -62,7 +61,7 @@ export class Context {
     return this.#exitCode;
   }
 
-  /** Registers what must be put right before an interrupted process exits. @returns takes it back. */
+  /** Registers a cleanup handler for interrupts. Returns a function that unregisters it. */
   readonly onInterrupt = (cleanUp: () => void): (() => void) => {
     this.#cleanUps.push(cleanUp);
     return () => {
@@ -70,12 +69,12 @@ export class Context {
     };
   };
 
-  /** Cleans up after an interrupt, the latest first. */
+  /** Runs the cleanup handlers in reverse order of registration. */
   interrupt(): void {
     for (const cleanUp of this.#cleanUps.splice(0).reverse()) cleanUp();
   }
 
-  /** How text is made up on stdout, or on another stream. */
+  /** Color and width settings for a stream. */
   async style(
     options: { readonly color: boolean },
     stream: NodeJS.WriteStream = process.stdout,
@@ -83,18 +82,21 @@ export class Context {
     const { createStyle } = await import('../output/style.js');
     const { env } = process;
     const choice = { noColorFlag: !options.color, environment: env, isTerminal: stream.isTTY };
-    // A terminal that does not know its width says 0.
+    // A terminal of unknown width reports 0 columns.
     return createStyle(choice, stream.isTTY && stream.columns > 0 ? stream.columns : undefined);
   }
 
-  /** Where a command that is proposed may write salvaged files, as seen from the working directory: looked up when asked. */
+  /**
+   * Returns a lazy lookup of the output directory for suggested `salvage` commands, as seen from
+   * the working directory.
+   */
   async rescues(): Promise<() => string> {
     const { rescueDirectory } = await import('../engine/output-files/output-place.js');
     let directory: string | undefined;
     return () => (directory ??= rescueDirectory(this.disk, process.cwd()));
   }
 
-  /** The progress line, where there is a terminal for it; one for all the work of the command. */
+  /** The command's single progress line; `undefined` if disabled or if stderr is not a terminal. */
   progress(options: ProgressOptions): Progress | undefined {
     const { stderr } = process;
     if (!stderr.isTTY || options.quiet || !options.showsProgress) return undefined;
@@ -107,21 +109,21 @@ export class Context {
   }
 
   /**
-   * The same for a command that writes its result as it goes: only where that goes to a file, for what is
-   * at the other end of a pipe may write to the same terminal.
+   * Like `progress`, for commands that stream their output. Progress is shown only if stdout is a
+   * file, because a process at the other end of a pipe may write to the same terminal.
    */
   progressBeside(options: ProgressOptions): Progress | undefined {
     try {
       return this.disk.fstat(STDOUT).kind === 'file' ? this.progress(options) : undefined;
     } catch {
-      // It is closed.
+      // stdout is closed.
       return undefined;
     }
   }
 
-  /** Runs a command's work on many files. */
+  /** Creates the job runner, using up to `--jobs` threads. */
   runner(options: RunnerOptions): JobRunner {
-    // Other threads know nothing of the pipes that were kept.
+    // Worker threads cannot access buffered pipes.
     const workers = this.#keptPipes.size > 0 ? 1 : (options.jobs ?? availableParallelism());
     return autoRunner(this.disk, workers, this.progress(options));
   }

@@ -4,7 +4,7 @@ import { isThere } from '../disk/durable.js';
 import { isPipePath, type CommandCall } from '../policy/common/command-call.js';
 import { statOf } from './context.js';
 
-/** Options whose value names a JSON document, and what such a document is called. */
+/** Options that take a JSON file, with the base name to suggest if the file is piped in. */
 const DOCUMENTS: ReadonlyMap<string, string> = new Map([
   ['--metadata', 'metadata'],
   ['--inventory', 'inventory'],
@@ -12,10 +12,10 @@ const DOCUMENTS: ReadonlyMap<string, string> = new Map([
   ['--cluster', 'cluster'],
 ]);
 
-/** Options that may be given several times, so that a shell's pattern can stand for all of their files. */
+/** Repeatable options that accept a shell glob. */
 const REPEATED = ['--metadata', '--inventory', '--donor'];
 
-/** The documents that a call names. */
+/** Paths of the JSON input files on a command line. */
 export function documentsOf({ name, operands = [], options = [] }: CommandCall): string[] {
   const documents = options.filter(({ flag }) => DOCUMENTS.has(flag));
   return [
@@ -25,8 +25,8 @@ export function documentsOf({ name, operands = [], options = [] }: CommandCall):
 }
 
 /**
- * Gives each file its option where a shell made several of a pattern (`--metadata *.json`): those that stand behind the
- * first, and end as it does. A document of the name `-` is what comes on stdin.
+ * Supports globs such as `--metadata *.json` by repeating the flag before each following file that
+ * has the same extension as the first. Also maps the JSON input `-` to /dev/stdin.
  */
 export function withEachFile(disk: Disk, argv: readonly string[]): string[] {
   const words: string[] = [];
@@ -48,10 +48,10 @@ export function withEachFile(disk: Disk, argv: readonly string[]): string[] {
 }
 
 /**
- * The call as it can be typed again: what came through a pipe has no name that lasts, and is called after its option.
+ * Makes a command line reusable by replacing pipe paths, which are temporary, with file names
+ * derived from their options.
  *
- * @param isPipe whether a document's path is that of a pipe.
- * @returns also the names that were made up, of which no file is there.
+ * @returns the rewritten call and the generated names, none of which exists on disk.
  */
 export function withNames(
   disk: Disk,

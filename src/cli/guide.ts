@@ -1,14 +1,14 @@
 import type { Help } from 'commander';
 
-/** What the help of a command says behind its options, and its manual page in sections of their own. */
+/** The help sections that follow the options. Also used in the man page. */
 export interface Guide {
   readonly notes?: readonly GuideNote[];
-  /** Lines that are shown as they stand. */
+  /** Printed verbatim. */
   readonly examples: readonly string[];
   readonly exitCodes: Readonly<Record<number, string>>;
 }
 
-/** A paragraph, or lines that are shown as they stand. */
+/** A paragraph to wrap, or lines to print verbatim. */
 export type GuideNote = string | readonly string[];
 
 const COLUMNS = 80;

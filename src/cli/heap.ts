@@ -2,20 +2,21 @@ import { createRequire } from 'node:module';
 import type * as V8 from 'node:v8';
 
 /**
- * How much more than it holds the heap may take, in percent. V8 alone lets it grow to several times that where the
- * machine has memory to spare, and an answer for 100,000 segments is to leave it to the node beside it.
+ * How far the heap may grow beyond its live size. By default V8 allows several times the live size,
+ * so a run over 100,000 segments would take memory from a node on the same host.
  */
 const HEAP_GROWING_PERCENT = 40;
 
-/** Of a run that takes no longer, and reads no larger document, the heap stays small by itself. */
+/** Runs within both of these limits keep a small heap without tuning. */
 const SHORT_RUN_MS = 250;
 const SMALL_DOCUMENT_BYTES = 256 * 1024;
 
 /**
- * Keeps the heap near what it holds, as soon as a run turns out to be long. Not before: once a flag of V8 is changed,
- * Node compiles its own modules anew instead of taking them from its cache, which is a tenth of a short run.
+ * Limits heap growth once a run proves to be long. Changing a V8 flag invalidates the code cache of
+ * Node's built-in modules, which would slow a short run by about 10%.
  *
- * @param documentBytes of the JSON that is to be read: no timer fires while it is parsed.
+ * @param documentBytes size of the JSON input. Large input sets the limit immediately, because
+ *   timers cannot fire during parsing.
  */
 export function boundHeap(documentBytes: number): void {
   if (documentBytes > SMALL_DOCUMENT_BYTES) setGrowth();

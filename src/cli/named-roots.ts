@@ -8,14 +8,14 @@ import { snapshotOf, type ClusterOptions } from './options/nodes.js';
 
 export interface GivenCluster {
   readonly nodes: readonly NodeRoot[];
-  /** Options that name the same cluster, for the commands that are proposed. */
+  /** Options that select the same cluster, for use in suggested commands. */
   readonly inputs: readonly GivenOption[];
 }
 
 /**
- * The nodes that are given by name, and the log roots in a directory.
+ * Combines the `--node` options with the log directories found in `directory`.
  *
- * @throws InvalidInputError if there is neither one nor an inventory.
+ * @throws InvalidInputError if there are no nodes and no inventories.
  */
 export async function givenCluster(
   context: Context,
@@ -27,14 +27,14 @@ export async function givenCluster(
   const nodes = [...options.nodes, ...rootsByName];
   if (nodes.length + options.inventories.length === 0) {
     throw new InvalidInputError(
-      `expected a log root, found none: on a node's own host, malachi ${context.call.name} LOG_ROOT will do; MALACHI_LOG_DATA_DIR names it`,
+      `expected a log directory, found none. On a node's host, run malachi ${context.call.name} LOG_DIR, where LOG_DIR is the node's MALACHI_LOG_DATA_DIR`,
     );
   }
   const roots = rootsByName.map(({ node, root }) => ({ flag: '--node', value: `${node}=${root}` }));
   return { nodes, inputs: [...roots, ...inputsOf(context.call)] };
 }
 
-/** A log root, or those in a directory, by the names of their own directories: which node is which is told. */
+/** Infers node names for a log directory, or a directory of them, and prints the assumption. */
 async function noteNamedRoots(
   { disk, output }: Context,
   directory: string,
@@ -44,13 +44,11 @@ async function noteNamedRoots(
   const snapshot = await snapshotOf(disk, metadata);
   const ownRoot = namedRoot(disk, directory, snapshot, hostname());
   if (ownRoot) {
-    output.note(
-      `Taken for the log root of ${ownRoot.node}; if it is another's: --node NAME=LOG_ROOT.`,
-    );
+    output.note(`Assuming node name ${ownRoot.node}. Override with --node NAME=LOG_DIR.`);
     return [ownRoot];
   }
   const roots = namedRootsBelow(disk, directory, snapshot);
   const names = roots.map(({ node, root }) => `${node} is ${root}`).join(', ');
-  output.note(`Nodes are named as their directories are: ${names}.`);
+  output.note(`Node names inferred from directory names: ${names}.`);
   return roots;
 }

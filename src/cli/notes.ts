@@ -4,21 +4,21 @@ import type { NodeRoot } from '../engine/cluster/nodes.js';
 import { judgeClusters } from '../engine/cluster/one-cluster.js';
 import type { Context } from './context.js';
 
-/** Notes the roots without any copy, which count as those of a node that has lost everything. */
+/** Warns about empty log directories, which are treated as nodes that lost all their data. */
 export function noteEmptyRoots({ disk, output }: Context, nodes: readonly NodeRoot[]): void {
   for (const { node, root } of emptyRoots(disk, nodes)) {
-    const question = 'is this the log root, and is its volume mounted?';
+    const question = 'is this the log directory, and is its volume mounted?';
     output.note(`${node}: no copy was found below ${root}: ${question}`);
   }
 }
 
-/** Notes log roots of different clusters, where they can be looked at beside each other. */
+/** Warns if the log directories belong to different clusters. */
 export function noteClusters({ disk, output }: Context, nodes: readonly NodeRoot[]): void {
   const { apart } = judgeClusters(disk, nodes);
-  if (apart !== null) output.note(`${apart}: segments of one name are not the same there`);
+  if (apart !== null) output.note(`${apart}: segments with the same name are unrelated`);
 }
 
-/** Notes given nodes that no replica set names: most likely a slip. */
+/** Warns about nodes that appear in no replica set, which suggests a typo. */
 export async function noteUnknownNodes(
   { output }: Context,
   snapshot: Snapshot,

@@ -3,7 +3,7 @@ import type { OutputPlace } from '../engine/output-files/output-place.js';
 import type { ResultSink } from '../output/result-writer.js';
 import type { Context } from './context.js';
 
-/** Writes the file of `--out`: whole, or after an error or an interrupt not at all. */
+/** Writes the `--out` file atomically. An error or interrupt leaves no partial file. */
 export async function withNewFile<Result>(
   context: Context,
   place: OutputPlace,
@@ -21,8 +21,8 @@ export async function withNewFile<Result>(
   );
 }
 
-/** @throws InvalidInputError if both the output and the answer would go to stdout. */
+/** @throws InvalidInputError if both `--out` and `--json` would write to stdout. */
 export function requireOneOnStdout(out: string | null, json: boolean): void {
   if (out === '-' && json)
-    throw new InvalidInputError('--json: expected a file for --out beside it, found - (stdout)');
+    throw new InvalidInputError('--json: expected a file for --out, found - (stdout)');
 }

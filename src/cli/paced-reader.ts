@@ -6,13 +6,13 @@ import type { RunnerOptions } from './options/common.js';
 import { parsedOption, type TypedOption } from './options/kinds.js';
 import { parseBytes } from './options/parsers.js';
 
-/** For commands that read whole log roots beside a running node. */
+/** For commands that may scan an entire log directory while its node is running. */
 export function maxRateOption(condition = ''): TypedOption<number | null> {
-  const description = `${condition}most bytes to read in any second, such as 50MiB (default: no limit)`;
+  const description = `${condition}maximum bytes to read per second, such as 50MiB (default: no limit)`;
   return parsedOption('--max-rate <size>', description, parseBytes(LEAST_RATE));
 }
 
-/** Who reads the files. At a bounded rate one file is read after the other. */
+/** Returns the disk and runner to read with. With `--max-rate`, files are read sequentially. */
 export async function readerFor(
   context: Context,
   options: RunnerOptions & { readonly maxRate: number | null },

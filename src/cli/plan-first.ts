@@ -12,25 +12,27 @@ type PlanFirstOptions = AnswerOptions &
   ApplyOptions &
   Partial<QuarantineOptions & Pick<ClusterOptions, 'nodes'>>;
 
-/** How a command changes files, and how it tells beforehand what it will change. */
+/** A command that modifies files and can preview its changes. */
 interface PlannedRun<End> {
-  /** Whether this run writes anything, if not only `--apply` makes it. */
+  /** Whether this run writes files. Defaults to the value of `--apply`. */
   readonly writes?: boolean;
   /** The logs to change, if the command does not take them from `--node`. */
   readonly logPaths?: readonly string[];
   readonly run: (apply: boolean) => Printable<End> | Promise<Printable<End>>;
-  /** How many things would be changed. */
+  /** Counts the planned changes. */
   readonly changes: (plan: End) => number;
   readonly question: (changes: number, plan: End) => string;
-  /** What the answer asks for, beside its problems and the changes that a dry run leaves. */
+  /** Exit codes in addition to those for errors and for a dry run with pending changes. */
   readonly exitCodes?: (answer: End) => readonly ExitCode[];
 }
 
 /**
- * Runs a command that changes files, and prints its answer.
+ * Runs a command that modifies files and prints its result. With `--apply` on a terminal, first
+ * shows a dry run and asks for confirmation, unless `--yes` is given.
  *
- * @returns what is known at its end; `null` if nobody read a dry run that far.
- * @throws RefusedError `EDECLINED` if a person says no; `EWANTSYES` if nothing would be kept, and nobody can be asked.
+ * @returns the summary, or `null` if the reader closed the pipe during a dry run.
+ * @throws RefusedError `EDECLINED` if the user declines; `EWANTSYES` if `--no-quarantine` is used
+ *   with neither a terminal nor `--yes`.
  */
 export async function planFirst<End extends WithProblems>(
   context: Context,
@@ -43,7 +45,7 @@ export async function planFirst<End extends WithProblems>(
     warnOfVolatileQuarantine(context, quarantine, logPaths);
   if (options.apply && !options.yes) await confirm(context, options, command);
 
-  // Files are changed at their own pace, whoever reads the answer.
+  // Buffer the output so that a slow or closed pipe cannot stall the changes.
   const result = writes ? new HeldResult() : undefined;
   const release = writes ? tellInterrupt(context, options) : undefined;
   const end = await printAnswer(context, options, await command.run(options.apply), result);
@@ -56,7 +58,7 @@ export async function planFirst<End extends WithProblems>(
   return end;
 }
 
-/** Shows the plan on stderr with the question, so that stdout has the result alone. No change needs no question. */
+/** Shows the plan and the prompt on stderr, keeping stdout clean. Skipped if nothing changes. */
 async function confirm<End>(
   context: Context,
   options: PlanFirstOptions,
@@ -66,7 +68,7 @@ async function confirm<End>(
     if (options.hasQuarantine !== false) return;
     throw new RefusedError(
       'EWANTSYES',
-      'refused: with --no-quarantine what is cut is gone for good; add --yes if that is meant',
+      'refused: --no-quarantine discards removed data permanently; add --yes to confirm',
     );
   }
   const sink = new HeldResult();
@@ -80,13 +82,13 @@ async function confirm<End>(
     throw new RefusedError('EDECLINED', 'nothing was changed');
 }
 
-/** Whoever ends a run that writes has to know that it may have changed something. @returns takes it back. */
+/** On interrupt, warns that files may have changed. Returns a function that cancels the warning. */
 function tellInterrupt(context: Context, { quarantine }: PlanFirstOptions): () => void {
   const remark =
-    typeof quarantine === 'string' ? `; whatever was replaced is kept in ${quarantine}` : '';
+    typeof quarantine === 'string' ? `. Replaced data is backed up in ${quarantine}` : '';
   return context.onInterrupt(() => {
     context.output.error(
-      `interrupted, perhaps with some of it done: run the same command again to go on${remark}`,
+      `interrupted; some changes may have been applied. Run the same command again to resume${remark}`,
     );
   });
 }

@@ -5,7 +5,7 @@ import { InvalidInputError } from '../errors.js';
 import { nearest } from '../policy/common/nearest.js';
 import { safeText } from '../output/safe-text.js';
 import { applyCluster } from './cluster.js';
-import { commandTable } from './command-table.js';
+import { commandGroups, commandTable, HELP_GROUP } from './command-table.js';
 import { ToolkitCommand } from './command.js';
 import { statOf, type Context } from './context.js';
 import { documentsOf, withNames } from './documents.js';
@@ -13,15 +13,15 @@ import { boundHeap } from './heap.js';
 import type { AnswerOptions } from './options/common.js';
 import { packageVersion } from './version.js';
 
-/** For whoever is called at night, and knows none of the commands. */
-const BEGINNING = `Something is wrong? This tells what, and what to do. It changes nothing:
-  malachi diagnose --node NAME=LOG_ROOT --node NAME=LOG_ROOT --metadata FILE
+/** Shown first, for an on-call engineer who has never used the tool. */
+const BEGINNING = `Start here to find problems and get recovery steps (changes nothing):
+  malachi diagnose --node NAME=LOG_DIR --node NAME=LOG_DIR --metadata FILE
 `;
 
-/** They tell of all commands. */
+/** Commands that need every other command to be loaded. */
 const OVERVIEWS = ['help', 'completion'];
 
-/** The program with the commands that these arguments have a use for: the one that they name, or all. */
+/** Builds the program, loading only the command named in `argv` when possible. */
 export function buildProgram(context: Context, argv: readonly string[]): Promise<Command> {
   const name = argv.find((word) => word === 'help' || Object.hasOwn(commandTable, word));
   return name === undefined || OVERVIEWS.includes(name)
@@ -29,7 +29,6 @@ export function buildProgram(context: Context, argv: readonly string[]): Promise
     : assemble(context, [name]);
 }
 
-/** The program with every command. */
 export function buildWholeProgram(context: Context): Promise<Command> {
   return assemble(context, Object.keys(commandTable));
 }
@@ -37,7 +36,7 @@ export function buildWholeProgram(context: Context): Promise<Command> {
 async function assemble(context: Context, names: readonly string[]): Promise<Command> {
   const program = new Command('malachi')
     .description('Offline inspection and repair of Malachi log segments.')
-    .option('-V, --version', 'print the version; with --verbose, also what it runs on')
+    .option('-V, --version', 'print the version (--verbose adds build details)')
     .addHelpText('before', BEGINNING)
     .helpOption('-h, --help', 'print help')
     .helpCommand(false)
@@ -55,16 +54,20 @@ async function assemble(context: Context, names: readonly string[]): Promise<Com
       nameDocuments(context, command.opts<Partial<AnswerOptions>>());
     });
   program.on('option:version', () => {
-    // As commander's own; that one would read the package's manifest on every run.
+    // Replaces commander's version(), which would require reading package.json on every run.
     const version = packageVersion(context.disk);
     program.configureOutput().writeOut?.(`${version}\n`);
     throw new CommanderError(0, 'commander.version', version);
   });
-  for (const [name, load] of Object.entries(commandTable)) {
-    if (names.includes(name))
-      program.addCommand(new ToolkitCommand(name, await load(), context, program));
+  for (const [index, [group, loaders]] of Object.entries(commandGroups).entries()) {
+    // Scripts locate the command list by its "Commands:" line, which commander omits for groups.
+    program.commandsGroup(`${index === 0 ? 'Commands:\n\n' : ''}${group}:`);
+    for (const [name, load] of Object.entries(loaders)) {
+      if (names.includes(name))
+        program.addCommand(new ToolkitCommand(name, await load(), context, program));
+    }
+    if (group === HELP_GROUP) program.addCommand(helpCommand(program));
   }
-  program.addCommand(helpCommand(program));
   for (const command of program.commands) noteOptions(context, command);
   for (const command of [program, ...program.commands]) {
     const next = command === program ? 'malachi help' : `malachi help ${command.name()}`;
@@ -75,33 +78,33 @@ async function assemble(context: Context, names: readonly string[]): Promise<Com
   return program;
 }
 
-/** Commands that are proposed name what came through a pipe as if it lay in a file. */
+/** Assigns file names to piped inputs so that suggested commands can refer to them. */
 function nameDocuments(context: Context, { json = false }: Partial<AnswerOptions>): void {
   const { call, newNames } = withNames(context.disk, context.call, (path) => context.isPipe(path));
   context.call = call;
   if (newNames.length === 0 || json) return;
   const names = newNames.join(' and ');
   context.output.note(
-    `What came through a pipe is called ${names} in commands below: save it under that name first.`,
+    `The commands below refer to piped input as ${names}. Save the input there before running them.`,
   );
 }
 
-/** Log roots are named, not listed, where copies of several nodes are told apart. */
+/** Suggests `--node` if a log directory seems to have been passed as a positional argument. */
 function hintFor(command: Command, text: string): string | null {
   const isNamed = command.options.some(({ long }) => long === '--node');
   return isNamed && text.includes('too many arguments')
-    ? '--node NAME=LOG_ROOT names a log root'
+    ? '--node NAME=LOG_DIR specifies a log directory'
     : null;
 }
 
 /**
- * Notes which options are given, and takes no empty value: most likely it is a variable that is not set. A text that
- * names must have in them is in every name if it is empty.
+ * Records the given options in `context.call`. Rejects empty values, which usually come from an
+ * unset shell variable. `--filter` is exempt: an empty filter matches every name.
  */
 function noteOptions(context: Context, command: Command): void {
   for (const { long } of command.options) {
     if (!long) continue;
-    // In front of commander's own listener, which would tell what is wrong with an empty value in many ways.
+    // Run before commander's listener so that all options report an empty value the same way.
     (command as Command & EventEmitter).prependListener(
       `option:${long.slice(2)}`,
       (value?: string) => {
@@ -117,9 +120,9 @@ function emptyWord(command: Command, what: string): InvalidInputError {
   return new InvalidInputError(`${command.name()}: ${what}: expected a value, found an empty one`);
 }
 
-/** An error on one line, with what to do next: what may have been meant, or where it is told. */
+/** Formats a usage error on one line, ending with a suggestion or a pointer to the help. */
 function errorLine(text: string, next: string): string {
-  // What is given to an option that nobody knows may be a password for a misspelt one.
+  // Hide the value of an unknown option: it may be a password passed to a misspelled flag.
   const message = text.replace(/(unknown option '-[^=']*)=.*'/s, "$1'");
   const line = `malachi: ${safeText(withoutPrefix(message.trim().replaceAll('\n', ' ')))}`;
   return line.endsWith('?)') ? line : `${line} (see: ${next})`;
@@ -142,7 +145,7 @@ function helpCommand(program: Command): Command {
     });
 }
 
-/** What commander says, without the word that it puts in front. */
+/** Strips commander's "error: " prefix. */
 export function withoutPrefix(text: string): string {
   return text.replace(/^error: /, '');
 }

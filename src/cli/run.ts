@@ -1,3 +1,8 @@
+/*
+ * CLI entry point. Installs signal handlers, loads only the requested command and runs it with a
+ * Context. Each command in commands/ validates its options, calls an operation and prints the
+ * result. Thrown errors become a message on stderr, and the highest exit code raised wins.
+ */
 import type { CommanderError } from 'commander';
 import { nodeDisk } from '../disk/node-disk.js';
 import { MalachiError, isStorageError, orNull } from '../errors.js';
@@ -38,7 +43,7 @@ export async function run(argv: readonly string[]): Promise<number> {
     await output.result(renderJson('error', { errors: [{ code, message }] }));
   }
   const outputFailure = await tell(output, () => output.finish());
-  // A signal that came while nothing could be interrupted is heard here, before the run calls itself done.
+  // Yield once so that a signal received during synchronous work is handled before returning.
   await turn();
   for (const error of [failure, outputFailure]) if (error) context.raise(error.exitCode);
   return context.exitCode;
@@ -63,15 +68,17 @@ function handleSignals(context: Context): void {
   }
 }
 
-/** On exit Node.js restores the settings of every open terminal, and aborts if that terminal is gone. */
+/**
+ * On exit Node.js restores the settings of every open terminal, and aborts if that terminal is
+ * gone.
+ */
 function closeStdio({ disk }: Context): void {
   for (const fd of STDIO_DESCRIPTORS) orNull(() => disk.close(fd), isStorageError);
 }
 
-/** Why the work ended before it was done. */
 type Failure = Pick<MalachiError, 'code' | 'message' | 'exitCode'>;
 
-/** Runs a part of the work and tells its error in one line. */
+/** Runs `work`. If it throws, prints the error and returns it. */
 async function tell(output: Output, work: () => Promise<void>): Promise<Failure | null> {
   try {
     await work();
@@ -79,7 +86,7 @@ async function tell(output: Output, work: () => Promise<void>): Promise<Failure 
   } catch (error) {
     if (isCommanders(error)) {
       const { withoutPrefix } = await import('./program.js');
-      // It has printed what it has to say: help, the version, or what is wrong.
+      // Commander has already printed the help, version or usage error.
       return error.exitCode === 0
         ? null
         : { code: 'EINVALID', message: withoutPrefix(error.message), exitCode: 2 };
@@ -90,18 +97,19 @@ async function tell(output: Output, work: () => Promise<void>): Promise<Failure 
   }
 }
 
-/** Known by its code: the version is told without loading commander. */
+/** Checks the code instead of the class, so that `--version` does not need to load commander. */
 function isCommanders(error: unknown): error is CommanderError {
   if (!(error instanceof Error) || !('code' in error)) return false;
   return typeof error.code === 'string' && error.code.startsWith('commander.');
 }
 
 function tellUnexpected(output: Output, error: unknown): Failure {
-  // An error of a system call that Node made for itself: the working directory is gone, no file can be opened.
+  // Node's own system calls can fail too, for example if the working directory was deleted or file
+  // descriptors ran out.
   const isOfSystem = error instanceof Error && 'syscall' in error;
   const text = error instanceof Error ? (error.stack ?? error.message) : String(error);
   const message = isOfSystem
-    ? `the system failed: ${error.message.split('\n')[0]}`
+    ? `system error: ${error.message.split('\n')[0]}`
     : `internal error, please report it: ${text}`;
   output.error(message);
   return { code: 'EIO', message, exitCode: 3 };

@@ -6,22 +6,23 @@ import { isExecutable } from '../executable.js';
 import type { FinishedRun } from '../operations/check/run-case.js';
 import type { Context } from './context.js';
 
-/** How many runs of the toolkit a case's run may be nested in: a case may run `check` on other cases. */
+/** Recursion limit, because a case may itself run `check`. */
 const MOST_NESTED = 4;
-/** What a run has to clean up once it is asked to end. */
+/** Time allowed for cleanup between SIGTERM and SIGKILL. */
 const GRACE_MS = 2000;
 const DEPTH_VARIABLE = 'MALACHI_CHECK_DEPTH';
-/** The depth of a run that no case has started. */
+/** The depth of a run that was not started by `check`. */
 const OUTERMOST = 0;
 
-/** What starts the toolkit behind Node's executable. */
+/** The script argument for Node. The single executable needs none. */
 const entry = isExecutable ? [] : [fileURLToPath(new URL('../../bin/malachi.js', import.meta.url))];
 
 /**
- * Runs a command line of this toolkit in a process of its own, without colour and without input.
+ * Runs `malachi` in a child process, without color or stdin.
  *
- * @param timeoutSeconds it is ended after so long, and the last line of its stderr says so.
- * @throws InvalidInputError if cases that run cases do so without end. @throws StorageError
+ * @param timeoutSeconds after this time the child is terminated and a note is added to its stderr.
+ * @throws InvalidInputError if `check` runs are nested too deeply.
+ * @throws StorageError if the process cannot be started.
  */
 export async function spawnToolkit(
   context: Context,
@@ -32,7 +33,7 @@ export async function spawnToolkit(
   const depth = Number(process.env[DEPTH_VARIABLE] ?? OUTERMOST) + 1;
   if (depth > MOST_NESTED) {
     throw new InvalidInputError(
-      `${directory}: expected at most ${MOST_NESTED} runs of check inside each other, found more`,
+      `${directory}: expected at most ${MOST_NESTED} nested runs of check, found more`,
     );
   }
   const startFailure = (error: unknown): StorageError => {
@@ -56,9 +57,9 @@ export async function spawnToolkit(
       release = context.onInterrupt(() => child.kill('SIGKILL'));
       const [stdout, stderr] = [collect(child.stdout), collect(child.stderr)];
       timer = setTimeout(() => {
-        stderr.push(Buffer.from(`\nit was ended after ${timeoutSeconds} s: see --timeout\n`));
+        stderr.push(Buffer.from(`\ntimed out after ${timeoutSeconds} s: see --timeout\n`));
         child.kill('SIGTERM');
-        // One that does not hear goes without being asked, and so do the pipes that others may hold open.
+        // Kill a child that ignores SIGTERM, and close the pipes, which its children may keep open.
         timer = setTimeout(() => {
           child.kill('SIGKILL');
           child.stdout.destroy();
@@ -77,7 +78,7 @@ export async function spawnToolkit(
   }
 }
 
-/** @param stream there is none where the process could not be started for want of descriptors. */
+/** @param stream absent if the spawn failed because file descriptors ran out. */
 function collect(stream: Readable | null | undefined): Buffer[] {
   const pieces: Buffer[] = [];
   stream?.on('data', (piece: Buffer) => pieces.push(piece));

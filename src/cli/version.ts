@@ -3,12 +3,11 @@ import type { Disk } from '../disk/disk.js';
 import { readSmallFile } from '../disk/file-source.js';
 import { embeddedText, isExecutable } from '../executable.js';
 
-/** The version that the package says it has. */
 export function packageVersion(disk: Disk): string {
   return (JSON.parse(ownText(disk, 'package.json')) as { version: string }).version;
 }
 
-/** A file of the package itself, by its path from the package's root. */
+/** Reads a file shipped with the package. `path` is relative to the package root. */
 export function ownText(disk: Disk, path: string): string {
   if (isExecutable) return embeddedText(path);
   const file = fileURLToPath(new URL(`../../${path}`, import.meta.url));
@@ -20,7 +19,7 @@ export function asksForVersion(argv: readonly string[]): boolean {
   return argv.length === 1 && isVersion(argv[0]);
 }
 
-/** Whether a command line asks for the version and all that is known of this build. */
+/** Whether the command line is `--version --verbose`. */
 export function asksForBuildFacts(argv: readonly string[]): boolean {
   return argv.length === 2 && argv.some(isVersion) && argv.includes('--verbose');
 }

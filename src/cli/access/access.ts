@@ -5,28 +5,30 @@ import type { Context } from '../context.js';
 import { parsedOption, textOption, type ValuesOf } from '../options/kinds.js';
 import { readSecret } from './secrets.js';
 
-/** Who asks a node. */
+/** Credentials for a node's dashboard. */
 export const ACCESS_OPTIONS = {
-  user: textOption('--user <name>', 'who logs in'),
+  user: textOption('--user <name>', 'user name to log in with'),
   passwordFile: textOption(
     '--password-file <file>',
-    'the password, on one line; - for stdin',
+    'file containing the password on one line, or - for stdin',
   ).conflicts('tokenFile'),
-  tokenFile: textOption('--token-file <file>', 'the token of a login, instead of one').conflicts(
-    'user',
-  ),
-  // Only so that nothing repeats what was given by mistake.
+  tokenFile: textOption(
+    '--token-file <file>',
+    'file containing a session token, instead of --user',
+  ).conflicts('user'),
+  // Declared only so that a secret passed by mistake is not echoed in an error message.
   password: parsedOption('--password [text]', '', refuseSecret).hideHelp(),
   token: parsedOption('--token [text]', '', refuseSecret).hideHelp(),
 };
 
 function refuseSecret(): never {
   throw new InvalidInputError(
-    'expected no secret on the command line, where everybody on this host can read it: give --password-file FILE or --token-file FILE',
+    'secrets on the command line are visible to all users of this host: use --password-file ' +
+      'FILE or --token-file FILE',
   );
 }
 
-/** What it says is never repeated where it could hold a password. */
+/** Validates and normalizes `--url`. Errors never quote a URL that could contain a password. */
 export function checkedUrl(text: string): string {
   const url = URL.canParse(text) ? new URL(text) : null;
   const quotation = text.includes('@') ? 'something else' : JSON.stringify(text);
@@ -34,11 +36,11 @@ export function checkedUrl(text: string): string {
     throw new InvalidInputError(`--url: expected a URL like http://n1:4041, found ${quotation}`);
   }
   if (url.username !== '' || url.password !== '') {
-    const message = '--url: expected no name or password in it: give --user and --password-file';
+    const message = '--url: must not contain credentials: use --user and --password-file';
     throw new InvalidInputError(message);
   }
   if (url.search !== '' || url.hash !== '') {
-    throw new InvalidInputError(`--url: expected nothing behind the path, found ${quotation}`);
+    throw new InvalidInputError(`--url: expected no query string or fragment, found ${quotation}`);
   }
   return url.href.replace(/\/+$/, '');
 }
@@ -53,19 +55,19 @@ export async function accessOf(
   }
   if (user === null) {
     if (passwordFile === null) return { kind: 'none' };
-    throw new InvalidInputError('--password-file: expected --user beside it, found none');
+    throw new InvalidInputError('--password-file: requires --user');
   }
   if (passwordFile === null && !canAsk()) {
-    throw new InvalidInputError('--user: expected --password-file beside it, found none');
+    throw new InvalidInputError('--user: requires --password-file');
   }
   const password = await readSecret(context, '--password-file', passwordFile ?? '-');
   return { kind: 'login', user, password };
 }
 
-/** Asks a person who logs in, where the node has just said that it wants to know. @returns `null` if nobody is there. */
+/** Prompts for credentials. Returns `null` if there is no terminal or the user name is empty. */
 export async function askForLogin(context: Context): Promise<Credentials | null> {
   if (!canAsk()) return null;
-  const user = await askLine('The node wants a login. User: ');
+  const user = await askLine('The node requires a login. User: ');
   if (user === '') return null;
   return { kind: 'login', user, password: await readSecret(context, '--password-file', '-') };
 }

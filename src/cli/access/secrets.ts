@@ -7,13 +7,13 @@ import { withNamedFile } from '../../engine/cluster/metadata.js';
 import { canAsk } from '../confirm.js';
 import type { Context } from '../context.js';
 
-/** No password is longer. */
+/** Size limit for a password or token. */
 const MOST_BYTES = 4096;
 
 /**
- * Reads a password or a token: from a file, a pipe, or for `-` from stdin, where a person is asked for it.
+ * Reads a password or token from a file, a pipe or stdin (`-`). Prompts if stdin is a terminal.
  *
- * @param flag names the option in messages, which never hold what was read.
+ * @param flag the option to name in error messages, which never include the secret.
  */
 export async function readSecret(
   { disk, output }: Context,
@@ -27,7 +27,7 @@ export async function readSecret(
       : ((await readPipe(disk, path, MOST_BYTES)) ??
         withNamedFile(path, () => readSmallFile(disk, path, MOST_BYTES)));
   if (path !== '-' && isForEverybody(disk.stat(path))) {
-    output.note(`${path}: everybody on this host can read it: chmod go= ${path}`);
+    output.note(`${path}: readable by all users of this host. Run: chmod go= ${path}`);
   }
   return requireSecret(flag, bytes.toString('utf8'));
 }
@@ -38,7 +38,7 @@ function isForEverybody({ kind, permissions }: { kind: string; permissions: numb
   return kind === 'file' && (permissions & READABLE_BY_OTHERS) !== 0;
 }
 
-/** The first line, without its end: editors and `echo` add one. */
+/** Requires exactly one line, and strips the trailing newline that editors and `echo` add. */
 function requireSecret(flag: string, text: string): string {
   const secret = text.replace(/\r?\n$/, '');
   if (secret !== '' && !/[\r\n]/.test(secret)) return secret;
@@ -57,10 +57,10 @@ async function readStdin(flag: string): Promise<Buffer> {
   return Buffer.concat(pieces);
 }
 
-/** Asks a person; what is typed is not shown. */
+/** Prompts without echoing the input. */
 async function askSecret(question: string): Promise<string> {
   const silent = new Writable({ write: (_, __, onDone) => onDone() });
-  // As a terminal, so that the system shows nothing of it either.
+  // Terminal mode also turns off the terminal driver's own echo.
   const lines = createInterface({ input: process.stdin, output: silent, terminal: true });
   lines.on('SIGINT', () => process.kill(process.pid, 'SIGINT'));
   process.stderr.write(question);

@@ -9,10 +9,10 @@ import { parseSeconds } from '../options/parsers.js';
 
 const OPTIONS = {
   ...PROGRESS_OPTIONS,
-  filter: textOption('--filter <text>', 'only cases with this text in their name'),
+  filter: textOption('--filter <text>', 'run only cases whose name contains this text'),
   timeoutSeconds: defaultOption(
     '--timeout <time>',
-    'a case that takes longer is ended, and has failed',
+    'terminate and fail any case that runs longer than this',
     parseSeconds,
     '5m',
   ),
@@ -21,16 +21,17 @@ const OPTIONS = {
 type Options = ValuesOf<typeof OPTIONS>;
 
 export const checkCommand: CommandSpec<typeof OPTIONS> = {
-  summary: 'run fixture cases and tell how their answers differ',
-  description: 'Runs the cases at and below a directory, for CI. The fixtures are not changed.',
+  summary: 'run fixture cases and report unexpected results',
+  description: 'Runs all test cases under a directory, for CI. The fixtures are not changed.',
   argument: new Argument('<dir>', 'a directory of cases'),
   options: OPTIONS,
   notes: [
     'A case is a directory with a case.json:',
     ['{"args": ["inspect", "--json", "data"], "exit": 1,', ' "json": {"summary": {"torn": 1}}}'],
-    'It is run there. The exit code must be this one, and the answer must contain this JSON: objects may have ' +
-      'more keys, arrays have as many elements. A command that can write runs in a copy of the directory, and of ' +
-      'the paths in "copy".',
+    'The command runs in that directory. Its exit code must equal "exit", and its output must ' +
+      'contain "json": objects may have extra keys, but arrays must have the same length. A ' +
+      'command that can write runs on a temporary copy of the directory and of the paths listed ' +
+      'in "copy".',
   ],
   examples: [
     '$ malachi check ci/cases',
@@ -40,9 +41,9 @@ export const checkCommand: CommandSpec<typeof OPTIONS> = {
   exitCodes: {
     0: 'every case passed',
     1: 'a case failed',
-    2: 'an invalid case, or none',
+    2: 'a case is invalid, or no cases were found',
     3: 'a case could not be run',
-    4: "the report's name is taken",
+    4: 'the --junit path is taken by another file',
   },
   run: runCheck,
 };

@@ -17,16 +17,18 @@ const OPTIONS = {
 type Options = ValuesOf<typeof OPTIONS>;
 
 export const compareCommand: CommandSpec<typeof OPTIONS> = {
-  summary: 'tell whether the copies of segments hold the same records',
+  summary: 'check whether replicas contain the same records',
   description:
-    "Compares nodes' copies of each segment by the bytes of their records, with each other and with " +
-    'the metadata. Nothing is changed.',
+    'Compares the replicas of each segment with each other, byte for byte, and with the ' +
+    'metadata. Nothing is changed.',
   options: OPTIONS,
   notes: [
-    "A segment's verdict is the first that holds: damaged, trailing_garbage, missing, empty, extra, lagging, " +
-      'length_mismatch, content, benign (the same records in other files), identical. NODES are those that ' +
-      'disagree: the minority, or all on a tie. NEEDS tells, copy by copy of a sealed segment, how it stands to ' +
-      'what the metadata records (seal in the JSON). Only benign and identical pass.',
+    'Each segment gets the first verdict that applies: damaged, trailing_garbage, missing, ' +
+      'empty, extra, lagging, length_mismatch, content, benign (same records, different file ' +
+      'layout), identical. Only benign and identical pass.',
+    'The NODES column lists the nodes that disagree with the majority, or all nodes on a tie. ' +
+      'For sealed segments, NEEDS shows how each copy compares with the metadata ("seal" in the ' +
+      'JSON output).',
   ],
   examples: [
     '$ malachi compare --node malachi@n1=/mnt/n1 --node malachi@n2=/mnt/n2 \\',
@@ -34,11 +36,11 @@ export const compareCommand: CommandSpec<typeof OPTIONS> = {
     "$ malachi compare … --json | jq '.segments[] | select(.nodes != [])'",
   ],
   exitCodes: {
-    0: 'all copies hold the same records, those that the metadata says',
-    1: 'a disagreement; or nothing to compare, no metadata, a replica not given',
-    2: 'invalid input, or names of nodes that no replica set has',
+    0: 'all copies match each other and the metadata',
+    1: 'copies differ, there is nothing to compare, or the metadata or a replica was not given',
+    2: 'invalid input, or node names that appear in no replica set',
     3: 'a copy could not be read',
-    4: 'an unknown log root format',
+    4: 'unknown log directory format',
   },
   run: runCompare,
 };
@@ -49,7 +51,7 @@ async function runCompare(context: Context, options: Options): Promise<void> {
   const { nodes, inventories, ignoreFormat, copies, onlyFindings } = options;
   if (nodes.length + inventories.length === 0) {
     throw new InvalidInputError(
-      'compare: expected a --node NAME=LOG_ROOT or an --inventory, found neither',
+      'compare: expected a --node NAME=LOG_DIR or an --inventory, found neither',
     );
   }
   const snapshot = await snapshotOf(context.disk, options.metadata);

@@ -10,7 +10,7 @@ import { CLUSTER_OPTIONS, DIAGNOSIS_OPTIONS } from '../options/nodes.js';
 
 const OPTIONS = {
   ...CLUSTER_OPTIONS,
-  copies: flagOption('--copies', 'show each copy, also where many are alike'),
+  copies: flagOption('--copies', 'list every copy instead of grouping similar ones'),
   ignoreFormat: IGNORE_FORMAT,
   ...DIAGNOSIS_OPTIONS,
   ...RUNNER_OPTIONS,
@@ -18,30 +18,31 @@ const OPTIONS = {
 type Options = ValuesOf<typeof OPTIONS>;
 
 export const diagnoseCommand: CommandSpec<typeof OPTIONS> = {
-  summary: 'tell what is wrong with a cluster, and what to do, step by step',
+  summary: 'find problems and print the recovery steps',
   description:
-    'Reads the copies of all segments and tells which need something, what that is, and the commands that ' +
-    'lead to a healthy cluster, in their order. Nothing is changed.',
+    'Checks every copy of every segment, reports the problems found, and prints the recovery ' +
+    'commands in the order to run them. Nothing is changed.',
   argument: new Argument(
     '[dir]',
-    "this host's log root, or a directory of log roots named as their nodes are, instead of --node",
+    "this host's log directory, or a directory with one log directory per node, named after " +
+      'the node (alternative to --node)',
   ),
   options: OPTIONS,
   examples: [
-    '$ malachi diagnose /var/lib/malachi/data                  the node of this host',
+    "$ malachi diagnose /var/lib/malachi/data              # this host's node",
     '$ malachi diagnose --node malachi@n1=/mnt/n1 --node malachi@n2=/mnt/n2 \\',
     '    --metadata topics.json',
-    '$ malachi diagnose /mnt/nodes --metadata topics.json      n1, n2 and n3 in it',
-    '$ malachi diagnose --cluster cluster.json                 names them once',
+    '$ malachi diagnose /mnt/nodes --metadata topics.json  # contains n1, n2, n3',
+    '$ malachi diagnose --cluster cluster.json             # paths from a file',
     '$ malachi diagnose --inventory n1.json --inventory n2.json --metadata topics.json',
     "$ malachi diagnose … --json | jq -r '.steps[] | .what, .commands[]'",
   ],
   exitCodes: {
     0: 'every copy is healthy',
-    1: 'something is to be done, or no metadata is given',
+    1: 'action is needed, or no metadata was given',
     2: 'invalid input',
     3: 'a copy could not be read',
-    4: 'an unknown log root format',
+    4: 'unknown log directory format',
   },
   run: runDiagnose,
 };

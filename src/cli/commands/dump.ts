@@ -20,16 +20,12 @@ const OPTIONS = {
   ...PROGRESS_OPTIONS,
   fromOffset: defaultOption(
     '--from-offset <n>',
-    'only records of this offset or a higher one',
+    'include only records at or after this offset',
     parseOffset,
     '0',
   ),
-  limit: parsedOption(
-    '--limit <n>',
-    'show and read no more records than these (default: all)',
-    wholeNumber(1),
-  ),
-  reverse: flagOption('--reverse', 'the last record first'),
+  limit: parsedOption('--limit <n>', 'stop after this many records (default: all)', wholeNumber(1)),
+  reverse: flagOption('--reverse', 'show the last record first'),
   format: choiceOption('--format <format>', 'how to show records', ['table', 'ndjson']),
   value: choiceOption('--value <form>', 'how to show values', VALUE_FORMS),
   ignoreFormat: IGNORE_FORMAT,
@@ -37,13 +33,14 @@ const OPTIONS = {
 type Options = ValuesOf<typeof OPTIONS>;
 
 export const dumpCommand: CommandSpec<typeof OPTIONS> = {
-  summary: 'show the records of a segment file or a copy',
-  description: 'Shows records in the order of their offsets. Nothing is changed.',
+  summary: 'print the records of a log file or segment',
+  description: 'Prints records in offset order. Nothing is changed.',
   argument: new Argument('<path>', 'a .log file or a segment directory'),
   options: OPTIONS,
   notes: [
-    'In ndjson a field is {"encoding": "utf8", "hex", "base64" or "none", "bytes": N, "data": "…"}: decode the ' +
-      'data as the encoding says. A table shows at most the first 4096 bytes of a field.',
+    'In ndjson output, each field is {"encoding": "utf8", "hex", "base64" or "none", "bytes": ' +
+      'N, "data": "…"}. Decode "data" according to "encoding". Tables show at most the first ' +
+      '4096 bytes of a field.',
   ],
   examples: [
     '$ malachi dump data/events-r0-s3',
@@ -54,11 +51,11 @@ export const dumpCommand: CommandSpec<typeof OPTIONS> = {
   exitCodes: {
     0: 'all records are shown',
     1:
-      'a file is damaged: what is behind the damage is not shown; with --limit, where the damage lies between the ' +
-      'records shown; or files do not follow each other',
+      'files are not contiguous, or a file is corrupt and its records after the corruption are ' +
+      'not shown (with --limit, only corruption between the records shown counts)',
     2: 'invalid input',
     3: 'a file could not be read',
-    4: 'an unknown log root format',
+    4: 'unknown log directory format',
   },
   run: runDump,
 };
@@ -97,7 +94,7 @@ async function runDump(context: Context, options: Options, path: string): Promis
   tellProblems(context, end.errors);
 }
 
-/** Writes record after record. @returns how it ended; `null` if nobody reads any more. */
+/** Streams the records. Returns the summary, or `null` if the reader closed the pipe. */
 async function writeRecords(
   steps: ReturnType<typeof dumpSteps>,
   renderer: DumpRenderer,
@@ -118,7 +115,7 @@ async function writeRecords(
       await breathe();
     }
   } finally {
-    // However it ends, the file is closed and the progress line taken away.
+    // Always close the file and clear the progress line.
     steps.return({ records: 0, damages: [], gaps: [], errors: [] });
   }
 }

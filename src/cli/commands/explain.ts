@@ -14,26 +14,26 @@ const OPTIONS = { ...RUNNER_OPTIONS, ...CLUSTER_OPTIONS };
 type Options = ValuesOf<typeof OPTIONS>;
 
 export const explainCommand: CommandSpec<typeof OPTIONS> = {
-  summary: 'tell what a term means, or how a segment is, and what to do about it',
+  summary: 'explain a term or the state of a segment',
   description:
-    'Explains the words that the toolkit prints. Without a term, lists them. Of a segment it tells how each of its ' +
-    'copies is; where they are, --cluster or --node says.',
+    'Explains a term that malachi prints, or lists all terms if none is given. Given a ' +
+    'segment name and --cluster or --node, reports the state of each copy of that segment.',
   argument: new Argument(
     '[term...]',
-    'a state, a verdict, an outcome, an error code, a key; or a segment',
+    'a state, verdict, outcome, error code, JSON key or segment name',
   ),
   options: OPTIONS,
   examples: [
-    '$ malachi explain                    every term, in one line each',
-    '$ malachi explain rot                what it is, what a node does, what to do',
+    '$ malachi explain                    # list all terms',
+    '$ malachi explain rot                # meaning, effect and remedy',
     '$ malachi explain orphaned fence',
-    '$ malachi explain orders-r0-s4 --cluster cluster.json     a segment on all nodes',
+    '$ malachi explain orders-r0-s4 --cluster cluster.json',
     "$ malachi explain --json | jq '.terms[].term'",
   ],
   exitCodes: {
-    0: 'explained; a segment is healthy',
-    1: 'something is to be done for a segment',
-    2: 'an unknown term or segment',
+    0: 'the term was explained, or the segment is healthy',
+    1: 'the segment needs attention',
+    2: 'unknown term or segment',
     3: 'a copy could not be read',
   },
   run: runExplain,
@@ -63,11 +63,11 @@ async function runExplain(context: Context, options: Options, words: string[]): 
   await printAnswer(context, options, answer);
 }
 
-/** @throws InvalidInputError if nobody has such a segment, or no node is named. */
+/** @throws InvalidInputError if no node is given, or no node has the segment. */
 async function explainSegment(context: Context, options: Options, name: string): Promise<void> {
   if (options.nodes.length + options.inventories.length === 0) {
     throw new InvalidInputError(
-      `${name}: expected --cluster FILE or --node to say where its copies are`,
+      `${name}: expected --cluster FILE or --node to locate the segment's copies`,
     );
   }
   const { report } = await import('../../operations/report/report.js');
@@ -77,7 +77,9 @@ async function explainSegment(context: Context, options: Options, name: string):
   const answer = await report(context.disk, request, runner, context.progress(options));
   const { diagnosis } = answer;
   if (diagnosis.summary.segments === 0) {
-    throw new InvalidInputError(`${name}: expected a segment that a given node holds`);
+    throw new InvalidInputError(
+      `${name}: expected a segment that exists on one of the given nodes`,
+    );
   }
   if (!diagnosis.summary.isHealthy) context.raise(1);
   const { diagnosisDocument } = await import('../../output/diagnosis/diagnosis-page.js');

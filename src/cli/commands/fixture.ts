@@ -6,16 +6,20 @@ import type { Context } from '../context.js';
 import { ANSWER_OPTIONS } from '../options/common.js';
 import { requiredOption, type ValuesOf } from '../options/kinds.js';
 
-const OPTIONS = { ...ANSWER_OPTIONS, out: requiredOption('--out <dir>', 'a new directory for it') };
+const OPTIONS = {
+  ...ANSWER_OPTIONS,
+  out: requiredOption('--out <dir>', 'output directory to create'),
+};
 type Options = ValuesOf<typeof OPTIONS>;
 
 export const fixtureCommand: CommandSpec<typeof OPTIONS> = {
-  summary: 'make segment files of a described shape, whole or damaged',
-  description: 'Makes segment files with the store itself, and damages them as the spec says.',
+  summary: 'generate intact or corrupt segments for tests',
+  description:
+    'Writes segment files with the segment store, then corrupts them as the spec describes.',
   argument: new Argument('<spec>', 'a JSON file that describes the fixture'),
   options: OPTIONS,
   notes: [
-    'A spec describes the copies of segments, and then what became of them:',
+    'A spec lists segment copies and the corruption to apply to each:',
     [
       '{"copies": [{"path": "events-r0-s0", "base_offset": 100,',
       '  "records": [{"count": 5, "key": "k{n}", "value": "value {offset}"}],',
@@ -23,9 +27,9 @@ export const fixtureCommand: CommandSpec<typeof OPTIONS> = {
       '  "damage": [{"step": "flip", "at": {"frame": 1, "part": "crc"}, "bit": 3},',
       '             {"step": "torn", "record": {"value": "lost"}, "size": 20}]}]}',
     ],
-    'Steps: cut, flip, zero, garbage, torn, frame, payload, remove, mark. Instead of "copies", a "cluster" ' +
-      'describes nodes and segments, and their metadata.json is made too. schemas/fixture-spec.schema.json has all ' +
-      'of it.',
+    'Steps: cut, flip, zero, garbage, torn, frame, payload, remove, mark. Use "cluster" ' +
+      'instead of "copies" to describe nodes and segments; this also generates metadata.json. ' +
+      'See schemas/fixture-spec.schema.json for the full format.',
     'Limits: 64 GiB and 50,000,000 records in all copies together, and 1 GiB per record.',
   ],
   examples: [
@@ -33,10 +37,10 @@ export const fixtureCommand: CommandSpec<typeof OPTIONS> = {
     '$ malachi fixture cluster.json --out demo --json | jq .summary',
   ],
   exitCodes: {
-    0: 'made',
-    2: 'the spec is invalid, or cannot be met',
-    3: 'the system failed',
-    4: '--out is taken, or lies inside a log root',
+    0: 'the fixture was created',
+    2: 'the spec is invalid or cannot be satisfied',
+    3: 'I/O or system error',
+    4: '--out already exists or is inside a log directory',
   },
   run: runFixture,
 };

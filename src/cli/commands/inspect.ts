@@ -12,8 +12,11 @@ import { flagOption, type ValuesOf } from '../options/kinds.js';
 
 const OPTIONS = {
   ...RESTART_OPTIONS,
-  map: flagOption('--map', 'draw each file on one line: good, damaged, recoverable, blank'),
-  hex: flagOption('--hex', 'show the bytes around each damage'),
+  map: flagOption(
+    '--map',
+    "draw a one-line map of each file's intact, corrupt, recoverable and blank regions",
+  ),
+  hex: flagOption('--hex', 'show a hex dump around each corrupt region'),
   onlyFindings: onlyFindingsOption('files'),
   ignoreFormat: IGNORE_FORMAT,
   ...RUNNER_OPTIONS,
@@ -21,27 +24,27 @@ const OPTIONS = {
 type Options = ValuesOf<typeof OPTIONS>;
 
 export const inspectCommand: CommandSpec<typeof OPTIONS> = {
-  summary: 'tell what segment files hold and what a node would do to them',
+  summary: 'check segment files for corruption',
   description:
-    'Reads segment files as a node does on recovery, and shows beside its verdict what the bytes ' +
-    'still hold. Nothing is changed.',
-  argument: new Argument('<path...>', 'a .log file, a segment directory or a log root'),
+    'Scans segment files the way a node does at startup. Reports what the node would do to ' +
+    'each file and which records are still recoverable. Nothing is changed.',
+  argument: new Argument('<path...>', 'a .log file, a segment directory or a log directory'),
   options: OPTIONS,
   notes: [
-    'A lone file may have any name that ends in .log: where the name does not tell the first offset, the first ' +
-      'record does.',
+    'A file given directly may have any name ending in .log. If the name is not a base ' +
+      'offset, the offset of the first record is used.',
   ],
   examples: [
-    '$ malachi inspect /var/lib/malachi/data                  every copy below a log root',
-    '$ malachi inspect data/events-r0-s3 --map --hex          one copy, with pictures',
+    '$ malachi inspect /var/lib/malachi/data          # all segments of a node',
+    '$ malachi inspect data/events-r0-s3 --map --hex  # one segment in detail',
     '$ malachi inspect data/*/00000000000000000000.log --json | jq .summary',
   ],
   exitCodes: {
-    0: 'all clean or blank',
-    1: 'torn, rot, a bad or stale index, wrong offsets, gaps',
+    0: 'every file is clean or has a blank tail',
+    1: 'a torn write, corruption (rot), a bad or stale index, wrong offsets, or gaps',
     2: 'invalid input',
     3: 'a file could not be read',
-    4: 'an unknown log root format',
+    4: 'unknown log directory format',
   },
   run: runInspect,
 };

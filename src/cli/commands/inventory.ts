@@ -30,32 +30,30 @@ import { packageVersion } from '../version.js';
 const OPTIONS = {
   ...RUNNER_OPTIONS,
   nodes: NODES,
-  records: flagOption('--records', 'read the segment files, and add what compare needs of them'),
+  records: flagOption('--records', 'read the segment files and include record digests for compare'),
   rangeRecords: parsedOption(
     '--range-records <n>',
-    `with --records: offsets that are digested together (default: ${DEFAULT_RANGE_RULE.rangeRecords})`,
+    `with --records: number of offsets per digest (default: ${DEFAULT_RANGE_RULE.rangeRecords})`,
     wholeNumber(1, MAX_RANGE_RECORDS),
   ),
   exact: listOption(
     '--exact <offsets>',
-    'with --records: digest each record of SEGMENT:FIRST-LAST alone; the same on all hosts',
+    'with --records: digest each record in SEGMENT:FIRST-LAST separately (use the same ranges ' +
+      'on all hosts)',
     parseSegmentStretch,
   ),
   maxRate: maxRateOption('with --records: '),
-  out: textOption(
-    '--out <file>',
-    'write it there, whole or not at all, in the place of an earlier inventory',
-  ),
+  out: textOption('--out <file>', 'write to this file atomically, replacing an earlier inventory'),
   ignoreFormat: IGNORE_FORMAT,
 };
 type Options = ValuesOf<typeof OPTIONS>;
 
 export const inventoryCommand: CommandSpec<typeof OPTIONS> = {
-  summary: 'list what other commands need of one host, as JSON',
+  summary: "describe this host's segments for use elsewhere",
   description:
-    "Measures the copies in this host's log roots, so that a plan can be made where they are not " +
-    'mounted. With --records it also reads them, so that copies can be compared. Nothing is changed. ' +
-    'The answer is always JSON.',
+    "Lists the copies in this host's log directories with their sizes, so that other commands " +
+    'can run on a host where the directories are not mounted. With --records, also includes ' +
+    'record digests for comparing replicas. The output is always JSON. Nothing is changed.',
   options: OPTIONS,
   examples: [
     '$ malachi inventory --node malachi@n1=/var/lib/malachi/data > n1.json',
@@ -68,7 +66,7 @@ export const inventoryCommand: CommandSpec<typeof OPTIONS> = {
     0: 'every copy was measured',
     2: 'invalid input',
     3: 'a copy could not be measured; it is listed without sizes',
-    4: 'an unknown log root format',
+    4: 'unknown log directory format',
   },
   run: runInventory,
 };
@@ -83,7 +81,7 @@ async function runInventory(context: Context, options: Options): Promise<void> {
   noteClusters(context, nodes);
 }
 
-/** An inventory names its schema within so many bytes. */
+/** An inventory's schema name appears within this many bytes of the start of the file. */
 const HEAD_BYTES = 64;
 
 async function placeOf(
@@ -108,8 +106,7 @@ async function writeSizes(context: Context, options: Options, sink: ResultSink):
     '--exact': exact[0] ?? null,
   };
   for (const [flag, value] of Object.entries(values)) {
-    if (value !== null)
-      throw new InvalidInputError(`${flag}: expected --records beside it, found none`);
+    if (value !== null) throw new InvalidInputError(`${flag}: requires --records`);
   }
   const { takeInventory } = await import('../../engine/inventory/take-inventory.js');
   const takenAt = Date.now();
@@ -133,7 +130,7 @@ async function writeRecords(context: Context, options: Options, sink: ResultSink
   };
   const progress = context.progressBeside(options);
   const { disk, runner } = await readerFor(context, options);
-  // Who reads the answer elsewhere makes commands of it that run in any directory of this host.
+  // Use absolute paths: commands generated from the inventory must work in any directory.
   const nodes = options.nodes.map((node) => atRealRoot(context.disk, node));
   const parts = takeRecords(disk, nodes, { ...options, rule, progress }, runner);
   const page = new InventoryPage();

@@ -18,22 +18,26 @@ import {
 } from '../options/kinds.js';
 import { parseSeconds } from '../options/parsers.js';
 
-/** However large the cluster is, and slow the way to it. */
+/** Time limit per response, generous enough for a large cluster on a slow link. */
 const LONGEST_ANSWER_MS = 600_000;
 
 const OPTIONS = {
   url: requiredOption('--url <url>', "a node's dashboard, http://HOST:4041"),
   ...ACCESS_OPTIONS,
-  topics: listOption('--topic <name>', 'take this topic alone', String),
+  topics: listOption('--topic <name>', 'fetch only this topic', String),
   nodeName: textOption(
     '--node-name <name>',
-    'how to name a node that runs alone and calls itself #PID<…>',
+    'name for a standalone node that identifies itself as #PID<…>',
   ),
-  out: requiredOption('--out <file>', 'the file to write, or to replace'),
-  every: parsedOption('--every <time>', 'take it again and again, until ended', parseSeconds),
+  out: requiredOption('--out <file>', 'file to create or replace'),
+  every: parsedOption(
+    '--every <time>',
+    'refresh the metadata at this interval until stopped',
+    parseSeconds,
+  ),
   timeout: defaultOption(
     '--timeout <time>',
-    'how long the node may be silent',
+    'time out if the node sends nothing for this long',
     parseSeconds,
     '15s',
   ),
@@ -42,31 +46,31 @@ const OPTIONS = {
 type Options = ValuesOf<typeof OPTIONS>;
 
 export const metadataCommand: CommandSpec<typeof OPTIONS> = {
-  summary: "take the control plane's records from a running node, for --metadata",
+  summary: 'fetch cluster metadata from a running node',
   description:
-    'Asks one running node what the control plane recorded of all topics, and writes it to a file that ' +
-    'every other command takes as --metadata. The node is only read from.',
+    'Fetches the control plane metadata of all topics from one running node and saves it for ' +
+    'use with --metadata. The node is not changed.',
   options: OPTIONS,
   notes: [
-    "Any node that runs will do: all know the same. The URL is that of its dashboard; a proxy's https:// and path " +
-      'are fine. If it wants a login and none is given, you are asked for one on a terminal. A user with the role ' +
-      'viewer is enough.',
-    'The file is replaced whole, and only if every topic is in it. Nodes with several data shards ' +
-      '(MALACHI_DATA_SHARDS) tell of the topics of the first shard alone.',
+    'Use the dashboard URL of any running node; all nodes have the same metadata. Proxy URLs ' +
+      'with https:// or a path also work. If the node requires a login and none is given, ' +
+      'malachi prompts for one on a terminal. The viewer role is sufficient.',
+    'The file is replaced atomically, and only if every topic was fetched. Nodes with several ' +
+      'data shards (MALACHI_DATA_SHARDS) report only the topics of the first shard.',
   ],
   examples: [
     '$ malachi metadata --url http://n1:4041 --out metadata.json',
     '$ malachi metadata --url http://n1:4041 --user kit \\',
     '    --password-file /etc/malachi/kit.password --out metadata.json',
     '$ malachi diagnose --node malachi@n1=/var/lib/malachi/data --metadata metadata.json',
-    '$ malachi metadata … --every 5m    keeps it fresh, for a night when no node answers',
+    '$ malachi metadata … --every 5m    # keep a recent snapshot for an outage',
   ],
   exitCodes: {
     0: 'every topic is in the file',
-    1: 'some topic could not be taken, or there is none: the file is as it was',
-    2: "invalid input, a refused login (it is not repeated), no node's dashboard",
-    3: 'the node does not answer or is not ready, or the file cannot be written',
-    4: 'a place in a log root',
+    1: 'a topic could not be fetched, or there are no topics; the file is unchanged',
+    2: 'invalid input, a rejected login (not retried), or the URL is not a Malachi dashboard',
+    3: 'the node is unreachable or not ready, or the file cannot be written',
+    4: '--out is inside a log directory',
   },
   run: runMetadata,
 };
@@ -84,7 +88,7 @@ async function runMetadata(context: Context, options: Options): Promise<void> {
   }
 }
 
-/** Takes the metadata, and puts it in place if all is there. */
+/** Fetches the metadata and replaces the output file if every topic was fetched. */
 async function take(
   context: Context,
   options: Options,
@@ -107,12 +111,12 @@ async function tell(context: Context, options: Options, answer: MetadataAnswer):
   tellProblems(context, answer.errors);
 }
 
-/** What does not pass by itself. A refused login above all: after a few more, the node locks the user. */
+/** Errors that a retry cannot fix. Retrying a rejected login would also lock the user out. */
 const FINAL_CODES = ['ELOGIN', 'EROLE', 'EINSIDE', 'EEXIST'];
 
 /**
- * Takes it again and again. What goes wrong is told each time, and the file stays as it is; that all is well is told once,
- * for the journal.
+ * Refreshes the metadata periodically. Every failure is logged and leaves the file unchanged. To
+ * keep the log short, consecutive successes are logged only once.
  */
 async function keepFresh(
   context: Context,
@@ -122,7 +126,7 @@ async function keepFresh(
   everySeconds: number,
 ): Promise<never> {
   if (options.json) {
-    throw new InvalidInputError('--json: expected no --every beside it, found one');
+    throw new InvalidInputError('--json: cannot be combined with --every');
   }
   for (let isWell = false; ;) {
     const began = monotonicMs();

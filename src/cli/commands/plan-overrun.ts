@@ -11,30 +11,34 @@ import { PLAN_OPTIONS } from '../options/planning.js';
 const OPTIONS = {
   ...PLAN_OPTIONS,
   ...PROGRESS_OPTIONS,
-  down: listOption('--down <node>', 'a node that is down: tell which must stay up', String),
+  down: listOption(
+    '--down <node>',
+    'list the nodes that must stay up while this node is down',
+    String,
+  ),
 };
 type Options = ValuesOf<typeof OPTIONS>;
 
 export const planOverrunCommand: CommandSpec<typeof OPTIONS> = {
-  summary: 'plan the settling of sealed copies that hold more than their seal',
+  summary: 'find copies longer than their sealed size',
   description:
-    "Holds the bytes of each sealed segment's copies against the size that the control plane recorded, " +
-    'and plans a batch of seal_at calls for those above it. No segment file is opened; nothing is ' +
-    'changed.',
+    "Compares each replica's size with the sealed size in the metadata, and plans a batch of " +
+    'seal_at calls for the copies that overrun it. Run malachi settle to carry out the plan. ' +
+    'No segment file is opened and nothing is changed.',
   options: OPTIONS,
   examples: [
     '$ malachi plan-overrun --metadata topics.json --node malachi@n1=/mnt/n1 --node malachi@n2=/mnt/n2',
     '$ malachi plan-overrun --metadata events.json --metadata audit.json \\',
     '    --inventory n1.json --inventory n2.json --json > plan.json',
-    "$ malachi plan-overrun … --after 'events-r0-s1/malachi@n3'      the batch behind that copy",
-    '$ malachi plan-overrun … --down malachi@n4         also: which nodes not to stop meanwhile',
+    "$ malachi plan-overrun … --after 'events-r0-s1/malachi@n3'  # next batch",
+    '$ malachi plan-overrun … --down malachi@n4  # also list nodes to keep up',
   ],
   exitCodes: {
-    0: 'every measured copy agrees with its seal',
+    0: 'every measured copy matches its sealed size',
     1: 'unsettled or short copies, orphaned fences',
     2: 'invalid input',
     3: 'a copy could not be measured',
-    4: 'an unknown log root format',
+    4: 'unknown log directory format',
   },
   run: runPlanOverrun,
 };
@@ -56,7 +60,7 @@ async function runPlanOverrun(context: Context, options: Options): Promise<void>
   }
 }
 
-/** @throws InvalidInputError for a node that no replica set names: that would be a slip. */
+/** @throws InvalidInputError if a node appears in no replica set, which suggests a typo. */
 async function keptUp(snapshot: Snapshot, down: readonly string[]): Promise<string[]> {
   const { nodesToKeepUp } = await import('../../policy/runbook/keep-up.js');
   const { unknownNodeText } = await import('../../policy/seal/overrun-plan.js');
@@ -66,6 +70,6 @@ async function keptUp(snapshot: Snapshot, down: readonly string[]): Promise<stri
 }
 
 function keepUpText(nodes: readonly string[]): string {
-  if (nodes.length === 0) return 'No other node shares a segment with those that are down.';
-  return `Do not stop, for they share segments with those that are down: ${nodes.join(', ')}`;
+  if (nodes.length === 0) return 'No other node shares a segment with the nodes that are down.';
+  return `Do not stop these nodes, which share segments with a node that is down: ${nodes.join(', ')}`;
 }

@@ -21,7 +21,7 @@ const OPTIONS = {
   ...RESTART_OPTIONS,
   discardRecoverable: flagOption(
     '--discard-recoverable',
-    'also discard tails with whole records in them',
+    'DATA LOSS: also discard tails that contain intact records',
   ),
   onlyFindings: onlyFindingsOption('files'),
   maxRate: maxRateOption(),
@@ -30,27 +30,33 @@ const OPTIONS = {
 type Options = ValuesOf<typeof OPTIONS>;
 
 export const recoverCommand: CommandSpec<typeof OPTIONS> = {
-  summary: "do to each log's last file what a node's restart would do",
+  summary: 'truncate torn writes, as a node restart would',
   description:
-    'Discards torn tails as a restart of the node does, but keeps what it cuts, and stops where ' +
-    'that would lose whole records. Without --apply it only tells what it would do.',
-  argument: new Argument('<path...>', "a log's last .log file, a segment directory or a log root"),
+    "Discards the torn tail of each log's last file, as a node does at startup. This is a dry " +
+    'run unless --apply is given.',
+  argument: new Argument(
+    '<path...>',
+    "a log's last .log file, a segment directory or a log directory",
+  ),
   options: OPTIONS,
   notes: [
-    'The node must be stopped. A tail with whole records in it is not discarded, though the node would. What is ' +
-      'cut is first copied to the quarantine.',
+    'Stop the node first. Unlike the node, recover refuses to discard a tail that contains ' +
+      'intact records, and backs up the removed bytes to the quarantine. Use malachi restore to ' +
+      'undo.',
   ],
   examples: [
-    '$ malachi recover /var/lib/malachi/data                   what a restart would do',
+    '$ malachi recover /var/lib/malachi/data    # dry run',
     '$ malachi recover data/events-r0-s3 --apply',
     '$ malachi recover data --prealloc-bytes 67108864 --apply',
   ],
   exitCodes: {
-    0: 'nothing to do, or done',
-    1: 'a dry run with work left, or damage that stays',
+    0: 'recovery succeeded or was not needed',
+    1: 'a dry run found changes to make, or corruption remains',
     2: 'invalid input',
-    3: 'the system failed',
-    4: 'refused: whole records behind the damage, a file is open, the root is locked',
+    3: 'I/O or system error',
+    4:
+      'refused: intact records follow the corruption, a file is open, or the log directory is ' +
+      'locked',
   },
   run: runRecover,
 };
@@ -78,8 +84,9 @@ async function runRecover(context: Context, options: Options, paths: string[]): 
       }),
     changes: ({ summary }) => summary.due,
     question: (files, { summary: { discardedRecords: records } }) => {
-      const loss = records > 0 ? `; ${count(records, 'whole record')} will go` : '';
-      return `Recover ${count(files, 'file')}, with the node stopped (${keptWords(options)}${loss})?`;
+      const loss =
+        records > 0 ? `DATA LOSS: ${count(records, 'intact record')} will be discarded. ` : '';
+      return `${loss}The node must be stopped. Recover ${count(files, 'file')} (${keptWords(options)})?`;
     },
     exitCodes: ({ summary }) => [
       summary.refused > 0 ? 4 : 0,

@@ -14,7 +14,7 @@ const OPTIONS = {
   ...PROGRESS_OPTIONS,
   indexInterval: parsedOption(
     '--index-interval <n>',
-    'least distance of two entries in bytes (default: 4096)',
+    'minimum bytes between index entries (default: 4096)',
     wholeNumber(1),
   ),
   ignoreFormat: IGNORE_FORMAT,
@@ -24,25 +24,26 @@ type Options = ValuesOf<typeof OPTIONS>;
 export const reindexCommand: CommandSpec<typeof OPTIONS> = {
   summary: 'rebuild the sidecar indexes of intact files',
   description:
-    'Writes sidecar indexes anew from the records, each in the place of the old one. Without ' +
-    '--apply it only tells which it would write.',
-  argument: new Argument('<path...>', 'a .log file, a segment directory or a log root'),
+    'Rebuilds sidecar indexes from the records, replacing the old indexes. This is a dry run ' +
+    'unless --apply is given.',
+  argument: new Argument('<path...>', 'a .log file, a segment directory or a log directory'),
   options: OPTIONS,
   notes: [
-    'The node must be stopped. Sealed files and those that have an index are looked at; a file with damaged ' +
-      'records is named and left alone. An index that is right stays, unless --index-interval asks for another one.',
+    'Stop the node first. Only files that are sealed or already have an index are checked. ' +
+      'Files with corrupt records are reported and skipped. A valid index is rebuilt only if ' +
+      '--index-interval would change it.',
   ],
   examples: [
-    '$ malachi reindex /var/lib/malachi/data                 which indexes are bad',
+    '$ malachi reindex /var/lib/malachi/data    # list bad indexes',
     '$ malachi reindex data/events-r0-s3 --apply',
     '$ malachi reindex data --index-interval 1024 --apply',
   ],
   exitCodes: {
-    0: 'all are right, or rebuilt',
-    1: 'a dry run with work left, or damaged records',
+    0: 'every index is valid or was rebuilt',
+    1: 'a dry run found indexes to rebuild, or records are corrupt',
     2: 'invalid input',
-    3: 'the system failed',
-    4: 'refused: a file is open, the log root is locked',
+    3: 'I/O or system error',
+    4: 'refused: a file is open or the log directory is locked',
   },
   run: runReindex,
 };
@@ -56,7 +57,7 @@ async function runReindex(context: Context, options: Options, paths: string[]): 
     run: async (apply) =>
       wholeAnswer(await reindex(context.disk, paths, { ...request, apply }), renderReindex),
     changes: ({ summary }) => summary.rebuilt,
-    question: (indexes) => `Write ${count(indexes, 'index', 'indexes')}, with the node stopped?`,
+    question: (indexes) => `The node must be stopped. Write ${count(indexes, 'index', 'indexes')}?`,
     exitCodes: ({ summary }) => [summary.damaged + summary.lost_end > 0 ? 1 : 0],
   });
 }

@@ -29,73 +29,82 @@ const OPTIONS = {
   segments: listOption('--segment <name>', 'repair only this segment', String),
   donors: listOption(
     '--donor <path>',
-    'also take records from there: a log file, a salvaged file, a segment directory, a quarantine entry, a log root',
+    'extra source of records: a log file, salvaged file, segment directory, quarantine entry ' +
+      'or log directory',
     String,
   ),
   prefer: textOption(
     '--prefer <node|donor>',
-    'where versions of a record differ, take those of this one',
+    'if replicas diverge, use the records of this node or donor',
   ),
   without: listOption(
     '--without <node>',
-    'level and fill though its copy is not at hand: it is lost for good, or among the donors',
+    "resync and insert placeholders without this node's replica (permanently lost, or given " +
+      'as a donor)',
     String,
   ),
   shard: parsedOption(
     '--shard <n>',
-    'the data shard for missing copies, where their node has no other of the topic',
+    'data shard in which to create a missing copy if its node has no other segment of the topic',
     parseOffset,
   ),
   out: textOption(
     '--out <dir>',
-    'write good copies there, as a log root of their own, and change none',
+    'write repaired copies to a new log directory and leave the originals unchanged',
   ),
   maxMend: parsedOption(
     '--max-mend <n>',
-    'copies to mend on one node without --yes (default: 20 % of them, and 10)',
+    "maximum copies to repair per node without --yes (default: 20% of the node's segments, at " +
+      'least 10; 0 if its log directory is empty)',
     wholeNumber(0),
   ),
   healBits: flagOption(
     '--heal-bits',
-    'of a record that is whole nowhere, look for the one flipped bit; such copies are "healed"',
+    'try to correct a single flipped bit in records that are corrupt on every replica ' +
+      '(outcome: "healed")',
   ),
   splice: flagOption(
     '--splice',
-    'put a record together that every copy has damaged, at different bytes; such copies are "spliced"',
+    'reconstruct records that are corrupt at different bytes on each replica (outcome: "spliced")',
   ),
   fillLost: flagOption(
     '--fill-lost',
-    'give up records that are whole nowhere: empty ones take their places, and all behind them stay readable; such copies are "filled"',
+    'DATA LOSS: replace unrecoverable records with empty placeholders so that later records ' +
+      'are readable (outcome: "filled")',
   ),
   ignoreFormat: IGNORE_FORMAT,
 };
 type Options = ValuesOf<typeof OPTIONS>;
 
 export const repairCommand: CommandSpec<typeof OPTIONS> = {
-  summary: 'make damaged copies whole again, from what is whole in any of them',
+  summary: 'rebuild corrupt copies from other replicas',
   description:
-    'Puts the records of each segment together from all its copies and from donors, and mends the copies ' +
-    'that are damaged, short or missing. Without --apply it only tells what it would do.',
+    'Repairs corrupt, short or missing copies using the intact records of all replicas and ' +
+    'donors. This is a dry run unless --apply or --out is given.',
   options: OPTIONS,
   notes: [
-    'The nodes whose log roots are given must be stopped. A record that is whole in any copy or donor is taken ' +
-      'from there, byte for byte. A copy of which a record is whole nowhere stays as it is, and so does one of ' +
-      'which two versions differ.',
+    'Stop the given nodes first. Intact records are copied byte for byte. Copies with ' +
+      'unrecoverable or conflicting records are skipped. Replaced data is backed up to the ' +
+      'quarantine; use malachi restore to undo.',
   ],
   examples: [
     '$ malachi repair --node malachi@n1=/mnt/n1 --node malachi@n2=/mnt/n2 \\',
-    '    --metadata topics.json                     what would be mended',
+    '    --metadata topics.json    # dry run',
     '$ malachi repair --node … --metadata topics.json --apply',
     '$ malachi repair --node malachi@n1=/data --segment orders-r0-s4 \\',
     '    --donor /backup/orders-r0-s4',
     '$ malachi repair --node … --metadata topics.json --out /mnt/spare/data',
   ],
   exitCodes: {
-    0: 'every copy is whole, or was mended',
-    1: 'a dry run with work left; incomplete, conflicting or unsettled copies; stale metadata',
+    0: 'every copy is intact or was repaired',
+    1:
+      'a dry run found copies to repair; copies are incomplete, conflicting or unsettled; or ' +
+      'the metadata is stale',
     2: 'invalid input',
-    3: 'the system failed',
-    4: 'refused: a file is open, the log root is locked, more to mend than --max-mend, a copy changed meanwhile',
+    3: 'I/O or system error',
+    4:
+      'refused: a file is open, the log directory is locked, --max-mend was exceeded, or a copy ' +
+      'changed during the run',
   },
   run: runRepair,
 };
@@ -124,26 +133,28 @@ async function runRepair(context: Context, options: Options): Promise<void> {
       }),
     changes: ({ summary }) => mendsIn(summary),
     question: (copies, { summary }) => {
-      const filling = summary.filled > 0 ? ', giving up the lost records named above' : '';
-      return `Mend ${count(copies, 'copy', 'copies')}${filling}, with their nodes stopped (${keptWords(options)})?`;
+      const loss =
+        summary.filled > 0
+          ? 'DATA LOSS: placeholders will replace the unrecoverable records listed above. '
+          : '';
+      return `${loss}The nodes must be stopped. Repair ${count(copies, 'copy', 'copies')} (${keptWords(options)})?`;
     },
-    // A run that judged no copy is no run without findings.
+    // A run that assessed no copies must not report success.
     exitCodes: ({ summary }) => [copiesIn(summary) === summary.skipped ? 1 : 0],
   });
 }
 
 function checkOptions({ nodes, donors, segments, apply, out }: Options): void {
-  // What is named may be mended from what the copy itself has: its index, say.
+  // One node is enough with --segment: some repairs, such as rebuilding an index, need no replica.
   const isAlone = nodes.length === 1 && donors.length + segments.length === 0;
   if (nodes.length === 0 || isAlone) {
     throw new InvalidInputError(
-      'repair: expected two or more --node NAME=LOG_ROOT, or one and a --donor to take records from, or one and ' +
-        'a --segment',
+      'repair: expected two or more --node NAME=LOG_DIR, or one --node with --donor or --segment',
     );
   }
   if (apply && out !== null) {
     throw new InvalidInputError(
-      '--out: expected no --apply beside it, for it changes none of the copies',
+      '--out: cannot be combined with --apply, because --out leaves the original copies unchanged',
     );
   }
 }

@@ -17,15 +17,16 @@ import { requireOneOnStdout, withNewFile } from '../output-file.js';
 import { packageVersion } from '../version.js';
 
 const OPTIONS = {
-  out: textOption('--out <file>', 'where the page goes, or - for stdout'),
-  force: flagOption('--force', 'replace the file if it is there'),
-  format: choiceOption('--format <format>', 'a page, or the findings alone for pasting', [
-    'html',
-    'markdown',
-  ]),
+  out: textOption('--out <file>', 'output file, or - for stdout'),
+  force: flagOption('--force', 'overwrite an existing file'),
+  format: choiceOption(
+    '--format <format>',
+    'the full HTML report, or only the findings as Markdown',
+    ['html', 'markdown'],
+  ),
   withRecords: flagOption(
     '--with-records',
-    'put bytes of keys and values at the damage into the page',
+    'include key and value bytes from around the corruption',
   ),
   ...CLUSTER_OPTIONS,
   ignoreFormat: IGNORE_FORMAT,
@@ -35,19 +36,20 @@ const OPTIONS = {
 type Options = ValuesOf<typeof OPTIONS>;
 
 export const reportCommand: CommandSpec<typeof OPTIONS> = {
-  summary: 'write what diagnose finds, and every segment, into one page',
+  summary: 'write the diagnosis as an HTML report',
   description:
-    'Diagnoses a cluster and writes one HTML file: what is wrong, what to do, and each copy of every ' +
-    'segment. No segment file is changed.',
+    'Diagnoses a cluster and writes one HTML file with the findings, the recovery steps and ' +
+    'the state of every copy. No segment file is changed.',
   argument: new Argument(
     '[dir]',
-    'a directory of log roots, named as their nodes are, instead of --node',
+    'a directory with one log directory per node, named after the node (alternative to --node)',
   ),
   options: OPTIONS,
   notes: [
-    'The page is one file that loads nothing: attach it to a ticket. It reads well without script; with it, there ' +
-      'is a matrix of all segments, and a click on a copy shows its facts, a map of its damage and the bytes there. ' +
-      'Keys and values of records are only in it with --with-records.',
+    'The report is self-contained, so it can be attached to a ticket, and is readable without ' +
+      'JavaScript. JavaScript adds a matrix of all segments: click a copy to see its details, a ' +
+      'corruption map and a hex dump. Record keys and values are included only with ' +
+      '--with-records.',
   ],
   examples: [
     '$ malachi report --node malachi@n1=/mnt/n1 --node malachi@n2=/mnt/n2 \\',
@@ -59,10 +61,10 @@ export const reportCommand: CommandSpec<typeof OPTIONS> = {
   ],
   exitCodes: {
     0: 'every copy is healthy',
-    1: 'something is to be done, or no metadata is given',
+    1: 'action is needed, or no metadata was given',
     2: 'invalid input',
-    3: 'a copy could not be read, or the file not written',
-    4: 'the file is there already or would lie in a log root, or an unknown format',
+    3: 'a copy could not be read, or the report could not be written',
+    4: '--out already exists or is inside a log directory, or the log directory format is unknown',
   },
   run: runReport,
 };
@@ -88,7 +90,7 @@ async function runReport(context: Context, options: Options, directory?: string)
     const { renderReportMarkdown } = await import('../../output/html/report-markdown.js');
     return [renderReportMarkdown(answer, facts.takenAt)];
   };
-  // Records are not for everybody; a report without them is for a ticket.
+  // Record contents may be sensitive, so only the owner may read a report that includes them.
   const permissions = withRecords ? 0o600 : undefined;
   if (place)
     await withNewFile(
@@ -114,15 +116,15 @@ async function runReport(context: Context, options: Options, directory?: string)
 
 function checkOptions({ out, format, json, force }: Options): void {
   if (out === null && format === 'html' && !json) {
-    throw new InvalidInputError('report: expected --out FILE for the page, found none');
+    throw new InvalidInputError('report: expected --out FILE for the HTML report, found none');
   }
   requireOneOnStdout(out, json);
   if (force && (out === null || out === '-')) {
-    throw new InvalidInputError('--force: expected a file for --out beside it, found none');
+    throw new InvalidInputError('--force: requires --out FILE');
   }
 }
 
-/** Looks whether the file may be written before the long work begins. */
+/** Validates the output path before the long scan starts. */
 async function placeOf(
   { disk }: Context,
   nodes: readonly NodeRoot[],

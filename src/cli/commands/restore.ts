@@ -18,28 +18,34 @@ const OPTIONS = {
 type Options = ValuesOf<typeof OPTIONS>;
 
 export const restoreCommand: CommandSpec<typeof OPTIONS> = {
-  summary: 'put copies back as they were before a cut',
+  summary: 'undo a repair, settle or recover',
   description:
-    'Undoes settle, recover and repair: log files, sidecars and markers come back exactly as they were, if ' +
-    'the copy is still as the cut left it. Without --apply it only tells what would come back.',
-  argument: new Argument('<entry...>', 'entries of a quarantine, or a quarantine for all of them'),
+    'Undoes repair, settle and recover using the backups in the quarantine. Log files, ' +
+    'sidecar indexes and markers are restored exactly, provided that the copy has not changed ' +
+    'since. This is a dry run unless --apply is given.',
+  argument: new Argument(
+    '<entry...>',
+    'quarantine entries, or a quarantine directory to restore all of its entries',
+  ),
   options: OPTIONS,
   notes: [
-    'The node must be stopped. Of several entries the latest is put back first, so that several cuts of one copy ' +
-      'are undone in turn.',
+    'Stop the node first. Entries are restored newest first, so successive changes to one ' +
+      'copy are undone in reverse order.',
     'An entry records the path of its copy. If the volume is now mounted elsewhere, give the new path with --node ' +
       'or a cluster file. With --node, nothing outside the given directories is changed.',
   ],
   examples: [
     '$ malachi restore malachi-quarantine/malachi@n3.events-r0-s1.123-164.20260101T120000.000Z',
-    '$ malachi restore malachi-quarantine --apply             every cut that is kept there',
+    '$ malachi restore malachi-quarantine --apply    # undo all changes',
   ],
   exitCodes: {
-    0: 'restored, or as it was already',
-    1: 'a dry run: something can be restored',
-    2: 'no quarantine entry',
-    3: 'the system failed',
-    4: 'refused: the copy was changed since, a file is open, the log root is locked',
+    0: 'restored, or already in the original state',
+    1: 'a dry run found entries to restore',
+    2: 'no quarantine entry was found',
+    3: 'I/O or system error',
+    4:
+      'refused: the copy has changed since the backup, a file is open, or the log directory is ' +
+      'locked',
   },
   run: runRestore,
 };
@@ -63,13 +69,15 @@ async function runRestore(context: Context, options: Options, entries: string[])
     run: async (apply) =>
       wholeAnswer(await restoreEntries(disk, entries, { ...request, apply }), renderRestoration),
     changes: ({ results }) => results.filter(({ files }) => files.length > 0).length,
-    question: (changes) => `Put back ${count(changes, 'entry', 'entries')}, with the node stopped?`,
+    question: (changes) =>
+      `The node must be stopped. Restore ${count(changes, 'entry', 'entries')}?`,
   });
   if (!answer) return;
   for (const entry of answer.unfinished) {
     output.note(
-      `${entry} was not restored: it has no manifest.json. A run was killed before its cut, or the ` +
-        'manifest was lost since. Keep it until the copy is known to be whole.',
+      `${entry} was not restored: it has no manifest.json. Either a run was interrupted before ` +
+        'it changed the copy, or the manifest was lost. Keep the entry until you have verified ' +
+        'that the copy is intact.',
     );
   }
 }

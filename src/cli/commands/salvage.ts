@@ -19,57 +19,58 @@ import { requireOneOnStdout, withNewFile } from '../output-file.js';
 
 const OPTIONS = {
   ...PROGRESS_OPTIONS,
-  out: requiredOption('--out <new>', 'a file that is not there yet, or - for stdout'),
-  format: choiceOption('--format <format>', 'frames, or records as lines of JSON', [
+  out: requiredOption('--out <new>', 'output file (must not exist), or - for stdout'),
+  format: choiceOption('--format <format>', 'raw frames, or one JSON record per line', [
     'log',
     'ndjson',
   ]),
   from: parsedOption(
     '--from-offset <n>',
-    'only records of this offset or a higher one',
+    'include only records at or after this offset',
     parseOffset,
   ),
-  to: parsedOption('--to-offset <n>', 'only records of this offset or a lower one', parseOffset),
+  to: parsedOption('--to-offset <n>', 'include only records at or before this offset', parseOffset),
   includeOutOfSequence: flagOption(
     '--include-out-of-sequence',
-    'also keep whole records that are not in the run of ascending offsets, and those inside damaged records',
+    'also include intact records that are out of offset order or embedded in corrupt records',
   ),
   healBits: flagOption(
     '--heal-bits',
-    'also write records that are whole with one flipped bit flipped back; they are named "healed"',
+    'also include records that can be corrected by flipping one bit (reported as "healed")',
   ),
   ignoreFormat: IGNORE_FORMAT,
 };
 type Options = ValuesOf<typeof OPTIONS>;
 
 export const salvageCommand: CommandSpec<typeof OPTIONS> = {
-  summary: 'get every whole record out of a damaged segment file',
+  summary: 'extract intact records from a corrupt segment',
   description:
-    'Writes every whole record of a file or a copy, in front of, between and behind damages, to a new ' +
-    'file. What is read is not changed.',
+    'Copies every intact record of a log file or segment to a new file, including records ' +
+    'after the corruption. The source is not changed.',
   argument: new Argument('<path>', 'a segment file or a segment directory'),
   options: OPTIONS,
   notes: [
-    'Of all whole frames the longest run with ascending offsets is kept, of equals the one that leaves the fewest ' +
-      'offsets missing; what a node would read is never given up for what is only found behind damage. The others ' +
-      'are named.',
-    'A log holds the frames byte for byte, one behind the other; inspect calls it clean. Where records are ' +
-      'missing the others keep the offsets that they carry, and inspect says that they are out of sequence (of ' +
-      "batches: damaged). It is a good --donor all the same. A log's file is named by its first offset: the answer " +
-      'tells the name.',
+    'salvage selects the longest sequence of intact frames with ascending offsets. On a tie, ' +
+      'it prefers the sequence with the fewest missing offsets. Records that a node can read ' +
+      'always take priority over records found after corruption. Excluded frames are listed.',
+    'With --format log, frames are copied byte for byte, and inspect reports the file as ' +
+      'clean. Records keep their original offsets, so if any are missing, inspect reports the ' +
+      'rest as out of sequence (or as corrupt, for batches). The file still works as a --donor ' +
+      'for repair. A node expects each log file to be named after its first offset; salvage ' +
+      'prints that name.',
   ],
   examples: [
     '$ malachi salvage damaged.log --out rescue/events-r0-s3.log',
     '$ malachi salvage damaged.log --out records.ndjson --format ndjson',
     '$ malachi salvage damaged.log --out - --format ndjson | jq .offset',
-    '$ malachi salvage data/events-r0-s3 --from-offset 120 --to-offset 135 --out piece.log',
+    '$ malachi salvage data/events-r0-s3 --from-offset 120 --to-offset 135 --out range.log',
   ],
   exitCodes: {
-    0: 'the file was whole; with --to-offset: every record of the piece was',
-    1: 'something was damaged, out of sequence or missing: the rest was written',
+    0: 'the source was intact (with --to-offset: the exported range was intact)',
+    1: 'some records were corrupt, out of sequence or missing; the rest were written',
     2: 'invalid input',
     3: 'reading or writing failed: no output is left behind',
-    4: 'the output is there already or in a log root, or an unknown format',
+    4: '--out already exists or is inside a log directory, or the log directory format is unknown',
   },
   run: runSalvage,
 };
@@ -108,7 +109,7 @@ function checkOptions({ out, json, format, from, to }: Options): void {
   requireOneOnStdout(out, json);
   if (out === '-' && format === 'log' && process.stdout.isTTY) {
     throw new InvalidInputError(
-      '--out -: expected a pipe or a file for the bytes of a log, found a terminal',
+      '--out -: expected a pipe or a file for binary output, found a terminal',
     );
   }
   if (from !== null && to !== null && to < from) {
@@ -118,7 +119,7 @@ function checkOptions({ out, json, format, from, to }: Options): void {
   }
 }
 
-/** @returns `null` if nobody reads them to their end. */
+/** @returns `null` if the reader closed the pipe early. */
 async function writeRecords(
   context: Context,
   options: Options,
@@ -143,6 +144,6 @@ async function writeRecords(
   if (out === '-') return write(context.output);
   const source = input.files[0]?.path ?? input.path;
   const place = checkOutputPlace(disk, out, { logRoots: logRootsAbove(disk, source) });
-  // As cp does: who may not read the records there may not read them here.
+  // Inherit the source's permissions, as cp does, to avoid exposing the records to other users.
   return withNewFile(context, place, write, (disk.stat(source).permissions & 0o666) | 0o600);
 }

@@ -25,22 +25,22 @@ const OPTIONS = {
   metadata: METADATA,
   statePath: requiredOption(
     '--state <file>',
-    'where to remember what was seen; made if it is not there',
+    'file that tracks progress and findings between runs; created if missing',
   ),
   bytesPerSecond: defaultOption(
     '--max-rate <size>',
-    'most bytes to read in any second',
+    'maximum bytes to read per second',
     parseBytes(LEAST_RATE),
     '50MiB',
   ),
   maxTimeMs: parsedOption(
     '--max-time <time>',
-    'end after this time (default: when all is checked)',
+    'stop after this long (default: when all files are checked)',
     (text) => parseSeconds(text) * 1000,
   ),
   goalSeconds: defaultOption(
     '--goal <time>',
-    'tell if the rate cannot check all files in this time',
+    'warn if a full pass at --max-rate would take longer than this',
     parseSeconds,
     '30d',
   ),
@@ -50,12 +50,13 @@ const OPTIONS = {
   ),
   accept: listOption(
     '--accept <file>',
-    'take this file, or all files of this directory, as they are now, though they changed',
+    'accept the current contents of this changed file, or of all files in this directory',
     resolve,
   ),
   quarantine: textOption(
     '--quarantine <dir>',
-    'where settle, repair and recover kept what they cut: what they changed is no finding',
+    'quarantine used by settle, repair and recover, so that their changes are not reported as ' +
+      'findings',
   ),
   ignoreFormat: IGNORE_FORMAT,
   ...PROGRESS_OPTIONS,
@@ -63,18 +64,21 @@ const OPTIONS = {
 type Options = ValuesOf<typeof OPTIONS>;
 
 export const scrubCommand: CommandSpec<typeof OPTIONS> = {
-  summary: 'look for damage in sealed files, also of a running node, at a bounded rate',
+  summary: 'scan sealed files for corruption, rate-limited',
   description:
-    'Reads the sealed files of a node, the longest unchecked first, and remembers what was seen. ' +
-    'Nothing of the node is changed. Made to be run by a timer.',
+    "Verifies a node's sealed files and saves the results in a state file. The node may be " +
+    'running; its files are not changed. Intended to be run from a timer.',
   options: OPTIONS,
   notes: [
-    'A file is sealed if it has a .sealed marker or a later file beside it, if its directory is fenced (SEALED), ' +
-      'if the node has a later segment of its range, or if the metadata says so. Without --metadata the last ' +
-      'segment of each range may be left out: the answer says how much was not checked. A file that grows, goes ' +
-      'away or is replaced while it is read is no finding. A finding stays open until a check finds the file sound ' +
-      'again or gone. A sealed copy that lacks records at its end is a finding too. Suspect files come first, then ' +
-      'those that were never checked, then the longest unchecked.',
+    'A file counts as sealed if it has a .sealed marker, its directory has a later log file ' +
+      'or a fence (SEALED), the node has a later segment of the same range, or the metadata ' +
+      'lists the segment as sealed. Without --metadata, the last segment of each range may be ' +
+      'skipped; the output reports how much was not checked.',
+    'Suspect files are checked first, then files that were never checked, then the least ' +
+      'recently checked.',
+    'A finding stays open until the file is intact again or deleted. A sealed copy with ' +
+      'records missing from its end is also a finding. A file that grows, disappears or is ' +
+      'replaced during the read is not.',
   ],
   examples: [
     '$ malachi scrub --node malachi@n1=/var/lib/malachi/data \\',
@@ -87,9 +91,11 @@ export const scrubCommand: CommandSpec<typeof OPTIONS> = {
     0: 'no finding is open; the run may have ended at --max-time',
     1: 'a finding is open; or no sealed file was found; or the state was unusable',
     2: 'invalid input',
-    3: 'a file could not be read, or the state not be written',
-    4: 'another run has the state, a place in a log root, an unknown format',
-    143: 'ended by SIGTERM, with the state written',
+    3: 'a file could not be read, or the state could not be written',
+    4:
+      'another run has locked the state file, an output path is inside a log directory, or the ' +
+      'log directory format is unknown',
+    143: 'terminated by SIGTERM; the state was saved',
   },
   run: runScrub,
 };
@@ -118,7 +124,7 @@ async function runScrub(context: Context, options: Options): Promise<void> {
     clock: systemClock,
     progress: context.progress(options),
   });
-  /** The answer comes first: what is found is told even where nothing can be written. */
+  /** Prints the result first, so that findings are reported even if no file can be written. */
   const end = (exitCode: number): ScrubAnswer => {
     const answer = run.answer();
     void output.result(render(answer));
@@ -167,18 +173,19 @@ async function runScrub(context: Context, options: Options): Promise<void> {
 
 function metricsText({ message, path }: StorageError): string {
   return (
-    `--metrics: ${message}. The answer and the state are complete, only the metrics are missing: ` +
-    `let this user write to ${dirname(path)}, or name a place of its own from which root copies them, as the systemd unit does`
+    `--metrics: ${message}. Only the metrics are missing; the results and the state are complete. ` +
+    `Give this user write access to ${dirname(path)}, or write the metrics elsewhere ` +
+    'and copy them as root, as the systemd unit does'
   );
 }
 
 function keptText({ path, reason, part }: NonNullable<ScrubAnswer['state']['keptAside']>): string {
   return part === 'state'
-    ? `${reason}; it was kept as ${path}, and a new one was begun`
-    : `${reason}, and what they said of their files is not known; the others hold. The journal was kept as ${path}`;
+    ? `${reason}; the state file was backed up as ${path} and a new one was started`
+    : `${reason}; only the intact entries were used. The journal was backed up as ${path}`;
 }
 
-/** Loaded ahead of the work, so that an interrupted run can answer too. */
+/** Loads the renderer up front, so that a signal handler can print the result synchronously. */
 async function rendererFor(
   context: Context,
   options: Options,
@@ -189,7 +196,7 @@ async function rendererFor(
   return (answer) => renderScrub(answer, style);
 }
 
-/** Of a process that SIGTERM ended. */
+/** Exit code of a process terminated by SIGTERM. */
 const TERMINATED = 143;
 
 function exitCodes({ errors, summary, nodes, state }: ScrubAnswer): ExitCode[] {

@@ -14,7 +14,7 @@ import { TRUST_METADATA, requireNodes } from '../options/nodes.js';
 import { PLAN_OPTIONS } from '../options/planning.js';
 import { planFirst } from '../plan-first.js';
 
-/** What makes no sense beside a plan that is already made. */
+/** Planning options, which conflict with a saved plan (`--plan`). */
 const PLANNING = [
   '--inventory',
   '--segment',
@@ -32,23 +32,23 @@ const OPTIONS = {
   ...RUNNER_OPTIONS,
   plan: textOption(
     '--plan <file>',
-    'settle what malachi plan-overrun --json planned, on the nodes given',
+    'use a plan saved by malachi plan-overrun --json, on the given nodes only',
   ),
   trustMetadata: TRUST_METADATA,
-  all: flagOption('--all', 'no limit to the batch'),
-  dropRot: flagOption('--drop-rot', 'also cut damaged bytes behind the recorded end'),
+  all: flagOption('--all', 'settle all copies, ignoring --batch-size'),
+  dropRot: flagOption('--drop-rot', 'also truncate corrupt bytes after the sealed length'),
 };
 type Options = ValuesOf<typeof OPTIONS>;
 
 export const settleCommand: CommandSpec<typeof OPTIONS> = {
-  summary: 'bring copies down to their recorded end, and fence them there',
+  summary: 'truncate overrun copies to their sealed length',
   description:
-    'Settles sealed copies that hold more than the control plane recorded (seal_at). Without --apply it ' +
-    'only tells what it would do.',
+    'Truncates copies that are longer than the sealed length in the metadata, and fences them ' +
+    'against further writes (seal_at). This is a dry run unless --apply is given.',
   options: OPTIONS,
   notes: [
-    'The nodes whose log roots are given must be stopped. What is cut is first copied to the quarantine, from ' +
-      'where malachi restore puts it back.',
+    'Stop the given nodes first. Truncated data is backed up to the quarantine; use malachi ' +
+      'restore to undo.',
   ],
   examples: [
     '$ malachi settle --metadata topics.json --node malachi@n1=/mnt/n1 --node malachi@n2=/mnt/n2',
@@ -56,11 +56,11 @@ export const settleCommand: CommandSpec<typeof OPTIONS> = {
     '$ malachi settle --plan plan.json --node malachi@n1=/var/lib/malachi/data --apply',
   ],
   exitCodes: {
-    0: 'settled, nothing left',
-    1: 'short or damaged copies, orphaned fences, or work left over',
+    0: 'all copies are settled',
+    1: 'short or corrupt copies, orphaned fences, or copies still to settle',
     2: 'invalid input',
-    3: 'the system failed',
-    4: 'refused: a file is open, the log root is locked, the plan or the metadata is out of date',
+    3: 'I/O or system error',
+    4: 'refused: a file is open, the log directory is locked, or the plan or metadata is stale',
   },
   run: runSettle,
 };
@@ -70,7 +70,7 @@ async function runSettle(context: Context, options: Options): Promise<void> {
   const [planning] = inputsOf(context.call, PLANNING);
   if (planning && options.plan !== null) {
     throw new InvalidInputError(
-      `${planning.flag}: expected no such option beside --plan, which is a batch`,
+      `${planning.flag}: cannot be combined with --plan, which already defines the batch`,
     );
   }
   const { settle } = await import('../../operations/settle/settle.js');
@@ -85,7 +85,7 @@ async function runSettle(context: Context, options: Options): Promise<void> {
     },
     changes: ({ results }) => results.filter(({ changedFiles }) => changedFiles > 0).length,
     question: (copies) =>
-      `Settle ${count(copies, 'copy', 'copies')}, with their nodes stopped (${keptWords(options)})?`,
+      `The nodes must be stopped. Settle ${count(copies, 'copy', 'copies')} (${keptWords(options)})?`,
     exitCodes: settleExitCodes,
   });
   if (!end) return;

@@ -1,6 +1,5 @@
 import type { CompletedCommand, CompletedOption, Values } from './model.js';
 
-/** Completion for fish. */
 export function fishScript(commands: readonly CompletedCommand[]): string {
   const lines = [
     '# fish completion for malachi; load it with: malachi completion fish | source',

@@ -1,16 +1,16 @@
 import type { Argument, Command, Option } from 'commander';
 import { explainedWords } from '../../output/explanations/index.js';
 
-/** What a value of an option or an argument is completed with. */
+/** Completion candidates for an option value or argument. */
 export type Values =
   | { readonly kind: 'words'; readonly words: readonly string[] }
   | { readonly kind: 'files' | 'directories' | 'none' };
 
 export interface CompletedOption {
-  /** Its spellings, the long one first. */
+  /** The long flag, then the short flag if there is one. */
   readonly flags: readonly string[];
   readonly description: string;
-  /** `null` for a flag. */
+  /** `null` if the option takes no value. */
   readonly value: Values | null;
 }
 
@@ -21,7 +21,7 @@ export interface CompletedCommand {
   readonly argument: Values;
 }
 
-/** What the shells have to know of the program; drawn from the program itself. */
+/** Derives a shell-independent description of the commands from the commander program. */
 export function completionModel(program: Command): CompletedCommand[] {
   const names = program.commands.map((command) => command.name());
   return program.commands.map((command) => {
@@ -57,7 +57,7 @@ function argumentValues(argument: Argument, commands: readonly string[]): Values
 const DIRECTORY = /dir|root/i;
 const FILE = /file|path|spec|out|new|plan|entry/i;
 
-/** The placeholder in a flag's description tells what its value is: `<file>`, `<name=root>`, `<n>`. */
+/** Infers the kind of value from its metavariable, such as `<file>`, `<name=root>` or `<n>`. */
 function valuesOf(placeholder: string, choices: readonly string[] | undefined): Values {
   if (choices) return { kind: 'words', words: choices };
   if (DIRECTORY.test(placeholder)) return { kind: 'directories' };

@@ -1,6 +1,5 @@
 import type { CompletedCommand, CompletedOption, Values } from './model.js';
 
-/** Completion for zsh. */
 export function zshScript(commands: readonly CompletedCommand[]): string {
   const entries = commands.map(({ name, summary }) => `    ${quote(`${name}:${summary}`)}\n`);
   return `#compdef malachi
@@ -40,7 +39,7 @@ function commandCase({ name, options, argument }: CompletedCommand): string {
   return `    ${name})\n      _arguments \\\n        ${specs.join(' \\\n        ')}\n      ;;\n`;
 }
 
-/** Every spelling of an option; all may be given more than once, as some must. */
+/** Returns one spec per flag. All are marked repeatable, because some options need to be. */
 function optionSpecs({ flags, description, value }: CompletedOption): string[] {
   const text = description.replace(/[[\]\\:]/g, '\\$&');
   return flags.map((flag) => {

@@ -1,7 +1,7 @@
-/** Longer lines of a manual page's source are bad style. */
+/** Conventional line limit for man page source. */
 const MOST_COLUMNS = 78;
 
-/** Prose as lines of mdoc: each sentence starts a new one. */
+/** Formats text as mdoc, starting each sentence on a new line. */
 export function prose(text: string): string {
   return text
     .split(/(?<=[.!?]) (?=[A-Z])/)
@@ -10,20 +10,20 @@ export function prose(text: string): string {
     .join('\n');
 }
 
-/** Lines that are shown as they stand, to be read or pasted. */
+/** Formats a verbatim block. */
 export function literal(lines: readonly string[]): string {
   return ['.Bd -literal -offset 2n', ...lines.map(literalLine), '.Ed'].join('\n');
 }
 
-/** A word as an argument of a macro. */
+/** Escapes a macro argument. */
 export function argument(word: string): string {
   const text = escaped(word).replaceAll('"', '\\(dq');
-  // A word that is a macro's name, or lone punctuation, would be taken for one.
+  // mdoc would otherwise interpret macro names and lone punctuation.
   const literal = /^([A-Z%][A-Za-z0-9]{1,2}|[[\]().,:;|?!])$/.test(text) ? `\\&${text}` : text;
   return literal.includes(' ') ? `"${literal}"` : literal;
 }
 
-/** The flags of an option, `-j, --jobs <n>`, or an argument, `<path...>`. */
+/** Formats option flags (`-j, --jobs <n>`) or an argument (`<path...>`). */
 export function syntax(flags: string): string {
   return flags
     .split(/ +|(?<=,)|(?=,)/)
@@ -37,7 +37,7 @@ export function syntax(flags: string): string {
     .join(' ');
 }
 
-/** A list with a paragraph behind each term; terms are macros already. */
+/** Formats a definition list. The terms must already be mdoc macros. */
 export function tagged(items: readonly (readonly [term: string, text: string])[]): string {
   const lines = items.map(([term, text]) => `.It ${term}\n${prose(text)}`);
   return ['.Bl -tag -width Ds', ...lines, '.El'].join('\n');
@@ -47,7 +47,7 @@ function literalLine(line: string): string {
   return escaped(line).replace(/^(?=[.'])/, '\\&');
 }
 
-/** Hyphens and quotes are to be pasted as they are; others than ASCII are named. */
+/** Escapes non-ASCII characters, and punctuation that roff would make unsafe to paste. */
 function escaped(text: string): string {
   const signs: Record<string, string> = {
     '\\': '\\e',
@@ -70,7 +70,7 @@ function wrap(sentence: string): string[] {
   const lines: string[] = [];
   for (const word of sentence.split(' ')) {
     const last = lines.at(-1);
-    // What is escaped takes more columns.
+    // Measure after escaping, which lengthens the text.
     if (last !== undefined && escaped(`${last} ${word}`).length <= MOST_COLUMNS) {
       lines[lines.length - 1] = `${last} ${word}`;
     } else lines.push(word);

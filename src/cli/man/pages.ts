@@ -3,29 +3,29 @@ import { ToolkitCommand } from '../command.js';
 import type { Guide, GuideNote } from '../guide.js';
 import { argument, literal, prose, syntax, tagged } from './mdoc.js';
 
-/** A manual page, by the name of its file. */
+/** Man page sources by file name. */
 export type Pages = ReadonlyMap<string, string>;
 
-/** Of the program itself, and of `help`. */
+/** Used for the top-level page and for `help`. */
 const PLAIN_GUIDE: Guide = {
   examples: [],
   exitCodes: {
     0: 'nothing needs attention',
-    1: 'findings: damage, disagreement, work that is left',
+    1: 'findings: corruption, replicas that differ, or remaining work',
     2: 'invalid input',
-    3: 'the system failed: the answer is not complete',
+    3: 'I/O or system error; the result is incomplete',
     4: 'refused for safety',
   },
 };
 
 const FILES: readonly (readonly [string, string])[] = [
-  ['malachi.format', 'Marks a log root, and tells the format that its node writes.'],
-  ['TOPIC-rRANGE-sSEGMENT/OFFSET.log', 'Records of a segment, named by the offset of the first.'],
-  ['TOPIC-rRANGE-sSEGMENT/OFFSET.idx', 'The sparse index of a file that was sealed.'],
-  ['malachi-quarantine/', 'Where what is cut is kept, unless --quarantine names another place.'],
+  ['malachi.format', 'Identifies a log directory and its storage format.'],
+  ['TOPIC-rRANGE-sSEGMENT/OFFSET.log', 'A log file, named after the offset of its first record.'],
+  ['TOPIC-rRANGE-sSEGMENT/OFFSET.idx', 'The sparse index of a sealed log file.'],
+  ['malachi-quarantine/', 'Backups of removed data. Override the location with --quarantine.'],
 ];
 
-/** The manual pages of the program and of each of its commands, from the commands' own help. */
+/** Generates the top-level man page and one page per command from the help text. */
 export function manualPages(program: Command, date: Date): Pages {
   const head = { date, program };
   const pages = new Map([['malachi.1', programPage(head)]]);

@@ -4,7 +4,7 @@ import { Output } from '../../output/output.js';
 import { Context } from '../context.js';
 import { buildWholeProgram } from '../program.js';
 
-/** The program with every command, to be described and not to be run. */
+/** Builds the program with all commands, for generating documentation only. */
 export function manualProgram(): Promise<Command> {
   return buildWholeProgram(new Context(nodeDisk, new Output(process.stdout, process.stderr)));
 }

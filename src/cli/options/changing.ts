@@ -1,7 +1,7 @@
 import { safeText } from '../../output/safe-text.js';
 import { flagOption, textOption, type TypedOption, type ValuesOf } from './kinds.js';
 
-/** Of a command that is a dry run until it is told to write. */
+/** Options for commands that default to a dry run. */
 export function applyOptions(
   change: string,
 ): Record<'apply' | 'dryRun' | 'yes', TypedOption<boolean>> {
@@ -9,25 +9,28 @@ export function applyOptions(
     apply: flagOption('--apply', change),
     dryRun: flagOption(
       '-n, --dry-run',
-      'only tell, which is what happens without --apply',
+      'show the changes without making them (the default)',
     ).conflicts('apply'),
-    yes: flagOption('-y, --yes', 'ask nothing, and go on where open files cannot be checked for'),
+    yes: flagOption(
+      '-y, --yes',
+      'do not prompt, and proceed even if the check for open files is unavailable',
+    ),
   };
 }
 export type ApplyOptions = ValuesOf<ReturnType<typeof applyOptions>>;
 
-/** Of a command that cuts. */
+/** Options for commands that remove or replace data. */
 export const QUARANTINE_OPTIONS = {
-  quarantine: textOption('--quarantine <dir>', 'where what is cut is kept').default(
+  quarantine: textOption('--quarantine <dir>', 'directory for backups of removed data').default(
     './malachi-quarantine',
   ),
-  hasQuarantine: flagOption('--no-quarantine', 'keep nothing: what is cut is gone for good'),
+  hasQuarantine: flagOption('--no-quarantine', 'make no backup: removed data is lost permanently'),
 };
 export type QuarantineOptions = ValuesOf<typeof QUARANTINE_OPTIONS>;
 
-/** What becomes of what is cut, as a question says it. */
+/** Describes the backup, or its absence, for a confirmation prompt. */
 export function keptWords({ quarantine }: QuarantineOptions): string {
   return quarantine === null
-    ? 'WITHOUT a quarantine: what is cut is gone for good'
-    : `what is cut is kept in ${safeText(quarantine)}`;
+    ? 'NO BACKUP: removed data is lost permanently'
+    : `removed data is backed up in ${safeText(quarantine)}`;
 }

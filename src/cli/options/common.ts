@@ -7,10 +7,10 @@ import {
 } from './kinds.js';
 import { parseRelease, wholeNumber } from './parsers.js';
 
-/** Of a command that has no answer in JSON. */
+/** Options for commands without JSON output. */
 export const TEXT_OPTIONS = {
-  color: flagOption('--no-color', 'no colour, as with NO_COLOR'),
-  quiet: flagOption('-q, --quiet', 'no progress and no notes on stderr'),
+  color: flagOption('--no-color', 'disable color (same as NO_COLOR)'),
+  quiet: flagOption('-q, --quiet', 'suppress progress and notes on stderr'),
 };
 
 export const ANSWER_OPTIONS = {
@@ -19,13 +19,13 @@ export const ANSWER_OPTIONS = {
 };
 export type AnswerOptions = ValuesOf<typeof ANSWER_OPTIONS>;
 
-const showsProgress = flagOption('--no-progress', 'no progress line');
+const showsProgress = flagOption('--no-progress', 'hide the progress line');
 
-/** Of a command whose work can take long. */
+/** Options for long-running commands. */
 export const PROGRESS_OPTIONS = { ...ANSWER_OPTIONS, showsProgress };
 export type ProgressOptions = ValuesOf<typeof PROGRESS_OPTIONS>;
 
-/** Of a command that reads many files. */
+/** Options for commands that read files in parallel. */
 export const RUNNER_OPTIONS = {
   ...ANSWER_OPTIONS,
   jobs: parsedOption(
@@ -37,30 +37,30 @@ export const RUNNER_OPTIONS = {
 };
 export type RunnerOptions = ValuesOf<typeof RUNNER_OPTIONS>;
 
-/** What it takes to tell what a node's restart does to a file. */
+/** Node settings needed to predict what a restart does to a file. */
 export const RESTART_OPTIONS = {
   preallocBytes: defaultOption(
     '--prealloc-bytes <n>',
-    'preallocation size that the node runs with',
+    "the node's configured preallocation size",
     wholeNumber(0),
     '0',
   ),
   release: parsedOption(
     '--release <x.y>',
-    'the release of the nodes, whose rules changed with 0.26 (default: as the log root tells)',
+    'Malachi server version; recovery rules changed in 0.26 (default: detected from the log ' +
+      'directory)',
     parseRelease,
   ),
 };
 
 export const IGNORE_FORMAT = flagOption(
   '--ignore-format',
-  'also work on log roots whose malachi.format is not understood',
+  'proceed even if malachi.format is not recognized',
 );
 
-/** Of very many, a person wants to see those that something is wrong with. */
 export function onlyFindingsOption(items: 'files' | 'segments'): TypedOption<boolean> {
   return flagOption(
     '--only-findings',
-    `list only ${items} that need attention; the sums count all`,
+    `list only ${items} that need attention; totals still include all ${items}`,
   );
 }

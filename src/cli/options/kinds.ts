@@ -1,16 +1,16 @@
 import { Option } from 'commander';
 
-/** An option that knows the type of its value, so that a command's options are declared once. */
+/** An option that carries its value type, so that a command's option types can be inferred. */
 export type TypedOption<Value> = Option & { readonly valueType?: Value };
 
-/** Options in the order of the help, by the names under which the command gets their values. */
+/** Options in help order, keyed by the property name under which the command receives them. */
 export type OptionTable = Readonly<Record<string, Option>>;
 
 export type ValuesOf<Table> = {
   readonly [Name in keyof Table]: Table[Name] extends TypedOption<infer Value> ? Value : never;
 };
 
-/** True if it is given; one that begins with `--no-`, if it is not. */
+/** A boolean option: true if given or, for a `--no-` flag, true if absent. */
 export function flagOption(flags: string, description: string): TypedOption<boolean> {
   return new Option(flags, description);
 }
@@ -31,7 +31,7 @@ export function parsedOption<Value>(
   return new Option(flags, description).argParser(parse);
 }
 
-/** @param defaultText as it would be typed. */
+/** @param defaultText the default in command-line syntax, such as `50MiB`. */
 export function defaultOption<Value>(
   flags: string,
   description: string,
@@ -50,7 +50,7 @@ export function choiceOption<const Choice extends string>(
   return new Option(flags, description).choices(choices).default(choices[0]);
 }
 
-/** May be given several times. */
+/** A repeatable option. */
 export function listOption<Value>(
   flags: string,
   description: string,
@@ -61,7 +61,7 @@ export function listOption<Value>(
     .default([], 'none');
 }
 
-/** What commander has parsed, by the table's names. A value that is not given, or taken back by `--no-…`, is `null`. */
+/** Maps commander's values to the table's keys. Absent or negated value options become `null`. */
 export function readOptions<Table extends OptionTable>(
   table: Table,
   values: Readonly<Record<string, unknown>>,

@@ -6,13 +6,13 @@ import { flagOption, listOption, type ValuesOf } from './kinds.js';
 
 export const NODES = listOption(
   '--node <name=root>',
-  "a node's name and its log root",
+  "a node's name and its log directory",
   parseNodeRoot,
 );
 
 export const METADATA = listOption(
   '--metadata <file>',
-  'what malachi metadata took from a running node, or answers of /topic',
+  "output of malachi metadata, or saved responses of a node's /topic endpoint",
   String,
 );
 
@@ -22,47 +22,47 @@ export const TRUST_METADATA = listOption(
   String,
 );
 
-/** Where the copies of a cluster are, and what they should hold. */
+/** Options that locate a cluster's copies and metadata. */
 export const CLUSTER_OPTIONS = {
   nodes: NODES,
   inventories: listOption(
     '--inventory <file>',
-    'what malachi inventory wrote on another host',
+    'output of malachi inventory from another host',
     String,
   ),
   metadata: METADATA,
 };
 export type ClusterOptions = ValuesOf<typeof CLUSTER_OPTIONS>;
 
-/** What an operator knows of a cluster and its files do not tell. */
+/** Operator input that cannot be derived from the files. */
 export const DIAGNOSIS_OPTIONS = {
   running: flagOption(
     '--running',
-    'all nodes run, also if that is not seen from here: copies of active segments may lag',
+    'assume that all nodes are running, so copies of active segments may lag',
   ),
   without: listOption(
     '--without <node>',
-    'its disk is lost for good: do without its copies',
+    "proceed without this node's replicas because its disk is permanently lost",
     String,
   ),
   wholeCopies: flagOption(
     '--whole-copies',
-    "with inventories: hosts get each other's whole copies, not only the records that they lack",
+    'with inventories: transfer entire copies between hosts instead of only the missing records',
   ),
   backfill: flagOption(
     '--backfill',
-    'leave missing copies of sealed segments to their nodes, which fetch them once they run',
+    'let nodes fetch their missing sealed segments after they start',
   ),
 };
 
 /** @throws InvalidInputError if no node is given. */
 export function requireNodes(nodes: readonly NodeRoot[]): void {
   if (nodes.length === 0) {
-    throw new InvalidInputError('expected a --node NAME=LOG_ROOT, found none');
+    throw new InvalidInputError('expected a --node NAME=LOG_DIR, found none');
   }
 }
 
-/** What the files of `--metadata` say; `null` if there is none. */
+/** Reads the `--metadata` files. Returns `null` if none were given. */
 export async function snapshotOf(
   disk: Disk,
   metadata: readonly string[],

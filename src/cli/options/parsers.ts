@@ -37,7 +37,7 @@ function parse(
   return amount;
 }
 
-/** Parses a whole number of an option; digits only, so that `1e3`, `0x10` and `-1` are refused. */
+/** Returns an integer parser that accepts only digits, rejecting `1e3`, `0x10` and `-1`. */
 export function wholeNumber(
   least: number,
   most = Number.MAX_SAFE_INTEGER,
@@ -52,7 +52,7 @@ export function wholeNumber(
   };
 }
 
-/** Parses an offset of an option. */
+/** Parses an unsigned 64-bit offset. */
 export function parseOffset(text: string): bigint {
   const offset = /^\d{1,20}$/.test(text) ? BigInt(text) : null;
   if (offset === null || offset > MAX_U64) {

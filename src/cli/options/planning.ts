@@ -4,24 +4,27 @@ import { defaultOption, flagOption, listOption, parsedOption } from './kinds.js'
 import { CLUSTER_OPTIONS } from './nodes.js';
 import { wholeNumber } from './parsers.js';
 
-/** Which copies there are, which to plan, and from where on. */
+/** Options that select the batch of copies for `plan-overrun` and `settle`. */
 export const PLAN_OPTIONS = {
   ...CLUSTER_OPTIONS,
   segments: listOption('--segment <name>', 'only this segment', String),
-  batchSize: defaultOption('--batch-size <n>', 'most copies to plan', wholeNumber(1), '64'),
+  batchSize: defaultOption('--batch-size <n>', 'maximum copies per batch', wholeNumber(1), '64'),
   after: parsedOption(
     '--after <segment/node>',
-    'start just past this copy, and wrap around',
+    'start after this copy; the list wraps around to the beginning, so stop paging when a ' +
+      'copy repeats',
     (text) => parseCopyKey(text, '--after'),
   ),
   replicationFactor: parsedOption(
     '--replication-factor <n>',
-    'skip segments with fewer replicas (default: none is)',
+    'skip segments with fewer replicas than this (default: skip none)',
     wholeNumber(1),
   ),
-  partial: flagOption('--partial', 'also segments with a replica whose node is not supplied'),
-  failed: listOption('--failed <segment/node>', 'a copy latched as failed: leave it out', (text) =>
-    parseCopyKey(text, '--failed'),
+  partial: flagOption('--partial', 'include segments with a replica on a node that was not given'),
+  failed: listOption(
+    '--failed <segment/node>',
+    'exclude this copy because its node has marked it as failed',
+    (text) => parseCopyKey(text, '--failed'),
   ),
   ignoreFormat: IGNORE_FORMAT,
 };
