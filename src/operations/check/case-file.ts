@@ -5,40 +5,43 @@ import type { Disk } from '../../disk/disk.js';
 import { readSmallFile } from '../../disk/file-source.js';
 import { numberIn, onlyKeys, optional } from '../../engine/runtime/json-fields.js';
 
-/** What a `case.json` asks for. */
+/** A parsed `case.json`. */
 export interface CheckCase {
   /** The command line, run in the case's directory. */
   readonly args: readonly string[];
   readonly exit: number;
-  /** What the JSON answer must contain; `undefined` if nothing is asked of it. */
+  /** A subset that the JSON output must contain; `undefined` skips the comparison. */
   readonly json: unknown;
-  /** Paths, from the case's directory, that are copied into the case's own copy. */
+  /** Paths, relative to the case directory, to copy into the temporary working directory. */
   readonly copy: readonly string[];
-  /** Run in a copy that is thrown away, because the command could change something. */
+  /** Run in a temporary copy of the case, because the command may modify files. */
   readonly inCopy: boolean;
 }
 
 const CASE_FILE_LIMIT_BYTES = 64 * 1024 * 1024;
 const KEYS = ['description', 'args', 'exit', 'json', 'copy'];
 
-/** Commands that change nothing, whatever their options. */
+/** Commands that are read-only with any options. */
 const READING_COMMANDS = new Set([
   ...['inspect', 'compare', 'dump', 'inventory', 'plan-overrun'],
   ...['explain', 'completion', 'help', '--help', '--version'],
 ]);
 
-/** @throws InvalidInputError with the JSON pointer of what is wrong; StorageError if it cannot be read. */
+/**
+ * @throws InvalidInputError with the JSON pointer of the invalid value.
+ * @throws StorageError if the file cannot be read.
+ */
 export function readCase(disk: Disk, path: string): CheckCase {
   const text = documentText(path, readSmallFile(disk, path, CASE_FILE_LIMIT_BYTES));
   const node = parseJson(path, text);
-  if (isDeep(node.value)) throw node.error(`JSON of ${MOST_LEVELS} levels at most`);
+  if (isDeep(node.value)) throw node.error(`JSON nested at most ${MOST_LEVELS} levels deep`);
   onlyKeys(node, KEYS);
-  optional(node, 'description', (field) => field.text('a text'), null);
+  optional(node, 'description', (field) => field.text('a string'), null);
   const args = words(node.field('args'), 'an array of arguments, the command first');
   const [command] = args;
   if (command === undefined) throw node.field('args').error('a command');
   for (const element of node.field('args').elements('an array')) {
-    if (String(element.value).includes('\0')) throw element.error('a text without NUL');
+    if (String(element.value).includes('\0')) throw element.error('a string without NUL');
   }
   const copy = optional(node, 'copy', (field) => words(field, 'an array of paths'), []);
   const inCopy = copy.length > 0 || !READING_COMMANDS.has(command);
@@ -54,23 +57,23 @@ export function readCase(disk: Disk, path: string): CheckCase {
 
 function words(node: JsonNode, expectation: string): string[] {
   return [...node.elements(expectation)].map((element) => {
-    if (typeof element.value !== 'string') throw element.error('a text');
+    if (typeof element.value !== 'string') throw element.error('a string');
     return element.value;
   });
 }
 
-/** A command that writes must not reach past its copy: `..` would lead to whatever lies beside that. */
+/** Rejects paths that would let a command write outside the temporary copy. */
 function refuseWaysOut(args: JsonNode): void {
   for (const element of args.elements('an array')) {
     for (const part of String(element.value).split('=')) {
       if (isAbsolute(part) || normalize(part).split(sep).includes('..')) {
-        throw element.error('a path below the case, which "copy" can bring there');
+        throw element.error('a path inside the case directory (use "copy" to add other files)');
       }
     }
   }
 }
 
-/** More levels than any answer has, and few enough to walk through without a thought for the stack. */
+/** Deeper than any command's output, but shallow enough for safe recursion. */
 const MOST_LEVELS = 500;
 
 function isDeep(value: unknown): boolean {

@@ -1,3 +1,7 @@
+/*
+ * `malachi check` is a test runner for fixtures. It runs the command in each `case.json` and
+ * compares the exit code and JSON output with the expected values.
+ */
 import pLimit from 'p-limit';
 import { join } from 'node:path';
 import { countsOf } from '../../basics/lists.js';
@@ -11,17 +15,17 @@ import { runCase, type CaseRun, type CheckTools } from './run-case.js';
 
 export interface CaseReport extends Partial<CaseRun> {
   readonly name: string;
-  /** `invalid`: it asks for something that cannot be run; see its error. */
+  /** `invalid` means that the case could not be run. */
   readonly status: 'passed' | 'failed' | 'invalid';
   readonly elapsedMs: number;
-  /** Why it is invalid. */
+  /** Set if the status is `invalid`. */
   readonly error?: Problem;
 }
 
 export interface CheckAnswer {
-  /** In the order of their names. */
+  /** Sorted by name. */
   readonly cases: readonly CaseReport[];
-  /** What kept cases from being found or run. */
+  /** Errors that prevented cases from being found or run. */
   readonly errors: readonly Problem[];
   readonly summary: {
     readonly cases: number;
@@ -32,17 +36,17 @@ export interface CheckAnswer {
 }
 
 export interface CheckOptions {
-  /** Only cases whose name contains this. */
+  /** Run only the cases whose name contains this string. */
   readonly filter?: string;
-  /** Cases that run at the same time. */
+  /** Number of cases to run concurrently. */
   readonly jobs: number;
   readonly progress?: Progress | undefined;
 }
 
 /**
- * Runs the cases at and below a directory.
+ * Runs every case in a directory tree.
  *
- * @throws InvalidInputError if there is no case, or none that the filter lets through.
+ * @throws InvalidInputError if no case exists or matches the filter.
  */
 export async function check(
   tools: CheckTools,

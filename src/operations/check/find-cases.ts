@@ -7,15 +7,15 @@ export const CASE_FILE = 'case.json';
 
 /** A directory with a `case.json`. */
 export interface FoundCase {
-  /** Its path from the directory that was searched. */
+  /** Path relative to the searched directory. */
   readonly name: string;
   readonly directory: string;
 }
 
 /**
- * The cases at and below a directory, in the order of their names' bytes; a case holds no others.
+ * Finds the cases in a directory tree, sorted bytewise by name. Cases do not nest.
  *
- * @throws InvalidInputError if the directory is not there, or holds no case.
+ * @throws InvalidInputError if the directory does not exist or contains no case.
  */
 export function findCases(disk: Disk, directory: string, problems: Problem[]): FoundCase[] {
   const cases: FoundCase[] = [];

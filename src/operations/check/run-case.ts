@@ -9,27 +9,25 @@ import type { OnInterrupt } from '../../engine/runtime/interrupt.js';
 import type { CheckCase } from './case-file.js';
 import { CASE_FILE, type FoundCase } from './find-cases.js';
 
-/** What one run of the toolkit left. */
+/** The output of one `malachi` invocation. */
 export interface FinishedRun {
-  /** `null` if a signal ended it. */
+  /** `null` if the process was killed by a signal. */
   readonly exitCode: number | null;
   readonly stdout: string;
   readonly stderr: string;
 }
 
-/** What cases are run with. */
 export interface CheckTools {
   readonly disk: Disk;
-  /** Runs a command line of the toolkit in a directory, to its end. */
+  /** Runs `malachi` in a directory and waits for it to exit. */
   readonly run: (args: readonly string[], directory: string) => Promise<FinishedRun>;
   readonly onInterrupt: OnInterrupt;
 }
 
-/** How a case's run differs from what it asks for. */
+/** The differences between a case's expected and actual results. */
 export interface CaseRun {
   readonly exit: { readonly expected: number; readonly found: number | null };
   readonly differences: readonly Difference[];
-  /** What the run said on stderr. */
   readonly stderr: string;
 }
 
@@ -61,7 +59,7 @@ function copyInto(disk: Disk, from: string, directory: string, { directory: home
   const place = `${join(home, CASE_FILE)}: /copy`;
   if (!isThere(disk, from)) throw new InvalidInputError(`${place}: no such path ${from}`, 'ENOENT');
   if (isThere(disk, to)) {
-    throw new InvalidInputError(`${place}: expected new names, found ${basename(to)} taken`);
+    throw new InvalidInputError(`${place}: expected unique names, found ${basename(to)} twice`);
   }
   copyTree(disk, from, to);
 }
@@ -80,7 +78,7 @@ function compareAnswer(expectation: unknown, stdout: string): Difference[] {
     answer = parseJson('stdout', stdout).value;
   } catch (error) {
     if (!(error instanceof InvalidInputError)) throw error;
-    // An answer that is no JSON is shown as the text that it is.
+    // Report output that is not valid JSON as plain text.
     return [{ pointer: '', expected: expectation, found: stdout === '' ? undefined : stdout }];
   }
   return missingFrom(expectation, answer);

@@ -6,13 +6,17 @@ import { RefusedError, unlessMissing } from '../../errors.js';
 const XML_START = '<?xml';
 
 /**
- * Writes a JUnit report. One of an earlier run is replaced, as CI wants it; any other file is not.
+ * Writes a JUnit report. Overwrites an earlier XML report, as CI jobs expect, but no other file.
  *
- * @throws RefusedError `EEXIST` if the name is taken by something that is no XML; StorageError.
+ * @throws RefusedError `EEXIST` if the path exists and is not an XML file.
+ * @throws StorageError
  */
 export function writeJunit(disk: Disk, path: string, xml: string): void {
   if (!isReplaceable(disk, path)) {
-    throw new RefusedError('EEXIST', `${path} is there and is no XML report: give another name`);
+    throw new RefusedError(
+      'EEXIST',
+      `${path} already exists and is not an XML report: choose another path`,
+    );
   }
   replaceFile(disk, path, Buffer.from(xml, 'utf8'));
 }
