@@ -9,8 +9,10 @@ import type { ComparedNode, ListOptions, ComparedNodes } from './compared-nodes.
 import type { CopyLocation } from './copy-location.js';
 
 /**
- * A segment that was not compared. `replica_not_supplied`: no node of its replica set was given;
- * `foreign_id`: the metadata lists it, and its directories cannot be named.
+ * A segment that was not compared.
+ *
+ * - `replica_not_supplied`: no node of its replica set was given.
+ * - `foreign_id`: its directory name cannot be derived from its ID in the metadata.
  */
 export interface UncomparedSegment {
   readonly segment: string;
@@ -20,12 +22,12 @@ export interface UncomparedSegment {
 
 export interface ChosenSegment {
   readonly entry: ListedSegment | null;
-  /** The given nodes that have a copy and are not to have one. */
+  /** Nodes that have a copy but are not in the replica set. */
   readonly stray: readonly string[];
   readonly input: CopiesToCompare;
 }
 
-/** Every segment of which a node that is to have a copy was given; the others go to `skip`. */
+/** Yields the segments that have a replica on a given node, and passes the rest to `skip`. */
 export function* chooseSegments(
   nodes: ComparedNodes,
   snapshot: Snapshot | null,
@@ -63,7 +65,7 @@ export function* chooseSegments(
       live: true,
       drawn,
       rule: nodes.rule && ruleFor(nodes.rule, segment, entry?.state !== 'sealed'),
-      // The pieces of a mere comparison level no copies: their nodes may run.
+      // A plain comparison does not plan to resync active segments: the nodes may be running.
       aim: judging ? aim : { ...aim, activeFrom: null },
       ...(judging && {
         judging: {

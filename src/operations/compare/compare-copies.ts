@@ -34,32 +34,35 @@ export interface CopiesToCompare extends Pick<CopiesToRead, 'early' | 'live' | '
   readonly segment: string;
   readonly copies: readonly CopyToCompare[];
   readonly aim: Aim;
-  /** How inventories digested their records; `null` where none is given. */
+  /** How the inventories split records into digest ranges; `null` without inventories. */
   readonly rule: RangeRule | null;
-  /** Given where it is asked how the copies can be mended; those on several hosts are judged anyway, for their pieces. */
+  /**
+   * Requests a repair preview. Copies on several hosts are always assessed, to determine which
+   * ranges to export.
+   */
   readonly judging?: Pick<MendingQuestion, 'kept'> & { readonly isUnlisted: boolean };
 }
 
 export interface CopiesCompared {
-  /** In the order of the copies. */
+  /** Parallel to the requested copies. */
   readonly readings: readonly CopyReading[];
-  /** Where those differ that could be read. */
+  /** Offset ranges in which the readable copies differ. */
   readonly differs: readonly DifferingRun[];
-  /** Absent where nobody asks, or the copies plainly need nothing. */
+  /** Absent if no preview was requested or the copies are clearly healthy. */
   readonly mending?: Mending;
-  /** What judging has met. */
+  /** Errors encountered during the assessment. */
   readonly problems?: readonly Problem[];
 }
 
 interface LoadedCopy extends CopyToCompare {
   readonly reading: CopyReading;
   readonly skipped: string | null;
-  /** What its files hold, or what an inventory says of it. */
+  /** Set for a local copy; `entry` is set for a copy from an inventory. */
   readonly files: ReadCopy | null;
   readonly entry: InventoryEntry | null;
 }
 
-/** Reads the copies of a segment and finds where they differ. Yields how many bytes were read, now and then. */
+/** Reads a segment's copies and finds where they differ. Periodically yields the bytes read. */
 export function* compareCopiesSteps(
   disk: Disk,
   request: CopiesToCompare,
@@ -96,14 +99,14 @@ export function* compareCopiesSteps(
   const readings = copies.map(({ reading }) => reading);
   const isSame = areEqual(readings);
   if (isSame && (!judging || arePlain(copies, aim))) return { readings, differs: [] };
-  // Without metadata nobody knows who should have one.
+  // Without metadata, it is unknown which nodes should have a copy.
   const isListed = aim.seal !== null || aim.activeFrom !== null;
   const parties = copies.filter(({ place }) => isListed || place.kind !== 'missing');
   const openFiles = new OpenFiles(disk);
   const bytesOf = openFiles.of(segmentRead.files);
   try {
     if (rule) {
-      // Copies that are the same have the same ranges.
+      // Identical copies have identical range digests, so reuse the inventory's.
       const twin = isSame ? entries.find((entry) => entry !== null)?.digests : undefined;
       const digest = function* (files: ReadCopy): Steps<Digests> {
         const { ranges, doubtful } = twin ?? (yield* digestRuns(runsOf(files), bytesOf, rule));
@@ -135,7 +138,7 @@ export function* compareCopiesSteps(
   }
 }
 
-/** @param digest makes of a copy that is here what an inventory would tell. */
+/** @param digest computes the inventory digests of a local copy. */
 function* compareByDigests(
   disk: Disk,
   copies: readonly LoadedCopy[],
@@ -200,7 +203,7 @@ function distantCopy(
 
 const UNDAMAGED: readonly CopyStatus[] = ['ok', 'bad_index', 'empty'];
 
-/** Whether digests alone tell that they hold the same: nothing but their chains of records is in them. */
+/** Whether the digests prove the copies identical, which requires that no copy is corrupt. */
 function areEqual(readings: readonly CopyReading[]): boolean {
   const [one] = readings;
   return readings.every(
@@ -211,7 +214,10 @@ function areEqual(readings: readonly CopyReading[]): boolean {
   );
 }
 
-/** Whether equal copies are all there, hold what is recorded and nothing else, and carry no mark that asks for a look. */
+/**
+ * Whether identical copies can skip the assessment: every replica is present, matches the metadata
+ * exactly and has no unexpected marker.
+ */
 function arePlain(copies: readonly LoadedCopy[], { absent, seal, activeFrom }: Aim): boolean {
   const isPlain = ({ holding, unfinished, settled, settledByNode = false }: CopyReading): boolean =>
     holding.status === 'ok' &&

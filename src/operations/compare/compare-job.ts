@@ -1,7 +1,7 @@
 import type { JobKind } from '../../engine/runtime/jobs.js';
 import type { CopiesCompared, CopiesToCompare } from './compare-copies.js';
 
-/** Reads the copies of one segment, by their directories. */
+/** Reads and compares the copies of one segment. */
 export const compareJob: JobKind<CopiesToCompare, CopiesCompared> = {
   name: 'compare',
   abreast: 8,

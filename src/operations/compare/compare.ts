@@ -1,3 +1,8 @@
+/*
+ * `malachi compare` lists each node's copies from a log directory or an inventory, then runs one
+ * job per segment. The job compares copy digests first. If they differ, it locates the differences
+ * by record (local copies) or by range digest (inventories).
+ */
 import { itemAt } from '../../basics/lists.js';
 import type { ListedSegment } from '../../control-plane/listed-segment.js';
 import type { Snapshot } from '../../control-plane/snapshot.js';
@@ -27,41 +32,44 @@ import { listNodes, type ListOptions } from './compared-nodes.js';
 import { isSound, comparedSegment } from './compared-segment.js';
 import { directoriesOf, unreadAt, type CopyToCompare } from './copy-location.js';
 
-/** A piece, and the log root of the node that lacks it, on its host; `null` where an inventory does not tell. */
+/** A range to export, with the receiving node's log directory (`null` if unknown). */
 export type PlacedPiece = SegmentPiece & { readonly logRoot: string | null };
 
-/** What is known once every segment was compared. */
+/** Results that are available after every segment has been compared. */
 export interface ComparisonEnd {
   readonly skipped: readonly UncomparedSegment[];
-  /** Segments whose seal no copy reaches that could be read: nothing can fill the others. */
+  /** Segments in which no readable copy reaches the sealed length. */
   readonly unreached: readonly UnreachedSegment[];
-  /** What to copy between hosts, so that each copy can be mended; none where all log roots are here. */
+  /** Ranges to transfer between hosts for a repair; empty if all log directories are local. */
   readonly pieces: readonly PlacedPiece[];
-  /** What inventories leave open; absent if nothing. Copies are taken to agree there, and to fit their seal. */
+  /**
+   * Ranges that the inventories could not verify; absent if there are none. The copies are assumed
+   * to match each other and the seal in these ranges.
+   */
   readonly notKnown?: readonly SegmentNotKnown[];
-  /** What the metadata says of the segments whose copies are not sound: this makes the answer metadata for `repair`. */
+  /** Metadata of the unhealthy segments, so that `repair` accepts this result as `--metadata`. */
   readonly topics: readonly TopicDocument[];
-  /** Given nodes that no replica set has: their copies are stray. */
+  /** Given nodes that are in no replica set. Their copies count as stray. */
   readonly unknownNodes: readonly string[];
-  /** When the oldest inventory was taken, in milliseconds since the Unix epoch; `null` without one. */
+  /** Time of the oldest inventory in epoch milliseconds; `null` without inventories. */
   readonly takenAt: bigint | null;
   readonly errors: readonly Problem[];
   readonly summary: CompareSummary;
 }
 
 export interface Comparison extends ComparisonEnd {
-  /** In the order of their ids. */
+  /** In segment ID order. */
   readonly segments: readonly ComparedSegment[];
 }
 
 /**
- * Compares the copies that the nodes hold of each segment, with each other and, given a snapshot, with
- * the metadata: then a segment's replica set is compared, else every given node. Changes nothing. The segments come in
- * the order of their ids, for any number of them, and at last the rest.
+ * Compares the copies of each segment with each other and with the metadata. With metadata,
+ * compares the replica set; otherwise, all given nodes. Read-only. Yields segments in ID order,
+ * then returns the totals.
  *
- * @param options `progress` hears how the listing goes on; the reading's is the runner's.
- * @throws InvalidInputError for a node given twice, for a root that is missing or under two names, for an inventory
- *   that cannot be compared, and if no replica set has any of the nodes.
+ * @param options `progress` covers the listing only; the runner reports read progress.
+ * @throws InvalidInputError for a duplicate node, a missing or duplicate log directory, an
+ *   incompatible inventory, or if no given node is in any replica set.
  */
 export function compareStream(
   ...request: Parameters<typeof examineStream>
@@ -69,18 +77,18 @@ export function compareStream(
   return mapAnswer(examineStream(...request), ({ segment }) => segment);
 }
 
-/** A compared segment, and all else that reading its copies has told. */
+/** A compared segment, with the details gathered while reading its copies. */
 export interface ExaminedSegment {
   readonly segment: ComparedSegment;
-  /** By node, stray ones too. */
+  /** By node, including stray copies. */
   readonly readings: ReadonlyMap<string, CopyReading>;
   readonly copies: readonly CopyToCompare[];
   readonly mending: Mending;
-  /** What judging has met. */
+  /** Errors encountered during the assessment. */
   readonly problems: readonly Problem[];
 }
 
-/** The comparison for who goes on from it. */
+/** Like `compareStream`, but includes the details that `diagnose` and `report` need. */
 export async function* examineStream(
   disk: Disk,
   roots: readonly NodeRoot[],
@@ -137,7 +145,7 @@ export async function* examineStream(
     tally.add(segment);
     yield { segment, readings, copies, mending, problems };
   }
-  // Log roots without anything that a node writes may be volumes that are not mounted.
+  // A log directory without Malachi files may be an unmounted volume.
   const isMounted =
     cluster.segments().next().done !== true || emptyRoots(disk, roots).length < roots.length;
   const summary = tally.summary(isMounted && skipped.length === 0 && errors.length === 0);
@@ -161,7 +169,7 @@ function jobFor(disk: Disk, { input }: ChosenSegment): Job<CopiesToCompare> {
   return { path: paths[0] ?? input.segment, bytes: totalBytes(early), input: { early, ...input } };
 }
 
-/** No copy, or a directory without anything in it that means something: one that is nobody's replica was left over. */
+/** Whether the copy is missing, or is an empty leftover directory without markers. */
 function isNothing({ holding, problems, settled, unfinished }: CopyReading): boolean {
   if (holding.status === 'missing') return true;
   const isMarked = holding.fenced === true || settled !== null || unfinished !== undefined;

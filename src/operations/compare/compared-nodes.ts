@@ -19,21 +19,21 @@ import type { Progress } from '../../engine/runtime/progress.js';
 /** One node whose copies are compared. */
 export interface ComparedNode {
   readonly node: string;
-  /** Its log root, on its own host; `null` where an inventory does not tell. */
+  /** The log directory on the node's host; `null` if the inventory does not record it. */
   readonly root: string | null;
-  /** By segment name, a copy's directory, or where an inventory has it; `null` for one that cannot be read. */
+  /** By segment name, the copy's directory or position in an inventory; `null` if unreadable. */
   readonly copies: Copies<string | EntryPlace | null>;
-  /** Whether every directory that can hold copies was listed: only then a copy that is not here is missing. */
+  /** Whether every directory was listed. Only then is an unlisted copy known to be missing. */
   readonly complete: boolean;
   readonly problems: readonly Problem[];
 }
 
 type ListedNode = ComparedNode & { readonly copies: RootListing };
 
-/** The nodes that were given; there may be hundreds, so that none is looked at where another is wanted. */
+/** The given nodes, indexed by name because there may be hundreds. */
 export class ComparedNodes {
   readonly nodes: readonly ComparedNode[];
-  /** How inventories digested their records; `null` without an inventory. */
+  /** How the inventories split records into digest ranges; `null` without inventories. */
   readonly rule: RangeRule | null;
   readonly #listings: readonly ListedNode[];
   readonly #distantNodes: InventoriedNodes;
@@ -51,20 +51,20 @@ export class ComparedNodes {
     this.#numbers = new Map(nodes.map(({ node }, number) => [node, number]));
   }
 
-  /** When the oldest inventory was taken, in milliseconds since the Unix epoch; `null` without one. */
+  /** Time of the oldest inventory in epoch milliseconds; `null` without inventories. */
   get takenAt(): bigint | null {
     return this.#distantNodes.nodes.reduce<bigint | null>((oldest, { takenAt }) => {
       return oldest === null || takenAt < oldest ? takenAt : oldest;
     }, null);
   }
 
-  /** Every segment that one of them has a copy of, in any order. */
+  /** Yields the segments that have a copy on any node, in no particular order. */
   *segments(): Generator<string, void> {
     for (const { copies } of this.#listings) yield* copies.segments();
     yield* this.#distantNodes.places.segments();
   }
 
-  /** Those that have a copy of a segment, in the order given. */
+  /** The nodes that have a copy of the segment, in input order. */
   holders(segment: string): ComparedNode[] {
     const { nodes, places } = this.#distantNodes;
     const names = this.#listings
@@ -74,19 +74,19 @@ export class ComparedNodes {
     return this.#named(names);
   }
 
-  /** Those that are to have a copy of a segment, in the order given. */
+  /** The nodes that should have a copy of the segment, in input order. */
   expected(
     segment: string,
     entry: ListedSegment | null,
     snapshot: Snapshot | null,
   ): readonly ComparedNode[] {
     if (entry) return this.#named(entry.replicaSet);
-    // Which replica set a foreign directory has cannot be told, so those that hold it are compared.
+    // A directory with a foreign name has no known replica set, so compare its existing copies.
     const isUnknown = snapshot !== null && !isUnlisted(segment, snapshot);
     return isUnknown ? this.holders(segment) : this.nodes;
   }
 
-  /** Where a node's missing copy belongs; `null` if that is not known here. */
+  /** The path at which a node's missing copy belongs; `null` if unknown. */
   placeFor(name: string, segment: string): string | null {
     const listing = this.#listings.find(({ node }) => node === name)?.copies;
     return listing
@@ -108,34 +108,34 @@ export class ComparedNodes {
 }
 
 export interface ListOptions {
-  /** Also read log roots whose `malachi.format` is not understood. */
+  /** Also read log directories with an unsupported `malachi.format`. */
   readonly ignoreFormat?: boolean;
-  /** Paths of inventories of records, of nodes whose log roots are elsewhere. */
+  /** Paths of record-level inventories, for nodes on other hosts. */
   readonly inventories?: readonly string[];
   /** Names of the segments to compare; all if not given. */
   readonly segments?: readonly string[];
-  /** Refuses a node whose name seems to be a slip, also one among others: steps follow from what is there. */
+  /** Reject any node name that looks like a typo, because recovery steps depend on the names. */
   readonly refusesMisnamed?: boolean;
-  /** Nothing is done about what is found: see `checkNodeRoots`. */
+  /** The findings will not be acted on. See `checkNodeRoots`. */
   readonly onlyLooks?: boolean;
   readonly progress?: Progress | undefined;
-  /** Hears what the inventories say of themselves. */
+  /** Receives the inventory headers. */
   readonly onInventories?: ((heads: readonly InventoryHead[]) => void) | undefined;
-  /** Asks how the copies of each segment can be mended; those outside of its replica set are read then, too. */
+  /** Requests a repair preview for each segment. Stray copies are then read as well. */
   readonly judging?: {
     readonly without: readonly string[];
-    /** By segment, the directories of copies that were kept before. */
+    /** Backup directories by segment. */
     readonly kept: ReadonlyMap<string, readonly string[]>;
   };
-  /** Make pictures of the damaged files that are here. */
+  /** Build corruption maps of local files for the HTML report. */
   readonly drawn?: boolean;
 }
 
 /**
- * Lists the copies of nodes, from their log roots and from inventories.
+ * Lists each node's copies from its log directory or inventory.
  *
- * @throws InvalidInputError for a node given twice, for a root that is missing or under two names, and for an
- *   inventory that cannot be compared.
+ * @throws InvalidInputError for a duplicate node, a missing or duplicate log directory, or an
+ *   incompatible inventory.
  */
 export async function listNodes(
   disk: Disk,
@@ -162,7 +162,7 @@ export async function listNodes(
     listings.push({ node, root, copies, complete: copies.complete, problems: copies.problems });
   }
   const nodes = [...listings, ...distantNodes.nodes];
-  // Which was given first is not known where one came from a log root and the other from an inventory.
+  // The input order is unknown when log directories and inventories are mixed, so sort by name.
   if (roots.length > 0 && distantNodes.nodes.length > 0) {
     nodes.sort((a, b) => compareUtf8(a.node, b.node));
   }

@@ -16,20 +16,19 @@ import {
 } from '../../policy/seal/seal-standing.js';
 import type { CopyReading } from '../../engine/reading/copy-reading.js';
 
-/** What was found out of one segment. */
 export interface SegmentFindings extends Pick<
   ComparedSegment,
   'segment' | 'stray' | 'differs' | 'notSupplied'
 > {
-  /** `null` without metadata, or if the metadata does not list it. */
+  /** `null` without metadata, or if the segment is not listed. */
   readonly entry: ListedSegment | null;
-  /** Whether the metadata is known not to list it. */
+  /** Whether the segment is known to be absent from the metadata. */
   readonly unlisted: boolean;
-  /** By node, each that was given. */
+  /** By node name. */
   readonly readings: ReadonlyMap<string, CopyReading>;
 }
 
-/** Whether the copies that were given hold the same records, those of the seal. */
+/** Whether the given copies agree with each other and with the seal, and have no gaps. */
 export function isSound({ verdict, offSeal, copies }: ComparedSegment): boolean {
   const hasGaps = [...copies.values()].some(({ gaps }) => gaps.length > 0);
   return passes(verdict) && offSeal.length === 0 && !hasGaps;
@@ -46,7 +45,7 @@ export function comparedSegment(findings: SegmentFindings): ComparedSegment {
   const seal = entry?.state === 'sealed' ? sealOf(entry) : null;
   if (entry && seal) {
     for (const replica of entry.replicaSet) atSeal.set(replica, UNKNOWN_COPY);
-    // Copies that inventories have in the same words are one reading.
+    // Identical inventory entries share one reading, so evaluate each reading once.
     const standings = new Map<CopyReading, CopyAtSeal>();
     for (const [node, reading] of readings) {
       const standing = standings.get(reading) ?? standingOf(reading, seal);

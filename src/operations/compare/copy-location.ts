@@ -5,17 +5,17 @@ import type { Problem } from '../../engine/runtime/problem.js';
 
 export interface CopyToCompare {
   readonly node: string;
-  /** The node's log root, where that is known. */
+  /** The node's log directory, if known. */
   readonly root: string | null;
   readonly place: CopyLocation;
-  /** Its node is not of the replica set. */
+  /** The node is not in the replica set. */
   readonly isStray: boolean;
 }
 
 export type CopyLocation =
   | { readonly kind: 'directory'; readonly path: string }
   | { readonly kind: 'inventory'; readonly entry: EntryPlace }
-  /** With where it belongs, if that is known here. */
+  /** `path` is the expected location, if known. */
   | { readonly kind: 'missing'; readonly path: string | null }
   | { readonly kind: 'unreadable'; readonly obstacle: Problem | null };
 
@@ -23,7 +23,7 @@ export function directoriesOf(copies: readonly CopyToCompare[]): string[] {
   return copies.flatMap(({ place }) => (place.kind === 'directory' ? place.path : []));
 }
 
-/** What is known of a copy that was not read. @param problems why, if it was tried. */
+/** The reading for a copy that was not read. `problems` are the errors of a failed attempt. */
 export function unreadAt({ kind }: CopyLocation, problems: readonly Problem[]): CopyReading {
   if (kind === 'missing') return { ...unreadable([]), holding: unmeasured('missing') };
   return unreadable(kind === 'unreadable' ? [] : problems);
