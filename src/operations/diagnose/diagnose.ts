@@ -1,3 +1,7 @@
+/*
+ * `malachi diagnose` compares the copies of every segment (survey.ts), rereads lagging replicas and
+ * backups, and checks whether the metadata is stale. `planSteps` then orders the recovery steps.
+ */
 import { join, relative } from 'node:path';
 import type { Disk } from '../../disk/disk.js';
 import { isThere } from '../../disk/durable.js';
@@ -36,7 +40,7 @@ import type { Progress } from '../../engine/runtime/progress.js';
 import { keptAlready } from './kept-already.js';
 import { keptCopies } from './kept-copies.js';
 import { MetadataReview, isEarlierBackup, withDoubt } from './metadata-review.js';
-import { doubtsOnPace, recordsOnlyKept } from './second-look.js';
+import { checkReplicationLag, recordsOnlyKept } from './second-look.js';
 import { survey, type DiagnoseRequest, type Survey } from './survey.js';
 import { isBadSector } from '../../engine/runtime/bad-sectors.js';
 import type { FilelessSegment } from './observations.js';
@@ -47,29 +51,29 @@ export type { DiagnoseRequest } from './survey.js';
 export interface Diagnosis {
   /** The nodes whose copies were given. */
   readonly nodes: readonly string[];
-  /** From where the steps' commands that name no host are to be run. */
+  /** Working directory for the steps that do not name a host. */
   readonly directory: string;
-  /** When the oldest inventory was taken, in milliseconds since the Unix epoch; `null` without one. */
+  /** Time of the oldest inventory in epoch milliseconds; `null` without inventories. */
   readonly takenAt: bigint | null;
-  /** Those that something is to be done about, the worst first. */
+  /** Segments that need attention, most severe first. */
   readonly segments: readonly SegmentDiagnosis[];
-  /** Nodes that run, and those that the others are to do without. */
+  /** The running nodes. `without` lists the nodes excluded with `--without`. */
   readonly running: readonly string[];
   readonly without: readonly string[];
-  /** Active segments whose copies end at different offsets, as those of running nodes do. They count as healthy. */
+  /** Active segments with normal replication lag between running nodes. They count as healthy. */
   readonly lagging: readonly string[];
-  /** What inventories leave open of those; absent if nothing. */
+  /** Checks on lagging segments that the inventories could not decide; absent if there are none. */
   readonly notKnown?: readonly SegmentNotKnown[];
   /** Active segments with no log file on any replica; absent if there are none. */
   readonly activeWithoutFiles?: readonly FilelessSegment[];
-  /** Offsets whose records were given up, and have empty ones in their places. */
+  /** Offsets whose lost records were replaced with empty placeholders. */
   readonly filled: Survey['filled'];
   readonly kept: readonly KeptRecords[];
   /** Expired or purged segments that are still on disk. They count as healthy. */
   readonly leftovers?: readonly string[];
   /** Backup directories that probably belong to a deleted segment of the same name. */
   readonly earlierBackups?: readonly string[];
-  /** What to do, in this order. */
+  /** Recovery steps, in execution order. */
   readonly steps: readonly Step[];
   readonly summary: DiagnosisSummary;
   readonly errors: readonly Problem[];
@@ -78,18 +82,18 @@ export interface Diagnosis {
 export interface DiagnosisSummary {
   readonly segments: number;
   readonly healthy: number;
-  /** Records that are whole nowhere. */
+  /** Records that are not intact on any replica. */
   readonly lostRecords: bigint;
-  /** Whether nothing needs attention. An empty check is not healthy, nor is one without metadata. */
+  /** Whether nothing needs attention. False if no segment was checked or metadata is missing. */
   readonly isHealthy: boolean;
 }
 
 /**
- * Finds out what is wrong with the copies of a cluster, and what to do, in which order. Changes nothing.
+ * Finds the problems in a cluster's copies and plans the recovery steps. Read-only.
  *
- * Each copy is read once: for comparing it, and for what mending it would come to.
+ * One read of each copy serves both the comparison and the repair preview.
  *
- * @throws InvalidInputError for bad inputs.
+ * @throws InvalidInputError for invalid input.
  */
 export async function diagnose(
   disk: Disk,
@@ -101,7 +105,7 @@ export async function diagnose(
   const snapshot = metadata.length > 0 ? readMetadata(disk, metadata) : null;
   const outside = outsideOf(disk, nodes);
   const problems: Problem[] = [];
-  // Where each host does its own steps, copies are kept beside its log root.
+  // Steps that run on a node's own host store their backups next to its log directory.
   const places = new Set([
     outside,
     ...nodes.map(({ root }) => relative('.', join(root, '..')) || '.'),
@@ -120,7 +124,7 @@ export async function diagnose(
   );
   if (stranger !== undefined) {
     throw new InvalidInputError(
-      `--without ${stranger}: expected a node that the metadata names, and that is not given`,
+      `--without ${stranger}: expected a node that is in the metadata and has no --node or --inventory`,
     );
   }
 
@@ -130,10 +134,11 @@ export async function diagnose(
   const notKnown: SegmentNotKnown[] = [];
   for (const facts of cluster.lagging) {
     const { segment } = facts;
-    const doubts = await doubtsOnPace(runner, facts);
-    if (doubts) {
+    const lag = await checkReplicationLag(runner, facts);
+    if (lag.kind !== 'stalled') {
       lagging.push(segment);
-      notKnown.push(...notKnownOf(segment, mendings.get(segment) ?? NO_MENDING), ...doubts);
+      notKnown.push(...notKnownOf(segment, mendings.get(segment) ?? NO_MENDING));
+      if (lag.kind === 'unknown') notKnown.push(...lag.unverified);
     } else unhealthy.push(facts);
   }
   const keptRecords: KeptRecords[] = [];
@@ -220,7 +225,7 @@ export async function diagnose(
   };
 }
 
-/** What is known of the restores that were cut short. */
+/** Looks up the quarantine entry of each interrupted restore. */
 function restoringIn(disk: Disk, segments: readonly SegmentDiagnosis[]): StepInputs['restoring'] {
   return new Map(
     copiesWhere(segments, ({ unfinished }) => unfinished === 'restore').flatMap(({ copy }) => {
@@ -241,7 +246,7 @@ function begunRestore(disk: Disk, directory: string): BegunRestore | null {
   }
 }
 
-/** The working directory, or the nearest one above it that lies in no log root. */
+/** The working directory, or its nearest ancestor that is outside every log directory. */
 function outsideOf(disk: Disk, nodes: readonly NodeRoot[]): string {
   const roots = nodes.flatMap(({ root }) => orProblem(root, [], () => disk.realPath(root)) ?? []);
   const start = disk.realPath('.');

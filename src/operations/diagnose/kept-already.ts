@@ -7,10 +7,10 @@ import type { SegmentDiagnosis } from '../../policy/assess/diagnose-segment.js';
 import { listCopyFiles } from '../../engine/copies/copy-files.js';
 
 /**
- * Finds the copies whose log files an earlier diagnosis had kept as they are: kept once more, they would fill the disk.
+ * Returns the directories of copies that already have an identical backup. Backing them up on every
+ * run would fill the disk.
  *
- * @param keptCopies by `keptCopies`.
- * @returns their directories.
+ * @param keptCopies backup directories by segment.
  */
 export function keptAlready(
   disk: Disk,
@@ -27,7 +27,7 @@ export function keptAlready(
   return new Set(directories);
 }
 
-/** Whether a kept copy has every log file of another one, byte for byte. What cannot be read is not known to be kept. */
+/** Whether the backup contains every log file of the copy, byte for byte. False on a read error. */
 function hasSame(disk: Disk, directory: string, keptDirectory: string): boolean {
   try {
     return listCopyFiles(disk, directory).logFiles.every(({ path }) =>

@@ -7,10 +7,10 @@ import { listCopyFiles } from '../../engine/copies/copy-files.js';
 import { orProblem, type Problem } from '../../engine/runtime/problem.js';
 
 /**
- * Finds the copies that earlier diagnoses had kept, before a start could cost them records.
+ * Finds the backups that earlier recovery steps made before a node start could discard records.
  *
- * @param places directories in which they may have made theirs.
- * @returns by segment, the directories.
+ * @param places directories that may contain backups.
+ * @returns backup directories by segment.
  */
 export function keptCopies(
   disk: Disk,

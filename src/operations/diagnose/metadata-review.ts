@@ -20,7 +20,7 @@ interface MetadataFindings {
   readonly leftovers: Set<string>;
 }
 
-/** Collects the input of the metadata check during a survey, from log directories and inventories. */
+/** Collects the input of the metadata check during a survey of log directories and inventories. */
 export class MetadataReview {
   /** Only unhealthy segments and their successors are stored. */
   readonly #locations = new Map<string, readonly CopyToCompare[]>();
@@ -85,7 +85,7 @@ function exists({ place }: CopyToCompare): boolean {
   return place.kind === 'directory' || place.kind === 'inventory';
 }
 
-/** Until the metadata is refreshed, a doubtful entry justifies no change. */
+/** If a segment's metadata may be stale, replaces its planned changes with a metadata refresh. */
 export function withDoubt(
   diagnosis: SegmentDiagnosis,
   doubt: MetadataDoubt | undefined,

@@ -40,7 +40,8 @@ export class Placement {
 }
 
 /**
- * Lists the nodes whose copies grew after they were read. These nodes are running, even if their processes are not visible.
+ * Lists the nodes whose copies grew after they were read. These nodes are running, even if their
+ * processes are not visible.
  *
  * @param since epoch milliseconds; files last modified before then are not opened again.
  */

@@ -17,7 +17,7 @@ import type { NodeRoot } from '../../engine/cluster/nodes.js';
 import type { JobRunner } from '../../engine/runtime/jobs.js';
 import { orProblem, type Problem } from '../../engine/runtime/problem.js';
 
-/** A follower of a node that runs may be so many records behind what another copy had a moment ago. */
+/** Number of records by which a healthy follower may trail the longest copy. */
 const USUAL_LAG = 4096n;
 
 /** Lists the nodes that have their Raft WAL or a file of their log directory open. */
@@ -27,22 +27,27 @@ export function runningNodes(disk: Disk, nodes: readonly NodeRoot[]): string[] {
     .map(({ node }) => node);
 }
 
-/** A segment of which comparing has left a question, and where its copies are to be read once more. */
+/** A compared segment with the locations of its copies, so that they can be reread. */
 export interface LocatedSegment extends ComparedFacts {
   readonly locations: readonly CopyToCompare[];
 }
 
+type ReplicationLag =
+  | { readonly kind: 'normal' }
+  | { readonly kind: 'stalled' }
+  | { readonly kind: 'unknown'; readonly unverified: readonly SegmentNotKnown[] };
+
 /**
- * Finds out whether the copies of running nodes keep up. They were read one after the other, so that any may seem behind; by now the
- * primary must have all that another had. Of an inventory, taken at a time of its own, that cannot be told.
- *
- * @returns `null` if they do not; else what inventories leave open of it.
+ * Checks whether the replicas on running nodes are keeping up. The copies were read in sequence,
+ * so any of them can appear to lag; those copies are reread. The primary must by now have reached
+ * the highest offset seen, and followers must be within `USUAL_LAG` of that offset. An inventory
+ * cannot be reread, so its lag is `unknown`.
  */
-export async function doubtsOnPace(
+export async function checkReplicationLag(
   runner: JobRunner,
   { segment, copies, primary, locations }: LocatedSegment,
-): Promise<SegmentNotKnown[] | null> {
-  const doubts: SegmentNotKnown[] = [];
+): Promise<ReplicationLag> {
+  const unverified: SegmentNotKnown[] = [];
   const end = [...copies.values()].flatMap(({ nextOffset }) => nextOffset ?? []).reduce(larger);
   for (const [node, copy] of copies) {
     const least = node === primary ? end : end - USUAL_LAG;
@@ -51,17 +56,17 @@ export async function doubtsOnPace(
     const [directory] = directoriesOf(locations.filter((one) => one.node === node));
     if (reaches(copy)) continue;
     if (directory === undefined) {
-      if (copy.nextOffset === null) return null;
-      doubts.push({ segment, what: 'keeps_up', node, first: copy.nextOffset, last: end - 1n });
+      if (copy.nextOffset === null) return { kind: 'stalled' };
+      unverified.push({ segment, what: 'keeps_up', node, first: copy.nextOffset, last: end - 1n });
       continue;
     }
     const { readings } = await readAgain(runner, [directory], []);
-    if (!readings.some(({ holding }) => reaches(holding))) return null;
+    if (!readings.some(({ holding }) => reaches(holding))) return { kind: 'stalled' };
   }
-  return doubts;
+  return unverified.length > 0 ? { kind: 'unknown', unverified } : { kind: 'normal' };
 }
 
-/** What kept copies have, and a segment whose copies agree does not. */
+/** Finds the records that exist only in backups. The segment's replicas must agree. */
 export async function recordsOnlyKept(
   runner: JobRunner,
   { segment, copies, control, locations }: LocatedSegment,
@@ -82,7 +87,7 @@ export async function recordsOnlyKept(
       ...readInPlace(holding),
       ...(holding.behindDamage ?? []).filter(({ doubtful }) => !doubtful),
     ]);
-    // Those in front of its start are another segment's.
+    // Offsets before the start offset belong to another segment.
     const keptOffsets = control
       ? allWithout(wholeOffsets, [{ first: 0n, last: control.startOffset - 1n }])
       : wholeOffsets;

@@ -25,28 +25,28 @@ import { Placement, writingNodes } from './observations.js';
 
 export interface DiagnoseRequest extends Pick<ListOptions, 'onInventories' | 'drawn'> {
   readonly nodes: readonly NodeRoot[];
-  /** Paths of inventories of records, of nodes whose log roots are on other hosts. */
+  /** Paths of record-level inventories, for nodes on other hosts. */
   readonly inventories?: readonly string[];
-  /** Paths. */
+  /** Paths of metadata files. */
   readonly metadata: readonly string[];
   readonly ignoreFormat: boolean;
   /** Names of the segments to diagnose; all if not given. */
   readonly segments?: readonly string[];
-  /** All nodes run, whether or not that can be seen from here. */
+  /** Assume that all nodes are running, even if their processes are not visible. */
   readonly running?: boolean | undefined;
-  /** Nodes whose copies are lost for good: the others are to do without them. */
+  /** Permanently lost nodes. Recovery proceeds without their replicas. */
   readonly without?: readonly string[] | undefined;
-  /** Hosts are to get each other's whole copies, not only the records that they lack. */
+  /** Transfer entire copies between hosts instead of only the missing records. */
   readonly wholeCopies?: boolean | undefined;
-  /** Nodes are to fetch the sealed segments that they lack altogether, once they run. */
+  /** Let nodes fetch missing sealed segments from their peers after they start. */
   readonly backfill?: boolean | undefined;
-  /** How the commands of the steps name the nodes and the metadata; with `--node` and `--metadata` if not given. */
+  /** Input flags to repeat in the printed commands. Defaults to `--node` and `--metadata`. */
   readonly inputs?: readonly GivenOption[];
-  /** Hears of each segment that was compared, in the order of their ids. */
+  /** Called for each compared segment, in segment ID order. */
   readonly onCompared?: (segment: ExaminedSegment, healthy: boolean) => void;
 }
 
-/** What comparing all copies came to. Of healthy segments next to nothing is held. */
+/** The result of comparing all copies. Retains almost no data for healthy segments. */
 export interface Survey extends Pick<
   StepInputs,
   'nodes' | 'absent' | 'running' | 'emptyNodes' | 'isApart' | 'mendings' | 'rule'
@@ -54,14 +54,14 @@ export interface Survey extends Pick<
   readonly placement: Placement;
   readonly comparison: ComparisonEnd;
   readonly inventoryHeads: readonly InventoryHead[];
-  /** Those whose log roots have nothing in them that a node writes. */
+  /** Nodes whose log directory contains no Malachi files. */
   readonly bareNodes: readonly { readonly node: string }[];
   readonly unhealthy: readonly ComparedFacts[];
-  /** What judging those has met. */
+  /** Errors encountered while assessing the unhealthy segments. */
   readonly problems: readonly Problem[];
-  /** Active segments whose copies differ in their ends alone, while their nodes run. */
+  /** Active segments on running nodes whose copies differ only in length. */
   readonly lagging: readonly LocatedSegment[];
-  /** Segments whose given copies agree, and of which others were kept. */
+  /** Segments that have backups and whose replicas agree. */
   readonly onceKept: readonly LocatedSegment[];
   readonly filled: readonly SegmentStretch[];
 }
@@ -73,7 +73,7 @@ interface Surroundings {
   readonly progress: Progress | undefined;
 }
 
-/** Compares the copies of every segment, and sorts out those that need nothing. */
+/** Compares the copies of every segment and collects the segments that need attention. */
 export async function survey(
   disk: Disk,
   request: DiagnoseRequest,
@@ -176,7 +176,7 @@ export async function survey(
   };
 }
 
-/** A segment as if its replica set did not have some nodes, unless it has no others. */
+/** Removes `nodes` from a segment's replica set, unless the segment has no other copies. */
 function withoutReplicas(segment: ComparedSegment, nodes: readonly string[]): ComparedSegment {
   const { notSupplied, seal, copies } = segment;
   if (nodes.length === 0 || copies.size === 0) return segment;
@@ -189,10 +189,10 @@ function withoutReplicas(segment: ComparedSegment, nodes: readonly string[]): Co
   };
 }
 
-/** Which nodes have any copy at all. */
+/** Tracks which nodes have at least one copy. */
 class Presence {
   readonly #holding = new Set<string>();
-  /** By node, whether a copy that it lacks is known to have records. */
+  /** By node, whether any of its missing copies is known to contain records. */
   readonly #lacking = new Map<string, boolean>();
 
   add({ copies }: ComparedFacts, healthy: boolean): void {
@@ -203,7 +203,7 @@ class Presence {
     }
   }
 
-  /** Those whose volumes may not be mounted. */
+  /** Lists the nodes whose volume may not be mounted. */
   emptyNodes(bare: Survey['bareNodes'], isPart: boolean): string[] {
     const isAllEmpty = this.#holding.size === 0 && !isPart;
     return [...this.#lacking].flatMap(([node, hasRecords]) => {
