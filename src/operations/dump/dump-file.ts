@@ -23,33 +23,33 @@ import { badSectorsIn } from '../../engine/runtime/bad-sectors.js';
 import type { Problem } from '../../engine/runtime/problem.js';
 
 export interface DumpOptions {
-  /** Only records that carry this offset or a higher one. */
+  /** Skip records below this offset. */
   readonly fromOffset: bigint;
-  /** Records at most; no byte is read for more. */
+  /** Maximum number of records. Reading stops once the limit is reached. */
   readonly limit: number;
-  /** The last record first. */
+  /** Output the last record first. */
   readonly reverse: boolean;
   readonly progress?: Progress | undefined;
 }
 
-/** Records of one file in the order asked for; `source` has their fields until the next step. */
+/** Records of one file in output order. `source` is valid only until the generator resumes. */
 export interface DumpedRecords {
   readonly source: ByteSource;
   readonly records: Iterable<StoredRecord>;
 }
 
-/** Where the readable records of a file end, though its bytes do not. */
+/** Corruption that ends the readable records before the end of the file. */
 export interface FileDamage extends IntegrityVerdict {
   readonly path: string;
-  /** The valid frames behind the damage that are not shown; `null` where a limit keeps from looking for them. */
+  /** Valid frames after the corruption that are not shown; `null` if a limit skipped the search. */
   readonly beyond: Beyond | null;
-  /** From where on records behind the damage are shown, as the index led there. */
+  /** Position after the corruption from which records are shown, as found through the index. */
   readonly shownFrom: number | null;
 }
 
-/** Under a limit a file is read in steps of so many bytes: few records are wanted, and no more is read. */
+/** Read size when a limit is set; small because only a few records are needed. */
 const LIMITED_WINDOW_BYTES = 60 * 1024;
-/** Under a limit valid frames are looked for behind a damage in so many bytes at most. */
+/** With a limit, search for valid frames only if the unreadable region is at most this large. */
 const SEARCHED_BYTES = 1024 * 1024;
 
 type DumpStep =
@@ -60,9 +60,10 @@ type DumpStep =
   | { readonly problem: Problem };
 
 /**
- * Yields the records of one file, its damage where it meets it, and its extent once its end is known.
+ * Yields a file's records, any corruption encountered, and finally the file's extent.
  *
- * @throws StorageError if it cannot be read, or (`ECHANGED`) was written to and then looks damaged.
+ * @throws StorageError on a read error, or `ECHANGED` if a concurrent write may explain the
+ *   corruption.
  */
 export function dumpFileSteps(
   disk: Disk,
@@ -82,7 +83,7 @@ export function dumpFileSteps(
         storedPosition(file, start),
       );
       const reach = (position: number): void => advance(storedPosition(file, position));
-      /** In reverse the first half is to learn where records start, the second to read them, the last first. */
+      /** A reverse dump takes two passes, each of which counts for half of the progress. */
       const reachInPass = (position: number): void => reach(reverse ? position / 2 : position);
       let lastEnd: number | null = null;
       const steps = reverse
@@ -130,7 +131,7 @@ function* forwardSteps(
   yield { ...(yield* readChain(source, kernel, start)), shownFrom: null };
 }
 
-/** Where, and why, the records of a view end in the file itself. */
+/** Translates the end position and halt reason from the record view to the stored file. */
 function* storedEnd(
   file: ByteSource,
   view: ByteSource,
@@ -147,11 +148,11 @@ function* storedEnd(
   };
   const { halt } = yield* withKernel((kernel) => format.walk(file, kernel, next));
   const shownFrom = end.shownFrom && storedPosition(view, end.shownFrom);
-  // A frame that verification takes there cannot be unpacked.
+  // 'limit' means that the frame passes verification, so unpacking it must have failed.
   return { ...end, halt: halt === 'limit' ? 'bad_payload' : halt, validBytes: from, shownFrom };
 }
 
-/** What is to be said where records that follow each other end. */
+/** Yields the corruption report and the file extent at the end of a run of valid records. */
 function* endSteps(
   { path, sealed, baseOffset }: FileTarget,
   file: ByteSource,
@@ -176,7 +177,7 @@ function* endSteps(
   yield { extent: extentOf({ path, baseOffset, nextOffset, ...sizes, beyond: framesBehind }) };
 }
 
-/** Where a frame starts with so many records from it to the end, as good as always; 0 if it is not known. */
+/** Estimates a frame position at least `records` records before the end; 0 if unknown. */
 function seekBack(disk: Disk, target: FileTarget, file: ByteSource, records: number): number {
   if (!Number.isFinite(records)) return 0;
   const last = seekRecord(disk, target, file, LAST_RECORD);

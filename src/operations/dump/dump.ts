@@ -1,3 +1,7 @@
+/*
+ * `malachi dump` streams the records of one copy, file by file. It uses the sidecar index to seek
+ * to the start offset. reverse.ts implements reading backwards.
+ */
 import { sumOf } from '../../basics/lists.js';
 import type { Disk } from '../../disk/disk.js';
 import { sizeOf, type FileTarget } from '../../engine/copies/file-targets.js';
@@ -16,18 +20,19 @@ import {
 
 export interface DumpEnd {
   readonly records: number;
-  /** What lies between the records, or behind them where no limit ended the dump. */
+  /** Corruption between the dumped records, or after them unless the limit ended the dump. */
   readonly damages: readonly FileDamage[];
-  /** Where the files that were read do not follow each other. */
+  /** Offset discontinuities between the files that were read. */
   readonly gaps: readonly SegmentGap[];
   readonly errors: readonly Problem[];
 }
 
 /**
- * Yields the records of a log's files in order, where they lie, and numbers now and then. Records are to be
- * taken before the next step. What is damaged or cannot be read ends its file, and no other.
+ * Yields a log's records in order without copying them, interleaved with progress positions.
+ * Consume each group of records before resuming the generator. Corruption or a read error ends only
+ * the affected file.
  *
- * @param files of one log, in the order of their base offsets.
+ * @param files the files of one log, sorted by base offset.
  */
 export function* dumpSteps(
   ownDisk: Disk,
@@ -45,7 +50,7 @@ export function* dumpSteps(
   }
 }
 
-/** `null` where it is not known: a limit ends the dump anywhere, and an index leads past the front of a file. */
+/** Returns `null` if a limit or an index seek makes the total unpredictable. */
 function bytesToRead(
   disk: Disk,
   files: readonly FileTarget[],
@@ -97,7 +102,7 @@ function* dumpInTurn(
         } else {
           const stepRecords = countRecords(step.records);
           yield { source: step.source, records: stepRecords };
-          // Records that nobody took were dumped all the same.
+          // Count the records that the consumer did not iterate over.
           runToEnd(stepRecords);
         }
         if (records === options.limit) return sumUp();
@@ -109,7 +114,7 @@ function* dumpInTurn(
   return sumUp();
 }
 
-/** Leaves out the files that end before the offset asked for: those with a next one that starts up to it. */
+/** Skips the files that end before `fromOffset`, based on the next file's base offset. */
 function filesInOrder(
   files: readonly FileTarget[],
   { fromOffset, reverse }: DumpOptions,

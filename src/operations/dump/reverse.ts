@@ -9,20 +9,20 @@ import {
 import { readStoredRecord, type StoredRecord } from '../../format/frame/stored-record.js';
 import type { FrameKernel } from '../../format/kernel/frame-kernel.js';
 
-/** Where records that follow each other ended. */
+/** The end of a run of consecutive valid records. */
 export interface ReadEnd extends ChainEnd {
-  /** From where on records behind it were shown all the same. */
+  /** Position after this end from which further records were shown, if any. */
   readonly shownFrom: number | null;
 }
 
 /**
- * Yields the frames of a file in runs, from the last run to the one at `from`, and in front of them why none
- * behind them was read. Frames can only be read forwards, so a first pass keeps where runs start, and the
- * second reads them again, the last one first.
+ * Yields the reason why reading ended, then runs of frames from the last back to `from`. Frames can
+ * only be parsed forwards, so a first pass records where each run starts and a second pass rereads
+ * the runs in reverse order.
  *
- * @param from where a frame starts.
- * @param near where a frame starts, as near to the end as is known: what lies before it is not read
- *   until all behind it was taken.
+ * @param from a frame position.
+ * @param near a known frame position close to the end. Earlier bytes are not read until all later
+ *   frames have been consumed.
  */
 export function* reverseSteps(
   source: ByteSource,
@@ -39,7 +39,6 @@ export function* reverseSteps(
   yield* backwards(source, kernel, first);
 }
 
-/** The records of a run, the last one first. */
 export function* recordsInReverse(run: GoodFrames): Generator<StoredRecord> {
   const positions: number[] = [];
   for (const { position } of recordsOf(run)) positions.push(position);
@@ -56,7 +55,7 @@ interface Starts {
   readonly end: ChainEnd;
 }
 
-/** Reads the frames that start from `from` up to `until`, and keeps where runs of them start. */
+/** Scans the frames between `from` and `until` and records the start position of each run. */
 function* readStarts(
   source: ByteSource,
   kernel: FrameKernel,
