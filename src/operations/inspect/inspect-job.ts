@@ -2,7 +2,7 @@ import type { FileTarget } from '../../engine/copies/file-targets.js';
 import type { InspectedFile, InspectFileOptions } from '../../engine/reading/inspect-file.js';
 import type { JobKind } from '../../engine/runtime/jobs.js';
 
-/** Looks at one file. */
+/** Inspects one log file. */
 export const inspectJob: JobKind<
   { readonly target: FileTarget; readonly options: InspectFileOptions },
   InspectedFile

@@ -1,3 +1,7 @@
+/*
+ * `malachi inspect` scans each log file in a job, classifies its tail and checks that the offsets
+ * of adjacent files are contiguous.
+ */
 import { dirname } from 'node:path';
 import { countsOf } from '../../basics/lists.js';
 import type { Disk } from '../../disk/disk.js';
@@ -27,31 +31,30 @@ export interface InspectSummary extends Record<TailClass | FileFindingKey, numbe
   readonly records: number;
   readonly fileBytes: number;
   readonly validBytes: number;
-  /** Places where files of a segment do not follow each other. */
+  /** Number of offset discontinuities between a segment's files. */
   readonly gaps: number;
 }
 
-/** What is known once every file was looked at. */
+/** Results that are available after every file has been inspected. */
 export interface InspectionEnd {
-  /** Where the files of a segment do not follow each other; none is looked for beside a file named alone. */
+  /** Offset discontinuities between files. Not checked for files passed individually. */
   readonly gaps: readonly SegmentGap[];
-  /** What could not be answered. */
+  /** Paths that could not be inspected. */
   readonly errors: readonly Problem[];
   readonly summary: InspectSummary;
 }
 
 export interface Inspection extends InspectionEnd {
-  /** In the order of their paths. */
+  /** Sorted by path. */
   readonly files: readonly FileReport[];
 }
 
-/** Of these `preallocBytes` is 0 if it is not given: a node without preallocation. */
+/** `preallocBytes` defaults to 0, meaning a node without preallocation. */
 export type InspectOptions = Partial<InspectFileOptions> & TargetOptions;
 
 /**
- * Looks at every segment file that the paths (files, segment directories, log roots) stand for, as a
- * node's recovery would. Opens files for reading only and changes nothing. What cannot be answered is
- * among the errors and stops nothing else.
+ * Inspects log files as a node's recovery would. Each path can be a file, a segment directory or a
+ * log directory. Read-only. A failure is reported in `errors` and does not stop the run.
  */
 export async function inspect(
   disk: Disk,
@@ -63,7 +66,7 @@ export async function inspect(
   return { files, ...end };
 }
 
-/** The same file by file, for any number of them: in the order of their paths, and at last the rest. */
+/** Streaming form of `inspect`: yields files in path order, then returns the totals. */
 export async function* inspectStream(
   disk: Disk,
   paths: readonly string[],
@@ -105,7 +108,7 @@ export async function* inspectStream(
   return { gaps, errors: allProblems, summary: { ...summary, gaps: gaps.length } };
 }
 
-/** Takes file after file, those of one directory in a row and in order. */
+/** Returns a gap detector. Files must arrive grouped by directory and in offset order. */
 function gapsOfDirectories(
   onGap: (gap: SegmentGap) => void,
 ): (target: FileTarget, report: FileReport | null) => void {
