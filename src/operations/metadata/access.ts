@@ -1,4 +1,4 @@
-/** How a node is to be told who asks. What is secret in it is sent, and never told. */
+/** Credentials for a node. Secrets are sent to the node and must never appear in output. */
 export type Credentials =
   | { readonly kind: 'none' }
   | { readonly kind: 'token'; readonly token: string }

@@ -8,9 +8,9 @@ import {
 import type { Session } from './session.js';
 import type { TopicReading, TopicSource } from './topic-source.js';
 
-/** The most that a page has. */
+/** The server's maximum page size. */
 const PAGE_SIZE = 1000;
-/** Readings of a topic whose pages may not fit together. */
+/** Maximum number of attempts to read a consistent set of pages. */
 const MOST_READINGS = 5;
 const PAUSE_MS = 200;
 
@@ -20,8 +20,8 @@ type Pages<Item> =
   | { readonly kind: 'broken' };
 
 /**
- * The console of a node, for releases whose dashboard tells of no topics any more. It gives a topic page by page, each as
- * things are when it is asked for.
+ * Reads topics from the console API, for releases whose dashboard no longer serves them. Results
+ * are paginated, and the metadata can change between pages.
  */
 export class ConsoleApi implements TopicSource {
   readonly #url: string;
@@ -37,7 +37,8 @@ export class ConsoleApi implements TopicSource {
   async names(): Promise<string[]> {
     const paging = await this.#pages(this.#url, PAGE_SIZE, topicsPage);
     if (paging.kind === 'not_found') throw this.#session.refused(this.#url, { kind: 'not_found' });
-    // Without a time, the console has not seen the control plane: it would list nothing, or what it knew before.
+    // Without a sample time, the console has not reached the control plane, so its list is empty or
+    // stale.
     if (paging.kind === 'broken' || paging.pages.some(({ sampledAt }) => sampledAt === null)) {
       throw this.#session.refused(this.#url, { kind: 'unavailable' });
     }
@@ -48,7 +49,7 @@ export class ConsoleApi implements TopicSource {
     let previousText: string | null = null;
     for (let reading = 0; reading < MOST_READINGS; reading++) {
       if (reading > 0) await this.#sleep(PAUSE_MS);
-      // A page that ends at a segment of a foreign name fails: others end elsewhere.
+      // The server fails a page that ends at a foreign segment ID, so vary the page size.
       const paging = await this.#pages(this.placeOf(name), PAGE_SIZE - 7 * reading, segmentsPage);
       if (paging.kind === 'not_found') return { kind: 'absent' };
       if (paging.kind === 'broken') continue;
@@ -56,7 +57,7 @@ export class ConsoleApi implements TopicSource {
       if (times.has(null)) continue;
       const segments = paging.pages.flatMap(({ items }): readonly JsonNode[] => items);
       const text = topicOfSegments(name, segments);
-      // Segments only ever go forward: what two readings tell alike was so all the while between them.
+      // Segment state is monotonic, so two identical reads form a consistent snapshot.
       if (times.size === 1 || text === previousText)
         return { kind: 'topic', body: Buffer.from(text) };
       previousText = text;

@@ -2,7 +2,7 @@ import { topicNames } from '../../control-plane/node-api/lists.js';
 import type { Session } from './session.js';
 import type { TopicReading, TopicSource } from './topic-source.js';
 
-/** The dashboard of a node, which reads a topic at one moment. */
+/** Reads topics from a node's dashboard, which returns each topic as an atomic snapshot. */
 export class Dashboard implements TopicSource {
   readonly #url: string;
   readonly #session: Session;
@@ -13,7 +13,7 @@ export class Dashboard implements TopicSource {
   }
 
   async names(): Promise<string[]> {
-    // A node that still starts lists the topics that it knows already, or none.
+    // A node that is still starting returns an incomplete topic list.
     await this.#requireReady();
     const url = `${this.#url}/metrics`;
     const reply = await this.#session.get(url);

@@ -1,3 +1,7 @@
+/*
+ * `malachi metadata` fetches segment metadata from one node's dashboard or console API and
+ * atomically replaces the output file. An incomplete snapshot is never written.
+ */
 import type { Disk } from '../../disk/disk.js';
 import { checkOutputPlace } from '../../engine/output-files/output-place.js';
 import type { OnInterrupt } from '../../engine/runtime/interrupt.js';
@@ -6,19 +10,18 @@ import type { Progress } from '../../engine/runtime/progress.js';
 import { takeMetadata, type MetadataRequest, type TakenMetadata } from './take-metadata.js';
 import { writeMetadata, type KeptFile } from './write-metadata.js';
 
-/** What came of taking the metadata. */
 export interface MetadataAnswer {
   readonly url: string;
   readonly out: string;
-  /** Whether the file was written; else it is as it was. */
+  /** If false, the output file is unchanged. */
   readonly written: boolean;
   readonly topics: readonly {
     readonly name: string;
     readonly segments: number;
-    /** In milliseconds since the Unix epoch: each topic is one reading. */
+    /** Epoch milliseconds. Each topic is fetched separately. */
     readonly takenAt: number;
   }[];
-  /** Names that a node that runs alone gives its copies, `#PID<0.807.0>`. */
+  /** Replica names that a standalone node reports, such as `#PID<0.807.0>`. */
   readonly processNames: readonly string[];
   readonly keptAside: KeptFile | null;
   readonly errors: readonly Problem[];
@@ -30,9 +33,9 @@ export interface SaveRequest extends MetadataRequest {
 }
 
 /**
- * Takes the metadata from a node, and writes it if every topic is in it.
+ * Fetches the metadata from a node and writes it only if every topic was fetched.
  *
- * @throws MalachiError where the node cannot be asked, or the file not be written.
+ * @throws MalachiError if the node cannot be queried or the file cannot be written.
  */
 export async function saveMetadata(
   disk: Disk,
@@ -41,7 +44,7 @@ export async function saveMetadata(
 ): Promise<MetadataAnswer> {
   const { url, out, now, onInterrupt } = request;
   const placeOf = () => checkOutputPlace(disk, out, { logRoots: [], replace: true });
-  // What is wrong with it is told before anybody is asked.
+  // Validate the output path before contacting the node.
   placeOf();
   const metadata = await takeMetadata(request, progress);
   const errors = [...metadata.errors, ...noTopics(url, metadata)];
@@ -61,7 +64,7 @@ export async function saveMetadata(
   };
 }
 
-/** An empty list tells commands that every copy is one too many: nobody wants that in the place of another. */
+/** Empty metadata would make every copy look stray, so it must not replace an existing file. */
 function noTopics(url: string, { topics, errors }: TakenMetadata): Problem[] {
   if (topics.length + errors.length > 0) return [];
   const message = `${url}: the node lists no topic, so nothing was written`;

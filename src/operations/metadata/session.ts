@@ -7,7 +7,7 @@ import { notNodeError, refusedError } from './refused-error.js';
 export interface Asking {
   readonly network: Network;
   readonly access: Credentials;
-  /** Waits; a test does not. */
+  /** Injectable so that tests do not wait. */
   readonly sleep: (ms: number) => Promise<void>;
 }
 
@@ -15,22 +15,25 @@ export type Reply =
   | { readonly kind: 'answer'; readonly body: Uint8Array }
   | { readonly kind: 'refused'; readonly refusal: Refusal };
 
-/** Of what `--metadata` reads, so much may be in one file. */
+/** Maximum response size, within the file size limit of `--metadata`. */
 const MOST_BYTES = 400_000_000;
 const MOST_LOGIN_BYTES = 1_000_000;
-/** A node that says that it is busy is asked so often. */
+/** Maximum attempts when the node reports that it is busy. */
 const MOST_TRIES = 5;
-/** One that does not even say that costs its whole silence each time. */
+/** Maximum attempts when no response arrives. Lower, because each can cost a full timeout. */
 const MOST_LOST = 3;
 const FIRST_PAUSE_MS = 500;
 
-/** What is asked of one node, with one login. Whoever opens one calls `close`. */
+/** An authenticated HTTP session with one node. The caller must call `close`. */
 export class Session {
   readonly #asking: Asking;
-  /** Where it logs in, without a slash at the end. */
+  /** Base URL for login, without a trailing slash. */
   readonly #loginUrl: string;
   #token: string | null;
-  /** The address that answered first: a token holds on its node alone, and a name may stand for several. */
+  /**
+   * Pins the first address that responded. A host name can resolve to several nodes, but a token is
+   * valid only on the node that issued it.
+   */
   #address: string | undefined;
   #failedLogin: MalachiError | null = null;
 
@@ -41,10 +44,10 @@ export class Session {
   }
 
   /**
-   * Asks for what anybody may read, or what needs a login; again where that may help.
+   * Sends a GET request, logging in first unless `isPublic`. Retries transient failures.
    *
-   * @throws StorageError where no answer comes, or the node stays busy.
-   * @throws InvalidInputError if it refuses the login.
+   * @throws StorageError if the node does not respond or remains busy.
+   * @throws InvalidInputError if the login is refused.
    */
   async get(url: string, isPublic = false): Promise<Reply> {
     let isRenewed = false;
@@ -55,7 +58,7 @@ export class Session {
       if (answer.status === 200) return { kind: 'answer', body: answer.body };
       const refusal = refusalOf(answer);
       if (refusal.kind === 'token' && this.#asking.access.kind === 'login' && !isRenewed) {
-        // It ran out, or the node was started anew.
+        // The token expired or the node restarted.
         isRenewed = true;
         this.#token = null;
       } else if (
@@ -69,27 +72,26 @@ export class Session {
     }
   }
 
-  /** What to tell of a refusal. */
   refused(url: string, refusal: Refusal): MalachiError {
     return refusedError(url, refusal, this.#asking.access);
   }
 
-  /** Gives the token back, as far as the node takes it. */
+  /** Logs out on a best-effort basis. */
   async close(): Promise<void> {
     const token = this.#token;
     if (token === null || this.#asking.access.kind !== 'login') return;
     this.#token = null;
     try {
-      // Older releases look for it in the cookie alone. The answer is a redirect, which leads nowhere of use.
+      // Older releases read the token only from the cookie. The redirect response is ignored.
       const headers = { ...bearer(token), Cookie: `malachi_token=${token}` };
       await this.#send(`${this.#loginUrl}/logout`, headers);
     } catch (error) {
-      // It runs out by itself.
+      // The token will expire anyway.
       if (!(error instanceof StorageError)) throw error;
     }
   }
 
-  /** @returns `null` if the answer was lost on the way, and is worth another try. */
+  /** @returns `null` if no response arrived and the request should be retried. */
   async #answer(url: string, isPublic: boolean, tries: number): Promise<HttpAnswer | null> {
     try {
       const headers = isPublic || this.#token === null ? {} : bearer(this.#token);
@@ -114,7 +116,7 @@ export class Session {
     return answer;
   }
 
-  /** @throws MalachiError the same one ever after: a wrong password is sent once, for after five a node locks the user. */
+  /** A failed login is cached and rethrown, because five wrong passwords lock the account. */
   async #logIn(): Promise<void> {
     const { access } = this.#asking;
     if (access.kind !== 'login') return;

@@ -9,31 +9,32 @@ import { Session, type Asking } from './session.js';
 import type { TopicSource } from './topic-source.js';
 
 export interface MetadataRequest extends Asking {
-  /** Of one node's dashboard, with the path of a proxy in front of it; no slash at the end. */
+  /** A node's dashboard URL, including any proxy path prefix, without a trailing slash. */
   readonly url: string;
-  /** Only these topics; all if there are none. */
+  /** Topics to fetch; empty selects all topics. */
   readonly topics: readonly string[];
-  /** What the copies of a node that runs alone are to be named, if not as it does. */
+  /** Overrides the replica name that a standalone node reports. */
   readonly nodeName: string | null;
-  /** In milliseconds since the Unix epoch. */
+  /** Returns epoch milliseconds. */
   readonly now: () => number;
 }
 
 export interface TakenMetadata {
-  /** Each of them as it was at one moment; in the order of the node's list. */
+  /** One consistent snapshot per topic, in the order listed by the node. */
   readonly topics: readonly TopicText[];
-  /** Of topics that are there and could not be taken: with any of these it is not the cluster's metadata. */
+  /** Topics that could not be fetched. Any error means that the metadata is incomplete. */
   readonly errors: readonly Problem[];
 }
 
-/** A topic that is listed and cannot be read is looked for so often. */
+/** Maximum attempts to fetch a topic that is listed but unreadable. */
 const MOST_ROUNDS = 4;
 const PAUSE_MS = 1000;
 
 /**
- * Takes the control plane's records of all topics from one node. Those that are made or deleted meanwhile are heeded.
+ * Fetches the metadata of all topics from one node. Handles concurrent topic creation and deletion.
  *
- * @throws StorageError where the node does not answer, or is not ready. @throws InvalidInputError where it refuses.
+ * @throws StorageError if the node does not respond or is not ready.
+ * @throws InvalidInputError if the node rejects the request.
  */
 export async function takeMetadata(
   request: MetadataRequest,
@@ -54,7 +55,7 @@ interface Places {
   readonly console: string;
 }
 
-/** A node's two ports, if it has its usual ones; else both are looked for at the same place. */
+/** Derives both endpoints from a default port. With any other port, both use the given URL. */
 function placesOf(url: string): Places {
   const { port } = new URL(url);
   const at = (other: string): string => {
@@ -67,7 +68,7 @@ function placesOf(url: string): Places {
     : { dashboard: url, console: url };
 }
 
-/** How a node shows that it has no dashboard that tells of topics. */
+/** Error codes that trigger the fallback from the dashboard to the console API. */
 const WITHOUT_DASHBOARD = ['ENOTNODE', 'EROLE', 'EINVALID', 'ECONNREFUSED'];
 
 async function sourceOf(
@@ -84,7 +85,7 @@ async function sourceOf(
     try {
       return { source: other, names: await other.names() };
     } catch (second) {
-      // Where there is no console either, what was named is told of.
+      // If the console is also unavailable, report the original dashboard error.
       const isNone = second instanceof MalachiError && WITHOUT_DASHBOARD.includes(second.code);
       throw isNone ? error : second;
     }
@@ -104,7 +105,7 @@ class Taking {
     this.#progress = progress;
   }
 
-  /** @param listing the topics that there are at first. */
+  /** @param listing the initial topic list. */
   async takeAll(listing: readonly string[]): Promise<TakenMetadata> {
     let names = this.#select(listing);
     for (let round = 1; ; round++) {
@@ -115,14 +116,14 @@ class Taking {
       );
       if (round >= MOST_ROUNDS) for (const name of absent) this.#fail(name, NOT_TOLD);
       else if (absent.length > 0) await this.#request.sleep(PAUSE_MS);
-      // Whether what was absent was deleted, and what was made meanwhile.
+      // List again to detect topics that were created or deleted during the fetch.
       names = this.#select(await this.#source.names());
     }
     const errors = names.flatMap((name) => this.#errors.get(name) ?? []);
     return { topics: names.flatMap((name) => this.#topics.get(name) ?? []), errors };
   }
 
-  /** @returns those that the node did not tell of, for now. */
+  /** @returns the topics that the node did not return in this round. */
   async #take(names: readonly string[]): Promise<string[]> {
     const absent: string[] = [];
     for (const name of names) {
@@ -164,10 +165,15 @@ class Taking {
   }
 }
 
-/** A node closes the connection behind every answer: where it does so too early, nothing else tells. */
+/**
+ * Detects a truncated body. The node ends each response by closing the connection, so an early
+ * close raises no error.
+ */
 function isCutOff(body: Uint8Array): boolean {
   return Buffer.from(body.subarray(-8)).toString('latin1').trimEnd().at(-1) !== '}';
 }
 
-const NOT_TOLD = 'the node lists this topic, and does not tell of its segments';
-const RESTLESS = 'its segments changed during every reading: take it when less is written';
+const NOT_TOLD =
+  'the node lists this topic but did not return its segments. Retry or use another node';
+const RESTLESS =
+  'the segments changed during every read attempt. Retry when write traffic is lower';

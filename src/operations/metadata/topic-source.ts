@@ -1,16 +1,15 @@
-/** What one reading of a topic gave. */
 export type TopicReading =
   | { readonly kind: 'topic'; readonly body: Uint8Array }
-  /** There is no such topic, or the node cannot say. */
+  /** The topic does not exist, or the node cannot currently serve it. */
   | { readonly kind: 'absent' }
-  /** It changed under every reading. */
+  /** The topic changed during every read attempt. */
   | { readonly kind: 'restless' };
 
-/** A part of a node that tells of its topics. */
+/** A node API that serves topic metadata. */
 export interface TopicSource {
-  /** All that there are now. @throws MalachiError also where the node may not know all of them. */
+  /** Lists all topics. @throws MalachiError on failure, or if the list may be incomplete. */
   names(): Promise<string[]>;
   read(name: string): Promise<TopicReading>;
-  /** Where a topic is read, for messages. */
+  /** The topic's URL, for messages. */
   placeOf(name: string): string;
 }

@@ -11,22 +11,22 @@ import { NewFile, writeNewFile } from '../../engine/output-files/new-file.js';
 import type { OutputPlace } from '../../engine/output-files/output-place.js';
 import type { OnInterrupt } from '../../engine/runtime/interrupt.js';
 
-/** A file that was kept, for the one in its place knows less of some topics. */
+/** A backup of the previous metadata file, which had information that the new file lacks. */
 export interface KeptFile {
   readonly path: string;
-  /** Those that are gone or were newer; none if the file could not be read as metadata. */
+  /** Topics that are missing or older in the new file; empty if the old file was invalid. */
   readonly topics: readonly string[];
 }
 
-/** What `--metadata` reads at most. */
+/** The file size limit of `--metadata`. */
 const MOST_BYTES = 500_000_000;
 
 /**
- * Puts metadata into the place of what stands there: the old file or the new one, whenever it is cut short. An old one
- * that knows more is kept beside it: a control plane that has lost its state lists fewer topics, too.
+ * Atomically replaces the metadata file. Backs up the old file first if it has more or newer
+ * topics, because the control plane may have lost its state.
  *
- * @param now names what is kept, in milliseconds since the Unix epoch.
- * @param onInterrupt registers what an interrupted process tidies up. @returns takes that back.
+ * @param now epoch milliseconds, used in the backup's name.
+ * @param onInterrupt registers cleanup to run if the process is interrupted.
  * @throws StorageError
  */
 export async function writeMetadata(
