@@ -43,14 +43,14 @@ export type RecoverOptions = RecoverLookOptions & ChangeOptions & WriteOptions;
 
 export type BegunRecovery = Pick<BegunWork, 'entry' | 'outcome'>;
 
-/** What a restart makes of a log's last file, or has been made of it. Sizes in bytes. */
+/** The planned or applied recovery of a log's last file. Sizes are in bytes. */
 export interface RecoveredFileReport extends Pick<FileReport, 'format' | 'otherRules'> {
   readonly path: string;
   readonly segment: string;
   readonly baseOffset: bigint;
   readonly sealed: boolean;
   readonly classification: TailClass;
-  /** What the node's restart does to the tail. */
+  /** The action that a node restart takes on the tail. */
   readonly action: TailAction;
   readonly outcome: RecoveryOutcome;
   readonly records: number;
@@ -58,30 +58,30 @@ export interface RecoveredFileReport extends Pick<FileReport, 'format' | 'otherR
   readonly fileBytes: number;
   readonly afterBytes: number;
   readonly beyond: Beyond | null;
-  /** The torn tail is written to the end of its record, which may have rotted since it was acknowledged. */
+  /** The torn tail spans a full record, so it may be an acknowledged record that was corrupted. */
   readonly mayBeRecord: boolean;
-  /** The entry that keeps what was cut. */
+  /** The quarantine entry that contains the truncated bytes. */
   readonly quarantine: string | null;
-  /** Why it is refused. */
+  /** Why the recovery was refused. */
   readonly reason: string | null;
-  /** What a run that was cut short has begun, and what becomes of that. */
+  /** An interrupted earlier recovery, and how it is resolved. */
   readonly begun: BegunRecovery | null;
 }
 
-/** What a look at a last file found, and what is to be done about it. */
 export interface RecoveryPlan {
   readonly report: RecoveredFileReport;
-  /** What a restart makes of the tail, as far as that may be done. */
+  /** The changes that a restart would make, limited to what the options allow. */
   readonly change: CopyChange;
-  /** Where the files of the log do not follow each other. */
+  /** Offset discontinuities between the log's files. */
   readonly gaps: readonly SegmentGap[];
 }
 
 /**
- * Tells what a node's restart does to a log's last file. Changes nothing. Yields the position reached, now
- * and then.
+ * Plans the recovery that a node restart would perform on a log's last file. Read-only.
+ * Periodically yields the file position.
  *
- * @throws RefusedError if the copy is not to be touched; StorageError.
+ * @throws RefusedError if the copy must not be modified.
+ * @throws StorageError
  */
 export function* lookAtLastFileSteps(
   disk: Disk,
@@ -108,7 +108,7 @@ export function* lookAtLastFileSteps(
   };
 }
 
-/** A file on its way to where the earlier run was going is told as from the start. */
+/** Reports a resumed recovery as if this run had performed all of it. */
 function tellBegun(
   begunWork: BegunWork | null,
   outcome: RecoveryOutcome,
@@ -127,7 +127,7 @@ function tellBegun(
   };
 }
 
-/** A file that was named alone has no neighbours. */
+/** Files passed individually are not checked for gaps. */
 function* gapsBefore(
   disk: Disk,
   target: FileTarget,
@@ -148,9 +148,11 @@ function* gapsBefore(
 }
 
 /**
- * Does to a log's last file what a node's restart does, in one go, the quarantine first. The log root is locked.
+ * Synchronously quarantines the tail and applies the plan. The caller must hold the lock on the log
+ * directory.
  *
- * @throws RefusedError if the file is in use or has changed since it was looked at; StorageError.
+ * @throws RefusedError if the file is in use or changed after planning.
+ * @throws StorageError
  */
 export function recoverAsPlanned(
   disk: Disk,
@@ -167,11 +169,11 @@ function requireLast(target: FileTarget, presentFiles: readonly PresentFile[]): 
     ({ kind, baseOffset }) => kind === 'log' && baseOffset > target.baseOffset,
   );
   if (!later) return;
-  const reason = `a restart recovers the last file of a log alone, which is ${later.name} or a later one`;
+  const reason = `only the last file of a log can be recovered, and ${later.name} follows this file. Pass the segment directory instead`;
   throw new RefusedError('ENOTLAST', `${target.path}: refused, ${reason}`);
 }
 
-/** A node ignores what stands beside a file that is not sealed, and writes it anew when it seals the file. */
+/** Also removes the sidecars: a node ignores them on an unsealed file and rewrites them on seal. */
 function toFileChanges(
   { path, baseOffset }: FileTarget,
   presentFiles: readonly PresentFile[],

@@ -7,7 +7,7 @@ export interface RecoverInput {
   readonly options: RecoverLookOptions;
 }
 
-/** Looks at the last file of a log. */
+/** Plans the recovery of a log's last file. */
 export const recoverJob: JobKind<RecoverInput, RecoveryPlan> = {
   name: 'recover',
   load: async () => {

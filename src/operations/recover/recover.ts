@@ -1,3 +1,7 @@
+/*
+ * `malachi recover` performs the server's startup recovery offline. Jobs classify the tail of each
+ * copy's last file; the calling thread applies the changes and quarantines discarded bytes.
+ */
 import { dirname, resolve } from 'node:path';
 import type { Disk } from '../../disk/disk.js';
 import type { SegmentGap } from '../../policy/model/copy-holding.js';
@@ -17,32 +21,32 @@ import type { AnswerStream } from '../../engine/runtime/stream.js';
 import { recoverAsPlanned, type RecoveredFileReport, type RecoverOptions } from './recover-file.js';
 import { recoverJob } from './recover-job.js';
 
-/** What is known once every file was looked at. */
+/** Results that are available after every file has been processed. */
 export interface RecoveryEnd {
-  /** Where the files of a copy do not follow each other; none is looked for beside a file named alone. */
+  /** Offset discontinuities between files. Not checked for files passed individually. */
   readonly gaps: readonly SegmentGap[];
-  /** What could not be answered, or not be done. */
+  /** Paths that could not be read or changed. */
   readonly errors: readonly Problem[];
   readonly summary: Readonly<Record<RecoveredFileReport['outcome'], number>> & {
     readonly files: number;
-    /** Files that are, or would be, changed, or whose copy is, or would be, rid of a note of work that cannot be finished. */
+    /** Number of files that need a change or the removal of an obsolete intent marker. */
     readonly due: number;
-    /** Whole records that go, or would go, with the tails that are discarded. */
+    /** Number of intact records in the discarded tails. */
     readonly discardedRecords: number;
     readonly gaps: number;
   };
 }
 
 export interface RecoverRequest extends RecoverOptions, TargetOptions {
-  /** Hears how to give the locks back, should the process have to end. */
+  /** Receives a function that releases the locks if the process must exit early. */
   readonly onLock: (release: () => void) => void;
 }
 
 /**
- * Does to the last file of each copy what a node's restart does, or tells what that is. The files come in the order of
- * their paths. What cannot be done is among the errors and stops nothing else.
+ * Recovers the last file of each copy as a node restart would, or previews the recovery. Yields
+ * files in path order. A failure is reported in `errors` and does not stop the run.
  *
- * @throws RefusedError if the quarantine lies in a log root.
+ * @throws RefusedError if the quarantine is inside a log directory.
  */
 export async function* recoverStream(
   disk: Disk,
@@ -68,7 +72,7 @@ export async function* recoverStream(
   request.onLock(() => roots.release());
   try {
     const last = lastOfEach(targets.files, paths);
-    // Before anything is changed, each log root is known, and locked.
+    // Resolve and lock every log directory before making any change.
     const { files, quarantine } = apply
       ? prepare(disk, last, request.quarantine, roots, errors)
       : { files: last, quarantine: null };
@@ -103,13 +107,16 @@ export async function* recoverStream(
   return { gaps, errors: problems, summary: { ...summary, gaps: gaps.length } };
 }
 
-/** A file that was looked at, and then not to be touched; the error says why. */
+/** Marks a planned recovery as refused. The reason is reported in `errors`. */
 function refusedReport(report: RecoveredFileReport): RecoveredFileReport {
   const { fileBytes } = report;
   return { ...report, outcome: 'refused', afterBytes: fileBytes, reason: null };
 }
 
-/** A file that was named itself is looked at whatever else its copy holds. Files of one copy come in a row, in order. */
+/**
+ * Yields the last file of each copy and any file passed explicitly. The input must be grouped by
+ * copy and in offset order.
+ */
 function* lastOfEach(
   files: Iterable<FileTarget>,
   paths: readonly string[],
@@ -124,7 +131,7 @@ function* lastOfEach(
   if (previousFile) yield previousFile;
 }
 
-/** Finds out where the quarantine is, and locks the log roots. @returns the files that can be worked on. */
+/** Resolves the quarantine and locks the log directories. Omits files whose lock failed. */
 function prepare(
   disk: Disk,
   files: Iterable<FileTarget>,
