@@ -32,21 +32,24 @@ import type { WritableRoots } from '../../engine/commit/writable-roots.js';
 import { withLogFile } from '../../engine/reading/scan-log-file.js';
 
 export interface ReindexOptions extends WriteOptions {
-  /** Least distance of two entries, in bytes; `null`: a node's default, and other right indexes stay. */
+  /**
+   * Minimum distance between index entries, in bytes. `null` uses the server's default and
+   * preserves valid indexes that have another interval.
+   */
   readonly indexInterval: number | null;
 }
 
 /**
- * How a sidecar stands:
+ * The state of a sidecar index:
  *
- * - `ok`: it is what a rebuild writes
- * - `other`: it is right, with other entries than a rebuild writes
- * - `partial`: it is right as far as it goes, and lacks the first record
- * - `stale`: its entries are right, and no interval makes them: others are lacking
- * - `bad`: it points to a wrong place, or its entries do not ascend
- * - `missing`: a sealed file has none
- * - `damaged`: the file's records are damaged, so that none can be trusted
- * - `lost_end`: it tells of records that the sealed file does not have any more, and is the proof of them
+ * - `ok`: identical to a rebuilt index
+ * - `other`: valid, but with different entries than a rebuilt index
+ * - `partial`: correct, but lacks the entry for the first record
+ * - `stale`: correct, but lacks entries that any fixed interval would produce
+ * - `bad`: points to a wrong position, or its entries are out of order
+ * - `missing`: a sealed file has no index
+ * - `damaged`: the log file is corrupt, so no index can be trusted
+ * - `lost_end`: refers to records missing from the sealed file, and is evidence of that loss
  */
 export type IndexState = (typeof INDEX_STATES)[number];
 
@@ -67,21 +70,22 @@ export interface ReindexedFile {
   readonly baseOffset: bigint;
   readonly classification: TailClass;
   readonly state: IndexState;
-  /** Entries that the sidecar has, and those that a rebuild gives it. */
+  /** Number of entries in the existing index. */
   readonly entries: number | null;
   readonly rebuiltEntries: number | null;
-  /** The manifest beside it, as nodes since 0.26 leave them; one that is missing is due to no file. */
+  /** The file's manifest, written by Malachi 0.26 and later. A missing manifest is not created. */
   readonly manifest: { readonly status: ManifestStatus };
-  /** The one or the other was rebuilt; in a dry run: it would be. */
+  /** Whether the index or manifest was rebuilt, or would be in a dry run. */
   readonly rebuilt: boolean;
 }
 
 /**
- * Rebuilds the sidecars of files of one copy where that is due and their records are intact, or tells whether it is. Reads in
- * steps, which can be ended at any of them, and yields the bytes read so far.
+ * Checks the sidecars of one copy's files and, with `apply`, rebuilds them as needed. Skips corrupt
+ * log files. Yields the bytes read so far and can be cancelled at any yield.
  *
- * @param onFailed hears of a file that cannot be read, or whose sidecar cannot be written: that stops no other.
- * @throws RefusedError if the copy is not to be touched; StorageError.
+ * @param onFailed called for a file that cannot be read or reindexed. Other files continue.
+ * @throws RefusedError if the copy must not be modified.
+ * @throws StorageError
  */
 export function* reindexFilesSteps(
   disk: Disk,
@@ -115,7 +119,8 @@ export function* reindexFilesSteps(
   } catch (error) {
     for (const [file] of rebuilds.splice(0)) fail(file, error);
   }
-  // No record is lost, and each sidecar is the old one or the new: that takes neither an entry nor a note.
+  // Sidecars are replaced atomically and contain no records, so no quarantine entry or intent
+  // marker is needed.
   for (const [file, changes] of rebuilds) {
     try {
       takeSteps(disk, place.directory, changes);

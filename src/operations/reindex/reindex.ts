@@ -1,3 +1,7 @@
+/*
+ * `malachi reindex` recomputes each index and manifest from its log file and replaces the stored
+ * sidecar if necessary. Log files are never modified.
+ */
 import { dirname } from 'node:path';
 import { countsOf } from '../../basics/lists.js';
 import type { Disk } from '../../disk/disk.js';
@@ -28,25 +32,25 @@ import { WritableRoots } from '../../engine/commit/writable-roots.js';
 
 export interface ReindexAnswer {
   readonly applied: boolean;
-  /** The files that are due a sidecar: sealed ones, and those that have one. In the order of their paths. */
+  /** The files that are sealed or already indexed, sorted by path. */
   readonly files: readonly ReindexedFile[];
-  /** What could not be answered, or not be done. */
+  /** Paths that could not be read or changed. */
   readonly errors: readonly Problem[];
   readonly summary: Readonly<Record<IndexState, number>> & {
     readonly files: number;
     readonly rebuilt: number;
-    /** Files that are not sealed and have no sidecar: none is due. */
+    /** Number of unsealed files without an index. These files do not need one. */
     readonly unsealed: number;
   };
 }
 
 export interface ReindexRequest extends ReindexOptions, TargetOptions {
-  /** Hears how to give the locks back, should the process have to end. */
+  /** Receives a function that releases the locks if the process must exit early. */
   readonly onLock: (release: () => void) => void;
   readonly progress?: Progress | undefined;
 }
 
-/** Rebuilds sidecars that are missing or bad. What cannot be done is among the errors and stops nothing else. */
+/** Rebuilds missing or invalid sidecars. Failures go to `errors` and do not stop the run. */
 export async function reindex(
   disk: Disk,
   paths: readonly string[],
@@ -85,10 +89,10 @@ export async function reindex(
   return { applied: request.apply, files, errors, summary: summarise(files, unsealedFiles) };
 }
 
-/** The sidecars of about so many bytes of log files wait in memory at most. */
+/** Approximate log bytes per group. Bounds the memory used by pending sidecars. */
 const GROUP_BYTES = 1024 ** 3;
 
-/** Files of one copy, for which it is listed and changed once. */
+/** Files of one copy that share a single directory listing and write phase. */
 interface Group {
   readonly members: [FileTarget, ...FileTarget[]];
   bytes: number;
@@ -111,7 +115,7 @@ function inGroups(disk: Disk, targets: readonly FileTarget[]): Group[] {
   return groups;
 }
 
-/** Looks for what killed runs left in every copy, also where no index is due. */
+/** Checks every copy for files left by killed runs, including copies that need no index. */
 function clearAll(
   disk: Disk,
   allFiles: readonly FileTarget[],
