@@ -21,10 +21,10 @@ import type { PlannedSegment } from './segment-answer.js';
 import { isBadSector } from '../../engine/runtime/bad-sectors.js';
 
 /**
- * Looks for what an earlier run has begun, and ends it if copies are to be changed, so that they are judged as it would
- * have left them.
+ * Detects interrupted repairs. With `apply`, completes them first, so that each copy is assessed in
+ * its repaired state.
  *
- * @param leftOvers takes what it has left and cannot be told with any work.
+ * @param leftOvers collects problems with leftover files that belong to no known operation.
  */
 export function* endBegun(
   disk: Disk,
@@ -63,7 +63,7 @@ function tellBegun(work: BegunWork): BegunRepair {
   };
 }
 
-/** Mends every copy that a mend is planned for; one that cannot be mended stops no other. */
+/** Applies every repair plan. A failure on one copy does not stop the others. */
 export async function* mendAll(
   disk: Disk,
   plans: readonly PlannedSegment[],
@@ -94,7 +94,7 @@ function totalBytes(mends: readonly (CopyMend | null)[]): number {
 
 const REPLACED_BAD_SECTORS = 'a log file had bad sectors and was replaced; check the disk';
 
-/** Copies of one segment are mended together, for one may be the other's donor. */
+/** Repairs the copies of a segment together, because they may supply records to each other. */
 async function mendSegment(
   disk: Disk,
   plan: PlannedSegment,

@@ -15,7 +15,10 @@ interface GuardOptions {
   readonly trustMetadata?: readonly string[] | undefined;
 }
 
-/** Returns a filter that cancels plans based on doubtful metadata, and reports the segments that are left unrepaired. */
+/**
+ * Returns a filter that cancels plans based on possibly stale metadata and reports the segments
+ * that are left unrepaired.
+ */
 export function metadataGuard(
   disk: Disk,
   snapshot: Snapshot | null,
@@ -52,7 +55,7 @@ export function metadataGuard(
   };
 }
 
-/** Without metadata, a truncated copy cannot be distinguished from an overrun on the other replicas. */
+/** Without metadata, a truncated copy looks the same as an overrun on the other replicas. */
 function reportOutOfSync(plan: PlannedSegment): PlannedSegment {
   const { segment, copies } = plan.segment;
   const counts = copies.flatMap(({ outcome, records }) =>

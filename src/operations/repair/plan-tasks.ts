@@ -15,33 +15,34 @@ import { resolveDonors, type Donor } from '../../engine/assess/donors.js';
 import type { RepairTask, TaskCopy } from '../../engine/assess/repair-task.js';
 import { neighbourFormat } from './neighbour-format.js';
 
-/** A node whose copies are to be repaired, and what is in its log root. */
+/** A node to repair, with the listing of its log directory. */
 export interface NodeToRepair {
   readonly gate: NodeGate;
-  /** `null` where it cannot be read. */
+  /** `null` if the log directory is unreadable. */
   readonly listing: RootListing | null;
 }
 
 export interface TaskInputs {
   readonly nodes: readonly NodeToRepair[];
   readonly snapshot: Snapshot | null;
-  /** Names of segments; none for all. */
+  /** Segment names; empty selects all segments. */
   readonly segments: readonly string[];
   readonly donors: readonly string[];
-  /** Nodes without whose copies the others are to do. */
+  /** Proceed without these nodes' replicas. */
   readonly without: readonly string[];
-  /** For missing copies of a topic of which their node has no other. */
+  /** Shard in which to create a missing copy if the node has no other segment of the topic. */
   readonly shard?: bigint | null;
   readonly prefer: string | null;
   readonly remaking: Remaking;
-  /** Directory of the log root that new copies are to be written into. */
+  /** New log directory for the repaired copies; `null` repairs in place. */
   readonly out: string | null;
 }
 
 /**
- * What is to be done: each segment that a given node holds or should hold, with everyone who may have records of it.
+ * Creates a task for each segment that a given node has or should have. The task lists every copy
+ * and donor that may contain the segment's records.
  *
- * @throws InvalidInputError for a segment that nobody has, and for a donor that is of none of them.
+ * @throws InvalidInputError for an unknown segment, or a donor that matches no selected segment.
  */
 export function planTasks(disk: Disk, inputs: TaskInputs): Iterable<RepairTask> {
   const names = chooseNames(inputs);
@@ -54,7 +55,7 @@ export function planTasks(disk: Disk, inputs: TaskInputs): Iterable<RepairTask> 
   );
 }
 
-/** Each is made when it is its turn. */
+/** Creates the tasks lazily. */
 function* tasksOf(
   disk: Disk,
   names: readonly string[],
@@ -110,7 +111,7 @@ function taskOf(
   };
 }
 
-/** A node's copy, if it holds or should hold one. */
+/** Returns `null` if the node has no copy and is not expected to have one. */
 function copyOf(
   disk: Disk,
   segment: string,
@@ -120,7 +121,7 @@ function copyOf(
   placeIn: (listing: RootListing) => string | null,
 ): TaskCopy | null {
   const { node, realRoot } = gate;
-  // Without metadata, a root that cannot be listed may have a copy of everything.
+  // Without metadata, a log directory that cannot be listed may contain any segment.
   const isReplica = entry ? entry.replicaSet.includes(node) : listing?.complete !== true;
   const exists = listing?.has(segment) === true;
   if (!exists && !isReplica) return null;
@@ -151,6 +152,6 @@ function copyOf(
 function withoutShard(directory: string): RefusedError {
   return new RefusedError(
     'ENOSHARD',
-    `${directory}: refused, the node has data shards, and nothing tells which one has this topic: add --shard N`,
+    `${directory}: refused, cannot determine which of the node's data shards stores this topic: add --shard N`,
   );
 }

@@ -26,19 +26,19 @@ export const REPAIR_OUTCOMES = [
 export type RepairOutcome = (typeof REPAIR_OUTCOMES)[number];
 
 export interface RepairedCopy extends CopyReason {
-  /** The node; `null` for a new copy in a log root of its own. */
+  /** The node name; `null` for a copy written to `--out`. */
   readonly replica: string | null;
   readonly directory: string;
   readonly outcome: RepairOutcome;
-  /** Records that it holds, or will hold once it is mended, and their bytes; `null` if it was not read. */
+  /** Record count and size after the repair; `null` if the copy was not read. */
   readonly records: bigint | null;
   readonly bytes: bigint | null;
-  /** Records that come, or would come, from another than the copy itself. */
+  /** Records taken from other replicas or donors. */
   readonly taken: readonly Taken[];
-  /** Log files that are, or would be, written or removed. */
+  /** Number of log files written or removed (in a dry run, planned). */
   readonly changedFiles: number;
   readonly quarantine: string | null;
-  /** A repair of it that was cut short, and what becomes, or would become, of that. */
+  /** An interrupted earlier repair of this copy, and how it is resolved. */
   readonly begun: BegunRepair | null;
   readonly error: Problem | null;
 }
@@ -53,21 +53,21 @@ export interface RepairedSegment extends Omit<JudgedSegment, 'copies' | 'problem
   readonly copies: readonly RepairedCopy[];
 }
 
-/** What is known once every segment was judged, and what is to be written is written. */
+/** Totals that are available after every segment has been assessed and repaired. */
 export interface RepairEnd {
-  /** Segments of the metadata whose directories cannot be named. */
+  /** Segments in the metadata whose directory name cannot be derived. */
   readonly foreign: readonly string[];
-  /** Nodes on which more is to be mended than may be without a question. */
+  /** Nodes that need more repairs than are allowed without confirmation. */
   readonly overLimit: readonly NodeNeeds[];
-  /** The given nodes. Once their copies are level, any order of starting them is as good. */
+  /** The given nodes. Once their copies are in sync, they can start in any order. */
   readonly startOrder: readonly string[];
   readonly summary: Readonly<Record<RepairOutcome, number>>;
-  /** Files that could not be read, or were read around a place that could not. */
+  /** Files that were partly or entirely unreadable. */
   readonly errors: readonly Problem[];
 }
 
 export interface RepairAnswer extends RepairEnd {
-  /** In the order of their ids. */
+  /** In segment ID order. */
   readonly segments: readonly RepairedSegment[];
 }
 
@@ -75,7 +75,7 @@ export function emptySummary(): Record<RepairOutcome, number> {
   return countsOf(REPAIR_OUTCOMES);
 }
 
-/** Copies that are, or would be, written anew. */
+/** Counts the copies that were rewritten, or would be in a dry run. */
 export function mendsIn({ mended, healed, spliced, filled }: RepairEnd['summary']): number {
   return mended + healed + spliced + filled;
 }
@@ -100,13 +100,15 @@ const CODE_OF: Readonly<Record<RepairOutcome, ExitCode>> = {
   stale: 4,
 };
 
-/** The exit codes that a segment's copies ask for. */
 export function exitCodesOf(segment: RepairedSegment): ExitCode[] {
   const codes = segment.copies.map(({ outcome, error }) => error?.exitCode ?? CODE_OF[outcome]);
   return isLevel(segment) ? codes : [...codes, 1];
 }
 
-/** Whether the copies of a log that goes on end alike: those that were mended on their own may not. */
+/**
+ * Whether the copies of an active segment have the same length. Lengths can differ if a replica was
+ * unavailable, because each copy is then repaired independently.
+ */
 function isLevel({ control, absent, copies }: RepairedSegment): boolean {
   if (control?.state !== 'active' || absent.length === 0) return true;
   return new Set(copies.flatMap(({ records }) => records ?? [])).size < 2;

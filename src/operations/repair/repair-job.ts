@@ -3,7 +3,7 @@ import type { JobKind } from '../../engine/runtime/jobs.js';
 import type { JudgedSegment } from '../../engine/assess/judged-segment.js';
 import type { RepairTask } from '../../engine/assess/repair-task.js';
 
-/** Reads the copies and donors of one segment, and judges what each copy needs. */
+/** Reads the copies and donors of one segment and assesses the repair that each copy needs. */
 export const repairJob: JobKind<RepairTask, JudgedSegment> = {
   name: 'repair',
   load: async () => {

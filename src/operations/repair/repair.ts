@@ -1,3 +1,8 @@
+/*
+ * `malachi repair` locks the log directories, completes interrupted repairs and assesses each
+ * segment in a job. A dry run streams the resulting plans. With `--apply`, all segments are planned
+ * first, so that the per-node repair limit is checked before any new repair is written.
+ */
 import type { Snapshot } from '../../control-plane/snapshot.js';
 import type { Disk } from '../../disk/disk.js';
 import type { FileHolder, NamedProcess } from '../../disk/file-holders.js';
@@ -37,50 +42,51 @@ import { writeOut } from './write-out.js';
 
 export interface RepairRequest {
   readonly nodes: readonly NodeRoot[];
-  /** Paths. */
+  /** Paths of metadata files. */
   readonly metadata: readonly string[];
-  /** Names; none for all. */
+  /** Segment names; empty selects all segments. */
   readonly segments: readonly string[];
   /** Segments to change even if their metadata looks stale. */
   readonly trustMetadata?: readonly string[] | undefined;
   readonly donors: readonly string[];
   readonly prefer: string | null;
-  /** Nodes whose copies are not at hand, and that the others are to do without. */
+  /** Unavailable nodes. The repair proceeds without their replicas. */
   readonly without: readonly string[];
-  /** For missing copies of a topic of which their node has no other. */
+  /** Shard in which to create a missing copy if the node has no other segment of the topic. */
   readonly shard?: bigint | null;
-  /** What may be tried on records that are whole nowhere. */
+  /** Reconstruction methods allowed for records that are corrupt on every replica. */
   readonly remaking: Remaking;
-  /** Copies that may be mended on one node; `null` for the usual limit. */
+  /** Maximum number of copies to repair per node; `null` for the default. */
   readonly maxMend: number | null;
   readonly apply: boolean;
-  /** Where to keep what is replaced, as given; `null` to keep nothing. */
+  /** Unresolved path of the quarantine for replaced data; `null` disables the backup. */
   readonly quarantine: string | null;
-  /** A new log root for the good copies, instead of changing the given ones. */
+  /** Write the repaired copies to this new log directory instead of repairing in place. */
   readonly out: string | null;
-  /** Nothing is asked, and open files need not be checked for. */
+  /** Skip confirmation, and proceed even if the open-file check is unavailable. */
   readonly yes: boolean;
   readonly ignoreFormat: boolean;
 }
 
-/** How a run speaks with whoever started it. */
+/** Callbacks and services supplied by the caller. */
 export interface RepairListener {
-  /** What has to be put right if the process ends before its time. @returns takes it back. */
+  /** Registers cleanup to run on interruption. Returns a function that unregisters the cleanup. */
   readonly onInterrupt: OnInterrupt;
-  /** Processes that may have files open, and could not be looked at. */
+  /** Reports processes whose open files could not be inspected. */
   unseen(processes: readonly NamedProcess[]): void;
-  /** Commands of this toolkit that read files in the log roots meanwhile. */
+  /** Reports other `malachi` commands that are reading the log directories. */
   reading?(processes: readonly FileHolder[]): void;
   readonly progress?: Progress | undefined;
   readonly runner: JobRunner;
 }
 
 /**
- * Judges what the copies of each segment hold against what they should hold, and puts together what is whole in any
- * of them. Without `apply` and `out` it changes nothing, and holds no segment once it is handed on.
+ * Rebuilds the corrupt or incomplete copies of each segment from the intact records of all its
+ * copies. Without `apply` or `out`, changes nothing and retains no segment after yielding it.
  *
- * @throws InvalidInputError for bad inputs, RefusedError if the quarantine lies in a log root, or where so much is to be
- *   mended on one node that it has to be meant (`ETOOMANY`).
+ * @throws InvalidInputError for invalid input.
+ * @throws RefusedError if the quarantine is inside a log directory, or if a node exceeds the repair
+ *   limit (`ETOOMANY`).
  */
 export async function* repairStream(
   disk: Disk,
@@ -97,7 +103,7 @@ export async function* repairStream(
   checkGivenUp(request, snapshot);
   if (request.remaking.fillLost === true && !snapshot)
     throw new InvalidInputError(
-      '--fill-lost: expected --metadata, which tells whether all copies are given',
+      '--fill-lost: expected --metadata, which is needed to verify that every replica was checked',
     );
   refuseMisnamed(
     nodes.map(({ node }) => node),
@@ -153,7 +159,7 @@ export async function* repairStream(
   }
 }
 
-/** The same as one answer. */
+/** Collects `repairStream` into a single result. */
 export async function repair(
   disk: Disk,
   request: RepairRequest,
@@ -182,7 +188,7 @@ async function* planSegments(
   }
 }
 
-/** Writes what is to be written, once all is planned. */
+/** Waits for all plans, then applies them in place or writes them to `out`. */
 async function* carryOut(
   disk: Disk,
   { nodes, out, yes, maxMend }: RepairRequest,
@@ -203,7 +209,7 @@ async function* carryOut(
   yield* plans;
 }
 
-/** Size for the progress line; what cannot be listed is answered when it is read. */
+/** The size is only used for progress. The job itself reports listing errors. */
 function jobFor(disk: Disk, task: RepairTask): Job<RepairTask> {
   const donations = task.donors.flatMap(({ files }) => files);
   const ofCopies = totalBytes(task.copies.map(({ early }) => early));
@@ -214,7 +220,7 @@ function jobFor(disk: Disk, task: RepairTask): Job<RepairTask> {
 function checkPreferred({ nodes, donors, without, prefer }: RepairRequest): void {
   const givers = [...nodes.map(({ node }) => node), ...donors, ...without];
   if (prefer === null || givers.includes(prefer)) return;
-  throw new InvalidInputError(`--prefer ${prefer}: expected a node or a donor that is given`);
+  throw new InvalidInputError(`--prefer ${prefer}: expected one of the given nodes or donors`);
 }
 
 function checkGivenUp({ without }: RepairRequest, snapshot: Snapshot | null): void {
@@ -222,7 +228,7 @@ function checkGivenUp({ without }: RepairRequest, snapshot: Snapshot | null): vo
   if (stranger === undefined) return;
   const expectation = snapshot
     ? 'a node of a replica set'
-    : '--metadata, which names the replica sets';
+    : '--metadata, which lists the replica sets';
   throw new InvalidInputError(`--without ${stranger}: expected ${expectation}`);
 }
 
@@ -232,7 +238,7 @@ function refuseTooMany(nodes: ReturnType<typeof nodesPastLimit>): void {
   const { node, mends, segments } = first;
   throw new RefusedError(
     'ETOOMANY',
-    `refused: ${mends} of ${segments} copies on ${node} would be mended: is the right volume mounted? ` +
-      'If that is meant, add --yes, or a limit with --max-mend N',
+    `refused: ${mends} of ${segments} copies on ${node} would be repaired. Check that the right volume is mounted. ` +
+      'To proceed, add --yes or raise the limit with --max-mend N',
   );
 }

@@ -10,10 +10,10 @@ import {
 import type { RepairedCopy, RepairedSegment } from './repair-answer.js';
 import type { RepairTask, TaskCopy } from '../../engine/assess/repair-task.js';
 
-/** A segment's answer so far, and what is to be done to its copies; `null` for a copy that stays as it is. */
+/** A segment's provisional result and the repair plans for its copies. */
 export interface PlannedSegment {
   readonly segment: RepairedSegment;
-  /** In the order of the segment's copies. */
+  /** Parallel to `segment.copies`; `null` for a copy that is left unchanged. */
   readonly mends: readonly (CopyMend | null)[];
   readonly problems: readonly Problem[];
 }
@@ -70,13 +70,13 @@ function answerOf(
   if (!judgement) return problemAnswer(replica, directory, problem);
   const { mend, ...judged } = judgement;
   const begun = task?.begun ?? null;
-  // What needs no change can stay as it is while its node runs.
+  // A write restriction, such as a running node, only matters if the copy needs a change.
   if (task?.barred && (mend || begun)) return problemAnswer(replica, directory, task.barred);
   const changedFiles = mend
     ? mend.files.filter(({ kept }) => !kept).length + mend.removes.length
     : 0;
   const basis = { replica, directory, ...judged, changedFiles, begun, error: null };
-  // What that run began is told as from the start.
+  // Report a resumed repair as if this run had performed all of it.
   const isFinished = begun?.outcome === 'finished' && judged.outcome === 'whole';
   const copy: RepairedCopy = isFinished
     ? { ...basis, outcome: 'mended', quarantine: begun.entry }

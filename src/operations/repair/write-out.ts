@@ -11,16 +11,17 @@ import { breathe } from '../../engine/runtime/breathe.js';
 import type { MendListener } from './mend-copies.js';
 import type { PlannedSegment } from './segment-answer.js';
 
-/** What a log root says of itself; a node's incarnation is its own, and never copied. */
+/** Markers to copy. The incarnation marker identifies one node and is never copied. */
 const ROOT_MARKERS = [FORMAT_MARKER, CLUSTER_MARKER];
 const MARKER_LIMIT_BYTES = 65536;
 
 /**
- * Writes every copy that is planned into a log root of its own, which is there as a whole or not at all. Who may read
- * them is told by the first of the given log roots.
+ * Atomically creates a new log directory that contains every planned copy. Permissions are copied
+ * from the first source log directory.
  *
- * @param roots given log roots, of which the first that has a marker gives it.
- * @throws RefusedError `EEXIST` if something is there, `EINSIDE` if it would lie in a log root; StorageError.
+ * @param roots source log directories. Each marker is copied from the first root that has it.
+ * @throws RefusedError `EEXIST` if `out` exists, `EINSIDE` if it is inside a log directory.
+ * @throws StorageError
  */
 export async function writeOut(
   disk: Disk,
