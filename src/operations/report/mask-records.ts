@@ -2,14 +2,14 @@ import { BATCH_MAGIC } from '../../format/batch/batch-head.js';
 import { MAGIC } from '../../format/frame/frame.js';
 import type { DamageView } from '../../engine/reading/damage-view.js';
 
-/** Stands for a byte that is not shown. */
+/** Displayed in place of a masked byte. */
 export const HIDDEN_BYTE = '··';
 
 const MAGICS = [MAGIC.toString(16), BATCH_MAGIC.toString('hex')];
 
 /**
- * The view with every byte hidden that may be part of a key or a value. Behind a damage nobody knows which those are,
- * so that only zeros are left, and the two bytes by which a frame starts, where one is due.
+ * Masks every byte that could belong to a key or value. Field boundaries are unknown in corrupt
+ * data, so only zeros and the magic number at the expected frame start remain visible.
  */
 export function withoutRecords(view: DamageView): DamageView {
   const damageDigit = (view.position - view.start) * 2;

@@ -5,11 +5,11 @@ import { withNamedFile, metadataTakenAt } from '../../engine/cluster/metadata.js
 import { atRealRoot, type NodeRoot } from '../../engine/cluster/nodes.js';
 import { judgeClusters } from '../../engine/cluster/one-cluster.js';
 
-/** What a report rests on: who finds it in a ticket has not seen the command. */
+/** The report's inputs, for readers who did not see the command line. */
 export interface Origin {
-  /** `null` if no log root tells its name. */
+  /** `null` if no log directory records a cluster name. */
   readonly cluster: string | null;
-  /** Where the report was made. */
+  /** The host that generated the report. */
   readonly host: string;
   readonly nodes: readonly NodeOrigin[];
   readonly metadata: readonly MetadataOrigin[];
@@ -17,26 +17,26 @@ export interface Origin {
 
 export interface NodeOrigin {
   readonly node: string;
-  /** Where its files were read, and their log root there; `null` where an inventory does not tell. */
+  /** The node's host and log directory; `null` if the inventory does not record them. */
   readonly host: string | null;
   readonly root: string | null;
-  /** When its inventory was taken, in milliseconds since the Unix epoch; `null` for a log root that was read now. */
+  /** Time of the inventory in epoch milliseconds; `null` if the node was read directly. */
   readonly takenAt: bigint | null;
 }
 
 export interface MetadataOrigin {
   readonly path: string;
-  /** When it was taken from a node, if it tells that, as those of `malachi metadata` do. */
+  /** Fetch time, if the file records it. Files written by `malachi metadata` do. */
   readonly takenAt: bigint | null;
-  /** When the file was written, in milliseconds since the Unix epoch; `null` for what came through a pipe. */
+  /** Modification time in epoch milliseconds; `null` for piped input. */
   readonly writtenAt: bigint | null;
 }
 
-/** To be asked when the files are read: a service may put newer ones in their place while the copies are. */
+/** Call this when the metadata is loaded: a service may replace the files during the scan. */
 export function metadataOrigins(disk: Disk, paths: readonly string[]): MetadataOrigin[] {
   return paths.map((path) => {
     const { mtimeNs, linkCount } = withNamedFile(path, () => disk.stat(path));
-    // What comes through a pipe is kept in a file without a name.
+    // Piped input is spooled to an unlinked file.
     const writtenAt = linkCount === 0 ? null : mtimeNs / 1_000_000n;
     return { path, takenAt: metadataTakenAt(disk, path), writtenAt };
   });

@@ -1,3 +1,7 @@
+/*
+ * `malachi report` runs `diagnose` and collects per-segment details and corruption maps in the same
+ * pass. Record contents are masked unless requested.
+ */
 import { basename, join } from 'node:path';
 import type { InventoryHead } from '../../control-plane/inventory-head.js';
 import type { Disk } from '../../disk/disk.js';
@@ -14,30 +18,30 @@ import { metadataOrigins, originOf, type Origin } from './origin.js';
 import { healthySegment, unhealthySegment, type ReportedSegment } from './reported-segment.js';
 
 export interface ReportRequest extends DiagnoseRequest {
-  /** Put bytes of keys and values into the report. */
+  /** Include key and value bytes in the report. */
   readonly withRecords: boolean;
 }
 
 export interface Report {
   readonly origin: Origin;
   readonly diagnosis: Diagnosis;
-  /** Damaged copies that are not mapped: those past the limit, and those on other hosts. */
+  /** Number of corrupt copies without a map, because they exceed the limit or are remote. */
   readonly unmapped: number;
-  /** Every segment that was compared, in the order of their ids. */
+  /** Every compared segment, in ID order. */
   readonly segments: () => Iterable<ReportedSegment>;
 }
 
-/** Damaged copies that are mapped, the worst first: each makes the page larger. */
+/** Maximum number of copies with a corruption map, most severe first. Bounds the page size. */
 export const MAPPED_COPIES = 2000;
 
-/** Diagnoses a cluster, and gathers beside it what a report shows of every segment. Changes nothing. */
+/** Diagnoses a cluster and collects the data for the HTML report. Read-only. */
 export async function report(
   disk: Disk,
   request: ReportRequest,
   runner: JobRunner,
   progress?: Progress,
 ): Promise<Report> {
-  /** Of a healthy segment little is kept: there are many. */
+  /** Healthy segments are summarized immediately to save memory. */
   const comparisons: (ReportedSegment | ComparedSegment)[] = [];
   const pictures = new Map<string, readonly DamagedFile[]>();
   const mask = (file: DamagedFile): DamagedFile =>
@@ -84,7 +88,7 @@ function* reportSegments(
   }
 }
 
-/** By directory, the damaged files of the copies that are mapped. Those of an inventory are on another host. */
+/** Selects the corrupt files to map, by copy directory. Copies from inventories have no map. */
 function chooseDamaged(
   segments: readonly SegmentDiagnosis[],
   pictures: ReadonlyMap<string, readonly DamagedFile[]>,

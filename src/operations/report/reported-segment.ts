@@ -9,17 +9,19 @@ import type { Stretch } from '../../policy/common/offset-ranges.js';
 import { isDamage } from '../../format/scan/tail.js';
 import type { DamagedFile } from '../../engine/reading/damaged-file.js';
 
-/** A segment with its copies as they were judged; what is wrong, only where something is. */
+/** An assessed segment. The optional fields are set only if the segment is unhealthy. */
 export interface ReportedSegment {
   readonly segment: string;
   readonly control: ControlFacts | null;
-  /** What its worst copy needs. */
+  /** The action needed by the most severely affected copy. */
   readonly need: Need;
   readonly copies: readonly ReportedCopy[];
   readonly lost?: readonly LostRecords[];
-  /** Offsets whose records are only whole where they may be part of another one's value: repairing tells. */
+  /**
+   * Offsets whose only intact frames may be embedded in another record's value. `repair` decides.
+   */
   readonly unsure?: readonly Stretch[];
-  /** Records of which copies hold different versions. */
+  /** Number of records that differ between replicas. */
   readonly conflictRecords?: bigint;
   readonly differs?: readonly DifferingRun[];
 }
@@ -37,14 +39,14 @@ export interface ReportedCopyDetails extends Pick<
   'fenced' | 'firstOffset' | 'nextOffset' | 'digest' | 'files'
 > {
   readonly need: Need;
-  /** Nodes that have what it lacks. */
+  /** Nodes that have the records missing from this copy. */
   readonly from: readonly string[];
   readonly directory: string | null;
-  /** Whole records that stand behind damage, where no reader reaches them. */
+  /** Intact records that are unreachable because they follow the corruption. */
   readonly behindDamage: readonly Stretch[];
-  /** Its files that are damaged, with their maps and the bytes where the damage starts. */
+  /** The corrupt files, each with a map and a hex dump of the start of the corruption. */
   readonly damaged: readonly DamagedFile[];
-  /** Whether every damaged file of it is among them. */
+  /** Whether `damaged` includes every corrupt file of the copy. */
   readonly mapped: boolean;
 }
 
@@ -59,7 +61,7 @@ export function healthySegment({ segment, control, copies }: ComparedSegment): R
   };
 }
 
-/** @param damagedIn the damaged files of a copy, by its directory; `null` if it was not mapped. */
+/** @param damagedIn returns the corrupt files in a copy's directory; `null` if not mapped. */
 export function unhealthySegment(
   { copies: facts, differs }: ComparedSegment,
   { segment, control, copies, lost, unsure, conflictRecords }: SegmentDiagnosis,
