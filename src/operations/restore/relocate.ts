@@ -10,7 +10,7 @@ import type { Manifest } from '../../engine/quarantine/quarantine-manifest.js';
 export interface RelocateOptions {
   /** Current log directories. They override the paths that the entries recorded. */
   readonly nodes?: readonly NodeRoot[];
-  /** Restore nothing outside `nodes`. A single node then also takes the entries that name no node. */
+  /** Restore nothing outside `nodes`. A single node also matches entries without a node name. */
   readonly onlyTheseNodes?: boolean;
 }
 

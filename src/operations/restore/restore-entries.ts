@@ -1,3 +1,8 @@
+/*
+ * `malachi restore` undoes `settle` and `repair` from their quarantine entries. Each entry's
+ * manifest records the files before and after the change. Both the entry and the copy are verified
+ * against the manifest before anything is written.
+ */
 import { sumOf } from '../../basics/lists.js';
 import type { DirectoryEntry, Disk } from '../../disk/disk.js';
 import { isThere } from '../../disk/durable.js';
@@ -25,23 +30,26 @@ import { restoredView } from './restored-view.js';
 export interface RestoreAnswer {
   readonly applied: boolean;
   readonly results: readonly Restoration[];
-  /** Given entries without a manifest: a run was killed before it cut anything, or the manifest was lost since. */
+  /**
+   * Entries without a manifest: the run was killed before it changed the copy, or the manifest was
+   * lost later.
+   */
   readonly unfinished: readonly string[];
   /** Entries that could not be restored. */
   readonly errors: readonly Problem[];
 }
 
 export interface RestoreEntriesOptions extends WriteOptions, RelocateOptions {
-  /** Also work on log roots whose `malachi.format` is not understood. */
+  /** Also accept log directories with an unsupported `malachi.format`. */
   readonly ignoreFormat?: boolean;
   readonly onRelocated?: (recordedRoot: string, currentRoot: string) => void;
   readonly progress?: Progress | undefined;
 }
 
 /**
- * Puts copies back from their quarantine entries, or all of a quarantine, the latest entry first, so that several cuts of one copy
- * are undone in turn; a dry run tells what that comes to. An entry that cannot be restored is among the errors and
- * stops no other.
+ * Restores copies from the given entries or quarantine directories. Entries are processed newest
+ * first, so that successive changes to a copy are undone in reverse order. A failed entry is
+ * reported in `errors` and does not stop the others.
  */
 export async function restoreEntries(
   disk: Disk,
@@ -58,7 +66,8 @@ export async function restoreEntries(
     const manifest = orProblem(entry, errors, () => readManifest(disk, entry));
     if (manifest) wholeEntries.push({ entry, manifest });
   }
-  // `DIR/*` names them too; where nothing else was named, it is more likely a slip.
+  // `DIR/*` also matches entries without a manifest. Treat them as errors only if no valid entry
+  // was given, which suggests a mistyped path.
   const isUnfinished = ({ code }: Problem): boolean =>
     wholeEntries.length > 0 && code === 'EUNKEPT';
   const unfinishedEntries = errors.filter(isUnfinished).map(({ path }) => path);
@@ -92,15 +101,16 @@ export async function restoreEntries(
   return { applied: options.apply, results, unfinished: unfinishedEntries, errors };
 }
 
-/** Bytes that an entry holds, all of which are read to check it. */
+/** Size of an entry's backup data, all of which is read during verification. */
 function keptBytes({ files }: Manifest): number {
   const pieces = files.flatMap(({ before }) => before?.piece ?? []);
   return sumOf(pieces, ({ bytes }) => bytes);
 }
 
 /**
- * A manifest can say anything: what it names is a copy only where a log is, for every cut leaves a file of the
- * log or its fence. One that a repair filled from nothing may be half taken away again.
+ * Verifies that the directory in the untrusted manifest is a segment copy. Every truncation leaves
+ * a log file or a fence marker. Only a copy that `repair` created from scratch may have neither,
+ * after an interrupted restore.
  *
  * @throws RefusedError `ENOCOPY`, `ELINK`
  */
@@ -109,7 +119,10 @@ function requireCopy(disk: Disk, manifest: Manifest): void {
   if (!isThere(disk, directory)) return;
   const realPath = disk.realPath(directory);
   if (realPath !== directory) {
-    throw new RefusedError('ELINK', `${directory}: refused, it lies elsewhere, at ${realPath}`);
+    throw new RefusedError(
+      'ELINK',
+      `${directory}: refused, the path resolves through a symbolic link to ${realPath}`,
+    );
   }
   const isLog = ({ name }: DirectoryEntry): boolean =>
     parseLogName(name) !== null || name === FENCE_MARKER;
@@ -117,11 +130,11 @@ function requireCopy(disk: Disk, manifest: Manifest): void {
   if (disk.readDirectory(directory).some(isLog) || (wasEmpty(manifest) && isNamed)) return;
   throw new RefusedError(
     'ENOCOPY',
-    `${directory}: refused, no copy of a segment: neither a file of its log nor ${FENCE_MARKER} is in it`,
+    `${directory}: refused, not a segment directory: it contains neither a log file nor ${FENCE_MARKER}`,
   );
 }
 
-/** Works without a pause, so that no signal is heard while the lock is held. */
+/** Synchronous, so that no signal handler runs while the lock is held. */
 function restoreOne(
   disk: Disk,
   entry: string,

@@ -22,11 +22,11 @@ import {
 } from '../../engine/quarantine/quarantine-manifest.js';
 import { removeNotes, begunWith } from '../../engine/commit/work-notes.js';
 
-/** One file that comes back, or goes because it was not there. */
+/** A file that is restored, or removed because it did not exist before the change. */
 export interface RestoredFile {
   readonly name: string;
   readonly change: 'extended' | 'created' | 'replaced' | 'removed';
-  /** Its size once it is as it was; `null` if it goes. */
+  /** Size after the restore; `null` if the file is removed. */
   readonly bytes: number | null;
   /** Bytes in bad sectors, which the backup lacks. They are restored as filler. */
   readonly unreadableBytes?: number;
@@ -38,19 +38,19 @@ export interface Restoration {
   readonly node: string | null;
   readonly segment: string;
   readonly directory: string;
-  /** Bytes of log files that come back, blank ones included. */
+  /** Bytes restored to log files, including blank tails. */
   readonly restoredBytes: number;
-  /** In the order in which they are put back; none where the copy is as it was already. */
+  /** In restore order; empty if the copy is already restored. */
   readonly files: readonly RestoredFile[];
 }
 
 /**
- * Puts a copy back as it was before the cut that an entry was made for: its log files, sidecars and markers.
- * If it is cut short, running it again finishes it, and meanwhile the copy is a log that holds every record
- * that the cut left.
+ * Restores a copy's log files, sidecars and markers to their state before the entry's change.
+ * Rerunning completes an interrupted restore. Until then, the copy remains a valid log with every
+ * record that survived the truncation.
  *
- * @param manifest the entry's, as `readManifest` gives it.
- * @throws RefusedError if the entry is damaged, or the copy is not as the cut left it.
+ * @param manifest the entry's manifest, from `readManifest`.
+ * @throws RefusedError if the entry is corrupt or the copy was modified after the change.
  */
 export function restoreEntry(
   disk: Disk,
@@ -67,7 +67,7 @@ export function restoreEntry(
     files.map((file) => ({ ...undoOf(entry, file), report: describe(file, states.get(file)) })),
   );
   const neededBytes = roomFor(files, presentFiles);
-  if (neededBytes > 0) requireRoom(disk, directory, neededBytes, 'to put it back');
+  if (neededBytes > 0) requireRoom(disk, directory, neededBytes, 'to restore it');
   if (options.apply && isThere(disk, directory)) {
     undoChange(disk, { ...manifest, presentFiles }, entry, undoing, options);
     if (manifest.directoryMade) removeMade(disk, directory);
@@ -83,7 +83,7 @@ export function restoreEntry(
   };
 }
 
-/** What is not as it was, and can be put back: of a file that the change left alone nothing was kept. */
+/** Selects the files to restore. Files that the change did not touch have no backup. */
 function filesToUndo(states: FileStates, presentFiles: readonly PresentFile[]): ManifestFile[] {
   const ownStates = [...states].filter(
     ([file, state]) => state !== 'between' || !isUntouched(file),
@@ -93,7 +93,7 @@ function filesToUndo(states: FileStates, presentFiles: readonly PresentFile[]): 
     .map(([file]) => file);
   const names = new Set(ownStates.map(([{ name }]) => name));
   const logs = new Set(files.map(({ name }) => parseLogName(name)));
-  // Manifests that have come since, beside log files that are to be changed, are none of what was there.
+  // Remove manifests created after the change if the log files they describe are being restored.
   const newManifests = presentFiles.filter(
     ({ name, kind, baseOffset }) => kind === 'manifest' && !names.has(name) && logs.has(baseOffset),
   );
@@ -108,8 +108,8 @@ function undoOf(entry: string, { name, before }: ManifestFile): FileUndo {
 }
 
 /**
- * How the files stand. A restore that was cut short, and cannot be finished because somebody wrote to the copy
- * since, is given up: its note would bar every other command from the copy.
+ * Determines the state of each file. If the copy was modified after an interrupted restore,
+ * abandons that restore, because its intent marker would block every other command.
  */
 function statesOrGiveUp(
   disk: Disk,
@@ -125,13 +125,13 @@ function statesOrGiveUp(
   } catch (error) {
     if (!(error instanceof RefusedError && operations.includes('restore'))) throw error;
     if (apply) removeNotes(disk, directory);
-    const gives = apply ? 'is given up' : 'would be given up';
-    const outcome = `the restore that was cut short ${gives}, and what was cut stays in the entry`;
+    const verb = apply ? 'was abandoned' : 'would be abandoned';
+    const outcome = `the interrupted restore ${verb}, and the removed data remains in the quarantine entry`;
     throw new RefusedError(error.code, `${error.message}; ${outcome}`);
   }
 }
 
-/** What comes back takes room, its zeros too: a node had written them. */
+/** Disk space needed for the restore. Blank tails count, because the node had allocated them. */
 function roomFor(files: readonly ManifestFile[], presentFiles: readonly PresentFile[]): number {
   const growth = new Map(
     files.flatMap(({ name, before }) => (before ? [[name, before.bytes]] : [])),
@@ -151,11 +151,11 @@ function listCopy(disk: Disk, manifest: Manifest): readonly PresentFile[] {
   const advice = `if the log directory has moved, add --node ${manifest.node ?? 'NAME'}=DIR`;
   throw new RefusedError(
     'EOUTDATED',
-    `${directory}: refused, the copy is not there any more; ${advice}`,
+    `${directory}: refused, the copy no longer exists; ${advice}`,
   );
 }
 
-/** Takes away a directory that a repair made; what somebody else put into it stays. */
+/** Removes a directory that a repair created, if the directory is empty. */
 function removeMade(disk: Disk, directory: string): void {
   if (!isThere(disk, directory) || disk.readDirectory(directory).length > 0) return;
   disk.removeDirectory(directory);

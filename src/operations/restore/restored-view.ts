@@ -5,7 +5,7 @@ import { StorageError } from '../../errors.js';
 import { WORK_NOTES } from '../../format/layout/names.js';
 import type { Manifest, FileBefore } from '../../engine/quarantine/quarantine-manifest.js';
 
-/** A file as it will be, opened: the start that was left in place, then the piece, then zeros. */
+/** An open simulated file: the prefix left in place, then the quarantined bytes, then zeros. */
 interface OpenFile {
   readonly before: FileBefore;
   readonly path: string;
@@ -13,14 +13,14 @@ interface OpenFile {
   readonly pieceFd: number | null;
 }
 
-/** Descriptors of files that are not there yet; those of the system are not negative. */
+/** Simulated descriptors are negative, so they cannot collide with real descriptors. */
 let lastDescriptor = -1;
 
 /**
- * The disk as it will be once an entry is restored, for reading: so that a dry run can go on with the next
- * entry of the same copy.
+ * Returns a view for reading the disk as it would be after an entry is restored. A dry run uses the
+ * view to check the next entry of the same copy.
  *
- * @param names the files of the entry that are to be put back.
+ * @param names the entry's files to restore.
  */
 export function restoredView(
   disk: Disk,
@@ -100,5 +100,5 @@ function statOf(path: string, { bytes }: FileBefore): FileStat {
 }
 
 function missing(path: string): StorageError {
-  return new StorageError('ENOENT', path, `${path}: no such file once it is restored`);
+  return new StorageError('ENOENT', path, `${path}: no such file after the restore`);
 }
