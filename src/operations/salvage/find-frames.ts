@@ -9,7 +9,7 @@ import { writtenEndSteps } from '../../format/scan/written-end.js';
 import { NOT_LOOKED_FOR, type ScannedExtent } from '../../policy/findings/logs/gap.js';
 import type { FrameRuns } from '../../policy/sequence/frame-runs.js';
 
-/** Bytes between two good frames, or behind the last one, that are none. */
+/** A corrupt byte range between two valid frames or after the last valid frame. */
 export interface Damage {
   readonly position: number;
   readonly bytes: number;
@@ -21,25 +21,25 @@ export interface FramesSink {
 }
 
 export interface FoundInFile {
-  /** Zeros at its end. */
+  /** Number of trailing zero bytes. */
   readonly blankTailBytes: number;
-  /** Where a walk ends, and what stands behind that. */
+  /** The end of the valid prefix. `beyond` describes the frames after the prefix. */
   readonly validBytes: number;
   readonly nextOffset: bigint;
   readonly beyond: ScannedExtent['beyond'];
 }
 
 /**
- * A walk is much faster than a search, but begins with a window of its own: it is worth that behind so many
- * bytes of good frames.
+ * Switch from searching to a sequential walk after this many bytes of valid frames. A walk is much
+ * faster, but must first load its own read window.
  */
 const WALK_BEHIND_BYTES = 256 * 1024;
 
 /**
- * Finds every valid frame of a file and the damages between them; yields the position reached now and then.
+ * Finds every valid frame and corrupt range in a file. Periodically yields the file position.
  *
- * @param file its number among the files.
- * @param baseOffset offset of the file's first record, if its name tells.
+ * @param file the file's index in the input.
+ * @param baseOffset offset of the first record, if known from the file name.
  */
 export function* findSteps(
   source: ByteSource,
@@ -49,15 +49,15 @@ export function* findSteps(
 ): Steps<FoundInFile> {
   const kernel = createKernel();
   const sieve = new DamageSieve(source, 0, baseOffset ?? LOWEST_OFFSET);
-  /** The offset that its place gives the next frame, while the frames so far carry theirs. */
+  /** Expected offset of the next frame; `null` once the sequence is broken. */
   let dueOffset = baseOffset;
   let chainEnd = { validBytes: 0, nextOffset: baseOffset ?? LOWEST_OFFSET };
   let beyond: ScannedExtent['beyond'] = null;
-  /** Where the last frame ended: behind it a damage starts, if the next frame does not. */
+  /** End of the previous frame. Any bytes between here and the next frame are corrupt. */
   let end = 0;
-  /** Where the good frames start that lead up to the last one without a gap, or up to where a walk looked. */
+  /** Start of the current run of valid frames, or the end of the last walk. */
   let goodFrom = 0;
-  /** Takes so many good frames, one right behind the other, whose offsets follow each other. */
+  /** Records a run of adjacent valid frames with consecutive offsets. */
   const take = (position: number, until: number, first: bigint, records: number): void => {
     const last = first + BigInt(records - 1);
     if (position > end) {
@@ -107,7 +107,7 @@ export function* findSteps(
   }
   leaveOut(sieve.rest());
   const writtenEnd = yield* writtenEndSteps(source, end);
-  // A single zero byte is a frame that was begun.
+  // A single trailing zero byte counts as a torn frame, not a blank tail.
   const damageEnd = writtenEnd === end && source.size - end === 1 ? source.size : writtenEnd;
   if (damageEnd > end) {
     addDamage({ position: end, bytes: damageEnd - end });

@@ -8,7 +8,7 @@ import type { FrameRun } from '../../policy/sequence/frame-runs.js';
 
 const SPAN_BYTES = 1024 * 1024;
 
-/** Valid frames one right behind the other, with offsets that follow each other. */
+/** Adjacent valid frames with consecutive offsets. */
 export interface FrameSpan {
   readonly position: number;
   readonly end: number;
@@ -16,7 +16,7 @@ export interface FrameSpan {
   readonly last: bigint;
 }
 
-/** The frames of a span or a run, by the lengths in their headers. */
+/** Iterates over a span or run using the length in each frame header. */
 export function* framesOf(
   source: ByteSource,
   { position: start, end, first }: FrameSpan | FrameRun,
@@ -30,7 +30,7 @@ export function* framesOf(
   }
 }
 
-/** The frames of a run from one offset to another. */
+/** The frames of a run with offsets from `first` to `last`, inclusive. */
 export function* framesWithin(
   source: ByteSource,
   run: FrameRun,
@@ -42,19 +42,19 @@ export function* framesWithin(
   }
 }
 
-/** A span, and a source that has its bytes. */
+/** A span with a source for its bytes. */
 export interface LoadedSpan {
   readonly source: ByteSource;
   readonly span: FrameSpan;
 }
 
-/** The frames of a run from one offset to another, in spans of about a megabyte that are in memory. */
+/** Loads the frames with offsets from `first` to `last` in spans of about 1 MiB. */
 export function* spansOf(
   source: ByteSource,
   run: FrameRun,
   { first, last }: Pick<FrameSpan, 'first' | 'last'>,
 ): Generator<LoadedSpan> {
-  /** Frames that are passed over, and those up to the last one. */
+  /** Both counts are measured from the start of the run. */
   const skippedFrames = Number(first - run.first);
   const frameCount = Number(last - run.first) + 1;
   let passedFrames = 0;
@@ -65,7 +65,7 @@ export function* spansOf(
     let end = position;
     while (end + FRAME_HEADER_BYTES <= memory.size && passedFrames < frameCount) {
       const next = end + FRAME_HEADER_BYTES + memory.u32(end + 2);
-      // A frame that is larger than what is in memory is a span of its own.
+      // A frame larger than the buffer forms its own span.
       if (next > memory.size && end > position) break;
       end = next;
       if (++passedFrames <= skippedFrames) start = end;
@@ -78,7 +78,7 @@ export function* spansOf(
   }
 }
 
-/** What is written for a span of a file's view, in pieces; `source` has its bytes, mostly in memory. */
+/** Encodes a span as output chunks. `source` contains the span's bytes, usually in memory. */
 export type SpanWriter = (
   source: ByteSource,
   span: FrameSpan,
@@ -86,7 +86,7 @@ export type SpanWriter = (
   format: FormatName,
 ) => Iterable<Uint8Array>;
 
-/** The frames as their file stores them. */
+/** Outputs the frames in their on-disk format. */
 export function* rawFrames(
   source: ByteSource,
   { position, end, first, last }: FrameSpan,

@@ -5,9 +5,9 @@ import type { ByteSource } from '../../format/scan/byte-source.js';
 import type { FrameRuns } from '../../policy/sequence/frame-runs.js';
 
 /**
- * Looks between the good frames of a file for records that ONE flipped bit has damaged. Yields the position reached.
+ * Searches the corrupt ranges for records with a single flipped bit. Yields the file position.
  *
- * @param base offset of its first record, if its name tells.
+ * @param base offset of the first record, if known from the file name.
  */
 export function* healDamages(
   source: ByteSource,
@@ -19,7 +19,7 @@ export function* healDamages(
   let nextOffset = base;
   for (let at = 0; at <= runs.length; at++) {
     const next = at < runs.length ? runs.at(at) : null;
-    // What lies in the value of a damaged record ends no damage.
+    // A frame embedded in a corrupt record's value does not end the corrupt range.
     if (next?.kind === 'inside') continue;
     const end = next?.position ?? source.size;
     const records = nextOffset === null || next === null ? null : Number(next.first - nextOffset);

@@ -5,10 +5,10 @@ import type { Stretch } from '../../policy/common/offset-ranges.js';
 import type { OffsetRange, OutOfSequenceReason } from '../../policy/sequence/split-run.js';
 import type { Damage } from './find-frames.js';
 
-/** Of each kind of finding so many are listed one by one, at most; all are counted. */
+/** Maximum number of findings listed per kind. All findings are counted. */
 const LISTED = 1000;
 
-/** In a copy of several files each finding names its own. */
+/** `path` is set if the copy has several files. */
 interface InFile {
   readonly path?: string;
 }
@@ -21,10 +21,10 @@ export interface OutOfSequenceFrame extends FoundFrame, InFile {
 
 export interface HealedInFile extends HealedBit, InFile {}
 
-/** Counts are of all; lists hold the first 1000. */
+/** Counts are totals; lists contain the first 1000 items. */
 export interface SalvageFindings {
   readonly records: number;
-  /** Of the frames kept. */
+  /** Size of the salvaged frames. */
   readonly bytes: number;
   readonly firstOffset: bigint | null;
   readonly lastOffset: bigint | null;
@@ -35,19 +35,19 @@ export interface SalvageFindings {
   };
   readonly outOfSequence: {
     readonly count: number;
-    /** They were asked for, and are among the records. */
+    /** Whether these frames were included in the output on request. */
     readonly kept: boolean;
     readonly list: readonly OutOfSequenceFrame[];
   };
-  /** Records that are whole with one bit flipped back, which was asked for. */
+  /** Records recovered by correcting a single bit, if requested. */
   readonly healed: { readonly count: number; readonly list: readonly HealedInFile[] };
-  /** Offsets that are missing in front of, between and, up to a bound, behind the records in sequence. */
+  /** Offsets missing before or between the salvaged records, or after them up to the end offset. */
   readonly missing: { readonly offsets: bigint; readonly list: readonly Stretch[] };
-  /** Zeros at the end of the files. */
+  /** Total trailing zero bytes in the files. */
   readonly blankTailBytes: number;
 }
 
-/** Keeps the books of what is found, written and left out, in the order of the files. */
+/** Tallies the frames that were found, written and skipped, in file order. */
 export class SalvageLedger {
   readonly #end: bigint | null;
   #records = 0;
@@ -66,19 +66,19 @@ export class SalvageLedger {
   readonly #gapList: Stretch[] = [];
   readonly #damageList: SalvageDamage[] = [];
 
-  /** @param base the offset that the first record is to carry, if that is known. */
+  /** @param base the expected offset of the first record, if known. */
   constructor(base: bigint | null, { from, to }: OffsetRange) {
     this.#due = from ?? base;
     this.#end = to;
   }
 
-  /** Takes records that are in sequence. */
+  /** Advances the expected offset and records any gap before `first`. */
   addInSequence(first: bigint, last: bigint): void {
     if (this.#due !== null && first > this.#due) this.#addGap(this.#due, first - 1n);
     this.#due = last + 1n;
   }
 
-  /** Takes frames that are written, in sequence or not. */
+  /** Counts written frames, whether in sequence or not. */
   addWritten(first: bigint, last: bigint, bytes: number): void {
     this.#records += Number(last - first) + 1;
     this.#bytes += bytes;
@@ -86,7 +86,7 @@ export class SalvageLedger {
     this.#last = last;
   }
 
-  /** @param frames gives them one by one; no more are taken than are listed. */
+  /** @param frames iterated lazily, only until the list is full. */
   addOutOfSequence(count: number, frames: () => Iterable<OutOfSequenceFrame>): void {
     this.#others += count;
     if (this.#otherList.length === LISTED) return;
@@ -141,7 +141,10 @@ function list<T>(findings: T[], finding: T): void {
   if (findings.length < LISTED) findings.push(finding);
 }
 
-/** Whether the files were not whole, or not in sequence; of a piece with an end, whether a record is missing. */
+/**
+ * Whether records were missing or bit-corrected. Corruption and out-of-sequence frames also count,
+ * unless the range has an end offset.
+ */
 export function hasSalvageFinding(findings: SalvageFindings, range: OffsetRange): boolean {
   if (findings.missing.offsets > 0n || findings.healed.count > 0) return true;
   return range.to === null && findings.damaged.count + findings.outOfSequence.count > 0;

@@ -10,19 +10,19 @@ import type { Problem } from '../../engine/runtime/problem.js';
 export interface SalvageInput {
   readonly path: string;
   readonly files: readonly InputFile[];
-  /** What stands among them and is no file of the log. */
+  /** Problems with directory entries that are not valid log files. */
   readonly problems: readonly Problem[];
 }
 
 export interface InputFile {
   readonly path: string;
-  /** Offset of its first record, if its name tells. */
+  /** Offset of the first record, if known from the file name. */
   readonly baseOffset: bigint | null;
 }
 
 /**
- * @throws InvalidInputError if the path is no segment file and no directory with one; RefusedError for a log
- *   root of an unknown format.
+ * @throws InvalidInputError if the path is neither a log file nor a directory that contains one.
+ * @throws RefusedError if the log directory has an unsupported format.
  */
 export function resolveSalvageInput(
   disk: Disk,

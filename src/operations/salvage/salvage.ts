@@ -1,3 +1,8 @@
+/*
+ * `malachi salvage` extracts intact records from corrupt files in two passes. The first pass finds
+ * runs of valid frames. The second writes the runs that form an ascending offset sequence. Memory
+ * use is proportional to the number of runs, not frames.
+ */
 import { basename, resolve } from 'node:path';
 import { sumOf } from '../../basics/lists.js';
 import type { Disk } from '../../disk/disk.js';
@@ -22,10 +27,10 @@ import { SalvagedFile } from './salvaged-file.js';
 import { writeFrames, type SalvageSink } from './write-frames.js';
 
 export interface SalvageRequest {
-  /** Also keep the valid frames that are not in sequence, or lie inside a damaged record. */
+  /** Also output valid frames that are out of sequence or embedded in a corrupt record. */
   readonly includeOutOfSequence: boolean;
   readonly range: OffsetRange;
-  /** Flip one bit of a damaged record back where that alone explains the damage. */
+  /** Correct a record if a single flipped bit explains its corruption. */
   readonly healBits: boolean;
   readonly progress?: Progress | undefined;
 }
@@ -36,20 +41,19 @@ export interface Salvage extends SalvageFindings {
   readonly fileBytes: number;
   readonly fromOffset: bigint | null;
   readonly toOffset: bigint | null;
-  /** The name under which a file of these records is a log's: by its first offset. */
+  /** The log file name for the output, derived from its first offset. */
   readonly logName: string | null;
-  /** Where the files do not follow each other. */
+  /** Offset discontinuities between the files. */
   readonly gaps: readonly SegmentGap[];
   /** Bad sectors and, if there are several files, the files that could not be read. */
   readonly errors: readonly Problem[];
 }
 
 /**
- * Writes what is whole in the files of a log to a sink. They are read twice, to find the frames and to write
- * those that are its records: memory grows with the runs of frames, not with the frames.
+ * Writes the intact records of a log to a sink.
  *
- * @returns `null` if the sink had enough.
- * @throws StorageError if a single file cannot be read, or (`ECHANGED`) one was written to meanwhile.
+ * @returns `null` if the sink closed early.
+ * @throws StorageError if the only input file is unreadable, or `ECHANGED` on a concurrent write.
  */
 export async function salvage(
   disk: Disk,
@@ -111,7 +115,7 @@ export async function salvage(
   });
 }
 
-/** Reads a file in search of single flipped bits, so that it is read without them from now on. */
+/** Finds single-bit errors and corrects them in memory for subsequent reads of the file. */
 async function heal(
   file: SalvagedFile,
   at: number,

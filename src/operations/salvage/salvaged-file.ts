@@ -12,11 +12,11 @@ import type { Problem } from '../../engine/runtime/problem.js';
 
 const ADVICE = 'stop the node, or salvage a copy of the file';
 
-/** A file that is read twice, and has to be the same both times. */
+/** An input file that must not change between the two passes. */
 export class SalvagedFile {
   readonly path: string;
   readonly baseOffset: bigint | null;
-  /** Known once it was read. */
+  /** Set by the first read. */
   format = FORMATS.record;
   size = 0;
   /** Found by the latest `scan`. */
@@ -32,7 +32,11 @@ export class SalvagedFile {
     this.baseOffset = baseOffset;
   }
 
-  /** Passes the file's records to `use` as record frames, skipping bad sectors. @throws StorageError `ECHANGED` */
+  /**
+   * Passes the file's records to `use` as record frames, skipping bad sectors.
+   *
+   * @throws StorageError `ECHANGED`
+   */
   scan<T>(use: (source: ByteSource) => Promise<T>): Promise<T> {
     return this.#open(use, (source) => {
       this.#holes = source.holes;
@@ -40,7 +44,7 @@ export class SalvagedFile {
     });
   }
 
-  /** Reads the bytes that `scan` verified. @throws StorageError if another sector has failed since. */
+  /** Reads the bytes that `scan` verified. @throws StorageError on a new bad sector. */
   read<T>(use: (source: ByteSource) => Promise<T>): Promise<T> {
     return this.#open(use, null);
   }
@@ -73,12 +77,12 @@ export class SalvagedFile {
     }
   }
 
-  /** From now on it is read with these bits flipped back. */
+  /** Applies these bit corrections to subsequent reads. The file on disk is unchanged. */
   heal(records: readonly HealedBit[]): void {
     this.#healed = records;
   }
 
-  /** Its name and offset; a lone file's name may tell none. */
+  /** The path and base offset. Defaults to the lowest offset if the file name contains none. */
   named(): { path: string; baseOffset: bigint } {
     return { path: this.path, baseOffset: this.baseOffset ?? LOWEST_OFFSET };
   }

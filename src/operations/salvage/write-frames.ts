@@ -8,30 +8,29 @@ import { framesWithin, spansOf, rawFrames, type SpanWriter } from './frame-span.
 import type { OutOfSequenceFrame, SalvageLedger } from './ledger.js';
 import type { SalvagedFile } from './salvaged-file.js';
 
-/** Where a salvage goes; waits for a slow reader. */
+/** The output destination. `write` applies backpressure. */
 export interface SalvageSink {
   write(bytes: Uint8Array): void | Promise<void>;
-  /** Nobody reads any more: the work may stop. */
+  /** The reader has closed, so the salvage can stop. */
   readonly isGone: boolean;
 }
 
-/** The frames that were found, and which of them are written. */
+/** All frames found, and the selection to write. */
 export interface FrameChoice {
   readonly runs: FrameRuns;
   readonly kept: readonly AscentPart[];
   readonly range: OffsetRange;
-  /** Write the others too. */
+  /** Also write the frames outside `kept`. */
   readonly keepAll: boolean;
 }
 
 const READ_AHEAD_BYTES = 1024 * 1024;
 
 /**
- * Writes the frames of the choice, in the order of the files, and enters them and those that are left out in
- * the books.
+ * Writes the selected frames in file order, and records written and skipped frames in the ledger.
  *
- * @param reach hears how many bytes of the runs were passed.
- * @returns whether all were written: not if the sink had enough.
+ * @param reach receives the number of bytes processed.
+ * @returns false if the sink closed early.
  */
 export async function writeFrames(
   files: readonly SalvagedFile[],
@@ -73,7 +72,7 @@ export async function writeFrames(
 interface Step {
   readonly run: FrameRun;
   readonly part: RunPart;
-  /** Of the runs in front of it. */
+  /** Total size of the preceding runs. */
   readonly bytesBefore: number;
 }
 
@@ -113,7 +112,7 @@ function enter(
   ledger.addOutOfSequence(Number(last - first) + 1, listFrames);
 }
 
-/** @returns the bytes that were written; `null` if the sink had enough. */
+/** @returns the number of bytes written; `null` if the sink closed early. */
 async function writeSpan(pieces: Iterable<Uint8Array>, sink: SalvageSink): Promise<number | null> {
   let bytes = 0;
   for (const piece of pieces) {
