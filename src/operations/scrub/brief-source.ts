@@ -4,17 +4,18 @@ import { statRegularFile } from '../../disk/file-source.js';
 import type { ByteSource } from '../../format/scan/byte-source.js';
 
 /**
- * A file that is open only while a piece of it is read: at a low rate a scrub takes minutes for one, and whoever wants to change
- * it has to know that nobody has it open. A file that was written to, or replaced, ends the reading.
+ * Reopens the file for each read. A throttled scrub can spend minutes on one file, and an open
+ * descriptor would make writing commands refuse that file. Reads fail with `ECHANGED` if the file
+ * is modified or replaced.
  */
 export class BriefSource implements ByteSource {
   readonly path: string;
-  /** As it was when it was first opened. */
+  /** The file's fingerprint when it was first opened. */
   readonly stamp: string;
   readonly size: number;
   readonly #disk: Disk;
 
-  /** @throws StorageError if it cannot be opened, or is no regular file (`EISDIR`, `ENOTREG`). */
+  /** @throws StorageError if the path cannot be opened or is not a file (`EISDIR`, `ENOTREG`). */
   constructor(disk: Disk, path: string) {
     this.#disk = disk;
     this.path = path;
@@ -49,7 +50,7 @@ export class BriefSource implements ByteSource {
   }
 }
 
-/** Tells a file that was written to, or took the place of another, as far as its times do. */
+/** A fingerprint that detects modification or replacement, within timestamp resolution. */
 export function stampOfStat({ identity, size, mtimeNs }: FileStat): string {
   return `${identity} ${size} ${mtimeNs}`;
 }

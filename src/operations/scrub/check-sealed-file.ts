@@ -19,11 +19,11 @@ import { scanSealedFile } from './scan-sealed-file.js';
 import type { SealedFile, SealedFiles } from './sealed-files.js';
 import { lastChange, sleepSince } from './still.js';
 
-/** What a writer is in the middle of is over by the second look. */
+/** Delay before a recheck, to let an in-flight write finish. */
 const SECOND_LOOK_AFTER_MS = 20;
 
 export interface CheckContext {
-  /** Reads at a pace. */
+  /** Rate-limited. */
   readonly disk: Disk;
   readonly kernel: FrameKernel;
   readonly clock: Clock;
@@ -33,12 +33,12 @@ export type FileSkipReason = 'growing' | 'gone';
 
 export type Unchecked =
   | { readonly kind: 'skipped'; readonly reason: FileSkipReason }
-  /** It could not be looked at, and nothing is known of its bytes. */
+  /** The file was inaccessible, so nothing is known about its contents. */
   | { readonly kind: 'failed'; readonly problem: Problem };
 
 export interface CheckedFile extends SealedRead {
   readonly kind: 'checked';
-  /** Why it could not be read to its end. */
+  /** The error that stopped the read, if any. */
   readonly problem: Problem | null;
 }
 
@@ -48,8 +48,9 @@ export const GONE: Unchecked = { kind: 'skipped', reason: 'gone' };
 export const GROWING: Unchecked = { kind: 'skipped', reason: 'growing' };
 
 /**
- * Checks one sealed file of a node that may be running. Before anything is called a finding, the directory is looked
- * at again and the file is read again: what a writer touches meanwhile is none. Yields the position reached.
+ * Checks one sealed file of a node that may be running. Confirms each finding by listing the
+ * directory and reading the file again, so that concurrent writes are not reported as corruption.
+ * Yields the file position.
  */
 export function* checkSealedFile(
   context: CheckContext,
@@ -88,7 +89,7 @@ function nextPathOf(file: SealedFile | null): string | null {
 }
 
 interface Look extends CheckedFile {
-  /** Of the file and its index; `null` if not even that could be read. */
+  /** Fingerprint of the file and its index; `null` if `stat` failed. */
   readonly stamp: string | null;
 }
 
@@ -107,7 +108,7 @@ function* look(
       scanSealedFile(disk, source, kernel, file, baseline),
       (at) => (position = at),
     );
-    // A path can lead to another file from one call to the next.
+    // The file can be replaced between any two system calls.
     if (stampOf(disk, file) !== stamp || !stamp.startsWith(source.stamp)) return GROWING;
     const facts = { end: file.end ?? names.endOf(file.segment), ...scan };
     return { kind: 'checked', findings: findingsInSealed(facts), facts, problem: null, stamp };

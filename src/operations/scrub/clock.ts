@@ -1,13 +1,13 @@
 import { sleepMs } from '../../basics/sleep.js';
 import { monotonicMs } from '../../engine/runtime/monotonic.js';
 
-/** Time, for a run that paces itself; another one in tests. */
+/** Time source for rate limiting, replaceable in tests. */
 export interface Clock {
-  /** Only ever goes forward. */
+  /** Monotonic time. */
   nowMs(): number;
-  /** Since the Unix epoch. */
+  /** Epoch milliseconds. */
   wallMs(): number;
-  /** Keeps this thread from doing anything for a while. */
+  /** Blocks the calling thread. */
   sleepMs(ms: number): void;
 }
 

@@ -1,20 +1,20 @@
 import { firstKeyOf } from '../../policy/scrub/file-key.js';
 import type { FileRow, FileTable } from '../../policy/scrub/file-table.js';
 
-/** What tells a file from every other, also from one that comes to stand in its place. */
+/** Identifies a file and distinguishes it from a later file at the same path. */
 export interface FileIdentity {
   readonly node: string;
-  /** From the log root on. */
+  /** Relative to the log directory. */
   readonly relativePath: string;
-  /** Stands for the node and the path. */
+  /** State table key, derived from the node name and path. */
   readonly key: Buffer;
-  /** Stands for the directory: one that was deleted and made again holds another copy. */
+  /** Identity of the copy's directory. Changes if the directory is deleted and recreated. */
   readonly copy: Buffer;
-  /** When the directory was made, in ms since the Unix epoch; 0 if that is not known. */
+  /** Creation time of the directory in epoch milliseconds; 0 if unknown. */
   readonly madeMs: number;
 }
 
-/** The row of a file; -1 if there is none. One under a key of the first states gets that of today. */
+/** Returns the file's row index, or -1. Migrates a row stored under the legacy key format. */
 export function findRow(table: FileTable, { node, relativePath, key }: FileIdentity): number {
   const row = table.find(key);
   if (row >= 0) return row;
@@ -25,13 +25,13 @@ export function findRow(table: FileTable, { node, relativePath, key }: FileIdent
   return table.setBytes(bytes);
 }
 
-/** What is remembered of a file; `null` if nothing is, or if the copy that it was in was deleted and made again. */
+/** The stored state of a file; `null` if there is none or the copy has been recreated. */
 export function knownRow(table: FileTable, file: FileIdentity): FileRow | null {
   const row = findRow(table, file);
   if (row < 0) return null;
   const { digest, copy, ...rest } = table.get(row);
   const isSame =
     copy?.equals(file.copy) ?? (rest.checkedMs !== null && file.madeMs <= rest.checkedMs);
-  // The table moves its rows.
+  // Copy the digest, because the table can move its rows in memory.
   return isSame ? { ...rest, digest: Buffer.from(digest), copy: file.copy } : null;
 }

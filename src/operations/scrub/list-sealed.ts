@@ -8,9 +8,10 @@ import type { NodeTally } from './node-tally.js';
 import type { SealedFile } from './sealed-files.js';
 
 /**
- * Every sealed file of a node, one by one. The tally gets their number and, behind the last, all else that the listing tells.
+ * Yields every sealed file of a node. Counts the files in `tally` as it goes, and fills in the
+ * remaining listing results at the end.
  *
- * @param pause waits until a writer is done with what it is in the middle of. Called once, and only if something is odd.
+ * @param pause waits for in-flight changes to finish. Called once, only if problems were found.
  */
 export function* listSealed(
   disk: Disk,
@@ -27,7 +28,7 @@ export function* listSealed(
     for (const copy of copyFilesBelow(disk, root, problems)) {
       if (copy.problems.length > 0) oddCopies.push(copy);
       if (snapshot && copy.logFiles.length > 0) segments.add(basename(copy.path));
-      // The node deletes whole directories.
+      // The node may delete the directory during the listing.
       const listing = orProblem(copy.path, problems, () =>
         unlessMissing(() => tally.files.ofCopy(copy)),
       );
@@ -61,13 +62,16 @@ export function* listSealed(
   tally.problems.push(...obstacles, ...oddCopies.flatMap((copy) => lastingProblems(disk, copy)));
 }
 
-/** Its place may have been taken again since: only a link that leads nowhere is missing and stays there. */
+/**
+ * Whether a concurrent deletion explains the error. The path may have been recreated since, so
+ * `ENOENT` is a real problem only for a dangling symbolic link.
+ */
 function wasDeleted(disk: Disk, { code, path }: Problem): boolean {
   const stat = unlessMissing(() => disk.lstat(path));
   return stat === null || (stat.kind !== 'link' && code === 'ENOENT');
 }
 
-/** What was wrong with a directory's files and still is: a node deletes them one by one. */
+/** The problems that persist in a second listing. A deletion in progress causes transient ones. */
 function lastingProblems(disk: Disk, copy: CopyFiles): Problem[] {
   const now = orProblem(copy.path, [], () => listCopyFiles(disk, copy.path));
   const formerPaths = new Set(copy.problems.map(({ path }) => path));

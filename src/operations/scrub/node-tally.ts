@@ -3,27 +3,27 @@ import type { Problem } from '../../engine/runtime/problem.js';
 import { shortDigest } from '../../policy/scrub/file-key.js';
 import type { SealedFiles } from './sealed-files.js';
 
-/** Files that are not sealed, as far as is known. */
+/** Files that are not known to be sealed. */
 interface UnsealedFiles {
   files: number;
   bytes: number;
-  /** Those that no metadata says to be written to: they may well be sealed. */
+  /** Files that the metadata does not confirm as active, and that may therefore be sealed. */
   doubtful: number;
 }
 
-/** What one run knows of one node. */
+/** Per-node totals for one run. */
 export class NodeTally {
   readonly node: NodeRoot;
   readonly files: SealedFiles;
-  /** Stands for its name in the state. */
+  /** Hash of the node name, used in the state file. */
   readonly id: number;
   readonly problems: Problem[] = [];
-  /** Every sealed file was listed: one that was not is gone. */
+  /** Whether the listing is complete, so that unlisted files are known to be deleted. */
   complete = false;
   filesKnown = 0;
-  /** `null` until all are listed. */
+  /** `null` until the listing finishes. */
   unsealed: Readonly<UnsealedFiles> | null = null;
-  /** Sealed segments of which it is to have a copy, and has no file; `null` if that is not known. */
+  /** Number of sealed segments assigned to the node that have no file; `null` if unknown. */
   copiesAbsent: number | null = null;
   bytesKnown = 0;
   filesChecked = 0;
@@ -35,7 +35,7 @@ export class NodeTally {
     this.id = shortDigest(this.node.node).readUInt32LE(0);
   }
 
-  /** Whether files that are not listed may be forgotten. A root with none at all is more likely not mounted. */
+  /** Whether unlisted files can be dropped from the state. An empty volume may be unmounted. */
   get mayForget(): boolean {
     return this.complete && this.filesKnown > 0;
   }

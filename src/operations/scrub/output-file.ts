@@ -6,15 +6,15 @@ import type { NodeRoot } from '../../engine/cluster/nodes.js';
 import { logRootAround } from '../../engine/copies/log-root.js';
 
 /**
- * Checks where a file is to be that a scrub writes and replaces.
+ * Validates the path of a state or metrics file.
  *
- * @throws RefusedError `EINSIDE` for a place in a log root: the toolkit only reads there.
- * @throws InvalidInputError if its directory is not there.
+ * @throws RefusedError `EINSIDE` if the path is inside a log directory, where scrub never writes.
+ * @throws InvalidInputError if the parent directory does not exist.
  */
 export function checkOutputFile(disk: Disk, path: string, nodes: readonly NodeRoot[]): void {
   const directory = unlessMissing(() => disk.realPath(dirname(resolve(path))));
   if (directory === null) {
-    throw new InvalidInputError(`${path}: expected a place in a directory that is there`, 'ENOENT');
+    throw new InvalidInputError(`${path}: expected a path in an existing directory`, 'ENOENT');
   }
   const root = logRootAround(
     disk,
@@ -24,14 +24,14 @@ export function checkOutputFile(disk: Disk, path: string, nodes: readonly NodeRo
   if (root === null) return;
   throw new RefusedError(
     'EINSIDE',
-    `${path}: refused, it lies inside the log root ${root}: give a place outside`,
+    `${path}: refused, the path is inside the log directory ${root}: choose a path outside it`,
   );
 }
 
-/** Anybody may read new ones: the exporter that collects them runs as another user. */
+/** New metrics files are world-readable, because the exporter runs as another user. */
 const METRICS_MODE = 0o644;
 
-/** Puts metrics in place whole; the name that they are first written under is none that is collected. */
+/** Atomically replaces the metrics file. The exporter ignores the temporary file's name. */
 export function writeMetrics(disk: Disk, path: string, text: string): void {
   const isNew = !isThere(disk, path);
   replaceFileWith(disk, path, (fd) => {

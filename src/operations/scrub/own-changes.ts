@@ -13,17 +13,20 @@ import {
 } from './check-sealed-file.js';
 import type { SealedFile, SealedFiles } from './sealed-files.js';
 
-/** An entry is made before the change, and to keep gigabytes takes a while, in which a file can still be found good. */
+/**
+ * Allowed delay between the creation of a quarantine entry and its change. A large backup takes
+ * time, during which the old file can still pass a check.
+ */
 const KEEPING_MS = 3_600_000;
 
-/** How a change left a file. */
+/** A file's size and digest after a change. */
 interface LeftFile extends Baseline {
   readonly changedMs: number;
 }
 
 /**
- * Changes that were made on purpose: the manifests of a quarantine say how a repair, a settle or a recovery left each file. They are
- * read once the first file has changed.
+ * Recognizes intentional changes by `repair`, `settle` and `recover` from their quarantine
+ * manifests. The manifests are loaded when the first changed file is found.
  */
 export class OwnChanges {
   readonly #disk: Disk;
@@ -37,8 +40,8 @@ export class OwnChanges {
   }
 
   /**
-   * Checks a file, and if that has changed, once more against what it was left as since it was last good. Yields the
-   * position reached.
+   * Checks a file. If the file has changed, rechecks it against each version recorded in the
+   * quarantine since its last successful check. Yields the file position.
    */
   *check(
     context: CheckContext,
@@ -67,7 +70,7 @@ function hasChanged(outcome: CheckOutcome): outcome is CheckedFile {
   return outcome.kind === 'checked' && outcome.findings.some(({ kind }) => kind === 'changed');
 }
 
-/** The host may see the log root under another path than whoever changed it: segment and file tell. */
+/** Omits the log directory, which the writing command may have accessed under another path. */
 function placeOf(segment: string, name: string): string {
   return `${segment}/${name}`;
 }
@@ -75,7 +78,7 @@ function placeOf(segment: string, name: string): string {
 function leftFilesOf(disk: Disk, quarantine: string): Map<string, LeftFile[]> {
   const byFile = new Map<string, LeftFile[]>();
   for (const entry of entriesAt(disk, quarantine)) {
-    // An entry without a manifest says nothing.
+    // Skip entries without a valid manifest.
     const manifest = orNull(() => readManifest(disk, entry), isInvalidInput);
     if (!manifest) continue;
     for (const { name, after } of manifest.files) {

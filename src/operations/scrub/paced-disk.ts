@@ -4,9 +4,9 @@ import type { Pace } from '../../policy/scrub/pace.js';
 import type { Clock } from './clock.js';
 
 /**
- * A disk whose reads keep to a pace, one at a time and none larger than one of its pieces, whoever asks for them.
- * A read waits in this thread: it is the only way that none slips through. A file is opened only once its first read is due,
- * so that it is not open while that waits.
+ * Wraps a disk to rate-limit all reads and cap each at `pace.pieceBytes`. Waiting blocks the
+ * thread, so no caller can bypass the limit. `open` also waits, so that a file is not held open
+ * until its first read is allowed.
  */
 export function pacedDisk(disk: Disk, pace: Pace, clock: Clock): Disk {
   const wait = (): void => {

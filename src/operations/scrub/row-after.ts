@@ -6,8 +6,8 @@ import type { SealedFile } from './sealed-files.js';
 const NO_DIGEST = Buffer.alloc(32);
 
 /**
- * What is remembered of a file once it was checked. Frames that do not hold, or are not those that were there
- * before, never take the place of what was seen when they did.
+ * Builds a file's state row after a check. Corrupt or changed content never replaces the last known
+ * good baseline.
  */
 export function rowAfter(
   file: SealedFile,

@@ -13,13 +13,14 @@ import type { Baseline, SealedFacts, DamagedStretch } from '../../policy/finding
 import { examineFile } from '../../engine/reading/examine-file.js';
 import type { SealedFile } from './sealed-files.js';
 
-/** More damages of one file are counted, and not told one by one. */
+/** Maximum number of corrupt ranges listed per file. Further ranges are only counted. */
 const MOST_DAMAGES = 10_000;
 
 /**
- * Examines a sealed file, and on the way takes its digest and notes each damage. Yields the position reached, now and then.
+ * Scans a sealed file, computing its digest and collecting corrupt ranges in the same pass.
+ * Periodically yields the file position.
  *
- * @throws StorageError if it, or a sidecar, cannot be read.
+ * @throws StorageError if the file or a sidecar cannot be read.
  */
 export function* scanSealedFile(
   disk: Disk,
@@ -29,7 +30,7 @@ export function* scanSealedFile(
   baseline: Baseline | null,
 ): Steps<Omit<SealedFacts, 'end'>> {
   const { path, baseOffset, segment, fenced, indexed, sealed: marked } = file;
-  // It is sealed with or without a marker; without one, its manifest is still a mere cache.
+  // The file is sealed even without a seal marker, but its manifest is then only a cache.
   const target = {
     path,
     baseOffset,
@@ -52,7 +53,7 @@ export function* scanSealedFile(
         else furtherDamages++;
       }),
   });
-  // A sidecar that was in the listing may have been deleted since, or is being replaced.
+  // A listed sidecar may have been deleted or replaced concurrently.
   const problem = problems.find(({ code }) => code !== 'ENOENT');
   if (problem) throw new StorageError(problem.code, problem.path, problem.message);
   return {
@@ -66,7 +67,7 @@ export function* scanSealedFile(
   };
 }
 
-/** Tells of the stretches that hold no whole record, one for each damaged record where that can be told. */
+/** Reports the corrupt byte ranges, one per record where record boundaries can be determined. */
 function* findDamages(
   source: ByteSource,
   kernel: FrameKernel,
@@ -94,7 +95,7 @@ function* findDamages(
   return beyond;
 }
 
-/** SHA-256 of all bytes, and of as many of the first ones as were asked for. */
+/** Computes the SHA-256 of the entire input and of its first `prefixBytes` bytes in one pass. */
 class PrefixHash {
   prefixDigest: Buffer | null;
   readonly #hash: Hash = createHash('sha256');

@@ -9,7 +9,7 @@ import type { FileSkipReason } from './check-sealed-file.js';
 import type { NodeTally } from './node-tally.js';
 import type { KeptAside, StateStore } from './state-store.js';
 
-/** A time in RFC 3339. */
+/** An RFC 3339 timestamp. */
 type Time = string;
 
 export interface FindingAnswer extends Omit<
@@ -29,19 +29,19 @@ export interface SkippedFile {
 interface Extent {
   readonly filesKnown: number;
   readonly bytesKnown: number;
-  /** Files that are not sealed, and so not checked; `null` until all are listed. */
+  /** Unsealed files, which are not checked; `null` until the listing finishes. */
   readonly filesUnsealed: number | null;
   readonly bytesUnsealed: number | null;
-  /** Those of them that no metadata says to be written to: they may well be sealed. */
+  /** Unsealed files that the metadata does not confirm as active. They may actually be sealed. */
   readonly filesDoubtful: number | null;
-  /** Copies that the metadata wants and that have no file; `null` without metadata of the node, or until all are listed. */
+  /** Expected copies with no file; `null` without metadata or until the listing finishes. */
   readonly copiesAbsent: number | null;
   readonly filesChecked: number;
   readonly bytesChecked: number;
   readonly neverChecked: number;
   /**
-   * When the longest unchecked of those that were checked was; `null` if none was. Of checks that were made by a clock that was
-   * ahead, the time is not known.
+   * Last check time of the least recently checked file; `null` if no file has been checked.
+   * Timestamps in the future are ignored.
    */
   readonly oldestCheck: Time | null;
 }
@@ -49,14 +49,14 @@ interface Extent {
 export interface NodeAnswer extends Extent {
   readonly node: string;
   readonly root: string;
-  /** Every directory of the node was listed: only then the files known are all. */
+  /** Whether every directory was listed. Otherwise `filesKnown` is a lower bound. */
   readonly listed: boolean;
 }
 
 export interface ScrubAnswer extends Extent {
   readonly startedAt: Time;
   readonly elapsedMs: number;
-  /** Every sealed file had its turn in this run. */
+  /** Whether this run visited every sealed file. */
   readonly complete: boolean;
   readonly pass: PassEstimate;
   readonly nodes: readonly NodeAnswer[];
@@ -67,7 +67,7 @@ export interface ScrubAnswer extends Extent {
   readonly state: { readonly path: string; readonly keptAside: KeptAside | null };
 }
 
-/** What a run knows that its state does not. */
+/** Details of a run that are not stored in the state file. */
 export interface RunFacts {
   readonly startedMs: number;
   readonly elapsedMs: number;
@@ -156,7 +156,7 @@ function nodeAnswer(table: FileTable, tally: NodeTally, nowMs: number): NodeAnsw
 /** A finding without a position comes first. */
 const WHOLE_FILE = -1;
 
-/** In the order of their paths; of one file, of their positions. */
+/** Sorted by path, then by position. */
 function openFindings(store: StateStore, tallies: readonly NodeTally[]): FindingAnswer[] {
   const roots = new Map(tallies.map(({ node }) => [node.node, node.root]));
   const answers: FindingAnswer[] = [];

@@ -1,3 +1,8 @@
+/*
+ * `malachi scrub` verifies sealed files at a limited read rate while the nodes run. A state file
+ * stores each file's digest, last check and open findings, so successive runs continue the pass and
+ * detect changed content. Files with open findings go first, then the least recently checked.
+ */
 import { join, relative, resolve } from 'node:path';
 import { sumOf } from '../../basics/lists.js';
 import type { Snapshot } from '../../control-plane/snapshot.js';
@@ -30,9 +35,9 @@ import { SealedFiles, type SealedFile } from './sealed-files.js';
 import { StateStore } from './state-store.js';
 import { Turns, type Candidate } from './turns.js';
 
-/** Of suspect files no more than this comes first in one run: else many of them would keep all others waiting. */
+/** Per-run budget for prioritizing files with open findings, so that other files do not starve. */
 const SUSPECT_BYTES = 1 << 30;
-/** At a low rate a window takes long to read, and signals wait for it. */
+/** The read window shrinks at low rates, because signals are handled only between windows. */
 const LEAST_WINDOW_BYTES = 65536;
 const PIECES_A_WINDOW = 8;
 
@@ -41,19 +46,19 @@ export interface ScrubRequest {
   readonly snapshot: Snapshot | null;
   readonly statePath: string;
   readonly bytesPerSecond: number;
-  /** `null` for as long as it takes. */
+  /** `null` for no time limit. */
   readonly maxTimeMs: number | null;
   readonly goalSeconds: number;
-  /** Absolute paths of files, and of directories of them, that are taken as they are now, whatever was there before. */
+  /** Absolute paths of files or directories whose current content becomes the new baseline. */
   readonly accept: readonly string[];
-  /** Where settle, repair and recover kept what they changed, if that is known. */
+  /** The quarantine used by `settle`, `repair` and `recover`, if known. */
   readonly quarantine?: string | undefined;
   readonly ignoreFormat: boolean;
   readonly clock: Clock;
   readonly progress: Progress | undefined;
 }
 
-/** One run over the sealed files of nodes that may be running. Nothing of theirs is changed. */
+/** One scrub run. Never modifies the log directories. */
 export class ScrubRun {
   readonly #disk: Disk;
   readonly #request: ScrubRequest;
@@ -70,7 +75,8 @@ export class ScrubRun {
   #complete = false;
 
   /**
-   * @throws InvalidInputError for nodes that are none, RefusedError `ELOCKED` if another run has the state.
+   * @throws InvalidInputError for invalid nodes.
+   * @throws RefusedError `ELOCKED` if another run has locked the state file.
    */
   constructor(disk: Disk, request: ScrubRequest) {
     const { nodes, clock, snapshot, statePath, bytesPerSecond } = request;
@@ -102,7 +108,7 @@ export class ScrubRun {
     });
   }
 
-  /** Checks files until all had their turn or the time is over. */
+  /** Checks files until all have been visited or the time limit expires. */
   async work(): Promise<void> {
     const { progress } = this.#request;
     await withProgress(progress, null, 'bytes', async () => {
@@ -120,7 +126,7 @@ export class ScrubRun {
     for (const tally of this.#tallies) this.#countSuccess(tally);
   }
 
-  /** Saves the state and gives it free; a second time does nothing. */
+  /** Saves the state and releases its lock. Safe to call twice. */
   close(): void {
     const { table } = this.#store.state;
     const nodeIds = new Set(this.#tallies.filter((one) => one.mayForget).map(({ id }) => id));
@@ -147,12 +153,14 @@ export class ScrubRun {
     });
   }
 
-  /** What the node's scrubs did in all. */
+  /** The node's cumulative counters across all runs. */
   counters(node: string): NodeCounters {
     return this.#store.state.counters.get(node) ?? NO_COUNTERS;
   }
 
-  /** Findings of files that are not there any more are over. Those that only are not listed as sealed are not. */
+  /**
+   * Closes the findings of deleted files. Findings of unlisted files that still exist stay open.
+   */
   #closeGone({ node, root }: NodeRoot): void {
     const { table, findings } = this.#store.state;
     for (const [key, [first]] of findings) {
@@ -163,7 +171,7 @@ export class ScrubRun {
     }
   }
 
-  /** @returns false if the time was over before it was done. */
+  /** @returns false if the time limit expired during the check. */
   async #take(candidate: Candidate): Promise<boolean> {
     const { tally, file, suspect } = candidate;
     if ('kind' in file) {
@@ -180,7 +188,7 @@ export class ScrubRun {
     return true;
   }
 
-  /** @returns `null` if the time was over before it was done. */
+  /** @returns `null` if the time limit expired during the check. */
   async #checkOne({ files }: NodeTally, file: SealedFile): Promise<CheckOutcome | null> {
     const advance = forwardOnly(file.sizeBytes, (bytes) => this.#request.progress?.advance(bytes));
     const oldRow = knownRow(this.#store.state.table, file);
@@ -210,7 +218,7 @@ export class ScrubRun {
     }
   }
 
-  /** A file without a result waits for the next run. */
+  /** Records a skipped or failed check. The file is retried in the next run. */
   #passOver({ tally, path, file }: Candidate, outcome: Unchecked): void {
     if (outcome.kind === 'failed') {
       tally.problems.push(outcome.problem);
@@ -230,7 +238,7 @@ export class ScrubRun {
     this.#store.note({ row: null, key: key.toString('hex'), node, counters, findings: [] });
   }
 
-  /** Notes what came out of one file. */
+  /** Records a file's result in the state and the journal. */
   #note(tally: NodeTally, file: SealedFile, outcome: CheckedFile): void {
     const { table, findings } = this.#store.state;
     const key = file.key.toString('hex');
@@ -266,7 +274,7 @@ export class ScrubRun {
     this.#store.state.counters.set(node, { ...this.counters(node), lastSuccessMs });
   }
 
-  /** The first file of a run is checked to its end, however long it takes: else no run would ever get past it. */
+  /** The first file ignores the time limit. Otherwise one large file could block every run. */
   #isTimeOver(): boolean {
     const { maxTimeMs, clock } = this.#request;
     return maxTimeMs !== null && this.#checks > 0 && clock.nowMs() - this.#startedAt >= maxTimeMs;

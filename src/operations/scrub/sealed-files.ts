@@ -16,16 +16,16 @@ import { SegmentNames } from './segment-names.js';
 
 const TIE_AT = 8;
 
-/** A sealed file of a node, as a listing shows it. */
+/** A sealed file from a directory listing. */
 export interface SealedFile extends FileTarget, FileIdentity {
   readonly sizeBytes: number;
-  /** By the next file, or by the metadata; `null` if neither tells. */
+  /** Derived from the next file or the metadata; `null` if neither is available. */
   readonly end: ExpectedEnd | null;
-  /** The same for all files of a copy, and another one on each node. */
+  /** Scheduling tiebreaker, shared by a copy's files but different on each node. */
   readonly tie: number;
 }
 
-/** A copy's sealed files, and its last one if that is none. */
+/** A copy's sealed files, and its last file if that is unsealed. */
 export interface SealedCopy {
   readonly files: readonly SealedFile[];
   readonly unsealed: UnsealedFile | null;
@@ -33,11 +33,14 @@ export interface SealedCopy {
 
 export interface UnsealedFile {
   readonly sizeBytes: number;
-  /** The metadata says that it is written to. Else it may well be sealed: followers seldom have a marker. */
+  /**
+   * The metadata lists the segment as active. Otherwise the file may be sealed, because followers
+   * rarely have a seal marker.
+   */
   readonly isActive: boolean;
 }
 
-/** Tells which files of a node are sealed. */
+/** Determines which of a node's files are sealed. */
 export class SealedFiles {
   readonly node: NodeRoot;
   readonly snapshot: Snapshot | null;
@@ -45,7 +48,7 @@ export class SealedFiles {
   readonly #table: FileTable;
   #names: SegmentNames | null = null;
 
-  /** @param table what is remembered: a file that was sealed once is for good, whatever tells it today. */
+  /** @param table the stored state. A file that was once seen as sealed always counts as sealed. */
   constructor(disk: Disk, node: NodeRoot, snapshot: Snapshot | null, table: FileTable) {
     this.#disk = disk;
     this.node = node;
@@ -53,12 +56,12 @@ export class SealedFiles {
     this.#table = table;
   }
 
-  /** @throws StorageError if the log root cannot be listed. */
+  /** @throws StorageError if the log directory cannot be listed. */
   get names(): SegmentNames {
     return (this.#names ??= new SegmentNames(this.#disk, this.node.root));
   }
 
-  /** The files of a copy as its directory shows them now. @throws StorageError */
+  /** Lists a copy's current files. @throws StorageError */
   ofDirectory(path: string): SealedCopy {
     return this.ofCopy(listCopyFiles(this.#disk, path));
   }
@@ -105,14 +108,17 @@ export class SealedFiles {
     return { files, unsealed: unsealedFile };
   }
 
-  /** The same file as its directory shows it now; `null` if it has gone, or is no sealed one any more. @throws StorageError */
+  /** Lists the file again; `null` if it was deleted or is no longer sealed. @throws StorageError */
   lookAgain(file: Pick<SealedFile, 'path'>): SealedFile | null {
     const copy = unlessMissing(() => this.ofDirectory(dirname(file.path)));
     return copy?.files.find(({ path }) => path === file.path) ?? null;
   }
 }
 
-/** Stands for a directory as long as it is there: device numbers change with a reboot, inodes are used again. */
+/**
+ * A stable directory identity. Prefers the birth time, because device numbers change on reboot and
+ * inode numbers are reused.
+ */
 function identityOf({ identity, birthNs }: FileStat): Buffer {
   const inode = identity.slice(identity.indexOf(':') + 1);
   const text = birthNs > 0n ? `made ${birthNs}` : `inode ${inode}`;

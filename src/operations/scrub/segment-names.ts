@@ -7,12 +7,12 @@ import { listCopyFiles } from '../../engine/copies/copy-files.js';
 import { copiesBelow } from '../../engine/copies/root-listing.js';
 
 /**
- * What the names of a node's segments tell of each other without metadata: the control plane begins a segment only once it
- * has sealed the one before, and begins it where that ended.
+ * Infers seals from segment names when there is no metadata. The control plane opens a segment only
+ * after sealing its predecessor, and starts it at the predecessor's end offset.
  */
 export class SegmentNames {
   readonly #disk: Disk;
-  /** The log root, or the shards in it. */
+  /** The log directory or its shard directories. */
   readonly #places = new Set<string>();
   /** The last segment of each range. */
   readonly #last = new Map<string, bigint>();
@@ -20,7 +20,7 @@ export class SegmentNames {
   /** @throws StorageError */
   constructor(disk: Disk, root: string) {
     this.#disk = disk;
-    // What cannot be listed is told by whoever goes through the copies.
+    // Listing errors are ignored here because `listSealed` reports them.
     for (const { parent, name } of copiesBelow(disk, root, [])) {
       this.#places.add(parent);
       const id = parseSegmentName(name);
@@ -34,7 +34,7 @@ export class SegmentNames {
     return id !== null && this.#hasLater(id);
   }
 
-  /** Where the segment behind this one begins, as far as the node has a copy of it; else `null`. @throws StorageError */
+  /** The next segment's start offset; `null` if the node has no copy of it. @throws StorageError */
   endOf(segment: string): ExpectedEnd | null {
     const id = parseSegmentName(segment);
     if (!id || !this.#hasLater(id)) return null;

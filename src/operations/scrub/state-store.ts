@@ -30,23 +30,26 @@ import {
 } from '../../policy/scrub/state-format.js';
 import type { Clock } from './clock.js';
 
-/** That of eight million files has 800 MB. */
+/** The state for eight million files takes 800 MB. */
 const STATE_LIMIT_BYTES = 1 << 30;
-/** What a loss of power may cost; that a process is killed costs nothing that it had noted. */
+/** Bounds the results lost on power failure. Killing the process loses no journaled result. */
 const SYNC_EVERY_MS = 1000;
 
-/** A longer journal goes into the state: the next run has to read both, and a state of a million files has 96 MB. */
+/**
+ * Checkpoint once the journal exceeds this size. The next run must read both the journal and the
+ * state, which takes 96 MB per million files.
+ */
 const MOST_JOURNAL_BYTES = 32 * 1024 * 1024;
 
-/** What could not be used, and where it is now. */
+/** A preserved state or journal file that could not be loaded. */
 export interface KeptAside {
   readonly path: string;
   readonly reason: string;
-  /** All that was remembered, or some of what the last run had noted and not saved. */
+  /** `state`: all history was lost. `journal`: only some results of the last run were lost. */
   readonly part: 'state' | 'journal';
 }
 
-/** The state on disk, and in memory. This process alone has it, until `close`. */
+/** Persists the scrub state as a snapshot plus a journal. Holds an exclusive lock until `close`. */
 export class StateStore {
   readonly state: ScrubState;
   readonly keptAside: KeptAside | null;
@@ -54,7 +57,7 @@ export class StateStore {
   readonly #path: string;
   readonly #clock: Clock;
   readonly #lock: LogRootLock;
-  /** Whether the disk has the state as it was loaded. */
+  /** Whether the snapshot on disk already matches the loaded state. */
   readonly #isSaved: boolean;
   #generation: number;
   #journal: { readonly fd: number; end: number; syncedMs: number } | null = null;
@@ -71,7 +74,7 @@ export class StateStore {
     this.#isSaved = isThere(disk, path) && !isThere(disk, journalPath(path)) && !isRenewed;
   }
 
-  /** @throws RefusedError `ELOCKED` if another run has it. */
+  /** @throws RefusedError `ELOCKED` if another run holds the lock. */
   static open(disk: Disk, path: string, clock: Clock): StateStore {
     const lock = lockFile(disk, path);
     try {
@@ -84,7 +87,7 @@ export class StateStore {
     }
   }
 
-  /** Notes what was found out of one file; the state has it already when this returns. */
+  /** Applies one file's result to the in-memory state and appends it to the journal. */
   note(entry: JournalEntry): void {
     applyEntry(this.state, entry);
     const journal = (this.#journal ??= this.#startJournal());
@@ -101,7 +104,7 @@ export class StateStore {
     journal.syncedMs = nowMs;
   }
 
-  /** Writes the whole state, beside the old one and in its place; what the journal had is in it. */
+  /** Checkpoints: atomically replaces the snapshot, then removes the journal. */
   save(): void {
     this.#endJournal();
     const generation = this.#generation + 1;
@@ -140,7 +143,7 @@ function journalPath(path: string): string {
 interface LoadedState {
   readonly state: ScrubState;
   readonly keptAside: KeptAside | null;
-  /** It was one of an earlier version. */
+  /** Whether the state was migrated from an older format version. */
   readonly isRenewed: boolean;
 }
 
@@ -163,7 +166,7 @@ function load(disk: Disk, path: string): LoadedState {
   return { state, keptAside, isRenewed };
 }
 
-/** What of the journal is whole goes into the state; a copy of one that is damaged stays, for it may have told of a finding. */
+/** Replays the intact entries. Backs up a corrupt journal, which may have recorded a finding. */
 function replay(disk: Disk, path: string, state: ScrubState, version: number): KeptAside | null {
   const journal = readIfThere(disk, journalPath(path));
   if (!journal) return null;
@@ -171,7 +174,7 @@ function replay(disk: Disk, path: string, state: ScrubState, version: number): K
   if (damaged === 0) return null;
   const newPath = freeName(disk, journalPath(path));
   replaceFile(disk, newPath, journal);
-  const reason = `${damaged} of ${whole + damaged} entries of its journal are damaged`;
+  const reason = `${damaged} of ${whole + damaged} journal entries are corrupt`;
   return { path: newPath, reason, part: 'journal' };
 }
 
@@ -179,7 +182,7 @@ function readIfThere(disk: Disk, path: string): Buffer | null {
   return unlessMissing(() => readSmallFile(disk, path, STATE_LIMIT_BYTES));
 }
 
-/** Gives a state and its journal names that nothing else has. */
+/** Renames a state file and its journal to unused names. */
 function keepAside(disk: Disk, path: string): string {
   const newPath = freeName(disk, path);
   if (isThere(disk, journalPath(path))) disk.rename(journalPath(path), journalPath(newPath));

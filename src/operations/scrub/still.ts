@@ -5,17 +5,21 @@ import type { Disk } from '../../disk/disk.js';
 import { unlessMissing } from '../../errors.js';
 import type { Clock } from './clock.js';
 
-/** A copy that is filled from another one, or deleted, changes more often than this. */
+/** A copy that is being backfilled or deleted changes at least once in this interval. */
 const STILL_AFTER_MS = 5000;
-/** Signals are heard in between. */
+/** Sleep in short steps so that signals are handled. */
 const STEP_MS = 100;
 
-/** When a file or its directory last changed, in ns since the Unix epoch; `null` if it has gone. @throws StorageError */
+/**
+ * The later modification time of a file and its directory, in epoch nanoseconds; `null` if deleted.
+ *
+ * @throws StorageError
+ */
 export function lastChange(disk: Disk, path: string): bigint | null {
   return unlessMissing(() => larger(disk.stat(path).mtimeNs, disk.stat(dirname(path)).mtimeNs));
 }
 
-/** Sleeps until a change is so old that another one would have followed it. A clock that is wrong makes that no longer. */
+/** Sleeps until the quiet period after a change has passed. Clock skew cannot extend the wait. */
 export function* sleepSince(clock: Clock, changeNs: bigint): Steps<void> {
   const age = clock.wallMs() - Number(changeNs / 1_000_000n);
   const untilMs = clock.nowMs() + STILL_AFTER_MS - Math.max(0, age);

@@ -15,16 +15,16 @@ import { listSealed } from './list-sealed.js';
 import type { NodeTally } from './node-tally.js';
 import type { SealedFile } from './sealed-files.js';
 
-/** A root of a million files takes a while to list: checks begin after this time, and take turns with it. */
+/** Listing a million files is slow, so listing and checking alternate in slices of this length. */
 const SLICE_MS = 1000;
-/** So many files that are the longest unchecked have their turn while others are listed. */
+/** Number of least recently checked files that may be checked before the listing finishes. */
 const DUE_EARLY = 8192;
-/** The removal of a large file takes a while, and what stood beside it is there until then. */
+/** Time allowed for a node to finish deleting a large file and its sidecars. */
 const LISTING_SETTLES_MS = 1000;
-/** So long the listing of a copy serves for its next files. */
+/** How long a copy's directory listing is cached. */
 const LISTING_HOLDS_MS = 1000;
 
-/** A file whose turn it is, as its directory shows it now. */
+/** The next file to check, from a recent directory listing. */
 export interface Candidate {
   readonly tally: NodeTally;
   readonly path: string;
@@ -43,17 +43,17 @@ interface Surroundings {
   readonly tallies: readonly NodeTally[];
   readonly clock: Clock;
   readonly state: ScrubState;
-  /** Whether a file's findings may still put it in front. */
+  /** Whether files with open findings still have priority. */
   readonly suspectsFirst: () => boolean;
-  /** Every file of the node was listed. */
+  /** Called when a node's listing finishes. */
   readonly onListed: (tally: NodeTally) => void;
 }
 
-/** Says whose turn is next. Goes through the nodes' files once, and keeps of each no more than where it is. */
+/** Schedules the files to check. Lists each node once and retains only the file locations. */
 export class Turns {
   readonly #around: Surroundings;
   readonly #waiting = new WaitingFiles();
-  /** The copies that files wait in, each behind the number of its node. */
+  /** Copies with queued files, stored as "NODE_INDEX DIRECTORY". */
   readonly #copies = new NameList();
   readonly #listing: Generator<void, void>;
   #isListed = false;
@@ -72,7 +72,7 @@ export class Turns {
     return this.#isListed;
   }
 
-  /** @returns `null` once every file had its turn. */
+  /** @returns `null` once every file has been scheduled. */
   async next(): Promise<Candidate | null> {
     for (;;) {
       const isListingDue = !this.#isListed && this.#around.clock.nowMs() >= this.#listFromMs;
@@ -86,7 +86,7 @@ export class Turns {
       this.#waiting.removeFirst();
       const candidate = this.#look(first);
       if (!first.suspect || this.#around.suspectsFirst()) return candidate;
-      // It waits for its turn among the others.
+      // The priority budget is spent, so requeue the file at normal priority.
       const row = 'key' in candidate.file ? findRow(this.#around.state.table, candidate.file) : -1;
       const turn = row < 0 ? 0 : this.#around.state.table.turnOf(row);
       this.#waiting.add({ ...first, suspect: false, turn });
@@ -103,7 +103,7 @@ export class Turns {
     this.#listFromMs = clock.nowMs() + SLICE_MS;
   }
 
-  /** What is not listed yet may come in front of the others. */
+  /** While the listing is incomplete, an unlisted file may still have higher priority. */
   #isDue(file: WaitingFile): boolean {
     if (this.#isListed) return true;
     this.#surelyDue ??= surelyDue(this.#around.state.table.turns(), DUE_EARLY);
@@ -148,7 +148,7 @@ export class Turns {
     }
   }
 
-  /** The files of one copy mostly have their turns in a row. */
+  /** Caches the last listing, because a copy's files are usually checked consecutively. */
   #filesOf(copy: number, tally: NodeTally, directory: string): ReadonlyMap<bigint, SealedFile> {
     const nowMs = this.#around.clock.nowMs();
     if (this.#lastCopy?.copy !== copy || nowMs >= this.#lastCopy.untilMs) {
