@@ -41,44 +41,45 @@ import { scannedOf, withLogFile } from '../../engine/reading/scan-log-file.js';
 import type { Rewrite } from './rewrite.js';
 import { TolerantSource } from '../../format/scan/tolerant-source.js';
 
-/** A copy that the control plane's seal is to be held against. */
+/** A copy to compare with the seal recorded by the control plane. */
 export interface CopyToSeal {
   readonly replica: string;
   readonly segment: string;
-  /** The log root, and the copy's directory in it; the root with links resolved. */
+  /** The log directory, with symbolic links resolved. `directory` is inside it. */
   readonly logRoot: string;
   readonly directory: string;
   readonly seal: Seal;
-  /** Bytes of its log files when this was planned; `null` if it was not planned by them. */
+  /** Size of the log files at planning time; `null` if the copy was not selected by size. */
   readonly plannedBytes: bigint | null;
 }
 
-/** More than any marker has. */
+/** Upper bound on the size of a marker file. */
 const SMALL_FILE_BYTES = 65536;
 
-/** What was found in a copy, and what is to be done about it. */
+/** The state of a copy and the changes needed to settle it. */
 export interface SealPlan {
   readonly presentFiles: readonly PresentFile[];
   readonly storedBytes: number;
   readonly decision: SealDecision;
   readonly changes: readonly FileChange[];
-  /** What stands for the cut of a file among them. */
+  /** Replaces a truncation in `changes` if the sealed end is inside a batch. */
   readonly rewrite: Rewrite | null;
-  /** An earlier run has left its note, whatever that says. */
+  /** Whether an earlier run left an intent marker, valid or not. */
   readonly noted: boolean;
 }
 
 /**
- * Reads a copy and decides on it. Changes nothing. Yields the position reached in a file, now and then.
+ * Reads a copy and plans how to settle it. Read-only. Periodically yields the file position.
  *
- * @throws RefusedError `EOUTDATED` if the copy has gone, was changed meanwhile, or is not as it was planned.
+ * @throws RefusedError `EOUTDATED` if the copy is missing, changed during the read, or no longer
+ *   matches the plan.
  */
 export function* lookSteps(disk: Disk, copy: CopyToSeal, dropRot: boolean): Steps<SealPlan> {
   const { logRoot, directory, segment, seal } = copy;
   const listing = unlessMissing(() => listWithNotes(disk, logRoot, directory));
-  if (!listing) throw new RefusedError('EOUTDATED', `${segment}: the copy is not there any more`);
+  if (!listing) throw new RefusedError('EOUTDATED', `${segment}: the copy no longer exists`);
   const { presentFiles, notes } = listing;
-  // What stands ready beside a half repaired copy finishes it, and would go with the note.
+  // Settling would delete the prepared files that an interrupted repair needs to complete.
   requireEnded(
     directory,
     notes.filter((name) => name === REPAIRING_MARKER),
@@ -88,8 +89,8 @@ export function* lookSteps(disk: Disk, copy: CopyToSeal, dropRot: boolean): Step
   if (restoredFrom !== null) {
     throw new RefusedError(
       'EUNFINISHED',
-      `${directory}: refused, its restore from ${restoredFrom} was cut short: run that again first, or remove ` +
-        `${RESTORING_MARKER} if the entry is gone`,
+      `${directory}: refused, a restore from ${restoredFrom} was interrupted: rerun the restore first, or remove ` +
+        `${RESTORING_MARKER} if the quarantine entry no longer exists`,
     );
   }
   const names = new Set(note?.manifests);
@@ -107,7 +108,10 @@ export function* lookSteps(disk: Disk, copy: CopyToSeal, dropRot: boolean): Step
     );
   }
   if (!isSameListing(presentFiles, listForChange(disk, logRoot, directory))) {
-    throw new RefusedError('EOUTDATED', `${segment}: the copy was changed while it was looked at`);
+    throw new RefusedError(
+      'EOUTDATED',
+      `${segment}: the copy changed while it was being read. Stop the node and retry`,
+    );
   }
   const decision = decideSeal(files, seal, dropRot);
   const changes = sealChanges(
@@ -116,7 +120,7 @@ export function* lookSteps(disk: Disk, copy: CopyToSeal, dropRot: boolean): Step
     withBytes(disk, directory, presentFiles),
     (at, sizeBytes) => dueSidecars(itemAt(files, at), sizeBytes),
   );
-  // A copy that needs nothing, or that an earlier run of this very plan has left half done, is no reason to stop.
+  // Skip the size check if the copy needs no change or an interrupted settle is being resumed.
   const isGoingOn = note?.endOffset === seal.endOffset && note.startOffset === seal.startOffset;
   if (changes.length > 0 && !isGoingOn) requireAsPlanned(disk, copy, files);
   const rewrite =
@@ -133,13 +137,13 @@ export function* lookSteps(disk: Disk, copy: CopyToSeal, dropRot: boolean): Step
 }
 
 interface FileToSeal extends ScannedLogFile {
-  /** What it is due with all its records, and with those below the end. */
+  /** Expected sidecars for all records. `sidecarsBelowEnd` stops at the sealed end. */
   readonly sidecars: DueSidecars;
   readonly sidecarsBelowEnd: DueSidecars;
   readonly rewrite: Rewrite | null;
 }
 
-/** Reads a log file as recovery does, and finds where the records below the end stop. */
+/** Reads a log file as the server's recovery does, and finds the position of the sealed end. */
 function* readToSeal(
   source: FileSource,
   kernel: FrameKernel,
@@ -174,7 +178,7 @@ function* readToSeal(
   };
 }
 
-/** What a file is due once it has this size. */
+/** The sidecars that the file should have after truncation to `sizeBytes`. */
 function dueSidecars(file: FileToSeal, sizeBytes: number): DueSidecars {
   if (sizeBytes === file.bytesBelowEnd) return file.sidecarsBelowEnd;
   return sizeBytes === file.validBytes ? file.sidecars : { ...file.sidecars, manifest: null };
@@ -184,13 +188,13 @@ function storedBytesOf(presentFiles: readonly PresentFile[]): number {
   return sumOf(presentFiles, (file) => (file.kind === 'log' ? file.sizeBytes : 0));
 }
 
-/** Sidecars are compared with what they should be, as is `SETTLED`; the other markers only need to be there. */
+/** Loads the sidecars and `SETTLED` for comparison. Other markers only need to exist. */
 function withBytes(
   disk: Disk,
   directory: string,
   presentFiles: readonly PresentFile[],
 ): PresentNames {
-  // An entry is smaller than the smallest frame.
+  // An index entry is smaller than any frame, so a valid index is no larger than its log.
   const mostBytes = storedBytesOf(presentFiles) + SMALL_FILE_BYTES;
   return new Map(
     presentFiles.map((file) => {
@@ -212,6 +216,6 @@ function requireAsPlanned(disk: Disk, copy: CopyToSeal, files: readonly ScannedL
   if (BigInt(bytes) === plannedBytes) return;
   throw new RefusedError(
     'EOUTDATED',
-    `${segment}: the copy has ${bytes} bytes, it had ${plannedBytes} when this was planned: plan again`,
+    `${segment}: the copy has ${bytes} bytes but had ${plannedBytes} when the plan was made: plan again`,
   );
 }

@@ -10,7 +10,10 @@ import { clusterFiles, metadataProblem } from '../../engine/cluster/cluster-file
 import type { CopyToSeal } from './look-at-copy.js';
 import type { SettleWork } from './settle-work.js';
 
-/** Refuses the copies whose seal is doubtful, and reports active segments that may have been sealed since. */
+/**
+ * Refuses copies whose recorded seal may be stale, and reports active segments that may have been
+ * sealed after the metadata was saved.
+ */
 export async function guardWork(
   disk: Disk,
   work: SettleWork,

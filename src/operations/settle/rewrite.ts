@@ -6,15 +6,15 @@ import type { FileChange } from '../../policy/changes/copy-change.js';
 import { READY_SUFFIX } from '../../engine/commit/take-steps.js';
 import { copyRange, digestPadded } from '../../engine/quarantine/file-pieces.js';
 
-/** A file that cannot be cut in place, for the recorded end lies inside one of its batches. */
+/** A file that cannot be truncated in place, because the sealed end is inside a batch. */
 export interface Rewrite {
   readonly name: string;
-  /** Its first bytes stay, and this batch follows them. */
+  /** Length of the prefix to preserve. `lastBatch` is appended to the prefix. */
   readonly keepBytes: number;
   readonly lastBatch: Uint8Array;
 }
 
-/** Writes the new file beside the old one, whole and durable. @returns the change that lets it take that one's place. */
+/** Writes and syncs a replacement file. Returns the change that renames it over the original. */
 export function prepareRewrite(
   disk: Disk,
   directory: string,

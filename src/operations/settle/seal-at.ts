@@ -16,14 +16,14 @@ import { prepareRewrite } from './rewrite.js';
 import { failedResult, resultOf, type SealResult } from './seal-result.js';
 
 export interface SealOptions extends ChangeOptions, WriteOptions {
-  /** Also give up rot behind the recorded end. */
+  /** Also discard corrupt data (rot) after the sealed end. */
   readonly dropRot: boolean;
 }
 
 /**
- * Brings one copy down to its recorded end and fences it there (`seal_at`), or tells why not. Reads in steps,
- * which can be ended at any of them; then changes the copy in one go. If that is cut short, the next call
- * finishes it. Never throws an expected error: it is the result's.
+ * Truncates one copy to its sealed length and fences it (the server's `seal_at`). The read phase
+ * can be cancelled at any yield; the write phase is synchronous. The next call completes an
+ * interrupted write. Expected errors are returned in the result, never thrown.
  */
 export function* sealAtSteps(
   disk: Disk,
@@ -38,7 +38,7 @@ export function* sealAtSteps(
   }
 }
 
-/** The same for a copy that has been read: changes it, unless it is only to be told, or has changed since. */
+/** Applies an existing plan, unless this is a dry run or the copy changed after it was read. */
 export function sealAsPlanned(
   disk: Disk,
   copy: CopyToSeal,

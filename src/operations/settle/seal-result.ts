@@ -10,14 +10,14 @@ import type { CopyToSeal, SealPlan } from './look-at-copy.js';
 import { readSettlingNote } from '../../engine/commit/work-notes.js';
 import type { Problem } from '../../engine/runtime/problem.js';
 
-/** What of a copy goes: from this position in the first file to the end of the last. */
+/** The removed bytes: from `position` in `firstFile` to the end of `lastFile`. */
 export interface CutRange {
   readonly firstFile: string;
   readonly position: number;
   readonly lastFile: string;
 }
 
-/** What settling one copy answered. Sizes in bytes; `null` for what was not measured. */
+/** The result of settling one copy. Sizes are in bytes; `null` means not measured. */
 export interface SealResult {
   readonly replica: string;
   readonly segment: string;
@@ -27,13 +27,13 @@ export interface SealResult {
   readonly heldRecords: number | null;
   readonly droppedRecords: number | null;
   readonly droppedBytes: number | null;
-  /** Bytes that the records take which the copy is left with, up to the recorded end. */
+  /** Size of the remaining records, up to the sealed end. */
   readonly byteSize: number | null;
-  /** Files of the copy that were changed; in a dry run, that would be. 0 if it is as it should be. */
+  /** Number of files changed (in a dry run, planned); 0 if the copy needs no change. */
   readonly changedFiles: number;
-  /** Whether the log is fenced as a whole; in a dry run, whether it would be. */
+  /** Whether the copy is fenced; in a dry run, whether it would be. */
   readonly fenced: boolean | null;
-  /** The quarantine entry; `null` if nothing had to be kept, or nothing was done. */
+  /** The quarantine entry; `null` if nothing was backed up. */
   readonly quarantine: string | null;
   readonly cut: CutRange | null;
   /** Why the copy is not settled. */
@@ -60,13 +60,13 @@ export function resultOf(copy: CopyToSeal, plan: SealPlan, quarantine: string | 
   };
 }
 
-/** The result for a copy that an error kept from being answered for, or from being settled. */
+/** Builds the result for a copy that could not be read or settled. */
 export function failedResult(
   disk: Disk,
   copy: CopyToSeal,
   { code, message, exitCode }: Omit<Problem, 'path'>,
 ): SealResult {
-  // What the system says of an open file names neither it nor the copy.
+  // Errors on a file descriptor carry no path, so add the directory.
   const text = message.includes(copy.segment) ? message : `${copy.directory}: ${message}`;
 
   const { directory } = copy;
@@ -78,7 +78,7 @@ export function failedResult(
     droppedBytes: null,
     byteSize: null,
     changedFiles: 0,
-    // What cannot be told after an error is not what the error is about.
+    // Ignore secondary errors, which would hide the original error.
     fenced: orNull(() => isThere(disk, join(directory, FENCE_MARKER)), isExpected),
     quarantine: orNull(() => readSettlingNote(disk, directory), isExpected)?.quarantine ?? null,
     cut: null,

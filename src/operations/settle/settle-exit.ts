@@ -13,7 +13,7 @@ const CODE_OF: Readonly<Record<SealOutcome, ExitCode>> = {
   stale: 4,
 };
 
-/** The exit codes that an answer asks for: work left over is a finding, also the work of a dry run. */
+/** Remaining work, including the changes planned by a dry run, yields exit code 1. */
 export function settleExitCodes(answer: SettleAnswer): ExitCode[] {
   const { applied, results, remaining, measured, waiting, errors } = answer;
   const { shortCopies, orphanedFences, unreached } = answer;

@@ -6,7 +6,7 @@ export interface SettleInput {
   readonly dropRot: boolean;
 }
 
-/** Reads one copy and decides on it. */
+/** Reads one copy and plans how to settle it. */
 export const settleJob: JobKind<SettleInput, SealPlan> = {
   name: 'settle',
   load: async () => {

@@ -36,20 +36,20 @@ import {
 import type { Problem } from '../../engine/runtime/problem.js';
 import type { Progress } from '../../engine/runtime/progress.js';
 
-/** One copy to settle, or why that is refused from the start. */
+/** One copy to settle. If `obstacle` is set, the copy is rejected without being read. */
 export interface WorkItem {
   readonly copy: CopyToSeal;
   readonly obstacle: Omit<Problem, 'path'> | null;
 }
 
-/** What a plan says of copies that the run has nothing to do with. */
+/** Findings about copies that this run does not change. */
 export interface PlanFindings {
-  /** Copies below their recorded size, and fences of segments without an end; `null` with a saved plan. */
+  /** Counts of short copies and of fences without a recorded seal; `null` with a saved plan. */
   readonly shortCopies: number | null;
   readonly orphanedFences: number | null;
-  /** Offsets behind the ends of segments that the metadata, if it is given, gives to no other segment. */
+  /** Offsets after a segment's sealed end that the metadata assigns to no other segment. */
   readonly unowned: readonly (Stretch & { readonly segment: string })[];
-  /** Copies of a saved plan that are on nodes which are not given, by node. */
+  /** Per-node counts of a saved plan's copies on nodes that were not given. */
   readonly elsewhere: readonly CopiesOfNode[];
 }
 
@@ -59,17 +59,16 @@ export interface CopiesOfNode {
 }
 
 export interface BatchCounts {
-  /** Where the next batch goes on; `null` if this one is empty. */
+  /** Cursor for the next batch; `null` if this batch is empty. */
   readonly nextAfter: string | null;
-  /** Copies that this batch leaves out. */
+  /** Number of copies left for later batches. */
   readonly remaining: number;
-  /** Copies that were held against their seal; `null` with a saved plan. */
+  /** Number of copies compared with their seal; `null` with a saved plan. */
   readonly measured: number | null;
-  /** Segments that wait for a replica whose node is not given. */
+  /** Number of segments skipped because a replica's node was not given. */
   readonly waiting: number;
 }
 
-/** What one run is to settle. */
 export interface SettleWork {
   readonly items: readonly WorkItem[];
   readonly metadata: Snapshot | null;
@@ -78,21 +77,21 @@ export interface SettleWork {
   readonly activeSegments: readonly string[];
   readonly counts: BatchCounts;
   readonly findings: PlanFindings;
-  /** The segments that no copy reaches, once these were looked at; `null` with a saved plan. */
+  /** Lists the segments in which no copy reaches the sealed length; `null` with a saved plan. */
   readonly unreached: ((results: readonly SealResult[]) => UnreachedSegment[]) | null;
-  /** What kept copies from being planned. */
+  /** Errors that prevented copies from being planned. */
   readonly errors: readonly Problem[];
 }
 
 type Gates = ReadonlyMap<string, NodeGate>;
 
-/** A copy that is to be settled, before it is looked for. */
+/** A copy to settle whose directory has not been located yet. */
 type DueCopy = Omit<CopyToSeal, 'logRoot' | 'directory'>;
 
 /**
- * The copies of a saved plan that are on the given nodes; those on others are left to their hosts.
+ * Selects the copies of a saved plan that are on the given nodes.
  *
- * @throws InvalidInputError for a bad document, and for a plan with nothing for any of the given nodes.
+ * @throws InvalidInputError if the plan is invalid or only covers other nodes.
  */
 export async function workFromPlan(
   disk: Disk,
@@ -142,14 +141,14 @@ function copiesElsewhere(actions: readonly PlannedAction[], gates: Gates): Copie
 }
 
 export interface BatchOptions {
-  /** No limit to the batch. */
+  /** Ignore the batch size. */
   readonly all: boolean;
-  /** Rot is to be dropped, so copies that were confirmed with it are due again. */
+  /** Discard rot. Copies previously confirmed with rot are selected again. */
   readonly dropRot: boolean;
   readonly progress?: Progress | undefined;
 }
 
-/** Plans from metadata and log roots: first what an earlier run left half done, then one batch. */
+/** Plans from metadata and log directories: interrupted settles first, then one batch. */
 export async function workFromInputs(
   disk: Disk,
   inputs: PlanInputs,
@@ -166,7 +165,7 @@ export async function workFromInputs(
     isUnfinished(disk, copy),
   );
   const unfinishedKeys = new Set(unfinishedItems.map(({ copy }) => copyName(copy)));
-  // Where some actions are not for this run, the batch is chosen from all.
+  // If some actions will be filtered out, plan all of them and apply the batch size afterwards.
   const plansAll = all || unfinishedKeys.size > 0 || supplied.length > gates.size;
   const batchSize = plansAll ? Number.MAX_SAFE_INTEGER : inputs.batchSize;
   const answer = planMeasured(measurement, { ...inputs, batchSize });
@@ -207,7 +206,7 @@ export async function workFromInputs(
   };
 }
 
-/** What the copies that were read are to be, by their keys. */
+/** The state of each examined copy after settling, by copy key. */
 function standingsOf(snapshot: Snapshot, results: readonly SealResult[]): Map<string, CopyAtSeal> {
   const standings = new Map<string, CopyAtSeal>();
   for (const result of results) {
@@ -231,14 +230,14 @@ function plannedCopy(action: PlannedAction): DueCopy {
   return { replica, segment, seal, plannedBytes: storedBytes };
 }
 
-/** The copy, whatever its size, if the metadata calls its segment sealed. */
+/** Selects the copy regardless of its size, if the metadata lists the segment as sealed. */
 function sealedCopy(snapshot: Snapshot, { replica, segment }: CopyName): DueCopy[] {
   const listing = snapshot.byName.get(segment);
   if (listing?.state !== 'sealed') return [];
   return [{ replica, segment, seal: sealOf(listing), plannedBytes: null }];
 }
 
-/** The copies in which a settle that was cut short has left its note. */
+/** Lists the copies that contain the intent marker of an interrupted settle. */
 function notedCopies(snapshot: Snapshot, nodes: readonly NodeCopies[], gates: Gates): DueCopy[] {
   const copiesWithNotes: DueCopy[] = [];
   for (const { node: replica, copies } of nodes) {
@@ -251,7 +250,7 @@ function notedCopies(snapshot: Snapshot, nodes: readonly NodeCopies[], gates: Ga
   return copiesWithNotes;
 }
 
-/** Finds the directories of copies on the given nodes, and what stands in the way of working on each. */
+/** Finds each copy's directory and any error that prevents settling the copy. */
 async function locate(disk: Disk, gates: Gates, copies: readonly DueCopy[]): Promise<WorkItem[]> {
   const items = new Map<DueCopy, WorkItem>();
   for (const { node, realRoot: logRoot, obstacle } of gates.values()) {
@@ -261,7 +260,7 @@ async function locate(disk: Disk, gates: Gates, copies: readonly DueCopy[]): Pro
     for (const dueCopy of ownCopies) {
       const copy = { logRoot, directory: listing.directoryOf(dueCopy.segment), ...dueCopy };
       const problem = listing.obstacleOf(dueCopy.segment);
-      // Nothing has failed where a copy is there twice: to choose one is refused.
+      // A duplicate copy is a refusal (exit 4), not an I/O failure (exit 3).
       const exitCode = problem?.code === 'EDUPLICATE' ? 4 : 3;
       items.set(dueCopy, { copy, obstacle: obstacle ?? (problem && { ...problem, exitCode }) });
     }
@@ -269,13 +268,13 @@ async function locate(disk: Disk, gates: Gates, copies: readonly DueCopy[]): Pro
   return copies.flatMap((copy) => items.get(copy) ?? []);
 }
 
-/** A note that cannot be read, or not be understood, is told of or dropped once the copy itself is looked at. */
+/** An unreadable or invalid intent marker counts too: it is handled when the copy is read. */
 function isUnfinished(disk: Disk, { directory, seal }: CopyToSeal): boolean {
   const note = orNull(() => readSettlingNote(disk, directory), isExpected);
   return note === null || note.endOffset === seal.endOffset;
 }
 
-/** Why a planned action must not be carried out, by metadata that is newer than the plan. */
+/** Returns an error if newer metadata contradicts a planned action. */
 function disagreement(
   { segment, replica, seal }: DueCopy,
   snapshot: Snapshot,
@@ -284,18 +283,18 @@ function disagreement(
   const difference = !listing
     ? 'does not list the segment'
     : listing.state === 'active'
-      ? 'calls it active'
+      ? 'lists it as active'
       : listing.startOffset !== seal.startOffset || endOffset(listing) !== seal.endOffset
         ? `has it sealed from ${listing.startOffset} to ${endOffset(listing)}`
         : listing.byteSize !== seal.byteSize
           ? `records ${listing.byteSize} bytes`
           : !listing.replicaSet.includes(replica)
-            ? `does not name ${replica} in its replica set`
+            ? `does not list ${replica} in its replica set`
             : null;
   if (difference === null) return null;
   return new RefusedError(
     'EOUTDATED',
     `${segment}: refused, planned as sealed from ${seal.startOffset} to ${seal.endOffset} with ` +
-      `${seal.byteSize} bytes, the metadata ${difference}: plan again`,
+      `${seal.byteSize} bytes, but the metadata ${difference}: plan again`,
   );
 }

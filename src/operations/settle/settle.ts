@@ -1,3 +1,8 @@
+/*
+ * `malachi settle` removes overruns. It locks the log directories, selects copies from the metadata
+ * or a saved plan, and rejects seals that may be stale. Jobs read the copies; the calling thread
+ * then quarantines the overrun, truncates and fences one copy at a time.
+ */
 import { countsOf } from '../../basics/lists.js';
 import type { Disk } from '../../disk/disk.js';
 import type { FileHolder, NamedProcess } from '../../disk/file-holders.js';
@@ -35,7 +40,7 @@ export interface SettleRequest {
   readonly apply: boolean;
   readonly all: boolean;
   readonly dropRot: boolean;
-  /** Where to keep what is cut, as given; `null` to keep nothing. */
+  /** Unresolved path of the quarantine for truncated data; `null` disables the backup. */
   readonly quarantine: string | null;
   readonly assumeUnused: boolean;
 }
@@ -44,30 +49,31 @@ export interface SettleAnswer extends PlanFindings, BatchCounts {
   readonly applied: boolean;
   readonly results: readonly SealResult[];
 
-  /** Segments that no copy reaches, so that nothing can fill the others; `null` with a saved plan. */
+  /** Segments in which no copy reaches the sealed length; `null` with a saved plan. */
   readonly unreached: readonly UnreachedSegment[] | null;
   readonly summary: Readonly<Record<SealOutcome, number>>;
   readonly errors: readonly Problem[];
 }
 
-/** How a run speaks with whoever started it. */
+/** Callbacks and services supplied by the caller. */
 export interface SettleListener {
-  /** The locks are held from here on: `release` must be called before the process ends. */
+  /** Called once the locks are acquired. Call `release` before the process exits. */
   locked(release: () => void): void;
-  /** Processes that may have files open, and could not be looked at. */
+  /** Reports processes whose open files could not be inspected. */
   unseen(processes: readonly NamedProcess[]): void;
-  /** Commands of this toolkit that read files in the log roots meanwhile. */
+  /** Reports other `malachi` commands that are reading the log directories. */
   reading?(processes: readonly FileHolder[]): void;
   readonly progress?: Progress | undefined;
-  /** Reads the copies; in this thread if not given. */
+  /** Runs the read jobs. Defaults to the calling thread. */
   readonly runner?: JobRunner;
 }
 
 /**
- * Settles copies: each is brought down to its recorded end and fenced, or it is told why not. An interrupt
- * can end it between two copies, and while one is read; never while one is changed.
+ * Truncates each selected copy to its sealed length and fences it, or reports why it cannot.
+ * Signals are handled between copies and during reads, never during a change.
  *
- * @throws InvalidInputError for bad inputs, RefusedError if the quarantine lies in a log root.
+ * @throws InvalidInputError for invalid input.
+ * @throws RefusedError if the quarantine is inside a log directory.
  */
 export async function settle(
   disk: Disk,
@@ -140,7 +146,7 @@ async function sealAll(
   return results;
 }
 
-/** What a copy that was not measured counts for in the progress. */
+/** Progress weight of a copy whose size is unknown. */
 const UNMEASURED_BYTES = 0n;
 
 function jobOf(copy: CopyToSeal, dropRot: boolean): Job<SettleInput> {
