@@ -1,5 +1,5 @@
 ---
-# Tells what the copies on all hosts hold and whether they agree. It changes nothing.
+# Takes an inventory of every host and compares the copies. Changes nothing on the hosts.
 - name: Prepare
   hosts: localhost
   connection: local
@@ -8,13 +8,13 @@
     - name: Prepare
       ansible.builtin.import_role: { name: malachi.kit.fleet, tasks_from: prepare }
 
-- name: Look at every host, and compare
+- name: Inspect every host and compare
   hosts: malachi
   gather_facts: false
   vars:
     malachi_reads_records: true
   tasks:
-    - name: Look
+    - name: Inspect the host
       ansible.builtin.import_role: { name: malachi.kit.fleet, tasks_from: look }
     - name: Compare
       ansible.builtin.import_role: { name: malachi.kit.fleet, tasks_from: compare }
@@ -26,5 +26,5 @@
   tasks:
     - name: Report
       ansible.builtin.import_role: { name: malachi.kit.fleet, tasks_from: report }
-    - name: Conclude
+    - name: Clean up and summarize
       ansible.builtin.import_role: { name: malachi.kit.fleet, tasks_from: conclude }

@@ -1,6 +1,6 @@
 ---
-# Has every host keep what the control plane recorded at hand, for a night when no node answers.
-- name: Install the service that keeps the metadata
+# Saves regular metadata snapshots on every host, for use when the cluster is down.
+- name: Install the metadata snapshot service
   hosts: malachi
   gather_facts: false
   tasks:

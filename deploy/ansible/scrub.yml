@@ -1,5 +1,5 @@
 ---
-# Has every host check its sealed files from a timer.
+# Installs a timer on every host that verifies its sealed files.
 - name: Install the scrub
   hosts: malachi
   gather_facts: false

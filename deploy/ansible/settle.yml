@@ -1,5 +1,6 @@
 ---
-# Brings copies that hold more than their seal down to it. First: ansible-playbook -i hosts.yml settle.yml --check --diff
+# Truncates overrun copies to their sealed length.
+# Preview first: ansible-playbook -i hosts.yml settle.yml --check --diff
 - name: Prepare
   hosts: localhost
   connection: local
@@ -8,26 +9,26 @@
     - name: Prepare
       ansible.builtin.import_role: { name: malachi.kit.fleet, tasks_from: prepare }
 
-- name: Look at every host, and plan
+- name: Inspect every host and plan
   hosts: malachi
   gather_facts: false
   tasks:
-    - name: Look
+    - name: Inspect the host
       ansible.builtin.import_role: { name: malachi.kit.fleet, tasks_from: look }
     - name: Plan
       ansible.builtin.import_role: { name: malachi.kit.fleet, tasks_from: plan }
-    - name: See whether they can be restarted
+    - name: Check that the node can restart safely
       block:
         - name: Read the files
           ansible.builtin.include_role: { name: malachi.kit.fleet, tasks_from: see-restart }
           when: malachi_reads_before_restart | bool and malachi_turn in ['begun', 'due']
       rescue:
-        - name: Leave the node alone
+        - name: Skip the node
           ansible.builtin.include_role: { name: malachi.kit.fleet, tasks_from: leave-alone }
-    - name: Take turns
+    - name: Schedule the hosts
       ansible.builtin.import_role: { name: malachi.kit.fleet, tasks_from: take-turns }
 
-- name: Finish what a run that was cut short has begun
+- name: Resume an interrupted run
   hosts: "{{ 'malachi_begun' if 'malachi_begun' in groups else 'malachi:!malachi' }}"
   gather_facts: false
   any_errors_fatal: true
@@ -44,10 +45,10 @@
     - name: Settle
       ansible.builtin.import_role: { name: malachi.kit.fleet, tasks_from: mend-host }
 
-- name: Tell how it ended
+- name: Report the result
   hosts: localhost
   connection: local
   gather_facts: false
   tasks:
-    - name: Conclude
+    - name: Clean up and summarize
       ansible.builtin.import_role: { name: malachi.kit.fleet, tasks_from: conclude }

@@ -3,7 +3,7 @@ rule_files:
   - malachi-scrub.rules.yml
 evaluation_interval: 1h
 tests:
-  - name: a healthy node is quiet
+  - name: a healthy node raises no alerts
     interval: 1h
     input_series:
       - series: 'malachi_scrub_findings{node="n1",kind="rot"}'
@@ -38,7 +38,7 @@ tests:
       - { eval_time: 96h, alertname: MalachiScrubClock }
       - { eval_time: 96h, alertname: MalachiScrubMetricsStale }
       - { eval_time: 96h, alertname: MalachiScrubAbsent }
-  - name: a finding is told at once
+  - name: a finding alerts immediately
     interval: 1h
     input_series:
       - series: 'malachi_scrub_findings{node="n1",kind="rot"}'
@@ -51,8 +51,8 @@ tests:
           - exp_labels: { node: n1, kind: rot, severity: critical }
             exp_annotations:
               summary: '2 open findings of kind rot in the sealed files of n1'
-              description: 'Run "malachi scrub" with the state of this node to see the files; "malachi explain rot" tells what to do.'
-  - name: a short copy is told if the node does not fill it
+              description: 'Run "malachi scrub" with the state file of this node to list the affected files. Run "malachi explain rot" for the next steps.'
+  - name: a short copy alerts if it is not backfilled
     interval: 1h
     input_series:
       - series: 'malachi_scrub_findings{node="n1",kind="short"}'
@@ -65,9 +65,9 @@ tests:
         exp_alerts:
           - exp_labels: { node: n1, kind: short, severity: warning }
             exp_annotations:
-              summary: '1 sealed copies of n1 lack records, and are not filled'
-              description: 'The node is to fill them from other replicas. "malachi compare" tells which replicas have the records.'
-  - name: a node whose scrub never gets anywhere
+              summary: '1 sealed copies of n1 are missing records and have not been backfilled'
+              description: 'The node should backfill them from other replicas. Run "malachi compare" to see which replicas have the records.'
+  - name: a scrub that never succeeds
     interval: 1h
     input_series:
       - series: 'malachi_scrub_last_run_exit_code{node="n1"}'
@@ -88,15 +88,15 @@ tests:
         exp_alerts:
           - exp_labels: { node: n1, severity: warning }
             exp_annotations:
-              summary: 'The scrub of n1 ends with exit code 3'
-              description: 'It could not read all that it wanted to. The log of its unit names the files.'
+              summary: 'The scrub of n1 is failing with exit code 3'
+              description: 'Some files could not be read. Check the journal of the scrub unit for their paths.'
       - eval_time: 50h
         alertname: MalachiScrubNeverSucceeded
         exp_alerts:
           - exp_labels: { node: n1, severity: warning }
             exp_annotations:
-              summary: 'No scrub of n1 has succeeded, as far as is known'
-              description: 'Look at the log of its unit.'
+              summary: 'No successful scrub of n1 has been recorded'
+              description: 'Check the journal of the scrub unit.'
       - eval_time: 50h
         alertname: MalachiScrubTooSlow
         exp_alerts:
@@ -109,16 +109,16 @@ tests:
         exp_alerts:
           - exp_labels: { node: n1, severity: warning }
             exp_annotations:
-              summary: 'At its rate a pass over all sealed files of n1 takes 2d 0h 0m 0s'
-              description: 'The goal cannot be reached, however long the scrub runs: raise --max-rate.'
+              summary: 'At the current rate, a full scrub of n1 takes 2d 0h 0m 0s'
+              description: 'The scrub cannot meet its goal even if it runs continuously. Raise --max-rate.'
       - eval_time: 2h
         alertname: MalachiScrubNoFiles
         exp_alerts:
           - exp_labels: { node: n1, severity: critical }
             exp_annotations:
-              summary: 'The scrub of n1 finds no sealed file'
-              description: 'Is its log root the right one, and is the volume mounted?'
-  - name: a scrub that leaves out most files
+              summary: 'The scrub of n1 found no sealed files'
+              description: 'Check that the log directory is correct and its volume is mounted.'
+  - name: a scrub that skips most files
     interval: 1h
     input_series:
       - series: 'malachi_scrub_known_files{node="n1"}'
@@ -131,9 +131,9 @@ tests:
         exp_alerts:
           - exp_labels: { node: n1, severity: warning }
             exp_annotations:
-              summary: '6 files of n1 may be sealed, and are not checked'
-              description: 'Give the scrub the metadata of all topics (--metadata): no finding says nothing of these files.'
-  - name: a clock that was ahead, and no run since
+              summary: '6 files of n1 may be sealed but are not being checked'
+              description: 'Corruption in these files would go undetected. Pass the metadata for all topics with --metadata.'
+  - name: a last run with a future timestamp
     interval: 1h
     input_series:
       - series: 'malachi_scrub_last_run_timestamp_seconds{node="n1"}'
@@ -144,8 +144,8 @@ tests:
         exp_alerts:
           - exp_labels: { node: n1, severity: warning }
             exp_annotations:
-              summary: 'The last scrub of n1 ended in 9d 0h 0m 0s, by the clock of its host'
-              description: 'That clock was ahead, and no scrub has run since it was put right. Look at the clock, and at the timer.'
+              summary: 'The last scrub of n1 has a timestamp 9d 0h 0m 0s in the future'
+              description: 'The host clock is ahead, or no scrub has run since it was corrected. Check the clock and the scrub timer.'
   - name: a node whose timer stopped
     interval: 1h
     input_series:
@@ -163,14 +163,14 @@ tests:
           - exp_labels: { node: n1, severity: warning }
             exp_annotations:
               summary: 'No scrub of n1 has succeeded for 2d 1h 0m 0s'
-              description: 'Look at its timer, and at the log of its unit.'
+              description: 'Check the scrub timer and the journal of the scrub unit.'
       - eval_time: 49h
         alertname: MalachiScrubMetricsStale
         exp_alerts:
           - exp_labels: { file: /x/malachi-scrub-n1.prom, severity: warning }
             exp_annotations:
               summary: '/x/malachi-scrub-n1.prom was last written 2d 1h 0m 0s ago'
-              description: 'The scrub does not run, or cannot write its metrics.'
+              description: 'The scrub is not running or cannot write its metrics.'
   - name: no scrub anywhere
     interval: 1h
     input_series: []

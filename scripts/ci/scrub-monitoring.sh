@@ -1,6 +1,6 @@
 #!/usr/bin/env bash
-# Holds the scrub's metrics and alert rules, and all units, against the programs that read them: promtool, the node exporter's
-# textfile collector and systemd-analyze. Their Debian packages are unpacked, not installed: no daemon starts.
+# Validates the scrub metrics, alert rules and systemd units with promtool, the node exporter and
+# systemd-analyze. Debian packages are unpacked rather than installed, so no daemon starts.
 set -euo pipefail
 cd "$(dirname "$0")/../.."
 work=$(mktemp -d)
@@ -14,7 +14,7 @@ tool() {
   fi
   echo "$work/root/usr/bin/$1"
 }
-# A machine that was just made has no lists of packages.
+# A fresh machine has no package lists.
 apt-cache show prometheus >/dev/null 2>&1 || apt-get update -qq
 promtool=$(tool promtool prometheus)
 node_exporter=$(tool prometheus-node-exporter prometheus-node-exporter)
@@ -23,7 +23,7 @@ malachi() { node bin/malachi.js "$@"; }
 echo '--- metrics: promtool, and the node exporter'
 mkdir "$work/prom"
 cp -r fixtures/golden-cluster "$work/cluster"
-# What the unit does with the metrics once a run has ended, in another directory.
+# Extract the unit's command for publishing metrics, to run it against a temporary directory.
 publish=$(node -p '/^ExecStopPost=\+\/bin\/sh -ec \x27([^\x27]*)/m.exec(fs.readFileSync(process.argv[1], "utf8"))[1]
   .replaceAll("\\\n", "").replaceAll("$$", "$")' deploy/systemd/malachi-scrub@.service)
 for node in n1 n2; do
@@ -56,15 +56,15 @@ echo '--- alert rules'
 echo '--- units'
 mkdir "$work/units"
 for unit in deploy/systemd/malachi-*; do
-  # The program is not installed on this machine; what it is does not matter here.
+  # malachi is not installed here, and any executable satisfies the check.
   sed 's#/usr/bin/malachi #/bin/true #' "$unit" >"$work/units/$(basename "${unit/@/@n1}")"
 done
 systemd-analyze verify "$work"/units/*
 for unit in "$work"/units/*.service; do
-  # 20 is 2.0; more exposed than that fails.
+  # Fail if the exposure score exceeds 2.0.
   systemd-analyze security --no-pager --offline=true --threshold=20 "$unit" | tail -n 1
 done
-# What the manual has enabled comes back after a reboot.
+# The units that the manual enables must start again after a reboot.
 mkdir -p "$work/host/etc/systemd/system"
 cp deploy/systemd/malachi-* "$work/host/etc/systemd/system"
 for unit in malachi-metadata@n1.service malachi-scrub@n1.timer; do

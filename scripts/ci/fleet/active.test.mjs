@@ -8,20 +8,20 @@ let bed;
 before(() => (bed = new Bed()));
 after(() => bed.close());
 
-/** Of the active segment, which n1 leads: ten records of one length. */
+/** The active segment's log: ten records of equal size. The primary is n1. */
 const logOf = (host) => join(bed.home, host, 'data/bills-r0-s4/00000000000000000075.log');
 
-test('a primary whose active copy could not be mended stays down, until a run has mended it', async () => {
+test('keeps a primary stopped until its active copy is repaired', async () => {
   bed.reset('n1');
   const whole = readFileSync(logOf('n1'));
-  // A length that rots: a node that starts takes all behind it for a torn tail.
+  // Corrupt a length field. Startup recovery would treat the rest of the file as a torn tail.
   writeFileSync(logOf('n1'), whole.with(whole.length * 0.3 + 2, 0x40));
   const work = join(bed.home, 'n1/work');
   bed.whenStopped('n1', `touch ${work}/quarantine`);
   const failed = await bed.play('repair');
   assert.match(
     failed.text,
-    /Failed: n1: [^"]*would lead bills-r0-s4 with a copy that is not mended/,
+    /Failed: n1: [^"]*primary for bills-r0-s4 and its copy is not repaired/,
   );
   assert.deepEqual(bed.nodeLog, [['n1', 'stop']]);
 
@@ -32,10 +32,13 @@ test('a primary whose active copy could not be mended stays down, until a run ha
   assert.deepEqual(readFileSync(logOf('n1')), whole);
 });
 
-test('a primary that holds less than its followers is not restarted', async () => {
+test('does not restart a primary that has fewer records than its followers', async () => {
   bed.reset('n1');
   truncateSync(logOf('n1'), statSync(logOf('n1')).size * 0.8);
   const run = await bed.play('repair');
-  assert.match(run.text, /Failed: n1: [^"]*less than a follower[^"]*not level: bills-r0-s4;/);
+  assert.match(
+    run.text,
+    /Failed: n1: [^"]*fewer records than a follower[^"]*out of sync: bills-r0-s4\./,
+  );
   assert.deepEqual(bed.nodeLog, []);
 });

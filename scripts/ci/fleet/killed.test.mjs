@@ -9,9 +9,9 @@ before(() => (bed = new Bed()));
 after(() => bed.close());
 beforeEach(() => bed.reset('n4'));
 
-/** A run has some more events, even where little is to be done. */
+/** A lower bound on the number of Ansible events in a run. */
 const EVENTS = 70;
-/** What the run does on n4, and how often that changes the disk. */
+/** The commands that run on n4, and the number of disk changes that each makes. */
 const INSIDE = {
   repair: {
     changes: 17,
@@ -20,7 +20,7 @@ const INSIDE = {
   settle: { changes: 20, options: () => ['--partial'] },
 };
 
-/** What is killed before the run that has to finish it. FLEET_KILLS=all goes through each place to kill at. */
+/** Selects the kill points. FLEET_KILLS=all tests every one. */
 function chosen() {
   const range = (count) => Array.from({ length: count }, (_, at) => at + 1);
   if (process.env.FLEET_KILLS === 'all') {
@@ -29,7 +29,7 @@ function chosen() {
     );
     return [...range(EVENTS).map((event) => [{ event }]), ...inside];
   }
-  // The copy is whole already here, and only its inventory tells that there is more to do.
+  // At this point the copy is already intact. Only the inventory shows the interrupted repair.
   const halfMended = { command: 'repair', change: 13 };
   return [[halfMended, { event: 1 + Math.floor(Math.random() * EVENTS) }]];
 }
@@ -44,7 +44,7 @@ async function kill({ event, command, change }) {
 }
 
 for (const kills of chosen()) {
-  test(`a run is finished by the next where it was killed: ${JSON.stringify(kills)}`, async () => {
+  test(`resumes a killed run: ${JSON.stringify(kills)}`, async () => {
     for (const one of kills) await kill(one);
     const next = await bed.play('repair');
     assert.equal(next.status, 0, next.text);

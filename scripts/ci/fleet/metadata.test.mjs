@@ -19,7 +19,7 @@ before(() => {
 });
 after(() => bed.close());
 
-test('the newest metadata that a host keeps is taken, and no other', async () => {
+test('uses only the newest metadata snapshot', async () => {
   const variables = {
     malachi_metadata: '{{ malachi_metadata_of_hosts }}',
     malachi_kept_metadata: `${bed.home}/{{ inventory_hostname }}/kept.json`,
@@ -27,7 +27,7 @@ test('the newest metadata that a host keeps is taken, and no other', async () =>
   const args = ['--extra-vars', JSON.stringify(variables)];
   const none = await bed.play('inventory', args);
   assert.notEqual(none.status, 0);
-  assert.match(none.text, /No host keeps metadata\./);
+  assert.match(none.text, /No host has a metadata snapshot\./);
 
   copyFileSync(join(bed.home, 'cluster/metadata.json'), join(bed.home, 'n2/kept.json'));
   const old = join(bed.home, 'n3/kept.json');
@@ -39,7 +39,7 @@ test('the newest metadata that a host keeps is taken, and no other', async () =>
   assert.equal(report('metadata.json'), readFileSync(join(bed.home, 'n2/kept.json'), 'utf8'));
 });
 
-test('the service is installed and started once, and the password is for root alone', async () => {
+test('installs the service idempotently, with a password file that only root can read', async () => {
   const host = join(bed.home, 'n1');
   const units = join(host, 'etc/systemd/system');
   mkdirSync(units, { recursive: true });

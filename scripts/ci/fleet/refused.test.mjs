@@ -4,14 +4,15 @@ import { join } from 'node:path';
 import { after, before, test } from 'node:test';
 import { Bed } from './bed.mjs';
 
-/** Of its ten records, each as long as the others, the length stands here. */
+/** Position of the length field in a frame. The segment has ten frames of equal size. */
 const LENGTH_AT = 2;
 
 let bed;
 before(() => {
   bed = new Bed();
   bed.reset('n4');
-  // While the nodes run, the same record of the active segment rots everywhere. A restart discards all that is behind it.
+  // Corrupt the same active record on every running node. A restart would discard all later
+  // records.
   for (const host of ['n1', 'n3', 'n4']) {
     const log = join(bed.home, host, 'data/bills-r0-s4/00000000000000000075.log');
     const bytes = readFileSync(log);
@@ -19,32 +20,35 @@ before(() => {
     writeFileSync(log, bytes);
   }
   bed.writeInventory({
-    // It gives records to n4.
+    // n2 exports records to n4.
     n2: { ansible_become: true, ansible_become_method: 'su' },
     n4: { malachi_max_mend: 0 },
   });
 });
 after(() => bed.close());
 
-test('no node is stopped whose restart would lose records, or that lacks more than it may', async () => {
+test('does not stop a node that would lose records or exceeds the repair limit', async () => {
   const before = bed.compare().answer;
   const run = await bed.play('repair');
   assert.notEqual(run.status, 0);
   assert.match(run.text, /bills-r0-s4\S+: 6 whole records stand behind the damage/);
-  assert.match(run.text, /1 copies are to be mended. Is the right volume mounted/);
-  assert.match(run.text, /Whole in no copy that was looked at: offset 78 of bills-r0-s4\./);
+  assert.match(
+    run.text,
+    /1 copies need repair, which exceeds the limit\. Check that the correct volume/,
+  );
+  assert.match(run.text, /Not intact on any replica checked: offset 78 of bills-r0-s4\./);
   assert.deepEqual(bed.nodeLog, []);
   assert.deepEqual(bed.compare().answer, before);
 });
 
-test('settling, which looks at sizes, looks at what a restart would do before it stops a node', async () => {
+test('settle previews startup recovery before stopping a node', async () => {
   const run = await bed.play('settle');
   assert.notEqual(run.status, 0);
   assert.match(run.text, /bills-r0-s4\S+: 6 whole records stand behind the damage/);
   assert.deepEqual(bed.nodeLog, []);
 });
 
-test('nor is one stopped whose restart would discard a last record that may have rotted', async () => {
+test('does not stop a node whose restart would discard a possibly corrupt last record', async () => {
   bed.reset('n4');
   for (const host of ['n1', 'n3', 'n4']) {
     const log = join(bed.home, host, 'data/bills-r0-s4/00000000000000000075.log');
@@ -54,6 +58,9 @@ test('nor is one stopped whose restart would discard a last record that may have
   }
   const run = await bed.play('settle');
   assert.notEqual(run.status, 0);
-  assert.match(run.text, /discards the last record of \S+bills-r0-s4\S+, which may have rotted/);
+  assert.match(
+    run.text,
+    /discards the last record of \S+bills-r0-s4\S+, which may be a corrupt record/,
+  );
   assert.deepEqual(bed.nodeLog, []);
 });

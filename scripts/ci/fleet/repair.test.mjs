@@ -8,7 +8,7 @@ let bed;
 before(() => (bed = new Bed()));
 after(() => bed.close());
 
-test('one run leads from a broken cluster to one whose copies agree, one host at a time', async () => {
+test('repairs a cluster in a single run, one host at a time', async () => {
   bed.reset();
   assert.equal(bed.compare().status, 1);
   const broken = bed.hash();
@@ -21,7 +21,7 @@ test('one run leads from a broken cluster to one whose copies agree, one host at
   assert.match(check.text, /bills-r0-s2\/malachi@n4 +trimmed +18 +3/);
   assert.equal(bed.hash(), broken, 'a check changes nothing');
 
-  // Both give records to others, and get some.
+  // Both hosts export and receive records.
   const ssh = bed.startSshd();
   bed.writeInventory({ n1: ssh, n2: ssh });
   const run = await bed.play('repair');
@@ -41,7 +41,7 @@ test('one run leads from a broken cluster to one whose copies agree, one host at
   assert.equal(bed.hash(), whole, 'the second run changes nothing');
 });
 
-test('a host on which a repair fails is started again and named, and the others have their turn', async () => {
+test('restarts and reports a host whose repair fails, then continues with the others', async () => {
   bed.reset();
   const work = join(bed.home, 'n1/work');
   bed.whenStopped('n1', `mkdir -p ${work} && touch ${work}/quarantine`);
@@ -49,12 +49,12 @@ test('a host on which a repair fails is started again and named, and the others 
   for (const host of HOSTS) {
     assert.match(
       check.text,
-      new RegExp(`\\[${host}\\] => .*\n.*node would be stopped, to mend copies of bills-`),
+      new RegExp(`\\[${host}\\] => .*\n.*node would be stopped to repair copies of bills-`),
     );
   }
   const run = await bed.play('repair');
   assert.notEqual(run.status, 0);
-  assert.match(run.text, /Failed: n1: [^"]*quarantine[^"]*\. Copies do not agree of/);
+  assert.match(run.text, /Failed: n1: [^"]*quarantine[^"]*\. Segments whose copies differ/);
   const bad = bed.compare().answer.segments.filter(({ verdict }) => verdict !== 'identical');
   assert.deepEqual([...new Set(bad.flatMap(({ nodes }) => nodes))], ['malachi@n1'], run.text);
   assert.deepEqual(
@@ -65,19 +65,19 @@ test('a host on which a repair fails is started again and named, and the others 
   assert.deepEqual([left, existsSync(join(work, 'run'))], [[], false]);
 });
 
-test('a check names a host that needs no records of others', async () => {
+test('check mode reports a host that can be repaired without donors', async () => {
   bed.reset('n4');
   truncateSync(join(bed.home, 'n2/data/bills-r0-s3/00000000000000000065.idx'), 11);
   const check = await bed.play('repair', ['--check']);
   assert.equal(check.status, 0, check.text);
-  assert.match(check.text, /\[n2\] => .*\n.*would be stopped, to mend copies of bills-r0-s3\./);
+  assert.match(check.text, /\[n2\] => .*\n.*would be stopped to repair copies of bills-r0-s3\./);
 });
 
-test('a host that is down is named, and the others are answered', async () => {
+test('reports an unreachable host and still compares the others', async () => {
   bed.reset('n4');
   bed.writeInventory({ n2: { ansible_port: 1, ansible_connection: 'ssh' } });
   const run = await bed.play('inventory');
   assert.notEqual(run.status, 0);
-  assert.match(run.text, /did not answer: n2\./);
+  assert.match(run.text, /did not respond: n2\./);
   assert.match(run.text, /bills-r0-s2: lagging/);
 });

@@ -6,7 +6,7 @@ import { fileURLToPath } from 'node:url';
 const collection = '../../../deploy/ansible/collections/ansible_collections/malachi/kit/';
 const module = fileURLToPath(new URL(`${collection}plugins/modules/run.py`, import.meta.url));
 
-/** Runs the module with a program that does this, and answers as the module does. */
+/** Runs the module with a shell script in place of malachi and returns the module's result. */
 function run(script, parameters = {}) {
   const program = ['sh', '-c', script, 'malachi'];
   const input = JSON.stringify({
@@ -19,12 +19,12 @@ function run(script, parameters = {}) {
 
 const told = (answer) => `echo '${JSON.stringify(answer)}'`;
 
-test('findings are an answer', () => {
+test('findings do not fail the task', () => {
   const { failed, findings, exit_code: code } = run('echo {}; exit 1');
   assert.deepEqual([failed, findings, code], [undefined, true, 1]);
 });
 
-test('2, 3 and 4 fail the task with what the toolkit says', () => {
+test('exit codes 2, 3 and 4 fail the task with the error message', () => {
   for (const code of [2, 3, 4]) {
     const { failed, msg } = run(`echo {}; echo why >&2; exit ${code}`);
     assert.deepEqual([failed, msg], [true, 'why']);
@@ -38,13 +38,13 @@ test('a command that is killed fails the task', () => {
   assert.deepEqual([failed, code], [true, -9]);
 });
 
-test('only copies that changed since the plan are planned anew', () => {
+test('reports a stale plan only if nothing else failed', () => {
   const summary = { stale: 1, refused: 0, failed: 0 };
   assert.equal(run(`${told({ summary })}; exit 4`).stale, true);
   assert.equal(run(`${told({ summary: { ...summary, refused: 1 } })}; exit 4`).failed, true);
 });
 
-test('a check applies nothing, and says whether there is something to do', () => {
+test('check mode reports pending changes without applying them', () => {
   const results = [{ outcome: 'trimmed', changed_files: 1 }];
   const script = `case "$*" in *--apply*) exit 3 ;; esac; ${told({ results })}; exit 1`;
   assert.equal(run(script).failed, true);

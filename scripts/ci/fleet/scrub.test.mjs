@@ -5,7 +5,7 @@ import { fileURLToPath } from 'node:url';
 import { test } from 'node:test';
 import { Bed } from './bed.mjs';
 
-test('the timer is installed and started once', async () => {
+test('installs and starts the timer idempotently', async () => {
   const bed = new Bed();
   try {
     bed.writeInventory();
@@ -39,7 +39,7 @@ test('the timer is installed and started once', async () => {
     const again = await bed.play('scrub', args, environment);
     assert.deepEqual([again.status, again.changed], [0, 0], again.text);
 
-    // Once the host keeps the metadata, the scrub takes it.
+    // The scrub uses the metadata snapshot once it exists.
     writeFileSync(variables.malachi_kept_metadata, '{}');
     const knowing = await bed.play('scrub', args, environment);
     assert.deepEqual([knowing.status, knowing.changed], [0, 1], knowing.text);

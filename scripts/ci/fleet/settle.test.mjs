@@ -14,17 +14,17 @@ const unsettled = 'bills-r0-s2';
 const verdict = () =>
   bed.compare().answer.segments.find((one) => one.segment === unsettled).verdict;
 
-test('a host that is down is named, and no node is stopped that shares a segment with it', async () => {
+test('reports an unreachable host and stops no node that shares a segment with it', async () => {
   bed.writeInventory({ n2: { ansible_port: 1, ansible_connection: 'ssh' } });
   const run = await bed.play('settle');
   assert.notEqual(run.status, 0);
-  assert.match(run.text, /did not answer: n2\./);
+  assert.match(run.text, /did not respond: n2\./);
   assert.match(run.text, /another replica of their segments is down: n4\./);
   assert.deepEqual(bed.nodeLog, []);
   bed.writeInventory();
 });
 
-test('a plan that is out of date is made anew, once; the next run has nothing to do', async () => {
+test('replans once if the plan is stale, leaving nothing for the next run', async () => {
   const log = join(bed.home, 'n4/data', unsettled, '00000000000000000050.log');
   bed.whenStopped('n4', `truncate -s 16384 ${log}`);
   const run = await bed.play('settle');

@@ -1,4 +1,4 @@
-"""Kills the whole run where its KILL_AT-th event would be, without a chance to clean up."""
+"""Sends SIGKILL to the playbook's process group at event number KILL_AT."""
 
 import os
 import signal
@@ -7,7 +7,7 @@ from ansible.plugins.callback import CallbackBase
 
 
 class CallbackModule(CallbackBase):
-    """Events are the starts of tasks and the answers of hosts. Their number goes to KILL_COUNT at the end."""
+    """Counts task starts and successful host results, and writes the total to KILL_COUNT."""
 
     CALLBACK_VERSION = 2.0
     CALLBACK_NAME = "kill_at"
@@ -19,7 +19,7 @@ class CallbackModule(CallbackBase):
         self.events = 0
 
     def event(self):
-        """Counts, and ends it all if it is time."""
+        """Counts an event and kills the run if it is the selected one."""
         self.events += 1
         if self.events == int(os.environ.get("KILL_AT", "0")):
             os.killpg(0, signal.SIGKILL)

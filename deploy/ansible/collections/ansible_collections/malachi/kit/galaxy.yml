@@ -5,7 +5,7 @@ version: 1.0.0
 readme: README.md
 authors:
   - The malachi-kit maintainers
-description: Find and mend damaged segment files of a Malachi cluster, one host at a time
+description: Find and repair corrupt segment files in a Malachi cluster, one host at a time
 license:
   - MIT
 repository: https://github.com/OWNER/malachi-kit

@@ -1,4 +1,4 @@
-"""Takes the answer of a malachi command over from the host: parsed, or as a file on the controller."""
+"""Parses a malachi command's output, or saves it to a file on the controller."""
 
 import json
 import os
@@ -8,7 +8,7 @@ from ansible.plugins.action import ActionBase
 
 
 def save(text, path):
-    """Writes a file that is either the old one or the whole new one."""
+    """Replaces the file atomically."""
     directory = os.path.dirname(os.path.abspath(path))
     os.makedirs(directory, exist_ok=True)
     with tempfile.NamedTemporaryFile("w", encoding="utf-8", dir=directory, delete=False) as new:
@@ -17,7 +17,7 @@ def save(text, path):
 
 
 class ActionModule(ActionBase):
-    """An answer can have hundreds of megabytes: in a file, it is no burden to the run."""
+    """Implements save_to, which keeps very large outputs out of Ansible's variables."""
 
     TRANSFERS_FILES = False
 

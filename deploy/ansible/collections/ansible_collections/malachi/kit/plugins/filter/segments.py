@@ -1,8 +1,8 @@
-"""What the role asks of the toolkit's answers."""
+"""Jinja filters over the JSON output of malachi."""
 
 
 def is_active(segment):
-    """Whether the metadata says that it is written to."""
+    """Whether the metadata lists the segment as active."""
     return (segment["control"] or {}).get("state") == "active"
 
 
@@ -18,17 +18,18 @@ def led_by(comparison, node):
 
 
 def own_copies(repair, node):
-    """The node's copies in an answer of repair, by their segments."""
+    """The node's copies in a repair result, keyed by segment."""
     segments = repair.get("segments", [])
     return {one["segment"]: copy for one in segments for copy in one["copies"] if copy["replica"] == node}
 
 
 def restart_risks(comparison, repair, node):
-    """Why a restart of the node would cost records of active segments even after that repair, a sentence each.
+    """Lists the reasons why restarting the node after the repair would lose active records.
 
-    A primary leads with what it holds, and longer followers acknowledge new records without storing them. Inventories of
-    running nodes are of different moments, but the repair has read the copy after all of them: what a follower held
-    then, a sound primary holds by now.
+    A primary resumes from the end of its own copy, and followers that are ahead then acknowledge
+    new records without storing them. Inventories of running nodes are taken at different times,
+    but the repair read this copy after all of them. A healthy primary therefore has at least as
+    many records as any follower's inventory.
     """
     copies = own_copies(repair, node)
     led = led_by(comparison, node)
@@ -40,19 +41,19 @@ def restart_risks(comparison, repair, node):
             continue
         longest = max(other["records"] or 0 for other in segment["copies"].values())
         if segment["verdict"] == "content" or copy["outcome"] == "conflict":
-            risks.append("copies of the active segment %s hold different records, and a seal can delete one version" % name)
+            risks.append("copies of the active segment %s have diverged, and sealing could delete one version" % name)
         elif name in led and (copy["records"] or 0) < longest:
-            risks.append("it leads the active segment %s, and holds less than a follower" % name)
+            risks.append("it is the primary for the active segment %s and has fewer records than a follower" % name)
     return risks
 
 
 def mended_on(repair, node):
-    """Names of the segments whose copies on the node a repair mends."""
+    """Names of the segments that the repair fixes on this node."""
     return [name for name, copy in own_copies(repair, node).items() if copy["outcome"] == "mended"]
 
 
 def in_motion(comparison, running, earlier):
-    """Names of the segments whose findings come of nodes that run: copies read at different moments, and new segments.
+    """Names of the segments whose findings are explained by live writes: lag or new segments.
 
     `earlier` names the segments that had findings when the run began.
     """
@@ -68,7 +69,7 @@ def in_motion(comparison, running, earlier):
 
 
 def what_is_left(segments, diagnosis):
-    """What is still wrong with segments of a comparison, in sentences."""
+    """Describes the unresolved problems in the compared segments."""
     losses = {one["segment"]: one["lost"] for one in diagnosis.get("segments", []) if one["lost"]}
     lost, unlisted, active, others = [], [], [], []
     for segment in segments:
@@ -78,26 +79,26 @@ def what_is_left(segments, diagnosis):
         else:
             (unlisted if segment["unlisted"] else active if is_active(segment) else others).append(name)
     sentences = [
-        ("Whole in no copy that was looked at: %s.", lost),
-        ("Copies do not agree of: %s.", others),
+        ("Not intact on any replica checked: %s.", lost),
+        ("Segments whose copies differ: %s.", others),
         (
-            "Active, and not level: %s; before a node is started, run inventory.yml, and follow what"
-            " malachi diagnose says of its inventories.",
+            "Active segments out of sync: %s. Before starting any node, run inventory.yml, pass the"
+            " inventories to malachi diagnose and follow its steps.",
             active,
         ),
-        ("Not in the metadata, and left alone: %s; take it anew.", unlisted),
+        ("Skipped because they are not in the metadata: %s. Refresh the metadata.", unlisted),
     ]
     return [text % ", ".join(names) for text, names in sentences if names]
 
 
 def offsets(run):
-    """A run of offsets, for a person."""
+    """Formats an offset range for display."""
     return ("offset {first}" if run["first"] == run["last"] else "offsets {first} to {last}").format(**run)
 
 
 class FilterModule:
-    """Makes them known to Ansible."""
+    """Registers the filters with Ansible."""
 
     def filters(self):
-        """By their names."""
+        """Returns the filters by name."""
         return {one.__name__: one for one in (led_by, restart_risks, mended_on, in_motion, what_is_left)}

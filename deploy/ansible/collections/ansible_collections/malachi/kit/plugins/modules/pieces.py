@@ -1,24 +1,24 @@
 #!/usr/bin/python
-"""Salvages the records that other hosts need of this one."""
+"""Exports the record ranges that other hosts need from this host."""
 
 DOCUMENTATION = r"""
 module: pieces
 short_description: Salvage the records that other hosts need
 description:
-  - Takes the C(pieces) that C(malachi compare --inventory --json) answers for one host, and writes them into one
-    archive for each node that needs some. In it they are C(SEGMENT/FIRST-LAST.log), donors for C(malachi repair).
+  - Exports the ranges listed under C(pieces) by C(malachi compare --inventory --json), one archive per
+    destination node. Each range is stored as C(SEGMENT/FIRST-LAST.log), a donor for C(malachi repair).
 options:
   pieces:
-    description: What to salvage, as C(compare) answers it.
+    description: The ranges to export from this host, as reported by C(compare).
     type: list
     elements: raw
     required: true
   directory:
-    description: A directory for the archives, with room for them and for one piece more.
+    description: The output directory. It needs space for the archives plus one range.
     type: path
     required: true
   program:
-    description: The toolkit.
+    description: The malachi command.
     type: list
     elements: str
     default: [malachi]
@@ -26,7 +26,7 @@ author: The malachi-kit maintainers
 """
 
 EXAMPLES = r"""
-- name: Salvage what other hosts need
+- name: Export the ranges that other hosts need
   malachi.kit.pieces:
     pieces: "{{ compared.answer.pieces | selectattr('from', 'eq', 'malachi@n1') }}"
     directory: /var/tmp/pieces
@@ -35,7 +35,7 @@ EXAMPLES = r"""
 
 RETURN = r"""
 archives:
-  description: For each node that needs pieces its name (C(node)) and the archive (C(path)).
+  description: The name (C(node)) and archive (C(path)) for each destination node.
   type: list
   returned: always
 """
@@ -45,12 +45,12 @@ import tarfile
 
 from ansible.module_utils.basic import AnsibleModule
 
-# Exit codes that are answers; a command that was killed has one below 0.
+# Exit codes of a completed command. A killed command has a negative code.
 ANSWERS = (0, 1)
 
 
 def salvage(module, piece, path):
-    """Writes a piece to a file. One of which some records are gone by now is worth having, too."""
+    """Exports a range to a file. A partial export is accepted, since it is still useful."""
     bounds = ["--from-offset", str(piece["first_offset"]), "--to-offset", str(piece["last_offset"])]
     command = module.params["program"] + ["salvage", "--quiet", "--out", path] + bounds + ["--", piece["directory"]]
     code, dummy, err = module.run_command(command)
@@ -59,7 +59,7 @@ def salvage(module, piece, path):
 
 
 def main():
-    """Makes the archives, one piece after the other."""
+    """Builds the archives one range at a time."""
     module = AnsibleModule(
         argument_spec={
             "pieces": {"type": "list", "elements": "raw", "required": True},

@@ -1,13 +1,13 @@
 #!/usr/bin/python
-"""Runs one command of the malachi toolkit, and answers as Ansible wants it."""
+"""Runs a malachi command and converts its output to an Ansible result."""
 
 DOCUMENTATION = r"""
 module: run
 short_description: Run a command of the malachi toolkit
 description:
-  - Runs C(malachi) with C(--json). Exit code 1 (findings) is an answer and no failure; 2, 3 and 4 fail the task.
-  - A command that writes is a dry run in check mode. C(changed) tells whether it changed a copy, or would.
-  - In diff mode, a command that writes or plans shows what it says to a person.
+  - Runs C(malachi) with C(--json). Exit codes 2, 3 and 4 fail the task; exit code 1 (findings) does not.
+  - In check mode, writing commands are dry runs. C(changed) reports whether a copy was or would be modified.
+  - In diff mode, writing and planning commands show their human-readable output.
 options:
   command:
     description: The command.
@@ -15,38 +15,38 @@ options:
     required: true
   options:
     description:
-      - Its options by their names, without C(--json) and C(--apply).
-      - Each value of a list is given by itself; true is an option without a value, and false or null none.
+      - Command options by name, excluding C(--json) and C(--apply).
+      - A list repeats the option for each value. True passes a bare flag. False or null omits the option.
     type: dict
     default: {}
   operands:
-    description: What stands behind the options.
+    description: Positional arguments.
     type: list
     elements: str
     default: []
   program:
-    description: The toolkit.
+    description: The malachi command.
     type: list
     elements: str
     default: [malachi]
   apply:
-    description: Whether the command writes. C(--apply) is added, but in check mode.
+    description: Whether to add C(--apply). It is never added in check mode.
     type: bool
     default: false
   plans:
-    description: Whether the answer is a plan, so that there is something to change where it has findings.
+    description: Whether the output is a plan. If so, findings mark the task as changed.
     type: bool
     default: false
   documents:
-    description: Texts that the command reads. It finds them as files of these names in its working directory.
+    description: Input files to create in the command's working directory, as a map from name to contents.
     type: dict
     default: {}
   save_to:
-    description: A file on the controller for the answer, which is then not among the return values.
+    description: Save the output to this file on the controller instead of returning it.
     type: path
 attributes:
   check_mode: {support: full, description: Runs the command without C(--apply).}
-  diff_mode: {support: full, description: Shows what the command says without C(--apply).}
+  diff_mode: {support: full, description: Shows the command's output without C(--apply).}
 author: The malachi-kit maintainers
 """
 
@@ -67,11 +67,11 @@ EXAMPLES = r"""
 
 RETURN = r"""
 answer:
-  description: The answer of the command.
+  description: The command's parsed JSON output.
   type: dict
   returned: unless C(save_to) is given
 copies:
-  description: How many copies a command that writes has changed, or would.
+  description: The number of copies that were or would be modified.
   type: int
   returned: always
 findings:
@@ -79,7 +79,7 @@ findings:
   type: bool
   returned: always
 stale:
-  description: Whether nothing went wrong but that copies are not as they were planned.
+  description: Whether the only failure was that copies changed after planning.
   type: bool
   returned: always
 exit_code:
@@ -87,7 +87,7 @@ exit_code:
   type: int
   returned: always
 unfinished:
-  description: Of an inventory, the copies (C(segment)) in which a command (C(unfinished)) was cut short.
+  description: For an inventory, each copy (C(segment)) with an interrupted command (C(unfinished)).
   type: list
   returned: always
 """
@@ -97,16 +97,16 @@ import os
 
 from ansible.module_utils.basic import AnsibleModule
 
-# Exit codes that are answers; a command that was killed has one below 0.
+# Exit codes of a completed command. A killed command has a negative code.
 ANSWERS = (0, 1)
 FINDINGS = 1
-# In front of what a command says of an error, and not of its notes.
+# Distinguishes errors from notes on stderr.
 PREFIX = "malachi: "
 REFUSED = 4
 
 
 def option_words(options):
-    """The options as a command line has them."""
+    """Converts options to command-line arguments."""
     words = []
     for name, value in options.items():
         for one in value if isinstance(value, list) else [value]:
@@ -118,7 +118,7 @@ def option_words(options):
 
 
 def changed_copies(answer):
-    """The copies that were changed, or would be: results of settle, or copies of repair."""
+    """The copies that settle or repair modified, or would modify."""
     return [
         copy
         for copy in worked_on(answer)
@@ -127,31 +127,31 @@ def changed_copies(answer):
 
 
 def worked_on(answer):
-    """What a command that writes tells of each copy or file."""
+    """The per-copy and per-file results of a writing command."""
     copies = [copy for segment in answer.get("segments", []) for copy in segment["copies"]]
     return answer.get("results", []) + answer.get("files", []) + copies
 
 
 def errors_in(err):
-    """The errors that a command told, without its notes; all that it said if there is none."""
+    """Extracts the error messages from stderr, falling back to all of stderr."""
     errors = [line[len(PREFIX) :] for line in err.splitlines() if line.startswith(PREFIX)]
     return "\n".join(errors) or err.strip()
 
 
 def reasons(answer):
-    """Why it left copies or files alone."""
+    """Lists each refused copy or file with the reason."""
     refused = [one for one in worked_on(answer) if one.get("outcome") == "refused" and one.get("reason")]
     return "\n".join("%s: %s" % (one.get("path") or one.get("directory"), one["reason"]) for one in refused)
 
 
 def unfinished_copies(answer):
-    """Copies of an inventory in which a command was cut short."""
+    """The copies in an inventory that have an interrupted command."""
     copies = [copy for node in answer["nodes"] for copy in node["copies"] if copy.get("unfinished")]
     return [{"segment": copy["segment"], "unfinished": copy["unfinished"]} for copy in copies]
 
 
 def is_stale(rc, answer):
-    """Whether copies that changed since the plan are all that kept the command from its work."""
+    """Whether the only failure was that copies changed after planning."""
     if rc != REFUSED:
         return False
     summary = answer.get("summary", {})
@@ -160,7 +160,7 @@ def is_stale(rc, answer):
 
 
 def main():
-    """Runs the command where its documents are, and tells how it went."""
+    """Writes the input files, runs the command in their directory and reports the result."""
     module = AnsibleModule(
         argument_spec={
             "command": {"type": "str", "required": True},
@@ -170,7 +170,7 @@ def main():
             "apply": {"type": "bool", "default": False},
             "plans": {"type": "bool", "default": False},
             "documents": {"type": "dict", "default": {}},
-            # The action, which runs on the controller, takes it out.
+            # Consumed by the action plugin on the controller.
             "save_to": {"type": "path"},
         },
         supports_check_mode=True,
@@ -196,7 +196,7 @@ def main():
     result["changed"] = result["copies"] > 0 or (params["plans"] and result["findings"])
     if rc not in ANSWERS and not result["stale"]:
         if params["apply"]:
-            # The reason is not to be looked for in the middle of it.
+            # Omit the full output, which would bury the error message.
             del result["document"]
         module.fail_json(msg=errors_in(err) or reasons(answer) or "malachi ended with exit code %d" % rc, **result)
     module.exit_json(**result)

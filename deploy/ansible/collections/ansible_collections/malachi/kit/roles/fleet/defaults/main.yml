@@ -1,24 +1,26 @@
 ---
-# The inventory of the fleet has to say for each host:
-#   malachi_node       the node, as the control plane names it
-#   malachi_log_root   its MALACHI_LOG_DATA_DIR
+# Set these variables for each host in the Ansible inventory:
+#   malachi_node       the node name used by the control plane
+#   malachi_log_root   the node's log directory (MALACHI_LOG_DATA_DIR)
 
-# What the control plane recorded: a list of files on the controller, as malachi metadata writes them. By default the newest
-# that a host keeps, by the service that metadata.yml installs.
+# A list of files on the controller, written by malachi metadata. Defaults to the newest snapshot
+# saved on any host by the service that metadata.yml installs.
 malachi_metadata: '{{ malachi_metadata_of_hosts }}'
 malachi_kept_metadata: /var/lib/malachi-metadata/{{ malachi_metadata_instance }}.json
 
-# That service: which dashboard it asks, and a user with the role viewer. The password belongs into a vault.
+# Settings for the metadata service. The dashboard user needs the viewer role. Store the password in
+# Ansible Vault.
 malachi_metadata_instance: '{{ inventory_hostname }}'
 malachi_metadata_url: http://127.0.0.1:4041
 malachi_metadata_user: kit
 malachi_metadata_password:
 
-# The toolkit, on the hosts and on the controller.
+# The malachi command on the hosts and on the controller.
 malachi_program: [malachi]
 malachi_controller_program: [malachi]
 
-# How the node of a host is stopped and started. The first ends with 0 if it runs, the last once it has caught up.
+# Commands that control a node. malachi_is_running must exit 0 if the node is running, and
+# malachi_is_ready must exit 0 once the node has caught up.
 malachi_unit: malachi
 malachi_is_running: systemctl is-active --quiet {{ malachi_unit }}
 malachi_stop: systemctl stop {{ malachi_unit }}
@@ -27,27 +29,29 @@ malachi_is_ready: '{{ malachi_is_running }}'
 malachi_ready_retries: 120
 malachi_ready_delay: 5
 
-# Whether inventories tell what records there are, or sizes alone; and most bytes to read for it in any second.
+# Whether inventories read records or only file sizes, and the read limit per second.
 malachi_reads_records: false
 malachi_max_rate: 200MiB
 
-# Whether settle.yml reads the files of a node before it stops it: a restart discards what stands behind some kinds of damage.
+# Whether settle.yml checks a node's files before stopping it. A restart discards the records that
+# follow some kinds of corruption.
 malachi_reads_before_restart: true
 
-# Copies that may be mended on one host; none: 20 % of them, and 10. More may mean that the wrong volume is mounted.
+# Maximum number of copies to repair on one host (default: 20% of its copies, minimum 10). Exceeding
+# the limit may mean that the wrong volume is mounted.
 malachi_max_mend:
 
-# On the hosts: below it is kept what is cut or replaced; and where pieces for other hosts are for a while.
+# On the hosts: the parent directories for the quarantine and for temporary exported ranges.
 malachi_work_dir: /var/lib/malachi-fleet
 malachi_pieces_parent: /var/tmp
 
-# On the controller, for the time of a run: inventories, and the pieces that hosts get from each other.
+# On the controller: temporary storage for inventories and exported ranges.
 malachi_scratch_parent: "{{ lookup('env', 'TMPDIR') | default('/tmp', true) }}"
 
-# Where inventory.yml keeps them.
+# Where inventory.yml saves the inventories.
 malachi_report_dir: "{{ lookup('env', 'PWD') }}/malachi-report"
 
-# The scrub: its settings, and where all units come from and go to.
+# Scrub settings, and the source and destination directories for all systemd units.
 malachi_scrub_instance: '{{ inventory_hostname }}'
 malachi_scrub_max_rate: 50MiB
 malachi_scrub_units: '{{ playbook_dir }}/../systemd'

@@ -1,5 +1,5 @@
 ---
-- name: Compare on the controller what the hosts hold
+- name: Compare the inventories on the controller
   malachi.kit.run:
     program: '{{ malachi_controller_program }}'
     command: compare

@@ -1,5 +1,5 @@
 ---
-- name: See which records are whole nowhere
+- name: Identify unrecoverable records
   malachi.kit.run:
     program: '{{ hostvars[malachi_seen | first].malachi_controller_program | default(malachi_controller_program) }}'
     command: diagnose
@@ -8,15 +8,15 @@
       inventory: '{{ malachi_inventories }}'
   register: malachi_diagnosis
   when: malachi_unsound | length > 0
-  # The segments are named without it, too.
+  # The affected segments are still reported if diagnose fails.
   failed_when: false
 
-- name: Name what cannot be judged while nodes run
+- name: List segments that cannot be assessed while nodes are running
   ansible.builtin.debug:
-    msg: "Not judged, for running nodes write to them: {{ malachi_moving | join(', ') }}."
+    msg: "Not assessed because running nodes are writing to them: {{ malachi_moving | join(', ') }}."
   when: malachi_judges_copies and malachi_moving | length > 0
 
-- name: Remove what was made for the time of the run
+- name: Remove the temporary directory
   ansible.builtin.file:
     path: '{{ malachi_scratch }}'
     state: absent
@@ -24,7 +24,7 @@
   changed_when: false
   diff: false
 
-- name: Name what is left to do
+- name: Report unresolved problems
   ansible.builtin.assert:
     that: not malachi_unseen and not malachi_held_back and not malachi_unsound and not malachi_failures
     quiet: true
@@ -33,8 +33,8 @@
     malachi_held_back: '{{ groups.malachi_held_back | default([]) }}'
     malachi_reasons: "{{ malachi_failures | map('extract', hostvars, 'malachi_failure') | map('trim') | map('trim', '.') }}"
     malachi_left:
-      - "{{ 'Not looked at, for they did not answer: ' ~ malachi_unseen | join(', ') ~ '.' if malachi_unseen }}"
-      - "{{ 'Not stopped, for another replica of their segments is down: ' ~ malachi_held_back | join(', ') ~ '.' if malachi_held_back }}"
+      - "{{ 'Hosts skipped because they did not respond: ' ~ malachi_unseen | join(', ') ~ '.' if malachi_unseen }}"
+      - "{{ 'Hosts skipped because another replica of their segments is down: ' ~ malachi_held_back | join(', ') ~ '.' if malachi_held_back }}"
       - "{{ 'Failed: ' ~ malachi_failures | zip(malachi_reasons) | map('join', ': ') | join('; ') ~ '.' if malachi_failures }}"
-      - "{{ 'Nodes that are down now: ' ~ malachi_left_down | join(', ') ~ '; no other was stopped after them.' if malachi_left_down }}"
+      - "{{ 'Nodes that are down now: ' ~ malachi_left_down | join(', ') ~ '. No further nodes were stopped.' if malachi_left_down }}"
       - "{{ malachi_unsound | malachi.kit.what_is_left(malachi_diagnosis.answer | default({})) | join(' ') }}"

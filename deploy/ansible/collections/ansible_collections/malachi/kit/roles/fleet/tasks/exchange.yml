@@ -1,25 +1,25 @@
 ---
-- name: Remember which segments had findings before any node was restarted
+- name: Record which segments had findings before any restart
   ansible.builtin.set_fact:
     malachi_first_findings: "{{ malachi_compared.answer.segments | map(attribute='segment') }}"
   delegate_to: localhost
   delegate_facts: true
   run_once: true
 
-- name: Exchange what is whole
+- name: Transfer intact records between hosts
   block:
-    - name: Give
+    - name: Export ranges
       ansible.builtin.include_tasks: give.yml
       when: malachi_given | length > 0 and not ansible_check_mode
 
-    - name: Receive
+    - name: Receive ranges
       ansible.builtin.include_tasks: receive.yml
       when: malachi_needed | length > 0 and not ansible_check_mode
 
-    - name: See what can be mended
+    - name: Preview the repair
       ansible.builtin.include_tasks: preview.yml
-      # A check brings no pieces, and without them a dry run would call incomplete what can be mended.
+      # Check mode transfers nothing, so a dry run would report repairable copies as incomplete.
       when: malachi_suspects | length > 0 and not (ansible_check_mode and malachi_needed)
   rescue:
-    - name: Leave the node alone
+    - name: Skip the node
       ansible.builtin.include_tasks: leave-alone.yml

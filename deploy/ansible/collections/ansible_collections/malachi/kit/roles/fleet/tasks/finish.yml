@@ -1,5 +1,5 @@
 ---
-- name: Finish the repairs that were cut short
+- name: Resume interrupted repairs
   malachi.kit.run:
     program: '{{ malachi_program }}'
     command: repair

@@ -1,6 +1,7 @@
 ---
-# Made by the user who logs in, to whom fetch can stream what is in it: for another one it reads all into memory.
-- name: Make a directory for what other hosts need
+# Create the directory as the login user so that fetch can stream its files. With become, fetch
+# loads each file into memory.
+- name: Create the export directory
   ansible.builtin.tempfile:
     path: '{{ malachi_pieces_parent }}'
     prefix: malachi-pieces.
@@ -10,16 +11,16 @@
   register: malachi_pieces_made
   changed_when: false
 
-- name: Give it
+- name: Export the ranges that other hosts need
   block:
-    - name: Salvage it
+    - name: Write the ranges to archives
       malachi.kit.pieces:
         program: '{{ malachi_program }}'
         pieces: '{{ malachi_given }}'
         directory: '{{ malachi_pieces_made.path }}'
       register: malachi_pieces
 
-    - name: Fetch it
+    - name: Fetch the archives
       ansible.builtin.fetch:
         src: '{{ item.path }}'
         dest: '{{ malachi_scratch }}/pieces/{{ item.node }}/{{ inventory_hostname }}.tar'

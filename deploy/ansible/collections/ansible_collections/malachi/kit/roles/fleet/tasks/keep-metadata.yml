@@ -1,5 +1,5 @@
 ---
-- name: Make the directory of the settings
+- name: Create the settings directory
   ansible.builtin.file:
     path: '{{ malachi_settings_dir }}'
     state: directory
@@ -38,5 +38,5 @@
   vars:
     malachi_metadata_is_new: >-
       {{ malachi_metadata_settings.changed or malachi_metadata_secret.changed or malachi_metadata_unit.changed }}
-  # In check mode, a unit that is not there yet cannot be asked for.
+  # In check mode, systemd cannot query a unit that is not installed yet.
   when: not (ansible_check_mode and malachi_metadata_unit.changed)

@@ -1,6 +1,7 @@
 ---
-# What a node does when it starts is no option for copies that stay damaged and hold whole records behind the damage.
-- name: Leave a node alone where a restart would lose records
+# Startup recovery can discard intact records that follow unrepaired corruption. This dry run fails
+# in that case, so the node is not restarted.
+- name: Verify that a restart would not lose records
   malachi.kit.run:
     program: '{{ malachi_program }}'
     command: recover

@@ -1,21 +1,22 @@
 ---
-# What the hosts keep was taken at different times, and two answers that differ are refused: so one file, the newest.
-- name: See how new the metadata is that the host keeps
+# Use only the newest snapshot. The hosts take theirs at different times, and malachi rejects
+# conflicting metadata files.
+- name: Check the age of the metadata snapshot
   ansible.builtin.stat:
     path: '{{ malachi_kept_metadata }}'
     get_checksum: false
   register: malachi_metadata_found
 
-- name: Want some host to keep it
+- name: Require a metadata snapshot on at least one host
   ansible.builtin.assert:
     that: malachi_metadata_keepers | length > 0
     quiet: true
     fail_msg: >-
-      No host keeps metadata. Name a file in malachi_metadata: "malachi metadata" takes it from a node that runs. For the
-      next time, install the service with metadata.yml.
+      No host has a metadata snapshot. Run "malachi metadata" against a running node and list the
+      file in malachi_metadata. To save snapshots automatically in future, run metadata.yml.
   run_once: true
 
-- name: Take the newest
+- name: Fetch the newest snapshot
   ansible.builtin.fetch:
     src: '{{ malachi_kept_metadata }}'
     dest: '{{ malachi_metadata | first }}'

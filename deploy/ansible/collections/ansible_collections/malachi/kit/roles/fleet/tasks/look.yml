@@ -1,5 +1,5 @@
 ---
-- name: See whether the node runs, and whether a run was cut short that had stopped it
+- name: Check whether the node is running or was stopped by an interrupted run
   ansible.builtin.shell: |
     ({{ malachi_is_running }}) >/dev/null 2>&1 && echo running
     test ! -e {{ malachi_work_dir | quote }}/run/stopped || echo stopped
@@ -7,7 +7,7 @@
   check_mode: false
   changed_when: false
 
-- name: Take the metadata that the hosts keep
+- name: Fetch the metadata from the hosts
   ansible.builtin.include_tasks: kept-metadata.yml
   when: malachi_metadata == malachi_metadata_of_hosts
 

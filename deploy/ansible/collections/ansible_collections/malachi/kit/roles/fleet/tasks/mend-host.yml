@@ -1,8 +1,8 @@
 ---
-- name: Tell what would be done
+- name: Show the planned changes
   ansible.builtin.debug:
     msg: >-
-      {{ 'The node would be stopped' if malachi_runs else 'The node is stopped already' }}, to mend copies of
+      {{ 'The node would be stopped' if malachi_runs else 'The node would stay stopped' }} to repair copies of
       {{ malachi_due_segments | join(', ') }}.
   vars:
     malachi_due_segments: >-
@@ -12,58 +12,59 @@
   when: ansible_check_mode
   changed_when: true
 
-# One that has not come up again may be the second replica of a segment that is down.
-- name: Mend and settle while the node is stopped
+# Skip this host if another node failed to restart, since the two may share a segment.
+- name: Repair and settle while the node is stopped
   when: malachi_left_down | difference([inventory_hostname]) | length == 0
   block:
     - name: Stop the node
       ansible.builtin.include_tasks: stop.yml
       when: malachi_runs and not ansible_check_mode
 
-    - name: Finish what was cut short
+    - name: Resume interrupted repairs
       ansible.builtin.include_tasks: finish.yml
       when: malachi_half_mended | length > 0
 
-    - name: Mend
+    - name: Repair
       ansible.builtin.include_tasks: mend.yml
       when: malachi_mended.copies | default(0) > 0
 
     - name: Settle
       ansible.builtin.import_tasks: settle.yml
 
-    - name: Plan anew, once, where copies are not as they were planned
+    - name: Replan once if copies changed after planning
       ansible.builtin.include_tasks: settle-anew.yml
       when: malachi_settled.stale
-  # The hosts behind it have their turn all the same; how the run ended is told at the end.
+  # Continue with the remaining hosts. Failures are reported at the end of the run.
   rescue:
-    - name: Remember why it failed
+    - name: Record the failure
       ansible.builtin.set_fact:
         malachi_failure: "{{ ansible_failed_result.msg | default('a task failed') }}"
   always:
     - name: Start the node again
       when: (malachi_runs or malachi_was_stopped) and not ansible_check_mode
       block:
-        # While it is down, the followers seal the segment with all that they have.
-        - name: Keep it down where it would lead with a copy that was not mended
+        # While the primary is down, the followers seal the segment with all of their records.
+        - name: Keep the node stopped if it is the primary for an unrepaired copy
           ansible.builtin.assert:
             that: malachi_mended.answer.applied | default(false) and not malachi_risks
             quiet: true
             fail_msg: >-
-              it would lead {{ malachi_must_mend | join(', ') }} with a copy that is not mended. Do not start it: run this again
+              the node is the primary for {{ malachi_must_mend | join(', ') }} and its copy is not repaired.
+              Do not start the node. Run this playbook again
           when: malachi_must_mend | default([]) | length > 0
 
-        - name: Start it, and wait for it
+        - name: Start the node and wait until it is ready
           ansible.builtin.include_tasks: start.yml
       rescue:
-        - name: Remember that it is down
+        - name: Record that the node is down
           ansible.builtin.set_fact:
             malachi_is_down: true
             malachi_failure: >-
               {{ ([malachi_failure] if malachi_failure is defined else [])
-               | union(['its node did not start again: ' ~ ansible_failed_result.msg | default('it is not ready')])
+               | union(['the node did not restart: ' ~ ansible_failed_result.msg | default('it is not ready')])
                | join('; ') }}
 
-    - name: Remove the pieces, and forget that it was stopped if it runs
+    - name: Remove the received ranges, and the stop marker unless the node failed to restart
       ansible.builtin.file:
         path: '{{ malachi_pieces_dir if malachi_is_down | default(false) else malachi_work_dir ~ "/run" }}'
         state: absent

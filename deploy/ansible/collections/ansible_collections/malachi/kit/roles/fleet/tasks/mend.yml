@@ -1,5 +1,5 @@
 ---
-- name: Mend the copies
+- name: Repair the copies
   malachi.kit.run:
     program: '{{ malachi_program }}'
     command: repair

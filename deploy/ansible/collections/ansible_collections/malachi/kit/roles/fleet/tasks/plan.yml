@@ -1,5 +1,5 @@
 ---
-- name: Plan on the controller what is to be settled
+- name: Plan overrun truncation on the controller
   malachi.kit.run:
     program: '{{ malachi_controller_program }}'
     command: plan-overrun

@@ -1,5 +1,5 @@
 ---
-- name: Make a directory for the time of the run
+- name: Create a temporary directory
   ansible.builtin.tempfile:
     path: '{{ malachi_scratch_parent }}'
     prefix: malachi-fleet.

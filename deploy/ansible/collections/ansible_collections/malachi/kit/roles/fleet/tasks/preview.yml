@@ -1,18 +1,18 @@
 ---
-- name: See what can be mended
+- name: Preview the repair
   ansible.builtin.include_tasks: mend.yml
   vars:
     malachi_previews: true
 
-- name: Leave a node alone where mending it would be refused
+- name: Verify that the repair is within the limit
   ansible.builtin.assert:
     that: not malachi_mended.answer.over_limit
     quiet: true
     fail_msg: >-
-      {{ malachi_mended.copies }} copies are to be mended. Is the right volume mounted? If that is meant, set
-      malachi_max_mend.
+      {{ malachi_mended.copies }} copies need repair, which exceeds the limit. Check that the correct
+      volume is mounted. To proceed, raise malachi_max_mend.
 
-- name: Leave a node alone where a restart would lose records
+- name: Verify that a restart would not lose records
   ansible.builtin.include_tasks: keep-up.yml
   when: malachi_doubtful | length > 0
   vars:
@@ -20,15 +20,15 @@
       {{ malachi_mended.answer.segments | map(attribute='copies') | flatten
        | selectattr('outcome', 'in', ['incomplete', 'conflict', 'failed']) | map(attribute='directory') }}
 
-- name: Leave a node alone where a restart would cost records of an active segment
+- name: Verify that a restart would not lose records from an active segment
   ansible.builtin.assert:
     that: not malachi_risks
     quiet: true
     fail_msg: >-
-      not restarted, for {{ malachi_risks | join('; ') }}. Stop all nodes, and level the copies
+      not restarted because {{ malachi_risks | join('; ') }}. Stop all nodes and resync the copies
   when: malachi_runs or malachi_was_stopped
 
-- name: Remember which copies have to be mended before the node leads them again
+- name: Record which primary copies must be repaired before the node restarts
   ansible.builtin.set_fact:
     malachi_must_mend: >-
       {{ malachi_compared.answer | malachi.kit.led_by(malachi_node)

@@ -1,11 +1,11 @@
 ---
-- name: Make a directory for what other hosts have
+- name: Create a directory for ranges from other hosts
   ansible.builtin.file:
     path: '{{ malachi_pieces_dir }}'
     state: directory
     mode: '0700'
 
-- name: Bring it
+- name: Upload and unpack the ranges
   ansible.builtin.unarchive:
     src: '{{ item }}'
     dest: '{{ malachi_pieces_dir }}'

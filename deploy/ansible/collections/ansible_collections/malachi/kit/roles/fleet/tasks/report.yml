@@ -1,5 +1,5 @@
 ---
-- name: Keep the inventories
+- name: Save the inventories
   ansible.builtin.copy:
     src: '{{ malachi_scratch }}/'
     dest: '{{ malachi_report_dir }}/'
@@ -7,9 +7,9 @@
   changed_when: false
   diff: false
 
-- name: Tell what needs attention
+- name: List the findings
   ansible.builtin.debug:
-    msg: "{{ malachi_findings or ['All copies hold the records that they should.'] }}"
+    msg: "{{ malachi_findings or ['All copies contain the expected records.'] }}"
   vars:
     malachi_findings: >-
       {{ malachi_result.answer.segments | map(attribute='segment')

@@ -1,11 +1,11 @@
 ---
-- name: Make the directory of the settings
+- name: Create the settings directory
   ansible.builtin.file:
     path: '{{ malachi_settings_dir }}'
     state: directory
     mode: '0755'
 
-- name: See whether the host keeps the metadata
+- name: Check for a metadata snapshot
   ansible.builtin.stat:
     path: '{{ malachi_kept_metadata }}'
   register: malachi_kept
@@ -34,5 +34,5 @@
     enabled: true
     state: started
     daemon_reload: '{{ malachi_units.changed }}'
-  # In check mode, units that are not there yet cannot be asked for.
+  # In check mode, systemd cannot query units that are not installed yet.
   when: not (ansible_check_mode and malachi_units.changed)

@@ -1,5 +1,5 @@
 ---
-- name: Look again
+- name: Refresh the inventory
   ansible.builtin.include_tasks: inventory.yml
   vars:
     malachi_reads_records: false

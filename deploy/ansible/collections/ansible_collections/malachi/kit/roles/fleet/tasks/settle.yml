@@ -1,5 +1,5 @@
 ---
-- name: Settle the copies that the plan names
+- name: Settle the planned copies
   malachi.kit.run:
     program: '{{ malachi_program }}'
     command: settle

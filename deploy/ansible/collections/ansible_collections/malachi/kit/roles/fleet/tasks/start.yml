@@ -3,7 +3,7 @@
   ansible.builtin.command: '{{ malachi_start }}'
   changed_when: true
 
-- name: Wait until it has caught up
+- name: Wait until the node has caught up
   ansible.builtin.command: '{{ malachi_is_ready }}'
   register: malachi_ready
   until: malachi_ready.rc == 0

@@ -1,10 +1,10 @@
 ---
-- name: See whose turn it is
+- name: Group the hosts by required action
   ansible.builtin.group_by:
     key: malachi_{{ malachi_turn }}
   changed_when: false
 
-- name: Remove the pieces where they are of no use
+- name: Remove unused ranges
   ansible.builtin.file:
     path: '{{ malachi_pieces_dir }}'
     state: absent

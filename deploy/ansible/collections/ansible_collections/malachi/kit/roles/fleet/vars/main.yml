@@ -1,20 +1,20 @@
 ---
 malachi_scratch: '{{ hostvars.localhost.malachi_scratch_made.path }}'
 
-# Where the metadata is put that the hosts keep; and those that do, the one with the newest last.
+# The path of the fetched metadata, and the hosts that have a snapshot, sorted oldest first.
 malachi_metadata_of_hosts: ["{{ malachi_scratch ~ '/metadata.json' }}"]
 malachi_metadata_keepers: >-
   {{ ansible_play_hosts | map('extract', hostvars) | selectattr('malachi_metadata_found.stat.exists')
    | sort(attribute='malachi_metadata_found.stat.mtime') | map(attribute='inventory_hostname') }}
 
-# Hosts that answered, and hosts that did not.
+# Hosts that returned an inventory, and hosts that did not.
 malachi_seen: >-
   {{ groups.malachi | map('extract', hostvars) | selectattr('malachi_inventory.exit_code', 'defined')
    | selectattr('malachi_inventory.exit_code', 'lt', 2) | map(attribute='inventory_hostname') }}
 malachi_unseen: '{{ groups.malachi | difference(malachi_seen) }}'
 malachi_inventories: "{{ malachi_seen | map('regex_replace', '^(.+)$', malachi_scratch ~ '/\\1.json') }}"
-# Hosts whose node was stopped by somebody else. One that an earlier run has left stopped is started before another is
-# stopped.
+# Hosts whose node was stopped outside these playbooks. A node left stopped by an earlier run does
+# not count, because it is restarted before any other node is stopped.
 malachi_off: >-
   {{ malachi_seen | map('extract', hostvars) | rejectattr('malachi_state.stdout_lines')
    | map(attribute='inventory_hostname') }}
@@ -23,7 +23,7 @@ malachi_runs: "{{ 'running' in malachi_state.stdout_lines }}"
 malachi_was_stopped: "{{ 'stopped' in malachi_state.stdout_lines }}"
 
 malachi_actions: "{{ malachi_plan.answer.actions | selectattr('replica', 'eq', malachi_node) }}"
-# A node that shares a segment with one that is down has to stay up.
+# A node must stay running if it shares a segment with a node that is down.
 malachi_turn: >-
   {{ 'idle' if malachi_failure is defined
   else 'begun' if malachi_was_stopped
@@ -32,7 +32,7 @@ malachi_turn: >-
   else 'held_back' if malachi_runs and malachi_node in malachi_plan.answer.keep_up | default([])
   else 'due' }}
 
-# What other hosts need of this one, what it needs of them, and the segments of which it has a copy to look at.
+# The ranges that this host exports, the ranges that it needs, and its segments with findings.
 malachi_given: "{{ malachi_compared.answer.pieces | selectattr('from', 'eq', malachi_node) }}"
 malachi_needed: "{{ malachi_compared.answer.pieces | selectattr('for', 'eq', malachi_node) }}"
 malachi_suspects: >-
@@ -40,12 +40,12 @@ malachi_suspects: >-
    | map(attribute='segment') | difference(malachi_half_settled) }}
 malachi_donors: "{{ malachi_needed | map(attribute='segment') | unique | intersect(malachi_suspects) }}"
 
-# By the last repair on this host, dry or not: the segments that it mends, and what a restart would still cost.
+# From this host's latest repair or dry run: the repaired segments and the remaining restart risks.
 malachi_mendable: '{{ malachi_mended.answer | default({}) | malachi.kit.mended_on(malachi_node) }}'
 malachi_risks: '{{ malachi_compared.answer | malachi.kit.restart_risks(malachi_mended.answer, malachi_node) }}'
 
-# Copies that a run left half done when it was killed. Those that are half settled are in the plan; of those that are half
-# mended, the ones that seem to be whole are no suspects.
+# Copies with an interrupted operation. The plan already covers interrupted settles. An interrupted
+# repair needs separate handling if its copy looks intact and so is not in malachi_suspects.
 malachi_half_settled: >-
   {{ malachi_inventory.unfinished | selectattr('unfinished', 'eq', 'settle') | map(attribute='segment') }}
 malachi_half_mended: >-
@@ -53,16 +53,16 @@ malachi_half_mended: >-
    | difference(malachi_suspects) }}
 malachi_pieces_dir: '{{ malachi_work_dir }}/run/{{ malachi_scratch | basename }}'
 
-# Hosts whose node did not start again.
+# Hosts whose node failed to restart.
 malachi_left_down: >-
   {{ groups.malachi | map('extract', hostvars) | selectattr('malachi_is_down', 'defined')
    | map(attribute='inventory_hostname') }}
-# Hosts on which something failed, or whose node was left alone, with the reason.
+# Hosts that failed or were skipped. Each has the reason in malachi_failure.
 malachi_failures: >-
   {{ groups.malachi | map('extract', hostvars) | selectattr('malachi_failure', 'defined')
    | map(attribute='inventory_hostname') }}
 
-# The last comparison, for tasks of the controller.
+# The latest comparison, for tasks that run on the controller.
 malachi_result: "{{ (malachi_seen | map('extract', hostvars) | first | default({})).malachi_compared | default({}) }}"
 malachi_running_nodes: >-
   {{ malachi_seen | difference(malachi_off + malachi_failures) | map('extract', hostvars, 'malachi_node') }}
