@@ -1,16 +1,16 @@
 name: Check Malachi segments
-description: Runs the cases below a directory with malachi check. Needs Node 20.15 or newer on the runner.
+description: Runs the test cases in a directory tree with malachi check. Requires Node 20.15 or newer on the runner.
 inputs:
   cases:
-    description: Directory that holds the cases.
+    description: Directory that contains the test cases.
     required: true
   report:
-    description: Where to write what came of them, as JUnit XML.
+    description: Output path for the JUnit XML report.
     default: segments.xml
 runs:
   using: composite
   steps:
-    - name: Build the toolkit, if that is not done yet
+    - name: Build malachi if necessary
       shell: bash
       working-directory: ${{ github.action_path }}
       run: test -e dist/build.json || npm ci --no-audit --no-fund

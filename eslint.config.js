@@ -16,24 +16,24 @@ const everywhere = [
   { selector: 'ExportDefaultDeclaration', message: 'Use a named export.' },
   {
     selector: 'SpreadElement > ObjectExpression',
-    message: 'Write its properties one by one.',
+    message: 'List the properties explicitly.',
   },
 ];
 
 const inSource = [
   {
     selector: `LogicalExpression[operator='??'] > :matches(Literal[raw=/^(0n?|'')$/], UnaryExpression[argument.raw=/^1n?$/]).right`,
-    message: 'A made-up value hides an error: let the type rule the case out, or use itemAt.',
+    message: 'A fallback value hides errors. Narrow the type or use itemAt.',
   },
   {
     selector:
       ':matches(VariableDeclarator > Identifier.id, :function > Identifier.params)[name=/^(found|held|due|told|known|given|wanted|seen|asked|chosen|judged)$/]',
-    message: 'Name a variable by a noun that says what it holds.',
+    message: 'Name the variable with a descriptive noun.',
   },
 ];
 
-// Two boundaries carry the design: every system call goes through src/disk, and every request to another host
-// through src/network (so that faults can be injected there), and only src/output and src/cli print.
+// Enforces two boundaries. System calls go through src/disk and network requests through
+// src/network, so that tests can inject faults. Only src/output and src/cli print.
 export default tseslint.config(
   { ignores: ['dist', 'assembly', 'fixtures', 'coverage', '.dependency-cruiser.mjs'] },
   ...tseslint.configs.recommendedTypeChecked,
@@ -67,7 +67,7 @@ export default tseslint.config(
     rules: { 'no-restricted-syntax': 'off' },
   },
   {
-    // CommonJS, which Node starts sooner than a module.
+    // These files use CommonJS, which starts faster than ES modules.
     files: ['bin/*.js', '{scripts,test}/**/*.cjs'],
     languageOptions: { sourceType: 'commonjs' },
     rules: { '@typescript-eslint/no-require-imports': 'off' },

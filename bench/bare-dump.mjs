@@ -1,4 +1,4 @@
-// The yardstick of `dump`: decodes the frames of one file and prints the same lines, without any check.
+// Baseline for `dump`: decodes one file and prints the same output without validation.
 import { isUtf8 } from 'node:buffer';
 import { readFileSync, writeSync } from 'node:fs';
 

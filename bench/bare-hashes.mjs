@@ -1,4 +1,4 @@
-// The yardstick of `inventory --records`: the digests that it cannot do without, over files in reads of 4 MiB.
+// Baseline for `inventory --records`: computes only the required digests, in 4 MiB reads.
 import { createHash } from 'node:crypto';
 import { closeSync, openSync, readSync } from 'node:fs';
 

@@ -1,4 +1,4 @@
-// Files of batches beside files of the same records, and `dump` of compressed ones beside inflating them.
+// Compares batched with unbatched files, and `dump` of compressed batches with raw decompression.
 import { spawnSync } from 'node:child_process';
 import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
@@ -35,14 +35,14 @@ function textFrames(valueBytes) {
   });
 }
 
-/** The kit has no compressor: this takes the program `zstd`. */
+/** Uses the external `zstd` program, because malachi can only decompress. */
 function compressed(directory, batches) {
   const names = batches.map((batch, n) => {
     writeFileSync(join(directory, `${n}`), batch.subarray(FRONT_BYTES));
     return `${n}`;
   });
   const { status } = spawnSync('zstd', ['-q', '--no-check', ...names], { cwd: directory });
-  if (status !== 0) throw new Error('expected the program zstd, to compress batches');
+  if (status !== 0) throw new Error('cannot compress batches: check that zstd is installed');
   return batches.map((batch, n) => {
     const payload = readFileSync(join(directory, `${n}.zst`));
     const frame = Buffer.concat([batch.subarray(0, FRONT_BYTES), payload]);

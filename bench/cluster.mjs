@@ -1,20 +1,20 @@
-// Three nodes with copies of the same sealed segments, and the commands that look at all of them.
+// Generates a three-node cluster of sealed segments and lists the commands to benchmark on it.
 import { mkdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 
 export const NODES = ['n1', 'n2', 'n3'];
 const NAMES = NODES.map((node) => `malachi@${node}`);
 
-/** The log file of a node's copy of a segment that has so many records, as have all before it. */
+/** Returns the path of a copy's log file, assuming that every segment has `records` records. */
 export function logOf(directory, node, seq, records) {
   const name = `${String(seq * records).padStart(20, '0')}.log`;
   return join(directory, node, `bench-r0-s${seq}`, name);
 }
 
 /**
- * Writes the fenced copies of the segments `from` to below `to`, and the metadata of all up to there.
+ * Writes fenced copies of the segments in [from, to), and metadata for all segments before `to`.
  *
- * @param framesFrom makes the bytes of `records` records from an offset on, the same number of bytes each time.
+ * @param framesFrom encodes `records` records starting at an offset. The size must be constant.
  */
 export function writeCluster(directory, { from = 0, to, records, framesFrom }) {
   for (let seq = from; seq < to; seq++) {
@@ -44,7 +44,7 @@ export function writeCluster(directory, { from = 0, to, records, framesFrom }) {
   writeFileSync(join(directory, 'metadata.json'), JSON.stringify(topic));
 }
 
-/** Command lines by their names; none changes the cluster. @param out an empty directory for what they write. */
+/** Command lines by name. None modifies the cluster; output goes to the empty directory `out`. */
 export function commandsOn(directory, out) {
   const roots = NODES.map((node) => join(directory, node));
   const nodes = roots.flatMap((root, at) => ['--node', `${NAMES[at]}=${root}`]);

@@ -1,4 +1,4 @@
-// What the commands cost beside each other, and beside what they cannot do without.
+// Benchmarks the commands against each other and against minimal baselines.
 import { closeSync, copyFileSync, fsyncSync, openSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
@@ -20,7 +20,7 @@ const bareHashes = fileURLToPath(new URL('./bare-hashes.mjs', import.meta.url));
 const NODES = ['n1', 'n2', 'n3'];
 const nothing = () => node(['-e', '0']);
 
-/** A row of the table whose measurement has a directory of its own. */
+/** Defines a benchmark that runs in its own temporary directory. */
 const row = (name, wanted, measure) => ({
   name,
   ...wanted,
@@ -81,7 +81,7 @@ export function* sharing() {
         () => malachi('inspect', '--json', directory, '--jobs', '2'),
       );
     });
-    // Processors that share a core, or a host, do not give twice as much: this is all that can be had of them.
+    // CPUs that share a core or host do not scale linearly. Two processes give the upper bound.
     yield row(`${what}: two processes over two jobs`, { atLeast: 0.95 }, (directory) => {
       const calls = halves(directory);
       return timeOver(
@@ -92,7 +92,7 @@ export function* sharing() {
   }
 }
 
-/** Three roots with the same copies, as \`--node\` takes them. */
+/** Creates three identical log directories and returns their `--node` arguments. */
 function threeNodes(directory, valueBytes) {
   const roots = NODES.map((name) => join(directory, name));
   largeRoot(roots[0], 8, 64, valueBytes);
@@ -121,7 +121,7 @@ export function* comparing() {
   }
 }
 
-/** What bounds an inventory: its files are checked, and digested twice. */
+/** Compares an inventory with its minimum work: verifying the files and hashing them twice. */
 export function* recording() {
   for (const valueBytes of [1024, 65536]) {
     const name = `inspect, then MD5 and SHA-256, values of ${valueBytes} bytes: time over inventory --records`;
@@ -139,7 +139,7 @@ export function* recording() {
   }
 }
 
-/** What writing a file anew takes at least. */
+/** Baseline for rewriting a file. */
 function copyDurably(from, to) {
   copyFileSync(from, to);
   const file = openSync(to, 'r+');
@@ -155,7 +155,7 @@ export function* rescuing() {
       () => malachi('recover', root),
     );
   });
-  // It writes what it reads, which takes longer than to inspect it.
+  // Salvage also writes the data, so its baseline includes a file copy.
   const name = 'salvage of 512 MiB: rate over inspect and a copy';
   yield row(name, { atLeast: 0.8 }, (directory) => {
     const root = largeRoot(join(directory, 'root'), 1, 512);

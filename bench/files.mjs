@@ -1,4 +1,4 @@
-// Makes the files that are measured, and times the limit: one pass of zlib.crc32 in reads of 4 MiB.
+// Generates benchmark files and times the baseline: one zlib.crc32 pass in 4 MiB reads.
 import { closeSync, mkdtempSync, openSync, readSync, rmSync, writeSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
@@ -7,7 +7,7 @@ import { encodeFrame } from '../dist/format/frame/frame.js';
 
 export const MIB = 1024 * 1024;
 
-/** Runs `use` with a fresh directory that is gone afterwards. */
+/** Runs `use` with a temporary directory, then removes the directory. */
 export function withDirectory(use) {
   const directory = mkdtempSync(join(tmpdir(), 'malachi-bench-'));
   try {
@@ -17,7 +17,7 @@ export function withDirectory(use) {
   }
 }
 
-/** Bytes without a pattern, the same ones on each run. */
+/** Returns deterministic pseudorandom bytes. */
 export function noise(length, seed = 1) {
   const bytes = Buffer.alloc(length);
   let state = seed;
@@ -30,7 +30,7 @@ export function noise(length, seed = 1) {
   return bytes;
 }
 
-/** Writes a file of about `size` bytes from pieces that `next` makes. */
+/** Writes a file of about `size` bytes from the chunks returned by `next`. */
 export function writeFile(path, size, next) {
   const file = openSync(path, 'w');
   let written = 0;
@@ -40,7 +40,7 @@ export function writeFile(path, size, next) {
 
 const values = noise(8 * MIB);
 
-/** So many records from an offset on, with values of `valueBytes` (4 MiB at most) without a pattern. */
+/** Generates consecutive records with pseudorandom values of `valueBytes` (at most 4 MiB). */
 export function recordsFrom(first, count, valueBytes) {
   return Array.from({ length: count }, (_, at) => {
     const offset = first + BigInt(at);
@@ -50,7 +50,7 @@ export function recordsFrom(first, count, valueBytes) {
   });
 }
 
-/** Their frames. */
+/** Encodes the records from `recordsFrom` as frames. */
 export function recordFrames(first, count, valueBytes) {
   return Buffer.concat(recordsFrom(first, count, valueBytes).map((record) => encodeFrame(record)));
 }
@@ -62,12 +62,12 @@ export function writeSegment(path, size, valueBytes) {
   writeFile(path, size, () => recordFrames(BigInt(count * pieces++), count, valueBytes));
 }
 
-/** Measured runs of each side. */
+/** Number of timed runs for each side of a comparison. */
 export const RUNS = 7;
 
 const window = Buffer.alloc(4 * MIB);
 
-/** One pass of the platform's checksum over a file. */
+/** Runs the baseline checksum pass over a file. */
 export function limitPass(path) {
   const file = openSync(path, 'r');
   let checksum = 0;
@@ -86,7 +86,7 @@ function elapsedMs(work) {
   return performance.now() - start;
 }
 
-/** For work in this process: what else runs on the machine does not count. */
+/** Measures this process's CPU time, which excludes other load on the machine. */
 export function processorMs(work) {
   const start = process.cpuUsage();
   work();
@@ -98,7 +98,7 @@ export function median(values) {
   return values.sort((a, b) => a - b)[values.length >> 1];
 }
 
-/** Medians of alternating runs in this process, after one run of each that warms caches and compilers. */
+/** Returns the median times of alternating runs, after one warm-up run of each function. */
 export function compare(first, second, timeOf = elapsedMs) {
   const times = { first: [], second: [] };
   for (let run = -1; run < RUNS; run++) {

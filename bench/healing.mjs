@@ -1,5 +1,6 @@
-// How often a healed bit or a splice could be a wrong record: damages at random, each answer held against what was
-// written. Arguments: damages of more than one bit (default 10000000), single flips (100000), splices (20000).
+// Measures how often bit correction or splicing produces a wrong record, by injecting random
+// corruption and comparing each result with the original. Arguments: the number of multi-bit trials
+// (default 10000000), single-bit trials (100000) and splices (20000).
 import { randomBytes, randomInt } from 'node:crypto';
 import { crc32 } from 'node:zlib';
 import { encodeFrame } from '../dist/format/frame/frame.js';
@@ -13,7 +14,7 @@ const splices = Number(process.argv[4] ?? 20_000);
 const OFFSET = 2n ** 53n + 1n;
 const PAYLOADS_BYTES = [100, 1024, 4096];
 
-// Seeded once: numbers of crypto's are too slow to be asked for one by one.
+// Use crypto only for the seed. Calling it for every number is too slow.
 let state = randomInt(1, 2 ** 31);
 function below(limit) {
   state ^= state << 13;
@@ -34,8 +35,9 @@ function flip(bytes, bit) {
 const column = (value, width) => String(value).padStart(width);
 
 /**
- * What each bit of checksum and payload changes the checksum by. The sum of a damage's bits is what healing sees of
- * it, since checksums are linear: unless it is the value of one bit, healing has nothing to try.
+ * Computes each bit's syndrome: the checksum difference caused by flipping that bit. CRCs are
+ * linear, so the syndrome of a corruption is the XOR of its bits' syndromes. Correction is only
+ * attempted if the result matches the syndrome of a single bit.
  */
 function syndromesOf(payloadBytes) {
   const bits = (10 + payloadBytes) * 8;
@@ -54,8 +56,8 @@ function syndromesOf(payloadBytes) {
 }
 
 /**
- * Flips so many different bits, heals, and takes the damage back. Past `singles` rounds the damages are screened:
- * only those in magic or length, and those that look like one bit, are given to the code that heals.
+ * Flips `bits` distinct bits, attempts correction, then restores the frame. After `singles` rounds,
+ * correction runs only if the flips affect the magic or length, or resemble a single-bit error.
  */
 function heal(payloadBytes, rounds, bits, records) {
   const counts = { healed: 0, wrong: 0, ambiguous: 0, none: 0 };
@@ -117,7 +119,10 @@ for (const [name, rounds, bits, records] of KINDS) {
   }
 }
 
-/** Damages so many ranges of each copy, noise in place of what was there. Possible: each byte is right somewhere. */
+/**
+ * Overwrites `ranges` ranges of each copy with noise, then splices. A trial counts as `possible` if
+ * every byte is intact in at least one copy.
+ */
 function splice(payloadBytes, rounds, copies, ranges) {
   const counts = { right: 0, wrong: 0, ambiguous: 0, none: 0, possible: 0, combinations: 0 };
   const noise = randomBytes(1024 * 1024);

@@ -1,4 +1,4 @@
-// How much memory the largest files take: peak resident size over that of `node -e 0`.
+// Measures peak RSS on very large files, minus the RSS of `node -e 0`.
 import { spawnSync } from 'node:child_process';
 import { closeSync, ftruncateSync, openSync, writeSync } from 'node:fs';
 import { join } from 'node:path';
@@ -21,7 +21,7 @@ const scan = `
   });`;
 const report = 'process.on("exit", () => console.log(process.resourceUsage().maxRSS / 1024));';
 
-/** Writes bytes at positions of a file of the given size; the rest is a hole. */
+/** Creates a sparse file of `size` bytes with data at the given positions. */
 function sparse(path, size, pieces) {
   const file = openSync(path, 'w');
   ftruncateSync(file, size);
@@ -29,7 +29,7 @@ function sparse(path, size, pieces) {
   closeSync(file);
 }
 
-/** A frame without key and headers up to its value, which is all zeros and lies in the hole behind. */
+/** Encodes a frame up to its value, with no key or headers. The sparse hole supplies the value. */
 function head(payloadBytes, checksum) {
   const bytes = Buffer.alloc(39);
   bytes.write('4d51', 'hex');
@@ -58,7 +58,7 @@ const files = [
   ['a length of 4 GiB in a file of 64 MiB', 64 * MIB, [[0, head(2 ** 32 - 2, 0)]]],
   ['a record of 1 GiB', GIB, [[0, record]]],
   [
-    'a record of 1 GiB behind a bad one',
+    'a record of 1 GiB after a corrupt one',
     3 * GIB,
     [
       [0, head(100, 1)],

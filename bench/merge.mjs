@@ -1,6 +1,6 @@
-// Inventories of many hosts, merged on one: processor seconds and peak resident size of `compare` and `plan-overrun`.
-// Wanted: of 200 hosts with 5,000 copies each, 60 s and 500 MB at most; of three hosts with the same 100,000 segments,
-// 200 MiB. Takes 800 MB of disk.
+// Measures CPU time and peak RSS of `compare` and `plan-overrun` on many inventories. Targets: at
+// most 60 s and 500 MB for 200 hosts with 5,000 copies each, and 200 MiB for three hosts sharing
+// 100,000 segments. Requires 800 MB of disk.
 import { spawnSync } from 'node:child_process';
 import { createHash } from 'node:crypto';
 import { writeFileSync } from 'node:fs';
@@ -14,7 +14,7 @@ const RECORDS = 4096;
 const BYTES = RECORDS * 41;
 const digest = (name, text) => createHash(name).update(text).digest('hex');
 
-/** So many hosts with so many copies each. */
+/** Describes a cluster with `copies` copies on each host. */
 function clusterOf(hosts, copies) {
   return {
     nodes: Array.from({ length: hosts }, (_, host) => `malachi@n${host}.example.org`),
@@ -44,7 +44,7 @@ function metadata({ nodes, segments, hostsOf }) {
   return JSON.stringify({ topics });
 }
 
-/** One copy; the second replica of every thousandth segment holds other records. */
+/** Generates one copy. The second replica of every thousandth segment diverges. */
 function copyOf(segment, isSecond) {
   const first = (segment % TOPIC_SEGMENTS) * RECORDS;
   const isOther = segment % 1000 === 5 && isSecond;
@@ -92,7 +92,7 @@ function inventory({ nodes, hostsOf }, host, held) {
   return `${front},"sha256":"${digest('sha256', front)}"}`;
 }
 
-/** Writes the metadata and an inventory of each host. @returns the options that name them. */
+/** Writes the metadata and each host's inventory. Returns the matching command-line options. */
 function writeCluster(cluster, directory) {
   const given = ['--metadata', join(directory, 'metadata.json')];
   writeFileSync(given[1], metadata(cluster));

@@ -1,5 +1,6 @@
-// Plans from three nodes' inventories: seconds and peak resident size for 10,000 and 100,000 segments, with
-// offsets that a double holds and such that it does not. Wanted: 10 s and 1 GiB at most, and 1:13.
+// Measures time and peak RSS of planning from three inventories of 10,000 and 100,000 segments,
+// with offsets inside and outside the safe integer range. Targets: at most 10 s and 1 GiB, and at
+// most 13 times the cost for 10 times the segments.
 import { spawnSync } from 'node:child_process';
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
@@ -18,7 +19,7 @@ function segmentJson(seq, start) {
   return `{"seq":${seq},${seal},"start_offset":${start + BigInt(seq) * 100n},${replicas}}`;
 }
 
-/** Writes a snapshot and inventories of this many segments. @returns the command's arguments. */
+/** Writes the metadata and inventories. Returns the command's arguments. */
 function writeCluster(directory, segments, start) {
   const each = segments / RANGES;
   const seqs = Array.from({ length: each }, (_, seq) => seq);

@@ -1,4 +1,4 @@
-// Runs the command line as a user does, and times it.
+// Runs and times the CLI as a child process.
 import { spawnSync } from 'node:child_process';
 import { closeSync, copyFileSync, mkdirSync, openSync, writeFileSync } from 'node:fs';
 import { cpus } from 'node:os';
@@ -17,7 +17,7 @@ const USAGE = `
     const { maxRSS, userCPUTime, systemCPUTime } = process.resourceUsage();
     const told = (file, key) => existsSync(file) ? parseInt(readFileSync(file, 'utf8').split(key)[1]) : null;
     console.error(JSON.stringify({
-      // On Linux, maxRSS begins at the size of the parent.
+      // On Linux, maxRSS is inherited from the parent, so prefer VmHWM.
       peakMib: (told('/proc/self/status', 'VmHWM:') ?? maxRSS) / 1024,
       cpuSeconds: (userCPUTime + systemCPUTime) / 1e6,
       readBytes: told('/proc/self/io', 'rchar:'),
@@ -25,7 +25,7 @@ const USAGE = `
   });`;
 const reporter = `--import=data:text/javascript,${encodeURIComponent(USAGE)}`;
 
-/** Runs Node to its end; findings (exit 1) are no failure. @param toFile where its output goes, or nowhere. */
+/** Runs Node with stdout redirected to `toFile`. Exit code 1 (findings) counts as success. */
 export function node(args, toFile = '/dev/null') {
   const stdout = openSync(toFile, 'w');
   try {
@@ -40,7 +40,7 @@ export function node(args, toFile = '/dev/null') {
 
 export const malachi = (...args) => node([bin, ...args]);
 
-/** Runs command lines side by side, each in a process of its own, to the end of all. No word may need quotes. */
+/** Runs commands in parallel and waits for all of them. Arguments must not need shell quoting. */
 export function malachiAbreast(...calls) {
   const started = calls.map((args) => `${[process.execPath, bin, ...args].join(' ')} >/dev/null &`);
   const { stderr } = spawnSync('sh', ['-c', `${started.join(' ')} wait`]);
@@ -52,38 +52,38 @@ function usageOfNode(args) {
   return JSON.parse(lines.slice(lines.lastIndexOf('\n') + 1));
 }
 
-/** What a run has used, in all its threads: `cpuSeconds`, `peakMib`, and on Linux `readBytes`. */
+/** Resource usage across all threads: `cpuSeconds`, `peakMib` and, on Linux, `readBytes`. */
 export const usageOf = (...args) => usageOfNode([bin, ...args]);
 
-/** Peak resident size of a run over that of `node -e 0`, in MiB. */
+/** Peak RSS in MiB, minus that of `node -e 0`. */
 export function peakMibOver(...args) {
   return usageOf(...args).peakMib - usageOfNode(['-e', '0']).peakMib;
 }
 
-/** How long the first takes over the second. */
+/** Returns the run time of `first` divided by that of `second`. */
 export function timeOver(first, second, timeOf) {
   const { firstMs, secondMs } = compare(first, second, timeOf);
   return firstMs / secondMs;
 }
 
-/** The log file of a new copy below a log root. */
+/** Creates a segment directory and returns the path for its log file. */
 export function newLog(root, segment) {
   const directory = join(root, `bench-r0-s${segment}`);
   mkdirSync(directory, { recursive: true });
   return join(directory, LOG);
 }
 
-/** A log root of so many files of a size, all alike. */
+/** Creates a log directory of identical files. */
 export function largeRoot(root, files, fileMib, valueBytes = 1024) {
   const first = newLog(root, 0);
   writeSegment(first, fileMib * MIB, valueBytes);
   for (let n = 1; n < files; n++) copyFileSync(first, newLog(root, n));
-  // Else the system writes them out while they are read.
+  // Flush now so that writeback does not affect the measurement.
   spawnSync('sync');
   return root;
 }
 
-/** A log root of so many directories with one small record each. */
+/** Creates a log directory with one small record per segment. */
 export function tinyRoot(root, directories) {
   const value = Buffer.from('tiny');
   const frame = encodeFrame({ offset: 0n, timestamp: 0n, key: null, value, headers: [] });

@@ -1,4 +1,4 @@
-// Bytes that each command reads, over the size of the files: 3 x 8 segments, two copies of which are damaged. Linux only.
+// Measures each command's read amplification on 3 x 8 copies, two of them corrupt. Linux only.
 //
 // node bench/reading.mjs [MIB_A_COPY [VALUE_BYTES]]   (64 1024)
 import { closeSync, openSync, statSync, writeSync } from 'node:fs';

@@ -1,5 +1,5 @@
-// What repairing three copies of 1 GiB costs beside comparing them: time of each, and peak memory over `node -e 0`.
-// Every copy is damaged at places of its own. Takes 10 GiB of disk for a while.
+// Measures time and peak memory of `repair` against `compare` on three 1 GiB copies, each corrupt
+// at different positions. Requires 10 GiB of temporary disk space.
 //
 // node bench/repair.mjs [MIB_A_COPY]   (1024)
 import { spawnSync } from 'node:child_process';
@@ -41,7 +41,7 @@ function run(...args) {
   };
 }
 
-/** Overwrites a few bytes here and there, at other places for each copy. */
+/** Corrupts a few bytes, at different positions in each copy. */
 function damage(path, copy) {
   const file = openSync(path, 'r+');
   const { size } = statSync(path);

@@ -1,4 +1,4 @@
-// How large the page of a report is, how soon it is of use, and how smoothly it scrolls, in a browser without a head.
+// Measures the HTML report's size, load time and scrolling performance in a headless browser.
 import { mkdtempSync, rmSync, statSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
@@ -63,7 +63,7 @@ async function measure(url) {
   return { paintedMs, usableMs, openingTaskMs, longestTaskMs, elements, heapMib };
 }
 
-/** Runs in the page: some steps are a turn of the wheel, some go far. */
+/** Runs in the browser. Mixes small scroll steps with long jumps. */
 async function scrollThrough() {
   const grid = document.querySelector('.grid');
   for (let step = 0; step < 120; step++) {
@@ -72,7 +72,7 @@ async function scrollThrough() {
   }
 }
 
-/** The longest time that the page's main thread works in one go, without what others take of the processor. */
+/** Returns the CPU time of the longest task on the page's main thread. */
 async function longestTask(page, act) {
   await browser.startTracing(page, { categories: ['toplevel'] });
   await act();

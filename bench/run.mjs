@@ -1,6 +1,6 @@
-// `npm run bench`: each figure as a ratio within this run, beside what is wanted and what the last run said. The
-// figures are kept in bench/results.json. `npm run bench -- WORD…` measures the rows alone whose name has the words.
-// Takes 5 GiB of disk, and of memory to cache them; let the machine be idle.
+// `npm run bench` prints each ratio with its target and previous value, and saves the results in
+// bench/results.json. `npm run bench -- WORD…` selects benchmarks by name. Requires an idle machine
+// with 5 GiB of disk and 5 GiB of memory for the page cache.
 import { readFileSync, writeFileSync } from 'node:fs';
 import { batching } from './batches.mjs';
 import {

@@ -1,5 +1,5 @@
-// How near scanning and resynchronising come to the limit, one pass of zlib.crc32 over the same file.
-// Ratios carry over to other machines; rates do not.
+// Compares scanning and frame resynchronization with one zlib.crc32 pass over the same file. Unlike
+// absolute rates, the ratios are comparable across machines.
 import { statSync } from 'node:fs';
 import { join } from 'node:path';
 import { withFile } from '../dist/disk/file-source.js';
@@ -23,7 +23,7 @@ import {
 
 const kernel = createKernel();
 
-/** As `inspect` reads a file. @param options more of those of the reader. */
+/** Scans a file the way `inspect` does. @param options additional reader options. */
 export function scan(path, options) {
   const result = withFile(nodeDisk, path, (source) =>
     runToEnd(

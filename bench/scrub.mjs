@@ -1,5 +1,5 @@
-// Scrubs beside a writer that appends, rolls, seals, deletes, backfills and renames: no finding may come of that.
-// Then changes 1,000 bytes in sealed files, and expects to find each of them in one pass.
+// Checks that scrub reports no false positives while a writer appends, rolls, seals, deletes,
+// backfills and renames. Then corrupts 1,000 bytes in sealed files and expects one pass to find all.
 //
 // node bench/scrub.mjs [SECONDS]   (180)
 import { spawn, spawnSync } from 'node:child_process';
@@ -12,7 +12,7 @@ import { encodeFrame, Log, segmentFiles } from '../dist/index.js';
 const self = fileURLToPath(import.meta.url);
 const bin = fileURLToPath(new URL('../bin/malachi.js', import.meta.url));
 const CHANGES = 1000;
-/** Fewer say nothing, however slow the machine is. */
+/** The minimum number of checks for a meaningful result, even on a slow machine. */
 const LEAST_CHECKS = 50;
 
 const random = (below) => Math.floor(Math.random() * below);
@@ -31,7 +31,7 @@ const frames = (from, count) =>
 
 const pause = () => new Promise((resolve) => setTimeout(resolve, 1 + random(4)));
 
-/** Does to a log root what a node does, until it is killed. */
+/** Simulates a node's writes to a log directory until killed. */
 async function write(root) {
   const open = [];
   const sealed = [];
@@ -50,7 +50,9 @@ async function write(root) {
       preallocBytes: random(2) * 262_144,
       flushCount: 1 + random(50),
     }).log;
-  /** A fence never stops a backfill: it goes on behind the last record, in place or by another file. */
+  /**
+   * Backfill ignores fences. It appends after the last record, in place or through another file.
+   */
   const backfill = async (copy) => {
     const count = 1 + random(5);
     const bytes = frames(copy.next, count);
@@ -64,7 +66,7 @@ async function write(root) {
     if (path !== copy.path) fs.renameSync(path, copy.path);
   };
   for (let segment = 0; ; await pause()) {
-    // A range has one segment at a time that is written to.
+    // Each range has one active segment at a time.
     if (open.length < 3) open.push(begin(join(root, `events-r${segment++}-s0`)));
     for (const log of open) append(log, random(20));
     if (random(10) === 0) seal(open.shift());
@@ -73,7 +75,7 @@ async function write(root) {
       const [{ directory }] = sealed.splice(random(sealed.length), 1);
       fs.rmSync(directory, { recursive: true });
       if (random(2) === 0) {
-        // The same segment comes again, with other records.
+        // Recreate the segment with different records.
         const log = begin(directory);
         append(log, 40);
         seal(log);
@@ -111,13 +113,13 @@ async function besideWriter(root, state, seconds) {
     skipped += answer.skipped.length;
     if (status !== 0) fail(JSON.stringify([answer.findings, answer.errors], null, 2));
   }
-  if (writer.exitCode !== null) fail('the writer ended before its time');
+  if (writer.exitCode !== null) fail('the writer exited early');
   writer.kill();
   await new Promise((resolve) => writer.once('exit', resolve));
   console.log(`${runs} runs beside a writer: ${checked} checks, ${skipped} skipped`);
 }
 
-/** In each of as many records as there are changes, one byte. */
+/** Corrupts one byte in each of the selected records. */
 function changeBytes(root, state) {
   fs.mkdirSync(root);
   const expected = new Set();

@@ -1,4 +1,4 @@
-// Processor time and peak memory of each command over many small segments of three copies, as one table.
+// Measures each command's CPU time and peak memory on many small segments with three replicas.
 // 300,000 segments take 7 GiB of disk and 2.7 million inodes.
 //
 // node bench/segments.mjs [SEGMENTS…]   (10000 30000 100000 300000)
@@ -30,7 +30,7 @@ function cell({ cpuSeconds, peakMib }) {
 }
 
 const line = (cells) => console.log(`| ${cells.map((text) => text.padEnd(16)).join(' | ')} |`);
-console.log(`${MACHINE}; growth: time a segment in the last column over that in the first`);
+console.log(`${MACHINE}; growth: time per segment, last column divided by first`);
 line(['segments', ...sizes.map((size) => size.toLocaleString('en')), 'growth']);
 for (const [name, row] of Object.entries(usages)) {
   const growth = row.at(-1).cpuSeconds / sizes.at(-1) / (row[0].cpuSeconds / sizes[0]);

@@ -1,4 +1,4 @@
-// Builds, unless the build is newer than all that it is made of: an installation has just made one.
+// Rebuilds only if a source file is newer than the build, to avoid building twice after an install.
 import { execFileSync } from 'node:child_process';
 import { readdirSync, statSync } from 'node:fs';
 import { fileURLToPath } from 'node:url';

@@ -1,5 +1,5 @@
-// Compiles AssemblyScript, in assembly/, into modules that dist can carry: `npm run build:wasm`, after any change
-// there. Tests hold the two against each other.
+// Compiles assembly/ into embeddable WebAssembly modules. Run `npm run build:wasm` after changing
+// that folder. Tests verify that the generated modules match their source.
 import { writeFileSync } from 'node:fs';
 import { fileURLToPath } from 'node:url';
 import { compileModule, MODULES } from './compile-modules.mjs';

@@ -1,7 +1,7 @@
 import { fileURLToPath } from 'node:url';
 import { main } from 'assemblyscript/asc';
 
-/** The modules that `assembly/` makes: what each is compiled from, and where `npm run build:wasm` puts it. */
+/** The source and output path of each WebAssembly module. */
 export const MODULES = {
   FRAME_KERNEL_WASM: {
     entry: 'assembly/frames/index.ts',
@@ -10,7 +10,7 @@ export const MODULES = {
   MD5_WASM: { entry: 'assembly/md5.ts', path: 'src/format/digest/md5-wasm.ts' },
 };
 
-/** The bytes of a module, by its name. */
+/** Compiles the named module and returns its bytes. */
 export async function compileModule(name) {
   const { entry } = MODULES[name];
   const written = new Map();

@@ -1,5 +1,5 @@
-// What the command line gets of src/report-viewer: its plain HTML, and what runs in the browser, bundled into one script
-// and one style sheet as texts.
+// A bundler plugin that exposes src/report-viewer to the CLI: the static renderer, plus the browser
+// script and style sheet as strings.
 import { fileURLToPath } from 'node:url';
 import { build } from 'vite';
 
@@ -23,7 +23,7 @@ async function bundle() {
     logLevel: 'error',
     build: {
       write: false,
-      // The first releases that can inflate the data.
+      // The oldest supported browsers. The viewer requires DecompressionStream.
       target: ['chrome111', 'firefox114', 'safari16.4'],
       modulePreload: false,
       cssCodeSplit: false,
@@ -40,7 +40,7 @@ async function bundle() {
   };
 }
 
-/** A page that is passed on carries the licences of what is in it, as they ask for. */
+/** Reports get redistributed, so they must include the licences of the bundled libraries. */
 function notice(licenses) {
   if (!licenses.includes('Permission is hereby granted')) throw new Error('found no licence text');
   return `/*!\n${licenses.trim().replaceAll('*/', '* /').replaceAll('</', '< /')}\n*/\n`;

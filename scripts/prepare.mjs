@@ -1,5 +1,5 @@
-// npm's `prepare`: builds. Where the packages that building takes were left out (NODE_ENV=production, a global
-// installation of a fresh clone), it builds in a copy of its own that has them, and brings the build back.
+// The npm `prepare` hook. If dev dependencies are missing (NODE_ENV=production, or a global install
+// from a fresh clone), it builds in a temporary copy and copies the output back.
 import { execFileSync } from 'node:child_process';
 import { cpSync, existsSync, mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
@@ -8,7 +8,7 @@ import { fileURLToPath } from 'node:url';
 
 const root = fileURLToPath(new URL('..', import.meta.url));
 const TOOLS = ['typescript', 'vite'];
-/** What is not built from, or made anew there. */
+/** Generated directories, which are excluded from the temporary copy. */
 const LEFT_OUT = new Set(['node_modules', 'dist', 'out']);
 
 const has = (tool) => existsSync(join(root, 'node_modules', tool, 'package.json'));
@@ -33,7 +33,7 @@ function buildElsewhere() {
   }
 }
 
-/** Runs npm as if it was not run by one that installs something else. */
+/** Runs npm without the settings inherited from the parent npm process. */
 function npm(cwd, ...args) {
   const set =
     /^(NODE_ENV|npm_config_(global|omit|production|only|location|prefix|local_prefix|dry_run))$/i;

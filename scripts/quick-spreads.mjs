@@ -1,7 +1,8 @@
 /**
- * A step of the bundler that writes `{ ...a, b }` as `{ ...null, ...a, b }`, which means the same. Node 20 clones an object that
- * is spread first, and then takes microseconds for each key that is added to the clone: over many small segments that is
- * a quarter of a command's time. It comes after the minifier, which would undo it.
+ * A bundler plugin that rewrites `{ ...a, b }` to the equivalent `{ ...null, ...a, b }`. Node 20
+ * clones the object in a leading spread, and each key added to that clone takes microseconds. With
+ * many small segments, this costs a quarter of the run time. The plugin must run after the
+ * minifier, which would undo the rewrite.
  */
 export const quickSpreads = {
   name: 'quick-spreads',
@@ -15,7 +16,7 @@ export const quickSpreads = {
   },
 };
 
-/** Where the spreads start that stand first, and not alone, in an object. */
+/** Finds the positions of leading spreads in object literals that have further properties. */
 function firstSpreads(node, positions = []) {
   if (node === null || typeof node !== 'object') return positions;
   const [first, second] = node.type === 'ObjectExpression' ? node.properties : [];

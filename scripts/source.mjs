@@ -1,11 +1,10 @@
-// What is built: its commit, and the time that everything built from it bears.
+// Identifies the source of a build: its commit and the timestamp for its artifacts.
 import { spawnSync } from 'node:child_process';
 import { readFileSync } from 'node:fs';
 import { fileURLToPath } from 'node:url';
 
 export const root = fileURLToPath(new URL('..', import.meta.url));
 
-/** `package.json` as it stands. */
 export const manifest = JSON.parse(readFileSync(`${root}package.json`, 'utf8'));
 
 function git(...args) {
@@ -13,7 +12,7 @@ function git(...args) {
   return status === 0 ? stdout.trim() : null;
 }
 
-/** The commit, with `+` behind it where files differ from it; null where this is no checkout of its own. */
+/** Returns the commit, suffixed with `+` if modified, or null if this is not a repository root. */
 export function commit() {
   if (git('rev-parse', '--show-prefix') !== '') return null;
   const head = git('rev-parse', 'HEAD');

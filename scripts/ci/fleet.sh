@@ -1,16 +1,17 @@
 #!/usr/bin/env bash
-# Lints the playbooks, and runs them against hosts on this machine. FLEET_KILLS=all kills a run at its every event, not only at one.
+# Lints the playbooks and runs them against simulated local hosts. Set FLEET_KILLS=all to test every
+# kill point instead of a sample.
 set -euo pipefail
 cd "$(dirname "$0")/../../deploy/ansible"
-# What makes a shell's locale not be UTF-8 stops Ansible.
+# Ansible requires a UTF-8 locale.
 export LC_ALL=C.UTF-8
-# What is packed at the same time has these directories in it.
+# Keep bytecode out of these directories, which the package check packs concurrently.
 export PYTHONDONTWRITEBYTECODE=1
 
 ansible-lint --nocolor --offline -q -p ./*.yml collections/ansible_collections/malachi/kit &
 lint=$!
 ansible-doc --playbook-dir . malachi.kit.run >/dev/null
 cd ../..
-# A playbook waits for its hosts most of the time: three at once take little longer than one.
+# Playbooks mostly wait for their hosts, so run three at a time.
 node --test --test-concurrency=3 scripts/ci/fleet/
 wait "$lint"

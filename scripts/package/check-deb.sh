@@ -1,11 +1,12 @@
 #!/usr/bin/env bash
-# check-deb.sh DEB: holds it against Debian's policy, and installs, upgrades and purges it in a root of its own.
+# check-deb.sh DEB: runs lintian, then installs, upgrades and purges the package in a temporary
+# root.
 set -euo pipefail
 deb=$1
 host=$(mktemp -d)
 trap 'rm -rf "$host"' EXIT
 
-# The spelling in Node's own texts would take half of the time, and is not ours to mend.
+# Skip the spelling check, which spends half the run time on Node's own strings.
 lintian --fail-on error,warning -X binaries/spelling "$deb" 2>&1 | { grep -v 'root privileges' || true; }
 
 mkdir -p "$host"/root/var/lib/dpkg/{info,updates,triggers} "$host"/root/tmp
@@ -27,5 +28,5 @@ everything | diff "$host/installed" -
 
 package --purge malachi
 everything | diff "$host/before" -
-# The machine itself can meet what the package depends on.
+# Check that the package's dependencies can be satisfied on this machine.
 apt-get install --simulate -qq "$(realpath "$deb")" >/dev/null

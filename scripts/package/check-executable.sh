@@ -1,5 +1,6 @@
 #!/usr/bin/env bash
-# check-executable.sh TARBALL: unpacks it into an empty root that has the C and C++ libraries and no Node, and works there.
+# check-executable.sh TARBALL: tests the executable in a chroot with the C and C++ libraries but no
+# Node.
 set -euo pipefail
 cd "$(dirname "$0")/../.."
 tarball=$1
@@ -13,14 +14,14 @@ tar -xzf "$tarball" -C "$host" --strip-components=1
 for library in $(ldd "$host/bin/malachi" | grep -o '/[^ ]*'); do
   cp --parents -L "$library" "$host"
 done
-# What every host has.
+# Provide /dev/null and the test inputs.
 cp -a /dev/null "$host/dev"
 cp -r fixtures README.md "$host"
-# What is open on a host is told by /proc; where it cannot be mounted, the executable works without.
+# /proc is used to detect open files. The executable also works without it.
 mount -t proc proc "$host/proc" 2>/dev/null || true
 
-# Runs it in there, at the same place as this shell if that is inside, with the settings of a broken host for a Node
-# that is not there.
+# This wrapper runs the executable in the chroot, preserving the working directory if it is inside.
+# It sets invalid Node settings, which the executable must ignore.
 cat >"$host/inside" <<END
 #!/bin/bash
 case "\$PWD" in "$host"*) place="\${PWD#"$host"}" ;; esac
@@ -32,7 +33,7 @@ inside() { "$host/inside" "$@"; }
 inside check fixtures/cases
 inside --version --verbose | grep -q 'single executable'
 
-# The same bytes and the same exit code as the toolkit's files give.
+# Output and exit codes must match the regular build.
 for words in 'help' 'help settle' 'inspect --json fixtures/golden -j 2' 'explain rot' 'completion bash' \
   'inspect nowhere' 'nonsense'; do
   expected=$({ node bin/malachi.js $words 2>&1; echo "exit $?"; } || true)
@@ -40,14 +41,14 @@ for words in 'help' 'help settle' 'inspect --json fixtures/golden -j 2' 'explain
   [ "$answer" = "$expected" ] || { echo "malachi $words: answers differ" >&2; exit 1; }
 done
 
-# The page's script and styles are inside too. There are findings: exit code 1.
+# Check that the report's script and styles are embedded. The fixture has findings (exit code 1).
 inside report --quiet --node n1=fixtures/golden-cluster/n1 --out tmp/report.html >/dev/null || [ $? = 1 ]
 grep -q '</html>' "$host/tmp/report.html"
 
-# What the documents show, incidents and all.
+# Run the examples in the documentation.
 MALACHI_PROGRAM="$host/inside" MALACHI_ROOT="$host" TMPDIR="$host/tmp" npx vitest run test/readme.test.ts
 
-# Enough bytes for worker threads.
+# Generate enough data to start worker threads.
 mkdir "$host/many"
 node bin/malachi.js fixture scripts/package/many.json --out "$host/many/a" >/dev/null
 for copy in b c; do cp -r "$host/many/a" "$host/many/$copy"; done

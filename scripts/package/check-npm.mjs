@@ -1,4 +1,4 @@
-// Packs the npm package, looks at what is in it, and runs it as installed with every version of Node that it is for.
+// Packs the npm package, checks its contents, and runs it on every supported Node version.
 import { execFileSync } from 'node:child_process';
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
@@ -7,7 +7,7 @@ import { formatMessage } from 'publint/utils';
 import { manifest, root } from '../source.mjs';
 import { TRIED_NODES, nodeBinary } from './node-binary.mjs';
 
-/** All that a user of the package has use for. */
+/** The paths allowed in the package. */
 const WANTED =
   /^(bin|deploy|docs|schemas|dist)\/|^(README\.md|CHANGELOG\.md|CONTRIBUTING\.md|LICENSE|package\.json)$/;
 
@@ -16,7 +16,7 @@ import * as kit from '${manifest.name}';
 if (typeof kit.SegmentStore !== 'function') throw new Error('no SegmentStore');
 `;
 
-/** Only run here: as a dependency it would be a tenth of the installation of everybody who builds. */
+/** Fetched on demand, because as a dependency it would make up a tenth of every installation. */
 const TYPE_CHECKER = '@arethetypeswrong/cli@0.18.5';
 
 const work = mkdtempSync(`${tmpdir()}/malachi-npm-`);
@@ -32,7 +32,7 @@ try {
   execFileSync('npm', ['install', '--silent', '--no-audit', '--no-fund', tarball], { cwd: work });
   const nodes = TRIED_NODES.map((version) => nodeBinary(version, process.arch));
   for (const node of nodes) tryWith(node, 'cases');
-  // Addons are lost from lockfiles, and are not there for every platform.
+  // Test without native addons, which can be missing from a lockfile or unavailable on a platform.
   rmSync(`${work}/node_modules/@node-rs`, { recursive: true });
   tryWith(nodes[0], 'cases/inspect');
 } finally {
@@ -47,7 +47,7 @@ function pack() {
   return `${work}/${filename}`;
 }
 
-/** Whether everybody who may import it finds its types. `require` gets it from Node 20.19 on, and is told so. */
+/** Checks that the types resolve for every import style. `require` needs Node 20.19 or newer. */
 function checkTypes(tarball) {
   const check = ['attw', '--quiet', '--ignore-rules', 'cjs-resolves-to-esm', '--', tarball];
   execFileSync('npm', ['exec', '--yes', `--package=${TYPE_CHECKER}`, '--', ...check], {

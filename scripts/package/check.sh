@@ -1,5 +1,5 @@
 #!/usr/bin/env bash
-# Builds the package of this machine's Debian architecture, and checks it and the npm package; needs a build, and root.
+# Builds and checks the packages for this architecture and for npm. Requires a build and root.
 set -euo pipefail
 cd "$(dirname "$0")/../.."
 MALACHI_OUT=$(mktemp -d)
@@ -10,7 +10,7 @@ node scripts/package/check-npm.mjs &
 npm=$!
 node scripts/package/package.mjs --quick "$(dpkg --print-architecture)"
 tarball=$(echo "$MALACHI_OUT"/*.tar.gz)
-# The Debian package is smaller, unless it is packed quickly.
+# Checking the tarball is enough: the Debian package is smaller unless built with --quick.
 [ "$(stat -c %s "$tarball")" -lt 40000000 ] || { echo "$tarball: expected less than 40 MB" >&2; exit 1; }
 bash scripts/package/check-deb.sh "$MALACHI_OUT"/*.deb &
 deb=$!

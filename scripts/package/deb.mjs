@@ -1,4 +1,4 @@
-// Packs a Debian package: the tree below /usr, with the papers that Debian asks for.
+// Builds a Debian package from the /usr tree and the documentation that Debian requires.
 import { execFile, execFileSync } from 'node:child_process';
 import { readFileSync, readdirSync, rmSync } from 'node:fs';
 import { promisify } from 'node:util';
@@ -7,10 +7,10 @@ import { manifest, root, sourceDate } from '../source.mjs';
 import { licenses, put, settleTree, write } from './tree.mjs';
 
 const MAINTAINER = 'The malachi-kit authors <malachi-kit@localhost.localdomain>';
-/** What Node's executable is linked with, and the oldest that it runs on. */
+/** The shared libraries that Node needs, with their minimum versions. */
 const DEPENDS = 'libc6 (>= 2.28), libgcc-s1 (>= 3.0), libstdc++6 (>= 8)';
 
-/** @param work holds `usr` as it is to be installed, but for the papers. */
+/** @param work contains the `usr` tree to install, without the Debian documentation. */
 export async function makeDeb(path, architecture, work, isQuick) {
   const usr = `${work}/usr`;
   const man = `${usr}/share/man/man1`;
@@ -58,7 +58,7 @@ function changelog() {
   const date = new Date(sourceDate() * 1000).toUTCString().replace('GMT', '+0000');
   return `malachi (${manifest.version}) unstable; urgency=medium
 
-  * Release ${manifest.version}; CHANGELOG.md in the source tells what it brings.
+  * Release ${manifest.version}. See CHANGELOG.md in the source for details.
 
  -- ${MAINTAINER}  ${date}
 `;

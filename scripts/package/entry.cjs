@@ -1,5 +1,5 @@
-// What the single executable starts with, and each of its threads. The toolkit's bundle lies inside the executable:
-// its files are taken from there, each when it is first needed, as Node takes them from disk elsewhere.
+// Entry point of the standalone executable and its worker threads. Loads the bundle's files on
+// demand from the embedded assets.
 'use strict';
 const { getAsset } = require('node:sea');
 const { compileFunction } = require('node:vm');
@@ -13,14 +13,14 @@ function load(name) {
   if (known) return known.exports;
   const module = { exports: {} };
   modules.set(name, module);
-  // A name for traces; no such file is there.
+  // A virtual path for stack traces.
   const filename = `/malachi/${name}`;
   const run = compileFunction(getAsset(name, 'utf8'), parameters, { filename });
   run(module.exports, requireInside, module, filename, '/malachi/dist/bundle');
   return module.exports;
 }
 
-/** The bundle's files ask for each other, and else only for what Node brings. */
+/** Resolves relative imports from the embedded bundle. All other imports are Node built-ins. */
 function requireInside(request) {
   return request.startsWith('./') ? load(`dist/bundle/${request.slice(2)}`) : require(request);
 }

@@ -1,11 +1,11 @@
-// Makes the single executable: Node's own, without its symbols, with the bundle inside.
+// Builds the standalone executable by injecting the bundle into a stripped Node binary.
 import { execFileSync } from 'node:child_process';
 import { copyFileSync, readFileSync, readdirSync, writeFileSync } from 'node:fs';
 import { inject } from 'postject';
 import { root } from '../source.mjs';
 import { ARCHITECTURES, PACKED_NODE, nodeBinary } from './node-binary.mjs';
 
-/** Where Node looks for what was put into it. */
+/** The resource name under which Node looks for the injected blob. */
 const RESOURCE = 'NODE_SEA_BLOB';
 const FUSE = 'NODE_SEA_FUSE_fce680ab2cc467b6e072b8b5df1996b2';
 
@@ -19,20 +19,20 @@ export async function makeExecutable(path, architecture, work) {
   await quietly(() => inject(path, RESOURCE, blob, { sentinelFuse: FUSE }));
 }
 
-/** The same for every architecture: it holds no compiled code. */
+/** The blob contains no native code, so it works on every architecture. */
 function makeBlob(work) {
-  // Whatever the bundle consists of, but for its papers.
+  // Include every bundle file except documentation.
   const bundle = readdirSync(`${root}dist/bundle`).filter((name) => !name.endsWith('.md'));
   const files = ['package.json', 'dist/build.json', ...bundle.map((name) => `dist/bundle/${name}`)];
   const config = {
     main: 'entry.cjs',
     output: 'blob',
     disableExperimentalSEAWarning: true,
-    // What a broken host has in NODE_OPTIONS is none of ours.
+    // Ignore the host's NODE_OPTIONS.
     execArgvExtension: 'none',
     assets: Object.fromEntries(files.sort().map((name) => [name, `${root}${name}`])),
   };
-  // Under names that do not tell where it was built.
+  // Use relative names to keep the build path out of the executable.
   copyFileSync(`${root}scripts/package/entry.cjs`, `${work}/entry.cjs`);
   config.assets['entry.cjs'] = 'entry.cjs';
   writeFileSync(`${work}/sea.json`, JSON.stringify(config));
@@ -42,7 +42,7 @@ function makeBlob(work) {
   return readFileSync(`${work}/blob`);
 }
 
-/** The injector is chatty about sections of no concern. */
+/** Suppresses the injector's warnings about irrelevant sections. */
 async function quietly(run) {
   const { log, warn, error } = console;
   Object.assign(console, { log() {}, warn() {}, error() {} });

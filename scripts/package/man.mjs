@@ -4,7 +4,7 @@ import { pathToFileURL } from 'node:url';
 import { createServer } from 'vite';
 import { root, sourceDate } from '../source.mjs';
 
-/** Writes them from the commands as they stand in src. */
+/** Generates the pages from the command definitions in src. */
 export async function writeManualPages(directory) {
   const server = await createServer({
     root,

@@ -1,5 +1,5 @@
-// npm run package: builds out/ for hosts without Node. Names of architectures may follow, amd64 or arm64, and
-// --quick, which packs the Debian package in a fraction of the time, and larger.
+// `npm run package` builds packages in out/ for hosts without Node. Optional arguments: the
+// architectures (amd64, arm64) and --quick, which builds a larger Debian package much faster.
 import { cpSync, mkdirSync, mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { dirname } from 'node:path';
@@ -30,7 +30,7 @@ try {
   process.exitCode = 1;
 }
 
-/** What is not finished is never in `out`. */
+/** Builds in a temporary directory so that `out` never contains partial packages. */
 async function buildAll() {
   const work = mkdtempSync(`${tmpdir()}/malachi-package-`);
   try {

@@ -1,4 +1,4 @@
-// Packs a tree as .tar.gz: sorted, owned by root, of one time, so that the same tree gives the same bytes.
+// Creates a reproducible .tar.gz: sorted entries, root ownership and a fixed timestamp.
 import { execFile, execFileSync } from 'node:child_process';
 import { rmSync } from 'node:fs';
 import { promisify } from 'node:util';
@@ -9,6 +9,6 @@ export async function packTarball(path, parent, name) {
   const plain = ['--sort=name', '--format=gnu', '--owner=0', '--group=0', '--numeric-owner'];
   execFileSync('tar', [...plain, `--mtime=@${sourceDate()}`, '-cf', tar, '-C', parent, name]);
   rmSync(path, { force: true });
-  // Denser than gzip -9 in half the time; it notes neither name nor time.
+  // Compresses better than gzip -9 in half the time, and stores no file name or timestamp.
   await promisify(execFile)('libdeflate-gzip', ['-10', tar]);
 }

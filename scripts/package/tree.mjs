@@ -1,4 +1,4 @@
-// Lays out what a package installs below a prefix: manual pages, completions and papers, beside the executable.
+// Builds the installation tree: manual pages, shell completions and documentation.
 import { execFileSync } from 'node:child_process';
 import {
   chmodSync,
@@ -21,7 +21,7 @@ const COMPLETIONS = {
   fish: 'share/fish/vendor_completions.d/malachi.fish',
 };
 
-/** What is the same for every architecture. */
+/** Writes the architecture-independent files. */
 export async function layOutPapers(prefix) {
   await writeManualPages(`${prefix}/share/man/man1`);
   for (const [shell, path] of Object.entries(COMPLETIONS)) {
@@ -41,7 +41,7 @@ export function write(path, text) {
   writeFileSync(path, text, { mode: 0o644 });
 }
 
-/** Gives everything below a directory plain modes and one time, so that the same bytes are packed each time. */
+/** Normalizes permissions and timestamps recursively, for reproducible packages. */
 export function settleTree(directory) {
   const date = sourceDate();
   for (const entry of readdirSync(directory, { withFileTypes: true })) {
@@ -54,13 +54,13 @@ export function settleTree(directory) {
   lutimesSync(directory, date, date);
 }
 
-/** The licence of the toolkit, and those of everything that its executable brings along. */
+/** Returns the licences of malachi and everything bundled in its executable. */
 export function licenses() {
   const node = dirname(dirname(nodeBinary(PACKED_NODE, process.arch)));
   const bundle = `${root}dist/bundle`;
   return [
     readFileSync(`${root}LICENSE`),
-    'The executable holds the libraries below, and Node.js.\n',
+    'The executable includes Node.js and the libraries below.\n',
     readFileSync(`${bundle}/main-licenses.md`),
     readFileSync(`${bundle}/worker-licenses.md`),
     readFileSync(`${node}/LICENSE`),

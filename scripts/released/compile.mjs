@@ -1,5 +1,5 @@
-// Compiles programs that use the package as it is built in some checkout, all in one go: most of the time goes into
-// what they share.
+// Compiles programs against a checkout's build. They are compiled together because loading the
+// shared declarations takes most of the time.
 import { join } from 'node:path';
 import ts from 'typescript';
 import { root } from '../source.mjs';
@@ -15,9 +15,9 @@ const OPTIONS = {
 };
 
 /**
- * @param texts what is to be compiled, by names of files.
- * @param checkout whose build `malachi-kit` is.
- * @returns what is wrong with each text, as its line and the message, and the programs.
+ * @param texts source code, keyed by file name.
+ * @param checkout the checkout that `malachi-kit` resolves to.
+ * @returns each file's errors (line and message), and the compiled programs.
  */
 export function compile(texts, checkout = root) {
   const place = (name) => join(root, 'compiled', name);

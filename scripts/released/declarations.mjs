@@ -1,13 +1,14 @@
-// The declarations of a build as one text, so that those of a released one can be kept and held against today's.
+// Flattens a build's type declarations so that a release can be compared with the current API.
 import { readFileSync } from 'node:fs';
 import { dirname, join, relative } from 'node:path';
 import ts from 'typescript';
 
 /**
- * All that `index.d.ts` of a build leads to, as ambient modules below a name: `NAME/index` is the package. Parameters are
- * compared strictly (methods are written as functions), and what is private is left out: two builds never share it.
+ * Returns all declarations reachable from `index.d.ts` as ambient modules, with `NAME/index` as the
+ * entry point. Methods become function properties so that parameters are compared strictly. Private
+ * members are removed because they make classes from different builds incompatible.
  *
- * @param dist the directory of the build.
+ * @param dist the build directory.
  */
 export function declarationsOf(dist, name) {
   const texts = new Map();
@@ -32,7 +33,7 @@ export function declarationsOf(dist, name) {
     .join('');
 }
 
-/** The second would make a class another one than its like of another build. */
+/** `protected` would make identical classes from different builds incompatible. */
 const DROPPED = new Set([ts.SyntaxKind.DeclareKeyword, ts.SyntaxKind.ProtectedKeyword]);
 
 const comparable = (resolve) => (context) => (source) => {
@@ -72,8 +73,8 @@ function isPrivate(node) {
 }
 
 /**
- * Today's declarations without what classes got later than a released build: a program has no objects of them but those
- * that today's build makes, so that it cannot lack it.
+ * Removes class members added since the release. They cannot break existing programs, because every
+ * instance is created by the current build.
  */
 export function withoutLaterMembers(text, released) {
   const parse = (of) => ts.createSourceFile('of.d.ts', of, ts.ScriptTarget.Latest, true);

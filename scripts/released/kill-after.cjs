@@ -1,4 +1,4 @@
-// node --require kill-after.cjs …: ends the process as a kill does, behind the KILL_AFTER-th call that changes a file.
+// Preload with `node --require` to kill the process after file change number KILL_AFTER.
 const fs = require('node:fs');
 const { syncBuiltinESMExports } = require('node:module');
 

@@ -2,10 +2,10 @@ import { cpSync, existsSync, readdirSync, readFileSync, rmSync, writeFileSync } 
 import { join } from 'node:path';
 import { root } from '../source.mjs';
 
-/** Stands in recorded texts for the directory in which they were written. */
+/** Replaces the original working directory in recorded files. */
 export const PLACE = '/place';
 
-/** Puts what a released build left into a copy of `fixtures/incident`, in the place of what is there. */
+/** Installs the files left by an interrupted release into a copy of `fixtures/incident`. */
 export function putLeft(name, place) {
   const left = join(root, 'fixtures/released/left', name);
   for (const part of ['n1', 'n2', 'n3'].filter((node) => existsSync(join(left, node)))) {
@@ -16,7 +16,7 @@ export function putLeft(name, place) {
   renamePlace(place, PLACE, place);
 }
 
-/** Manifests and notes name the place that they were written in. */
+/** Rewrites the absolute paths stored in manifests and intent markers. */
 export function renamePlace(directory, from, to) {
   for (const entry of readdirSync(directory, { recursive: true, withFileTypes: true })) {
     if (!entry.isFile() || !/^(manifest\.json|[A-Z]+)$/.test(entry.name)) continue;

@@ -1,15 +1,15 @@
-// Command lines that were recorded with a released build: `fixtures/released/COMMIT/lines.txt` has them, in groups that
-// begin in a fresh copy of the same files.
+// Replays the command lines in `fixtures/released/COMMIT/lines.txt`. Each group of lines starts
+// from a fresh copy of the fixtures.
 import { cpSync, mkdtempSync, readdirSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { root } from '../source.mjs';
 
 /**
- * Runs them all, one behind the other.
+ * Runs the command lines in order.
  *
- * @param run runs the words of a command line in a directory.
- * @returns of each line its exit code, and the keys of its answer if that is JSON.
+ * @param run executes an argument list in a directory.
+ * @returns each line's exit code and, for JSON output, its keys.
  */
 export function runLines(text, run) {
   const found = [];
@@ -49,7 +49,9 @@ export function optionsOf(run) {
   );
 }
 
-/** Without a shell: quotes stand for nothing, and `*` at the end for all entries of a directory. */
+/**
+ * Splits a line without a shell. Quotes are ignored; a trailing `*` lists a directory's entries.
+ */
 function wordsOf(line, place) {
   return line.split(' ').flatMap((word) => {
     if (word === "''") return '';
@@ -65,7 +67,7 @@ function prepare([what, path, ...words], place, run) {
   if (what !== 'copy') writeFileSync(join(place, path), text);
 }
 
-/** Where each value stands, and what kinds of values stand there: `files[].records: number`. */
+/** Lists each JSON path with its value types, such as `files[].records: number`. */
 function keysOf(stdout) {
   const kinds = new Map();
   const collect = (path, value) => {
@@ -86,7 +88,7 @@ function keysOf(stdout) {
   return [...kinds].map(([path, found]) => `${path}: ${[...found].sort().join(' ')}`).sort();
 }
 
-/** The one document of an answer, or one a line. */
+/** Parses the output as a single JSON document or as NDJSON. */
 function documentsOf(stdout) {
   if (!stdout.startsWith('{')) return [];
   try {

@@ -1,6 +1,6 @@
-// node scripts/released/record-left.mjs CHECKOUT COMMIT NOTE…: writes down what commands of a commit, built in CHECKOUT,
-// leave of a copy of `fixtures/incident` when they are killed in the middle, with one of these notes in a segment
-// directory.
+// node scripts/released/record-left.mjs CHECKOUT COMMIT MARKER…: kills commands of the release
+// built in CHECKOUT while they modify a copy of `fixtures/incident`, and records the files left
+// with each of the given intent markers.
 import { spawnSync } from 'node:child_process';
 import { cpSync, existsSync, mkdtempSync, readdirSync, readFileSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
@@ -16,7 +16,7 @@ const changing = ['--apply', '--yes'];
 const kept = ['--quarantine', 'kept'];
 const SETTLE = ['settle', ...changing, ...kept, ...cluster];
 
-/** What was done before, what is killed, and the copy that it changes. */
+/** For each intent marker: the setup, the command to kill and the copy that it modifies. */
 const WORK = {
   SETTLING: { run: () => SETTLE, copy: 'n3/orders-r0-s1' },
   RESTORING: {
@@ -55,7 +55,8 @@ for (const note of notes) {
       const read = () => readFileSync(join(place, copy, log));
       const whole = read();
       const { signal, stderr } = run(place, words(place), calls);
-      if (signal === null) throw new Error(`${note}: never with a changed log: ${stderr}`);
+      if (signal === null)
+        throw new Error(`${note}: no kill point left this marker with a modified log: ${stderr}`);
       if (!existsSync(join(place, copy, note)) || read().equals(whole)) continue;
       save(place, copy, join(root, 'fixtures/released/left', `${commit}-${note}`));
       break;

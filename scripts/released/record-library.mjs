@@ -1,5 +1,5 @@
-// node scripts/released/record-library.mjs CHECKOUT COMMIT: writes down what the package of a released commit, built in
-// CHECKOUT, declares, and what the programs written against it print there.
+// node scripts/released/record-library.mjs CHECKOUT COMMIT: records the type declarations of the
+// release built in CHECKOUT, and the output of the sample programs that use it.
 import { readFileSync, readdirSync, writeFileSync } from 'node:fs';
 import { join, resolve } from 'node:path';
 import ts from 'typescript';
@@ -25,7 +25,7 @@ for (const name of names) {
   writeFileSync(join(programs, name.replace(/ts$/, 'txt')), printed);
 }
 
-/** A program that puts today's exports in the place of the released ones, each with all that can be done with it. */
+/** Generates a program that compiles only if each current export can replace the released one. */
 function usesOf(index) {
   const program = ts.createProgram([index], {
     module: ts.ModuleKind.NodeNext,
@@ -49,7 +49,7 @@ function usesOf(index) {
     }
     lines.push(`export const ${name}: typeof released.${name} = today.${name};`);
     if (!(flags & ts.SymbolFlags.Class) || isMadeByPackage(declaration)) continue;
-    // Parameters of constructors are compared strictly in this form alone.
+    // TypeScript compares constructor parameters strictly only in this form.
     const made = `new (...args: ConstructorParameters<typeof released.${name}>) => released.${name}`;
     lines.push(`export const new${name}: ${made} = today.${name};`);
   }

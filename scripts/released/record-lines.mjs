@@ -1,5 +1,5 @@
-// node scripts/released/record-lines.mjs CHECKOUT COMMIT: writes down what the command lines of a released commit, built in
-// CHECKOUT, come to there. Every command and every flag that its `help` lists must be among them.
+// node scripts/released/record-lines.mjs CHECKOUT COMMIT: records the results of the command lines
+// on the release built in CHECKOUT. The lines must cover every command and flag in its help.
 import { spawnSync } from 'node:child_process';
 import { existsSync, readFileSync, readdirSync, writeFileSync } from 'node:fs';
 import { join, resolve } from 'node:path';
@@ -22,7 +22,7 @@ function run(words, cwd) {
 }
 
 const options = optionsOf(run);
-// What an earlier release had is tried with its own lines.
+// Commands and flags from earlier releases are covered by those releases' lines.
 const all = readdirSync(join(root, 'fixtures/released'))
   .map((name) => join(root, 'fixtures/released', name, 'lines.txt'))
   .flatMap((path) => (existsSync(path) ? readFileSync(path, 'utf8') : []));

@@ -4,7 +4,9 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { root } from '../source.mjs';
 
-/** Runs a program where the package of a checkout is installed, beside a copy of `fixtures/incident`. @returns what it printed. */
+/**
+ * Runs a program with a checkout's package and a copy of `fixtures/incident`. Returns its output.
+ */
 export function runProgram(text, checkout = root) {
   const place = mkdtempSync(join(tmpdir(), 'malachi-program-'));
   try {

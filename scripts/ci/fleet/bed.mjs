@@ -1,6 +1,6 @@
 /**
- * Four hosts on this machine: each has its own directory, with a log root and a stand-in for its node, and is reached by
- * Ansible's local connection, or by ssh on the loopback.
+ * A test bed of four simulated hosts. Each has its own log directory and mock node, and is reached
+ * through Ansible's local connection or SSH on the loopback interface.
  */
 import { spawn, spawnSync } from 'node:child_process';
 import { createHash } from 'node:crypto';
@@ -18,7 +18,7 @@ const LOCAL = {
   ansible_python_interpreter: join(here, 'python/python3'),
 };
 
-/** Runs a program to its end. @returns its exit code and all that it said. */
+/** Runs a program and returns its exit code and combined output. */
 function run(program, args, options = {}) {
   return new Promise((done) => {
     const child = spawn(program, args, { ...options, stdio: ['ignore', 'pipe', 'pipe'] });
@@ -51,9 +51,9 @@ exec ${process.execPath} ${root}/bin/malachi.js "$@"
   }
 
   /**
-   * Lays the hosts out anew, with the cluster of `cluster.json`, all nodes running.
+   * Recreates the hosts from `cluster.json` and starts all nodes.
    *
-   * @param host the only one with something wrong, if not every one.
+   * @param host the only host to receive faults. By default, every host does.
    */
   reset(host = null) {
     this.stopNodes();
@@ -81,7 +81,7 @@ exec ${process.execPath} ${root}/bin/malachi.js "$@"
     this.writeInventory();
   }
 
-  /** @param changes variables of single hosts, by the host's name. */
+  /** @param changes variable overrides, keyed by host name. */
   writeInventory(changes = {}) {
     const node = (action) => `${here}node.sh ${action} ${this.home}/{{ inventory_hostname }}`;
     const vars = {
@@ -102,7 +102,7 @@ exec ${process.execPath} ${root}/bin/malachi.js "$@"
     writeFileSync(join(this.home, 'hosts.json'), JSON.stringify({ malachi: { hosts, vars } }));
   }
 
-  /** Runs a playbook. @returns its exit code, what it said, and how many changes it counted. */
+  /** Runs a playbook and returns its exit code, output and change count. */
   async play(name, args = [], environment = {}) {
     const playbook = join(root, 'deploy/ansible', `${name}.yml`);
     const env = {
@@ -127,7 +127,7 @@ exec ${process.execPath} ${root}/bin/malachi.js "$@"
     return { ...answer, changed };
   }
 
-  /** Runs a command that changes a host's copies, as a playbook does, and kills it in front of this change of the disk. */
+  /** Runs a writing command on a host and kills it just before disk change number `change`. */
   killInside(host, command, change) {
     const env = {
       ...process.env,
@@ -147,7 +147,7 @@ exec ${process.execPath} ${root}/bin/malachi.js "$@"
     this.node('start', host);
   }
 
-  /** Has a shell command run once, when the node of a host has been stopped. */
+  /** Registers a shell command to run once after the host's node stops. */
   whenStopped(host, command) {
     writeFileSync(join(this.home, host, 'when-stopped'), command);
   }
@@ -166,7 +166,7 @@ exec ${process.execPath} ${root}/bin/malachi.js "$@"
       .map((line) => line.split(' '));
   }
 
-  /** Replicas of one segment that were down at the same time, at the worst. */
+  /** The maximum number of replicas of any one segment that were down simultaneously. */
   get mostReplicasDown() {
     const metadata = JSON.parse(readFileSync(join(this.home, 'cluster/metadata.json'), 'utf8'));
     const segments = metadata.topics.flatMap(({ ranges }) =>
@@ -184,7 +184,7 @@ exec ${process.execPath} ${root}/bin/malachi.js "$@"
     return most;
   }
 
-  /** What `malachi compare` answers with all log roots at hand. */
+  /** Runs `malachi compare` on all log directories. */
   compare() {
     const nodes = HOSTS.flatMap((host) => [
       '--node',
@@ -196,7 +196,7 @@ exec ${process.execPath} ${root}/bin/malachi.js "$@"
     return { status, answer: JSON.parse(stdout) };
   }
 
-  /** A digest of all that the hosts have: names, kinds, sizes, times and bytes. */
+  /** Hashes the names, types, sizes, timestamps and contents of all files on the hosts. */
   hash() {
     const hash = createHash('sha256');
     const visit = (path) => {
@@ -220,7 +220,7 @@ exec ${process.execPath} ${root}/bin/malachi.js "$@"
     rmSync(this.home, { recursive: true, force: true });
   }
 
-  /** @returns the variables of a host that is reached by it, which takes half as long again; none if it cannot be had. */
+  /** Returns host variables for SSH, which is about 50% slower, or none if sshd is unavailable. */
   startSshd() {
     if (!existsSync('/usr/sbin/sshd')) return {};
     const at = (name) => join(this.home, name);

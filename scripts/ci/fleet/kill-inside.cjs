@@ -1,4 +1,4 @@
-// Kills the process in front of its KILL_INSIDE-th change of the disk.
+// Kills the process just before disk change number KILL_INSIDE.
 const fs = require('node:fs');
 
 let left = Number(process.env.KILL_INSIDE);

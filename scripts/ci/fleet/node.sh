@@ -1,7 +1,7 @@
 #!/usr/bin/env bash
-# node.sh start|stop|running HOST_DIR: stands in for the node of a host. While it runs it has a log file open, and when it
-# starts it discards torn tails, as a node does; only not in copies that a command left half changed. Starts and stops are
-# logged for the whole fleet.
+# node.sh start|stop|running HOST_DIR: a mock Malachi node. It keeps a log file open while running.
+# At startup it discards torn tails, except in copies with an interrupted operation. Starts and
+# stops go to a log shared by all hosts.
 set -euo pipefail
 host=$2
 running() { [ -e "$host/pid" ] && kill -0 "$(cat "$host/pid")" 2>/dev/null; }

@@ -1,4 +1,4 @@
-"""Loads the installed library of Ansible in front of the one that comes with a module."""
+"""Preloads the installed Ansible library so that a module's bundled copy is not used."""
 
 import contextlib
 
