@@ -4,7 +4,7 @@ import type { Mending } from './mending.js';
 import { hasLogFile, stateOf, type ComparedFacts } from './copy-state.js';
 import { needOfStray } from './stray-copies.js';
 
-/** Whether there is nothing to do for any copy of a segment. */
+/** Whether no copy of the segment needs any action. */
 export function isHealthy(facts: ComparedFacts, mending: Mending): boolean {
   const { copies, notSupplied, offSeal, seal, unlisted } = facts;
   const mends = [...mending.copies.values()].some(({ outcome }) => outcome === 'mended');
@@ -24,7 +24,7 @@ export function isHealthy(facts: ComparedFacts, mending: Mending): boolean {
   );
 }
 
-/** A write that did not finish, at the end of a log that goes on, is no damage: nobody was promised it. */
+/** Ignores an interrupted write at the tail of an unsealed log: it was never acknowledged. */
 function verdictOnceRestarted(facts: ComparedFacts): CompareVerdict {
   if (facts.seal || facts.verdict !== 'damaged') return facts.verdict;
   const copies = [...facts.copies].map(([node, copy]): [string, CopyHolding] => {
@@ -40,7 +40,7 @@ function isGood(facts: ComparedFacts, node: string): boolean {
   return hasNoRecords(facts) || stateOf(facts, node) === 'good';
 }
 
-/** Nothing is recorded and nobody holds any: a directory that is not there is no loss. */
+/** Whether the metadata expects no records and no copy has any. A missing copy is then harmless. */
 function hasNoRecords({ control, copies }: ComparedFacts): boolean {
   const isDue = control?.state === 'sealed' && control.length > 0n;
   const isBlank = ({ status, records, unfinishedWrite }: CopyHolding): boolean =>
@@ -48,19 +48,16 @@ function hasNoRecords({ control, copies }: ComparedFacts): boolean {
   return !isDue && [...copies.values()].every((copy) => !hasLogFile(copy) || isBlank(copy));
 }
 
-/** Whether the copies of an active segment differ in nothing but how far they reach, as those of running nodes do. */
+/** Whether the copies of an active segment differ only in length, as on a running cluster. */
 export function onlyLags(facts: ComparedFacts, mending: Mending): boolean {
   const { control, copies, notSupplied, unfinished } = facts;
   if (control?.state !== 'active' || notSupplied.length + unfinished.size > 0) return false;
   const outcomes = [...copies.keys()].map((node) => mending.copies.get(node)?.outcome);
-  const states = [...copies.keys()].map((node) => stateOf(facts, node));
+  const states = [...copies].map(([node, { fenced }]) => ({ fenced, state: stateOf(facts, node) }));
   return (
     outcomes.every((outcome) => outcome === 'whole' || outcome === 'mended') &&
-    states.includes('behind') &&
-    // A fenced copy takes no more writes.
-    [...copies].every(
-      ([node, { fenced }]) => fenced !== true || stateOf(facts, node) !== 'behind',
-    ) &&
-    states.every((state) => state === 'good' || state === 'behind')
+    states.some(({ state }) => state === 'behind') &&
+    // A fenced copy rejects writes, so it cannot catch up.
+    states.every(({ state, fenced }) => state === 'good' || (state === 'behind' && fenced !== true))
   );
 }

@@ -13,6 +13,7 @@ import {
 import type { ScannedLogFile } from '../seal/seal-decision.js';
 import {
   readInPlace,
+  hasBadIndex,
   hasFalseFrames,
   readIn,
   type MeasuredHolding,
@@ -20,14 +21,14 @@ import {
 import type { Digests } from './digests.js';
 import { allWithout, joined, overlapping, type Stretch } from '../common/offset-ranges.js';
 
-/** A copy of which the digests are known, from its files or from an inventory. */
+/** A copy with digests, computed from its files or loaded from an inventory. */
 export interface DigestedCopy extends Digests, Pick<Source, 'role'> {
   readonly node: string;
   readonly holding: MeasuredHolding;
   readonly scanned: readonly ScannedLogFile[];
 }
 
-/** Tells from the files of copies and from their ranges in which file each record stands. */
+/** Builds an outline by assigning each digested range to the file that contains it. */
 export function outlineOf(copies: readonly DigestedCopy[]): Outline {
   const files: FileOutline[] = [];
   const runs: RunOutline[] = [];
@@ -59,7 +60,7 @@ export function outlineOf(copies: readonly DigestedCopy[]): Outline {
     for (const [at, file] of scanned.entries()) {
       const { format, baseOffset, records, logicalBytes, classification } = file;
       const isLast = at === scanned.length - 1;
-      // Batches behind a damage take more room as records than they do in the file.
+      // Batches after corruption are larger as record frames than as stored.
       const isPacked = isDamage(classification) && !FORMATS[format].countsBySize;
       files.push({
         source,
@@ -74,8 +75,8 @@ export function outlineOf(copies: readonly DigestedCopy[]): Outline {
           (isPacked ? sumOf(ranges, ({ bytes }) => bytes) : 0),
         verdict: classification,
         sealed: !isLast || tail?.sealed === true,
-        // An inventory does not tell which file has it; the copy is to be mended either way.
-        badIndex: holding.status === 'bad_index',
+        // An inventory does not record which index is bad. The copy needs a repair either way.
+        badIndex: hasBadIndex(holding),
         namedEnd: itemAt(holding.files, at).namedEnd ?? null,
         unfinished: isLast ? unfinishedIn(copy, classification) : null,
       });
@@ -99,7 +100,7 @@ function roomBehind({ baseOffset, sizeBytes }: ScannedLogFile, offset: bigint): 
   return 2 * sizeBytes - Number(offset - baseOffset) * MIN_FRAME_BYTES;
 }
 
-/** In which file a record was found, an inventory does not tell: it counts for the one that has most room for it. */
+/** Inventories do not record where a frame was found. Picks the file with the most spare bytes. */
 function likeliestFile(files: readonly ScannedLogFile[], offset: bigint): number {
   const candidates = files.filter((file) => isDamage(file.classification) || hasFalseFrames(file));
   const [file] = candidates.sort((a, b) => roomBehind(b, offset) - roomBehind(a, offset));
@@ -111,18 +112,21 @@ function unfinishedIn({ tail, holding }: DigestedCopy, verdict: TailClass): Unfi
   return holding.unfinishedWrite ? 'dropped' : null;
 }
 
-/** Offsets of which a copy has several versions. */
+/** Offsets for which a copy has several versions. */
 export function ambiguousIn({ ranges }: Digests): Stretch[] {
   return joined(ranges.filter(({ first, last, records }) => BigInt(records) !== last - first + 1n));
 }
 
-/** Offsets whose records may be part of a value. Of one that is in a chain too, that record is the one that was digested. */
+/**
+ * Offsets whose frames may be embedded in a value. Chain records are exempt: the digest covers the
+ * chain's version.
+ */
 export function doubtfulIn(copy: DigestedCopy): Stretch[] {
   const { doubtful, unverified = [] } = copy;
   return allWithout(joined([...doubtful, ...unverified]), chainOf(copy));
 }
 
-/** Offsets of the records that a node reads in their places. */
+/** Offsets of the records that a node reads at their expected positions. */
 export function chainOf({ inPlace, holding }: DigestedCopy): readonly Stretch[] {
   return inPlace ?? readInPlace(holding);
 }

@@ -1,8 +1,8 @@
 import {
+  failsVerification,
   hasFalseFrames,
   isMeasured,
   type CopyHolding,
-  type CopyStatus,
   type ComparedFile,
 } from './copy-holding.js';
 import type { DifferingRun } from './differing-run.js';
@@ -10,11 +10,11 @@ import { minorityOf } from '../common/minority.js';
 import type { SegmentStanding } from '../seal/seal-standing.js';
 
 /*
- * Do the copies of a segment hold the same records? Copies may differ as files (roll points, a blank tail)
- * and still agree: what counts is the bytes of their records, in order.
+ * Decides whether the copies of a segment contain the same records. Only the record bytes and their
+ * order matter, so copies with different roll points or blank tails still agree.
  */
 
-/** What the metadata records of a segment. */
+/** A segment's state and bounds according to the metadata. */
 export type ControlFacts =
   | {
       readonly state: 'active';
@@ -32,15 +32,15 @@ export type ControlFacts =
 export interface SegmentCopies {
   /** `null` without metadata, or if the metadata does not list the segment. */
   readonly control: ControlFacts | null;
-  /** Whether the metadata is known not to list it. */
+  /** Metadata is available and does not list the segment. */
   readonly unlisted: boolean;
-  /** By node, each node that is to have a copy; at least one. */
+  /** One entry per node that should have a copy. Never empty. */
   readonly copies: ReadonlyMap<string, CopyHolding>;
 }
 
 /**
- * In the order in which they are tried; the first that holds is the segment's. Verification calls bytes
- * behind the frames torn or rot, so today every copy with garbage is `damaged` first.
+ * In order of precedence: a segment gets the first verdict that applies. Verification classifies
+ * trailing bytes as torn or rot, so `damaged` currently always shadows `trailing_garbage`.
  */
 export const COMPARE_VERDICTS = [
   'damaged',
@@ -68,22 +68,20 @@ export interface SegmentVerdict {
 
 export interface ComparedSegment extends SegmentCopies, SegmentVerdict {
   readonly offSeal: readonly string[];
-  /** Replicas whose node was not given. */
+  /** Replicas that were not supplied. */
   readonly notSupplied: readonly string[];
   readonly segment: string;
-  /** Given nodes that hold a copy and are not of the replica set; their copies are not compared. */
+  /** Supplied nodes that have a copy but are outside the replica set. They are not compared. */
   readonly stray: readonly string[];
-  /** How its copies stand to the seal, those not given included; `null` where no seal is recorded. */
+  /** How each replica, supplied or not, compares with the seal; `null` without a seal. */
   readonly seal: SegmentStanding | null;
-  /** Where the copies differ that could be read. */
+  /** The ranges in which the readable copies differ. */
   readonly differs: readonly DifferingRun[];
-  /** By node, the command that was cut short while it changed its copy. */
+  /** By node, the command that was interrupted while changing the copy. */
   readonly unfinished: ReadonlyMap<string, string>;
 }
 
-const DAMAGED: readonly CopyStatus[] = ['torn', 'rot', 'bad_index', 'unreadable'];
-
-/** Of a batch that cannot be unpacked nobody can say whether it is the same as another. */
+/** A file with a batch that cannot be decompressed cannot be compared. */
 function hasNoDigest(file: ComparedFile): boolean {
   return file.logicalBytes !== undefined && file.firstUnreadablePosition !== undefined;
 }
@@ -95,9 +93,7 @@ export function compareHoldings(segment: SegmentCopies): SegmentVerdict {
     [...copies].filter(([, copy]) => test(copy)).map(([node]) => node);
   const nodes = [...copies.keys()];
 
-  const damagedNodes = where(
-    ({ status, files }) => DAMAGED.includes(status) || files.some(hasNoDigest),
-  );
+  const damagedNodes = where((copy) => failsVerification(copy) || copy.files.some(hasNoDigest));
   if (damagedNodes.length > 0) return { verdict: 'damaged', nodes: damagedNodes };
   const garbage = where((copy) => isMeasured(copy) && copy.trailing > 0);
   if (garbage.length > 0) return { verdict: 'trailing_garbage', nodes: garbage };
@@ -123,7 +119,7 @@ export function compareHoldings(segment: SegmentCopies): SegmentVerdict {
   return { verdict: otherFiles.length > 0 ? 'benign' : 'identical', nodes: otherFiles };
 }
 
-/** Whether a copy holds a record at each offset of the seal, and no other. */
+/** Whether a copy contains exactly the sealed range. */
 function holdsOffsets(
   { records, firstOffset, nextOffset, gaps }: CopyHolding,
   { startOffset, length }: Extract<ControlFacts, { state: 'sealed' }>,
@@ -133,14 +129,14 @@ function holdsOffsets(
   return length === 0n || (firstOffset === startOffset && nextOffset === startOffset + length);
 }
 
-/** Tells two copies apart that differ in a record or in its offset. */
+/** A comparison key that covers a copy's records and their offsets. */
 export function contentOf({ digest, firstOffset, gaps, records }: CopyHolding): string {
   if (records === null || records === 0) return '';
   const gapsText = gaps.map(({ kind, first, last }) => `${kind} ${first} ${last}`).join(' ');
   return `${digest} ${firstOffset} ${gapsText}`;
 }
 
-/** Tells two copies apart whose files differ in a name or a byte. */
+/** A comparison key that covers a copy's file names and file contents. */
 export function fileLayout(copy: CopyHolding): string {
   return copy.files.map(({ baseOffset, md5 }) => `${baseOffset}:${md5}`).join(' ');
 }
@@ -149,15 +145,15 @@ function minority(
   copies: ReadonlyMap<string, CopyHolding>,
   trait: (copy: CopyHolding) => string | number | null,
 ): string[] {
-  // Inventories that say the same of their copies are read as one.
+  // Identical inventory entries share one object.
   if (new Set(copies.values()).size < 2) return [];
   return minorityOf(new Map([...copies].map(([node, copy]) => [node, trait(copy)])));
 }
 
 /**
- * The nodes whose readable records are not those of the metadata: they carry other offsets than their places, begin
- * elsewhere than the segment, or are not the seal's: another number, or as many at other offsets or in other bytes. A copy that could not be read is
- * none of them.
+ * Lists the nodes whose readable records contradict the metadata: they are out of sequence, start
+ * at the wrong offset, or differ from the seal in count, offsets or size. Ignores unreadable
+ * copies.
  */
 export function nodesOffSeal({ control, copies }: SegmentCopies): string[] {
   if (!control) return [];

@@ -1,8 +1,12 @@
 import { joined, type Stretch } from '../common/offset-ranges.js';
 
 /**
- * What reading one copy came to. `torn`, `rot` and `bad_index` are refused by verification; `unreadable`
- * is there and could not be read as a whole; `empty` has a directory and no log file; `missing` has none.
+ * The result of reading one copy:
+ *
+ * - `torn`, `rot`, `bad_index`: verification failed
+ * - `unreadable`: the copy exists but could not be read completely
+ * - `empty`: the directory has no log file
+ * - `missing`: the directory does not exist
  */
 export const COPY_STATUSES = [
   'ok',
@@ -15,26 +19,36 @@ export const COPY_STATUSES = [
 ] as const;
 export type CopyStatus = (typeof COPY_STATUSES)[number];
 
+/** Whether the copy has a corrupt log file or index, or could not be read. */
+export function failsVerification({ status }: Pick<CopyHolding, 'status'>): boolean {
+  return status === 'torn' || status === 'rot' || status === 'bad_index' || status === 'unreadable';
+}
+
+/** Whether verification rejected one of the copy's sidecar indexes. */
+export function hasBadIndex({ status }: Pick<CopyHolding, 'status'>): boolean {
+  return status === 'bad_index';
+}
+
 export interface ComparedFile {
   readonly baseOffset: bigint;
   /** Bytes. */
   readonly size: number;
-  /** Of the whole file, its tail included. */
+  /** Digest of the entire file, including the tail. */
   readonly md5: string;
   readonly records: number;
-  /** Bytes of the valid frames at its front. */
+  /** Length of the valid prefix, in bytes. */
   readonly valid: number;
-  /** The first of them that carries another offset than its place has; absent if there is none. */
+  /** Position of the first frame with an unexpected offset, if any. */
   readonly firstOutOfSequencePosition?: number;
-  /** The first of them whose checksum holds and that no reader can read; absent if there is none. */
+  /** Position of the first frame that has a valid checksum but cannot be decoded, if any. */
   readonly firstUnreadablePosition?: number;
-  /** Of a file of batches alone: what its records would take as record frames. */
+  /** Batch files only: the size of the records when encoded as record frames. */
   readonly logicalBytes?: number;
-  /** Of a sealed file whose index tells of records that it does not have: the offset behind the last of them. */
+  /** The exclusive end offset implied by a sealed file's index, if the file ends before it. */
   readonly namedEnd?: bigint;
 }
 
-/** Whether verification passes frames of a file that readers do not get as the records that they are due. */
+/** Whether a file has frames that pass verification but are out of sequence or undecodable. */
 export function hasFalseFrames(
   file: Pick<ComparedFile, 'firstOutOfSequencePosition' | 'firstUnreadablePosition'>,
 ): boolean {
@@ -43,13 +57,13 @@ export function hasFalseFrames(
   );
 }
 
-/** What one copy holds: read from its files, or told by an inventory. */
+/** A summary of one copy's contents, from its files or from an inventory. */
 export type CopyHolding = MeasuredHolding | UnmeasuredHolding;
 
 type Measure =
   'fenced' | 'records' | 'bytes' | 'firstOffset' | 'nextOffset' | 'digest' | 'trailing';
 
-/** Of a copy that is missing or unreadable nothing was measured, and nothing is listed. */
+/** A missing or unreadable copy: all measurements are `null` and all lists are empty. */
 export interface UnmeasuredHolding
   extends Omit<MeasuredHolding, 'status' | Measure>, Readonly<Record<Measure, null>> {
   readonly status: 'missing' | 'unreadable';
@@ -57,26 +71,26 @@ export interface UnmeasuredHolding
 
 export interface MeasuredHolding {
   readonly status: Exclude<CopyStatus, UnmeasuredHolding['status']>;
-  /** The `SEALED` marker is there. */
+  /** The `SEALED` marker exists. */
   readonly fenced: boolean;
   /** Records, and the bytes of their frames, in the valid prefixes of all files. */
   readonly records: number;
   readonly bytes: number;
-  /** Offset of its first record, and the one behind its last; by the files' names and their records. */
+  /** First offset and exclusive end offset, derived from file names and record counts. */
   readonly firstOffset: bigint | null;
   readonly nextOffset: bigint | null;
-  /** Where its files do not follow each other. */
+  /** Gaps and overlaps between consecutive files. */
   readonly gaps: readonly SegmentGap[];
   /** MD5 over the valid prefixes, in order. */
   readonly digest: string;
-  /** Non-zero bytes behind the valid prefixes. */
+  /** Non-zero bytes after the valid prefixes. */
   readonly trailing: number;
   readonly files: readonly ComparedFile[];
-  /** Offsets whose records were given up, and have empty ones in their places; absent if there are none. */
+  /** Offsets that contain placeholders. Absent if there are none. */
   readonly filled?: readonly Stretch[];
-  /** Its only flaw is a write that did not finish, at its very end, which a restart drops; absent otherwise. */
+  /** Set if the only defect is an interrupted final write, which a restart drops. */
   readonly unfinishedWrite?: true;
-  /** Whole records that no reader reaches; absent if there are none. */
+  /** Intact records that are unreadable because they follow corruption. Absent if none. */
   readonly behindDamage?: readonly UnreadStretch[];
 }
 
@@ -84,22 +98,21 @@ export function isMeasured(copy: CopyHolding): copy is MeasuredHolding {
   return copy.records !== null;
 }
 
-/** What is known of a copy that was not read. */
 export function unmeasured(status: 'unreadable' | 'missing'): CopyHolding {
   const nothing = { fenced: null, records: null, bytes: null, digest: null, trailing: null };
   const offsets = { firstOffset: null, nextOffset: null, gaps: [] };
   return { status, ...nothing, ...offsets, files: [] };
 }
 
-/** Offsets of whole records that stand behind a damage in their file. */
+/** A range of intact records that follow corruption in their file. */
 export interface UnreadStretch extends Stretch {
-  /** A restart of the node discards them, with the torn end that they are in. */
+  /** A node restart discards these records along with the torn tail. */
   readonly discarded: boolean;
-  /** They may be part of a damaged record's value, and none of the log's. */
+  /** The frames may be embedded in the value of a corrupt record. */
   readonly doubtful: boolean;
 }
 
-/** Offsets of the records that a node reads in a copy. */
+/** The offsets that a node can read from a copy. */
 export function readIn({ files }: Pick<CopyHolding, 'files'>): Stretch[] {
   return joined(
     files.flatMap(({ baseOffset, records }) =>
@@ -108,7 +121,7 @@ export function readIn({ files }: Pick<CopyHolding, 'files'>): Stretch[] {
   );
 }
 
-/** The same without files whose records do not all carry the offsets of their places. */
+/** The readable offsets, excluding files with out-of-sequence or undecodable frames. */
 export function readInPlace({ files }: Pick<CopyHolding, 'files'>): Stretch[] {
   return readIn({ files: files.filter((file) => !hasFalseFrames(file)) });
 }
@@ -116,7 +129,7 @@ export function readInPlace({ files }: Pick<CopyHolding, 'files'>): Stretch[] {
 export interface SegmentGap {
   readonly segment: string;
   readonly kind: 'missing' | 'overlap';
-  /** Offsets that no file holds, or that two do; ends included. */
+  /** The inclusive range that is in neither file, or in both. */
   readonly first: bigint;
   readonly last: bigint;
   /** Paths of the two files, in the order of their offsets. */
