@@ -1,8 +1,8 @@
 import { copyFileOf, parseLogName, type CopyFileName } from '../../format/layout/names.js';
 
-/** What is to become of one file of a copy. Sizes in bytes. */
+/** A planned change to one file of a copy. Sizes are in bytes. */
 export type FileChange =
-  /** A log file keeps its first bytes and has zeros from there to its new size. */
+  /** Truncate a log file to `keepBytes`, then pad it with zeros to `sizeBytes`. */
   | {
       readonly kind: 'cut';
       readonly name: string;
@@ -10,7 +10,7 @@ export type FileChange =
       readonly sizeBytes: number;
     }
   | { readonly kind: 'remove'; readonly name: string }
-  /** A file that was made ready under another name takes this one, whether or not it was there. */
+  /** Rename a prepared file to `name`, replacing any existing file. */
   | {
       readonly kind: 'replace';
       readonly name: string;
@@ -18,20 +18,20 @@ export type FileChange =
       readonly bytes: number;
       readonly sha256: string;
     }
-  /** A sidecar or a marker gets these bytes, whether or not it was there. */
+  /** Create or overwrite a sidecar index or a marker. */
   | { readonly kind: 'write'; readonly name: string; readonly bytes: Uint8Array };
 
-/** Gives a file back what it had behind its first bytes: a piece of a quarantine entry, then zeros up to its size. */
+/** Restores a file's tail from a quarantine entry, then pads with zeros to `sizeBytes`. */
 export interface PutBack {
   readonly kind: 'put_back';
   readonly name: string;
-  /** Its first bytes, which were left in place; with none it is made anew. */
+  /** Length of the prefix that was left in place. If 0, the file is recreated. */
   readonly leftBytes: number;
   readonly piecePath: string | null;
   readonly sizeBytes: number;
 }
 
-/** What puts one file of a copy back as it was. */
+/** A step that rolls back the change to one file. */
 export type FileUndo = PutBack | Extract<FileChange, { kind: 'remove' }>;
 
 export type ChangeStep = FileChange | PutBack;
@@ -60,7 +60,7 @@ const UNDO_PHASE = { unfence: 0, unsealFiles: 1, removeLogs: 2, putBack: 3 } as 
  * Orders changes by `PHASE` for crash safety. After every step the copy holds all records that it
  * must keep, and no index, manifest or marker contradicts its log file.
  *
- * @returns the changes, plus an early removal of each manifest or index that would be wrong meanwhile.
+ * @returns the changes, plus an early removal of each manifest or index that would become stale.
  */
 export function orderChanges(changes: readonly FileChange[]): FileChange[] {
   const cutLogs = logsAmong(changes.filter(({ kind }) => kind === 'cut'));
@@ -71,9 +71,12 @@ export function orderChanges(changes: readonly FileChange[]): FileChange[] {
 }
 
 /**
- * The order for the way back. Unfence first, so that the copy is never fenced above its end; then take away what the fence
- * brought, and log files that were not there, from the highest down; then bring the log back from the lowest file up, and
- * only then what points into it or vouches for it; the manifests, which say most of it, last.
+ * Orders rollback steps for crash safety:
+ *
+ * 1. Remove the fence, so that an overrun is never fenced.
+ * 2. Remove the files that sealing added.
+ * 3. Remove added log files, highest first.
+ * 4. Restore log files, lowest first, then indexes and markers, and finally manifests.
  */
 export function orderUndoing<T extends FileUndo>(undoing: readonly T[]): T[] {
   return sortedBy(undoing, ({ kind, name }) => {
@@ -89,7 +92,7 @@ export function orderUndoing<T extends FileUndo>(undoing: readonly T[]): T[] {
   });
 }
 
-/** The steps for what is in that order. */
+/** Prepends the removal of stale manifests and indexes to steps sorted by `orderUndoing`. */
 export function undoSteps(undoing: readonly FileUndo[]): FileUndo[] {
   const newLogs = logsAmong(
     undoing.filter((undo) => undo.kind === 'remove' || undo.leftBytes === 0),
@@ -97,19 +100,19 @@ export function undoSteps(undoing: readonly FileUndo[]): FileUndo[] {
   return [...misleading(undoing, newLogs), ...undoing];
 }
 
-/** Log files, by their first offsets. */
+/** The base offsets of a set of log files. */
 type Logs = ReadonlySet<bigint | null>;
 
 function logsAmong(steps: readonly ChangeStep[]): Logs {
   return new Set(steps.flatMap(({ name }) => parseLogName(name) ?? []));
 }
 
-/** Whether a file would say something else than its log file while that is changed. */
+/** Whether a file would contradict its log file while the log file is being changed. */
 function misleads({ kind, baseOffset }: CopyFileName, newLogs: Logs): boolean {
   return kind === 'manifest' || (kind === 'sidecar' && newLogs.has(baseOffset));
 }
 
-/** Such files go before it, and come again behind it. */
+/** Removes the files that would become stale. Later steps recreate them. */
 function misleading(steps: readonly ChangeStep[], newLogs: Logs): (FileChange & FileUndo)[] {
   return steps
     .filter(({ kind, name }) => kind !== 'remove' && misleads(copyFileOf(name), newLogs))
@@ -119,7 +122,7 @@ function misleading(steps: readonly ChangeStep[], newLogs: Logs): (FileChange & 
 const PUT_BACK = ['log', 'sidecar', 'sealed', 'settled', 'fence', 'manifest'] as const;
 const KINDS = ['sidecar', 'sealed', 'manifest', 'log', 'fence', 'settled'] as const;
 
-/** Phase, then position in it, then the kind of file. */
+/** Sort key, compared element by element. */
 type Rank = readonly [phase: number, position: bigint, kind: number];
 
 function rankOf(change: FileChange, cutLogs: Logs, newLogs: Logs): Rank {
@@ -143,7 +146,7 @@ function rankOf(change: FileChange, cutLogs: Logs, newLogs: Logs): Rank {
   }
 }
 
-/** Where the markers of a whole log stand among its files. */
+/** Sort position of the markers that apply to the entire log and have no base offset. */
 const FRONT = 0n;
 
 function upwards({ baseOffset }: CopyFileName): bigint {

@@ -1,35 +1,35 @@
 import type { Beyond } from '../../format/scan/resync.js';
 import type { TailAction } from '../../format/scan/tail.js';
 
-/** What is known of a log's last file. Sizes in bytes. */
+/** The scan result for a log's last file. Sizes are in bytes. */
 export interface RecoverableFile {
   readonly sealed: boolean;
   readonly fileBytes: number;
   readonly validBytes: number;
   readonly action: TailAction;
-  /** What is whole behind the first unreadable byte; `null` without damage. */
+  /** Intact frames after the first corrupt byte; `null` if there is no corruption. */
   readonly beyond: Pick<Beyond, 'newFrames'> | null;
 }
 
 export interface RecoveryOptions {
   /** Preallocation size that the node runs with, in bytes; 0 for none. */
   readonly preallocBytes: number;
-  /** Also discard a tail with whole records in it. */
+  /** Discard the tail even if it contains intact records. */
   readonly discardRecoverable: boolean;
 }
 
 /**
- * What recovery comes to:
+ * The result of recovering a file:
  *
- * - `none`: nothing is to be done
- * - `discarded`: the torn tail goes
- * - `extended`: zeros up to the preallocation size
- * - `preserved`: damage that is kept, and appends are refused
- * - `refused`: a node would discard it, and the toolkit does not
+ * - `none`: no change is needed
+ * - `discarded`: the torn tail is removed
+ * - `extended`: the file is padded with zeros to the preallocation size
+ * - `preserved`: the corruption is left in place and appends are refused
+ * - `refused`: a node would discard the tail, but it contains intact records
  */
 export type RecoveryOutcome = 'none' | 'discarded' | 'extended' | 'preserved' | 'refused';
 
-/** What the tail becomes: the file keeps its first bytes and has zeros from there to its new size. */
+/** Truncate the file to `keepBytes`, then pad it with zeros to `sizeBytes`. */
 export interface TailChange {
   readonly kind: 'cut';
   readonly keepBytes: number;
@@ -40,14 +40,17 @@ export interface RecoveryDecision {
   readonly outcome: RecoveryOutcome;
   readonly cut: TailChange | null;
   readonly afterBytes: number;
-  /** Why it is refused. */
+  /** Set if the outcome is `refused`. */
   readonly reason: string | null;
 }
 
 /**
- * Decides what is to become of a log's last file: what a node's restart does (`action_for/2`, then the
- * extension to the preallocation size), except where that would lose whole records. Where a node that preallocates blanks
- * the first 64 KiB of a torn tail alone, and finds rot when it starts again, all of the tail goes.
+ * Decides how to recover a log's last file. Mirrors a node restart (`action_for/2`, then extension
+ * to the preallocation size), with two differences:
+ *
+ * - Intact records are only discarded on request.
+ * - The entire torn tail is removed. A preallocating node zeroes only the first 64 KiB and reports
+ *   rot on its next start.
  */
 export function decideRecovery(file: RecoverableFile, options: RecoveryOptions): RecoveryDecision {
   const { fileBytes, validBytes, action, beyond } = file;
@@ -56,9 +59,11 @@ export function decideRecovery(file: RecoverableFile, options: RecoveryOptions):
   const discards = action === 'discard_tail';
   if (discards && beyond && beyond.newFrames > 0 && !discardRecoverable) {
     const records =
-      beyond.newFrames === 1 ? '1 whole record stands' : `${beyond.newFrames} whole records stand`;
+      beyond.newFrames === 1
+        ? '1 intact record follows'
+        : `${beyond.newFrames} intact records follow`;
     const next = 'salvage them first, or add --discard-recoverable';
-    return { ...unchanged('refused', fileBytes), reason: `${records} behind the damage: ${next}` };
+    return { ...unchanged('refused', fileBytes), reason: `${records} the corruption: ${next}` };
   }
   const truncates = discards && preallocBytes === 0;
   const keptBytes = truncates ? validBytes : fileBytes;
