@@ -17,24 +17,24 @@ import {
 } from '../model/outline.js';
 import type { Aim, CopyToJudge } from '../model/question.js';
 
-/** The offsets that a copy is to hold, the end excluded. */
+/** The offsets that a copy should contain. The end is exclusive. */
 export interface CopyRange extends CopyEnd {
-  /** Number of its source; `null` for a copy that is missing. */
+  /** Index into the outline's sources; `null` if the copy is missing. */
   readonly source: number | null;
   readonly start: bigint;
-  /** The end is the recorded one: what stands behind it is not this copy's. */
+  /** The end comes from the sealed length, so any records after it are overrun. */
   readonly isSeal: boolean;
-  /** The log is fenced as a whole, so its last file is sealed too. */
+  /** The log is fenced, so its last file is sealed too. */
   readonly fence: boolean;
-  /** By the metadata, nodes write on behind its end. */
+  /** The metadata lists the segment as active. */
   readonly goesOn: boolean;
-  /** It is to stay shorter than others are, while a copy that may be longer than all of them is not at hand. */
+  /** The copy stays shorter than the others because an unavailable replica blocks the resync. */
   readonly isShort: boolean;
-  /** A write that did not finish at its end needs no repair where a node drops it. */
+  /** An interrupted write at the tail needs no repair if the node drops it on restart. */
   readonly leavesUnfinished: boolean;
 }
 
-/** What a copy should hold; `null` if there is nothing to tell it by. */
+/** Returns the offsets that a copy should contain, or `null` without metadata and log files. */
 export function rangeOf<V extends VersionOutline>(
   evidence: Evidence<V>,
   { source, fenced }: CopyToJudge,
@@ -45,7 +45,7 @@ export function rangeOf<V extends VersionOutline>(
   if (seal)
     return { ...basis, start: seal.startOffset, end: seal.endOffset, isSeal: true, fence: true };
   const { outline } = evidence;
-  // A new copy of a log that goes on takes all that the nodes' copies have.
+  // A new copy of an unsealed segment gets every record that the existing copies have.
   const sources = source === null ? sourcesAs(outline, 'replica', 'stray') : [source];
   const start = firstBase(outline, sources);
   if (start === null) return null;
@@ -57,12 +57,12 @@ export function rangeOf<V extends VersionOutline>(
 }
 
 /**
- * Every copy of a segment that goes on is to reach the end of the longest one. The node that leads is told by the control
- * plane, whatever its copy holds, and a longer one keeps its records without storing new ones: so copies that end alike are
- * the only ones that any node can start on.
+ * Extends every copy of an active segment to the end of the longest copy. The control plane picks
+ * the primary regardless of its contents, and a longer follower keeps its own records instead of
+ * storing the new ones. Starting the nodes is therefore only safe if all copies end at one offset.
  *
- * @param isBarred a copy that is not at hand may be longer than all others, which then are not levelled: each keeps its
- *   own bounds, but for what donors were brought for.
+ * @param hasAbsentReplica an unavailable replica may be the longest, so the copies are not
+ *   resynced. Each copy keeps its own bounds, extended only by records from donors.
  */
 function levelRange<V extends VersionOutline>(
   evidence: Evidence<V>,
@@ -75,7 +75,7 @@ function levelRange<V extends VersionOutline>(
   const runs = outline.runs.filter((run) => ownerOf(outline, run).rejectedFrom === undefined);
   const end = goOn(runs, furthestReach(outline, sourcesAs(outline, 'replica'), start));
   const reach = furthestReach(outline, itself, start);
-  // What stood in the damage of a shorter copy is known.
+  // The corrupt tail of a shorter copy is covered by the records of the longest copy.
   const damage = reach === end ? damageOf(evidence, source, end, true) : null;
   const basis = {
     source,
@@ -93,7 +93,7 @@ function levelRange<V extends VersionOutline>(
   return { ...basis, start: from, end: to, isShort: from > start || to < end };
 }
 
-/** How far chains go on from an offset without a gap. */
+/** Returns the end of the chain records that continue from an offset without a gap. */
 function goOn(runs: readonly RunOutline[], from: bigint): bigint {
   return runs
     .filter(({ chain }) => chain)
@@ -109,7 +109,7 @@ function damageOf<V extends VersionOutline>(
 ): EndDamage | null {
   const { files } = evidence.outline;
   const ownFiles = filesOf(files, source);
-  // An empty file with a wrong name hides no damage in front of it.
+  // Skip empty misnamed files, which would hide corruption in the preceding file.
   const file = ownFiles.findLast(
     ({ baseOffset, records, verdict }) => baseOffset <= end || records > 0 || isDamage(verdict),
   );
@@ -122,7 +122,7 @@ function sourcesAs({ sources }: Outline, ...roles: Source['role'][]): number[] {
   return sources.flatMap(({ role }, number) => (roles.includes(role) ? number : []));
 }
 
-/** The offset of the first of the copies' files by their names; `null` if there is none. */
+/** The lowest base offset among the sources' log files; `null` if there are no files. */
 function firstBase({ files }: Outline, sources: readonly number[]): bigint | null {
   const bases = sources.flatMap((source) =>
     filesOf(files, source).map(({ baseOffset }) => baseOffset),
@@ -134,7 +134,10 @@ function furthestReach(outline: Outline, sources: readonly number[], start: bigi
   return sources.map((source) => reachOf(outline, source, start)).reduce(larger, start);
 }
 
-/** The files of a copy that are to stay. What starts at a recorded end holds none of the records; a log that goes on has an empty file there. */
+/**
+ * The files that a copy retains. A file that starts at the sealed end has none of the segment's
+ * records and is excluded. In an unsealed log, an empty file at the end is normal.
+ */
 export function filesInRange<File extends FileOutline>(
   files: readonly File[],
   { source, start, end, isSeal }: CopyRange,

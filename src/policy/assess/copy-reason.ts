@@ -21,9 +21,9 @@ import {
 import type { Question } from '../model/question.js';
 
 export interface CopyReason {
-  /** Why a copy is not whole and not to be mended, or what a mend gives up; for a person. */
+  /** For the operator: why the copy cannot be repaired, or what its repair discards. */
   readonly reason: string | null;
-  /** A node that has whole what stood in the damage that mending cuts off: `--prefer` takes it from there. */
+  /** A node with intact versions of the records that the repair truncates. Use with `--prefer`. */
   readonly prefer?: string;
 }
 
@@ -51,12 +51,12 @@ function whyIncomplete({ unread, absent, remaking }: Question): string | null {
   const donor = unread.find(({ role }) => role === 'donor');
   if (donor)
     return `--donor ${donor.name} could not be read and may have the missing records. Fix or omit it`;
-  if (unread.length > 0) return 'a copy that cannot be read now may have what is missing';
+  if (unread.length > 0) return 'an unreadable copy may have the missing records';
   if (remaking.fillLost !== true) return null;
   if (absent.length === 0)
-    return 'not filled: the metadata leaves no room for empty records there: take it anew';
+    return 'no placeholders inserted: they do not fit the sealed size. Refresh the metadata';
   const options = absent.map((node) => `--without ${node}`).join(' ');
-  return `not filled: ${absent.join(', ')} may have what is missing. Give every copy, or add ${options}`;
+  return `no placeholders inserted: ${absent.join(', ')} may have the missing records. Supply every copy, or add ${options}`;
 }
 
 function describeRejection({ sources }: Outline, { source }: CopyRange): string | null {
@@ -75,7 +75,7 @@ function describeUnverified(outline: Outline, { source }: CopyRange): string | n
     : null;
 }
 
-/** Frames that were only found give way unasked, though they may be another history. */
+/** Reports frames after corruption that are replaced by default, although they may be divergent. */
 function whatGivesWay(
   outline: Outline,
   { source }: CopyRange,
@@ -91,13 +91,16 @@ function whatGivesWay(
     ),
   );
   return offsets.length > 0
-    ? `mending replaces other versions of ${stretchesText(offsets)}, which stand behind a damage`
+    ? `the repair replaces conflicting versions of ${stretchesText(offsets)}, found after the corruption`
     : null;
 }
 
-/** Records of other offsets than the segment's may be the last of another one. What stands behind a seal is nobody's. */
+/**
+ * Reports records outside the segment's range, which may be the last surviving records of another
+ * segment. Overrun belongs to no segment and is not reported.
+ */
 function whatIsOutside(outline: Outline, { source, start, end, isSeal }: CopyRange): string | null {
-  // Behind a damage, a frame may be part of a value.
+  // A frame found after corruption may be embedded in a record value.
   const isRecord = (run: RunOutline): boolean =>
     run.chain || (start < end && !isDamage(itemAt(outline.files, run.file).verdict));
   const runs = outline.runs.filter((run) => sourceOf(outline, run) === source && isRecord(run));
@@ -105,11 +108,14 @@ function whatIsOutside(outline: Outline, { source, start, end, isSeal }: CopyRan
     { first: start, last: end - 1n },
   ]).filter(({ first }) => !isSeal || first < start);
   return offsets.length > 0
-    ? `mending cuts off ${stretchesText(offsets)}: whole, but with no place in this segment`
+    ? `the repair removes ${stretchesText(offsets)}: intact, but outside this segment's range`
     : null;
 }
 
-/** No record is added behind a copy's last whole one unasked: it may never have been acknowledged. */
+/**
+ * Reports the tail that the repair truncates. Records after a copy's last intact record are only
+ * restored on request, because they may never have been acknowledged.
+ */
 function whatIsCut(
   outline: Outline,
   { source, start, end, damage }: CopyRange,
@@ -117,30 +123,30 @@ function whatIsCut(
 ): CopyReason {
   if (!damage) {
     const records = start === end ? countMisplaced(outline, source) : 0;
-    const reason = `mending cuts off ${records} records: none carries an offset that belongs here`;
+    const reason = `the repair removes ${records} records: their offsets do not belong to this segment`;
     return { reason: records > 0 ? reason : null };
   }
   const size = damage.bytes === null ? '' : `${damage.bytes} bytes of `;
-  const cut = `mending cuts off ${size}damage behind its last whole record, from offset ${end} on`;
+  const cut = `the repair truncates ${size}corrupt data after the last intact record, from offset ${end} onward`;
   const run = outline.runs.find((one) => one.chain && holds(one, end));
   const giver = run && ownerOf(outline, run);
   if (giver && giver.role !== 'donor') {
-    const reason = `${cut}: --prefer ${giver.name} takes the records that stood there from it, where they are whole`;
+    const reason = `${cut}. Add --prefer ${giver.name} to restore the records from that node`;
     return { reason, prefer: giver.name };
   }
   if (segmentFormat(outline, source) === 'batch') {
     return {
-      reason: `what stands behind its last sound batch is cut off, from offset ${end} on: a damaged batch, or one whose offset nothing bears out`,
+      reason: `the repair truncates the log after the last intact batch, from offset ${end} onward: the next batch is corrupt or its offset cannot be verified`,
     };
   }
   return {
     reason: healBits
-      ? `${cut}: no record could be made of them`
-      : `${cut}; --heal-bits tries to make records of them`,
+      ? `${cut}: no record could be reconstructed`
+      : `${cut}. Add --heal-bits to try to reconstruct the records`,
   };
 }
 
-/** How many records a node reads in a copy at other places than their offsets have. */
+/** Counts the readable records of a copy whose offsets do not match their positions. */
 function countMisplaced(outline: Outline, source: number | null): number {
   const chains = outline.runs.filter((run) => run.chain && sourceOf(outline, run) === source);
   return (
@@ -149,7 +155,10 @@ function countMisplaced(outline: Outline, source: number | null): number {
   );
 }
 
-/** The node to prefer, so that no record is cut off that it has whole; `null` if there is none, or that would decide a conflict. */
+/**
+ * Returns the `--prefer` node that avoids truncating recoverable records. Returns `null` if there
+ * is no such node, or if the option would also resolve a conflict.
+ */
 export function nodeToPrefer({
   copies,
   conflictRecords,

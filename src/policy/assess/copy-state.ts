@@ -7,24 +7,24 @@ import type { Stretch } from '../common/offset-ranges.js';
 import { UNKNOWN_COPY } from '../seal/seal-standing.js';
 
 export type CopyState = keyof typeof COPY_FINDINGS;
-/** The worst first. */
+/** Most severe first. */
 export const COPY_STATES = Object.keys(COPY_FINDINGS) as CopyState[];
-/** What a copy of the replica set is. */
+/** The state of a copy that belongs to the replica set. */
 export type ReplicaState = Exclude<CopyState, 'stray'>;
 
-/** A compared segment, and what only a diagnosis asks of it. */
+/** A compared segment, plus the facts that only a diagnosis needs. */
 export interface ComparedFacts extends ComparedSegment {
-  /** The node that writes go to; `null` if that is not known. */
+  /** The node that receives writes; `null` if unknown. */
   readonly primary: string | null;
   /** Copies on nodes outside of the replica set. */
   readonly strays: ReadonlyMap<string, CopyHolding>;
-  /** Offsets behind its seal that the metadata gives to no segment. */
+  /** Offsets after the sealed end that the metadata assigns to no segment. */
   readonly unowned: Stretch | null;
 }
 
 const REPLICA_STATES = COPY_STATES.filter((state) => state !== 'stray');
 
-/** Tells what a node's copy is. */
+/** Returns the most severe state that applies to a node's copy. */
 export function stateOf(segment: ComparedFacts, node: string): ReplicaState {
   const facts = factsOf(segment, node);
   return REPLICA_STATES.find((state) => COPY_FINDINGS[state].holdsOfCopy(facts)) ?? 'unknown';
@@ -38,12 +38,12 @@ function factsOf({ control, copies, seal, primary }: ComparedFacts, node: string
   return { kind: 'unsealed', copy, startOffset, isPrimary: node === primary, copies };
 }
 
-/** Whether a copy refuses the writes that the control plane sends it, whatever else is wrong with it. */
+/** Whether a fence makes the copy reject writes to an active segment, regardless of its state. */
 export function isOrphanedFence(segment: ComparedFacts, node: string): boolean {
   return orphanedFenceCopy.holdsOfCopy(factsOf(segment, node));
 }
 
-/** Whether a copy was given, and is more than an empty directory. */
+/** Whether the copy was supplied and is neither missing nor an empty directory. */
 export function hasLogFile({ status }: { readonly status: CopyStatus | null }): boolean {
   return status !== null && status !== 'missing' && status !== 'empty';
 }

@@ -17,35 +17,38 @@ import { NEEDS, needAtSeal, type Need } from '../model/need.js';
 import { needOfStray } from './stray-copies.js';
 
 export interface CopyDiagnosis extends CopyNeed {
-  /** Records of the seal that can be read from its start on, or all of a log that goes on; `null` if not known. */
+  /**
+   * Records readable from the start of a sealed segment, up to the sealed length, or all records of
+   * an unsealed segment; `null` if unknown.
+   */
   readonly records: bigint | null;
   readonly state: CopyState;
-  /** Its node deletes it once it runs, for the control plane does not list it there. */
+  /** The node will delete this copy once started, because the metadata does not list it there. */
   readonly swept: boolean;
-  /** It is the primary's of a segment that goes on, and fenced: beside all else, the control plane has to seal that. */
+  /** The primary's copy of an active segment is fenced. The control plane must seal the segment. */
   readonly orphanedFence: boolean;
-  /** Rot stands behind its recorded end, and settling leaves it there unless that is asked for. */
+  /** There is rot after the sealed end, which `settle` only removes on request. */
   readonly keepsRot: boolean;
-  /** The command that was cut short while it changed the copy; else `null`. */
+  /** The command that was interrupted while changing this copy, or `null`. */
   readonly unfinished: string | null;
-  /** Nodes that have what it lacks. */
+  /** Nodes that can supply the missing records. */
   readonly from: readonly string[];
-  /** Where it is, if something is to be done there. */
+  /** The copy's directory, if an action is needed there. */
   readonly directory: string | null;
-  /** Offsets of the records that its node reads for sure, once it is repaired. */
+  /** Offsets that the node is certain to read after the repair. */
   readonly readable: readonly Stretch[];
-  /** Whole records that no reader reaches, as the copy stands now. */
+  /** Intact records that are currently unreadable because they follow corruption. */
   readonly behindDamage: readonly UnreadStretch[];
 }
 
-/** A segment that something is to be done about. */
+/** A segment that needs attention. */
 export interface SegmentDiagnosis extends SegmentFacts {
   readonly verdict: CompareVerdict;
-  /** The worst first. */
+  /** Most severe first. */
   readonly copies: readonly CopyDiagnosis[];
 }
 
-/** The one judgement of a segment over all its copies, from which every advice is made. */
+/** Determines the state and required action of every copy. All advice derives from this result. */
 export function diagnoseSegment(facts: ComparedFacts, mending: Mending): SegmentDiagnosis {
   const { segment, control, verdict, notSupplied } = facts;
   const { lost, unsure, conflictRecords, differing, notKnown } = mending;
@@ -57,7 +60,7 @@ export function diagnoseSegment(facts: ComparedFacts, mending: Mending): Segment
     const unfinished = facts.unfinished.get(node) ?? null;
     const swept = facts.unlisted && state !== 'missing';
     let need = needOf(state, ownMending, facts, conflictRecords);
-    // An inventory may leave open of one copy whether it fits the seal, where the others show that it does not.
+    // One inventory may not show a mismatch with the seal that the other inventories prove.
     if (need === 'retake' && state === 'good_after_settle') state = 'damaged';
     if (facts.unlisted) need = swept ? 'look' : 'nothing';
     if (need === 'settle' && unowned.length > 0) need = 'retake';
@@ -74,7 +77,7 @@ export function diagnoseSegment(facts: ComparedFacts, mending: Mending): Segment
         reason: ownMending.reason,
         behindDamage: verifiedParts(facts.copies.get(node), ownMending),
       }),
-      // Repairing tells whether unsure records are there, and changes nothing if not.
+      // Only the repair can confirm uncertain records. It changes nothing if they are absent.
       ...(ownMending?.outcome === 'mended' && unsure.length === 0 && { readable: ownMending.due }),
     };
   });
@@ -101,12 +104,12 @@ function verifiedParts(copy: CopyHolding | undefined, mending: MendingOfCopy): U
   );
 }
 
-/** Offsets of the records that are whole in copies, behind damage too. */
+/** Offsets that are intact in any of the copies, including records after corruption. */
 export function wholeIn(copies: readonly CopyDiagnosis[]): Stretch[] {
   return joined(copies.flatMap(({ readable, behindDamage }) => [...readable, ...behindDamage]));
 }
 
-/** @param copy absent if it was not given. */
+/** @param copy `undefined` if the copy was not supplied. */
 function copyAsItStands(
   node: string,
   copy: CopyHolding | undefined,
@@ -140,7 +143,7 @@ function needOf(
   if (state === 'unknown') return 'look';
   switch (mending?.outcome) {
     case 'mended':
-      // It has every record: settling writes its sidecars anew, too.
+      // If the copy has every record, settling suffices: it also rebuilds the sidecar indexes.
       return state === 'good_after_settle' && mending.from.length === 0 ? 'settle' : 'repair';
     case 'unsettled':
       return 'settle';
@@ -151,7 +154,7 @@ function needOf(
     case 'refused':
       return 'look';
     default:
-      // No record is due in it, so that a repair would make no copy.
+      // The copy has no records to hold, so a repair would not create it.
       if (
         mending &&
         mending.outcome !== 'short' &&
@@ -163,13 +166,13 @@ function needOf(
   }
 }
 
-/** What a copy needs that a repair would leave as it is. */
+/** The action needed for a copy that the repair preview leaves unchanged. */
 function needOfState(state: ReplicaState, { control, seal }: ComparedFacts): Need {
   switch (state) {
     case 'orphaned_fence':
       return 'seal';
     case 'behind':
-      // Without metadata nobody knows whether the others have too much.
+      // Without metadata, the longer copies could be overrun.
       return control ? 'repair' : 'keep';
     case 'bad_index':
       return 'repair';
@@ -179,7 +182,7 @@ function needOfState(state: ReplicaState, { control, seal }: ComparedFacts): Nee
   }
 }
 
-/** The worst first. */
+/** Sorts the most severe copy first. */
 export function compareCopyGravity(a: CopyDiagnosis, b: CopyDiagnosis): number {
   return rankOf(a) - rankOf(b);
 }
@@ -188,7 +191,7 @@ function rankOf({ state, need }: CopyDiagnosis): number {
   return NEEDS.indexOf(need) * COPY_STATES.length + COPY_STATES.indexOf(state);
 }
 
-/** The worst first: a primary without a copy, then by what the worst copy needs, then by how it is. */
+/** Sorts segments whose primary has no copy first, then by the worst copy's need and state. */
 export function compareGravity(a: SegmentDiagnosis, b: SegmentDiagnosis): number {
   const gravity = ({ copies: [worst] }: SegmentDiagnosis): number => (worst ? rankOf(worst) : 0);
   return Number(lacksPrimary(b)) - Number(lacksPrimary(a)) || gravity(a) - gravity(b);

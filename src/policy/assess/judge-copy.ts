@@ -13,7 +13,10 @@ import {
 } from '../model/outline.js';
 import type { CopyToJudge } from '../model/question.js';
 
-/** What a copy is, held against the records that it is due. `mended`: all of them are known, and it has to be written anew. */
+/**
+ * The result of comparing a copy with the records that it should contain. `mended` means that all
+ * of these records are available and the copy must be rewritten.
+ */
 export type CopyOutcome<V> = { readonly reason: string | null } & (
   | {
       readonly outcome: 'mended';
@@ -26,7 +29,7 @@ export type CopyOutcome<V> = { readonly reason: string | null } & (
     }
 );
 
-/** @param segmentSpans what is known of every offset, cut at the range's ends and at the base offsets of all files. */
+/** @param segmentSpans must be split at both ends of `range` and at every file's base offset. */
 export function judgeCopy<V extends VersionOutline>(
   evidence: Evidence<V>,
   copy: CopyToJudge,
@@ -41,24 +44,28 @@ export function judgeCopy<V extends VersionOutline>(
     outcome: Exclude<CopyOutcome<V>['outcome'], 'mended'>,
     reason: string | null = null,
   ) => ({ outcome, reason, spans });
-  if (!range) return as('skipped', 'it has no log file, and no metadata says what it should hold');
+  if (!range)
+    return as('skipped', 'the copy has no log file, and no metadata describes its contents');
   const { start, end, goesOn, isShort } = range;
   const files = filesOf(evidence.outline.files, copy.source);
   if (start === end && !copy.exists) {
     if (isShort) return as('short');
-    return as('skipped', goesOn ? 'no copy of it has a record' : 'the segment holds no record');
+    return as(
+      'skipped',
+      goesOn ? 'no copy of the segment has any records' : 'the segment has no records',
+    );
   }
   if (start === end && files.length === 0 && goesOn) return as(isShort ? 'short' : 'whole');
   if (spans.some(({ kind }) => kind === 'conflict')) return as('conflict');
   if (!spans.every((span) => span.kind === 'known')) return as('incomplete');
   const misfit = seal && misfitOf(evidence.sizeOf(spans), seal);
   if (misfit !== null) return as('conflict', misfit);
-  // The marker would vouch for what is written later.
+  // On an active segment, a `SETTLED` marker would wrongly cover later writes.
   if ((goesOn && copy.settled) || !isWhole(evidence.outline, files, range, spans))
     return { outcome: 'mended', reason: null, range, spans };
   if (isShort) return as('short');
   return seal && files.some((file) => hasBytesPast(file, end)) && !copy.settledByNode
-    ? as('unsettled', 'it has records past its recorded end: malachi settle is for that')
+    ? as('unsettled', 'the copy is longer than the sealed length: run malachi settle')
     : as('whole');
 }
 
@@ -69,22 +76,22 @@ function hasBytesPast({ baseOffset, records, sizeBytes }: NamedFile, end: bigint
 function misfitOf({ least, most }: SizeBounds, { byteSize }: Seal): string | null {
   if (least <= byteSize && byteSize <= most) return null;
   const size = least === most ? least : `${least} to ${most}`;
-  return `its records are known and take ${size} bytes, but the metadata records ${byteSize}: take it anew`;
+  return `the records total ${size} bytes, but the sealed size is ${byteSize}: refresh the metadata`;
 }
 
-/** Whether a copy's own files hold its records as they stand, one behind the other. */
+/** Whether the copy's own files already contain the expected records, contiguous and in order. */
 function isWhole(
   outline: Outline,
   ownFiles: readonly NamedFile[],
   range: CopyRange,
   spans: readonly KnownSpan<VersionOutline>[],
 ): boolean {
-  // A node takes a file of batches with any damage for empty, also where that stands behind the recorded end.
+  // A node treats a corrupt batch file as empty, even if the corruption is after the sealed end.
   const isUncounted = ({ format, verdict }: FileOutline): boolean =>
     format !== null && !FORMATS[format].countsBySize && isDamage(verdict);
   if (ownFiles[0]?.baseOffset !== range.start || (range.isSeal && ownFiles.some(isUncounted)))
     return false;
-  // A file past the end leaves a gap. Settling takes it away, but only from a copy that is too large.
+  // A file past the end leaves a gap. Settling removes that file only if the copy has an overrun.
   const isForSettling = range.isSeal && ownFiles.some((file) => hasBytesPast(file, range.end));
   if (!isForSettling && ownFiles.some(({ baseOffset }) => baseOffset > range.end)) return false;
   const files = filesInRange(ownFiles, range);
@@ -99,7 +106,7 @@ function isWhole(
   });
 }
 
-/** Whether a file whose first records are those that it is to hold, up to `end`, needs no change. */
+/** Whether the tail needs no change, given that the file's records up to `end` are correct. */
 function endsWell(
   file: NamedFile,
   end: bigint,
@@ -109,7 +116,7 @@ function endsWell(
   const { baseOffset, records, verdict, validBytes, sizeBytes, sealed } = file;
   if (isLast && isSeal) return true;
   if (baseOffset + BigInt(records) !== end) return false;
-  // Blank room counts into the size that is recorded once the log is sealed, but where a node still writes.
+  // Zero padding would count toward the future sealed size, except in the file being written.
   if (goesOn && (!isLast || sealed)) return sizeBytes === validBytes;
   return (
     !isDamage(verdict) || (isLast && leavesUnfinished && unfinishedWriteIn(file) === 'dropped')

@@ -21,11 +21,11 @@ import { ownerOf, type Outline } from '../model/outline.js';
 import type { CopyToJudge, Question } from '../model/question.js';
 
 export interface Judgement<V, Copy> {
-  /** Nodes of the replica set whose copies are not at hand, and may have what no other has. */
+  /** Replicas that are unavailable and may have records that no other copy has. */
   readonly absent: readonly string[];
-  /** The offsets that the copies should hold, taken together; `null` where there is nothing to tell them by. */
+  /** The combined range that the copies should contain; `null` if it cannot be determined. */
   readonly bounds: SpanBounds | null;
-  /** What is to be at each of them, and who has it. */
+  /** The chosen version of each offset and the sources that have it. */
   readonly spans: readonly ChosenSpan<V>[];
   readonly copies: readonly CopyJudgement<V, Copy>[];
   /** The evidence's outline, with rejected sources marked. */
@@ -43,8 +43,13 @@ export interface Resolution {
 export type CopyJudgement<V, Copy> = CopyOutcome<V> & CopyReason & { readonly copy: Copy };
 
 /**
- * Says what each copy of a segment is to hold, what it lacks, who has that, and what is lost or in conflict. Repairs are
- * planned from this, and diagnoses made, from log roots and from inventories alike.
+ * Assesses all copies of a segment. Both `repair` and `diagnose` build on the result, whether the
+ * evidence comes from log directories or from inventories.
+ *
+ * 1. Split the offsets into spans and find every version of each span.
+ * 2. Choose one version per span, or mark the span as missing or conflicting.
+ * 3. If allowed, reconstruct missing records or insert placeholders.
+ * 4. Compare each copy with the chosen versions.
  */
 export function* judge<
   V extends VersionOutline,
@@ -122,7 +127,7 @@ function costOf<V extends VersionOutline>(
   return fits ? lostRecords : null;
 }
 
-/** A replica that cannot be read is as little at hand as one that is not given; those that were given up do not count. */
+/** Treats unreadable replicas as absent, and ignores the nodes excluded with `--without`. */
 function withUnread(question: Question): Question {
   const counts = (node: string): boolean => !question.without.includes(node);
   const unread = question.unread.filter(({ name }) => counts(name));
@@ -130,7 +135,10 @@ function withUnread(question: Question): Question {
   return { ...question, unread, absent: [...question.absent.filter(counts), ...replicas] };
 }
 
-/** Why the recorded start is not believed: replicas have records in front of it, and no file begins there. Else `null`. */
+/**
+ * Returns an error if the copies contradict the start offset in the metadata: a replica has earlier
+ * records, and no file starts at that offset. Otherwise returns `null`.
+ */
 function startMisfit(outline: Outline, { seal, activeFrom }: Question): string | null {
   const start = seal ? seal.startOffset : activeFrom;
   if (start === null) return null;
@@ -140,7 +148,7 @@ function startMisfit(outline: Outline, { seal, activeFrom }: Question): string |
   );
   const first = chains.map(({ firstOffset }) => firstOffset).reduce(smaller, start);
   return first < start
-    ? `the records begin at offset ${first}, but the metadata records ${start}: take it anew`
+    ? `the records start at offset ${first}, but the metadata says ${start}: refresh the metadata`
     : null;
 }
 
@@ -166,14 +174,14 @@ function* findAllVersions<V extends VersionOutline>(
   ]);
 }
 
-/** A record that is made up here may be whole in a copy that is not at hand. */
+/** Restricts reconstruction and placeholders while an unavailable copy may have the real record. */
 function allowedRemaking({ remaking, unread, absent, seal, activeFrom }: Question): Remaking {
   if (unread.some(({ role }) => role !== 'donor')) return NO_REMAKING;
   const areAllHere = (seal !== null || activeFrom !== null) && absent.length + unread.length === 0;
   return areAllHere ? remaking : { ...remaking, fillLost: false };
 }
 
-/** Has a copy that ends in damage, or is to end like the others, reach as far as records were made of that damage. */
+/** Extends an active or corrupt-tailed copy over the records reconstructed from the tail. */
 function withMade(range: CopyRange, bounds: SpanBounds, spans: readonly SpanBounds[]): CopyRange {
   const { end } = spans.at(-1) ?? bounds;
   const grows = range.end === bounds.end && end > range.end && (range.goesOn || range.damage);

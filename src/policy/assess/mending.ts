@@ -7,35 +7,35 @@ import type { CopyOutcome } from './judge-copy.js';
 import type { Judgement, Resolution } from './judge.js';
 import { ownerOf, stretchOf, type Outline, type RunOutline } from '../model/outline.js';
 
-/** What putting the records of all copies together would come to: all that a diagnosis keeps of a judgement. */
+/** The expected result of a repair: the part of an `Assessment` that a diagnosis retains. */
 export interface Mending extends SegmentLosses {
   readonly copies: ReadonlyMap<string, MendingOfCopy>;
   /** The values of `--prefer` that resolve a conflict. */
   readonly resolutions: readonly Resolution[];
-  /** What a repair here takes beside the nodes: copies that were kept before, or whose records to prefer. */
+  /** Extra options for a local repair: earlier backups as donors, or the node to prefer. */
   readonly options: readonly GivenOption[];
-  /** What repairs on several hosts take from each other. */
+  /** Ranges to export from one host for the repair on another. */
   readonly pieces: readonly Piece[];
-  /** With its pieces alone, a host would come to another judgement than this one. */
+  /** A host with only its exported ranges would reach a different assessment. */
   readonly needsAllCopies: boolean;
 }
 
 export interface MendingOfCopy {
   readonly outcome: CopyOutcome<unknown>['outcome'] | 'refused';
-  /** Offsets of the records that are whole in it now, and of those that it is to hold. */
+  /** Offsets that are intact in the copy now. The next field lists the offsets it should have. */
   readonly held: readonly Stretch[];
   readonly due: readonly Stretch[];
-  /** Offsets for which it has only unverified frames. */
+  /** Offsets for which the copy has only unverified frames. */
   readonly unverified: readonly Stretch[];
-  /** From whom it would take records. */
+  /** Sources that would supply records. */
   readonly from: readonly string[];
-  /** Where it is, on its own host; `null` for one on another host that is not there. */
+  /** The path on the copy's own host; `null` for a missing copy on another host. */
   readonly directory: string | null;
-  /** Why it is not whole and cannot be mended, or what mending cuts off, for a person. */
+  /** For the operator: why the copy cannot be repaired, or what its repair discards. */
   readonly reason: string | null;
 }
 
-/** Of copies that plainly need nothing, or that could not be judged at all. */
+/** The preview for copies that clearly need no repair or could not be assessed. */
 export const NO_MENDING: Mending = {
   copies: new Map(),
   lost: [],
@@ -49,11 +49,12 @@ export const NO_MENDING: Mending = {
   needsAllCopies: false,
 };
 
-/** A given copy, judged or not. */
+/** A supplied copy, whether or not it was assessed. */
 interface GivenCopy extends Pick<MendingOfCopy, 'directory' | 'from'> {
   readonly node: string;
-  /** Why it is only a source for others, and what stood in the way of judging it; else `null`. */
+  /** Why the copy serves only as a source, or `null`. */
   readonly skipped: string | null;
+  /** Why the copy could not be assessed, or `null`. */
   readonly refusal: string | null;
 }
 

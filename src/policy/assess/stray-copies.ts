@@ -4,10 +4,10 @@ import { joined, without, overlapping, type Stretch } from '../common/offset-ran
 import type { Need } from '../model/need.js';
 
 /**
- * What a copy on a node outside of the replica set needs. That node deletes it once it runs, so that it is to be kept where
- * it has records that no other has.
+ * The action needed for a copy outside the replica set. Its node deletes the copy once started, so
+ * it must be backed up if it has records that no replica has.
  *
- * @param offsets what can be read in the copies of the replica set, once they are repaired.
+ * @param offsets the offsets readable from the replica set after repair.
  */
 export function needOfStray(
   copy: CopyHolding,
@@ -21,7 +21,7 @@ export function needOfStray(
   if (copy.status === 'unreadable') return 'look';
   const ownOffsets = [...readIn(copy), ...(copy.behindDamage ?? [])];
   if (seal) return withinSeal(ownOffsets, seal).some(isWanted) ? 'keep' : 'nothing';
-  // Of an active segment it may hold another history.
+  // A stray copy of an active segment may have diverged.
   const isCopy =
     copy.status === 'ok' &&
     [...copies.values()].some((other) => contentOf(other) === contentOf(copy));
@@ -30,7 +30,7 @@ export function needOfStray(
 
 type Sealed = Pick<Extract<ControlFacts, { state: 'sealed' }>, 'startOffset' | 'length'>;
 
-/** Behind the recorded end of a segment, offsets are the next one's. */
+/** Drops the offsets after the sealed end, which belong to the next segment. */
 export function withinSeal(stretches: readonly Stretch[], seal: Sealed): Stretch[] {
   return overlapping(stretches, { first: 0n, last: seal.startOffset + seal.length - 1n });
 }
