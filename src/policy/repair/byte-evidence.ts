@@ -12,7 +12,7 @@ import { RunCursor, type FileBytes } from '../runs/run-cursor.js';
 import type { Version } from '../runs/span.js';
 import { findVersions } from '../runs/versions.js';
 
-/** So many records are looked for in the damage at the end of copies. */
+/** Maximum number of records to reconstruct from a corrupt tail. */
 const RECORDS_AT_END = 10_000n;
 
 export interface ByteEvidence extends Evidence<Version> {
@@ -20,7 +20,7 @@ export interface ByteEvidence extends Evidence<Version> {
   readonly bytesOf: FileBytes;
 }
 
-/** Answers the judge from the files themselves. */
+/** Implements `Evidence` by reading the log files. */
 export function byteEvidence(
   sources: Catalogue,
   bytesOf: FileBytes,
@@ -55,7 +55,7 @@ export function byteEvidence(
       return bytes > 0 ? { bytes } : null;
     },
 
-    // Only from the preferred source, and as far as the sizes of its records fill the damage.
+    // Takes records from the preferred source only, until their sizes cover the corrupt bytes.
     fillDamage(from, { bytes }) {
       const offers = runs.filter((run) => ownerOf(catalogue, run).name === prefer);
       let end = from;
@@ -83,7 +83,7 @@ export function byteEvidence(
           remaking,
           damagedBytesOf,
         );
-        // Nobody knows of the others that they ever were there.
+        // Drop the rest of the speculative span: there is no evidence that those records existed.
         if (room && spans.at(-1)?.end === room.end) spans = spans.slice(0, -1);
       }
       return remaking.fillLost === true || isTakenBack(spans, catalogue)
@@ -93,7 +93,7 @@ export function byteEvidence(
   };
 }
 
-/** Damaged records are read also where a part of them cannot be. */
+/** Tolerates read errors, so that partly unreadable records can still be examined. */
 function aroundHoles(bytesOf: FileBytes): FileBytes {
   const sources = new Map<number, TolerantSource>();
   return (file) => {

@@ -19,14 +19,15 @@ import { timestampAt } from '../runs/span-records.js';
 import type { Version } from '../runs/span.js';
 
 /*
- * Empty records in the places of those that are whole nowhere. Their bytes follow from the records around them and from the
- * seal, never from the clock, the host or the order in which copies are given.
+ * Inserts placeholders for unrecoverable records. Placeholders are deterministic: their bytes
+ * depend on the neighbouring records and the seal, never on the clock, the host or the order of the
+ * copies.
  */
 
-/** Of empty records with no whole one on either side. */
+/** The timestamp of placeholders that have no intact neighbour. */
 const NO_TIMESTAMP = 0n;
 
-/** Tells which versions are such empty records, and drops them where somebody has the real ones. */
+/** Marks placeholder versions, and drops them if any source has the real records. */
 export function withoutOutweighed(
   spans: readonly Span<Version>[],
   catalogue: Catalogue,
@@ -37,7 +38,7 @@ export function withoutOutweighed(
     const mayBeFilled = span.versions.length > 1 || includes(fills, span.first);
     if (!mayBeFilled) return span;
     const realVersions = span.versions.filter((version) => !areFilled(version, bytesOf));
-    // A placeholder too small for its header could be a produced record. Only a donor overrides it.
+    // A placeholder too small for its header could be a real record. Only a donor overrides it.
     const isAmbiguous = span.versions.some(
       (version) =>
         !realVersions.includes(version) && version.bytes < recordsOf(span) * WITH_HEADER_BYTES,
@@ -47,7 +48,7 @@ export function withoutOutweighed(
     );
     if (isAmbiguous && realVersions.length > 0 && !(hasDonor && includes(fills, span.first)))
       return span;
-    // Hosts that filled alone, and knew different things of a place: any will do, if all take the same.
+    // Hosts repaired separately may have different placeholders. Any deterministic choice works.
     const [largest] = span.versions.toSorted((a, b) => b.bytes - a.bytes);
     return {
       ...span,
@@ -73,12 +74,12 @@ function areFilled({ holders: [holder], bytes }: Version, bytesOf: FileBytes): b
 
 export interface FillFacts {
   readonly catalogue: Catalogue;
-  /** What the records have to take together; `null` where no seal tells. */
+  /** The sealed size; `null` if the segment is not sealed. */
   readonly byteSize: bigint | null;
   readonly bytesOf: FileBytes;
 }
 
-/** Spans that follow each other and are to be filled, by their numbers. */
+/** Consecutive spans that need placeholders. `from` and `until` are span indexes. */
 interface Hole {
   readonly from: number;
   until: number;
@@ -87,8 +88,9 @@ interface Hole {
 }
 
 /**
- * Fills what is missing. Where real records came back into some places that were filled together, the other empty ones take
- * up the difference to the seal. Nothing is filled beside a conflict, or where the seal leaves no room.
+ * Inserts placeholders for the missing spans. If real records have replaced some earlier
+ * placeholders, resizes the rest to match the sealed size. Changes nothing if there is a conflict
+ * or the placeholders do not fit the sealed size.
  */
 export function fillLost(
   spans: readonly ChosenSpan<Version>[],
@@ -168,7 +170,10 @@ function holesIn(
   return holes;
 }
 
-/** The bytes between the whole records around a hole; the most, for damage takes bytes away sooner than it adds any. */
+/**
+ * Measures the bytes between the intact records around a hole. Uses the largest result among the
+ * files, because corruption is more likely to remove bytes than to add them.
+ */
 function measure(
   hole: Hole,
   spans: readonly ChosenSpan<Version>[],
@@ -179,14 +184,14 @@ function measure(
   const front = spans.slice(Math.max(0, hole.from - SPANS_PASSED), hole.from);
   const sizes = places
     .of(hole.first, hole.end, front, spans.slice(hole.until, hole.until + SPANS_PASSED))
-    // Only the frames of records take in their file what they count.
+    // Only in the record format does the stored size equal the logical size.
     .filter((place) => place.records === records && files[place.file]?.format === 'record')
     .map(({ position, end }) => end - position);
   const bytes = Math.max(...sizes);
   return bytes >= records * MIN_FRAME_BYTES ? bytes : null;
 }
 
-/** Each hole with its own size where that is known and the seal bears it out; the others share what is left. */
+/** Uses measured sizes if they fit the sealed size. Unmeasured holes share the remaining bytes. */
 function withSizes(
   holes: readonly (Hole & { readonly bytes: number | null })[],
   room: number | null,
@@ -211,7 +216,7 @@ function withSizes(
   });
 }
 
-/** Whether real records take back places that were filled, and nothing is missing: no consent is needed for that. */
+/** Whether real records replace placeholders and none are missing. This needs no `--fill-lost`. */
 export function isTakenBack(spans: readonly ChosenSpan<Version>[], { files }: Catalogue): boolean {
   const fills = joined(files.flatMap((file) => file.filled));
   const wasFilled = ({ first, end }: ChosenSpan<Version>): boolean =>

@@ -10,7 +10,7 @@ import type { KnownSpan } from '../model/choice.js';
 import type { MendFile, MendPiece } from '../model/repair-plan.js';
 import type { Holder, Version } from '../runs/span.js';
 
-/** Records that come from another than the copy itself; both ends included. */
+/** An inclusive range of records copied from another source. */
 export interface Taken {
   readonly from: string;
   readonly first: bigint;
@@ -23,17 +23,17 @@ export interface CopyLayout {
   readonly taken: readonly Taken[];
 }
 
-/** A span, and from where it is taken; `null` for a record that was made. */
+/** A span and its source. `holder` is `null` for reconstructed records and placeholders. */
 interface Part {
   readonly span: KnownSpan<Version>;
   readonly holder: Holder | null;
 }
 
 /**
- * Plans the files of a copy: at the boundaries that it has, and where it has none, at those of the copy that it
- * takes most from.
+ * Plans the files of a repaired copy. Keeps the copy's file boundaries. Where the copy has no
+ * files, uses the boundaries of the source that supplies the most records.
  *
- * @param spans all of its range, cut at the base offsets of every copy's files.
+ * @param spans must cover the copy's range and be split at the base offsets of all copies' files.
  */
 export function layOutCopy(
   catalogue: Catalogue,
@@ -56,7 +56,7 @@ export function layOutCopy(
     const fileParts = parts.slice(from, at);
     const isLast = n === bases.length - 1;
     const file = planFile(catalogue, copy, base, fileParts, isLast, ownFiles.get(base));
-    // A copy can end inside a batch of the one that it is levelled with: that batch takes the place of the cut one.
+    // A copy may end in the middle of its source's batch. The full batch replaces the partial one.
     const wholePieces =
       copy.goesOn && !FORMATS[format].countsBySize && !file.kept
         ? fromOneRun(catalogue, fileParts)
@@ -67,7 +67,9 @@ export function layOutCopy(
   return { files, taken };
 }
 
-/** From whom each span is taken: the copy itself where it can be, else as far as possible from one alone. */
+/**
+ * Picks a source for each span: the copy itself if possible, otherwise as few others as possible.
+ */
 function chooseHolders(
   catalogue: Catalogue,
   { source }: CopyRange,
@@ -93,20 +95,21 @@ function chooseHolders(
   });
 }
 
-/** Of files that overlap, the later one is to hold the records of both. */
+/** If files overlap, the shared records belong in the later file. */
 function latest(holders: readonly Holder[]): Holder | undefined {
   // A copy's files are numbered in the order of their offsets.
   return holders.toSorted((a, b) => b.run.file - a.run.file)[0];
 }
 
-/** The base offsets of the copy's files to be, in order. */
+/** The base offsets of the repaired copy's files, ascending. */
 function boundaries(catalogue: Catalogue, copy: CopyRange, parts: readonly Part[]): bigint[] {
   const { start, end } = copy;
   const bases = new Set([start]);
   const ownFiles = filesInRange(catalogue.files, copy);
   for (const { baseOffset } of ownFiles) bases.add(baseOffset);
   const behindSealed = copy.goesOn ? endOfSealed(ownFiles) : null;
-  // With a frame out of its place in that file, its count ends inside a span: a file of that name would begin with another record.
+  // An out-of-sequence frame can put this offset inside a span. A file named after the offset would
+  // then start with the wrong record.
   if (behindSealed !== null && parts.some(({ span }) => span.first === behindSealed))
     bases.add(behindSealed);
   const helper = mostTaken(catalogue, copy, parts);
@@ -115,7 +118,7 @@ function boundaries(catalogue: Catalogue, copy: CopyRange, parts: readonly Part[
     if (baseOffset <= start || baseOffset >= end) continue;
     while ((ownFiles[next]?.baseOffset ?? end) <= baseOffset) next++;
     const fileBefore = ownFiles[next - 1];
-    // Inside a file that is damaged, its own end is what the next one's name says.
+    // A corrupt file extends to the next file's base offset, so do not split it.
     const isFree =
       !fileBefore ||
       (fileBefore.verdict !== 'torn' &&
@@ -126,7 +129,7 @@ function boundaries(catalogue: Catalogue, copy: CopyRange, parts: readonly Part[
   return [...bases].sort(compareBigints);
 }
 
-/** Where the last file ends if it is sealed and sound: a node begins a new one there. */
+/** The end of the last file, if it is sealed and intact. A node starts a new file there. */
 function endOfSealed(ownFiles: readonly NamedFile[]): bigint | null {
   const last = ownFiles.at(-1);
   if (last?.sealed !== true || isDamage(last.verdict)) return null;
@@ -166,7 +169,7 @@ function planFile(
   }
   const name = fileStem(base) + LOG_SUFFIX;
   const plan = { name, baseOffset: base, bytes, records, pieces };
-  // Its frames from the front on, in one piece: so they are its chain's.
+  // A single range from the start of the existing file is that file's valid prefix.
   const [piece] = pieces;
   const isOwn =
     ownFile !== undefined &&
@@ -177,13 +180,13 @@ function planFile(
         piece.position === 0));
   const badIndex = ownFile?.badIndex === true;
   const kept = isOwn && ownFile.validBytes === bytes && ownFile.sizeBytes === bytes;
-  // A node writes on in the last file of a log that goes on, unless that was sealed before.
+  // A node appends to the last file of an unfenced log, unless the file was already sealed.
   const isSealed = ownFile?.sealed === true && (kept || !copy.goesOn);
   const sealed = !isLast || copy.fence || isSealed;
   return { ...plan, sealed, badIndex, kept };
 }
 
-/** The records of some parts as one piece, if one run has them all. */
+/** Takes all parts from a single run; `null` if the last part's run does not cover them. */
 function fromOneRun(catalogue: Catalogue, parts: readonly Part[]): MendPiece[] | null {
   const run = parts.at(-1)?.holder?.run;
   const pieces: MendPiece[] = [];

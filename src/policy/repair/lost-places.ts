@@ -5,18 +5,18 @@ import type { Catalogue, Run } from '../runs/catalogue.js';
 import type { ChosenSpan, KnownSpan } from '../model/choice.js';
 import type { Version } from '../runs/span.js';
 
-/** Where records that are whole nowhere have to stand in one file. */
+/** The bytes of one file where missing records must have been stored. */
 export interface LostPlace extends DamagedPlace {
-  /** Number of the file in the catalogue. */
+  /** Index into the catalogue's files. */
   readonly file: number;
 }
 
-/** So many spans of known records may lie between a lost one and what tells its place. */
+/** Maximum number of known spans between a missing record and the run that locates it. */
 export const SPANS_PASSED = 256;
-/** Among so many runs behind a damage is the one that ends it: others may stand in values. */
+/** Number of runs to examine after corruption. The first ones may be embedded in values. */
 const RUNS_PASSED = 4;
 
-/** Tells in each file where lost records are, from the whole ones around them and the sizes of those between. */
+/** Locates missing records in each file from the nearest intact runs and known record sizes. */
 export class LostPlaces {
   readonly #files: Catalogue['files'];
   readonly #sources: Catalogue['sources'];
@@ -30,8 +30,8 @@ export class LostPlaces {
   }
 
   /**
-   * @param spansBefore what is known of the offsets up to `first`, in order; as far as it is.
-   * @param spansAfter the same, from `end` on.
+   * @param spansBefore the spans before `first`, ascending. May be incomplete.
+   * @param spansAfter the spans from `end` onward, ascending. May be incomplete.
    */
   of(
     first: bigint,
@@ -55,7 +55,7 @@ export class LostPlaces {
       const next = closest(runs.slice(at + 1, at + 1 + RUNS_PASSED), end);
       if (!next) return { file, position, end: sizeBytes, offset: first, records: null };
       const tail = bytesBetween(knownSpans, end, next.firstOffset);
-      // Where the sizes behind the hole are not known, the place takes in those records too.
+      // If the sizes of the records after the hole are unknown, include those records.
       const [placeEnd, endOffset] =
         tail === null ? [next.position, next.firstOffset] : [next.position - tail, end];
       return { file, position, end: placeEnd, offset: first, records: Number(endOffset - first) };
@@ -96,7 +96,7 @@ function* knownBackwards(
   }
 }
 
-/** Bytes of the records from one offset to another; `null` if they are not known, or not cut there. */
+/** Size of the records in `[from, to)`; `null` unless known spans cover exactly that range. */
 function bytesBetween(
   spans: Iterable<KnownSpan<Version>>,
   from: bigint,

@@ -1,17 +1,17 @@
 import type { GivenOption } from '../common/command-call.js';
 import type { CopyMend } from '../model/repair-plan.js';
 
-/** What one node's log root needs. */
+/** The number of repairs planned for one node. */
 export interface NodeNeeds {
   readonly node: string;
-  /** Segments that were judged on it. */
+  /** Number of segments assessed on the node. */
   readonly segments: number;
   readonly mends: number;
-  /** Its log root has neither a copy nor `malachi.format`. */
+  /** The log directory contains neither a copy nor `malachi.format`. */
   readonly isEmpty: boolean;
 }
 
-/** After a hard stop most copies of active segments lack a few records: that tells nothing of the volume. */
+/** Existing copies of active segments do not count: most lack a few records after any crash. */
 export function countsAgainstLimit(
   mend: Pick<CopyMend, 'exists'> | null | undefined,
   isActive: boolean,
@@ -19,17 +19,17 @@ export function countsAgainstLimit(
   return mend ? !(isActive && mend.exists) : false;
 }
 
-/** Counts what is to be mended on each node. */
+/** Counts the planned repairs per node. */
 export class MendNeeds {
   readonly #needs = new Map<string, NodeNeeds>();
   readonly #emptyNodes: ReadonlySet<string>;
 
-  /** @param empty those whose log roots hold nothing. */
+  /** @param empty the nodes whose log directories are empty. */
   constructor(empty: readonly { readonly node: string }[]) {
     this.#emptyNodes = new Set(empty.map(({ node }) => node));
   }
 
-  /** Takes a copy that was judged. */
+  /** Records an assessed copy. `counts` is whether it counts against the limit. */
   add(node: string, counts: boolean): void {
     const needs = this.#needs.get(node) ?? {
       node,
@@ -49,16 +49,15 @@ export class MendNeeds {
   }
 }
 
-/** So many copies may be mended on a node, whatever part of its segments they are. */
+/** The default limit is at least this many copies per node. */
 export const ALWAYS_ALLOWED = 10;
 const ALLOWED_PART = 0.2;
 
 /**
- * The nodes on which so much is to be mended that most likely something else is wrong: a volume that is not
- * mounted, or another's.
+ * Lists the nodes that need suspiciously many repairs, which suggests an unmounted or wrong volume.
  *
- * @param maxMend copies that may be mended on one node; `null`: 20 % of its segments, and 10 at any rate, but none
- *   where the log root is empty.
+ * @param maxMend the limit per node. `null` means 20% of the node's segments with a minimum of 10,
+ *   or 0 if the log directory is empty.
  */
 export function nodesPastLimit(needs: readonly NodeNeeds[], maxMend: number | null): NodeNeeds[] {
   return needs.filter(({ segments, mends, isEmpty }) => {
@@ -67,7 +66,7 @@ export function nodesPastLimit(needs: readonly NodeNeeds[], maxMend: number | nu
   });
 }
 
-/** The option that lets a repair pass where such nodes are meant. */
+/** The `--max-mend` option that allows the repair of these nodes. */
 export function limitThatPasses(nodes: readonly NodeNeeds[]): GivenOption[] {
   if (nodes.length === 0) return [];
   return [{ flag: '--max-mend', value: `${Math.max(...nodes.map(({ mends }) => mends))}` }];

@@ -13,7 +13,7 @@ import { layOutCopy, type CopyLayout, type Taken } from './layout.js';
 import type { CopyMend, SeenFile } from '../model/repair-plan.js';
 import type { Version } from '../runs/span.js';
 
-/** A copy that is judged where it can be changed. */
+/** A local copy that the repair can write to. */
 export interface CopyToRepair extends CopyToJudge {
   readonly node: string;
   readonly segment: string;
@@ -22,23 +22,26 @@ export interface CopyToRepair extends CopyToJudge {
 }
 
 /**
- * A copy that is written anew, by the least certain of its records: `mended` where all of them were whole somewhere,
- * `healed` where a flipped bit was flipped back, `spliced` where one was put together from damaged versions,
- * `filled` where it gets an empty record in the place of a lost one.
+ * The outcome for a rewritten copy, determined by its least certain record:
+ *
+ * - `mended`: every record was intact in some source
+ * - `healed`: a flipped bit was corrected
+ * - `spliced`: a record was assembled from corrupt versions
+ * - `filled`: a placeholder replaces a lost record
  */
 export type MendedOutcome = 'mended' | 'healed' | 'spliced' | 'filled';
 
 /** What a repair does with one copy. */
 export interface CopyRepair extends CopyReason {
   readonly outcome: CopyOutcome<Version>['outcome'] | MendedOutcome;
-  /** Records that it holds, or will hold once it is mended, and the bytes of their frames. */
+  /** The copy's record count and frame bytes, after the repair if there is one. */
   readonly records: bigint;
   readonly bytes: bigint;
   readonly taken: readonly Taken[];
   readonly mend: CopyMend | null;
 }
 
-/** Makes of the judgement of a copy the files that it is to have. */
+/** Turns a copy's assessment into a plan of the files to write and remove. Performs no I/O. */
 export function planRepair(
   catalogue: Catalogue,
   judgement: CopyJudgement<Version, CopyToRepair>,
@@ -50,7 +53,7 @@ export function planRepair(
   let records = 0n;
   let bytes = 0n;
   for (const span of judgement.spans) {
-    // One that stays as it is holds what it has, in any version.
+    // For an unchanged copy, count its own records, whichever version they are.
     const version = versionsOf(span).find((one) => outcome === 'mended' || isOwn(one));
     if (!version) continue;
     records += span.end - span.first;

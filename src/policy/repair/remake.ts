@@ -11,16 +11,16 @@ import type { MadeRecord, Remaking } from '../model/made-record.js';
 import type { FileBytes } from '../runs/run-cursor.js';
 import type { Version } from '../runs/span.js';
 
-/** So many records of a segment are made, at most: their bytes are held in memory. */
+/** Maximum number of reconstructed records per segment. They are kept in memory. */
 const MADE_AT_MOST = 10_000;
 /** Larger records are not spliced. */
 const SPLICED_BYTES = 1024 * 1024;
 
 /**
- * Tries to make the records that are whole nowhere; what cannot be made stays missing. Yields after each record that
- * was tried.
+ * Tries to reconstruct the missing records by bit correction or splicing. Records that cannot be
+ * reconstructed stay missing. Yields once per attempt.
  *
- * @param bytesOf gives the bytes of a file also where some of them cannot be read.
+ * @param bytesOf must tolerate unreadable regions.
  */
 export function* remakeLost(
   spans: readonly ChosenSpan<Version>[],
@@ -58,14 +58,14 @@ function* from<T>(list: readonly T[], start: number): Generator<T, void> {
   for (let at = start; at < list.length; at++) yield list[at] as T;
 }
 
-/** The place of the record that follows. */
+/** The location of the next record. */
 function behind(place: LostPlace, bytes: number): LostPlace {
   const { position, offset, records } = place;
   const next = { position: position + bytes, offset: offset + 1n };
   return { ...place, ...next, records: records === null ? null : records - 1 };
 }
 
-/** Every file that can be healed has to give the same record. */
+/** Corrects a single flipped bit. All correctable files must yield the same record. */
 function heal(places: readonly LostPlace[], bytesOf: FileBytes): MadeRecord | null {
   let record: MadeRecord | null = null;
   for (const place of places) {
@@ -94,7 +94,7 @@ function splice(places: readonly LostPlace[], bytesOf: FileBytes): MadeRecord | 
   return { kind: 'spliced', frame, blocks, files: candidates.map(({ file }) => file) };
 }
 
-/** The length that the places give the record, or all that its versions claim; `null` if they do not agree. */
+/** The frame length from the surrounding records, or else the headers; `null` if files disagree. */
 function frameBytes(places: readonly LostPlace[], bytesOf: FileBytes): number | null {
   const exactPlaces = places.filter(({ records }) => records === 1);
   const lengths =

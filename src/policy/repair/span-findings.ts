@@ -17,13 +17,13 @@ export interface Conflict {
   readonly versions: readonly { readonly sha256: string; readonly in: readonly string[] }[];
 }
 
-/** A record that was whole nowhere. */
+/** A record reconstructed by correcting one bit. */
 export interface HealedRecord extends HealedBit {
-  /** The file that it was healed from, and in which the position is. */
+  /** The file that had the flipped bit. */
   readonly path: string;
 }
 
-/** A record that was whole nowhere, and where each part of it stands; sizes in bytes, from the record's start. */
+/** A spliced record and the origin of each block. Positions are bytes from the record's start. */
 export interface SplicedRecord {
   readonly offset: bigint;
   readonly blocks: readonly {
@@ -33,15 +33,15 @@ export interface SplicedRecord {
   }[];
 }
 
-/** Why records of a segment are not known, or not as sure as others. */
+/** The records of a segment that are missing, conflicting, reconstructed or placeholders. */
 export interface SpanFindings {
   readonly missing: readonly LostRecords[];
-  /** The first of them, in order. */
+  /** The first `LISTED_CONFLICTS` conflicts, in offset order. */
   readonly conflicts: readonly Conflict[];
   readonly conflictRecords: bigint;
   readonly healed: readonly HealedRecord[];
   readonly spliced: readonly SplicedRecord[];
-  /** Offsets that were given up, now or before, and have empty records in their places. */
+  /** Offsets with placeholders from this repair or an earlier one. */
   readonly filled: readonly Stretch[];
   readonly filledRecords: bigint;
   /** Intact frames without evidence that they belong to the segment. Absent if there are none. */
@@ -50,10 +50,9 @@ export interface SpanFindings {
   readonly rejected?: readonly { readonly in: string; readonly fromOffset: bigint }[];
 }
 
-/** So many conflicting offsets are shown one by one. */
+/** Maximum number of conflicting offsets to list individually. */
 const LISTED_CONFLICTS = 100;
 
-/** Names what is missing and what is in conflict. */
 export function findingsOf(
   catalogue: Catalogue,
   spans: readonly ChosenSpan<Version>[],
