@@ -3,33 +3,33 @@ import { itemAt } from '../../basics/lists.js';
 import { joined, type Stretch } from '../common/offset-ranges.js';
 import { endOf, ownerOf, sourceOf, type Outline, type RunOutline, type Source } from './outline.js';
 
-/** One reading of the records of a span: all its holders have the same. */
+/** One version of a span's records. All holders have identical bytes. */
 export interface VersionOutline {
   readonly holders: readonly { readonly run: RunOutline }[];
 }
 
-/** Offsets, the end excluded. */
+/** An offset range with an exclusive end. */
 export interface SpanBounds {
   readonly first: bigint;
   readonly end: bigint;
 }
 
-/** Offsets that the same runs hold in the same versions; without any version their records are whole nowhere. */
+/** An offset range covered by one set of runs. It has no versions if no source has it intact. */
 export interface Span<V> extends SpanBounds {
   readonly versions: readonly V[];
 }
 
-/** Offsets of which one version is known to be the right one. */
+/** A span for which one version was chosen. */
 export interface KnownSpan<V> extends SpanBounds {
   readonly kind: 'known';
   readonly version: V;
-  /** The other versions, which give way to it; absent if there are none. */
+  /** The versions that were not chosen. Absent if there are none. */
   readonly rivals?: readonly V[];
 }
 
 /**
- * What is to be at the offsets of a span: `known`; `missing`, whole in no copy and no donor; or `conflict`,
- * in versions of which none outweighs the others.
+ * The decision for a span: `known`, `missing` (not intact in any copy or donor) or `conflict`
+ * (several versions, none of which takes precedence).
  */
 export type ChosenSpan<V> =
   | KnownSpan<V>
@@ -45,13 +45,13 @@ export function offsetsOf(spans: readonly SpanBounds[]): Stretch[] {
 }
 
 /**
- * Chooses what each offset is to hold. The preferred source's word counts first. A frame from a chain outweighs those
- * that were only found, unless as many nodes hold another version whole as hold this one: how many do never decides what
- * is written, but it can keep anything from being written.
+ * Chooses the version of each span. The preferred source wins. Otherwise a version from a chain
+ * wins over versions found by searching, unless at least as many nodes have another version. A
+ * majority never selects a version; it can only turn the span into a conflict.
  *
- * @param prefer a node, or a donor as it was given; `null` for none.
- * @param goesOn the log's copies are never held against each other by the system: nodes may hold two histories, of which one
- *   is behind a damage. However many have the other in their chains, only a person can tell which is right.
+ * @param prefer a node name or a donor argument; `null` for none.
+ * @param isActive the Malachi server never compares the copies of an active segment, so records
+ *   after corruption may be a divergent history. One dissenting node then makes a conflict.
  */
 export function chooseVersions<V extends VersionOutline>(
   spans: readonly Span<V>[],
@@ -64,7 +64,7 @@ export function chooseVersions<V extends VersionOutline>(
   const fromChain = (versions: readonly V[]): V | null => {
     const version = onlyWith(versions, (run) => run.chain);
     if (!version) return null;
-    // A copy holds what its chain has: what is found behind it is older.
+    // Within one copy the chain is authoritative: frames found after it are older.
     const backers = new Set(
       version.holders.flatMap(({ run }) => (run.chain ? sourceOf(outline, run) : [])),
     );
@@ -100,7 +100,7 @@ export function preferredVersion<V extends VersionOutline>(
   return best ? best.version : null;
 }
 
-/** The version that stands in such a run, if no other does. */
+/** Returns the version that has a run passing `test`, if there is exactly one. */
 function onlyWith<V extends VersionOutline>(
   versions: readonly V[],
   test: (run: RunOutline) => boolean,
@@ -109,7 +109,11 @@ function onlyWith<V extends VersionOutline>(
   return matches.length === 1 ? itemAt(matches, 0) : null;
 }
 
-/** Goes from `start` to `end` in spans in which the same runs hold each offset. @param cuts where one is to end in any case. */
+/**
+ * Splits `[start, end)` into spans that are each covered by one set of runs.
+ *
+ * @param cuts additional offsets at which to split.
+ */
 export function* sweepRuns<R extends RunOutline>(
   runs: readonly R[],
   start: bigint,

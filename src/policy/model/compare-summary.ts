@@ -16,20 +16,20 @@ export type TalliedSegment = Pick<
 
 export interface CompareSummary {
   readonly segments: number;
-  /** Whether all files of all copies are the same to the byte; `null` if nothing was compared. */
+  /** Whether the copies' files are byte-identical; `null` if nothing was compared. */
   readonly wholeFile: 'same' | 'differs' | null;
   /** Whether all copies hold the same records; `null` if nothing was compared. */
   readonly content: 'same' | 'differs' | null;
-  /** Whether the copies are what the metadata says; `unavailable` without metadata. */
+  /** Whether the copies match the metadata; `unavailable` without metadata. */
   readonly control: 'ok' | 'mismatch' | 'unavailable';
-  /** Places in all copies where the files do not follow each other. */
+  /** Total number of gaps and overlaps between consecutive files. */
   readonly gaps: number;
   /** How many segments got each verdict. */
   readonly verdicts: Readonly<Record<CompareVerdict, number>>;
   readonly passed: boolean;
 }
 
-/** Sums up a comparison, segment by segment. */
+/** Accumulates per-segment results into a summary. */
 export class ComparisonTally {
   readonly #verdicts = countsOf(COMPARE_VERDICTS);
   readonly #hasMetadata: boolean;
@@ -61,10 +61,10 @@ export class ComparisonTally {
   }
 
   /**
-   * It passes only if copies were compared, with each other and with the metadata, and nothing disagreed; what was not
-   * compared never passes.
+   * The comparison passes only if copies were compared with each other and with the metadata, and
+   * no difference was found.
    *
-   * @param complete whether everything that was to be compared was.
+   * @param complete whether every requested segment was compared.
    */
   summary(complete: boolean): CompareSummary {
     const wordFor = (isSame: boolean): 'same' | 'differs' | null =>
@@ -83,7 +83,7 @@ export class ComparisonTally {
   }
 }
 
-/** A copy that could not be read equals no other. */
+/** An unreadable copy is never equal to another copy. */
 function allEqual(copies: readonly CopyHolding[], trait: (copy: CopyHolding) => string): boolean {
   const [first] = copies;
   return copies.every(

@@ -1,12 +1,12 @@
-/** Offsets, ends included, at which copies do not hold the same. */
+/** An inclusive offset range in which copies differ. */
 export interface DifferingRun {
   readonly first: bigint;
   readonly last: bigint;
-  /** Those that disagree, in the copies' order: the minority, or all on a tie. */
+  /** The nodes that disagree, in copy order: the minority, or all nodes on a tie. */
   readonly nodes: readonly string[];
 }
 
-/** Joins stretches, as they come in order, where the same nodes disagree. */
+/** Merges adjacent ranges in which the same nodes disagree. Add ranges in ascending order. */
 export class DifferingRuns {
   readonly runs: DifferingRun[] = [];
 

@@ -3,23 +3,27 @@ import type { Remaking } from './made-record.js';
 import type { ChosenSpan, KnownSpan, Span, VersionOutline } from './choice.js';
 import type { Outline } from './outline.js';
 
-/** What the judge asks about the copies of a segment. Their bytes can answer it, and so can the digests of inventories. */
+/** The queries that an assessment needs, implemented over file contents or inventory digests. */
 export interface Evidence<V extends VersionOutline> {
   readonly outline: Outline;
-  /** Who holds the same records from `start` up to `end`. @param cuts offsets at which a span is to end in any case. */
+  /**
+   * Groups the sources by identical records in `[start, end)`.
+   *
+   * @param cuts additional offsets at which to split spans.
+   */
   versions(start: bigint, end: bigint, cuts: readonly bigint[]): Steps<Span<V>[]>;
-  /** What the records of a whole segment take. */
+  /** The total size of the records. `spans` covers the entire segment. */
   sizeOf(spans: readonly KnownSpan<V>[]): SizeBounds;
   /** The timestamp of a source's first record, in epoch milliseconds; `null` if unknown. */
   firstTimestamp(source: number): bigint | null;
-  /** The damage behind the last whole record of a file, by its number; `null` for none. */
+  /** The corruption after the last intact record of the file at this index, or `null`. */
   damageAtEnd(file: number): EndDamage | null;
-  /** Takes another's records for those that stood in such damage. @returns the end behind them, and the damage left. */
+  /** Covers a corrupt tail with another source's records. Returns the new end and what remains. */
   fillDamage(end: bigint, damage: EndDamage): CopyEnd;
   /**
-   * Makes records that are whole nowhere, where the bytes are at hand.
+   * Reconstructs records that no source has intact. Requires access to the file contents.
    *
-   * @param openEnd the offset behind all spans, if damage there may be of more records.
+   * @param openEnd the end of the last span, if a corrupt tail there may contain more records.
    */
   remake?(
     spans: readonly ChosenSpan<V>[],
@@ -29,19 +33,19 @@ export interface Evidence<V extends VersionOutline> {
   ): Steps<readonly ChosenSpan<V>[]>;
 }
 
-/** In bytes; both are the same where it was measured. */
+/** Bounds in bytes. They are equal if the exact size is known. */
 export interface SizeBounds {
   readonly least: number;
   readonly most: number;
 }
 
 export interface EndDamage {
-  /** `null` where an inventory does not tell. */
+  /** `null` if the inventory does not record the size. */
   readonly bytes: number | null;
 }
 
 export interface CopyEnd {
   readonly end: bigint;
-  /** Behind it, where no metadata tells the end: of records that rotted, or of one that was never written whole. */
+  /** Corrupt records or a partial write after `end`. Only set if no seal defines the end. */
   readonly damage: EndDamage | null;
 }

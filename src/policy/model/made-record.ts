@@ -1,32 +1,31 @@
 import type { BitFlip } from '../../format/healing/heal-bits.js';
 import type { SplicedBlock } from '../../format/healing/splice.js';
 
-/** What may be tried on records that are whole nowhere. */
+/** The methods allowed for records that are corrupt in every copy. */
 export interface Remaking {
-  /** Flip one bit back. */
+  /** Correct a single flipped bit. */
   readonly healBits: boolean;
-  /** Put a record together from copies that are damaged at different bytes. */
+  /** Combine copies of a record that are corrupt at different positions. */
   readonly splice: boolean;
-  /** At last, put empty records in their places. */
+  /** As a last resort, insert placeholders. */
   readonly fillLost?: boolean;
 }
 
-/** Nothing is guessed. */
 export const NO_REMAKING: Remaking = { healBits: false, splice: false };
 
-/** A record that is whole in no file, made from what its damaged versions still say. */
+/** A record reconstructed from its corrupt versions. */
 export type MadeRecord =
   | {
       readonly kind: 'healed';
       readonly frame: Uint8Array;
-      /** Number of the file in which one bit was flipped back. */
+      /** Index of the file that had the flipped bit. */
       readonly file: number;
       readonly flip: BitFlip;
     }
   | {
       readonly kind: 'spliced';
       readonly frame: Uint8Array;
-      /** The files that its blocks stand in, by the blocks' numbers. */
+      /** The file index of each version that the blocks refer to. */
       readonly files: readonly number[];
       readonly blocks: readonly SplicedBlock[];
     };

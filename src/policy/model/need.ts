@@ -1,17 +1,17 @@
 import type { Standing } from '../seal/seal-standing.js';
 
 /**
- * What a copy needs, the gravest first:
+ * The action that a copy needs, most severe first:
  *
- * - `finish`: the toolkit was cut short while it changed it
- * - `keep`: no copy can fill it, and it may hold what no other does
- * - `decide`: copies hold different records at one offset, and somebody has to say which are right
- * - `retake`: all copies hold the same records, and not those that the metadata tells: that is to be taken anew
- * - `look`: it was not given, or could not be read
- * - `repair`: every record that it lacks is whole somewhere
- * - `settle`: it has more than the recorded end
- * - `seal`: the control plane has to seal its segment
- * - `backfill`: of a sealed segment, its node fetches it from another one when it starts
+ * - `finish`: resume an interrupted change
+ * - `keep`: back up the copy, which cannot be repaired and may have records that no other copy has
+ * - `decide`: choose between divergent replicas
+ * - `retake`: refresh the metadata, because the copies agree with each other but not with it
+ * - `look`: inspect the copy, which was not supplied or could not be read
+ * - `repair`: restore the missing records, which are all intact elsewhere
+ * - `settle`: truncate the overrun
+ * - `seal`: have the control plane seal the segment
+ * - `backfill`: start the node, which then fetches the sealed segment from another node
  * - `nothing`
  */
 export const NEEDS = [
@@ -29,9 +29,9 @@ export const NEEDS = [
 export type Need = (typeof NEEDS)[number];
 
 /**
- * What a copy of a sealed segment needs, by how it stands to the seal alone.
+ * The action that a copy needs, based only on its comparison with the seal.
  *
- * @param isReached whether some copy holds all the records; where none does, they may still do so together.
+ * @param isReached whether a single copy has all records. If not, the copies combined still may.
  */
 export function needAtSeal(standing: Standing, isReached: boolean): Need {
   switch (standing) {

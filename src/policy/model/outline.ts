@@ -4,7 +4,7 @@ import type { FormatName } from '../../format/frame-format.js';
 import { TAIL_WINDOW_BYTES, type TailClass } from '../../format/scan/tail.js';
 import { allWithout, joined, type Stretch } from '../common/offset-ranges.js';
 
-/** Who holds which offsets of a segment, and in which files: what a reading and an inventory both tell. */
+/** Maps a segment's offsets to sources and files. Built from a scan or from inventories. */
 export interface Outline {
   readonly sources: readonly Source[];
   readonly files: readonly FileOutline[];
@@ -17,58 +17,63 @@ export interface Outline {
 
 /** A node's copy, or a donor. */
 export interface Source {
-  /** The node, or the donor as it was given. */
+  /** The node name or the donor argument. */
   readonly name: string;
-  /** `stray`: the metadata does not list it for its node. Others may take records from it, and it is owed none. */
+  /**
+   * A `stray` is not listed for its node in the metadata. It supplies records but receives none.
+   */
   readonly role: 'replica' | 'stray' | 'donor';
-  /** Set if the operator chose another history: the first offset that this source may not supply. */
+  /** Set if the operator chose another history: the first offset this source may not supply. */
   readonly rejectedFrom?: bigint;
 }
 
-/** Sizes are those of its records as record frames, in bytes. */
+/** Sizes are in bytes, with the records encoded as record frames. */
 export interface FileOutline {
-  /** Number of its source. */
+  /** Index into `Outline.sources`. */
   readonly source: number;
-  /** `null` where nothing in it tells. */
+  /** `null` if the format cannot be detected. */
   readonly format: FormatName | null;
-  /** By its name; `null` where that tells none. */
+  /** Parsed from the file name; `null` if the name contains no offset. */
   readonly baseOffset: bigint | null;
   readonly sizeBytes: number;
-  /** Where the chain of good frames ended, and how many they are. */
+  /** Length of the valid prefix. `records` counts the frames in it. */
   readonly validBytes: number;
   readonly records: number;
   readonly verdict: TailClass;
   readonly sealed: boolean;
   readonly badIndex: boolean;
-  /** Of a sealed file whose index tells of records that it does not have: the offset behind the last of them. */
+  /** The exclusive end offset implied by a sealed file's index, if the file ends before it. */
   readonly namedEnd: bigint | null;
-  /** The bytes behind its good frames look like a write that did not finish; `null` if they do not. */
+  /** Set if the bytes after the valid prefix look like an interrupted write. */
   readonly unfinished: UnfinishedWrite | null;
 }
 
 /**
- * What becomes of a write that did not finish when a node opens the file:
+ * How a node handles an interrupted write when it opens the file:
  *
- * - `dropped`: it goes, and the node writes on
- * - `left`: a part of it may stay, and bar the way for what is written later
+ * - `dropped`: the node removes the partial write and continues
+ * - `left`: some bytes may remain and block later writes
  */
 export type UnfinishedWrite = 'dropped' | 'left';
 
 export function unfinishedWrite(verdict: TailClass, writtenBytes: number): UnfinishedWrite {
-  // A node that preallocates looks no further.
+  // A preallocating node only inspects the tail window.
   return verdict === 'torn' && writtenBytes <= TAIL_WINDOW_BYTES ? 'dropped' : 'left';
 }
 
-/** A file is sealed behind its last write: where that is cut short there, a record was. */
+/** Sealing follows the last write, so a partial frame in a sealed file is a truncated record. */
 export function unfinishedWriteIn({ sealed, unfinished }: FileOutline): UnfinishedWrite | null {
   return sealed ? null : unfinished;
 }
 
-/** Whole records of one file whose offsets follow each other. */
+/** Intact records with consecutive offsets in one file. */
 export interface RunOutline {
-  /** Number of its file. */
+  /** Index into `Outline.files`. */
   readonly file: number;
-  /** A walk from the file's start reads them; else they were only found behind damage, or out of their places. */
+  /**
+   * The run is part of the chain: the frames that a sequential read from the start of the file
+   * reaches. Other runs follow corruption or are out of sequence.
+   */
   readonly chain: boolean;
   readonly firstOffset: bigint;
   readonly records: number;
@@ -86,7 +91,7 @@ export function stretchOf(run: RunOutline): Stretch {
   return { first: run.firstOffset, last: endOf(run) - 1n };
 }
 
-/** The number of the source that has a run. */
+/** The index of the source that contains a run. */
 export function sourceOf({ files }: Outline, run: RunOutline): number {
   return itemAt(files, run.file).source;
 }
@@ -117,7 +122,7 @@ export function filesOf<File extends FileOutline>(
     .sort((a, b) => compareBigints(a.baseOffset, b.baseOffset));
 }
 
-/** The one format of a segment: what the copy's own files tell, else those of other nodes, which come before donors. */
+/** Detects a segment's format from the copy's own files, then other nodes, then donors. */
 export function segmentFormat(
   { files, defaultFormat }: Outline,
   source: number | null,

@@ -1,22 +1,23 @@
 export type PieceReason = 'missing' | 'differs' | 'damaged_end';
 
-/** Records that one node lacks and another has whole: what to salvage there, and to give to `repair` here. */
+/** An exported range: records to `salvage` on one node and pass to `repair` on another. */
 export interface Piece {
-  /** Node that lacks them. */
+  /** The node that needs the records. */
   readonly for: string;
   readonly from: string;
   /**
-   * `differs`: it has records there, and others have other ones; `damaged_end`: they stood in the damage at the end of its
-   * log, which repairing cuts off unless they are preferred.
+   * - `differs`: the receiving node has different records at these offsets
+   * - `damaged_end`: the records were in the receiver's corrupt tail, which a repair truncates
+   *   unless their source is preferred
    */
   readonly reason: PieceReason;
   readonly firstOffset: bigint;
   readonly lastOffset: bigint;
   readonly records: number;
-  /** To copy; as near as ranges tell it where they hold more than the piece. */
+  /** Bytes to transfer. An estimate if the digested ranges extend beyond this range. */
   readonly bytes: number;
-  /** Of the copy that has it, on that one's host. */
+  /** The source copy's directory, on the source host. */
   readonly directory: string;
-  /** The log root of the node that has it, on its host; `null` where an inventory does not tell. */
+  /** The source node's log directory; `null` if the inventory does not record it. */
   readonly fromRoot: string | null;
 }

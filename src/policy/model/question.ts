@@ -3,21 +3,21 @@ import type { Remaking } from './made-record.js';
 import { sealOf, type Seal } from '../seal/seal-decision.js';
 import type { Source } from './outline.js';
 
-/** What the metadata asks of the copies of a segment; without metadata, each keeps its own bounds. */
+/** The target state of a segment's copies. Without metadata, each copy keeps its own bounds. */
 export interface Aim {
   readonly seal: Seal | null;
-  /** The first offset of a segment that goes on, whose copies are to end level; else `null`. */
+  /** The start offset of an active segment, whose copies must be in sync; otherwise `null`. */
   readonly activeFrom: bigint | null;
   /** When the segment was opened, in epoch milliseconds. */
   readonly openedAt?: bigint | null;
   readonly primary?: string | null;
-  /** Nodes of its replica set that are not given. */
+  /** Replicas that were not supplied. */
   readonly absent: readonly string[];
-  /** Nodes without whose copies the others are to do, as far as these are not at hand. */
+  /** Replicas to proceed without if they are unavailable (`--without`). */
   readonly without: readonly string[];
 }
 
-/** @param nodes those that are given. */
+/** @param nodes the supplied nodes. */
 export function aimOf(
   entry: ListedSegment | null,
   nodes: readonly string[],
@@ -34,36 +34,35 @@ export function aimOf(
 }
 
 export interface Question extends Aim {
-  /** Copies that are given and could not be read: they may have records that nobody knows of. */
+  /** Supplied sources that could not be read. They may contain additional records. */
   readonly unread: readonly Source[];
-  /** The source whose word counts first; `null` for none. */
+  /** The source that wins conflicts; `null` for none. */
   readonly prefer: string | null;
   readonly remaking: Remaking;
 }
 
 /** The markers in a copy's directory. */
 export interface CopyMarkers {
-  /** `SEALED` is there. */
+  /** The `SEALED` marker exists. */
   readonly fenced: boolean;
-  /** `SETTLED` is there. */
+  /** The `SETTLED` marker exists. */
   readonly settled: boolean;
-  /** A node settled it, and believes that: what it holds past its recorded end stays. */
+  /** The node settled the copy and trusts its marker, so any remaining overrun stays. */
   readonly settledByNode: boolean;
 }
 
 export const NO_MARKERS: CopyMarkers = { fenced: false, settled: false, settledByNode: false };
 
-/** A copy that is held against what it should hold. */
 export interface CopyToJudge extends CopyMarkers {
   readonly exists: boolean;
-  /** Its number among the sources; `null` if it is missing. */
+  /** Index into `Outline.sources`; `null` if the copy is missing. */
   readonly source: number | null;
 }
 
-/** Why a copy is only read and not judged; `null` if it is to be repaired. */
+/** Why a copy is only used as a source; `null` if it is eligible for repair. */
 export function whySkipped(isUnlisted: boolean, isStray: boolean): string | null {
-  if (isUnlisted) return 'the metadata does not list it';
-  return isStray ? 'the node is not of its replica set' : null;
+  if (isUnlisted) return 'the metadata does not list the segment';
+  return isStray ? 'the node is not in the replica set' : null;
 }
 
 export function sourceFor({

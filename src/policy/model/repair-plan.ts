@@ -2,14 +2,11 @@ import type { FormatName } from '../../format/frame-format.js';
 import type { Filling } from '../../format/healing/filled-record.js';
 
 /**
- * What one copy is to become, in words that the writing of it needs nothing else for: which log
- * files it will have, where the bytes of each come from, what goes, and what was read meanwhile.
+ * A self-contained plan for repairing one copy: the resulting log files, the origin of their bytes,
+ * the files to remove, and the state of the files that the plan is based on.
  */
 
-/**
- * Where bytes of the new file come from: whole frames, as they stand in a file of a copy or donor,
- * or bytes made by healing. Sizes in bytes.
- */
+/** Part of a new file: intact frames from a copy or donor, reconstructed bytes, or placeholders. */
 export type MendPiece =
   | {
       readonly kind: 'range';
@@ -27,24 +24,24 @@ export type MendPiece =
     }
   | ({ readonly kind: 'filled' } & Filling);
 
-/** One log file of the mended copy: its pieces follow each other, from the base offset on. */
+/** One log file of the repaired copy. Its parts are contiguous from the base offset. */
 export interface MendFile {
   readonly name: string;
   readonly baseOffset: bigint;
   readonly format: FormatName;
-  /** What its records take as record frames. */
+  /** The size of the records when encoded as record frames. */
   readonly bytes: number;
   readonly records: number;
   readonly pieces: readonly MendPiece[];
-  /** Its frames stand already so on disk, and nothing behind them: it is not rewritten. */
+  /** The existing file contains exactly these frames and is not rewritten. */
   readonly kept: boolean;
   /** Gets a sidecar and a `.sealed` marker. */
   readonly sealed: boolean;
-  /** Its sidecar says what is not so: where it gets none, that one goes. */
+  /** The existing sidecar index is wrong. It is removed unless a new index replaces it. */
   readonly badIndex: boolean;
 }
 
-/** A file as it was when it was read, so that a change since is noticed. */
+/** A file's state when it was read, used to detect concurrent changes. */
 export interface SeenFile {
   readonly path: string;
   readonly storedBytes: number;
@@ -55,27 +52,27 @@ export interface SeenFile {
 export interface CopyMend {
   readonly node: string;
   readonly segment: string;
-  /** Absolute path of the node's log root: the one given, or the one below `--out`. */
+  /** Absolute path of the node's log directory, or of its counterpart under `--out`. */
   readonly logRoot: string;
   /** Absolute path of the segment directory that is written. */
   readonly directory: string;
-  /** False: the copy was missing, its directory is made. */
+  /** If false, the copy is missing and the repair creates its directory. */
   readonly exists: boolean;
   readonly startOffset: bigint;
   readonly endOffset: bigint;
-  /** What the metadata records of a sealed segment, else null. */
+  /** The sealed size; `null` if the segment is not sealed. */
   readonly byteSize: bigint | null;
-  /** A SEALED marker at the end of the work. */
+  /** Write a `SEALED` marker as the last step. */
   readonly fence: boolean;
   /** Ascending by base offset. */
   readonly files: readonly MendFile[];
-  /** Names of the log files (with their sidecars and markers) that go, and of `SETTLED` if it does. */
+  /** Names of the log files (with their indexes and markers) and copy markers to remove. */
   readonly removes: readonly string[];
-  /** Every file that a piece comes from, and every log file of the copy itself. */
+  /** Every file that supplies bytes, and every log file of the copy itself. */
   readonly seen: readonly SeenFile[];
 }
 
-/** Whether its log root has to say that batches may stand in it. */
+/** Whether the log directory must be marked as containing batch files. */
 export function hasBatches({ files }: CopyMend): boolean {
   return files.some(({ format }) => format === 'batch');
 }
