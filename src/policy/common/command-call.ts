@@ -1,19 +1,19 @@
-/** An option as it was given: by its long name, with the text of its value if it takes one. */
+/** A command-line option: its long name and, if it takes one, its unparsed value. */
 export interface GivenOption {
   readonly flag: string;
   readonly value?: string;
-  /** The file that names it (`--cluster`), if it did not stand on the command line. */
+  /** The `--cluster` file that supplied the option, if it was not on the command line. */
   readonly cluster?: string;
 }
 
-/** A run of one command, as it was understood. */
+/** A parsed command invocation. */
 export interface CommandCall {
   readonly name: string;
   readonly operands?: readonly string[];
   readonly options?: readonly GivenOption[];
 }
 
-/** The words of the command line that makes a call, whatever its options and operands hold. */
+/** Builds the argument vector for a call. Handles values and operands that start with a dash. */
 export function callWords({ name, operands = [], options = [] }: CommandCall): string[] {
   const files = new Set(options.flatMap(({ cluster }) => cluster ?? []));
   const ownOptions = options.filter(({ cluster }) => cluster === undefined);
@@ -27,24 +27,24 @@ export function callWords({ name, operands = [], options = [] }: CommandCall): s
   return ['malachi', name, ...rest];
 }
 
-/** Where a node's dashboard listens unless it was told another port. */
+/** The default port of a node's dashboard. */
 const DASHBOARD_PORT = 4041;
 
-/** Where the control plane's records are written if no place for them is known. */
+/** The default output file for metadata. */
 const METADATA_FILE = 'metadata.json';
 
 /**
- * The call that takes the control plane's records from a running node. Whoever asks for metadata proposes it.
+ * Builds the suggested command for fetching metadata from a running node.
  *
- * @param nodes names as the control plane has them, `malachi@n1`: the first that has a host is asked.
- * @param files files that hold metadata so far: a single one is written anew.
+ * @param nodes node names such as `malachi@n1`. The first name with a host provides the URL.
+ * @param files the current metadata files. If there is exactly one, the command overwrites it.
  */
 export function metadataCall(
   nodes: readonly string[] = [],
   files: readonly string[] = [],
 ): CommandCall {
   const [first = METADATA_FILE, ...others] = files;
-  // What a pipe gave is no file that can be written anew.
+  // A pipe cannot be overwritten.
   const out = others.length > 0 || isPipePath(first) ? METADATA_FILE : first;
   const host = nodes.map(hostOf).find((name) => name !== null) ?? 'NODE';
   const url = `http://${host}:${DASHBOARD_PORT}`;
@@ -57,7 +57,7 @@ export function metadataCall(
   };
 }
 
-/** What stands behind the `@` of a node's name, if that can be a host's. */
+/** The part of a node name after `@`, if it is a valid host name. */
 export function hostOf(node: string): string | null {
   return /^[^@]+@([A-Za-z0-9][A-Za-z0-9._-]*)$/.exec(node)?.[1] ?? null;
 }
@@ -67,7 +67,7 @@ export function optionsOf(flag: string, values: Iterable<string>): GivenOption[]
   return [...values].map((value) => ({ flag, value }));
 }
 
-/** Whether a path is one that shells give for a pipe. */
+/** Whether a path refers to standard input or a shell process substitution. */
 export function isPipePath(path: string): boolean {
   return /^\/(?:dev\/stdin$|dev\/fd\/|proc\/self\/fd\/)/.test(path);
 }

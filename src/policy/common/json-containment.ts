@@ -1,19 +1,19 @@
 import { isObject } from '../../control-plane/json-node.js';
 import { LosslessNumber } from 'lossless-json';
 
-/** One place where a document does not hold what was expected of it. */
+/** A mismatch between a document and the expected pattern. */
 export interface Difference {
-  /** JSON pointer into the document that was found. */
+  /** JSON pointer into the actual document. */
   readonly pointer: string;
   readonly expected: unknown;
-  /** `undefined` where there is nothing. */
+  /** `undefined` if the value is absent. */
   readonly found: unknown;
 }
 
 /**
- * Where `document` does not contain `pattern`, in the order of `pattern`. An object contains another if it
- * has its keys and their values contain the other's; an array if it has as many elements and each contains
- * the other's; all else if it is equal. Integers are compared with all their digits.
+ * Lists the places where `document` does not match `pattern`, in pattern order. Objects may have
+ * extra keys, arrays must have equal lengths, and scalars must be equal. Integers are compared at
+ * full precision.
  */
 export function missingFrom(pattern: unknown, document: unknown, pointer = ''): Difference[] {
   if (Array.isArray(pattern)) {
@@ -37,7 +37,7 @@ export function missingFrom(pattern: unknown, document: unknown, pointer = ''): 
     : [{ pointer, expected: pattern, found: document }];
 }
 
-/** The same text for equal values only; numbers are a type of their own, whatever holds them. */
+/** A comparison key for a scalar. All numeric representations count as one type. */
 function scalarText(value: unknown): string | null {
   if (typeof value === 'number' || typeof value === 'bigint') return `number ${value}`;
   if (value instanceof LosslessNumber) return `number ${value.value}`;

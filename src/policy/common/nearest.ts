@@ -1,8 +1,8 @@
 /**
- * The word that a misspelt one was most likely meant to be: the one with the fewest letters to add, to drop,
- * to change or to swap with their neighbour, the first of several.
+ * Suggests the candidate with the smallest edit distance to a misspelled word. The first wins a
+ * tie.
  *
- * @returns `null` if none is near: more than a third of the letters would have to change.
+ * @returns `null` if more than a third of the letters would have to change.
  */
 export function nearest(word: string, words: readonly string[]): string | null {
   let best: string | null = null;

@@ -1,4 +1,4 @@
-/** Offsets, ends included. */
+/** An inclusive range of offsets. */
 export interface Stretch {
   readonly first: bigint;
   readonly last: bigint;
@@ -8,7 +8,7 @@ export interface SegmentStretch extends Stretch {
   readonly segment: string;
 }
 
-/** Joins what overlaps or touches; `stretches` may be in any order. */
+/** Sorts ranges and merges overlapping or adjacent ones. */
 export function joined(stretches: readonly Stretch[]): Stretch[] {
   const result: Stretch[] = [];
   for (const next of stretches.toSorted((a, b) => (a.first < b.first ? -1 : 1))) {
@@ -19,7 +19,7 @@ export function joined(stretches: readonly Stretch[]): Stretch[] {
   return result;
 }
 
-/** What is left of a stretch without others, which are in order and apart. */
+/** Subtracts `others`, which must be sorted and disjoint, from one range. */
 export function without({ first, last }: Stretch, others: readonly Stretch[]): Stretch[] {
   const rest: Stretch[] = [];
   let next = first;
@@ -32,7 +32,7 @@ export function without({ first, last }: Stretch, others: readonly Stretch[]): S
   return rest;
 }
 
-/** What of some stretches lies in another one. */
+/** Clips each range to the given bounds and drops ranges outside them. */
 export function overlapping(stretches: readonly Stretch[], { first, last }: Stretch): Stretch[] {
   return stretches.flatMap((one) => {
     if (one.first > last || one.last < first) return [];
@@ -47,7 +47,7 @@ export function countOffsets(stretches: readonly Stretch[]): bigint {
   return stretches.reduce((sum, { first, last }) => sum + last - first + 1n, 0n);
 }
 
-/** What is left of stretches without others, which are in order and apart. */
+/** Subtracts `others`, which must be sorted and disjoint, from each range. */
 export function allWithout(stretches: readonly Stretch[], others: readonly Stretch[]): Stretch[] {
   return stretches.flatMap((stretch) => without(stretch, others));
 }
@@ -56,10 +56,10 @@ export function includes(stretches: readonly Stretch[], offset: bigint): boolean
   return stretches.some(({ first, last }) => first <= offset && offset <= last);
 }
 
-/** Its first offset, and the one behind its last. */
+/** The first offset and the exclusive end. */
 export function edgesOf({ first, last }: Stretch): bigint[] {
   return [first, last + 1n];
 }
 
-/** In records, and more than any segment holds: a larger one comes from a file's wrong name. */
+/** More records than any segment contains. A larger gap indicates a misnamed file. */
 export const LARGEST_HOLE = 30_000_000;
