@@ -5,15 +5,15 @@ import { DifferingRuns, type DifferingRun } from '../model/differing-run.js';
 import type { HeldRange } from '../model/held-range.js';
 import type { Stretch } from '../common/offset-ranges.js';
 
-/** What one copy holds, in the order of the offsets. */
+/** The digested ranges of one copy, in offset order. */
 export interface CopyRanges {
   readonly node: string;
   readonly ranges: readonly HeldRange[];
 }
 
 /**
- * Where copies differ, as far as the digests of their ranges tell: whole ranges, in which at least one record
- * differs. Ranges that overlap without being the same are looked at as one.
+ * Finds differences between copies at the granularity of digested ranges. Ranges that partly
+ * overlap are compared as one.
  */
 export function differByRanges(copies: readonly CopyRanges[]): DifferingRun[] {
   const differences = new DifferingRuns();
@@ -24,11 +24,11 @@ export function differByRanges(copies: readonly CopyRanges[]): DifferingRun[] {
 }
 
 export interface ComparableStretch extends Stretch {
-  /** By node, what tells apart those that hold other records there. */
+  /** A comparison key per node. Equal keys mean identical records. */
   readonly digests: ReadonlyMap<string, string>;
 }
 
-/** The smallest stretches of which the digests tell whether copies hold the same. */
+/** Yields the smallest ranges over which the copies' digests are comparable. */
 export function* comparableStretches(copies: readonly CopyRanges[]): Generator<ComparableStretch> {
   const ranges = copies
     .flatMap(({ node, ranges }) => ranges.map((range) => ({ node, ...range })))

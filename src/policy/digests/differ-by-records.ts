@@ -10,13 +10,13 @@ import type { Version } from '../runs/span.js';
 import { findVersions } from '../runs/versions.js';
 import { DifferingRuns, type DifferingRun } from '../model/differing-run.js';
 
-/** What is whole in one copy. Copies that were found to be the same may share their runs. */
+/** The intact runs of one copy. Identical copies may share run objects. */
 export interface CopyRuns {
   readonly node: string;
   readonly runs: readonly Run[];
 }
 
-/** Offsets of which something is held: from `first` up to `end`; `null` where nothing is. */
+/** The smallest range that covers all runs; `null` if there are none. */
 export function extentOfRuns(runs: readonly Run[]): SpanBounds | null {
   if (runs.length === 0) return null;
   return {
@@ -25,12 +25,12 @@ export function extentOfRuns(runs: readonly Run[]): SpanBounds | null {
   };
 }
 
-/** Copies that were read in step share their runs. */
+/** Compares by identity: identical copies that were read in lockstep share run objects. */
 export function areSameRuns(a: readonly Run[], b: readonly Run[]): boolean {
   return a.length === b.length && a.every((run, at) => run === b[at]);
 }
 
-/** What a copy holds at the offsets of a span: what its chain has there, or else what was found behind damage. */
+/** A copy's versions of a span: from its chain if possible, otherwise from after the corruption. */
 export function heldVersions({ versions }: Span<Version>, runs: ReadonlySet<Run>): Version[] {
   const inChain = versions.filter(({ holders }) =>
     holders.some(({ run }) => run.chain && runs.has(run)),
@@ -40,8 +40,8 @@ export function heldVersions({ versions }: Span<Version>, runs: ReadonlySet<Run>
 }
 
 /**
- * Where copies differ, to the very offset. Only where they are not known to be the same are bytes read. Yields the
- * bytes that were compared, now and then.
+ * Finds the exact offsets at which copies differ. Skips bytes that are already known to be equal.
+ * Periodically yields the number of bytes compared.
  */
 export function* differByRecords(
   copies: readonly CopyRuns[],

@@ -11,17 +11,20 @@ import { ANY_SIZE, sizeAtSeal } from './size-bounds.js';
 import { allWithout, edgesOf, includes, joined } from '../common/offset-ranges.js';
 
 export interface DigestedVersion extends VersionOutline {
-  /** Else its frames may be part of a damaged record's value, or one of several that a copy has of an offset. */
+  /** False if the frames may be embedded in a corrupt value, or the copy has several versions. */
   readonly isSure: boolean;
 }
 
 export interface DigestEvidence extends Evidence<DigestedVersion> {
   readonly disputes: readonly OtherVersions[];
-  /** Where its answers are not borne out: it takes records to be the same, and to fit the seal, unless digests show otherwise. */
+  /**
+   * Unproven assumptions. Records are assumed to match each other and the seal unless the digests
+   * show otherwise.
+   */
   readonly notKnown: readonly NotKnown[];
 }
 
-/** Answers the judge from digests, for copies whose bytes are on several hosts. */
+/** Implements `Evidence` from inventory digests, for copies on different hosts. */
 export function digestEvidence(copies: readonly DigestedCopy[], seal: Seal | null): DigestEvidence {
   const outline = outlineOf(copies);
   const { disputes, doubts } = compareDigests(copies, seal);
@@ -29,7 +32,7 @@ export function digestEvidence(copies: readonly DigestedCopy[], seal: Seal | nul
     const { filled = [] } = copy.holding;
     return { doubtful: doubtfulIn(copy), ambiguous: ambiguousIn(copy), filled };
   });
-  /** How little a run's record is worth; a copy that has a worse one than another is to take that one's. */
+  /** Lower is more trustworthy. A copy's record is replaced by one with a lower rank. */
   const rankOf = (run: RunOutline, offset: bigint): number => {
     const { doubtful, ambiguous, filled } = itemAt(flaws, sourceOf(outline, run));
     if (includes(ambiguous, offset)) return RANK.ambiguous;
@@ -103,7 +106,8 @@ export function digestEvidence(copies: readonly DigestedCopy[], seal: Seal | nul
       return isWhole === true ? null : { bytes: null };
     },
 
-    // From whoever has them for sure. How many fit is guessed by their usual size: the repair on the host measures it.
+    // Uses any copy that certainly has the records. Their number is estimated from the average
+    // record size; the repair on the host measures it exactly.
     fillDamage(end, damage) {
       for (const copy of copies) {
         const { ranges } = copy;

@@ -6,34 +6,40 @@ import type { HeldRange, RangeRule } from '../model/held-range.js';
 import { heldRanges } from './held-ranges.js';
 import type { Stretch } from '../common/offset-ranges.js';
 
-/** What one copy holds, as far as it can be told without its bytes. */
+/** A summary of a copy's records, which lets another host compare them without the files. */
 export interface Digests {
-  /** In the order of the offsets. */
+  /** In offset order. */
   readonly ranges: readonly HeldRange[];
-  /** Offsets in them whose frames may be none of the log's. */
+  /** Offsets whose frames may be embedded in a value. */
   readonly doubtful: readonly Stretch[];
-  /** Offsets whose records stand in their places; absent where all do that a node reads, and in inventories of earlier builds. */
+  /**
+   * Offsets of the records at their expected positions. Absent if that applies to all readable
+   * records, and in older inventories.
+   */
   readonly inPlace?: readonly Stretch[];
-  /** Offsets in the ranges that this copy alone cannot verify. Absent if every frame is in a valid prefix, and in older inventories. */
+  /**
+   * Offsets that this copy alone cannot verify. Absent if every frame is in a valid prefix, and in
+   * older inventories.
+   */
   readonly unverified?: readonly Stretch[];
   /** The timestamp of the first intact frame. Absent if there is none, and in older inventories. */
   readonly firstTimestamp?: bigint;
-  /** Absent where the last file ends with its last record, and in inventories of earlier builds. */
+  /** Absent if the last file ends with its last record, and in older inventories. */
   readonly tail?: LogTail;
 }
 
-/** Of the last file of a copy. */
+/** The tail of a copy's last file. */
 export interface LogTail {
   readonly sealed: boolean;
-  /** Written behind its last whole record. */
+  /** Bytes written after the last intact record. */
   readonly damagedBytes: number;
-  /** They are a write that did not finish. */
+  /** The bytes look like an interrupted write. */
   readonly unfinished: boolean;
 }
 
 export const NO_DIGESTS: Digests = { ranges: [], doubtful: [] };
 
-/** Digests what is whole in one copy. Yields the bytes that were read, now and then. */
+/** Digests a copy's intact records. Periodically yields the number of bytes read. */
 export function* digestRuns(
   runs: readonly Run[],
   bytesOf: FileBytes,

@@ -2,20 +2,21 @@ import { stretchOf } from '../model/outline.js';
 import type { Run } from '../runs/catalogue.js';
 import { joined, type Stretch } from '../common/offset-ranges.js';
 
-/** Frames inside of a value that is larger are not looked for when copies are mended, either. */
+/** The largest value that is assumed to contain embedded frames. */
 const VALUE_BYTES = 1024 * 1024;
 
 /**
- * Whether frames that were found between damages may be part of a damaged record's value: behind a value there always are
- * other bytes, so what reaches the file's end, or is longer than such a value, is the log's.
+ * Whether a run found after corruption may be embedded in a corrupt record's value. A value is
+ * always followed by more bytes, so a run that ends at the end of the file is not embedded. Neither
+ * is a run longer than `VALUE_BYTES`.
  *
- * @param fileBytes size of their file.
+ * @param fileBytes the size of the run's file.
  */
 export function isDoubtful({ chain, position, bytes }: Run, fileBytes: number): boolean {
   return !chain && bytes <= VALUE_BYTES && position + bytes !== fileBytes;
 }
 
-/** Offsets of such frames. @param sizeOf bytes of a file, by its number. */
+/** The offsets of possibly embedded frames. `sizeOf` maps a file index to the file's size. */
 export function doubtfulOffsets(runs: readonly Run[], sizeOf: (file: number) => number): Stretch[] {
   const doubtful = runs.filter((run) => isDoubtful(run, sizeOf(run.file)));
   return joined(doubtful.map(stretchOf));

@@ -12,7 +12,7 @@ import { extentOfRuns, heldVersions } from './differ-by-records.js';
 import type { HeldRange, RangeRule } from '../model/held-range.js';
 import { RangeStream } from './range-stream.js';
 
-/** Digests what one copy holds, range by range. Yields the bytes that were read, now and then. */
+/** Digests a copy range by range. Periodically yields the number of bytes read. */
 export function* heldRanges(
   runs: readonly Run[],
   bytesOf: FileBytes,
@@ -37,7 +37,7 @@ export function* heldRanges(
       for (let at = 0; at < bytes;) {
         const piece = buffer.subarray(0, Math.min(buffer.length, bytes - at));
         bytesOf(run.file).readInto(piece, position + at);
-        // Only in a file that was changed meanwhile can a piece be less than a header.
+        // Always advance: after a concurrent change, a chunk can be shorter than a header.
         at += Math.max(1, stream.push(piece));
         yield piece.length;
       }
@@ -48,7 +48,7 @@ export function* heldRanges(
 
 const buffer = Buffer.allocUnsafe(1024 * 1024);
 
-/** Each offset of which a copy has several versions is a range of its own. */
+/** Yields a separate range for each offset that has several versions in one copy. */
 function* rangesOfVersions(
   { first, end }: SpanBounds,
   versions: readonly Version[],

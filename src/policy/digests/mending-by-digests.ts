@@ -11,17 +11,17 @@ import { digestEvidence } from './digest-evidence.js';
 import { planPieces, type Giver, type PiecesAim } from './pieces.js';
 import { joined } from '../common/offset-ranges.js';
 
-/** A given copy of a segment whose copies are not all on this host. */
+/** A supplied copy of a segment that has copies on other hosts. */
 export interface DistantCopy extends CopyMarkers {
   readonly node: string;
-  /** Why it is only a source for others; `null` if it is to be mended. */
+  /** Why the copy serves only as a source; `null` if it is eligible for repair. */
   readonly skipped: string | null;
-  /** Why no command changes it; else `null`. */
+  /** Why the copy must not be changed, or `null`. */
   readonly refusal: string | null;
   readonly content: Giver | 'missing' | 'unreadable';
 }
 
-/** Puts the digests of copies before the judge, and plans what their hosts are to take from each other. */
+/** Assesses copies from their digests and plans the ranges to transfer between hosts. */
 export function mendingByDigests(copies: readonly DistantCopy[], aim: PiecesAim): Mending {
   const givers = copies.flatMap(({ content }) => (typeof content === 'string' ? [] : content));
   const evidence = digestEvidence(givers, aim.seal);
@@ -43,7 +43,7 @@ export function mendingByDigests(copies: readonly DistantCopy[], aim: PiecesAim)
     from: pieces.flatMap((piece) => (piece.for === node ? piece.from : [])),
   }));
   const { spans } = judgement;
-  // Nobody asks for the size of records that are not all there.
+  // The total size is irrelevant while records are missing or conflicting.
   const isComplete = spans.every(({ kind }) => kind === 'known');
   const doubts = evidence.notKnown.filter(({ what }) => isComplete || what !== 'byte_size');
   const ends = pieces.flatMap(({ reason, firstOffset: first, lastOffset: last }) =>
@@ -61,7 +61,7 @@ export function mendingByDigests(copies: readonly DistantCopy[], aim: PiecesAim)
     unsure: offsetsOf(spans.filter((span) => versionsOf(span).some(({ isSure }) => !isSure))),
     notKnown: spans.length === 0 ? [] : [...doubts, ...guesses],
     pieces,
-    // Only the other copies tell which of two versions outweighs, and whether a misplaced frame stands for a lost record.
+    // Choosing between versions, or verifying an out-of-sequence frame, requires the other copies.
     needsAllCopies:
       ages.size > 1 ||
       doubts.some(({ what }) => what === 'true_record') ||

@@ -8,18 +8,18 @@ import type { Digests } from './digests.js';
 import { allWithout, edgesOf, joined, overlapping, type Stretch } from '../common/offset-ranges.js';
 import { checksumsAgree } from './tail-checksums.js';
 
-/** Records of which a copy has other versions than another one. */
+/** A range in which a node's records differ from another node's. */
 export interface OtherVersions extends Stretch {
   readonly node: string;
-  /** Whose are to be held against them. */
+  /** The node to compare with. */
   readonly from: string;
 }
 
 /**
- * Holds the digests of copies against each other. A digest is over all records of a range together, so it tells of other
- * versions only between copies that hold the same offsets there, and not which record it is that differs.
+ * Compares the digests of copies. A digest covers an entire range, so it is only comparable between
+ * copies with the same offsets in that range, and it does not identify the differing record.
  *
- * @returns where copies certainly differ, and where it is open whether they do in a record that counts.
+ * @returns the ranges that certainly differ, and those in which a relevant record may differ.
  */
 export function compareDigests(
   copies: readonly DigestedCopy[],
@@ -29,7 +29,7 @@ export function compareDigests(
   const doubts = copies
     .flatMap((copy) => uncheckedIn(copy, copies))
     .filter((offsets) => seal !== null || !checksumsAgree(copies, offsets));
-  // No finer digest tells more of these.
+  // Single-record ranges, which `--exact` cannot refine.
   const singles: Stretch[] = [];
   const holders = copies.map((copy) => {
     const { node, ranges, holding } = copy;
@@ -54,14 +54,14 @@ export function compareDigests(
     for (const peers of groupBy(holders, ({ offsets }) => keyOf(offsets)).values()) {
       if (dissenters(peers).length === 0) continue;
       const parts = overlapping(itemAt(peers, 0).offsets, stretch);
-      // What stands behind a seal may differ as it likes.
+      // Differences in an overrun do not matter.
       const isDue = !seal || parts.every(({ last }) => last < seal.endOffset);
       if (!isDue || peers.some(({ chain }) => allWithout(parts, chain).length > 0))
         (stretch.first === stretch.last ? singles : doubts).push(...parts);
       const parties = isDue ? peers.filter(({ suspects }) => keyOf(suspects) === '') : [];
       for (const rivals of groupBy(parties, ({ filled }) => keyOf(filled)).values()) {
         const nodes = dissenters(rivals);
-        // On a tie the first copy is as good as the others, and gives.
+        // On a tie, use the first copy as the source.
         const { node: from } =
           rivals.find(({ node }) => !nodes.includes(node)) ?? itemAt(rivals, 0);
         for (const node of nodes)
@@ -85,7 +85,7 @@ export function compareDigests(
   };
 }
 
-/** The ranges of a copy that another one has digested together with more records. */
+/** The ranges of a copy that cannot be compared because another copy's range extends past them. */
 export function uncheckedIn({ ranges }: Digests, copies: readonly Digests[]): Stretch[] {
   return joined(
     copies.flatMap(({ ranges: others }) => {

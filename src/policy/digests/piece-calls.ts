@@ -12,45 +12,45 @@ import type { Piece } from '../model/piece.js';
 
 export type SegmentPiece = Piece & { readonly segment: string };
 
-/** Pieces, and what names the files for them. */
+/** Exported ranges and the ID used in their file names. */
 export interface NamedPieces {
   readonly pieces: readonly SegmentPiece[];
-  /** That no other answer has given: nothing is overwritten, and what was got out before may be another version. */
+  /** Unique per run, so that earlier exports, which may differ, are not overwritten or reused. */
   readonly run: string;
 }
 
-/** A copy on another host, and the pieces that were made for it. */
+/** A copy on another host and the ranges exported for it. */
 export interface CopyToMend extends NamedPieces {
   readonly node: string;
-  /** The node's log root, on its own host; `null` where that is not known. */
+  /** The node's log directory on its own host; `null` if unknown. */
   readonly root: string | null;
   readonly segment: string;
 }
 
-export const UNKNOWN_ROOT = 'LOG_ROOT';
+export const UNKNOWN_ROOT = 'LOG_DIR';
 const PIECES = 'malachi-pieces';
 
-/** A place on a node's host for what no node may read or delete: outside of its log root, wherever commands run. */
+/** A path next to the log directory, where the node neither reads nor deletes files. */
 function besideRoot(root: string | null, name: string): string {
   return join(root ?? UNKNOWN_ROOT, '..', name);
 }
 
-/** The directory on a node's host for all that its commands name: pieces, and the metadata. */
+/** The staging directory for exported ranges and metadata on a node's host. */
 export function piecesDirectory(root: string | null): string {
   return besideRoot(root, PIECES);
 }
 
-/** Whether a path leads to what was brought from another host. */
+/** Whether a path is inside a staging directory. */
 export function isCarried(path: string): boolean {
   return path.split('/').includes(PIECES);
 }
 
-/** A name that no node reads, and that tells what is in the file, and from whom: others may have other versions. */
+/** A file name that nodes ignore. It includes the source node because versions may differ. */
 function fileOf({ segment, firstOffset, lastOffset, from }: SegmentPiece, run: string): string {
   return `${segment}.${firstOffset}-${lastOffset}.${fileWord(from)}.${run}.log`;
 }
 
-/** A node's name as a part of a file's. */
+/** Makes a node name safe for use in a file name. */
 export function fileWord(node: string): string {
   return node.replaceAll(/[^\w.@-]/g, '_');
 }
@@ -59,7 +59,7 @@ function salvagedFile(piece: SegmentPiece, run: string): string {
   return join(piecesDirectory(piece.fromRoot), fileOf(piece, run));
 }
 
-/** The command lines that get pieces out of one node's copies, on its host: one for those that several nodes lack. */
+/** The `salvage` commands for a source host. A range that several nodes need is exported once. */
 export function salvagingWords({ pieces, run }: NamedPieces): string[][] {
   const byFile = new Map(pieces.map((piece) => [salvagedFile(piece, run), piece]));
   return [...byFile].map(([out, { directory, firstOffset, lastOffset }]) => {
@@ -72,7 +72,7 @@ export function salvagingWords({ pieces, run }: NamedPieces): string[][] {
   });
 }
 
-/** What has to be in a node's `piecesDirectory` before its commands run: files of this host, and `NODE:PATH`. */
+/** The files to copy into a node's staging directory, as local paths or `NODE:PATH`. */
 export function filesToCopy(
   { pieces, run }: NamedPieces,
   sharedOptions: readonly GivenOption[],
@@ -81,7 +81,7 @@ export function filesToCopy(
   return [...metadataToCopy(sharedOptions), ...new Set(paths)];
 }
 
-/** The files of this host among them. */
+/** The local metadata files to copy, with the new name where it differs. */
 export function metadataToCopy(sharedOptions: readonly GivenOption[]): string[] {
   const metadata = metadataIn(sharedOptions);
   return namesThere(metadata).map((name, at) => {
@@ -94,14 +94,18 @@ function metadataIn(sharedOptions: readonly GivenOption[]): string[] {
   return sharedOptions.flatMap(({ flag, value = '' }) => (flag === '--metadata' ? value : []));
 }
 
-/** Names for files of several directories in one. */
+/** Assigns unique names to files that are copied into one directory. */
 function namesThere(paths: readonly string[]): string[] {
-  // What a pipe gave has no name that says what it is.
+  // A pipe has no meaningful name.
   const names = paths.map((path) => (isPipePath(path) ? 'metadata.json' : basename(path)));
   return names.map((name, at) => (names.indexOf(name) === at ? name : `${at + 1}-${name}`));
 }
 
-/** Mends a copy on its own host, as a dry run. @param sharedOptions options beside its own, such as the metadata. */
+/**
+ * Builds the dry-run `repair` command for a copy's host.
+ *
+ * @param sharedOptions options common to all hosts, such as `--metadata`.
+ */
 export function mendingCall(
   { node, root, segment, pieces, run }: CopyToMend,
   sharedOptions: readonly GivenOption[],
@@ -117,7 +121,7 @@ export function mendingCall(
   return { name: 'repair', options: [...options, ...shardOptions(pieces), ...donors] };
 }
 
-/** What a command that changes a node's copies is given on the node's host, whatever directory it runs in. */
+/** The options for a writing command on a node's host, independent of the working directory. */
 export function optionsThere(
   node: string,
   root: string | null,
@@ -134,7 +138,7 @@ export function optionsThere(
   ];
 }
 
-/** A host that has lost a whole topic does not know its shard: other copies do. */
+/** Takes the shard from another copy. A host that lost an entire topic cannot determine it. */
 export function shardOptions(
   copies: readonly { readonly directory: string | null }[],
 ): GivenOption[] {

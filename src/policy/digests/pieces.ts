@@ -13,22 +13,22 @@ import { NO_DIGESTS, type Digests } from './digests.js';
 import { uncheckedIn } from './other-versions.js';
 import { countOffsets, includes, overlapping, type Stretch } from '../common/offset-ranges.js';
 
-/** A copy that pieces can be got from. */
+/** A copy that ranges can be exported from. */
 export interface Giver extends DigestedCopy {
   readonly root: string | null;
   readonly directory: string;
 }
 
 export interface PiecesAim extends Aim {
-  /** A copy of a sealed segment also gets records that it has, where no digest shows them to be the others'. */
+  /** For sealed segments, also export ranges that the receiver has but digests cannot compare. */
   readonly crossChecks?: boolean;
 }
 
 /**
- * Plans what is to be brought to a copy's host so that it can be mended there. One that holds other versions of some records
- * gets the others' too: `repair` then names the very offsets, and decides nothing.
+ * Plans the ranges to transfer to a copy's host for its repair. A divergent copy also receives the
+ * other versions, so that `repair` reports the exact conflicting offsets without resolving them.
  *
- * @param givers the sources of the evidence.
+ * @param suppliers the evidence's sources, in the same order.
  */
 export function planPieces(
   { outline, disputes }: DigestEvidence,
@@ -41,11 +41,11 @@ export function planPieces(
   { seal, activeFrom, crossChecks = false }: PiecesAim,
 ): Piece[] {
   const taker = source === null ? null : itemAt(givers, source);
-  // Two histories must not be joined, and only the taker's host can hold what digests leave open against each other.
+  // Never merge divergent replicas. The receiving host must compare the ranges that digests cannot.
   const replicas = givers.filter(({ role }) => role === 'replica');
   const isJoined = activeFrom !== null || (crossChecks && seal !== null && outcome === 'mended');
   const doubts = taker && isJoined ? uncheckedIn(taker, replicas) : [];
-  // What was found behind the last record that can be read may be a part of a damaged one's value.
+  // Frames after the last readable record may be embedded in a corrupt record's value.
   const isEndOpen = !seal && activeFrom === null && isDamage(taker?.scanned.at(-1)?.classification);
   const openFrom = isEndOpen && taker ? readableEnd(taker) : null;
   const wants: Want[] = [];
@@ -76,7 +76,7 @@ export function planPieces(
   });
   return [
     ...wants.map((want) => {
-      // To prefer a part of a value to a record would be to lose that.
+      // Preferring an embedded frame would overwrite the real record.
       const isEnd = want.isSure && openFrom !== null && want.last >= openFrom;
       return pieceOf(
         itemAt(givers, Math.min(...want.sources)),
@@ -92,19 +92,19 @@ export function planPieces(
   ];
 }
 
-/** Where a node stops reading a copy, unless that comes from a file's wrong name. */
+/** The end of the readable records, capped at the last digest in case a file is misnamed. */
 function readableEnd({ holding: { nextOffset }, ranges }: DigestedCopy): bigint | null {
   const last = ranges.at(-1)?.last;
   return nextOffset !== null && last !== undefined ? smaller(nextOffset, last + 1n) : nextOffset;
 }
 
-/** Offsets that a copy is to get, and the sources that have them all. */
+/** A range that a copy needs, and the sources that have all of it. */
 interface Want extends Stretch {
   readonly sources: readonly number[];
   readonly isSure: boolean;
 }
 
-/** Takes as much as possible from one source in one go. */
+/** Merges adjacent ranges that one source can supply. */
 function addWant(wants: Want[], want: Want): void {
   const front = wants.at(-1);
   const sources = want.sources.filter((source) => front?.sources.includes(source));
@@ -113,7 +113,7 @@ function addWant(wants: Want[], want: Want): void {
   } else wants.push(want);
 }
 
-/** Bytes of some of a range's records: exact for all of them, and for all that the copy lacks of them. */
+/** Estimates the size of part of a range. Exact for the full range or its entire missing part. */
 function shareOf(range: HeldRange, wantedRecords: number, { ranges }: Digests): number {
   let records = Number(range.last - range.first + 1n);
   let { bytes } = range;

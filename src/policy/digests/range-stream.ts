@@ -8,39 +8,43 @@ import { TailChecksums } from './tail-checksums.js';
 
 const FIRST_BYTES = 64 * 1024;
 
-/** Some of a cell's records: numbers from the cell's start, the end excluded. */
+/** A half-open range of record indexes within a cell. */
 interface CellPart {
   readonly from: number;
   readonly end: number;
 }
 
-/** Cuts records into ranges by the rule as they come, and digests them. It holds no more than the bytes of one range. */
+/**
+ * Splits a stream of records into ranges and digests them, buffering at most one range. Offsets are
+ * divided into aligned cells of `rangeRecords` records. A cell is halved repeatedly until each part
+ * fits in `rangeBytes` or is a single record.
+ */
 export class RangeStream {
   readonly #rule: RangeRule;
   readonly #tail: TailChecksums | null;
   readonly #ranges: HeldRange[] = [];
-  /** Of the frame in hand, if that alone is larger than a range should be: its bytes are not held. */
+  /** The running hash of a frame larger than `rangeBytes`, which is not buffered. */
   #largeFrame: Hash | null = null;
-  /** Bytes that the frame in hand still lacks. */
+  /** Bytes of the current frame that have not arrived yet. */
   #lacking = 0;
-  /** Offset of the first record in hand, or of the next one. */
+  /** Offset of the first buffered record, or of the next record if the buffer is empty. */
   #first = 0n;
-  /** Where each record in hand ends in the bytes in hand. */
+  /** End position of each record in the buffer. */
   #ends: number[] = [];
   #bytes = Buffer.allocUnsafe(FIRST_BYTES);
   #filled = 0;
-  /** Number of the next record in its cell. */
+  /** Index of the next record within its cell. */
   #number = 0;
-  /** The part of the cell that becomes a range unless it grows too large, and those that follow it. */
+  /** The part of the cell that becomes the next range, unless it grows too large. */
   #part: CellPart;
   #later: CellPart[] = [];
 
-  /** The most that a range of the cell in hand takes, unless it is one record. */
+  /** The size limit for multi-record ranges in the current cell. */
   #rangeBytes: number;
-  /** Offsets went back, or a frame never ended: the ranges are not those of the rule. */
+  /** Set if offsets decreased or a frame was incomplete. The ranges are then invalid. */
   isBroken = false;
 
-  /** @param rule for one segment. */
+  /** @param rule must be restricted to one segment with `ruleFor`. */
   constructor(rule: RangeRule) {
     this.#rule = rule;
     this.#tail = rule.mayGrow === true ? new TailChecksums() : null;
@@ -48,7 +52,7 @@ export class RangeStream {
     this.#rangeBytes = this.#bytesOfCell();
   }
 
-  /** The next record has this offset. */
+  /** Sets the offset of the next record. */
   begin(offset: bigint): void {
     const next = this.#first + BigInt(this.#ends.length);
     this.isBroken ||= offset < next || this.#lacking > 0;
@@ -59,7 +63,10 @@ export class RangeStream {
     this.#rangeBytes = this.#bytesOfCell();
   }
 
-  /** @param frames in order and in any pieces. @returns how many bytes were taken: all but a header that is cut short. */
+  /**
+   * @param frames the next chunk, which need not end at a frame boundary.
+   * @returns the number of bytes consumed: everything except a partial header at the end.
+   */
   push(frames: Uint8Array): number {
     let from = 0;
     let at = 0;
@@ -105,7 +112,7 @@ export class RangeStream {
     this.#filled = length;
   }
 
-  /** Halves the part until the frame that begins fits in with what is in hand of it, or is alone. */
+  /** Halves the current part until the incoming frame fits or is the part's only record. */
   #makeRoom(): void {
     let { from, end } = this.#part;
     while (this.#filled + this.#lacking > this.#rangeBytes && end - from > 1) {
@@ -144,7 +151,7 @@ export class RangeStream {
     this.#endPart();
   }
 
-  /** Makes a range of the first records in hand; what is in hand behind them stays. */
+  /** Emits the first `records` buffered records as a range and keeps the rest buffered. */
   #emit(records: number): void {
     if (records <= 0) return;
     const bytes = itemAt(this.#ends, records - 1);

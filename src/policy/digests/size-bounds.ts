@@ -5,7 +5,7 @@ import type { Seal } from '../seal/seal-decision.js';
 import type { HeldRange } from '../model/held-range.js';
 import type { Stretch } from '../common/offset-ranges.js';
 
-/** The bytes of the records from one offset up to another, as far as the ranges of one copy tell. */
+/** Bounds the size of the records in `[start, end)` using one copy's ranges. */
 export function sizeWithin(ranges: readonly HeldRange[], start: bigint, end: bigint): SizeBounds {
   let least = 0;
   let most = 0;
@@ -21,9 +21,9 @@ export function sizeWithin(ranges: readonly HeldRange[], start: bigint, end: big
 export const ANY_SIZE: SizeBounds = { least: 0, most: Infinity };
 
 /**
- * What a sealed segment's records take, and the offsets that leave open whether that is the recorded size.
+ * Bounds the size of a sealed segment's records and reports the offsets that were not measured.
  *
- * @param isCertain the ranges hold nothing but the records that count: else another size proves nothing.
+ * @param isCertain the ranges contain only real records. Otherwise a size mismatch proves nothing.
  */
 export function sizeAtSeal(
   ranges: readonly HeldRange[],
@@ -41,9 +41,9 @@ export function sizeAtSeal(
 }
 
 /**
- * The bytes of a sealed segment's records, by ranges of any copies that follow on each other from its start.
+ * Sums contiguous ranges from the segment's start, taken from any copies.
  *
- * @returns also the offset up to which they are measured.
+ * @returns the bounds, and the offset up to which the size is exact.
  */
 function addUp(
   ranges: readonly HeldRange[],

@@ -3,8 +3,9 @@ import type { HeldRange } from '../model/held-range.js';
 import type { Stretch } from '../common/offset-ranges.js';
 
 /*
- * Copies of an active segment end at different offsets, so the digest of the shorter copy's last range has no counterpart.
- * The CRC-32 values of the most recent records make that range comparable.
+ * Copies of an active segment end at different offsets, so the digest of the shorter copy's last
+ * range has no counterpart. The CRC-32 values of the most recent records make that range
+ * comparable.
  */
 
 const TAIL_RECORDS = 32_768;
@@ -19,7 +20,10 @@ export class TailChecksums {
     this.#ring[this.#count++ % TAIL_RECORDS] = crc;
   }
 
-  /** Adds `checksums` to the ranges that the buffer covers. The ranges must hold exactly the added records. */
+  /**
+   * Adds `checksums` to the ranges that the buffer covers. The ranges must contain exactly the
+   * added records.
+   */
   attachTo(ranges: readonly HeldRange[]): HeldRange[] {
     const oldest = this.#count % TAIL_RECORDS;
     const bytes = Buffer.alloc(this.#ring.length * CRC_BYTES);
@@ -34,7 +38,7 @@ export class TailChecksums {
   }
 }
 
-/** Whether checksums show that the copies agree on every record they share in `offsets`. Missing checksums show nothing. */
+/** Whether the copies agree on all shared records in `offsets`. False if checksums are missing. */
 export function checksumsAgree(
   copies: readonly { readonly ranges: readonly HeldRange[] }[],
   offsets: Stretch,
