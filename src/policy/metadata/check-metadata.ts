@@ -23,7 +23,9 @@ export class MetadataCheck {
   readonly #oldest = new Map<string, ListedSegment>();
   /** By range and by topic. */
   readonly #newest = new Map<string, ListedSegment>();
-  /** Ranges with an unlisted new segment, and topics with an unlisted new range (a split or merge). */
+  /**
+   * Ranges with an unlisted new segment, and topics with an unlisted new range (split or merge).
+   */
   readonly #advanced = new Set<string>();
   readonly #expired = new Set<string>();
 
@@ -54,9 +56,11 @@ export class MetadataCheck {
   }
 
   /**
-   * Returns why a listed segment's entry may be stale. May read records: skip it for healthy segments.
+   * Returns why a listed segment's entry may be stale. May read records, so avoid calling it for
+   * healthy segments.
    *
-   * @param agreeingSizes the sizes of the copies, if a full read found no divergence. A match saves reading them again.
+   * @param agreeingSizes the sizes of the copies, if a full read found no divergence. A match saves
+   *   reading them again.
    */
   doubtAbout(segment: string, agreeingSizes: readonly number[] = []): MetadataDoubt | null {
     const entry = this.#snapshot.byName.get(segment);
@@ -81,8 +85,8 @@ export class MetadataCheck {
   }
 
   /**
-   * Whether retention or a purge removed the segment from the metadata. The oldest listed segment must be on disk:
-   * otherwise the range may have expired completely and restarted at segment 0.
+   * Whether retention or a purge removed the segment from the metadata. The oldest listed segment
+   * must be on disk: otherwise the range may have expired completely and restarted at segment 0.
    */
   isLeftover(segment: string): boolean {
     const id = parseSegmentName(segment);

@@ -22,7 +22,10 @@ export function refusalText(segment: string, doubt: MetadataDoubt): string {
 }
 
 /**
- * Why the metadata may not list a segment: it is `newer` than all that are listed of its range, of a `topic` that is not
- * listed at all, or `older`, as one that has expired is.
+ * Why the metadata does not list a segment:
+ *
+ * - `newer`: the segment is newer than every listed segment of its range
+ * - `topic`: the topic is not listed
+ * - `older`: a later segment is listed, so this one may have expired
  */
 export type Unlisted = 'newer' | 'topic' | 'older';
