@@ -7,30 +7,27 @@ import type { GapEvidence } from './gap-evidence.js';
 import type { Likeness } from './likeness.js';
 import type { SeenFile } from '../model/repair-plan.js';
 
-/** Where in a run a record starts. */
+/** A seek point: the file position of one record in a run. */
 export interface Mark {
-  /** Number of the record in its run, from 0. */
+  /** Zero-based index within the run. */
   readonly record: number;
   readonly position: number;
 }
 
-/**
- * Whole frames that follow each other in a file without a byte between them, with offsets that follow each
- * other too. However many records there are, a run is one thing to hold in memory.
- */
+/** Adjacent intact frames with consecutive offsets. Runs avoid keeping an object per record. */
 export interface Run extends RunOutline {
   readonly position: number;
   readonly bytes: number;
-  /** Ascending, about every MiB, so that a record in the middle is found without reading all before it. */
+  /** Ascending seek points, about one per MiB. */
   readonly marks: readonly Mark[];
-  /** In a batch file, whose record view hides corrupt bytes: what lies between the previous run and this one. */
+  /** Batch files only: the gap before this run, which the record view hides. */
   readonly storedGap?: GapEvidence;
 }
 
-/** A log file as it was read. */
+/** The scan result for one log file. */
 export interface CatalogueFile extends FileOutline, SeenFile {
   readonly likeness?: Likeness | null;
-  /** Empty records in the places of lost ones. */
+  /** Offsets that contain placeholders. */
   readonly filled: readonly Stretch[];
   /** The timestamp of its first intact frame, in epoch milliseconds. */
   readonly firstTimestamp: bigint | null;
@@ -42,13 +39,13 @@ export function firstTimestampOf(
   return files.find(({ firstTimestamp }) => firstTimestamp !== null)?.firstTimestamp ?? null;
 }
 
-/** The outline of copies that were read here, with where each record stands. */
+/** An outline of local copies that also has the file position of each run. */
 export interface Catalogue extends Outline {
   readonly files: readonly CatalogueFile[];
   readonly runs: readonly Run[];
 }
 
-/** Bytes that were written behind the last run of a file; what is preallocated there does not count. */
+/** Bytes written after a file's last run, excluding preallocated zeros. */
 export function writtenBehind(runs: readonly Run[], file: ByteSource): number {
   const end = runs.reduce((most, { position, bytes }) => Math.max(most, position + bytes), 0);
   return writtenEnd(file, end) - end;
@@ -56,7 +53,7 @@ export function writtenBehind(runs: readonly Run[], file: ByteSource): number {
 
 const MARK_EVERY_BYTES = 1024 * 1024;
 
-/** Collapses frames to runs as they come. */
+/** Groups a stream of frames into runs. */
 export class RunCollector {
   readonly runs: Run[] = [];
   readonly #file: number;

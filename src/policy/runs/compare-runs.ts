@@ -4,7 +4,7 @@ import type { Span } from '../model/choice.js';
 import { rangesEqual, type RunCursor } from './run-cursor.js';
 import type { Holder, Version } from './span.js';
 
-/** Cursors that stand before the same bytes. */
+/** Cursors whose records are byte-identical. */
 interface Group {
   readonly cursors: RunCursor[];
   readonly holders: Holder[];
@@ -12,8 +12,8 @@ interface Group {
 }
 
 /**
- * Compares the records from `first` up to `end` that every one of the cursors stands in front of, and leaves
- * them behind these records. Yields the bytes that were compared.
+ * Compares the records in `[first, end)`. Every cursor must start at `first` and is advanced to
+ * `end`. Yields the number of bytes compared.
  */
 export function* compareRuns(
   cursors: readonly RunCursor[],
@@ -25,7 +25,7 @@ export function* compareRuns(
   let offset = first;
   while (offset < end) {
     const rest = Number(end - offset);
-    // What only one holds, or nobody, needs no look.
+    // With fewer than two cursors there is nothing to compare.
     const count = lead && cursors.length > 1 ? Math.min(rest, lead.nextMark() - lead.record) : rest;
     const groups = groupEqual(cursors, count);
     yield sumOf(groups, ({ bytes }) => bytes);
@@ -36,7 +36,7 @@ export function* compareRuns(
   return spans.spans;
 }
 
-/** Goes record by record through a stretch whose bytes differ. */
+/** Compares a differing range record by record. */
 function* compareRecords(
   groups: readonly Group[],
   first: bigint,
@@ -50,7 +50,7 @@ function* compareRecords(
   }
   for (let n = 0; n < count; n++) {
     const offset = first + BigInt(n);
-    // Those of one group hold the same bytes, so one of them is looked at for all.
+    // The cursors of a group are identical, so only the first is read.
     const leads = groups.flatMap(({ cursors: [cursor] }) => cursor ?? []);
     const membersOf = new Map(leads.map((lead, at) => [lead, itemAt(groups, at).cursors]));
     const recordGroups = groupEqual(leads, 1).map(({ cursors, bytes }) => {
@@ -70,7 +70,7 @@ function* compareRecords(
 
 const RECORDS_A_STEP = 1000;
 
-/** Moves the cursors behind their next records, and groups those that have the same bytes there. */
+/** Advances each cursor by `count` records and groups the cursors by the bytes passed. */
 function groupEqual(cursors: readonly RunCursor[], count: number): Group[] {
   const groups: Group[] = [];
   for (const cursor of cursors) {
@@ -92,7 +92,7 @@ function groupEqual(cursors: readonly RunCursor[], count: number): Group[] {
   return groups;
 }
 
-/** Joins stretches in which the same runs agree. */
+/** Merges consecutive spans in which the same runs agree. */
 class SpanList {
   readonly spans: Span<Version>[] = [];
 

@@ -1,18 +1,18 @@
-/** Bytes in which a file is not as the first of those that were read in step with it. */
+/** A byte range in which a file differs from the first file of its lockstep read. */
 export interface Deviation {
   readonly position: number;
   readonly bytes: number;
   readonly sha256: string;
 }
 
-/** What reading files in step has told of one: two of a family are the same wherever they deviate alike, or not at all. */
+/** The result of a lockstep read. Files of a family are equal wherever their deviations match. */
 export interface Likeness {
-  /** The number of the file that was read first. */
+  /** Index of the reference file, which was read first. */
   readonly family: number;
   readonly deviations: readonly Deviation[];
 }
 
-/** Whether two files are known to have the same bytes in a range, without another look. */
+/** Whether two files are known to be equal in a byte range, without reading them again. */
 export function areAlike(
   a: Likeness | null,
   b: Likeness | null,

@@ -6,14 +6,14 @@ import { readU32 } from '../../format/frame/frame-header.js';
 import type { Run } from './catalogue.js';
 import { areAlike, type Likeness } from './likeness.js';
 
-/** Gives the bytes of a catalogue's file, by its number; small reads that go forward cost little. */
+/** Returns the contents of a catalogue file by index. Small sequential reads are cheap. */
 export type FileBytes = (file: number) => KnownSource;
 
 export interface KnownSource extends ByteSource {
   readonly likeness?: Likeness | null;
 }
 
-/** Goes through the records of a run, from header to header: that they are whole is known. */
+/** Iterates over a run by following frame headers. The frames are already verified. */
 export class RunCursor {
   readonly run: Run;
   readonly #bytesOf: FileBytes;
@@ -30,22 +30,21 @@ export class RunCursor {
     return this.#bytesOf(this.run.file);
   }
 
-  /** Number of the record that it stands at; that of the records at the run's end. */
+  /** Index of the current record; `run.records` at the end. */
   get record(): number {
     return this.#record;
   }
 
-  /** Where that record starts; the run's end behind the last one. */
+  /** File position of the current record, or of the end of the run. */
   get position(): number {
     return this.#position;
   }
 
-  /** Bytes of the run from here on. */
   get bytesLeft(): number {
     return this.run.position + this.run.bytes - this.#position;
   }
 
-  /** Goes to a record of the run, or to its end. */
+  /** Moves to a record index. `run.records` moves to the end. */
   seek(record: number): void {
     const { run } = this;
     if (record === run.records) {
@@ -61,24 +60,24 @@ export class RunCursor {
     this.seek(Number(offset - this.run.firstOffset));
   }
 
-  /** Goes to a record that is known to start there. */
+  /** Moves to a record whose position the caller already knows. */
   jump(record: number, position: number): void {
     this.#record = record;
     this.#position = position;
   }
 
-  /** Bytes of the frame that it stands at. */
+  /** Size of the current frame. */
   frameBytes(): number {
     return FRAME_HEADER_BYTES + readU32(readBytes(this.source, this.#position + 2, 4), 0);
   }
 
-  /** Milliseconds since the Unix epoch that the record carries. */
+  /** The current record's timestamp, in epoch milliseconds. */
   timestamp(): bigint {
     const bytes = readBytes(this.source, this.#position + FRAME_HEADER_BYTES + 8, 8);
     return Buffer.from(bytes).readBigUInt64BE();
   }
 
-  /** The first mark past this record; the run's end if there is none. */
+  /** The record index of the next mark, or of the end of the run. */
   nextMark(): number {
     const { marks, records } = this.run;
     return marks[firstPast(marks, this.#record)]?.record ?? records;
@@ -89,7 +88,7 @@ function lastMark(run: Run, record: number): { record: number; position: number 
   return run.marks[firstPast(run.marks, record) - 1] ?? { record: 0, position: run.position };
 }
 
-/** Number of the first mark behind a record. */
+/** Index of the first mark after a record. */
 function firstPast(marks: Run['marks'], record: number): number {
   return partitionPoint(marks.length, (at) => itemAt(marks, at).record <= record);
 }
@@ -98,7 +97,7 @@ const PIECE_BYTES = 256 * 1024;
 const mine = Buffer.allocUnsafe(PIECE_BYTES);
 const theirs = Buffer.allocUnsafe(PIECE_BYTES);
 
-/** Whether two ranges of as many bytes hold the same. */
+/** Compares two byte ranges, skipping chunks that a lockstep read already showed to be equal. */
 export function rangesEqual(
   a: KnownSource,
   aPosition: number,

@@ -18,18 +18,19 @@ import { boundaryAfter, startOf } from './run-edges.js';
 import { RunCollector, type Mark, type Run } from './catalogue.js';
 import { isDamage } from '../../format/scan/tail.js';
 
-/** What a node says of one file, and what is whole in it. */
+/** A file's verification result and its intact records. */
 export interface ScannedRuns {
-  /** As verification reads it, which parses and inflates nothing. */
+  /** The result of verifying the stored frames, without parsing or decompressing them. */
   readonly stored: LogFileReading;
-  /** Its records as record frames, which is the file itself unless it holds batches; and as a reader of those reads it. */
+  /** The records as record frames: the file itself, unless it contains batches. */
   readonly view: ByteSource;
+  /** The result of reading the records in `view`. */
   readonly shown: LogFileReading;
-  /** At positions of the view. */
+  /** Positions refer to `view`. */
   readonly runs: readonly Run[];
-  /** Where in the file the first frame stands that verification takes and no reader does; `null` if there is none. */
+  /** File position of the first frame that verifies but cannot be decoded, or `null`. */
   readonly unreadablePosition: number | null;
-  /** Empty records in the places of lost ones. */
+  /** Offsets that contain placeholders. */
   readonly filled: readonly Stretch[];
 }
 
@@ -37,21 +38,22 @@ export interface FileToScan extends Pick<
   ReadLogFileOptions,
   'endOffset' | 'sidecar' | 'content' | 'onValidBytes'
 > {
-  /** The number that it is to have in runs. */
+  /** The file index to store in the runs. */
   readonly number: number;
-  /** `null` if its name tells none: then all its records count by the offsets that they carry. */
+  /** `null` if the file name has no offset. The offsets stored in the records are then trusted. */
   readonly baseOffset: bigint | null;
   readonly format: FrameFormat;
-  /** Hears where its good frames end, before anything behind them is searched. */
+  /** Called once the valid prefix is known, before the rest of the file is searched. */
   readonly onWalked?: (stored: LogFileReading) => void;
-  /** Sees the records of its good frames as record frames, in order and in pieces. */
+  /** Receives the valid prefix as record frames, in ordered chunks. */
   readonly onRecords?: (frames: Uint8Array) => void;
 }
 
 /**
- * Finds every whole record of a file: those of the chain that a walk reads, and behind it those that are found, which
- * count by the offset that they carry. So do records of the chain that carry another offset than their place has: a
- * record is missing before them, or they are another segment's. Yields the position reached.
+ * Finds every intact record in a file: first the chain, by reading sequentially, then any frames
+ * after corruption, by searching. Frames outside the chain are identified by their stored offsets.
+ * This includes out-of-sequence frames, which follow a missing record or belong to another segment.
+ * Yields the position reached.
  */
 export function* scanRuns(
   source: ByteSource,
@@ -104,7 +106,7 @@ export function* scanRuns(
   else if (records > 0)
     collector.runs.push({ file, chain: true, firstOffset, records, position: 0, bytes, marks });
   if (isDamage(shown.classification)) {
-    // Without a name or a record in front, any offset may be the first.
+    // Without a base offset or a preceding record, any offset may come first.
     const behindLast = state.lastOffset === null ? 0n : state.lastOffset + 1n;
     const dueOffset = baseOffset === null ? behindLast : state.nextOffset;
     for (const frame of framesBehind(view, bytes, dueOffset, kernel)) {
@@ -142,7 +144,7 @@ function withStoredGaps(
   });
 }
 
-/** Takes the frames that a walk reads by the offsets that they carry, of which some have another place. */
+/** Collects a valid prefix that has out-of-sequence frames, using each frame's stored offset. */
 function* collectMisplaced(
   source: ByteSource,
   kernel: FrameKernel,
@@ -162,7 +164,7 @@ function* collectMisplaced(
   }
 }
 
-/** What the first bytes say where a first record carries its offset, whatever they are. */
+/** Reads the first frame's offset field without validating the frame. */
 function carriedOffset(source: ByteSource): bigint {
   if (source.size < MIN_FRAME_BYTES) return 0n;
   return Buffer.from(readBytes(source, FRAME_HEADER_BYTES, 8)).readBigUInt64BE();

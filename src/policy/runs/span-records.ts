@@ -3,7 +3,7 @@ import type { ChosenSpan } from '../model/choice.js';
 import { RunCursor, type FileBytes } from './run-cursor.js';
 import type { Version } from './span.js';
 
-/** The time that a record of a span carries; `null` if the span does not know it. */
+/** The timestamp of the record at `offset`; `null` unless the span is known and contains it. */
 export function timestampAt(
   span: ChosenSpan<Version> | undefined,
   offset: bigint,

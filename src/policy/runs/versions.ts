@@ -6,11 +6,11 @@ import { RunCursor, type FileBytes } from './run-cursor.js';
 import type { Version } from './span.js';
 
 /**
- * Goes through a range of offsets and tells who holds which records, and where they differ. Only where two
- * or more hold the same offsets are bytes read: large pieces at a time while they agree, record by record
- * where they do not. Yields the bytes that were compared, now and then.
+ * Finds the distinct versions of the records in `[start, end)` and the runs that have each. Only
+ * overlapping runs are compared: in large chunks while they agree, then record by record.
+ * Periodically yields the number of bytes compared.
  *
- * @param cuts offsets at which a span is to end in any case.
+ * @param cuts additional offsets at which to split spans.
  */
 export function* findVersions(
   runs: readonly Run[],
