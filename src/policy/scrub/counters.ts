@@ -1,11 +1,11 @@
 import { isSameFinding, type OpenFinding } from './open-finding.js';
 
-/** What a node's scrubs have done in all. */
+/** Cumulative scrub totals for one node. */
 export interface NodeCounters {
   readonly checkedBytes: number;
   readonly checkedFiles: number;
   readonly findings: Readonly<Record<string, number>>;
-  /** When a run last came to its end and could read all that it wanted to; ms since the Unix epoch. */
+  /** When a run last completed without read failures, in epoch milliseconds. */
   readonly lastSuccessMs: number | null;
 }
 
@@ -18,7 +18,7 @@ export const NO_COUNTERS: NodeCounters = {
   lastSuccessMs: null,
 };
 
-/** One more check: those of its findings that were not known are new. */
+/** Adds one file check to the totals. Only new findings are counted. */
 export function countMore(
   counters: NodeCounters,
   bytes: number,

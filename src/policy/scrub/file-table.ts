@@ -2,14 +2,16 @@ import { itemAt } from '../../basics/lists.js';
 import { KEY_BYTES } from './file-key.js';
 
 /*
- * What is remembered of each sealed file, in rows of fixed size, so that a million of them are 96 MB and are read
- * in one go:
+ * A hash table of the scrub state of each sealed file. Rows have a fixed size, so a million files
+ * take 96 MB and load in one read:
  *
- *   key 16 | digest 32 | valid bytes f64 | checked f64 | good f64 | copy 8 | turn f64 | node u32 | unused 4
+ * key 16 | digest 32 | valid bytes f64 | checked f64 | good f64 | copy 8 |
+ * turn f64 | node u32 | unused 4
  *
- * The key stands for the node's name and the file's path, the copy for the directory that the file lay in; both come
- * from a SHA-256. Valid bytes below zero: its frames were never seen whole. Times are ms since the Unix
- * epoch, 0 for never. Turns count the checks: a clock can be set back, and says nothing of their order.
+ * `key` identifies the node and path, and `copy` identifies the file's directory. Both derive from
+ * SHA-256. Negative valid bytes mean that the file was never seen intact. Times are epoch
+ * milliseconds, or 0 for never. `turn` is a sequence number that orders the checks even if the
+ * clock goes backwards.
  */
 const DIGEST_AT = 16;
 const VALID_AT = 48;
@@ -19,10 +21,10 @@ const COPY_AT = 72;
 const TURN_AT = 80;
 const NODE_AT = 88;
 export const COPY_BYTES = TURN_AT - COPY_AT;
-/** In the place of the copy where it is not known. */
+/** The stored value of an unknown `copy`. */
 const UNKNOWN_COPY = Buffer.alloc(COPY_BYTES);
 export const ROW_BYTES = 96;
-/** The table grows by pages of so many rows, a power of two: at no time are there two of it. */
+/** The table grows page by page, so that growth never needs a second copy in memory. */
 const PAGE_BITS = 14;
 const PAGE_ROWS = 2 ** PAGE_BITS;
 const PAGE_BYTES = PAGE_ROWS * ROW_BYTES;
@@ -32,14 +34,14 @@ const LEAST_SLOTS = 128;
 
 export interface FileRow {
   readonly digest: Buffer;
-  /** `null` if its frames were never seen whole. */
+  /** `null` if the file was never seen intact. */
   readonly validBytes: number | null;
   readonly checkedMs: number | null;
-  /** When it was last found sound. */
+  /** When the file last passed a check. */
   readonly goodMs: number | null;
-  /** `null` in what a state of version 1 had. */
+  /** `null` in rows migrated from version 1. */
   readonly copy: Buffer | null;
-  /** Greater than that of every check before it. */
+  /** The sequence number of the last check. */
   readonly turn: number;
   readonly node: number;
 }
@@ -47,13 +49,13 @@ export interface FileRow {
 export class FileTable {
   readonly #pages: Buffer[] = [];
   #count: number;
-  /** Twice as many as there are rows, or more. */
+  /** Open-addressing index with at least twice as many slots as rows. */
   #slots = new Int32Array(LEAST_SLOTS);
-  /** Which files were listed in this run: not kept. */
+  /** Flags the files listed in this run. Not persisted. */
   #marks = new Uint8Array(LEAST_SLOTS / 2);
   #lastTurn: number | null = null;
 
-  /** @param rows as `pieces` gave them; the table takes them over. */
+  /** @param rows serialized rows. The table takes ownership of the buffer. */
   constructor(rows: Buffer = Buffer.alloc(0)) {
     this.#count = rows.length / ROW_BYTES;
     for (let at = 0; at < rows.length; at += PAGE_BYTES) {
@@ -74,7 +76,7 @@ export class FileTable {
     );
   }
 
-  /** The row's bytes, to be kept elsewhere. */
+  /** A view of the row's bytes, not a copy. */
   rowBytes(row: number): Buffer {
     const start = startOf(row);
     return this.#pageOf(row).subarray(start, start + ROW_BYTES);
@@ -116,13 +118,13 @@ export class FileTable {
     return this.#pageOf(row).readDoubleLE(startOf(row) + TURN_AT);
   }
 
-  /** The number of a check that is made now. */
+  /** Allocates the sequence number for a new check. */
   nextTurn(): number {
     this.#lastTurn ??= this.turns().reduce((last, turn) => Math.max(last, turn), 0);
     return ++this.#lastTurn;
   }
 
-  /** Sets the row of a key, which need not be there. @returns its number. */
+  /** Inserts or updates a row and returns its index. */
   set(key: Buffer, row: FileRow): number {
     const { digest, validBytes, checkedMs, goodMs, copy, turn, node } = row;
     const bytes = Buffer.alloc(ROW_BYTES);
@@ -137,7 +139,7 @@ export class FileTable {
     return this.setBytes(bytes);
   }
 
-  /** Takes a row's bytes back. */
+  /** Inserts or updates a serialized row and returns its index. */
   setBytes(bytes: Buffer): number {
     const key = bytes.subarray(0, KEY_BYTES);
     let row = this.find(key);
@@ -153,7 +155,7 @@ export class FileTable {
     return row;
   }
 
-  /** Says whether the file was listed in this run. */
+  /** Records whether the file was listed in this run. */
   markSeen(row: number, isSeen: boolean): void {
     this.#marks[row] = Number(isSeen);
   }
@@ -162,7 +164,7 @@ export class FileTable {
     return this.#marks[row] === 1;
   }
 
-  /** Leaves out the rows that `keeps` refuses. */
+  /** Removes the rows for which `keeps` is false. Row indexes change. */
   filter(keeps: (row: number) => boolean): void {
     let count = 0;
     for (let row = 0; row < this.#count; row++) {
@@ -206,7 +208,10 @@ function startOf(row: number): number {
   return (row & (PAGE_ROWS - 1)) * ROW_BYTES;
 }
 
-/** Makes a row of a state of version 1 one of today, in place: it had no turns, and knew a copy by numbers that a reboot changes. */
+/**
+ * Migrates a version 1 row in place. Version 1 had no sequence numbers, and its copy IDs did not
+ * survive a reboot.
+ */
 export function renewRow(bytes: Buffer): void {
   UNKNOWN_COPY.copy(bytes, COPY_AT);
   bytes.writeDoubleLE(bytes.readDoubleLE(CHECKED_AT), TURN_AT);

@@ -8,21 +8,21 @@ import { toJson, tryJson } from './state-json.js';
 import type { ScrubState } from './state-format.js';
 
 /*
- * The journal beside a state has what was checked since that was written, one line a file, behind a line that names the
- * generation of the state:
+ * The journal records the checks made since the state file was written. The first line gives the
+ * state's generation, followed by one line per checked file:
  *
- *   <CRC-32 of the generation, a blank and the text, 8 digits> <text, JSON>\n
+ * <CRC-32 of "GENERATION JSON", 8 hex digits> <JSON>\n
  *
- * That of a state of version 1 has the JSON alone.
+ * Version 1 lines contain only the JSON.
  */
 const NEWLINE = 10;
 const SUM_DIGITS = 8;
-/** One zero alone can be a bit that flipped. */
+/** Two zero bytes indicate unwritten data. A single zero could be a flipped bit. */
 const UNWRITTEN = Buffer.alloc(2);
 
-/** What was found out of one file, for the journal. */
+/** The result of checking one file. */
 export interface JournalEntry {
-  /** Of the file's row, in Base64; `null` if the file has gone. */
+  /** The file's table row in base64; `null` if the file was deleted. */
   readonly row: string | null;
   /** Key of its row, in hexadecimal. */
   readonly key: string;
@@ -50,18 +50,18 @@ function checksumOf(generation: number, text: string): string {
     .padStart(SUM_DIGITS, '0');
 }
 
-/** How many entries of a journal were whole, and how many of its lines were not. */
+/** The numbers of intact entries and corrupt lines in a journal. */
 export interface ReplayedJournal {
   readonly whole: number;
   readonly damaged: number;
 }
 
 /**
- * Brings a state up to what its journal says, as far as that is whole. A journal of another generation was left in front of
- * its removal: the state has all of it. A line without an end, or with bytes that were never written, is where a kill or a
- * loss of power ended it, and no damage.
+ * Applies a journal's intact entries to the state. A journal from another generation is ignored,
+ * because the state already includes it. An unterminated or partly unwritten line results from a
+ * crash or power loss and does not count as corruption.
  *
- * @param version of the state.
+ * @param version the state file's format version.
  */
 export function replayJournal(
   state: ScrubState,
@@ -89,7 +89,7 @@ export function replayJournal(
   return { whole: wholeEntries, damaged: damagedEntries };
 }
 
-/** The generation that a journal's first line names; `null` if that is damaged. */
+/** Parses the generation from the first line; `null` if the line is corrupt. */
 function headOf(line: Buffer, version: number): number | null {
   const text = version === 1 ? line.toString() : line.toString('utf8', SUM_DIGITS + 1);
   const { generation } = (tryJson(text) ?? {}) as { readonly generation?: unknown };
@@ -97,7 +97,7 @@ function headOf(line: Buffer, version: number): number | null {
   return version === 1 || textOf(line, generation) === text ? generation : null;
 }
 
-/** What a line says; nothing if its checksum does not hold. */
+/** The JSON text of a line, or an empty string on a checksum mismatch. */
 function textOf(line: Buffer, generation: number): string {
   const text = line.toString('utf8', SUM_DIGITS + 1);
   return line.toString('latin1', 0, SUM_DIGITS + 1) === `${checksumOf(generation, text)} `
@@ -105,7 +105,7 @@ function textOf(line: Buffer, generation: number): string {
     : '';
 }
 
-/** Those of version 1 have no checksum: what is damaged may still be JSON. */
+/** Validates the shape. Version 1 has no checksums, so a corrupt line may still be valid JSON. */
 function isEntry(value: unknown): value is JournalEntry {
   if (typeof value !== 'object' || value === null) return false;
   const { row, key, node, counters, findings } = value as Partial<

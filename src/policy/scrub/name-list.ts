@@ -3,12 +3,12 @@ import { itemAt } from '../../basics/lists.js';
 const PAGE_BYTES = 1 << 20;
 const LENGTH_BYTES = 2;
 
-/** Holds a million names in little more room than their bytes take. A name has less than 64 KiB. */
+/** Stores many names with two bytes of overhead each. A name must be shorter than 64 KiB. */
 export class NameList {
   readonly #pages: Buffer[] = [];
   #end = PAGE_BYTES;
 
-  /** @returns the number by which the name is had back. */
+  /** @returns a handle for `get`. */
   add(name: string): number {
     const length = Buffer.byteLength(name);
     if (this.#end + LENGTH_BYTES + length > PAGE_BYTES) {

@@ -1,23 +1,23 @@
 import type { ScrubFinding } from '../findings/sealed-facts.js';
 
-/** A finding that no check has found gone. Times in ms since the Unix epoch. */
+/** An unresolved finding. Times are epoch milliseconds. */
 export interface OpenFinding extends ScrubFinding {
   readonly node: string;
-  /** From the node's log root on. */
+  /** Relative to the node's log directory. */
   readonly path: string;
   readonly segment: string;
   readonly firstSeen: number;
   readonly lastSeen: number;
-  /** When the file was last found sound; `null` if it never was. */
+  /** When the file last passed a check; `null` if it never did. */
   readonly lastSeenGood: number | null;
 }
 
-/** Two reads are the same if they say the same of the bytes; how they say it may differ. */
+/** Compares the kind and location of two findings, ignoring their wording. */
 export function isSameFinding(a: ScrubFinding, b: ScrubFinding): boolean {
   return a.kind === b.kind && a.position === b.position && a.offset === b.offset;
 }
 
-/** The findings of a file as they stay open: those that were known keep the time at which they were first seen. */
+/** Converts a check's findings to open findings, preserving `firstSeen` of known ones. */
 export function keepOpen(
   file: Pick<OpenFinding, 'node' | 'path' | 'segment' | 'lastSeenGood'>,
   findings: readonly ScrubFinding[],
@@ -36,7 +36,7 @@ export function keepOpen(
   });
 }
 
-/** One finding that was kept as two. */
+/** Merges two entries for the same finding. */
 export function mergeFindings(a: OpenFinding, b: OpenFinding): OpenFinding {
   const [earlier, later] = a.lastSeen <= b.lastSeen ? [a, b] : [b, a];
   return {

@@ -1,22 +1,22 @@
-/** A file whose turn is to come. */
+/** A file queued for a check. */
 export interface WaitingFile {
-  /** It has an open finding. */
+  /** The file has an open finding. */
   readonly suspect: boolean;
-  /** Of its last check; 0 if it was never checked. */
+  /** The sequence number of the last check; 0 if never checked. */
   readonly turn: number;
-  /** Differs from node to node, so that the copies of a segment are not all unchecked for the longest time at once. */
+  /** A tie-breaker that varies by node, to stagger the checks of a segment's replicas. */
   readonly tie: number;
-  /** A number that the files of a copy share. */
+  /** Identifies the copy that the file belongs to. */
   readonly copy: number;
   readonly baseOffset: bigint;
 }
 
 /*
- * A waiting file is a row that sorts as its bytes do, for all is big-endian and nothing negative:
+ * Each queued file is a row of non-negative big-endian fields, so rows sort bytewise:
  *
- *   rank f64 | tie u32 | copy u32 | base offset u64
+ * rank f64 | tie u32 | copy u32 | base offset u64
  *
- * The rank is 0 for a suspect one, else one more than its turn.
+ * The rank is 0 for a suspect file, and `turn + 1` otherwise.
  */
 const TIE_AT = 8;
 const COPY_AT = 12;
@@ -25,8 +25,8 @@ const ROW_BYTES = 24;
 const LEAST_ROWS = 1024;
 
 /**
- * Files in the order of their turns: suspect ones first, then those that were never checked, then the longest unchecked.
- * A heap: a million files are 24 MB.
+ * A priority queue: suspect files first, then unchecked files, then the least recently checked.
+ * Implemented as a binary heap that takes 24 MB per million files.
  */
 export class WaitingFiles {
   #count = 0;
@@ -46,7 +46,7 @@ export class WaitingFiles {
     }
   }
 
-  /** The one whose turn is next; `null` if none waits. */
+  /** The next file to check; `null` if the queue is empty. */
   first(): WaitingFile | null {
     if (this.#count === 0) return null;
     const rank = this.#rows.getFloat64(0);
@@ -98,9 +98,10 @@ export class WaitingFiles {
 }
 
 /**
- * Tells which files come among the first `count`, whatever else there may be.
+ * Returns a predicate for files that are due before the listing is complete: suspect files, new
+ * files and the `count` least recently checked files.
  *
- * @param turns of all files that are known, in any order.
+ * @param turns the sequence numbers of all known files. Sorted in place.
  */
 export function surelyDue(turns: Float64Array, count: number): (file: WaitingFile) => boolean {
   const latest = turns.sort()[count - 1] ?? Infinity;

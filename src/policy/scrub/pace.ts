@@ -1,21 +1,21 @@
-/** Largest read, in bytes: what a disk does in one go is what others wait for. */
+/** Limits each read, because other disk users must wait for it to finish. */
 export const MAX_READ_BYTES = 1024 * 1024;
-/** A smaller rate cannot read the window of a tail within a second. */
+/** The lowest rate, in bytes per second, that reads a tail window within one second. */
 export const LEAST_RATE = 65536;
 
-/** One read takes at most this part of a second at the rate. */
+/** One read uses at most this many seconds of the budget. */
 const READ_SECONDS = 0.03;
-/** How far the reads may lag behind the rate and still catch up: timers wake late. */
+/** How far reads may fall behind and still catch up. Compensates for late timers. */
 const SLACK_SECONDS = 0.02;
 
 /**
- * A token bucket. Reads are at most `pieceBytes` long, and each waits for `waitMs` first. In any second at most
- * 1.05 times the rate begins to be read: a second's worth, the slack, and one piece.
+ * A token bucket. Callers wait for `waitMs` before each read and read at most `pieceBytes`. The
+ * reads started in any second total at most 1.05 times the rate, including the slack and one read.
  */
 export class Pace {
   readonly pieceBytes: number;
   readonly #bytesPerMs: number;
-  /** When all that was taken so far is due at the rate. */
+  /** The earliest time at which the next read may start. */
   #dueMs = -Infinity;
 
   /** @param bytesPerSecond `LEAST_RATE` or more. */

@@ -2,11 +2,11 @@
 export interface PassEstimate {
   readonly bytes: number;
   readonly bytesPerSecond: number;
-  /** Seconds that one pass over all known bytes takes at the rate, without a pause. */
+  /** The duration of one uninterrupted pass over all known files. */
   readonly seconds: number;
   readonly goalSeconds: number;
   readonly reachesGoal: boolean;
-  /** The least rate that would do, in bytes a second. */
+  /** The minimum rate that meets the goal. */
   readonly neededBytesPerSecond: number;
 }
 

@@ -11,9 +11,9 @@ import { toJson, tryJson } from './state-json.js';
  *   malachi-scrub-state 2\n
  *   one line of JSON: generation, number of rows, counters of the nodes, open findings
  *   the rows of the table
- *   SHA-256 of all that
+ *   SHA-256 of the preceding bytes
  *
- * Version 1 had other rows, and two kinds of keys one after the other.
+ * Version 1 had a different row layout and used two successive key schemes.
  */
 const MAGIC = 'malachi-scrub-state ';
 export const STATE_VERSION = 2;
@@ -33,7 +33,7 @@ export function emptyState(): ScrubState {
   return { generation: 0, table: new FileTable(), counters: new Map(), findings: new Map() };
 }
 
-/** The file's pieces, in order. */
+/** Serializes the state as chunks to write in order. */
 export function encodeState(state: ScrubState): Buffer[] {
   const { generation, table, counters, findings } = state;
   const head = toJson({
@@ -52,7 +52,7 @@ export type DecodedState =
   | {
       readonly kind: 'state';
       readonly state: ScrubState;
-      /** One of an earlier version is to be renewed once its journal was replayed. */
+      /** An older version must be migrated after its journal is replayed. */
       readonly version: number;
     }
   | { readonly kind: 'unusable'; readonly reason: string };
@@ -60,7 +60,8 @@ export type DecodedState =
 export function decodeState(bytes: Buffer): DecodedState {
   const firstEnd = bytes.subarray(0, 64).indexOf(NEWLINE);
   const first = bytes.toString('latin1', 0, Math.max(0, firstEnd));
-  if (!first.startsWith(MAGIC)) return unusable('it is no state of a scrub, or is cut');
+  if (!first.startsWith(MAGIC))
+    return unusable('the file is truncated or is not a scrub state file');
   const versionText = first.slice(MAGIC.length);
   const version = KNOWN_VERSIONS.find((number) => String(number) === versionText);
   if (version === undefined) {
@@ -73,13 +74,13 @@ export function decodeState(bytes: Buffer): DecodedState {
     .update(bytes.subarray(0, Math.max(0, end)))
     .digest();
   if (end <= firstEnd || !digest.equals(bytes.subarray(end))) {
-    return unusable('it is cut or damaged: its checksum does not hold');
+    return unusable('checksum mismatch: the file is truncated or corrupt');
   }
   const headEnd = bytes.indexOf(NEWLINE, firstEnd + 1);
   const head = tryJson(bytes.toString('utf8', firstEnd + 1, headEnd)) as StateHead | null;
   const rows = bytes.subarray(headEnd + 1, end);
   if (!head || rows.length !== head.rows * ROW_BYTES) {
-    return unusable('it does not have the rows it names');
+    return unusable('the number of rows does not match the header');
   }
   const { generation, counters, findings } = head;
   const table = new FileTable(rows);
@@ -102,8 +103,8 @@ function unusable(reason: string): DecodedState {
 }
 
 /**
- * Makes a state of version 1 one of today, in place. Its findings name their files, and get the keys of today; a file that
- * stood there under both kinds of keys had each of them twice.
+ * Migrates a version 1 state in place. Rekeys the findings by path, and merges the duplicates of
+ * files that were stored under both key schemes.
  */
 export function renewState({ table, findings }: ScrubState): void {
   for (let row = 0; row < table.count; row++) renewRow(table.rowBytes(row));

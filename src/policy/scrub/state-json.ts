@@ -1,11 +1,11 @@
-/** Offsets need more digits than a double has. */
+/** Encodes bigints as strings, because offsets can exceed the precision of a double. */
 export function toJson(value: unknown): string {
   return JSON.stringify(value, (_, member: unknown) =>
     typeof member === 'bigint' ? `${member}n` : member,
   );
 }
 
-/** `null` for what is no JSON. */
+/** Returns `null` for invalid JSON. */
 export function tryJson(text: string): unknown {
   try {
     return JSON.parse(text, (key, member: unknown) =>
