@@ -6,56 +6,58 @@ import { compareUtf8 } from '../../control-plane/utf8-order.js';
 import { sealOf } from './seal-decision.js';
 import { standingOfSize } from './seal-standing.js';
 
-/** A copy of a sealed segment whose bytes are not the recorded ones. */
+/** A copy of a sealed segment and its measured size. */
 export interface MeasuredAgainstSeal extends CopyKey {
   readonly segment: SealedSegment;
   readonly storedBytes: bigint;
 }
 
 /**
- * Why copies were not measured against their seal.
+ * Why a copy was not compared with its seal:
  *
- * - `active`: no length is recorded yet
+ * - `active`: the segment has no sealed length yet
  * - `under_replicated`: the replica set is smaller than the replication factor
- * - `replica_not_supplied`: this replica's node was not given; without it the others wait, too
- * - `unreadable`: this copy is there, or may be, and could not be measured; the others wait, too
- * - `failed`: latched as failed
+ * - `replica_not_supplied`: the node was not supplied
+ * - `unreadable`: the copy may exist but could not be measured
+ * - `failed`: the copy is latched as failed
+ *
+ * Unless `partial` is set, an unsupplied or unreadable replica also defers the other replicas.
  */
 export type ProbeSkipReason =
   'active' | 'under_replicated' | 'replica_not_supplied' | 'unreadable' | 'failed';
 
 export interface ProbeSkip {
   readonly segment: ListedSegment;
-  /** `null` if the reason holds for the whole segment. */
+  /** `null` if the reason applies to the entire segment. */
   readonly replica: string | null;
   readonly reason: ProbeSkipReason;
 }
 
-/** In the order of the copies' keys. */
+/** All lists are sorted by copy key. */
 export interface ProbeAnswer {
-  /** Copies that were held against their seal. */
+  /** Number of copies compared with their seal. */
   readonly measured: number;
-  /** Copies above their recorded size, without those that are confirmed; and those that were left half settled. */
+  /** Unconfirmed copies above the sealed size, and copies with an interrupted `settle`. */
   readonly unsettled: readonly MeasuredAgainstSeal[];
-  /** Copies below their recorded size; one that is absent holds 0 bytes. */
+  /** Copies below the sealed size. A missing copy counts as 0 bytes. */
   readonly short: readonly MeasuredAgainstSeal[];
-  /** Copies above their recorded size that a matching `SETTLED` marker vouches for. */
+  /** Copies above the sealed size that have a matching `SETTLED` marker. */
   readonly confirmed: readonly MeasuredAgainstSeal[];
   readonly skipped: readonly ProbeSkip[];
 }
 
 export interface ProbeOptions {
-  /** Replicas that a segment must have, or it is left to the repair; `null` for as many as it has. */
+  /** Segments with fewer replicas are skipped; `null` disables the check. */
   readonly replicationFactor: number | null;
-  /** Whether a segment's known copies are measured though another of its replicas is not known. */
+  /** Measure the available copies even if another replica is unavailable. */
   readonly partial: boolean;
-  /** Keys, rendered, of the copies that are latched as failed. */
+  /** The `SEGMENT/NODE` keys of copies that are latched as failed. */
   readonly failed: ReadonlySet<string>;
 }
 
 /**
- * Holds the bytes that each copy stores against the size that the control plane recorded. As healing does, it
- * answers for sealed segments whose replicas are all live (here: supplied) and not under-replicated.
+ * Compares each copy's size with the sealed size. Like the Malachi server's healing pass, it covers
+ * only sealed, fully replicated segments whose replicas are all live (here: supplied).
  */
 export function probeIntegrity(
   snapshot: Snapshot,

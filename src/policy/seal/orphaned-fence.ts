@@ -8,8 +8,8 @@ export interface CopyName {
 }
 
 /**
- * The copies that are fenced while they are the primary's of a segment the control plane calls active: no
- * write to it can succeed. The other half of a sealed overrun; in the order of the segments.
+ * Lists fenced primary copies of active segments, in segment order. Every write to such a segment
+ * fails. This is the inverse of an overrun, where the metadata has a seal that the copy missed.
  */
 export function findOrphanedFences(
   snapshot: Snapshot,

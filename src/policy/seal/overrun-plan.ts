@@ -16,7 +16,7 @@ export interface ShortCopy extends CopyName {
   readonly storedBytes: bigint;
 }
 
-/** One batch, and all that there is to know about the copies outside it. */
+/** One batch of settle actions, plus a summary of all other copies. */
 export interface OverrunPlan {
   readonly batchSize: number;
   /** `SEGMENT/NODE`, as are all keys here. */
@@ -24,9 +24,9 @@ export interface OverrunPlan {
   readonly actions: readonly PlannedAction[];
   /** The key of the last action; `null` if there is none. */
   readonly nextAfter: string | null;
-  /** Copies that were held against their seal. */
+  /** Number of copies compared with their seal. */
   readonly measured: number;
-  /** Copies above their recorded size, those of the batch included. */
+  /** Number of copies above the sealed size, including this batch. */
   readonly unsettled: number;
   /** Unsettled copies that the batch leaves out. */
   readonly remaining: number;
@@ -34,7 +34,7 @@ export interface OverrunPlan {
   readonly confirmed: readonly CopyName[];
   readonly skipped: readonly SkippedCopy[];
   readonly orphanedFences: readonly CopyName[];
-  /** Segments of which no supplied copy is as large as its seal. */
+  /** Segments for which every supplied copy is below the sealed size. */
   readonly unreached: readonly UnreachedSegment[];
 }
 
@@ -44,10 +44,9 @@ export interface OverrunPlanOptions extends ProbeOptions {
 }
 
 /**
- * Holds the supplied nodes' copies against the metadata, and plans one batch of settling.
+ * Compares the supplied copies with the metadata and plans one batch of settle actions.
  *
- * @throws {InvalidInputError} for a batch size below 1, for a node given twice, and for one that no replica
- * set names.
+ * @throws {InvalidInputError} for a batch size below 1, or a duplicate or unknown node.
  */
 export function planOverrun(
   snapshot: Snapshot,
@@ -85,8 +84,8 @@ export function planOverrun(
 }
 
 /**
- * @throws {InvalidInputError} for a node given twice, and for one that no replica set names: its name would
- * be a slip, and its copies would count for nothing.
+ * @throws {InvalidInputError} for a duplicate node, or a node that is in no replica set. An unknown
+ *   name is probably a typo, and the node's copies would be ignored.
  */
 export function refuseNodes(snapshot: Snapshot, names: readonly string[]): void {
   const earlierNames = new Set<string>();
@@ -101,7 +100,7 @@ export function refuseNodes(snapshot: Snapshot, names: readonly string[]): void 
   }
 }
 
-/** What is wrong with a node's name that no replica set has; tells those that are there. */
+/** The error message for an unknown node, with the list of valid names. */
 export function unknownNodeText({ nodes }: Snapshot, name: string): string {
   const names = [...nodes].sort(compareUtf8).join(', ') || 'none';
   return `node ${JSON.stringify(name)}: expected a node of the metadata's replica sets (${names}), found it in none`;
@@ -113,7 +112,7 @@ function describeAction(
 ): PlannedAction {
   const recordedBytes = segment.byteSize;
   const copy = nodes.get(replica)?.copies.get(segment.name);
-  if (!copy) throw new RangeError(`${segment.name} was planned on ${replica}, and not measured`);
+  if (!copy) throw new RangeError(`${segment.name} on ${replica} was planned but not measured`);
   const { storedBytes } = copy;
   return {
     replica,

@@ -12,8 +12,8 @@ import type { FileChange } from '../changes/copy-change.js';
 import type { Seal, SealDecision } from './seal-decision.js';
 
 /**
- * What stands in the copy, by name; of sidecars, manifests and `SETTLED` the bytes too, `null` if they are more than can be
- * right.
+ * A copy's files by name. Indexes, manifests and `SETTLED` include their contents, or `null` if the
+ * file is too large to be valid.
  */
 export type PresentNames = ReadonlyMap<
   string,
@@ -22,16 +22,16 @@ export type PresentNames = ReadonlyMap<
 
 export interface DueSidecars {
   readonly index: Uint8Array;
-  /** `null` if the file had none, or holds more than its records: then it is to have none. */
+  /** `null` if the file should have no manifest: it had none, or has bytes after its records. */
   readonly manifest: Uint8Array | null;
 }
 
 const EMPTY = new Uint8Array(0);
 
 /**
- * The changes that carry out a decision; none where the copy already is as it should be.
+ * Returns the file changes that implement a decision. Empty if the copy already matches it.
  *
- * @param sidecarsOf what the file with this number is due once it has this size.
+ * @param sidecarsOf returns the expected sidecars for the file at index `at` with the given size.
  */
 export function sealChanges(
   decision: SealDecision,
@@ -48,7 +48,7 @@ export function sealChanges(
 
   const isCut = decision.outcome !== 'confirmed' && decision.outcome !== 'damaged';
   for (const { file, sizeBytes } of decision.keep) {
-    // A batch that is made anew of fewer records can take as many bytes.
+    // A batch re-encoded with fewer records can have the same size.
     if (
       sizeBytes === file.sizeBytes &&
       !(isCut && decision.fence && file.recordsBelowEnd < file.records)
@@ -72,7 +72,7 @@ export function sealChanges(
   }
   write(FENCE_MARKER, EMPTY);
   if (decision.outcome === 'confirmed') {
-    // A node's own is empty, and says the same.
+    // A marker written by the node is empty and has the same meaning.
     if (presentFiles.get(SETTLED_MARKER)?.bytes?.length === 0) return changes;
     write(SETTLED_MARKER, Buffer.from(renderSettled(settledMarker(decision, seal))));
   } else if (presentFiles.has(SETTLED_MARKER)) {
@@ -81,7 +81,7 @@ export function sealChanges(
   return changes;
 }
 
-/** The files that go, and sidecars and markers that no file that stays has. */
+/** The log files to remove, and all sidecars and markers without a retained log file. */
 function namesPastEnd(decision: SealDecision, presentFiles: PresentNames): string[] {
   const keptOffsets = new Set<bigint | null>(decision.keep.map(({ file }) => file.baseOffset));
   const names: string[] = [];

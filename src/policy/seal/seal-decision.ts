@@ -3,11 +3,11 @@ import { endOffset as endOf, type SealedSegment } from '../../control-plane/list
 import type { FormatName } from '../../format/frame-format.js';
 import type { TailClass } from '../../format/scan/tail.js';
 
-/** What the control plane recorded of a sealed segment; settling brings a copy down to it. */
+/** A sealed segment's bounds according to the metadata. Settling truncates a copy to them. */
 export interface Seal {
   readonly startOffset: bigint;
   readonly endOffset: bigint;
-  /** Bytes of the frames of the records between the two. */
+  /** The sealed size: the total size of the record frames in the range. */
   readonly byteSize: bigint;
 }
 
@@ -16,26 +16,26 @@ export function sealOf(segment: SealedSegment): Seal {
   return { startOffset, endOffset: endOf(segment), byteSize };
 }
 
-/** What a scan found in one log file of a copy. Sizes in bytes. */
+/** The scan result for one log file. Sizes are in bytes. */
 export interface ScannedLogFile {
   readonly name: string;
   readonly baseOffset: bigint;
   readonly sizeBytes: number;
   readonly records: number;
   readonly validBytes: number;
-  /** How many of its records lie below the seal's end, and the bytes that they take. */
+  /** The count and stored size of the records before the sealed end. */
   readonly recordsBelowEnd: number;
   readonly bytesBelowEnd: number;
   readonly format: FormatName;
-  /** What its records, and those below the end, take as record frames: the seal's size is told in such bytes. */
+  /** Logical sizes measure records as record frames, as the sealed size does. */
   readonly logicalBytes: number;
   readonly logicalBytesBelowEnd: number;
   readonly classification: TailClass;
-  /** Whole frames behind the first unreadable byte. */
+  /** Intact frames after the first corrupt byte. */
   readonly framesBeyond: number;
-  /** Where the first record is that carries another offset than its place has; absent if there is none. */
+  /** Position of the first record with an unexpected offset, if any. */
   readonly firstOutOfSequencePosition?: number;
-  /** And the first frame that verification takes and no reader does. */
+  /** Position of the first frame that verifies but cannot be decoded, if any. */
   readonly firstUnreadablePosition?: number;
 }
 
@@ -52,29 +52,29 @@ export const SEAL_OUTCOMES = [
   'stale',
 ] as const;
 
-/** What is to be done to a copy (`seal_at`), and why. */
+/** The planned result of settling one copy (`seal_at`). */
 export interface SealDecision {
   readonly outcome: SealOutcome;
-  /** Records that the copy holds; up to the first damage or gap where it is not settled for one. */
+  /** The copy's record count, up to any corruption or gap that prevents settling. */
   readonly heldRecords: number;
   readonly droppedRecords: number;
-  /** Bytes that its records up to the end take, or would if the copy were settled. */
+  /** The size of the records before the sealed end. */
   readonly keptBytes: number;
-  /** The files that stay, each with the size that it is to have. */
+  /** The retained files and their target sizes. */
   readonly keep: readonly { readonly file: ScannedLogFile; readonly sizeBytes: number }[];
   readonly remove: readonly ScannedLogFile[];
   readonly fence: boolean;
-  /** Why it is not settled, for a person. */
+  /** For the operator: why the copy cannot be settled. */
   readonly reason: string | null;
 }
 
 /**
- * Decides on one copy of a sealed segment, by the table of `seal_at`: it is brought down to the recorded end
- * and fenced there, or it is told why not. Cuts nothing unless the records that stay are the seal's, or all
- * that a short copy has.
+ * Decides how to settle one copy, following the decision table of `seal_at`: truncate the copy to
+ * the sealed end and fence it, or report why that is not possible. Truncates only if the remaining
+ * records match the seal, or if a short copy keeps all of its records.
  *
- * @param files the copy's log files in the order of their base offsets, each scanned to its end.
- * @param dropRot also give up rot behind the recorded end.
+ * @param files the copy's fully scanned log files, sorted by base offset.
+ * @param dropRot also remove rot after the sealed end.
  */
 export function decideSeal(
   files: readonly ScannedLogFile[],
@@ -86,18 +86,18 @@ export function decideSeal(
     return untouched(
       'refused',
       files,
-      `it would end at ${endOffset}, below its start ${startOffset}`,
+      `the end offset ${endOffset} is below the start offset ${startOffset}`,
     );
   }
-  if (files.length === 0) return untouched('stale', files, 'the copy has no log file any more');
+  if (files.length === 0) return untouched('stale', files, 'the copy no longer has a log file');
 
   let nextOffset = startOffset;
   for (const [at, file] of files.entries()) {
     if (file.baseOffset !== nextOffset) return misplaced(files, at, nextOffset);
     const { firstOutOfSequencePosition: other = Infinity } = file;
     if (other < file.bytesBelowEnd) {
-      // By their places, the last records would go and a doubled one stay.
-      const reason = `${file.name} has records of other offsets than their places have, from byte ${other} on`;
+      // Truncating by record count would keep a duplicate and remove real records.
+      const reason = `${file.name} has out-of-sequence records from byte ${other} onward`;
       return damaged(files, at, reason);
     }
     const { firstUnreadablePosition: unreadable = Infinity } = file;
@@ -106,21 +106,21 @@ export function decideSeal(
       return damaged(
         files,
         at,
-        `${file.name} has records that no reader can read, from byte ${unreadable} on`,
+        `${file.name} has undecodable records from byte ${unreadable} onward`,
       );
     }
     if (nextOffset === endOffset) return decideAtEnd(files, at, seal, dropRot);
     const isLast = at === files.length - 1;
     if (isDamaged(file, isLast)) {
       const { name, classification, validBytes } = file;
-      const reason = `${name} is ${classification} from byte ${validBytes} on, below the recorded end`;
+      const reason = `${name} is corrupt (${classification}) at byte ${validBytes}, before the sealed end`;
       return damaged(files, at, reason);
     }
   }
   return decideShort(files, seal);
 }
 
-/** All the records are there, the last of them in file `at`. */
+/** Handles a copy that reaches the sealed end in file `at`. */
 function decideAtEnd(
   files: readonly ScannedLogFile[],
   at: number,
@@ -136,7 +136,7 @@ function decideAtEnd(
   const keptRecords = Number(seal.endOffset - seal.startOffset);
   const heldRecords = sumOf(files, (file) => file.records);
   if (BigInt(keptBytes) !== seal.byteSize) {
-    const reason = `its records up to the end take ${keptBytes} bytes, the seal's take ${seal.byteSize}`;
+    const reason = `the records up to the sealed end total ${keptBytes} bytes, but the sealed size is ${seal.byteSize}`;
     return { ...untouched('damaged', files, reason), heldRecords, keptBytes };
   }
   const droppedRecords = heldRecords - keptRecords;
@@ -167,7 +167,7 @@ function decideShort(files: readonly ScannedLogFile[], seal: Seal): SealDecision
   const keptBytes = sumOf(files, (file) => file.logicalBytes);
   const length = seal.endOffset - seal.startOffset;
   if (BigInt(keptBytes) >= seal.byteSize) {
-    const reason = `its ${heldRecords} records take ${keptBytes} bytes, the seal's ${length} take ${seal.byteSize}`;
+    const reason = `the copy has ${heldRecords} records in ${keptBytes} bytes, but the seal has ${length} records in ${seal.byteSize} bytes`;
     return { ...untouched('damaged', files, reason), heldRecords, keptBytes };
   }
   return {
@@ -178,11 +178,11 @@ function decideShort(files: readonly ScannedLogFile[], seal: Seal): SealDecision
     keep: files.map((file) => ({ file, sizeBytes: file.validBytes })),
     remove: [],
     fence: true,
-    reason: `it holds ${heldRecords} of ${length} records, and is to be filled from a copy that has the others`,
+    reason: `the copy has ${heldRecords} of ${length} records: repair it from a replica that has the rest`,
   };
 }
 
-/** Torn is no damage in the last file alone, and only if nothing whole lies behind it. */
+/** A torn tail is harmless only in the last file, and only if no intact frames follow it. */
 function isDamaged({ classification, framesBeyond }: ScannedLogFile, isLast: boolean): boolean {
   if (classification === 'torn') return !isLast || framesBeyond > 0;
   return classification === 'rot';
@@ -190,13 +190,13 @@ function isDamaged({ classification, framesBeyond }: ScannedLogFile, isLast: boo
 
 function misplaced(files: readonly ScannedLogFile[], at: number, dueOffset: bigint): SealDecision {
   const { name } = itemAt(files, at);
-  const reason = `${name} starts at another offset than ${dueOffset}, where it has to go on`;
-  // A log that starts elsewhere is not this segment's at all: not even fenced.
+  const reason = `${name} does not start at the expected offset ${dueOffset}`;
+  // A log with the wrong start offset belongs to another segment, so do not fence it.
   if (at === 0) return untouched('damaged', files, reason);
   return damaged(files, at - 1, reason);
 }
 
-/** @param last the last file whose records can be read one after the other. */
+/** @param last index of the last file that a sequential read reaches. */
 function damaged(files: readonly ScannedLogFile[], last: number, reason: string): SealDecision {
   const readableFiles = files.slice(0, last + 1);
   return {

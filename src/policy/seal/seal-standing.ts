@@ -4,29 +4,29 @@ import { isDamage } from '../../format/scan/tail.js';
 import { decideSeal, type ScannedLogFile, type Seal, type SealDecision } from './seal-decision.js';
 
 /*
- * Where the copies of one sealed segment stand to what the control plane recorded of it: the one judgement that the
- * advice of every command is made from.
+ * Classifies the copies of a sealed segment by comparing them with the seal. All commands base
+ * their advice on this classification.
  */
 
 /**
- * - `good`: it holds the records of the seal, and nothing else that is its business
- * - `good_after_settle`: it holds them, with more behind them that settling gives up, or vouches for
- * - `short`: it ends before the recorded end, and what it has is sound
- * - `damaged`: records of the seal are damaged in it, or are others than the recorded ones
- * - `missing`: it has no log file
- * - `unknown`: it was not looked at, or could not be
+ * - `good`: has all sealed records and needs no settling
+ * - `good_after_settle`: has all sealed records, plus extra bytes that settling removes or confirms
+ * - `short`: intact, but ends before the sealed end
+ * - `damaged`: the sealed records are corrupt or do not match the seal
+ * - `missing`: has no log file
+ * - `unknown`: was not checked or could not be read
  */
 export type Standing = 'good' | 'good_after_settle' | 'short' | 'damaged' | 'missing' | 'unknown';
 
 export interface CopyAtSeal {
   readonly standing: Standing;
-  /** Records of the seal that can be read from its start on; `null` where that was not found out. */
+  /** Number of sealed records readable from the start; `null` if unknown. */
   readonly records: bigint | null;
-  /** The bytes that these take; where only sizes were looked at, those of its log files. */
+  /** The size of those records, or of the log files if `bySize` is set. */
   readonly bytes: bigint | null;
-  /** It was only held against the seal by its size: what it holds may be worse, never better. */
+  /** Only sizes were compared. The real state may be worse, but never better. */
   readonly bySize: boolean;
-  /** Rot, or what a marker vouches for, stands behind its recorded end: settling leaves it unless that is asked for. */
+  /** Rot or confirmed bytes follow the sealed end. Settling removes them only on request. */
   readonly keepsRot: boolean;
 }
 
@@ -38,18 +38,18 @@ export interface BestCopy {
 
 export interface SegmentStanding {
   readonly copies: ReadonlyMap<string, CopyAtSeal>;
-  /** Nodes whose copies others can be filled from, now and once they are settled. */
+  /** Nodes that can serve as a repair source now. `goodAfterSettle` nodes can once settled. */
   readonly good: readonly string[];
   readonly goodAfterSettle: readonly string[];
   /** Nodes whose copies are not known. */
   readonly unknown: readonly string[];
   /** The copy that reaches furthest. */
   readonly best: BestCopy | null;
-  /** Whether some copy that was looked at holds all the records. */
+  /** Whether any checked copy has all sealed records. */
   readonly reached: boolean;
 }
 
-/** A segment whose seal no copy reaches that was looked at. */
+/** A segment for which no checked copy has all sealed records. */
 export interface UnreachedSegment {
   readonly segment: string;
   readonly length: bigint;
@@ -66,7 +66,7 @@ export const UNKNOWN_COPY: CopyAtSeal = {
   keepsRot: false,
 };
 
-/** A copy that was read to its end; `claim` is what its `SETTLED` marker says. */
+/** Classifies a fully read copy. `claim` is the content of its `SETTLED` marker. */
 export function standingOfRead(
   files: readonly ScannedLogFile[],
   seal: Seal,
@@ -75,7 +75,7 @@ export function standingOfRead(
   const decision = decideSeal(files, seal, false);
   const prospect = standingOnceSettled(decision, seal);
   if (prospect.standing !== 'good') return prospect;
-  // A node takes a file of batches with any damage for empty, wherever that is: it never settles such a copy.
+  // A node treats a batch file with any corruption as empty and never settles the copy.
   if (files.some((file) => !FORMATS[file.format].countsBySize && isDamage(file.classification))) {
     return { ...prospect, standing: 'damaged' };
   }
@@ -86,7 +86,7 @@ export function standingOfRead(
     : { ...prospect, standing: 'good_after_settle' };
 }
 
-/** A copy that settling was decided on, as it is once that is carried out. */
+/** Classifies a copy as it will be after a settle decision is applied. */
 export function standingOnceSettled(
   { outcome, heldRecords, keptBytes }: Pick<SealDecision, 'outcome' | 'heldRecords' | 'keptBytes'>,
   seal: Seal,
@@ -115,7 +115,7 @@ export function standingOnceSettled(
   }
 }
 
-/** A copy of which only the size of its log files is known; `null` if that is not, either. */
+/** Classifies a copy by the size of its log files. `storedBytes` is `null` if unknown. */
 export function standingOfSize(
   storedBytes: bigint | null,
   seal: Seal,
@@ -131,7 +131,7 @@ export function standingOfSize(
   return copyAs(isGood ? 'good' : 'good_after_settle');
 }
 
-/** Whether the marker says that the copy's records were found to be those of this very seal; a node's always does. */
+/** Whether a `SETTLED` marker matches this seal. A marker written by a node always matches. */
 export function isSettledAt(
   claim: SettledClaim | null,
   { startOffset, endOffset, byteSize }: Seal,
@@ -145,7 +145,7 @@ export function isSettledAt(
   );
 }
 
-/** Takes together what is known of each copy that a segment is to have. */
+/** Summarizes the states of all replicas of a segment. */
 export function standingOfSegment(copies: ReadonlyMap<string, CopyAtSeal>): SegmentStanding {
   const nodesAt = (word: Standing): string[] =>
     [...copies].filter(([, { standing }]) => standing === word).map(([node]) => node);
@@ -161,7 +161,7 @@ export function standingOfSegment(copies: ReadonlyMap<string, CopyAtSeal>): Segm
   };
 }
 
-/** The segment as one that no known copy reaches; `null` if one does, or none was looked at. */
+/** Returns `null` if any copy has all sealed records or no copy was checked. */
 export function unreachedSegment(
   segment: string,
   seal: Seal,
@@ -169,12 +169,12 @@ export function unreachedSegment(
 ): UnreachedSegment | null {
   if (reached || unknown.length === copies.size) return null;
   const length = seal.endOffset - seal.startOffset;
-  // One that has them all, and damage behind them.
+  // The best copy has every record, followed by corruption.
   if (best?.records === length) return null;
   return { segment, length, byteSize: seal.byteSize, best, unknown };
 }
 
-/** By bytes: where no copy is whole, more sound bytes are more records of the seal. */
+/** Prefers complete copies, then the copy with the most intact bytes. */
 function bestOf(copies: ReadonlyMap<string, CopyAtSeal>): BestCopy | null {
   let best: [string, CopyAtSeal] | null = null;
   for (const [replica, copy] of copies) {
@@ -193,7 +193,7 @@ function isAbove(a: CopyAtSeal, b: CopyAtSeal): boolean {
   return byState !== 0 ? byState > 0 : a.bytes !== null && b.bytes !== null && a.bytes > b.bytes;
 }
 
-/** By size, as plans tell which copies are due: an empty file past the end is no reason to settle a copy. */
+/** Compares sizes, as the overrun plan does: an empty file past the end needs no settling. */
 function changesNothing({ keep, remove, keptBytes }: SealDecision): boolean {
   const sizeOf = (file: ScannedLogFile): number =>
     FORMATS[file.format].countsBySize ? file.sizeBytes : file.logicalBytes;

@@ -6,7 +6,7 @@ import type { Snapshot } from '../../control-plane/snapshot.js';
 import { InvalidInputError } from '../../errors.js';
 import { segmentName } from '../../format/layout/names.js';
 
-/** One `seal_at` call: bring this replica's copy down to `endOffset`, and fence it there. */
+/** One `seal_at` call: truncate this replica's copy to `endOffset` and fence it. */
 export interface SealAction extends CopyKey {
   readonly segment: SealedSegment;
   readonly startOffset: bigint;
@@ -15,16 +15,15 @@ export interface SealAction extends CopyKey {
 }
 
 /**
- * The `seal_at` calls for the copies in `unsettled`, at most `batchSize` of them, sorted and without
- * duplicates (the system's `SealedOverrun.plan`).
+ * Plans up to `batchSize` sorted, distinct `seal_at` calls. Mirrors `SealedOverrun.plan` in the
+ * Malachi server.
  *
- * - A copy whose segment is not sealed in the metadata, or not listed, is skipped: a length that is not
- *   recorded is none to bring a copy down to. Skipped ones take no place in the batch.
- * - The batch starts just past `afterKey`, whether or not that copy is still there, and wraps around, so that
- *   passes which feed the last key back reach every copy before any twice.
+ * - Copies of active or unlisted segments have no sealed length. They are skipped and do not count
+ *   toward the batch size.
+ * - The batch starts after `afterKey`, which need not exist, and wraps around. Passing the last key
+ *   to the next call visits every copy before repeating any.
  *
- * @param batchSize a whole number of 1 or more.
- * @throws {InvalidInputError} for another batch size.
+ * @throws {InvalidInputError} if `batchSize` is not a positive integer.
  */
 export function plan(
   metadata: Snapshot,
@@ -43,7 +42,7 @@ export function plan(
   return [...untilEnd, ...actions.slice(0, Math.min(start, batchSize - untilEnd.length))];
 }
 
-/** An action for every copy of a sealed segment, in order, each once. */
+/** One action per distinct copy of a sealed segment, sorted by key. */
 function sealActions(metadata: Snapshot, copies: readonly CopyKey[]): SealAction[] {
   const actions: SealAction[] = [];
   let previous: CopyKey | null = null;
@@ -62,7 +61,7 @@ function sealActions(metadata: Snapshot, copies: readonly CopyKey[]): SealAction
   return actions;
 }
 
-/** Index of the first action past `key`; their number if there is none. */
+/** Index of the first action after `key`, or `actions.length`. */
 function firstPast(actions: readonly SealAction[], key: CopyKey): number {
   return partitionPoint(actions.length, (at) => compareCopyKeys(itemAt(actions, at), key) <= 0);
 }

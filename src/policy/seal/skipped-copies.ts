@@ -6,14 +6,15 @@ import { isForeignName, parseSegmentName } from '../../format/layout/names.js';
 import type { ProbeSkip, ProbeSkipReason } from './integrity-probe.js';
 
 /**
- * `foreign_id`: which directory belongs to which id cannot be told; `not_in_metadata`: a copy whose segment
- * the metadata does not list; `not_a_replica`: a copy on a node that the segment's replica set does not name.
+ * - `foreign_id`: the segment ID cannot be mapped to a directory
+ * - `not_in_metadata`: the metadata does not list the segment
+ * - `not_a_replica`: the node is not in the segment's replica set
  */
 export type SkipReason = ProbeSkipReason | 'foreign_id' | 'not_in_metadata' | 'not_a_replica';
 
 export interface SkippedCopy {
   readonly segment: string;
-  /** `null` if the reason holds for the whole segment. */
+  /** `null` if the reason applies to the entire segment. */
   readonly replica: string | null;
   readonly reason: SkipReason;
 }
@@ -23,7 +24,7 @@ interface NamedSkip extends NamedSegment {
   readonly reason: SkipReason;
 }
 
-/** Everything that was not held against a seal and why: what the probe left out, and what it never saw. */
+/** Lists every copy that was not compared with a seal, including those the probe never visits. */
 export function listSkipped(
   snapshot: Snapshot,
   nodes: Iterable<NodeCopies>,
@@ -44,7 +45,7 @@ export function listSkipped(
     .map(({ name, replica, reason }) => ({ segment: name, replica, reason }));
 }
 
-/** The copies of a node that the metadata does not give it. */
+/** The copies on a node that the metadata does not assign to it. */
 function* unlisted(snapshot: Snapshot, { node, copies }: NodeCopies): Generator<NamedSkip> {
   for (const name of copies.keys()) {
     const segment = snapshot.byName.get(name);
@@ -59,7 +60,7 @@ function reasonOf(name: string, isListed: boolean, isParsed: boolean): SkipReaso
   return !isParsed && isForeignName(name) ? 'foreign_id' : 'not_in_metadata';
 }
 
-/** What holds for the whole segment comes first. */
+/** Segment-wide entries (`null`) sort first. */
 function compareReplicas(a: string | null, b: string | null): number {
   return a === null || b === null ? Number(b === null) - Number(a === null) : compareUtf8(a, b);
 }

@@ -13,10 +13,10 @@ import {
 } from './seal-standing.js';
 
 /**
- * The sealed segments whose seal no supplied copy reaches: by the sizes of their log files, and better where more is
- * known.
+ * Lists the sealed segments for which no supplied copy has all records.
  *
- * @param standings what reading a copy came to, by its key `SEGMENT/NODE`.
+ * @param standings results for copies that were read, by `SEGMENT/NODE`. All other copies are
+ *   classified by size.
  */
 export function findUnreached(
   snapshot: Snapshot,
