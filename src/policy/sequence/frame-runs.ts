@@ -1,27 +1,27 @@
 import { itemAt } from '../../basics/lists.js';
 
 /**
- * - `chain`: a walk from the file's start reads it, and it carries the offset that its place gives it
- * - `found`: it is whole, but read behind damage or under another offset than its place's
- * - `inside`: it lies in the bytes of a damaged record, as a part of its value
+ * - `chain`: reached by a sequential read, and has the expected offset
+ * - `found`: intact, but after corruption or out of sequence
+ * - `inside`: embedded in the value of a corrupt record
  */
 export type FrameKind = 'chain' | 'found' | 'inside';
 
 const KINDS: readonly FrameKind[] = ['chain', 'found', 'inside'];
 
-/** Frames one right behind the other, of one kind, whose offsets follow each other. */
+/** Adjacent frames of one kind with consecutive offsets. */
 export interface FrameRun {
-  /** Number of the file that they lie in. */
+  /** Index of the containing file. */
   readonly file: number;
   readonly kind: FrameKind;
   readonly position: number;
-  /** Where the last one ends. */
+  /** End position of the last frame. */
   readonly end: number;
   readonly first: bigint;
   readonly last: bigint;
 }
 
-/** Runs in the order of the files and their bytes, in columns: in hostile bytes every frame is a run. */
+/** Runs in file order. Stored as columns because malformed input can have one run per frame. */
 export class FrameRuns {
   #length = 0;
   #files = new Uint32Array(64);
@@ -36,8 +36,8 @@ export class FrameRuns {
   }
 
   /**
-   * Adds a frame that stands behind all others, or some that follow each other up to the offset `last`: to the
-   * last run, if it goes on there.
+   * Appends the frames from `offset` to `last`, extending the previous run if they continue it.
+   * Frames must be added in file order.
    */
   add(
     file: number,
@@ -84,7 +84,7 @@ export class FrameRuns {
     return itemAt(KINDS, itemAt(this.#kinds, run));
   }
 
-  /** Bytes of all the frames. */
+  /** Total size of all frames. */
   bytes(): number {
     let sum = 0;
     for (let at = 0; at < this.#length; at++) {
@@ -93,7 +93,7 @@ export class FrameRuns {
     return sum;
   }
 
-  /** Forgets all but the first so many, as where the rest of a file cannot be read. */
+  /** Keeps only the first `length` runs, for example after a read error. */
   truncate(length: number): void {
     this.#length = length;
   }

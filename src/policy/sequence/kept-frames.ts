@@ -4,13 +4,13 @@ import type { FrameKind, FrameRuns } from './frame-runs.js';
 import { longestAscent, type AscentPart } from './longest-ascent.js';
 
 /**
- * Which frames of a log are its records: the longest run of them with offsets that ascend, of equals the one
- * that leaves the fewest offsets missing, of versions of one record the first. The chain that a walk reads is
- * certain: frames that are only found may fill the places it leaves, and take none from it. What lies in a
- * damaged record is never one.
+ * Selects the frames that are the log's records: the longest sequence with ascending offsets. Ties
+ * go to the sequence with the fewest missing offsets, then to the earliest version of a record.
+ * `chain` frames take precedence, `found` frames only fill gaps between them, and `inside` frames
+ * are never selected.
  *
- * @param base the offset that the first record is to carry, if that is known.
- * @returns parts of the runs, in their order.
+ * @param base the expected first offset, if known.
+ * @returns the selected parts of the runs, in order.
  */
 export function keptFrames(runs: FrameRuns, base: bigint | null): AscentPart[] {
   const parts: AscentPart[] = [];
@@ -39,7 +39,7 @@ function runsOf(runs: FrameRuns, kind: FrameKind, from: number, to: number): num
   return numbers;
 }
 
-/** The longest ascent of some of the runs, of what of them lies from `low` to `high`. */
+/** The longest ascending sequence in the given runs, clipped to `[low, high]`. */
 function ascentOf(
   runs: FrameRuns,
   numbers: readonly number[],

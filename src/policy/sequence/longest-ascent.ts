@@ -2,29 +2,30 @@ import { smaller } from '../../basics/bigints.js';
 import { itemAt } from '../../basics/lists.js';
 import { partitionPoint } from '../../basics/search.js';
 
-/** Part of a run of consecutive numbers, ends included. */
+/** An inclusive part of a run of consecutive numbers. */
 export interface AscentPart {
-  /** Number of the run. */
+  /** Index of the run. */
   readonly run: number;
   readonly first: bigint;
   readonly last: bigint;
 }
 
 /*
- * From runs of consecutive numbers, one behind the other, the longest ascending sequence takes a part of
- * some: a part, because where it leaves out a number of a run it could as well have it. And it may begin
- * each part at the run's first number: a sequence that comes into a run further in holds at most as many
- * numbers below that place as one that comes in at the front, where the run has all of them. So what is
- * looked for is, run by run, the longest sequence of earlier ones that ends below its first number: at the
- * end of a run, or within the last run that has that number.
+ * Longest increasing subsequence over runs of consecutive numbers.
+ *
+ * Some optimal sequence uses only prefixes of runs. Skipping a number inside a run gains nothing.
+ * Entering a run late gains nothing either, because the run itself has every number that earlier
+ * runs could supply in between. So for each run it suffices to find the best earlier sequence that
+ * ends below the run's first number. That sequence ends either at the end of a run, or inside the
+ * latest run that contains the number.
  */
 
 /**
- * The longest strictly ascending sequence; of equals the one that passes over the fewest numbers, then the
- * one that stays longer in earlier runs. In O(n log n) of the runs.
+ * Finds the longest strictly ascending sequence in O(n log n) for n runs. Ties go to the sequence
+ * that skips the fewest numbers, then to the one that takes more from earlier runs.
  *
- * @param firsts and `lasts` of the runs, in the order in which they stand.
- * @param floor numbers from here on are passed over too, where the sequence begins later.
+ * @param firsts the first number of each run, in input order. `lasts` has the last numbers.
+ * @param floor numbers between `floor` and the start of the sequence also count as skipped.
  */
 export function longestAscent(
   firsts: BigUint64Array,
@@ -47,16 +48,16 @@ class AscentSearch {
   readonly #firsts: BigUint64Array;
   readonly #lasts: BigUint64Array;
   readonly #floor: bigint | null;
-  /** All the numbers at which runs begin and end, ascending: in halves, for a bigint each is slow to compare. */
+  /** The sorted run endpoints, split into 32-bit halves because bigint comparisons are slow. */
   readonly #high: Uint32Array;
   readonly #low: Uint32Array;
-  /** By run: length of the best sequence that ends with it, the run before it there, the sequence's first. */
+  /** Per run, for the best sequence that ends there: its length, previous run and first number. */
   readonly #totals: Float64Array;
   readonly #before: Int32Array;
   readonly #starts: BigUint64Array;
-  /** Fenwick tree over points: the best of the runs that end up to one. Runs are counted from 1. */
+  /** Fenwick tree: the best run that ends at or before each point. Stores run index + 1. */
   readonly #bestUpTo: Int32Array;
-  /** Segment tree over points: the latest run that reaches over one. */
+  /** Segment tree: the latest run that covers each point. */
   readonly #latestOver: Int32Array;
 
   constructor(firsts: BigUint64Array, lasts: BigUint64Array, floor: bigint | null) {
@@ -121,18 +122,18 @@ class AscentSearch {
     return numberAt(this.#totals, run);
   }
 
-  /** Length of the best sequence that is in this run at the number before `next`. */
+  /** Length of the best sequence that ends in this run at `next - 1`. */
   #upTo(run: number, next: bigint): number {
     return this.#total(run) - Number(itemAt(this.#lasts, run) - next) - 1;
   }
 
-  /** Where the numbers that are passed over begin. */
+  /** The number from which skipped numbers are counted. */
   #start(run: number): bigint {
     const start = itemAt(this.#starts, run);
     return this.#floor !== null && this.#floor < start ? this.#floor : start;
   }
 
-  /** Whether one sequence is to be gone on with rather than another: positive if so. */
+  /** Positive if sequence `a` is the better one to extend. */
   #compare(a: number, sumA: number, b: number, sumB: number): number {
     if (sumA !== sumB) return sumA - sumB;
     const [startA, startB] = [this.#start(a), this.#start(b)];
@@ -186,7 +187,7 @@ class AscentSearch {
   }
 }
 
-/** As `itemAt`, for the inner loops: a function that sees lists of every kind reads them slowly. */
+/** `itemAt` for hot loops. The shared function sees too many array types to be optimized. */
 function numberAt(column: Int32Array | Uint32Array | Float64Array, index: number): number {
   return column[index] ?? itemAt(column, index);
 }
@@ -199,7 +200,7 @@ function lowHalf(number: bigint): number {
   return Number(number & 0xffff_ffffn);
 }
 
-/** Where two runs have the same numbers, the earlier one's are taken. */
+/** Assigns numbers that two runs share to the earlier run. */
 function preferEarlier(pieces: readonly AscentPart[], lasts: BigUint64Array): AscentPart[] {
   const parts: AscentPart[] = [];
   for (const piece of pieces) {

@@ -3,19 +3,19 @@ import type { FrameRun } from './frame-runs.js';
 import type { AscentPart } from './longest-ascent.js';
 
 /**
- * - `not_above_last`: its offset is not above that of the last record before it
- * - `not_below_next`: its offset is not below that of the next record behind it
- * - `inside_damaged_record`: it lies in the bytes of a damaged record, as a part of its value
+ * - `not_above_last`: the offset is not greater than the previous record's
+ * - `not_below_next`: the offset is not less than the next record's
+ * - `inside_damaged_record`: the frame is embedded in the value of a corrupt record
  */
 export type OutOfSequenceReason = 'not_above_last' | 'not_below_next' | 'inside_damaged_record';
 
-/** The offsets that are wanted, ends included; `null` where there is no bound. */
+/** The requested offsets, inclusive. `null` means unbounded. */
 export interface OffsetRange {
   readonly from: bigint | null;
   readonly to: bigint | null;
 }
 
-/** Frames of a run that are records, or are none for a reason. */
+/** Part of a run: accepted records if `reason` is `null`, otherwise rejected frames. */
 export interface RunPart {
   readonly first: bigint;
   readonly last: bigint;
@@ -23,9 +23,9 @@ export interface RunPart {
 }
 
 /**
- * Splits a run into what is kept of it and what is not, as far as it is wanted.
+ * Splits a run into accepted and rejected parts, clipped to `range`.
  *
- * @param keptPart what is kept of it, if anything.
+ * @param keptPart the accepted part, if any.
  * @param last offset of the last record before the run.
  */
 export function splitRun(
