@@ -1,6 +1,7 @@
-// Bundles the command line into dist/bundle, which `npm run build` does after the compiler. A run then
-// loads a few files instead of a hundred, and a worker thread loads one of its own.
-import { writeFileSync } from 'node:fs';
+// Bundles the CLI into dist/bundle, so that a run loads a few files instead of a hundred. Worker
+// threads get their own bundle. `npm run build` runs this script after the compiler.
+import { appendFileSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { createRequire } from 'node:module';
 import { fileURLToPath } from 'node:url';
 import { build, transformWithEsbuild } from 'vite';
 import { htmlReport } from './html-report.mjs';
@@ -11,25 +12,25 @@ const root = fileURLToPath(new URL('..', import.meta.url));
 const output = `${root}dist/bundle`;
 const source = (path) => `${root}src/${path}.ts`;
 
-/** What is loaded for every command, before anything else. */
+/** Modules that every command loads first. */
 const MAIN = ['cli/run'].map(source);
-/** What works with worker threads: most runs have no use for it. */
+/** Worker thread support, which most runs do not need. */
 const POOL = ['jobs/pool'].map(source);
-/** What `inspect` needs beside it, the command that is run most. */
+/** Additional modules for `inspect`, the most frequently used command. */
 const INSPECT = [
   'cli/program',
   'cli/commands/inspect',
   'operations/inspect/inspect',
   'engine/reading/inspect-file',
 ].map(source);
-/** What `inspect` needs to answer in text. */
+/** Modules for the text output of `inspect`. */
 const TEXT = [
   'output/pages/inspect',
   'output/prose',
   'output/style',
   'engine/output-files/output-place',
 ].map(source);
-/** What commands need that are given nodes and metadata. To load a file takes as long as 10 KiB more of another. */
+/** Shared by commands that take nodes and metadata. An extra file costs as much as 10 KiB. */
 const NODES = [
   'cli/options/nodes',
   'cli/notes',
@@ -38,7 +39,7 @@ const NODES = [
   'engine/quarantine/quarantine-name',
   'policy/seal/overrun-plan',
 ].map(source);
-/** What many other commands need of that which follows: they are not to load all of it. */
+/** Widely used modules, split out so that commands need not load the whole COMPARE chunk. */
 const COPIES = [
   'format/healing/heal-bits',
   'engine/copies/copy-directory',
@@ -47,7 +48,7 @@ const COPIES = [
   'engine/quarantine/whole-pieces',
   'engine/reading/scan-log-file',
 ].map(source);
-/** What `compare`, `diagnose` and `report` share. */
+/** Shared by `compare`, `diagnose` and `report`. */
 const COMPARE = [
   'operations/compare/compare',
   'operations/compare/compare-copies',
@@ -57,22 +58,22 @@ const COMPARE = [
 ].map(source);
 
 const DIAGNOSIS_TEXT = ['output/diagnosis/diagnosis-page'].map(source);
-/** What a worker thread needs for `inspect`. */
+/** Modules that a worker thread needs for `inspect`. */
 const JOB = ['jobs/worker', 'engine/reading/inspect-file'].map(source);
 
-/** The modules, everything that they import, and what that imports in turn. */
+/** Returns the given modules and their transitive imports. */
 function closure(ids, getModuleInfo, found = new Set()) {
   for (const id of ids) {
     if (found.has(id)) continue;
     found.add(id);
     const module = getModuleInfo(id);
-    if (!module) throw new Error(`${id} is named for a chunk, and is not in the bundle`);
+    if (!module) throw new Error(`${id} is assigned to a chunk but is not in the bundle`);
     closure(module.importedIds, getModuleInfo, found);
   }
   return found;
 }
 
-/** Puts every module into the first of these chunks that needs it; the others get chunks of those that are needed together. */
+/** Assigns each module to the first chunk that needs it. Rollup groups the remaining modules. */
 function chunks(wanted) {
   const needed = new Map();
   return (id, { getModuleInfo }) => {
@@ -85,8 +86,8 @@ function chunks(wanted) {
 }
 
 /**
- * Commander can run commands that are programs of their own. None of these is, and what it loads for them is a
- * tenth of a run's start.
+ * Drops Commander's import of `node:child_process`, which takes a tenth of the startup time.
+ * It is only needed for external subcommands, and this CLI has none.
  */
 const withoutPrograms = {
   name: 'without-programs',
@@ -96,16 +97,39 @@ const withoutPrograms = {
       : undefined,
 };
 
-/** Chalk asks the terminal for its colours when it is loaded, with all of `node:tty`. `output/style.ts` tells it instead. */
+/** Drops chalk's colour detection, which loads `node:tty`. `output/style.ts` sets the level. */
 const withoutColourProbe = {
   name: 'without-colour-probe',
   load: (id) =>
     id.endsWith('chalk/source/vendor/supports-color/index.js') ? 'export default {};' : undefined,
 };
 
+/** Points the lazy require of cli-table3 at its own bundle, which --json runs never load. */
+const lazyTables = {
+  name: 'lazy-tables',
+  enforce: 'pre',
+  transform(code, id) {
+    if (id !== source('output/table')) return undefined;
+    const call = "createRequire(import.meta.url)('cli-table3')";
+    if (!code.includes(call)) throw new Error(`${id}: expected ${call}`);
+    return code
+      .replace(call, "require('./cli-table3.js')")
+      .replace("import { createRequire } from 'node:module';", '');
+  },
+};
+
+/** Drops cli-table3's optional colour library. Cells are coloured with chalk. */
+const withoutTableColours = {
+  name: 'without-table-colours',
+  transform: (code, id) =>
+    id.endsWith('cli-table3/src/cell.js')
+      ? code.replace("require('@colors/colors/safe')", '{}')
+      : undefined,
+};
+
 /**
- * Shortens local names only: those of a module's functions and classes stay, so that the trace of an unexpected error can
- * be read. One character beyond ASCII would make V8 hold, and scan, a whole file in two bytes a character.
+ * Minifies local names only, so that stack traces stay readable. Emits ASCII, because a single
+ * non-ASCII character makes V8 store and scan the entire file at two bytes per character.
  */
 const minified = {
   name: 'minified',
@@ -117,13 +141,21 @@ const minified = {
   },
 };
 
-/** CommonJS, because Node starts it faster: no graph to link, no table of each builtin's exports to fill. */
+/** Emits CommonJS, which starts faster: Node skips module linking and builtin export tables. */
 function bundle(name, entry, manualChunks) {
   return build({
     root,
     configFile: false,
     logLevel: 'error',
-    plugins: [htmlReport(), withoutPrograms, withoutColourProbe, minified, quickSpreads],
+    plugins: [
+      htmlReport(),
+      withoutPrograms,
+      withoutColourProbe,
+      lazyTables,
+      withoutTableColours,
+      minified,
+      quickSpreads,
+    ],
     json: { stringify: true, namedExports: false },
     ssr: { noExternal: true },
     build: {
@@ -136,7 +168,7 @@ function bundle(name, entry, manualChunks) {
       minify: false,
       license: { fileName: `${name}-licenses.md` },
       rollupOptions: {
-        input: { [name]: source(entry) },
+        input: { [name]: entry },
         output: {
           format: 'cjs',
           entryFileNames: '[name].js',
@@ -151,7 +183,7 @@ function bundle(name, entry, manualChunks) {
 
 await bundle(
   'main',
-  'cli/run',
+  source('cli/run'),
   chunks({
     main: MAIN,
     run: INSPECT,
@@ -163,6 +195,11 @@ await bundle(
     diagnosis: DIAGNOSIS_TEXT,
   }),
 );
-await bundle('worker', 'jobs/worker', chunks({ worker: JOB }));
+await bundle('cli-table3', createRequire(import.meta.url).resolve('cli-table3'));
+// Packaging reads the licences of all CLI dependencies from main-licenses.md.
+const tableLicenses = `${output}/cli-table3-licenses.md`;
+appendFileSync(`${output}/main-licenses.md`, readFileSync(tableLicenses));
+rmSync(tableLicenses);
+await bundle('worker', source('jobs/worker'), chunks({ worker: JOB }));
 writeFileSync(`${output}/package.json`, '{ "type": "commonjs" }\n');
 writeFileSync(`${root}dist/build.json`, `${JSON.stringify({ commit: commit() })}\n`);

@@ -1,22 +1,22 @@
+import stringWidth from 'fast-string-width';
 import { itemAt } from '../basics/lists.js';
-import { displayWidth } from './display-width.js';
 import { shortenApart } from './words.js';
 
 export interface Column {
   readonly head: string;
   readonly align?: 'left' | 'right';
   /**
-   * Shortened where the table is wider than the terminal, unless different cells would then read the same:
-   * then the terminal wraps the lines. At most one column is flexible.
+   * Abbreviate this column if the table is too wide, unless distinct cells would become identical.
+   * At most one column can be flexible.
    */
   readonly flexible?: boolean;
-  /** Of the first column: where the rest is too wide for the terminal, it stands above the rows that share it. */
+  /** First column only: if the table is too wide, print the value as a heading above its rows. */
   readonly title?: boolean;
-  /** It names nodes: what all their names share is left out where the table is too wide. */
+  /** The column contains node names. Their common parts are omitted if the table is too wide. */
   readonly nodes?: boolean;
 }
 
-/** A cell: its plain text, and what colours it. */
+/** Plain text, with an optional function that colours it. */
 export interface Cell {
   readonly text: string;
   readonly paint?: (text: string) => string;
@@ -24,26 +24,26 @@ export interface Cell {
 
 type CellRows = readonly (readonly Cell[])[];
 
-/** Columns between two cells. */
+/** Spaces between two cells. */
 export const GAP = 2;
-/** How far the rest of a row stands in below its title. */
+/** Indentation of a row below its title. */
 export const INDENT = 2;
 const LEAST_FLEXIBLE_WIDTH = 16;
 
-/** Rows as they are to be written. */
 export interface TableLayout {
   readonly rows: CellRows;
-  /** The first cell of a row stands on a line of its own, above the rows that share it. */
+  /** Whether each row's first cell is printed as a heading above the rows that share it. */
   readonly isTitled: boolean;
-  /** How the names of nodes are written in full, if only what differs is left of them. */
+  /** The pattern of the full node names, or `null` if the names were not abbreviated. */
   readonly nodes: string | null;
 }
 
 /**
- * Brings rows down to the width of a terminal, by as little as that takes: what the names of all nodes share is left
- * out, then a flexible column shortened, then the first cells get lines of their own. What is wider still, the terminal wraps.
+ * Fits rows to the terminal width. Tries these steps in order until the rows fit: abbreviate node
+ * names, abbreviate the flexible column, turn the first column into headings. The terminal wraps
+ * rows that are still too wide.
  *
- * @param least widths that the columns have already.
+ * @param least minimum column widths.
  */
 export function layOutTable(
   columns: readonly Column[],
@@ -72,7 +72,14 @@ export function layOutTable(
   };
 }
 
-/** Width of each column: that of its widest cell. */
+const PRINTABLE_ASCII = /^[ -~]*$/;
+
+/** Returns the number of terminal columns that the text occupies. */
+export function displayWidth(text: string): number {
+  return PRINTABLE_ASCII.test(text) ? text.length : stringWidth(text);
+}
+
+/** Returns the width of the widest cell in each column. */
 export function widthsOf(rows: CellRows, least: readonly number[]): number[] {
   const widths = [...least];
   for (const row of rows) {
@@ -83,7 +90,7 @@ export function widthsOf(rows: CellRows, least: readonly number[]): number[] {
   return widths;
 }
 
-/** Shortens the cells of the flexible column, unless different ones would then read the same. */
+/** Abbreviates the flexible column, unless distinct cells would become identical. */
 function shortenFlexible(columns: readonly Column[], rows: CellRows, excess: number): CellRows {
   const at = columns.findIndex(({ flexible }) => flexible === true);
   if (at < 0) return rows;
@@ -95,11 +102,11 @@ function shortenFlexible(columns: readonly Column[], rows: CellRows, excess: num
   );
 }
 
-/** A node's name alone, or behind that of a segment: the program, the host (or its address), and its domain. */
+/** Matches a node name, alone or after `SEGMENT/`. Groups: `program@`, host or address, domain. */
 const NODE =
   /(?<=^|[\s/])([\w-]+@)([\w-]+|\d+(?:\.\d+){3})((?:\.[a-z\d-]+)*\.[a-z]{2,})?(?=$|[\s,])/gi;
 
-/** Leaves the host where the rest of all names is the same. */
+/** Reduces node names to their hosts if all names share the same program and domain. */
 function shortenNodes(
   columns: readonly Column[],
   rows: CellRows,

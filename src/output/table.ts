@@ -1,17 +1,31 @@
+/*
+ * Borderless tables. `table-layout.ts` fits the cells to the terminal and cli-table3 draws them.
+ * cli-table3 needs all rows at once and takes quadratic time, so listings beyond 1,000 rows are
+ * streamed as padded lines with the same columns.
+ */
+import { createRequire } from 'node:module';
+import type CliTable from 'cli-table3';
 import { itemAt } from '../basics/lists.js';
-import { displayWidth } from './display-width.js';
 import { safeText } from './safe-text.js';
 import type { Style } from './style.js';
-import { GAP, INDENT, layOutTable, widthsOf, type Cell, type Column } from './table-layout.js';
+import {
+  displayWidth,
+  GAP,
+  INDENT,
+  layOutTable,
+  widthsOf,
+  type Cell,
+  type Column,
+} from './table-layout.js';
 
 export type { Cell, Column } from './table-layout.js';
 
 export type Row = readonly (Cell | string)[];
 
-/** A long table is written in parts of so many rows: what comes later can widen a column, but only from there on. */
+/** Batch size for streamed listings. A later batch can widen a column from that point on. */
 const ROWS_IN_PART = 1000;
 
-/** Renders rows without lines between them, as wide as the terminal at most. */
+/** Renders a complete table, fitted to the terminal where possible. */
 export function renderTable(
   columns: readonly Column[],
   rows: readonly Row[],
@@ -21,13 +35,13 @@ export function renderTable(
   return rows.map((row) => table.add(row)).join('') + table.end();
 }
 
-/** The same for rows that come one at a time, and however many: what it returns is to be written at once. */
+/** Renders any number of rows incrementally. Write each returned string immediately. */
 export class Table {
   readonly #columns: readonly Column[];
   readonly #style: Style;
   readonly #rowsInPart: number;
   #part: Cell[][] = [];
-  /** `null` before the first part. */
+  /** Column widths so far; `null` before the first batch. */
   #widths: readonly number[] | null = null;
   #title: string | null = null;
 
@@ -38,15 +52,17 @@ export class Table {
   }
 
   add(row: Row): string {
+    const text = this.#part.length < this.#rowsInPart ? '' : this.#render(padRows);
     this.#part.push(row.map(toCell));
-    return this.#part.length < this.#rowsInPart ? '' : this.#render();
+    return text;
   }
 
   end(): string {
-    return this.#part.length > 0 || this.#widths === null ? this.#render() : '';
+    const isShort = this.#widths === null && this.#part.length <= ROWS_IN_PART;
+    return this.#render(isShort ? drawRows : padRows);
   }
 
-  #render(): string {
+  #render(format: typeof padRows): string {
     const { chalk, columns: room } = this.#style;
     const heads = this.#columns.map(({ head }) => ({ text: head, paint: chalk.dim }));
     const least = this.#widths ?? heads.map(({ text }) => displayWidth(text));
@@ -55,34 +71,68 @@ export class Table {
     const allRows = this.#widths === null ? [heads, ...rows] : rows;
     this.#widths = widths;
     this.#part = [];
-    const lines = allRows.map((row) =>
-      isTitled ? this.#renderTitled(widths, row) : renderRow(this.#columns, widths, row),
-    );
-    const note = nodes === null ? '' : `${chalk.dim(`A node's whole name: ${nodes}`)}\n`;
+    const first = isTitled ? 1 : 0;
+    const cells = allRows.map((row) => row.slice(first));
+    const lines = format(this.#columns.slice(first), cells, widths.slice(first)).map((line, at) => {
+      const prefix = isTitled ? this.#titlePrefix(itemAt(itemAt(allRows, at), 0)) : '';
+      return `${prefix}${line.trimEnd()}\n`;
+    });
+    const note = nodes === null ? '' : `${chalk.dim(`Full node names: ${nodes}`)}\n`;
     return lines.join('') + note;
   }
 
-  #renderTitled(widths: readonly number[], row: readonly Cell[]): string {
-    const { text, paint } = itemAt(row, 0);
-    const title = text === this.#title ? '' : `${paint?.(text) ?? text}\n`;
-    this.#title = text;
-    return (
-      title + ' '.repeat(INDENT) + renderRow(this.#columns.slice(1), widths.slice(1), row.slice(1))
-    );
+  /** Returns a row's indentation, preceded by a title line if the title has changed. */
+  #titlePrefix(cell: Cell): string {
+    const title = cell.text === this.#title ? '' : `${painted(cell)}\n`;
+    this.#title = cell.text;
+    return title + ' '.repeat(INDENT);
   }
 }
 
-function renderRow(
-  columns: readonly Column[],
-  widths: readonly number[],
-  row: readonly Cell[],
-): string {
-  const cells = row.map(({ text, paint }, at) => {
-    const padding = ' '.repeat(itemAt(widths, at) - displayWidth(text));
-    const content = paint?.(text) ?? text;
-    return columns[at]?.align === 'right' ? padding + content : content + padding;
+const BORDERLESS = {
+  top: '',
+  'top-mid': '',
+  'top-left': '',
+  'top-right': '',
+  bottom: '',
+  'bottom-mid': '',
+  'bottom-left': '',
+  'bottom-right': '',
+  left: '',
+  'left-mid': '',
+  mid: '',
+  'mid-mid': '',
+  right: '',
+  'right-mid': '',
+  middle: ' '.repeat(GAP),
+};
+
+function drawRows(columns: readonly Column[], rows: readonly Cell[][]): string[] {
+  // Loaded on first use, so that --json runs skip it. scripts/bundle.mjs rewrites this call.
+  const Grid = createRequire(import.meta.url)('cli-table3') as typeof CliTable;
+  const grid = new Grid({
+    chars: BORDERLESS,
+    colAligns: columns.map(({ align = 'left' }) => align),
+    style: { head: [], border: [], compact: true, 'padding-left': 0, 'padding-right': 0 },
   });
-  return `${cells.join(' '.repeat(GAP)).trimEnd()}\n`;
+  grid.push(...rows.map((row) => row.map(painted)));
+  return grid.toString().split('\n');
+}
+
+function padRows(
+  columns: readonly Column[],
+  rows: readonly Cell[][],
+  widths: readonly number[],
+): string[] {
+  const pad = (cell: Cell, at: number): string => {
+    const padding = ' '.repeat(itemAt(widths, at) - displayWidth(cell.text));
+    return columns[at]?.align === 'right' ? padding + painted(cell) : painted(cell) + padding;
+  };
+  return rows.map((row) => row.map(pad).join(' '.repeat(GAP)));
+}
+
+function painted({ text, paint }: Cell): string {
+  return paint?.(text) ?? text;
 }
 
 function toCell(cell: Cell | string): Cell {
@@ -91,7 +141,7 @@ function toCell(cell: Cell | string): Cell {
     : { ...cell, text: safeText(cell.text) };
 }
 
-/** A table that is shown after another one. It is held as text, which takes a fraction of the memory of its rows. */
+/** A table to print later. Rows are buffered as rendered text, which uses far less memory. */
 export class HeldTable {
   readonly #table: Table;
   #text = '';
@@ -106,7 +156,7 @@ export class HeldTable {
     this.#text += this.#table.add(row);
   }
 
-  /** The table and what is to stand below it; nothing if it has no row. */
+  /** Returns the table followed by `below`, or an empty string if there are no rows. */
   end(below: string): string {
     return this.#isEmpty ? '' : this.#text + this.#table.end() + below;
   }
@@ -114,7 +164,7 @@ export class HeldTable {
 
 export const COPY_COLUMN: Column = { head: 'COPY', flexible: true, title: true, nodes: true };
 
-/** What a table of log files begins with. */
+/** The leading columns of every table of log files. */
 export const FILE_COLUMNS: readonly Column[] = [
   { head: 'SEGMENT', flexible: true, title: true },
   { head: 'BASE OFFSET', align: 'right' },
