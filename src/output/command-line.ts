@@ -6,26 +6,30 @@ import {
 } from '../policy/common/command-call.js';
 import { shellWord } from './words.js';
 
-/** The command line that makes a call: one line, ready to paste. */
+/** Formats a call as a single shell command line. */
 export function renderCall(call: CommandCall): string {
   return renderWords(callWords(call));
 }
 
-/** A command line of these words: one line, ready to paste, whatever they hold. */
+/** Quotes arbitrary arguments and joins them into a single shell command line. */
 export function renderWords(words: readonly string[]): string {
   return words.map(shellWord).join(' ');
 }
 
-/** The command line that takes metadata, for whoever knows no node's name. */
+/** The generic command for fetching metadata, used when no node name is known. */
 export const METADATA_LINE = renderCall(metadataCall());
 
-/** The same call again, with these options in the place of those of their names. */
+/** Formats the call with `options` added, replacing existing options with the same flags. */
 export function lineWith(call: CommandCall, options: readonly GivenOption[]): string {
   const flags = options.map(({ flag }) => flag);
   return renderCall({ ...call, options: [...without(call, flags), ...options] });
 }
 
-/** The command line that does what a dry run told. @param additions options without which it would be refused. */
+/**
+ * Returns the command that applies a dry run.
+ *
+ * @param additions extra options that the command needs to avoid being refused.
+ */
 export function applyingLine(call: CommandCall, additions: readonly GivenOption[] = []): string {
   return lineWith({ ...call, options: without(call, ['--dry-run']) }, [
     ...additions,
@@ -33,12 +37,12 @@ export function applyingLine(call: CommandCall, additions: readonly GivenOption[
   ]);
 }
 
-/** The command line of the batch behind a copy. */
+/** Returns the command for the batch that starts after `cursor`. */
 export function nextBatchLine(call: CommandCall, cursor: string): string {
   return lineWith(call, [{ flag: '--after', value: cursor }]);
 }
 
-/** The command line that settles what a plan holds; `null` if some of it lies on other hosts. */
+/** Returns the `settle` command for a plan, or `null` if the plan includes remote copies. */
 export function settlingLine(call: CommandCall): string | null {
   if (hasOption(call, '--inventory')) return null;
   return renderCall({
@@ -59,8 +63,8 @@ const INPUTS = [
 ];
 
 /**
- * The command line that holds a settling's copies against their seals. A saved plan can be followed without the
- * metadata; then a dry run of it tells what is left.
+ * Returns the command that verifies a `settle` run. A saved plan can be applied without metadata;
+ * in that case a dry run of the same plan reports the remaining work.
  */
 export function checkingLine(call: CommandCall): string {
   if (hasOption(call, '--metadata')) {
@@ -69,7 +73,7 @@ export function checkingLine(call: CommandCall): string {
   return renderCall({ ...call, options: without(call, ['--apply', '--yes']) });
 }
 
-/** The command line that reads the records of the copies whose sizes alone were looked at; `null` if none is given. */
+/** Returns a command that verifies records, not just sizes; `null` if the call has no --node. */
 export function readingLine(call: CommandCall): string | null {
   const options = inputsOf(call, ['--metadata', '--node', '--ignore-format']);
   if (!hasOption(call, '--node')) return null;
@@ -78,7 +82,7 @@ export function readingLine(call: CommandCall): string | null {
     : lookingLine(call);
 }
 
-/** The command line that shows the damage in the given nodes' log roots. */
+/** Returns the `inspect` command that shows corruption in the call's log directories. */
 export function lookingLine(call: CommandCall): string {
   const options = [...inputsOf(call, ['--ignore-format']), { flag: '--only-findings' }];
   return renderCall({ name: 'inspect', operands: rootsOf(call), options });
@@ -88,28 +92,31 @@ function rootsOf(call: CommandCall): string[] {
   return valuesOf(call, '--node').map((node) => node.slice(node.indexOf('=') + 1));
 }
 
-/** The command line that tells what of these nodes' copies can be mended; `null` with one node and no other. */
+/** Returns a `repair` dry run, or `null` if there are fewer than two nodes and donors in total. */
 export function mendingLine(call: CommandCall): string | null {
   const options = inputsOf(call, ['--metadata', '--node', '--donor', '--ignore-format']);
   if (options.filter(({ flag }) => flag === '--node' || flag === '--donor').length < 2) return null;
   return renderCall({ name: 'repair', options });
 }
 
-/** The same call with the log roots of some nodes as donors: no command changes copies that no replica set wants. */
+/**
+ * Turns the --node options of `nodes` into --donor options. Commands refuse to modify the copies of
+ * a node that is in no replica set.
+ */
 export function withDonors(call: CommandCall, nodes: readonly string[]): CommandCall {
   if (nodes.length === 0) return call;
   const options = call.options?.map((option) => {
     const { flag, value } = option;
     if (flag !== '--node' || value === undefined) return option;
     const node = nodes.find((name) => value.startsWith(`${name}=`));
-    // Nodes that stand on the command line win over those of a cluster's file, which has all of them.
+    // List the remaining nodes explicitly to override the cluster file, which includes all nodes.
     if (node === undefined) return { flag: '--node', value };
     return { flag: '--donor', value: value.slice(node.length + 1) };
   });
   return { ...call, ...(options && { options }) };
 }
 
-/** The command line that tells of all segments what there is to do, and whether the nodes can be started. */
+/** Returns the `diagnose` command for the same inputs, covering all segments. */
 export function diagnosingLine(call: CommandCall): string {
   return renderCall({ name: 'diagnose', options: inputsOf(call) });
 }
@@ -127,7 +134,7 @@ export function restoringLine(entries: readonly string[], call?: CommandCall): s
   return renderCall({ name: 'restore', operands: entries, options: usesCluster ? nodes : [] });
 }
 
-/** The options that say what a command works on, or those of other names. */
+/** Returns the call's options with the given flags; by default, those that select its inputs. */
 export function inputsOf(
   { options = [] }: CommandCall,
   flags: readonly string[] = ['--node', '--inventory', '--metadata', '--ignore-format'],

@@ -4,8 +4,8 @@ import type { Style } from './style.js';
 const LINE_BYTES = 16;
 
 /**
- * Renders bytes around a damage, 80 columns wide; `>` marks the line in which the damage starts, and the line
- * below it its first byte.
+ * Renders an 80-column hex dump around a corrupt region. `>` marks the line where the corruption
+ * starts and `^^` marks its first byte.
  */
 export function renderHexView(view: DamageView, style: Style): string {
   const bytes = Buffer.from(view.bytes, 'hex');

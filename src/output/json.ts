@@ -1,11 +1,11 @@
 import { quoted } from './safe-text.js';
 
-/** A value's keys in snake_case, and 64-bit integers with all their digits, as the `--json` answers have it. */
+/** Renders a `--json` document, with snake_case keys and exact 64-bit integers. */
 export function renderJson(command: string, answer: object): string {
   return `${jsonText({ schema: schemaOf(command), ...answer }, '')}\n`;
 }
 
-/** The same text in pieces, for an answer with long lists at any depth. */
+/** Like `renderJson`, but yields chunks. Use for results with long lists at any depth. */
 export function* jsonPieces(command: string, answer: object): Generator<string> {
   yield* piecesOf({ schema: schemaOf(command), ...answer }, '');
   yield '\n';
@@ -29,15 +29,15 @@ function* piecesOf(value: unknown, indent: string): Generator<string> {
 }
 
 /**
- * The one document of a `--json` answer, in pieces, around a list whose items come one at a time.
+ * Streams a `--json` document whose main list is produced one item at a time.
  *
- * @param command names the schema, `malachi.<command>/1`.
+ * @param command selects the schema, `malachi.<command>/1`.
  */
 export class JsonPage<Item extends object, Rest extends object> {
   #front: string;
 
   /**
-   * @param head what stands in front of the list.
+   * @param head the fields that precede the list.
    * @param list the list's key.
    */
   constructor(command: string, head: object, list: string) {
@@ -57,7 +57,7 @@ export class JsonPage<Item extends object, Rest extends object> {
   }
 }
 
-/** The same on one line and without white space, for what only programs read. */
+/** Renders compact single-line JSON, with the same key and integer handling as `renderJson`. */
 export function jsonLine(value: unknown): string {
   if (typeof value !== 'object' || value === null) return scalarText(value);
   if (Array.isArray(value)) return `[${value.map(jsonLine).join(',')}]`;
@@ -72,10 +72,9 @@ export function schemaOf(command: string): string {
 }
 
 /**
- * Renders a value as JSON over several lines. The keys of a `Map` are data (node names, say) and stay as they
- * are.
+ * Renders indented JSON. `Map` keys are data, such as node names, and keep their spelling.
  *
- * @param indent what each further line starts with.
+ * @param indent the prefix of every line after the first.
  */
 function jsonText(value: unknown, indent: string): string {
   if (typeof value !== 'object' || value === null) return scalarText(value);
@@ -96,7 +95,7 @@ function scalarText(value: unknown): string {
   return typeof value === 'bigint' ? value.toString() : JSON.stringify(value ?? null);
 }
 
-/** Keys as they are written, with their values. */
+/** Returns the defined fields as pairs of quoted output key and value. */
 function fieldsOf(value: object): [string, unknown][] {
   const isMap = value instanceof Map;
   const entries = isMap ? [...(value as Map<string, unknown>)] : Object.entries(value);

@@ -2,7 +2,7 @@ import { itemAt, sumOf } from '../basics/lists.js';
 import type { CaseReport, CheckAnswer } from '../operations/check/check.js';
 import { failureLines } from './pages/check.js';
 
-/** The answer as the JUnit XML that CI systems read. */
+/** Renders the result of `check` as JUnit XML. */
 export function renderJunit(answer: CheckAnswer, suite: string): string {
   const { cases, summary } = answer;
   const elapsedMs = sumOf(cases, (report) => report.elapsedMs);
@@ -36,11 +36,11 @@ const ENTITIES: Readonly<Record<string, string>> = {
   '"': '&quot;',
 };
 
-// What XML 1.0 cannot hold at all, not even as a reference.
+// Characters that XML 1.0 forbids, even as character references.
 const NO_XML =
   /[\u0000-\u0008\u000b\u000c\u000e-\u001f\ufffe\uffff]|[\ud800-\udbff](?![\udc00-\udfff])|(?<![\ud800-\udbff])[\udc00-\udfff]/g;
 
-/** Text for an element or an attribute; what XML cannot hold becomes the replacement character. */
+/** Escapes element or attribute text. Forbidden characters become U+FFFD. */
 function escapeXml(text: string): string {
   return text.replace(NO_XML, '\ufffd').replace(/[&<>"]/g, (char) => ENTITIES[char] ?? char);
 }

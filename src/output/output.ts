@@ -2,7 +2,7 @@ import { StorageError } from '../errors.js';
 import { turn } from '../engine/runtime/breathe.js';
 import { safeText } from './safe-text.js';
 
-/** Where a command's words go: its result to stdout, everything else to stderr. */
+/** Writes a command's result to stdout, and its notes and errors to stderr. */
 export class Output {
   readonly #stdout: NodeJS.WriteStream;
   readonly #stderr: NodeJS.WriteStream;
@@ -16,14 +16,14 @@ export class Output {
     this.#stdout = stdout;
     this.#stderr = stderr;
     stdout.on('error', (error: NodeJS.ErrnoException) => {
-      // A reader that has seen enough (`| head`) is no failure.
+      // A closed pipe (`| head`) is not an error.
       if (error.code === 'EPIPE') this.#readerGone = true;
       else this.#failure ??= new StorageError(error.code ?? 'EIO', 'stdout', error.message);
     });
     stderr.on('error', () => undefined);
   }
 
-  /** No notes from here on; errors are still told. */
+  /** Suppresses further notes. Errors are still printed. */
   silence(): void {
     this.#quiet = true;
   }
@@ -33,12 +33,12 @@ export class Output {
     return this.#isEmpty;
   }
 
-  /** Whether nobody reads the result any more: long work may stop. */
+  /** Whether stdout was closed or has failed, so long-running work can stop early. */
   get readerGone(): boolean {
     return this.#readerGone || this.#failure !== null;
   }
 
-  /** Writes a part of the result; waits for a slow reader. */
+  /** Writes a chunk of the result, respecting backpressure. */
   async result(text: string | Uint8Array): Promise<void> {
     if (this.readerGone || text.length === 0) return;
     this.#isEmpty = false;
@@ -53,23 +53,23 @@ export class Output {
     }
   }
 
-  /** A note for a person, on one line of stderr, safe for a terminal and told once; left out under `--quiet`. */
+  /** Prints an escaped one-line note to stderr. Skips duplicates, and all notes under `--quiet`. */
   note(text: string): void {
     if (this.#quiet || this.#notes.has(text)) return;
     this.#notes.add(text);
     this.#stderr.write(`${safeText(text)}\n`);
   }
 
-  /** An error, on one line of stderr, safe for a terminal. */
+  /** Prints an escaped one-line error to stderr. */
   error(text: string): void {
     this.#stderr.write(`malachi: ${safeText(text)}\n`);
   }
 
-  /** Waits until the result is written. @throws StorageError if it could not be (`ENOSPC`…). */
+  /** Flushes stdout. @throws StorageError if a write failed, for example with `ENOSPC`. */
   async finish(): Promise<void> {
-    // What a file takes or refuses at once is known by then.
+    // Errors from synchronous file writes arrive within one turn of the event loop.
     await turn();
-    // Even a write of no bytes fails where there is no room: where all is written, none is made.
+    // Even an empty write fails on a full device, so only flush if data is pending.
     if (!this.readerGone && this.#stdout.writableLength > 0) {
       await new Promise<void>((resolve) => {
         this.#stdout.once('error', () => resolve());

@@ -1,24 +1,24 @@
 import type { CommandCall } from '../policy/common/command-call.js';
 import type { Style } from './style.js';
 
-/** An answer as text or as JSON, for items that come one at a time: each piece is to be written at once. */
+/** Renders a streamed result as text or JSON. Write each returned string immediately. */
 export interface Page<Item, Rest> {
   item(item: Item): string;
   end(rest: Rest): string;
 }
 
-/** What a page has to know of the run beside its answer. */
+/** The context that a page needs in addition to the result. */
 export interface RunView {
-  /** This run, to make the next one of. */
+  /** The current invocation, from which follow-up commands are derived. */
   readonly call: CommandCall;
   readonly style: Style;
-  /** A question follows, instead of the command that would do it. */
+  /** A confirmation prompt follows, so the --apply command is not suggested. */
   readonly asks?: boolean;
-  /** There is no quarantine: what is cut would be gone for good. */
+  /** Quarantine is disabled, so removed data cannot be restored. */
   readonly keepsNothing?: boolean;
 }
 
-/** The same of a command that changes files. */
+/** Page context for a command that modifies files. */
 export interface ChangeView extends RunView {
   readonly applied: boolean;
 }

@@ -4,7 +4,7 @@ import { bytesInUnits, number } from './words.js';
 
 export interface ProgressState {
   readonly done: number;
-  /** `null` where nobody knows how much there is. */
+  /** `null` if the total is unknown. */
   readonly total: number | null;
   readonly unit: ProgressUnit;
   readonly elapsedMs: number;
@@ -13,10 +13,10 @@ export interface ProgressState {
 const BAR_WIDTH = 24;
 
 /**
- * How far work is, on one line: a bar, percent, how much of all, rate and time left; of these only what has
- * room. The last column stays free, for some terminals wrap behind it.
+ * Formats a progress line: bar, percentage, amounts, rate and remaining time. Parts that do not fit
+ * are dropped. The last column stays empty, because some terminals wrap when it is filled.
  *
- * @param width of the terminal, in columns.
+ * @param width terminal width in columns.
  */
 export function progressText(state: ProgressState, width: number): string {
   const { done, total, unit, elapsedMs } = state;
@@ -44,7 +44,7 @@ export function progressText(state: ProgressState, width: number): string {
   );
 }
 
-/** The first of these lines that has room, else the front of the last. */
+/** Returns the first line that fits, or the last line truncated to fit. */
 function widest(lines: readonly (readonly string[])[], width: number): string {
   const texts = lines.map((parts) => parts.filter((part) => part !== '').join('  '));
   const line = texts.find((text) => text.length < width) ?? itemAt(texts, texts.length - 1);

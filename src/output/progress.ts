@@ -7,8 +7,8 @@ const SHOWN_AFTER_MS = 500;
 const REDRAW_PER_SECOND = 10;
 
 /**
- * One line on a terminal for work that takes longer than half a second, whether in one part or in several: how
- * much is done of all, rate, time left. It is cleared when the work ends, and while the process is stopped (Ctrl-Z).
+ * A terminal progress line that appears once the work, summed over all phases, has taken half a
+ * second. The line is cleared when the work ends and while the process is suspended (Ctrl-Z).
  */
 export class ProgressLine implements Progress {
   readonly #stream: NodeJS.WriteStream;
@@ -17,17 +17,17 @@ export class ProgressLine implements Progress {
   #unit: ProgressUnit = 'bytes';
   #done = 0;
   #startedAt = 0;
-  /** In parts that have ended. */
+  /** Time spent in completed phases. */
   #spentMs = 0;
   #timer: NodeJS.Timeout | undefined;
   #bar: SingleBar | undefined;
 
-  /** @param stream a terminal. */
+  /** @param stream must be a terminal. */
   constructor(stream: NodeJS.WriteStream) {
     this.#stream = stream;
   }
 
-  /** Work that begins inside other work goes on with its line. */
+  /** Starts a phase. Nested phases share the outer phase's progress line. */
   begin(total: number | null, unit: ProgressUnit): void {
     if (this.#depth++ > 0) return;
     this.#total = total;
@@ -51,7 +51,7 @@ export class ProgressLine implements Progress {
     this.clear();
   }
 
-  /** Takes the line away, whatever is still going on. */
+  /** Removes the line, even if work is still in progress. */
   clear(): void {
     clearTimeout(this.#timer);
     this.#timer = undefined;
@@ -60,7 +60,7 @@ export class ProgressLine implements Progress {
     process.off('SIGTSTP', this.#stop);
   }
 
-  /** Leaves the shell a clean line, stops as asked, and draws again when the process goes on. */
+  /** Handles Ctrl-Z: clears the line, suspends the process, and redraws on resume. */
   readonly #stop = (): void => {
     this.#bar?.stop();
     process.off('SIGTSTP', this.#stop);
@@ -76,11 +76,11 @@ export class ProgressLine implements Progress {
     if (this.#timer === undefined || this.#bar) return;
     this.#bar = new SingleBar({
       stream: this.#stream,
-      // It asks again at each redrawing.
+      // Called on every redraw, so the line follows terminal resizes.
       format: (_, { maxWidth }) => this.#text(maxWidth),
       fps: REDRAW_PER_SECOND,
       clearOnComplete: true,
-      // A process that is stopped or killed must not leave a terminal without a cursor or without its margin.
+      // Leave the cursor and line wrapping alone: a killed process could not restore them.
       hideCursor: null,
       linewrap: true,
     });

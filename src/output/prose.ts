@@ -2,18 +2,19 @@ import { number, sentenceList } from '../basics/counting.js';
 import { safeText } from './safe-text.js';
 import { proseColumns, type Style } from './style.js';
 import { wrap } from './words.js';
+import { labelOf } from './labels.js';
 
-/** Running text, wrapped. It may be coloured, so names in it have to be safe already. */
+/** Wraps text. Colour codes are preserved, so callers must escape names with `safeText`. */
 export function paragraph(text: string, style: Style, indent = 0): string {
   return indented(wrap(text, proseColumns(style) - indent), indent);
 }
 
-/** Sentences without colour, each from a line of its own, and made safe. */
+/** Escapes and wraps uncoloured texts, starting each on a new line. */
 export function paragraphs(texts: readonly string[], style: Style, indent = 0): string {
   return texts.map((text) => paragraph(safeText(text), style, indent)).join('');
 }
 
-/** An entry of a list: its first line stands behind a label, and the others are indented. */
+/** Renders a labelled list entry with a hanging indent. */
 export function listEntry(
   label: string,
   text: string,
@@ -23,30 +24,30 @@ export function listEntry(
   return label + paragraph(text, style, indent).slice(indent);
 }
 
-/** Lines that are not wrapped, such as commands: they are there to be pasted. */
+/** Indents lines without wrapping them, so that commands can be pasted. */
 export function indented(lines: readonly string[], indent = 2): string {
   return lines.map((line) => `${' '.repeat(indent)}${line}\n`).join('');
 }
 
-/** A command behind what it is for; nothing where no command can be made. */
+/** Renders a purpose followed by a suggested command. Empty if `line` is `null`. */
 export function proposal(purpose: string, line: string | null, style: Style): string {
   return line === null ? '' : paragraph(`${purpose}:`, style) + indented([line]);
 }
 
-/** Those that are not empty, with a blank line between them. */
+/** Joins the non-empty sections with blank lines. */
 export function joinSections(sections: readonly string[]): string {
   return sections.filter((section) => section !== '').join('\n');
 }
 
 /**
- * What follows a total: `: 2 clean and 1 torn`. Kinds of which there is none are left out.
+ * Formats the counts that follow a total, such as `: 2 clean and 1 torn`. Omits zero counts.
  *
- * @param partOf gets the number as text.
+ * @param partOf renders one count, given the formatted number.
  */
 export function breakdown<Kind extends string>(
   kinds: readonly Kind[],
   counts: Readonly<Record<NoInfer<Kind>, number>>,
-  partOf = (amount: string, kind: Kind): string => `${amount} ${kind}`,
+  partOf = (amount: string, kind: Kind): string => `${amount} ${labelOf(kind)}`,
 ): string {
   const parts = kinds
     .filter((kind) => counts[kind] > 0)

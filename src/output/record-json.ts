@@ -12,22 +12,22 @@ import {
 import { isPlain, quoted } from './safe-text.js';
 import { rfc3339 } from '../basics/timestamp.js';
 
-/** How values are shown; `auto`: as text where they are text. */
+/** Output encodings for record values. `auto` prints valid UTF-8 as text. */
 export const VALUE_FORMS = ['auto', 'utf8', 'hex', 'base64', 'none'] as const;
 export type ValueForm = (typeof VALUE_FORMS)[number];
 
 /*
- * A record as one line of JSON, from which its fields can be had back to the byte:
+ * Each record is one line of JSON, from which its fields can be reconstructed byte for byte:
  *
  *   {"offset":5,"timestamp":1700000000000,"time":"2023-11-14T22:13:20.000Z",
  *    "key":{"encoding":"utf8","bytes":2,"data":"k1"},"value":{"encoding":"base64","bytes":1,"data":"/w=="},
  *    "headers":[{"key":{…},"value":{…}}]}
  *
- * `key` is null for a record without one; `time` where RFC 3339 has no such year. The form `utf8` replaces
- * bytes that are no text, and then says `"lossy":true`; `none` leaves the data out.
+ * `key` is null if the record has no key. `time` is null if RFC 3339 cannot represent the year.
+ * The `utf8` encoding replaces invalid bytes and then sets `"lossy":true`. `none` omits the data.
  */
 
-/** Renders a record without a newline; a large one in pieces, so that it takes little memory. */
+/** Renders a record without a trailing newline. Large records are chunked to limit memory use. */
 export function recordJson(
   source: ByteSource,
   record: StoredRecord,

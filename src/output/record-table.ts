@@ -12,25 +12,25 @@ import type { Style } from './style.js';
 import { rfc3339 } from '../basics/timestamp.js';
 import { count } from './words.js';
 
-/** Of a longer field only the front is read and shown, with its length told. */
+/** Longer fields are shown as a prefix of this size, followed by their full length. */
 const SHOWN_BYTES = 4096;
 const SHOWN_HEADERS = 8;
 const OFFSET_WIDTH = 10;
 const TIME_WIDTH = 24;
-/** At most; of a longer key the front is shown. */
+/** Maximum key width on a terminal. Longer keys are abbreviated. */
 const KEY_WIDTH = 16;
 
 const PRINTABLE = /^[ -~]*$/;
 
-/** Widths of the columns that are not the same in each dump. */
+/** Column widths that vary between dumps. */
 export interface RecordColumns {
   readonly offset: number;
   readonly key: number;
 }
 
 /**
- * Columns by the first record: the others of a log are much like it. On a terminal the key takes no more
- * than this one needs, and leaves the rest to the value; a line with a longer key shifts its value.
+ * Sizes the columns from the first record, assuming that the others are similar. On a terminal, the
+ * key column is only as wide as the first key, so a longer key shifts its value to the right.
  */
 export function recordColumns(
   source: ByteSource,
@@ -90,7 +90,7 @@ function headerText(source: ByteSource, record: StoredRecord, style: Style): str
   return `[${headers.join(' ')}]`;
 }
 
-/** A field on one line, safe for a terminal; cut to `width` columns where there is a terminal. */
+/** Formats a field as one escaped line. On a terminal, truncates it to `width` columns. */
 function fieldText(
   source: ByteSource,
   field: StoredField,
@@ -119,11 +119,11 @@ function shownText(front: Buffer, isCut: boolean, form: ValueForm): string {
   return safeText(isCut ? text : compactJson(text));
 }
 
-/** The text of the front of a field; `null` if it is none, or holds controls that no text has. */
+/** Decodes a field prefix. Unless forced, returns `null` for invalid UTF-8 or binary data. */
 function decode(front: Buffer, isCut: boolean, isForced: boolean): string | null {
   try {
     const decoder = new TextDecoder('utf-8', { fatal: !isForced, ignoreBOM: true });
-    // A cut may fall inside a character: such a part is not shown.
+    // The prefix may end inside a character. Streaming mode drops the incomplete bytes.
     const text = decoder.decode(front, { stream: isCut });
     return isForced || !hasControls(text) ? text : null;
   } catch {
@@ -135,7 +135,7 @@ function hasControls(text: string): boolean {
   return /[\u0000-\u0008\u000b\u000c\u000e-\u001a\u001c-\u001f]/.test(text);
 }
 
-/** JSON over several lines comes on one, with all the digits of its numbers. */
+/** Collapses multi-line JSON to one line without losing numeric precision. */
 function compactJson(text: string): string {
   if (!/^\s*[[{]/.test(text) || !text.includes('\n')) return text;
   try {
@@ -145,7 +145,7 @@ function compactJson(text: string): string {
   }
 }
 
-/** The first characters, without a half of a surrogate pair at the end. */
+/** Truncates text without splitting a surrogate pair. */
 function cut(text: string, width: number): string {
   const front = text.slice(0, width);
   return /[\ud800-\udbff]$/.test(front) ? front.slice(0, -1) : front;

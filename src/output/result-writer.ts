@@ -1,11 +1,11 @@
-/** Takes the parts of a result. */
+/** Receives a command's output in chunks. */
 export interface ResultSink {
-  /** Nobody reads what comes. */
+  /** Whether the consumer has stopped reading. */
   readonly readerGone: boolean;
   result(text: string | Uint8Array): Promise<void>;
 }
 
-/** Keeps a result until it is known whether, and where, it is to be shown: as bytes, which take the least memory. */
+/** Buffers output until its destination is known. Stores bytes, which use less memory. */
 export class HeldResult implements ResultSink {
   readonly readerGone = false;
   readonly #parts: Buffer[] = [];
@@ -22,7 +22,7 @@ export class HeldResult implements ResultSink {
 
 const BATCH_CHARACTERS = 64 * 1024;
 
-/** Writes a long result in larger parts, at the pace of its reader. */
+/** Batches small writes into larger chunks and respects backpressure. */
 export class ResultWriter {
   readonly #output: ResultSink;
   #batch = '';
@@ -31,7 +31,7 @@ export class ResultWriter {
     this.#output = output;
   }
 
-  /** Takes a part of the result. @returns whether it is time to flush. */
+  /** Buffers text. @returns whether the caller should flush. */
   add(text: string): boolean {
     this.#batch += text;
     return this.#batch.length >= BATCH_CHARACTERS;
@@ -41,7 +41,6 @@ export class ResultWriter {
     if (this.add(text)) await this.flush();
   }
 
-  /** Hands over what is left. */
   async flush(): Promise<void> {
     const batch = this.#batch;
     this.#batch = '';

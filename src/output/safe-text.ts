@@ -1,6 +1,6 @@
 /*
- * Bytes from records and file names can hold terminal escapes. What is shown to a person goes through
- * `safeText`; what is shown to a program through JSON, with the same characters escaped.
+ * Record contents and file names can contain terminal escape sequences. Text output must pass
+ * through `safeText`. JSON output escapes the same characters.
  */
 
 // C0 and C1 controls, DEL, line and paragraph separators, marks that reorder or hide text, and lone
@@ -10,24 +10,24 @@ const UNSAFE =
 
 const SHORT: Readonly<Record<string, string>> = { '\n': '\\n', '\r': '\\r', '\t': '\\t' };
 
-/** The text with every character that could act on a terminal written as an escape. */
+/** Escapes every character that a terminal could interpret as a command. */
 export function safeText(text: string): string {
   return text.replace(UNSAFE, (char) => SHORT[char] ?? unicodeEscape(char));
 }
 
-/** Escapes the same characters inside a JSON document, where all but the controls can stand raw. */
+/** Escapes the unsafe characters that `JSON.stringify` leaves unescaped. */
 function safeJson(json: string): string {
   return json.replace(UNSAFE, (char) => (char === '\n' ? char : unicodeEscape(char)));
 }
 
-/** Text that stands in JSON as it is. */
+/** Matches text that needs no escaping in JSON. */
 const PLAIN = /^[ !#-[\]-~]*$/;
 
 export function isPlain(text: string): boolean {
   return PLAIN.test(text);
 }
 
-/** A text as a string of JSON that is safe for a terminal. */
+/** Returns a JSON string literal that is safe to print on a terminal. */
 export function quoted(text: string): string {
   return isPlain(text) ? `"${text}"` : safeJson(JSON.stringify(text));
 }

@@ -3,11 +3,11 @@ import { parseLogName } from '../format/layout/names.js';
 import { renderCall } from './command-line.js';
 
 /**
- * The command that gets the whole records out of a damaged file, ready to paste. The new name tells where the file
- * stood, so that no two files ask for the same one; and it is none that a node reads, for records that are missing
- * would give those behind them wrong offsets.
+ * Returns the `salvage` command for a corrupt file. The output name includes the source location to
+ * avoid collisions. It is deliberately not a valid log file name: if a node read the file, missing
+ * records would shift all later offsets.
  *
- * @param rescues gives the directory for it.
+ * @param rescues returns the output directory.
  */
 export function salvageLine(path: string, rescues: () => string): string {
   const name = basename(path);

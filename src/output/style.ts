@@ -1,15 +1,15 @@
 import { Chalk, type ChalkInstance } from 'chalk';
 
-/** How text is made up for where it goes. */
+/** Colour and width settings for the output destination. */
 export interface Style {
   readonly chalk: ChalkInstance;
-  /** Columns of the terminal; infinite off one, where nothing needs to be shortened. */
+  /** Terminal width, or `Infinity` if the output is not a terminal. */
   readonly columns: number;
 }
 
 const PROSE_COLUMNS = 80;
 
-/** Columns of running text, also off a terminal. Commands to paste and rows of tables are never wrapped. */
+/** Wrap width for prose, even in redirected output. Commands and table rows are never wrapped. */
 export function proseColumns({ columns }: Style): number {
   return Math.min(columns, PROSE_COLUMNS);
 }
@@ -21,7 +21,7 @@ export interface ColourChoice {
   readonly isTerminal: boolean;
 }
 
-/** Colour depth, as chalk counts it. */
+/** Returns the colour depth as a chalk level. */
 function colourLevel({ noColorFlag, environment, isTerminal }: ColourChoice): 0 | 1 | 2 | 3 {
   const { FORCE_COLOR: force, NO_COLOR: no, TERM: term, COLORTERM: colorTerm } = environment;
   if (noColorFlag) return 0;

@@ -4,7 +4,7 @@ import { safeText } from './safe-text.js';
 
 export { count, number, offsetsText, sentenceList } from '../basics/counting.js';
 
-/** Shortens a text in its middle, where names differ least. */
+/** Replaces the middle of a text with an ellipsis. Names usually differ at their ends. */
 export function shorten(text: string, width: number): string {
   if (text.length <= width) return text;
   if (width < 2) return '…'.slice(0, width);
@@ -12,7 +12,7 @@ export function shorten(text: string, width: number): string {
   return `${text.slice(0, head)}…${text.slice(text.length - (width - 1 - head))}`;
 }
 
-/** The texts, each shortened; as they are if two that differ would then read the same. */
+/** Maps each text to its abbreviation. Abbreviates nothing if two abbreviations would collide. */
 export function shortenApart(texts: Iterable<string>, width: number): Map<string, string> {
   const originals = new Set(texts);
   const abbreviations = new Map([...originals].map((text) => [text, shorten(text, width)]));
@@ -21,8 +21,8 @@ export function shortenApart(texts: Iterable<string>, width: number): Map<string
 }
 
 /**
- * A text as a word of a shell's command line, on one line and harmless to a terminal: what could act on one is
- * written in octal digits, which every shell reads that knows `$'…'` (bash, zsh, ksh).
+ * Quotes a shell argument on one line. Unsafe characters become octal escapes inside `$'…'`, which
+ * bash, zsh and ksh support.
  */
 export function shellWord(text: string): string {
   if (/^[\w@%+:,./-][\w@%+=:,./-]*$/.test(text)) return text;
@@ -38,10 +38,7 @@ function octalEscape(byte: number): string {
   return `\\${byte.toString(8).padStart(3, '0')}`;
 }
 
-/**
- * Breaks a text at blanks into lines of at most `width` columns; a longer word stays whole. Colours take no
- * columns.
- */
+/** Wraps text at spaces to `width` columns, ignoring colour codes. Long words are not split. */
 export function wrap(text: string, width: number): string[] {
   const lines: string[] = [];
   let line = '';
@@ -62,7 +59,7 @@ export function wrap(text: string, width: number): string[] {
 
 const UNITS = ['B', 'KiB', 'MiB', 'GiB', 'TiB'] as const;
 
-/** A size for reading at a glance: `1.5 MiB`. */
+/** Formats a size in binary units, such as `1.5 MiB`. */
 export function bytesInUnits(bytes: number): string {
   let amount = bytes;
   let unit = 0;
@@ -73,17 +70,17 @@ export function bytesInUnits(bytes: number): string {
   return `${unit === 0 ? Math.round(amount) : amount.toFixed(1)} ${UNITS[unit]}`;
 }
 
-/** A number in a table, or the sign that stands where there is none. */
+/** Formats a number, or returns `sign` for `null`. */
 export function numberOr(sign: string, value: number | bigint | null): string {
   return value === null ? sign : number(value);
 }
 
-/** Records of a copy against those of its seal, where there is one: `13/20`. */
+/** Formats a copy's record count and the sealed length, if any: `13/20`. */
 export function recordsOfSeal(records: bigint | null, length: bigint | null = null): string {
   return numberOr('?', records) + (length === null ? '' : `/${number(length)}`);
 }
 
-/** What follows a number of records: ` (offsets 7 to 9)`; nothing where these are not known. */
+/** Formats a suffix such as ` (offsets 7 to 9)`. Empty if the offsets are unknown. */
 export function offsetsNote({
   firstOffset: first,
   lastOffset: last,
@@ -91,7 +88,7 @@ export function offsetsNote({
   return first === null || last === null ? '' : ` (${offsetsText({ first, last })})`;
 }
 
-/** Of a long list a person is shown the first, and a word on how many more there are; a program gets all. */
+/** Returns the first `most` texts, plus a note with the number omitted. */
 export function firstOf(
   texts: readonly string[],
   most: number,

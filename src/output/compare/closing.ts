@@ -12,22 +12,23 @@ import { breakdown, paragraph } from '../prose.js';
 import { safeText } from '../safe-text.js';
 import type { Style } from '../style.js';
 import { count, number, offsetsText, sentenceList, firstOf } from '../words.js';
+import { labelOf } from '../labels.js';
 
-/** Of a list so many names are shown to a person; a program gets all. */
+/** Limit for text output. JSON output lists every name. */
 const SHOWN_NAMES = 10;
 
-/** What the lines below the tables tell of the segments, which are not kept themselves. */
+/** Accumulates data for the notes below the tables, so that segments need not stay in memory. */
 export class SegmentNotes {
   readonly nodes = new Set<string>();
   readonly gaps: string[] = [];
   readonly differences: string[] = [];
-  /** Names of segments, by the node that has a stray copy, and by the replica that was not given. */
+  /** Segment names by node: `strays` for unassigned copies, `missing` for replicas not supplied. */
   readonly strays = new Map<string, string[]>();
   readonly missing = new Map<string, string[]>();
-  /** Segments whose copies agree on records that are not the recorded ones. */
+  /** Number of segments whose copies match each other but not the seal. */
   offSeal = 0;
   wantsSettling = false;
-  /** Active segments whose copies differ in length, as they do while nodes write. */
+  /** Number of active segments whose copies differ in length, which is normal during writes. */
   activeLagging = 0;
 
   add(comparison: ComparedSegment): void {
@@ -49,9 +50,9 @@ export class SegmentNotes {
   }
 }
 
-const BY_RANGES = 'Inventories tell of whole ranges: not every record in them need differ.';
+const BY_RANGES = 'Inventories are compared by range, so some records in these ranges may match.';
 
-/** What the verdicts alone do not say: each thing once, with the segments that it is true of. */
+/** Returns notes that supplement the verdicts. Each note lists the segments it applies to. */
 export function compareRemarks(
   { skipped, summary, takenAt, notKnown }: ComparisonEnd,
   { gaps, differences, strays, missing, activeLagging }: SegmentNotes,
@@ -66,7 +67,7 @@ export function compareRemarks(
     ...notKnownSentences(notKnown).map(safeText),
     ...[...strays].map(
       ([node, ids]) =>
-        `${safeText(node)}: has a copy and is not of the replica set: ${names(ids)}.`,
+        `${safeText(node)}: has a copy but is not in the replica set: ${names(ids)}.`,
     ),
     ...[...missing].map(
       ([node, ids]) =>
@@ -79,18 +80,22 @@ export function compareRemarks(
     );
   }
   if (withoutNodes.length > 0) {
-    lines.push(`Not compared, no node of the replica set was given: ${namesOf(withoutNodes)}.`);
+    lines.push(
+      `Not compared, because no node in the replica set was given: ${namesOf(withoutNodes)}.`,
+    );
   }
   if (foreign.length > 0) {
-    lines.push(`Not compared, the directories cannot be told by name: ${namesOf(foreign)}.`);
+    lines.push(
+      `Not compared, because the directory name cannot be derived from the segment ID: ${namesOf(foreign)}.`,
+    );
   }
   if (summary.control === 'unavailable') {
-    lines.push('No metadata: whether the copies are complete is not known.');
+    lines.push('No metadata: cannot check whether the copies are complete.');
   }
   return lines;
 }
 
-/** Of one segment's differing places so many are shown to a person. */
+/** Maximum number of differing ranges per segment in text output. */
 const SHOWN_RUNS = 3;
 
 function differsText({ segment, differs, copies }: ComparedSegment): string[] {
@@ -98,7 +103,7 @@ function differsText({ segment, differs, copies }: ComparedSegment): string[] {
   const runs = differs.map(({ first, last, nodes }) => {
     return `${offsetsText({ first, last })} (${nodes.length === copies.size ? 'all' : safeText(nodes.join(', '))})`;
   });
-  const places = firstOf(runs, SHOWN_RUNS, (rest) => count(rest, 'more place'));
+  const places = firstOf(runs, SHOWN_RUNS, (rest) => count(rest, 'more range'));
   return [`${safeText(segment)}: the copies differ at ${sentenceList(places)}.`];
 }
 
@@ -108,7 +113,7 @@ function names(list: readonly string[]): string {
   return `${safeText(list.slice(0, SHOWN_NAMES).join(', '))}${more}`;
 }
 
-/** The sum, and whether the comparison passed; if not, why. */
+/** Renders the totals and the overall result, with the reasons for a failure. */
 export function closingLines(
   answer: ComparisonEnd,
   notes: SegmentNotes,
@@ -117,19 +122,19 @@ export function closingLines(
 ): string {
   const { verdicts, control, passed, segments } = answer.summary;
   const states = breakdown(COMPARE_VERDICTS, verdicts, (amount, verdict) =>
-    paint(verdict)(`${amount} ${verdict}`),
+    paint(verdict)(`${amount} ${labelOf(verdict)}`),
   );
   const result = passed
     ? style.chalk.green('Passed.')
     : `${style.chalk.red('Not passed')}: ${reasons(answer, notes).join('; ') || ALL_EMPTY}.`;
-  return [`${count(segments, 'segment')}${states}.`, `Control ${control}. ${result}`]
+  return [`${count(segments, 'segment')}${states}.`, `Metadata check: ${control}. ${result}`]
     .map((line) => paragraph(line, style))
     .join('');
 }
 
-const ALL_EMPTY = 'every log root is empty, and may be a volume that is not mounted';
+const ALL_EMPTY = 'every log directory is empty; check that the volumes are mounted';
 
-/** Every other reason for which a comparison does not pass. */
+/** Lists the reasons why a comparison failed, other than `ALL_EMPTY`. */
 function reasons(
   { skipped, errors, summary }: ComparisonEnd,
   { offSeal, missing }: SegmentNotes,
@@ -139,12 +144,12 @@ function reasons(
   const total = count(summary.segments, 'segment');
   return [
     ...(summary.control === 'unavailable' ? ['no metadata'] : []),
-    ...(summary.content === null ? ['nothing to compare, no two copies of a segment'] : []),
+    ...(summary.content === null ? ['nothing to compare, no segment has two copies'] : []),
     ...(disagreements > 0
       ? [`${number(disagreements)} of ${total} neither identical nor benign`]
       : []),
     ...(offSeal > 0
-      ? [`${number(offSeal)} of ${total} agreeing on records that are not the recorded ones`]
+      ? [`${number(offSeal)} of ${total} with copies that match each other but not the seal`]
       : []),
     ...(summary.gaps > 0 ? [`${count(summary.gaps, 'gap')} between files`] : []),
     ...(missing.size > 0 ? [`replicas not given (${names([...missing.keys()])})`] : []),

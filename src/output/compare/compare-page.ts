@@ -30,10 +30,11 @@ import { renderPieces } from './piece-lines.js';
 import { closingLines, compareRemarks, SegmentNotes } from './closing.js';
 import type { Style } from '../style.js';
 import { number, numberOr } from '../words.js';
+import { labelOf } from '../labels.js';
 
 const SEGMENT_COLUMNS: readonly Column[] = [
   { head: 'SEGMENT', title: true },
-  { head: 'CONTROL' },
+  { head: 'METADATA' },
   { head: 'RECORDS', align: 'right' },
   { head: 'VERDICT' },
   { head: 'NODES', flexible: true, nodes: true },
@@ -50,10 +51,10 @@ const COPY_COLUMNS: readonly Column[] = [
   { head: 'DIGEST' },
 ];
 
-/** Enough to tell digests apart; all of them are in the JSON. */
+/** Digest prefix length in text output. JSON output has the full digests. */
 const SHOWN_DIGEST = 8;
 
-/** What to know where a verdict does not pass. */
+/** Explanations for the verdicts that fail a comparison. */
 const LEGENDS: Readonly<Record<CompareVerdict, Legend | null>> = {
   ...VERDICT_TERMS,
   missing: missingCopy,
@@ -66,11 +67,11 @@ export interface CompareReportOptions {
   /** Also show a line for each copy. */
   readonly copies: boolean;
   readonly hasMetadata: boolean;
-  /** Names the files that hosts are to give each other, as no other answer does. */
+  /** Unique run ID, used in the file names of exported ranges. */
   readonly run: string;
 }
 
-/** The answer for a person: a line a segment as they come, then what to do about each kind of disagreement, and a sum. */
+/** Text output of `compare`: one streamed row per segment, then advice and totals. */
 export class ComparisonPage implements Page<ComparedSegment, ComparisonEnd> {
   readonly #options: CompareReportOptions;
   readonly #call: CommandCall;
@@ -126,7 +127,7 @@ function segmentRow(segment: ComparedSegment, hasMetadata: boolean, style: Style
     segment.segment,
     hasMetadata ? controlText(segment) : '-',
     new Set(counts).size === 1 ? itemAt(counts, 0) : counts.join('/'),
-    { text: verdict, paint: paintVerdict(verdict, style) },
+    { text: labelOf(verdict), paint: paintVerdict(verdict, style) },
     nodes.length > 1 && nodes.length === copies.size ? `all ${nodes.length}` : nodes.join(' '),
   ];
 }
@@ -146,8 +147,8 @@ function copyRows({ segment, copies, control, offSeal }: ComparedSegment): strin
   return [...copies].map(([node, copy]) => [
     segment,
     node,
-    copy.fenced === true ? `${copy.status}, fenced` : copy.status,
-    control?.state === 'sealed' ? (offSeal.includes(node) ? 'off' : 'met') : '',
+    labelOf(copy.status) + (copy.fenced === true ? ', fenced' : ''),
+    control?.state === 'sealed' ? (offSeal.includes(node) ? 'differs' : 'matches') : '',
     copy.status === 'missing' || copy.status === 'unreadable' ? '-' : number(copy.files.length),
     numberOr('-', copy.records),
     numberOr('-', copy.bytes),
@@ -158,14 +159,14 @@ function copyRows({ segment, copies, control, offSeal }: ComparedSegment): strin
 function advice({ summary }: ComparisonEnd): string[] {
   return COMPARE_VERDICTS.filter((verdict) => summary.verdicts[verdict] > 0).flatMap((verdict) => {
     const legend = LEGENDS[verdict];
-    return legend ? legendOf(verdict, legend) : [];
+    return legend ? legendOf(labelOf(verdict), legend) : [];
   });
 }
 
-/** Verdicts that other copies' records may help. */
+/** Verdicts that a repair from other copies may resolve. */
 const MENDABLE: readonly CompareVerdict[] = ['damaged', 'missing', 'empty', 'lagging', 'content'];
 
-/** The commands to go on with, on lines of their own. */
+/** Renders the suggested follow-up commands. */
 function nextText(
   answer: ComparisonEnd,
   notes: SegmentNotes,
@@ -182,9 +183,9 @@ function nextText(
   const repairLine = MENDABLE.some(isFound) ? mendingLine(callWithDonors) : null;
   const settleLine = notes.wantsSettling ? settlingLine(callWithDonors) : null;
   return (
-    proposal('To take it from a node that runs, for --metadata', metadataLine, style) +
-    proposal('To see the damage', inspectLine, style) +
-    proposal('To see what can be mended', repairLine, style) +
+    proposal('To fetch a file for --metadata from a running node', metadataLine, style) +
+    proposal('To inspect the corruption', inspectLine, style) +
+    proposal('To preview a repair', repairLine, style) +
     proposal('To settle, first as a dry run', settleLine, style)
   );
 }

@@ -8,16 +8,17 @@ import type { Style } from '../style.js';
 import type { Column } from '../table-layout.js';
 import { HeldTable } from '../table.js';
 import { recordsOfSeal } from '../words.js';
+import { labelOf } from '../labels.js';
 
 const COLUMNS: readonly Column[] = [
   { head: 'SEGMENT', title: true },
   { head: 'NODE', flexible: true, nodes: true },
-  { head: 'OF THE SEAL', align: 'right' },
-  { head: 'STANDING' },
+  { head: 'RECORDS', align: 'right' },
+  { head: 'STATE' },
   { head: 'NEEDS', nodes: true },
 ];
 
-/** What each copy of a sealed segment needs whose copies are not all good, whatever the verdict is. */
+/** Lists the action each copy needs, for sealed segments where any copy does not match the seal. */
 export class NeedsTable {
   readonly #needs = new Set<Need>();
   readonly #table: HeldTable;
@@ -34,7 +35,7 @@ export class NeedsTable {
     for (const [node, copy] of seal.copies) {
       const need = needAtSeal(copy.standing, seal.reached);
       this.#needs.add(need);
-      const standing = { text: copy.standing, paint: paintNeed(need, this.#style) };
+      const standing = { text: labelOf(copy.standing), paint: paintNeed(need, this.#style) };
       const records = recordsOfSeal(copy.records, length);
       this.#table.add([segment, node, records, standing, needText(need, seal)]);
     }

@@ -14,14 +14,14 @@ import { safeText } from '../safe-text.js';
 import type { Style } from '../style.js';
 import { count } from '../words.js';
 
-/** Of one node's pieces so many are shown to a person; a program gets all. */
+/** Maximum number of exported ranges per node in text output. JSON output lists them all. */
 const SHOWN_PIECES = 10;
 
 export interface PiecesToShow extends NamedPieces {
   readonly pieces: readonly PlacedPiece[];
 }
 
-/** What to salvage on which host, and for each one that lacks records what to copy there, and what to run then. */
+/** Renders the steps of a cross-host repair: export ranges, copy them, and repair each target. */
 export function renderPieces(
   { pieces, run }: PiecesToShow,
   call: CommandCall,
@@ -31,7 +31,7 @@ export function renderPieces(
   const firstPieces = byNode.flatMap(([, group]) => group.slice(0, SHOWN_PIECES));
   let text = '';
   for (const [from, group] of groupBy(firstPieces, (piece) => piece.from)) {
-    text += prose(`On ${from}, get out what others lack:`, style);
+    text += prose(`On ${from}, export the records that other replicas need:`, style);
     text += `${indented(salvagingWords({ pieces: group, run }).map(renderWords))}\n`;
   }
   return (
@@ -50,26 +50,27 @@ function renderNode(
   const records = sumOf(pieces, (piece) => piece.records);
   const bytes = sumOf(pieces, (piece) => piece.bytes);
   const rest = pieces.length - firstPieces.length;
-  const more = rest > 0 ? ` These are the first ${SHOWN_PIECES} pieces; --json has all.` : '';
+  const more =
+    rest > 0 ? ` Only the first ${SHOWN_PIECES} ranges are shown; --json lists all.` : '';
   const root = itemAt(pieces, 0).logRoot;
-  // The other host has no file that names this cluster as it is seen from here.
+  // Pass --metadata explicitly, because the target host does not have this cluster file.
   const metadata = optionsOf('--metadata', valuesOf(call, '--metadata'));
   let text = prose(
-    `To mend ${node}: ${count(records, 'record')} to get from other hosts, ${count(bytes, 'byte')} to copy.${more} On its host:`,
+    `To repair ${node}, copy ${count(records, 'record')} (${count(bytes, 'byte')}) from other hosts.${more} On its host:`,
     style,
   );
   text += indented([renderWords(['mkdir', '-p', piecesDirectory(root)])]);
   text += prose('Copy these files into that directory:', style);
   for (const file of filesToCopy({ pieces: firstPieces, run }, metadata))
     text += `  ${safeText(file)}\n`;
-  text += prose('Stop the node, and run there, first as a dry run:', style);
+  text += prose('Stop the node, then preview the repair on its host:', style);
   for (const [segment, group] of groupBy(firstPieces, (piece) => piece.segment)) {
     text += `  ${renderCall(mendingCall({ node, root, segment, pieces: group, run }, metadata))}\n`;
   }
   if (firstPieces.some(({ reason }) => reason === 'differs')) {
     text += prose(
-      `Of some records ${node} holds other versions: repair names them, and takes those of whom --prefer names, a ` +
-        'node or a donor.',
+      `${node} has conflicting versions of some records. repair lists the conflicts. ` +
+        'Use --prefer to choose the node or donor whose version to keep.',
       style,
     );
   }

@@ -3,20 +3,21 @@ import { count } from '../../basics/counting.js';
 import { applyingLine, diagnosingLine } from '../command-line.js';
 import type { ChangeView, RunView } from '../page.js';
 import { breakdown, proposal } from '../prose.js';
+import { labelOf } from '../labels.js';
 
-/* What the pages of all commands that change files say alike. */
+/* Text shared by all commands that modify files. */
 
-/** What the sum of a dry run begins with. A plan that is asked about is none. */
-export function dryRunHead({ applied, asks }: ChangeView, mark: ':' | '.'): string {
-  return applied || asks ? '' : `Dry run, nothing was changed${mark} `;
+/** The first line of a dry run. Omitted when the plan is followed by a confirmation prompt. */
+export function dryRunBanner({ applied, asks, style }: ChangeView): string {
+  return applied || asks ? '' : `${style.chalk.bold('Dry run: nothing was changed.')}\n\n`;
 }
 
-/** How to do what a dry run told. */
+/** Suggests the command that applies a dry run. */
 export function applyText({ applied, asks, call, style }: ChangeView, hasChanges: boolean): string {
-  return applied || asks || !hasChanges ? '' : proposal('To do it', applyingLine(call), style);
+  return applied || asks || !hasChanges ? '' : proposal('To apply', applyingLine(call), style);
 }
 
-/** How many of each outcome there are. @param changes outcomes that a dry run only announces. */
+/** Formats the count of each outcome. In a dry run, the outcomes in `changes` get "would be". */
 export function outcomesText<Outcome extends string>(
   outcomes: readonly Outcome[],
   changes: readonly Outcome[],
@@ -25,27 +26,30 @@ export function outcomesText<Outcome extends string>(
 ): string {
   return breakdown(outcomes, counts, (amount, outcome) =>
     !applied && changes.includes(outcome)
-      ? `${amount} would be ${outcome}`
-      : `${amount} ${outcome}`,
+      ? `${amount} would be ${labelOf(outcome)}`
+      : `${amount} ${labelOf(outcome)}`,
   );
 }
 
 export function undoneText(errors: readonly Problem[]): string {
   const paths = countUndone(errors);
-  return paths > 0 ? `; ${count(paths, 'path')} could not be done` : '';
+  return paths > 0 ? `; ${count(paths, 'path')} could not be processed` : '';
 }
 
 export function goneForGood(loss: string): string {
-  return `Nothing is kept: ${loss} is gone for good.`;
+  return `DATA LOSS: quarantine is disabled, so ${loss} cannot be restored.`;
 }
 
-/** More entries than these make no command line that one would paste. */
+/** Maximum number of quarantine entries to list in a suggested `restore` command. */
 export const PASTED_ENTRIES = 3;
 
-/** What is mended is no reason to start a node: that may cost records of other segments, or of copies left as they are. */
+/**
+ * Suggests running `diagnose`. Even after a successful change, starting a node can lose records in
+ * other segments or in copies that were skipped.
+ */
 export function beforeStartText({ call, style }: RunView): string {
   return proposal(
-    'Before a node is started, see what else there is to do',
+    'Before starting any node, check for remaining problems',
     diagnosingLine(call),
     style,
   );

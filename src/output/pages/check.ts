@@ -6,7 +6,7 @@ import { breakdown } from '../prose.js';
 import { safeText } from '../safe-text.js';
 import { count, number } from '../words.js';
 
-/** The answer for a person: what failed, and a closing line. */
+/** Text output of `check`: the failed cases, then totals. */
 export function renderCheck({ cases, summary }: CheckAnswer, { style }: RunView): string {
   let text = '';
   for (const report of cases) {
@@ -21,11 +21,11 @@ export function renderCheck({ cases, summary }: CheckAnswer, { style }: RunView)
   return `${text}${count(summary.cases, 'case')}${outcome}.\n`;
 }
 
-/** What differs in a case's run, a line a difference, and what the run said of it. */
+/** Returns one line per mismatch in a test case, followed by the command's stderr. */
 export function failureLines({ exit, differences = [], stderr = '' }: CaseReport): string[] {
   const lines: string[] = [];
   if (exit && exit.expected !== exit.found) {
-    const ending = exit.found === null ? 'an end by a signal' : exit.found;
+    const ending = exit.found === null ? 'termination by a signal' : exit.found;
     lines.push(`exit code: expected ${exit.expected}, found ${ending}`);
   }
   lines.push(...differences.map(differenceLine));
@@ -34,7 +34,7 @@ export function failureLines({ exit, differences = [], stderr = '' }: CaseReport
 }
 
 function differenceLine({ pointer, expected, found }: Difference): string {
-  const place = pointer === '' ? 'the answer' : pointer;
+  const place = pointer === '' ? 'the output' : pointer;
   if (Array.isArray(expected) && Array.isArray(found)) {
     const elements = count(expected.length, 'element');
     return `${place}: expected ${elements}, found ${number(found.length)}: ${valueText(found)}`;
@@ -50,7 +50,7 @@ function valueText(value: unknown): string {
   return text.length <= SHOWN_CHARACTERS ? text : `${text.slice(0, SHOWN_CHARACTERS)}…`;
 }
 
-/** The answer for a program: what was expected and found stands there as it was read. */
+/** JSON output of `check`. Keys inside expected and actual values keep their spelling. */
 export function checkDocument(answer: CheckAnswer): object {
   const cases = answer.cases.map(({ differences, ...rest }) => ({
     ...rest,
@@ -65,7 +65,7 @@ export function checkDocument(answer: CheckAnswer): object {
   return { ...answer, cases };
 }
 
-/** A parsed value with its objects as maps, whose keys are data. */
+/** Converts objects to maps, so that the JSON renderer does not convert keys to snake_case. */
 function asData(value: unknown): unknown {
   if (value instanceof LosslessNumber) return Number(value.value);
   if (Array.isArray(value)) return value.map(asData);

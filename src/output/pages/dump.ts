@@ -8,10 +8,10 @@ import { salvageLine } from '../salvage-line.js';
 import type { Style } from '../style.js';
 import { count, number } from '../words.js';
 
-/** `json` is the one document of `--json`. */
+/** `json` is the single document that `--json` selects. */
 export type DumpFormat = 'table' | 'ndjson' | 'json';
 
-/** Renders a dump in pieces, records as they come. */
+/** Streams the output of `dump` one record at a time. */
 export class DumpRenderer {
   readonly #format: DumpFormat;
   readonly #form: ValueForm;
@@ -47,7 +47,7 @@ export class DumpRenderer {
     if (this.#format === 'table') return records + errors.length === 0 ? 'No records.\n' : '';
     const summary = { records, damages: damages.length, gaps: gaps.length };
     const answer = { damages, gaps, errors, summary };
-    // The head is in front already: what follows it starts with the next key.
+    // Drop the schema line, which is already part of DOCUMENT_HEAD.
     const rest = renderJson('dump', answer).replace(SCHEMA_LINE, '');
     return this.#records === 0 ? `${DOCUMENT_HEAD}],\n${rest}` : `\n  ],\n${rest}`;
   }
@@ -56,10 +56,10 @@ export class DumpRenderer {
 const SCHEMA_LINE = '{\n  "schema": "malachi.dump/1",\n';
 const DOCUMENT_HEAD = `${SCHEMA_LINE}  "records": [`;
 
-/** A line on where the readable records of a file end. */
+/** Describes where a file becomes unreadable and how much was skipped. */
 export function describeDamage(damage: FileDamage): string {
   const { path, reason, position, unreadableBytes, shownFrom } = damage;
-  const until = shownFrom === null ? '' : `, up to the records from byte ${number(shownFrom)} on`;
+  const until = shownFrom === null ? '' : ` (output resumes at byte ${number(shownFrom)})`;
   return (
     `${path}: ${reason} at byte ${number(position)}: ` +
     `${count(unreadableBytes, 'byte')} not shown${until}${behindDamage(damage)}.`
@@ -67,16 +67,16 @@ export function describeDamage(damage: FileDamage): string {
 }
 
 function behindDamage({ beyond }: FileDamage): string {
-  if (!beyond) return ' (more than is searched for whole records with --limit)';
+  if (!beyond) return ' (too large to search for intact records with --limit)';
   const { frames, newFrames } = beyond;
-  if (newFrames > 0) return `, with ${count(newFrames, 'whole record')} behind the damage`;
-  return frames > 0 ? ', with nothing but old versions of records behind the damage' : '';
+  if (newFrames > 0) return `, with ${count(newFrames, 'intact record')} after the corruption`;
+  return frames > 0 ? ', with only old versions of records after the corruption' : '';
 }
 
 /**
- * The command to go on with, on a line of its own: whole records behind a damage are to be salvaged.
+ * Suggests `salvage` if intact records follow the corruption, and `inspect` otherwise.
  *
- * @param rescues gives a directory for them.
+ * @param rescues returns the directory for salvaged files.
  */
 export function nextAfterDamage({ path, beyond }: FileDamage, rescues: () => string): string {
   const isWorthIt = beyond !== null && beyond.newFrames > 0;

@@ -7,7 +7,7 @@ import { wrap } from '../words.js';
 
 const INDENT = '  ';
 
-/** One term in full, wrapped at the terminal's width. */
+/** Renders the full explanation of a term, wrapped to the terminal width. */
 export function renderExplanation(
   { term, summary, ...texts }: Explanation,
   { style }: RunView,
@@ -23,7 +23,7 @@ export function renderExplanation(
   );
 }
 
-/** Every term with its summary. */
+/** Lists every term with its summary. */
 export function renderTerms(groups: readonly ExplanationGroup[], { style }: RunView): string {
   let text = '';
   for (const { title, terms } of groups) {
@@ -34,10 +34,10 @@ export function renderTerms(groups: readonly ExplanationGroup[], { style }: RunV
     }
     text += '\n';
   }
-  return text + paragraph('One of them in full: malachi explain TERM', style);
+  return text + paragraph('For details: malachi explain TERM', style);
 }
 
-/** The terms for a program: their words, without what else a kind of finding has. */
+/** JSON output of `explain`. Copies only the text fields, since findings have other members too. */
 export function termsDocument(explanations: readonly Explanation[]): object {
   const terms = explanations.map(({ term, aliases, summary, what, node, next }) => {
     return { term, aliases, summary, what, node, next };

@@ -5,7 +5,7 @@ import { safeText } from '../safe-text.js';
 import { renderTable } from '../table.js';
 import { count, number } from '../words.js';
 
-/** What was made, for a person. */
+/** Text output of `fixture`: the generated files and their sizes. */
 export function renderFixture(
   { out, files }: { readonly out: string; readonly files: readonly MadeFile[] },
   { style }: RunView,

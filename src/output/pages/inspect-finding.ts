@@ -12,7 +12,7 @@ import { salvageLine } from '../salvage-line.js';
 import { proseColumns, type Style } from '../style.js';
 import { wrap } from '../words.js';
 
-/** Colours for the classes; each also has its word. */
+/** Returns the colour for a tail class. Callers also print the class name. */
 export function paintState(
   state: FileReport['classification'],
   style: Style,
@@ -22,9 +22,9 @@ export function paintState(
 }
 
 /**
- * A paragraph on one file that needs attention: what is wrong, what a restart does, what to do.
+ * Describes a file that needs attention: the problem, the effect of a restart, and the fix.
  *
- * @param rescues gives a directory for salvaged files.
+ * @param rescues returns the directory for salvaged files.
  */
 export function renderFinding(file: FileReport, style: Style, rescues: () => string): string {
   const paint = paintState(file.classification, style);
@@ -34,27 +34,28 @@ export function renderFinding(file: FileReport, style: Style, rescues: () => str
   const sentences = [...findings.flatMap((kind) => kind.tell(file)), ...tellOtherRules(file)];
   if (file.settled)
     sentences.push(
-      'Settled: the records in front are those of the seal, and SETTLED says so. Leave it as it is.',
+      'Settled: the SETTLED marker confirms that the preceding records match the seal. No action is needed.',
     );
   if (wantsGoodCopy(file))
     sentences.push(
-      `Repair: from a good copy, as told below.${canSalvage ? ' Where there is none:' : ''}`,
+      `Repair: use an intact copy, as described below.${canSalvage ? ' If there is none:' : ''}`,
     );
   const lines = sentences.flatMap((text) =>
     wrap(text, proseColumns(style) - INDENT.length).map((line) =>
       text.startsWith(WARNING) ? style.chalk.red.bold(line) : line,
     ),
   );
-  // Commands are not wrapped: they are there to be pasted.
+  // Commands are not wrapped, so that they can be pasted.
   if (canSalvage) lines.push(`Next: ${salvageLine(file.path, rescues)}`);
   if (findings.some((kind) => kind.remedy(file) === 'reindex'))
     lines.push(`Next: ${renderCall({ name: 'reindex', operands: [file.path] })}`);
   return `${paint(heading)} ${style.chalk.bold(safeText(file.path))}\n${indented(lines)}`;
 }
 
-/** A paragraph on a place where the files of a segment do not follow each other. */
+/** Describes a gap or overlap between consecutive log files of a segment. */
 export function renderGap(gap: SegmentGap, style: Style): string {
-  const next = 'Next: malachi compare shows whether another copy holds all records, once.';
+  const next =
+    'Next: run malachi compare to see whether another copy has every record exactly once.';
   const text = paragraph(`${safeText(gapText(gap))} ${next}`, style, INDENT.length);
   const title = `${style.chalk.red(gap.kind)} ${style.chalk.bold(safeText(dirname(gap.before)))}`;
   return `${title}\n${text}\n`;
@@ -62,16 +63,16 @@ export function renderGap(gap: SegmentGap, style: Style): string {
 
 const INDENT = '  ';
 
-/** Whether records of the file are lost, or wrong, that only another copy has. */
+/** Whether the file has missing or corrupt records that must come from another copy. */
 export function wantsGoodCopy(file: FileReport): boolean {
   return findingsIn(file).some((kind) => kind.remedy(file) === 'repair');
 }
 
-/** What to do about damage, once for all files that want a good copy. */
+/** Renders repair instructions, printed once for all affected files. */
 export function renderGoodCopyAdvice(style: Style): string {
   const text =
-    'Repair: stop the nodes, and mend the copies from what is whole in any of them. To see what that would do: ' +
-    'malachi repair --node NAME=LOG_ROOT --node NAME=LOG_ROOT --metadata FILE. With --apply it does it. ' +
-    'Where no other copy is at hand, malachi salvage gets what is whole. More: malachi explain rot.';
+    'Repair: stop the nodes, then rebuild the corrupt copies from intact records on other replicas. To preview: ' +
+    'malachi repair --node NAME=LOG_DIR --node NAME=LOG_DIR --metadata FILE. Add --apply to write the changes. ' +
+    'If no other copy is available, malachi salvage extracts the intact records. More: malachi explain rot.';
   return `${paragraph(text, style)}\n`;
 }

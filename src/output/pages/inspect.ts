@@ -29,7 +29,7 @@ const COLUMNS: readonly Column[] = [
   { head: 'TAIL', align: 'right' },
 ];
 
-/** The answer for a person: a table a directory, a paragraph a finding, and a closing line. */
+/** Text output of `inspect`: a table per log directory, a paragraph per finding, then totals. */
 export class InspectionPage {
   readonly #style: Style;
   readonly #rescues: () => string;
@@ -39,7 +39,7 @@ export class InspectionPage {
   #findings = '';
   #wantsGoodCopy = false;
 
-  /** @param rescues gives a directory for salvaged files. */
+  /** @param rescues returns the directory for salvaged files. */
   constructor(style: Style, rescues: () => string) {
     this.#style = style;
     this.#rescues = rescues;
@@ -116,10 +116,10 @@ function renderMaps(files: readonly FileReport[], style: Style): string {
     const name = itemAt(names, at);
     text += `[${picture}]${padding}  ${shortNames.get(name) ?? name}\n`;
   }
-  return text === '' ? '' : `${text}# good  ! damaged  + recoverable  * both  . blank\n\n`;
+  return text === '' ? '' : `${text}# intact  ! corrupt  + recoverable  * both  . blank\n\n`;
 }
 
-/** The files' names beside their pictures; from several directories with what sets these apart. */
+/** Labels the file maps. Files from different log directories get a distinguishing path prefix. */
 function mapNames(files: readonly FileReport[]): string[] {
   const roots = files.map(({ path }) => dirname(dirname(path)).split('/'));
   const [first = []] = roots;
@@ -145,7 +145,7 @@ function closingLine({ summary, errors, gaps }: InspectionEnd, style: Style): st
   });
   const totals = `${count(summary.files, 'file')}, ${count(summary.records, 'record')}`;
   const failures =
-    errors.length > 0 ? `; ${count(errors.length, 'path')} could not be answered` : '';
+    errors.length > 0 ? `; ${count(errors.length, 'path')} could not be inspected` : '';
 
   const rest = among.length > 0 ? `; among them ${sentenceList(among)}` : '';
   const breaks = gaps.length > 0 ? `; ${red(count(gaps.length, 'gap'))} between files` : '';

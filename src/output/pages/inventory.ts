@@ -6,16 +6,16 @@ import { jsonLine } from '../json.js';
 
 export interface RecordsHead extends RangeRule {
   readonly takenAt: number;
-  /** Its name; `null` if no log root tells it. */
+  /** The cluster name, or `null` if no log directory records it. */
   readonly cluster: string | null;
   readonly host: string;
-  /** Of the toolkit. */
+  /** The version of `malachi`. */
   readonly version: string;
 }
 
 /**
- * An inventory of records as a document, in pieces: a line a copy. Its last key is the digest of all that stands in
- * front, by which whoever reads it knows that it came whole.
+ * Streams a record inventory as JSON, one line per copy. The last key is a digest of the preceding
+ * text, which lets readers detect a truncated or corrupt transfer.
  */
 export class InventoryPage {
   readonly #scan = new InventoryScan();

@@ -1,4 +1,4 @@
-import { copyName } from '../../control-plane/copy-key.js';
+import { compareCopyKeys, copyName, parseCopyKey } from '../../control-plane/copy-key.js';
 import { legendOf, type Legend } from '../../policy/findings/finding.js';
 import type { CopyName } from '../../policy/seal/orphaned-fence.js';
 import { measuredNothing, type PlanAnswer } from '../../engine/assess/plan-overrun.js';
@@ -13,19 +13,19 @@ import { renderTable, COPY_COLUMN, type Row, type Column } from '../table.js';
 import { unreachedText } from './seal-lines.js';
 import { count, number, sentenceList } from '../words.js';
 
-/** More rows than this nobody reads; a program has them in the JSON. */
+/** Row limit for text output. JSON output lists every row. */
 const SHOWN_ROWS = 1000;
 
 const ACTION_COLUMNS: readonly Column[] = [
   COPY_COLUMN,
   { head: 'START', align: 'right' },
   { head: 'END', align: 'right' },
-  { head: 'SURPLUS', align: 'right' },
+  { head: 'EXTRA BYTES', align: 'right' },
 ];
 
 const SHORT_COLUMNS: readonly Column[] = [
   COPY_COLUMN,
-  { head: 'RECORDED', align: 'right' },
+  { head: 'SEALED', align: 'right' },
   { head: 'STORED', align: 'right' },
 ];
 
@@ -33,15 +33,16 @@ const SKIP_COLUMNS: readonly Column[] = [COPY_COLUMN, { head: 'REASON' }];
 
 const REASONS: Readonly<Record<SkipReason, Legend>> = {
   ...SKIP_TERMS,
-  // These words say more elsewhere.
-  active: { summary: 'the segment is not sealed, so no length is decided' },
+  // These terms have broader definitions in `explain`.
+  active: { summary: 'the segment is not sealed, so it has no final length yet' },
   unreadable: {
-    summary: 'this copy could not be measured, so the segment waits; --partial plans the others',
+    summary:
+      'this copy could not be measured, so the segment is skipped; use --partial to plan its other copies',
   },
-  failed: { summary: 'latched as failed' },
+  failed: { summary: 'the copy is marked as failed' },
 };
 
-/** The answer for a person: the batch and its cursor, then what it leaves out and why. */
+/** Text output of `plan-overrun`: the batch and its cursor, then the excluded copies. */
 export function renderPlan(plan: PlanAnswer, { call, style }: RunView): string {
   const sections = [
     unreachedText(plan.unreached, style),
@@ -58,7 +59,7 @@ export function renderPlan(plan: PlanAnswer, { call, style }: RunView): string {
 function renderBatch(plan: PlanAnswer, call: CommandCall, style: Style): string {
   const { actions, unsettled, remaining, nextAfter } = plan;
   if (nextAfter === null) return '';
-  const title = `Unsettled: ${count(unsettled, 'copy', 'copies')} above the recorded size`;
+  const title = `Overrun: ${count(unsettled, 'copy', 'copies')} above the sealed size`;
   const rows = actions.map((action) => [
     copyName(action),
     action.startOffset.toString(),
@@ -66,13 +67,28 @@ function renderBatch(plan: PlanAnswer, call: CommandCall, style: Style): string 
     number(action.surplusBytes),
   ]);
   const legend = actions.some(({ surplusBytes }) => surplusBytes === 0n)
-    ? paragraph('Surplus 0: a settle was cut short between the cut and the fence.', style)
+    ? paragraph(
+        '0 extra bytes: settle was interrupted after truncating the copy but before fencing it.',
+        style,
+      )
     : '';
-  const sum = `This batch holds ${number(actions.length)}, and leaves ${number(remaining)}`;
+  const sum = `This batch covers ${number(actions.length)} of ${count(unsettled, 'copy', 'copies')}`;
   const rest =
-    remaining > 0 ? proposal(`${sum}. The next one`, nextBatchLine(call, nextAfter), style) : '';
+    remaining > 0 ? proposal(`${sum}. Next batch`, nextBatchLine(call, nextAfter), style) : '';
   const table = section(style.chalk.yellow(title), ACTION_COLUMNS, rows, style);
-  return table + legend + rest + settlingText(call, style);
+  return table + legend + wrapAroundText(plan, style) + rest + settlingText(call, style);
+}
+
+/** The cursor is circular, so without this notice paging with --after would seem endless. */
+function wrapAroundText({ after, actions }: PlanAnswer, style: Style): string {
+  if (after === null) return '';
+  const keyOf = (name: string) => parseCopyKey(name, '--after');
+  const first = actions
+    .map(copyName)
+    .find((name) => compareCopyKeys(keyOf(name), keyOf(after)) <= 0);
+  if (first === undefined) return '';
+  const text = `Reached the end of the list and wrapped around to ${first}. Copies are listed again until they are settled.`;
+  return paragraphs([text], style);
 }
 
 function settlingText(call: CommandCall, style: Style): string {
@@ -80,26 +96,26 @@ function settlingText(call: CommandCall, style: Style): string {
   if (line !== null) return proposal('To settle them, first as a dry run', line, style);
   return paragraph(
     'To settle: save the plan (--json > plan.json), and on each host run ' +
-      'malachi settle --plan plan.json --node NAME=LOG_ROOT, first without --apply.',
+      'malachi settle --plan plan.json --node NAME=LOG_DIR, first without --apply.',
     style,
   );
 }
 
 const BACKFILL =
-  'Settling does not help these: malachi repair fills a short copy from a healthy one, or its node does (a backfill) once it ' +
-  'runs. See with malachi diagnose what else a start would do, before a node is started.';
+  'settle cannot fix short copies. Use malachi repair to resync them from an intact copy, or let the node ' +
+  'backfill them once it is running. Run malachi diagnose before starting any node.';
 
 function renderShort({ short, unreached }: PlanAnswer, style: Style): string {
   if (short.length === 0) return '';
   const lostSegments = new Set(unreached.map(({ segment }) => segment));
   const fillable = short.filter(({ segment }) => !lostSegments.has(segment)).length;
-  const others = fillable < short.length ? 'But for segments whose seal no copy reaches: ' : '';
+  const others = fillable < short.length ? 'For segments that still have a complete copy: ' : '';
   const rows = short.map((copy) => [
     copyName(copy),
     number(copy.recordedBytes),
     number(copy.storedBytes),
   ]);
-  const title = `Short: ${count(short.length, 'copy', 'copies')} below the recorded size`;
+  const title = `Short: ${count(short.length, 'copy', 'copies')} below the sealed size`;
   return (
     section(style.chalk.red(title), SHORT_COLUMNS, rows, style) +
     (fillable === 0 ? '' : paragraph(`${others}${BACKFILL}`, style))
@@ -111,14 +127,14 @@ function renderFences(copies: readonly CopyName[], style: Style): string {
   const title = `Orphaned: ${count(copies.length, 'fence')} on the primary of an active segment`;
   const rows = copies.map((copy) => [copyName(copy)]);
   const advice =
-    'Their primary refuses every append while the control plane still sends it writes. The control ' +
-    'plane has to seal such a segment; there is no length yet to settle a copy at.';
+    'A fenced primary rejects every append, but the control plane still routes writes to it. ' +
+    'The control plane must seal the segment before its copies can be settled.';
   return section(style.chalk.red(title), [COPY_COLUMN], rows, style) + paragraph(advice, style);
 }
 
 function renderConfirmed(copies: readonly CopyName[], style: Style): string {
   if (copies.length === 0) return '';
-  const title = `Confirmed: ${count(copies.length, 'copy', 'copies')} above the recorded size, with the records of the seal`;
+  const title = `Confirmed: ${count(copies.length, 'copy', 'copies')} above the sealed size, but with no extra records`;
   const rows = copies.map((copy) => [copyName(copy)]);
   return section(style.chalk.green(title), [COPY_COLUMN], rows, style);
 }
@@ -134,30 +150,30 @@ function renderSkipped({ skipped }: PlanAnswer, style: Style): string {
   return section(style.chalk.dim('Skipped'), SKIP_COLUMNS, rows, style) + paragraphs(legend, style);
 }
 
-/** A size says nothing of the records. */
+/** Warns that a matching size does not prove that the records are intact. */
 function sizesText({ measured }: PlanAnswer, call: CommandCall, style: Style): string {
   if (measured === 0) return '';
   const line = readingLine(call);
-  const text = 'Only sizes were looked at: a copy of the recorded size can be damaged.';
+  const text = 'Only sizes were checked: a copy of the correct size can still be corrupt.';
   if (line === null)
-    return paragraph(`${text} malachi inspect reads the records on each host.`, style);
-  return proposal(`${text} To read the records`, line, style);
+    return paragraph(`${text} Run malachi inspect on each host to verify the records.`, style);
+  return proposal(`${text} To verify the records`, line, style);
 }
 
 function closing(plan: PlanAnswer, style: Style): string {
   const { yellow, red, green } = style.chalk;
   const parts: string[] = [];
-  if (plan.unsettled > 0) parts.push(yellow(`${number(plan.unsettled)} unsettled`));
+  if (plan.unsettled > 0) parts.push(yellow(`${number(plan.unsettled)} overrun`));
   if (plan.short.length > 0) parts.push(red(`${number(plan.short.length)} short`));
   if (plan.confirmed.length > 0) parts.push(green(`${number(plan.confirmed.length)} confirmed`));
   if (plan.orphanedFences.length > 0) {
     parts.push(red(count(plan.orphanedFences.length, 'orphaned fence')));
   }
-  const total = `${count(plan.measured, 'copy', 'copies')} held against a seal`;
+  const total = `${count(plan.measured, 'copy', 'copies')} compared with the sealed size`;
   const paths = plan.errors.filter(({ exitCode }) => exitCode > 1).length;
   const failures = paths > 0 ? `; ${count(paths, 'path')} could not be measured` : '';
   const nothing = measuredNothing(plan)
-    ? 'Nothing was measured: give the other nodes or their inventories, or plan with --partial; and see that the metadata is that of these nodes.'
+    ? 'Nothing was measured. Add the other nodes or their inventories, or use --partial. Check that the metadata belongs to this cluster.'
     : '';
   const findings = parts.length > 0 ? `: ${sentenceList(parts)}` : '';
   return (
@@ -172,6 +188,6 @@ function section(
   style: Style,
 ): string {
   const rest = Math.max(0, rows.length - SHOWN_ROWS);
-  const more = rest > 0 ? `… and ${number(rest)} more, all of them in --json\n` : '';
+  const more = rest > 0 ? `… and ${number(rest)} more: see --json\n` : '';
   return `${style.chalk.bold(title)}\n${renderTable(columns, rows.slice(0, SHOWN_ROWS), style)}${more}`;
 }

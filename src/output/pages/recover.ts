@@ -6,13 +6,13 @@ import { restoringLine } from '../command-line.js';
 import type { ChangeView } from '../page.js';
 import { breakdown, paragraph } from '../prose.js';
 import { FILE_COLUMNS, type Column, type Row } from '../table.js';
-import { applyText, dryRunHead, goneForGood, undoneText } from './change-lines.js';
+import { applyText, dryRunBanner, goneForGood, undoneText } from './change-lines.js';
 import { paintState, renderGap } from './inspect-finding.js';
 import { RootTables } from './root-tables.js';
 import { salvageLine } from '../salvage-line.js';
 import { safeText } from '../safe-text.js';
-import { type Style } from '../style.js';
 import { count, number, offsetsNote } from '../words.js';
+import { outcomeLabel } from '../labels.js';
 
 const COLUMNS: readonly Column[] = [
   ...FILE_COLUMNS,
@@ -20,42 +20,47 @@ const COLUMNS: readonly Column[] = [
   { head: 'OUTCOME' },
   { head: 'RECORDS', align: 'right' },
   { head: 'BYTES', align: 'right' },
-  { head: 'THEN', align: 'right' },
+  { head: 'AFTER', align: 'right' },
 ];
 
-/** The answer for a person: what becomes of each file, what is refused and why, and how to go on. */
+/** Text output of `recover`: the outcome for each file, reasons for refusals, and next steps. */
 export class RecoveryPage {
   readonly #run: ChangeView;
   readonly #rescues: () => string;
   readonly #tables: RootTables<RecoveredFileReport>;
   #paragraphs = '';
+  /** Cleared once printed. */
+  #banner: string;
 
-  /** @param rescues gives a directory for salvaged files. */
+  /** @param rescues returns the directory for salvaged files. */
   constructor(run: ChangeView, rescues: () => string) {
     this.#run = run;
     this.#rescues = rescues;
-    this.#tables = new RootTables(COLUMNS, (file) => rowOf(file, run.style), run.style);
+    this.#banner = dryRunBanner(run);
+    this.#tables = new RootTables(COLUMNS, (file) => rowOf(file, run), run.style);
   }
 
   item(file: RecoveredFileReport): string {
     this.#paragraphs += paragraphOf(file, this.#run, this.#rescues);
-    return this.#tables.add(file);
+    const text = this.#banner + this.#tables.add(file);
+    this.#banner = '';
+    return text;
   }
 
   end(end: RecoveryEnd): string {
     const gaps = end.gaps.map((gap) => renderGap(gap, this.#run.style));
-    return `${this.#tables.end()}${this.#paragraphs}${gaps.join('')}${closing(end, this.#run)}`;
+    return `${this.#banner}${this.#tables.end()}${this.#paragraphs}${gaps.join('')}${closing(end, this.#run)}`;
   }
 }
 
-function rowOf(file: RecoveredFileReport, style: Style): Row {
+function rowOf(file: RecoveredFileReport, { applied, style }: ChangeView): Row {
   const { green, yellow, red, dim } = style.chalk;
   const paint = { none: dim, extended: green, discarded: yellow, preserved: red, refused: red };
   return [
     file.segment,
     file.baseOffset.toString(),
     { text: file.classification, paint: paintState(file.classification, style) },
-    { text: file.outcome, paint: paint[file.outcome] },
+    { text: outcomeLabel(file.outcome, applied), paint: paint[file.outcome] },
     number(file.records),
     number(file.fileBytes),
     number(file.afterBytes),
@@ -75,22 +80,22 @@ function paragraphOf(
   const title = `${style.chalk.bold(safeText(file.path))}\n${notes}`;
   switch (outcome) {
     case 'refused':
-      // Else an error tells it.
+      // A refusal without a reason is reported as an error instead.
       if (reason === null) return '';
       return `${title}${text(`refused: ${reason}.`)}  Next: ${salvageLine(file.path, rescues)}\n\n`;
     case 'preserved':
-      return `${title}${text('A restart keeps this damage and refuses appends. Have the copy filled from another one.')}\n`;
+      return `${title}${text('After a restart, the node keeps the corrupt data and rejects appends. Repair this copy from another replica.')}\n`;
     case 'discarded': {
-      const tail = `${count(fileBytes - validBytes, 'byte')} from byte ${number(validBytes)} on`;
+      const tail = `${count(fileBytes - validBytes, 'byte')} starting at byte ${number(validBytes)}`;
       const start = applied ? `Discarded ${tail}.` : `Would discard ${tail}.`;
       const loss = lostRecords(beyond, applied);
-      const forGood = keepsNothing ? ` ${goneForGood('what is cut')}` : '';
+      if (keepsNothing) loss.push(goneForGood('the discarded data'));
       const undoLines =
         quarantine === null
           ? ''
-          : `  Kept in ${safeText(quarantine)}\n  To undo it: ${restoringLine([quarantine])}\n`;
+          : `  Backed up in ${safeText(quarantine)}\n  To undo: ${restoringLine([quarantine])}\n`;
       const warning = file.mayBeRecord ? text(mayBeRecordText(file)) : '';
-      return `${title}${text(`${start}${loss}${forGood}`)}${warning}${undoLines}\n`;
+      return `${title}${[start, ...loss].map(text).join('')}${warning}${undoLines}\n`;
     }
     case 'none':
     case 'extended':
@@ -98,27 +103,27 @@ function paragraphOf(
   }
 }
 
-/** What becomes of the work of a run that was killed. */
+/** Describes how an interrupted recovery is handled. */
 function begunWords({ outcome, entry }: BegunRecovery, isApplied: boolean): string {
-  const verb = isApplied ? 'is' : 'would be';
+  const verb = isApplied ? 'was' : 'would be';
   return outcome === 'finished'
-    ? `A recovery that was cut short ${verb} finished, with what it has kept.`
-    : `A recovery that was cut short ${verb} given up: the copy was changed since, or ` +
-        `${safeText(entry)} does not hold what it says. The file is judged as it is now, and the note goes.`;
+    ? `An interrupted recovery ${verb} completed, reusing its backup.`
+    : `An interrupted recovery ${verb} abandoned: the copy has changed since, or the backup ` +
+        `${safeText(entry)} is invalid. The intent marker ${verb} removed and the file reassessed.`;
 }
 
-/** A restart loses these too, and says nothing of them. */
-function lostRecords(beyond: RecoveredFileReport['beyond'], isApplied: boolean): string {
-  if (!beyond || beyond.frames === 0) return '';
+/** Describes the intact records in a discarded tail. A node restart would drop them silently. */
+function lostRecords(beyond: RecoveredFileReport['beyond'], isApplied: boolean): string[] {
+  if (!beyond || beyond.frames === 0) return [];
   const { frames, newFrames } = beyond;
-  const go = isApplied ? 'went' : 'would go';
+  const tailHas = isApplied ? 'tail contained' : 'tail contains';
   const oldFrames = frames - newFrames;
   const versions =
     oldFrames === 1 ? '1 old version of a record' : `${number(oldFrames)} old versions of records`;
-  const oldText = oldFrames > 0 ? ` ${versions} that the file holds ${go} with them.` : '';
+  const oldText = oldFrames > 0 ? [`The ${tailHas} ${versions} still present in the file.`] : [];
   if (newFrames === 0) return oldText;
   const offsets = oldFrames > 0 ? '' : offsetsNote(beyond);
-  return ` ${count(newFrames, 'whole record')}${offsets} ${go} with them.${oldText}`;
+  return [`DATA LOSS: the ${tailHas} ${count(newFrames, 'intact record')}${offsets}.`, ...oldText];
 }
 
 function closing({ summary, errors }: RecoveryEnd, view: ChangeView): string {
@@ -127,17 +132,17 @@ function closing({ summary, errors }: RecoveryEnd, view: ChangeView): string {
     summary,
     (amount, outcome) => `${amount} ${wordsFor(outcome, summary[outcome], view.applied)}`,
   );
-  const line = `${dryRunHead(view, '.')}${count(summary.files, 'last file')}${outcomes}${undoneText(errors)}.`;
+  const line = `${count(summary.files, 'file')}${outcomes}${undoneText(errors)}.`;
   return paragraph(line, view.style) + applyText(view, summary.due > 0);
 }
 
-/** What a dry run only announces is told as what would be. */
+/** Words an outcome for the summary line, using "would" in a dry run. */
 function wordsFor(
   outcome: RecoveredFileReport['outcome'],
   files: number,
   isApplied: boolean,
 ): string {
-  if (outcome === 'none') return files === 1 ? 'as it is' : 'as they are';
+  if (outcome === 'none') return 'unchanged';
   if (outcome === 'discarded') {
     return `${isApplied ? 'lost' : 'would lose'} ${files === 1 ? 'its tail' : 'their tails'}`;
   }

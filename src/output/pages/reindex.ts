@@ -3,27 +3,33 @@ import type { ReindexAnswer } from '../../operations/reindex/reindex.js';
 import type { RunView, ChangeView } from '../page.js';
 import { breakdown, paragraph } from '../prose.js';
 import { FILE_COLUMNS, type Column, type Row } from '../table.js';
-import { applyText, dryRunHead, undoneText } from './change-lines.js';
+import { applyText, dryRunBanner, undoneText } from './change-lines.js';
 import { RootTables } from './root-tables.js';
 import { type Style } from '../style.js';
 import { count, number, numberOr } from '../words.js';
+import { labelOf } from '../labels.js';
 
 const COLUMNS: readonly Column[] = [
   ...FILE_COLUMNS,
   { head: 'INDEX' },
   { head: 'ENTRIES', align: 'right' },
-  { head: 'REBUILT', align: 'right' },
 ];
 
-/** The answer for a person: how each sidecar stands, and how to go on. */
+/** Text output of `reindex`: the state of each sidecar index, and next steps. */
 export function renderReindex(answer: ReindexAnswer, view: RunView): string {
   const { style } = view;
-  const table = new RootTables(COLUMNS, (file: ReindexedFile) => rowOf(file, style), style);
+  const rebuilt: Column = { head: answer.applied ? 'REBUILT' : 'WOULD REBUILD', align: 'right' };
+  const table = new RootTables(
+    [...COLUMNS, rebuilt],
+    (file: ReindexedFile) => rowOf(file, style),
+    style,
+  );
   const tables = answer.files.map((file) => table.add(file)).join('') + table.end();
-  return tables + closing(answer, { ...view, applied: answer.applied });
+  const run = { ...view, applied: answer.applied };
+  return dryRunBanner(run) + tables + closing(answer, run);
 }
 
-/** In the order of the sum. */
+/** The key order is also the order of states in the summary line. */
 const COLOURS = {
   ok: 'green',
   other: 'green',
@@ -42,7 +48,7 @@ function rowOf(file: ReindexedFile, style: Style): Row {
     segment,
     baseOffset.toString(),
     {
-      text: isManifestBad ? `${state}, bad manifest` : state,
+      text: labelOf(state) + (isManifestBad ? ', bad manifest' : ''),
       paint: style.chalk[isManifestBad ? 'red' : COLOURS[state]],
     },
     numberOr('', entries),
@@ -53,15 +59,17 @@ function rowOf(file: ReindexedFile, style: Style): Row {
 function closing({ applied, summary, errors }: ReindexAnswer, view: ChangeView): string {
   const outcome = breakdown(Object.keys(COLOURS) as ReindexedFile['state'][], summary);
   const remark =
-    summary.unsealed > 0 ? `; none is due for ${count(summary.unsealed, 'unsealed file')}` : '';
+    summary.unsealed > 0
+      ? `; no index is needed for ${count(summary.unsealed, 'unsealed file')}`
+      : '';
   const amount = number(summary.rebuilt);
   const forecast = summary.rebuilt > 0 ? ` ${amount} would be rebuilt.` : '';
   const end = applied ? ` Rebuilt ${amount}.` : forecast;
   const indexes = count(summary.files, 'index', 'indexes');
   const proof =
     summary.lost_end > 0
-      ? ' A sidecar that tells of lost records stays, for it is the proof of them: malachi explain lost_end.'
+      ? ' Indexes that refer to lost records are preserved as evidence. See malachi explain lost_end.'
       : '';
-  const line = `${dryRunHead(view, '.')}${indexes}${outcome}${remark}${undoneText(errors)}.${end}${proof}`;
+  const line = `${indexes}${outcome}${remark}${undoneText(errors)}.${end}${proof}`;
   return paragraph(line, view.style) + applyText(view, summary.rebuilt > 0);
 }

@@ -3,27 +3,36 @@ import type { RestoreAnswer } from '../../operations/restore/restore-entries.js'
 import type { Restoration } from '../../operations/restore/restore.js';
 import type { RunView, ChangeView } from '../page.js';
 import { safeText } from '../safe-text.js';
-import type { Style } from '../style.js';
 import { renderTable, type Column } from '../table.js';
 import { count, numberOr } from '../words.js';
-import { applyText, dryRunHead } from './change-lines.js';
+import { applyText, dryRunBanner } from './change-lines.js';
+import { outcomeLabel } from '../labels.js';
 
 const COLUMNS: readonly Column[] = [
   { head: 'FILE' },
   { head: 'CHANGE' },
-  { head: 'BYTES THEN', align: 'right' },
+  { head: 'BYTES AFTER', align: 'right' },
 ];
 
-/** The answer for a person: for each entry which files change, and what they then have. */
+/** Text output of `restore`: the changed files and their new sizes, per quarantine entry. */
 export function renderRestoration(answer: RestoreAnswer, view: RunView): string {
-  const sections = answer.results.map((copy) => renderCopy(copy, view.style));
-  return [...sections, closing(answer, { ...view, applied: answer.applied })].join('\n');
+  const run = { ...view, applied: answer.applied };
+  const sections = answer.results.map((copy) => renderCopy(copy, run));
+  return dryRunBanner(run) + [...sections, closing(answer, run)].join('\n');
 }
 
-function renderCopy({ entry, directory, files }: Restoration, style: Style): string {
-  const title = `${style.chalk.bold(safeText(entry))}\nof ${safeText(directory)}\n`;
-  if (files.length === 0) return `${title}nothing to put back: as it was already\n`;
-  const rows = files.map(({ name, change, bytes }) => [name, change, numberOr('', bytes)]);
+function renderCopy(
+  { entry, directory, files }: Restoration,
+  { applied, style }: ChangeView,
+): string {
+  const title = `${style.chalk.bold(safeText(entry))}\nbackup of ${safeText(directory)}\n`;
+  if (files.length === 0)
+    return `${title}Nothing to restore: the copy already matches the backup.\n`;
+  const rows = files.map(({ name, change, bytes }) => [
+    name,
+    outcomeLabel(change, applied),
+    numberOr('', bytes),
+  ]);
   const warnings = files.flatMap(({ name, unreadableBytes }) =>
     unreadableBytes === undefined
       ? []
@@ -37,9 +46,9 @@ function closing({ applied, results, errors }: RestoreAnswer, view: ChangeView):
   const changes = results.filter(({ files }) => files.length > 0);
   const bytes = sumOf(changes, ({ restoredBytes }) => restoredBytes);
   const directories = new Set(changes.map(({ directory }) => directory));
-  const copies = `${count(directories.size, 'copy', 'copies')}, ${count(bytes, 'byte')} of log`;
+  const copies = `${count(directories.size, 'copy', 'copies')}, ${count(bytes, 'byte')} of log data`;
   const failures =
     errors.length > 0 ? `; ${count(errors.length, 'entry', 'entries')} could not be restored` : '';
   if (applied) return `Restored ${copies}${failures}.\n`;
-  return `${dryRunHead(view, ':')}${copies} would come back${failures}.\n${applyText(view, changes.length > 0)}`;
+  return `Would restore ${copies}${failures}.\n${applyText(view, changes.length > 0)}`;
 }

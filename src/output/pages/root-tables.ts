@@ -3,7 +3,7 @@ import { safeText } from '../safe-text.js';
 import type { Style } from '../style.js';
 import { Table, type Column, type Row } from '../table.js';
 
-/** A table for each directory that holds segment directories, for files that come one at a time. */
+/** Streams file rows, starting a new table whenever the log directory changes. */
 export class RootTables<T extends { readonly path: string }> {
   readonly #columns: readonly Column[];
   readonly #rowOf: (file: T) => Row;

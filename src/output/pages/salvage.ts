@@ -10,16 +10,16 @@ import { safeText } from '../safe-text.js';
 import type { Style } from '../style.js';
 import { count, number, offsetsText, shellWord, offsetsNote } from '../words.js';
 
-/** Of each kind so many findings are shown to a person; a program gets more. */
+/** Maximum number of findings of each kind in text output. JSON output has a higher limit. */
 const SHOWN = 10;
 
 const REASONS: Readonly<Record<OutOfSequenceReason, string>> = {
-  not_above_last: 'not above the last record kept',
-  not_below_next: 'not below the next record kept',
-  inside_damaged_record: 'inside the bytes of a damaged record',
+  not_above_last: 'not above the previous salvaged offset',
+  not_below_next: 'not below the next salvaged offset',
+  inside_damaged_record: 'embedded in a corrupt record',
 };
 
-/** Frames as lines of JSON, in pieces. */
+/** Streams frames as NDJSON. */
 export function* framesJson(source: ByteSource, span: FrameSpan): Generator<Uint8Array> {
   for (const { position, bytes } of framesOf(source, span)) {
     const record = readStoredRecord(source, position, position + bytes);
@@ -29,17 +29,17 @@ export function* framesJson(source: ByteSource, span: FrameSpan): Generator<Uint
   }
 }
 
-/** The answer for a person: what was damaged, what was left out, what is missing, and what was written. */
+/** Text output of `salvage`: corrupt regions, skipped and missing records, and totals. */
 export function renderSalvage(answer: Salvage, output: string | null, style: Style): string {
   const { damaged, healed, outOfSequence, missing } = answer;
   const { red, yellow, bold } = style.chalk;
   const lines: string[] = [bold(safeText(answer.path))];
   for (const { position, bytes, path } of damaged.list.slice(0, SHOWN)) {
     lines.push(
-      `  ${red('damaged')}  ${count(bytes, 'byte')} at byte ${number(position)}${ofFile(path)}`,
+      `  ${red('corrupt')}  ${count(bytes, 'byte')} at byte ${number(position)}${ofFile(path)}`,
     );
   }
-  lines.push(...more(damaged.count, 'damage'));
+  lines.push(...more(damaged.count, 'corrupt region'));
   for (const { offset, position, bit, field, path } of healed.list.slice(0, SHOWN)) {
     const where = `bit ${bit} of byte ${number(position)} (${field})${ofFile(path)}`;
     lines.push(`  ${yellow('healed')}  offset ${offset}: ${where}`);
@@ -74,29 +74,31 @@ function closingLines(answer: Salvage, output: string | null): string[] {
   const leftOut = outOfSequence.kept ? 0 : outOfSequence.count;
   return [
     `${count(records, 'record')}${offsetsNote(answer)}, ${count(bytes, 'byte')} written${place}.`,
-    `${count(damaged.bytes, 'byte')} damaged, ${count(leftOut, 'record')} left out, ` +
+    `${count(damaged.bytes, 'byte')} corrupt, ${count(leftOut, 'record')} left out, ` +
       `${count(answer.missing.offsets, 'offset')} missing.`,
     ...(answer.healed.count > 0
       ? [
-          `${count(answer.healed.count, 'record')} healed: one flipped bit was found by the checksum. That can be ` +
-            'wrong, if rarely: malachi explain healed.',
+          `${count(answer.healed.count, 'record')} healed: the checksum located a single flipped bit. In rare cases ` +
+            'the correction is wrong. See malachi explain healed.',
         ]
       : []),
-    ...(leftOut > 0 ? ['With --include-out-of-sequence what is left out is written too.'] : []),
+    ...(leftOut > 0
+      ? ['Add --include-out-of-sequence to write the records that were left out.']
+      : []),
   ];
 }
 
 /**
- * What the new log file is good for, where that needs a word: a node counts records by their place, so one
- * that lacks some, or has others between them, must not come where a node reads it.
+ * Warns if the salvaged file is unsafe to give to a node, or must be renamed first. A node derives
+ * offsets from record positions, so missing or extra records shift all later offsets.
  */
 export function placeLines(answer: Salvage, output: string): string[] {
   const { missing, outOfSequence, fromOffset, toOffset, logName, records } = answer;
   if (records > 0 && (missing.offsets > 0n || outOfSequence.kept)) {
     const why = missing.offsets > 0n ? 'missing offsets' : 'records out of sequence';
     return [
-      `Keep the new file out of log roots: a node counts records by their place, and`,
-      `would read those behind the ${why} under wrong ones.`,
+      `Do not put the new file in a log directory. A node counts records by position,`,
+      `so it would serve wrong offsets after the ${why}.`,
       `  Next: malachi explain salvage`,
     ];
   }
@@ -104,7 +106,7 @@ export function placeLines(answer: Salvage, output: string): string[] {
   if (isPiece || logName === null || basename(output) === logName) return [];
   const [from, to] = [output, join(dirname(output), logName)].map(shellWord);
   return [
-    `The first offset asks for the name ${logName}: inspect and a node want it so.`,
+    `Rename the file to ${logName} (its first offset) before use.`,
     `  Next: mv -n -- ${from} ${to}`,
   ];
 }

@@ -15,7 +15,6 @@ import { paragraph, proposal } from '../prose.js';
 import {
   applyText,
   beforeStartText,
-  dryRunHead,
   goneForGood,
   outcomesText,
   PASTED_ENTRIES,
@@ -25,32 +24,32 @@ import { safeText } from '../safe-text.js';
 import { type Style } from '../style.js';
 import { count, number, sentenceList, shellWord } from '../words.js';
 
-/** How a settling ended: what it came to, what it leaves to others, and how to go on, to undo it, to check it. */
+/** Renders the totals of `settle`, unresolved problems, and commands to apply, undo or verify. */
 export function renderSettlingClosing(answer: SettleAnswer, view: ChangeView): string {
   const { applied, results } = answer;
   const { style, asks, keepsNothing } = view;
   const isDue = results.some(({ changedFiles }) => changedFiles > 0);
   const hasCut = results.some(({ cut }) => cut);
   const summary = results.length === 0 ? 'Nothing to settle.' : summaryLine(answer, view);
-  const warning = hasCut && keepsNothing && !applied ? ` ${goneForGood('the cut')}` : '';
+  const warning = hasCut && keepsNothing ? [goneForGood('the truncated data')] : [];
   let text =
     unreachedText(answer.unreached ?? [], style) +
     unownedText(answer, style) +
-    paragraph(`${summary}${warning}`, style) +
+    [summary, ...warning].map((line) => paragraph(line, style)).join('') +
     leftText(answer, view);
   if (!asks && (!applied || answer.remaining > 0)) text += sizesText(answer, view);
   if (!applied) return text + applyText(view, isDue);
   const entries = results.flatMap(({ quarantine }) => quarantine ?? []);
-  text += undoText(hasCut ? 'cut' : 'replaced', entries, view);
-  if (isDue) text += proposal('To check it', checkingLine(view.call), style);
+  text += undoText(hasCut ? 'truncated' : 'replaced', entries, view);
+  if (isDue) text += proposal('To verify', checkingLine(view.call), style);
   return text + nextText(answer, view);
 }
 
-/** What a dry run only announces; the other outcomes are what was found, whether or not it is applied. */
+/** Outcomes that need --apply to take effect. The other outcomes are findings. */
 export const SETTLED_OUTCOMES: readonly SealOutcome[] = ['trimmed', 'fenced', 'confirmed'];
 
 function summaryLine({ results, remaining, summary }: SettleAnswer, view: ChangeView): string {
-  const head = dryRunHead(view, ':') + count(results.length, 'copy', 'copies');
+  const head = count(results.length, 'copy', 'copies');
   const restText =
     remaining > 0 ? `; ${count(remaining, 'copy is', 'copies are')} left for a later batch` : '';
   return `${head}${outcomesText(SEAL_OUTCOMES, SETTLED_OUTCOMES, summary, view)}${restText}.`;
@@ -62,11 +61,11 @@ function unownedText({ unowned, results, applied }: SettleAnswer, style: Style):
   );
   const places = unowned
     .filter(({ segment }) => cutSegments.has(segment))
-    .map((gap) => `${offsetsText(gap)}, behind ${safeText(gap.segment)}`);
+    .map((gap) => `${offsetsText(gap)}, after ${safeText(gap.segment)}`);
   if (places.length === 0) return '';
   const text =
-    `WARNING: in no segment of the metadata: ${places.join('; ')}. The records there ${applied ? 'were' : 'would be'} cut, and no ` +
-    'other segment has them. See that the metadata is right';
+    `DATA LOSS: no segment in the metadata covers ${places.join('; ')}. Records at these offsets ${applied ? 'were' : 'would be'} removed, and no ` +
+    'other segment has them. Refresh the metadata to check that it is correct';
   return proposal(text, METADATA_LINE, style);
 }
 
@@ -75,18 +74,18 @@ function nextText({ measured, remaining, nextAfter }: SettleAnswer, view: RunVie
   if (nextAfter === null) return '';
   return measured === null
     ? `For the next batch, plan again with --after ${shellWord(nextAfter)}.\n`
-    : proposal('The next batch', nextBatchLine(view.call, nextAfter), view.style);
+    : proposal('Next batch', nextBatchLine(view.call, nextAfter), view.style);
 }
 
-/** Copies of the recorded size are not even opened. */
+/** Warns that copies matching the sealed size were not read. */
 function sizesText({ measured, results }: SettleAnswer, { call, style }: RunView): string {
   if (measured === null || measured <= results.length) return '';
-  const which = results.length === 0 ? 'Of the copies' : 'Of the other copies';
-  const text = `${which} only the sizes were looked at: one of the recorded size can be damaged. To read the records`;
+  const which = results.length === 0 ? '' : ' for the other copies';
+  const text = `Only sizes were checked${which}: a copy of the correct size can still be corrupt. To verify the records`;
   return proposal(text, readingLine(call), style);
 }
 
-/** What this run had nothing to do with, and does not end well without. */
+/** Lists the problems that this run could not address and that still need attention. */
 function leftText(
   { waiting, shortCopies, orphanedFences, elsewhere }: SettleAnswer,
   { call, style }: RunView,
@@ -96,36 +95,35 @@ function leftText(
   if (shortCopies) findings.push(count(shortCopies, 'short copy', 'short copies'));
   if (orphanedFences) findings.push(count(orphanedFences, 'orphaned fence'));
   if (findings.length > 0) {
-    const line = `Found ${sentenceList(findings)}, which settling does not help. What they need`;
+    const line = `Found ${sentenceList(findings)}, which settle cannot fix. For details`;
     text += proposal(line, checkingLine(call), style);
   }
   if (waiting > 0) {
-    const segments = count(waiting, 'segment waits', 'segments wait');
-    const line = `${segments} for a replica whose node is not given: give it, or add --partial.`;
+    const line = `Skipped ${count(waiting, 'segment')} with a replica whose node was not given. Add it with --node, or use --partial.`;
     text += paragraph(line, style);
   }
   if (elsewhere.length > 0) {
     const total = sumOf(elsewhere, ({ copies }) => copies);
     const nodes = elsewhere.map(({ replica, copies }) => `${number(copies)} on ${replica}`);
     const line =
-      `${count(total, 'copy of the plan is on a node that is', 'copies of the plan are on nodes that are')} not given: ` +
+      `${count(total, 'planned copy is on a node that was', 'planned copies are on nodes that were')} not given: ` +
       `${safeText(sentenceList(nodes))}. Settle them on their hosts.`;
     text += paragraph(line, style);
   }
   return text;
 }
 
-/** Where the quarantine's new entries are, and how to put them back; nothing if there is none. */
+/** Shows where the backups are and how to restore them. Empty if no backup was made. */
 function undoText(
-  change: 'cut' | 'replaced',
+  change: 'truncated' | 'replaced',
   entries: readonly string[],
   { style, call }: RunView,
 ): string {
   const [first] = entries;
   if (first === undefined) return '';
-  const place = `What was ${change} is kept in ${safeText(dirname(first))}`;
+  const place = `The ${change} data is backed up in ${safeText(dirname(first))}`;
   if (entries.length <= PASTED_ENTRIES)
-    return proposal(`${place}. To undo it`, restoringLine(entries, call), style);
-  const text = `${place}, in ${number(entries.length)} entries. To undo it, and whatever else is kept there`;
+    return proposal(`${place}. To undo`, restoringLine(entries, call), style);
+  const text = `${place}, in ${number(entries.length)} entries. To restore every backup there, including those from other runs`;
   return proposal(text, restoringLine([dirname(first)], call), style);
 }

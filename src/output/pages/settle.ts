@@ -1,24 +1,23 @@
 import { copyName } from '../../control-plane/copy-key.js';
-import { parseLogName } from '../../format/layout/names.js';
 import type { SealResult } from '../../operations/settle/seal-result.js';
 import type { SettleAnswer } from '../../operations/settle/settle.js';
 import type { SealOutcome } from '../../policy/seal/seal-decision.js';
-import type { RunView } from '../page.js';
-import { joinSections, paragraph, paragraphs } from '../prose.js';
+import type { ChangeView, RunView } from '../page.js';
+import { joinSections, paragraphs } from '../prose.js';
 import { renderSettlingClosing, SETTLED_OUTCOMES } from './settle-closing.js';
 import { safeText } from '../safe-text.js';
 import { type Style } from '../style.js';
 import { renderTable, COPY_COLUMN, type Column, type Row } from '../table.js';
-import { number, numberOr } from '../words.js';
+import { count, number, numberOr } from '../words.js';
+import { dryRunBanner } from './change-lines.js';
+import { outcomeLabel } from '../labels.js';
 
 const COLUMNS: readonly Column[] = [
   COPY_COLUMN,
   { head: 'OUTCOME' },
-  { head: 'HELD', align: 'right' },
-  { head: 'CUT', align: 'right' },
-  { head: 'BYTES', align: 'right' },
-  { head: 'FROM', align: 'right' },
-  { head: 'TO', align: 'right' },
+  { head: 'RECORDS', align: 'right' },
+  { head: 'EXTRA', align: 'right' },
+  { head: 'EXTRA BYTES', align: 'right' },
 ];
 
 function painter(outcome: SealOutcome, style: Style): (text: string) => string {
@@ -27,44 +26,47 @@ function painter(outcome: SealOutcome, style: Style): (text: string) => string {
   return outcome === 'short' || outcome === 'stale' ? yellow : red;
 }
 
-/** The answer for a person: a table with where each cut begins and ends, what is not settled and why, and how to go on. */
+/** Text output of `settle`: a table of outcomes, details for each copy, and next steps. */
 export function renderSettling(answer: SettleAnswer, view: RunView): string {
-  const { style } = view;
-  const { results } = answer;
-  const closing = renderSettlingClosing(answer, { ...view, applied: answer.applied });
-  if (results.length === 0) return closing;
-  const rows = results.map((copy) => rowOf(copy, style));
-  const legend = results.some(({ cut }) => cut) ? style.chalk.dim(paragraph(LEGEND, style)) : '';
-  const reasons = results
-    .filter(({ reason }) => reason !== null)
-    .map((copy) => reasonText(copy, style));
-  const table = renderTable(COLUMNS, rows, style) + legend;
-  return joinSections([table, reasons.join(''), closing]);
+  const { results, applied } = answer;
+  const run = { ...view, applied };
+  const rows = results.map((copy) => rowOf(copy, run));
+  const table = rows.length === 0 ? '' : renderTable(COLUMNS, rows, view.style);
+  const details = results.map((copy) => detailsText(copy, run)).join('');
+  return dryRunBanner(run) + joinSections([table, details, renderSettlingClosing(answer, run)]);
 }
 
-const LEGEND =
-  'CUT, BYTES: records and bytes that go. FROM, TO: log files by their first offset; the cut begins at ' +
-  'that byte of the one, and ends with it, or with the other.';
-
-function rowOf(copy: SealResult, style: Style): Row {
-  const { outcome, heldRecords, droppedRecords, droppedBytes, cut } = copy;
+function rowOf(copy: SealResult, { applied, style }: ChangeView): Row {
+  const { outcome, heldRecords, droppedRecords, droppedBytes } = copy;
   return [
     copyName(copy),
-    { text: outcome, paint: painter(outcome, style) },
+    { text: outcomeLabel(outcome, applied), paint: painter(outcome, style) },
     numberOr('?', heldRecords),
     numberOr('?', droppedRecords),
     numberOr('?', droppedBytes),
-    cut ? `${firstOffset(cut.firstFile)}@${number(cut.position)}` : '',
-    cut && cut.lastFile !== cut.firstFile ? firstOffset(cut.lastFile) : '',
   ];
 }
 
-function firstOffset(fileName: string): string {
-  return String(parseLogName(fileName) ?? fileName);
+function detailsText(copy: SealResult, { applied, style }: ChangeView): string {
+  const { outcome, reason } = copy;
+  const lines = truncationLines(copy, applied && SETTLED_OUTCOMES.includes(outcome));
+  if (reason !== null) lines.push(`${outcomeLabel(outcome, applied)}: ${reason}.`);
+  if (lines.length === 0) return '';
+  return `${painter(outcome, style)(safeText(copyName(copy)))}\n${paragraphs(lines, style, 2)}`;
 }
 
-function reasonText(copy: SealResult, style: Style): string {
-  const paint = painter(copy.outcome, style);
-  const body = paragraphs([`${copy.reason}.`], style, 2);
-  return `${paint(copy.outcome)} ${safeText(copyName(copy))}\n${body}`;
+function truncationLines(
+  { cut, droppedRecords, droppedBytes }: SealResult,
+  isDone: boolean,
+): string[] {
+  if (!cut) return [];
+  const [truncate, remove] = isDone ? ['Truncated', 'removed'] : ['Would truncate', 'remove'];
+  const laterFiles =
+    cut.lastFile === cut.firstFile ? '' : ` and ${remove} the later files through ${cut.lastFile}`;
+  const amounts = [
+    ...(droppedRecords === null ? [] : [count(droppedRecords, 'record')]),
+    ...(droppedBytes === null ? [] : [count(droppedBytes, 'byte')]),
+  ].join(', ');
+  const total = amounts && ` (${amounts}${isDone ? ' removed' : ''})`;
+  return [`${truncate} ${cut.firstFile} at byte ${number(cut.position)}${laterFiles}${total}.`];
 }

@@ -22,13 +22,13 @@ import { safeText } from '../safe-text.js';
 import { count, number, sentenceList } from '../words.js';
 import {
   beforeStartText,
-  dryRunHead,
   goneForGood,
   outcomesText,
   PASTED_ENTRIES,
 } from '../pages/change-lines.js';
+import { labelOf } from '../labels.js';
 
-/** What an outcome that is left asks of the operator. */
+/** Explanations for the outcomes that need the operator's attention. */
 const LEGENDS: Partial<Record<RepairOutcome, Legend>> = {
   ...OUTCOME_TERMS,
   filled: filledRecords,
@@ -37,18 +37,18 @@ const LEGENDS: Partial<Record<RepairOutcome, Legend>> = {
   stale: staleCopy,
 };
 
-/** What was told of segments in front of it. */
+/** Totals accumulated over the segments for the summary. */
 export interface RepairTally {
   segments: number;
   copies: number;
-  /** The copies are written into a log root of their own. */
+  /** Whether the repaired copies are written to a separate log directory. */
   areNew: boolean;
-  /** Records differ somewhere: a conflict can also be with the metadata alone, which its copies then tell. */
+  /** Whether any records conflict. Conflicts with only the metadata are reported per copy. */
   differ: boolean;
-  /** Nodes whose copies of active segments are not at hand, and how many these segments are. */
+  /** Nodes whose copies of active segments are unavailable. */
   readonly absent: Set<string>;
   absentSegments: number;
-  /** By `nodeToPrefer`. */
+  /** The recommended --prefer node for each segment, from `nodeToPrefer`. */
   readonly preferences: { readonly segment: string; readonly node: string }[];
   /** Quarantine entries. */
   readonly entries: string[];
@@ -58,20 +58,20 @@ export function renderRepairClosing(end: RepairEnd, tally: RepairTally, run: Cha
   const { summary, overLimit, foreign } = end;
   const { applied, call, style, asks, keepsNothing } = run;
   const remarks = [summaryLine(end, tally, run)];
-  if (!applied && keepsNothing && mendsIn(summary) > 0) {
-    remarks.push(goneForGood('what is replaced'));
+  if (keepsNothing && !tally.areNew && mendsIn(summary) > 0) {
+    remarks.push(goneForGood('the replaced data'));
   }
   for (const { node, mends, segments } of overLimit) {
     const copies = `${number(mends)} of ${count(segments, 'copy', 'copies')}`;
-    remarks.push(`${node}: ${copies} to mend: is the right volume mounted?`);
+    remarks.push(`${node}: ${copies} to repair. Check that the correct volume is mounted.`);
   }
   for (const outcome of REPAIR_OUTCOMES) {
     const isTold = summary[outcome] > 0 && (outcome !== 'conflict' || tally.differ);
     const legend = LEGENDS[outcome];
     if (!isTold || !legend) continue;
-    remarks.push(legendOf(outcome, legend));
+    remarks.push(legendOf(labelOf(outcome), legend));
     if (outcome === 'healed' || outcome === 'spliced')
-      remarks.push(`How rarely: malachi explain ${outcome}.`);
+      remarks.push(`For the risk of a wrong result, see malachi explain ${outcome}.`);
   }
   const omittedNodes = valuesOf(call, '--without');
   if (summary.filled > 0 && omittedNodes.length > 0) {
@@ -83,11 +83,13 @@ export function renderRepairClosing(end: RepairEnd, tally: RepairTally, run: Cha
   if (tally.absentSegments > 0) remarks.push(absentText(tally));
   if (foreign.length > 0) {
     const segments = count(foreign.length, 'segment');
-    remarks.push(`Not looked at, the directories cannot be told by name: ${segments}.`);
+    remarks.push(
+      `Not checked, because the directory name cannot be derived from the segment ID: ${segments}.`,
+    );
   }
   if (tally.areNew) {
     remarks.push(
-      'These are new copies, in a log root of their own; the given ones are as they were.',
+      'The repaired copies go to a separate log directory. The source copies are unchanged.',
     );
   }
   const text = paragraphs(remarks, style);
@@ -95,12 +97,15 @@ export function renderRepairClosing(end: RepairEnd, tally: RepairTally, run: Cha
   if (applied) return text + undoText(tally.entries, call) + next;
   if (mendsIn(summary) === 0) return text + next;
   if (asks) return text;
-  const condition = overLimit.length > 0 ? ', if it is' : '';
+  const condition = overLimit.length > 0 ? ', once you have checked the volume' : '';
   const lines = applyingLines(call, limitThatPasses(overLimit), tally);
-  return `${text}To do it${condition}:\n${indented(lines)}`;
+  return `${text}To apply${condition}:\n${indented(lines)}`;
 }
 
-/** With the preference that the text recommends; for its segments alone where it would decide something in others. */
+/**
+ * Returns the --apply commands, including the recommended --prefer. If a preference could also
+ * resolve conflicts in other segments, --segment restricts it to the intended ones.
+ */
 function applyingLines(
   call: CommandCall,
   limit: readonly GivenOption[],
@@ -120,23 +125,23 @@ function applyingLines(
   return [...preferring, applyingLine(call, limit)];
 }
 
-/** A copy that is not at hand may be the longest: levelling the others does not help against it. */
+/** Warns that an unavailable copy may be the longest, so resyncing the others is not enough. */
 function absentText({ absent, absentSegments }: RepairTally): string {
   const nodes = [...absent];
   const segments = count(absentSegments, 'active segment');
   const options = nodes.map((node) => `--without ${node}`).join(' ');
-  const isLost = nodes.length === 1 ? 'it is lost' : 'they are lost';
+  const isLost = nodes.length === 1 ? 'the node is' : 'the nodes are';
   return (
-    `Not at hand: the copies of ${segments} on ${sentenceList(nodes)}. They may have more records than the others, ` +
-    `which a start would then cost. Give them too, with --node ${itemAt(nodes, 0)}=LOG_ROOT; if ${isLost} for good, ` +
-    `level the others with ${options}.`
+    `Not available: the copies of ${segments} on ${sentenceList(nodes)}. They may have additional records, ` +
+    `which would be lost when the nodes start. Include them with --node ${itemAt(nodes, 0)}=LOG_DIR. If ${isLost} permanently lost, ` +
+    `resync the other copies with ${options}.`
   );
 }
 
-/** Copies that were brought from other hosts tell nothing of what stands there now. */
+/** Suggests `diagnose`, except for transferred copies, which do not reflect their hosts' state. */
 function nextText(view: RunView): string {
   if (valuesOf(view.call, '--node').some(isCarried))
-    return "The other hosts' own copies are as they were. Start no node: go on with the\nsteps of the diagnosis.\n";
+    return 'The copies on the other hosts are unchanged. Do not start any node yet.\nContinue with the recovery steps from diagnose.\n';
   return beforeStartText(view);
 }
 
@@ -149,13 +154,13 @@ function summaryLine(
 ): string {
   if (copies === 0) return 'No copy to repair was found.';
   const head = `${count(copies, 'copy', 'copies')} of ${count(segments, 'segment')}`;
-  return `${dryRunHead(view, ':')}${head}${outcomesText(REPAIR_OUTCOMES, MENDS, summary, view)}.`;
+  return `${head}${outcomesText(REPAIR_OUTCOMES, MENDS, summary, view)}.`;
 }
 
 function undoText(entries: readonly string[], call: CommandCall): string {
   const [first] = entries;
   if (first === undefined) return '';
   const areFew = entries.length <= PASTED_ENTRIES;
-  const purpose = `To undo${areFew ? '' : ' the first of them'}`;
-  return `What was replaced is kept in ${safeText(dirname(first))}. ${purpose}:\n  ${restoringLine(areFew ? entries : [first], call)}\n`;
+  const purpose = `To undo${areFew ? '' : ' the first repair'}`;
+  return `The replaced data is backed up in ${safeText(dirname(first))}. ${purpose}:\n  ${restoringLine(areFew ? entries : [first], call)}\n`;
 }

@@ -12,12 +12,12 @@ import { countOffsets } from '../../policy/common/offset-ranges.js';
 import { renderCall } from '../command-line.js';
 import { count, number, offsetsText, sentenceList } from '../words.js';
 
-/** Of a list so many are shown to a person; a program gets all. */
+/** Limit for text output. JSON output lists every item. */
 const SHOWN = 10;
 const SHOWN_DIGEST = 12;
 
 /**
- * Which records are missing, and between which times they were written.
+ * Lists the missing records and the time window in which they were written.
  *
  * @param isAll whether every copy could be read.
  */
@@ -27,9 +27,19 @@ export function missingText(losses: readonly LostRecords[], isAll: boolean): str
   const lines = losses
     .slice(0, SHOWN)
     .map((range) => `missing: ${[offsetsText(range), ...writtenTimes(range)].join(', ')}`);
-  const where = isAll ? 'no copy and no donor' : 'none of the copies that could be read';
-  const sum = `${count(records, 'record')} whole in ${where}.`;
+  const where = isAll ? 'every copy and donor' : 'every copy that could be read';
+  const sum = `${count(records, 'record is', 'records are')} corrupt or missing in ${where}.`;
   return [sum, ...lines, ...more(losses.length)];
+}
+
+/** Reports the segment's placeholders after a repair, including any from earlier repairs. */
+export function placeholderText(ranges: SpanFindings['filled'], isApplied: boolean): string[] {
+  const verb = isApplied ? 'has' : 'would have';
+  const lines = ranges.slice(0, SHOWN).map((range) => {
+    const placeholders = range.first === range.last ? 'an empty placeholder' : 'empty placeholders';
+    return `DATA LOSS: the segment ${verb} ${placeholders} instead of ${count(countOffsets([range]), 'record')} (${offsetsText(range)}).`;
+  });
+  return [...lines, ...more(ranges.length)];
 }
 
 /** Lists the intact frames that the repair does not use, and why. */
@@ -49,7 +59,7 @@ export function unusedText({ unverified = [], rejected = [] }: SpanFindings): st
   ];
 }
 
-/** Which records differ, and who has which. */
+/** Lists the conflicting records and the copies that have each version. */
 export function conflictText(conflicts: readonly Conflict[], records: bigint): string[] {
   if (records === 0n) return [];
   const lines = conflicts.slice(0, SHOWN).map(({ offset, versions }) => {
@@ -58,15 +68,14 @@ export function conflictText(conflicts: readonly Conflict[], records: bigint): s
     });
     return `conflict: offset ${offset}: ${texts.join('; ')}`;
   });
-  const verb = records === 1n ? 'is' : 'are';
-  return [
-    `${count(records, 'record')} ${verb} not the same everywhere.`,
-    ...lines,
-    ...more(records),
-  ];
+  const verb = records === 1n ? 'differs' : 'differ';
+  return [`${count(records, 'record')} ${verb} between copies.`, ...lines, ...more(records)];
 }
 
-/** Command lines that show the versions of the first record that differs, also of one behind a damage. */
+/**
+ * Returns commands that print each version of the first conflicting record. They use `salvage`,
+ * which can read past corruption.
+ */
 export function versionLines(
   [first]: readonly Conflict[],
   copies: readonly RepairedCopy[],
@@ -86,7 +95,7 @@ export function versionLines(
   });
 }
 
-/** Which bit of which record was flipped back. */
+/** Lists the bit that was corrected in each healed record. */
 export function healedText(records: readonly HealedRecord[]): string[] {
   const lines = records.slice(0, SHOWN).map(({ offset, path, field, position, bit }) => {
     return `healed: offset ${offset}: bit ${bit} of byte ${position} (${field}) of ${path}`;
@@ -94,7 +103,7 @@ export function healedText(records: readonly HealedRecord[]): string[] {
   return [...lines, ...more(records.length)];
 }
 
-/** Which records were put together, and from which files. */
+/** Lists the records that were reassembled from fragments, with their source files. */
 export function splicedText(records: readonly SplicedRecord[]): string[] {
   const lines = records.slice(0, SHOWN).map(({ offset, blocks }) => {
     const paths = new Set(blocks.flatMap((block) => block.paths.slice(0, 1)));

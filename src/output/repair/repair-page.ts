@@ -19,21 +19,24 @@ import {
   conflictText,
   healedText,
   missingText,
+  placeholderText,
   splicedText,
   unusedText,
   versionLines,
 } from './repair-findings.js';
+import { outcomeLabel } from '../labels.js';
+import { dryRunBanner } from '../pages/change-lines.js';
 
 const COLUMNS: readonly Column[] = [
   COPY_COLUMN,
   { head: 'OUTCOME' },
   { head: 'RECORDS', align: 'right' },
   { head: 'BYTES', align: 'right' },
-  { head: 'TAKEN', align: 'right' },
+  { head: 'COPIED', align: 'right' },
   { head: 'FROM', nodes: true },
 ];
 
-/** For a person only what is not whole is shown copy by copy. */
+/** Text output of `repair`. Intact copies are counted but not listed. */
 export class RepairPage {
   readonly #run: ChangeView;
   readonly #rows: Row[] = [];
@@ -70,7 +73,7 @@ export class RepairPage {
       this.#tally.areNew ||= replica === null;
       if (quarantine !== null) this.#tally.entries.push(quarantine);
       if (outcome !== 'whole' || replica === null) {
-        this.#rows.push(rowOf(segment.segment, copy, style));
+        this.#rows.push(rowOf(segment.segment, copy, this.#run));
       }
     }
     this.#findings.push(findingsText(segment, applied, style));
@@ -80,18 +83,18 @@ export class RepairPage {
   end(end: RepairEnd): string {
     const table = this.#rows.length === 0 ? '' : renderTable(COLUMNS, this.#rows, this.#run.style);
     const sections = [table, ...this.#findings, renderRepairClosing(end, this.#tally, this.#run)];
-    return joinSections(sections);
+    return dryRunBanner(this.#run) + joinSections(sections);
   }
 }
 
-function rowOf(segment: string, copy: RepairedCopy, style: Style): Row {
+function rowOf(segment: string, copy: RepairedCopy, { applied, style }: ChangeView): Row {
   const { replica, outcome, records, bytes, taken } = copy;
 
   const takenRecords = taken.reduce((sum, one) => sum + one.records, 0n);
   const from = [...new Set(taken.map((one) => one.from))].join(' ');
   return [
     replica === null ? copy.directory : copyName({ segment, replica }),
-    { text: outcome, paint: painter(outcome, style) },
+    { text: outcomeLabel(outcome, applied), paint: painter(outcome, style) },
     numberOr('-', records),
     numberOr('-', bytes),
     taken.length === 0 ? '' : number(takenRecords),
@@ -108,7 +111,7 @@ function painter(outcome: RepairOutcome, style: Style): (text: string) => string
   return IN_PART.has(outcome) ? yellow : red;
 }
 
-/** What is lost or disputed of a segment, and why a copy of it stays as it is. */
+/** Describes a segment's lost and conflicting records, and why any copy was left unchanged. */
 function findingsText(
   { segment, ...rest }: RepairedSegment,
   isApplied: boolean,
@@ -124,14 +127,16 @@ function findingsText(
     ...unusedText(rest),
     ...healedText(healed),
     ...splicedText(spliced),
-    ...givenUpLines(rest.filled.map((stretch) => ({ ...stretch, segment }))),
+    ...(copies.some(({ outcome }) => outcome === 'filled')
+      ? placeholderText(rest.filled, isApplied)
+      : givenUpLines(rest.filled.map((range) => ({ ...range, segment })))),
     ...copies.flatMap((copy) => {
       const { reason, outcome, begun } = copy;
-      // The segment stands above.
+      // The segment name is already in the heading.
       const name = copy.replica ?? copy.directory;
       return [
         ...(begun ? [`${name}: ${begunWords(begun, isApplied)}`] : []),
-        ...(reason === null ? [] : [`${outcome}, ${name}: ${reason}.`]),
+        ...(reason === null ? [] : [`${outcomeLabel(outcome, isApplied)}, ${name}: ${reason}.`]),
       ];
     }),
   ];
@@ -139,10 +144,10 @@ function findingsText(
   return `${safeText(segment)}\n${paragraphs(lines, style, 2)}${indented(versionLines(conflicts, copies), 4)}`;
 }
 
-/** What becomes of the work of a run that was killed. */
+/** Describes how an interrupted repair is handled. */
 function begunWords({ reason }: BegunRepair, isApplied: boolean): string {
-  const verb = isApplied ? 'is' : 'would be';
+  const verb = isApplied ? 'was' : 'would be';
   return reason === null
-    ? `a repair that was cut short ${verb} finished.`
-    : `a repair that was cut short ${verb} given up, and the copy is judged as it stands: ${reason}.`;
+    ? `an interrupted repair ${verb} completed.`
+    : `an interrupted repair ${verb} abandoned and the copy reassessed: ${reason}.`;
 }

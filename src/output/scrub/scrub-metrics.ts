@@ -2,7 +2,7 @@ import type { ScrubAnswer } from '../../operations/scrub/scrub-answer.js';
 import { SCRUB_KINDS } from '../../policy/findings/in-sealed-file.js';
 import { timesFound, type NodeCounters } from '../../policy/scrub/counters.js';
 
-/** What of the end of a run is no part of its answer. */
+/** Facts about a finished run that are not part of the scrub result. */
 export interface RunEnd {
   readonly exitCode: number;
   readonly version: string;
@@ -10,14 +10,14 @@ export interface RunEnd {
 }
 
 type Labels = Readonly<Record<string, string>>;
-/** A sample without a value is left out: nothing is known, which is not 0. */
+/** A `null` value means unknown. The sample is then omitted instead of reported as 0. */
 type Sample = readonly [labels: Labels, value: number | null];
 
 /**
- * Metrics in the Prometheus text format, without times of their own. An exporter drops a metric that another file
- * gives another HELP: those texts never change.
+ * Renders metrics in the Prometheus text format, without timestamps. Never change the HELP texts:
+ * the exporter drops a metric whose HELP differs between files.
  *
- * @param countersOf what each node's scrubs did in all.
+ * @param countersOf returns a node's cumulative counters.
  */
 export function renderScrubMetrics(
   answer: ScrubAnswer,
@@ -103,7 +103,7 @@ export function renderScrubMetrics(
     gauge(
       'last_success_timestamp_seconds',
       'Time at which a run last came to its end and could read all it wanted to.',
-      // One in the future was noted by a clock that was ahead.
+      // Ignore a future timestamp, which was recorded while the clock was ahead.
       byNode(({ counters: { lastSuccessMs } }) =>
         seconds(lastSuccessMs !== null && lastSuccessMs <= endedMs ? lastSuccessMs : null),
       ),

@@ -5,7 +5,7 @@ import { safeText } from '../safe-text.js';
 import { type Style } from '../style.js';
 import { bytesInUnits, count, number, sentenceList, wrap } from '../words.js';
 
-/** The answer for a person: each open finding, what was skipped, and how far the run came. */
+/** Text output of `scrub`: open findings, skipped files, and coverage. */
 export function renderScrub(answer: ScrubAnswer, style: Style): string {
   const skips = answer.skipped.map(({ path, reason }) =>
     entry(`Skipped ${safeText(path)}: ${reason}`, style),
@@ -29,7 +29,7 @@ function findingText(finding: FindingAnswer, style: Style): string {
     ...(position === null ? [] : [`byte ${number(position)}`]),
     ...(offset === null ? [] : [`offset ${offset}`]),
   ].join(', ');
-  const history = lastSeenGood === null ? 'never seen good' : `last seen good ${lastSeenGood}`;
+  const history = lastSeenGood === null ? 'never seen intact' : `last seen intact ${lastSeenGood}`;
   const at = place === '' ? '' : ` at ${place}`;
   return (
     entry(`${style.chalk.red(kind)}${at}: ${safeText(path)}`, style) +
@@ -37,7 +37,7 @@ function findingText(finding: FindingAnswer, style: Style): string {
   );
 }
 
-/** Off a terminal a path stays on the line that says what is wrong with it, for `grep`. */
+/** Wraps only on a terminal, so that `grep` finds a path and its problem on the same line. */
 function entry(text: string, { columns }: Style): string {
   return `${wrap(text, columns - 2).join('\n  ')}\n`;
 }
@@ -47,10 +47,10 @@ function summaryLine(answer: ScrubAnswer): string {
   const kinds = Object.entries(summary)
     .filter(([kind, cases]) => kind !== 'open' && cases > 0)
     .map(([kind, cases]) => `${number(cases)} ${kind}`);
-  const others = nodesTotal(answer, 'filesUnsealed') > 0 ? ' in the others' : '';
+  const others = nodesTotal(answer, 'filesUnsealed') > 0 ? ' in the other files' : '';
   const openText =
-    kinds.length === 0 ? `No finding is open${others}` : `Open: ${sentenceList(kinds)}`;
-  const ending = complete ? '' : '; the time was over before the others had their turn';
+    kinds.length === 0 ? `No open findings${others}` : `Open: ${sentenceList(kinds)}`;
+  const ending = complete ? '' : '; stopped at the time limit';
   const scope = answer.nodes.every(({ listed }) => listed) ? '' : ' that could be listed';
   return (
     `${openText}. Checked ${number(filesChecked)} of ${count(filesKnown, 'sealed file')}${scope}, ` +
@@ -59,7 +59,7 @@ function summaryLine(answer: ScrubAnswer): string {
   );
 }
 
-/** What "no finding" says nothing of comes first: nobody is to take it for more than it is. */
+/** Reports unchecked files. Printed first, so that "No open findings" is not read as all clear. */
 function leftOutLines(answer: ScrubAnswer, { chalk }: Style): string[] {
   const files = nodesTotal(answer, 'filesUnsealed');
   if (files === 0) return [];
@@ -68,23 +68,25 @@ function leftOutLines(answer: ScrubAnswer, { chalk }: Style): string[] {
   const extent = `${filesText}, ${bytesInUnits(bytes)} of ${bytesInUnits(answer.bytesKnown + bytes)}`;
   const doubtful = nodesTotal(answer, 'filesDoubtful');
   if (doubtful === 0) {
-    return [`Not checked: ${extent}, still written to. "malachi inspect" reads those too.`];
+    return [
+      `Not checked: ${extent}, still being written. Use "malachi inspect" to check active files.`,
+    ];
   }
   const hint =
     doubtful === files
-      ? `Give --metadata: nothing else tells whether ${files === 1 ? 'it is' : 'they are'} sealed.`
-      : `${number(doubtful)} of them may be sealed: metadata of all topics tells.`;
+      ? `Pass --metadata to determine whether ${files === 1 ? 'it is' : 'they are'} sealed.`
+      : `${number(doubtful)} of them may be sealed. Pass --metadata covering all topics.`;
   return [`${chalk.yellow('NOT CHECKED:')} ${extent}. ${hint}`];
 }
 
 function absentLines(answer: ScrubAnswer): string[] {
   const absent = nodesTotal(answer, 'copiesAbsent');
   if (absent === 0) return [];
-  const copies = `${count(absent, 'sealed segment')} of the metadata ${absent === 1 ? 'has' : 'have'}`;
-  return [`Not judged: ${copies} no file here. "malachi compare" tells whether the copy is lost.`];
+  const copies = `${count(absent, 'sealed segment')} in the metadata ${absent === 1 ? 'has' : 'have'}`;
+  return [`Not assessed: ${copies} no file here. Run "malachi compare" to check for lost copies.`];
 }
 
-/** Over the nodes of which it is known. */
+/** Sums a field over the nodes for which it is known. */
 function nodesTotal(
   { nodes }: ScrubAnswer,
   key: 'filesUnsealed' | 'bytesUnsealed' | 'filesDoubtful' | 'copiesAbsent',
@@ -97,14 +99,14 @@ function nodesTotal(
 
 function ageLines({ oldestCheck, neverChecked }: ScrubAnswer): string[] {
   const never = neverChecked > 0 ? `; ${number(neverChecked)} never checked` : '';
-  return oldestCheck === null ? [] : [`The oldest check is of ${oldestCheck}${never}.`];
+  return oldestCheck === null ? [] : [`Oldest check: ${oldestCheck}${never}.`];
 }
 
 function goalLines({ pass }: ScrubAnswer): string[] {
   if (pass.reachesGoal) return [];
   const rate = (bytes: number): string => `${bytesInUnits(bytes)}/s`;
   return [
-    `At ${rate(pass.bytesPerSecond)} a pass over all takes ${days(pass.seconds)}; ` +
+    `At ${rate(pass.bytesPerSecond)} a full pass takes ${days(pass.seconds)}; ` +
       `the goal of ${days(pass.goalSeconds)} needs at least ${rate(pass.neededBytesPerSecond)}.`,
   ];
 }
