@@ -11,20 +11,22 @@ import { isPieceOfLog } from '../quarantine/whole-pieces.js';
 import type { FileToRead } from '../reading/read-in-step.js';
 import type { Problem } from '../runtime/problem.js';
 
-/** Files that records may be taken from, and that are never changed. */
+/** A read-only source of records for a repair. */
 export interface Donor {
-  /** As it was given. */
+  /** The path as the user typed it. */
   readonly name: string;
   readonly segment: string;
   readonly files: readonly FileToRead[];
 }
 
 /**
- * Finds the files that a donor stands for: a log file, a salvaged file, a segment directory, the pieces of a quarantine
- * entry, or the copies in a log root. Of an entry's manifest nothing is believed but the name of its segment.
+ * Resolves a `--donor` path to log files. The path can be a log file, a salvaged file, a segment
+ * directory, a quarantine entry or a log directory. Only the segment name in a quarantine manifest
+ * is trusted.
  *
- * @param segments those that are repaired: a donor that does not say its own is of the only one.
- * @throws InvalidInputError if it is not there, holds no log file, or is of none of the segments.
+ * @param segments the segments being repaired. If there is only one, a donor without a segment name
+ *   is assumed to belong to it.
+ * @throws InvalidInputError if the path is missing, has no log file or belongs to another segment.
  */
 export function resolveDonors(disk: Disk, name: string, segments: ReadonlySet<string>): Donor[] {
   const path = resolve(name);
@@ -35,7 +37,7 @@ export function resolveDonors(disk: Disk, name: string, segments: ReadonlySet<st
       return { name, segment: basename(copy), files: filesIn(disk, copy) };
     });
     if (copies.length > 0) return copies;
-    const expectation = 'a log file, a segment directory, a quarantine entry or a log root';
+const expectation = 'a log file, a segment directory, a quarantine entry or a log directory';
     throw new InvalidInputError(
       `--donor ${name}: expected ${expectation}, found no log file in it`,
     );
@@ -50,15 +52,15 @@ export function resolveDonors(disk: Disk, name: string, segments: ReadonlySet<st
   return [{ name, segment: segmentOf(name, claim, segments), files }];
 }
 
-/** @throws RefusedError `EFORMAT` for one in a log root whose format is not understood. */
+/** @throws RefusedError `EFORMAT` if the donor is in a log directory with an unsupported format. */
 export function checkDonorFormat(disk: Disk, name: string): void {
-  // Finding its files tells what is missing.
+  // resolveDonors reports a missing path.
   if (!isThere(disk, name)) return;
   const root = logRootAround(disk, disk.realPath(name), []);
   if (root !== null) checkFormat(disk, root);
 }
 
-/** The copies of these segments in a log root, below its shards too. */
+/** Finds the copies of these segments in a log directory and its shards. */
 function copiesIn(disk: Disk, logRoot: string, segments: ReadonlySet<string>): string[] {
   const problems: Problem[] = [];
   const copies = [...copiesBelow(disk, logRoot, problems)].filter(({ name }) => segments.has(name));
@@ -111,7 +113,7 @@ function segmentOf(name: string, claim: string, segments: ReadonlySet<string>): 
   if (only !== undefined && segments.size === 1 && !isOther) return only;
   throw new InvalidInputError(
     isOther
-      ? `--donor ${name}: expected records of a segment that is repaired, found those of ${claim}`
-      : `--donor ${name}: expected one --segment that it is of, for its name does not tell`,
+? `--donor ${name}: expected records of a segment being repaired, found records of ${claim}`
+: `--donor ${name}: expected exactly one --segment, because the path has no segment name`,
   );
 }

@@ -14,18 +14,21 @@ import { judgeReadSteps } from './judge-segment.js';
 import type { JudgedSegment } from './judged-segment.js';
 import type { RepairTask, TaskCopy } from './repair-task.js';
 
-/** What has to be known of a segment, beside what its copies hold, to tell how it can be mended. */
+/** The inputs of a repair preview, other than the contents of the copies. */
 export interface MendingQuestion extends Aim {
   readonly segment: string;
   readonly copies: readonly Pick<
     TaskCopy,
     'node' | 'logRoot' | 'directory' | 'exists' | 'skipped' | 'obstacle'
   >[];
-  /** Directories of copies that were kept before. */
+  /** Directories with earlier backups of this segment. */
   readonly kept: readonly string[];
 }
 
-/** Judges copies that were read as a repair does; and again where a preference, or kept copies, would save records. */
+/**
+ * Previews a repair of copies that have already been read. Also tries `--prefer`, and backups as
+ * donors, if either could save more records.
+ */
 export function* foreseeMendingSteps(
   disk: Disk,
   question: MendingQuestion,
@@ -44,7 +47,7 @@ export function* foreseeMendingSteps(
   };
   for (const [extras, options] of furtherTries(disk, best.plan, question)) {
     const attempt = yield* judgeReadSteps(disk, { ...task, ...extras }, segmentRead, files);
-    // Where the log went on after a start, what was kept is another one's past.
+    // Reject attempts that add conflicts: a backup diverges if a restarted node reused its offsets.
     if (attempt.plan.conflictRecords <= best.plan.conflictRecords) best = { ...attempt, options };
   }
   const { outline, judgement, plan, options } = best;
@@ -54,7 +57,7 @@ export function* foreseeMendingSteps(
     const from = repair ? repair.taken.map((part) => part.from) : [];
     return { node, directory: place, from, skipped, refusal: problem ? problem.message : null };
   });
-  // The bytes also tell when the records around a loss were written.
+  // Unlike the outline, the plan has the timestamps of the records around each loss.
   const mending = { ...mendingOf(outline, judgement, givenCopies), lost: plan.missing, options };
   return { mending, problems: plan.problems };
 }

@@ -20,15 +20,15 @@ import { orProblem, type Problem } from '../runtime/problem.js';
 import type { RepairTask, TaskCopy } from './repair-task.js';
 
 interface SourceCopy extends CopyToRepair {
-  /** Why it cannot be judged or changed. */
+  /** Why the copy cannot be assessed or changed. */
   readonly problem: Problem | null;
 }
 
 export interface ReadSources extends Pick<Question, 'unread'> {
   readonly catalogue: Catalogue;
-  /** Those that are to be repaired. */
+  /** The copies to repair. */
   readonly copies: readonly SourceCopy[];
-  /** Donors' files that could not be read, and places of any file that were read around. */
+  /** Unreadable donor files, and unreadable regions that were skipped in any file. */
   readonly problems: readonly Problem[];
 }
 
@@ -40,7 +40,8 @@ export function readablePaths({ copies }: RepairTask): string[] {
 }
 
 /**
- * Puts together what the copies of a segment hold, and reads its donors. Yields the position reached in those.
+ * Catalogues the records of a segment's copies, then reads and adds the donors. Yields the position
+ * in the current donor file.
  */
 export function* gatherSourcesSteps(
   disk: Disk,
@@ -67,7 +68,7 @@ export function* gatherSourcesSteps(
     const { length: runsBefore } = gathering.runs;
     const { length: problemsBefore } = problems;
     const onRead = (file: ReadFile): void => {
-      // One that was read already, by whatever name, counts once.
+      // Count each file once, even if several paths lead to it.
       if (!gathering.identities.has(file.file.identity))
         gathering.add({ ...file, file: { ...file.file, likeness: null } }, source);
     };
@@ -89,9 +90,9 @@ export function* gatherSourcesSteps(
   return { catalogue: gathering, copies, unread, problems };
 }
 
-/** It may be a file of another kind, or damaged all over. */
+/** The donor is either not a log file or completely corrupt. */
 function withoutRecords(donor: string): Problem {
-  const message = `--donor ${donor}: expected records, found no whole one in it`;
+const message = `--donor ${donor}: expected records, found no intact record`;
   return { path: donor, code: 'ENORECORD', message, exitCode: 1 };
 }
 
@@ -103,7 +104,7 @@ function addCopy(
 ): CopyMarkers & Pick<SourceCopy, 'source' | 'problem'> {
   const { directory, obstacle } = copy;
   const owner = sourceFor(copy);
-  // A log file with a bad name is not read, and may have any record.
+  // A log file with an invalid name is not read, so it could contain any record.
   const isListed = reading?.listing?.problems.every(isWithoutLog) === true;
   if (reading ? reading.failures.length > 0 || !isListed : obstacle) gathering.unread.push(owner);
   const nothing = { source: null, ...NO_MARKERS };
@@ -125,7 +126,9 @@ function addCopy(
   };
 }
 
-/** @throws RefusedError `ELINK`, `EBADNAME`, or `EUNFINISHED` where other work was cut short. */
+/**
+ * @throws RefusedError `ELINK`, `EBADNAME`, or `EUNFINISHED` if another command was interrupted.
+ */
 function requireRepairable(
   disk: Disk,
   { logRoot, directory, skipped }: TaskCopy,
@@ -133,7 +136,7 @@ function requireRepairable(
 ): void {
   if (skipped !== null) return;
   const notes = requireChangeable(disk, logRoot, directory, listing);
-  // What a repair has begun was looked at before.
+  // An interrupted repair has already been handled.
   requireEnded(
     directory,
     notes.filter((name) => name !== REPAIRING_MARKER),

@@ -1,3 +1,8 @@
+/*
+ * Connects the disk to the pure assessment in policy/. The copies and donors of a segment are read
+ * into a catalogue of intact records, the catalogue is assessed, and each copy gets a repair plan.
+ * Nothing here writes; rebuild/ carries out the plans.
+ */
 import { sumOf } from '../../basics/lists.js';
 import type { Steps } from '../../basics/steps.js';
 import type { Disk } from '../../disk/disk.js';
@@ -17,7 +22,9 @@ import { OpenFiles } from '../reading/open-files.js';
 import { gatherSourcesSteps, readablePaths } from './gather-sources.js';
 import type { RepairTask } from './repair-task.js';
 
-/** Reads all copies and donors of a segment, and judges what each copy needs. Yields the bytes read so far. */
+/**
+ * Reads a segment's copies and donors and plans each copy's repair. Yields the total bytes read.
+ */
 export function* judgeSegmentSteps(disk: Disk, task: RepairTask): Steps<JudgedSegment> {
   if (task.copies.every(({ skipped }) => skipped !== null)) return NOTHING_JUDGED;
   const segmentRead = yield* readCopiesSteps(disk, {
@@ -38,7 +45,7 @@ export function* judgeSegmentSteps(disk: Disk, task: RepairTask): Steps<JudgedSe
   }
 }
 
-/** Without a file that was written to meanwhile, others could get what it disproves. */
+/** Aborts if a file changed during the read: ignoring the file could hide a conflict. */
 function refuseChanged(problems: readonly Problem[]): void {
   const problem = problems.find(({ code }) => code === 'ECHANGED');
   if (problem) throw new RefusedError(problem.code, problem.message);
@@ -50,7 +57,7 @@ export interface JudgedFiles {
   readonly plan: JudgedSegment;
 }
 
-/** Puts what was read of all copies before the judge, and plans their repair. */
+/** Assesses copies that have already been read, and plans their repair. */
 export function* judgeReadSteps(
   disk: Disk,
   task: RepairTask,

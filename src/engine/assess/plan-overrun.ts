@@ -29,14 +29,14 @@ export interface PlanInputs extends RootOptions {
   readonly after: CopyKey | null;
   readonly replicationFactor: number | null;
   readonly partial: boolean;
-  /** Copies that are latched as failed. */
+  /** Copies that the Malachi server has marked as failed. */
   readonly failed: readonly CopyKey[];
 }
 
 export interface PlanAnswer extends OverrunPlan {
   /** One entry per segment with an action. */
   readonly seals?: readonly SealContext[];
-  /** What could not be measured, here or where an inventory was taken. */
+  /** Measurement failures, both local and recorded in inventories. */
   readonly errors: readonly Problem[];
 }
 
@@ -53,10 +53,10 @@ export interface PlannedFrom extends Measured {
 }
 
 /**
- * Plans one batch of settling from metadata snapshots and the nodes' log roots or inventories.
+ * Plans one batch of settle actions from metadata snapshots and log directories or inventories.
  *
- * @throws {InvalidInputError} for a bad document, a node given twice, one that no replica set names, and a segment that the
- *   metadata does not list.
+ * @throws {InvalidInputError} for a malformed document, a duplicate node, a node in no replica set,
+ *   or a segment that is not in the metadata.
  */
 export async function planFromInputs(
   disk: Disk,
@@ -80,7 +80,7 @@ export function planMeasured(
   return { ...planOverrun(snapshot, supplied, { ...inputs, failed: failedCopies }), errors };
 }
 
-/** What a plan is made from. @throws as `planFromInputs` */
+/** Loads the metadata and measures every copy. Throws the same errors as `planFromInputs`. */
 export async function measureInputs(
   disk: Disk,
   inputs: PlanInputs,
@@ -88,7 +88,7 @@ export async function measureInputs(
 ): Promise<Measured> {
   if (inputs.metadata.length === 0) {
     throw new InvalidInputError(
-      'expected a --metadata, found none: "malachi metadata" takes it from a running node',
+'expected a --metadata, found none: run "malachi metadata" to fetch it from a running node',
     );
   }
   if (inputs.nodes.length + inputs.inventories.length === 0) {
@@ -112,7 +112,7 @@ export async function measureInputs(
   for (const { node, root } of inputs.nodes) {
     const copies = new Map<string, MeasuredCopy | null>();
     const end = await measureRoot(disk, root, inputs, progress, (segment, copy) => {
-      // The metadata's string serves all nodes: there may be a million copies.
+      // Share the metadata's string between nodes to save memory: there may be a million copies.
       copies.set(metadata.byName.get(segment)?.name ?? segment, copy);
     });
     localNodes.push({ node, copies, ...end });
@@ -127,7 +127,7 @@ export async function measureInputs(
   return { metadata, snapshot, supplied, errors: problemsOf(inputs.segments ?? [], errors) };
 }
 
-/** The metadata of the named segments; its nodes are all that there are. */
+/** Restricts a snapshot to the named segments. The node list stays complete. */
 function onlySegments(snapshot: Snapshot, names: readonly string[]): Snapshot {
   if (names.length === 0) return snapshot;
   const unknownName = names.find((name) => !snapshot.byName.has(name));
@@ -151,7 +151,7 @@ function listedCopies({ copies }: NodeCopies, { byName }: Snapshot): NodeCopies[
   return new Map([...copies].filter(([segment]) => byName.has(segment)));
 }
 
-/** Whether the plan says that something needs attention; a plan that could measure nothing does. */
+/** Whether the plan found a problem. Being unable to measure any copy counts as a problem. */
 export function needsAttention(plan: OverrunPlan): boolean {
   return (
     plan.unsettled > 0 ||
@@ -163,14 +163,14 @@ export function needsAttention(plan: OverrunPlan): boolean {
 }
 
 /**
- * Whether no copy could be held against a seal although there may be reason to: sealed segments wait for
- * replicas, or the metadata lists none of the copies.
+ * Whether no copy was compared with its sealed size although some should have been: replicas of
+ * sealed segments were not supplied, or the metadata lists none of the copies.
  */
 export function measuredNothing({ measured, skipped }: OverrunPlan): boolean {
   return measured === 0 && skipped.some(({ reason }) => reason !== 'active');
 }
 
-/** Keys that name no replica of the snapshot: most likely a slip of the pen. */
+/** Returns the keys that match no replica in the snapshot, which are probably typos. */
 export function unknownCopies(snapshot: Snapshot, keys: readonly CopyKey[]): string[] {
   return keys.map(renderCopyKey).filter((key) => {
     const [segment = '', replica = ''] = key.split('/');

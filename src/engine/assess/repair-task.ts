@@ -5,39 +5,39 @@ import type { EarlyListing } from '../copies/copy-files.js';
 import type { Problem } from '../runtime/problem.js';
 import type { Donor } from './donors.js';
 
-/** A given node's copy of a segment, as far as the listing of its log root tells. */
+/** One node's copy of a segment, as known from the listing of its log directory. */
 export interface TaskCopy {
   readonly node: string;
-  /** Links resolved. */
+  /** With symlinks resolved. */
   readonly logRoot: string;
-  /** Where it is, or is to be. */
+  /** The segment directory, which may not exist yet. */
   readonly directory: string;
   readonly exists: boolean;
-  /** `null` if it is to be listed when it is read. */
+  /** A cached file listing; `null` to list the copy when it is read. */
   readonly early: EarlyListing | null;
-  /** Why it is only read and not judged; `null` if it is to be repaired. */
+  /** Why the copy is only used as a source; `null` if it is to be repaired. */
   readonly skipped: string | null;
-  /** What stands in the way of reading it. */
+  /** Why the copy cannot be read. */
   readonly obstacle: Problem | null;
-  /** Why it cannot be changed now: its records count all the same. */
+  /** Why the copy cannot be changed now. Its records can still repair other copies. */
   readonly barred: Problem | null;
-  /** A repair of it that was cut short. */
+  /** An interrupted repair of this copy. */
   readonly begun: BegunRepair | null;
 }
 
 export interface BegunRepair {
-  /** The quarantine entry that its note names; `null` if it kept nothing. */
+  /** The quarantine entry in the intent marker; `null` if the repair made no backup. */
   readonly entry: string | null;
   /**
-   * - `finished`: it goes on to its end, with what it has kept
-   * - `dropped`: the bytes on disk do not say any more what it left, and the copy is judged as it is
+   * - `finished`: the repair is resumed with its existing backup
+   * - `dropped`: the files no longer match the interrupted repair, so the copy is reassessed
    */
   readonly outcome: 'finished' | 'dropped';
-  /** Why it is dropped. */
+  /** Why the repair cannot be resumed. */
   readonly reason: string | null;
 }
 
-/** One segment that is to be judged: plain data, for a worker thread. */
+/** A segment to assess. Must be plain data, because it is sent to a worker thread. */
 export interface RepairTask extends Aim {
   readonly segment: string;
   readonly copies: readonly TaskCopy[];
@@ -46,6 +46,6 @@ export interface RepairTask extends Aim {
   readonly remaking: Remaking;
   /** The format of placeholders if no file of the segment shows one. */
   readonly defaultFormat?: FormatName | undefined;
-  /** The directory of a new copy that is to be written, instead of changing the given ones. */
+  /** Where to write a new copy instead of changing the existing copies. */
   readonly out: { readonly logRoot: string; readonly directory: string } | null;
 }

@@ -35,11 +35,12 @@ import { READY_SUFFIX } from './take-steps.js';
 import { notedEntry, readRepairIntent } from './work-notes.js';
 
 /*
- * Going on after a kill. Anybody may have written the note, and the node may have run since: only what the bytes on disk say
- * now counts. Work is finished where `restore` could undo it, too, so that one entry serves both runs.
+ * Resumes interrupted changes. The intent marker is not trusted: anyone could have written it, and
+ * the node may have run since. A change is resumed only if the files on disk show that `restore`
+ * could also undo it, so one quarantine entry covers both runs.
  */
 
-/** What is to become of work on a copy that was cut short. `entry` is as its note names it. */
+/** Whether to resume or abandon an interrupted change. `entry` comes from the intent marker. */
 export type BegunWork = Finishable | Dropped;
 
 interface Finishable {
@@ -47,20 +48,23 @@ interface Finishable {
   readonly entry: string;
   /** The files that the entry lists; none without a quarantine. */
   readonly files: readonly ManifestFile[];
-  /** What is left to do. */
+  /** The remaining changes. */
   readonly changes: readonly FileChange[];
 }
 
-/** Its note goes, and the copy is judged as it stands. */
+/** The intent marker is removed and the copy is assessed in its current state. */
 interface Dropped {
   readonly outcome: 'dropped';
   readonly entry: string;
   readonly reason: string;
 }
 
-/** For a command that has judged the copy anew: its changes finish the work if they lead to the same end. */
+/**
+ * Checks an interrupted change against a new plan for the same copy. The change can be resumed if
+ * both produce the same files. Returns `null` if nothing was interrupted.
+ */
 export function lookAtBegunChange(disk: Disk, copy: CopyChange): BegunWork | null {
-  // Whatever is wrong with the old entry, a new one can be made.
+  // No error in the old entry is fatal, because a new entry can be created.
   return lookAtBegun(disk, copy, isExpected, (entry, states) => {
     requireKeepable(copy);
     const files = new Map([...states.keys()].map((file) => [file.name, file]));
@@ -71,17 +75,17 @@ export function lookAtBegunChange(disk: Disk, copy: CopyChange): BegunWork | nul
         isDeepStrictEqual(stateAfter(disk, plan), file.after) &&
         (plan.keepTo === plan.leftBytes ||
           (states.get(file) === 'as_it_was' && hasOwnPiece(disk, entry, file)));
-      if (!isCovered) throw doubt(`its quarantine entry does not serve for ${plan.name}`);
+if (!isCovered) throw doubt(`its quarantine entry does not cover ${plan.name}`);
     }
     return copy.changes;
   });
 }
 
 /**
- * For a repair, which can be finished without its donors if all that is still to come stands ready. Finishes or drops it, unless
- * that is only to be told.
+ * Resumes or abandons an interrupted repair; a dry run only reports which. Resuming needs no
+ * donors, provided that all remaining prepared files are intact.
  *
- * @throws RefusedError while a process has a file open, `ELINK`; StorageError.
+ * @throws RefusedError if a process has a file open, or `ELINK`; StorageError.
  */
 export function endBegunRepair(
   disk: Disk,
@@ -126,8 +130,9 @@ function lookAtRepairIntent(disk: Disk, copy: NotedCopy, wantsBackup: boolean): 
 }
 
 /**
- * @param isDoubt tells the errors for which the work is dropped.
- * @param changesLeft is asked once the entry is whole, and every file as it was, as it was to be, or on its way.
+ * @param isDoubt selects the errors that abandon the change instead of being thrown.
+ * @param changesLeft called only if the entry is intact and every file is in its original state,
+ *   its final state or an expected intermediate state.
  */
 function lookAtBegun(
   disk: Disk,
@@ -150,24 +155,27 @@ function lookAtBegun(
 
 type NotedCopy = CopyPlace & Pick<CopyChange, 'operation' | 'presentFiles'>;
 
-/** An entry counts only outside of all log roots, behind no link, and if it was made of this very copy by this kind of work. */
+/**
+ * Reads the entry's manifest. The entry must be outside every log directory, have no symlink in its
+ * path, and have been created for this copy by the same operation.
+ */
 function ownManifest(disk: Disk, entry: string, copy: NotedCopy): Manifest {
-  if (entry === NO_ENTRY) throw doubt('nothing was kept of what it replaced');
+if (entry === NO_ENTRY) throw doubt('it made no backup of the files it replaced');
   const isInPlace =
     isAbsolute(entry) &&
     isEntryName(basename(entry)) &&
     !entry.startsWith(join(copy.logRoot, '/')) &&
     isThere(disk, entry) &&
     resolveQuarantine(disk, entry, [copy.logRoot]) === entry;
-  if (!isInPlace) throw doubt('its quarantine entry is not there');
+if (!isInPlace) throw doubt('its quarantine entry is missing');
   const manifest = readManifest(disk, entry);
   const { operation, directory, segment } = manifest;
   if (operation === copy.operation && directory === copy.directory && segment === copy.segment)
     return manifest;
-  throw doubt('its quarantine entry is of another copy');
+throw doubt('its quarantine entry belongs to another copy');
 }
 
-/** Whether a piece has no other name, under which a cut of the copy or anybody else changes it. */
+/** Whether the backup has no other hard link through which it could be truncated or modified. */
 function hasOwnPiece(disk: Disk, entry: string, { before }: ManifestFile): boolean {
   return !before?.piece || disk.lstat(join(entry, before.piece.file)).linkCount === 1;
 }
@@ -175,16 +183,16 @@ function hasOwnPiece(disk: Disk, entry: string, { before }: ManifestFile): boole
 function readyChange(disk: Disk, directory: string, { name, after }: ManifestFile): FileChange {
   if (after && unlessMissing(() => hasDigest(disk, join(directory, name + READY_SUFFIX), after)))
     return { kind: 'replace', name, ...after };
-  // A log file can do without its manifest.
+  // A log file's manifest is optional.
   if (!after || copyFileOf(name).kind === 'manifest') return { kind: 'remove', name };
-  throw doubt(`${name} does not stand ready any more`);
+throw doubt(`the prepared replacement for ${name} is missing or has changed`);
 }
 
 function doubt(reason: string): RefusedError {
   return new RefusedError('EOUTDATED', reason);
 }
 
-/** Whether an error tells what an entry is like, and not that the system failed. */
+/** Whether an error means that the entry is invalid or missing, as opposed to an I/O failure. */
 function isOfEntry(error: unknown): error is MalachiError {
   return isExpected(error) && (error.exitCode !== 3 || isMissing(error));
 }

@@ -1,3 +1,15 @@
+/*
+ * Every change to an existing copy follows this protocol, under the log directory's lock:
+ *
+ * 1. Back up the data to be removed in a quarantine entry.
+ * 2. Check that no process has the files open and that they are unchanged since the assessment.
+ * 3. Write an intent marker.
+ * 4. Apply the file changes in a crash-safe order, then verify the result.
+ * 5. Remove the intent marker.
+ *
+ * Step 2 follows the backup because a large backup takes minutes. A node could start in that time
+ * and append records that the backup lacks.
+ */
 import type { Disk } from '../../disk/disk.js';
 import { attempt } from '../../disk/durable.js';
 import { requireUnused } from '../../disk/in-use.js';
@@ -21,40 +33,40 @@ import { requireRoomForLinkedFiles } from './linked-files.js';
 import { takeSteps, removeLeftOvers } from './take-steps.js';
 import { removeNotes, writeNote, type Work } from './work-notes.js';
 
-/** A copy, and its files as they were when it was judged what is to be done. */
+/** A copy and its file listing at the time of the assessment. */
 type ListedCopy = Pick<EndangeredCopy, 'logRoot' | 'directory' | 'presentFiles'>;
 
 export type CopyChange = EndangeredCopy &
   Work & {
-    /** What a run that was cut short has begun: where that is to be finished, its entry serves. */
+    /** An interrupted change. If it is resumed, its quarantine entry is reused. */
     readonly begun?: { readonly entry: string; readonly outcome: 'finished' | 'dropped' } | null;
-    /** The copy gets batches, which the log root's format has to allow. */
+    /** The change writes batch frames, so the log directory's format must allow them. */
     readonly bringsBatches?: boolean;
   };
 
 export interface InUseOptions {
-  /** Go on where open files cannot be checked for. */
+  /** Proceed even if the check for open files is unavailable. */
   readonly assumeUnused: boolean;
 }
 
 export interface WriteOptions extends InUseOptions {
-  /** Change the copy; else only tell what would be done. */
+  /** `false` for a dry run. */
   readonly apply: boolean;
 }
 
 export interface ChangeOptions extends InUseOptions {
-  /** The quarantine's directory, as `resolveQuarantine` gives it; `null` to keep nothing. */
+  /** The directory returned by `resolveQuarantine`; `null` to make no backup. */
   readonly quarantine: string | null;
 }
 
 /**
- * The one way to change a copy: what goes is kept; then nobody has a file of the log root open, and the copy's
- * are those that were judged; then a note, the changes, and the notes go. To keep gigabytes takes minutes, in which a
- * node can start: what it appends is then in no file but the copy's. The caller holds the log root's lock.
+ * Backs up and changes a copy. The caller must hold the log directory's lock.
  *
- * @param verify looks at the changed copy; if it throws, the note stays.
+ * @param verify checks the changed copy. If it throws, the intent marker stays in place.
  * @returns the quarantine entry.
- * @throws RefusedError `EINUSE`, `EUNCHECKED`, `EOUTDATED`: nothing was changed, and no new entry or ready file is left. @throws StorageError
+ * @throws RefusedError `EINUSE`, `EUNCHECKED`, `EOUTDATED`: the copy is unchanged, and no new entry
+ *   or prepared file remains.
+ * @throws StorageError
  */
 export function changeCopy(
   disk: Disk,
@@ -80,7 +92,7 @@ export function changeCopy(
   return entry;
 }
 
-/** Makes the changes that a run which was cut short has left to do: its entry keeps what goes, and its note stands. */
+/** Applies the rest of an interrupted change, whose backup and intent marker already exist. */
 export function finishChange(
   disk: Disk,
   copy: ListedCopy,
@@ -91,7 +103,7 @@ export function finishChange(
   finish(disk, copy.directory, orderChanges(changes));
 }
 
-/** The way back, to what an entry keeps. */
+/** Rolls a copy back to the state saved in a quarantine entry. */
 export function undoChange(
   disk: Disk,
   copy: ListedCopy,
@@ -133,14 +145,17 @@ function keep(disk: Disk, copy: CopyChange, quarantine: string, options: InUseOp
   }
 }
 
-/** When each log root was seen without a process that has a file of it open. */
+/** When each log directory last passed the open-file check. */
 const unusedSince = new Map<string, number>();
-/** To look once more before anything is kept spares the work, no more: one look a copy is enough where many follow each other. */
+/**
+ * Skip the open-file check before a backup if one passed this recently. That check only avoids a
+ * wasted backup; the check after the backup always runs.
+ */
 const SEEN_LATELY_MS = 1000;
 
 /**
- * The gate in front of every write to a copy. Processes are asked for before the files are looked at: who opens one later has
- * to write to it before that.
+ * Guards every write to a copy. Checks for open files first and compares the listing second, so the
+ * comparison also catches a process that writes between the two checks.
  *
  * @throws RefusedError `EINUSE`, `EUNCHECKED`, `EOUTDATED`
  */
@@ -152,11 +167,11 @@ export function requireUntouched(disk: Disk, copy: ListedCopy, options: InUseOpt
 
 function requireAsJudged(disk: Disk, { logRoot, directory, presentFiles }: ListedCopy): void {
   if (isSameListing(presentFiles, listForChange(disk, logRoot, directory))) return;
-  const reason = 'the copy was changed while it was looked at';
+const reason = 'the copy changed after it was read: stop the node and run the command again';
   throw new RefusedError('EOUTDATED', `${directory}: refused, ${reason}`);
 }
 
-/** What became of a copy that an error kept from being changed. */
+/** Maps the error that prevented a change to the outcome reported for the copy. */
 export function failureOf({
   code,
   exitCode,

@@ -8,10 +8,10 @@ import { requireUntouched, type WriteOptions } from './change-copy.js';
 import { isLeftOver, removeLeftOvers } from './take-steps.js';
 
 /**
- * Removes what a run that was killed had made ready beside a copy's files and never put in place, or tells of it. Where a
- * note says that work on the copy is to be finished, it stays: it is what finishes it. The log root is locked.
+ * Removes the temporary files of an interrupted run, or reports them in a dry run. If the copy has
+ * an intent marker, the files stay because resuming needs them. The caller must hold the lock.
  *
- * @param problems take what was found, and why it could not be removed.
+ * @param problems receives the dry-run finding and any removal error.
  */
 export function clearLeftOvers(
   disk: Disk,
@@ -33,12 +33,12 @@ export function clearLeftOvers(
       return;
     }
     const files = others.length === 0 ? `${first} was` : `${first} and ${others.length} more were`;
-    const message = `${directory}: ${files} left by a run that was killed: --apply removes what it left`;
+const message = `${directory}: ${files} left by an interrupted run: add --apply to clean up`;
     problems.push({ path: directory, code: LEFT_OVER, message, exitCode: 1 });
   });
 }
 
-/** Whether an entry of a copy's directory tells of a run that was cut short. */
+/** Whether a directory entry is an intent marker or a temporary file of an interrupted run. */
 export function isTraceOfWork(entry: DirectoryEntry): boolean {
   return WORK_NOTES.has(entry.name) || isLeftOver(entry);
 }

@@ -8,13 +8,13 @@ import { logRootAround } from '../copies/log-root.js';
 import { orDiscard, type OnInterrupt } from '../runtime/interrupt.js';
 
 /**
- * Makes a directory with all that `build` puts into it: under another name first, so that it is there as a
- * whole or not at all.
+ * Creates a directory atomically: `build` fills a temporary directory, which is then renamed.
  *
- * @param path a name that is not taken, or an empty directory's.
- * @param standsFor a directory whose owner and permissions it gets; default: this user's, less the process's mask.
- * @throws RefusedError `EEXIST` if something is there, `EINSIDE` if it would lie in a log root.
- * @throws InvalidInputError if there is no directory to put it in; whatever `build` throws.
+ * @param path must not exist, or must be an empty directory.
+ * @param standsFor the directory to copy owner and permissions from (default: current user and
+ *   umask).
+ * @throws RefusedError `EEXIST` if the path is taken, `EINSIDE` if it is in a log directory.
+ * @throws InvalidInputError if the parent directory is missing. Errors from `build` propagate.
  */
 export async function makeNewDirectory<T>(
   disk: Disk,
@@ -41,22 +41,22 @@ function placeFor(disk: Disk, path: string): string {
   const parent = realDirectory(disk, dirname(absolute));
   if (parent === null)
     throw new InvalidInputError(
-      `${path}: expected a directory ${dirname(absolute)} to put it in`,
+`${path}: expected the parent directory ${dirname(absolute)} to exist`,
       'ENOENT',
     );
   const root = logRootAround(disk, parent, []);
   if (root !== null) {
     throw new RefusedError(
       'EINSIDE',
-      `${path}: refused, it lies inside the log root ${root}, where a node deletes what it does not know: ` +
-        'give a path outside of it',
+`${path}: refused, it is inside the log directory ${root}, where a node deletes unknown files: ` +
+'choose a path outside it',
     );
   }
   const target = join(parent, basename(absolute));
   if (isThere(disk, target) && !isEmptyDirectory(disk, target)) {
     throw new RefusedError(
       'EEXIST',
-      `${path}: refused, it is there and not empty: give a new name`,
+`${path}: refused, it already exists and is not empty: choose another name`,
     );
   }
   return target;

@@ -8,17 +8,17 @@ import { checkFormat } from '../copies/log-root.js';
 import type { NodeRoot } from '../cluster/nodes.js';
 import { WritableRoots } from './writable-roots.js';
 
-/** Whether a node's log root may be worked on, and what stands in the way. */
+/** The result of the access checks on a node's log directory. */
 export interface NodeGate extends NodeRoot {
-  /** The root with links resolved; as given if that failed. */
+  /** The log directory with symlinks resolved, or as given if resolving failed. */
   readonly realRoot: string;
   readonly obstacle: MalachiError | null;
-  /** The obstacle, if there is one, bars changes alone: what is there can be read. */
+  /** The directory can be read, even if an error prevents writing. */
   readonly readable: boolean;
 }
 
 export interface GateOptions {
-  /** The copies are to be changed: takes the locks, and looks for processes with open files. */
+  /** Prepare for writing: take the locks and check for open files. */
   readonly apply: boolean;
   readonly assumeUnused: boolean;
   readonly ignoreFormat: boolean;
@@ -26,15 +26,15 @@ export interface GateOptions {
 
 export interface OpenGates {
   readonly gates: ReadonlyMap<string, NodeGate>;
-  /** Processes that could not be looked at. */
+  /** Processes whose open files could not be inspected. */
   readonly unseen: readonly NamedProcess[];
-  /** Commands of this toolkit that read files there meanwhile. */
+  /** Other `malachi` commands that are reading these directories. */
   readonly reading: readonly FileHolder[];
-  /** Gives the locks back; a second time does nothing. */
+  /** Releases the locks. Idempotent. */
   release(): void;
 }
 
-/** Opens the way to each node's log root; one that is barred bars no other. */
+/** Checks each log directory and, with `apply`, locks it. A failure affects only that node. */
 export function openGates(disk: Disk, nodes: readonly NodeRoot[], options: GateOptions): OpenGates {
   const locks = new WritableRoots(disk);
   const unseen = new Map<number, NamedProcess>();
@@ -67,7 +67,7 @@ export function openGates(disk: Disk, nodes: readonly NodeRoot[], options: GateO
   return { gates, unseen: [...unseen.values()], reading: [...reading.values()], release };
 }
 
-/** Where the lock is: a shard's directory that was given as a root belongs to the root above it. */
+/** Returns the directory to lock. A shard uses the lock of its parent log directory. */
 function lockedRoot(realRoot: string): string {
   return isShardName(basename(realRoot)) ? dirname(realRoot) : realRoot;
 }

@@ -15,13 +15,13 @@ import { copyRange } from '../quarantine/file-pieces.js';
 import { breakHardLink, isInPlace } from './linked-files.js';
 
 /**
- * Changes the files of a copy step by step, each durable before the next begins. Running it again
- * after it was cut short comes to the same end.
+ * Applies file changes in order, making each durable before the next. Rerunning after an
+ * interruption gives the same result.
  *
- * @throws StorageError with the changes before the failing one done.
+ * @throws StorageError, leaving the earlier changes applied.
  */
 export function takeSteps(disk: Disk, directory: string, steps: readonly ChangeStep[]): void {
-  // Names that went, and may come back if the power fails.
+  // Set while an unlink is not yet fsynced and could be undone by a power failure.
   let isPending = false;
   const makeDurable = (): void => {
     if (isPending) disk.syncDirectory(directory);
@@ -42,7 +42,7 @@ export function takeSteps(disk: Disk, directory: string, steps: readonly ChangeS
       case 'remove':
         removeIfThere(disk, path);
         isPending = true;
-        // What belongs to a log file goes before it, and one fsync makes all of them durable.
+        // A log file's sidecars are removed just before it, so one fsync covers them all.
         if (path.endsWith(LOG_SUFFIX)) makeDurable();
         break;
       case 'put_back':
@@ -56,10 +56,10 @@ export function takeSteps(disk: Disk, directory: string, steps: readonly ChangeS
   makeDurable();
 }
 
-/** Ends the name of a file of a repaired copy, whole and durable, that is to take another's place. */
+/** Suffix of a prepared file: a replacement that is written and fsynced before its rename. */
 export const READY_SUFFIX = '.malachi-new';
 
-/** Whether a file was to take another's place. */
+/** Whether this is a prepared or temporary file that was never renamed into place. */
 export function isLeftOver({ name, kind }: DirectoryEntry): boolean {
   return kind === 'file' && (name.endsWith(READY_SUFFIX) || name.endsWith(TEMPORARY_SUFFIX));
 }

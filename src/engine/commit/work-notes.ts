@@ -23,14 +23,17 @@ import type { PresentFile } from '../copies/copy-directory.js';
 import { isRepairIntent, renderRepairIntent } from './repair-intent.js';
 
 /*
- * While a copy is changed, a note in its directory says what is being done, so that a run which was cut short
- * is known for one, and can be finished or undone. A node ignores such a file.
+ * While a copy is being changed, an intent marker in its directory records the operation. A later
+ * run uses the marker to detect an interruption and resume or roll back. Nodes ignore the marker.
  */
 
 const NOTE_LIMIT_BYTES = 65536;
 /** The marker of a repair can list every file of the copy. */
 const REPAIR_NOTE_LIMIT_BYTES = 64 * 1024 * 1024;
-/** So many names fit into a note. The last ones are taken, where the cut is: a file can do without its manifest. */
+/**
+ * The number of manifest names that fit in a marker. The last names, nearest the truncation, are
+ * recorded. Omitting the others is safe because manifests are optional.
+ */
 const MOST_MANIFESTS = 1500;
 
 const NOTE_OF = {
@@ -42,7 +45,9 @@ const NOTE_OF = {
 
 export type Operation = keyof typeof NOTE_OF;
 
-/** The command that changes a copy, and what its note tells beside the quarantine entry. */
+/**
+ * The operation and the data that its intent marker records in addition to the quarantine entry.
+ */
 export type Work =
   | { readonly operation: 'settle'; readonly seal: Seal; readonly changes: readonly FileChange[] }
   | {
@@ -52,13 +57,13 @@ export type Work =
     }
   | { readonly operation: 'recover' | 'restore' };
 
-/** What a settling that was cut short was doing in a copy; `null` if there was none. */
+/** Reads the intent marker of an interrupted settle; `null` if there is none. */
 export function readSettlingNote(disk: Disk, directory: string): SettlingMarker | null {
   const text = readNote(disk, join(directory, SETTLING_MARKER));
   return text === null ? null : parseSettling(text);
 }
 
-/** The quarantine entry that the note of a run which was cut short names; `null` without such a note. */
+/** Returns the quarantine entry in an operation's intent marker; `null` if there is no marker. */
 export function notedEntry(disk: Disk, directory: string, operation: Operation): string | null {
   if (operation !== 'settle') {
     const text = readNote(disk, join(directory, NOTE_OF[operation]));
@@ -74,7 +79,10 @@ export function readRepairIntent(disk: Disk, directory: string): string | null {
   return text !== null && isRepairIntent(text) ? text : null;
 }
 
-/** The commands that were cut short at work with an entry, which is known by its name alone: a quarantine can be moved. */
+/**
+ * Lists the interrupted operations that use this entry. Only the entry's name is compared, because
+ * the quarantine may have been moved.
+ */
 export function begunWith(disk: Disk, directory: string, entry: string): Operation[] {
   return (Object.keys(NOTE_OF) as Operation[]).filter((operation) => {
     const path = notedEntry(disk, directory, operation);
@@ -83,7 +91,7 @@ export function begunWith(disk: Disk, directory: string, entry: string): Operati
 }
 
 export function writeNote(disk: Disk, directory: string, work: Work, entry: string | null): void {
-  // Any restart finishes a recovery: its note is there for the entry alone.
+  // A node restart completes a recovery, so the marker is only needed to record the entry.
   if (work.operation === 'recover' && entry === null) return;
   replaceFile(disk, join(directory, NOTE_OF[work.operation]), Buffer.from(renderNote(work, entry)));
 }
@@ -106,7 +114,7 @@ function newManifests(changes: readonly FileChange[]): string[] {
     .map(({ name }) => name);
 }
 
-/** The work is done. */
+/** Durably removes all intent markers, which completes the change. */
 export function removeNotes(disk: Disk, directory: string): void {
   const removedNames = [...WORK_NOTES.keys()].filter((name) =>
     removeIfThere(disk, join(directory, name)),

@@ -2,7 +2,7 @@ import type { Disk } from '../../disk/disk.js';
 import { lockLogRoot, type LogRootLock } from '../../disk/lock.js';
 import { MalachiError } from '../../errors.js';
 
-/** The log roots that a run changes, each locked the first time that it is asked for. */
+/** Locks each log directory on first use and keeps the locks until `release`. */
 export class WritableRoots {
   readonly #disk: Disk;
   readonly #locks = new Map<string, LogRootLock | MalachiError>();
@@ -11,7 +11,7 @@ export class WritableRoots {
     this.#disk = disk;
   }
 
-  /** @throws RefusedError `ELOCKED` for as often as it is asked for, StorageError. */
+  /** @throws RefusedError `ELOCKED`, StorageError. Later calls rethrow without retrying. */
   lock(root: string): void {
     const lock = this.#locks.get(root) ?? this.#take(root);
     this.#locks.set(root, lock);
@@ -27,7 +27,7 @@ export class WritableRoots {
     }
   }
 
-  /** Gives the locks back; a second time does nothing. */
+  /** Releases the locks. Idempotent. */
   release(): void {
     for (const lock of this.#locks.values()) if (!(lock instanceof MalachiError)) lock.release();
     this.#locks.clear();

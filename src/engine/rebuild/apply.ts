@@ -8,12 +8,12 @@ import { listForChange } from '../copies/copy-directory.js';
 import { removeIfMade, type PreparedMend } from './prepare.js';
 
 /**
- * Lets the files that stand ready take their places, in one go: each rename, what seals them, the fence. The caller holds
- * the log root's lock.
+ * Renames the prepared files into place: logs, then indexes and seals, then the fence. The caller
+ * must hold the log directory's lock.
  *
- * @returns the quarantine entry; `null` if nothing was to be changed, or kept.
- * @throws RefusedError if the copy is in use or has changed, StorageError: before the first rename nothing is left of it,
- *   and after it `endBegunRepair` can go on.
+ * @returns the quarantine entry; `null` if there was no change or no backup.
+ * @throws RefusedError if the copy is in use or has changed; StorageError. A failure before the
+ *   first rename leaves the copy unchanged. After that, `resumeInterruptedRepair` can continue.
  */
 export function applyMend(disk: Disk, mend: PreparedMend, options: ChangeOptions): string | null {
   const { plan, changes } = mend;
@@ -32,7 +32,7 @@ export function applyMend(disk: Disk, mend: PreparedMend, options: ChangeOptions
   }
 }
 
-/** @throws StorageError if the copy's log files are not those of the plan. */
+/** @throws StorageError if the names or sizes of the log files differ from the plan. */
 function requireMended(disk: Disk, { plan, presentFiles, changes }: PreparedMend): void {
   const { directory, logRoot, files, byteSize } = plan;
   const sizes = new Map(presentFiles.map(({ name, sizeBytes }) => [name, sizeBytes]));
@@ -46,6 +46,6 @@ function requireMended(disk: Disk, { plan, presentFiles, changes }: PreparedMend
   const logicalBytes = files.reduce((sum, { bytes }) => sum + BigInt(bytes), 0n);
   if (isAsPlanned && (byteSize === null || logicalBytes === byteSize)) return;
   const storedBytes = sumOf(logs, ({ sizeBytes }) => sizeBytes);
-  const message = `${directory} is not as it was written: ${logs.length} log files of ${storedBytes} bytes`;
+const message = `${directory} does not match the repair plan after writing: found ${logs.length} log files of ${storedBytes} bytes`;
   throw new StorageError('ECHANGED', directory, message);
 }

@@ -12,11 +12,11 @@ import type { CopyMend } from '../../policy/model/repair-plan.js';
 import { writeLogFileSteps } from './new-log-file.js';
 
 /**
- * Writes a copy into a directory of its own, which must not be there, every file read back from the disk. Not for
- * a log root that a node may start on meanwhile. Yields the bytes of each step.
+ * Writes a copy into a new directory and reads each log file back. This is not atomic, so never use
+ * it where a node could start. Yields the bytes processed in each step.
  *
- * @param standsFor the directory of a copy in a log root: its owner and permissions, and its files', are given.
- * @throws RefusedError `EOUTDATED` if what the pieces bring is not what was planned; StorageError.
+ * @param standsFor the segment directory to copy owners and permissions from.
+ * @throws RefusedError `EOUTDATED` if the source data no longer matches the plan; StorageError.
  */
 export function* writeFreshCopySteps(
   disk: Disk,

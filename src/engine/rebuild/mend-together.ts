@@ -1,3 +1,8 @@
+/*
+ * Repairs run in two phases. First, new files are written next to the old files and verified. Then
+ * they are renamed into place through commit/. All copies of a segment are prepared before any is
+ * changed, because the copies take records from each other.
+ */
 import type { Disk } from '../../disk/disk.js';
 import type { CopyMend } from '../../policy/model/repair-plan.js';
 import { failureOf, type ChangeOptions } from '../commit/change-copy.js';
@@ -9,21 +14,21 @@ import { discardPrepared, prepareMendSteps, type PreparedMend } from './prepare.
 
 export interface MendOptions extends ChangeOptions {
   readonly onInterrupt: OnInterrupt;
-  /** Hears of bytes that were written, or read back. */
+  /** Called with the number of bytes written or read back. */
   readonly onBytes?: (bytes: number) => void;
 }
 
-/** What became of one copy: the entry that keeps what was replaced, or why it is as it was. */
+/** The result for one copy: the quarantine entry with its backup, or the error. */
 export type MendOutcome =
   | { readonly kind: 'mended'; readonly quarantine: string | null }
   | { readonly kind: 'refused' | 'stale' | 'failed'; readonly problem: Problem };
 
 /**
- * Mends copies that take records from each other: the new files of all stand ready before the first of them is changed.
- * An interrupt while they are made ready leaves every copy as it was; it is not heard while copies are changed.
- * One copy that cannot be mended stops no other. The caller holds the locks of the log roots.
+ * Repairs a set of copies. An interrupt during preparation leaves all copies unchanged; a later
+ * interrupt is deferred until the renames finish. A failure on one copy does not stop the others.
+ * The caller must hold the locks of the log directories.
  *
- * @returns in the order of the plans.
+ * @returns one outcome per plan, in order.
  */
 export async function mendTogether(
   disk: Disk,
@@ -54,7 +59,7 @@ export async function mendTogether(
   });
 }
 
-/** @throws what is no expected error. */
+/** Rethrows unexpected errors. */
 function outcomeOf({ directory }: CopyMend, error: unknown): MendOutcome {
   const problem = toProblem(directory, error);
   return { kind: failureOf(problem), problem };

@@ -17,21 +17,21 @@ import type { Digested } from '../quarantine/file-pieces.js';
 import { withWholePieces } from '../quarantine/whole-pieces.js';
 import { withLogFile } from '../reading/scan-log-file.js';
 
-/** What a log file was found to hold, read whole from the disk. */
+/** The result of reading a complete log file back from disk. */
 export interface VerifiedFile extends Digested {
-  /** The index that it is due. */
+  /** The correct sidecar index for the file. */
   readonly sidecar: Uint8Array;
-  /** The manifest that it is due, where nodes keep them. */
+  /** The correct manifest for the file, for nodes that use manifests. */
   readonly manifest: Uint8Array;
 }
 
 /**
- * Writes a log file from its pieces, makes it durable, and reads it back from the disk. Yields the bytes of each
- * step: those written, then those read.
+ * Writes a log file from its planned parts, fsyncs it and reads it back. Yields the bytes written
+ * or read in each step.
  *
- * @param path a name that is not taken.
- * @param standsFor the one that it is to have later, whose owner and permissions it gets.
- * @throws RefusedError `EOUTDATED` if what the pieces bring is not what was planned; StorageError.
+ * @param path must not exist.
+ * @param standsFor the final path, which determines the owner and permissions.
+ * @throws RefusedError `EOUTDATED` if the source data no longer matches the plan; StorageError.
  */
 export function* writeLogFileSteps(
   disk: Disk,
@@ -57,7 +57,7 @@ export function* writeLogFileSteps(
   }
   const verification = yield* verifyLogFileSteps(disk, path, file);
   if (verification.sha256 === fileHash.digest('hex')) return verification;
-  throw new StorageError('EIO', path, `${path} was not read back as it was written`);
+throw new StorageError('EIO', path, `${path}: the data read back differs from the data written: check the disk`);
 }
 
 function bytesOf(disk: Disk, piece: MendPiece, format: FormatName): Iterable<Uint8Array> {
@@ -69,10 +69,10 @@ function bytesOf(disk: Disk, piece: MendPiece, format: FormatName): Iterable<Uin
 }
 
 /**
- * Reads a log file as a node does and holds it against the plan: its frames and nothing else, as many as
- * there have to be. Yields the bytes that were read.
+ * Reads a log file as a node would, and checks that it is clean and has the planned size and record
+ * count. Yields the bytes read in each step.
  *
- * @throws RefusedError `EOUTDATED` if it is anything else; StorageError.
+ * @throws RefusedError `EOUTDATED` on a mismatch; StorageError.
  */
 export function* verifyLogFileSteps(
   disk: Disk,
@@ -106,6 +106,6 @@ export function* verifyLogFileSteps(
   const contents = `${state.records} records in ${validBytes} of ${size} bytes`;
   throw new RefusedError(
     'EOUTDATED',
-    `${path}: expected ${records} records in ${bytes} bytes, found ${contents}: something changed since it was planned`,
+`${path}: expected ${records} records in ${bytes} bytes, found ${contents}: a file changed after the repair was planned`,
   );
 }

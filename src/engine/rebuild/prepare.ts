@@ -28,24 +28,26 @@ import { digestOf, hasDigest } from '../quarantine/file-pieces.js';
 import { withWholePieces } from '../quarantine/whole-pieces.js';
 import { verifyLogFileSteps, writeLogFileSteps, type VerifiedFile } from './new-log-file.js';
 
-/** A copy whose new files stand ready beside the old ones, whole and durable, under names that no node looks at. */
+/** A copy whose replacement files are verified and fsynced, under names that nodes ignore. */
 export interface PreparedMend {
   readonly plan: CopyMend;
-  /** The copy's files as they are. */
+  /** The copy's current files. */
   readonly presentFiles: readonly PresentFile[];
   readonly changes: readonly FileChange[];
-  /** This run made the copy's directory. An empty one that was there may be a node's as well as a killed run's. */
+  /** This run created the directory. An existing empty directory could belong to a node. */
   readonly directoryMade: boolean;
 }
 
-/** Room is given out in blocks, to a small file one, and to the directory for names that it has no room for. */
+/** Assumed allocation unit. Even a small file takes a block, and the directory may grow too. */
 const BLOCK_BYTES = 4096;
 
 /**
- * Makes all new files of a copy ready, and verifies every one from the disk, also those that stay. The copy is
- * as it was until `applyMend`: after an error nothing of this is left. Yields the bytes of each step.
+ * Writes a copy's replacement files and verifies all log files, including unchanged ones. The copy
+ * is not modified until `applyRepair`, and an error removes the prepared files. Yields the bytes
+ * processed in each step.
  *
- * @throws RefusedError `ELINK`, `EBADNAME`; `EOUTDATED` if the copy or a source has changed since it was read. @throws StorageError
+ * @throws RefusedError `ELINK`, `EBADNAME`, or `EOUTDATED` if the copy or a source has changed.
+ * @throws StorageError
  */
 export function* prepareMendSteps(disk: Disk, plan: CopyMend): Steps<PreparedMend> {
   requireAsSeen(disk, plan.seen);
@@ -66,7 +68,7 @@ export function* prepareMendSteps(disk: Disk, plan: CopyMend): Steps<PreparedMen
   }
 }
 
-/** Takes back what was made ready, or as much of it as there is: the copy is as it was. */
+/** Removes any prepared files, on a best-effort basis. */
 export function discardPrepared(disk: Disk, plan: CopyMend): void {
   attempt(() => {
     removeLeftOvers(disk, plan.directory);
@@ -74,7 +76,7 @@ export function discardPrepared(disk: Disk, plan: CopyMend): void {
   });
 }
 
-/** Takes away the directory of a copy that was missing, if nothing came into it. */
+/** Removes the directory created for a missing copy if it is still empty. */
 export function removeIfMade(disk: Disk, { directory, exists }: CopyMend): void {
   if (!exists && disk.readDirectory(directory).length === 0) disk.removeDirectory(directory);
 }
@@ -86,7 +88,7 @@ function makeIfMissing(disk: Disk, directory: string): boolean {
   return true;
 }
 
-/** A log file, if it is new, and the most that its sidecars can take. */
+/** Disk space needed for a log file, if it is rewritten, plus an upper bound for its sidecars. */
 function roomOf({ kept, bytes, sealed }: MendFile): number {
   const blocks = (size: number): number => Math.ceil(size / BLOCK_BYTES) * BLOCK_BYTES;
   const indexBytes = SIDECAR_ENTRY_BYTES * (1 + Math.floor(bytes / DEFAULT_INDEX_INTERVAL));
@@ -134,7 +136,7 @@ function* prepareFiles(
     const isOfFile = kind !== 'fence' && kind !== 'settled';
     if (isOfFile && !stays.has(name)) changes.push({ kind: 'remove', name });
   }
-  // It vouches for what the copy held.
+  // The settled marker describes the old contents, so any change invalidates it.
   const isChanged = changes.length > 0 || removes.includes(SETTLED_MARKER);
   if (isChanged && byName.has(SETTLED_MARKER)) {
     changes.push({ kind: 'remove', name: SETTLED_MARKER });
@@ -149,12 +151,12 @@ function prepareLogFile(disk: Disk, directory: string, file: MendFile): Steps<Ve
     : writeLogFileSteps(disk, path + READY_SUFFIX, path, file);
 }
 
-/** @throws RefusedError `EOUTDATED` if a file is not as it was when it was read. */
+/** @throws RefusedError `EOUTDATED` if a file changed after it was read. */
 function requireAsSeen(disk: Disk, files: readonly SeenFile[]): void {
   const view = withWholePieces(disk);
   for (const file of files) {
     if (isAsSeen(view, file)) continue;
-    throw new RefusedError('EOUTDATED', `${file.path} was changed since it was read: run it again`);
+throw new RefusedError('EOUTDATED', `${file.path} changed after it was read: run the command again`);
   }
 }
 
