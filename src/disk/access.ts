@@ -3,18 +3,19 @@ import { hasCode, isStorageError, orNull, unlessMissing } from '../errors.js';
 import { FORMAT_MARKER, isCopyName, parseLogName } from '../format/layout/names.js';
 import type { Disk, FileStat } from './disk.js';
 
-/** Whose a file or a directory is, and who may read and write it. */
+/** The owner, group and permissions of a file or directory. */
 export interface FileAccess extends Pick<FileStat, 'ownerId' | 'groupId' | 'permissions'> {
-  /** The file whose access control list goes with it. */
+  /** The file whose access control list (ACL) should be copied. */
   readonly model?: string;
 }
 
-/** Neighbours that are looked at, however many segments a log root has. */
+/** Limits the directory entries examined, since a log directory can be very large. */
 const MOST_NEIGHBOURS = 32;
 
 /**
- * What a new file at `path` is due: the access of the file that it replaces, or else, in a segment directory, of a log
- * file beside it, of one in a directory beside its own, or of its log root's marker. `null` where there is none.
+ * Chooses the owner and permissions for a new file, preferring those of the file it replaces. In a
+ * segment directory, falls back to a sibling log file, a log file of another segment, and then the
+ * format marker. Returns `null` if none of these exists.
  */
 export function accessForFile(disk: Disk, path: string): FileAccess | null {
   const oldFile = unlessMissing(() => disk.lstat(path));
@@ -25,13 +26,13 @@ export function accessForFile(disk: Disk, path: string): FileAccess | null {
     unlessMissing(() => logFileIn(disk, directory)) ??
     logFileBeside(disk, directory) ??
     markerAbove(disk, directory);
-  // Sealed files may have been made read-only; the next one is still to be written.
+  // A sealed file may be read-only, but the new file must be writable.
   return near && { ...near.stat, permissions: near.stat.permissions | 0o600, model: near.path };
 }
 
 /**
- * What a segment directory at `path` is due: the access that it has, or that of one beside it, or of its log root.
- * Where nothing tells whom a node lets read its records, its owner alone may.
+ * Chooses the owner and permissions for a segment directory: its current ones, else another
+ * segment's, else the log directory's. Without a format marker, the last fallback is owner-only.
  */
 export function accessForDirectory(disk: Disk, path: string): FileAccess {
   const stat = unlessMissing(() => disk.stat(path));
@@ -44,7 +45,7 @@ export function accessForDirectory(disk: Disk, path: string): FileAccess {
     : { ...parent, permissions: 0o700 };
 }
 
-/** Gives an open file or directory the access, as far as this user may. */
+/** Applies owner, permissions and ACL to a descriptor, as far as the current user is allowed. */
 export function giveAccess(disk: Disk, fd: number, access: FileAccess): void {
   const { ownerId, groupId, permissions } = disk.fstat(fd);
   const isOwners = ownerId === access.ownerId;
@@ -52,24 +53,28 @@ export function giveAccess(disk: Disk, fd: number, access: FileAccess): void {
     (isOwners && groupId === access.groupId) ||
     isPermitted(() => disk.changeOwner(fd, access.ownerId, access.groupId)) ||
     (!isOwners && isPermitted(() => disk.changeOwner(fd, ownerId, access.groupId)));
-  // Under an access control list the group's bits bound what its entries allow: without the list they would be the group's own.
+  // With an ACL, the group bits are the ACL mask. Copying the bits without the ACL could give the
+  // group extra access.
   const model = hasGroup && access.permissions & 0o070 ? access.model : undefined;
   const isAlike = hasGroup && (model === undefined || copyList(disk, model, fd));
   const mode = isAlike ? access.permissions : forAnyGroup(access.permissions);
   if (mode !== permissions || model !== undefined) isPermitted(() => disk.changeMode(fd, mode));
 }
 
-/** @returns whether the file has the model's list now; so it is where the file system has no such lists. */
+/** @returns whether the ACL was copied, or the file system does not support ACLs. */
 function copyList(disk: Disk, model: string, fd: number): boolean {
   return isPermitted(() => orNull(() => disk.copyAccessList(model, fd), hasCode('ENOTSUP')));
 }
 
-/** What one group may do is not for another: that one may do what everybody may. */
+/** Sets the group bits to the "other" bits, so that a different group gains no access. */
 export function forAnyGroup(permissions: number): number {
   return (permissions & ~0o070) | ((permissions & 0o007) << 3);
 }
 
-/** Only root may give files away, and to nobody that its container does not know; some file systems know no owners. */
+/**
+ * Returns `false` if the change is not allowed. Only root can chown, the ID must be mapped in the
+ * container, and some file systems have no owners.
+ */
 function isPermitted(change: () => void): boolean {
   return orNull(change, hasCode('EPERM', 'EINVAL', 'ENOTSUP', 'EOPNOTSUPP')) !== null;
 }
@@ -85,7 +90,7 @@ function logFileIn(disk: Disk, directory: string): Neighbour | null {
   return name === undefined ? null : neighbour(disk, join(directory, name));
 }
 
-/** Of another segment: one that cannot be looked at bars no work on this one. */
+/** Finds a log file of any segment in the same parent directory, skipping unreadable segments. */
 function logFileBeside(disk: Disk, directory: string): Neighbour | null {
   const parent = dirname(directory);
   const names = ifReadable(() => disk.someNames(parent, MOST_NEIGHBOURS));
@@ -97,7 +102,7 @@ function logFileBeside(disk: Disk, directory: string): Neighbour | null {
   return null;
 }
 
-/** Of the log root that a segment directory lies in, or in a shard of it. */
+/** Finds the format marker above a segment directory, which may be inside a shard. */
 function markerAbove(disk: Disk, directory: string): Neighbour | null {
   const parent = dirname(directory);
   const markerIn = (root: string): Neighbour | null =>

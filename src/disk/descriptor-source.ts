@@ -2,14 +2,13 @@ import { StorageError } from '../errors.js';
 import type { ByteSource } from '../format/scan/byte-source.js';
 import type { Disk } from './disk.js';
 
-/** The first `size` bytes of an open file, as a source of bytes; short reads are completed. */
+/** Reads the first `size` bytes of an open file, continuing after short reads. */
 export class DescriptorSource implements ByteSource {
   readonly path: string;
   readonly size: number;
   protected readonly disk: Disk;
   protected readonly fd: number;
 
-  /** @param size bytes that the file is known to have. */
   constructor(disk: Disk, fd: number, path: string, size: number) {
     this.disk = disk;
     this.fd = fd;

@@ -1,14 +1,14 @@
 /**
- * The one door to the file system. Every system call the toolkit makes is a method here, so that a test
- * can make any of them fail, fall short, or be the last one before a crash.
+ * The interface for all file system access. Tests replace it to inject errors, short reads and
+ * writes, and crashes at any system call.
  *
- * Every method throws `StorageError` with the errno name as its code when the system says no.
+ * On failure, every method throws `StorageError` with the errno name as its code.
  */
 export interface Disk {
   /**
-   * Opens a file; a FIFO or a device does not block it.
+   * Opens a file without blocking on a FIFO or a device.
    *
-   * @param permissions of a file that is created, less the process's mask; default: for its owner alone.
+   * @param permissions for a new file, before the umask (default: owner only).
    */
   open(path: string, mode: OpenMode, permissions?: number): number;
   close(fd: number): void;
@@ -17,53 +17,56 @@ export interface Disk {
   /** Writes at most `source.length` bytes; may write fewer. */
   write(fd: number, source: Uint8Array, position: number): number;
   truncate(fd: number, size: number): void;
-  /** Fails with `EPERM` unless the process may give files away. */
+  /** Fails with `EPERM` if the process is not allowed to chown. */
   changeOwner(fd: number, ownerId: number, groupId: number): void;
-  /** Permission bits, whatever the process's mask takes from new files. */
+  /** Sets the permission bits. The umask does not apply. */
   changeMode(fd: number, mode: number): void;
-  /** Gives an open file the POSIX access control list of another, or none if that has none; where the system can be asked. */
+  /**
+   * Copies the POSIX ACL of `model`, or clears the ACL if `model` has none. Does nothing if the ACL
+   * calls are unavailable.
+   */
   copyAccessList(model: string, fd: number): void;
   sync(fd: number): void;
-  /** Makes the names inside a directory durable. */
+  /** Fsyncs a directory, making creations, renames and removals in it durable. */
   syncDirectory(path: string): void;
   /** Follows links. */
   stat(path: string): FileStat;
   /** Does not follow links. */
   lstat(path: string): FileStat;
   fstat(fd: number): FileStat;
-  /** Entries in the order of the names' bytes. */
+  /** Returns the entries sorted bytewise by name. */
   readDirectory(path: string): DirectoryEntry[];
-  /** Names of at most `count` entries, whichever come first: it costs the same however many there are. */
+  /** Returns up to `count` names in any order. The cost does not depend on the directory's size. */
   someNames(path: string, count: number): string[];
   /** The path with every link resolved. */
   realPath(path: string): string;
   readLink(path: string): string;
-  /** Makes a symbolic link, whole or not at all; fails with `EEXIST` if the name is taken. */
+  /** Creates a symlink atomically. Fails with `EEXIST` if the path exists. */
   symbolicLink(target: string, path: string): void;
-  /** Replaces `to` if it is there. */
+  /** Replaces `to` if it exists. */
   rename(from: string, to: string): void;
   unlink(path: string): void;
   /**
-   * Fails with `EEXIST` if the name is taken; the parent must be there.
+   * The parent must exist. Fails with `EEXIST` if the path exists.
    *
-   * @param permissions less the process's mask; default: for its owner alone.
+   * @param permissions before the umask (default: owner only).
    */
   makeDirectory(path: string, permissions?: number): void;
   removeDirectory(path: string): void;
-  /** Bytes that an unprivileged process can still write where `path` is. */
+  /** Free space available to an unprivileged process on the file system of `path`. */
   freeBytes(path: string): number;
-  /** Whether it is known that no other machine can work on the files where `path` is. */
+  /** Whether the file system is known to be inaccessible to other machines. */
   isLocal(path: string): boolean;
-  /** Asks the kernel whether anybody else has one of these files open, whether or not he can be seen from here. */
+  /** Asks the kernel whether any process, even one hidden from /proc, has one of the files open. */
   whoHolds(paths: readonly string[], by: HeldBy): HeldAnswer;
-  /** What stores the files at `path`. Used only for warnings. */
+  /** The kind of storage that backs `path`. Used only for warnings. */
   storageKind?(path: string): StorageKind;
 }
 
 /** `container` is an overlay file system, such as the writable layer of a container. */
 export type StorageKind = 'memory' | 'container' | 'persistent';
 
-/** Who must not have a file open: who writes to it, or anybody. */
+/** Which open descriptors count: only those open for writing, or all. */
 export type HeldBy = 'writers' | 'anybody';
 
 export type HeldAnswer =
@@ -73,13 +76,13 @@ export type HeldAnswer =
   | { readonly kind: 'unknown'; readonly reason: string };
 
 /**
- * - `read`: for reading only
- * - `write`: for reading and writing; the file must be there; a link at the end of the path is refused (`ELOOP`)
- * - `create`: for writing; fails with `EEXIST` if the name is taken
+ * - `read`: read-only
+ * - `write`: read and write an existing file; fails with `ELOOP` on a symlink
+ * - `create`: write a new file; fails with `EEXIST` if the path exists
  */
 export type OpenMode = 'read' | 'write' | 'create';
 
-/** Permissions of a new directory that holds nobody's records; the process's mask takes from them. */
+/** Mode, before the umask, for new directories that contain no records. */
 export const FOR_ALL = 0o777;
 
 export type FileKind = 'file' | 'directory' | 'link' | 'other';
@@ -90,23 +93,22 @@ export interface FileStat {
   readonly size: number;
   /** Modification time in nanoseconds since the Unix epoch. */
   readonly mtimeNs: bigint;
-  /** Device and inode: the same for two paths only if they are one file. */
+  /** Device and inode. Equal only for paths to the same file. */
   readonly identity: string;
-  /** When it was made, in nanoseconds since the Unix epoch, for inodes are used again; a constant if not known. */
+  /** Creation time in Unix nanoseconds, or a constant if unknown. Detects inode reuse. */
   readonly birthNs: bigint;
-  /** The user that owns it. */
   readonly ownerId: number;
   readonly groupId: number;
-  /** Who may do what with it: the twelve bits that `chmod` sets. */
+  /** The twelve mode bits that `chmod` sets. */
   readonly permissions: number;
-  /** Names that the file has: above 1, a change in place shows under the others too. */
+  /** The number of hard links. An in-place change affects all of them. */
   readonly linkCount: number;
 }
 
 export interface DirectoryEntry {
   readonly name: string;
-  /** `link` for a symbolic link, whatever it points at. */
+  /** `link` for any symlink, regardless of its target. */
   readonly kind: FileKind;
-  /** False if the name's bytes are no UTF-8: `name` is then a rendering, and cannot be opened. */
+  /** False if the name is not valid UTF-8. `name` is then for display and cannot be opened. */
   readonly utf8: boolean;
 }

@@ -3,7 +3,7 @@ import { StorageError, isStorageError, orNull, unlessMissing } from '../errors.j
 import { accessForDirectory, accessForFile, forAnyGroup, giveAccess } from './access.js';
 import type { Disk } from './disk.js';
 
-/** Writes all the bytes, however short the single writes fall. */
+/** Writes all the bytes, continuing after short writes. */
 export function writeFully(disk: Disk, fd: number, bytes: Uint8Array, position: number): void {
   let doneBytes = 0;
   while (doneBytes < bytes.length) {
@@ -14,7 +14,7 @@ export function writeFully(disk: Disk, fd: number, bytes: Uint8Array, position: 
   }
 }
 
-/** Writes pieces one behind the other, from the file's start. */
+/** Writes chunks consecutively from the start of the file. */
 export function writeInTurn(disk: Disk, fd: number, pieces: Iterable<Uint8Array>): void {
   let position = 0;
   for (const piece of pieces) {
@@ -24,9 +24,9 @@ export function writeInTurn(disk: Disk, fd: number, pieces: Iterable<Uint8Array>
 }
 
 /**
- * Creates a file that was not there, with these bytes, and makes the bytes durable (not yet the name).
+ * Creates and fsyncs a new file. The caller must fsync the directory.
  *
- * @param standsFor the name that it is to have later, whose owner and permissions it gets.
+ * @param standsFor the final path, which determines the owner and permissions.
  */
 export function createFile(
   disk: Disk,
@@ -40,11 +40,11 @@ export function createFile(
 }
 
 /**
- * Creates an empty file that a node can go on with: its owner and permissions are those of the file that it is to
- * replace, or of its neighbours.
+ * Creates an empty file that the node can use, copying the owner and permissions from the file it
+ * will replace or from nearby files.
  *
- * @param standsFor the name that it is to have later.
- * @returns its descriptor, to be closed by the caller.
+ * @param standsFor the final path.
+ * @returns a descriptor that the caller must close.
  */
 export function createForOwner(disk: Disk, path: string, standsFor: string = path): number {
   const near = accessForFile(disk, standsFor);
@@ -61,10 +61,10 @@ export function createForOwner(disk: Disk, path: string, standsFor: string = pat
 }
 
 /**
- * Makes a directory with the owner and the permissions of the segment directories beside it, or of its parent; not
- * yet durable.
+ * Creates a directory with the owner and permissions of its sibling segments or its parent. The
+ * caller must fsync the parent.
  *
- * @param standsFor another place, whose neighbours count.
+ * @param standsFor the path that determines the owner and permissions.
  */
 export function makeDirectoryForOwner(disk: Disk, path: string, standsFor: string = path): void {
   const access = accessForDirectory(disk, standsFor);
@@ -77,7 +77,7 @@ export function makeDirectoryForOwner(disk: Disk, path: string, standsFor: strin
   }
 }
 
-/** Creates a file with the bytes that `fill` writes, and makes them durable (not yet the name). */
+/** Creates a file, calls `fill` and fsyncs the file. The caller must fsync the directory. */
 export function fillNewFile(
   disk: Disk,
   path: string,
@@ -87,7 +87,7 @@ export function fillNewFile(
   writeAndClose(disk, createForOwner(disk, path, standsFor), fill);
 }
 
-/** Makes what `write` does to an open file durable, and closes the file whatever happens. */
+/** Calls `write` and fsyncs. Always closes the descriptor. */
 export function writeAndClose<T>(disk: Disk, fd: number, write: (fd: number) => T): T {
   try {
     const result = write(fd);
@@ -98,12 +98,12 @@ export function writeAndClose<T>(disk: Disk, fd: number, write: (fd: number) => 
   }
 }
 
-/** Ends the name of a file that is to take another's place. */
+/** Suffix of the temporary file used for an atomic replacement. */
 export const TEMPORARY_SUFFIX = '.malachi-tmp';
 
 /**
- * Puts these bytes in the place of whatever stands at `path`: a crash leaves the old file or the new one,
- * never a mixture. Durable when it returns. A temporary file left by an earlier crash is taken over.
+ * Replaces a file atomically and durably: a crash leaves either the old or the new contents.
+ * Removes any temporary file left by an earlier crash.
  */
 export function replaceFile(disk: Disk, path: string, bytes: Uint8Array): void {
   replaceFileWith(disk, path, (fd) => {
@@ -111,7 +111,7 @@ export function replaceFile(disk: Disk, path: string, bytes: Uint8Array): void {
   });
 }
 
-/** The same for bytes that `fill` writes into the new file. */
+/** Like `replaceFile`, with the contents written by `fill`. */
 export function replaceFileWith(disk: Disk, path: string, fill: (fd: number) => void): void {
   const temporary = `${path}${TEMPORARY_SUFFIX}`;
   removeIfThere(disk, temporary);
@@ -125,7 +125,7 @@ export function replaceFileWith(disk: Disk, path: string, fill: (fd: number) => 
   disk.syncDirectory(dirname(path));
 }
 
-/** Tidies up after an error as far as that is possible: the first error is the one to tell. */
+/** Runs a cleanup and ignores its storage errors, so that they do not mask the original error. */
 export function attempt(tidyUp: () => void): void {
   orNull(tidyUp, isStorageError);
 }
@@ -135,12 +135,16 @@ export function removeIfThere(disk: Disk, path: string): boolean {
   return unlessMissing(() => disk.unlink(path)) !== null;
 }
 
-/** Whether something stands at `path`; a dangling link does. */
+/** Whether the path exists. A dangling symlink counts. */
 export function isThere(disk: Disk, path: string): boolean {
   return unlessMissing(() => disk.lstat(path)) !== null;
 }
 
-/** Leaves a file its first bytes, and zeros from there to a size, durably. @throws StorageError `ECHANGED` if it has fewer. */
+/**
+ * Truncates a file to `keepBytes`, pads it with zeros to `sizeBytes`, and fsyncs it.
+ *
+ * @throws StorageError `ECHANGED` if the file is shorter than `keepBytes`.
+ */
 export function cutFile(disk: Disk, path: string, keepBytes: number, sizeBytes = keepBytes): void {
   writeAndClose(disk, disk.open(path, 'write'), (fd) => {
     const { size } = disk.fstat(fd);
@@ -152,7 +156,7 @@ export function cutFile(disk: Disk, path: string, keepBytes: number, sizeBytes =
   });
 }
 
-/** @throws StorageError `ENOSPC` unless so many bytes are free in a directory. */
+/** @throws StorageError `ENOSPC` if fewer than `neededBytes` are free. */
 export function requireRoom(
   disk: Disk,
   directory: string,
@@ -166,7 +170,7 @@ export function requireRoom(
   throw new StorageError('ENOSPC', directory, `${directory}: ${room}; ${outcome}`);
 }
 
-/** The path of a directory with every link resolved; `null` if no directory is there. */
+/** Resolves symlinks; `null` if the path is missing or is not a directory. */
 export function realDirectory(disk: Disk, path: string): string | null {
   const realPath = unlessMissing(() => disk.realPath(path));
   return realPath !== null && disk.stat(realPath).kind === 'directory' ? realPath : null;

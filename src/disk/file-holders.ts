@@ -8,7 +8,7 @@ import { FilesOfRoot, type WatchedFiles } from './watched-files.js';
 
 export interface NamedProcess {
   readonly pid: number;
-  /** The program's name as the kernel has it, 15 bytes at most; of one that is hidden, in brackets, that it is. */
+  /** The kernel's process name (at most 15 bytes), or `[hidden]` or `[ended]`. */
   readonly name: string;
 }
 
@@ -18,32 +18,33 @@ export interface FileHolder extends NamedProcess {
   readonly path: string;
   /**
    * - `node`: an Erlang VM in any access mode, or any process that writes to the Raft WAL
-   * - `writer`: another program, which can write to it
-   * - `reader`: another program, which reads
-   * - `toolkit`: a command of this toolkit, which reads
+   * - `writer`: another program with the file open for writing
+   * - `reader`: another program with the file open read-only
+   * - `toolkit`: a `malachi` command with the file open read-only
    */
   readonly role: 'node' | 'writer' | 'reader' | 'toolkit';
 }
 
-/** What `/proc` shows of the processes that have files open. */
+/** The result of scanning `/proc` for open files. */
 export interface SeenProcesses {
   readonly holders: readonly FileHolder[];
-  /** Processes that could not be looked at, and may hold such a file: its owner's, and whatever may be a node. */
+  /** Processes that could not be inspected and either run as the files' owner or may be a node. */
   readonly unseen: readonly NamedProcess[];
-  /** Why there may be processes that are not shown at all; `null` if there are none. */
+  /** Why `/proc` may omit some processes; `null` if it lists all of them. */
   readonly blindness: string | null;
 }
 
 /**
- * Which other processes have a file of a log root open. A file counts by its path and by what it is, so that links, bind
- * mounts and deleted files are found too; by a name outside of the root, only where it is the copy's.
+ * Finds other processes with open files in a log directory. Files are matched by path and by inode,
+ * which covers links, bind mounts and deleted files. Only the watched copy's files are matched
+ * under arbitrary names outside the directory.
  */
 export function findFileHolders(disk: Disk, watchedFiles: WatchedFiles): SeenProcesses {
   const holders: FileHolder[] = [];
   const unseen: NamedProcess[] = [];
   const blindness = whyBlind(disk);
   const files = new FilesOfRoot(disk, watchedFiles);
-  // Where `/proc` is of another container, this process has another number there.
+  // If /proc belongs to another PID namespace, this process has a different PID there.
   const self = Number(orNull(() => disk.readLink('/proc/self'), isGone) ?? process.pid);
   for (const pid of listProcesses(disk)) {
     if (pid === self) continue;
@@ -51,11 +52,11 @@ export function findFileHolders(disk: Disk, watchedFiles: WatchedFiles): SeenPro
       const holder = findHolder(disk, pid, files, watchedFiles.root);
       if (holder) holders.push(holder);
     } catch (error) {
-      // Whatever the system says of another process's files, it is no failure of this work.
+      // Failing to inspect another process is not fatal.
       if (!(error instanceof StorageError)) throw error;
       const stranger = { pid, name: processName(disk, pid) };
       const { user, parent } = familyOf(disk, pid);
-      // What this process has started itself, it knows.
+      // Ignore our own helper processes.
       if (parent === self) continue;
       if (mayBeNode(stranger) || files.isOwner(user)) unseen.push(stranger);
     }
@@ -63,24 +64,24 @@ export function findFileHolders(disk: Disk, watchedFiles: WatchedFiles): SeenPro
   return { holders, unseen, blindness };
 }
 
-/** The space of process numbers that a machine starts with, in which all its processes can be seen. */
+/** The host's initial PID namespace, from which all processes are visible. */
 const FIRST_PID_NAMESPACE = 'pid:[4026531836]';
 
 function whyBlind(disk: Disk): string | null {
   const namespace = pidNamespace(disk);
   if (namespace === null) return 'this system does not show which files are open';
-  if (namespace !== FIRST_PID_NAMESPACE) return 'processes outside of this container are not seen';
-  // The first process is root's: whoever sees it sees all.
-  return isThere(disk, '/proc/1') ? null : 'processes of other users are not seen';
+  if (namespace !== FIRST_PID_NAMESPACE) return 'processes outside this container are not visible';
+  // PID 1 belongs to root. If it is visible, /proc does not hide other users' processes.
+  return isThere(disk, '/proc/1') ? null : 'processes of other users are not visible';
 }
 
-/** A node's process: it runs in the Erlang virtual machine. */
+/** Malachi nodes run in the Erlang VM (BEAM). */
 const NODE_PROGRAM = /^beam\b/;
-/** What stands for a name that the system hides, and for that of a process that has ended. */
+/** Names reported for a hidden process and for one that has exited. */
 const HIDDEN = '[hidden]';
 const ENDED = '[ended]';
 
-/** A node counts by its name, whoever runs it: it reads and writes files of another user too. */
+/** Matches by name regardless of user, because a node can use files that it does not own. */
 export function mayBeNode({ name }: NamedProcess): boolean {
   return NODE_PROGRAM.test(name) || name === HIDDEN;
 }
@@ -90,10 +91,10 @@ function listProcesses(disk: Disk): number[] {
   return entries.map(({ name }) => Number(name)).filter(Number.isSafeInteger);
 }
 
-/** What nearly every process has open. */
+/** Devices that nearly every process has open. */
 const DEVICE = /^\/dev\/(?:null|zero|u?random|tty|pts\/)/;
 
-/** The worst that a process does with the wanted files; `null` if it has none open, or has ended. */
+/** Returns the process's riskiest use of the files; `null` if it has none open or has exited. */
 function findHolder(disk: Disk, pid: number, files: FilesOfRoot, root: string): FileHolder | null {
   const directory = `/proc/${pid}/fd`;
   const descriptors = orNull(() => disk.readDirectory(directory), isGone) ?? [];
@@ -116,13 +117,13 @@ function findHolder(disk: Disk, pid: number, files: FilesOfRoot, root: string): 
   return holder;
 }
 
-/** As the kernel numbers them in `flags` of a descriptor. */
+/** O_ACCMODE and O_NONBLOCK, as shown in /proc/PID/fdinfo. */
 const ACCESS_MODE = 0o3;
 const DOES_NOT_WAIT = 0o4000;
 
 /**
- * This toolkit opens files to read them without waiting, in every release, which no node does, and leaves no other mark
- * that another program of Node.js could not have too.
+ * Classifies a descriptor by its flags. Every release of `malachi` reads with O_NONBLOCK and nodes
+ * never do. Nothing else distinguishes `malachi` from other Node.js programs.
  */
 function useOf(disk: Disk, pid: number, descriptor: string): 'writer' | 'reader' | 'toolkit' {
   const text = orNull(
@@ -136,7 +137,7 @@ function useOf(disk: Disk, pid: number, descriptor: string): 'writer' | 'reader'
   return flags & DOES_NOT_WAIT ? 'toolkit' : 'reader';
 }
 
-/** `malachi scrub`, where the kernel knows a program of Node.js; `null` for another one. */
+/** Returns a name such as `malachi scrub` from the command line; `null` for other programs. */
 function commandOf(disk: Disk, pid: number): string | null {
   const line = orNull(() => readOfProcess(disk, `/proc/${pid}/cmdline`), isStorageError);
   if (line === null) return null;
@@ -150,7 +151,7 @@ function processName(disk: Disk, pid: number): string {
   return orNull(read, isStorageError) ?? HIDDEN;
 }
 
-/** The effective user of a process, and who started it; `null` if it has ended, or hides it. */
+/** Returns a process's effective UID and parent PID; `null` if it has exited or is hidden. */
 function familyOf(disk: Disk, pid: number): Record<'user' | 'parent', number | null> {
   const status = orNull(() => readOfProcess(disk, `/proc/${pid}/status`), isStorageError);
   const numberIn = (line: RegExp): number | null => {

@@ -3,9 +3,9 @@ import { DescriptorSource } from './descriptor-source.js';
 import type { Disk, FileStat } from './disk.js';
 import { wholeDisk, type OwnDisk } from './own-disk.js';
 
-/** A regular file opened for reading, as a source of bytes of the size seen at opening. */
+/** A regular file open for reading. Its size is fixed when it is opened. */
 export class FileSource extends DescriptorSource {
-  /** As it was when it was opened. */
+  /** The file's status when it was opened. */
   readonly opened: FileStat;
 
   private constructor(disk: Disk, path: string, fd: number, stat: FileStat) {
@@ -13,7 +13,7 @@ export class FileSource extends DescriptorSource {
     this.opened = stat;
   }
 
-  /** @throws StorageError if it cannot be opened, or is no regular file (`EISDIR`, `ENOTREG`). */
+  /** @throws StorageError if opening fails or it is not a regular file (`EISDIR`, `ENOTREG`). */
   static open(ownDisk: OwnDisk, path: string): FileSource {
     const disk = wholeDisk(ownDisk);
     const fd = disk.open(path, 'read');
@@ -26,7 +26,7 @@ export class FileSource extends DescriptorSource {
     }
   }
 
-  /** Whether the file was written to since it was opened, as far as its size and times tell. */
+  /** Whether the size or modification time has changed since the file was opened. */
   changed(): boolean {
     const now = this.disk.fstat(this.fd);
     return now.size !== this.opened.size || now.mtimeNs !== this.opened.mtimeNs;
@@ -37,19 +37,19 @@ export class FileSource extends DescriptorSource {
   }
 }
 
-/** @throws StorageError if the open file is no regular one (`EISDIR`, `ENOTREG`). */
+/** @throws StorageError `EISDIR` or `ENOTREG` if it is not a regular file. */
 export function statRegularFile(disk: Disk, fd: number, path: string): FileStat {
   const stat = disk.fstat(fd);
   if (stat.kind === 'directory') {
     throw new StorageError('EISDIR', path, `${path} is a directory, expected a regular file`);
   }
   if (stat.kind !== 'file') {
-    throw new StorageError('ENOTREG', path, `${path} is no regular file`);
+    throw new StorageError('ENOTREG', path, `${path} is not a regular file`);
   }
   return stat;
 }
 
-/** Opens a file, hands its bytes to `use`, and closes it whatever happens. */
+/** Opens a file, calls `use`, and always closes the file. */
 export function withFile<T>(disk: OwnDisk, path: string, use: (source: FileSource) => T): T {
   const source = FileSource.open(disk, path);
   try {
@@ -59,7 +59,7 @@ export function withFile<T>(disk: OwnDisk, path: string, use: (source: FileSourc
   }
 }
 
-/** As `withFile`, for work done in steps; the file is closed too if the caller stops half way. */
+/** `withFile` for generators. Also closes the file if the caller stops early. */
 export function* withFileSteps<T, Step = number>(
   disk: Disk,
   path: string,
@@ -87,7 +87,7 @@ export function writtenMeanwhile(path: string, advice?: string): StorageError {
   );
 }
 
-/** Reads a small file whole. @throws StorageError `EFBIG` if it has more than `limit` bytes. */
+/** Reads a file into memory. @throws StorageError `EFBIG` if it exceeds `limit` bytes. */
 export function readSmallFile(disk: Disk, path: string, limit: number): Buffer {
   return withFile(disk, path, (source) => {
     if (source.size > limit) {

@@ -18,7 +18,7 @@ const LOCAL_FILE_SYSTEMS = new Set([
   OVERLAY,
 ]);
 
-/** Whether only this kernel uses the file system, so that no other machine can have its files open. */
+/** Whether only this kernel uses the file system, so no other machine can have its files open. */
 export function isLocalFileSystem(path: string): boolean {
   return LOCAL_FILE_SYSTEMS.has(fs.statfsSync(path).type);
 }

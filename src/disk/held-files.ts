@@ -4,17 +4,17 @@ import { isLocalFileSystem } from './file-systems.js';
 import { askInterpreter } from './interpreter.js';
 
 /*
- * Whether anybody else has files open, in whatever container and as whatever user: the kernel grants a lease on a file
- * (fcntl F_SETLEASE) only while nobody has.
+ * Detects open files across containers and users. The kernel grants a lease (fcntl F_SETLEASE) only
+ * if no other process has the file open in a conflicting mode.
  *
- * A lease is given back at once. To hold it while a copy is changed would do harm: who opens the file then waits, and has
- * the replaced file afterwards.
+ * The lease is released immediately. If it were kept during a change, a process opening the file
+ * would block and then receive the old, replaced inode.
  */
 
-/** Asks about files, in their order. */
+/** Checks the files in order and reports the first that is open. */
 export function askWhoHolds(paths: readonly string[], by: HeldBy): HeldAnswer {
   if (process.platform !== 'linux') {
-    return { kind: 'unknown', reason: 'the kernel cannot be asked on this system' };
+    return { kind: 'unknown', reason: 'the check for open files requires Linux' };
   }
   const directories = new Set(paths.map((path) => dirname(path)));
   if (![...directories].every(isLocalFileSystem)) {
@@ -38,6 +38,6 @@ function parseAnswer(paths: readonly string[], text: string): HeldAnswer | null 
   if (at === undefined) return { kind: 'free' };
   return {
     kind: 'unknown',
-    reason: `the kernel does not tell who has ${at} open (errno ${errno})`,
+    reason: `the kernel could not check whether ${at} is open (errno ${errno})`,
   };
 }

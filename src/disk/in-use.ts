@@ -1,3 +1,8 @@
+/*
+ * Prevents writes to the files of a running node. /proc is scanned first, because it identifies the
+ * process. If some processes are hidden, file leases are used as well. If neither method can rule
+ * out a running node, the operator must confirm with --yes.
+ */
 import { sleepMs } from '../basics/sleep.js';
 import { RefusedError } from '../errors.js';
 import type { Disk, HeldAnswer } from './disk.js';
@@ -5,32 +10,33 @@ import { findFileHolders, mayBeNode, type FileHolder, type NamedProcess } from '
 import { checkRaftWals } from './raft-wal.js';
 import { logFilesBelow, type WatchedFiles } from './watched-files.js';
 
-/** Processes that do not keep a run from its work, and are worth a note. */
+/** Processes that do not block a write but should be reported. */
 export interface Bystanders {
-  /** Those that could not be looked at, and are no node's by their name. */
+  /** Processes whose open files could not be inspected. */
   readonly unseen: readonly NamedProcess[];
-  /** Commands of this toolkit that read: they see a file change, as they would under a node. */
+  /** Read-only `malachi` commands. They detect concurrent changes themselves. */
   readonly reading: readonly FileHolder[];
 }
 
-/** Whoever reads a file may be done with it soon. */
+/** How long to wait for a reader to close its files. */
 const READER_WAIT_MS = 1000;
 const LOOK_AGAIN_MS = 50;
-/** Log roots of which somebody went on reading: to wait again for each of thousands of copies would take hours. */
+/** Log directories where the wait timed out. Waiting again for every copy could take hours. */
 const inVain = new Set<string>();
 
-/** Why files are not to be touched. */
+/** A reason not to write. */
 interface Obstacle {
   readonly error: RefusedError;
-  /** It may pass by itself. */
+  /** The condition may be transient, so the check is retried. */
   readonly passes: boolean;
 }
 
 /**
- * Refuses to go on while another process has a file of a log root open, unless it is one of this toolkit that reads.
+ * Checks that no other process has a file of the log directory open, except read-only `malachi`
+ * commands.
  *
- * @param assumeUnused go on where that cannot be told.
- * @throws RefusedError `EINUSE` naming the process; `EUNCHECKED` if it cannot be told.
+ * @param assumeUnused proceed if the check is inconclusive.
+ * @throws RefusedError `EINUSE` if a file is open, `EUNCHECKED` if the check is inconclusive.
  */
 export function requireUnused(
   disk: Disk,
@@ -64,33 +70,33 @@ export function isNodeRunning(disk: Disk, root: string): boolean {
 
 function whyUnseen(node: NamedProcess | undefined): string | null {
   if (!node) return null;
-  return `process ${node.pid} (${node.name}) may be a node's, and which files it has open cannot be seen`;
+  return `process ${node.pid} (${node.name}) may be a Malachi node, but its open files are not visible`;
 }
 
-/** What the processes that were seen say. */
+/** Returns the most serious conflict among the visible processes. */
 function obstacleAmong(holders: readonly FileHolder[]): Obstacle | null {
   const harmful = holders.filter(({ role }) => role !== 'toolkit');
   for (const [role, way] of WAYS) {
     const first = harmful.find((holder) => holder.role === role);
     if (!first) continue;
-    const more = harmful.length > 1 ? `, as have ${harmful.length - 1} more` : '';
+    const more = harmful.length > 1 ? ` (${harmful.length} processes have files open)` : '';
     const finding = `process ${first.pid} (${first.name}) has ${first.path} open${more}`;
     return inUse(`${finding}: ${way}`, role === 'reader');
   }
   return null;
 }
 
-/** What to do about each, the worst first. */
+/** Advice for each role, most serious first. */
 const WAYS = [
   ['node', 'stop the node first'],
-  ['writer', 'end it first'],
-  ['reader', 'wait for its end'],
+  ['writer', 'stop the process first'],
+  ['reader', 'wait for the process to finish'],
 ] as const;
 
 /**
- * What the kernel says, where not every process can be seen.
+ * Checks with file leases, for use when some processes are not visible.
  *
- * @param blindSpot why a node may be among those that are not; `null` if that need not be known.
+ * @param blindSpot why a node could be hidden; `null` to accept an inconclusive result.
  */
 function obstacleByKernel(
   disk: Disk,
@@ -101,7 +107,7 @@ function obstacleByKernel(
   const writers = findWriters(disk, watchedFiles);
   if (writers.kind === 'held') {
     return inUse(
-      `a process that is not seen from here has ${writers.path} open: stop the node first`,
+      `a process that is not visible from here has ${writers.path} open: stop the node first`,
     );
   }
   if (blindSpot === null) return null;
@@ -110,7 +116,9 @@ function obstacleByKernel(
   const answer = disk.whoHolds([...logFilesBelow(disk, directory, watchedFiles)], 'anybody');
   if (answer.kind === 'free') return null;
   const reason =
-    answer.kind === 'held' ? `one of them reads ${answer.path}, a node maybe` : answer.reason;
+    answer.kind === 'held'
+      ? `a process that may be a node is reading ${answer.path}`
+      : answer.reason;
   return unchecked(`${blindSpot}, and ${reason}`, answer.kind === 'held');
 }
 
@@ -122,11 +130,11 @@ function findWriters(disk: Disk, watchedFiles: WatchedFiles): HeldAnswer {
   return logs.kind === 'free' ? wals : logs;
 }
 
-/** Answers about large log roots, which take long: when each was given, and until when it counts. */
+/** Cached results of slow checks, by log directory, with their expiry times. */
 const answers = new Map<string, { readonly answer: HeldAnswer; readonly until: number }>();
-/** A log root that is asked about in less time than this is asked about whenever it is due. */
+/** Checks faster than this are not cached. */
 const SHORT_MS = 20;
-/** So many times as long as it took, an answer about a whole log root counts: copies follow each other by the thousand. */
+/** Cache a check for this multiple of its duration: one run can change thousands of copies. */
 const LASTS_TIMES = 10;
 
 function askAboutRoot(disk: Disk, watchedFiles: WatchedFiles): HeldAnswer {

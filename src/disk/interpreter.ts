@@ -6,8 +6,9 @@ import { join } from 'node:path';
 import type { HeldBy } from './disk.js';
 
 /*
- * System calls that Node.js does not offer: leases and access control lists. Perl and Python do, and one of them is on
- * nearly every host. A child process stands by, for to start one takes longer than to ask about a thousand files.
+ * Node.js has no API for file leases or ACLs, so a Perl or Python helper makes these system calls.
+ * Nearly every host has one of the two. The helper keeps running, because starting it costs more
+ * than checking a thousand files.
  */
 
 /**
@@ -38,7 +39,7 @@ export function askInterpreter(
   return { kind: 'unavailable', reason: 'neither perl nor python3 can be run' };
 }
 
-/** Loaded when it is needed: that takes a tenth of a run's start. */
+/** Loaded lazily, because the module adds about 10% to startup time. */
 export function childProcess(): typeof ChildProcess {
   return createRequire(import.meta.url)('node:child_process') as typeof ChildProcess;
 }
@@ -147,13 +148,13 @@ for request in given:
   os.write(1, b'%d %d %d\\n' % (held, unknown, why))
 `;
 
-/** Those that have not failed yet. */
+/** The interpreters that have not failed yet, in order of preference. */
 const interpreters = [
   ['perl', '-e', PERL, ...(ATTRIBUTE_CALLS[process.arch] ?? [])],
   ['python3', '-I', '-S', '-c', PYTHON],
 ];
 
-/** @returns nothing if there is no answer. */
+/** @returns an empty string if the helper does not respond. */
 type Asker = (question: string) => string;
 
 let standingBy: Asker | Unavailable | null = null;
@@ -164,12 +165,12 @@ function start([program = '', ...args]: readonly string[]): Asker | Unavailable 
   const { toChild, fromChild } = pipes;
   const child = childProcess().spawn(program, args, {
     stdio: [toChild.read, fromChild.write, 'ignore'],
-    // Nothing that loads other code into it.
+    // Drop variables such as PERL5OPT that could load other code.
     env: { PATH: process.env['PATH'] },
   });
-  // It is not there, which shows in that it has no number.
+  // A failed spawn is detected below by the missing PID.
   child.on('error', () => undefined);
-  // It ends with this process, for its input does.
+  // The helper exits when this process does, because its stdin closes.
   child.unref();
   fs.closeSync(toChild.read);
   fs.closeSync(fromChild.write);
@@ -195,7 +196,7 @@ interface Pipe {
   readonly write: number;
 }
 
-/** Pipes that block, which Node.js makes none of: an answer is waited for without a turn of the event loop. */
+/** Creates blocking FIFOs for synchronous requests. Node.js's own pipes are asynchronous. */
 function openPipes(): { readonly toChild: Pipe; readonly fromChild: Pipe } | Unavailable {
   let directory: string | null = null;
   try {
@@ -217,7 +218,7 @@ function unusableTmpdir(cause: string): Unavailable {
   return { kind: 'unavailable', reason };
 }
 
-/** One end alone waits for the other to be opened; both at once do not. */
+/** Opening one end of a FIFO blocks until the other is open, so open it read-write first. */
 function openPipe(path: string): Pipe {
   const both = fs.openSync(path, 'r+');
   const pipe = { read: fs.openSync(path, 'r'), write: fs.openSync(path, 'w') };

@@ -8,12 +8,12 @@ import { isThere } from './durable.js';
 import { removeTree, makeTemporaryDirectory } from './tree.js';
 
 /**
- * Copies what comes out of a pipe, such as a shell's `<(…)`, into a file without a name: a pipe can be read once, and
- * documents are read more often. The file is gone with this process.
+ * Spools a pipe, such as a shell's `<(…)`, to an unlinked temporary file so that the contents can
+ * be read more than once.
  *
- * @param limit most bytes that are taken.
- * @returns a path under which this process can read it; `null` for a device, which is no pipe.
- * @throws InvalidInputError `EFBIG` if more comes. @throws StorageError
+ * @returns a path valid in this process; `null` if `path` is a device rather than a pipe.
+ * @throws InvalidInputError `EFBIG` if the input exceeds `limit` bytes.
+ * @throws StorageError
  */
 export async function keepPipe(disk: Disk, path: string, limit: number): Promise<string | null> {
   const pipe = openPipe(disk, path);
@@ -26,9 +26,11 @@ export async function keepPipe(disk: Disk, path: string, limit: number): Promise
 }
 
 /**
- * Takes what comes out of a pipe into memory alone: what is secret goes to no disk.
+ * Reads a pipe into memory, so that secrets never reach the disk.
  *
- * @returns `null` for what is no pipe. @throws InvalidInputError `EFBIG` if more than `limit` bytes come. @throws StorageError
+ * @returns `null` if `path` is not a pipe.
+ * @throws InvalidInputError `EFBIG` if the input exceeds `limit` bytes.
+ * @throws StorageError
  */
 export async function readPipe(disk: Disk, path: string, limit: number): Promise<Buffer | null> {
   const pipe = isOther(disk, path) ? openPipe(disk, path) : null;
@@ -57,7 +59,7 @@ async function* counted(
   }
 }
 
-/** A file of which nothing is left once the process ends, however it does. */
+/** Opens and unlinks a temporary file, so that it disappears even if the process is killed. */
 function openWithoutName(disk: Disk): { readonly toWrite: number; readonly toRead: number } {
   const directory = makeTemporaryDirectory(disk);
   try {
@@ -68,7 +70,7 @@ function openWithoutName(disk: Disk): { readonly toWrite: number; readonly toRea
   }
 }
 
-/** Waits for what comes without keeping an interrupted process from its end, as a read that blocks would. */
+/** Wraps the pipe in a socket. A blocking read would stop an interrupted process from exiting. */
 function openPipe(disk: Disk, path: string): Socket | null {
   const fd = disk.open(path, 'read');
   try {
@@ -79,7 +81,7 @@ function openPipe(disk: Disk, path: string): Socket | null {
   }
 }
 
-/** A disk on which pipes that were kept are read from where they are kept. */
+/** Returns a disk that redirects the paths of spooled pipes to their temporary files. */
 export function withKeptPipes(disk: Disk, keptPaths: ReadonlyMap<string, string>): Disk {
   return {
     ...disk,

@@ -5,23 +5,25 @@ import { removeIfThere } from './durable.js';
 import { currentProcess, processState, type ProcessIdentity } from './process-identity.js';
 
 /*
- * The lock on a log root (or on a file, then beside it) is a symbolic link in it, for a link is made whole, with what it says: the process
- * that holds it. Its name ends in a generation. A lock of a dead process is taken over by making the next
- * generation, which only one of several takers can make; the old one is removed only once the new one is
- * held. So at no moment can a taker remove a lock that it has not judged.
+ * A lock is a symlink whose target identifies the owning process, so the lock and its contents are
+ * created atomically. Its name ends in a generation number.
+ *
+ * To take over a dead process's lock, a contender creates the next generation, which only one
+ * contender can do. It removes the old lock afterwards, so it never removes a lock whose owner it
+ * has not checked.
  */
 const LOCK_PREFIX = 'malachi-toolkit.lock.';
 
 export interface LogRootLock {
   readonly path: string;
-  /** Gives the lock back; a second time does nothing. */
+  /** Releases the lock. Idempotent. */
   release(): void;
 }
 
 /**
- * Takes the toolkit's lock on a log root: one writing run at a time.
+ * Locks a log directory against other `malachi` commands that write.
  *
- * @throws RefusedError `ELOCKED` if another run has it, or may have.
+ * @throws RefusedError `ELOCKED` if the lock's owner is alive or cannot be checked.
  */
 export function lockLogRoot(
   disk: Disk,
@@ -31,7 +33,7 @@ export function lockLogRoot(
   return takeLock(disk, root, LOCK_PREFIX, self);
 }
 
-/** The same for one file, whose lock stands beside it: one run at a time works with it. */
+/** Locks a single file. The lock is stored in the same directory. */
 export function lockFile(disk: Disk, path: string): LogRootLock {
   return takeLock(disk, dirname(path), `.${basename(path)}.lock.`, currentProcess(disk));
 }
@@ -84,12 +86,12 @@ function make(disk: Disk, root: string, text: string, path: string): void {
   } catch (error) {
     if (!(error instanceof StorageError)) throw error;
     if (error.code === 'EEXIST') {
-      throw refused(root, 'another run took its lock at the same moment: run the command again');
+      throw refused(root, 'another run acquired the lock at the same time: run the command again');
     }
     throw new StorageError(
       error.code,
       root,
-      `${root}: ${error.code}, it cannot be written to, so it was left alone`,
+      `${root}: cannot create the lock (${error.code}), so nothing was changed: check that the directory is writable`,
       { cause: error },
     );
   }
@@ -100,24 +102,27 @@ function refuseIfHeld(disk: Disk, root: string, lock: FoundLock, self: ProcessId
   if (text === null) return;
   const holder = parseIdentity(text);
   if (!holder) {
-    throw refused(root, `${lock.path} is no lock of this toolkit: remove it if no run needs it`);
+    throw refused(
+      root,
+      `${lock.path} is not a valid lock: remove it if no other malachi command is running`,
+    );
   }
   const isLocal = (): boolean => disk.isLocal(root);
   switch (processState(disk, holder, self, isLocal)) {
     case 'dead':
       return;
     case 'alive':
-      throw refused(root, `process ${holder.pid} works on it: wait for its end`);
+      throw refused(root, `locked by process ${holder.pid}: wait for it to finish`);
     case 'unknown':
       throw refused(
         root,
-        `process ${holder.pid} of host ${holder.host}, which cannot be seen from here, took its lock: ` +
+        `locked by process ${holder.pid} on host ${holder.host}, which is not visible from here: ` +
           `remove ${lock.path} if that process has ended`,
       );
   }
 }
 
-/** What a lock says; `null` if it has gone. */
+/** Returns the lock's contents; `null` if it is gone, empty if it is not a symlink. */
 function readLock(disk: Disk, path: string): string | null {
   try {
     return disk.readLink(path);

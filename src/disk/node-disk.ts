@@ -15,7 +15,7 @@ const FLAGS: Record<OpenMode, number> = {
   create: O_WRONLY | O_CREAT | O_EXCL | O_NOFOLLOW,
 };
 
-/** What the descriptors stand for, so that an error can name the file. */
+/** The path of each open descriptor, for error messages. */
 const openPaths = new Map<number, string>();
 
 /** The real file system. */
@@ -68,8 +68,8 @@ export const nodeDisk: Disk = {
 };
 
 /**
- * Free blocks are counted in fragments, whose size Node.js does not tell. On local file systems it is that of a block; others
- * (virtiofs, FUSE) have blocks hundreds of times as large.
+ * statfs counts free space in fragments, but Node.js only exposes the block size. The two are equal
+ * on local file systems. On virtiofs and FUSE a block can be hundreds of times larger.
  */
 function freeBytes(path: string): number {
   const { bavail, bsize } = fs.statfsSync(path);
@@ -81,14 +81,17 @@ function freeBytes(path: string): number {
 function copyAccessList(model: string, fd: number): void {
   const path = openPaths.get(fd);
   if (process.platform !== 'linux' || path === undefined) return;
-  // The interpreter stays in the directory in which it was started.
+  // Use absolute paths: the helper's working directory may differ from ours.
   const result = askInterpreter('acl', [resolve(model), resolve(path)]);
   if (result.kind === 'unavailable') return;
   const errno = -Number(result.line);
   if (errno < 0) throw Object.assign(new Error(path), { errno, code: getSystemErrorName(errno) });
 }
 
-/** A lease that somebody holds on a file makes who does not wait try again: it is soon given back, or taken away. */
+/**
+ * A non-blocking open fails with EAGAIN while another process has a lease. Retry in blocking mode,
+ * since the lease is soon released or broken.
+ */
 function openPatiently(path: string, flags: number, permissions: number): number {
   try {
     return fs.openSync(path, flags, permissions);
@@ -106,7 +109,7 @@ function attempt<T>(subject: string | number, call: () => T): T {
   } catch (error) {
     if (error instanceof Error && 'code' in error && typeof error.code === 'string') {
       const path = typeof subject === 'string' ? subject : (openPaths.get(subject) ?? 'a file');
-      // Node makes it anew each time, which costs more than the call that failed.
+      // Cached because rebuilding the map costs more than the failed system call.
       errorTexts ??= getSystemErrorMap();
       const text = errorTexts.get(Number('errno' in error && error.errno))?.[1];
       const message = text === undefined ? error.message : `${path}: ${text} (${error.code})`;
@@ -129,7 +132,7 @@ interface ListedEntry {
 
 const NOT_ASCII = /[\u0080-\uffff]/;
 
-/** The usual directory, without a buffer for each name; `null` for any other. */
+/** Fast path without a buffer per name; `null` if a name is not ASCII or an entry vanished. */
 function listAscii(path: string): DirectoryEntry[] | null {
   try {
     const entries = fs.readdirSync(path, { withFileTypes: true });
@@ -171,8 +174,8 @@ function firstNames(path: string, count: number): string[] {
 }
 
 /**
- * Where a directory does not tell what its entries are, Node asks for each, and one that went away meanwhile, such as a
- * process in /proc, makes the whole listing fail.
+ * Whether a listing failed because an entry vanished, such as a process in /proc. This happens when
+ * the file system reports no entry types and Node.js has to lstat each entry.
  */
 function isOfEntry(error: unknown): boolean {
   const { code, syscall } = error as NodeJS.ErrnoException;

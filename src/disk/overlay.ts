@@ -1,11 +1,11 @@
 import type { Disk } from './disk.js';
 
-/** A disk with some methods in the place of its own. */
+/** Returns a disk with some methods overridden. */
 export function overlay(disk: Disk, methods: Partial<Disk>): Disk {
   return new Proxy(disk, {
     get: (_, name) => {
       const method: unknown = Reflect.get(Object.hasOwn(methods, name) ? methods : disk, name);
-      // A method may use what is private to its object.
+      // Bind to the original object, because methods may use its private fields.
       return typeof method === 'function' ? (method.bind(disk) as unknown) : method;
     },
   });

@@ -1,15 +1,15 @@
 import type { Disk, FileStat } from './disk.js';
 import { overlay } from './overlay.js';
 
-/** What came into `Disk` and `FileStat` later: a program that brings its own may do without. */
+/** Members added to `Disk` and `FileStat` after the first release. Optional in a custom disk. */
 type LaterMethod = 'changeMode' | 'copyAccessList' | 'someNames' | 'isLocal' | 'whoHolds';
 type LaterFact = 'birthNs' | 'permissions';
 type Statting = 'stat' | 'lstat' | 'fstat';
 
-/** What a program's own disk tells of a file. */
+/** The file status that a custom disk must provide. */
 export type OwnFileStat = Omit<FileStat, LaterFact> & Partial<Pick<FileStat, LaterFact>>;
 
-/** A disk that a program brings: every method that the first release asked for. */
+/** A custom disk supplied by a library user. Only the first release's methods are required. */
 export type OwnDisk = Omit<Disk, LaterMethod | Statting> &
   Partial<Pick<Disk, LaterMethod>> & {
     stat(path: string): OwnFileStat;
@@ -17,11 +17,11 @@ export type OwnDisk = Omit<Disk, LaterMethod | Statting> &
     fstat(fd: number): OwnFileStat;
   };
 
-/** The disk with all that the toolkit asks of one. */
+/** Adds defaults for the optional members that a custom disk lacks. */
 export function wholeDisk(disk: OwnDisk): Disk {
   if (isWhole(disk)) return disk;
   const later: Pick<Disk, LaterMethod | Statting> = {
-    // Such a disk gives every file the mode that it sees fit.
+    // Without this method, the custom disk chooses file modes itself.
     changeMode: (fd, mode) => disk.changeMode?.(fd, mode),
     copyAccessList: (model, fd) => disk.copyAccessList?.(model, fd),
     someNames: (path, count) =>
@@ -34,7 +34,7 @@ export function wholeDisk(disk: OwnDisk): Disk {
     whoHolds: (paths, by) =>
       disk.whoHolds?.(paths, by) ?? {
         kind: 'unknown',
-        reason: 'the disk of this program does not tell',
+        reason: 'the custom Disk does not implement whoHolds',
       },
     stat: (path) => wholeStat(disk.stat(path)),
     lstat: (path) => wholeStat(disk.lstat(path)),

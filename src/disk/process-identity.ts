@@ -2,19 +2,19 @@ import { hostname } from 'node:os';
 import { hasCode, orNull } from '../errors.js';
 import type { Disk } from './disk.js';
 
-/** Names one process for good: a pid alone is given out again. What the platform does not tell is `null`. */
+/** Identifies a process even if its PID is reused. Fields that the platform lacks are `null`. */
 export interface ProcessIdentity {
   readonly pid: number;
-  /** Clock ticks from the machine's start to the process's. */
+  /** Clock ticks between boot and the start of the process. */
   readonly startTime: string | null;
-  /** One for each start of the machine. */
+  /** Changes on every boot. */
   readonly bootId: string | null;
-  /** The space that the pid is counted in; containers have their own. */
+  /** Distinguishes equal PIDs in different containers. */
   readonly pidNamespace: string | null;
   readonly host: string;
 }
 
-/** `unknown` for a process of another machine or container, which cannot be looked at from here. */
+/** `unknown` if the process cannot be inspected, for example on another host or container. */
 export type ProcessState = 'alive' | 'dead' | 'unknown';
 
 export function currentProcess(disk: Disk): ProcessIdentity {
@@ -27,16 +27,15 @@ export function currentProcess(disk: Disk): ProcessIdentity {
   };
 }
 
-/** The space that this process's number is counted in; `null` where `/proc` does not tell. */
+/** Returns this process's PID namespace; `null` if `/proc` does not provide it. */
 export function pidNamespace(disk: Disk): string | null {
   return orNull(() => disk.readLink('/proc/self/ns/pid'), isGone);
 }
 
 /**
- * What is known of the process that took a lock.
+ * Determines whether the owner of a lock is still running.
  *
- * @param self the process that asks.
- * @param isLocal whether no other machine can work on the files that the lock is for.
+ * @param isLocal whether the locked files are accessible only to this machine.
  */
 export function processState(
   disk: Disk,
@@ -46,8 +45,8 @@ export function processState(
 ): ProcessState {
   if (holder.host !== self.host) return 'unknown';
   if (holder.bootId !== self.bootId) {
-    // The same name can be another machine's, a clone or a container in the same role. Files that are this one's alone
-    // were its own before it was started anew, too.
+    // A clone or container can share the host name. A different boot ID therefore proves a reboot
+    // only if the file system is local.
     if (!isLocal()) return 'unknown';
     if (holder.bootId !== null && self.bootId !== null) return 'dead';
   }
@@ -56,12 +55,12 @@ export function processState(
   if (status && holder.startTime !== null) {
     return status.startTime === holder.startTime && !status.ended ? 'alive' : 'dead';
   }
-  // It has ended, or the system hides it.
+  // The process has exited or is hidden from /proc.
   if (!answersSignals(holder.pid)) return 'dead';
   return holder.startTime === null ? 'alive' : 'unknown';
 }
 
-/** Whether there is a process with this number, as far as this one can see. */
+/** Whether the PID exists in this namespace. */
 export function answersSignals(pid: number): boolean {
   try {
     process.kill(pid, 0);
@@ -73,7 +72,7 @@ export function answersSignals(pid: number): boolean {
 
 interface ProcessStatus {
   readonly startTime: string;
-  /** A zombie: it only waits to be counted. */
+  /** The process is a zombie: it has exited but has not been reaped. */
   readonly ended: boolean;
 }
 
@@ -81,7 +80,8 @@ interface ProcessStatus {
 function readStatus(disk: Disk, pid: number): ProcessStatus | null {
   const text = orNull(() => readOfProcess(disk, `/proc/${pid}/stat`), isDenied);
   if (text === null) return null;
-  // The name stands in brackets and may hold anything; the state follows, and 19 fields on the start time.
+  // The parenthesised name can contain any character. The state follows it, and the start time is
+  // 19 fields later.
   const fields = text.slice(text.lastIndexOf(')') + 2).split(' ');
   const [state = '', startTime = ''] = [fields[0], fields[19]];
   return { startTime, ended: state === 'Z' || state === 'X' };
@@ -92,13 +92,13 @@ export function readOfProcess(disk: Disk, path: string): string | null {
   return orNull(() => readPseudoFile(disk, path), isGone);
 }
 
-/** Whether an error under `/proc/<pid>` says that the process has ended. */
+/** Whether an error under `/proc/<pid>` means that the process has exited. */
 export const isGone = hasCode('ENOENT', 'ENOTDIR', 'ESRCH');
 
-/** Whether it says that the process is hidden from this user. */
+/** Whether an error under `/proc/<pid>` means that the process is hidden from this user. */
 export const isDenied = hasCode('EACCES', 'EPERM');
 
-/** Reads a file that claims to be empty and is made when it is read. */
+/** Reads up to 4 KiB of a /proc file. Such files report a size of zero. */
 function readPseudoFile(disk: Disk, path: string): string {
   const fd = disk.open(path, 'read');
   try {

@@ -7,7 +7,7 @@ import { FOR_ALL, type Disk } from './disk.js';
 import { writeInTurn } from './durable.js';
 import { withFile } from './file-source.js';
 
-/** Makes a directory of its own below the system's directory for temporary files. */
+/** Creates a private, uniquely named directory in the system's temporary directory. */
 export function makeTemporaryDirectory(disk: Disk): string {
   for (;;) {
     const path = join(tmpdir(), `malachi-${randomBytes(6).toString('hex')}`);
@@ -15,7 +15,7 @@ export function makeTemporaryDirectory(disk: Disk): string {
   }
 }
 
-/** Makes a directory and those above it, as far as they are missing; the process's mask says for whom. */
+/** Like `mkdir -p`. The umask determines the permissions. */
 export function makeDirectories(disk: Disk, path: string): void {
   try {
     disk.makeDirectory(path, FOR_ALL);
@@ -31,10 +31,9 @@ export function makeDirectories(disk: Disk, path: string): void {
 }
 
 /**
- * Copies a file, or a directory with all that is in it, to a name that is not taken. A link becomes a copy
- * of the file that it leads to. Nothing is made durable.
+ * Copies a file or directory tree to a new path, following symlinks to files. Does not fsync.
  *
- * @throws StorageError `ENOTREG` for what is neither: a device, or a link to a directory.
+ * @throws StorageError for a device or a symlink to a directory.
  */
 export function copyTree(disk: Disk, from: string, to: string): void {
   if (disk.lstat(from).kind !== 'directory') {
@@ -60,7 +59,7 @@ function copyFile(disk: Disk, from: string, to: string): void {
   });
 }
 
-/** Removes a file, a link, or a directory with all that is in it. */
+/** Like `rm -r`. Does not follow symlinks. */
 export function removeTree(disk: Disk, path: string): void {
   if (disk.lstat(path).kind !== 'directory') {
     disk.unlink(path);

@@ -3,24 +3,24 @@ import { isStorageError, orNull } from '../errors.js';
 import { LOG_SUFFIX, isForeignDirectory, parseCopyFileName } from '../format/layout/names.js';
 import type { Disk, FileStat } from './disk.js';
 
-/** The files that nobody else may have open. */
+/** The files that no other process may have open. */
 export interface WatchedFiles {
-  /** A log root: a node that runs opens whatever it needs first. */
+  /** The entire log directory is watched, because a running node can open any copy at any time. */
   readonly root: string;
-  /** The copy in it that is to be changed; default: none yet. */
+  /** The copy about to be changed, if known. */
   readonly directory?: string;
 }
 
-/** Owners of so many entries of a log root are known for its node's. */
+/** How many entries of a log directory are sampled to find the node's user. */
 const MOST_ENTRIES = 32;
 
-/** Tells whether an open file is one of a log root, or under another name one of the copy in it. */
+/** Matches open files against a log directory, and against other paths to the watched copy. */
 export class FilesOfRoot {
   readonly #disk: Disk;
   readonly #root: string;
-  /** The copy's files, under whatever name they are open. */
+  /** Device and inode of each of the copy's files. */
   readonly #identities = new Set<string>();
-  /** A node runs as the user that owns the files that it made. */
+  /** The owners of the files. The node is assumed to run as one of them. */
   readonly #owners = new Set<number>();
   #hasAllOwners = false;
 
@@ -46,7 +46,7 @@ export class FilesOfRoot {
     return user !== null && this.#owners.has(user);
   }
 
-  /** @param path an open file's, as the process sees it: a container may have the root mounted anywhere. */
+  /** @param path as the other process sees it. A container can mount the volume anywhere. */
   has(path: string, stat: () => FileStat | null): boolean {
     if (path.startsWith(this.#root)) return true;
     const openFile = stat();
@@ -54,7 +54,7 @@ export class FilesOfRoot {
     if (this.#identities.has(openFile.identity)) return true;
     const names = path.split('/');
     if (parseCopyFileName(basename(path)) === null) return false;
-    // A segment's directory may lie in a shard's.
+    // The segment directory may be inside a shard directory.
     return [2, 3].some((depth) => {
       const inRoot = names.slice(-depth).join('/');
       return this.#stat(this.#root + inRoot)?.identity === openFile.identity;
@@ -69,9 +69,10 @@ export class FilesOfRoot {
 }
 
 /**
- * The log files in a directory of segments, or of one segment's files, and in those below it.
+ * Lists the log files under a directory, recursively.
  *
- * @throws StorageError if the log root or the copy cannot be listed: nobody was asked about their files then.
+ * @throws StorageError if the log directory or the watched copy cannot be listed, since its files
+ *   would go unchecked.
  */
 export function* logFilesBelow(
   disk: Disk,
@@ -79,7 +80,7 @@ export function* logFilesBelow(
   watchedFiles: WatchedFiles,
 ): Generator<string> {
   const list = () => disk.readDirectory(directory);
-  // What has gone, or is nobody's business, is no reason to stop.
+  // Other directories are skipped if they have vanished or are unreadable.
   const isWatched = directory === watchedFiles.root || directory === watchedFiles.directory;
   for (const { name, kind, utf8 } of isWatched ? list() : (orNull(list, isStorageError) ?? [])) {
     const path = join(directory, name);
