@@ -37,7 +37,7 @@ export function resolveDonors(disk: Disk, name: string, segments: ReadonlySet<st
       return { name, segment: basename(copy), files: filesIn(disk, copy) };
     });
     if (copies.length > 0) return copies;
-const expectation = 'a log file, a segment directory, a quarantine entry or a log directory';
+    const expectation = 'a log file, a segment directory, a quarantine entry or a log directory';
     throw new InvalidInputError(
       `--donor ${name}: expected ${expectation}, found no log file in it`,
     );
@@ -113,7 +113,7 @@ function segmentOf(name: string, claim: string, segments: ReadonlySet<string>): 
   if (only !== undefined && segments.size === 1 && !isOther) return only;
   throw new InvalidInputError(
     isOther
-? `--donor ${name}: expected records of a segment being repaired, found records of ${claim}`
-: `--donor ${name}: expected exactly one --segment, because the path has no segment name`,
+      ? `--donor ${name}: expected records of a segment being repaired, found records of ${claim}`
+      : `--donor ${name}: expected exactly one --segment, because the path has no segment name`,
   );
 }

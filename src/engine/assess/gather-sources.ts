@@ -92,7 +92,7 @@ export function* gatherSourcesSteps(
 
 /** The donor is either not a log file or completely corrupt. */
 function withoutRecords(donor: string): Problem {
-const message = `--donor ${donor}: expected records, found no intact record`;
+  const message = `--donor ${donor}: expected records, found no intact record`;
   return { path: donor, code: 'ENORECORD', message, exitCode: 1 };
 }
 

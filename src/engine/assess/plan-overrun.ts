@@ -88,7 +88,7 @@ export async function measureInputs(
 ): Promise<Measured> {
   if (inputs.metadata.length === 0) {
     throw new InvalidInputError(
-'expected a --metadata, found none: run "malachi metadata" to fetch it from a running node',
+      'expected a --metadata, found none: run "malachi metadata" to fetch it from a running node',
     );
   }
   if (inputs.nodes.length + inputs.inventories.length === 0) {

@@ -7,8 +7,8 @@ import { holdsCopy } from '../copies/roots-below.js';
 import type { NodeRoot } from './nodes.js';
 
 /**
- * The given roots with nothing in them that a node writes: a wrong level of the tree, or a volume that is not
- * mounted. A root that cannot be read is not among them: that is told as what it is.
+ * Returns the log directories with no format marker and no copy, which suggests a wrong path or an
+ * unmounted volume. Unreadable directories are excluded and reported elsewhere.
  */
 export function emptyRoots(disk: Disk, nodes: readonly NodeRoot[]): NodeRoot[] {
   return nodes.filter(({ root }) => {

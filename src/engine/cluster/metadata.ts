@@ -10,13 +10,13 @@ const NO_TEXT_FILE = new Set(['EISDIR', 'ENOTREG', 'EFBIG']);
 /**
  * Reads metadata snapshots from files.
  *
- * @throws InvalidInputError for a file that is not there, is no UTF-8 or holds no snapshot.
+ * @throws InvalidInputError if a file is missing, is not valid text or is not a snapshot.
  */
 export function readMetadata(disk: Disk, paths: readonly string[]): Snapshot {
   return readSnapshot(textsOf(disk, paths));
 }
 
-/** When the oldest topic of a file was taken from a node, in milliseconds since the Unix epoch; `null` unless each tells. */
+/** Returns the earliest fetch time of any topic in Unix milliseconds; `null` if one is unknown. */
 export function metadataTakenAt(disk: Disk, path: string): bigint | null {
   let oldest = Infinity;
   for (const topic of topicsOf(path, readBytes(disk, path))) {
@@ -31,7 +31,7 @@ function* textsOf(disk: Disk, paths: readonly string[]): Generator<SourceText<Ui
   for (const path of paths) yield { name: path, text: readBytes(disk, path) };
 }
 
-/** The text of a document that a user named. @throws InvalidInputError if it is not there, or no text. */
+/** Reads a user-supplied text file. @throws InvalidInputError if it is missing or is not text. */
 export function readText(disk: Disk, path: string): string {
   return documentText(path, readBytes(disk, path));
 }
@@ -40,7 +40,7 @@ function readBytes(disk: Disk, path: string): Uint8Array {
   return withNamedFile(path, () => readSmallFile(disk, path, MAX_DOCUMENT_BYTES));
 }
 
-/** Works on a file that a user named. @throws InvalidInputError if it is not there, or no regular file. */
+/** Runs `use`, reporting a missing, oversized or non-regular input file as InvalidInputError. */
 export function withNamedFile<T>(path: string, use: () => T): T {
   try {
     return use();

@@ -6,12 +6,11 @@ import { directoriesIn, looksLikeLogRoot } from '../copies/roots-below.js';
 import type { NodeRoot } from './nodes.js';
 
 /**
- * Takes a log root for that of this host's node: the one of the metadata that is named as its directory or as the host is, or
- * the only one.
+ * Infers which node owns a log directory. Matches the metadata's nodes against the directory name,
+ * then against the host name, and finally accepts a single-node cluster's only node.
  *
- * @param host the name of this host.
- * @returns `null` if the directory is no log root.
- * @throws InvalidInputError if the metadata has several nodes, and none of them is that.
+ * @returns `null` if the path is not a log directory.
+ * @throws InvalidInputError if there is no unique match.
  */
 export function namedRoot(
   disk: Disk,
@@ -28,21 +27,21 @@ export function namedRoot(
   const node = candidates.find(({ length }) => length === 1)?.[0];
   if (node !== undefined) return { node, root: directory };
   throw new InvalidInputError(
-    `${directory}: expected to know whose log root it is: add --node NAME=${directory} instead, with one of ${nodes.join(', ')}`,
+    `${directory}: cannot determine which node owns this log directory: use --node NAME=${directory} instead, where NAME is one of ${nodes.join(', ')}`,
   );
 }
 
-/** Of `malachi@n1.example.org` as of the host `n1`. */
+/** Reduces both `malachi@n1.example.org` and `n1.example.org` to `n1`. */
 function shortName(name: string): string {
   return name.slice(name.indexOf('@') + 1).replace(/\..*/s, '');
 }
 
 /**
- * Takes the log roots in a directory as those of nodes that are named as their directories are: `n1` is the one node
- * of the metadata whose name is `n1` or ends in `@n1`, or else `n1` itself. Such a node takes part also where its directory
- * is empty or cannot be read: its volume may not be mounted.
+ * Treats each log directory inside `directory` as one node's. Subdirectory `n1` maps to the only
+ * node in the metadata named `n1` or `*@n1`, and otherwise to the name `n1`. A node in the metadata
+ * is included even if its directory is empty or unreadable, since the volume may be unmounted.
  *
- * @throws InvalidInputError if there is no such directory, or no log root in it.
+ * @throws InvalidInputError if `directory` is missing or contains no log directory.
  */
 export function namedRootsBelow(
   disk: Disk,
@@ -62,7 +61,7 @@ export function namedRootsBelow(
       .filter(({ node, isLogRoot }) => isLogRoot || node !== undefined)
       .map(({ name, node = name, root }) => ({ node, root }));
   }
-  throw new InvalidInputError(`${directory}: expected log roots in it, one a node, found none`);
+  throw new InvalidInputError(`${directory}: expected one log directory per node, found none`);
 }
 
 function listDirectories(disk: Disk, directory: string): string[] {

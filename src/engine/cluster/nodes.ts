@@ -1,3 +1,7 @@
+/*
+ * The cluster/ module validates the inputs that describe a cluster: node names, log directories and
+ * metadata. It rejects mistakes that would make copies look missing or duplicated.
+ */
 import { resolve } from 'node:path';
 import { isNodeName } from '../../control-plane/copy-key.js';
 import type { Disk } from '../../disk/disk.js';
@@ -6,48 +10,48 @@ import { checkFormat } from '../copies/log-root.js';
 import { requireOneCluster } from './one-cluster.js';
 import { requireRootLevel } from './root-level.js';
 
-/** One node's name and where its log root is mounted. */
+/** A node's name and the path of its log directory. */
 export interface NodeRoot {
   readonly node: string;
   readonly root: string;
 }
 
-/** Parses `NAME=LOG_ROOT`. @throws InvalidInputError if it is no such pair. */
+/** Parses `NAME=LOG_DIR`. @throws InvalidInputError if the text is malformed. */
 export function parseNodeRoot(text: string): NodeRoot {
   const equals = text.indexOf('=');
   const node = text.slice(0, Math.max(0, equals));
   const root = text.slice(equals + 1);
   if (!isNodeName(node) || root === '') {
     throw new InvalidInputError(
-      `--node: expected NAME=LOG_ROOT, such as malachi@n1=/mnt/n1/data, found ${JSON.stringify(text)}`,
+      `--node: expected NAME=LOG_DIR, such as malachi@n1=/mnt/n1/data, found ${JSON.stringify(text)}`,
     );
   }
   return { node, root };
 }
 
-/** The node with its log root as its host sees it from any directory: absolute, links resolved where they can be. */
+/** Makes a node's log directory absolute, resolving symlinks if possible. */
 export function atRealRoot(disk: Disk, { node, root }: NodeRoot): NodeRoot {
   try {
     return { node, root: disk.realPath(root) };
   } catch {
-    // What is wrong with it is told by whoever reads it.
+    // The error is reported when the directory is read.
     return { node, root: resolve(root) };
   }
 }
 
 export interface RootRules {
-  /** Also take log roots whose `malachi.format` is not understood. */
+  /** Accept log directories with an unsupported `malachi.format`. */
   readonly ignoreFormat?: boolean;
-  /** They are only looked at: a shard directory can stand for a log root, and clusters beside each other. */
+  /** For read-only commands: also accept shard directories and a mix of clusters. */
   readonly onlyLooks?: boolean;
 }
 
 /**
- * Refuses what would make one copy look like two, or two like one: a name twice, or one directory under
- * two names, links resolved. Also a directory of another level, and roots of different clusters.
+ * Validates the nodes' log directories, so that every copy is counted exactly once.
  *
- * @throws InvalidInputError for those, and for a root that is no directory.
- * @throws RefusedError `ECLUSTER`, and `EFORMAT` for a root in a format that is not understood, unless `ignoreFormat`.
+ * @throws InvalidInputError for a duplicate node name, one directory given for two nodes, a path
+ *   that is not a directory, or a path above or below the log directory.
+ * @throws RefusedError `ECLUSTER` for a mix of clusters, `EFORMAT` for an unsupported format.
  */
 export function checkNodeRoots(
   disk: Disk,
@@ -67,7 +71,7 @@ export function checkNodeRoots(
     const other = byIdentity.get(identity);
     if (other) {
       throw new InvalidInputError(
-        `--node ${JSON.stringify(node)}: expected a log root of its own, found ${root} to be the directory of ${JSON.stringify(other.node)}`,
+        `--node ${JSON.stringify(node)}: expected a separate log directory, found that ${root} is also the directory of ${JSON.stringify(other.node)}`,
       );
     }
     byIdentity.set(identity, { node, root });
@@ -82,9 +86,9 @@ function directoryIdentity(disk: Disk, root: string): string {
     const { kind, identity } = disk.stat(root);
     if (kind === 'directory') return identity;
   } catch (error) {
-    // A root that cannot be reached is named once it is read, and stops no other.
+    // An inaccessible directory is reported when it is read, and must not block other nodes.
     if (!isMissing(error)) return root;
     throw new InvalidInputError(`${root}: no such file or directory`, 'ENOENT');
   }
-  throw new InvalidInputError(`${root}: expected a log root, a directory, found a file`);
+  throw new InvalidInputError(`${root}: expected a log directory, found a file`);
 }

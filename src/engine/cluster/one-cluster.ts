@@ -7,17 +7,17 @@ import { CLUSTER_MARKER } from '../../format/layout/names.js';
 
 const MARKER_LIMIT_BYTES = 65536;
 
-/** What was given beside log roots, and the name of the cluster that it is of; `null` if that is not known. */
+/** An input and the name of its cluster (`null` if unknown). */
 export interface OfCluster {
   readonly name: string;
   readonly cluster: string | null;
 }
 
 /**
- * Refuses log roots of different clusters: their segments have the same names, and other records.
+ * Refuses inputs from different clusters, where equal segment names refer to different records.
  *
- * @param others inventories and donors, which come from log roots.
- * @returns the name of the cluster; `null` if nothing tells it.
+ * @param others inventories and donors.
+ * @returns the cluster name; `null` if unknown.
  * @throws RefusedError `ECLUSTER`
  */
 export function requireOneCluster(
@@ -30,11 +30,7 @@ export function requireOneCluster(
   return cluster;
 }
 
-/**
- * The same for what only looks at them.
- *
- * @returns the cluster that they are all of, as far as is known, and else what tells that they are not.
- */
+/** Like `requireOneCluster`, but returns a mismatch as a message, for read-only commands. */
 export function judgeClusters(
   disk: Disk,
   roots: readonly { readonly root: string }[],
@@ -51,7 +47,7 @@ export function judgeClusters(
   return { cluster: null, apart: mismatch };
 }
 
-/** A file or a directory, with the cluster of the log root that it lies in, if it lies in one. */
+/** Finds the cluster of a path from the nearest cluster marker at or above it. */
 export function ofClusterAround(disk: Disk, path: string): OfCluster {
   try {
     for (let at = disk.realPath(path); ; at = dirname(at)) {
@@ -73,7 +69,7 @@ function clusterOf(disk: Disk, root: string): string | null {
   }
 }
 
-/** What cannot be read contradicts nothing: what is wrong with it is told by whoever reads more of it. */
+/** An unreadable marker means an unknown cluster. Read errors are reported by later checks. */
 function unknown(name: string, error: unknown): OfCluster {
   if (error instanceof MalachiError) return { name, cluster: null };
   throw error;

@@ -7,11 +7,11 @@ import { isCopyDirectory, logRootOfCopy } from '../copies/log-root.js';
 import { holdsCopy, logRootsBelow } from '../copies/roots-below.js';
 
 /**
- * Refuses a directory that lies in a log root, or that log roots lie in: all copies would seem to be missing there, and
- * be written anew. An empty one may be that of a lost disk.
+ * Refuses a path above or below the real log directory, where every copy would look missing and be
+ * recreated. An empty directory is accepted, because it may be a replaced disk.
  *
- * @param takesShards for what only looks: the copies in a shard directory can be looked at alone.
- * @throws InvalidInputError that names the log root.
+ * @param takesShards accept a shard directory, for read-only commands.
+ * @throws InvalidInputError with the correct path.
  */
 export function requireRootLevel(disk: Disk, root: string, takesShards: boolean): void {
   const complaint = orNothing(() => wrongLevel(disk, root, takesShards));
@@ -28,17 +28,17 @@ function wrongLevel(disk: Disk, root: string, takesShards: boolean): string | nu
   const isCopy =
     parseSegmentName(name) !== null || (entries.length > 0 && isCopyDirectory(name, entries));
   if (isShard || isCopy) {
-    // A link, or a dot, does not tell what it lies in.
+    // The parent of a symlink or of "." can only be derived from the resolved path.
     const logRoot = logRootOfCopy(basename(root) === name ? root : realPath);
-    return `${root} is a ${isShard ? 'shard' : 'segment'} directory, not a log root: expected ${logRoot}`;
+    return `${root} is a ${isShard ? 'shard' : 'segment'} directory, not a log directory: expected ${logRoot}`;
   }
   const [below] = holdsCopy(disk, root) ? [] : logRootsBelow(disk, root);
   return below === undefined
     ? null
-    : `${root}: expected the log root of one node, found log roots in it, such as ${below}`;
+    : `${root}: expected the log directory of one node, found log directories in it, such as ${below}`;
 }
 
-/** A root that cannot be read is named once its copies are, and stops no other. */
+/** Ignores storage errors. They are reported when the copies are read. */
 function orNothing<T>(use: () => T): T | null {
   try {
     return use();

@@ -5,10 +5,9 @@ import { parseSegmentName } from '../../format/layout/names.js';
 import { unknownNodeText } from '../../policy/seal/overrun-plan.js';
 
 /**
- * The given nodes that no replica set has. Beside known ones such a node is one that left the replica sets, whose
- * copies are stray; or its name is a slip.
+ * Returns the nodes that are in no replica set. Each is a former replica or a mistyped name.
  *
- * @throws InvalidInputError if no replica set has any of them, so that nothing could be compared.
+ * @throws InvalidInputError if all nodes are unknown, since nothing could be compared.
  */
 export function unknownNodes(names: readonly string[], snapshot: Snapshot | null): string[] {
   if (!snapshot || snapshot.nodes.size === 0) return [];
@@ -21,31 +20,31 @@ export function unknownNodes(names: readonly string[], snapshot: Snapshot | null
 }
 
 /**
- * Refuses a node that no replica set has while the copies of one that some has are not given: most likely that one is
- * meant, and its copies would count as missing. Where all are given, the node has copies of other topics, or left the
- * replica sets.
+ * Refuses an unknown node name if a known node was not supplied. The name is probably a typo that
+ * would make the known node's copies look missing. If all known nodes were supplied, the extra node
+ * is accepted: it stores other topics or is a former replica.
  *
- * @throws InvalidInputError that also tells how to give the copies of a node that left the replica sets.
+ * @throws InvalidInputError
  */
 export function refuseMisnamed(names: readonly string[], snapshot: Snapshot | null): void {
   if (!snapshot || [...snapshot.nodes].every((node) => names.includes(node))) return;
   const stranger = names.find((name) => !snapshot.nodes.has(name));
   if (stranger === undefined) return;
   throw new InvalidInputError(
-    `${unknownNodeText(snapshot, stranger)}; if it left them, repair takes its log root as a --donor`,
+    `${unknownNodeText(snapshot, stranger)}; if the node is a former replica, pass its log directory to repair with --donor`,
   );
 }
 
-/** What is known of a node's copies, by the names of their segments. */
+/** A node's copies, by segment name. */
 export interface Copies<T = unknown> {
   has(segment: string): boolean;
   get(segment: string): T | undefined;
 }
 
 /**
- * Every segment that a node or the metadata knows, in the order of their ids.
+ * Yields every segment found on a node or in the metadata, ordered by ID.
  *
- * @param names those of the nodes, in any order, and more than once where several nodes have them.
+ * @param names the segments on the nodes, in any order and possibly repeated.
  */
 export function* segmentNames(
   names: Iterable<string>,
@@ -67,7 +66,10 @@ export function* segmentNames(
   for (const { name } of others.slice(next)) yield name;
 }
 
-/** Whether the metadata is known not to list it: a foreign name may be one of the foreign ids. */
+/**
+ * Whether a segment is definitely absent from the metadata. A non-standard directory name could
+ * match any non-standard ID in `snapshot.foreign`.
+ */
 export function isUnlisted(name: string, snapshot: Snapshot | null): boolean {
   if (!snapshot || snapshot.byName.has(name)) return false;
   return parseSegmentName(name) !== null || snapshot.foreign.length === 0;

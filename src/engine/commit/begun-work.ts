@@ -75,7 +75,7 @@ export function lookAtBegunChange(disk: Disk, copy: CopyChange): BegunWork | nul
         isDeepStrictEqual(stateAfter(disk, plan), file.after) &&
         (plan.keepTo === plan.leftBytes ||
           (states.get(file) === 'as_it_was' && hasOwnPiece(disk, entry, file)));
-if (!isCovered) throw doubt(`its quarantine entry does not cover ${plan.name}`);
+      if (!isCovered) throw doubt(`its quarantine entry does not cover ${plan.name}`);
     }
     return copy.changes;
   });
@@ -160,19 +160,19 @@ type NotedCopy = CopyPlace & Pick<CopyChange, 'operation' | 'presentFiles'>;
  * path, and have been created for this copy by the same operation.
  */
 function ownManifest(disk: Disk, entry: string, copy: NotedCopy): Manifest {
-if (entry === NO_ENTRY) throw doubt('it made no backup of the files it replaced');
+  if (entry === NO_ENTRY) throw doubt('it made no backup of the files it replaced');
   const isInPlace =
     isAbsolute(entry) &&
     isEntryName(basename(entry)) &&
     !entry.startsWith(join(copy.logRoot, '/')) &&
     isThere(disk, entry) &&
     resolveQuarantine(disk, entry, [copy.logRoot]) === entry;
-if (!isInPlace) throw doubt('its quarantine entry is missing');
+  if (!isInPlace) throw doubt('its quarantine entry is missing');
   const manifest = readManifest(disk, entry);
   const { operation, directory, segment } = manifest;
   if (operation === copy.operation && directory === copy.directory && segment === copy.segment)
     return manifest;
-throw doubt('its quarantine entry belongs to another copy');
+  throw doubt('its quarantine entry belongs to another copy');
 }
 
 /** Whether the backup has no other hard link through which it could be truncated or modified. */
@@ -185,7 +185,7 @@ function readyChange(disk: Disk, directory: string, { name, after }: ManifestFil
     return { kind: 'replace', name, ...after };
   // A log file's manifest is optional.
   if (!after || copyFileOf(name).kind === 'manifest') return { kind: 'remove', name };
-throw doubt(`the prepared replacement for ${name} is missing or has changed`);
+  throw doubt(`the prepared replacement for ${name} is missing or has changed`);
 }
 
 function doubt(reason: string): RefusedError {

@@ -167,7 +167,7 @@ export function requireUntouched(disk: Disk, copy: ListedCopy, options: InUseOpt
 
 function requireAsJudged(disk: Disk, { logRoot, directory, presentFiles }: ListedCopy): void {
   if (isSameListing(presentFiles, listForChange(disk, logRoot, directory))) return;
-const reason = 'the copy changed after it was read: stop the node and run the command again';
+  const reason = 'the copy changed after it was read: stop the node and run the command again';
   throw new RefusedError('EOUTDATED', `${directory}: refused, ${reason}`);
 }
 

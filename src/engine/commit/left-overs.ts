@@ -33,7 +33,7 @@ export function clearLeftOvers(
       return;
     }
     const files = others.length === 0 ? `${first} was` : `${first} and ${others.length} more were`;
-const message = `${directory}: ${files} left by an interrupted run: add --apply to clean up`;
+    const message = `${directory}: ${files} left by an interrupted run: add --apply to clean up`;
     problems.push({ path: directory, code: LEFT_OVER, message, exitCode: 1 });
   });
 }

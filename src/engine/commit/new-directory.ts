@@ -41,22 +41,22 @@ function placeFor(disk: Disk, path: string): string {
   const parent = realDirectory(disk, dirname(absolute));
   if (parent === null)
     throw new InvalidInputError(
-`${path}: expected the parent directory ${dirname(absolute)} to exist`,
+      `${path}: expected the parent directory ${dirname(absolute)} to exist`,
       'ENOENT',
     );
   const root = logRootAround(disk, parent, []);
   if (root !== null) {
     throw new RefusedError(
       'EINSIDE',
-`${path}: refused, it is inside the log directory ${root}, where a node deletes unknown files: ` +
-'choose a path outside it',
+      `${path}: refused, it is inside the log directory ${root}, where a node deletes unknown files: ` +
+        'choose a path outside it',
     );
   }
   const target = join(parent, basename(absolute));
   if (isThere(disk, target) && !isEmptyDirectory(disk, target)) {
     throw new RefusedError(
       'EEXIST',
-`${path}: refused, it already exists and is not empty: choose another name`,
+      `${path}: refused, it already exists and is not empty: choose another name`,
     );
   }
   return target;

@@ -9,31 +9,30 @@ import {
   type CopyFileName,
 } from '../../format/layout/names.js';
 
-/** One file of a log, as it stands in a copy's directory. */
+/** A log file, sidecar or marker in a copy's directory. */
 export type PresentFile = CopyFileName & {
   readonly name: string;
   readonly sizeBytes: number;
   readonly mtimeNs: bigint;
-  /** Tells a file from another that took its place, as `FileStat` has it. */
+  /** Device and inode, to detect that the file was replaced. */
   readonly identity: string;
-  /** Names that the file has, this one included. */
+  /** The number of hard links. */
   readonly linkCount: number;
 };
 
-/** What is in a copy that is to be changed. */
+/** The contents of a copy that is about to be changed. */
 export interface CopyListing {
-  /** The files of the log. */
   readonly presentFiles: readonly PresentFile[];
-  /** Names of the notes of work that was not ended. */
+  /** File names of the intent markers left by interrupted commands. */
   readonly notes: readonly string[];
 }
 
 /**
- * Refuses a copy that cannot be changed safely. Files that are neither the log's nor notes of the toolkit's do not count.
+ * Refuses a copy whose files cannot be changed safely. Unrelated files are ignored.
  *
- * @returns the names of the notes in it.
- * @throws RefusedError `ELINK` if a file of the log is a link, or no regular file,
- *   `EBADNAME` if a `.log` file is not named by its first offset.
+ * @returns the names of the copy's intent markers.
+ * @throws RefusedError `ELINK` if a segment file or marker is not a regular file, `EBADNAME` if a
+ *   `.log` file is not named after its base offset.
  */
 function requireOwnFiles(directory: string, entries: readonly DirectoryEntry[]): string[] {
   for (const { name, kind } of entries) {
@@ -65,7 +64,7 @@ export function requireChangeable(
   return listing ? requireOwnFiles(directory, listing.entries) : [];
 }
 
-/** Lists a copy that is to be changed, with what tells later that its files are still the same. @throws RefusedError */
+/** Lists a copy with enough detail to detect later changes. @throws RefusedError */
 export function listWithNotes(disk: Disk, root: string, directory: string): CopyListing {
   requireRealDirectory(disk, root, directory);
   const entries = disk.readDirectory(directory);
@@ -79,24 +78,27 @@ export function listWithNotes(disk: Disk, root: string, directory: string): Copy
   return { presentFiles, notes };
 }
 
-/** The same without the notes. */
+/** Lists a copy for a change, without its intent markers. */
 export function listForChange(disk: Disk, root: string, directory: string): readonly PresentFile[] {
   return listWithNotes(disk, root, directory).presentFiles;
 }
 
-/** @param root links resolved. @throws RefusedError `ELINK` if the copy does not really lie in it. */
+/**
+ * @param root the log directory, with symlinks resolved.
+ * @throws RefusedError `ELINK` if the copy is a symlink or resolves to a path outside `root`.
+ */
 function requireRealDirectory(disk: Disk, root: string, directory: string): void {
   const realPath = disk.realPath(directory);
   const isBelow = realPath.startsWith(root.endsWith('/') ? root : `${root}/`);
   if (disk.lstat(directory).kind !== 'directory' || !isBelow) {
     throw new RefusedError(
       'ELINK',
-      `${directory}: refused, the copy ${basename(directory)} lies elsewhere, at ${realPath}, behind a symbolic link`,
+      `${directory}: refused, the copy ${basename(directory)} is reached through a symbolic link and is stored at ${realPath}`,
     );
   }
 }
 
-/** Whether two listings of a copy are of the same files, as far as their names, identities, sizes and times tell. */
+/** Compares two listings by name, inode, size and modification time. */
 export function isSameListing(then: readonly PresentFile[], now: readonly PresentFile[]): boolean {
   const render = (files: readonly PresentFile[]): string =>
     files

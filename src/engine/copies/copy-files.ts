@@ -18,32 +18,32 @@ import { badName, toProblem, orProblem, type Problem } from '../runtime/problem.
 
 const NOTES = [...WORK_NOTES];
 
-/** One `.log` file of a copy and what stands beside it. */
+/** A `.log` file, and which of its sidecars and markers exist. */
 export interface LogFile {
   readonly path: string;
   readonly baseOffset: bigint;
-  /** Its own `.sealed` marker is there. */
+  /** The file has a `.sealed` marker. */
   readonly sealed: boolean;
-  /** Its sidecar index is there. */
+  /** The file has a sidecar index. */
   readonly indexed: boolean;
-  /** Its manifest is there, as nodes since 0.26 leave them. */
+  /** The file has a manifest (written by Malachi 0.26 and later). */
   readonly manifested: boolean;
 }
 
 /** One replica's copy of one segment, as a directory listing shows it. */
 export interface CopyFiles {
   readonly path: string;
-  /** What in its directory is the log's, or a note of the toolkit's. */
+  /** The segment's files and intent markers, without unrelated entries. */
   readonly entries: readonly DirectoryEntry[];
   /** In the order of their base offsets. */
   readonly logFiles: readonly LogFile[];
-  /** The `SEALED` marker is there: the log is fenced as a whole. */
+  /** The copy has a `SEALED` marker, which fences it against further appends. */
   readonly fenced: boolean;
-  /** A `SETTLED` marker is there, whatever it says. */
+  /** The copy has a `SETTLED` marker, which may be invalid. */
   readonly settledMarker: boolean;
-  /** The command of the toolkit that was cut short while it changed the copy; `null` if none was. */
+  /** The command that was interrupted while changing the copy, if any. */
   readonly unfinished: string | null;
-  /** Entries that end in `.log` and cannot be the log's files; sidecars and markers of log files that are gone. */
+  /** Misnamed `.log` files, and sidecars or markers whose log file is missing. */
   readonly problems: readonly Problem[];
 }
 
@@ -90,17 +90,17 @@ export function listCopyFiles(
   };
 }
 
-/** A copy's directory when its job was queued, which may be hours before it is read. */
+/** A listing cached when the job was queued, possibly hours before the copy is read. */
 export interface EarlyListing {
   readonly entries: readonly DirectoryEntry[];
-  /** The directory's, just before: while these stay, no entry has come or gone. */
+  /** The directory's inode and mtime before the listing. The cache is valid while both match. */
   readonly identity: string;
   readonly mtimeNs: bigint;
-  /** Of its log files: for progress, and for sharing out. */
+  /** Total size of the log files, for progress and load balancing. */
   readonly bytes: number;
 }
 
-/** `null` if it cannot be listed: why is told when it is read. */
+/** Returns `null` if listing fails. The error is reported when the copy is read. */
 export function listEarly(disk: Disk, path: string): EarlyListing | null {
   return orProblem(path, [], () => {
     const { identity, mtimeNs } = disk.stat(path);
@@ -111,24 +111,24 @@ export function listEarly(disk: Disk, path: string): EarlyListing | null {
   });
 }
 
-/** For an inventory, which can have a million copies: the key is there only where it says something. */
+/** Omits the key unless it is set, because an inventory can list a million copies. */
 export function unfinishedIn({ unfinished }: CopyFiles): { readonly unfinished?: string } {
   return unfinished === null ? {} : { unfinished };
 }
 
-/** Name of the log file that a sidecar or a marker of one file belongs to; `null` for any other name. */
+/** Returns the name of the log file that a sidecar or per-file marker belongs to, or `null`. */
 function logOf(name: string): string | null {
   const { kind = 'log', baseOffset = null } = parseCopyFileName(name) ?? {};
   return kind === 'log' || baseOffset === null ? null : fileStem(baseOffset) + LOG_SUFFIX;
 }
 
-/** What it belongs to was taken away, or the system's removal of both was cut short. */
+/** The log file was deleted, or the server was interrupted while removing both files. */
 function withoutLog(path: string, log: string): Problem {
   const message = `${path}: expected ${log} beside it, found none`;
   return { path, code: 'ENOLOG', message, exitCode: 1 };
 }
 
-/** Whether a problem is of a file whose log file is gone: what is there can be read all the same. */
+/** Whether the problem is an orphaned sidecar or marker. The rest of the copy is still readable. */
 export function isWithoutLog({ code }: Problem): boolean {
   return code === 'ENOLOG';
 }

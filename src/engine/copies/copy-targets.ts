@@ -6,32 +6,34 @@ import { listWithNotes, type CopyListing } from './copy-directory.js';
 import type { FileTarget } from './file-targets.js';
 import { logRootOfCopy } from './log-root.js';
 
-/** Where a copy lies that is to be changed; links resolved, except that of the copy itself. */
+/** The location of a copy to change. Symlinks are resolved in its parent directories only. */
 export interface CopyPlace {
   readonly directory: string;
   readonly logRoot: string;
   readonly segment: string;
 }
 
-/** The place of a file's copy. @throws StorageError */
+/** Locates the copy that contains a file. @throws StorageError */
 export function placeOf(disk: Disk, target: FileTarget): CopyPlace {
   const parent = dirname(resolve(target.path));
   const directory = join(disk.realPath(dirname(parent)), basename(parent));
   return { directory, logRoot: logRootOfCopy(directory), segment: target.segment };
 }
 
-/** Notes of work that was cut short, and what finishes or undoes it. */
+/** How to finish or roll back the interrupted command, by intent marker. */
 const UNFINISHED: Readonly<Record<string, string>> = {
-  [SETTLING_MARKER]: 'a settle of it was cut short: run malachi settle again, or restore its entry',
-  [RESTORING_MARKER]: `a restore of it was cut short: run malachi restore again on the entry that ${RESTORING_MARKER} names, or remove that note if the entry is gone`,
+  [SETTLING_MARKER]:
+    'a settle was interrupted: run malachi settle again, or restore its quarantine entry',
+  [RESTORING_MARKER]: `a restore was interrupted: run malachi restore again on the quarantine entry recorded in ${RESTORING_MARKER}, or remove that intent marker if the entry no longer exists`,
   [REPAIRING_MARKER]:
-    'a repair of it was cut short: run malachi repair again, or restore its entry',
+    'a repair was interrupted: run malachi repair again, or restore its quarantine entry',
 };
 
 /**
- * What is in a copy that is to be changed.
+ * Lists a copy that is about to be changed.
  *
- * @throws RefusedError `ELINK`, `EBADNAME`, or `EUNFINISHED` where other work was cut short. @throws StorageError
+ * @throws RefusedError `ELINK`, `EBADNAME`, or `EUNFINISHED` if another command was interrupted.
+ * @throws StorageError
  */
 export function listPlace(disk: Disk, { logRoot, directory }: CopyPlace): CopyListing {
   const listing = listWithNotes(disk, logRoot, directory);
@@ -39,7 +41,7 @@ export function listPlace(disk: Disk, { logRoot, directory }: CopyPlace): CopyLi
   return listing;
 }
 
-/** @throws RefusedError `EUNFINISHED` if one of these notes is of other work than a recovery. */
+/** @throws RefusedError `EUNFINISHED` for the intent marker of any command except `recover`. */
 export function requireEnded(directory: string, notes: readonly string[]): void {
   const [reason] = notes.flatMap((name) => UNFINISHED[name] ?? []);
   if (reason === undefined) return;

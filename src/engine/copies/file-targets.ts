@@ -30,35 +30,32 @@ import { TolerantSource } from '../../format/scan/tolerant-source.js';
 /** A log file without sidecars and markers. */
 export const NOTHING_BESIDE = { sealed: false, indexed: false, manifested: false };
 
-/** One file to look at. */
+/** A log file selected by a command's arguments. */
 export interface FileTarget extends LogFile {
-  /** Name of the directory that it lies in. */
+  /** The name of the file's directory. */
   readonly segment: string;
   readonly fenced: boolean;
-  /** What the copy's `SETTLED` marker says; absent where nothing beside the file was looked at. */
+  /** The contents of the copy's `SETTLED` marker; absent if the marker was not checked. */
   readonly settled?: SettledMarker | null;
-  /** It was named by itself: its neighbours in the directory were not asked for. */
+  /** The file was given individually, without the rest of its directory. */
   readonly alone?: true;
 }
 
 export interface Targets {
-  /**
-   * In the order of their paths' bytes, each file once. They are listed while they are taken, directory by
-   * directory, and can be taken once.
-   */
+  /** Sorted bytewise by path, without duplicates. Listed lazily, and iterable only once. */
   readonly files: Iterable<FileTarget>;
-  /** Whole once the files are taken. */
+  /** Complete only after `files` has been consumed. */
   readonly problems: readonly Problem[];
 }
 
 export interface TargetOptions {
-  /** Also read log roots whose `malachi.format` is not understood. */
+  /** Accept log directories with an unsupported `malachi.format`. */
   readonly ignoreFormat?: boolean;
 }
 
 /**
- * Resolves paths (a `.log` file, a segment directory, a log root, a directory of log roots) to the files they stand for. A path
- * that cannot be resolved is a problem and stops no other.
+ * Expands paths to log files. A path can be a `.log` file, a segment directory, a log directory or
+ * a parent of log directories. An invalid path is recorded as a problem and does not stop the rest.
  */
 export function resolveTargets(
   disk: Disk,
@@ -70,11 +67,11 @@ export function resolveTargets(
   const sources = paths.flatMap((path): OrderedSource<FileTarget>[] => {
     const kind = orProblem(path, problems, () => kindOf(disk, path));
     if (kind === null) return [];
-    // A directory has a file among its neighbours, whichever of the two is named first.
+    // Skip a file if its directory was also given, so that it is checked with its siblings.
     if (kind !== 'directory' && isBelow(path, places)) return [];
     const isDirectory = kind === 'directory';
     const list = isDirectory ? targetsBelow : loneTarget;
-    // What is joined to a directory's path has the path made plain.
+    // Normalise the prefix the same way that join() normalises the paths under it.
     const front = isDirectory ? join(path, '_').slice(0, -1) : path;
     return [{ front, files: untilProblem(path, problems, list(disk, path, options, problems)) }];
   });
@@ -82,7 +79,7 @@ export function resolveTargets(
   return { files: overlap(paths) ? eachOnce(targets) : targets, problems };
 }
 
-/** Whether a log's file lies in one of these copies, log roots or directories of log roots. */
+/** Whether one of the directories already covers this log file. */
 function isBelow(path: string, places: ReadonlySet<string>): boolean {
   if (parseLogName(basename(path)) === null) return false;
   const copy = dirname(resolve(path));
@@ -146,7 +143,7 @@ function* targetsBelow(
   const roots = logRootsBelow(disk, path);
   if (roots.length === 0 && problems.length === problemsBefore) {
     throw new InvalidInputError(
-      `${path}: expected a segment directory, a log root or a directory of log roots, found none`,
+      `${path}: expected a segment directory, a log directory or a parent of log directories, found none`,
     );
   }
   yield* inPathOrder(
@@ -199,14 +196,17 @@ function loneFile(disk: Disk, path: string): FileTarget {
   };
 }
 
-/** The directory that a lone file lies in; where that is only where the user happens to be, the file's own name. */
+/**
+ * Labels a file with its directory's name. Uses the file's own name if the directory is merely the
+ * working directory and is not named like a segment.
+ */
 function segmentOf(path: string): string {
   const name = basename(dirname(resolve(path)));
   const isTold = dirname(path) !== '.' || isCopyName(name);
   return isTold ? name : basename(path, LOG_SUFFIX);
 }
 
-/** Size for the progress line; a file that cannot be asked is answered when it is opened. */
+/** Returns the size for progress, or 0 on error. The error is reported when the file is opened. */
 export function sizeOf(disk: Disk, target: { readonly path: string }): number {
   try {
     return disk.stat(target.path).size;
@@ -215,17 +215,17 @@ export function sizeOf(disk: Disk, target: { readonly path: string }): number {
   }
 }
 
-/** A printable name that ends as a log's does: of a copy of a file, or of what was salvaged from one. */
+/** Any printable name ending in `.log`, such as that of a backup or a salvaged file. */
 const FREE_NAME = /^[^\p{Cc}]+\.log$/u;
 
 /**
- * A file that no log would name so. Its base offset is what its first record carries; nothing beside it
- * belongs to it.
+ * Describes a file with a non-standard name. Its base offset comes from its first record, and
+ * nearby sidecars and markers are ignored.
  */
 function freeFile(disk: Disk, path: string): FileTarget {
   if (!FREE_NAME.test(basename(path))) {
     throw new InvalidInputError(
-      `${path}: expected a name that ends in ${LOG_SUFFIX}, best <20 digits>${LOG_SUFFIX}, which tells the first offset`,
+      `${path}: expected a name that ends in ${LOG_SUFFIX}, preferably <20 digits>${LOG_SUFFIX}, where the digits are the first offset`,
       'EBADNAME',
     );
   }

@@ -30,7 +30,6 @@ export function isCopyDirectory(name: string, entries: readonly DirectoryEntry[]
   );
 }
 
-/** Whether these entries are a log root's: they hold the format marker. */
 export function hasFormatMarker(entries: readonly DirectoryEntry[]): boolean {
   return entries.some((entry) => entry.name === FORMAT_MARKER);
 }
@@ -39,27 +38,31 @@ export interface FormatMarker {
   readonly path: string;
   readonly text: string;
   readonly verdict: FormatVerdict;
-  /** Its bytes are the text, without a mark in front, and not in UTF-16. */
+  /** The file is UTF-8 without a byte-order mark. */
   readonly isPlain: boolean;
 }
 
-/** Reads a log root's `malachi.format`; `null` if there is none. @throws RefusedError `EFORMAT` for a dangling link. */
+/**
+ * Reads a log directory's `malachi.format`; `null` if there is none.
+ *
+ * @throws RefusedError `EFORMAT` for a dangling symlink.
+ */
 export function readFormat(disk: Disk, root: string): FormatMarker | null {
   const path = join(root, FORMAT_MARKER);
   const bytes = unlessMissing(() => readSmallFile(disk, path, MARKER_LIMIT_BYTES));
   if (!bytes) {
     if (!isThere(disk, path)) return null;
-    throw refusedFormat(root, `${FORMAT_MARKER} is a link to what is not there`);
+    throw refusedFormat(root, `${FORMAT_MARKER} is a dangling symbolic link`);
   }
   const text = documentText(path, bytes);
   return { path, text, verdict: judgeFormat(text), isPlain: bytes.equals(Buffer.from(text)) };
 }
 
 /**
- * Reads a log root's `malachi.format`, if there is one.
+ * Validates a log directory's `malachi.format`, if it exists.
  *
- * @returns what keeps a node from starting there, although all can be read.
- * @throws RefusedError `EFORMAT` if it is above the known format, or is no marker.
+ * @returns defects that prevent a node from starting but do not prevent reading.
+ * @throws RefusedError `EFORMAT` if the format is too new or the marker has no format number.
  */
 export function checkFormat(disk: Disk, root: string, marker = readFormat(disk, root)): Problem[] {
   if (!marker) return [];
@@ -67,14 +70,14 @@ export function checkFormat(disk: Disk, root: string, marker = readFormat(disk, 
   if (verdict.kind === 'no_marker') {
     throw refusedFormat(
       root,
-      `${FORMAT_MARKER} is no format marker, expected a line format=<number>`,
+      `${FORMAT_MARKER} is not a valid format marker, expected a line format=<number>`,
     );
   }
   if (verdict.kind === 'too_new') {
     const release = verdict.requires === null ? 'a newer release' : `release ${verdict.requires}`;
     throw refusedFormat(
       root,
-      `${FORMAT_MARKER} has format ${verdict.format}, expected at most ${KNOWN_FORMAT}: it asks for ${release}`,
+      `${FORMAT_MARKER} has format ${verdict.format}, expected at most ${KNOWN_FORMAT}: it requires ${release}`,
     );
   }
   const fault = marker.isPlain
@@ -85,19 +88,17 @@ export function checkFormat(disk: Disk, root: string, marker = readFormat(disk, 
     : [bootProblem(marker.path, fault, 'Copy the file from another node of this cluster')];
 }
 
-/**
- * The log root that a copy's directory lies in: its parent, or the one above a `shard_<n>`; whether or
- * not that holds a format marker.
- */
+/** Derives a copy's log directory from the path alone: the parent, skipping any `shard_<n>`. */
 export function logRootOfCopy(copyPath: string): string {
   const parent = dirname(copyPath);
   return isShardName(basename(parent)) ? dirname(parent) : parent;
 }
 
 /**
- * The log root that a directory is, or lies in: one of these, or another; `null` if there is none.
+ * Finds the log directory at or above `directory`, or `null`. A log directory is one of `logRoots`
+ * or any directory with a format marker.
  *
- * @param directory with every link resolved.
+ * @param directory with symlinks resolved.
  */
 export function logRootAround(
   disk: Disk,
@@ -112,9 +113,9 @@ export function logRootAround(
 }
 
 /**
- * The nearest directory from this one upwards that is and lies in no log root, these or another.
+ * Returns the nearest directory at or above `directory` that is outside every log directory.
  *
- * @param directory with every link resolved.
+ * @param directory with symlinks resolved.
  */
 export function outsideLogRoots(
   disk: Disk,

@@ -16,9 +16,9 @@ export interface CopyTargets {
 }
 
 /**
- * The files of one log: of a segment directory, or a single file, whatever its name is.
+ * Resolves a segment directory, or a single file with any name, to its log files.
  *
- * @throws InvalidInputError if the path is neither, or is not there; RefusedError for an unknown format.
+ * @throws InvalidInputError if the path covers several copies.
  */
 export function resolveCopy(disk: Disk, path: string, options: TargetOptions): CopyTargets {
   if (parseLogName(basename(path)) === null && unlessMissing(() => disk.stat(path).kind) === 'file')
@@ -32,13 +32,13 @@ export function resolveCopy(disk: Disk, path: string, options: TargetOptions): C
   });
   if (isRoot) {
     throw new InvalidInputError(
-      `${path}: expected a .log file or a segment directory, found a log root: name one of its copies`,
+      `${path}: expected a .log file or a segment directory, found a log directory: specify one of its segment directories`,
     );
   }
   return { files, problems: targets.problems };
 }
 
-/** A file that no log would name so, such as a copy or a salvage: nothing beside it belongs to it. */
+/** Describes a file with a non-standard name, such as a backup. Nearby sidecars are ignored. */
 function freeFile(path: string): CopyTargets {
   const segment = basename(dirname(resolve(path)));
   const file = { path, segment, baseOffset: 0n, ...NOTHING_BESIDE, fenced: false };

@@ -1,3 +1,7 @@
+/*
+ * Finds copies without reading their records. The layout is LOG_DIR/[shard_<n>/]SEGMENT/FILE.
+ * Listing errors are recorded, so that an unreadable copy is never mistaken for a missing one.
+ */
 import { basename, dirname, join } from 'node:path';
 import { compareUtf8 } from '../../control-plane/utf8-order.js';
 import type { DirectoryEntry, Disk } from '../../disk/disk.js';
@@ -20,20 +24,19 @@ import { checkFormat, hasFormatMarker, isCopyDirectory, readFormat } from './log
 import { takesBatches } from './root-release.js';
 import { checkIdentityMarkers } from './boot-markers.js';
 
-/** A copy's directory: its name, and the log root or shard that it lies in. */
+/** A segment directory. The parent is a log directory or a shard. */
 interface CopyEntry {
   readonly parent: string;
   readonly name: string;
 }
 
 /**
- * The copies below a root and below its `shard_<n>` directories, in the order of the paths of what is in them. A directory
- * with a segment's name is one, and is not looked into: `listCopyFiles` does that. Another is one if it holds a log's file
- * or a `SEALED` marker.
+ * Yields the copies in a log directory and its shards, in path order. A directory named like a
+ * segment is accepted without being listed. Any other must contain a log file or a `SEALED` marker.
  *
- * @param problems gets the directories that could not be listed, and links that lead nowhere.
- * @param entries the root's, if they are known.
- * @throws StorageError if the root itself cannot be listed.
+ * @param problems receives unreadable directories and dangling symlinks.
+ * @param entries the listing of `parent`, if already available.
+ * @throws StorageError if `parent` cannot be listed.
  */
 export function* copiesBelow(
   disk: Disk,
@@ -52,7 +55,7 @@ export function* copiesBelow(
     }
     const path = join(parent, name);
     if (!mayBeDirectory(disk, entry, path)) continue;
-    // What no node would list there need not be readable; of another directory nobody knows what is in it.
+    // Ignore errors in directories that a node would not read. Any other could contain copies.
     const isNobodys = isForeignDirectory(name) || (isRoot && !mayHoldCopies(name));
     const content = orProblem(path, isNobodys ? [] : problems, () => {
       if (!entry.utf8) throw badName(path, 'a segment directory, in UTF-8');
@@ -65,7 +68,7 @@ export function* copiesBelow(
   }
 }
 
-/** The same copies with their files, one by one: for roots of any size, whose nodes may be running. */
+/** Lists each copy's files lazily, which suits large log directories and running nodes. */
 export function* copyFilesBelow(
   disk: Disk,
   root: string,
@@ -81,7 +84,7 @@ export function* copyFilesBelow(
 
 function requireTarget(disk: Disk, path: string): void {
   if (unlessMissing(() => disk.stat(path))) return;
-  const message = `${path}: a link to ${disk.readLink(path)}, which is not there`;
+  const message = `${path}: symbolic link to ${disk.readLink(path)}, which does not exist`;
   throw new StorageError('ENOENT', path, message);
 }
 
@@ -96,24 +99,24 @@ function mayBeDirectory(disk: Disk, entry: DirectoryEntry, path: string): boolea
 }
 
 export interface RootOptions {
-  /** Also list log roots whose `malachi.format` is not understood. */
+  /** Accept log directories with an unsupported `malachi.format`. */
   readonly ignoreFormat?: boolean;
-  /** Names of segments that alone are looked at: what is wrong with copies of others is not told; none for all. */
+  /** Report problems only for these segments. Empty means all segments. */
   readonly segments?: readonly string[];
 }
 
-/** The copies of a log root by the names of their segments. It keeps no more of each than where it lies. */
+/** The location of every copy in a log directory, by segment name. */
 export class RootListing {
   readonly root: string;
-  /** Whether every directory that can hold copies was listed: only then a copy that is not here is missing. */
+  /** Whether all directories were listed. If not, an unlisted copy may still exist. */
   complete = true;
-  /** What could not be listed, copies that are there twice, and a format that is not understood. */
+  /** Listing errors, duplicate copies, and invalid or unsupported markers. */
   problems: Problem[] = [];
-  /** False where its format marker rules them out. */
+  /** False if the format marker rules out batch frames. */
   mayHoldBatches = true;
   readonly #parents = new Map<string, string>();
   readonly #obstacles = new Map<string, Problem>();
-  /** By topic, the shard that its copies lie in. */
+  /** The shard number of each topic. */
   readonly #shards = new Map<string, bigint>();
   #hasShards = false;
 
@@ -165,23 +168,23 @@ export class RootListing {
     return this.#parents.has(segment);
   }
 
-  /** The directory of a segment's copy; `null` for one that is there and has an obstacle. */
+  /** Returns a copy's directory; `null` if it is unusable, `undefined` if it was not found. */
   get(segment: string): string | null | undefined {
     if (!this.has(segment)) return undefined;
     return this.#obstacles.has(segment) ? null : this.directoryOf(segment);
   }
 
-  /** The directory of a segment's copy, whether or not it is there. */
+  /** Returns the path of a segment's copy, which may not exist. */
   directoryOf(segment: string): string {
     return join(this.#parents.get(segment) ?? this.root, segment);
   }
 
   /**
-   * Where a copy that is missing belongs: a node with several data shards keeps each topic in one of them.
+   * Chooses the directory for a missing copy. A sharded node stores each topic in a single shard.
    *
-   * @param fellows the other nodes' roots, which tell that shard where this one has lost the whole topic.
-   * @param shard the one to take then instead.
-   * @returns `null` if it has shards, and nothing tells which.
+   * @param fellows the other nodes' listings, used to find the shard if this node lost the topic.
+   * @param shard takes precedence over the other nodes' shard.
+   * @returns `null` if the node is sharded and the topic's shard is unknown.
    */
   placeFor(
     segment: string,
@@ -198,7 +201,7 @@ export class RootListing {
     return this.#hasShards ? null : join(this.root, segment);
   }
 
-  /** Why it is not known which directory is a segment's copy, or whether there is one. */
+  /** Returns the error, if any, that leaves a copy's location or existence unknown. */
   obstacleOf(segment: string): Problem | null {
     if (this.has(segment) || this.complete) return this.#obstacles.get(segment) ?? null;
     const isWide = ({ path }: Problem) => path === this.root || isShardName(basename(path));
@@ -213,11 +216,11 @@ export class RootListing {
       return;
     }
     const path = join(parent, name);
-    const message = `${path}: expected one copy of a segment in a log root, found another at ${this.directoryOf(name)}`;
+    const message = `${path}: expected one copy of a segment in a log directory, found another at ${this.directoryOf(name)}`;
     this.#addObstacle(toProblem(path, new StorageError('EDUPLICATE', path, message)));
   }
 
-  /** @param problem of a shard or of a copy. */
+  /** @param problem its path must be a shard or segment directory. */
   #addObstacle(problem: Problem): void {
     const name = basename(problem.path);
     this.problems.push(problem);
@@ -234,7 +237,7 @@ function topicOf(segment: string): string {
   return parseSegmentName(segment)?.topic ?? segment;
 }
 
-/** Those that are not of copies of other segments alone. */
+/** Drops problems that only concern other segments. An empty `segments` keeps all problems. */
 export function problemsOf(segments: readonly string[], problems: readonly Problem[]): Problem[] {
   return problems.filter(({ path }) => {
     const copy = [path, dirname(path)].map((one) => basename(one)).find(isCopyName);

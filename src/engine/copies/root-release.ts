@@ -7,14 +7,12 @@ import { FORMAT_MARKER, parseCopyFileName, parseSegmentName } from '../../format
 import { orProblem } from '../runtime/problem.js';
 import { logRootOfCopy, readFormat } from './log-root.js';
 
-/*
- * What a log root gives away of the release of its node.
- */
+/* Infers the Malachi server's version from the contents of its log directory. */
 
-/** So many copies beside a file's own are looked into for a manifest. */
+/** How many sibling copies are searched for a manifest. */
 const MOST_NEIGHBOURS = 64;
 
-/** Whether batches may stand in a log root: a node says so in its marker before it writes the first. */
+/** Whether the format marker allows batch frames. A node updates it before writing any. */
 export function takesBatches(disk: Disk, root: string, marker = readFormat(disk, root)): boolean {
   if (!marker) return false;
   const { verdict } = marker;
@@ -23,14 +21,14 @@ export function takesBatches(disk: Disk, root: string, marker = readFormat(disk,
   );
 }
 
-/** Does as a node does before its first batch. Durable when it returns. */
+/** Durably upgrades the format marker, as a node does before its first batch frame. */
 export function allowBatches(disk: Disk, root: string): void {
   const marker = readFormat(disk, root);
   if (takesBatches(disk, root, marker)) return;
   replaceFile(disk, join(root, FORMAT_MARKER), Buffer.from(raisedFormat(marker?.text)));
 }
 
-/** The newest rules that the log root of a copy gives away, by its format or by a manifest. */
+/** Chooses the newer recovery rules if the log directory allows batches or has a manifest. */
 export function rulesAround(disk: Disk, directory: string): Rules {
   const root = logRootOfCopy(resolve(directory));
   const parent = dirname(resolve(directory));

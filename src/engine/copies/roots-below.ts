@@ -4,12 +4,12 @@ import { isStorageError, orNull } from '../../errors.js';
 import { isCopyName, isShardName, parseSegmentName } from '../../format/layout/names.js';
 import { hasFormatMarker } from './log-root.js';
 
-/** Directories in a directory that look like log roots, in path order: to be named when it is none itself. */
+/** Returns the subdirectories that look like log directories, in path order. */
 export function logRootsBelow(disk: Disk, directory: string): string[] {
   return directoriesIn(disk, directory).filter((path) => looksLikeLogRoot(disk, path));
 }
 
-/** Directories in a directory, and links, which may lead to one. */
+/** Returns the subdirectories, plus all symlinks because they may point to directories. */
 export function directoriesIn(disk: Disk, directory: string): string[] {
   return disk
     .readDirectory(directory)
@@ -26,7 +26,7 @@ export function looksLikeLogRoot(disk: Disk, path: string): boolean {
   );
 }
 
-/** Whether a log root, or a shard of it, has a copy. */
+/** Whether a log directory or one of its shards contains a copy. */
 export function holdsCopy(disk: Disk, directory: string): boolean {
   const names = disk.readDirectory(directory).map(({ name }) => name);
   if (names.some((name) => isCopyName(name))) return true;

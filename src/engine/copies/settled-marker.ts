@@ -7,7 +7,7 @@ import type { CopyFiles } from './copy-files.js';
 
 const LIMIT_BYTES = 65536;
 
-/** What a copy's `SETTLED` marker vouches for, if it has one. @throws StorageError */
+/** Reads a copy's `SETTLED` marker, if any. Nodes write it empty. @throws StorageError */
 export function readSettled(
   disk: Disk,
   { path, settledMarker }: Pick<CopyFiles, 'path' | 'settledMarker'>,
@@ -17,7 +17,7 @@ export function readSettled(
   return text === '' ? { settled: null, settledByNode: true } : { settled: parseSettled(text) };
 }
 
-/** For an inventory, which can have a million copies: the second key is there only where it says something. */
+/** Omits `settledByNode` unless it is true, because an inventory can list a million copies. */
 export function claimOf({ settled, settledByNode }: SettledClaim): SettledClaim {
   return settledByNode === true ? { settled, settledByNode } : { settled };
 }

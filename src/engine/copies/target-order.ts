@@ -6,14 +6,14 @@ interface Located {
   readonly path: string;
 }
 
-/** Where files come from, in the order of their paths. */
+/** A sequence of files sorted by path. */
 export interface OrderedSource<T extends Located> {
-  /** No path of its files comes before it. */
+  /** A lower bound on the paths in `files`. */
   readonly front: string;
   readonly files: Iterator<T, unknown>;
 }
 
-/** The files of several sources in the order of their paths; of each source no file is taken before its turn. */
+/** Merges sorted sources lazily. A source is not started until its lower bound is reached. */
 export function* inPathOrder<T extends Located>(
   sources: readonly OrderedSource<T>[],
 ): Generator<T> {
@@ -37,13 +37,13 @@ export function* inPathOrder<T extends Located>(
   }
 }
 
-/** Whether one of the paths may stand for what another one stands for too. */
+/** Whether any path equals or contains another. */
 export function overlap(paths: readonly string[]): boolean {
   const prefixes = paths.map((path) => `${resolve(path)}/`).sort(compareUtf8);
   return prefixes.slice(1).some((path, at) => path.startsWith(itemAt(prefixes, at)));
 }
 
-/** Leaves out the files that have come before, whatever their paths look like. */
+/** Removes duplicates by absolute path. */
 export function* eachOnce<T extends Located>(files: Iterable<T>): Generator<T> {
   const paths = new Set<string>();
   for (const file of files) {

@@ -4,40 +4,40 @@ import { QUOTE } from '../../control-plane/json-bytes.js';
 import { parseCopy, segmentOf } from '../../control-plane/inventory.js';
 import type { TextPlace, CopyText } from '../../control-plane/inventory-scan.js';
 
-/** Where a copy's records stand in an inventory's file. */
+/** The location of a copy's JSON entry in an inventory file. */
 export interface EntryPlace extends TextPlace {
   readonly inventory: string;
   readonly segment: string;
-  /** Front of the SHA-256 of its text: what several inventories say in the same words is read once. */
+  /** A prefix of the entry's SHA-256, so that identical entries are parsed only once. */
   readonly fingerprint: number;
 }
 
-/** How each copy begins that `malachi inventory` writes. */
+/** The prefix of every entry that `malachi inventory` writes. */
 const FRONT = Buffer.from('{"segment":"');
 const NONE = -1;
 
-/** Copies of which all is kept in one block: a list that grows as a whole is there twice while it does. */
+/** Entries per block. A single growing array would need twice the memory while it is resized. */
 const BLOCK_COPIES = 4096;
 
 interface PlaceBlock {
   /** Position, bytes and fingerprint of each copy. */
   readonly places: Float64Array;
-  /** The node of each copy, and the copy of the same segment that was added before it. */
+  /** For each copy: its node, and the index of the previous copy of the same segment. */
   readonly links: Int32Array;
 }
 
-/** Where the copies of all nodes stand in the files of inventories, in few bytes for each: there may be millions. */
+/** A compact index of the entries in inventory files, which can list millions of copies. */
 export class EntryPlaces {
-  /** By node, the inventory that has it. */
+  /** The inventory path for each node. */
   readonly #inventories: string[] = [];
-  /** By segment, the number of the copy that was added last. */
+  /** For each segment, the head of its linked list of copies. */
   readonly #last = new Map<string, number>();
   #copies = 0;
   readonly #blocks: PlaceBlock[] = [];
 
   /**
-   * @param node its number among those of all inventories.
-   * @throws InvalidInputError for a segment of which the node has a copy already.
+   * @param node the node's index across all inventories.
+   * @throws InvalidInputError if the node already has a copy of this segment.
    */
   add(inventory: string, node: number, copy: CopyText): void {
     this.#inventories[node] = inventory;
@@ -115,11 +115,11 @@ function fingerprintOf(text: Uint8Array): number {
   return Number(`0x${hash('sha256', text).slice(0, 13)}`);
 }
 
-/** The segment's name, where it can be read without parsing the copy; else `null`. */
+/** Extracts the segment name without parsing the JSON; `null` if parsing is required. */
 function plainSegment(text: Uint8Array): string | null {
   const end = text.indexOf(QUOTE, FRONT.length);
   if (end < 0 || FRONT.compare(text, 0, FRONT.length) !== 0) return null;
-  // A piece of a longer string would keep all of it.
+  // Decode only the name: a substring would keep the entire entry in memory.
   const name = Buffer.from(text.subarray(FRONT.length, end)).toString('latin1');
   return /^[ !#-[\]-~]+$/.test(name) ? name : null;
 }

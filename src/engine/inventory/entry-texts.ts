@@ -5,17 +5,17 @@ import { BufferedSource } from '../../format/scan/buffered-source.js';
 import { readBytes, type ByteSource } from '../../format/scan/byte-source.js';
 import type { EntryPlace } from './entry-places.js';
 
-/** Kept of each inventory: some twenty copies. */
+/** Read-ahead per inventory: about twenty entries. */
 const AHEAD_BYTES = 16 * 1024;
 
 /**
- * Reads copies out of inventories, and those behind them too, which are asked for next. There may be hundreds of files:
- * none stays open.
+ * Reads inventory entries with read-ahead, since access is mostly sequential. Files are closed
+ * between reads because there may be hundreds.
  */
 export class EntryTexts {
   readonly #sources = new Map<string, ByteSource>();
 
-  /** The JSON of a copy. @throws StorageError if the file cannot be read there any more. */
+  /** Returns a copy's JSON. @throws StorageError if the entry is no longer readable. */
   read(disk: Disk, { inventory, position, bytes }: EntryPlace): Uint8Array {
     let source = this.#sources.get(inventory);
     if (!source) {

@@ -30,7 +30,7 @@ import { sumUpCopy } from '../reading/sum-up-copy.js';
 import { orProblem, type Problem } from '../runtime/problem.js';
 import { measureCopy, UNMEASURED, type CopyInventory } from './take-inventory.js';
 
-/** What an inventory says of a copy whose files were read: all that comparing it asks of them. */
+/** A summary of a copy's contents, sufficient to compare it without access to its files. */
 export type InventoriedLog = CopyHolding &
   Digests & {
     readonly files: readonly InventoriedFile[];
@@ -40,26 +40,26 @@ export type InventoriedLog = CopyHolding &
 
 export interface InventoriedFile extends ComparedFile {
   readonly classification: TailClass;
-  /** Whole frames behind the first unreadable byte of a torn file. */
+  /** Intact frames after the first invalid byte of a torn file. */
   readonly framesBeyond: number;
 }
 
-/** As in an inventory of sizes; null for what could not be measured. */
+/** The fields shared with a size-only inventory; `null` where measuring failed. */
 type Measured = Omit<CopyInventory, 'segment' | 'shard'>;
 
-/** One copy as an inventory of records lists it. */
+/** A copy's entry in an inventory taken with `--records`. */
 export interface InventoriedCopy extends Measured {
-  /** Why no command changes it; absent if nothing is in the way. */
+  /** Why commands would refuse to change the copy; absent if it can be changed. */
   readonly refusal?: string;
   readonly log: InventoriedLog;
   readonly errors: readonly Problem[];
 }
 
-/** The same with where it was found. */
+/** An inventory entry with the copy's location. */
 export interface InventoryLine extends InventoriedCopy {
-  /** Name of its directory. */
+  /** The name of the segment directory. */
   readonly segment: string;
-  /** Number of the shard directory that it lies in; null for the root itself. */
+  /** The shard number; `null` if the copy is directly in the log directory. */
   readonly shard: bigint | null;
 }
 
@@ -68,8 +68,8 @@ export interface CopiesToInventory extends Pick<CopiesToRead, 'paths' | 'early'>
 }
 
 /**
- * Reads copies of a segment for an inventory, in step: those that are the same are digested once. Yields how many bytes
- * were read, now and then.
+ * Builds inventory entries for a segment's copies, hashing identical copies only once. Periodically
+ * yields the total bytes read.
  */
 export function* inventoryCopiesSteps(
   disk: Disk,
@@ -117,13 +117,16 @@ export function* inventoryCopiesSteps(
   }
 }
 
-/** `null` if more counts, or less, than the frames that were seen: those behind damage, or of a copy that failed. */
+/**
+ * Returns the digests computed during the scan. Returns `null` if they do not cover exactly the
+ * intact records, because records follow a corruption or the read failed.
+ */
 function seenWhole(stream: RangeStream, runs: readonly Run[]): Digests | null {
   const isSeen = runs.length > 0 && runs.every(({ chain }) => chain);
   return isSeen && !stream.isBroken ? { ranges: stream.finish(), doubtful: [] } : null;
 }
 
-/** What an inventory of sizes would say; of a copy that was read it is known. */
+/** Returns the size-only inventory fields, reusing the scan's results if possible. */
 function measure(disk: Disk, path: string, reading: CopyReading): Measured {
   const { holding, unfinished } = reading;
   if (holding.fenced !== null && holding.files.every((file) => file.logicalBytes === undefined)) {
@@ -135,7 +138,7 @@ function measure(disk: Disk, path: string, reading: CopyReading): Measured {
       ...(unfinished && { unfinished }),
     };
   }
-  // What is wrong with the copy was found by who could not read it.
+  // Discard errors here: the scan has already reported them.
   return (
     orProblem(path, [], () =>
       measureCopy(
@@ -147,7 +150,7 @@ function measure(disk: Disk, path: string, reading: CopyReading): Measured {
   );
 }
 
-/** Of a copy that is there and was not read. */
+/** The entry for a copy that exists but could not be read. */
 export function unreadCopy(errors: readonly Problem[]): InventoriedCopy {
   return { ...UNMEASURED, log: inventoriedLog(unreadable([]), NO_DIGESTS), errors };
 }

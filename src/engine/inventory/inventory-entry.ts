@@ -26,16 +26,16 @@ import type { EntryPlace } from './entry-places.js';
 import type { EntryTexts } from './entry-texts.js';
 
 export interface InventoryEntry {
-  /** As reading the copy's files would have come to. */
+  /** Equivalent to the result of reading the copy's files. */
   readonly reading: CopyReading;
   readonly digests: Digests;
-  /** Its directory below the node's log root. */
+  /** Relative to the node's log directory. */
   readonly directory: string;
-  /** Why no command changes it; else `null`. */
+  /** Why commands would refuse to change the copy; `null` if it can be changed. */
   readonly refusal: string | null;
 }
 
-/** Takes the copies of one segment from inventories of records; `null` for those that are in none. */
+/** Loads the inventory entries of a segment's copies; `null` for a copy without an entry. */
 export function readEntries(
   disk: Disk,
   texts: EntryTexts,
@@ -54,11 +54,10 @@ export function readEntries(
 }
 
 /**
- * Takes one copy from an inventory of records.
+ * Parses one copy's inventory entry.
  *
- * @param text its JSON.
- * @param seal what the metadata records of its segment, if it is sealed.
- * @throws {InvalidInputError} for what no inventory says.
+ * @param seal the segment's seal from the metadata, if it is sealed.
+ * @throws {InvalidInputError} if the entry is malformed.
  */
 function readInventoryEntry(
   { inventory, segment }: EntryPlace,
@@ -69,10 +68,10 @@ function readInventoryEntry(
   const nameField = copy.field('segment');
   if (nameField.value !== segment) {
     throw nameField.error(
-      `${JSON.stringify(segment)}, as it was before: the file was changed meanwhile`,
+      `${JSON.stringify(segment)} (the inventory changed while it was being read)`,
     );
   }
-  const log = copy.field('log').object('what was read of the copy, an object');
+  const log = copy.field('log').object("a summary of the copy's records, an object");
   const problems = readProblems(copy);
   const holding = readFacts(log);
   const ranges = [...log.field('ranges').elements('an array of ranges')].map(readRange);
@@ -126,7 +125,7 @@ function readFacts(log: JsonNode): CopyHolding {
     ...(log.has('behind_damage') && {
       behindDamage: [...log.field('behind_damage').elements('an array of offsets')].map((run) => {
         const discarded = run.field('discarded').boolean();
-        // Inventories of earlier builds do not say.
+        // Older inventories lack this key.
         const doubtful = run.has('doubtful') && run.field('doubtful').boolean();
         return { ...readStretch(run), discarded, doubtful };
       }),
@@ -226,7 +225,7 @@ function scannedFiles(
       records,
       validBytes: valid,
       recordsBelowEnd,
-      // Where in a file of batches the end lies, an inventory does not tell.
+      // An inventory does not record the byte position of the sealed end in a batch file.
       bytesBelowEnd: file.logicalBytes === undefined ? bytesBelowEnd : valid,
       format: file.logicalBytes === undefined ? 'record' : 'batch',
       logicalBytes,
@@ -239,7 +238,10 @@ function scannedFiles(
   });
 }
 
-/** A copy is taken to fit its seal unless its ranges show otherwise; the judge tells that this is not known. */
+/**
+ * Assumes that a copy matches its sealed size unless its ranges rule that out. The assessment
+ * reports the uncertainty.
+ */
 function nearestTo(bytes: number, { least, most }: SizeBounds): number {
   return Math.min(Math.max(bytes, least), most);
 }

@@ -1,7 +1,7 @@
 import type { JobKind } from '../runtime/jobs.js';
 import type { CopiesToInventory, InventoriedCopy } from './inventory-copies.js';
 
-/** Reads the copies of one segment for an inventory, by their directories. */
+/** Builds the inventory entries for the copies of one segment. */
 export const inventoryJob: JobKind<CopiesToInventory, readonly InventoriedCopy[]> = {
   name: 'inventory',
   abreast: 8,

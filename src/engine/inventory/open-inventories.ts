@@ -12,26 +12,27 @@ import { withNamedFile } from '../cluster/metadata.js';
 import type { Copies } from '../cluster/segment-targets.js';
 import { EntryPlaces, type EntryPlace } from './entry-places.js';
 
-/** One node as an inventory of records has it. */
+/** A node in an inventory taken with `--records`. */
 export interface InventoriedNode extends InventoryNode {
   readonly copies: Copies<EntryPlace>;
-  /** When it was looked at, in milliseconds since the Unix epoch. */
+  /** When the inventory was taken, in Unix milliseconds. */
   readonly takenAt: bigint;
 }
 
 export interface InventoriedNodes {
   readonly nodes: readonly InventoriedNode[];
-  /** The copies of all of them; nodes have their place in `nodes` as number. */
+  /** The entries of all nodes. Node numbers are indexes into `nodes`. */
   readonly places: EntryPlaces;
   readonly inventories: readonly InventoryHead[];
-  /** How the records of all of them were digested; `null` for no inventory. */
+  /** The hashing parameters that all inventories share; `null` if there are no inventories. */
   readonly rule: RangeRule | null;
 }
 
 /**
- * Finds the copies in inventories of records, without holding them.
+ * Indexes record inventories without loading their entries into memory.
  *
- * @throws {InvalidInputError} for one that is damaged or has no records, and for two that were not made alike.
+ * @throws {InvalidInputError} if an inventory is corrupt, was taken without `--records`, or uses
+ *   different hashing parameters from the others.
  */
 export function openInventories(disk: Disk, paths: readonly string[]): InventoriedNodes {
   const heads: InventoryHead[] = [];
@@ -79,7 +80,7 @@ function refuseOther(head: InventoryHead, first: InventoryHead): void {
   );
   if (ownWords !== firstWords) {
     throw new InvalidInputError(
-      `${name}: expected the --exact of ${first.name} (${firstWords}), found ${ownWords}: take both with the same`,
+      `${name}: expected the --exact of ${first.name} (${firstWords}), found ${ownWords}: take both inventories with the same --exact options`,
     );
   }
   for (const [key, flag] of [
@@ -88,8 +89,8 @@ function refuseOther(head: InventoryHead, first: InventoryHead): void {
   ] as const) {
     if (rule[key] === firstRule[key]) continue;
     throw new InvalidInputError(
-      `${name}: expected ranges of ${firstRule[key]} ${flag}, as ${first.name} has them, found ${rule[key]}: ` +
-        'take both with the same --range-records',
+      `${name}: expected ranges of ${firstRule[key]} ${flag}, as in ${first.name}, found ${rule[key]}: ` +
+        'take both inventories with the same --range-records',
     );
   }
 }

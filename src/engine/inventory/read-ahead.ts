@@ -16,55 +16,58 @@ import {
 } from './inventory-copies.js';
 import { inventoryJob } from './inventory-job.js';
 
-/** A smaller copy is read again sooner than held. */
+/** Smaller copies are cheaper to read separately than to cache. */
 const WORTH_HOLDING_BYTES = 1024 * 1024;
-/** What is held in a run tells of so many bytes at most: that takes some tens of MiB, also where records are small. */
+/** Total size of the copies whose entries are cached. The entries take tens of MiB at most. */
 const MOST_HELD_BYTES = 64 * 1024 ** 3;
 
-/** Reads the copies of a segment on all nodes together, for most are the same; and holds those of later nodes. */
+/**
+ * Reads all local copies of a segment together, because most are identical. The output is ordered
+ * by node, so the entries of later nodes are cached until they are needed.
+ */
 export class ReadAhead {
   readonly #disk: Disk;
   readonly #listings: readonly RootListing[];
-  readonly #held = new Map<string, InventoriedCopy>();
-  #heldBytes = 0;
+  readonly #cached = new Map<string, InventoriedCopy>();
+  #cachedBytes = 0;
 
   constructor(disk: Disk, listings: readonly RootListing[]) {
     this.#disk = disk;
     this.#listings = listings;
   }
 
-  /** The copies of a node, by its number, in the order of its listing. */
+  /** Yields the entries of the node at index `at`, in listing order. */
   async *copiesOf(
     at: number,
     rule: RangeRule,
     runner: JobRunner,
   ): AsyncGenerator<InventoryLine, void> {
-    /** Those that were begun, and who is read with them. */
+    /** Pending copies, each followed by the other nodes' copies that are read with it. */
     const queue: CopiesToInventory['paths'][] = [];
     for await (const outcome of runner.run(inventoryJob, this.#jobsOf(at, rule, queue))) {
-      yield* this.#takeHeld(queue);
+      yield* this.#takeCached(queue);
       const paths = itemAt(queue, 0);
       queue.shift();
       const [copy, ...copies] = outcome.ok ? outcome.value : [unreadCopy([outcome.problem])];
-      for (const [n, other] of copies.entries()) this.#held.set(itemAt(paths, n + 1), other);
+      for (const [n, other] of copies.entries()) this.#cached.set(itemAt(paths, n + 1), other);
       if (copy) yield named(itemAt(paths, 0), copy);
     }
-    yield* this.#takeHeld(queue);
+    yield* this.#takeCached(queue);
   }
 
-  /** Those at the front that were read with an earlier node's. */
-  *#takeHeld(queue: CopiesToInventory['paths'][]): Generator<InventoryLine, void> {
+  /** Yields the cached entries at the front of the queue. */
+  *#takeCached(queue: CopiesToInventory['paths'][]): Generator<InventoryLine, void> {
     while (queue[0]) {
       const path = itemAt(queue[0], 0);
-      const copy = this.#held.get(path);
+      const copy = this.#cached.get(path);
       if (!copy) return;
       queue.shift();
-      this.#held.delete(path);
+      this.#cached.delete(path);
       yield named(path, copy);
     }
   }
 
-  /** A job for each copy that is not held, whose directories are also put into `begun`. */
+  /** Adds every copy to `queue`, and yields a job for each copy that is not cached. */
   *#jobsOf(
     at: number,
     rule: RangeRule,
@@ -77,13 +80,13 @@ export class ReadAhead {
       if (!path) continue;
       const paths = [path];
       queue.push(paths);
-      if (this.#held.has(path)) continue;
+      if (this.#cached.has(path)) continue;
       const early = [listEarly(this.#disk, path)];
       const bytes = totalBytes(early);
       for (const copies of later) {
         const other = copies.get(segment);
-        if (!other || bytes < WORTH_HOLDING_BYTES || this.#heldBytes >= MOST_HELD_BYTES) continue;
-        this.#heldBytes += bytes;
+        if (!other || bytes < WORTH_HOLDING_BYTES || this.#cachedBytes >= MOST_HELD_BYTES) continue;
+        this.#cachedBytes += bytes;
         paths.push(other);
       }
       yield {

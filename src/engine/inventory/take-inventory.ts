@@ -1,3 +1,8 @@
+/*
+ * An inventory is a JSON summary of a node's copies, used to compare replicas across hosts without
+ * transferring logs. This file takes size-only inventories. take-records.ts adds digests of record
+ * ranges, and open-inventories.ts reads those back.
+ */
 import type { MeasuredCopy } from '../../control-plane/inventory.js';
 import type { Disk } from '../../disk/disk.js';
 import { StorageError } from '../../errors.js';
@@ -12,14 +17,14 @@ import { checkNodeRoots, type NodeRoot } from '../cluster/nodes.js';
 import { orProblem, type Problem } from '../runtime/problem.js';
 import { withProgress, type Progress } from '../runtime/progress.js';
 
-/** A root of an unknown format is refused by itself, beside the answers for the others. */
+/** Defers the format check, so that an unsupported format fails only the affected node. */
 export const ANY_FORMAT = { ignoreFormat: true };
 
-/** One copy as an inventory lists it; null for what could not be measured. */
+/** A copy's entry in a size-only inventory. Fields are `null` where measuring failed. */
 export interface CopyInventory extends SettledClaim {
-  /** Name of its directory. */
+  /** The name of the segment directory. */
   readonly segment: string;
-  /** Number of the shard directory that it lies in; null for the root itself. */
+  /** The shard number; `null` if the copy is directly in the log directory. */
   readonly shard: bigint | null;
   readonly storedBytes: bigint | null;
   readonly fenced: boolean | null;
@@ -36,10 +41,10 @@ export interface NodeInventory {
 }
 
 /**
- * Measures the copies in each node's log root. It lists directories, asks for sizes and reads the toolkit's
- * own markers: no segment file is opened. What cannot be measured is among a node's errors and stops nothing.
+ * Measures the copies in each node's log directory from file sizes and markers. Log files are
+ * opened only if the directory allows batch frames. Failures are recorded in the node's `errors`.
  *
- * @throws {InvalidInputError} for a node given twice, and for a root that is missing or under two names.
+ * @throws {InvalidInputError} for a duplicate node, or a missing or duplicate log directory.
  */
 export async function takeInventory(
   disk: Disk,
@@ -65,7 +70,7 @@ export async function takeInventory(
   return inventories;
 }
 
-/** Measures the copies of one root. @param take gets each; `null` for one that could not be measured. */
+/** Calls `take` with the measurement of each copy in a log directory, or `null` on failure. */
 export async function measureRoot(
   disk: Disk,
   root: string,
@@ -90,16 +95,16 @@ export async function measureRoot(
 }
 
 /**
- * Sums the sizes of every `*.log`, as a node does, whether or not it is named as the log's files are.
+ * Sums the sizes of all `*.log` files, including misnamed ones, as a node does.
  *
- * @param hasBatches some may be of batches, whose sizes tell nothing.
+ * @param hasBatches files may contain batch frames, whose logical size differs from the file size.
  */
 export function measureCopy(disk: Disk, files: CopyFiles, hasBatches: boolean): MeasuredCopy {
   let storedBytes = 0n;
   for (const file of [...files.logFiles, ...files.problems.filter((one) => !isWithoutLog(one))]) {
     const { path } = file;
     const { kind, size } = disk.stat(path);
-    if (kind !== 'file') throw new StorageError('ENOTREG', path, `${path} is no regular file`);
+    if (kind !== 'file') throw new StorageError('ENOTREG', path, `${path} is not a regular file`);
     storedBytes += BigInt(hasBatches && 'baseOffset' in file ? probeFile(disk, file) : size);
   }
   const claim = readSettled(disk, files);

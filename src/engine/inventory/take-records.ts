@@ -11,7 +11,7 @@ import { ReadAhead } from './read-ahead.js';
 import { unreadCopy, type InventoryLine } from './inventory-copies.js';
 import { ANY_FORMAT } from './take-inventory.js';
 
-/** Of each node first its name, then its copies, and at last what was wrong with the listing. */
+/** Each node produces `node`, then a `copy` per copy, then `node_end` with any listing errors. */
 export type RecordsPart =
   | { readonly kind: 'node'; readonly node: NodeRoot }
   | { readonly kind: 'copy'; readonly copy: InventoryLine }
@@ -28,10 +28,10 @@ export interface RecordsOptions extends RootOptions {
 }
 
 /**
- * Reads the copies in each node's log root, and tells of each what comparing it asks: no copy is held once it is
- * handed on. What cannot be read is told beside it and stops nothing.
+ * Reads every copy and streams its inventory entry, without retaining entries that were yielded.
+ * Read errors are included in the output and do not stop the inventory.
  *
- * @throws {InvalidInputError} for a node given twice, and for a root that is missing or under two names.
+ * @throws {InvalidInputError} for a duplicate node, or a missing or duplicate log directory.
  */
 export async function* takeRecords(
   disk: Disk,

@@ -7,12 +7,12 @@ import { orDiscard, type OnInterrupt } from '../runtime/interrupt.js';
 import type { OutputPlace } from './output-place.js';
 
 const BATCH_BYTES = 1024 * 1024;
-/** Followed by the number of the process that writes it. */
+/** Followed by the writer's PID. */
 const PARTIAL_SUFFIX = '.malachi-part.';
 
 /**
- * A file that appears under its name once it is whole and durable, or not at all. Whoever opens one calls
- * `finish` or `discard`.
+ * An output file that is written under a temporary name, fsynced and then renamed into place. The
+ * caller must call `finish` or `discard`.
  */
 export class NewFile {
   readonly #disk: Disk;
@@ -25,9 +25,9 @@ export class NewFile {
   #isOpen = true;
 
   /**
-   * Removes what runs that were killed have left of the same file.
+   * Also removes partial files that killed runs left for the same path.
    *
-   * @param permissions of a name that is new, less the process's mask; a file that is replaced keeps its own.
+   * @param permissions for a new file, before the umask. A replaced file keeps its permissions.
    * @throws StorageError
    */
   constructor(disk: Disk, place: OutputPlace, permissions = 0o666) {
@@ -57,19 +57,22 @@ export class NewFile {
     this.#batched += bytes.length;
   }
 
-  /** @throws RefusedError `EEXIST` if the name was taken meanwhile; the file is then discarded. */
+  /** @throws RefusedError `EEXIST` if another process created the path. Call `discard` then. */
   finish(): void {
     const disk = this.#disk;
     const { path, makesDirectory, replaces } = this.#place;
     this.#flush();
     disk.sync(this.#fd);
     this.#close();
-    // Taking the name first, which fails if it is there, keeps the rename from replacing a file.
+    // Reserve the name with an exclusive create, so that the rename cannot overwrite another file.
     try {
       if (!replaces) disk.close(disk.open(path, 'create'));
     } catch (error) {
       throw hasCode('EEXIST')(error)
-        ? new RefusedError('EEXIST', `${path}: taken meanwhile`)
+        ? new RefusedError(
+            'EEXIST',
+            `${path}: another process created this file: choose another name`,
+          )
         : error;
     }
     try {
@@ -82,7 +85,7 @@ export class NewFile {
     if (makesDirectory) disk.syncDirectory(dirname(dirname(path)));
   }
 
-  /** Leaves nothing behind. */
+  /** Removes the partial file, and its directory if that was created for it. */
   discard(): void {
     this.#close();
     removeIfThere(this.#disk, this.#partial);
@@ -103,7 +106,7 @@ export class NewFile {
 
   #removeDirectory(): void {
     if (!this.#place.makesDirectory) return;
-    // Somebody else may have put something into it.
+    // This fails harmlessly if another process has added files.
     attempt(() => this.#disk.removeDirectory(dirname(this.#place.path)));
   }
 }
@@ -112,14 +115,14 @@ function removeDeadParts(disk: Disk, path: string): void {
   const prefix = `${basename(path)}${PARTIAL_SUFFIX}`;
   for (const { name } of disk.readDirectory(dirname(path))) {
     const pid = name.startsWith(prefix) ? Number(name.slice(prefix.length)) : NaN;
-    // A part of this very number is an earlier process's, for this one has none yet.
+    // A file with our PID is from an earlier process, because ours has not been created yet.
     if (pid > 0 && (pid === process.pid || !answersSignals(pid))) {
       removeIfThere(disk, join(dirname(path), name));
     }
   }
 }
 
-/** Makes a file of what `write` writes: whole, or not at all. */
+/** Runs `write` and finishes the file. Discards the file on an error or interrupt. */
 export function writeNewFile<T>(
   file: NewFile,
   onInterrupt: OnInterrupt | undefined,

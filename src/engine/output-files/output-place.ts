@@ -12,28 +12,28 @@ import {
 } from '../../format/layout/names.js';
 import { logRootAround, logRootOfCopy, outsideLogRoots } from '../copies/log-root.js';
 
-/** Where a new file goes, with every link of its parents resolved. */
+/** A validated output path, with symlinks in its parents resolved. */
 export interface OutputPlace {
   readonly path: string;
-  /** The parent is not there yet, and is made for it. */
+  /** The parent directory must be created. */
   readonly makesDirectory: boolean;
-  /** A file is there, and is to be replaced. */
+  /** An existing file will be replaced. */
   readonly replaces: boolean;
 }
 
 export interface OutputRules {
-  /** Log roots that are known to be such, with their links resolved; others are told by their marker. */
+  /** Known log directories, with symlinks resolved. Others are detected by their format marker. */
   readonly logRoots: readonly string[];
-  /** A file that is there may be replaced. */
+  /** Allow replacing an existing file. */
   readonly replace?: boolean;
 }
 
 /**
- * Checks where a new file is to go. A log root is the node's: a file there is its data, and a directory that it does
- * not know is deleted.
+ * Validates an output path. It must be outside all log directories, where a node would treat the
+ * file as data or delete its unknown parent directory.
  *
- * @throws RefusedError `EINSIDE` for a place in a log root, `EEXIST` if the name is taken.
- * @throws InvalidInputError if the parent's parent is not there.
+ * @throws RefusedError `EINSIDE` for a path in a log directory, `EEXIST` if the path exists.
+ * @throws InvalidInputError if the grandparent directory is missing.
  */
 export function checkOutputPlace(
   disk: Disk,
@@ -46,7 +46,7 @@ export function checkOutputPlace(
   const existing = realDirectory(disk, nearest);
   if (existing === null)
     throw new InvalidInputError(
-      `${output}: expected a place in a directory, found no directory ${nearest}`,
+      `${output}: expected a path in an existing directory, found no directory ${nearest}`,
     );
   const newName = makesDirectory ? basename(parent) : null;
   const directory = newName === null ? existing : join(existing, newName);
@@ -56,24 +56,24 @@ export function checkOutputPlace(
   const copy = parents.find((at) => isCopy(disk, at));
   if (copy !== undefined) throw inside(output, `the segment directory ${copy}`);
   const root = logRootAround(disk, existing, logRoots);
-  if (root !== null) throw inside(output, `the log root ${root}`);
+  if (root !== null) throw inside(output, `the log directory ${root}`);
   const replaces = isThere(disk, path);
   if (replaces && !(replace && disk.lstat(path).kind === 'file')) {
     throw new RefusedError(
       'EEXIST',
-      `${output}: expected a new file, found one: nothing is overwritten`,
+      `${output}: already exists and was not overwritten: choose another name`,
     );
   }
   return { path, makesDirectory, replaces };
 }
 
-/** A directory and those it lies in, the nearest first. */
+/** Returns a directory and its ancestors, nearest first. */
 function ancestors(path: string): string[] {
   const parent = dirname(path);
   return parent === path ? [path] : [path, ...ancestors(parent)];
 }
 
-/** Whether a directory holds a copy, marked as one by its name or its fence. */
+/** Whether a directory has a fence marker, or has a segment's name and a log file. */
 function isCopy(disk: Disk, path: string): boolean {
   if (isThere(disk, join(path, FENCE_MARKER))) return true;
   return (
@@ -83,9 +83,10 @@ function isCopy(disk: Disk, path: string): boolean {
 }
 
 /**
- * A directory for rescued files that is in no log root: below this one, or beside the log root that this one is in.
+ * Suggests a directory for exported files: under `from`, or next to the enclosing log directory.
  *
- * @param from an absolute path. @returns relative to it.
+ * @param from an absolute path.
+ * @returns a path relative to `from`.
  */
 export function rescueDirectory(disk: Disk, from: string): string {
   const name = 'rescued';
@@ -100,13 +101,13 @@ export function rescueDirectory(disk: Disk, from: string): string {
     );
     return join(relative(start, outsideLogRoots(disk, start, roots)), name);
   } catch (error) {
-    // It is proposed, not used: whoever writes there looks again.
+    // This is only a suggestion. The command that writes there validates the path.
     if (error instanceof StorageError) return name;
     throw error;
   }
 }
 
-/** The log root that a file is in, by the name of its directory alone. */
+/** Infers a file's log directory from its path, if its parent is named like a segment. */
 export function logRootsAbove(disk: Disk, file: string): string[] {
   const copy = dirname(disk.realPath(file));
   return isCopyName(basename(copy)) ? [logRootOfCopy(copy)] : [];
@@ -115,6 +116,6 @@ export function logRootsAbove(disk: Disk, file: string): string[] {
 function inside(output: string, place: string): RefusedError {
   return new RefusedError(
     'EINSIDE',
-    `${output}: refused, it lies inside ${place}: where a node deletes what it does not know: give a place outside`,
+    `${output}: refused, it is inside ${place}, where a node deletes unknown files: choose a path outside it`,
   );
 }

@@ -39,7 +39,7 @@ function hashZeros(hash: Hash, count: number): void {
   }
 }
 
-/** Copies a range into a file at `position` of it; not yet durable. @returns the digest of the range. */
+/** Copies a byte range to `position` in `target` without fsync. Returns the range's SHA-256. */
 export function copyRange(
   disk: Disk,
   source: ByteSource,

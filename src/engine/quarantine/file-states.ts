@@ -19,14 +19,18 @@ import {
 import { TolerantSource } from '../../format/scan/tolerant-source.js';
 
 /**
- * How a file of the copy stands against the manifest: as the cut left it, on its way back (a restore, or the
- * cut itself, was cut short), as it was, or as it was all the time. A file's own manifest that is neither is on its way,
- * too: nodes write it anew.
+ * A file's state relative to the change recorded in a quarantine entry:
+ *
+ * - `as_left`: the change has been applied
+ * - `between`: the change or its restore was interrupted; also any log manifest that matches
+ *   neither state, because nodes rewrite manifests
+ * - `as_it_was`: the original contents
+ * - `unchanged`: identical before and after the change
  */
 export type FileState = 'as_left' | 'between' | 'as_it_was' | 'unchanged';
 export type FileStates = ReadonlyMap<ManifestFile, FileState>;
 
-/** @throws RefusedError `EPIECE` if a piece of the entry is missing or is not what the manifest says. */
+/** @throws RefusedError `EPIECE` if a backup file does not match the entry's manifest. */
 export function requireWholeEntry(disk: Disk, entry: string, manifest: Manifest): void {
   for (const { before } of manifest.files) {
     const piece = before?.piece;
@@ -35,17 +39,16 @@ export function requireWholeEntry(disk: Disk, entry: string, manifest: Manifest)
     if (disk.lstat(path).kind === 'file' && hasDigest(disk, path, piece)) continue;
     throw new RefusedError(
       'EPIECE',
-      `${path}: refused, expected ${piece.bytes} bytes with the SHA-256 that the manifest says, found others`,
+      `${path}: refused, the backup is corrupt: expected ${piece.bytes} bytes with the SHA-256 recorded in the manifest`,
     );
   }
 }
 
 /**
- * Holds the copy against the manifest.
+ * Compares a copy's current files with a quarantine manifest.
  *
- * @param presentFiles the copy's files now.
- * @param isBegun a run on this entry was cut short here, so that some files may be on their way.
- * @throws RefusedError `EOUTDATED` if the copy is neither as the cut left it, nor as it was, nor on its way.
+ * @param isBegun a command using this entry was interrupted, so a mix of states is allowed.
+ * @throws RefusedError `EOUTDATED` if anything else has modified the copy.
  */
 export function fileStates(
   disk: Disk,
@@ -58,7 +61,7 @@ export function fileStates(
   const stranger = presentFiles.find(
     ({ name, kind }) => kind !== 'manifest' && !entryNames.has(name),
   );
-  if (stranger) throw changed(manifest, `${stranger.name} has come since`);
+  if (stranger) throw changed(manifest, `${stranger.name} was added`);
   const presentNames = new Set(presentFiles.map(({ name }) => name));
   const states = new Map<ManifestFile, FileState>();
   for (const file of manifest.files) {
@@ -72,15 +75,15 @@ export function fileStates(
           ),
         )
       : stateOfAbsent(file);
-    if (state === null) throw changed(manifest, `${file.name} is not as the cut left it`);
+    if (state === null) throw changed(manifest, `${file.name} was modified or removed`);
     states.set(file, state);
   }
   const isMixed = !isBegun && !isAll(states, 'as_left') && !isAll(states, 'as_it_was');
-  if (isMixed) throw changed(manifest, 'some of its files are as they were before the cut');
+  if (isMixed) throw changed(manifest, 'only some of its files are in their original state');
   return states;
 }
 
-/** A file that the cut did not change is in both states. */
+/** Whether all files are in the given state. Unchanged files and manifests match any state. */
 function isAll(states: FileStates, goal: FileState): boolean {
   return [...states].every(
     ([file, state]) =>
@@ -91,7 +94,7 @@ function isAll(states: FileStates, goal: FileState): boolean {
 function stateOfAbsent({ name, before, after }: ManifestFile): FileState | null {
   if (before === null) return 'as_it_was';
   if (after === null) return 'as_left';
-  // Where its log file is on its way, a sidecar goes before it and comes behind it.
+  // A sidecar is removed before its log file changes and is recreated afterwards.
   return ['sidecar', 'manifest'].includes(copyFileOf(name).kind) ? 'between' : null;
 }
 
@@ -108,12 +111,12 @@ function stateOfPresent(
     source.size === before?.bytes &&
     (before.leftBytes === 0 || isCutTo(source, before, after)) &&
     hasKeptBytes(disk, entry, before, source);
-  // The change may have written the bytes that were there.
+  // The change may have rewritten the file with identical contents.
   if (isAsItWas) return isUntouched(file) || isAsLeft() ? 'unchanged' : 'as_it_was';
   if (isAsLeft()) return 'as_left';
   if (kind === 'manifest') return 'between';
   if (kind !== 'log' || !before || !after || !isCutTo(source, before, after)) return null;
-  // A cut to a preallocated size was cut short before the zeros were there, which hold nothing.
+  // The truncation finished, but padding back to the preallocated size was interrupted.
   if (source.size < after.bytes && writtenEnd(source, before.leftBytes) === before.leftBytes)
     return 'as_left';
   const isOnItsWay =
@@ -123,7 +126,9 @@ function stateOfPresent(
   return isOnItsWay ? 'between' : null;
 }
 
-/** Whether the bytes that the cut left in place are still those: with zeros behind them they are the file after it. */
+/**
+ * Whether the retained prefix is unchanged: padded with zeros, it must match the `after` digest.
+ */
 function isCutTo(source: ByteSource, { leftBytes }: FileBefore, after: Digested | null): boolean {
   return (
     after !== null &&
@@ -132,16 +137,17 @@ function isCutTo(source: ByteSource, { leftBytes }: FileBefore, after: Digested 
   );
 }
 
-/** How far a node reads the file: what it may have written since stands in front of that. */
+/** The length of the valid frames. Any records that a node has appended since are within it. */
 function readableBytes(source: ByteSource, baseOffset: bigint): number {
   const steps = withKernel((kernel) => readLogFile(source, kernel, { baseOffset, parse: true }));
   return runToEnd(steps).validBytes;
 }
 
 /**
- * Whether a file has, as far as it reaches, what followed the bytes that were left in place: the piece, then zeros.
+ * Whether the bytes after the retained prefix match the backup followed by zeros. The file may end
+ * early.
  *
- * @param zerosFrom position from which a byte that was not written back yet, and is zero, will do.
+ * @param zerosFrom from this position, a zero is accepted as a byte that is not yet restored.
  */
 function hasKeptBytes(
   disk: Disk,
@@ -170,6 +176,6 @@ function hasKeptBytes(
 function changed({ directory }: Manifest, what: string): RefusedError {
   return new RefusedError(
     'EOUTDATED',
-    `${directory}: refused, the copy was changed since the cut: ${what}`,
+    `${directory}: refused, the copy has changed since the backup: ${what}`,
   );
 }

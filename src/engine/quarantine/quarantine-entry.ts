@@ -1,3 +1,9 @@
+/*
+ * The quarantine stores a backup of everything that a command removes. Each change to a copy gets
+ * one entry: a directory with the removed byte ranges ("pieces") and a manifest that describes
+ * every file before and after the change. Trailing zeros are counted instead of copied. The
+ * manifest is written last, so its presence means that the backup is complete.
+ */
 import { join } from 'node:path';
 import { sumOf } from '../../basics/lists.js';
 import type { Disk } from '../../disk/disk.js';
@@ -24,28 +30,27 @@ import { TolerantSource } from '../../format/scan/tolerant-source.js';
 export interface EndangeredCopy {
   /** The command that changes it. */
   readonly operation: string;
-  /** `null` where the command does not know nodes. */
+  /** `null` if the command takes no node names. */
   readonly node: string | null;
   readonly segment: string;
   readonly logRoot: string;
   readonly directory: string;
   readonly presentFiles: readonly PresentFile[];
   readonly changes: readonly FileChange[];
-  /** The copy's directory was made by the command: it goes away again when it is restored. */
+  /** The command created the copy's directory, so a restore removes it. */
   readonly directoryMade?: boolean;
 }
 
-/** Bytes that a manifest takes at most, and per file of the copy. */
+/** Space reserved for a manifest: a fixed amount plus an amount per file. */
 const MANIFEST_BYTES = 16384;
 const MANIFEST_BYTES_PER_FILE = 1024;
 
 /**
- * Keeps all that the changes will take from a copy, and a manifest of how the copy is and how it will be;
- * durable when it returns. Leaves the copy untouched, also if it fails.
+ * Durably backs up the data that the changes will remove. Never modifies the copy.
  *
- * @param quarantine the quarantine's directory, as `resolveQuarantine` gives it.
+ * @param quarantine the directory returned by `resolveQuarantine`.
  * @returns the path of the new entry.
- * @throws StorageError; what it has written of the entry is removed, if that is possible.
+ * @throws StorageError, after trying to remove the partial entry.
  */
 export function quarantineCopy(
   disk: Disk,
@@ -63,7 +68,7 @@ export function quarantineCopy(
     quarantine,
     neededBytes,
     'for the quarantine',
-    `nothing was cut: ${ANOTHER_PLACE}`,
+    `nothing was changed: ${ANOTHER_PLACE}`,
   );
 
   const { fromByte, toByte } = cutRange(plans);
@@ -83,10 +88,10 @@ export function quarantineCopy(
   }
 }
 
-/** Sidecars and markers of more bytes are damaged in their size: reading one to its end can take days. */
+/** A larger sidecar or marker has a corrupt size, and reading it could take days. */
 const KEPT_BESIDE_LOG_BYTES = 2 ** 30;
 
-/** @throws StorageError `EFBIG` if a file beside the log's is too large to be kept. */
+/** @throws StorageError `EFBIG` if a sidecar or marker is too large to back up. */
 export function requireKeepable({ directory, presentFiles }: EndangeredCopy): void {
   const large = presentFiles.find(
     ({ kind, sizeBytes }) => kind !== 'log' && sizeBytes > KEPT_BESIDE_LOG_BYTES,
@@ -94,12 +99,16 @@ export function requireKeepable({ directory, presentFiles }: EndangeredCopy): vo
   if (!large) return;
   const path = join(directory, large.name);
   const way =
-    large.kind === 'sidecar' ? 'malachi reindex --apply makes it anew' : 'move it away first';
-  const message = `${path} has ${large.sizeBytes} bytes, which no such file can have: ${way}`;
+    large.kind === 'sidecar'
+      ? 'rebuild it with malachi reindex --apply'
+      : 'move it out of the log directory first';
+  const message = `${path} has ${large.sizeBytes} bytes, which is too large to be valid: ${way}`;
   throw new StorageError('EFBIG', path, message);
 }
 
-/** One file, how far it stays, and how far what goes is worth keeping. */
+/**
+ * The first `leftBytes` of the file stay in place. The rest is backed up, except trailing zeros.
+ */
 interface FilePlan {
   readonly name: string;
   readonly path: string;
@@ -161,7 +170,7 @@ function keepPiece(disk: Disk, entry: string, plan: FilePlan): KeptPiece {
   });
 }
 
-/** What a file will be. */
+/** Returns a file's size and digest after the change; `null` if the file is removed. */
 export function stateAfter(disk: Disk, { path, change, leftBytes }: FilePlan): Digested | null {
   switch (change?.kind) {
     case 'remove':
@@ -179,7 +188,7 @@ export function stateAfter(disk: Disk, { path, change, leftBytes }: FilePlan): D
   }
 }
 
-/** Which of the copy's bytes, its log files one after the other, go: from the first to the last of them. */
+/** The range from the first removed byte to the end, with the copy's log files concatenated. */
 function cutRange(plans: readonly FilePlan[]): { fromByte: number; toByte: number } {
   let at = 0;
   let fromByte: number | null = null;
@@ -191,7 +200,7 @@ function cutRange(plans: readonly FilePlan[]): { fromByte: number; toByte: numbe
   return { fromByte: fromByte ?? at, toByte: at };
 }
 
-/** Makes a directory that was not there: an entry is never written over. */
+/** Creates the entry's directory, adding a numeric suffix to avoid overwriting another entry. */
 function makeEntry(disk: Disk, quarantine: string, name: string): string {
   let path = join(quarantine, name);
   for (let number = 2; isThere(disk, path); number++) path = join(quarantine, `${name}-${number}`);
@@ -199,7 +208,7 @@ function makeEntry(disk: Disk, quarantine: string, name: string): string {
   return path;
 }
 
-/** Removes an entry of this run's own, while nothing was cut on the strength of it. */
+/** Removes an entry created by this run. Only safe before the copy has been changed. */
 export function discardEntry(disk: Disk, entry: string): void {
   attempt(() => {
     for (const { name } of disk.readDirectory(entry)) disk.unlink(join(entry, name));

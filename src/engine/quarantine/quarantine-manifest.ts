@@ -15,47 +15,47 @@ export const MANIFEST_NAME = 'manifest.json';
 const MANIFEST_SCHEMA = 'malachi.quarantine/1';
 const MANIFEST_LIMIT_BYTES = 64 * 1024 * 1024;
 
-/** Bytes that were kept in a file of the entry. */
+/** A backed-up byte range, stored as one file in the entry. */
 export interface KeptPiece extends Digested {
-  /** Its name in the entry. */
+  /** The file name within the entry. */
   readonly file: string;
   /** Bad sectors of the original file. The piece has filler in their place. */
   readonly holes?: readonly Hole[];
 }
 
-/** A file of the copy as it was. */
+/** A file's state before the change. */
 export interface FileBefore {
   readonly bytes: number;
-  /** Its first bytes that the change leaves in place. */
+  /** The length of the prefix that the change leaves in place. */
   readonly leftBytes: number;
-  /** What followed them; `null` if that was nothing, or zeros alone. */
+  /** The backup of the bytes after the prefix; `null` if there were none or all were zero. */
   readonly piece: KeptPiece | null;
-  /** Zeros that followed, up to its end: recorded, not copied. */
+  /** The number of trailing zeros, which are not copied. */
   readonly blankBytes: number;
 }
 
-/** One file of the copy, before and after the change; `null` where it was, or is, not there. */
+/** A file before and after the change; `null` means that the file does not exist in that state. */
 export interface ManifestFile {
   readonly name: string;
   readonly before: FileBefore | null;
   readonly after: Digested | null;
 }
 
-/** Whether the change left a file alone, so that nothing was kept of it. */
+/** Whether the change did not affect a file, which therefore has no backup. */
 export function isUntouched({ before, after }: ManifestFile): boolean {
   return before?.leftBytes === before?.bytes && before?.bytes === after?.bytes;
 }
 
-/** How the log files among these were. */
+/** Returns the original state of each log file. */
 export function logsBefore(files: readonly ManifestFile[]): FileBefore[] {
   return files.flatMap(({ name, before }) =>
     before && copyFileOf(name).kind === 'log' ? before : [],
   );
 }
 
-/** What a quarantine entry says of itself. */
+/** The contents of a quarantine entry's `manifest.json`. */
 export interface Manifest {
-  /** The command that made it. */
+  /** The command that created the entry. */
   readonly operation: string;
   /** UTC, as ISO 8601. */
   readonly createdAt: string;
@@ -64,12 +64,12 @@ export interface Manifest {
   readonly logRoot: string;
   /** The copy's directory, links resolved. */
   readonly directory: string;
-  /** The copy's bytes, its log files one after the other, of which these were cut. */
+  /** The affected byte range, with the copy's log files concatenated. */
   readonly fromByte: number;
   readonly toByte: number;
-  /** The copy's directory was not there before. */
+  /** The change created the copy's directory. */
   readonly directoryMade: boolean;
-  /** Every file of the log that was there before or is there after. */
+  /** Every file of the copy that exists before or after the change. */
   readonly files: readonly ManifestFile[];
 }
 
@@ -105,11 +105,7 @@ export function renderManifest(manifest: Manifest): string {
   return `${JSON.stringify(document, null, 2)}\n`;
 }
 
-/**
- * Reads the manifest of an entry.
- *
- * @throws InvalidInputError if there is none, or it is not one that this toolkit wrote.
- */
+/** @throws InvalidInputError if the entry's manifest is missing or invalid. */
 export function readManifest(disk: Disk, entry: string): Manifest {
   const path = join(entry, MANIFEST_NAME);
   const bytes = unlessMissing(() => readSmallFile(disk, path, MANIFEST_LIMIT_BYTES));
@@ -123,8 +119,8 @@ function noManifest(disk: Disk, entry: string): InvalidInputError {
     return new InvalidInputError(`${expectation}, found nothing`, 'ENOENT');
   if (isEntryName(basename(resolve(entry)))) {
     const reason =
-      'a run was killed before its cut, or the manifest was lost since. Keep it until the copy is known to be whole: ' +
-      'repair takes the records in it with --donor';
+      'the backup was interrupted before the copy was changed, or the manifest was lost later. ' +
+      'Keep the entry until the copy is known to be intact: repair can read its records with --donor';
     return new InvalidInputError(
       `${entry}: an entry without a ${MANIFEST_NAME}: ${reason}`,
       'EUNKEPT',
@@ -133,7 +129,7 @@ function noManifest(disk: Disk, entry: string): InvalidInputError {
   return new InvalidInputError(`${expectation}, found none in it`, 'ENOENT');
 }
 
-/** The entries that a path stands for: itself, or all that a quarantine holds. */
+/** Expands a quarantine directory to its entries. Any other path is returned as is. */
 export function entriesAt(disk: Disk, path: string): string[] {
   const isEntry = (at: string): boolean =>
     isEntryName(basename(resolve(at))) || isThere(disk, join(at, MANIFEST_NAME));
@@ -162,18 +158,18 @@ function parseManifest(path: string, text: string): Manifest {
   requirePlace(root, manifest);
   requireFilesOnce(root, manifest);
   if (manifest.directoryMade && !wasEmpty(manifest)) {
-    throw root.field('directory_made').error('false beside files that were there before');
+    throw root.field('directory_made').error('false, because the copy already had files');
   }
   return manifest;
 }
 
-/** The paths agree with each other and with the segment's name: nobody is led to another place by one of them. */
+/** Checks that the paths and segment name agree, so one bad field cannot misdirect a restore. */
 function requirePlace(root: JsonNode, { segment, logRoot, directory }: Manifest): void {
   if (segment === '' || resolve(directory) !== directory || basename(directory) !== segment) {
     throw root.field('directory').error(`the absolute path of a directory named ${segment}`);
   }
   if (logRoot !== dirname(directory) && logRoot !== logRootOfCopy(directory)) {
-    throw root.field('log_root').error(`the log root that ${directory} lies in`);
+    throw root.field('log_root').error(`the log directory that contains ${directory}`);
   }
 }
 
@@ -190,25 +186,25 @@ function parseFile(file: JsonNode): ManifestFile {
   const nameNode = file.object('a file, an object').field('name');
   const name = nameNode.text('a name');
   const kind = parseCopyFileName(name)?.kind;
-  if (!kind) throw nameNode.error('the name of a file of a log');
+  if (!kind) throw nameNode.error('the name of a segment file');
   const before = file.field('before').nullable((node) => parseBefore(node, name));
   const after = file.field('after').nullable((node) => ({
     bytes: size(node.field('bytes')),
     sha256: node.field('sha256').text('a checksum'),
   }));
-  if (!before && !after) throw file.error('a file that was there before or is there after');
+  if (!before && !after) throw file.error('a file that exists before or after the change');
   if (!before || before.leftBytes === 0) return { name, before, after };
   const { leftBytes } = before;
   if (!after || leftBytes > after.bytes) {
     throw file.field('after').error(`a file with the ${leftBytes} bytes that were left in place`);
   }
   if (kind !== 'log' && leftBytes !== before.bytes) {
-    throw file.field('before').error('all of the file or nothing of it left in place');
+    throw file.field('before').error('left_bytes to be 0 or the size of the file');
   }
   return { name, before, after };
 }
 
-/** A size is the sum of what the entry says of its parts, and a piece is named by where it belongs. */
+/** Also checks that the parts add up to the size, and that the piece's name matches its range. */
 function parseBefore(node: JsonNode, name: string): FileBefore {
   const leftBytes = size(node.field('left_bytes'));
   const piece = node.field('piece').nullable((value) => parsePiece(value, name, leftBytes));
@@ -240,7 +236,7 @@ function parseHoles(holes: JsonNode): Hole[] {
   }));
 }
 
-/** Name of the entry's file with these bytes of a file. */
+/** The name of the backup file for a byte range. */
 export function pieceName(name: string, fromByte: number, toByte: number): string {
   return `${name}.${fromByte}-${toByte}`;
 }
@@ -251,13 +247,12 @@ function size(node: JsonNode): number {
   return bytes;
 }
 
-/** An entry and what it says of itself. */
 export interface FoundEntry {
   readonly entry: string;
   readonly manifest: Manifest;
 }
 
-/** The order in which several entries of one copy can be put back. */
+/** Sorts newest first, the order in which the entries of one copy must be restored. */
 export function latestFirst(a: FoundEntry, b: FoundEntry): number {
   const [first, second] = [a.manifest.createdAt, b.manifest.createdAt];
   if (first !== second) return first < second ? 1 : -1;

@@ -3,8 +3,8 @@ import { digestOf } from './file-pieces.js';
 const PART_BYTES = 80;
 
 /**
- * Names a quarantine entry: `NODE.SEGMENT.FROM-TO.UTC`, of characters that are safe in every file name. A long
- * part is cut short and ends in a digest of the whole; the manifest has it in full.
+ * Builds the entry name `NODE.SEGMENT.FROM-TO.UTC` from file-name-safe characters. A shortened or
+ * sanitised part gets a hash suffix. The manifest has the full values.
  */
 export function entryName(of: {
   readonly node: string | null;
@@ -18,12 +18,12 @@ export function entryName(of: {
   return (of.node === null ? parts : [namePart(of.node), ...parts]).join('.');
 }
 
-/** A time in UTC to the millisecond, as a part of a name. */
+/** Formats a UTC timestamp with milliseconds for use in a file name. */
 export function stampOf(time: Date): string {
   return time.toISOString().replaceAll(/[-:]/g, '');
 }
 
-/** Whether a directory is named as `entryName` does, perhaps with a number behind it. */
+/** Whether a name has the form produced by `entryName`, with an optional numeric suffix. */
 export function isEntryName(name: string): boolean {
   return /\.\d+-\d+\.[+-]?\d+T\d{6}\.\d{3}Z(-\d+)?$/.test(name);
 }

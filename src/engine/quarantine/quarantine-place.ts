@@ -5,16 +5,15 @@ import { InvalidInputError, RefusedError, StorageError, hasCode, orNull } from '
 import { logRootAround } from '../copies/log-root.js';
 
 /** What to do about a quarantine that cannot be used. */
-export const ANOTHER_PLACE = 'give another place with --quarantine DIR';
+export const ANOTHER_PLACE = 'choose another location with --quarantine DIR';
 
 /**
- * Where the quarantine is, with every link resolved. Creates nothing.
+ * Validates the quarantine path and resolves its symlinks. Creates nothing.
  *
- * @param path as given; it need not be there, nor need its parents.
- * @param logRoots those that this run works on.
- * @throws RefusedError `EINSIDE` if it lies in a log root, these or another: a node deletes directories in
- *   its log root that it does not know.
- * @throws InvalidInputError if something that is no directory stands there.
+ * @param path neither the path nor its parents need to exist.
+ * @param logRoots the log directories of this run.
+ * @throws RefusedError `EINSIDE` if the path is in any log directory, where a node would delete it.
+ * @throws InvalidInputError if the path exists and is not a directory.
  */
 export function resolveQuarantine(disk: Disk, path: string, logRoots: readonly string[]): string {
   const missingPaths: string[] = [];
@@ -27,15 +26,15 @@ export function resolveQuarantine(disk: Disk, path: string, logRoots: readonly s
   if (root !== null) {
     throw new RefusedError(
       'EINSIDE',
-      `${path}: refused as a quarantine, it lies inside the log root ${root}, where a node deletes what it ` +
-        `does not know: ${ANOTHER_PLACE}`,
+      `${path}: refused as a quarantine, it is inside the log directory ${root}, where a node deletes ` +
+        `unknown files: ${ANOTHER_PLACE}`,
     );
   }
   const names = missingPaths.map((parent) => parent.slice(dirname(parent).length));
   return join(realPath, ...names);
 }
 
-/** A directory with its links resolved, and the log root that it lies in, if any. */
+/** Returns the resolved path of `ancestor` and its enclosing log directory, if any. */
 function whereItIs(
   disk: Disk,
   path: string,
@@ -53,12 +52,12 @@ function whereItIs(
   }
 }
 
-/** Makes the quarantine's directory and its parents, for this user alone, all of them durable. */
+/** Durably creates the quarantine directory and any missing parents, with owner-only access. */
 export function makeQuarantine(disk: Disk, path: string): void {
   if (isThere(disk, path)) return;
   const parent = dirname(path);
   makeQuarantine(disk, parent);
-  // Another run, on another log root, may have made it just now.
+  // A concurrent run on another log directory may have just created it.
   orNull(() => disk.makeDirectory(path), hasCode('EEXIST'));
   disk.syncDirectory(parent);
 }

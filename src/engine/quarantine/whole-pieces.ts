@@ -4,17 +4,17 @@ import { overlay } from '../../disk/overlay.js';
 import { isInvalidInput, orNull } from '../../errors.js';
 import { readManifest } from './quarantine-manifest.js';
 
-/** A piece of an entry: the log file that it was cut from, and which of its bytes it is. */
+/** Whether this is the name of a backed-up range of a log file: `<log name>.FROM-TO`. */
 export function isPieceOfLog(name: string): boolean {
   return /^\d{20}\.log\.\d+-\d+$/.test(name);
 }
 
-/** For a piece whose entry does not tell: more than the zeros that end most records. */
+/** Padding to use without a manifest. Most records end in far fewer zeros. */
 const UNKNOWN_BLANK_BYTES = 65536;
 
 /**
- * The disk, for reading, on which the pieces of quarantine entries end in the zeros that they were kept without. These
- * belong to the records: one without headers ends in four.
+ * Returns a disk that reads backup files with their omitted trailing zeros restored. The zeros can
+ * be record data: a record without headers ends in four.
  */
 export function withWholePieces(disk: Disk): Disk {
   const blankOf = new Map<string, number>();

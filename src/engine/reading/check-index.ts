@@ -12,10 +12,10 @@ import {
 import { endNamedBy } from '../../format/sidecar/named-end.js';
 import { DEFAULT_INDEX_INTERVAL, SidecarBuilder } from '../../format/sidecar/sidecar.js';
 
-/** A sidecar as it was found; `large` if it is larger than any of its file can be. */
+/** A sidecar index's contents, its read error, or `large` if it is too big to be valid. */
 export type FoundIndex = Uint8Array | 'large' | StorageError;
 
-/** Reads a file's sidecar. What keeps it from being read is thrown when it is judged, if it is. */
+/** Reads a sidecar index. A read error is returned, and only thrown if the index is checked. */
 export function findIndex(disk: Disk, logPath: string, fileBytes: number): FoundIndex {
   try {
     // An entry is smaller than the smallest frame.
@@ -26,17 +26,17 @@ export function findIndex(disk: Disk, logPath: string, fileBytes: number): Found
   }
 }
 
-/** For the walk over the frames: makes an index of the interval that the found one has. */
+/** Creates an index builder with the same entry interval as the existing index. */
 export function builderLike(index: FoundIndex): SidecarBuilder {
   const isRead = index instanceof Uint8Array;
   return new SidecarBuilder(isRead ? intervalOf(index) : DEFAULT_INDEX_INTERVAL);
 }
 
 /**
- * Judges the sidecar of a file whose frames were found clean or blank.
+ * Validates the sidecar index of a file whose tail is clean or blank.
  *
- * @param builder what the walk made of `builderLike`.
- * @throws StorageError if it could not be read.
+ * @param builder the index rebuilt during the scan.
+ * @throws StorageError if the index could not be read.
  */
 export function judgeIndex(
   index: FoundIndex,
@@ -50,7 +50,7 @@ export function judgeIndex(
   return { status: 'bad', entries: null, detail: 'trailing_bytes', position };
 }
 
-/** Behind the last record that an index tells of and that its file does not have; `null` if there is none. */
+/** If the index refers to records beyond the log file's end, returns the offset after the last. */
 export function endInIndex(
   index: FoundIndex | null,
   { state, validBytes, format }: LogFileReading,

@@ -9,7 +9,7 @@ import type { LogFile } from '../copies/copy-files.js';
 
 const LIMIT_BYTES = 65536;
 
-/** Reads the manifest that is to be held against the frames of a sealed file; `null` if there is none. @throws StorageError */
+/** Reads a file's manifest; `null` if it has none or is not sealed. @throws StorageError */
 export function findManifest(
   disk: Disk,
   { path, sealed, manifested }: Pick<LogFile, 'path' | 'sealed' | 'manifested'>,
@@ -20,21 +20,21 @@ export function findManifest(
     return readSmallFile(disk, manifestPath(path), LIMIT_BYTES);
   } catch (error) {
     if (isMissing(error)) return null;
-    // As wrong as an empty one.
+    // Treat an oversized manifest as empty, which is also invalid.
     if (error instanceof StorageError && error.code === 'EFBIG') return new Uint8Array(0);
     if (toleratesBadSectors && isMediaError(error)) return new Uint8Array(0);
     throw error;
   }
 }
 
-/** Whether a manifest says anything else than the one that the frames are due. */
+/** Whether the stored manifest differs from the one computed from the frames. */
 export function isBadManifest(onDisk: Uint8Array | null, ofFrames: Uint8Array | null): boolean {
   if (onDisk === null || ofFrames === null || Buffer.compare(onDisk, ofFrames) === 0) return false;
-  // An empty file does not tell its format.
+  // An empty log file has no detectable format, so a manifest of either format is valid.
   return [onDisk, ofFrames].some((manifest) => believedBytes(Buffer.from(manifest), 0) !== 0);
 }
 
-/** @param isChecked it was read, and the frames are sound, so that `isBad` tells. */
+/** @param isChecked the manifest was read and the frames are intact, so `isBad` is meaningful. */
 export function manifestStatus(
   { sealed, manifested }: Pick<LogFile, 'sealed' | 'manifested'>,
   isChecked: boolean,
@@ -45,7 +45,7 @@ export function manifestStatus(
   return !isChecked ? 'unchecked' : isBad ? 'bad' : 'ok';
 }
 
-/** Behind the last record that a manifest counts and that its file does not have; `null` if there is none. */
+/** If the manifest counts more records than the log file has, returns the offset after the last. */
 export function endInManifest(
   manifest: Uint8Array | null,
   { baseOffset, records }: Pick<ScanState, 'baseOffset' | 'records'>,

@@ -4,18 +4,18 @@ import type { ScannedLogFile } from '../../policy/seal/seal-decision.js';
 import type { Problem } from '../runtime/problem.js';
 import type { DamagedFile } from './damaged-file.js';
 
-/** What reading one copy of a segment came to. */
+/** The result of reading one copy of a segment. */
 export interface CopyReading extends SettledClaim {
   readonly holding: CopyHolding;
-  /** Why the copy is `unreadable`; and what else is wrong in its directory. */
+  /** Read errors and other problems in the copy's directory. */
   readonly problems: readonly Problem[];
-  /** The same files as the seal is held against; `null` if the copy could not be read. */
+  /** Per-file scan results, for comparison with the seal; `null` if the copy is unreadable. */
   readonly scanned: readonly ScannedLogFile[] | null;
-  /** The command of the toolkit that was cut short while it changed the copy, if one was. */
+  /** The command that was interrupted while changing the copy, if any. */
   readonly unfinished?: string;
   /** The name of the copy's shard directory, if an inventory records one. */
   readonly shard?: string;
-  /** Pictures of its damaged files, where they were asked for and it has any. */
+  /** Maps and hex dumps of the corrupt files, if requested. */
   readonly damaged?: readonly DamagedFile[];
 }
 

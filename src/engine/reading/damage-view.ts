@@ -1,8 +1,8 @@
 import { readBytes, type ByteSource } from '../../format/scan/byte-source.js';
 
-/** Some bytes around a damage. */
+/** A hex dump of the bytes around a corruption. */
 export interface DamageView {
-  /** Where the damage starts. */
+  /** Where the corruption starts. */
   readonly position: number;
   /** Position of the first byte shown, a multiple of 16. */
   readonly start: number;

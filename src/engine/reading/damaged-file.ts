@@ -9,7 +9,7 @@ import type { ScannedRuns } from '../../policy/runs/scan-runs.js';
 import { readDamageView, type DamageView } from './damage-view.js';
 import { FileMapBuilder, type FileMap } from './file-map.js';
 
-/** A damaged file as a report shows it. */
+/** The details of a corrupt file that a report shows. */
 export interface DamagedFile extends Pick<
   FileFacts,
   'path' | 'baseOffset' | 'classification' | 'integrity' | 'beyond'
@@ -18,7 +18,7 @@ export interface DamagedFile extends Pick<
   readonly hex?: DamageView;
 }
 
-/** Draws a damaged file from what a scan found in it. Yields the position reached, where it has to search. */
+/** Builds a corrupt file's map and hex dump. Yields the position while searching for frames. */
 export function* drawDamage(
   source: ByteSource,
   kernel: FrameKernel,
@@ -31,7 +31,7 @@ export function* drawDamage(
   const finds = runs.flatMap((run) =>
     run.position > validBytes ? { ...run, offset: run.firstOffset } : [],
   );
-  // Runs tell positions in the file, and frames, only where that is its own view.
+  // In a batch file, run positions refer to the decoded view, so the file must be searched again.
   const beyond = yield* view === source
     ? sumFrames(finds, state.nextOffset, onFrame)
     : beyondOf(source, kernel, stored, onFrame);

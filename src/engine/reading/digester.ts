@@ -6,43 +6,43 @@ import type { LogFileReading } from '../../format/scan/read-log-file.js';
 import { TappedSource } from '../../format/scan/tapped-source.js';
 
 export interface FileDigests {
-  /** Of the whole file. */
+  /** The digest of the entire file. */
   readonly md5: string;
-  /** Of the copy's records up to and with this file's. */
+  /** The running digest of the copy's records, up to and including this file. */
   readonly records: Md5;
-  /** Bytes behind the valid ones that are not zero. */
+  /** The number of non-zero bytes after the last valid frame. */
   readonly trailing: number;
 }
 
-/** Takes the digests of a file from the bytes that a scan of it has in hand. */
+/** Computes a file's digests during its scan, avoiding a second read. */
 export class Digester {
-  /** What the scan is to read from. */
+  /** The scan must read through this source. */
   readonly source: TappedSource;
-  readonly #whole = new Md5();
+  readonly #file = new Md5();
   #records: Md5;
   #trailing = 0;
   #blankBytes = 0;
 
-  /** @param earlierRecords of the records in the copy's earlier files; `null` for its first. */
+  /** @param earlierRecords the digest of the copy's preceding files; `null` for the first file. */
   constructor(file: ByteSource, format: FrameFormat, earlierRecords: Md5 | null) {
-    // A first file that stores its records as they are has one digest for both, up to its tail.
-    this.#records = earlierRecords?.copy() ?? (format === FORMATS.record ? this.#whole : new Md5());
+    // For a first file in record format, both digests are equal up to the tail, so hash only once.
+    this.#records = earlierRecords?.copy() ?? (format === FORMATS.record ? this.#file : new Md5());
     this.source = new TappedSource(file, file.size, (tail) => {
-      this.#whole.update(tail);
+      this.#file.update(tail);
       if (!isAllZero(tail)) this.#trailing += countWritten(tail);
     });
   }
 
   addStored(bytes: Uint8Array): void {
-    this.#whole.update(bytes);
+    this.#file.update(bytes);
   }
 
   addRecords(frames: Uint8Array): void {
-    if (this.#records !== this.#whole) this.#records.update(frames);
+    if (this.#records !== this.#file) this.#records.update(frames);
   }
 
   beginTail({ validBytes, classification }: LogFileReading): void {
-    if (this.#records === this.#whole) this.#records = this.#whole.copy();
+    if (this.#records === this.#file) this.#records = this.#file.copy();
     if (classification === 'blank') this.#blankBytes = this.source.size - validBytes;
     else this.source.reached = validBytes;
   }
@@ -52,14 +52,14 @@ export class Digester {
     yield* this.source.finish();
     const zeros: ByteSource = { size: this.#blankBytes, readInto: (target) => target.fill(0) };
     for (const piece of readPieces(zeros, 0, zeros.size)) {
-      this.#whole.update(piece);
+      this.#file.update(piece);
       yield this.source.size;
     }
-    return { md5: this.#whole.digest(), records: this.#records, trailing: this.#trailing };
+    return { md5: this.#file.digest(), records: this.#records, trailing: this.#trailing };
   }
 }
 
-/** Bytes that are not zero. An iterator would take thirty times as long. */
+/** Counts non-zero bytes. An indexed loop is thirty times faster than an iterator. */
 function countWritten(bytes: Uint8Array): number {
   let count = 0;
   for (let at = 0; at < bytes.length; at++) if (bytes[at] !== 0) count++;

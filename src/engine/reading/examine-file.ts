@@ -17,24 +17,25 @@ import { builderLike, endInIndex, findIndex, judgeIndex, type FoundIndex } from 
 import { endInManifest, findManifest, isBadManifest, manifestStatus } from './check-manifest.js';
 
 export interface Examination {
-  /** Default: those of older nodes. */
+  /** The recovery rules to apply (default: those of older Malachi versions). */
   readonly rules?: Rules | undefined;
-  /** The node makes its files in full size. */
+  /** The node preallocates its log files. */
   readonly preallocates: boolean;
-  /** See the good frames on the way. */
+  /** Called for valid frames during the scan. */
   readonly listeners: Pick<WalkOptions, 'filled' | 'onValidBytes'>;
-  /** More unreadable frames are not told; default: all are. */
+  /** The maximum number of unreadable frames to report (default: no limit). */
   readonly mostUnreadable?: number;
-  /** Searches a damaged file for what is whole behind its good frames. */
+  /** Searches for intact frames after the corruption. */
   lookBehind(reading: LogFileReading): Steps<Beyond>;
 }
 
 /**
- * Reads a file as a node's recovery does, and holds its sidecars against it: the facts on which all findings in a file rest. Whoever brings the source
- * sees to whether it changed meanwhile. Yields the position reached, now and then.
+ * Scans a log file as a node's recovery would and validates its sidecars. All findings about a file
+ * derive from this result. The caller must check for concurrent writes. Periodically yields the
+ * position reached.
  *
- * @returns as problems the sidecars that could not be checked.
- * @throws StorageError if the file cannot be read.
+ * @returns the facts, and a problem for each sidecar that could not be checked.
+ * @throws StorageError if the log file cannot be read.
  */
 export function* examineFile(
   disk: Disk,
@@ -123,7 +124,7 @@ function indexOf(
   const verdict = orProblem(sidecarPath(path), problems, () =>
     judgeIndex(sidecar, builder, source, validBytes),
   );
-  // It leads no read astray, as one that is absent does not: verification passes it.
+  // An empty index cannot misdirect a read, and the server's verification accepts it.
   if (verdict?.status === 'stale' && verdict.entries === 0) return indexReport('ok', 0);
   return verdict && { detail: null, position: null, ...verdict };
 }
@@ -132,7 +133,7 @@ function indexReport(status: IndexReport['status'], entries: number | null): Ind
   return { status, entries, detail: null, position: null };
 }
 
-/** Whether the copy's `SETTLED` marker still vouches for the file: it ends where the marker says. */
+/** Whether the file still ends where the copy's `SETTLED` marker says. */
 function isSettled(
   { settled = null, baseOffset }: FileTarget,
   nextOffset: bigint,

@@ -4,22 +4,22 @@ import type { FoundFrame } from '../../format/scan/resync.js';
 import type { TailClass } from '../../format/scan/tail.js';
 import { writtenEnd } from '../../format/scan/written-end.js';
 
-/** A picture of a file: bytes of each kind in all, and a character for each of its equal parts. */
+/** A file's byte totals by condition, and a one-line diagram of where those bytes are. */
 export interface FileMap {
   readonly damagedBytes: number;
   readonly recoverableBytes: number;
   readonly goodBytes: number;
   readonly blankBytes: number;
   /**
-   * 48 characters, none for an empty file: `*` a part with damaged and recoverable bytes, `!` with
-   * damaged ones, `+` with recoverable ones; elsewhere `#` with good ones, `.` blank.
+   * One character for each of 48 equal parts: `*` corrupt and recoverable bytes, `!` corrupt, `+`
+   * recoverable, `#` valid, `.` blank. Empty for an empty file.
    */
   readonly picture: string;
 }
 
 const CELLS = 48;
 
-/** Draws the map while the file is scanned, in memory that does not grow with the file. */
+/** Builds the map during the scan, in constant memory. */
 export class FileMapBuilder {
   readonly #size: number;
   readonly #validBytes: number;
@@ -33,7 +33,7 @@ export class FileMapBuilder {
     this.#recoverableEnd = validBytes;
   }
 
-  /** Takes a whole frame found behind the damage; frames come in order. */
+  /** Adds an intact frame found after the corruption. Frames must be added in order. */
   recoverable(frame: FoundFrame): void {
     this.#recoverableBytes += frame.bytes;
     this.#recoverableEnd = frame.position + frame.bytes;

@@ -10,8 +10,8 @@ import { withLogFile } from './scan-log-file.js';
 import { LAST_RECORD, seekRecord } from './seek-record.js';
 
 /**
- * Finds where a file's records end, from the last entry of its index on, or from its start without one. A file
- * that cannot be read has an end that is not known.
+ * Finds the end of a file's records by scanning from its last index entry, or from the start if it
+ * has no index. The end of an unreadable file is reported as unknown.
  */
 export function* findExtentSteps(
   disk: Disk,

@@ -19,35 +19,35 @@ import type { FileTarget } from '../copies/file-targets.js';
 import type { Problem } from '../runtime/problem.js';
 import { isDamage } from '../../format/scan/tail.js';
 
-/** The node's verdict on one file, and beside it what the bytes still hold, with the pictures that were asked for. */
+/** How a node would classify a file, which records are recoverable, and optional diagrams. */
 export interface FileReport extends FileFacts {
   readonly map?: FileMap;
   readonly hex?: DamageView;
 }
 
 export interface InspectFileOptions {
-  /** Whose rules count; default: the newest that the log root gives away. */
+  /** The recovery rules to apply (default: inferred from the log directory). */
   readonly rules?: Rules | undefined;
   /** Preallocation size that the node runs with, in bytes; 0 for none. */
   readonly preallocBytes: number;
-  /** Add the picture of the file. */
+  /** Include a map of the file. */
   readonly map?: boolean;
-  /** Add the bytes around the damage. */
+  /** Include a hex dump around the corruption. */
   readonly hex?: boolean;
 }
 
 export interface InspectedFile {
   readonly report: FileReport;
-  /** What went wrong beside the file: its sidecar could not be read. */
+  /** Errors reading the file's sidecars. */
   readonly problems: readonly Problem[];
 }
 
 /**
- * Looks at one file as a node's recovery does, and behind the damage. Changes nothing. Yields the
- * position reached, now and then.
+ * Scans a file as a node's recovery would, then searches for intact frames after any corruption.
+ * Read-only. Periodically yields the position reached.
  *
- * @throws StorageError if the file cannot be read, or (`ECHANGED`) if it was written to meanwhile and
- *   what was seen is no sound base for calling it damaged.
+ * @throws StorageError if the file cannot be read, or `ECHANGED` if a concurrent write could
+ *   explain the apparent corruption.
  */
 export function inspectFileSteps(
   disk: Disk,
@@ -69,7 +69,7 @@ export function inspectFileSteps(
   );
 }
 
-/** Releases differ on records that do not parse or are out of place, and on tails of less than a header. */
+/** Server versions differ on unparsable or out-of-sequence records, and on partial headers. */
 function rulesMayDiffer({ batches, halt, offsets, integrity, tail }: FileReport): boolean {
   const isShortTail = integrity !== null && tail.writtenBytes < FRAME_HEADER_BYTES;
   return batches === 0 && (halt === 'bad_payload' || offsets.outOfSequence > 0 || isShortTail);
@@ -123,6 +123,6 @@ function* inspectSource(
 }
 
 function changed(path: string): StorageError {
-  const message = `${path} was written to while it was read: stop the node, or look at a copy of the file`;
+  const message = `${path} was written to while it was read: stop the node, or inspect a copy of the file`;
   return new StorageError('ECHANGED', path, message);
 }

@@ -35,8 +35,8 @@ function hasWriter(disk: Disk, path: string): boolean {
 }
 
 /**
- * Removes an append in progress from the reading of a file. A tail is an append in progress if an intact frame is there by
- * now, or if it is a partial frame and a writer has the file open.
+ * Removes an append in progress from a scan result. A corrupt tail counts as an append if it has
+ * since become an intact frame, or if it is a partial frame and a writer has the file open.
  *
  * @param source the open file, if its size has not changed.
  * @returns `null` if no append explains the corrupt tail.

@@ -12,7 +12,7 @@ import type { ReadFile } from './read-in-step.js';
 
 const MOST_SIDECAR_BYTES = 64 * 1024 * 1024;
 
-/** Behind the last record that the sidecars of log files tell of which are gone themselves; `null` if they tell of none. */
+/** Returns the offset after the last record that any orphaned sidecar refers to, or `null`. */
 function endOfLostFiles(disk: Disk, { problems }: CopyFiles): bigint | null {
   const ends = problems.filter(isWithoutLog).flatMap(({ path }) => {
     const { kind, baseOffset = null } = parseCopyFileName(basename(path)) ?? {};
@@ -27,7 +27,7 @@ function endOfLostFiles(disk: Disk, { problems }: CopyFiles): bigint | null {
   return ends.length === 0 ? null : ends.reduce(larger);
 }
 
-/** The last file of a copy, which ends before what such sidecars tell. */
+/** Extends the last file's expected end if orphaned sidecars show that later files were lost. */
 export function withLostFiles(disk: Disk, listing: CopyFiles, last: ReadFile): ReadFile {
   const namedEnd = endOfLostFiles(disk, listing);
   const ownEnd = last.file.namedEnd ?? last.scanned.baseOffset + BigInt(last.scanned.records);

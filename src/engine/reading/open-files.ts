@@ -9,7 +9,7 @@ import type { FileBytes, KnownSource } from '../../policy/runs/run-cursor.js';
 
 const OPEN_AT_MOST = 64;
 
-/** Reads ahead where that can be done: what lies behind the bytes that are asked for may not be readable. */
+/** Buffers reads. Falls back to an exact read, since read-ahead can run into a bad sector. */
 function readingAhead(file: ByteSource): ByteSource {
   const ahead = new BufferedSource(file);
   return {
@@ -27,7 +27,7 @@ function readingAhead(file: ByteSource): ByteSource {
 
 type KnownFile = Pick<CatalogueFile, 'path' | 'format' | 'baseOffset' | 'sizeBytes' | 'likeness'>;
 
-/** Files that are looked into once more: each is opened when that happens, and whoever has waited longest is closed. */
+/** An LRU cache of open files, for rereading records after the scan. */
 export class OpenFiles {
   readonly #disk: Disk;
   readonly #open = new Map<string, { readonly file: FileSource; readonly bytes: ByteSource }>();
@@ -36,7 +36,7 @@ export class OpenFiles {
     this.#disk = disk;
   }
 
-  /** The records of files that were read before, as record frames, by the files' numbers. */
+  /** Gives access to scanned files by number. Batch files are presented as record frames. */
   of(files: ReadonlyMap<number, KnownFile>): FileBytes {
     return (number) => {
       const file = files.get(number);

@@ -11,12 +11,12 @@ import type { LogFile } from '../copies/copy-files.js';
 import { findIndex } from './check-index.js';
 import { findManifest } from './check-manifest.js';
 
-/** What a node takes a log file for when it holds its copy against the seal: logical bytes, as it comes by them. */
+/** Computes a file's logical size the way a node does when checking it against the sealed size. */
 export function probeFile(
   disk: Disk,
   { path, baseOffset, sealed, indexed, manifested }: LogFile,
 ): number {
-  // It believes a manifest of a file that is not sealed, too.
+  // A node trusts the manifest even if the file is not sealed.
   const manifest = findManifest(disk, { path, manifested, sealed: true });
   const bytes = manifest && believedBytes(Buffer.from(manifest), disk.stat(path).size);
   if (bytes !== null) return bytes;
@@ -27,7 +27,7 @@ export function probeFile(
       withKernel((kernel) => readLogFile(source, kernel, { baseOffset, format, parse: false })),
     );
     const index = indexed ? findIndex(disk, path, source.size) : null;
-    // Whatever verification finds wrong makes the whole file count for nothing.
+    // A node counts a file that fails verification as zero bytes.
     const isWrong =
       isDamage(reading.classification) ||
       (sealed && manifest !== null) ||

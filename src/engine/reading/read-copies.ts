@@ -1,3 +1,8 @@
+/*
+ * The shared read path of comparison, inventory, diagnosis and repair. Corresponding files of a
+ * segment's copies are read in lockstep, so identical files are parsed and hashed once. Each file
+ * yields its runs of intact records, including those after a corruption.
+ */
 import { itemAt } from '../../basics/lists.js';
 import type { Steps } from '../../basics/steps.js';
 import type { Disk } from '../../disk/disk.js';
@@ -22,36 +27,36 @@ import { TolerantSource } from '../../format/scan/tolerant-source.js';
 import type { ByteSource } from '../../format/scan/byte-source.js';
 
 export interface CopiesToRead extends InStepOptions {
-  /** Their directories. */
+  /** The segment directories. */
   readonly paths: readonly string[];
-  /** What was in them when the job was queued, as far as they were listed then. */
+  /** Any listings that were cached when the job was queued. */
   readonly early?: readonly (EarlyListing | null)[] | undefined;
   /** Leave out the digests, which only a comparison needs. */
   readonly undigested?: boolean;
-  /** Sees the good frames of the first copy's files on the way; a file begins anew where they were another's. */
+  /** Receives the first copy's valid frames. `begin` is called again if a file is reread. */
   readonly onFrames?: FrameListener;
 }
 
-/** One copy as its files were read. */
+/** The scan results for one copy. */
 export interface ReadCopy {
   readonly path: string;
   /** `null` if it cannot be listed. */
   readonly listing: CopyFiles | null;
   readonly files: ReadFile[];
-  /** Why it, or some of its files, could not be read. */
+  /** Errors reading the directory or its files. */
   readonly failures: Problem[];
 }
 
 /** The copies of one segment that were read together. */
 export interface CopiesRead {
   readonly copies: readonly ReadCopy[];
-  /** By the numbers that runs have. */
+  /** Keyed by `Run.file`. */
   readonly files: ReadonlyMap<number, ReadFile['file']>;
 }
 
 /**
- * Reads the copies of a segment, once for every question about them. Yields how many bytes were read, now and then. What cannot
- * be read stops nothing else.
+ * Reads the copies of a segment. A read error is recorded and does not affect other files.
+ * Periodically yields the total bytes read.
  */
 export function* readCopiesSteps(
   disk: Disk,
@@ -110,23 +115,26 @@ function listCopies(
       const other = byIdentity.get(identity) ?? path;
       byIdentity.set(identity, other);
       if (other === path) return files;
-      // A link to another node's copy keeps no record that the other one loses.
+      // A symlink to another node's copy provides no redundancy.
       throw new StorageError(
         'EDUPLICATE',
         path,
-        `${path}: expected a copy of its own, found the directory of ${other} behind a link`,
+        `${path}: expected an independent copy, found a link to the same directory as ${other}`,
       );
     });
     return { path, listing, files: [], failures };
   });
 }
 
-/** What is whole in a copy. */
+/** Returns the copy's runs of intact records. */
 export function runsOf({ files }: ReadCopy): Run[] {
   return files.flatMap(({ runs }) => runs);
 }
 
-/** What the digests of a copy's records leave out, where its files are not plain. */
+/**
+ * Collects the facts that range digests omit: misplaced and unverified records, the first
+ * timestamp, and the state of the tail.
+ */
 export function flawsOf(
   copy: ReadCopy,
   openFiles: OpenFiles,
@@ -179,7 +187,7 @@ function tailOf(
   return { tail: { sealed: file.sealed, damagedBytes, unfinished: file.unfinished !== null } };
 }
 
-/** Why no command changes a copy that was read, for whoever judges it from afar; `null` if nothing is in the way. */
+/** Returns why commands would refuse to change the copy, or `null`. Recorded in inventories. */
 export function whyUnchangeable(disk: Disk, { path, listing }: ReadCopy): string | null {
   const problems: Problem[] = [];
   orProblem(path, problems, () =>

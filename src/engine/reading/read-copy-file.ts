@@ -21,51 +21,50 @@ import { drawDamage, type DamagedFile } from './damaged-file.js';
 import { Digester, type FileDigests } from './digester.js';
 import { scannedOf } from './scan-log-file.js';
 
-/** A file of a copy or a donor, opened, and what reading it has to know. */
+/** The parameters for scanning one file of a copy or donor. */
 export interface CopyFileToRead {
   readonly path: string;
-  /** `null` where its name tells none. */
+  /** `null` if the file name has no base offset. */
   readonly baseOffset: bigint | null;
-  /** The number that it is to have in runs. */
+  /** The value for `Run.file`. */
   readonly number: number;
-  /** Its sidecar, if it has one. */
   readonly index: FoundIndex | null;
-  /** Its manifest, or that of a copy that is read in step, is to be held against it. */
+  /** Compute the expected manifest, because this file or one read in lockstep has a manifest. */
   readonly manifested: boolean;
-  /** The recorded end of its segment, if there is one. */
+  /** The segment's sealed end offset, if known. */
   readonly endOffset: bigint | null;
-  /** The digest of the copy's files before it; `null` for the first file, `none` if no digests are wanted. */
+  /**
+   * The digest of the copy's preceding files; `null` for the first file, `none` to skip hashing.
+   */
   readonly before: Md5 | null | 'none';
-  /** A picture of it is wanted if it is damaged. */
+  /** Build a map and hex dump if the file is corrupt. */
   readonly drawn: boolean;
-  /** Sees its good frames on the way. */
   readonly onFrames: FrameListener | null;
 }
 
 export interface FrameListener {
-  /** A file begins. */
+  /** Called at the start of each file. */
   begin(baseOffset: bigint): void;
-  /** Sees the bytes of its good frames, in order and in pieces. */
+  /** Called with consecutive chunks of the file's valid frames. */
   push(frames: Uint8Array): void;
 }
 
-/** What the bytes of a file hold: the same for all files that have these bytes. */
+/** A scan result. It depends only on the contents, so identical files can share it. */
 export interface CopyFileReading {
-  /** As a node verifies it. */
+  /** The result that a node's verification would give. */
   readonly scanned: ScannedLogFile;
-  /** As far as both a node and a reader come. */
+  /** The prefix that passes verification and that a consumer can also decode. */
   readonly readable: Omit<CatalogueFile, keyof SeenFile | 'source' | 'sealed'>;
-  /** What is whole in it. */
+  /** The intact records. */
   readonly runs: readonly Run[];
-  /** The manifest that it is due; `null` where its frames are damaged, or that was not asked for. */
+  /** The expected manifest; `null` if the file is corrupt or no manifest was requested. */
   readonly manifest: Uint8Array | null;
   readonly damage: DamagedFile | null;
   readonly digests: FileDigests | null;
 }
 
 /**
- * Reads a file of a copy from its first byte to its last, for whoever compares, repairs or diagnoses. Memory does not grow
- * with the file. Yields the position reached, now and then.
+ * Scans an entire file without loading it into memory. Periodically yields the position reached.
  */
 export function* readCopyFile(
   kernel: FrameKernel,
@@ -107,7 +106,7 @@ export function* readCopyFile(
   const { stored, shown, view, runs, filled, unreadablePosition } = scan;
   if (runs[0]) firstTimestamp ??= new RunCursor(runs[0], () => view).timestamp();
   const isDamaged = isDamage(stored.classification);
-  // A sidecar that cannot be read is made anew like a bad one.
+  // An unreadable index is rebuilt like a corrupt one.
   const badIndex =
     index !== null &&
     sidecar !== null &&
@@ -140,7 +139,7 @@ export function* readCopyFile(
   };
 }
 
-/** Whether the damage at a file's end is a write that did not finish. */
+/** Classifies an incomplete write at the end of the file; `null` for any other tail. */
 function unfinishedAt(
   source: ByteSource,
   { runs, stored, unreadablePosition }: ScannedRuns,

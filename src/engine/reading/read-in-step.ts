@@ -19,18 +19,18 @@ import { badSectorsIn } from '../runtime/bad-sectors.js';
 import { sidecarPath } from '../../format/layout/names.js';
 
 export interface FileToRead extends Omit<LogFile, 'baseOffset'> {
-  /** `null` where its name tells none. */
+  /** `null` if the file name has no base offset. */
   readonly baseOffset: bigint | null;
 }
 
-/** A file, and who is told of it. */
+/** A file to read, with callbacks for the result. */
 export interface AskedFile
   extends FileToRead, Pick<CopyFileToRead, 'number' | 'before' | 'onFrames'> {
   readonly onRead: (file: ReadFile) => void;
   readonly onFailed: (problem: Problem) => void;
 }
 
-/** Files that are the same share their runs, which have the number of one of them. */
+/** Identical files share their runs, so `Run.file` may refer to any one of those files. */
 export interface ReadFile extends Pick<CopyFileReading, 'scanned' | 'runs' | 'digests' | 'damage'> {
   readonly file: Omit<CatalogueFile, 'source'>;
   /** The bad sectors in the log file. */
@@ -40,13 +40,13 @@ export interface ReadFile extends Pick<CopyFileReading, 'scanned' | 'runs' | 'di
 }
 
 export interface InStepOptions {
-  /** The recorded end of their segment, if there is one. */
+  /** The segment's sealed end offset, if known. */
   readonly endOffset: bigint | null;
-  /** Their node may be running: a file that it writes to meanwhile is taken as it stood. */
+  /** The node may be running: ignore concurrent appends instead of failing. */
   readonly live?: boolean;
-  /** Read around blocks that the system fails on. */
+  /** Skip bad sectors instead of failing. */
   readonly tolerant?: boolean;
-  /** Make pictures of damaged files. */
+  /** Build maps and hex dumps of corrupt files. */
   readonly drawn?: boolean;
 }
 
@@ -58,14 +58,15 @@ interface OpenedFile extends AskedFile {
 }
 
 const MOST_LOOKS_AGAIN = 5;
-/** A file that deviates in more pieces has nothing to do with the other one. */
+/** Stop comparing a file with the lead once more than this many chunks differ. */
 const MOST_DEVIATIONS = 16;
 const PIECE_BYTES = 256 * 1024;
 const theirs = Buffer.allocUnsafe(PIECE_BYTES);
 
 /**
- * Reads files of several copies that may be the same: one is checked and hashed for all that are. Each is opened once, and one
- * that differs is read a second time. Yields how many bytes were read, now and then. @returns those of all.
+ * Reads corresponding files of several copies in lockstep. One lead file is parsed and hashed, and
+ * the others are compared with it byte for byte. A file that differs is then scanned separately.
+ * Periodically yields the bytes read so far, and returns the total.
  */
 export function* readInStep(
   disk: Disk,
@@ -77,7 +78,7 @@ export function* readInStep(
   const changingFiles: AskedFile[] = [];
   let doneBytes = 0;
   try {
-    // The sidecar of the first one is judged; those without one can go with it.
+    // Only the lead's index is validated, so prefer a lead that has an index.
     let queue = openFiles.toSorted((a, b) => Number(b.indexed) - Number(a.indexed));
     for (let lead; (lead = queue.shift());) {
       const { size } = lead.source;
@@ -129,7 +130,12 @@ function mayBeSameAs(lead: OpenedFile): (other: OpenedFile) => boolean {
         Buffer.compare(index, lead.index) === 0));
 }
 
-/** @returns those of the others that turned out to be the same. @throws StorageError of the first one. */
+/**
+ * Scans the lead file and reports the result for it and for every identical file.
+ *
+ * @returns the identical files.
+ * @throws StorageError if the lead cannot be read.
+ */
 function* readAndAnswer(
   disk: Disk,
   lead: OpenedFile,
@@ -138,7 +144,7 @@ function* readAndAnswer(
 ): Steps<OpenedFile[]> {
   const { path, source } = lead;
   const around = tolerant ? new TolerantSource(source) : null;
-  // One that was read in step before is known against the others already.
+  // A lead that was a follower in an earlier pass has already been compared with the others.
   const followers = lead.likeness ? [] : others.filter(({ likeness }) => !likeness);
   for (const file of [lead, ...followers])
     file.likeness ??= { family: lead.number, deviations: [] };
@@ -168,9 +174,9 @@ function* readAndAnswer(
     );
   const unread = around && around.firstError;
   const { scanned, readable, runs, digests, damage } = reading;
-  // Positions of runs are those in the file.
+  // In record format, run positions are file positions.
   const isStored = scanned.format === 'record';
-  // Bytes that were never read cannot be vouched for, whatever the checksum says of what stands in for them.
+  // Never trust a record that overlaps a bad sector, even if the filler passes the checksum.
   if (unread && isStored && runs.some((run) => around.hasHole(run.position, run.bytes)))
     throw unread;
   const twins = others.filter(
@@ -189,7 +195,8 @@ function* readAndAnswer(
       mtimeNs,
       identity,
       sealed,
-      // Views are known to be the same only where all of their files is: a family of their own.
+      // Decoded batch files are only known to match if the files are identical, so each group of
+      // identical files gets its own family.
       likeness: isStored ? likeness : { family: -1 - lead.number, deviations: [] },
       badIndex: (index !== null && readable.badIndex) || isBadManifest(manifest, reading.manifest),
       namedEnd:
@@ -219,7 +226,7 @@ function* readAndAnswer(
   return twins;
 }
 
-/** Holds a file against the bytes of the one that is read. */
+/** Compares a follower with a chunk of the lead file and records any difference. */
 function follow(file: OpenedFile, bytes: Uint8Array, position: number): void {
   try {
     for (let at = 0; at < bytes.length && file.likeness; at += PIECE_BYTES) {
@@ -230,7 +237,7 @@ function follow(file: OpenedFile, bytes: Uint8Array, position: number): void {
       if (file.likeness.deviations.push(deviation) > MOST_DEVIATIONS) file.likeness = null;
     }
   } catch (error) {
-    // It is told when it is that file's turn.
+    // The error is reported when this file is scanned separately.
     if (!(error instanceof StorageError)) throw error;
     file.likeness = null;
   }

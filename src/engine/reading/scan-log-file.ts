@@ -7,7 +7,7 @@ import type { ByteSource } from '../../format/scan/byte-source.js';
 import { beyondOf, type LogFileReading } from '../../format/scan/read-log-file.js';
 import type { ScannedLogFile } from '../../policy/seal/seal-decision.js';
 
-/** Opens a file, and lends a kernel to read it with. */
+/** Calls `read` with the open file and a pooled frame-scanning kernel. */
 export function withLogFile<T>(
   disk: Disk,
   path: string,
@@ -16,7 +16,7 @@ export function withLogFile<T>(
   return withFileSteps(disk, path, (source) => withKernel((kernel) => read(source, kernel)));
 }
 
-/** What a seal is held against, of a file that was read. Yields the position reached behind a tear. */
+/** Summarises a scan for comparison with the seal. Yields positions while searching a torn tail. */
 export function* scannedOf(
   source: ByteSource,
   kernel: FrameKernel,

@@ -8,10 +8,10 @@ import type { ByteSource } from '../../format/scan/byte-source.js';
 import { seekByIndex } from '../../format/sidecar/index-seek.js';
 import type { LogFile } from '../copies/copy-files.js';
 
-/** Seeks as far as the index leads. */
+/** An offset that seeks to the last index entry. */
 export const LAST_RECORD = MAX_U64;
 
-/** Where to read a file from for the record with this offset: 0, or where its index leads. */
+/** Returns the byte position from which to scan for an offset; 0 without a usable index. */
 export function seekRecord(
   disk: Disk,
   { path, baseOffset, indexed }: Pick<LogFile, 'path' | 'baseOffset' | 'indexed'>,

@@ -7,7 +7,7 @@ import { isDamage } from '../../format/scan/tail.js';
 import type { ComparedFile, CopyStatus, UnreadStretch } from '../../policy/model/copy-holding.js';
 import { isDoubtful } from '../../policy/digests/doubtful.js';
 import { joined, allWithout, type Stretch } from '../../policy/common/offset-ranges.js';
-import { stretchOf } from '../../policy/model/outline.js';
+import { stretchOf, unfinishedWriteIn } from '../../policy/model/outline.js';
 import type { Run } from '../../policy/runs/catalogue.js';
 import {
   NOT_LOOKED_FOR,
@@ -24,7 +24,9 @@ import type { ReadCopy } from './read-copies.js';
 import type { ReadFile } from './read-in-step.js';
 import { isBadSector } from '../runtime/bad-sectors.js';
 
-/** What a copy holds, from its files as they were read with their digests: as an inventory tells it too. */
+/**
+ * Summarises a copy in the form that inventories use. The copy must have been read with digests.
+ */
 export function sumUpCopy(
   disk: Disk,
   { path, listing, files: readings, failures }: ReadCopy,
@@ -44,8 +46,8 @@ export function sumUpCopy(
   const filled = joined(readings.flatMap(({ file }) => file.filled));
   const behindDamage = readings.flatMap((file) => behindDamageIn(file, file === last));
   const isUnfinished =
-    last?.file.unfinished === 'dropped' &&
-    !last.file.sealed &&
+    last !== undefined &&
+    unfinishedWriteIn({ ...last.file, source: 0 }) === 'dropped' &&
     ['ok', 'empty'].includes(statusOf(readings.slice(0, -1)));
   const holding = {
     status: statusOf(readings),
@@ -72,7 +74,7 @@ export function sumUpCopy(
   };
 }
 
-/** A sidecar that is bad must not hide a later file's damage: it costs no record. */
+/** Corruption in any log file takes precedence over a bad index, which loses no records. */
 function statusOf(files: readonly ReadFile[]): Exclude<CopyStatus, 'missing' | 'unreadable'> {
   const damage = files.map(({ scanned }) => scanned.classification).find(isDamage);
   if (damage) return damage;
@@ -130,7 +132,7 @@ function extentOfFile(reading: ReadFile): FileExtent {
 
 function behindDamageIn(reading: ReadFile, isLast: boolean): UnreadStretch[] {
   const { file, scanned, runs } = reading;
-  // Of its log, a node recovers the last file alone.
+  // A node only runs recovery on the last file of a copy.
   const discarded = isLast && scanned.classification === 'torn' && !file.sealed;
   return [false, true].flatMap((doubtful) => {
     const group = runs.filter((run) => isDoubtful(run, file.sizeBytes) === doubtful);
@@ -142,7 +144,7 @@ function behindDamageIn(reading: ReadFile, isLast: boolean): UnreadStretch[] {
   });
 }
 
-/** Offsets of the records that were only found behind damage, from one on. */
+/** Returns the offsets, from `next` onwards, of intact records found after a corruption. */
 function foundFrom(next: bigint, runs: readonly Run[]): Stretch[] {
   const finds = joined(runs.filter(({ chain }) => !chain).map(stretchOf));
   return allWithout(finds, [{ first: 0n, last: next - 1n }]);

@@ -46,6 +46,6 @@ function requireMended(disk: Disk, { plan, presentFiles, changes }: PreparedMend
   const logicalBytes = files.reduce((sum, { bytes }) => sum + BigInt(bytes), 0n);
   if (isAsPlanned && (byteSize === null || logicalBytes === byteSize)) return;
   const storedBytes = sumOf(logs, ({ sizeBytes }) => sizeBytes);
-const message = `${directory} does not match the repair plan after writing: found ${logs.length} log files of ${storedBytes} bytes`;
+  const message = `${directory} does not match the repair plan after writing: found ${logs.length} log files of ${storedBytes} bytes`;
   throw new StorageError('ECHANGED', directory, message);
 }

@@ -57,7 +57,11 @@ export function* writeLogFileSteps(
   }
   const verification = yield* verifyLogFileSteps(disk, path, file);
   if (verification.sha256 === fileHash.digest('hex')) return verification;
-throw new StorageError('EIO', path, `${path}: the data read back differs from the data written: check the disk`);
+  throw new StorageError(
+    'EIO',
+    path,
+    `${path}: the data read back differs from the data written: check the disk`,
+  );
 }
 
 function bytesOf(disk: Disk, piece: MendPiece, format: FormatName): Iterable<Uint8Array> {
@@ -106,6 +110,6 @@ export function* verifyLogFileSteps(
   const contents = `${state.records} records in ${validBytes} of ${size} bytes`;
   throw new RefusedError(
     'EOUTDATED',
-`${path}: expected ${records} records in ${bytes} bytes, found ${contents}: a file changed after the repair was planned`,
+    `${path}: expected ${records} records in ${bytes} bytes, found ${contents}: a file changed after the repair was planned`,
   );
 }

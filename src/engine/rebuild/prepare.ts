@@ -156,7 +156,10 @@ function requireAsSeen(disk: Disk, files: readonly SeenFile[]): void {
   const view = withWholePieces(disk);
   for (const file of files) {
     if (isAsSeen(view, file)) continue;
-throw new RefusedError('EOUTDATED', `${file.path} changed after it was read: run the command again`);
+    throw new RefusedError(
+      'EOUTDATED',
+      `${file.path} changed after it was read: run the command again`,
+    );
   }
 }
 

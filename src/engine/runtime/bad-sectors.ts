@@ -5,7 +5,7 @@ import type { Problem } from './problem.js';
 
 const LISTED_HOLES = 5;
 
-/** Reports the bad sectors that were skipped in a file. Like other corruption, they mean exit code 1. */
+/** Reports a file's skipped bad sectors. Like other corruption, they mean exit code 1. */
 export function badSectorsIn(path: string, { firstError, holes }: TolerantSource): Problem | null {
   if (!firstError) return null;
   const { code } = firstError;

@@ -1,18 +1,18 @@
 import type { Steps } from '../../basics/steps.js';
 import { monotonicMs } from './monotonic.js';
 
-/** Other threads wait for this one that long at most. */
+/** How long work may run before it yields to the event loop. */
 const BREATH_MS = 5;
 let lastBreath = monotonicMs();
-/** The turn that is being waited for: by all who work side by side, so that none of them gets ahead. */
+/** The pending yield. Concurrent jobs share it so that they advance evenly. */
 let breath: Promise<void> | null = null;
 
-/** One turn of the event loop: whatever waits, such as a signal, is heard. */
+/** Waits for one event loop iteration, so that pending signals and I/O are handled. */
 export async function turn(): Promise<void> {
   await new Promise<void>((resolve) => setImmediate(resolve));
 }
 
-/** Lets signals and the terminal have their turn, if the last one was a while ago. */
+/** Yields to the event loop if the current time slice is used up. */
 export async function breathe(): Promise<void> {
   if (monotonicMs() - lastBreath < BREATH_MS) return;
   breath ??= turn().then(() => {
@@ -23,9 +23,9 @@ export async function breathe(): Promise<void> {
 }
 
 /**
- * Runs stepwise work to its end and breathes in between.
+ * Runs a generator to completion, yielding to the event loop between steps.
  *
- * @param onPosition hears each position that the work yields.
+ * @param onPosition called with each value that the generator yields.
  */
 export async function runBreathing<T>(
   steps: Steps<T>,
@@ -39,7 +39,7 @@ export async function runBreathing<T>(
       await breathe();
     }
   } finally {
-    // Whoever hears the positions may have stopped it: then files are still open.
+    // If onPosition threw, the generator still has to close its files.
     steps.return(undefined as never);
   }
 }

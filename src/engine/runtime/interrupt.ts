@@ -1,9 +1,9 @@
 import { attempt } from '../../disk/durable.js';
 
-/** Registers what an interrupt has to clean up; its answer takes that back. */
+/** Registers a cleanup to run on interrupt. Returns a function that unregisters it. */
 export type OnInterrupt = (cleanUp: () => void) => () => void;
 
-/** Does work that is to leave nothing behind if it fails or is interrupted. */
+/** Runs `work`, and calls `discard` if it fails or is interrupted. */
 export async function orDiscard<T>(
   onInterrupt: OnInterrupt | undefined,
   discard: () => void,

@@ -2,17 +2,17 @@ import { breathe } from './breathe.js';
 import type { Progress } from './progress.js';
 
 export interface Job<Input> {
-  /** What the job is about, to name it when it fails. */
+  /** The path to report if the job fails. */
   readonly path: string;
-  /** Bytes that it will read, as far as is known: for progress and for sharing out. */
+  /** Estimated bytes to read, for progress and load balancing. */
   readonly bytes: number;
   readonly input: Input;
 }
 
-/** Jobs that are looked for ahead: enough for most runs to know from the start how much there is to do. */
+/** How many jobs are prefetched. For most runs this reveals the total size at the start. */
 const AHEAD = 4096;
 
-/** Jobs that wait: a bounded number of them, whatever there is behind. */
+/** A bounded queue, refilled from a lazy sequence of jobs. */
 export class JobQueue<I> {
   readonly #source: Iterator<Job<I>, unknown>;
   readonly #progress: Progress | undefined;
@@ -26,7 +26,7 @@ export class JobQueue<I> {
     this.#progress = progress;
   }
 
-  /** Looks ahead, then hands the queue to those who do the jobs; all is one stretch of progress. */
+  /** Fills a queue and passes it to `run`, reporting all jobs as one progress task. */
   static async *use<I, T>(
     jobs: Iterable<Job<I>>,
     progress: Progress | undefined,
@@ -35,14 +35,14 @@ export class JobQueue<I> {
     const queue = new JobQueue(jobs, progress);
     progress?.begin(null, 'bytes');
     try {
-      while (queue.#waiting.length < AHEAD && queue.#look()) await breathe();
+      while (queue.#waiting.length < AHEAD && queue.#prefetch()) await breathe();
       yield* run(queue);
     } finally {
       progress?.end();
     }
   }
 
-  /** Jobs that wait. */
+  /** The number of queued jobs. */
   get size(): number {
     return this.#waiting.length;
   }
@@ -56,20 +56,19 @@ export class JobQueue<I> {
     return this.#bytes - this.#takenBytes;
   }
 
-  /** The next job, if there is one. */
   take(): Job<I> | undefined {
     const job = this.#waiting.shift();
     if (job) this.#takenBytes += job.bytes;
-    this.#look();
+    this.#prefetch();
     return job;
   }
 
-  /** Hears what was done, in bytes. */
+  /** Reports completed bytes. */
   readonly advance = (bytes: number): void => {
     this.#progress?.advance(bytes);
   };
 
-  #look(): boolean {
+  #prefetch(): boolean {
     if (this.#ended) return false;
     const { done, value } = this.#source.next();
     if (done === true) {

@@ -1,3 +1,8 @@
+/*
+ * Long-running work is written as synchronous generators that yield their position. A runner drives
+ * them in this thread or in workers, reports progress, and handles signals between steps. Expected
+ * errors become `Problem` values, so one bad file does not stop a run.
+ */
 import type { Steps } from '../../basics/steps.js';
 import type { Disk } from '../../disk/disk.js';
 import { runBreathing } from './breathe.js';
@@ -5,35 +10,34 @@ import { JobQueue, type Job } from './job-queue.js';
 import { toProblem, type Problem } from './problem.js';
 import { forwardOnly, type Progress } from './progress.js';
 
-/** Work on one file or one copy: plain data in, plain data out, so that a worker thread can do it. */
+/** Processes one file or copy. Input and output must be plain data, to cross thread boundaries. */
 export type JobSteps<Input, Output> = (disk: Disk, input: Input) => Steps<Output>;
 
-/** A kind of job. A worker thread knows it by its name, from the table of all kinds. */
+/** A job type. Worker threads look it up by name. */
 export interface JobKind<Input, Output> {
   readonly name: string;
   /**
-   * How many of them each thread does side by side, where several work; default 1. MD5 digests of eight files take little
-   * longer than that of one.
+   * Concurrent jobs per thread in a multi-threaded run (default: 1). Computing eight MD5 digests
+   * together takes little longer than computing one.
    */
   readonly abreast?: number;
-  /** Its code, loaded when it is first needed. */
+  /** Loads the implementation on first use. */
   load(): Promise<JobSteps<Input, Output>>;
 }
 
-/** An answer, or the problem that stood in its way. */
 export type Outcome<T> =
   { readonly ok: true; readonly value: T } | { readonly ok: false; readonly problem: Problem };
 
-/** Runs jobs, here or in worker threads. */
+/** Runs jobs in the current thread or in worker threads. */
 export interface JobRunner {
   /**
-   * @param jobs are taken from it as they are needed, a bounded number ahead.
-   * @returns the outcomes, in the order of the jobs.
+   * @param jobs consumed lazily, with bounded prefetching.
+   * @returns the outcomes, in job order.
    */
   run<I, O>(kind: JobKind<I, O>, jobs: Iterable<Job<I>>): AsyncGenerator<Outcome<O>, void>;
 }
 
-/** Runs work on one file or copy and files its expected error as data; then all its bytes count as done. */
+/** Runs a job and returns an expected error as a problem. Progress always advances by `bytes`. */
 export async function runFiled<T>(
   { path, bytes }: Pick<Job<unknown>, 'path' | 'bytes'>,
   steps: () => Steps<T>,
@@ -49,14 +53,14 @@ export async function runFiled<T>(
   }
 }
 
-/** Runs job after job in this thread. */
+/** Runs jobs sequentially in the current thread. */
 export function inProcessRunner(disk: Disk, progress?: Progress): JobRunner {
   return {
     run: (kind, jobs) => JobQueue.use(jobs, progress, (queue) => runHere(disk, kind, queue)),
   };
 }
 
-/** Runs a job for each item. @returns the items with their outcomes, in their order; they are taken as they are needed. */
+/** Runs a job per item, consuming items lazily. Yields each item with its outcome, in order. */
 export async function* runEach<T, I, O>(
   runner: JobRunner,
   kind: JobKind<I, O>,
@@ -73,7 +77,7 @@ export async function* runEach<T, I, O>(
   for await (const outcome of runner.run(kind, jobs())) yield [backlog.shift() as T, outcome];
 }
 
-/** The same in this thread, one at a time: for jobs that read little, of which there may be a million. */
+/** Like `runEach`, but sequential and in the current thread. Suits very many small jobs. */
 export async function* runEachHere<T, I, O>(
   disk: Disk,
   kind: JobKind<I, O>,

@@ -1,6 +1,6 @@
 import type { JsonNode } from '../../control-plane/json-node.js';
 
-/** Refuses an object with a key that is none of `names`: a misspelt key would else be passed over. */
+/** Rejects unknown keys, so that a misspelt key is not silently ignored. */
 export function onlyKeys(node: JsonNode, names: readonly string[]): void {
   const { value } = node.object('an object');
   for (const key of Object.keys(value as object)) {
@@ -10,7 +10,7 @@ export function onlyKeys(node: JsonNode, names: readonly string[]): void {
   }
 }
 
-/** A whole number in a range, both ends included. */
+/** Parses an integer within an inclusive range. */
 export function numberIn(node: JsonNode, least: number, most: number): number {
   const { value } = node;
   const isNumber = typeof value === 'number' || typeof value === 'bigint';
@@ -26,7 +26,7 @@ export function oneOf<T extends string>(node: JsonNode, words: readonly T[]): T 
   return match;
 }
 
-/** What `read` makes of a key's value; `otherwise` if the object has no such key. */
+/** Parses a field with `read`, or returns `otherwise` if the field is absent. */
 export function optional<T, U>(
   node: JsonNode,
   name: string,

@@ -1,6 +1,6 @@
 /**
- * Milliseconds since some moment, which only ever go forward. `performance.now()` tells the same, but the first use of
- * `performance` makes Node load a module that takes longer than the start of most commands.
+ * A monotonic clock in milliseconds. Avoids `performance.now()`, whose module takes longer to load
+ * than most commands take to start.
  */
 export function monotonicMs(): number {
   return Number(process.hrtime.bigint()) / 1e6;

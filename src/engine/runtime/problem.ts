@@ -1,26 +1,26 @@
 import { resolve } from 'node:path';
 import { MalachiError, StorageError } from '../../errors.js';
 
-/** One item that could not be answered, or that is not as it should be; the others are. */
+/** An error or finding that affects one item and does not stop the rest of the run. */
 export interface Problem {
   readonly path: string;
-  /** An errno name, or one of the toolkit's own codes. */
+  /** An errno name or a `malachi` error code. */
   readonly code: string;
   readonly message: string;
-  /** The exit code that it leads to: 1 where all was read that there is. */
+  /** The resulting exit code. 1 means a finding, as opposed to a failure to do the work. */
   readonly exitCode: 1 | 2 | 3 | 4;
 }
 
-/** Makes a problem of an expected error about `path`; what is not expected is thrown on. */
+/** Converts an expected error to a problem. Rethrows any other error. */
 export function toProblem(path: string, error: unknown): Problem {
   if (!(error instanceof MalachiError)) throw error;
   const { code, exitCode } = error;
-  // What the system says of an open file does not name it.
+  // Errors on file descriptors may lack the path.
   const message = error.message.includes(path) ? error.message : `${path}: ${error.message}`;
   return { path, code, message, exitCode };
 }
 
-/** Runs `use`, and files an expected error under `path`. @returns `null` then. */
+/** Runs `use`. On an expected error, appends it to `problems` and returns `null`. */
 export function orProblem<T>(path: string, problems: Problem[], use: () => T): T | null {
   try {
     return use();
@@ -30,20 +30,20 @@ export function orProblem<T>(path: string, problems: Problem[], use: () => T): T
   }
 }
 
-/** A name in a log root or a copy that is not what the system writes, so that the file cannot be read as one. */
+/** The error for a file or directory whose name the Malachi server would not have written. */
 export function badName(path: string, pattern: string): StorageError {
   return new StorageError('EBADNAME', path, `${path}: expected a name like ${pattern}`);
 }
 
-/** Code of a problem that only tells what a killed run has left beside a copy's files. */
+/** The problem code for temporary files left by an interrupted run. */
 export const LEFT_OVER = 'ELEFTOVER';
 
-/** How many problems kept something from being done. */
+/** Counts the problems that prevented work. Leftover files are only informational. */
 export function countUndone(problems: readonly Problem[]): number {
   return problems.filter(({ code }) => code !== LEFT_OVER).length;
 }
 
-/** Each once, also where its path was written in two ways. */
+/** Removes duplicates, treating relative and absolute forms of a path as equal. */
 export function uniqueProblems(problems: readonly Problem[]): Problem[] {
   const keyOf = ({ message, path }: Problem): string => message.replace(path, resolve(path));
   return [...new Map(problems.map((problem) => [keyOf(problem), problem])).values()];

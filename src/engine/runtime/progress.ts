@@ -1,27 +1,26 @@
-/** What work is counted in. */
 export type ProgressUnit = 'bytes' | 'copies' | 'cases' | 'topics';
 
 /**
- * Hears how work goes on. Work may begin inside other work of the same unit: then it counts towards the
- * outer one, whose total includes it.
+ * Receives progress updates. A nested task with the same unit counts towards the outer task, whose
+ * total must include it.
  */
 export interface Progress {
-  /** @param total `null` if that is not known beforehand. */
+  /** @param total `null` if not yet known. */
   begin(total: number | null, unit: ProgressUnit): void;
-  /** The total of what was begun last, once it is known. */
+  /** Sets the total of the innermost task. */
   know(total: number): void;
-  /** @param amount what was done since the last call, in the work's unit. */
+  /** @param amount the units completed since the last call. */
   advance(amount: number): void;
-  /** Ends what was begun last. */
+  /** Ends the innermost task. */
   end(): void;
 }
 
-/** Bytes of work in all, as far as is known. */
+/** Sums the known sizes. */
 export function totalBytes(items: readonly ({ readonly bytes: number } | null)[]): number {
   return items.reduce((sum, item) => (item ? sum + item.bytes : sum), 0);
 }
 
-/** Does work between the beginning and the end of its progress, however it ends. */
+/** Runs `work` as a progress task, ending the task even on failure. */
 export async function withProgress<T>(
   progress: Progress | undefined,
   total: number | null,
@@ -37,11 +36,11 @@ export async function withProgress<T>(
 }
 
 /**
- * Turns the positions that are reached in a file into progress: behind a damage the bytes are read again,
- * and progress cannot go back.
+ * Converts file positions to progress increments. Backward moves are ignored; they occur when bytes
+ * after a corruption are reread.
  *
- * @param size the file's, in bytes, as far as it is known: nothing counts beyond it.
- * @param from position in front of which nothing counts.
+ * @param size positions are capped at this value.
+ * @param from the starting position.
  */
 export function forwardOnly(
   size: number,

@@ -1,10 +1,7 @@
-/**
- * An answer that comes piece by piece: item after item, and at last the rest, which is only known then. An
- * item is not held once it is handed on.
- */
+/** A streamed result: yields items without retaining them, then returns a summary. */
 export type AnswerStream<Item, Rest> = AsyncGenerator<Item, Rest, undefined>;
 
-/** Reads an answer to its end. @returns the rest. */
+/** Calls `use` for each item and returns the summary. */
 export async function readAnswer<Item, Rest>(
   answer: AnswerStream<Item, Rest>,
   use: (item: Item) => void | Promise<void>,
@@ -16,7 +13,7 @@ export async function readAnswer<Item, Rest>(
   }
 }
 
-/** The same answer with other items. Who stops reading it stops the work behind it. */
+/** Maps a stream's items. Closing the returned stream also closes the source. */
 export async function* mapAnswer<Item, Other, End>(
   answer: AnswerStream<Item, End>,
   map: (item: Item) => Other,
@@ -30,7 +27,7 @@ export async function* mapAnswer<Item, Other, End>(
   }
 }
 
-/** All items of an answer, and its end. */
+/** Collects all items and the summary. */
 export async function collectAnswer<Item, End>(
   answer: AnswerStream<Item, End>,
 ): Promise<[Item[], End]> {
