@@ -1,3 +1,8 @@
+/*
+ * A log file contains either record frames (one record each) or batch frames. `formatOf` detects
+ * which and returns a `FrameFormat`, through which callers scan, search and write either kind. Code
+ * that needs individual records reads a view that presents batches as record frames.
+ */
 import type { Steps } from '../basics/steps.js';
 import {
   BATCH_FRONT_BYTES,
@@ -28,42 +33,45 @@ import { writtenEnd } from './scan/written-end.js';
 
 export type FormatName = 'record' | 'batch';
 
-/** Whose rules judge a file of records: those of nodes before 0.26, or since. */
+/** Which validation rules apply to record files: Malachi before 0.26, or 0.26 and later. */
 export type Rules = 'older' | 'newer';
 
-/** The bytes of a kind of log file, and the rules by which nodes judge them. */
+/** A log file encoding and the rules that the server uses to validate it. */
 export interface FrameFormat {
   readonly name: FormatName;
-  /** Reads frames one after another until the first answer that is none. */
+  /** Scans consecutive frames and stops at the first invalid frame. */
   readonly walk: (
     source: ByteSource,
     kernel: FrameKernel,
     options: WalkOptions,
   ) => Steps<WalkResult<Halt | 'limit'>>;
   readonly claim: Claim;
-  /** A node holds such a file against a seal by its size; else by the logical bytes of its frames, if nothing in it is damaged. */
+  /**
+   * Whether the server compares the file size with the sealed size. Otherwise it compares the
+   * logical size of the frames, provided that the file is intact.
+   */
   readonly countsBySize: boolean;
-  /** What a record takes in a file at the least, as far as that can be said. */
+  /** Lower bound on the stored size of a record (an estimate for batches). */
   readonly leastRecordBytes: number;
-  /** Every whole frame from a position on. */
+  /** Finds every intact frame at or after `from`. */
   readonly find: (
     source: ByteSource,
     from: number,
     kernel?: FrameKernel,
   ) => Generator<FoundFrame | number, void>;
-  /** Those behind a damage that stand where a frame may, and not in a value. */
+  /** Finds intact frames after corruption, excluding frames embedded in record values. */
   readonly findBehind: typeof framesBehind;
-  /** Whether a torn tail may be a frame that was written whole, and rotted since. */
+  /** Whether an apparently torn tail may be a fully written frame that was corrupted later. */
   readonly mayBeRecord: (source: ByteSource, validBytes: number) => boolean;
-  /** Whether a tail begins a frame, and gives out before that ends. */
+  /** Whether the tail is a partially written frame. */
   readonly isUnfinished: (source: ByteSource, validBytes: number) => boolean;
-  /** The file's records as record frames. */
+  /** Presents the file's records as record frames. */
   readonly view: (source: ByteSource, baseOffset: bigint | null) => ByteSource;
-  /** Record frames as a file of this format stores them. */
+  /** Encodes record frames in this format. */
   readonly pack: (frames: Iterable<Uint8Array>) => Iterable<Uint8Array>;
 }
 
-/** As nodes since 0.26 read it, by the magic that is there. */
+/** The rule since Malachi 0.26: the magic determines how the frame size is read. */
 const newerClaim: Claim = (window, writtenBytes) => {
   if (writtenBytes === 1 && window[0] === BATCH_MAGIC[0]) return BATCH_MAGIC.length;
   if (startsWithMagic(window))
@@ -113,13 +121,13 @@ const batchFrames: FrameFormat = {
   pack: (frames) => packBatches(frames),
 };
 
-/** For writing, in which the rules of all releases agree. */
+/** Formats for writing. The differences between releases affect only reading. */
 export const FORMATS: Readonly<Record<FormatName, FrameFormat>> = {
   record: olderRecordFrames,
   batch: batchFrames,
 };
 
-/** A last entry without headers ends in four zeros, and its timestamp may end in some. */
+/** A final entry without headers ends in four zeros, and its timestamp may contribute more. */
 const ZEROS_OF_A_BATCH = 8;
 
 function mayBeBatch(source: ByteSource, validBytes: number): boolean {
@@ -129,10 +137,16 @@ function mayBeBatch(source: ByteSource, validBytes: number): boolean {
   );
 }
 
-/** Of a file whose first bytes tell no format, so many are searched: twice the largest batch that nodes accept by default. */
+/**
+ * How far to search when the first bytes do not identify the format: twice the server's default
+ * maximum batch size.
+ */
 const SEARCHED_BYTES = 32 * 1024 * 1024;
 
-/** The format of a file by its first bytes; where those are damaged, that of most of what is whole behind them. */
+/**
+ * Detects a file's format from its first bytes. If they are corrupt, chooses the format that
+ * accounts for the most intact bytes.
+ */
 export function formatOf(source: ByteSource, rules: Rules = 'older'): FrameFormat {
   const records = rules === 'older' ? olderRecordFrames : recordFrames;
   const front = readBytes(source, 0, Math.min(source.size, BATCH_FRONT_BYTES));
@@ -146,7 +160,10 @@ export function formatOf(source: ByteSource, rules: Rules = 'older'): FrameForma
   return mayBeBatches && batchBytes >= wholeBytes(records) ? batchFrames : records;
 }
 
-/** The records of a file of either format, as record frames. Bad blocks elsewhere in the file keep none from being read. */
+/**
+ * Presents a file of either format as record frames. A bad sector does not prevent reading records
+ * elsewhere in the file.
+ */
 export function recordsIn(
   source: ByteSource,
   baseOffset: bigint | null,
@@ -157,12 +174,12 @@ export function recordsIn(
   return view === tolerant ? source : view;
 }
 
-/** Where in its file the frame starts that a view shows at a position. */
+/** Maps a view position to the position of the corresponding frame in the file. */
 export function storedPosition(view: ByteSource, position: number): number {
   return view instanceof RecordView ? view.storedPosition(position) : position;
 }
 
-/** Whole records that follow each other in a view. */
+/** Consecutive intact records in a view. */
 export interface ShownRecords {
   readonly position: number;
   readonly bytes: number;
@@ -170,7 +187,10 @@ export interface ShownRecords {
   readonly records: number;
 }
 
-/** Records of a view as a file of a format stores them. Batches stay as they are, tombstones too, where their bounds fit. */
+/**
+ * Encodes records from a view in `format`. Batches entirely within the range are copied unchanged,
+ * including tombstones.
+ */
 export function storedAs(
   format: FormatName,
   view: ByteSource,
@@ -182,7 +202,7 @@ export function storedAs(
   return FORMATS[format].pack(readPieces(view, position, position + bytes));
 }
 
-/** Whether a file's first bytes tell its format. */
+/** Whether the file starts with the record magic or the batch magic. */
 export function hasMagic(source: ByteSource): boolean {
   const front = readBytes(source, 0, Math.min(source.size, BATCH_MAGIC.length));
   return startsWithMagic(front) || startsWithBatchMagic(front);

@@ -6,11 +6,11 @@ import type { SlidingWindow } from '../scan/sliding-window.js';
 import { asZstdFrame } from './zstd.js';
 
 /*
- * A batch frame, as nodes since 0.26 can store one for many records. Integers are big-endian and unsigned.
+ * A batch frame stores many records (Malachi 0.26 and later). Integers are big-endian and unsigned.
  *
  *    0 magic u16 = 0x4D42    2 base offset u64    10 crc u32    14 body length u32
  *
- * The checksum covers the body alone:
+ * The checksum covers only the body:
  *
  *   18 version u8           19 attributes u16     21 codec u8   22 count u32
  *   26 first timestamp u64  34 greatest timestamp u64           42 inflated size u32
@@ -25,39 +25,42 @@ export const FIXED_BODY_BYTES = BATCH_FRONT_BYTES - BATCH_HEADER_BYTES;
 const MOST_FRAME_BYTES = 269_484_094;
 const VERSION = 1;
 
-/** By their numbers. */
+/** Indexed by the value of the codec field. */
 export const CODECS = ['none', 'zstd'] as const;
 export type Codec = (typeof CODECS)[number];
 
-/** What the front of a batch says of its entries. */
+/** Summary of a batch's entries, as stored in its fixed fields. */
 export interface BatchContent {
   readonly records: number;
   readonly firstTimestamp: bigint;
   readonly greatestTimestamp: bigint;
-  /** What the same records take as record frames. */
+  /** Size of the same records when encoded as record frames. */
   readonly logicalBytes: number;
 }
 
-/** The front of a batch whose lengths fit each other and the file. Its checksum may not hold. */
+/**
+ * The header and fixed fields of a batch whose lengths are consistent and fit in the file. The
+ * checksum has not been verified.
+ */
 export interface BatchHead extends BatchContent {
-  /** Of the whole frame. */
+  /** Size of the entire frame. */
   readonly bytes: number;
   readonly offset: bigint;
   readonly checksum: number;
   readonly codec: Codec;
   readonly entriesBytes: number;
   readonly entriesChecksum: number;
-  /** What is wrong with it even if its checksum holds. */
+  /** A fault that invalidates the batch even if its checksum matches. */
   readonly fault: Halt | null;
 }
 
-/** What a batch adds to its file. */
+/** The fields of a batch that contribute to its file's totals. */
 export type BatchSums = Pick<
   BatchHead,
   'bytes' | 'records' | 'logicalBytes' | 'entriesBytes' | 'entriesChecksum'
 >;
 
-/** Those of a batch in memory whose lengths are known to be true. */
+/** Reads the totals of an in-memory batch. Its lengths must already be validated. */
 export function sumsAt(view: DataView, at: number): BatchSums & Pick<BatchHead, 'checksum'> {
   return {
     bytes: BATCH_HEADER_BYTES + view.getUint32(at + 14),
@@ -73,7 +76,7 @@ export function startsWithBatchMagic(bytes: Uint8Array): boolean {
   return bytes[0] === BATCH_MAGIC[0] && bytes[1] === BATCH_MAGIC[1];
 }
 
-/** Whether the two lengths in a front agree, which they do by no chance. */
+/** Whether the body length and payload size agree, which is very unlikely by chance. */
 export function lengthsAgree(front: Uint8Array): boolean {
   return (
     front.length >= BATCH_FRONT_BYTES &&
@@ -82,11 +85,11 @@ export function lengthsAgree(front: Uint8Array): boolean {
 }
 
 /**
- * Judges the front of the rest of a file; the order of the questions is the system's and matters.
- *
- * @param front the next 62 bytes, or all that are left.
- * @param leftBytes bytes from there to the end of the file.
- * @returns `blank` where zeros begin, whether or not they reach the end.
+ * Parses the start of a batch, or returns why there is none. The checks must run in the same order
+ * as in the Malachi server.
+ * @param front the next 62 bytes, or fewer at the end of the file.
+ * @param leftBytes bytes from the start of `front` to the end of the file.
+ * @returns `blank` if `front` starts with zeros, even if data follows later in the file.
  */
 export function judgeBatchFront(front: Uint8Array, leftBytes: number): BatchHead | Halt {
   const hasMagic = startsWithBatchMagic(front);
@@ -99,7 +102,7 @@ export function judgeBatchFront(front: Uint8Array, leftBytes: number): BatchHead
   return hasMagic || leftBytes <= 1 ? 'eof' : 'bad_magic';
 }
 
-/** The head of the batch at a position of a file; `null` if none stands there. */
+/** Returns `null` if no batch starts at `position`. */
 export function readBatchHead(source: ByteSource, position: number): BatchHead | null {
   const leftBytes = source.size - position;
   if (leftBytes < BATCH_FRONT_BYTES) return null;
@@ -107,7 +110,7 @@ export function readBatchHead(source: ByteSource, position: number): BatchHead |
   return typeof head === 'string' ? null : head;
 }
 
-/** The size of the frame that a header tells, or why it tells none. */
+/** Returns the frame size that a header declares, or why that size is invalid. */
 export function claimedBytes(front: Uint8Array): number | 'batch_too_large' | 'bad_length' {
   const bytes = BATCH_HEADER_BYTES + readU32(front, 14);
   if (bytes > MOST_FRAME_BYTES) return 'batch_too_large';
@@ -139,7 +142,7 @@ function faultOf(front: DataView): Halt | null {
   return front.getUint8(21) < CODECS.length ? null : 'unknown_codec';
 }
 
-/** The frame of a batch of entries. */
+/** Wraps encoded entries in a batch frame. */
 export function frameBatch(
   offset: bigint,
   entries: Buffer,

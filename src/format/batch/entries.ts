@@ -16,19 +16,20 @@ import {
 import { inflate } from './zstd.js';
 
 /*
- * The payload of a batch, inflated, is an entry for each record:
+ * The decompressed payload of a batch contains one entry per record:
  *
- *   flags u8 (1: a tombstone) | key | value length u32 | value | timestamp u64 | header count u32 | count x ( name | value )
+ *   flags u8 (1: tombstone) | key | value length u32 | value | timestamp u64 |
+ *   header count u32 | count x ( name | value )
  *
- * A key, and a header's name and value, are `0` for none, or `1 | length u32 | bytes`.
+ * Keys, header names and header values are optional: `0` if absent, else `1 | length u32 | bytes`.
  */
 
 const MOST_ENTRIES_BYTES = 256 * 1024 * 1024;
 export const MIN_ENTRY_BYTES = 18;
-/** Four bytes of zstd stand for 128 KiB at most. */
+/** Maximum zstd compression ratio: four bytes expand to at most 128 KiB. */
 const MOST_INFLATION = 32_768;
 
-/** Whether the sizes in a head can be those of any entries: asked before memory is taken for them. */
+/** Checks that the declared sizes are plausible. Call before allocating memory for them. */
 export function isPossible({
   bytes,
   codec,
@@ -41,19 +42,22 @@ export function isPossible({
     entriesBytes <= Math.min(room, MOST_ENTRIES_BYTES) &&
     records * MIN_ENTRY_BYTES <= entriesBytes &&
     records * MIN_FRAME_BYTES <= logicalBytes &&
-    // A header without name and value takes 2 bytes here, and 8 in a record's frame.
+    // The worst case is an empty header: 2 bytes in an entry, 8 in a record frame.
     logicalBytes <= 4 * entriesBytes
   );
 }
 
-/** Entries that are well formed, and what they sum up to. */
+/** Well-formed entries and their totals. */
 export interface Entries extends BatchContent {
   readonly bytes: Buffer;
-  /** Some record has no key and next to no value, as one in the place of a lost one. */
+  /** Some record has no key and a value under 8 bytes, so it may be a placeholder. */
   readonly hasEmpty: boolean;
 }
 
-/** The entries of a batch whose checksum holds; `null` if they cannot be read, or are not what its head says. */
+/**
+ * Decodes the entries of a batch whose checksum has been verified. Returns `null` if they are
+ * malformed or disagree with `head`.
+ */
 export function entriesOf(frame: Buffer, head: BatchHead): Entries | null {
   if (!isPossible(head)) return null;
   const payload = frame.subarray(BATCH_FRONT_BYTES);
@@ -73,7 +77,9 @@ export function entriesOf(frame: Buffer, head: BatchHead): Entries | null {
   return isAsTold ? entries : null;
 }
 
-/** The first entries, one at least; `null` if they are malformed. */
+/**
+ * Parses entries up to the record limit. Returns `null` if they are malformed or there are none.
+ */
 export function parseEntries(bytes: Buffer, mostRecords = Infinity): Entries | null {
   const view = new DataView(bytes.buffer, bytes.byteOffset, bytes.length);
   let at = 0;
@@ -115,10 +121,13 @@ export function parseEntries(bytes: Buffer, mostRecords = Infinity): Entries | n
   };
 }
 
-/** Length of a key, a name or a header's value; -1 for none. @throws RangeError if it is malformed. */
+/**
+ * Returns the length of an optional field, or -1 if it is absent.
+ * @throws RangeError if the field is malformed.
+ */
 function textBytes(view: DataView, at: number): number {
   const mark = view.getUint8(at);
-  if (mark > 1) throw new RangeError('neither a text nor none');
+  if (mark > 1) throw new RangeError('invalid presence flag in a batch entry');
   return mark === 0 ? -1 : view.getUint32(at + 1);
 }
 
@@ -127,9 +136,12 @@ function isGreater(view: DataView, at: number, other: number): boolean {
   return high === 0 ? view.getUint32(at + 4) > view.getUint32(other + 4) : high > 0;
 }
 
-/** The same records as record frames. Tombstones are not told apart: healthy copies differ in that. */
+/**
+ * Re-encodes entries as record frames. Drops the tombstone flag, which can differ between healthy
+ * replicas.
+ */
 export function entriesAsFrames({ bytes, logicalBytes }: Entries, offset: bigint): Buffer {
-  // Both lie in one piece of memory, within which bytes are copied without an object for each field.
+  // Input and output share a buffer, so fields can be copied without allocating a view for each.
   const memory = Buffer.alloc(logicalBytes + bytes.length);
   memory.set(bytes, logicalBytes);
   const { buffer } = memory;

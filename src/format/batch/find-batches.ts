@@ -20,11 +20,14 @@ export interface PlacedBatch extends BatchHead {
 
 const MEMORY_BYTES = 256 * 1024;
 
-/** Looks for whole batches at any position of a file, in time that grows with its size whatever its bytes claim. */
+/** Finds intact batches at any position. Runs in linear time, whatever sizes the data declares. */
 export class BatchSearch {
   readonly #source: ByteSource;
   readonly #window: SlidingWindow;
-  /** Bytes of fronts that led to no batch. Once they are more than the file has, checksums come from a table. */
+  /**
+   * Bytes checksummed for false candidates. Once this exceeds the file size, the search switches to
+   * a table of prefix checksums.
+   */
   #wastedBytes = 0;
   #table: PrefixChecksums | null = null;
 
@@ -36,7 +39,7 @@ export class BatchSearch {
     );
   }
 
-  /** The first one from a position on. Yields the position reached. */
+  /** Returns the first intact batch at or after `from`. Yields the current position. */
   *next(from: number): Steps<PlacedBatch | null> {
     const { size } = this.#source;
     for (let position = from; position + BATCH_FRONT_BYTES <= size;) {
@@ -55,7 +58,6 @@ export class BatchSearch {
     return null;
   }
 
-  /** Whether the checksum of a batch holds. */
   holds(position: number, head: BatchHead): boolean {
     const source = this.#source;
     if (this.#wastedBytes > source.size) {
@@ -73,7 +75,7 @@ export class BatchSearch {
   }
 }
 
-/** As `findFrames`, for batches. No checksum covers the offsets that they carry. */
+/** The batch equivalent of `findFrames`. The reported offsets are not covered by a checksum. */
 export function* findBatches(
   source: ByteSource,
   from: number,

@@ -5,15 +5,18 @@ import { encodeEntry, parseEntries, type Entries } from './entries.js';
 
 export interface Packing {
   readonly codec: Codec;
-  /** Records in a batch, at most. */
+  /** Maximum number of records per batch. */
   readonly batchRecords: number;
 }
 
-/** A batch ends once it has so many bytes: far below what a node accepts. */
+/** Target batch size, far below the server's limit. */
 const BATCH_BYTES = 1024 * 1024;
 const PLAIN: Packing = { codec: 'none', batchRecords: 1000 };
 
-/** Makes batches of whole record frames, which may come in any pieces. A batch ends where offsets do not follow each other. */
+/**
+ * Packs record frames into batches. The input may be split into chunks anywhere. A jump in the
+ * offsets starts a new batch.
+ */
 export function* packBatches(
   pieces: Iterable<Uint8Array>,
   { codec, batchRecords }: Packing = PLAIN,
@@ -23,7 +26,7 @@ export function* packBatches(
   let offset = 0n;
   for (const frame of wholeFrames(pieces)) {
     const record = decodePayload(frame.subarray(FRAME_HEADER_BYTES));
-    if (!record) throw new RangeError('a frame that does not parse cannot be packed');
+    if (!record) throw new RangeError('cannot pack a malformed frame');
     const isFull = entries.length === batchRecords || bytes + frame.length > BATCH_BYTES;
     if (isFull || record.offset !== offset + BigInt(entries.length)) {
       if (entries.length > 0) yield batchOf(offset, Buffer.concat(entries), codec);
@@ -36,9 +39,8 @@ export function* packBatches(
 }
 
 /**
- * Some records of a batch, as a batch of the same codec.
- *
- * @param skippedRecords records in front of the first one that stays.
+ * Builds a batch with the same codec from consecutive records of another batch.
+ * @param skippedRecords number of leading records to drop.
  */
 export function cutBatch(
   { bytes }: Entries,
@@ -58,7 +60,7 @@ function batchOf(offset: bigint, bytes: Buffer, codec: Codec, records = Infinity
 
 function firstEntries(bytes: Buffer, records: number): Entries {
   const entries = parseEntries(bytes, records);
-  if (!entries) throw new RangeError('entries that were read before are malformed');
+  if (!entries) throw new RangeError('previously validated batch entries are malformed');
   return entries;
 }
 
@@ -70,7 +72,7 @@ function* wholeFrames(pieces: Iterable<Uint8Array>): Generator<Buffer> {
     missingBytes -= piece.length;
     if (missingBytes > 0) continue;
     let rest = Buffer.concat(queue);
-    // Of a length that is not all there, the least that it can be.
+    // If the length field is incomplete, this is a lower bound.
     const frameBytes = (): number => FRAME_HEADER_BYTES + readU32(rest, 2);
     for (; frameBytes() <= rest.length; rest = rest.subarray(frameBytes()))
       yield rest.subarray(0, frameBytes());

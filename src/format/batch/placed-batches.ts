@@ -14,23 +14,24 @@ import {
 import { isPossible } from './entries.js';
 import { BatchSearch, type PlacedBatch } from './find-batches.js';
 
-/** A damaged stretch is taken to have held no more than so many records for each of its bytes. */
+/** Assumed upper bound on the number of records per corrupt byte. */
 export const RECORDS_A_BYTE = 4;
-/** No batch that was skipped or written twice leaves an offset so far from the one that is due. */
+/** A skipped or duplicated batch cannot shift an offset this far from the expected value. */
 const FAR = 2n ** 20n;
 
-/** What stands in front of a batch, and tells of its offset. */
+/** The data preceding a batch, which determines the batch's expected offset (`due`). */
 type Before =
-  /** A batch that is believed, or the file's start. */
+  /** A trusted batch, or the start of the file. */
   | { readonly kind: 'whole'; readonly due: bigint }
-  /** Damage from a position on, where that offset was due. */
+  /** Corruption that starts at `position`, where offset `due` was expected. */
   | { readonly kind: 'damage'; readonly due: bigint; readonly position: number };
 
 /**
- * The batches of a file, before and behind damage, at the offsets that they can be believed to have. No checksum covers a
- * batch's offset, so its neighbours have to bear it out: else its records would count as others.
- *
- * @param baseOffset `null` if the file's name tells none: it is a piece then, whose offsets may jump.
+ * Yields the batches before and after any corruption, with validated offsets. No checksum covers a
+ * batch's offset, so neighbouring batches must confirm it. Otherwise a corrupt offset would
+ * renumber the batch's records.
+ * @param baseOffset `null` if the file name has no offset. The file is then treated as an exported
+ *   range, whose offsets may have gaps.
  */
 export function* placedBatches(
   source: ByteSource,
@@ -46,7 +47,7 @@ export function* placedBatches(
       : { kind: 'damage', due: predecessor.due, position };
   for (let head = readBatchHead(source, 0); ;) {
     const next: BatchHead | null = head && readBatchHead(source, position + head.bytes);
-    // Where the next one goes on from it, its checksum can wait until its records are asked for.
+    // If the next batch continues the offsets, defer the checksum until the records are read.
     if (!head || head.fault || !(next?.offset === endOf(head) || search.holds(position, head))) {
       predecessor = damageHere();
       const successor = batchBehind(source, search, position);
@@ -56,7 +57,7 @@ export function* placedBatches(
     }
     const batch: PlacedBatch = { ...head, position };
     const trustedOffset: bigint | null = believedOffset(source, predecessor, batch, next);
-    // A write that went to the wrong place leaves a whole batch twice: that is no rot of its offset.
+    // A misdirected write duplicates an intact batch. Do not mistake that for a corrupt offset.
     const isTwin: boolean =
       trustedOffset !== null &&
       trustedOffset !== head.offset &&
@@ -109,7 +110,7 @@ function believedOffset(
       position === 0 && offset < due && (!isOneBit(offset ^ due) || due - offset >= FAR);
     return isMisnamed ? offset : null;
   }
-  // A damaged batch mostly still tells how many records it had.
+  // The record count of a corrupt batch is usually still readable.
   const damagedHead = readBatchHead(source, predecessor.position);
   const isAdjacent = damagedHead !== null && predecessor.position + damagedHead.bytes === position;
   const countedOffset = isAdjacent ? due + BigInt(damagedHead.records) : null;
@@ -132,7 +133,7 @@ function isOneBit(bits: bigint): boolean {
   return (bits & (bits - 1n)) === 0n;
 }
 
-/** Whether it is the count of a damaged batch that has rotted, from this one. */
+/** Whether a corrupt batch passes its checksum once its record count is replaced by `count`. */
 function holdsWithCount(
   source: ByteSource,
   position: number,
@@ -144,7 +145,7 @@ function holdsWithCount(
   return crc32(frame.subarray(BATCH_HEADER_BYTES)) === head.checksum;
 }
 
-/** The first whole batch behind a damaged one. What looks like a batch inside of that one is part of a value. */
+/** Finds the first intact batch after a corrupt batch, skipping batches embedded in its values. */
 function batchBehind(
   source: ByteSource,
   search: BatchSearch,
@@ -160,7 +161,8 @@ function batchBehind(
   for (let from = position + 1; ;) {
     const batch = runToEnd(search.next(from));
     if (!batch || ends.includes(batch.position)) return batch;
-    // Behind a value stand a time and a count; batches of the log lead on past the damaged one, or to the file's end.
+    // An embedded batch is followed by its entry's timestamp and header count. Real batches form a
+    // chain that extends past the corrupt batch or to the end of the file.
     from = batch.position;
     for (
       let head: BatchHead | null = batch;

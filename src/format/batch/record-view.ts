@@ -15,14 +15,20 @@ import {
 import { cutBatch } from './pack.js';
 import { placedBatches } from './placed-batches.js';
 
-/** Stands for damage: zeros would read as room that was never written. */
+/** Represents corrupt bytes. Zeros would be mistaken for unwritten space. */
 const FILLER = 0xa5;
-/** Corrupt bytes are assumed to hold records at most this much denser than the compressed batches seen. */
+/**
+ * Corrupt bytes are assumed to contain records at most this many times as densely as the compressed
+ * batches seen so far.
+ */
 const DENSITY_MARGIN = 8;
 /** Bounds the size of the view, whatever a corrupt header claims. */
 const MOST_LOST_A_BYTE = 64;
 
-/** A stretch of the file: where it starts there and in the view, and the offset of the batch that it is. */
+/**
+ * A region that starts at `position` in the file and at `start` in the view. For a batch, `content`
+ * is its base offset.
+ */
 interface Part {
   readonly position: number;
   readonly start: number;
@@ -30,8 +36,9 @@ interface Part {
 }
 
 /**
- * Shows a file of batches as the file of record frames that the same records make, so that all which works on records works on
- * batches. What is damaged, or cannot be inflated, is damage there too. One batch is held inflated at a time.
+ * Presents a batch file as the equivalent file of record frames, so that code written for records
+ * also handles batches. Batches that are corrupt or fail to decompress appear as corruption. Only
+ * one decompressed batch is cached at a time.
  */
 export class RecordView implements ByteSource {
   readonly size: number;
@@ -39,7 +46,7 @@ export class RecordView implements ByteSource {
   readonly #parts: Part[] = [];
   #inflated: { readonly part: Part; readonly frames: Buffer | null } | null = null;
 
-  /** @param baseOffset `null` if the file's name tells none. */
+  /** @param baseOffset `null` if the file name has no offset. */
   constructor(source: ByteSource, baseOffset: bigint | null) {
     this.#source = source;
     let position = 0;
@@ -61,7 +68,7 @@ export class RecordView implements ByteSource {
         dueOffset === null ? 0 : Number(batch.offset - dueOffset),
         Math.floor(bytes * Math.min(MOST_LOST_A_BYTE, recordsPerByte)),
       );
-      // No node reads on at a batch that carries another offset than is due, so neither does a reader of the view.
+      // The server stops at a batch with an unexpected offset, so readers of the view must too.
       const isBreak = baseOffset !== null && (batch.isMoved || batch.offset !== dueOffset);
       add(
         'damage',
@@ -72,7 +79,7 @@ export class RecordView implements ByteSource {
       dueOffset = batch.offset + BigInt(batch.records);
     }
     add('damage', writtenEnd(source, position) - position);
-    // A single zero is no blank room in every release.
+    // Emit at least two zeros: older releases do not treat a single zero as a blank tail.
     if (position < source.size) add('blank', 0, Math.max(2, source.size - position));
     this.size = start;
   }
@@ -80,7 +87,7 @@ export class RecordView implements ByteSource {
   readInto(target: Uint8Array, position: number): void {
     for (let doneBytes = 0, at = this.#partAt(position); doneBytes < target.length; at++) {
       const part = this.#parts[at];
-      if (!part) throw new RangeError('a read past the end of the view');
+      if (!part) throw new RangeError('cannot read past the end of the record view');
       const from = position + doneBytes - part.start;
       const length = Math.min(target.length - doneBytes, this.#endOf(at) - position - doneBytes);
       const frames = this.#framesOf(part);
@@ -90,14 +97,14 @@ export class RecordView implements ByteSource {
     }
   }
 
-  /** Where in the file the batch, or the damage, starts that is shown at a position. */
+  /** Maps a view position to the file position where its batch or corrupt region starts. */
   storedPosition(position: number): number {
     return (
       this.#parts[position < this.size ? this.#partAt(position) : -1]?.position ?? this.#source.size
     );
   }
 
-  /** Where the batch with an offset is shown, as far as batches follow each other from the file's start. */
+  /** Returns the view position of the batch containing `offset`. Never seeks past corruption. */
   seek(offset: bigint): number {
     let position = 0;
     for (const { content, start } of this.#parts) {
@@ -107,7 +114,7 @@ export class RecordView implements ByteSource {
     return position;
   }
 
-  /** An index of the view with that one entry. */
+  /** Builds a single-entry index of the view for seeking to `offset`. */
   indexFor(offset: bigint): ByteSource {
     const index = new SidecarBuilder(1);
     const position = this.seek(offset);
@@ -115,7 +122,7 @@ export class RecordView implements ByteSource {
     return memorySource(index.bytes());
   }
 
-  /** The records that are shown from a position on, as batches: as they stand, where their bounds fit. */
+  /** Yields the records from a view position as batches. Only partial batches are re-encoded. */
   *batches(position: number, firstOffset: bigint, records: number): Generator<Buffer> {
     for (let doneRecords = 0, at = this.#partAt(position); doneRecords < records; at++) {
       const part = this.#parts[at];
@@ -157,7 +164,10 @@ interface ReadBatch {
   readonly entries: Entries;
 }
 
-/** The batch at a position, with the offset that it is known to have; `null` if it is damaged or unreadable. */
+/**
+ * Reads a batch and replaces its stored offset with the validated `offset`. Returns `null` if the
+ * batch is corrupt or cannot be decoded.
+ */
 export function readBatch(source: ByteSource, position: number, offset: bigint): ReadBatch | null {
   const head = readBatchHead(source, position);
   if (!head) return null;

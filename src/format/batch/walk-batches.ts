@@ -19,7 +19,7 @@ import {
 import { entriesAsFrames, entriesOf } from './entries.js';
 import { SlidingWindow } from '../scan/sliding-window.js';
 
-/** As `walkSteps`, over batches. A record limit ends it in front of the batch that reaches past it. */
+/** The batch equivalent of `walkSteps`. Stops before a batch that would exceed the record limit. */
 export function* walkBatches(
   source: ByteSource,
   kernel: FrameKernel,
@@ -28,7 +28,7 @@ export function* walkBatches(
   const { state = new ScanState(options.baseOffset), recordLimit = Infinity, from = 0 } = options;
   const window = new SlidingWindow(source, kernel.window);
   let position = from;
-  /** Up to here the batches are judged one by one. */
+  /** Batches before this position skip the fast path and are checked individually. */
   let lookedAt = from;
   let toldPosition = from;
   const endWith = (halt: Halt | 'limit'): WalkResult<Halt | 'limit'> => {
@@ -53,7 +53,7 @@ export function* walkBatches(
       const takenBytes = takePlainBatches(kernel, bytes, position, state, options);
       position += takenBytes;
       if (takenBytes > 0) continue;
-      // Else each of many odd batches could cost a look at all behind it.
+      // Without this, every unusual batch could trigger another scan of the rest of the window.
       lookedAt = position + bytes.length;
     }
     if (!batchHolds(window, position, head)) return endWith('bad_crc');
@@ -66,7 +66,11 @@ export function* walkBatches(
   return endWith('eof');
 }
 
-/** Takes the batches at the front of a piece of the kernel's window that need no closer look. @returns their bytes. */
+/**
+ * Fast path: consumes the leading batches that the kernel can validate in bulk. `bytes` must be a
+ * slice of the kernel's window.
+ * @returns the number of bytes consumed.
+ */
 function takePlainBatches(
   kernel: FrameKernel,
   bytes: Buffer,

@@ -6,18 +6,21 @@ const BLOCK_BYTES = 128 * 1024;
 const SINGLE_SEGMENT = 0x20;
 const RLE_BLOCK = 1;
 
-/** Node has it from 22.15 on. */
+/** Available since Node 22.15. */
 const native = (
   zlib as { zstdDecompressSync?: (bytes: Uint8Array, options: zlib.ZlibOptions) => Buffer }
 ).zstdDecompressSync;
 
-/** @returns `null` unless the payload is zstd, and inflates to exactly so many bytes: no more are ever kept. */
+/**
+ * Returns `null` unless the payload is valid zstd that decompresses to exactly `bytes` bytes. Never
+ * retains more output than that.
+ */
 export function inflate(payload: Buffer, bytes: number): Buffer | null {
   const pieces: Uint8Array[] = [];
   let leftBytes = bytes;
   const take = (piece: Uint8Array): void => {
     leftBytes -= piece.length;
-    if (leftBytes < 0) throw new RangeError('it inflates to more than it says');
+    if (leftBytes < 0) throw new RangeError('zstd output exceeds the declared size');
     pieces.push(piece);
   };
   try {
@@ -26,21 +29,21 @@ export function inflate(payload: Buffer, bytes: number): Buffer | null {
       else new Decompress(take).push(frame, true);
     }
   } catch {
-    // Both decoders, and reads past the payload's end, tell of bad bytes by throwing.
+    // Invalid input makes either decoder throw, as does reading past the end of the payload.
     return null;
   }
   return leftBytes === 0 ? Buffer.concat(pieces) : null;
 }
 
 /**
- * The zstd frames of a payload. A decoder takes the memory for whatever window a frame claims, so each is held to what its
- * blocks can hold, and to `mostBytes`: no match reaches further back than that.
- *
- * @throws RangeError for what is no such frame.
+ * Splits a payload into zstd frames. A decoder allocates whatever window a frame declares, so the
+ * window is capped at the capacity of the frame's blocks and at `mostBytes`. No back-reference can
+ * reach further.
+ * @throws RangeError if a frame is malformed.
  */
 function* boundedFrames(payload: Buffer, mostBytes: number): Generator<Buffer> {
   for (let start = 0, at = 0; start < payload.length; start = at) {
-    if (payload.readUInt32LE(at) !== MAGIC) throw new RangeError('no zstd frame');
+    if (payload.readUInt32LE(at) !== MAGIC) throw new RangeError('not a zstd frame');
     const flags = payload.readUInt8(at + 4);
     const isSingle = (flags & SINGLE_SEGMENT) !== 0;
     const sizeBytes = flags >> 6 === 0 ? Number(isSingle) : 1 << (flags >> 6);
@@ -54,17 +57,18 @@ function* boundedFrames(payload: Buffer, mostBytes: number): Generator<Buffer> {
       header = payload.readUIntLE(at, 3);
       at += 3 + (((header >> 1) & 3) === RLE_BLOCK ? 1 : header >> 3);
     }
-    // Four bytes of a checksum, if this bit is set.
+    // If this bit is set, a four-byte checksum follows.
     at += flags & 4;
     const bound = Math.min(room, mostBytes);
-    if (claim > bound || at > payload.length) throw new RangeError('it claims too much');
+    if (claim > bound || at > payload.length)
+      throw new RangeError('zstd frame size is out of bounds');
     const frame = payload.subarray(start, at);
     const window = Math.ceil(Math.log2(Math.max(bound, BLOCK_BYTES)) - 10) << 3;
     yield isSingle || frame.readUInt8(5) <= window ? frame : Buffer.from(frame).fill(window, 5, 6);
   }
 }
 
-/** Bytes as a zstd frame of raw blocks: the same on every host, whichever compressor it has. */
+/** Wraps bytes in uncompressed zstd blocks, so that every host produces identical output. */
 export function asZstdFrame(bytes: Buffer): Buffer {
   const head = Buffer.alloc(9);
   head.writeUInt32LE(MAGIC);

@@ -1,41 +1,46 @@
 import { MD5_WASM } from './md5-wasm.js';
 
 export const BLOCK_BYTES = 64;
-/** Sequences that one run takes side by side. */
+/** Number of sequences hashed in parallel. */
 const ABREAST = 8;
-/** With fewer, a digest of its own is faster for one that has not begun. */
+/** Below this many sequences, Node's MD5 is faster for a sequence that has not started yet. */
 const WORTH_IT = 3;
 
 const PAGE_BYTES = 65536;
-/** More than a window of the scan and what can be left of the one before. */
+/** Enough for one scan window plus the remainder of the previous window. */
 const LANE_PAGES = 20;
 const LANE_BYTES = LANE_PAGES * PAGE_BYTES;
 
-// Where assembly/md5.ts has them.
+// Must match the memory layout in assembly/md5.ts.
 const ADDRESSES_AT = 1024;
 const STATES_AT = 1056;
 
-/** Bytes that are digested, as far as that went. */
+/** The state of one digest in progress. */
 export interface Sequence {
-  /** Words A to D, as RFC 1321 writes them out. */
+  /** Words A to D, in the output byte order of RFC 1321. */
   readonly state: Buffer;
-  /** Whether blocks were taken into the state. */
+  /** Whether any block has been hashed into `state`. */
   begun: boolean;
-  /** Address of its lane, which has the bytes that wait; `null` while less than a block does. */
+  /**
+   * Address of the lane that buffers the pending bytes; `null` while less than a block is pending.
+   */
   lane: number | null;
-  /** Bytes that wait. */
+  /** Number of pending bytes. */
   waiting: number;
-  /** They, while there is no lane for them. */
+  /** Pending bytes, buffered until a lane is assigned. */
   readonly rest: Buffer;
 }
 
-/** Digests sequences side by side, in WebAssembly: eight take little longer than one. */
+/**
+ * Hashes eight sequences with WebAssembly SIMD in little more time than one. Each sequence buffers
+ * its input in a region of WebAssembly memory called a lane.
+ */
 export class Md5Lanes {
   readonly #memory = new WebAssembly.Memory({ initial: 2 });
   readonly #run: (blocks: number) => void;
-  /** Addresses of lanes. */
+  /** Addresses of unused lanes. */
   readonly #free: number[] = [];
-  /** Those that have a lane. */
+  /** Sequences that currently own a lane. */
   readonly #sequences = new Set<Sequence>();
   #bytes = Buffer.from(this.#memory.buffer);
 
@@ -51,7 +56,7 @@ export class Md5Lanes {
     }
   }
 
-  /** `null` where WebAssembly does not start. */
+  /** Returns `null` if WebAssembly is unavailable. */
   static create(): Md5Lanes | null {
     try {
       return new Md5Lanes();
@@ -60,7 +65,7 @@ export class Md5Lanes {
     }
   }
 
-  /** Adds bytes to those that wait. @returns `false` if there is no room for them: `advance` makes some. */
+  /** Buffers input. Returns `false` if the lane is full: call `advance` and retry. */
   append(sequence: Sequence, bytes: Uint8Array): boolean {
     if (sequence.waiting + bytes.length > LANE_BYTES) return false;
     if (sequence.lane === null) {
@@ -73,7 +78,9 @@ export class Md5Lanes {
     return true;
   }
 
-  /** Takes the bytes that wait from a sequence. They stand until something is appended to any. */
+  /**
+   * Hands back a sequence's pending bytes. They are valid until the next `append` to any sequence.
+   */
   takeBack(sequence: Sequence): Buffer {
     const { lane, waiting, rest } = sequence;
     if (lane === null) return rest.subarray(0, waiting);
@@ -85,9 +92,10 @@ export class Md5Lanes {
   }
 
   /**
-   * Digests half or more of a sequence's blocks that wait, with as many of others that have about as much.
-   *
-   * @returns `false` if it would be alone, or nearly so, and has not begun: nothing is done.
+   * Hashes at least half of a sequence's pending blocks, in parallel with other sequences that have
+   * enough input.
+   * @returns `false`, without hashing, if the sequence has not started and too few others are
+   *   ready.
    */
   advance(sequence: Sequence): boolean {
     const half = blocksIn(sequence) / 2;
@@ -104,7 +112,7 @@ export class Md5Lanes {
   #digest(lead: Sequence, together: readonly Sequence[], blocks: number): void {
     const bytes = this.#bytes;
     for (let n = 0; n < ABREAST; n++) {
-      // Lanes that are not in use go along with the lead.
+      // Unused SIMD slots repeat the lead sequence.
       const sequence = together[n] ?? lead;
       bytes.writeInt32LE(laneOf(sequence), ADDRESSES_AT + n * 4);
       for (let at = 0; at < 16; at += 4) sequence.state.copy(bytes, stateAt(n, at), at, at + 4);
@@ -119,12 +127,12 @@ export class Md5Lanes {
     }
   }
 
-  /** Gives the lane of a sequence to others, if less than a block waits in it. */
+  /** Releases a sequence's lane if less than one block is pending. */
   leave(sequence: Sequence): void {
     if (sequence.lane !== null) this.#drop(sequence, 0);
   }
 
-  /** Takes away the first bytes that wait; a lane goes to others once less than a block is left. */
+  /** Discards the first `length` pending bytes. Releases the lane if less than a block remains. */
   #drop(sequence: Sequence, length: number): void {
     const lane = laneOf(sequence);
     this.#bytes.copyWithin(lane, lane + length, lane + sequence.waiting);
@@ -148,12 +156,12 @@ function blocksIn({ waiting }: Sequence): number {
   return Math.floor(waiting / BLOCK_BYTES);
 }
 
-/** A vector has the same word of four sequences. @param at where the word stands in a state. */
+/** Address of the state word at byte `at`. Each vector contains that word for four sequences. */
 function stateAt(number: number, at: number): number {
   return STATES_AT + (number >> 2) * 64 + at * 4 + (number & 3) * 4;
 }
 
 function laneOf({ lane }: Sequence): number {
-  if (lane === null) throw new RangeError('no block waits in a sequence without a lane');
+  if (lane === null) throw new RangeError('MD5 sequence has no lane assigned');
   return lane;
 }

@@ -6,9 +6,9 @@ const PIECE_BYTES = 1024 * 1024;
 const lanes = Md5Lanes.create();
 
 /**
- * An MD5 digest (RFC 1321). Each of its steps has to wait for the one before, which leaves most of a core idle. So bytes
- * wait here until those of other digests can be taken together with them; where there are none, Node's own digest takes
- * them.
+ * An MD5 digest (RFC 1321). Each MD5 step depends on the previous one, which leaves most of a core
+ * idle. This class therefore buffers input and hashes it in parallel with other active digests. If
+ * there are too few, it falls back to Node's MD5.
  */
 export class Md5 {
   #alone: Hash | null = lanes ? null : createHash('md5');
@@ -22,7 +22,7 @@ export class Md5 {
     }
   }
 
-  /** Another digest, of what this one has seen so far. */
+  /** Returns an independent digest with the same state. */
   copy(): Md5 {
     this.#settle();
     const copy = new Md5();
@@ -33,7 +33,7 @@ export class Md5 {
     return copy;
   }
 
-  /** Ends the digest. @returns its 32 hexadecimal digits. */
+  /** Finalizes the digest and returns 32 hexadecimal digits. */
   digest(): string {
     this.#settle();
     if (!this.#sequence.begun) this.#goAlone();
@@ -52,7 +52,7 @@ export class Md5 {
     this.#alone?.update(bytes);
   }
 
-  /** Leaves less than a block waiting, and in no lane. */
+  /** Hashes all complete blocks and releases the lane. */
   #settle(): void {
     while (!this.#alone && this.#sequence.waiting >= BLOCK_BYTES) this.#advance();
     lanes?.leave(this.#sequence);
@@ -66,13 +66,13 @@ export class Md5 {
     this.#alone ??= ownDigest();
     if (this.#alone) {
       if (lanes) this.#alone.update(lanes.takeBack(this.#sequence));
-    } else this.#sequence.begun = true; // From here on its lane takes it, with others or without.
+    } else this.#sequence.begun = true; // No native MD5: use a lane even without other sequences.
   }
 }
 
 let isRefused = false;
 
-/** Node's own digest; `null` on a host under FIPS rules, where OpenSSL refuses MD5. */
+/** Returns Node's MD5, or `null` if OpenSSL rejects MD5 because the host is in FIPS mode. */
 function ownDigest(): Hash | null {
   if (isRefused) return null;
   try {
@@ -84,7 +84,7 @@ function ownDigest(): Hash | null {
   }
 }
 
-/** @param state words A to D; by default those that RFC 1321, 3.3, starts with. */
+/** @param state words A to D. Defaults to the initial values in RFC 1321, section 3.3. */
 function newSequence(
   state: Uint8Array = Buffer.from('0123456789abcdeffedcba9876543210', 'hex'),
   rest: Uint8Array = Buffer.alloc(BLOCK_BYTES),

@@ -1,15 +1,15 @@
 import { itemAt } from '../../basics/lists.js';
 
 /*
- * A CRC-32 is the remainder of a polynomial over GF(2), written with the lowest power in the highest bit.
- * Bytes that follow multiply what came before by x^8 each, so checksums of pieces can be put together and
- * taken apart without another look at the bytes.
+ * A CRC-32 is a polynomial remainder over GF(2), with the lowest power in the highest bit. Each
+ * appended byte multiplies the preceding remainder by x^8. Checksums can therefore be combined and
+ * split without rereading the data.
  */
 export const POLYNOMIAL = 0xedb88320;
 /** x^0. */
 const ONE = 0x8000_0000;
 
-/** Product of two polynomials, modulo the checksum's. */
+/** Multiplies two polynomials modulo the CRC polynomial. */
 function multiply(a: number, b: number): number {
   let product = 0;
   let multiple = b;
@@ -37,7 +37,7 @@ function bytePowers(): Uint32Array {
   return table;
 }
 
-/** For each of the powers that was needed: its products with the 16 values of each of a checksum's 8 half bytes. */
+/** Lazily built table per power: its products with all 16 values of a checksum's 8 nibbles. */
 const products = new Array<DataView | undefined>(4 * 256);
 
 function productsOf(power: number): DataView {
@@ -49,7 +49,7 @@ function productsOf(power: number): DataView {
   return table;
 }
 
-/** The content hash of a file takes one for each record. */
+/** Uses lookup tables because a file's content hash calls this for every record. */
 function timesPower(power: number, checksum: number): number {
   const table = (products[power] ??= productsOf(power));
   let product = 0;
@@ -60,8 +60,8 @@ function timesPower(power: number, checksum: number): number {
 }
 
 /**
- * Checksum of the last `suffixBytes` bytes (0 to 2^32-1) of a text, from the checksums of the text as a
- * whole and of the part in front of them.
+ * Derives the checksum of the last `suffixBytes` bytes (0 to 2^32-1) of a message from the
+ * checksums of the full message and of the prefix.
  */
 export function crc32OfSuffix(wholeChecksum: number, prefix: number, suffixBytes: number): number {
   let shiftedPrefix = prefix | 0;
@@ -72,7 +72,7 @@ export function crc32OfSuffix(wholeChecksum: number, prefix: number, suffixBytes
   return (wholeChecksum ^ shiftedPrefix) >>> 0;
 }
 
-/** Checksum of two texts in a row, from those of each: taking a front off and putting it on are the same. */
+/** Checksum of two concatenated messages. Adding a prefix is the same XOR as removing it. */
 export function crc32OfBoth(first: number, second: number, secondBytes: number): number {
   return crc32OfSuffix(second, first, secondBytes);
 }

@@ -4,34 +4,36 @@ import * as zlib from 'node:zlib';
 type Crc32 = (bytes: Uint8Array, seed?: number) => number;
 
 /**
- * CRC-32 by a library in plain JavaScript, which every faster way is held against.
- *
- * @param seed the checksum of the bytes before these, to go on from.
+ * Pure JavaScript CRC-32, the reference for the faster implementations.
+ * @param seed checksum of the preceding bytes.
  */
 export const referenceCrc32: Crc32 = (bytes, seed = 0) => reference().buf(bytes, seed) >>> 0;
 
-/** Whether the platform brings a CRC-32 of its own: Node has since 20.15 and 22.2, and 21 never had. */
+/** `zlib.crc32` exists since Node 20.15 and 22.2, but not in Node 21. */
 export const hasNativeCrc32 = typeof (zlib as Partial<typeof zlib>).crc32 === 'function';
 
-/** The way that is there on every platform, and the least work a call for short pieces. */
+/** Always available, and has the lowest call overhead for short inputs. */
 const plainCrc32: Crc32 = hasNativeCrc32
   ? (bytes, seed = 0) => zlib.crc32(bytes, seed)
   : referenceCrc32;
 
-/** From so many bytes on a call of the native addon is worth it. */
+/** Input size from which the native addon outweighs its call overhead. */
 const LONG_BYTES = 2048;
 
 /**
  * CRC-32 (IEEE, as zlib), unsigned.
  *
- * @param seed the checksum of the bytes before these, to go on from.
+ * @param seed checksum of the preceding bytes.
  */
 export const crc32: Crc32 = (bytes, seed = 0) =>
   (bytes.length < LONG_BYTES ? plainCrc32 : (addonCrc32() ?? plainCrc32))(bytes, seed);
 
 let addon: Crc32 | null | undefined;
 
-/** The optional addon, which takes a third of zlib's time; `null` where it is not installed or answers wrongly. */
+/**
+ * Loads the optional addon, which is three times as fast as zlib. Returns `null` if it is not
+ * installed or fails a self-test.
+ */
 export function addonCrc32(): Crc32 | null {
   if (addon !== undefined) return addon;
   try {
@@ -56,13 +58,13 @@ function isRight(candidate: Crc32): boolean {
 }
 
 interface Crc32Library {
-  /** Answers a signed number. */
+  /** Returns a signed integer. */
   buf(bytes: Uint8Array, seed: number): number;
 }
 
 let library: Crc32Library | null = null;
 
-/** Loaded when it is first needed, which is never where zlib has a CRC-32. */
+/** Loaded lazily: the library is not needed when zlib provides CRC-32. */
 function reference(): Crc32Library {
   library ??= createRequire(import.meta.url)('crc-32') as Crc32Library;
   return library;

@@ -3,19 +3,20 @@ import { FRAME_HEADER_BYTES, KEY_LENGTH_AT, MIN_FRAME_BYTES, MIN_PAYLOAD_BYTES }
 import { readU32, startsWithMagic, readFrameHead, checksumHolds } from './frame-header.js';
 import { readStoredRecord } from './stored-record.js';
 
-/** More headers than these are not followed in bytes that are damaged. */
+/** Maximum number of headers to parse in a corrupt record. */
 export const HEADER_LIMIT = 1024;
 
 /**
- * Tells where damaged records end, as far as their bytes agree on it: a valid frame inside one is part of
- * its value, and no record of the log.
+ * Determines where corrupt records end, so that a valid frame embedded in a record's value is not
+ * mistaken for a record of the log.
  *
- * A record tells its length twice, in its header and by the lengths of its fields; either may be what
- * rotted. So one is believed only with a witness: the other one, the checksum, or what stands at the end.
+ * A record's length is stored twice: in the frame header and as the sum of its field lengths.
+ * Either may be corrupt, so a length is trusted only if the other length, the checksum or the
+ * following bytes confirm it.
  */
 export class DamagedRecords {
   readonly #source: ByteSource;
-  /** Checksums are worked out over at most four times the file's bytes, however many damages it has. */
+  /** Limits total checksum work to four times the file size. */
   #budgetBytes: number;
 
   constructor(source: ByteSource) {
@@ -24,14 +25,14 @@ export class DamagedRecords {
   }
 
   /**
-   * @param position where the record starts: where the good frame before it ended.
-   * @returns `null` if nothing can be believed, as behind a hole of zeros.
+   * @param position start of the corrupt record, which is the end of the preceding frame.
+   * @returns `null` if neither length can be trusted, for example in a zeroed region.
    */
   endOf(position: number): number | null {
     const source = this.#source;
     if (position + MIN_FRAME_BYTES > source.size) return null;
     const front = readBytes(source, position, MIN_FRAME_BYTES);
-    // Zeros read as an empty record, of fields of no length.
+    // Zeros would parse as a record with empty fields.
     if (isAllZero(front)) return null;
     const head = front.subarray(0, FRAME_HEADER_BYTES);
     const length = readU32(head, 2);
@@ -52,7 +53,7 @@ export class DamagedRecords {
     return this.#endsThere(claimedEnd) ? claimedEnd : null;
   }
 
-  /** Whether a frame, however damaged, or the file's end stands at `position`. */
+  /** Whether `position` is the end of the file or the start of a possibly corrupt frame. */
   #endsThere(position: number): boolean {
     const leftBytes = this.#source.size - position;
     return (
@@ -60,7 +61,10 @@ export class DamagedRecords {
     );
   }
 
-  /** One length in the header is more likely to be right than all lengths of the fields are, if a frame follows it too. */
+  /**
+   * Whether the header's length leads to a valid frame. If so, that single length is more likely to
+   * be correct than all the field lengths.
+   */
   #leadsToFrame(head: Uint8Array, claimedEnd: number): boolean {
     return (
       startsWithMagic(head) &&
@@ -82,7 +86,7 @@ export class DamagedRecords {
   }
 }
 
-/** Whether a record's key or value says too that the record goes on where the file has ended: it is torn. */
+/** Whether the key or value also extends past the end of the file, confirming a torn write. */
 function fieldsRunPastFile(source: ByteSource, position: number, claimedEnd: number): boolean {
   let at = position + FRAME_HEADER_BYTES + KEY_LENGTH_AT;
   for (let field = 0; field < 2 && at + 4 <= source.size; field++) {

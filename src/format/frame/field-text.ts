@@ -1,7 +1,7 @@
 import type { ByteSource } from '../scan/byte-source.js';
 import { fieldPieces, type StoredField } from './stored-record.js';
 
-/** Whether a field of any size is UTF-8, read piece by piece. */
+/** Validates a field of any size as UTF-8, in bounded memory. */
 export function isUtf8Throughout(source: ByteSource, field: StoredField): boolean {
   const decoder = new TextDecoder('utf-8', { fatal: true });
   try {
@@ -13,7 +13,7 @@ export function isUtf8Throughout(source: ByteSource, field: StoredField): boolea
   }
 }
 
-/** A field's text in pieces, none of which ends inside a character; other bytes become U+FFFD. */
+/** Decodes a field in chunks without splitting characters. Invalid bytes become U+FFFD. */
 export function* textPieces(source: ByteSource, field: StoredField): Generator<string> {
   const decoder = new TextDecoder('utf-8', { ignoreBOM: true });
   for (const piece of fieldPieces(source, field)) yield decoder.decode(piece, { stream: true });

@@ -6,27 +6,26 @@ import type { FrameKernel } from '../kernel/frame-kernel.js';
 import { FRAME_HEADER_BYTES } from './frame.js';
 import { readStoredRecord, type StoredRecord } from './stored-record.js';
 
-/** Good frames that follow each other; `source` has their bytes until the next step. */
+/** Consecutive valid frames. `source` is valid only until the generator is resumed. */
 export interface GoodFrames {
   readonly source: ByteSource;
-  /** Where the first one starts, and where the last one ends. */
+  /** Start of the first frame; `until` is the end of the last. */
   readonly from: number;
   readonly until: number;
 }
 
-/** Where a chain of good frames ended, and why. */
+/** Where and why a chain of valid frames ended. */
 export interface ChainEnd {
   readonly halt: Halt;
   readonly validBytes: number;
-  /** Offset that its last record carries. */
+  /** Offset stored in the last record. */
   readonly lastOffset: bigint | null;
 }
 
 /**
- * Reads the good frames that follow each other from `from`, as recovery does, until the first answer that is
- * no frame; yields them in runs, and numbers (the position reached) now and then.
- *
- * @param from where a frame starts.
+ * Reads consecutive frames up to the first invalid frame, as recovery does. Yields runs of frames
+ * and, periodically, the current position.
+ * @param from must be a frame boundary.
  */
 export function* readChain(
   source: ByteSource,
@@ -37,13 +36,13 @@ export function* readChain(
   const onFrames = (frames: Uint8Array, position: number): void => {
     memory = new LoadedBytes(frames, position);
   };
-  /** Where the last good frame ended, and up to where they were told. */
+  /** End of the last valid frame. Frames before `yieldedEnd` have already been yielded. */
   let validEnd = from;
   let toldEnd = from;
   const onReached = (_: number, position: number): void => {
     validEnd = position;
   };
-  // A frame that does not fit in memory is a run of its own, with the file's bytes.
+  // A frame too large for memory is yielded as a separate run, backed by the file.
   const untold = function* (until: number): Generator<GoodFrames> {
     if (until > toldEnd) yield { source, from: toldEnd, until };
     toldEnd = until;

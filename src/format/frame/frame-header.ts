@@ -2,7 +2,7 @@ import { readBytes, readPieces, type ByteSource } from '../scan/byte-source.js';
 import { crc32 } from './crc32.js';
 import { MAGIC, FRAME_HEADER_BYTES, MIN_PAYLOAD_BYTES, MIN_FRAME_BYTES } from './frame.js';
 
-/** What a byte past the end reads as: of a field that is not all there, that gives the least which it can be. */
+/** Bytes past the end read as zero, so a truncated field yields its lowest possible value. */
 const PAST_END = 0;
 
 /** Reads a big-endian u16. */
@@ -23,20 +23,20 @@ export function startsWithMagic(bytes: Uint8Array, at = 0): boolean {
 }
 
 /**
- * What the front of the rest of a file says, before any payload byte is looked at.
+ * Classification of the bytes at a frame boundary, without reading the payload.
  *
- * - `frame`: a magic, a length of 29 or more, and the whole payload is there
- * - `incomplete`: the file ends inside this frame, or is too short for a header
- * - `zeros`: two zero bytes in front; blank if zeros reach the end, else `bad_magic`
+ * - `frame`: a valid magic, a length of at least 29, and a payload that fits in the file
+ * - `incomplete`: the file ends inside the header or payload
+ * - `zeros`: two leading zeros; blank if the rest of the file is zero, otherwise `bad_magic`
  * - `bad_magic`: anything else
  */
 export type FrontKind = 'frame' | 'incomplete' | 'zeros' | 'bad_magic';
 
 /**
- * Judges the front of the rest of a file; the order of the questions is the system's and matters.
- *
- * @param head the next bytes: 10, or all that are left if fewer.
- * @param remaining bytes from here to the end of the file.
+ * Classifies the bytes at a frame boundary. The checks must run in the same order as in the Malachi
+ * server.
+ * @param head the next 10 bytes, or fewer at the end of the file.
+ * @param remaining bytes from the boundary to the end of the file.
  */
 export function judgeFront(head: Uint8Array, remaining: number): FrontKind {
   if (remaining >= FRAME_HEADER_BYTES && startsWithMagic(head)) {
@@ -48,12 +48,12 @@ export function judgeFront(head: Uint8Array, remaining: number): FrontKind {
   return remaining < FRAME_HEADER_BYTES ? 'incomplete' : 'bad_magic';
 }
 
-/** The same as nodes since 0.26 judge it: a zero in front of less than a header is one of blank room. */
+/** Since Malachi 0.26, one leading zero is enough for `zeros` if less than a header remains. */
 export function judgeNewerFront(head: Uint8Array, remaining: number): FrontKind {
   return remaining < FRAME_HEADER_BYTES && head[0] === 0 ? 'zeros' : judgeFront(head, remaining);
 }
 
-/** The front of a frame that lies in its file as a whole. Its checksum may not hold. */
+/** The header and offset of a frame that fits in its file. The checksum has not been verified. */
 export interface FrameHead {
   readonly position: number;
   readonly end: number;
@@ -61,7 +61,7 @@ export interface FrameHead {
   readonly offset: bigint;
 }
 
-/** The head of the frame at a position; `null` if none stands there that ends within `size` bytes. */
+/** Returns `null` unless a frame starts at `position` and ends within the first `size` bytes. */
 export function readFrameHead(
   source: ByteSource,
   position: number,
@@ -74,7 +74,7 @@ export function readFrameHead(
   return { position, end, checksum: readU32(front, 6), offset: readU64(front, FRAME_HEADER_BYTES) };
 }
 
-/** The offset that the frame at a position carries, whatever else is wrong with it. */
+/** Reads a frame's offset field without validating the frame. */
 export function offsetAt(source: ByteSource, position: number): bigint {
   return readU64(readBytes(source, position + FRAME_HEADER_BYTES, 8), 0);
 }

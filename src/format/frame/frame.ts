@@ -2,11 +2,11 @@ import { MAX_U64 } from '../../basics/bigints.js';
 import { crc32 } from './crc32.js';
 
 /*
- * A frame, all integers big-endian and unsigned:
+ * Layout of a record frame. All integers are big-endian and unsigned.
  *
  *   magic u16 = 0x4D51 | length u32 | crc u32 | payload (length bytes)
  *
- * and its payload, which alone the checksum covers:
+ * The checksum covers only the payload:
  *
  *   offset u64 | timestamp u64 | flags u8 | key length u32 | key | value length u32 | value |
  *   header count u32 | count x ( key length u32 | key | value length u32 | value )
@@ -18,12 +18,12 @@ export const TIMESTAMP_AT = FRAME_HEADER_BYTES + 8;
 /** Offset, timestamp, flags, and the three length or count fields of an empty record. */
 export const MIN_PAYLOAD_BYTES = 29;
 export const MIN_FRAME_BYTES = FRAME_HEADER_BYTES + MIN_PAYLOAD_BYTES;
-/** Where the key length stands in a payload. */
+/** Position of the key length within a payload. */
 export const KEY_LENGTH_AT = 17;
-/** Flag bit 0 tells an empty key from an absent one; the other bits are ignored. */
+/** Bit 0 distinguishes an empty key from an absent key. The other bits are ignored. */
 export const FLAG_HAS_KEY = 1;
 
-/** No record has a lower one: where nothing tells the offset that a log starts at, it is counted from here. */
+/** The default start offset when a log's actual start is unknown. */
 export const LOWEST_OFFSET = 0n;
 
 const MAX_U32 = 0xffff_ffff;
@@ -33,7 +33,6 @@ export interface RecordHeader {
   readonly value: Uint8Array;
 }
 
-/** One record as a payload carries it. */
 export interface SegmentRecord {
   /** Logical number of the record in its range, 0 to 2^64-1. */
   readonly offset: bigint;
@@ -47,8 +46,7 @@ export interface SegmentRecord {
 
 /**
  * Encodes one record as a frame.
- *
- * @throws RangeError if the offset or the timestamp is no 64-bit unsigned integer, or if the payload
+ * @throws RangeError if the offset or timestamp is not an unsigned 64-bit integer, or the payload
  *   would exceed 2^32-1 bytes.
  */
 export function encodeFrame(record: SegmentRecord): Uint8Array {
@@ -88,10 +86,9 @@ function writeField(frame: Buffer, field: Uint8Array, at: number): number {
 }
 
 /**
- * Decodes a payload; its fields are views into it, not copies. Bytes left over after the last header
- * are accepted and ignored, as the system does.
- *
- * @returns `null` if an inner length runs past the payload (`bad_payload`).
+ * Decodes a payload. The returned fields share memory with `payload`. Like the Malachi server,
+ * ignores bytes after the last header.
+ * @returns `null` if a field extends past the payload (`bad_payload`).
  */
 export function decodePayload(payload: Uint8Array): SegmentRecord | null {
   if (payload.length < MIN_PAYLOAD_BYTES) return null;

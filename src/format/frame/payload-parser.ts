@@ -1,8 +1,8 @@
 import { KEY_LENGTH_AT } from './frame.js';
 
 /**
- * Follows the inner lengths of one payload whose bytes arrive in pieces of any size, so that a record of
- * a gigabyte is parsed in bounded memory. Feed pieces in order, then ask `parses`.
+ * Validates the field lengths of a streamed payload, so that even a gigabyte record needs bounded
+ * memory. Push the chunks in order, then read `parses`.
  */
 export class PayloadParser {
   readonly #length: number;
@@ -12,7 +12,7 @@ export class PayloadParser {
   #fieldAt = KEY_LENGTH_AT;
   #field = 0;
   #fieldBytes = 0;
-  /** Length fields still to come before the header count; then those of the headers. */
+  /** Length fields still to read: first for the key and value, then for the headers. */
   #lengthsLeft = 2;
   #countSeen = false;
   #failed = false;
@@ -33,7 +33,7 @@ export class PayloadParser {
     this.#at += piece.length;
   }
 
-  /** Whether every inner length lies inside the payload; to be asked once all of it was pushed. */
+  /** Whether every field fits in the payload. Valid once the entire payload has been pushed. */
   get parses(): boolean {
     return !this.#failed && this.#countSeen && this.#lengthsLeft === 0;
   }
@@ -58,7 +58,7 @@ export class PayloadParser {
   }
 }
 
-/** Whether the inner lengths of a payload that is in memory as a whole lie inside it. */
+/** Whether every field of an in-memory payload fits within it. */
 export function payloadParses(payload: Uint8Array): boolean {
   const parser = new PayloadParser(payload.length);
   parser.push(payload);

@@ -8,22 +8,22 @@ import { PAGE_BYTES, type PageCache } from '../scan/page-cache.js';
 /** Bounds the table to 16 MiB. */
 const MAX_ENTRIES = 4 * 1024 * 1024;
 
-/** A place in the file and the checksum of everything from the table's start up to it. */
+/** A file position and the checksum from the table's start up to that position. */
 interface Cursor {
   position: number;
   checksum: number;
 }
 
 /**
- * Checksums of any range of a file's end, each in the time of one step, after one pass over it: a table
- * holds the checksum from its start up to every step.
+ * Computes the checksum of any byte range in time independent of its length. One initial pass
+ * stores the running checksum at fixed intervals.
  */
 export class PrefixChecksums {
   readonly #pages: PageCache;
   readonly #start: number;
   readonly #stepBytes: number;
   readonly #table: Uint32Array;
-  // Ranges that are asked for one after the other start, and often end, close to each other.
+  // Successive queries start, and often end, near each other, so both cursors are reused.
   readonly #from: Cursor;
   readonly #to: Cursor;
 
@@ -37,10 +37,10 @@ export class PrefixChecksums {
   }
 
   /**
-   * Makes the table for the file from about `from` to its end; yields `from` now and then.
-   *
-   * @param piece memory to read the file into.
-   * @param maxEntries steps grow beyond a page, twofold each time, until the table has no more entries.
+   * Builds the table from the page containing `from` to the end of the file. Yields `from`
+   * periodically.
+   * @param piece read buffer.
+   * @param maxEntries the interval starts at one page and doubles until the table fits this limit.
    */
   static *build(
     source: ByteSource,
@@ -69,7 +69,7 @@ export class PrefixChecksums {
     return new PrefixChecksums(pages, start, stepBytes, table);
   }
 
-  /** Checksum of `length` bytes at `position`, which lie in the part of the file that the table is for. */
+  /** Checksum of `length` bytes at `position`. The table must cover the range. */
   checksum(position: number, length: number): number {
     this.#moveTo(this.#from, position);
     this.#moveTo(this.#to, position + length);

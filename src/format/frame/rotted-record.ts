@@ -5,12 +5,13 @@ import { readStoredRecord } from './stored-record.js';
 import { readBytes, type ByteSource } from '../scan/byte-source.js';
 import { writtenEnd } from '../scan/written-end.js';
 
-/** A record without headers, and with an empty value, ends in as many zeros. */
+/** Number of trailing zeros in a record with an empty value and no headers. */
 const ZEROS_OF_A_RECORD = 8;
 
 /**
- * Whether a torn tail may be a record that was written whole, and rotted since: it is written up to where its header, or
- * the lengths of its fields, say that it ends, and nothing is behind it. A write that did not finish gives out before.
+ * Whether an apparently torn tail may be a fully written record that was corrupted later. That is
+ * the case if the data ends where the header or the field lengths say the record ends. An
+ * interrupted write would end earlier.
  */
 export function mayBeRecord(source: ByteSource, validBytes: number): boolean {
   if (source.size - validBytes < MIN_FRAME_BYTES) return false;
@@ -25,13 +26,14 @@ export function mayBeRecord(source: ByteSource, validBytes: number): boolean {
   return record !== null && isEnd(record.fieldsEnd);
 }
 
-/** Whether the bytes behind a file's last good frame begin a record, and give out before it ends. */
+/** Whether the bytes after the last valid frame are a partially written record. */
 export function isUnfinished(source: ByteSource, validBytes: number): boolean {
   const leftBytes = source.size - validBytes;
   if (leftBytes < FRAME_HEADER_BYTES) return true;
   const header = readBytes(source, validBytes, FRAME_HEADER_BYTES);
   if (!startsWithMagic(header) || mayBeRecord(source, validBytes)) return false;
-  // Where anything was written behind it, it was finished: by its header, or by its fields if that has rotted.
+  // Data after the record proves that its write finished. Check the field lengths too, because the
+  // header may be corrupt.
   const dataEnd = writtenEnd(source, validBytes);
   const record = readStoredRecord(source, validBytes, source.size, HEADER_LIMIT);
   return (

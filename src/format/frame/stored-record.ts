@@ -4,8 +4,8 @@ import { FLAG_HAS_KEY, FRAME_HEADER_BYTES, KEY_LENGTH_AT, MIN_PAYLOAD_BYTES } fr
 import { readU32 } from './frame-header.js';
 
 /*
- * A record where it lies: its fields are ranges of the file, so that a value of a gigabyte is shown, or
- * copied, piece by piece.
+ * Describes a record's fields as byte ranges of its file, so that very large values can be printed
+ * or copied in chunks.
  */
 
 /** A range of the file's bytes. */
@@ -15,7 +15,7 @@ export interface StoredField {
 }
 
 export interface StoredRecord {
-  /** Where its frame starts, and the bytes of the whole frame. */
+  /** Start of the frame; `bytes` is the frame's total size. */
   readonly position: number;
   readonly bytes: number;
   readonly offset: bigint;
@@ -27,7 +27,7 @@ export interface StoredRecord {
   readonly headerCount: number;
   /** Where the first header starts. */
   readonly headersAt: number;
-  /** Where the last header ends: the bytes of the payload behind it mean nothing. */
+  /** End of the last header. Any remaining payload bytes are ignored. */
   readonly fieldsEnd: number;
 }
 
@@ -37,12 +37,10 @@ export interface StoredHeader {
 }
 
 /**
- * Follows the inner lengths of a payload, whatever its header says of it.
- *
- * @param position where the frame starts.
- * @param end where the payload may reach to at most.
- * @param headerLimit headers that are followed at most.
- * @returns `null` if an inner length runs past `end`, or if there are more headers.
+ * Locates a record's fields from their lengths, ignoring the frame header.
+ * @param position start of the frame.
+ * @param end position that the payload must not exceed.
+ * @returns `null` if a field extends past `end` or there are more than `headerLimit` headers.
  */
 export function readStoredRecord(
   source: ByteSource,
@@ -93,10 +91,10 @@ export function* storedHeaders(
   }
 }
 
-/** Bytes of a field that are read at once. */
+/** Chunk size for reading a field. */
 export const PIECE_BYTES = 48 * 1024;
 
-/** The bytes of a field in pieces whose length is a multiple of 3, but for the last. */
+/** Reads a field in chunks. All but the last are a multiple of 3 bytes, as Base64 requires. */
 export function* fieldPieces(source: ByteSource, field: StoredField): Generator<Uint8Array> {
   const end = fieldEnd(field);
   for (let at = field.position; at < end; at += PIECE_BYTES) {

@@ -3,35 +3,36 @@ import { FRAME_HEADER_BYTES, KEY_LENGTH_AT, MAGIC, MIN_FRAME_BYTES } from '../fr
 import { readU32 } from '../frame/frame-header.js';
 
 /*
- * An empty record stands in the place of one that is whole nowhere, so that those behind it stay readable. It has no key
- * and an empty value, and as many bytes as its place: one header, whose value is blanks, takes what is left of them.
- * Bytes behind the last header would do too, but are gone once a node copies the record.
+ * A placeholder replaces an unrecoverable record so that later records remain readable. It has no
+ * key and an empty value. One header, padded with spaces, brings it to the size of the lost record.
+ * Padding after the last header would also parse, but the server drops it when replicating.
  */
 
-/** Name of that header. */
+/** Name of the header that identifies a placeholder. */
 export const FILLED_HEADER = 'malachi-repair';
 
-/** An empty record that its header tells from every other one, and no larger. */
+/** Size of the smallest placeholder that contains the full header name. */
 export const PLAIN_FILLED_BYTES = MIN_FRAME_BYTES + 8 + FILLED_HEADER.length;
-/** So many bytes of a frame tell whether it is an empty record that was put there. */
+/** Number of leading frame bytes needed to recognize a placeholder. */
 export const FILLED_FRONT_BYTES = PLAIN_FILLED_BYTES;
 
-/** From so many bytes on a frame has room for a header, if for no letter of its name. */
+/** Size of the smallest frame that can contain a header (with an empty name). */
 export const WITH_HEADER_BYTES = MIN_FRAME_BYTES + 8;
 const BLANK = 0x20;
 const PIECE_BYTES = 64 * 1024;
 
 export interface FilledRecord {
   readonly offset: bigint;
-  /** Milliseconds since the Unix epoch: that of the record before it. */
+  /** The preceding record's timestamp, in milliseconds since the Unix epoch. */
   readonly timestamp: bigint;
-  /** Of the whole frame: 39 or more. */
+  /** Total frame size, at least 39. */
   readonly bytes: number;
 }
 
 /**
- * The frame of an empty record, in pieces. The same record has the same bytes everywhere. From 47 bytes on it has the
- * header, with as much of its name as there is room for; 40 to 46 bytes take a value of blanks, 39 nothing.
+ * Encodes a placeholder deterministically, in chunks. Frames of 47 bytes or more contain the
+ * header, with its name truncated to fit. Frames of 40 to 46 bytes have a value of spaces instead.
+ * A 39-byte frame has no marker.
  */
 export function* filledFrame({ offset, timestamp, bytes }: FilledRecord): Generator<Uint8Array> {
   const room = bytes - MIN_FRAME_BYTES;
@@ -49,7 +50,7 @@ export function* filledFrame({ offset, timestamp, bytes }: FilledRecord): Genera
     front.writeUInt32BE(name.length, MIN_FRAME_BYTES);
     front.set(name, MIN_FRAME_BYTES + 4);
   }
-  // The length of the header's value, or of the record's.
+  // Length of the padding: the header's value, or the record's value if there is no header.
   front.writeUInt32BE(blanks, front.length - 4);
   const rest = (): Generator<Uint8Array> => blanksAnd(blanks, hasHeader ? 0 : 4);
   let checksum = crc32(front.subarray(FRAME_HEADER_BYTES));
@@ -59,7 +60,7 @@ export function* filledFrame({ offset, timestamp, bytes }: FilledRecord): Genera
   yield* rest();
 }
 
-/** Empty records, one behind the other, that share some bytes among them. */
+/** Consecutive placeholders with a given total size. */
 export interface Filling {
   readonly firstOffset: bigint;
   readonly records: number;
@@ -67,7 +68,7 @@ export interface Filling {
   readonly timestamp: bigint;
 }
 
-/** Their frames, in pieces. The first ones take what does not divide evenly. */
+/** Encodes the placeholders in chunks. Leftover bytes go to the first records, one each. */
 export function* filledFrames({
   firstOffset,
   records,
@@ -83,7 +84,7 @@ export function* filledFrames({
   }
 }
 
-/** The bytes of some of those records, from the one with a number on. */
+/** Total size of `count` placeholders from index `first`, when `records` of them share `bytes`. */
 export function shareOf(bytes: number, records: number, first: number, count: number): number {
   return (
     Math.floor(bytes / records) * count + Math.min(count, Math.max(0, (bytes % records) - first))
@@ -99,10 +100,9 @@ function* blanksAnd(blanks: number, zeros: number): Generator<Uint8Array> {
 }
 
 /**
- * Whether a frame is an empty record that was put in the place of a lost one. It never outweighs another version of the
- * record. One of 39 bytes has room for no sign, and counts as any other.
- *
- * @param bytes hold the frame's first 61 bytes at `at`, or all of them if it has fewer.
+ * Whether a frame is a placeholder. A placeholder never takes precedence over another version of
+ * the record. A 39-byte placeholder has no marker and is treated as an ordinary record.
+ * @param bytes must contain the frame's first 61 bytes at `at`, or all of a shorter frame.
  */
 export function isFilled(bytes: Uint8Array, at = 0): boolean {
   const payloadAt = at + FRAME_HEADER_BYTES;

@@ -5,10 +5,11 @@ import { WITH_HEADER_BYTES, isFilled } from './filled-record.js';
 
 /**
  * Collects the offsets of placeholders while a file is scanned. A producer can write a record that
- * looks like a placeholder without a header, so such a frame must also have its neighbour's timestamp.
+ * looks like a placeholder without a header, so such a frame must also have its neighbour's
+ * timestamp.
  */
 export class FilledRecords {
-  /** Ends included. */
+  /** Inclusive offset ranges. */
   readonly stretches: { readonly first: bigint; last: bigint }[] = [];
   #previousBatch: BatchHead | null = null;
 

@@ -1,3 +1,8 @@
+/*
+ * Corrects a single flipped bit in a record frame without another replica. The difference between
+ * the stored and computed CRC locates a bit in the payload or checksum. Bits of the magic and
+ * length are tried directly.
+ */
 import { itemAt } from '../../basics/lists.js';
 import { crc32 } from '../frame/crc32.js';
 import { FRAME_HEADER_BYTES, MAGIC, MIN_FRAME_BYTES, MIN_PAYLOAD_BYTES } from '../frame/frame.js';
@@ -8,47 +13,49 @@ import { bitsOfSyndrome, type BitPlace } from './syndrome.js';
 
 const MAGIC_BYTES = 2;
 
-/** Larger payloads are left alone by default: how often healing can be wrong grows with the bits. */
+/**
+ * Larger payloads are skipped by default, because the risk of a false correction grows with size.
+ */
 const HEAL_MAX_PAYLOAD_BYTES = 4096;
 
-/** A place where a frame should stand, and no sound one does. */
+/** A corrupt byte range where a frame was expected. */
 export interface DamagedPlace {
-  /** Where the sound frame before it ended, or the file's start. */
+  /** End of the preceding intact frame, or the start of the file. */
   readonly position: number;
-  /** Where the next sound frame starts; the file's end if there is none. */
+  /** Start of the next intact frame, or the end of the file. */
   readonly end: number;
   /** The offset that the frame at `position` must carry. */
   readonly offset: bigint;
   /**
-   * Records that fill the place to its end, as the next sound frame's offset tells; `null` if nothing
-   * tells, or if something else may stand behind them, as at a file's end.
+   * Number of records that exactly fill the region, derived from the next intact frame's offset.
+   * `null` if unknown, or if other bytes may follow the records, as at the end of a file.
    */
   readonly records: number | null;
 }
 
-/** A flipped bit: bit 0 is the lowest of the byte at this position of the file. */
+/** A flipped bit in the byte at file position `position`. Bit 0 is the least significant. */
 export interface BitFlip {
   readonly field: 'magic' | 'length' | 'crc' | 'payload';
   readonly position: number;
   readonly bit: number;
 }
 
-/** A record that is whole with this bit flipped back. */
+/** A bit whose correction makes the record at `offset` intact. */
 export interface HealedBit extends BitFlip {
   readonly offset: bigint;
 }
 
 export interface HealedFrame {
   readonly kind: 'healed';
-  /** The whole frame as it must have been written. */
+  /** The corrected frame. */
   readonly frame: Uint8Array;
   readonly flip: BitFlip;
 }
 
 /**
- * - `none`: no single flip explains the place; `sound`: a whole frame stands there as it is, `too_large`:
- *   its payload is over the limit, so it was not looked at
- * - `ambiguous`: several flips would, so none is believed
+ * - `none`: the frame is already intact (`sound`), exceeds the size limit and was skipped
+ *   (`too_large`), or has more than a single-bit error (`not_one_bit`)
+ * - `ambiguous`: several corrections are valid, so none is trusted
  */
 export type HealAnswer =
   | HealedFrame
@@ -56,11 +63,10 @@ export type HealAnswer =
   | { readonly kind: 'ambiguous'; readonly flips: readonly BitFlip[] };
 
 /**
- * Looks for the ONE flipped bit that explains why no sound frame stands at a place. It is believed only if
- * the frame then has its checksum, parses, carries the offset, ends where a frame may end, and if it is
- * the only such bit. Takes a time that `maxPayloadBytes` bounds.
- *
- * @throws whatever reading the source throws.
+ * Searches for a single flipped bit that explains a corrupt frame. The corrected frame must match
+ * its checksum, parse, have the expected offset and end at a plausible boundary. The correction
+ * must also be unique. `maxPayloadBytes` bounds the running time.
+ * @throws any read error from the source.
  */
 export function healFrame(
   source: ByteSource,
@@ -70,7 +76,7 @@ export function healFrame(
   const { position, end, offset } = place;
   const room = end - position;
   if (room < MIN_FRAME_BYTES) return { kind: 'none', reason: 'not_one_bit' };
-  // The largest frame, and what tells whether it may end there.
+  // Read the largest allowed frame plus the next magic, which confirms the frame boundary.
   const bytes = readBytes(
     source,
     position,
@@ -111,7 +117,7 @@ export function healFrame(
   return only;
 }
 
-/** The bits that are worth a try: of the magic, the length, and those that the checksum points at. */
+/** Yields candidate bits: in the magic, in the length, and those located by the CRC syndrome. */
 function* suspects(bytes: Uint8Array, fits: (length: number) => boolean): Generator<BitPlace> {
   const magic = magicDamage(bytes);
   if (magic !== 0) {
@@ -129,7 +135,7 @@ function* suspects(bytes: Uint8Array, fits: (length: number) => boolean): Genera
   }
 }
 
-/** The bits set in a big-endian mask of some bytes at `at`. */
+/** Yields the set bits of a big-endian mask that covers `maskBytes` bytes at `at`. */
 function* bitsSet(mask: number, at: number, maskBytes: number): Generator<BitPlace> {
   for (let n = 0; n < maskBytes * 8; n++) {
     if ((mask >>> n) & 1) yield { at: at + maskBytes - 1 - (n >>> 3), bit: n & 7 };
@@ -137,8 +143,9 @@ function* bitsSet(mask: number, at: number, maskBytes: number): Generator<BitPla
 }
 
 /**
- * Whether a frame may end there: at the place's end if it is the only one, else with room for the others
- * and in front of what may follow one: a magic, however one bit of it rotted, or zeros.
+ * Whether `at` is a plausible frame end. A sole record must fill the region. Otherwise the
+ * remaining records must still fit, and the next bytes must be zeros or a magic with at most one
+ * flipped bit.
  */
 function mayEndAt(bytes: Uint8Array, at: number, room: number, records: number | null): boolean {
   const leftBytes = room - at;
@@ -149,7 +156,7 @@ function mayEndAt(bytes: Uint8Array, at: number, room: number, records: number |
   return damage === 0 || damage === MAGIC || isOneBit(damage);
 }
 
-/** The bits in which a magic is not as it should be: `MAGIC` itself for zeros. */
+/** Returns the bits that differ from the expected magic. For zeros, that is `MAGIC` itself. */
 function magicDamage(bytes: Uint8Array, at = 0): number {
   return readU16(bytes, at) ^ MAGIC;
 }

@@ -2,17 +2,16 @@ import { DamagedRecords } from '../frame/damaged-record.js';
 import type { ByteSource } from '../scan/byte-source.js';
 import { healFrame, type DamagedPlace, type HealAnswer } from './heal-bits.js';
 
-/** What healing said of one record of a stretch. */
+/** The result of trying to heal one record of a corrupt region. */
 export interface HealStep {
   readonly place: DamagedPlace;
   readonly answer: HealAnswer;
 }
 
 /**
- * Heals the records of a damaged stretch one after the other. One that cannot be healed is stepped over
- * where its end can be told; else the stretch ends there. Linear in the stretch's bytes.
- *
- * @throws whatever reading the source throws.
+ * Heals the records of a corrupt region in order, in linear time. Skips a record that cannot be
+ * healed if its end is known, and otherwise stops.
+ * @throws any read error from the source.
  */
 export function* healStretch(source: ByteSource, stretch: DamagedPlace): Generator<HealStep, void> {
   const damagedRecords = new DamagedRecords(source);

@@ -6,11 +6,11 @@ type Flip = Pick<BitFlip, 'position' | 'bit'>;
 
 const BLOCK_BYTES = 65_536;
 
-/** Bytes of another source, with some of their bits flipped back. */
+/** Wraps a source and corrects the given bits on every read. */
 export class HealedSource implements ByteSource {
   readonly size: number;
   readonly #source: ByteSource;
-  /** By the block that they lie in. */
+  /** Keyed by block number. */
   readonly #flips: ReadonlyMap<number, Flip[]>;
 
   constructor(source: ByteSource, flips: readonly Flip[]) {

@@ -3,7 +3,7 @@ import { FRAME_HEADER_BYTES, MIN_FRAME_BYTES } from '../frame/frame.js';
 import { readU32, startsWithMagic, readU64 } from '../frame/frame-header.js';
 import { payloadParses } from '../frame/payload-parser.js';
 
-/** Whether these bytes are one whole frame, from its magic to its end, that parses and carries this offset. */
+/** Whether the bytes are exactly one intact, well-formed frame with the given offset. */
 export function isSoundRecord(frame: Uint8Array, offset: bigint): boolean {
   if (frame.length < MIN_FRAME_BYTES || !startsWithMagic(frame)) return false;
   const payload = frame.subarray(FRAME_HEADER_BYTES);

@@ -2,30 +2,33 @@ import { itemAt } from '../../basics/lists.js';
 import { FRAME_HEADER_BYTES, MAGIC } from '../frame/frame.js';
 
 const SECTOR_BYTES = 512;
-/** Differing bytes this close together are taken as one damage; the closest that can be afforded. */
+/**
+ * Differing bytes separated by at most this gap are treated as one corrupt part. The smallest gap
+ * that stays within the combination limit is used.
+ */
 const GAPS_BYTES = [0, 1, 3, 7, 15, 31, 63, 127, 255, 511];
 
-/** One copy's bytes of a record. */
+/** A record's bytes as stored on one replica. */
 export interface SpliceVersion {
   readonly bytes: Uint8Array;
-  /** Where they stand in their file, which tells where its sectors end. */
+  /** File position, which determines the sector boundaries. */
   readonly position: number;
 }
 
-/** A record of which some bytes are open. */
+/** A partially reconstructed record. */
 interface Start {
   readonly base: Uint8Array;
-  /** 1 where nothing says which version is right. */
+  /** 1 for each byte whose correct value is still unknown. */
   readonly open: Uint8Array;
 }
 
-/** A part of the record and the different bytes that the versions hold there. */
+/** An unresolved part of the record, with its distinct values across the replicas. */
 interface Part {
   readonly at: number;
   readonly choices: readonly Uint8Array[];
 }
 
-/** Every way to fill the open parts of a record. */
+/** All candidate combinations for the unresolved parts of a record. */
 export interface Spread {
   readonly base: Uint8Array;
   readonly parts: readonly Part[];
@@ -33,9 +36,9 @@ export interface Spread {
 }
 
 /**
- * Settles what needs no choice: what all agree on, and the magic and length that the place asks for.
- *
- * @param majority whether a byte that two or more versions agree on, more than on any other, is settled.
+ * Resolves the bytes that need no search: bytes identical in all versions, and the known magic and
+ * length.
+ * @param majority also accept a byte's most common value if at least two versions share it.
  */
 export function withMajority(versions: readonly SpliceVersion[], majority: boolean): Start {
   const base = Uint8Array.from(itemAt(versions, 0).bytes);
@@ -58,7 +61,7 @@ export function withMajority(versions: readonly SpliceVersion[], majority: boole
   return { base, open: doubts };
 }
 
-/** What two or more of these agree on, and more than on any other; `null` if there is no such value. */
+/** Returns the most common value, or `null` if there is a tie or no value occurs twice. */
 function favourite(values: readonly number[]): number | null {
   let best: number | null = null;
   let bestCount = 1;
@@ -72,7 +75,10 @@ function favourite(values: readonly number[]): number | null {
   return best;
 }
 
-/** The open bytes cut into as many parts as `limit` combinations allow; `null` if even one part is too many. */
+/**
+ * Splits the unresolved bytes as finely as `limit` combinations allow. Returns `null` if even the
+ * coarsest split exceeds the limit.
+ */
 export function finestSpread(
   versions: readonly SpliceVersion[],
   { base, open }: Start,

@@ -8,10 +8,10 @@ import { finestSpread, withMajority, type SpliceVersion, type Spread } from './s
 
 export type { SpliceVersion } from './splice-spread.js';
 
-/** Every combination tried is a chance of 1 in 2^32 that a wrong one passes its checksum. */
+/** Each combination tried adds a 1 in 2^32 chance of a false checksum match. */
 export const SPLICE_MAX_COMBINATIONS = 256;
 
-/** Bytes of the spliced frame that stand like this in each of the versions named by their index. */
+/** A byte range of the spliced frame. `from` lists the indexes of the versions that match it. */
 export interface SplicedBlock {
   readonly at: number;
   readonly bytes: number;
@@ -19,9 +19,9 @@ export interface SplicedBlock {
 }
 
 /**
- * - `spliced`: one combination alone is a sound record; its blocks follow each other from first to last byte
- * - `none`: no combination that was tried is one
- * - `ambiguous`: several different ones are, so none is believed
+ * - `spliced`: exactly one combination is an intact record; `blocks` cover it in order
+ * - `none`: no combination tried is intact
+ * - `ambiguous`: several different combinations are intact, so none is trusted
  */
 export type SpliceAnswer =
   | {
@@ -34,19 +34,17 @@ export type SpliceAnswer =
   | { readonly kind: 'ambiguous'; readonly frames: number; readonly combinations: number };
 
 /**
- * Puts ONE record together from damaged versions of it, none of them sound, that fill the same place of
- * several copies. Bytes that most versions agree on are tried first, then each differing part from each
- * version, as finely cut as `SPLICE_MAX_COMBINATIONS` allow. A combination is believed only if it has its
- * checksum, parses, carries the offset, and is the only one.
- *
- * @param versions whole frames of the same length.
- * @throws RangeError if their lengths differ.
+ * Reconstructs one record from corrupt versions on several replicas. Tries a majority vote per byte
+ * first, then combinations of the differing parts, up to `SPLICE_MAX_COMBINATIONS`. The result must
+ * match its checksum, parse, have the expected offset and be unique.
+ * @param versions complete frames of equal length.
+ * @throws RangeError if the lengths differ.
  */
 export function spliceFrame(versions: readonly SpliceVersion[], offset: bigint): SpliceAnswer {
   if (versions.length < 2) return { kind: 'none', combinations: 0 };
   const { length } = itemAt(versions, 0).bytes;
   if (versions.some(({ bytes }) => bytes.length !== length)) {
-    throw new RangeError('versions of one record have one length');
+    throw new RangeError('all versions of a record must have the same length');
   }
   const frames: Uint8Array[] = [];
   let combinations = 0;
@@ -65,11 +63,11 @@ export function spliceFrame(versions: readonly SpliceVersion[], offset: bigint):
   return { kind: 'spliced', frame, blocks: blocksOf(frame, versions), combinations };
 }
 
-/** What is tried, in this order, as long as there are combinations left. */
+/** Yields the search spaces in order of preference while the combination budget lasts. */
 function* spreads(versions: readonly SpliceVersion[], remainder: () => number): Generator<Spread> {
   for (const majority of versions.length > 2 ? [true, false] : [false]) {
     const start = withMajority(versions, majority);
-    // Disks lose whole sectors, so two differing ones beside each other may come from two copies.
+    // Disks lose entire sectors, so adjacent sectors may have to come from different replicas.
     for (const bySector of [true, false]) {
       const spread = finestSpread(versions, start, bySector, remainder());
       if (spread) yield spread;
@@ -77,7 +75,10 @@ function* spreads(versions: readonly SpliceVersion[], remainder: () => number): 
   }
 }
 
-/** The combinations whose checksum holds. What each part adds to it is worked out once, since it is linear. */
+/**
+ * Yields the combinations whose checksum matches. CRC is linear, so each part's contribution is
+ * computed only once.
+ */
 function* passing({ base, parts, combinations }: Spread): Generator<Uint8Array> {
   const syndrome = (crc32(base.subarray(FRAME_HEADER_BYTES)) ^ readU32(base, 6)) >>> 0;
   const weights = parts.map(({ at, choices }) => choices.map((bytes) => weight(base, at, bytes)));
@@ -97,7 +98,10 @@ function* passing({ base, parts, combinations }: Spread): Generator<Uint8Array> 
   }
 }
 
-/** By what the syndrome changes if these bytes replace those at `at`, which lie on one side of the header's end. */
+/**
+ * Returns the change in the syndrome when `bytes` are written at `at`. The range must not span both
+ * header and payload.
+ */
 function weight(base: Uint8Array, at: number, bytes: Uint8Array): number {
   if (at < FRAME_HEADER_BYTES) {
     const header = Uint8Array.from(base.subarray(0, FRAME_HEADER_BYTES));
@@ -109,7 +113,7 @@ function weight(base: Uint8Array, at: number, bytes: Uint8Array): number {
   return crc32OfSuffix(0, difference >>> 0, base.length - end);
 }
 
-/** The fewest blocks such that each stands whole in one version. */
+/** Splits the frame into the fewest blocks that each match at least one version. */
 function blocksOf(frame: Uint8Array, versions: readonly SpliceVersion[]): SplicedBlock[] {
   const blocks: SplicedBlock[] = [];
   let at = 0;

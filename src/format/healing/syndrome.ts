@@ -1,16 +1,17 @@
 import { POLYNOMIAL } from '../frame/crc32-combine.js';
 
-/** A bit of a run of bytes; bit 0 is the byte's lowest. */
+/** A bit of the byte at index `at`. Bit 0 is the least significant. */
 export interface BitPlace {
   readonly at: number;
   readonly bit: number;
 }
 
 /**
- * What flipping one bit does to a payload's checksum depends on nothing but the bytes behind the bit: its
- * syndrome. Each bit's is one step of the checksum's register from that of the bit behind it, so all of
- * them are had in one pass from the end. Yields the bits whose flip changes the checksum by `syndrome`:
- * one at most up to 2^29 bytes.
+ * Yields the bits whose flip changes a payload's checksum by `syndrome`. There is at most one for
+ * payloads up to 2^29 bytes.
+ *
+ * A bit's syndrome depends only on its distance from the end. Adjacent bits differ by one step of
+ * the CRC register, so a single backward pass covers them all.
  */
 export function* bitsOfSyndrome(syndrome: number, payloadBytes: number): Generator<BitPlace> {
   const target = syndrome | 0;

@@ -2,60 +2,65 @@ import type { ScanState } from './scan-state.js';
 import type { SidecarBuilder } from '../sidecar/sidecar.js';
 
 /**
- * Bytes of a file that are held in memory at once. Small enough that what a read brings is still in the
- * processor's cache when it is checked; large enough that the JavaScript around each window stays rare: else
- * compiling it takes the cores from the scan.
+ * Size of the read buffer. Small enough that data is still in the CPU cache when it is checked.
+ * Large enough that the per-window JavaScript stays cold, so JIT compilation does not compete with
+ * the scan.
  */
 export const WINDOW_BYTES = 1024 * 1024;
 
-/** Why a kernel stopped: at the record limit, at a frame it cannot see whole, or at a bad one. */
+/** Why a kernel stopped: the record limit, a frame not fully in the window, or a corrupt frame. */
 export type KernelStop = 'limit' | 'not_whole' | 'bad_crc' | 'bad_payload';
 
 export interface KernelJob {
   readonly state: ScanState;
   /** Position in the file of the window's first byte. */
   readonly windowPosition: number;
-  /** Bytes of the window that hold the file. */
+  /** Number of window bytes that contain file data. */
   readonly windowLength: number;
-  /** Whether a good checksum is not enough: inner lengths must lie inside the payload. */
+  /** Also check that every field fits in its payload. */
   readonly parse: boolean;
-  /** Stop at a frame that does not carry the offset that is due, as at one that is not whole. */
+  /** Stop with `not_whole` at a frame with an unexpected offset. */
   readonly placed?: boolean;
-  /** Stop in front of the record with this number in the file. */
+  /** Stop once this many records of the file have been read. */
   readonly recordLimit: number;
-  /** Takes sidecar entries on the way. */
+  /** Collects index entries during the scan. */
   readonly sidecar: SidecarBuilder | null;
 }
 
 export interface KernelAnswer {
   readonly stop: KernelStop;
-  /** Bytes of the window that good frames took. */
+  /** Total size of the valid frames. */
   readonly consumed: number;
-  /** False if each of them has a key, or a value of 8 bytes or more: none stands for a lost record then. */
+  /**
+   * False if every frame has a key or a value of at least 8 bytes, which rules out placeholders.
+   */
   readonly hasEmpty?: boolean;
 }
 
-/** Does the work on each byte of a file, inside one window of memory. Serves one file after another. */
+/**
+ * The inner loop of a scan: validates frames within one read buffer, the window. Implemented in
+ * WebAssembly and in JavaScript. A kernel is reusable but serves one file at a time.
+ */
 export interface FrameKernel {
   /** Memory to read the file into. */
   readonly window: Uint8Array;
-  /** Checks frame after frame from the window's start, as far as they are whole there. */
+  /** Validates consecutive complete frames from the start of the window. */
   run(job: KernelJob): KernelAnswer;
   /**
-   * First place from `at` on where a frame may start, as far as its header tells: a magic, a length of
-   * 29 or more that the file has room for, and no key that is longer than the payload.
-   *
-   * @param end bytes of the window that hold the file.
-   * @param room bytes of the file from the window's start to the file's end.
-   * @returns the place, or, if there is none, the first one whose header is not whole in the window.
+   * Finds the first plausible frame header at or after `at`: a valid magic, a length of at least 29
+   * that fits in the file, and a key that fits in the payload.
+   * @param end number of window bytes that contain file data.
+   * @param room bytes from the start of the window to the end of the file.
+   * @returns the candidate's index, or else the first index with less than a header left.
    */
   findCandidate(at: number, end: number, room: number): number;
   /**
-   * Where the batches from `at` on end that need no closer look: uncompressed, with a good checksum, and with the entries
-   * that their fronts tell of, none of which may stand for a lost record. Their offsets and the checksums of their entries
-   * are not looked at. It may answer less, down to `at`. With a kernel that lacks it, every batch gets the closer look.
+   * Optional fast path. Returns the end of the consecutive batches from `at` that are uncompressed,
+   * match their checksums and declared totals, and contain no possible placeholder. Does not check
+   * offsets or entry checksums. May stop early, even at `at`; the caller checks the remaining
+   * batches individually.
    */
   plainBatchesEnd?(at: number, end: number): number;
-  /** CRC-32 of a piece of the window. */
+  /** CRC-32 of a range of the window. */
   checksum(at: number, length: number): number;
 }

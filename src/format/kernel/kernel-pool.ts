@@ -4,8 +4,8 @@ import { createKernel } from './create-kernel.js';
 const idle: FrameKernel[] = [];
 
 /**
- * Lends a kernel for work in steps. Its window belongs to that work alone until it ends, so work on
- * several files may be interleaved; kernels are kept for the next file.
+ * Borrows a pooled kernel until the generator finishes. The generator has exclusive use of the
+ * window, so scans of several files can be interleaved.
  */
 export function* withKernel<T, Step = number>(
   use: (kernel: FrameKernel) => Generator<Step, T>,

@@ -9,7 +9,9 @@ import {
 } from './frame-kernel.js';
 import { payloadParses } from '../frame/payload-parser.js';
 
-/** The plain kernel: one checksum call a frame. The other kernel answers as this one does. */
+/**
+ * The JavaScript kernel, with one checksum call per frame. The WebAssembly kernel must match it.
+ */
 export function createPlainKernel(windowBytes = WINDOW_BYTES): FrameKernel {
   const window = Buffer.alloc(windowBytes);
   return {
@@ -20,7 +22,7 @@ export function createPlainKernel(windowBytes = WINDOW_BYTES): FrameKernel {
   };
 }
 
-/** Checks the frames of a window from `from` on with plain means. */
+/** Validates the frames in a window, starting at `from`. */
 export function runPlain(window: Uint8Array, job: KernelJob, from = 0): KernelAnswer {
   const { state, windowPosition, windowLength, parse, recordLimit, sidecar } = job;
   let at = from;

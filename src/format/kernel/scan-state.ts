@@ -1,16 +1,16 @@
 import { readU64 } from '../frame/frame-header.js';
 
-/** What the frames read so far add up to; a kernel advances it frame by frame. */
+/** Running totals of a scan, updated by the kernel. */
 export class ScanState {
   readonly baseOffset: bigint;
   records = 0;
-  /** Frames that are batches, and what their records would take as record frames. */
+  /** Number of batch frames; `batchedBytes` is their logical size. */
   batches = 0;
   batchedBytes = 0;
-  /** Offsets that the first and the last payload carry; `null` before the first frame. */
+  /** Offsets stored in the first and last records; `null` before the first frame. */
   firstOffset: bigint | null = null;
   lastOffset: bigint | null = null;
-  /** Frames whose payload carries another offset than base offset + position in the file. */
+  /** Number of frames whose stored offset differs from the base offset plus their index. */
   outOfSequence = 0;
   firstOutOfSequencePosition: number | null = null;
 
@@ -19,12 +19,12 @@ export class ScanState {
     this.baseOffset = baseOffset;
   }
 
-  /** Offset that the next frame has by its position in the file, whatever its payload says. */
+  /** Expected offset of the next record, based on the record count and not on stored offsets. */
   get nextOffset(): bigint {
     return this.baseOffset + BigInt(this.records);
   }
 
-  /** Takes one good frame whose payload begins with `payload` (8 bytes or more). */
+  /** Counts one valid frame. `payload` must contain at least the first 8 payload bytes. */
   account(payload: Uint8Array, position: number): void {
     const offset = readU64(payload, 0);
     if (offset !== this.nextOffset) {

@@ -7,13 +7,16 @@ import { FRAME_KERNEL_WASM } from './frame-kernel-wasm.js';
 const PAGE_BYTES = 65536;
 const ENTRIES_AT = 65536;
 const WINDOW_AT = 98304;
-/** The module may look at so many bytes behind the window. */
+/** The module may read this many bytes past the end of the window. */
 const READ_PAST_BYTES = 4;
-/** Farther than any window reaches. */
+/** Larger than any window address; means "no limit". */
 const BEYOND_WINDOW = 0x3fff_ffff;
 const U64_LIMIT = 2n ** 64n;
 
-/** What the module exports; addresses and counts are i32, offsets and positions i64, room f64. */
+/**
+ * Exports of assembly/frames. Addresses and counts are i32, offsets and positions are i64, and the
+ * remaining file size is f64.
+ */
 interface KernelExports {
   prepare(): void;
   run(
@@ -39,7 +42,7 @@ interface KernelExports {
   readonly entriesEnd: WebAssembly.Global;
 }
 
-/** By the number that `run` answers. */
+/** Indexed by the return value of `run`. */
 const STOPS: readonly (KernelStop | 'entries_full')[] = [
   'not_whole',
   'limit',
@@ -50,7 +53,7 @@ const STOPS: readonly (KernelStop | 'entries_full')[] = [
 
 let wasmModule: WebAssembly.Module | null = null;
 
-/** A kernel in WebAssembly; `null` where that cannot start. */
+/** Returns `null` if the WebAssembly module cannot be instantiated. */
 export function createWasmKernel(windowBytes: number): FrameKernel | null {
   try {
     wasmModule ??= new WebAssembly.Module(Buffer.from(FRAME_KERNEL_WASM, 'base64'));
@@ -63,7 +66,7 @@ export function createWasmKernel(windowBytes: number): FrameKernel | null {
     module.prepare();
     return new WasmKernel(module, bytes, windowBytes);
   } catch {
-    // No WebAssembly here, or no address space for its memory. The plain kernel does the same work.
+    // WebAssembly is unavailable or out of address space. The caller falls back to JavaScript.
     return null;
   }
 }
@@ -83,7 +86,7 @@ class WasmKernel implements FrameKernel {
     let doneBytes = 0;
     let hasEmpty = false;
     for (;;) {
-      // Past 2^64-1 no offset is in sequence; the module's 64 bits would start again at zero.
+      // The module's 64-bit offset would wrap to zero, but no offset past 2^64-1 is in sequence.
       if (job.state.nextOffset + BigInt(this.window.length) >= U64_LIMIT) {
         return runPlain(this.window, job, doneBytes);
       }
@@ -135,7 +138,7 @@ class WasmKernel implements FrameKernel {
     }
     sidecar?.append(this.#bytes.subarray(ENTRIES_AT, module.entriesEnd.value));
     const stop = STOPS[answer];
-    if (stop === undefined) throw new RangeError(`no stop has the number ${answer}`);
+    if (stop === undefined) throw new RangeError(`unknown kernel stop code ${answer}`);
     return stop;
   }
 

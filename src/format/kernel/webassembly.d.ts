@@ -1,10 +1,10 @@
-/** The part of the platform's WebAssembly interface in use; TypeScript has it for browsers alone. */
+/** The subset of the WebAssembly API used here. TypeScript declares it only for browsers. */
 declare namespace WebAssembly {
   class Memory {
     /** @param descriptor size in pages of 64 KiB. */
     constructor(descriptor: { initial: number });
     readonly buffer: ArrayBuffer;
-    /** Makes it longer by so many pages: its buffer is another one then. */
+    /** Adds pages and replaces `buffer`. */
     grow(pages: number): number;
   }
 

@@ -1,9 +1,9 @@
-/** The newest `malachi.format` that the toolkit understands. */
+/** The newest supported `malachi.format` version. */
 export const KNOWN_FORMAT = 2;
-/** The format of a log root in which batches may stand, and the first release that reads one. */
+/** The log directory format that allows batches, and the first release that reads it. */
 export const BATCH_ROOT = { format: 2, requires: '0.24.0' };
 
-/** Parses lines of `key=value`, each ended by a newline; `null` if a line is anything else. */
+/** Parses newline-terminated `key=value` lines. Returns `null` if any line is malformed. */
 export function parseKeyValues(text: string): Map<string, string> | null {
   const pairs = new Map<string, string>();
   if (!text.endsWith('\n')) return null;
@@ -16,8 +16,8 @@ export function parseKeyValues(text: string): Map<string, string> | null {
 }
 
 /**
- * The same of a marker in the log root, which people copy and edit: like a node, it takes lines that end as on Windows, and
- * blanks around a key or a value.
+ * Parses a log directory marker, which may have been edited by hand. Like the server, accepts CRLF
+ * line endings and whitespace around keys and values.
  */
 function parseEdited(text: string): Map<string, string> | null {
   const pairs = new Map<string, string>();
@@ -30,7 +30,7 @@ function parseEdited(text: string): Map<string, string> | null {
   return pairs;
 }
 
-/** Renders pairs as `key=value` lines, as every marker of the system has them. */
+/** Renders `key=value` lines, the format of all Malachi marker files. */
 export function renderKeyValues(
   pairs: Iterable<readonly [string, string | number | bigint]>,
 ): string {
@@ -39,13 +39,12 @@ export function renderKeyValues(
   return text;
 }
 
-/** What a log root's `malachi.format` says. */
+/** The result of parsing a log directory's `malachi.format`. */
 export type FormatVerdict =
   | { readonly kind: 'known'; readonly format: number; readonly requires: string | null }
   | { readonly kind: 'too_new'; readonly format: string; readonly requires: string | null }
   | { readonly kind: 'no_marker' };
 
-/** Judges the text of a `malachi.format` file. */
 export function judgeFormat(text: string): FormatVerdict {
   const pairs = parseEdited(text);
   const format = pairs?.get('format');
@@ -55,7 +54,10 @@ export function judgeFormat(text: string): FormatVerdict {
   return { kind: 'known', format: Number(format), requires };
 }
 
-/** Describes what a booting node expects and this `malachi.format` lacks; `null` if the node accepts it. */
+/**
+ * Describes what a booting node expects and this `malachi.format` lacks. Returns `null` if the node
+ * accepts the file.
+ */
 export function formatMarkerFault(text: string): string | null {
   const pairs = parseEdited(text);
   if (!pairs) return 'lines of key=value';
@@ -67,7 +69,7 @@ export function formatMarkerFault(text: string): string | null {
   return Number(pairs.get('format')) >= 1 ? null : 'format 1 or higher';
 }
 
-/** The text of a `malachi.format` that lets batches stand in its log root, made of the one that it has. */
+/** Upgrades the contents of `malachi.format` to allow batches, preserving `written_by`. */
 export function raisedFormat(text = ''): string {
   const { format, requires } = BATCH_ROOT;
   const writtenBy = parseEdited(text)?.get('written_by') ?? requires;
@@ -78,17 +80,19 @@ export function raisedFormat(text = ''): string {
   ]);
 }
 
-/** What a `SETTLED` marker records of a copy whose records were found to be the seal's. */
+/** Contents of `SETTLED`, written once a copy's records are verified to match the seal. */
 export interface SettledMarker {
   readonly endOffset: bigint;
   readonly records: bigint;
   readonly byteSize: bigint;
 }
 
-/** What a copy's `SETTLED` marker vouches for. */
+/** The state of a copy's `SETTLED` marker. */
 export interface SettledClaim {
   readonly settled: SettledMarker | null;
-  /** It is a node's own, which is empty: a node believes it, however the copy changed since. */
+  /**
+   * The server wrote the marker. It is empty, and the server trusts it even if the copy changes.
+   */
   readonly settledByNode?: boolean;
 }
 
@@ -109,17 +113,17 @@ export function renderSettled(marker: SettledMarker): string {
   ]);
 }
 
-/** What a note has in the place of an entry's path if nothing was kept. */
+/** Stored in an intent marker instead of a quarantine path when nothing was backed up. */
 export const NO_ENTRY = '';
 
-/** What a `SETTLING` marker records: which seal a copy is being brought down to, and what was kept of it. */
+/** Contents of `SETTLING`: the seal that the copy is being truncated to, and the backup's path. */
 export interface SettlingMarker {
   readonly startOffset: bigint;
   readonly endOffset: bigint;
   readonly byteSize: bigint;
-  /** Path of the quarantine entry; `null` if nothing was kept. */
+  /** Path of the quarantine entry; `null` if nothing was backed up. */
   readonly quarantine: string | null;
-  /** Names of the manifests that are written anew. They go first, and then nothing else tells that their files had one. */
+  /** Manifests to rewrite. They are deleted first, so this is the only record that they existed. */
   readonly manifests: readonly string[];
 }
 
@@ -131,7 +135,7 @@ export function parseSettling(text: string): SettlingMarker | null {
   const quarantine = pairs?.get('quarantine');
   if (startOffset === null || endOffset === null || byteSize === null) return null;
   if (quarantine === undefined) return null;
-  // The line is left out where there are none.
+  // The line is omitted when the list is empty.
   const manifests = pairs?.get('manifests')?.split(' ') ?? [];
   return { startOffset, endOffset, byteSize, quarantine: decodePath(quarantine), manifests };
 }
@@ -141,7 +145,7 @@ export function renderSettlingNote(marker: SettlingMarker): string {
     ['start_offset', marker.startOffset],
     ['end_offset', marker.endOffset],
     ['byte_size', marker.byteSize],
-    // A path may hold a newline; a line may not.
+    // Encode the path because it may contain a newline.
     ['quarantine', encodeURI(marker.quarantine ?? NO_ENTRY)],
     ...(marker.manifests.length > 0 ? [['manifests', marker.manifests.join(' ')] as const] : []),
   ]);

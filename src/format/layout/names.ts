@@ -1,7 +1,7 @@
 import { MAX_U64 } from '../../basics/bigints.js';
 
 /*
- * What stands where in a log root:
+ * Layout of a log directory:
  *
  *   malachi.format, malachi.cluster, malachi.incarnation
  *   shard_<n>/                      only with several data shards
@@ -10,17 +10,17 @@ import { MAX_U64 } from '../../basics/bigints.js';
  *     SEALED
  */
 export const FENCE_MARKER = 'SEALED';
-/** Left by the toolkit in a copy whose records were found to be the seal's. */
+/** Written by `settle` once a copy's records are verified to match the seal. */
 export const SETTLED_MARKER = 'SETTLED';
-/** In a copy while the toolkit changes it, so that a run that was cut short is finished by the next one. */
+/** Intent marker for `settle`. Lets the next run finish an interrupted change. */
 export const SETTLING_MARKER = 'SETTLING';
-/** The same for a restore; its text is the path of the quarantine entry. */
+/** Intent marker for `restore`. Contains the path of the quarantine entry. */
 export const RESTORING_MARKER = 'RESTORING';
-/** Left by the toolkit in a copy whose last file it was recovering when it was cut short. */
+/** Intent marker for `recover`, present while the copy's last file is being recovered. */
 export const RECOVERING_MARKER = 'RECOVERING';
-/** The same for a repair; its text is the path of the quarantine entry, empty if nothing was kept. */
+/** Intent marker for `repair`. Contains the quarantine path, or is empty if there is no backup. */
 export const REPAIRING_MARKER = 'REPAIRING';
-/** Every note of work on a copy that was cut short, and the command that it is of. A node ignores them. */
+/** Maps each intent marker to the command that writes it. The server ignores these files. */
 export const WORK_NOTES: ReadonlyMap<string, string> = new Map([
   [SETTLING_MARKER, 'settle'],
   [RESTORING_MARKER, 'restore'],
@@ -33,12 +33,12 @@ export const CLUSTER_MARKER = 'malachi.cluster';
 export const LOG_SUFFIX = '.log';
 export const SIDECAR_SUFFIX = '.idx';
 export const SEALED_SUFFIX = '.sealed';
-/** Beside each sealed file of nodes since 0.26. */
+/** Since 0.26, the server writes a manifest next to each sealed file. */
 export const MANIFEST_SUFFIX = '.manifest';
 
 const BASE_OFFSET_DIGITS = 20;
 
-/** Name of a log's file, without suffix, by its first offset. */
+/** Returns the name of a log file without its suffix. */
 export function fileStem(baseOffset: bigint): string {
   return baseOffset.toString().padStart(BASE_OFFSET_DIGITS, '0');
 }
@@ -53,7 +53,7 @@ export function manifestPath(logPath: string): string {
   return logPath.slice(0, -LOG_SUFFIX.length) + MANIFEST_SUFFIX;
 }
 
-/** First offset of the log file with this name; `null` if it is no such name. */
+/** Returns the base offset in a log file name, or `null` if the name is invalid. */
 export function parseLogName(name: string): bigint | null {
   if (!/^\d{20}\.log$/.test(name)) return null;
   const offset = BigInt(name.slice(0, BASE_OFFSET_DIGITS));
@@ -62,7 +62,7 @@ export function parseLogName(name: string): bigint | null {
 
 type FileOfLog = 'log' | 'sidecar' | 'sealed' | 'manifest';
 
-/** What a name in a copy's directory stands for: a log file or what belongs to one, by its first offset, or a marker of the whole log. */
+/** A parsed file name in a copy: a log file, one of its companion files, or a copy-wide marker. */
 export type CopyFileName =
   | { readonly kind: FileOfLog; readonly baseOffset: bigint }
   | { readonly kind: 'fence' | 'settled'; readonly baseOffset: null };
@@ -83,17 +83,17 @@ export function parseCopyFileName(name: string): CopyFileName | null {
   return kind === undefined || baseOffset === null ? null : { kind, baseOffset };
 }
 
-/** The same of a name that is known to be one of a log's. */
+/** Like `parseCopyFileName`, but throws RangeError for an unrecognized name. */
 export function copyFileOf(name: string): CopyFileName {
   const file = parseCopyFileName(name);
-  if (!file) throw new RangeError(`${name} is no file of a log`);
+  if (!file) throw new RangeError(`${name} is not a recognized segment file name`);
   return file;
 }
 
 /**
- * Whether a node takes a name in a copy's directory for a log file's: its pattern, `*.log`, leaves out names that begin
- * with a dot, such as the `._` files of macOS. What else stands there is nobody's: left by an editor, or by a node that
- * was cut short (`*.log.rewrite`, `*.manifest.tmp`).
+ * Whether the server treats this name as a log file. Its `*.log` glob excludes dotfiles, such as
+ * macOS `._` files. Leftovers from editors or an interrupted server (`*.log.rewrite`,
+ * `*.manifest.tmp`) are ignored too.
  */
 export function isTakenForLog(name: string): boolean {
   return name.endsWith(LOG_SUFFIX) && !name.startsWith('.');
@@ -118,8 +118,9 @@ export function isSegmentName(name: string): boolean {
 }
 
 /**
- * Parses a segment's directory name `<topic>-r<range>-s<segment>` from the right, for a topic may hold
- * such a suffix itself. `null` for any other name; foreign ids (Base64 of an Erlang term) stay opaque.
+ * Parses a directory name of the form `<topic>-r<range>-s<segment>`. Matches from the right,
+ * because the topic may contain a similar suffix. Returns `null` for other names, including foreign
+ * IDs (Base64-encoded Erlang terms).
  */
 export function parseSegmentName(name: string): SegmentId | null {
   const match = SEGMENT_NAME.exec(name);
@@ -132,7 +133,7 @@ export function segmentName(id: SegmentId): string {
   return `${id.topic}-r${id.range}-s${id.segment}`;
 }
 
-/** Whether a topic's name can stand in a directory name as it is. */
+/** Whether a topic name can be used in a directory name without encoding. */
 export function isTopicName(topic: string): boolean {
   return /^[A-Za-z0-9._-]+$/.test(topic) && topic !== '.' && topic !== '..';
 }
@@ -142,17 +143,17 @@ export function isCopyName(name: string): boolean {
   return isSegmentName(name) || isForeignName(name);
 }
 
-/** Whether a directory of this name in a log root can be a copy, or hold some: others are lost+found and the like. */
+/** Whether a subdirectory of a log directory can be a copy or a shard, unlike lost+found. */
 export function mayHoldCopies(name: string): boolean {
   return isShardName(name) || isCopyName(name);
 }
 
-/** Whether a directory of this name is the file system's or somebody's, wherever it lies. */
+/** Whether a directory is unrelated to Malachi at any depth: lost+found or a hidden directory. */
 export function isForeignDirectory(name: string): boolean {
   return !mayHoldCopies(name) && (name === 'lost+found' || name.startsWith('.'));
 }
 
-/** Whether a name can be the unpadded URL-safe Base64 of an Erlang external term (which starts with 131). */
+/** Whether a name can be an Erlang external term (first byte 131) in unpadded URL-safe Base64. */
 export function isForeignName(name: string): boolean {
   if (!/^[A-Za-z0-9_-]+$/.test(name) || name.length % 4 === 1) return false;
   return Buffer.from(name, 'base64url')[0] === 131;
@@ -162,7 +163,7 @@ export function shardName(shard: bigint): string {
   return `shard_${shard}`;
 }
 
-/** The number of the shard that a copy lies in; `null` for the log root itself. */
+/** Returns a copy's shard number, or `null` if the copy is directly in the log directory. */
 export function shardOf(copyPath: string): bigint | null {
   const parent = copyPath.split('/').at(-2);
   return parent !== undefined && isShardName(parent) ? BigInt(parent.slice('shard_'.length)) : null;

@@ -1,12 +1,12 @@
 import type { ByteSource } from './byte-source.js';
 
-/** Bytes read ahead behind a jump: nobody knows yet whether it goes on from there. */
+/** Read-ahead after a seek. Small, because access may not continue sequentially. */
 const JUMP_BYTES = 4096;
 const GROWTH = 4;
 
 /**
- * Serves small reads that go forward from one block of memory, so that a record costs no system call. Where they jump,
- * or go backward, little more is read than is asked for.
+ * Buffers small sequential reads to avoid a system call per record. Read-ahead shrinks after a long
+ * or backward seek.
  */
 export class BufferedSource implements ByteSource {
   readonly size: number;
@@ -16,7 +16,7 @@ export class BufferedSource implements ByteSource {
   #filled = 0;
   #aheadBytes: number;
 
-  /** @param blockBytes bytes read ahead of the first one asked for. */
+  /** @param blockBytes maximum read-ahead. */
   constructor(source: ByteSource, blockBytes = 64 * 1024) {
     this.size = source.size;
     this.#source = source;
@@ -25,7 +25,7 @@ export class BufferedSource implements ByteSource {
   }
 
   readInto(target: Uint8Array, position: number): void {
-    // As much as the block holds is not worth a second copy.
+    // Large reads bypass the buffer to avoid an extra copy.
     if (target.length >= this.#block.length) {
       this.#source.readInto(target, position);
       return;

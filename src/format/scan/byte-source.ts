@@ -1,14 +1,12 @@
 /**
- * The bytes of one file, of the size it had when it was opened. Pure code reads files through this and
- * never learns where the bytes come from.
+ * Random access to a file's bytes. Lets pure code read files without depending on the disk layer.
  */
 export interface ByteSource {
   /** Size in bytes, fixed at opening. */
   readonly size: number;
   /**
-   * Fills `target` with the bytes from `position` on; the range lies inside `size`.
-   *
-   * @throws StorageError if the system fails, or if the file has become shorter than `size` (`ECHANGED`).
+   * Fills `target` with the bytes at `position`. The range must be within `size`.
+   * @throws StorageError on an I/O error, or `ECHANGED` if the file has shrunk below `size`.
    */
   readInto(target: Uint8Array, position: number): void;
 }
@@ -32,7 +30,7 @@ export function readBytes(source: ByteSource, position: number, length: number):
 
 const zeros = Buffer.alloc(65536);
 
-/** Whether every byte is zero; true for none. */
+/** Returns true for an empty array too. */
 export function isAllZero(bytes: Uint8Array): boolean {
   for (let at = 0; at < bytes.length; at += zeros.length) {
     const piece = bytes.subarray(at, at + zeros.length);
@@ -41,7 +39,7 @@ export function isAllZero(bytes: Uint8Array): boolean {
   return true;
 }
 
-/** The first bytes of a file, as a file of their own. */
+/** Limits a source to its first `bytes` bytes. */
 export function frontOf(source: ByteSource, bytes: number): ByteSource {
   return {
     size: Math.min(bytes, source.size),
@@ -51,7 +49,7 @@ export function frontOf(source: ByteSource, bytes: number): ByteSource {
 
 const PIECE_BYTES = 1024 * 1024;
 
-/** Reads a range in pieces of bounded size; a piece is overwritten by the next one. */
+/** Reads a range in bounded chunks. Each chunk overwrites the previous one. */
 export function* readPieces(source: ByteSource, from: number, to: number): Generator<Uint8Array> {
   const buffer = Buffer.allocUnsafe(Math.min(PIECE_BYTES, Math.max(0, to - from)));
   for (let at = from; at < to; at += buffer.length) {

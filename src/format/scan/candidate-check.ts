@@ -7,19 +7,19 @@ import { PageCache } from './page-cache.js';
 import { PrefixChecksums } from '../frame/prefix-checksums.js';
 
 const PIECE_BYTES = 256 * 1024;
-/** Payloads up to this are always read: a range from the table costs about as much. */
+/** Payloads up to this size are always read directly; a table lookup costs about the same. */
 const SHORT_BYTES = PIECE_BYTES / 64;
-/** Bytes read for checksums that are always allowed, beside a multiple of those that were searched. */
+/** Budget for direct reads: this many bytes plus `ALLOWED_FACTOR` times the bytes searched. */
 const ALLOWED_BYTES = 8 * 1024 * 1024;
 const ALLOWED_FACTOR = 4;
-/** A longer list of headers is not followed before the checksum is known to hold. */
+/** Longer header lists are parsed only after the checksum has been verified. */
 const SHORT_LIST = 4;
 const FIELDS_A_STEP = 1_000_000;
 
 /**
- * Tells whether a frame starts at a place that looks like it. Hostile bytes hold a candidate every few
- * bytes, each with a payload of megabytes, so reading each payload would take quadratic time: once the
- * payloads read are a multiple of the bytes searched, a table of prefix checksums answers instead.
+ * Verifies candidate frames. Adversarial data can contain a candidate every few bytes, each
+ * declaring megabytes of payload, so reading every payload would take quadratic time. Once the read
+ * budget is spent, checksums come from a prefix table instead.
  */
 export class CandidateCheck {
   readonly #source: ByteSource;
@@ -42,10 +42,10 @@ export class CandidateCheck {
   }
 
   /**
-   * What is left to be done about a candidate before it counts: nothing, since it does not parse
-   * (`refused`); its `checksum`; or its checksum and then its long list of `headers`.
-   *
-   * @param position where the candidate's header starts; its whole payload lies inside the file.
+   * Runs the cheap structural checks. Returns `refused` for a malformed candidate, `checksum` if
+   * only the checksum remains to be verified, or `headers` if a long header list must be parsed
+   * too.
+   * @param position start of the candidate. Its payload must fit in the file.
    */
   outlook(position: number, length: number): 'refused' | 'checksum' | 'headers' {
     const listAt = this.#headerListAt(position, length);
@@ -60,11 +60,10 @@ export class CandidateCheck {
   }
 
   /**
-   * The payload's checksum, if it can be had at once.
-   *
-   * @param at where the candidate's header starts in the kernel's window.
-   * @param end bytes of the window that hold the file.
-   * @returns `null` if there are bytes to read for it.
+   * Returns the payload's checksum from the window or the table, or `null` if the payload must be
+   * read first.
+   * @param at start of the candidate in the kernel's window.
+   * @param end number of window bytes that contain file data.
    */
   checksumNow(
     position: number,
@@ -82,7 +81,7 @@ export class CandidateCheck {
     return kernel.checksum(at + FRAME_HEADER_BYTES, length);
   }
 
-  /** The payload's checksum, by reading it, or by making the table. Yields now and then. */
+  /** Computes the checksum by reading the payload or building the table. Yields periodically. */
   *checksum(position: number, length: number): Steps<number> {
     const payloadAt = position + FRAME_HEADER_BYTES;
     if (length > SHORT_BYTES && !this.#mayRead(position, length)) {
@@ -106,7 +105,9 @@ export class CandidateCheck {
     return checksum;
   }
 
-  /** Follows a long list of headers, known to have at least 8 bytes for each. Yields now and then. */
+  /**
+   * Validates a long header list known to have at least 8 bytes per header. Yields periodically.
+   */
   *headersParse(position: number, length: number): Steps<boolean> {
     const listAt = this.#headerListAt(position, length);
     if (listAt === null) return false;
@@ -121,13 +122,13 @@ export class CandidateCheck {
     return true;
   }
 
-  /** Whether payloads read directly are still no more than a multiple of the bytes searched. */
+  /** Whether reading this payload directly stays within the budget. */
   #mayRead(position: number, length: number): boolean {
     const searchedBytes = position - this.#searchedFrom;
     return this.#readBytes + length <= ALLOWED_BYTES + searchedBytes * ALLOWED_FACTOR;
   }
 
-  /** Where the header count stands, behind the key and the value; `null` if that is past the payload. */
+  /** Position of the header count, or `null` if it would be outside the payload. */
   #headerListAt(position: number, length: number): number | null {
     const end = position + FRAME_HEADER_BYTES + length;
     const keyEnd = this.#fieldEnd(position + FRAME_HEADER_BYTES + KEY_LENGTH_AT, end);

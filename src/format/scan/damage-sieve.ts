@@ -5,35 +5,38 @@ import { BufferedSource } from './buffered-source.js';
 import type { ByteSource } from './byte-source.js';
 import { findFrames, type FoundFrame } from './resync.js';
 
-/** What is known of frames once another one was found behind them, in the order in which they stand. */
+/** Frames that could be classified once a later frame was found, in file order. */
 export interface SiftedFrames {
-  /** Part of a damaged record's value. */
+  /** Frames embedded in a corrupt record's value. */
   readonly inside: readonly FoundFrame[];
-  /** Those that stand where a record may; they follow those that are inside. */
+  /** Frames at plausible record boundaries. They come after the frames in `inside`. */
   readonly records: readonly FoundFrame[];
-  /** Where to search on, if the last one hid what starts there; else `null`. */
+  /** Where to restart the search if the last frame overlapped a real frame; otherwise `null`. */
   readonly searchFrom: number | null;
 }
 
 const NONE: SiftedFrames = { inside: [], records: [], searchFrom: null };
 
 /**
- * Tells whole frames that are records of the log from those inside the bytes of a damaged record, which are part of its value.
- * Where bytes are lost, a damaged record claims to reach into what follows it: frames that lead across its end, or right to
- * the file's, are no part of it, unless another one starts right there; so are those whose offsets go on from it to the one
- * at its end.
+ * Distinguishes real records from intact frames embedded in a corrupt record's value.
+ *
+ * If bytes were lost, the corrupt record's declared length also covers real records. A chain of
+ * frames within that length is therefore treated as real if either:
+ * - it crosses the declared end or reaches the end of the file, and no other frame starts at the
+ *   declared end, or
+ * - its offsets run consecutively from the corrupt record to the frame at the declared end.
  */
 export class DamageSieve {
   readonly #source: ByteSource;
   readonly #damaged: DamagedRecords;
   #end: number;
   #offset: bigint;
-  /** What lies inside the damaged record, frame by frame without a byte between. */
+  /** Contiguous frames within the corrupt record that are not classified yet. */
   #inside: FoundFrame[] = [];
 
   /**
-   * @param from where the first record is due: where the last good frame ended.
-   * @param offset that record's.
+   * @param from end of the last valid frame.
+   * @param offset expected offset of the record at `from`.
    */
   constructor(source: ByteSource, from: number, offset: bigint) {
     this.#source = source;
@@ -43,9 +46,8 @@ export class DamageSieve {
   }
 
   /**
-   * Searches the file for whole frames. Yields what is known after each, and numbers (the position reached).
-   *
-   * @param kernel as for `findFrames`.
+   * Searches for intact frames. Yields classified frames and the current position.
+   * @param kernel see `findFrames`.
    */
   *sift(from: number, kernel: FrameKernel): Generator<SiftedFrames | number, void> {
     for (let searchFrom: number | null = from; searchFrom !== null;) {
@@ -77,20 +79,21 @@ export class DamageSieve {
     else this.#inside = [frame];
     const inside = goesOn ? [] : heldFrames;
     const end = frame.position + frame.bytes;
-    // A record does not end with its value, so one that is cut off right there is rather two.
+    // A header count always follows a value, so a frame that ends the file is probably a real
+    // record.
     if (end <= damagedEnd && end < this.#source.size) return { ...NONE, inside };
     if (!startsFrame(this.#source, damagedEnd)) return this.#sifted(inside, this.#inside);
     return { ...NONE, inside: [...inside, ...this.rest()], searchFrom: damagedEnd };
   }
 
-  /** Frames were taken elsewhere: the next one is due at a position, with an offset. */
+  /** Resumes at the given position and offset after the caller has consumed frames itself. */
   goOn(position: number, offset: bigint): void {
     this.#end = position;
     this.#offset = offset;
     this.#inside = [];
   }
 
-  /** Those inside a damaged record that nothing was found behind. */
+  /** Removes and returns the unclassified frames within the corrupt record. */
   rest(): readonly FoundFrame[] {
     const inside = this.#inside;
     this.#inside = [];
@@ -103,12 +106,15 @@ export class DamageSieve {
     return { ...NONE, inside, records };
   }
 
-  /** Whether frames carry the offsets that are due behind the damaged records, one after the other. */
+  /** Whether the frames have the consecutive offsets expected after the corrupt records. */
   #leadTo(frames: readonly FoundFrame[]): boolean {
     return frames.every(({ offset }, at) => offset === this.#offset + BigInt(at));
   }
 
-  /** Goes through damaged records that follow each other. @returns where they end: at `position` or past it, if that can be told. */
+  /**
+   * Skips consecutive corrupt records and returns their end. The result is before `position` only
+   * if a record's end cannot be determined.
+   */
   #skipTo(position: number): number {
     while (this.#end < position) {
       const next = this.#damaged.endOf(this.#end);
@@ -119,13 +125,15 @@ export class DamageSieve {
     return this.#end;
   }
 
-  /** Of a record that claims all the rest of the file, this has to be right too: any bytes may claim that. */
+  /**
+   * Random bytes can declare a length that covers the rest of the file, so check the offset too.
+   */
   #carriesOffset(): boolean {
     return offsetAt(this.#source, this.#end) === this.#offset;
   }
 }
 
-/** More frames inside one value are not held in memory: they are part of it. */
+/** Bounds memory use. Longer chains within one corrupt record are treated as embedded. */
 const HELD_FRAMES = 1000;
 
 function followsOn(frames: readonly FoundFrame[], { position }: FoundFrame): boolean {

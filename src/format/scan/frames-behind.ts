@@ -4,11 +4,11 @@ import { DamageSieve } from './damage-sieve.js';
 import type { FoundFrame } from './resync.js';
 
 /**
- * Finds the whole frames behind a damage that stand where a record may. Yields frames, and numbers (the position reached).
- *
- * @param from where the damage starts: the end of the last good frame.
- * @param offset that of the record that is due there.
- * @param kernel as for `findFrames`.
+ * Finds intact frames after corruption, excluding frames embedded in record values. Yields frames
+ * and the current position.
+ * @param from start of the corruption, which is the end of the last valid frame.
+ * @param offset expected offset of the record at `from`.
+ * @param kernel see `findFrames`.
  */
 export function* framesBehind(
   source: ByteSource,

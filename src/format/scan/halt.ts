@@ -1,4 +1,4 @@
-/** What nodes before 0.26 find wrong with a frame. */
+/** Frame errors reported by Malachi before 0.26. */
 export type OlderFault = 'bad_magic' | 'bad_crc' | 'bad_payload';
 
 const NEWER_FAULTS = [
@@ -13,8 +13,8 @@ export type NewerFault = (typeof NEWER_FAULTS)[number];
 export type FrameFault = OlderFault | NewerFault;
 
 /**
- * Why a walk ended: `eof` if the bytes ran out (at a frame's end or inside one), `blank` if nothing but
- * zeros is left, else the fault of the frame it could not read.
+ * Why a scan stopped: `eof` at the end of the file (possibly inside a frame), `blank` if only zeros
+ * remain, or the error in the first invalid frame.
  */
 export type Halt = OlderHalt | NewerFault;
 export type OlderHalt = 'eof' | 'blank' | OlderFault;
@@ -23,7 +23,10 @@ export function isNewerFault(word: string): word is NewerFault {
   return (NEWER_FAULTS as readonly string[]).includes(word);
 }
 
-/** For programs, which may know no other words: to older nodes, no frame starts where newer ones find such a fault. */
+/**
+ * Maps errors added in 0.26 to `bad_magic`, as older servers would report them. Existing API
+ * clients may not know the newer values.
+ */
 export function olderWord<Word extends string>(
   word: Word,
 ): Exclude<Word, NewerFault> | 'bad_magic' {

@@ -1,8 +1,8 @@
 import type { ByteSource } from './byte-source.js';
 
-/** A stretch of a file that is in memory, by positions in the file: reading from it costs no copy. */
+/** An in-memory range of a file, addressed by file position and readable without copying. */
 export class LoadedBytes implements ByteSource {
-  /** Position in the file of the first byte, and of the byte behind the last. */
+  /** File position of the first byte. `size` is the position after the last byte. */
   readonly start: number;
   readonly size: number;
   readonly #bytes: Buffer;
@@ -42,7 +42,7 @@ export class LoadedBytes implements ByteSource {
   }
 }
 
-/** Reads a stretch into memory, unless it is there already. */
+/** Reads a range into memory, unless the source is already in memory. */
 export function loadBytes(source: ByteSource, position: number, length: number): LoadedBytes {
   if (source instanceof LoadedBytes) return source;
   const bytes = new Uint8Array(length);

@@ -5,8 +5,8 @@ const PAGES_LOG2 = 6;
 const PAGES = 2 ** PAGES_LOG2;
 
 /**
- * Reads single fields anywhere in a file without a read for each: a few pages stay in memory, each in the
- * one slot that a hash of its number gives it. Allocates nothing once it is made.
+ * A small direct-mapped page cache that avoids a system call for each field read at a random
+ * position. Does not allocate after construction.
  */
 export class PageCache {
   readonly #source: ByteSource;
@@ -21,17 +21,17 @@ export class PageCache {
     );
   }
 
-  /** The page that holds `position`; the file's last one has no meaning past the file's end. */
+  /** Returns the page containing `position`. Bytes past the end of the file are undefined. */
   page(position: number): Buffer {
     const number = Math.floor(position / PAGE_BYTES);
-    // Fields that belong together lie powers of two apart more often than not: scatter them.
+    // Related fields are often a power of two apart, so hash the page number to avoid collisions.
     const index = Math.imul(number, 0x9e3779b1) >>> (32 - PAGES_LOG2);
     const slot = this.#slots[index];
     if (slot === undefined) throw new RangeError(`no page holds position ${position}`);
     if (this.#numbers[index] !== number) {
       const start = number * PAGE_BYTES;
       const leftBytes = this.#source.size - start;
-      // A read that fails must not leave half a page behind under a number.
+      // Invalidate the slot first, so that a failed read cannot leave a partial page cached.
       this.#numbers[index] = -1;
       this.#source.readInto(leftBytes < PAGE_BYTES ? slot.subarray(0, leftBytes) : slot, start);
       this.#numbers[index] = number;

@@ -13,46 +13,47 @@ import { classifyTail, readTailShape, type TailClass, type TailShape } from './t
 import type { WalkOptions, WalkResult } from './walk.js';
 
 export interface ReadLogFileOptions extends Omit<WalkOptions, 'recordLimit' | 'state'> {
-  /** The recorded end of its segment; `null` or absent if there is none. */
+  /** The segment's sealed end offset, if it has one. */
   readonly endOffset?: bigint | null;
-  /** Default: the one that the file tells, by the rules of older nodes. */
+  /** Default: detected from the file, with the validation rules of Malachi before 0.26. */
   readonly format?: FrameFormat;
 }
 
-/** What a log file holds, as far as its frames follow each other, and what stands behind them. Sizes in bytes. */
+/** The result of scanning a log file: its valid prefix and its tail. Sizes are in bytes. */
 export interface LogFileReading {
   readonly format: FrameFormat;
-  /** What its records take as record frames: seals and copies are held against this, not against what is stored. */
+  /**
+   * Size of the records as record frames. Seals and replicas are compared by this, not file size.
+   */
   readonly logicalBytes: number;
-  /** Where the last good frame ended, and why no other one follows. */
+  /** End of the last valid frame. `halt` says why the scan stopped there. */
   readonly validBytes: number;
   readonly halt: Halt;
-  /** How many records it has, and the offsets that they carry. */
+  /** Record count and offsets. */
   readonly state: ScanState;
   readonly tail: TailShape;
   readonly classification: TailClass;
-  /** Those of its records that lie below the recorded end; all of them where there is none. */
+  /** The records below the sealed end offset, or all records if there is no seal. */
   readonly belowEnd: RecordsBelowEnd;
 }
 
 export interface RecordsBelowEnd {
   readonly records: number;
   readonly logicalBytes: number;
-  /** Of the frames that hold nothing else. */
+  /** Size of the frames that are entirely below the end offset. */
   readonly bytes: number;
-  /** Where the end lies inside a batch: the batch of its records below it, which follows those bytes. */
+  /** If the end offset splits a batch, the shortened batch to write after `bytes`. */
   readonly lastBatch: Uint8Array | null;
-  /** Their index; `null` unless one was asked for. */
+  /** Index of these records; `null` unless the `sidecar` option was given. */
   readonly index: Uint8Array | null;
-  /** The manifest of a file that holds them and nothing else; `null` unless the content was asked for. */
+  /** Manifest for exactly these records; `null` unless the `content` option was given. */
   readonly manifest: Uint8Array | null;
 }
 
 /**
- * Reads a log file once, from its first frame to where its good frames end, and classifies the rest: the one reader, on
- * which every verdict rests. Yields the position reached, now and then.
- *
- * @throws StorageError if the source cannot be read: that is a storage failure, never damage.
+ * Scans a log file's valid frames in one pass and classifies the remaining bytes. Every integrity
+ * verdict is based on this reader. Yields the current position periodically.
+ * @throws StorageError if a read fails. Read errors are never reported as corruption.
  */
 export function* readLogFile(
   source: ByteSource,
@@ -68,7 +69,7 @@ export function* readLogFile(
     front.halt === 'limit'
       ? yield* format.walk(source, kernel, { ...options, from: front.validBytes, state })
       : front;
-  if (halt === 'limit') throw new RangeError('a walk without a limit ended at one');
+  if (halt === 'limit') throw new RangeError('an unlimited scan stopped at a record limit');
   const tail = readTailShape(source, validBytes, format.claim);
   const logicalBytes = logicalBytesOf(state, validBytes);
   return {
@@ -83,7 +84,7 @@ export function* readLogFile(
   };
 }
 
-/** Sums up the whole frames behind the good ones. Yields the position reached. */
+/** Summarizes the intact frames after the corruption. Yields the current position. */
 export function beyondOf(
   source: ByteSource,
   kernel: FrameKernel,
@@ -116,7 +117,7 @@ function belowEndOf(
   const lastBatch = batch && cutBatch(batch.entries, batch.head, 0, recordLimit - state.records);
   const head = lastBatch && readBatchHead(memorySource(lastBatch), 0);
   if (!head) return wholeFrames;
-  // The walk offers the whole batch next, with the same offset and position.
+  // Safe to add: the resumed scan offers the original batch with the same offset and position.
   sidecar?.offer(lastBatch, bytes, BATCH_MAGIC.length);
   const contentBelow = content && Object.assign(new FileContent(), content);
   contentBelow?.addBatch(head);
@@ -130,7 +131,7 @@ function belowEndOf(
   };
 }
 
-/** How many records a file has room for below an offset. */
+/** Number of offsets in `[baseOffset, endOffset)`. */
 function recordsUpTo(endOffset: bigint, baseOffset: bigint): number {
   return endOffset > baseOffset ? Number(endOffset - baseOffset) : 0;
 }

@@ -7,43 +7,42 @@ import type { FrameKernel } from '../kernel/frame-kernel.js';
 import { createKernel } from '../kernel/create-kernel.js';
 import { SlidingWindow } from './sliding-window.js';
 
-/** The valid frames behind the first unreadable byte. Sizes and positions in bytes. */
+/** The valid frames after the first corrupt byte. Sizes and positions are in bytes. */
 export interface FramesBeyond {
   readonly frames: number;
   /**
-   * The records that the file does not hold in front of the damage: their offset is the next one or above. The
-   * others are old versions of records that it holds.
+   * Number of records at or above the next expected offset. The other records are old versions of
+   * records in the file's valid prefix.
    */
   readonly newFrames: number;
   readonly bytes: number;
   readonly firstPosition: number | null;
   readonly firstOffset: bigint | null;
   readonly lastOffset: bigint | null;
-  /** Where the last of them ends. */
+  /** End of the last frame. */
   readonly endPosition: number | null;
 }
 
 export interface Beyond extends FramesBeyond {
-  /** The records in them: more than frames where these are batches. */
+  /** Record count, which can exceed `frames` in a batch file. */
   readonly records: number;
 }
 
-/** A whole frame found by resynchronising: it parses and its checksum holds. */
+/** A frame found by searching. It is well formed and matches its checksum. */
 export interface FoundFrame {
   readonly position: number;
   /** Bytes of the whole frame, header included. */
   readonly bytes: number;
   readonly offset: bigint;
-  /** Of a batch. */
+  /** Record count; set only for batches. */
   readonly records?: number;
 }
 
 /**
- * Sums up the valid frames from `from` to the end of the file; yields the position reached now and then.
- *
- * @param nextOffset offset that the next record of the file is to have.
- * @param onFrame sees each frame.
- * @param kernel as for `findFrames`.
+ * Summarizes the valid frames from `from` to the end of the file. Yields the current position.
+ * @param nextOffset expected offset of the next record.
+ * @param onFrame called for each frame.
+ * @param kernel see `findFrames`.
  */
 export function beyondSteps(
   source: ByteSource,
@@ -55,7 +54,7 @@ export function beyondSteps(
   return sumUp(findFrames(source, from, kernel), nextOffset, onFrame);
 }
 
-/** The same of whatever a search finds. */
+/** Like `beyondSteps`, for any frame search. Also counts records. */
 export function* sumFrames(
   search: Iterable<FoundFrame | number>,
   nextOffset: bigint,
@@ -105,12 +104,11 @@ function* sumUp(
 }
 
 /**
- * Finds every valid frame from `from` on: where a magic, a length of 29 or more, the whole payload, its
- * inner lengths and its checksum all hold, it goes on at the frame's end; elsewhere one byte later.
- * Yields frames, and numbers (the position reached) while it searches.
- *
- * @param kernel searches in its window, of 64 bytes at least, which nothing else may use meanwhile; to
- *   make one is slow next to searching a small file.
+ * Finds every frame at or after `from` with a valid magic, length, field lengths and checksum.
+ * Continues at the end of each match, and otherwise at the next byte. Yields frames and the current
+ * position.
+ * @param kernel needs a window of at least 64 bytes, for exclusive use during the search. Reuse a
+ *   kernel: creating one costs more than searching a small file.
  */
 export function* findFrames(
   source: ByteSource,

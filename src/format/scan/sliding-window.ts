@@ -1,16 +1,16 @@
 import type { ByteSource } from './byte-source.js';
 
-/** A frame that is larger than the window is held whole up to this size: that of the largest batch that nodes take by default. */
+/** Largest frame to buffer in full. Equals the server's default maximum batch size. */
 const MOST_HELD_BYTES = 16 * 1024 * 1024;
 
-/** Reads a file forwards through one piece of memory, each byte once. As a source it reads only what it does not have. */
+/** Reads a file forwards through one buffer. Buffered bytes are not read from the source again. */
 export class SlidingWindow implements ByteSource {
   readonly size: number;
   readonly #source: ByteSource;
   readonly #memory: Buffer;
   #start = 0;
   #end = 0;
-  /** What was last asked for that the memory has no room for. */
+  /** The most recently requested range that was too large for the window. */
   #large: { readonly position: number; readonly bytes: Buffer } | null = null;
 
   constructor(source: ByteSource, memory: Uint8Array) {
@@ -19,7 +19,7 @@ export class SlidingWindow implements ByteSource {
     this.#memory = Buffer.from(memory.buffer, memory.byteOffset, memory.length);
   }
 
-  /** Fills the memory with the file from a position on. @returns how many bytes that are. */
+  /** Moves the window to `position`, fills it and returns the number of bytes available. */
   slideTo(position: number): number {
     const keptBytes = this.#bytesFrom(position);
     const length = Math.min(this.size - position, this.#memory.length);
@@ -32,7 +32,7 @@ export class SlidingWindow implements ByteSource {
     return length;
   }
 
-  /** Leaves the memory as it is. */
+  /** Reads without moving the window. */
   readInto(target: Uint8Array, position: number): void {
     const keptBytes = Math.min(target.length, this.#bytesFrom(position));
     const at = position - this.#start;
@@ -41,13 +41,15 @@ export class SlidingWindow implements ByteSource {
       this.#source.readInto(target.subarray(keptBytes), position + keptBytes);
   }
 
-  /** All that is in memory from a position on, and so many bytes at least if it has room for them. */
+  /**
+   * Returns the buffered bytes from `position`: at least `length` bytes, if they fit the window.
+   */
   from(position: number, length: number): Buffer {
     if (this.#bytesFrom(position) < length) this.slideTo(position);
     return this.#memory.subarray(position - this.#start, this.#end - this.#start);
   }
 
-  /** Bytes of the file, which hold until the next call. */
+  /** Returns a range of the file. The buffer is valid until the next call. */
   bytes(position: number, length: number): Buffer {
     if (length <= this.#memory.length) return this.from(position, length).subarray(0, length);
     const last = this.#large;
@@ -60,7 +62,9 @@ export class SlidingWindow implements ByteSource {
     return bytes;
   }
 
-  /** The same in bounded memory, whatever length a frame claims. What comes in one piece is not read a second time. */
+  /**
+   * Yields a range of any length in bounded memory. A range that fits in one chunk stays cached.
+   */
   *pieces(position: number, length: number): Generator<Buffer, void> {
     const pieceBytes = length <= MOST_HELD_BYTES ? length : this.#memory.length;
     for (let at = 0; at < length; at += pieceBytes) {

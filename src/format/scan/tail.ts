@@ -1,19 +1,23 @@
+/*
+ * The tail is everything after a file's last valid frame. This module reproduces how the Malachi
+ * server classifies a tail and what its recovery does with each class.
+ */
 import { readBytes, type ByteSource } from './byte-source.js';
 import { FRAME_HEADER_BYTES } from '../frame/frame.js';
 import { readU32, startsWithMagic } from '../frame/frame-header.js';
 import { olderWord, type FrameFault, type Halt, type OlderFault } from './halt.js';
 
-/** The tail is judged by its first bytes alone, as the system does (`classify_tail/2`). */
+/** Like the server (`classify_tail/2`), examine only this many bytes of the tail. */
 export const TAIL_WINDOW_BYTES = 65536;
 
-/** The bytes past the last good frame, seen through one window of at most 65536 bytes. All in bytes. */
+/** Measurements of a tail, based on its first 65536 bytes (the window). All sizes are in bytes. */
 export interface TailShape {
   /** Where the tail starts: the end of the valid bytes. */
   readonly position: number;
   readonly trailingBytes: number;
   /** Length of the window up to its last non-zero byte. */
   readonly writtenBytes: number;
-  /** What follows the written bytes, if zeros reach the window's end; else 0. */
+  /** Size of the tail after the written bytes if the window ends in zeros; otherwise 0. */
   readonly blankTailBytes: number;
   /** The zeros begin inside the frame that the window's header describes. */
   readonly zerosStartInsideFrame: boolean;
@@ -23,13 +27,13 @@ export interface TailShape {
 /**
  * - `clean`: there is no tail
  * - `blank`: unwritten preallocated space
- * - `torn`: a write that did not finish
- * - `rot`: a frame that is there and is wrong; valid frames may follow it
+ * - `torn`: an interrupted write
+ * - `rot`: a corrupt frame, which valid frames may follow
  */
 export const TAIL_CLASSES = ['clean', 'blank', 'torn', 'rot'] as const;
 export type TailClass = (typeof TAIL_CLASSES)[number];
 
-/** Whether verification refuses bytes of a file, or of a copy. */
+/** Whether a file or copy with this verdict fails verification. */
 export function isDamage<T extends string | null | undefined>(
   verdict: T,
 ): verdict is Extract<T, 'torn' | 'rot'> {
@@ -39,7 +43,7 @@ export function isDamage<T extends string | null | undefined>(
 /** What recovery may do about a tail. */
 export type TailAction = 'none' | 'discard_tail' | 'preserve';
 
-/** What a scan found wrong, as the node reports it. */
+/** An integrity error in the form that the server reports. */
 export interface IntegrityVerdict {
   readonly reason: 'incomplete' | FrameFault;
   readonly position: number;
@@ -47,10 +51,10 @@ export interface IntegrityVerdict {
   readonly sealed: boolean;
 }
 
-/** How far the damaged frame at the front of a tail says that it reaches, of which so many bytes are written. */
+/** Returns the size declared by the invalid frame at the start of a tail, or 0 if unknown. */
 export type Claim = (window: Uint8Array, writtenBytes: number) => number;
 
-/** As nodes before 0.26 read it. */
+/** The rule before Malachi 0.26. */
 export const olderClaim: Claim = (window) =>
   window.length >= FRAME_HEADER_BYTES && startsWithMagic(window)
     ? FRAME_HEADER_BYTES + readU32(window, 2)
@@ -87,8 +91,9 @@ export function tailShape(
 }
 
 /**
- * What the bytes past the last valid frame are (`classify_tail/2`). Known to be wrong where a rotted
- * record ends in zeros or its length field rotted upwards; `beyond` shows what then is still whole.
+ * Classifies a tail as the server does (`classify_tail/2`). Like the server, mistakes corruption
+ * for a torn write if the record ends in zeros or its length field has increased. In that case
+ * `beyond` reports the frames that are still intact.
  */
 export function classifyTail(halt: Halt, shape: TailShape): TailClass {
   switch (halt) {
@@ -101,16 +106,15 @@ export function classifyTail(halt: Halt, shape: TailShape): TailClass {
   }
 }
 
-/** What recovery may do about it (`action_for/2`). */
+/** Returns the server's recovery action for a tail (`action_for/2`). */
 export function actionFor(tail: TailClass, isSealed: boolean): TailAction {
   if (tail === 'clean' || tail === 'blank') return 'none';
   return tail === 'torn' && !isSealed ? 'discard_tail' : 'preserve';
 }
 
 /**
- * The node's verdict on a scanned file; `null` when nothing is wrong.
- *
- * @param preallocates whether the store runs with preallocation: a blank tail is then not unreadable.
+ * Returns the server's verdict on a scanned file, or `null` if the file is intact.
+ * @param preallocates with preallocation, trailing zeros do not count as unreadable bytes.
  */
 export function integrityVerdict(
   halt: Halt,
@@ -128,7 +132,7 @@ export function integrityVerdict(
   };
 }
 
-/** The same in the words of `olderWord`. */
+/** A verdict restricted to the error values that existed before 0.26. */
 export interface OlderVerdict extends IntegrityVerdict {
   readonly reason: 'incomplete' | OlderFault;
 }

@@ -1,15 +1,15 @@
 import type { Steps } from '../../basics/steps.js';
 import { readBytes, readPieces, type ByteSource } from './byte-source.js';
 
-/** A read that begins no further ahead than this is a part of the same pass. */
+/** A read that skips at most this many bytes still counts as sequential. */
 const NEAR_BYTES = 4096;
 
-/** Shows each byte of a file once and in order, out of the reads that others make anyway. */
+/** Passes each byte of a file to a callback once and in order, reusing the caller's reads. */
 export class TappedSource implements ByteSource {
   readonly size: number;
   readonly #source: ByteSource;
   readonly #show: (bytes: Uint8Array, position: number) => void;
-  /** Up to where bytes were shown, or are not to be. */
+  /** Bytes before this position have been passed to the callback or deliberately skipped. */
   reached: number;
 
   constructor(
@@ -33,7 +33,7 @@ export class TappedSource implements ByteSource {
     this.reached = end;
   }
 
-  /** Reads what nobody has. Yields the position reached. */
+  /** Reads the bytes that the callback has not seen yet. Yields the current position. */
   *finish(): Steps<void> {
     const pieces = readPieces(this, this.reached, this.size);
     while (pieces.next().done !== true) yield this.reached;

@@ -1,9 +1,9 @@
 import { isMediaError, type StorageError } from '../../errors.js';
 import type { ByteSource } from './byte-source.js';
 
-/** The system reads no less than a page at a time. */
+/** The operating system reads at least one page at a time. */
 const BLOCK_BYTES = 4096;
-/** Stands in for bytes that cannot be read: zeros would read as space that was never written. */
+/** Replaces unreadable bytes. Zeros would be mistaken for unwritten space. */
 const FILLER = 0xa5;
 
 /** A byte range that could not be read. */
@@ -13,8 +13,8 @@ export interface Hole {
 }
 
 /**
- * Substitutes filler for bad sectors, so that they read as corruption and cost only the records in them. A block that
- * fails twice is not read again. Errors other than media errors are thrown.
+ * Substitutes filler for bad sectors, so that they read as corruption and cost only the records in
+ * them. A block that fails twice is not read again. Errors other than media errors are thrown.
  */
 export class TolerantSource implements ByteSource {
   readonly size: number;
@@ -23,7 +23,10 @@ export class TolerantSource implements ByteSource {
   #firstError: StorageError | null = null;
   readonly #findsHoles: boolean;
 
-  /** @param knownHoles repeats an earlier read: exactly these ranges are skipped, and any read error is thrown. */
+  /**
+   * @param knownHoles repeats an earlier read: exactly these ranges are skipped, and any read error
+   *   is thrown.
+   */
   constructor(source: ByteSource, knownHoles: readonly Hole[] | null = null) {
     this.size = source.size;
     this.#source = source;
@@ -34,7 +37,7 @@ export class TolerantSource implements ByteSource {
     }
   }
 
-  /** What the system said of the first of them. */
+  /** The error from the first unreadable block. */
   get firstError(): StorageError | null {
     return this.#firstError;
   }

@@ -1,3 +1,8 @@
+/*
+ * The sequential scan of a record file. The kernel validates one window of frames at a time. This
+ * module moves the window, streams frames that are too large for it, and determines why the valid
+ * frames end.
+ */
 import type { Steps } from '../../basics/steps.js';
 import { FILLED_FRONT_BYTES } from '../healing/filled-record.js';
 import type { FilledRecords } from '../healing/filled-records.js';
@@ -13,7 +18,10 @@ import type { SidecarBuilder } from '../sidecar/sidecar.js';
 import type { FrameFault, Halt } from './halt.js';
 import { SlidingWindow } from './sliding-window.js';
 
-/** A frame whose checksum holds, so that a node counts its records, and at which every reader stops. */
+/**
+ * A frame with a valid checksum that cannot be decoded. The server counts its records, but
+ * consumers cannot read past it.
+ */
 export interface UnreadableFrame {
   readonly position: number;
   readonly firstOffset: bigint;
@@ -23,50 +31,53 @@ export interface UnreadableFrame {
 export interface WalkOptions {
   /** Offset of the first record that is read. */
   readonly baseOffset: bigint;
-  /** Where to begin, in bytes: at a frame's start; default 0. */
+  /** Start position, which must be a frame boundary. Default 0. */
   readonly from?: number;
-  /** What the frames in front of `from` add up to, to go on where another walk ended; it is advanced. */
+  /** Totals for the frames before `from`, to resume an earlier scan. Updated in place. */
   readonly state?: ScanState;
-  /** Recovery parses a payload whose checksum holds; verification does not. */
+  /**
+   * Also stop at a malformed payload with a valid checksum. Recovery does; verification does not.
+   */
   readonly parse: boolean;
-  /** A frame has to carry the offset that is due, as for nodes since 0.26. */
+  /** Require consecutive offsets, as Malachi does since 0.26. */
   readonly placed?: boolean;
-  /** Hears of frames that the walk takes and no reader does: of each such batch, and of the first such record. */
+  /**
+   * Called for every undecodable batch, and the first undecodable record, that the scan accepts.
+   */
   readonly onUnreadable?: (frame: UnreadableFrame) => void;
-  /** Is shown the frames that may be empty records in the places of lost ones. */
+  /** Collects the offsets of placeholders. */
   readonly filled?: FilledRecords;
-  /** Stop in front of the record with this number in the file; default: none. */
+  /** Stop once this many records of the file have been read. Default: no limit. */
   readonly recordLimit?: number;
   readonly sidecar?: SidecarBuilder;
-  /** Is told of every good frame. */
+  /** Accumulates the manifest totals of the valid frames. */
   readonly content?: FileContent | undefined;
-  /** Sees the bytes of the good frames, in order and in pieces. */
+  /** Receives the bytes of the valid frames in order, in chunks. */
   readonly onValidBytes?: (bytes: Uint8Array) => void;
-  /** Sees good frames that lie in memory whole, with their position; the memory holds until the next step. */
+  /** Receives valid frames that fit in memory. The buffer is valid until the scan is resumed. */
   readonly onFrames?: (frames: Uint8Array, position: number) => void;
-  /** Hears now and then how many good frames there were so far, and where the last of them ended. */
+  /** Called periodically with the record count and the end of the last valid frame. */
   readonly onReached?: (records: number, position: number) => void;
 }
 
 export interface WalkResult<End = Halt> {
   readonly halt: End;
-  /** Where the last good frame ended. */
+  /** End of the last valid frame. */
   readonly validBytes: number;
   readonly state: ScanState;
 }
 
 /**
- * Reads frames one after another until the first answer that is no frame. Yields the position reached, now
- * and then, so that the caller can show progress or let others run.
- *
- * @throws StorageError if the source cannot be read: that is a storage failure, never damage.
+ * Scans consecutive frames and stops at the first invalid frame. Yields the current position
+ * periodically, so that the caller can report progress or run other work.
+ * @throws StorageError if a read fails. Read errors are never reported as corruption.
  */
 export function walkSteps(
   source: ByteSource,
   kernel: FrameKernel,
   options: WalkOptions & { readonly recordLimit?: never },
 ): Steps<WalkResult>;
-/** The same, to a record limit: `limit` if that ended the walk before the file did. */
+/** With a record limit, halts with `limit` if the limit is reached before the end of the file. */
 export function walkSteps(
   source: ByteSource,
   kernel: FrameKernel,
@@ -87,7 +98,7 @@ export function* walkSteps(
     return { halt, validBytes: position, state };
   };
 
-  /** Whether the walk goes on at a frame that was refused, for it only does not parse. */
+  /** Reports a malformed payload and returns true if the scan should continue past it. */
   const passes = (fault: Halt): boolean => {
     if (fault !== 'bad_payload' || options.parse) return false;
     options.onUnreadable?.({ position, firstOffset: state.nextOffset, records: 1 });
@@ -146,26 +157,26 @@ export function* walkSteps(
   return endWith('eof');
 }
 
-/** Runs a walk, or any other stepwise work, to its end. */
+/** Runs a generator to completion and returns its result. */
 export function runToEnd<T>(steps: Generator<unknown, T>): T {
   let step = steps.next();
   while (step.done !== true) step = steps.next();
   return step.value;
 }
 
-/** Does stepwise work, and tells other positions than it does itself. */
+/** Runs a generator and maps the progress positions that it yields. */
 export function* reaching<T>(steps: Steps<T>, positionOf: (position: number) => number): Steps<T> {
   try {
     let step = steps.next();
     for (; step.done !== true; step = steps.next()) yield positionOf(step.value);
     return step.value;
   } finally {
-    // Work that is ended half way closes its files.
+    // On early exit, let the inner generator close its files.
     steps.return(undefined as T);
   }
 }
 
-/** Whether nothing but zeros stands from a position to the end of the file; reads through `window`. */
+/** Whether the file contains only zeros after `from`. Overwrites `window`. */
 export function* zerosReachEnd(
   source: ByteSource,
   window: Uint8Array,
@@ -180,7 +191,7 @@ export function* zerosReachEnd(
   return true;
 }
 
-/** Checks a frame that does not fit in the window, piece by piece; answers where it ends if it is good. */
+/** Validates a frame larger than the window, in chunks. Returns its end position or its fault. */
 function* checkLargeFrame(
   file: SlidingWindow,
   position: number,

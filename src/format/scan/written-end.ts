@@ -4,12 +4,12 @@ import { runToEnd } from './walk.js';
 
 const PIECE_BYTES = 1024 * 1024;
 
-/** Where the zeros at the end of a file begin, looked for from `from` on. */
+/** Returns the start of the file's trailing zeros, but no less than `from`. */
 export function writtenEnd(source: ByteSource, from: number): number {
   return runToEnd(writtenEndSteps(source, from));
 }
 
-/** The same in steps. It looks from the file's end; what it yields goes forward, by as many bytes as it has looked at. */
+/** Interruptible `writtenEnd`. Scans backwards, but yields increasing positions for progress. */
 export function* writtenEndSteps(source: ByteSource, from: number): Steps<number> {
   for (let end = source.size; end > from; end = Math.max(from, end - PIECE_BYTES)) {
     const start = Math.max(from, end - PIECE_BYTES);

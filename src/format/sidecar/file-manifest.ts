@@ -4,12 +4,14 @@ import { crc32OfBoth } from '../frame/crc32-combine.js';
 import { FRAME_HEADER_BYTES } from '../frame/frame.js';
 
 /*
- * The manifest that nodes since 0.26 keep beside each sealed file: what it holds, so that nobody has to read it.
+ * Since 0.26, the server writes a manifest that summarizes each sealed file, to avoid scanning it:
  *
- *   "MLMF" | version u8 | format u8 | records u64 | logical bytes u64 | logical hash u32 | stored bytes u64 | crc u32
+ *   "MLMF" | version u8 | format u8 | records u64 | logical bytes u64 | logical hash u32 |
+ *   stored bytes u64 | crc u32
  *
- * The logical hash is the CRC-32 of all payloads (of batches: all inflated entries) in a row, the last field that of the 34 bytes before it. In a file of
- * records the logical bytes are those of its frames.
+ * The logical hash is the CRC-32 of the concatenated payloads (for batches, the decompressed
+ * entries). The final CRC covers the preceding 34 bytes. In a record file, the logical size is the
+ * total size of the frames.
  */
 export const FILE_MANIFEST_BYTES = 38;
 const MAGIC = 'MLMF';
@@ -17,16 +19,16 @@ const VERSION = 1;
 const RECORD_FORMAT = 0;
 const BATCH_FORMAT = 1;
 
-/** The records of a file, frame by frame: their checksums are put together, and no payload is looked at again. */
+/** Accumulates a file's manifest by combining frame checksums, without rereading payloads. */
 export class FileContent {
   records = 0;
-  /** What their frames take. */
+  /** Logical size of the records. */
   bytes = 0;
-  /** CRC-32 of their payloads in a row. */
+  /** CRC-32 of the concatenated payloads. */
   hash = 0;
   format = RECORD_FORMAT;
 
-  /** Takes whole frames, one behind the other. */
+  /** Adds consecutive intact frames. */
   addFrames(frames: Uint8Array): void {
     const view = new DataView(frames.buffer, frames.byteOffset, frames.length);
     for (let at = 0; at < frames.length;) {
@@ -36,7 +38,7 @@ export class FileContent {
     }
   }
 
-  /** Takes one frame, by what its header says. */
+  /** Adds one frame, given its header fields. */
   addFrame(payloadBytes: number, checksum: number): void {
     this.hash = crc32OfBoth(this.hash, checksum, payloadBytes);
     this.bytes += FRAME_HEADER_BYTES + payloadBytes;
@@ -50,7 +52,7 @@ export class FileContent {
     this.format = BATCH_FORMAT;
   }
 
-  /** The manifest of a file of so many bytes that holds them. */
+  /** Encodes the manifest for a file of `storedBytes` bytes. */
   manifest(storedBytes: number): Uint8Array {
     const bytes = Buffer.alloc(FILE_MANIFEST_BYTES);
     bytes.write(MAGIC, 'latin1');
@@ -65,7 +67,9 @@ export class FileContent {
   }
 }
 
-/** The logical bytes that a manifest tells, if a node believes it of a file of this size; else `null`. */
+/**
+ * Returns the logical size, or `null` if the server would reject the manifest for this file size.
+ */
 export function believedBytes(manifest: Buffer, storedBytes: number): number | null {
   const isWhole =
     manifest.length === FILE_MANIFEST_BYTES &&
@@ -77,7 +81,10 @@ export function believedBytes(manifest: Buffer, storedBytes: number): number | n
     : null;
 }
 
-/** The records that a whole manifest counts, if it is of a file that was longer than these valid bytes; else `null`. */
+/**
+ * Returns the record count of an intact manifest that describes a file longer than `validBytes`;
+ * otherwise `null`.
+ */
 export function recordsOfLonger(bytes: Uint8Array, validBytes: number): bigint | null {
   const manifest = Buffer.from(bytes);
   const storedBytes =

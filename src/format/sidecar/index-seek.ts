@@ -4,22 +4,21 @@ import { readBytes, type ByteSource } from '../scan/byte-source.js';
 import { SIDECAR_ENTRY_BYTES, type SidecarEntry } from './sidecar.js';
 
 /*
- * A sidecar is a hint without a checksum. An entry that lies may point at a frame all the same: at one that
- * is part of a record's value. So no entry is taken at its word: from a place that is known, or from an
- * entry well before it, the chain of frames must land on it, with as many frames as its offset says.
+ * The sidecar index has no checksum, and a corrupt entry may point at a frame embedded in a record
+ * value. Every entry is therefore verified before use. Following frames from the start of the file,
+ * or from a much earlier entry, must reach the entry's position at the entry's offset.
  */
 
-/** Below this position a file is read from its start: an index saves nothing there. */
+/** Below this position, reading from the start of the file is as fast as using the index. */
 const NEAR_BYTES = 512 * 1024;
-/** Frames that are stepped over from the file's start to check an entry. */
+/** An entry within this many frames of the start is verified from the start of the file. */
 const CHECKED_FRAMES = 16_384n;
-/** Where more frames lie in front, the entries this far before it are checked with it. */
+/** Later entries are verified from an entry this many bytes earlier. */
 const CHECKED_BYTES = 256 * 1024;
 
 /**
- * Where to start reading for the record with `target`: at a frame whose record comes before it, or is it.
- * 0 where the sidecar is of no help or cannot be believed. Reads a few hundred kilobytes at most.
- *
+ * Returns the position of a frame at or before offset `target`, or 0 if the index does not help or
+ * cannot be trusted. Reads at most a few hundred kilobytes.
  * @param baseOffset offset of the file's first record.
  */
 export function seekByIndex(
@@ -41,7 +40,9 @@ export function seekByIndex(
   return isChecked ? Number(entry.position) : 0;
 }
 
-/** The last entry whose offset is at most this one; in a sidecar that is not in order any may come out. */
+/**
+ * Returns the last entry at or below `offset`. The result is arbitrary if the index is unsorted.
+ */
 export function findEntry(sidecar: ByteSource, offset: bigint): SidecarEntry | null {
   const at = lastEntryUpTo(sidecar, offset);
   return at < 0 ? null : entryAt(sidecar, at);
@@ -59,7 +60,7 @@ function entryAt(sidecar: ByteSource, index: number): SidecarEntry {
 
 const MOST_ENTRIES_BEFORE = 256;
 
-/** The entries that lie at least `CHECKED_BYTES` before `last`, up to and with it; at least two if there are. */
+/** Returns `last` and enough preceding entries to span `CHECKED_BYTES`, if available. */
 function entriesBefore(sidecar: ByteSource, lastAt: number, last: SidecarEntry): SidecarEntry[] {
   const entries = [last];
   for (let at = lastAt - 1; at >= 0 && entries.length < MOST_ENTRIES_BEFORE; at--) {
@@ -76,7 +77,7 @@ function entriesAgree(source: ByteSource, entries: readonly SidecarEntry[]): boo
   return first !== undefined && rest.length > 0 && chainLandsOn(source, first, rest);
 }
 
-/** Whether the frames from `from` on land on each of the entries, in order, at the offset it says. */
+/** Whether following frames from `from` reaches every entry in order, at its stated offset. */
 function chainLandsOn(
   source: ByteSource,
   from: SidecarEntry,
@@ -97,7 +98,7 @@ function chainLandsOn(
   return position < source.size && nextFrame(source, position, offset) !== null;
 }
 
-/** Where the frame at `position` ends, if it looks like one and carries this offset. */
+/** Returns the end of the frame at `position` if its header is plausible and has this offset. */
 function nextFrame(source: ByteSource, position: number, offset: bigint): number | null {
   const head = readFrameHead(source, position);
   return head?.offset === offset ? head.end : null;

@@ -9,12 +9,12 @@ import {
 } from './sidecar.js';
 
 /**
- * What a sidecar is worth, by more than verification looks at:
+ * The state of a sidecar index. Stricter than the server's verification.
  *
- * - `ok`: it is what a node makes of these frames, with one interval or another
- * - `bad`: verification refuses it, or its entries do not ascend
- * - `stale`: each entry is right, and it is not what any interval makes of the file: it lacks the `first` frame,
- *   or others between or behind its entries (`interval`)
+ * - `ok`: identical to the index that the server would build with some interval
+ * - `bad`: fails verification, or the entries are not ascending
+ * - `stale`: all entries are correct, but the entry for the first frame (`first`) or for later
+ *   frames (`interval`) is missing
  */
 export type SidecarJudgement =
   | { readonly status: 'ok'; readonly entries: number }
@@ -31,9 +31,9 @@ export type SidecarJudgement =
     };
 
 /**
- * The interval that made a sidecar, if any did: an entry is followed by the first frame that starts an interval
- * behind it, so every interval that makes these entries is at most the least distance of two, and that one makes
- * them too. Any that is larger than the file makes a single entry.
+ * Infers the interval that an index was built with. Entries are at least one interval apart, so if
+ * any interval reproduces the index, the smallest distance between entries does too. A single entry
+ * yields `Infinity`.
  */
 export function intervalOf(sidecar: Uint8Array): number {
   let least = Infinity;
@@ -48,10 +48,9 @@ export function intervalOf(sidecar: Uint8Array): number {
 }
 
 /**
- * Judges the sidecar of a file whose frames were found clean or blank.
- *
- * @param rebuilt made of these frames with the sidecar's own interval (`intervalOf`).
- * @param validBytes where the last good frame of `source` ends.
+ * Assesses the index of a file whose tail is clean or blank.
+ * @param rebuilt the index rebuilt from the file with `intervalOf(sidecar)`.
+ * @param validBytes end of the last valid frame.
  */
 export function judgeSidecar(
   sidecar: Uint8Array,
@@ -66,12 +65,12 @@ export function judgeSidecar(
   const ownEntries = verdict.entries;
   const position = firstOutOfOrder(sidecar);
   if (position !== null) return { status: 'bad', entries: ownEntries, detail: 'order', position };
-  // The first frame stands at the front of the file, and is always indexed.
+  // The first frame is at position 0 and is always indexed.
   const hasFirst = [...decodeSidecar(sidecar.subarray(0, SIDECAR_ENTRY_BYTES))][0]?.position === 0n;
   return { status: 'stale', entries: ownEntries, detail: hasFirst ? 'interval' : 'first' };
 }
 
-/** Position of the first entry that does not stand behind the one before it. */
+/** Returns the position stored in the first entry that is not greater than its predecessor. */
 function firstOutOfOrder(sidecar: Uint8Array): bigint | null {
   let last: SidecarEntry | null = null;
   for (const entry of decodeSidecar(sidecar)) {

@@ -1,13 +1,13 @@
 import { decodeSidecar } from './sidecar.js';
 
-/** No log file is as large: an entry behind that is damaged. */
+/** No log file is this large, so an entry with a higher position is corrupt. */
 const MOST_BYTES = 2n ** 40n;
 
 /**
- * The offset behind the last record that an index tells of behind the good frames of its file; `null` if it tells of none.
- * So it is where a sealed file lost its end. A damaged entry would have to be wrong in its offset and in its position alike.
- *
- * @param nextOffset offset behind the last good frame, which ends at `validBytes`.
+ * Returns the offset after the last indexed record beyond the file's valid frames, or `null` if
+ * there is none. Such entries reveal that a sealed file lost its tail. A false result would require
+ * both the offset and the position of an entry to be corrupt.
+ * @param nextOffset offset after the last valid frame, which ends at `validBytes`.
  */
 export function endNamedBy(
   index: Uint8Array,

@@ -4,11 +4,11 @@ import type { ByteSource } from '../scan/byte-source.js';
 import { readU32, checksumHolds, readFrameHead } from '../frame/frame-header.js';
 
 /*
- * The sparse index beside a sealed file: entries of 16 bytes, ascending.
+ * The sidecar is a sparse index stored next to a sealed file. Entries are 16 bytes and ascending:
  *
  *   offset u64 | position u64
  *
- * The first frame is always there; then each frame that starts at least the interval after the last one.
+ * It indexes the first frame, then each frame at least one interval after the previous entry.
  */
 export const SIDECAR_ENTRY_BYTES = 16;
 /** A node's default distance between two entries, in bytes. */
@@ -16,29 +16,30 @@ export const DEFAULT_INDEX_INTERVAL = 4096;
 
 export interface SidecarEntry {
   readonly offset: bigint;
-  /** Byte position in the file; above 2^53 it names no byte that a file can have. */
+  /** Byte position in the file. A corrupt entry can exceed 2^53. */
   readonly position: bigint;
 }
 
-/** Collects the entries of a file, frame by frame, already in the form they have on disk. */
+/** Builds an index in its on-disk encoding while a file is scanned. */
 export class SidecarBuilder {
-  /** Least distance in bytes between the starts of two indexed frames. */
+  /** Minimum distance in bytes between the starts of two indexed frames. */
   readonly interval: number;
   #bytes = Buffer.alloc(4 * SIDECAR_ENTRY_BYTES);
   #length = 0;
   #nextPosition = 0;
 
-  /** @param interval least distance in bytes between the starts of two indexed frames. */
   constructor(interval: number) {
     this.interval = interval;
   }
 
-  /** The next frame that starts here or later is to be indexed. */
+  /** The next frame at or after this position will be indexed. */
   get nextPosition(): number {
     return this.#nextPosition;
   }
 
-  /** Offers one good frame: `bytes` have its offset at `offsetAt`, `position` is where the frame starts. */
+  /**
+   * Indexes the frame at `position` if an entry is due. Reads its offset from `bytes[offsetAt]`.
+   */
   offer(bytes: Uint8Array, position: number, offsetAt = 0): void {
     if (position < this.#nextPosition) return;
     this.#makeRoom(SIDECAR_ENTRY_BYTES);
@@ -50,7 +51,7 @@ export class SidecarBuilder {
     this.#nextPosition = position + this.interval;
   }
 
-  /** Takes the entries of the frames that follow, made by the same rule and in the form they have on disk. */
+  /** Appends encoded entries for later frames. They must have been built with the same interval. */
   append(entries: Uint8Array): void {
     if (entries.length === 0) return;
     this.#makeRoom(entries.length);
@@ -65,7 +66,7 @@ export class SidecarBuilder {
     return this.#bytes.subarray(0, this.#length);
   }
 
-  /** Whether a sidecar is what was built, byte for byte. */
+  /** Whether `sidecar` is byte-identical to the index built so far. */
   hasBytes(sidecar: Uint8Array): boolean {
     return Buffer.compare(sidecar, this.bytes()) === 0;
   }
@@ -83,7 +84,7 @@ export class SidecarBuilder {
   }
 }
 
-/** The whole entries of a sidecar's bytes; a part of an entry at the end is left out. */
+/** Decodes an index, ignoring a partial entry at the end. */
 export function* decodeSidecar(bytes: Uint8Array): Generator<SidecarEntry> {
   const view = Buffer.from(bytes.buffer, bytes.byteOffset, bytes.length);
   for (let at = 0; at + SIDECAR_ENTRY_BYTES <= view.length; at += SIDECAR_ENTRY_BYTES) {
@@ -91,7 +92,6 @@ export function* decodeSidecar(bytes: Uint8Array): Generator<SidecarEntry> {
   }
 }
 
-/** What verification says of a sidecar. */
 export type SidecarVerdict =
   | { readonly status: 'ok'; readonly entries: number }
   | {
@@ -103,10 +103,9 @@ export type SidecarVerdict =
     };
 
 /**
- * Holds a sidecar against the frames of its file, which have been found clean or blank. Unlike the node,
- * which reads 262144 bytes at an entry, it reads a frame of any size.
- *
- * @param validBytes where the last good frame of `source` ends.
+ * Verifies an index against a file whose tail is clean or blank. Handles frames of any size, unlike
+ * the server, which reads only 262144 bytes at each entry.
+ * @param validBytes end of the last valid frame.
  */
 export function verifySidecar(
   sidecar: Uint8Array,
