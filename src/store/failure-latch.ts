@@ -1,15 +1,15 @@
 import { StorageError } from '../errors.js';
 
 /**
- * The failure contract of a handle: a system error comes back with its own code, and from then on every call
- * is refused with `EHANDLE`, for what the handle believes of its file may no longer be true.
+ * Disables a handle after its first failure, because its in-memory state may no longer match the
+ * file. The first error keeps its own code. Later calls throw `EHANDLE`.
  */
 export class FailureLatch {
   readonly #path: string;
   #failure: unknown = null;
   #closed = false;
 
-  /** @param path what the handle works on, for messages. */
+  /** @param path the handle's file or directory, for error messages. */
   constructor(path: string) {
     this.#path = path;
   }
@@ -27,13 +27,13 @@ export class FailureLatch {
   }
 
   /**
-   * A `RangeError` speaks of an argument and is no failure of the handle; anything else is.
+   * Runs `work`. Any error disables the handle, except a `RangeError` (an invalid argument).
    *
    * @throws StorageError `EHANDLE` after a failure or after `close`, else whatever `work` throws.
    */
   run<T>(work: () => T): T {
     if (this.failed) {
-      const message = `the handle on ${this.#path} failed and must be opened anew`;
+      const message = `the handle on ${this.#path} failed and must be reopened`;
       throw new StorageError('EHANDLE', this.#path, message, { cause: this.#failure });
     }
     if (this.#closed) {

@@ -3,17 +3,17 @@ import { crc32 } from '../format/frame/crc32.js';
 import { decodePayload, FRAME_HEADER_BYTES, type SegmentRecord } from '../format/frame/frame.js';
 import { judgeFront, readU32, checksumHolds } from '../format/frame/frame-header.js';
 
-/** One record of a file, and where its frame stands. In bytes. */
+/** A record and the byte position of its frame. */
 export interface FoundRecord {
   readonly position: number;
-  /** Of the whole frame, header included. */
+  /** Total frame size, including the header. */
   readonly frameBytes: number;
   readonly record: SegmentRecord;
 }
 
 const WINDOW_BYTES = 256 * 1024;
 
-/** Reads the records of a file one after the other, through one window of memory. */
+/** Decodes a file's records through a read-ahead buffer. */
 export class FrameReader {
   readonly #source: ByteSource;
   #window: Uint8Array = new Uint8Array(0);
@@ -24,9 +24,9 @@ export class FrameReader {
   }
 
   /**
-   * The record whose frame starts at `position`. Its fields are its own, not views of the window.
+   * Decodes the record at `position`. Its fields do not share memory with the read buffer.
    *
-   * @returns `null` where no whole and good frame starts.
+   * @returns `null` if no intact frame starts there.
    * @throws StorageError if the source cannot be read.
    */
   at(position: number): FoundRecord | null {
@@ -39,7 +39,7 @@ export class FrameReader {
     return record && { position, frameBytes: FRAME_HEADER_BYTES + length, record };
   }
 
-  /** The payload, if its checksum holds; a large one is checked in pieces before memory is given to it. */
+  /** Returns the payload if its checksum matches. Verifies large payloads before allocating. */
   #payload(position: number, length: number, checksum: number): Uint8Array | null {
     const payloadAt = position + FRAME_HEADER_BYTES;
     if (length > WINDOW_BYTES) {
@@ -51,7 +51,7 @@ export class FrameReader {
     return crc32(payload) === checksum ? payload.slice() : null;
   }
 
-  /** At most `WINDOW_BYTES` bytes that lie inside the source. */
+  /** The range must be within the source and no longer than `WINDOW_BYTES`. */
   #bytes(position: number, length: number): Uint8Array {
     const from = position - this.#windowAt;
     if (from < 0 || from + length > this.#window.length) {

@@ -5,36 +5,39 @@ import { DEFAULT_PAGE_BYTES } from './defaults.js';
 import { FrameReader } from './frame-reader.js';
 
 export interface ReadLimits {
-  /** Most records of a page, at least 1; default: no limit. */
+  /** Maximum records per page, at least 1. Default: no limit. */
   readonly maxRecords?: number;
-  /** Most bytes of frames in a page, at least 1; the first record is given whatever its size. Default 1 MiB. */
+  /** Maximum frame bytes per page, at least 1. The first record may exceed it. Default 1 MiB. */
   readonly maxBytes?: number;
 }
 
 /**
- * Why a page ended: at a limit (there may be more), at the end of the readable bytes, or in front of bytes
- * that are no good frame (blank space, a write under way, or damage: recovery or verification tells which).
+ * Why a page ended:
+ *
+ * - `limit`: a read limit was reached; more records may follow
+ * - `end`: the end of the readable bytes
+ * - `no_frame`: blank space, a write in progress or corruption; verify or recover the file to find
+ *   out which
  */
 export type PageEnd = 'limit' | 'end' | 'no_frame';
 
 export interface RecordPage {
   readonly records: readonly SegmentRecord[];
   readonly end: PageEnd;
-  /** Bytes of the frames of these records. */
+  /** Total size of the records' frames. */
   readonly bytes: number;
 }
 
 /**
- * The records whose offset is `from` or more, in the order of the file, up to the limits.
+ * Reads records with offsets of at least `from`, in file order, up to the limits.
  *
- * The index is believed only as far as the frames bear it out: where it leads to no good frame or to another
- * offset than it says, or the page is empty, starts past `from` or is not consecutive, the file is read from
- * its start. In a file whose offsets ascend, the answer is thus the same whatever the index holds. (A record's
- * value that contains whole frames can only be told from the file's own by reading from the start; an index
- * that points into one is not something that a store writes.)
- *
- * @param index entries as in a sidecar; `null` to read from the start.
- * @throws RangeError if a limit is below 1. @throws StorageError if the file or the index cannot be read.
+ * The index is only a hint. Unless it leads to a valid frame with the stated offset and to
+ * consecutive records starting at `from`, the file is read from its start. If offsets ascend, the
+ * result is therefore independent of the index. The exception is an entry that points at frames
+ * embedded in a record value, which no store writes.
+ * @param index entries in sidecar format, or `null` to read from the start.
+ * @throws RangeError if a limit is below 1.
+ * @throws StorageError if the file or the index cannot be read.
  */
 export function readPage(
   source: ByteSource,
@@ -43,7 +46,7 @@ export function readPage(
   limits: ReadLimits = {},
 ): RecordPage {
   for (const limit of [limits.maxRecords ?? 1, limits.maxBytes ?? 1]) {
-    if (!(limit >= 1)) throw new RangeError(`a limit of a page must be at least 1, found ${limit}`);
+    if (!(limit >= 1)) throw new RangeError(`a page limit must be at least 1, found ${limit}`);
   }
   const reader = new FrameReader(source);
   const hint = index && findEntry(index, from);

@@ -12,13 +12,12 @@ export function writeZeros(disk: Disk, fd: number, from: number, to: number): vo
 }
 
 /**
- * Extends a file with zeros, so that appends overwrite blocks that are there instead of growing it. That is
- * an optimization: where it fails, the file is put back to its previous size and goes on without it.
- *
- * @param size the file's size in bytes.
- * @param target the size to reach; smaller ones are nothing to do.
- * @returns whether the file is of the wanted size; false: it is as it was.
- * @throws StorageError if the extension failed and the file cannot be put back: it must not be used.
+ * Extends a file with zeros, so that appends overwrite allocated blocks. This is only an
+ * optimization: on failure, the file is restored to its previous size.
+ * @param size current file size in bytes.
+ * @param target desired size. The file is never shrunk.
+ * @returns `false` if the extension failed and was rolled back.
+ * @throws StorageError if the rollback also fails. The file must not be used after that.
  */
 export function extendOrRestore(disk: Disk, fd: number, size: number, target: number): boolean {
   try {

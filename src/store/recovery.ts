@@ -23,10 +23,10 @@ import { writeZeros } from './preallocation.js';
 /** What recovery found in a file, before it changed anything. Sizes and positions in bytes. */
 export interface RecoveryReport {
   readonly fileBytes: number;
-  /** Where the last good frame ended. */
+  /** End of the last valid frame. */
   readonly validBytes: number;
   readonly halt: OlderHalt;
-  /** Records, offsets, and offsets out of sequence. */
+  /** Record count, offsets and out-of-sequence frames. */
   readonly state: ScanState;
   readonly shape: TailShape;
   readonly classification: TailClass;
@@ -34,7 +34,9 @@ export interface RecoveryReport {
   /** `null` for clean and blank. */
   readonly integrity: OlderVerdict | null;
   readonly sealed: boolean;
-  /** A preallocating store discards one window of the tail; this one has more than zeros behind it. */
+  /**
+   * With preallocation, recovery zeroes only the tail's first 64 KiB. True if more data follows.
+   */
   readonly discardLeavesData: boolean;
 }
 
@@ -42,15 +44,14 @@ export interface RecoveryScanOptions {
   readonly kernel: FrameKernel;
   readonly baseOffset: bigint;
   readonly sealed: boolean;
-  /** The store runs with preallocation: a blank tail is then not unreadable. */
+  /** With preallocation, trailing zeros do not count as unreadable bytes. */
   readonly preallocates: boolean;
   readonly sidecar: SidecarBuilder;
 }
 
 /**
- * Scans a file and says what recovery may do about its tail; changes nothing. Yields positions.
- *
- * @throws StorageError if the file cannot be read; that is never taken for damage.
+ * Scans a file and chooses the recovery action for its tail. Read-only. Yields scan positions.
+ * @throws StorageError if a read fails. Read errors are never reported as corruption.
  */
 export function* recoveryScanSteps(
   source: ByteSource,
@@ -76,7 +77,7 @@ export function* recoveryScanSteps(
   };
 }
 
-/** Gives up a torn tail, durably. @throws StorageError */
+/** Durably discards a torn tail. @throws StorageError */
 export function discardTail(
   disk: Disk,
   fd: number,
@@ -94,9 +95,9 @@ const LENGTH_AT = 2;
 const PAYLOAD_AT = 10;
 
 /**
- * Overwrites the written part of a torn tail with zeros, in an order that leaves a torn tail whenever a crash
- * interrupts it: the payload, then the checksum, then the length, the magic last. From front to back, a crash
- * would leave a hole with data behind it, which the next recovery calls rot and preserves.
+ * Zeroes a torn tail in a crash-safe order: payload, checksum, length, magic. Every intermediate
+ * state is still a torn tail. Zeroing from the start could leave zeros followed by data, which the
+ * next recovery would classify as rot and preserve.
  */
 function blankTail(disk: Disk, fd: number, position: number, writtenBytes: number): void {
   const end = position + writtenBytes;
@@ -111,11 +112,11 @@ function blankTail(disk: Disk, fd: number, position: number, writtenBytes: numbe
   }
 }
 
-/** @throws RefusedError `EFORMAT` for a file of batches, which records that the store writes or cuts would damage. */
+/** @throws RefusedError `EFORMAT` for a batch file, which the store's writes would corrupt. */
 export function requireRecords(source: ByteSource, path: string): void {
   if (formatOf(source).name === 'record') return;
   throw new RefusedError(
     'EFORMAT',
-    `${path}: refused, it holds batches, and the store writes files of records alone`,
+    `${path}: refused, the file contains batches and the store can only write record files`,
   );
 }

@@ -4,33 +4,33 @@ import { isThere, removeIfThere, replaceFile } from '../disk/durable.js';
 import { manifestPath } from '../format/layout/names.js';
 import type { SegmentFiles } from './segment-files.js';
 
-/** Whether the file's `.sealed` marker is there. @throws StorageError */
+/** Whether the file's `.sealed` marker exists. @throws StorageError */
 export function isSealed(disk: Disk, files: SegmentFiles): boolean {
   return isThere(disk, files.sealedPath);
 }
 
 /**
- * Writes a sealed file's sidecar, then its marker, each durable before the next. The file's own bytes must be
- * durable before: the marker is the last thing to reach the disk.
+ * Durably writes a file's index, then its `.sealed` marker. The caller must sync the log file
+ * first, because the marker must reach the disk last.
  *
  * @throws StorageError
  */
 export function writeSeal(disk: Disk, files: SegmentFiles, sidecar: Uint8Array): void {
-  // This store writes no manifest, and leaves none that says something else than the file.
+  // This store does not write manifests, so remove any existing manifest, which may be stale.
   removeIfThere(disk, manifestPath(files.logPath));
   replaceFile(disk, files.sidecarPath, sidecar);
   writeMarker(disk, files.sealedPath);
 }
 
-/** Puts an empty marker file in its place, durably, unless it is there. @throws StorageError */
+/** Durably creates an empty marker file unless it exists. @throws StorageError */
 export function writeMarker(disk: Disk, path: string): void {
   if (isThere(disk, path)) disk.syncDirectory(dirname(path));
   else replaceFile(disk, path, new Uint8Array(0));
 }
 
 /**
- * Durably removes what stands beside a `.log` that is not there: a marker left over would seal the next file
- * of that name.
+ * Durably removes the marker, index and manifest of a log file that does not exist. A leftover
+ * marker would seal the next file with that name.
  *
  * @throws StorageError
  */

@@ -9,7 +9,7 @@ import {
   SIDECAR_SUFFIX,
 } from '../format/layout/names.js';
 
-/** One file of a log and what stands beside it. */
+/** The paths of one log file and its companion files. */
 export interface SegmentFiles {
   readonly directory: string;
   /** Offset of the file's first record, 0 to 2^64-1. */
@@ -30,11 +30,11 @@ export function segmentFiles(directory: string, baseOffset: bigint): SegmentFile
   };
 }
 
-/** @throws InvalidInputError if the path's last part is not 20 digits and `.log`. */
+/** @throws InvalidInputError if the file name is not 20 digits followed by `.log`. */
 export function segmentFilesOf(logPath: string): SegmentFiles {
   const baseOffset = parseLogName(basename(logPath));
   if (baseOffset === null) {
-    throw new InvalidInputError(`${logPath}: expected a file named by 20 digits and ${LOG_SUFFIX}`);
+    throw new InvalidInputError(`${logPath}: expected a file name of 20 digits and ${LOG_SUFFIX}`);
   }
   return segmentFiles(dirname(logPath), baseOffset);
 }

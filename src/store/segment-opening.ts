@@ -9,21 +9,21 @@ import { isSealed, removeCompanions } from './sealing.js';
 import type { SegmentFiles } from './segment-files.js';
 import type { StoreSettings } from './settings.js';
 
-/** What a handle knows of its open file. */
+/** The in-memory state of an open log file. */
 export interface OpenSegment {
   readonly fd: number;
-  /** Where the next frame goes: behind the last safe record. */
+  /** End of the last durable record, where the next frame will be written. */
   writePosition: number;
-  /** Offset behind the last safe record. */
+  /** Offset after the last durable record. */
   safeEnd: bigint;
-  /** Entries of the safe records. */
+  /** Index of the durable records. */
   readonly index: SidecarBuilder;
-  /** Every record carries the offset that its place in the file gives it: the index can be searched. */
+  /** Offsets are consecutive from the base offset, so the index can be searched. */
   readonly inSequence: boolean;
-  /** The file has zeros behind its frames that a store with preallocation put there. */
+  /** The file has a preallocated tail, which `close` truncates. */
   ownsBlankTail: boolean;
   sealed: boolean;
-  /** Bytes that recovery preserved stand where the next frame would go. */
+  /** Recovery preserved corrupt bytes that an append would overwrite. */
   readonly holdsDamage: boolean;
 }
 
@@ -56,7 +56,7 @@ export interface RecoveredFile {
   readonly report: RecoveryReport;
 }
 
-/** Scans a segment's file, does what recovery may do, and leaves it open. @throws StorageError */
+/** Scans a log file, applies the recovery action and leaves the file open. @throws StorageError */
 export function* recoverSegmentSteps(
   files: SegmentFiles,
   settings: StoreSettings,

@@ -9,7 +9,7 @@ import { FailureLatch } from './failure-latch.js';
 import { readPage, type ReadLimits, type RecordPage } from './page.js';
 import type { SegmentFiles } from './segment-files.js';
 
-/** A file opened for reading: nothing is scanned, nothing changed, and its sidecar is a hint to seek by. */
+/** A read-only handle. Opening does not scan the file, and the index is only a hint for seeking. */
 export class SegmentReader {
   readonly files: SegmentFiles;
   readonly #log: FileSource;
@@ -24,7 +24,7 @@ export class SegmentReader {
     this.#latch = new FailureLatch(files.logPath);
   }
 
-  /** @throws StorageError if the file, or a sidecar that is there, cannot be opened. */
+  /** @throws StorageError if the log file or an existing index cannot be opened. */
   static open(files: SegmentFiles, disk: OwnDisk = nodeDisk): SegmentReader {
     const log = FileSource.open(disk, files.logPath);
     try {
@@ -42,9 +42,8 @@ export class SegmentReader {
   }
 
   /**
-   * The records from `fromOffset` on, of the file as it was when it was opened.
-   *
-   * @throws StorageError with the system's code, `ECHANGED` if the file has become shorter, or `EHANDLE`
+   * Reads records from `fromOffset`, up to the size that the file had when it was opened.
+   * @throws StorageError with the OS error code, `ECHANGED` if the file has shrunk, or `EHANDLE`
    *   after an earlier failure.
    */
   read(fromOffset: bigint, limits?: ReadLimits): RecordPage {

@@ -16,14 +16,14 @@ import { storeSettings, type SegmentStoreOptions, type StoreSettings } from './s
 import { rebuildIndexSteps, verifySteps, type VerifyResult } from './verification.js';
 import { WriteBuffer } from './write-buffer.js';
 
-/** A record to append; the store gives it its offset. */
+/** A record to append. The store assigns the offset. */
 export type NewRecord = Omit<SegmentRecord, 'offset'>;
 
 /**
- * Why a record is not taken:
+ * Why an append was refused:
  *
  * - `sealed`: the file is sealed
- * - `damaged_tail`: recovery preserved damage where the next record would go
+ * - `damaged_tail`: recovery preserved corrupt bytes that the append would overwrite
  */
 export type AppendRefusal = 'sealed' | 'damaged_tail';
 
@@ -33,19 +33,19 @@ export type AppendOutcome =
 
 export interface RecoveredSegment {
   readonly store: SegmentStore;
-  /** What recovery found, before it did what `action` says. */
+  /** The state of the file before the recovery action was applied. */
   readonly report: RecoveryReport;
 }
 
 /**
- * One file of a log, opened for appending (the system's `Malachi.Storage.SegmentStore`).
+ * One log file, open for appending. Mirrors the server's `Malachi.Storage.SegmentStore`.
  *
- * Durability: a record is safe once `sync` has returned after its `append`, or once an append has flushed by
- * itself; both write, then fsync. Reads answer safe records only.
+ * Durability: appends are buffered. A record is durable once `sync` returns or an append triggers a
+ * flush; both write and then fsync. Reads return only durable records.
  *
- * Failures: a system error is thrown as a `StorageError` with its code, and the handle is not to be used again
- * (`EHANDLE`; `close` is fine). Records that were buffered then are not safe: some of them may be in the
- * file, whole or torn, and recovering the file tells which.
+ * Failures: an OS error is thrown as a `StorageError` with its code. After that, every call except
+ * `close` throws `EHANDLE`. Buffered records may be intact, torn or missing on disk. Recover the
+ * file to find out.
  */
 export class SegmentStore {
   readonly files: SegmentFiles;
@@ -64,27 +64,27 @@ export class SegmentStore {
   }
 
   /**
-   * Creates the file, sizes it to the preallocation, and makes its name durable.
-   *
-   * @throws StorageError `EEXIST` if it is there already (recover it instead), or the system's code.
+   * Creates and preallocates the file, and syncs its directory.
+   * @throws StorageError with the OS error code. On `EEXIST`, call `recover` instead.
    */
   static open(files: SegmentFiles, options?: SegmentStoreOptions): SegmentStore {
     const settings = storeSettings(options);
     return new SegmentStore(files, settings, createSegment(files, settings));
   }
 
-  /** Recovers a file in one go; see `recoverSteps`. */
+  /** Runs `recoverSteps` to completion. */
   static recover(files: SegmentFiles, options?: SegmentStoreOptions): RecoveredSegment {
     return runToEnd(SegmentStore.recoverSteps(files, options));
   }
 
   /**
-   * Scans a file, classifies its tail, does what the node's recovery would do about it, and opens it for
-   * appending behind the last good record. Yields positions. An unsealed file is then extended to the
-   * preallocation. A preserved tail leaves every byte as it is, and appends are refused (`damaged_tail`); so
-   * they are where a discarded tail has data behind the window that the system's rule blanks.
+   * Recovers a file as the server would and opens it for appending after the last valid record. An
+   * unsealed file is then preallocated. Yields scan positions.
    *
-   * @throws StorageError with the system's code. One that comes while the file is read changes nothing.
+   * If recovery preserves the tail, the file is unchanged and appends are refused with
+   * `damaged_tail`. Appends are also refused if a torn tail has data beyond the 64 KiB that
+   * recovery zeroes.
+   * @throws StorageError with the OS error code. An error during the scan changes nothing.
    */
   static *recoverSteps(
     files: SegmentFiles,
@@ -95,20 +95,20 @@ export class SegmentStore {
     return { store: new SegmentStore(files, settings, segment), report };
   }
 
-  /** Opens a file for reading alone. @throws StorageError */
+  /** Opens a file read-only. @throws StorageError */
   static openRead(files: SegmentFiles, options?: SegmentStoreOptions): SegmentReader {
     return SegmentReader.open(files, storeSettings(options).disk);
   }
 
-  /** Verifies a file as it is on disk, open or not; changes nothing. @throws StorageError */
+  /** Verifies a file's contents on disk, even if it is open. Read-only. @throws StorageError */
   static verify(files: SegmentFiles, options?: SegmentStoreOptions): VerifyResult {
     return runToEnd(verifySteps(files, storeSettings(options)));
   }
 
   /**
-   * Writes a file's sidecar anew from the good frames at its front, in the place of the old one.
-   *
-   * @returns how many entries it has. @throws StorageError
+   * Replaces a file's index with one rebuilt from the frames before any corruption.
+   * @returns the number of index entries.
+   * @throws StorageError
    */
   static rebuildIndex(files: SegmentFiles, options?: SegmentStoreOptions): number {
     return runToEnd(rebuildIndexSteps(files, storeSettings(options)));
@@ -119,12 +119,12 @@ export class SegmentStore {
     return this.#segment.safeEnd + BigInt(this.#buffer.count);
   }
 
-  /** Offset behind the last safe record. */
+  /** Offset after the last durable record. */
   get safeEndOffset(): bigint {
     return this.#segment.safeEnd;
   }
 
-  /** Bytes of the frames, buffered ones included; the file may be larger. */
+  /** Total size of the frames, including buffered frames. The file may be larger. */
   get frameBytes(): number {
     return this.#segment.writePosition + this.#buffer.bytes;
   }
@@ -135,15 +135,15 @@ export class SegmentStore {
     return this.#segment.holdsDamage ? 'damaged_tail' : null;
   }
 
-  /** Whether recovery preserved a damaged tail behind the readable records. */
+  /** Whether recovery preserved a corrupt tail after the readable records. */
   get holdsDamage(): boolean {
     return this.#segment.holdsDamage;
   }
 
   /**
-   * Buffers a record; writes and syncs the buffer once it holds `flushBytes` or `flushCount`.
-   *
-   * @throws RangeError if the record fits in no frame; the handle stays usable. @throws StorageError
+   * Buffers a record. Writes and syncs the buffer once it reaches `flushBytes` or `flushCount`.
+   * @throws RangeError if the record cannot be encoded as a frame. The handle stays usable.
+   * @throws StorageError
    */
   append(record: NewRecord): AppendOutcome {
     const reason = this.#latch.run(() => this.appendRefusal);
@@ -155,7 +155,7 @@ export class SegmentStore {
     return { kind: 'appended', offset };
   }
 
-  /** Writes what is buffered and fsyncs it, before it returns. @throws StorageError */
+  /** Writes and fsyncs the buffered records. @throws StorageError */
   sync(): void {
     this.#latch.run(() => {
       this.#flush();
@@ -163,7 +163,7 @@ export class SegmentStore {
   }
 
   /**
-   * The safe records from `fromOffset` on; an empty page behind the last.
+   * Reads durable records from `fromOffset`. Returns an empty page past the last record.
    *
    * @throws RangeError for a limit below 1. @throws StorageError
    */
@@ -178,9 +178,9 @@ export class SegmentStore {
   }
 
   /**
-   * Seals the file: syncs, cuts a blank tail, then writes the sidecar and the `.sealed` marker, each durable
-   * before the next. A preserved tail stays. Appends are refused from then on; a sealed file is left alone.
-   *
+   * Seals the file, so that appends are refused. Syncs, truncates a blank tail, then writes the
+   * index and the `.sealed` marker. Each step is durable before the next starts. A corrupt tail is
+   * preserved. Idempotent.
    * @throws StorageError
    */
   seal(): void {
@@ -194,9 +194,8 @@ export class SegmentStore {
   }
 
   /**
-   * Syncs, cuts the blank tail that this store preallocated, and closes the file. After a failure it closes
-   * the file and nothing else. May be called more than once.
-   *
+   * Syncs, truncates the preallocated tail and closes the file. After a failure, only closes the
+   * file. Idempotent.
    * @throws StorageError
    */
   close(): void {

@@ -8,15 +8,15 @@ import { DEFAULT_FLUSH_BYTES, DEFAULT_FLUSH_COUNT } from './defaults.js';
 
 export interface SegmentStoreOptions {
   readonly disk?: OwnDisk;
-  /** Size in bytes that a file is extended to before it is written; 0, the default: none. */
+  /** Size in bytes to preallocate for each file. Default 0 (disabled). */
   readonly preallocBytes?: number;
-  /** Least distance in bytes between two index entries, at least 1. Default 4096. */
+  /** Minimum distance in bytes between two index entries, at least 1. Default 4096. */
   readonly indexInterval?: number;
-  /** Buffered bytes that make an append sync, at least 1. Default 10485760. */
+  /** Buffered bytes that trigger a sync, at least 1. Default 10485760. */
   readonly flushBytes?: number;
-  /** Buffered records that make an append sync, at least 1. Default 20000. */
+  /** Buffered records that trigger a sync, at least 1. Default 20000. */
   readonly flushCount?: number;
-  /** Memory to scan with, to be shared by scans that run one after the other. Default: a new one a scan. */
+  /** A kernel to reuse across scans, which must not overlap. Default: a new kernel per scan. */
   readonly kernel?: FrameKernel;
 }
 

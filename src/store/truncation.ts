@@ -10,19 +10,18 @@ import { isSealed } from './sealing.js';
 import type { SegmentFiles } from './segment-files.js';
 import type { ScanSettings } from './verification.js';
 
-/** Where a log's file is to be cut, and what its sidecar is then. */
+/** Where to truncate a log file, and the resulting index. */
 export interface Cut {
   readonly files: SegmentFiles;
-  /** End of the last frame that stays, in bytes. */
+  /** End of the last retained frame, in bytes. */
   readonly position: number;
   readonly sidecar: Uint8Array;
 }
 
 /**
- * Finds the frame boundary at `endOffset` in a file that starts at or before it. Changes nothing; yields
- * positions.
- *
- * @returns the cut, or the offset where the file's good frames end if that is before `endOffset`.
+ * Finds the frame boundary at `endOffset`, which must not be below the file's base offset.
+ * Read-only. Yields scan positions.
+ * @returns the truncation point, or the end offset of the valid frames if they end too early.
  * @throws StorageError
  */
 export function* findCutSteps(
@@ -43,8 +42,8 @@ export function* findCutSteps(
 }
 
 /**
- * Replaces the sidecar of a file that is about to be cut, so that at no moment it points past the end. A file
- * that has none and is not sealed stays without.
+ * Replaces a file's index before truncation, so that the index never points past the end of the
+ * file. Does not create an index for an unsealed file.
  *
  * @throws StorageError
  */
@@ -56,8 +55,8 @@ export function writeCutSidecar(disk: Disk, { files, sidecar }: Cut): void {
 }
 
 /**
- * Removes a log's last file with its marker and sidecar, durably; the file itself goes last, so that no marker
- * is left for a later file of its name.
+ * Durably deletes a log's last file and its companion files. The log file is deleted last, so that
+ * a crash cannot leave a marker that would seal a future file with the same name.
  *
  * @throws StorageError
  */
@@ -71,10 +70,10 @@ export function removeSegment(disk: Disk, files: SegmentFiles): void {
 }
 
 /**
- * Splits a log's files at an offset: which one is to be cut, and which stand wholly past it. A log keeps its
- * first file.
- *
- * @param logFiles the files by ascending base offset. @returns `null` if the offset is before the first.
+ * Returns the file to truncate at `endOffset` and the later files to delete. The first file is
+ * never deleted.
+ * @param logFiles sorted by base offset.
+ * @returns `null` if the offset is before the first file.
  */
 export function splitAt(
   logFiles: readonly SegmentFiles[],

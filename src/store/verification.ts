@@ -9,17 +9,17 @@ import { isSealed } from './sealing.js';
 import type { SegmentFiles } from './segment-files.js';
 import type { StoreSettings } from './settings.js';
 
-/** More than the sidecar of any file that a system writes: four million entries. */
+/** Four million entries, more than in any index that the server writes. */
 const MAX_SIDECAR_BYTES = 64 * 1024 * 1024;
 
-/** What verification says of a file: its frames first, and only where they are intact its sidecar. */
+/** The result of verifying a file. The index is checked only if the frames are intact. */
 export type VerifyResult =
   | {
       readonly kind: 'ok';
       readonly records: number;
-      /** Of the frames. */
+      /** Total size of the frames. */
       readonly bytes: number;
-      /** `null` without a sidecar, which is no damage. */
+      /** `null` if there is no index, which is not an error. */
       readonly indexEntries: number | null;
     }
   | { readonly kind: 'damaged'; readonly verdict: OlderVerdict }
@@ -56,9 +56,9 @@ export function* verifySteps(files: SegmentFiles, settings: ScanSettings): Steps
 }
 
 /**
- * Writes the sidecar anew from the good frames at the front of the file. Yields positions.
- *
- * @returns how many entries it has. @throws StorageError
+ * Rebuilds the index from the frames before any corruption. Yields scan positions.
+ * @returns the number of index entries.
+ * @throws StorageError
  */
 export function* rebuildIndexSteps(files: SegmentFiles, settings: ScanSettings): Steps<number> {
   const { disk } = settings;
@@ -67,7 +67,7 @@ export function* rebuildIndexSteps(files: SegmentFiles, settings: ScanSettings):
   return sidecar.entries;
 }
 
-/** The entries of the good frames at the front of the file. Yields positions. @throws StorageError */
+/** Indexes the frames before any corruption. Yields scan positions. @throws StorageError */
 export function* buildSidecarSteps(
   files: SegmentFiles,
   settings: ScanSettings,

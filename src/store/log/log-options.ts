@@ -2,17 +2,17 @@ import { DEFAULT_SEGMENT_AGE_MS, NODE_SEGMENT_BYTES } from '../defaults.js';
 import { atLeast, type SegmentStoreOptions } from '../settings.js';
 
 export interface LogOptions extends SegmentStoreOptions {
-  /** Offset of the first record where the directory has no file yet. Default 0. */
+  /** Offset of the first record of a new log. Default 0. */
   readonly startOffset?: bigint;
-  /** Bytes of frames at which an append goes on in a new file, at least 1. Default 64 MiB. */
+  /** Total frame size at which the log rolls to a new file, at least 1. Default 64 MiB. */
   readonly segmentBytes?: number;
-  /** Milliseconds since a file was opened after which an append goes on in a new one. Default 1 hour. */
+  /** Milliseconds after opening a file at which the log rolls to a new file. Default 1 hour. */
   readonly segmentAgeMs?: number;
-  /** Milliseconds, never going back. Default `Date.now`. */
+  /** Returns the time in milliseconds and must be monotonic. Default `Date.now`. */
   readonly clock?: () => number;
 }
 
-/** When a log goes on in a new file. */
+/** When a log rolls to a new file. */
 export interface RollRule {
   readonly segmentBytes: number;
   readonly segmentAgeMs: number;

@@ -4,24 +4,23 @@ import type { ReadLimits, RecordPage } from '../page.js';
 import type { SegmentFiles } from '../segment-files.js';
 
 /**
- * - `limit`: there may be more
+ * - `limit`: a read limit was reached; more records may follow
  * - `end`: the end of the log
- * - `gap`: the records up to the next file's first one cannot be read, for damage or because they are missing
+ * - `gap`: the records from here to the start of the next file are corrupt or missing
  */
 export type LogPageEnd = 'limit' | 'end' | 'gap';
 
 export interface LogPage {
   readonly records: readonly SegmentRecord[];
   readonly end: LogPageEnd;
-  /** Bytes of the frames of these records. */
+  /** Total size of the records' frames. */
   readonly bytes: number;
 }
 
 /**
- * Reads across the files of a log: file i's end offset is file i+1's base offset.
- *
- * @param logFiles the files by ascending base offset.
- * @param read reads a page of one of them.
+ * Reads one page across the files of a log. Each file should end at the next file's base offset.
+ * @param logFiles sorted by base offset.
+ * @param read reads a page from one file.
  */
 export function readAcross(
   logFiles: readonly SegmentFiles[],
@@ -42,7 +41,8 @@ export function readAcross(
       return { records, end: 'limit', bytes };
     }
     const page = read(files, fromOffset, allowance);
-    // The first record of a page comes whatever its size, but only the first one of the whole.
+    // Each file returns its first record regardless of size, but only the first record of the
+    // combined page may exceed the limit.
     if (records.length > 0 && page.bytes > allowance.maxBytes)
       return { records, end: 'limit', bytes };
     for (const record of page.records) records.push(record);

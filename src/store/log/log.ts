@@ -19,7 +19,10 @@ import { SegmentStore, type AppendRefusal, type NewRecord } from '../segment-sto
 import { storeSettings } from '../settings.js';
 import { findCutSteps, removeSegment, splitAt, writeCutSidecar } from '../truncation.js';
 
-/** As a file's refusals; `sealed` comes only where the last file is sealed and empty, so that none can follow. */
+/**
+ * Why an append was refused. `sealed` occurs only if the last file is sealed and empty, because the
+ * next file would have the same base offset.
+ */
 export type LogRefusal = AppendRefusal | 'fenced';
 
 export type LogAppendOutcome =
@@ -28,7 +31,7 @@ export type LogAppendOutcome =
 
 export type TruncateOutcome =
   | { readonly kind: 'truncated'; readonly droppedRecords: bigint }
-  /** The good records end before the offset asked for, or a file is missing there. Nothing was changed. */
+  /** The valid records end before the requested offset, or a file is missing. Nothing changed. */
   | { readonly kind: 'short'; readonly endOffset: bigint };
 
 export interface OpenedLog {
@@ -38,8 +41,8 @@ export interface OpenedLog {
 }
 
 /**
- * A directory of files that are one log: each begins where the one before ends, and only the last is written
- * to. It fails as `SegmentStore` does: after a `StorageError` every call but `close` is refused (`EHANDLE`).
+ * A log stored as a directory of files with consecutive offsets. Only the last file is appended to.
+ * As with `SegmentStore`, after a `StorageError` every call except `close` throws `EHANDLE`.
  */
 export class Log {
   readonly directory: string;
@@ -71,16 +74,16 @@ export class Log {
     this.#fenced = isFenced;
   }
 
-  /** Opens a log in one go; see `openSteps`. */
+  /** Runs `openSteps` to completion. */
   static open(directory: string, options?: LogOptions): OpenedLog {
     return runToEnd(Log.openSteps(directory, options));
   }
 
   /**
-   * Recovers the last file of a log as a node does; the files before it are left as they are. Where there is no
-   * file yet, creates the directory and the first one. Yields positions.
-   *
-   * @throws RefusedError if the directory is fenced and has no file. @throws StorageError
+   * Opens a log and, like the server, recovers only its last file. Creates the directory and the
+   * first file if necessary. Yields scan positions.
+   * @throws RefusedError if the directory is fenced and has no log file.
+   * @throws StorageError
    */
   static *openSteps(directory: string, options: LogOptions = {}): Steps<OpenedLog> {
     const { disk } = storeSettings(options);
@@ -93,7 +96,7 @@ export class Log {
     const files = listSegmentFiles(disk, directory);
     const last = files.at(-1);
     if (last) {
-      // A file that was just begun does not tell the format of its log.
+      // A newly created file is empty, so check the format of the previous file too.
       const previousFile = files.at(-2);
       if (previousFile)
         withFile(disk, previousFile.logPath, (source) =>
@@ -125,7 +128,7 @@ export class Log {
     return this.#last.nextOffset;
   }
 
-  /** Offset behind the last safe record. */
+  /** Offset after the last durable record. */
   get safeEndOffset(): bigint {
     return this.#last.safeEndOffset;
   }
@@ -135,10 +138,10 @@ export class Log {
   }
 
   /**
-   * Buffers a record, in a new file if the last one is sealed, or large or old enough. What a roll or a full
-   * buffer finds buffered is synced.
-   *
-   * @throws RangeError if the record fits in no frame. @throws StorageError
+   * Buffers a record. First rolls to a new file if the last file is sealed or has reached its size
+   * or age limit. A roll or a full buffer syncs the buffered records.
+   * @throws RangeError if the record cannot be encoded as a frame.
+   * @throws StorageError
    */
   append(record: NewRecord): LogAppendOutcome {
     const reason = this.#latch.run(() => {
@@ -149,14 +152,18 @@ export class Log {
     return reason ? { kind: 'refused', reason } : this.#last.append(record);
   }
 
-  /** Writes what is buffered and fsyncs it, before it returns. @throws StorageError */
+  /** Writes and fsyncs the buffered records. @throws StorageError */
   sync(): void {
     this.#latch.run(() => {
       this.#last.sync();
     });
   }
 
-  /** The safe records from `fromOffset` on, across files. @throws RangeError @throws StorageError */
+  /**
+   * Reads durable records from `fromOffset`, across files.
+   * @throws RangeError for an invalid limit.
+   * @throws StorageError
+   */
   read(fromOffset: bigint, limits: ReadLimits = {}): LogPage {
     const readFile = (files: SegmentFiles, from: bigint, allowance: ReadLimits): RecordPage => {
       if (files.baseOffset === this.#last.files.baseOffset) return this.#last.read(from, allowance);
@@ -171,10 +178,9 @@ export class Log {
   }
 
   /**
-   * Fences the log as a whole: seals every file that is not, then writes `SEALED`, each durable before the
-   * next. Appends are refused from then on. Damaged tails stay.
-   *
-   * @throws StorageError; opened anew, the log can be sealed again.
+   * Fences the log, so that appends are refused. Seals every unsealed file, then writes `SEALED`.
+   * Each step is durable before the next starts. Corrupt tails are preserved.
+   * @throws StorageError; reopen the log and retry.
    */
   seal(): void {
     this.#latch.run(() => {
@@ -191,16 +197,18 @@ export class Log {
   }
 
   /**
-   * Makes the log end at `endOffset`, fenced or not: files wholly past it are removed from the highest down,
-   * and the file that holds it is cut at the frame boundary; whatever tail it had goes too. At every moment the
-   * log on disk is readable and holds every record below `endOffset`. Buffered records are synced before.
-   *
-   * @throws RangeError if it is below the log's start. @throws StorageError
+   * Truncates the log to `endOffset`, even if it is fenced. Syncs buffered records, deletes later
+   * files newest first, then truncates the last remaining file at the frame boundary, removing any
+   * tail. A crash at any point leaves a readable log with every record below `endOffset`.
+   * @throws RangeError if `endOffset` is before the start of the log.
+   * @throws StorageError
    */
   truncate(endOffset: bigint): TruncateOutcome {
     const split = splitAt(this.#files, endOffset);
     if (!split) {
-      throw new RangeError(`the log starts at ${this.startOffset}, found an end of ${endOffset}`);
+      throw new RangeError(
+        `cannot truncate to offset ${endOffset}: the log starts at ${this.startOffset}`,
+      );
     }
     return this.#latch.run(() => {
       this.#last.sync();
@@ -217,7 +225,7 @@ export class Log {
     });
   }
 
-  /** Syncs and closes; after a failure it only closes. May be called more than once. @throws StorageError */
+  /** Syncs and closes. Skips the sync after a failure. Idempotent. @throws StorageError */
   close(): void {
     this.#latch.close();
     this.#last.close();
