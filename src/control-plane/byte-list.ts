@@ -1,4 +1,4 @@
-/** Bytes of a text that is put together piece by piece. */
+/** A growable byte buffer. */
 export class ByteList {
   #bytes = Buffer.allocUnsafeSlow(1024);
   #length = 0;
@@ -18,7 +18,7 @@ export class ByteList {
     return start >= 0 && this.#bytes.toString('latin1', start, this.#length) === text;
   }
 
-  /** Good until the list is changed. */
+  /** Valid until the buffer is modified. */
   get bytes(): Uint8Array {
     return this.#bytes.subarray(0, this.#length);
   }

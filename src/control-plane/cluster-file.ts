@@ -5,30 +5,30 @@ import type { SourceText } from './snapshot.js';
 
 export const CLUSTER_SCHEMA = 'malachi.cluster/1';
 
-/** Where the parts of a cluster are; paths as they were written. */
+/** The contents of a cluster file. Paths are not resolved. */
 export interface ClusterFile {
-  /** Log roots by the nodes' names. */
+  /** Log directories by node name. */
   readonly nodes: ReadonlyMap<string, string>;
   readonly inventories: readonly string[];
   readonly metadata: readonly string[];
   readonly quarantine: string | null;
-  /** Of its nodes. */
+  /** The Malachi release that the nodes run. */
   readonly release: string | null;
 }
 
 const KEYS = ['schema', 'nodes', 'inventories', 'metadata', 'quarantine', 'release'];
 
 /**
- * Reads a file that names a cluster's log roots, inventories, metadata and quarantine once for all commands.
+ * Parses a cluster file, which lists log directories, inventories, metadata and the quarantine.
  *
  * @throws {InvalidInputError} naming the JSON pointer, what was expected and what was found.
  */
 export function readClusterFile({ name, text }: SourceText): ClusterFile {
-  const root = parseJson(name, text).object('a description of a cluster, an object');
+  const root = parseJson(name, text).object('a cluster description object');
   requireSingleKeys(name, text);
   for (const key of keysOf(root)) {
     if (!KEYS.includes(key)) {
-      throw root.field(key).error(`no other key than ${KEYS.join(', ')}`, 'it');
+      throw root.field(key).error(`one of the keys ${KEYS.join(', ')}`, 'an unknown key');
     }
   }
   const schema = root.field('schema');
@@ -37,11 +37,13 @@ export function readClusterFile({ name, text }: SourceText): ClusterFile {
   }
   const nodes = new Map<string, string>();
   const nodesField = root.field('nodes');
-  if (root.has('nodes')) nodesField.object('log roots by the names of their nodes, an object');
+  if (root.has('nodes')) nodesField.object('an object mapping node names to log directories');
   for (const node of keysOf(nodesField)) {
     if (!isNodeName(node))
-      throw nodesField.field(node).error('the name of a node, without a slash', 'it');
-    nodes.set(node, nodesField.field(node).text('the path of a log root'));
+      throw nodesField
+        .field(node)
+        .error('the name of a node, without a slash', JSON.stringify(node));
+    nodes.set(node, nodesField.field(node).text('the path of a log directory'));
   }
   return {
     nodes,

@@ -3,14 +3,14 @@ import { InvalidInputError } from '../errors.js';
 import { parseSegmentName, segmentName, type SegmentId } from '../format/layout/names.js';
 import { compareUtf8 } from './utf8-order.js';
 
-/** Names one replica's copy of one segment; written `SEGMENT/NODE`, as in `events-r0-s3/malachi@n1`. */
+/** Identifies one replica of a segment. Written `SEGMENT/NODE`, as in `events-r0-s3/malachi@n1`. */
 export interface CopyKey {
   readonly segment: SegmentId;
   /** The node that holds the copy. */
   readonly replica: string;
 }
 
-/** By the topic's bytes, then range and segment as numbers: s2 comes before s10. */
+/** Orders by topic (bytewise), then numerically by range and segment, so s2 precedes s10. */
 export function compareSegmentIds(a: SegmentId, b: SegmentId): number {
   return (
     compareUtf8(a.topic, b.topic) ||
@@ -19,23 +19,20 @@ export function compareSegmentIds(a: SegmentId, b: SegmentId): number {
   );
 }
 
-/** By the segment, then by the replica's bytes. */
+/** Orders by segment, then by node name (bytewise). */
 export function compareCopyKeys(a: CopyKey, b: CopyKey): number {
   const bySegment = a.segment === b.segment ? 0 : compareSegmentIds(a.segment, b.segment);
   return bySegment || compareUtf8(a.replica, b.replica);
 }
 
-/**
- * Orders segment names, foreign ones too: the parsed ids by `compareSegmentIds`, then every name that is
- * none, by its bytes.
- */
+/** Orders names with a parsed ID by `compareSegmentIds`, followed by foreign names bytewise. */
 export function compareSegmentNames(a: NamedSegment, b: NamedSegment): number {
   if (a.id && b.id) return compareSegmentIds(a.id, b.id);
   if (a.id) return -1;
   return b.id ? 1 : compareUtf8(a.name, b.name);
 }
 
-/** A name, with the id that it says; `null` for a foreign one. */
+/** A directory name and its parsed ID, which is `null` for a foreign name. */
 export interface NamedSegment {
   readonly name: string;
   readonly id: SegmentId | null;
@@ -46,10 +43,9 @@ export function renderCopyKey(key: CopyKey): string {
 }
 
 /**
- * Parses `SEGMENT/NODE`. A node's name holds no slash, and neither does a segment's, so there is one only.
- *
- * @param origin what the key was given as, such as `--after`, for the message.
- * @throws {InvalidInputError} if it is no such key.
+ * Parses `SEGMENT/NODE`. Neither part may contain a slash.
+ * @param origin where the key came from, such as `--after`, for error messages.
+ * @throws {InvalidInputError} if the key is malformed.
  */
 export function parseCopyKey(text: string, origin: string): CopyKey {
   const slash = text.indexOf('/');
@@ -63,12 +59,12 @@ export function parseCopyKey(text: string, origin: string): CopyKey {
   return { segment, replica };
 }
 
-/** Whether a node's name can stand in a copy's key. */
+/** Whether a node name can be used in a `SEGMENT/NODE` key. */
 export function isNodeName(name: string): boolean {
   return name !== '' && !name.includes('/');
 }
 
-/** A copy as answers, plans and `--after` name it. */
+/** Formats the `SEGMENT/NODE` key used in output, plans and `--after`. */
 export function copyName({
   segment,
   replica,

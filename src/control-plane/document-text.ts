@@ -3,8 +3,8 @@ import { memorySource, readBytes, type ByteSource } from '../format/scan/byte-so
 import { ByteList } from './byte-list.js';
 
 /*
- * Documents come from curl, from editors, and through PowerShell, whose `>` writes UTF-16. Here their bytes become text:
- * whoever reads a document sees UTF-8 without a byte-order mark.
+ * Normalizes input documents to UTF-8 without a byte-order mark (BOM). Documents come from curl,
+ * editors and PowerShell, whose `>` writes UTF-16.
  */
 
 /** Limit for text held in memory. The metadata of a million segments takes about 400 MB. */
@@ -12,11 +12,11 @@ export const MAX_DOCUMENT_BYTES = 500_000_000;
 
 interface Encoding {
   readonly name: 'utf-8' | 'utf-16le' | 'utf-16be';
-  /** Bytes of its mark. */
+  /** Length of the BOM. */
   readonly markBytes: number;
 }
 
-/** What a text can begin with that tells its encoding: a mark, or the zeros around the first bracket. */
+/** Prefixes that identify an encoding: a BOM, or an opening bracket next to a zero byte. */
 const FRONTS: readonly (readonly [readonly number[], Encoding])[] = [
   [[0xef, 0xbb, 0xbf], { name: 'utf-8', markBytes: 3 }],
   [[0xff, 0xfe], { name: 'utf-16le', markBytes: 2 }],
@@ -29,7 +29,7 @@ const FRONTS: readonly (readonly [readonly number[], Encoding])[] = [
 const PLAIN: Encoding = { name: 'utf-8', markBytes: 0 };
 const GZIP = [0x1f, 0x8b];
 
-/** Zeros, and the end that DOS writes behind a text. */
+/** Trailing bytes to ignore: NUL and the DOS end-of-file character. */
 const PADDING = [0, 0x1a];
 const PIECE_BYTES = 1024 * 1024;
 
@@ -42,11 +42,10 @@ function beginsWith(text: Uint8Array, bytes: readonly number[]): boolean {
 }
 
 /**
- * The bytes of a document in UTF-8, whatever its first ones say it is written in. One in UTF-8 is read where it is, any
- * other is held in memory.
- *
- * @param name the document's name, which starts every message about it.
- * @throws {InvalidInputError} if it is not written as it says.
+ * Detects a document's encoding and returns it as UTF-8. UTF-8 input is streamed; UTF-16 is
+ * converted in memory.
+ * @param name the document's name, for error messages.
+ * @throws {InvalidInputError} if UTF-16 input is invalid or too large.
  */
 export function textSource(name: string, source: ByteSource): ByteSource {
   const encoding = encodingOf(readBytes(source, 0, Math.min(source.size, 4)));
@@ -78,13 +77,13 @@ function toUtf8(name: string, source: ByteSource, encoding: Encoding): Uint8Arra
   } catch (error) {
     if (!(error instanceof TypeError)) throw error;
     throw new InvalidInputError(
-      `${name}: expected text in UTF-16, as its first bytes say, found other bytes: save it as UTF-8`,
+      `${name}: expected text in UTF-16 (detected from its first bytes), found invalid bytes: save it as UTF-8`,
     );
   }
   return text.bytes;
 }
 
-/** The same for a document in memory, without what pads its end. */
+/** Like `textSource` for an in-memory document. Also strips trailing padding. */
 export function textBytes(name: string, bytes: Uint8Array): Uint8Array {
   const encoding = encodingOf(bytes);
   const text =
@@ -98,16 +97,15 @@ export function textBytes(name: string, bytes: Uint8Array): Uint8Array {
 
 const utf8 = new TextDecoder('utf-8', { fatal: true });
 
-/** The text of a document that a user named. @throws {InvalidInputError} if it is in no encoding that it tells. */
+/** Decodes a user-supplied document. @throws {InvalidInputError} if its encoding is invalid. */
 export function documentText(name: string, bytes: Uint8Array): string {
   return decodeUtf8(name, textBytes(name, bytes));
 }
 
 /**
- * The text of a part of a document.
- *
- * @param linesBefore in front of it.
- * @throws {InvalidInputError} if it is no UTF-8, with the line.
+ * Decodes all or part of a document.
+ * @param linesBefore number of lines that precede `bytes` in the document.
+ * @throws {InvalidInputError} with the line number if the bytes are not valid UTF-8.
  */
 export function decodeUtf8(name: string, bytes: Uint8Array, linesBefore = 0): string {
   try {
@@ -115,14 +113,16 @@ export function decodeUtf8(name: string, bytes: Uint8Array, linesBefore = 0): st
   } catch (error) {
     if (!(error instanceof TypeError)) throw error;
     if (beginsWith(bytes, GZIP)) {
-      throw new InvalidInputError(`${name}: expected text, found a packed file: gunzip it first`);
+      throw new InvalidInputError(
+        `${name}: expected text, found a compressed file: gunzip it first`,
+      );
     }
     const lines = Buffer.from(bytes)
       .toString('utf8')
       .replace(/\ufffd.*/s, '');
     const line = linesBefore + lines.split('\n').length;
     throw new InvalidInputError(
-      `${name}: expected text in UTF-8, found other bytes on line ${line}: save it as UTF-8`,
+      `${name}: expected text in UTF-8, found invalid bytes on line ${line}: save it as UTF-8`,
     );
   }
 }

@@ -6,26 +6,25 @@ import { parseJson, type JsonNode } from './json-node.js';
 import { MAX_DOCUMENT_BYTES, decodeUtf8, textSource } from './document-text.js';
 import { OPEN_BRACE } from './json-bytes.js';
 
-/** Of copies by their sizes. */
+/** An inventory with only the sizes of copies. */
 export const SIZES_SCHEMA = 'malachi.inventory/1';
-/** Of copies by what their files hold, too. */
+/** An inventory that also describes the records in each copy. */
 export const RECORDS_SCHEMA = 'malachi.inventory/2';
 
-/** Something that could not be read while the inventory was taken. */
+/** A read error that occurred while the inventory was taken. */
 export interface InventoryProblem {
   readonly path: string;
   readonly code: string;
   readonly message: string;
-  /** The exit code that it leads to. */
   readonly exitCode: 1 | 2 | 3 | 4;
 }
 
-/** How the records of an inventory were digested: only what was done in one way can be compared. */
+/** Digest parameters. Inventories are comparable only if they used the same parameters. */
 export interface RecordsRule {
   readonly algorithm: string;
   readonly rangeRecords: bigint;
   readonly rangeBytes: bigint;
-  /** Offsets around which each record has a digest of its own. */
+  /** Offset ranges around which records are digested individually. */
   readonly exact?: readonly {
     readonly segment: string;
     readonly first: bigint;
@@ -37,21 +36,21 @@ export interface InventoryNode {
   readonly node: string;
   readonly root: string | null;
   readonly complete: boolean;
-  /** Its log root had nothing in it that a node writes. Earlier builds do not tell. */
+  /** The log directory contained no Malachi files. Earlier releases do not record this. */
   readonly isEmpty: boolean;
   readonly problems: readonly InventoryProblem[];
 }
 
-/** All of an inventory but its copies. */
+/** An inventory without its list of copies. */
 export interface InventoryHead {
   readonly name: string;
   /** Milliseconds since the Unix epoch. */
   readonly takenAt: bigint;
-  /** Its name, as the log roots have it; `null` if none told it. */
+  /** Cluster name from the log directories; `null` if none records it. */
   readonly cluster: string | null;
-  /** Where it was taken; `null` if it does not tell. */
+  /** Host on which the inventory was taken, if recorded. */
   readonly host: string | null;
-  /** `null` if no records were read for it. */
+  /** `null` for a sizes-only inventory. */
   readonly rule: RecordsRule | null;
   readonly nodes: readonly InventoryNode[];
 }
@@ -60,10 +59,10 @@ const PIECE_BYTES = 1024 * 1024;
 const MOST_SHOWN_BYTES = 16 * PIECE_BYTES;
 
 /**
- * Reads an inventory's file once, in memory that does not grow with it.
- *
- * @param onCopy hears of each copy, before it is known whether the document is what it was. Places are those in its text.
- * @throws {InvalidInputError} for another document, and for one that was cut short or changed on its way.
+ * Reads an inventory in one pass, in bounded memory.
+ * @param onCopy called for each copy, before the document's checksum has been verified. Positions
+ *   refer to the UTF-8 text.
+ * @throws {InvalidInputError} if the file is not an inventory, or was truncated or modified.
  */
 export function readInventoryHead(
   name: string,
@@ -77,7 +76,7 @@ export function readInventoryHead(
     try {
       onCopy(copy);
     } catch (error) {
-      // What is wrong with the whole document explains what is wrong with a copy.
+      // Defer the error: a problem with the document as a whole is the more likely root cause.
       if (!(error instanceof InvalidInputError)) throw error;
       refusal = error;
     }
@@ -90,10 +89,10 @@ export function readInventoryHead(
     // Near the end, reading on is cheap and gives a more precise error.
     if (source.size - at > MOST_SHOWN_BYTES) requirePlausible(name, scan, part);
   }
-  if (!scan.isWhole && source.size > 0) throw damaged(name, 'it ends too early');
+  if (!scan.isWhole && source.size > 0) throw damaged(name, 'a truncated file');
   if (scan.documents > 1) {
     throw new InvalidInputError(
-      `${name}: expected one inventory in a file, found ${scan.documents}: give each a file and an --inventory of its own`,
+      `${name}: expected one inventory in a file, found ${scan.documents}: save each to a separate file and repeat --inventory`,
     );
   }
   const root = readRest(name, source, scan.rest).object('an inventory, an object');
@@ -103,7 +102,7 @@ export function readInventoryHead(
     throw schema.error(`"${SIZES_SCHEMA}" or "${RECORDS_SCHEMA}"`);
   }
   if (hasRecords && root.field('sha256').value !== scan.digestBeforeLastKey) {
-    throw damaged(name, 'its digest is not that of what it says');
+    throw damaged(name, 'a checksum mismatch');
   }
   const nodes: InventoryNode[] = [];
   for (const element of root.field('nodes').elements('an array of nodes')) {
@@ -123,7 +122,7 @@ export function readInventoryHead(
   return { name, takenAt, cluster, host, rule: hasRecords ? readRule(root) : null, nodes };
 }
 
-/** What was kept of the text has no lines: if it is no JSON, the text tells where. */
+/** `rest` has no line breaks, so on a syntax error reparse the original to get the line number. */
 function readRest(name: string, source: ByteSource, rest: Uint8Array): JsonNode {
   try {
     return parseJson(name, decodeUtf8(name, rest));
@@ -148,9 +147,9 @@ function requirePlausible(name: string, scan: InventoryScan, latest: Buffer): vo
     throw refusal(`an entry of more than ${MAX_DOCUMENT_BYTES} bytes`);
 }
 
-function damaged(name: string, how: string): InvalidInputError {
+function damaged(name: string, problem: string): InvalidInputError {
   return new InvalidInputError(
-    `${name}: expected an inventory as it was written, but ${how}: copy it again, byte for byte (sorting its keys changes it, too)`,
+    `${name}: expected an unmodified inventory, found ${problem}: copy it again, byte for byte (do not reorder its keys)`,
   );
 }
 
@@ -188,7 +187,7 @@ function readNode(element: JsonNode): InventoryNode {
   };
 }
 
-/** The errors of a node, or of one copy. */
+/** Reads the `errors` array of a node or copy. */
 export function readProblems(holder: JsonNode): InventoryProblem[] {
   return [...holder.field('errors').elements('an array of errors')].map((problem) => {
     problem.object('an error, an object');

@@ -11,49 +11,50 @@ import {
   QUOTE,
 } from './json-bytes.js';
 
-/** Where in an inventory's text the JSON of one copy stands. */
+/** The byte range of one copy's JSON within an inventory. */
 export interface TextPlace {
   readonly position: number;
   readonly bytes: number;
 }
 
-/** One copy as it passes. */
+/** One copy, as emitted by the scanner. */
 export interface CopyText {
-  /** Numbers of its node in the document, and of the copy in the node's list. */
+  /** Index of the node in the document; `number` is the index of the copy within that node. */
   readonly node: number;
   readonly number: number;
   readonly place: TextPlace;
-  /** Its JSON, without the white space between values. Only good until the listener returns. */
+  /** The copy's JSON without whitespace. Valid only during the callback. */
   readonly text: Uint8Array;
 }
 
 const SPACE = 0x20;
 const DIGESTED_BYTES = 64 * 1024;
-/** Depth at which a copy stands: in a list, in a node, in the list of nodes, in the document. */
+/** Nesting depth of a copy: document, `nodes` array, node, `copies` array. */
 const COPY_DEPTH = 4;
 
 /**
- * Goes through an inventory's text piece by piece, however large it is: hands on copy after copy, keeps what else is in
- * it, and digests it all without the white space between values, which tools on the way may change.
+ * A streaming scanner for inventories of any size. Emits each copy, retains the rest of the
+ * document, and computes a checksum. The checksum ignores whitespace between values, which other
+ * tools may change in transit.
  */
 export class InventoryScan {
   readonly #onCopy: (copy: CopyText) => void;
   readonly #hash = createHash('sha256');
-  /** What is not yet digested, and the whole of a copy that has begun. */
+  /** Minified bytes that are not hashed yet, including all of the current copy. */
   readonly #packed = new ByteList();
   /** The document without its copies. */
   readonly #rest = new ByteList();
   #position = 0;
   #depth = 0;
   #documents = 0;
-  /** Where in the next piece to look for the end of a string that has begun; -1 outside of one. */
+  /** Where to resume an unterminated string in the next chunk; -1 outside a string. */
   #stringAt = -1;
-  /** Inside of the lists that hold copies. */
+  /** Whether the scanner is inside the `nodes` and `copies` arrays. */
   #inNodes = false;
   #inCopies = false;
   #node = -1;
   #number = 0;
-  /** Where the copy that has begun stands in the file, and in `packed`; -1 outside of one. */
+  /** Start of the current copy in the file and in the minified buffer; -1 outside a copy. */
   #copyAt = -1;
   #copyPackedAt = -1;
   #beforeLastKey: string | null = null;
@@ -63,7 +64,7 @@ export class InventoryScan {
   }
 
   push(text: Uint8Array): void {
-    /** From where on the bytes are not yet kept. */
+    /** Start of the bytes not yet buffered. */
     let from = 0;
     const keepTo = (end: number): void => {
       const bytes = text.subarray(from, end);
@@ -89,7 +90,7 @@ export class InventoryScan {
           this.#beforeLastKey = this.digest();
         } else if (this.#depth === COPY_DEPTH && this.#inCopies) {
           keepTo(at);
-          // What stands between copies is not kept, as they are not.
+          // Commas between copies are hashed but, like the copies, omitted from `rest`.
           this.#packed.append(text.subarray(at, at + 1));
           from = at + 1;
         }
@@ -111,12 +112,12 @@ export class InventoryScan {
     this.#position += text.length;
   }
 
-  /** Whether everything that was opened was closed. */
+  /** Whether every string, array and object has been closed. */
   get isWhole(): boolean {
     return this.#position > 0 && this.#depth === 0 && this.#stringAt < 0;
   }
 
-  /** Values that stand one behind the other: an inventory is one. */
+  /** Number of top-level JSON values. A valid inventory has one. */
   get documents(): number {
     return this.#documents;
   }
@@ -131,18 +132,18 @@ export class InventoryScan {
     return this.#rest.bytes;
   }
 
-  /** SHA-256, in hex, of what was pushed. */
+  /** Hexadecimal SHA-256 of the input so far. */
   digest(): string {
     this.#digestPacked();
     return this.#hash.copy().digest('hex');
   }
 
-  /** The same, in front of the document's last key; `null` if it has one key or none. */
+  /** SHA-256 of the input before the last top-level key; `null` with fewer than two keys. */
   get digestBeforeLastKey(): string | null {
     return this.#beforeLastKey;
   }
 
-  /** @returns where the text goes on behind a string, of which `from` is a position. */
+  /** Returns the position after the string that contains `from`. */
   #skipString(text: Uint8Array, from: number): number {
     if (from < 0) return 0;
     const end = endOfString(text, from);
@@ -155,7 +156,7 @@ export class InventoryScan {
     else this.#inCopies = this.#inNodes && this.#rest.endsWith('"copies"');
   }
 
-  /** A node begins, or a copy. */
+  /** Handles the opening brace of a node or copy. */
   #open(position: number): void {
     if (this.#depth === 2 && this.#inNodes) {
       this.#node++;

@@ -8,39 +8,39 @@ import { parseJsonText } from './json-text.js';
 import type { ListedSegment } from './listed-segment.js';
 import type { Snapshot } from './snapshot.js';
 
-/** What a copy's directory says without opening a segment file. */
+/** Facts about a copy that can be determined without opening its log files. */
 export interface MeasuredCopy extends SettledClaim {
   /** Sum of the sizes of its `.log` files, preallocated tails included. */
   readonly storedBytes: bigint;
   /** Whether it has a `SEALED` marker. */
   readonly fenced: boolean;
-  /** The command of the toolkit that was cut short while it changed the copy, if one was. */
+  /** The command that was interrupted while modifying this copy, if any. */
   readonly unfinished?: string;
 }
 
-/** What stands in one node's log root. */
+/** The copies in one node's log directory. */
 export interface NodeCopies {
   readonly node: string;
-  /** By directory name; `null` for a copy that is there and could not be measured. */
+  /** Keyed by directory name. The value is `null` if the copy exists but could not be measured. */
   readonly copies: ReadonlyMap<string, MeasuredCopy | null>;
-  /** Whether every directory that can hold copies was listed: only then a copy that is not here is absent. */
+  /** Whether every directory was listed. Only then is an unlisted copy known to be missing. */
   readonly complete: boolean;
 }
 
 export interface Inventory {
   /** Milliseconds since the Unix epoch. */
   readonly takenAt: bigint;
-  /** Its name, as the log roots have it; `null` if none told it. */
+  /** Cluster name from the log directories; `null` if none records it. */
   readonly cluster: string | null;
   readonly nodes: readonly NodeCopies[];
   readonly problems: readonly InventoryProblem[];
 }
 
 /**
- * Reads a document that `malachi inventory` wrote, for what it says of the copies' sizes.
+ * Reads the sizes of copies from the output of `malachi inventory`.
  *
- * @param name the document's name, which starts every message about it.
- * @param snapshot what it lists is kept once, not once more for each copy: there may be a million of them.
+ * @param name the document's name, for error messages.
+ * @param snapshot its names and sizes are reused to save memory: there may be a million copies.
  * @throws {InvalidInputError} naming the JSON pointer, what was expected and what was found.
  */
 export function readInventory(
@@ -66,7 +66,7 @@ export function readInventory(
   return { takenAt, cluster, nodes, problems: [...ofNodes, ...problems] };
 }
 
-/** The JSON of one copy, as a value that knows its place in the document. */
+/** Parses one copy, with its JSON pointer in the inventory for error messages. */
 export function parseCopy(
   name: string,
   { node, number, text }: Pick<CopyText, 'node' | 'number' | 'text'>,
@@ -75,7 +75,7 @@ export function parseCopy(
   return nodeAt(value, name, ['nodes', node, 'copies', number]);
 }
 
-/** The name of a copy's segment. @throws {InvalidInputError} if its node has one of that name already. */
+/** Returns a copy's segment name. @throws {InvalidInputError} if the node lists it twice. */
 export function segmentOf(
   copy: JsonNode,
   others: Pick<ReadonlyMap<string, unknown>, 'has'>,
@@ -99,7 +99,7 @@ function readMeasured(copy: JsonNode, entry: ListedSegment | undefined): Measure
   });
 }
 
-/** What a copy's document says of its `SETTLED` marker. */
+/** Reads the state of the `SETTLED` marker from a copy's inventory entry. */
 export function readSettledClaim(copy: JsonNode): SettledClaim {
   const settled = copy.field('settled').nullable(readMarker);
   const isByNode = copy.has('settled_by_node') && copy.field('settled_by_node').boolean();
@@ -107,7 +107,7 @@ export function readSettledClaim(copy: JsonNode): SettledClaim {
 }
 
 function readMarker(marker: JsonNode): SettledMarker {
-  marker.object('what a SETTLED marker says (an object), or null');
+  marker.object('a SETTLED marker object or null');
   return {
     endOffset: marker.field('end_offset').u64(),
     records: marker.field('records').u64(),

@@ -1,5 +1,5 @@
 /*
- * What those who go through JSON byte by byte share: in UTF-8, none of these bytes is part of another character.
+ * Helpers for scanning JSON as bytes. In UTF-8, these bytes never occur in a multi-byte character.
  */
 
 export const QUOTE = 0x22;
@@ -12,10 +12,9 @@ export const CLOSE_BRACE = 0x7d;
 const BACKSLASH = 0x5c;
 
 /**
- * Position of the quote that ends a string.
- *
- * @param from a position inside of it.
- * @returns a position past the text if it ends before: where in the text that follows to go on, and the length of this one.
+ * Returns the position of a string's closing quote. If the string continues in the next chunk,
+ * returns `text.length` plus the position at which to resume there.
+ * @param from a position inside the string.
  */
 export function endOfString(text: Uint8Array, from: number): number {
   let at = from;

@@ -1,9 +1,7 @@
-/*
- * What is wrong with a text that is no JSON, for whoever wrote it by hand: on which line, and what to write instead.
- */
+/* Explains syntax errors in hand-written JSON, with a line number and a suggested fix. */
 
 const SHOWN_CHARACTERS = 24;
-/** Values as other languages write them. */
+/** Literals from other languages and their JSON equivalents. */
 const OTHER_WORDS: Readonly<Record<string, string>> = {
   True: 'true',
   False: 'false',
@@ -13,56 +11,57 @@ const OTHER_WORDS: Readonly<Record<string, string>> = {
   NaN: 'null',
 };
 
-/** What stands at a place that no JSON has there. */
+/** The context of a syntax error. */
 interface Fault {
-  /** The text up to there. */
+  /** Text before the error. */
   readonly before: string;
-  /** The text from there on, as far as it is shown. */
+  /** Excerpt that starts at the error. */
   readonly found: string;
-  /** What the parser says. */
+  /** The parser's message. */
   readonly reason: string;
 }
 
 const ADVICE: readonly ((fault: Fault) => string | null)[] = [
-  ({ found }) => (/^["']?[“”„‟‘’']/.test(found) ? 'write plain double quotes, "' : null),
-  ({ found }) => (/^(\/\/|\/\*|#)/.test(found) ? 'JSON has no comments, leave it out' : null),
+  ({ found }) => (/^["']?[“”„‟‘’']/.test(found) ? 'use straight double quotes (")' : null),
+  ({ found }) =>
+    /^(\/\/|\/\*|#)/.test(found) ? 'remove the comment (JSON does not allow comments)' : null,
   ({ found, before }) =>
-    /^[\]}]/.test(found) && /,\s*$/.test(before) ? 'leave out the comma in front of it' : null,
+    /^[\]}]/.test(found) && /,\s*$/.test(before) ? 'remove the trailing comma' : null,
   ({ found }) => {
     const word = found.replace(/\W.*/s, '');
     return Object.hasOwn(OTHER_WORDS, word) ? `write ${OTHER_WORDS[word]}` : null;
   },
   ({ found, reason }) =>
     reason.startsWith('Quoted object key') && /^\w/.test(found)
-      ? 'write it in double quotes'
+      ? 'put the key in double quotes'
       : null,
-  ({ reason }) => (reason.startsWith('Comma') ? 'write a comma in front of it' : null),
-  ({ reason }) => (reason.startsWith('Colon') ? 'write a colon in front of it' : null),
+  ({ reason }) => (reason.startsWith('Comma') ? 'add a comma before it' : null),
+  ({ reason }) => (reason.startsWith('Colon') ? 'add a colon before it' : null),
   ({ reason }) => (reason.startsWith('Invalid escape') ? 'write \\\\ for one backslash' : null),
   ({ found, reason }) =>
     reason.startsWith('Invalid character') && /^[\r\n]/.test(found)
-      ? 'close the text with " on its own line'
+      ? 'close the string with " before the end of the line'
       : null,
   ({ found, before }) =>
     found.startsWith('<') && before.trim() === '' ? 'this is a web page or XML' : null,
   ({ found, before }) =>
     found.startsWith('HTTP/') && before.trim() === ''
-      ? 'these are the headers of an answer, leave them out (curl without -i)'
+      ? 'remove the HTTP response headers (run curl without -i)'
       : null,
 ];
 
 /**
- * @param message what the parser says, with the position that it came to.
- * @param linesBefore in front of the text, in the document.
- * @returns what was found, where, and what to do about it.
+ * Describes what was found, on which line, and how to fix it.
+ * @param message the parser's message, including the error position.
+ * @param linesBefore number of lines that precede `text` in the document.
  */
 export function describeFault(text: string, message: string, linesBefore = 0): string {
-  if (text.trim() === '') return 'found an empty text';
+  if (text.trim() === '') return 'found empty input';
   const position = Number(/ at position (\d+)$/.exec(message)?.[1] ?? text.length);
   const front = text.slice(0, position);
   const line = linesBefore + front.split('\n').length;
   if (position >= text.length) {
-    return `but it ends on line ${line} before all is closed: is it whole?`;
+    return `found the end of the input on line ${line}: check whether it is truncated`;
   }
   const excerpt = text.slice(position, position + SHOWN_CHARACTERS);
   const fault = { before: front.slice(-SHOWN_CHARACTERS), found: excerpt, reason: message };

@@ -7,23 +7,22 @@ import { parseJsonText } from './json-text.js';
 const SHOWN_CHARACTERS = 60;
 
 /**
- * Parses a JSON document with every integer exact.
- *
- * @param source the document's name, which starts every message about it.
- * @throws {InvalidInputError} if the text is no JSON: one line, with the position.
+ * Parses a JSON document without losing integer precision.
+ * @param source the document's name, for error messages.
+ * @throws {InvalidInputError} with the location of a syntax error.
  */
 export function parseJson(source: string, text: string): JsonNode {
   return new JsonNode(parseJsonText(source, text), source, null, '');
 }
 
-/** Small ones come again and again, and each is an object of its own: one of each is enough. */
+/** Small values are frequent and every bigint is a heap object, so share the instances. */
 const SMALL = Array.from({ length: 4096 }, (_, value) => BigInt(value));
 
 function toBigInt(value: number): bigint {
   return SMALL[value] ?? BigInt(value);
 }
 
-/** Where a value stands in a document, without the document: it can be kept for very many. */
+/** The location of a value. Does not reference the parsed document, so it is cheap to retain. */
 export class JsonPlace {
   readonly #source: string;
   readonly #parent: JsonPlace | null;
@@ -35,7 +34,7 @@ export class JsonPlace {
     this.#key = key;
   }
 
-  /** The document's name and the JSON pointer in it; only the name for the whole document. */
+  /** Returns the document name and the JSON pointer, or only the name for the root value. */
   toString(): string {
     const pointer = this.#pointer();
     return pointer === '' ? this.#source : `${this.#source}: ${pointer}`;
@@ -48,7 +47,7 @@ export class JsonPlace {
   }
 }
 
-/** A value of a parsed document that knows its JSON pointer, so that what is wrong can be named. */
+/** A parsed value with its JSON pointer, for validation with precise error messages. */
 export class JsonNode {
   /** `undefined` if the document has no such value. */
   readonly value: unknown;
@@ -69,12 +68,12 @@ export class JsonNode {
     return this.#placed;
   }
 
-  /** Where it stands, as messages name it. */
+  /** The value's location, formatted for error messages. */
   get place(): string {
     return this.placed.toString();
   }
 
-  /** An error that says what was expected at this place, and what was found there. */
+  /** Builds a "LOCATION: expected X, found Y" error. */
   error(expectation: string, finding: string = describe(this.value)): InvalidInputError {
     return new InvalidInputError(`${this.place}: expected ${expectation}, found ${finding}`);
   }
@@ -83,12 +82,12 @@ export class JsonNode {
     return Array.isArray(this.value);
   }
 
-  /** Whether this is an object that has this key of its own, whatever its value. */
+  /** Whether this is an object with the given own property. */
   has(name: string): boolean {
     return isObject(this.value) && Object.hasOwn(this.value, name);
   }
 
-  /** The value of an object's key; it holds `undefined` if there is none. */
+  /** Returns a child node. Its value is `undefined` if the key is missing. */
   field(name: string): JsonNode {
     const value = isObject(this.value) && this.has(name) ? this.value[name] : undefined;
     return new JsonNode(value, this.#source, this, name);
@@ -124,13 +123,13 @@ export class JsonNode {
     return this.value;
   }
 
-  /** `null` for a value of null, else what `read` makes of this node. */
+  /** Returns `null` for JSON null, otherwise the result of `read`. */
   nullable<T>(read: (node: this) => T): T | null {
     return this.value === null ? null : read(this);
   }
 }
 
-/** A value that was parsed by itself, as the one that stands at a place of a document. */
+/** Wraps a separately parsed value with its location in the enclosing document. */
 export function nodeAt(
   value: unknown,
   source: string,
@@ -141,7 +140,7 @@ export function nodeAt(
   return new JsonNode(value, source, parent, itemAt(keys, keys.length - 1));
 }
 
-/** Whether a parsed value is an object of JSON, no array and no number. */
+/** Whether a parsed value is a JSON object, as opposed to an array or a `LosslessNumber`. */
 export function isObject(value: unknown): value is Record<string, unknown> {
   return (
     typeof value === 'object' &&

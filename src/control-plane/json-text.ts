@@ -2,33 +2,34 @@ import { LosslessNumber, parse } from 'lossless-json';
 import { InvalidInputError } from '../errors.js';
 import { describeFault } from './json-fault.js';
 
-/** Digits that are read as an integer. Others, with a sign of zero, a fraction or an exponent, are kept as text. */
+/** Numbers parsed as integers. Negative zero, fractions and exponents are preserved as text. */
 const WHOLE_NUMBER = /^(0|-?[1-9]\d{0,19})$/;
 /**
- * Numbers that a double would change, or whose spelling it would lose. Matches inside a string, too: that
- * only costs time.
+ * Matches numbers whose value or notation `JSON.parse` would lose. A false match inside a string
+ * only selects the slower parser.
  */
 const NEEDS_LOSSLESS = /(?:^|[:,[])\s*(?:-?\d{16}|-?\d+[.eE]|-0)/;
 
 type OnDuplicateKey = (duplicate: { key: string; position: number; newValue: unknown }) => unknown;
 
 /**
- * The value of a JSON text, with every integer of up to 20 digits exact, as a `number` or a `bigint`; other
- * numbers are `LosslessNumber`s. Of a repeated key, the last counts. The built-in parser, ten times as fast
- * and lean, reads every text that it can read exactly.
- *
- * @param source the document's name, which starts every message about it.
- * @param linesBefore lines of the document in front of the text.
- * @throws {InvalidInputError} if the text is no JSON: one line, with the line of the fault.
+ * Parses JSON. Integers of up to 20 digits become an exact `number` or `bigint`; other numbers
+ * become `LosslessNumber`. The last duplicate key wins. Uses `JSON.parse` whenever that is
+ * lossless, because it is ten times as fast and needs less memory.
+ * @param source the document's name, for error messages.
+ * @param linesBefore number of lines that precede `text` in the document.
+ * @throws {InvalidInputError} with the line number of a syntax error.
  */
 export function parseJsonText(source: string, text: string, linesBefore = 0): unknown {
-  // What is no JSON is read once more, for an error with the position.
+  // Invalid JSON is parsed a second time to locate the error.
   return (
     parsePlainJson(text) ?? parseExactly(source, text, linesBefore, ({ newValue }) => newValue)
   );
 }
 
-/** The same by the built-in parser; `undefined` for a text that it cannot read, or would not read exactly. */
+/**
+ * Fast path using `JSON.parse`. Returns `undefined` on a syntax error or possible precision loss.
+ */
 export function parsePlainJson(text: string): unknown {
   if (NEEDS_LOSSLESS.test(text)) return undefined;
   try {
@@ -38,12 +39,15 @@ export function parsePlainJson(text: string): unknown {
   }
 }
 
-/** For what people write: a key that stands twice is a slip. @throws {InvalidInputError} naming the first. */
+/**
+ * Rejects duplicate keys, which are a mistake in hand-written files.
+ * @throws {InvalidInputError} for the first duplicate.
+ */
 export function requireSingleKeys(source: string, text: string): void {
   parseExactly(source, text, 0, ({ key, position }) => {
     const line = text.slice(0, position).split('\n').length;
     throw new InvalidInputError(
-      `${source}: expected every key once, found ${JSON.stringify(key)} twice, on line ${line} again`,
+      `${source}: expected unique keys, found a duplicate ${JSON.stringify(key)} on line ${line}`,
     );
   });
 }

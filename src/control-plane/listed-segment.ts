@@ -1,22 +1,22 @@
 import type { SegmentId } from '../format/layout/names.js';
 
 interface SegmentFacts extends SegmentId {
-  /** The name of its directories, `<topic>-r<range>-s<segment>`. */
+  /** The segment's directory name, `<topic>-r<range>-s<segment>`. */
   readonly name: string;
   readonly startOffset: bigint;
   /** Epoch milliseconds; absent or `null` if the metadata does not record it. */
   readonly openedAt?: bigint | null;
-  /** The first of the replica set. */
+  /** The first node of the replica set. */
   readonly primary: string;
-  /** The nodes that hold a copy, in the control plane's order; never empty, none twice. */
+  /** The nodes that store a copy, in the control plane's order. Non-empty and unique. */
   readonly replicaSet: readonly string[];
 }
 
 export interface SealedSegment extends SegmentFacts {
   readonly state: 'sealed';
-  /** Records. `startOffset + length` fits 64 bits. */
+  /** The sealed length, in records. `startOffset + length` fits in 64 bits. */
   readonly length: bigint;
-  /** Bytes of those records' frames. */
+  /** The sealed size: total bytes of the records' frames. */
   readonly byteSize: bigint;
   /** Milliseconds since the Unix epoch, if known. */
   readonly sealedAt?: bigint | null;
@@ -28,9 +28,9 @@ export interface ActiveSegment extends SegmentFacts {
 
 export type ListedSegment = SealedSegment | ActiveSegment;
 
-/** A segment whose directory the toolkit cannot name: its topic is not path-safe, or a `seq` is null. */
+/** A segment with no derivable directory name: its topic is not path-safe, or a `seq` is null. */
 export interface ForeignSegment {
-  /** For people; it names no directory. An unknown number is written `?`. */
+  /** For display only; not a directory name. Unknown numbers appear as `?`. */
   readonly label: string;
   readonly replicaSet: readonly string[];
 }

@@ -5,10 +5,9 @@ import { compareUtf8 } from './utf8-order.js';
 import type { PlacedSegment } from './topic-answer.js';
 
 /**
- * Refuses two segments of one range that claim an offset both: the one would answer a read of the other's
- * records. An active segment reaches on without end; one of length 0 claims nothing.
- *
- * @throws {InvalidInputError} at the later one's start offset.
+ * Rejects segments of the same range with overlapping offsets, because reads would be ambiguous. An
+ * active segment has no upper bound. An empty sealed segment covers no offsets.
+ * @throws {InvalidInputError} pointing at the later segment's start offset.
  */
 export function refuseOverlaps(segments: readonly PlacedSegment[]): void {
   const sequence = segments.filter(({ entry }) => !isEmpty(entry)).sort(compareStarts);
@@ -26,7 +25,9 @@ function refuseOverlap({ entry: previous }: PlacedSegment, next: PlacedSegment):
       `${next.place.toString()}/start_offset: expected ${expectation}, found ${startOffset}`,
     );
   if (previous.state === 'active') {
-    throw error(`an offset below ${previous.startOffset}, from where ${previous.name} is active`);
+    throw error(
+      `an offset below ${previous.startOffset}, where the active segment ${previous.name} starts`,
+    );
   }
   const end = endOffset(previous);
   if (startOffset < end) {
@@ -50,7 +51,7 @@ function compareStarts({ entry: a }: PlacedSegment, { entry: b }: PlacedSegment)
   );
 }
 
-/** By the sealed segment in front of them, offsets that lie between two segments of a range, ends included. */
+/** Returns the inclusive offset gaps between a range's segments, keyed by the preceding segment. */
 export function unownedOffsets(
   segments: readonly ListedSegment[],
 ): Map<string, { readonly first: bigint; readonly last: bigint }> {

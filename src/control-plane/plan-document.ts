@@ -5,14 +5,14 @@ import type { SourceText } from './snapshot.js';
 
 export const PLAN_SCHEMA = 'malachi.plan-overrun/1';
 
-/** One copy to settle, and the sizes that it was planned from. */
+/** One copy to settle, with its sizes at planning time. */
 export interface PlannedAction {
   readonly replica: string;
   readonly segment: string;
   readonly startOffset: bigint;
-  /** The control plane's end, never the copy's. */
+  /** The sealed end offset from the metadata, not the copy's actual end. */
   readonly endOffset: bigint;
-  /** Bytes of the sealed records' frames, as the control plane has them. */
+  /** The sealed size from the metadata. */
   readonly recordedBytes: bigint;
   /** Bytes of the copy's log files when the plan was made. */
   readonly storedBytes: bigint;
@@ -28,24 +28,24 @@ export interface SealContext {
   readonly gapFollows: boolean;
 }
 
-/** A saved batch, as far as settling needs it. */
+/** The parts of a saved plan that `settle` needs. */
 export interface SavedPlan {
   readonly batchSize: bigint;
-  /** `SEGMENT/NODE` just past which the batch started. */
+  /** The `SEGMENT/NODE` cursor after which this batch starts. */
   readonly after: string | null;
   readonly actions: readonly PlannedAction[];
   /** Absent in plans from earlier releases. */
   readonly seals?: readonly SealContext[];
   readonly nextAfter: string | null;
-  /** Copies that were found unsettled, those of the batch included. */
+  /** Total number of unsettled copies, including this batch. */
   readonly unsettled: bigint;
-  /** Unsettled copies that the batch left out. */
+  /** Number of unsettled copies outside this batch. */
   readonly remaining: bigint;
 }
 
 /**
- * Reads a document that `malachi plan-overrun --json` wrote. Actions may have been taken out of it. An action
- * that ends below its start is let through: settling refuses it by itself, and answers for the others.
+ * Parses the output of `malachi plan-overrun --json`. The operator may have removed actions.
+ * An action that ends before its start is accepted: `settle` rejects it and processes the others.
  *
  * @throws {InvalidInputError} naming the JSON pointer, what was expected and what was found.
  */
@@ -109,7 +109,7 @@ function readAction(element: JsonNode): PlannedAction {
   }
   const recordedBytes = element.field('recorded_bytes').u64();
   const storedBytes = storedNode.u64();
-  // As many where settling was cut short behind the cut.
+  // The sizes are equal if `settle` was interrupted after truncating.
   if (storedBytes < recordedBytes) throw storedNode.error(`${recordedBytes} or more`);
   const surplusBytes = storedBytes - recordedBytes;
   if (surplusNode.u64() !== surplusBytes) throw surplusNode.error(String(surplusBytes));

@@ -1,3 +1,8 @@
+/*
+ * A snapshot is the control plane's record of which segments exist, where their replicas are, and
+ * at what length they were sealed. This module merges and validates saved `/topic` responses. It
+ * performs no I/O.
+ */
 import { InvalidInputError } from '../errors.js';
 import { compareSegmentIds } from './copy-key.js';
 import { refuseOverlaps, unownedOffsets } from './offset-ranges.js';
@@ -5,15 +10,15 @@ import type { ForeignSegment, ListedSegment } from './listed-segment.js';
 import { readTopics, type PlacedSegment, type ReplicaSets } from './topic-answer.js';
 import { topicsOf } from './topic-texts.js';
 
-/** What the control plane says of its segments. */
+/** The control plane's segment metadata at one point in time. */
 export interface Snapshot {
-  /** In the order of their ids. */
+  /** Sorted by segment ID. */
   readonly segments: readonly ListedSegment[];
   readonly byName: ReadonlyMap<string, ListedSegment>;
   readonly foreign: readonly ForeignSegment[];
-  /** Every node that some replica set names, also of segments that were left out. */
+  /** Every node in any replica set, including the replica sets of omitted segments. */
   readonly nodes: ReadonlySet<string>;
-  /** Offsets that lie between two segments of a range, by the one in front of them; absent if there are none. */
+  /** Offset gaps between segments, keyed by the preceding segment. Absent if there are no gaps. */
   readonly unowned?: ReturnType<typeof unownedOffsets>;
   /** Set for the output of `compare`, which lists only some segments of a topic. */
   readonly isExcerpt?: boolean;
@@ -26,10 +31,10 @@ export interface SourceText<Text = string> {
 }
 
 /**
- * Reads a metadata snapshot from dashboard `/topic` answers. Each text is one answer, an array of them, or
- * `{"topics": […]}`. A segment that several answers list alike is there once. Unknown keys are ignored.
- * One text is held at a time, if they come one at a time; one in bytes is UTF-8.
- *
+ * Builds a snapshot from the dashboard's `/topic` responses. Each source contains one response, an
+ * array of responses, or `{"topics": […]}`, as a string or UTF-8 bytes. Identical duplicate
+ * segments are merged and unknown keys are ignored. With a lazy iterable, only one source is in
+ * memory at a time.
  * @throws {InvalidInputError} naming the JSON pointer, what was expected and what was found.
  */
 export function readSnapshot(sources: Iterable<SourceText<string | Uint8Array>>): Snapshot {
@@ -77,7 +82,7 @@ function merge(entries: Map<string, PlacedSegment>, segment: PlacedSegment): voi
     entries.set(name, segment);
   } else if (!isSame(namesake.entry, segment.entry)) {
     throw new InvalidInputError(
-      `${segment.place.toString()}: expected one answer for ${name}, found another than at ${namesake.place.toString()}`,
+      `${segment.place.toString()}: expected consistent metadata for ${name}, found a conflict with ${namesake.place.toString()}`,
     );
   }
 }

@@ -4,7 +4,7 @@ import { isNodeName } from './copy-key.js';
 import type { JsonNode, JsonPlace } from './json-node.js';
 import type { ActiveSegment, ForeignSegment, ListedSegment } from './listed-segment.js';
 
-/** A segment with the place it was read from: the document itself is not kept. */
+/** A segment and its location in the source document, for error messages. */
 export interface PlacedSegment {
   readonly entry: ListedSegment;
   readonly place: JsonPlace;
@@ -13,14 +13,14 @@ export interface PlacedSegment {
 export interface TopicAnswers {
   readonly segments: PlacedSegment[];
   readonly foreign: ForeignSegment[];
-  /** Nodes that are told beside the replica sets, by an answer of `compare`. */
+  /** Nodes from `known_nodes`, which the output of `compare` lists in addition to replica sets. */
   readonly nodes: string[];
 }
 
-/** The replica sets seen so far, by their nodes' names: there are few of them for very many segments. */
+/** Interned replica sets, keyed by their node names. Many segments share a few sets. */
 export type ReplicaSets = Map<string, readonly string[]>;
 
-/** Reads one `/topic` answer after the other. */
+/** Validates `/topic` responses and collects their segments. */
 export function readTopics(topics: Iterable<JsonNode>, replicaSets: ReplicaSets): TopicAnswers {
   const answers: TopicAnswers = { segments: [], foreign: [], nodes: [] };
   for (const topic of topics) readTopic(topic, answers, replicaSets);
@@ -29,7 +29,7 @@ export function readTopics(topics: Iterable<JsonNode>, replicaSets: ReplicaSets)
 
 function readTopic(node: JsonNode, answers: TopicAnswers, replicaSets: ReplicaSets): void {
   const topic = node
-    .object('a /topic answer, an object with "name" and "ranges"')
+    .object('a /topic response, an object with "name" and "ranges"')
     .field('name')
     .text("the topic's name");
   if (node.has('known_nodes')) {
@@ -49,7 +49,7 @@ function readTopic(node: JsonNode, answers: TopicAnswers, replicaSets: ReplicaSe
 interface Surroundings {
   readonly topic: string;
   readonly rangeSeq: bigint | null;
-  /** The labels of the segments of this answer so far. */
+  /** Segment names seen so far in this response. */
   readonly seen: Set<string>;
   readonly answers: TopicAnswers;
   readonly replicaSets: ReplicaSets;
@@ -87,7 +87,7 @@ function readSegment(node: JsonNode, surroundings: Surroundings): void {
   answers.segments.push({ entry: entryOf(facts, seal), place: node.placed });
 }
 
-/** Written out, for a spread object takes half as much memory again, and there are a million of them. */
+/** Avoids object spread, which uses 50% more memory. There may be a million segments. */
 function entryOf(facts: Omit<ActiveSegment, 'state'>, seal: Seal): ListedSegment {
   const { topic, range, segment, name, startOffset, primary, replicaSet, openedAt = null } = facts;
   const { state } = seal;
@@ -178,7 +178,7 @@ function shared(replicaSet: readonly string[], replicaSets: ReplicaSets): readon
 function readPrimary(node: JsonNode, [first = '']: readonly string[]): string {
   const primary = node.field('primary');
   if (primary.value !== first) {
-    throw primary.error(`${JSON.stringify(first)}, the first of the replica set`);
+    throw primary.error(`${JSON.stringify(first)}, the first node of the replica set`);
   }
   return first;
 }
@@ -187,7 +187,7 @@ function ofCurrentRelease(node: JsonNode, name: string): JsonNode {
   if (!node.has(name)) {
     throw node.error(
       `a "${name}"`,
-      'none: an answer of a release too old for this; upgrade the node and ask it again',
+      'none: this Malachi release is too old; upgrade the node and refresh the metadata',
     );
   }
   return node.field(name);

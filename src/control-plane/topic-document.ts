@@ -1,18 +1,17 @@
 import { groupBy } from '../basics/lists.js';
 import type { ListedSegment } from './listed-segment.js';
 
-/** A dashboard's `/topic` answer, as far as the toolkit reads it back; its keys in camel case. */
+/** The fields of a `/topic` response that `readSnapshot` needs, with camelCase keys. */
 export interface TopicDocument {
   readonly name: string;
-  /** Every node of the metadata that it was taken from: what is left of that may lack replica sets. */
+  /** Every node in the original metadata. The excerpt's replica sets may not mention them all. */
   readonly knownNodes: readonly string[];
   readonly ranges: readonly { readonly seq: bigint; readonly segments: readonly object[] }[];
 }
 
 /**
- * What the control plane says of some segments, as a snapshot of its own.
- *
- * @param nodes those of all segments.
+ * Builds a self-contained metadata excerpt for the given segments.
+ * @param nodes every node in the full snapshot.
  */
 export function topicDocuments(
   entries: readonly ListedSegment[],

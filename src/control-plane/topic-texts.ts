@@ -12,22 +12,22 @@ import { JsonNode, nodeAt } from './json-node.js';
 import { parseJsonText, parsePlainJson } from './json-text.js';
 
 /**
- * The `/topic` answers of a document: one, an array of them, or an object with `topics`; or several of these, one behind
- * the other. Of a list one is parsed at a time, for the values of all of them take many times the memory of their text.
- *
- * @param source the document's name, which starts every message about it.
- * @throws {InvalidInputError} for another text.
+ * Yields the `/topic` responses in a document. Accepts one response, an array, an object with
+ * `topics`, or a concatenation of these. Array elements are parsed one at a time, because parsed
+ * values need many times the memory of their text.
+ * @param source the document's name, for error messages.
+ * @throws {InvalidInputError} for any other input.
  */
 export function topicsOf(source: string, document: Uint8Array): Generator<JsonNode, void> {
   return topicsIn({ source, text: textBytes(source, document), linesBefore: 0 });
 }
 
-/** All of a document, or one of the values in it. */
+/** An entire document, or one of its top-level values. */
 interface Part {
-  /** How messages name it. */
+  /** Name for error messages. */
   readonly source: string;
   readonly text: Uint8Array;
-  /** In front of it. */
+  /** Number of lines that precede `text` in the document. */
   readonly linesBefore: number;
 }
 
@@ -54,12 +54,12 @@ function* topicsIn(part: Part): Generator<JsonNode, void> {
   const root = new JsonNode(value, source, null, '');
   if (root.isArray() || root.has('topics')) {
     const topics = root.isArray() ? root : root.field('topics');
-    yield* topics.elements('an array of /topic answers');
+    yield* topics.elements('an array of /topic responses');
   } else if (root.has('ranges')) {
     yield root;
   } else {
     throw root.error(
-      'a /topic answer (an object with "name" and "ranges"), an array of them, or {"topics": […]}',
+      'a /topic response (an object with "name" and "ranges"), an array of them, or {"topics": […]}',
     );
   }
 }
@@ -69,15 +69,15 @@ function parsePart({ source, text, linesBefore }: Part, start: number, end: numb
   try {
     return parseJsonText(source, decodeUtf8(source, part));
   } catch {
-    // Once more for an error with the line: to count lines for each part takes long.
+    // Counting lines is slow, so do it only after a failure and reparse for an accurate error.
     const lines = linesBefore + countLines(text, 0, start);
     return parseJsonText(source, decodeUtf8(source, part, lines), lines);
   }
 }
 
 /**
- * The values of a text in which they stand one behind the other: what curl was asked for one after the other, or files
- * that were put together with their marks. None if anything else stands between them.
+ * Splits concatenated JSON values, as produced by curl with several URLs or by joining files
+ * (possibly with byte-order marks). Returns `[]` if other text separates the values.
  */
 function valuesOf({ source, text, linesBefore }: Part): Part[] {
   const values: Part[] = [];
@@ -106,16 +106,16 @@ function countLines(text: Uint8Array, start: number, end: number): number {
 
 interface SplitList {
   readonly isObject: boolean;
-  /** Where each element stands in the text, the end excluded. */
+  /** The half-open byte range of each element. */
   readonly spans: readonly (readonly [number, number])[];
 }
 
 const SPACES = [0x20, 0x0a, 0x0d, 0x09];
-/** What may stand in front of the first element. */
+/** Matches the text before the first element. */
 const FRONT = /^\s*(\{\s*"topics"\s*:\s*)?\[\s*$/;
 const FRONT_BYTES = 64;
 
-/** Splits a list of objects that is all of a text, or all but its only key; `null` for any other text. */
+/** Locates the objects in `[…]` or `{"topics": […]}`. Returns `null` for any other shape. */
 function splitList(text: Uint8Array): SplitList | null {
   const start = text.subarray(0, FRONT_BYTES).indexOf(OPEN_BRACE, 1);
   const front = FRONT.exec(Buffer.from(text.subarray(0, Math.max(0, start))).toString('latin1'));
@@ -147,7 +147,7 @@ function skip(bytes: readonly number[], text: Uint8Array, from: number): number 
   return at;
 }
 
-/** Where the object ends that begins at `start`, or the text. */
+/** Returns the end of the object or array at `start`, or `text.length` if it is unterminated. */
 function endOfValue(text: Uint8Array, start: number): number {
   let depth = 0;
   for (let at = start; at < text.length; at++) {

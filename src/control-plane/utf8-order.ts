@@ -1,6 +1,6 @@
 /**
- * Orders two strings by their UTF-8 bytes, which is the order of their code points. `<` would compare
- * UTF-16 code units, and put U+10000 and above before U+E000.
+ * Orders strings by their UTF-8 bytes, which equals code point order. `<` compares UTF-16 code
+ * units and would put U+10000 and above before U+E000.
  */
 export function compareUtf8(a: string, b: string): number {
   const shorter = Math.min(a.length, b.length);
@@ -12,7 +12,7 @@ export function compareUtf8(a: string, b: string): number {
   return a.length - b.length;
 }
 
-/** Moves the surrogates, which stand for the code points above U+FFFF, behind U+FFFF. */
+/** Ranks surrogates, which encode the code points above U+FFFF, after all other code units. */
 function codePointRank(unit: number): number {
   if (unit < 0xd800) return unit;
   return unit < 0xe000 ? unit + 0x2000 : unit - 0x800;

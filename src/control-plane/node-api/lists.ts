@@ -3,7 +3,10 @@ import { addTo } from '../../basics/lists.js';
 import { parseJson, type JsonNode } from '../json-node.js';
 import { decodeUtf8 } from '../document-text.js';
 
-/** The names in what the dashboard's `/metrics` answers. @throws InvalidInputError for another text. */
+/**
+ * Extracts the topic names from the dashboard's `/metrics` response.
+ * @throws InvalidInputError if the response is malformed.
+ */
 export function topicNames(source: string, body: Uint8Array): string[] {
   return namesIn(parseJson(source, decodeUtf8(source, body)));
 }
@@ -13,12 +16,12 @@ function namesIn(root: JsonNode): string[] {
   return [...topics].map((topic) => topic.field('name').text("the topic's name"));
 }
 
-/** A part of a list that the console gives page by page. */
+/** One page of a paginated response from the console API. */
 export interface ConsolePage<Item> {
   readonly items: readonly Item[];
-  /** Gives the next page; `null` behind the last. */
+  /** Token for the next page; `null` on the last page. */
   readonly nextToken: string | null;
-  /** When the console looked at the control plane; `null` if it could not, or only at an older state. */
+  /** When the console sampled the control plane; `null` if the data is stale or incomplete. */
   readonly sampledAt: string | null;
 }
 
@@ -45,7 +48,7 @@ function pageFacts(root: JsonNode): Pick<ConsolePage<never>, 'nextToken' | 'samp
 
 const SAME_KEYS = ['state', 'start_offset', 'length', 'byte_size', 'primary', 'replica_set'];
 
-/** What `/topic` would answer, of the segments that the console lists. */
+/** Converts the console's segment list to an equivalent `/topic` response. */
 export function topicOfSegments(name: string, segments: readonly JsonNode[]): string {
   const ranges = new Map<bigint, object[]>();
   for (const segment of segments) {
@@ -56,6 +59,6 @@ export function topicOfSegments(name: string, segments: readonly JsonNode[]): st
     addTo(ranges, range, fields);
   }
   const rangeList = [...ranges].map(([seq, of]) => ({ seq, segments: of }));
-  // An object always has a text.
+  // `stringify` never returns `undefined` for an object.
   return stringify({ name, ranges: rangeList }) as string;
 }

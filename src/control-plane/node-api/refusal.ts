@@ -2,15 +2,15 @@ import { isObject } from '../json-node.js';
 import { parseJsonText } from '../json-text.js';
 
 /**
- * Why a node did not answer what it was asked.
+ * Why a node rejected a request.
  *
- * - `login`: a wrong name or password, or too many of them before: never to be repeated
- * - `token`: it needs one that holds
- * - `role`: the user may not read this
- * - `not_found`: there is no such topic, or no such route in this release
- * - `busy`: it can be asked again after a while
- * - `unavailable`: it cannot answer now
- * - `other`: an answer that no node gives to this
+ * - `login`: wrong credentials, or too many failed attempts; never retry
+ * - `token`: a valid token is required
+ * - `role`: the user lacks permission
+ * - `not_found`: the topic does not exist, or this release lacks the route
+ * - `busy`: rate limited; retry after `waitMs`
+ * - `unavailable`: temporarily unavailable
+ * - `other`: an unexpected HTTP status
  */
 export type Refusal =
   | { readonly kind: 'login' | 'token' | 'not_found' | 'unavailable' }
@@ -24,11 +24,14 @@ export interface RefusingAnswer {
   readonly body: Uint8Array;
 }
 
-/** Releases that tell no time let ten requests a minute pass. */
+/** Releases that send no retry delay allow ten requests per minute. */
 const UNTOLD_WAIT_MS = 6000;
 const MOST_WAIT_MS = 60_000;
 
-/** Reads an answer whose status is not 200, of any release. @param isLogin whether a password was sent. */
+/**
+ * Classifies a non-200 response from any Malachi release.
+ * @param isLogin whether the request contained a password.
+ */
 export function refusalOf(answer: RefusingAnswer, isLogin = false): Refusal {
   const { status } = answer;
   const problem = problemIn(answer.body);
@@ -53,7 +56,7 @@ function waitOf(
   return Math.min(delayMs, MOST_WAIT_MS);
 }
 
-/** The keys of a refusal; none for a page of a proxy, say. */
+/** Parses an error body. Returns `{}` if it is not a JSON object, such as a proxy's error page. */
 function problemIn(body: Uint8Array): Readonly<Record<string, unknown>> {
   try {
     const value = parseJsonText('', Buffer.from(body).toString('utf8'));
@@ -63,7 +66,7 @@ function problemIn(body: Uint8Array): Readonly<Record<string, unknown>> {
   }
 }
 
-/** A name that may be shown; anything else could hold what was sent. */
+/** Accepts only short identifiers. Other text could echo credentials and must not be printed. */
 function wordOrNull(value: unknown): string | null {
   return typeof value === 'string' && /^[a-z_]{1,20}$/.test(value) ? value : null;
 }

@@ -4,46 +4,45 @@ import { decodeUtf8 } from '../document-text.js';
 import { readTopics, type PlacedSegment } from '../topic-answer.js';
 import { topicsOf } from '../topic-texts.js';
 
-/** What a node says of one topic, as it stands in a metadata file. */
+/** One topic's metadata, ready to be written to a metadata file. */
 export interface TopicText {
   readonly name: string;
-  /** One object of JSON, every number as the node wrote it. */
+  /** A JSON object, with numbers exactly as the node sent them. */
   readonly text: string;
-  /** When it was asked for, in milliseconds since the Unix epoch. */
+  /** Time of the request, in milliseconds since the Unix epoch. */
   readonly takenAt: number;
   readonly segments: number;
   readonly heads: RangeHeads;
-  /** Names that a node that runs alone gives its copies, `#PID<0.807.0>`. */
+  /** Process IDs, such as `#PID<0.807.0>`, that a standalone node reports as replica names. */
   readonly processNames: readonly string[];
 }
 
-/** The newest segment of each range, by their numbers. A range only ever gets newer ones. */
+/** Maps each range to its highest segment number, which never decreases. */
 export type RangeHeads = ReadonlyMap<bigint, bigint>;
 
 export interface TopicAnswer {
-  /** Where it is from, for messages. */
+  /** Origin of the response, for error messages. */
   readonly source: string;
   readonly body: Uint8Array;
   readonly takenAt: number;
-  /** What the copies of a node that runs alone are to be named, if not as it does. */
+  /** Replaces the process IDs that a standalone node reports; `null` leaves them unchanged. */
   readonly nodeName: string | null;
 }
 
 const PROCESS_NAME = /"(#PID<[\d.]+>)"/g;
 
 /**
- * Takes a `/topic` answer as it is, if `--metadata` would.
- *
- * @throws InvalidInputError naming the place in it, what was expected and what was found.
+ * Validates a `/topic` response by the same rules as `--metadata`, and adds a timestamp.
+ * @throws InvalidInputError with the location of the invalid value.
  */
 export function topicText(name: string, answer: TopicAnswer): TopicText {
   const { source, takenAt, nodeName } = answer;
   const bodyText = decodeUtf8(source, answer.body).trim();
-  // No topic has such a name, so this is always a node.
+  // A topic name cannot look like a process ID, so every match is a replica name.
   const text =
     nodeName === null ? bodyText : bodyText.replace(PROCESS_NAME, () => JSON.stringify(nodeName));
   const root = parseJson(source, text).object(
-    'a /topic answer, an object with "name" and "ranges"',
+    'a /topic response, an object with "name" and "ranges"',
   );
   if (root.field('name').value !== name) {
     throw root.field('name').error(JSON.stringify(name));
@@ -53,7 +52,7 @@ export function topicText(name: string, answer: TopicAnswer): TopicText {
   const processNames = new Set([...text.matchAll(PROCESS_NAME)].map(([, node = '']) => node));
   return {
     name,
-    // In front of what the node wrote, which stays as it is to the last digit.
+    // Prepend the key as text, so that the node's numbers are preserved exactly.
     text: `{"taken_at":${takenAt},${text.slice(1)}`,
     takenAt,
     segments: segments.length + foreign.length,
@@ -72,9 +71,8 @@ function headsOf(segments: readonly PlacedSegment[]): RangeHeads {
 }
 
 /**
- * The topics of a metadata file of which others know less: they are gone, or were older when they were taken.
- *
- * @throws InvalidInputError if it is none.
+ * Returns the topics of a metadata file that are missing from `others` or older there.
+ * @throws InvalidInputError if `text` is not valid metadata.
  */
 export function topicsAhead(
   source: string,
@@ -93,7 +91,10 @@ export function topicsAhead(
   return ahead;
 }
 
-/** The document that `--metadata` takes. `topics` stays its only key, so that it can be read topic by topic. */
+/**
+ * Serializes a `--metadata` file. `topics` must remain the only key, so that the file can be parsed
+ * one topic at a time.
+ */
 export function* metadataPieces(topics: Iterable<TopicText>): Generator<string> {
   let front = '{"topics":[\n';
   for (const { text } of topics) {
