@@ -1,22 +1,21 @@
 /*
- * MD5 of 8 byte sequences side by side (RFC 1321). One step has to wait for the one before it, so that a single
- * sequence leaves most of a core idle: here each vector has a word of four sequences, and steps of two such groups
- * alternate. `npm run build:wasm` compiles it. src/format/digest/md5-lanes.ts knows these addresses.
+ * MD5 (RFC 1321) of 8 byte sequences in parallel. Each MD5 step depends on the previous one, so a
+ * single sequence leaves most of a core idle. Here each vector contains one word from four
+ * sequences, and the steps of two such groups are interleaved.
+ *
+ * Compile with `npm run build:wasm`. src/format/digest/md5-lanes.ts duplicates these addresses.
  */
 
-/** A vector for each of the 64 steps: its constant, four times. The host fills them in. */
+/** One vector per step (64), with the step's constant repeated four times. Written by the host. */
 const CONSTANTS: i32 = 0;
-/** Where the next block of each sequence lies, i32. */
+/** Address (i32) of each sequence's next block. */
 const ADDRESSES: i32 = 1024;
-/** Words A to D of the first four sequences, a vector each; then those of the others. */
+/** State words A to D, one vector each, for the first group and then the second. */
 const STATES: i32 = 1056;
-/** The 16 words of a block, a vector each; then those of the other group, GROUP bytes on. */
+/** The 16 words of a block, one vector each. The second group starts GROUP bytes later. */
 const WORDS: i32 = 1184;
 const GROUP: i32 = 256;
-/*
- * The four functions of RFC 1321 with the rest of their steps: `a` plus the function of `b`, `c`, `d` plus a word and its
- * constant, turned left, plus `b`.
- */
+/* The four step functions of RFC 1321: b + rotateLeft(a + fn(b, c, d) + word + constant, by). */
 function turned(sum: v128, by: i32, b: v128): v128 {
   return i32x4.add(b, v128.or(i32x4.shl(sum, by), i32x4.shr_u(sum, 32 - by)));
 }
@@ -25,7 +24,7 @@ function f(a: v128, b: v128, c: v128, d: v128, word: v128, by: i32): v128 {
   return turned(i32x4.add(i32x4.add(a, word), chosen), by, b);
 }
 function g(a: v128, b: v128, c: v128, d: v128, word: v128, by: i32): v128 {
-  // The two halves of the choice share no bit. The one without `b`, for which all wait, is added first.
+  // The two terms share no bits, so they can be added. `b` is ready last, so its term goes last.
   const early = i32x4.add(i32x4.add(a, word), v128.andnot(c, d));
   return turned(i32x4.add(early, v128.and(b, d)), by, b);
 }
@@ -36,16 +35,16 @@ function i(a: v128, b: v128, c: v128, d: v128, word: v128, by: i32): v128 {
   return turned(i32x4.add(i32x4.add(a, word), v128.xor(c, v128.or(b, v128.not(d)))), by, b);
 }
 
-/** Word `n` of the first group and its constant. */
+/** Word `n` of the first group plus the step's constant. */
 function word(n: i32, constant: v128): v128 {
   return i32x4.add(v128.load(WORDS + ((n & 15) << 4)), constant);
 }
-/** The same of the other group. */
+/** Word `n` of the second group plus the step's constant. */
 function other(n: i32, constant: v128): v128 {
   return i32x4.add(v128.load(WORDS + ((n & 15) << 4), GROUP), constant);
 }
 
-/** Turns the next blocks of four sequences into vectors of their first words, their second… */
+/** Transposes the next blocks of four sequences into one vector per word. */
 function toWords(addresses: i32, words: i32): void {
   const from0 = load<i32>(addresses);
   const from1 = load<i32>(addresses, 4);
@@ -72,13 +71,13 @@ function toWords(addresses: i32, words: i32): void {
   store<i32>(addresses, from3 + 64, 12);
 }
 
-/** Takes so many blocks of 64 bytes of each sequence into its state. */
+/** Hashes `blocks` 64-byte blocks of each sequence into its state. */
 export function run(blocks: i32): void {
   let a = v128.load(STATES);
   let b = v128.load(STATES, 16);
   let c = v128.load(STATES, 32);
   let d = v128.load(STATES, 48);
-  // Of the other group.
+  // State of the second group.
   let p = v128.load(STATES, 64);
   let q = v128.load(STATES, 80);
   let r = v128.load(STATES, 96);

@@ -2,7 +2,8 @@ import { fieldEnd, u32At, u64At } from './fields';
 import { holdTogether, lookedAt } from './together';
 
 /*
- * The usual batch, and no other: src/format/batch has the layout, and judges whatever is not taken here.
+ * Fast path for ordinary uncompressed batches. src/format/batch documents the layout and validates
+ * every batch that is not accepted here.
  */
 const MAGIC: u32 = 0x424d;
 const HEADER_BYTES: i32 = 18;
@@ -12,7 +13,10 @@ const PLAIN: u32 = 1;
 const MIN_ENTRY_BYTES: i32 = 18;
 const MIN_FRAME_BYTES: i32 = 39;
 
-/** Where the uncompressed batches from `from` on end whose checksums hold, and whose entries are what their fronts say. */
+/**
+ * Returns the end of the consecutive uncompressed batches at `from` that match their checksums and
+ * declared totals.
+ */
 export function plainBatchesEnd(from: i32, end: i32): i32 {
   let frame = from;
   while (holdTogether(frame, end, MAGIC, HEADER_BYTES, 14, 10)) {
@@ -28,7 +32,10 @@ export function plainBatchesEnd(from: i32, end: i32): i32 {
   return frame;
 }
 
-/** Also false where an entry has no key and next to no value: it may stand for a lost record. */
+/**
+ * Whether a batch's entries match its declared totals. Also false if an entry has no key and a
+ * value under 8 bytes, because it may be a placeholder.
+ */
 function areAsTold(frame: i32, end: i32): bool {
   let at = frame + FRONT_BYTES;
   let records: u32 = 0;
@@ -51,7 +58,7 @@ function areAsTold(frame: i32, end: i32): bool {
       if (at > end || mark > 1) return false;
       if (mark == 1) at = fieldEnd(at, end);
       if (at == 0) return false;
-      // A record's frame has no mark, and a length in any case.
+      // A record frame has no presence flag but always stores a length.
       logicalBytes += mark == 1 ? -1 : 3;
     }
     logicalBytes += at - start + MIN_FRAME_BYTES - MIN_ENTRY_BYTES - (hasKey ? 4 : 0);

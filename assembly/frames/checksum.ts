@@ -1,15 +1,16 @@
 import { INITIALS, MASKS, ODD_BLOCK, REMAINDERS } from './memory';
 
-/** The remainder of a byte with `zeros` bytes behind it, by four times the byte. */
+/** Looks up the CRC remainder of a byte followed by `zeros` zero bytes. */
 function remainder(byteTimes4: u32, zeros: i32): u32 {
   return load<u32>(REMAINDERS + zeros * 1024 + byteTimes4);
 }
 
 /**
- * CRC-32 of `length` bytes, sixteen at a time. The odd bytes come first, in a block of their own whose other
- * bytes are masked to zero and taken back from the initial value, so that no byte is taken singly. It may look
- * at the 16 bytes in front of `address`. Half of the bytes are loaded singly, half are shifted out of words: that
- * keeps both the loading and the computing units of a processor busy.
+ * Table-driven CRC-32, 16 bytes at a time. May read the 16 bytes before `address`.
+ *
+ * The first `length % 16` bytes form a zero-padded block, and the initial value compensates for the
+ * padding, so no byte-wise loop is needed. Half of each block is loaded byte by byte and half is
+ * shifted out of words, to keep both the CPU's load and arithmetic units busy.
  */
 export function tableChecksum(address: i32, length: i32): u32 {
   const end = address + length;
@@ -34,7 +35,7 @@ export function tableChecksum(address: i32, length: i32): u32 {
       remainder((word >>> 6) & 0x3fc, 10) ^
       remainder((word >>> 14) & 0x3fc, 9) ^
       remainder((word >>> 22) & 0x3fc, 8) ^
-      // These four depend on the block before: they come last, when the rest is ready.
+      // These four lookups depend on the previous block, so they come last.
       (remainder((front << 2) & 0x3fc, 15) ^
         remainder((front >>> 6) & 0x3fc, 14) ^
         (remainder((front >>> 14) & 0x3fc, 13) ^ remainder((front >>> 22) & 0x3fc, 12)));

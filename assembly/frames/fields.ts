@@ -3,7 +3,7 @@
  */
 export const HEADER_BYTES: i32 = 10;
 export const MIN_PAYLOAD_BYTES: u32 = 29;
-/** As a little-endian load reads it. */
+/** Byte-swapped for little-endian loads. */
 export const MAGIC: u32 = 0x514d;
 
 export function u32At(address: i32): u32 {
@@ -15,15 +15,15 @@ export function u64At(address: i32): u64 {
 }
 
 /**
- * Where the field at `at` ends (a u32 length and its bytes), or 0 if that is past `end`. May look at the 4 bytes
- * behind `end`.
+ * Returns the end of the u32-length-prefixed field at `at`, or 0 if it extends past `end`. May read
+ * 4 bytes past `end`.
  */
 export function fieldEnd(at: i32, end: i32): i32 {
   const length = <i64>u32At(at);
   return length > <i64>(end - at - 4) ? 0 : at + 4 + <i32>length;
 }
 
-/** Whether the inner lengths of the payload from `at` to `end`, of 29 bytes or more, lie inside it. */
+/** Whether all fields fit in the payload `[at, end)`, which must be at least 29 bytes long. */
 export function parses(at: i32, end: i32): bool {
   at = fieldEnd(at + 17, end);
   if (at == 0) return false;

@@ -2,15 +2,17 @@ import { tableChecksum } from './checksum';
 import { RING } from './memory';
 
 /*
- * The checksum of a long text by xor alone: WebAssembly has no carry-less multiplication. The checksum's polynomial
- * divides x^300 + x^155 + x^117 + x^89 + 1, and so its 128th power too, in which x^128 stands for x. So a vector of 16
- * bytes can be taken out of a text and put over those 145, 183, 211 and 300 places behind it, and the checksum stays. That
- * leaves the last 300 vectors to the tables.
+ * CRC-32 of long inputs using only XOR, because WebAssembly has no carry-less multiplication.
+ *
+ * The CRC polynomial divides x^300 + x^155 + x^117 + x^89 + 1. It therefore also divides the 128th
+ * power, which is the same polynomial in x^128. So the checksum is unchanged if a 16-byte vector is
+ * removed and XORed into the vectors 145, 183, 211 and 300 positions later. Only the last 300
+ * vectors then need table lookups.
  */
 
 const ROUND_BYTES: i32 = 300 * 16;
 
-/** CRC-32 of `length` bytes. It may look at the 16 bytes in front of `address`. */
+/** CRC-32 of `length` bytes. May read the 16 bytes before `address`. */
 export function checksum(address: i32, length: i32): u32 {
   if (length < 2 * ROUND_BYTES) return tableChecksum(address, length);
   const oddBytes = length % ROUND_BYTES;
@@ -25,12 +27,12 @@ export function checksum(address: i32, length: i32): u32 {
     if (at < 145 * 16) vector = v128.xor(vector, v128.load(at, RING + 155 * 16));
     v128.store(at, vector, RING);
   }
-  // The initial ones are in it already.
+  // The ring already includes the CRC's initial value, so cancel the one `tableChecksum` adds.
   store<u32>(RING, ~load<u32>(RING));
   return tableChecksum(RING, ROUND_BYTES);
 }
 
-/** Takes 300 vectors out of the text. The ring has the last 300 that were: behind `at` those of the round before. */
+/** Folds 300 input vectors into the ring. Slots from `at` onwards belong to the previous round. */
 function foldRound(text: i32): void {
   let at = 0;
   for (; at < 145 * 16; at += 16) {

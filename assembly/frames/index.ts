@@ -4,25 +4,26 @@ import { ENTRIES, ENTRIES_END } from './memory';
 import { holdTogether, lookedAt } from './together';
 
 /*
- * Checks frames where they lie in memory, faster than one checksum call a frame can. `npm run build:wasm` compiles it.
+ * The WebAssembly scan kernel. Validates frames in place, which is faster than one checksum call
+ * per frame. Compile with `npm run build:wasm`.
  */
 export { checksum };
 export { plainBatchesEnd } from './batches';
 export { prepare } from './memory';
 
-// What `run` leaves behind for the host, each for the last call alone.
-/** Where the last good frame ends, and where it starts. */
+// Results of the most recent `run`, read by the host.
+/** End of the last valid frame; `lastFrame` is its start. */
 export let at: i32 = 0;
 export let lastFrame: i32 = 0;
 export let records: i32 = 0;
 export let outOfSequence: i32 = 0;
-/** 0: none. */
+/** Address of the first frame with an unexpected offset, or 0. */
 export let firstOutOfSequence: i32 = 0;
 export let entriesEnd: i32 = 0;
-/** Some frame has no key, and a value of less than 8 bytes. */
+/** Set if some frame has no key and a value under 8 bytes, and so may be a placeholder. */
 export let hasEmpty: i32 = 0;
 
-/** Why `run` stopped: STOPS of wasm-kernel.ts in their order. */
+/** Return values of `run`. Must match the order of STOPS in wasm-kernel.ts. */
 const NOT_WHOLE: i32 = 0;
 const AT_LIMIT: i32 = 1;
 const BAD_CRC: i32 = 2;
@@ -30,11 +31,10 @@ const BAD_PAYLOAD: i32 = 3;
 const ENTRIES_FULL: i32 = 4;
 
 /**
- * Takes good frames from `from` on, as far as they are whole before `end`.
- *
- * @param position in the file, of address 0.
- * @param expected offset that the next frame should carry.
- * @param indexAt address from which on a frame is indexed.
+ * Consumes consecutive valid frames that are entirely within `[from, end)`.
+ * @param position file position that corresponds to address 0.
+ * @param expected expected offset of the first frame.
+ * @param indexAt the first frame at or after this address gets an index entry.
  */
 export function run(
   from: i32,
@@ -51,7 +51,7 @@ export function run(
   let taken = 0;
   let last = 0;
   let entry = ENTRIES;
-  /** Frames before this address have good checksums; those before the other were looked at together. */
+  /** Frames before `held` passed the bulk checksum; it was attempted up to `looked`. */
   let held = from;
   let looked = from;
   let stop: i32;
@@ -89,7 +89,7 @@ export function run(
       if (outOfSequence == 0) firstOutOfSequence = frame;
       outOfSequence++;
     }
-    // Both lengths at once, as they lie in memory.
+    // Test the key length and the value length with one load.
     if ((load<u64>(payload, 17) & 0xf8ffffffffffffff) == 0) hasEmpty = 1;
     expected++;
     taken++;
@@ -104,15 +104,16 @@ export function run(
 }
 
 /**
- * First address from `from` on with a magic and a length of 29 or more, at most `room` (bytes from there to the end
- * of the file) less the header; also no key longer than the payload, if its length is in sight. Otherwise the first
- * address whose header is not whole before `end`.
+ * Returns the first address with a plausible header: a valid magic, a length of at least 29 that
+ * fits in the file, and a key (if its length is visible) that fits in the payload. If there is
+ * none, returns the first address with less than a header left before `end`.
+ * @param room bytes between `from` and the end of the file.
  */
 export function findCandidate(from: i32, end: i32, room: f64): i32 {
   const fileEnd = <i64>from + <i64>room;
   let at = from;
   while (at + HEADER_BYTES <= end) {
-    // Eight bytes without a 4D are passed at once.
+    // Skip eight bytes at once if none is 0x4D, the first byte of the magic.
     if ((at & 7) == 0 && at + 18 <= end) {
       const word = load<u64>(at) ^ 0x4d4d4d4d4d4d4d4d;
       if (((word - 0x0101010101010101) & ~word & 0x8080808080808080) == 0) {

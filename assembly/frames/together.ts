@@ -3,24 +3,27 @@ import { checksum } from './fold';
 import { HEADERS, HEADERS_END, INITIALS } from './memory';
 
 /*
- * One checksum for many frames. For its duration each header is overwritten: with the checksum that the frame before
- * claims, which brings the running one to zero if it is true, and then with bytes that make the initial value of that
- * zero. If all claims are true, the whole has the last frame's checksum. One false claim always shows; several hide each
- * other once in 2^32 times, as often as random damage escapes a frame's own checksum.
+ * Verifies many frames with one checksum pass.
+ *
+ * Each header is temporarily overwritten. It starts with the previous frame's stored checksum,
+ * which zeroes the running CRC if correct, and ends with bytes that restore the CRC's initial
+ * value. If all frames are intact, the result equals the last frame's checksum. A single mismatch
+ * is always detected. Several cancel out with probability 2^-32, the same as for corruption within
+ * one frame.
  */
 
-/** So many bytes stay in the processor's cache until their frames are parsed. */
+/** Small enough to stay in the CPU cache until the frames are parsed. */
 const STRETCH_BYTES: i32 = 256 * 1024;
 const KEPT_BYTES: i32 = 20;
 
-/** Where the frames end that `holdTogether` looked at. */
+/** End of the frames covered by the last `holdTogether` call. */
 export let lookedAt: i32 = 0;
 
 /**
- * Whether some frames from `from` on, whole before `end`, all have good checksums. A `false` says nothing of any one of them.
- *
- * @param magic as a little-endian load reads it.
- * @param headerBytes 10 to 18: what the checksum does not cover. The length of the rest, and the checksum, stand in them.
+ * Whether a group of complete frames at `from` all match their checksums. A `false` result does not
+ * identify the corrupt frame.
+ * @param magic byte-swapped for little-endian loads.
+ * @param headerBytes size of the header (10 to 18), which contains the body's length and checksum.
  */
 export function holdTogether(
   from: i32,
@@ -38,7 +41,7 @@ export function holdTogether(
     const body = frame + headerBytes;
     if (body > end || load<u16>(frame) != magic) break;
     const length = u32At(frame + lengthAt);
-    // What is kept of a frame must not reach into the next.
+    // The 16 saved bytes must not overlap the next frame.
     if (length < 8 || length > <u32>(end - body)) break;
     const own = u32At(frame + checksumAt);
     v128.store(kept, v128.load(frame, 2));
