@@ -6,17 +6,17 @@ import type { UnreadableFrame } from '../../format/scan/walk.js';
 import type { Stretch } from '../common/offset-ranges.js';
 
 /**
- * What the manifest beside a file is worth:
+ * The state of a log file's manifest:
  *
- * - `ok`: it says what the frames say
- * - `absent`: there is none, which is no damage
- * - `cache`: the file is not sealed, so that a node takes it for a mere hint, whatever it says
- * - `bad`: it is cut, or says something else than the frames
- * - `unchecked`: the frames are damaged, or it could not be read
+ * - `ok`: matches the frames
+ * - `absent`: does not exist, which is valid
+ * - `cache`: the file is not sealed, so nodes treat the manifest only as a hint
+ * - `bad`: is truncated or does not match the frames
+ * - `unchecked`: is unreadable, or the frames are corrupt
  */
 export type ManifestStatus = 'ok' | 'absent' | 'cache' | 'bad' | 'unchecked';
 
-/** How the payloads' offsets agree with base offset + position in the file. */
+/** Compares the stored offsets with the expected ones (base offset + record index). */
 export interface OffsetReport {
   readonly first: bigint | null;
   readonly last: bigint | null;
@@ -24,7 +24,7 @@ export interface OffsetReport {
   readonly firstOutOfSequencePosition: number | null;
 }
 
-/** What a sidecar index is worth; `unchecked` where the frames are damaged or it could not be read. */
+/** The state of a sidecar index; `unchecked` if it is unreadable or the frames are corrupt. */
 export interface IndexReport {
   readonly status: 'ok' | 'absent' | 'bad' | 'stale' | 'unchecked';
   readonly entries: number | null;
@@ -32,19 +32,19 @@ export interface IndexReport {
   readonly position: bigint | null;
 }
 
-/** The node's verdict on one file, and beside it what the bytes still hold. Sizes in bytes. */
+/** How a node would classify a file, and what remains recoverable. Sizes are in bytes. */
 export interface FileFacts {
   readonly path: string;
   readonly segment: string;
   readonly baseOffset: bigint;
   readonly sealed: boolean;
   readonly fenced: boolean;
-  /** Settling found its records to be those of the seal: what is damaged stands behind them, and stays. */
+  /** Settle confirmed the sealed records. Any corruption comes after them and is left in place. */
   readonly settled: boolean;
-  /** `null` where nothing in it tells. */
+  /** `null` if the contents do not identify a format. */
   readonly format: FormatName | null;
   readonly batches: number;
-  /** What its records take as record frames. */
+  /** The size of the records if each were stored in its own frame. */
   readonly logicalBytes: number;
   readonly fileBytes: number;
   readonly validBytes: number;
@@ -54,20 +54,20 @@ export interface FileFacts {
   readonly classification: TailClass;
   readonly action: TailAction;
   readonly tail: TailShape;
-  /** The torn tail is written to the end of its record, whose checksum is wrong: it may have rotted, not been cut short. */
+  /** The torn record is full length but fails its checksum, so it may be rot. */
   readonly mayBeRecord: boolean;
   readonly integrity: IntegrityVerdict | null;
   readonly beyond: Beyond | null;
   readonly offsets: OffsetReport;
   readonly index: IndexReport;
   readonly manifest: { readonly status: ManifestStatus };
-  /** Frames that a node counts and no reader gets past: each such batch, and the first such record. */
+  /** Frames that a node counts but cannot decode: every such batch, and the first such record. */
   readonly unreadableBatches: readonly UnreadableFrame[];
-  /** Offsets that the index of a sealed file tells of, and that the file has lost; more may have stood behind them. */
+  /** Offsets listed in a sealed file's index but missing from the file. More may be lost. */
   readonly lostEnd?: Stretch;
-  /** Offsets whose records were given up, and have empty ones in their places. */
+  /** Offsets of placeholder records. */
   readonly filled?: readonly Stretch[];
-  /** What nodes of the other releases make of it, where that is something else. */
+  /** The verdict of other server versions, if it differs. */
   readonly otherRules?: OtherVerdict;
 }
 

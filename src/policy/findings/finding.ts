@@ -1,52 +1,54 @@
 import type { FileFacts } from './file-facts.js';
 import type { Flaw, SealedFacts } from './sealed-facts.js';
 
-/** One term of the toolkit, told to an operator. */
+/** An entry of `malachi explain`. */
 export interface Explanation {
-  /** As the toolkit prints it. */
+  /** The canonical name, usually a JSON value. */
   readonly term: string;
-  /** Other words that lead here. */
+  /** The name shown in text and tables, if it differs from `term`. */
+  readonly label?: string;
+  /** Other words that `explain` accepts for this entry. */
   readonly aliases?: readonly string[];
-  /** What it is, in one line for a list. */
+  /** A one-line definition. */
   readonly summary: string;
-  /** What it is, in full. */
+  /** The full description. */
   readonly what: string;
-  /** What a node does about it. */
+  /** How the Malachi server behaves in this situation. */
   readonly node?: string;
-  /** What an operator does about it. */
+  /** The recommended action. */
   readonly next?: string;
 }
 
-/** A sentence; one that begins with this word is shown so that nobody overlooks it. */
+/** Sentences that start with this word are highlighted. */
 export const WARNING = 'WARNING';
 
-/** A kind of finding that a scrub tells. */
+/** A kind of finding reported by scrub. */
 export interface SealedFinding extends Explanation {
-  /** The kind that it is counted under, if not its own: states and alerts have these words. */
+  /** The kind under which scrub state files and alerts count this finding, if not its own. */
   readonly scrubbedAs?: 'rot' | 'bad_index' | 'gaps';
-  /** The frames are not as they were written, so that later checks are not to be held against them. */
+  /** The frames have changed since they were written, so they must not become the baseline. */
   readonly spoilsFrames?: true;
-  /** Its cases in a sealed file. Where a `FileFinding` leaves this out, there is one if it holds, in the words of `tell`. */
+  /** Lists the occurrences in a sealed file. A `FileFinding` defaults to one if it applies. */
   flaws?(facts: SealedFacts): Flaw[];
 }
 
 /** A kind of finding that one log file and its sidecars can show. */
 export interface FileFinding extends SealedFinding {
-  /** Behind a number of files: `2 with a bad index`. Not given where the files' state says it. */
+  /** The phrase after a file count, as in "2 with a bad index". Omitted for tail classes. */
   readonly counted?: string;
   holds(file: FileFacts): boolean;
-  /** What is wrong with this very file, in sentences. */
+  /** Describes the problem in this file. */
   tell(file: FileFacts): string[];
-  /** The command that puts it right; `null` if none is needed. */
+  /** The command that fixes the problem; `null` if none is needed. */
   remedy(file: FileFacts): 'repair' | 'reindex' | null;
 }
 
-/** A term as it stands in a text or a table. */
-export function wordOf({ term }: Explanation): string {
-  return term.replaceAll('_', ' ');
+/** The display name of a term. */
+export function wordOf({ term, label }: Explanation): string {
+  return label ?? term.replaceAll('_', ' ');
 }
 
-/** What an answer says below its table of a word in it: the short of what `explain` says. */
+/** Formats a short explanation for the legend below a table. */
 export function legendOf(word: string, { summary, next }: Legend): string {
   return `${word}: ${summary}.${next === undefined ? '' : ` ${next}`}`;
 }

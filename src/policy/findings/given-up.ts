@@ -6,16 +6,16 @@ import type { Explanation } from './finding.js';
 
 export const filledRecords: Explanation = {
   term: 'filled',
-  aliases: ['fill-lost', 'given up', 'filled_records'],
-  summary: 'a lost record was given up, and an empty one stands in its place',
+  aliases: ['fill-lost', 'given up', 'filled_records', 'placeholder', 'placeholders'],
+  summary: 'an unrecoverable record was replaced with an empty placeholder',
   what:
-    'With --fill-lost the place of a record that is whole nowhere takes one without key and value, which the header ' +
-    'malachi-repair pads to the lost size. All records behind it stay readable, and the copy is healthy.',
-  node: 'It serves the empty record as any other: code that parses every value may fail on it.',
-  next: 'Tell the offsets to whoever parses the values. "malachi repair --donor" puts the real record back; "malachi restore" undoes it.',
+    '--fill-lost writes a record with no key or value, padded to the original size with a malachi-repair header. ' +
+    'Later records become readable, and the copy is healthy.',
+  node: 'The node serves the placeholder like any other record. Consumers that parse every value may fail on it.',
+  next: 'Report the offsets to the owners of the consumers. If you find the original record, restore it with "malachi repair --donor". To undo the repair, run "malachi restore".',
 };
 
-/** Offsets of a segment that have empty records in the places of lost ones. */
+/** A range of placeholder records in a segment. */
 export interface GivenUp extends Stretch {
   readonly segment: string;
 }
@@ -35,15 +35,15 @@ export function givenUpIn({
 
 const SHOWN = 10;
 
-/** One sentence on what was given up, however many copies tell of it; none if nothing was. */
+/** Summarizes the placeholders in at most one line, counting each offset once. */
 export function givenUpLines(givenUp: readonly GivenUp[]): string[] {
   const parts = [...groupBy(givenUp, ({ segment }) => segment)].flatMap(([segment, stretches]) =>
     joined(stretches).map((stretch) => ({ segment, ...stretch })),
   );
   if (parts.length === 0) return [];
   const places = parts.slice(0, SHOWN).map((place) => `${offsetsText(place)} of ${place.segment}`);
-  if (parts.length > SHOWN) places.push('more that --json names');
+  if (parts.length > SHOWN) places.push('more (see --json)');
   return [
-    `Given up, and filled with ${count(countOffsets(parts), 'empty record')}: ${sentenceList(places)}.`,
+    `Lost and replaced with ${count(countOffsets(parts), 'placeholder')}: ${sentenceList(places)}.`,
   ];
 }

@@ -10,12 +10,11 @@ const KINDS = Object.entries<SealedFinding | FileFinding>({
   kind: finding.scrubbedAs ?? key.replace(/[A-Z]/g, (letter) => `_${letter.toLowerCase()}`),
 }));
 
-/** The words of a scrub's answers, metrics and states. */
+/** The finding kinds used in scrub output, metrics and state files. */
 export const SCRUB_KINDS = KINDS.filter(({ finding }) => !finding.scrubbedAs).map(
   ({ kind }) => kind,
 );
 
-/** What one read of a sealed file finds. */
 export function findingsInSealed(facts: SealedFacts): ScrubFinding[] {
   return KINDS.flatMap(({ finding, kind }) =>
     flawsOf(finding, facts).map((flaw) => ({ kind, ...flaw })),
@@ -24,7 +23,7 @@ export function findingsInSealed(facts: SealedFacts): ScrubFinding[] {
 
 function flawsOf(finding: SealedFinding | FileFinding, facts: SealedFacts): Flaw[] {
   if (finding.flaws) return finding.flaws(facts);
-  if (!('holds' in finding) || !finding.holds(facts.file)) return [];
+  if (!('remedy' in finding) || !finding.holds(facts.file)) return [];
   return [{ position: null, offset: null, detail: finding.tell(facts.file).join(' ') }];
 }
 

@@ -33,10 +33,11 @@ import { unownedRecords } from './segments/unowned.js';
 import { unsureRecords } from './segments/unsure.js';
 
 /*
- * Every kind of finding, by what it is found in. Commands take their kinds, words and advice from here.
+ * The registry of findings, grouped by scope. Each finding defines its own detection, description
+ * and advice, so all commands report it consistently.
  */
 
-/** In one file and its sidecars: the gravest first, by the key under which summaries count it. */
+/** Findings in a file and its sidecars, most severe first. The keys appear in JSON summaries. */
 export const FILE_FINDINGS = {
   torn,
   rot,
@@ -48,7 +49,7 @@ export const FILE_FINDINGS = {
   outOfSequence,
 };
 
-/** In a sealed file that is held against its past, its end and its neighbour, and is read twice. */
+/** Findings from comparing a sealed file with its baseline, expected end or a second read. */
 export const LOG_FINDINGS = {
   changed: changedFile,
   short: shortCopy,
@@ -57,7 +58,7 @@ export const LOG_FINDINGS = {
   unreadable: unreadableFile,
 };
 
-/** Every state of a copy, the worst first: it is in the first that holds. */
+/** Copy states, most severe first. The first match applies. */
 export const COPY_FINDINGS = {
   damaged: damagedCopy,
   missing: missingCopy,
@@ -71,10 +72,10 @@ export const COPY_FINDINGS = {
   good: goodCopy,
 };
 
-/** Of a copy beside its state: what its size alone tells, and what a repair gave up in it. */
+/** Conditions reported in addition to a copy's state. */
 export const COPY_REMARKS = { surplus, filled: filledRecords };
 
-/** In all copies of a segment together, the most urgent first. */
+/** Findings from comparing all copies of a segment, most urgent first. */
 export const SEGMENT_FINDINGS = {
   reusedName,
   atRisk: recordsAtRisk,
@@ -90,7 +91,6 @@ export type FileFindingKey = keyof typeof FILE_FINDINGS;
 export const FILE_FINDING_KEYS = Object.keys(FILE_FINDINGS) as FileFindingKey[];
 const KINDS = Object.values(FILE_FINDINGS);
 
-/** What needs attention in a file. */
 export function findingsIn(file: FileFacts): FileFinding[] {
   return KINDS.filter((kind) => kind.holds(file));
 }

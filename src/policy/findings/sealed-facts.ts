@@ -1,57 +1,57 @@
 import type { Seal } from '../seal/seal-decision.js';
 import type { FileFacts } from './file-facts.js';
 
-/** What a scrub knows of a sealed file: what every look at it finds, and what it is held against. */
+/** The scan result for a sealed file, with the baseline and expected end to compare it with. */
 export interface SealedFacts {
   readonly file: FileFacts;
-  /** Its own `.sealed` marker is there: a node cuts off blank room before it makes that. */
+  /** The file has a `.sealed` marker. A node truncates the blank tail before creating it. */
   readonly marked: boolean;
-  /** Of a torn or rotten file, in order. */
+  /** The corrupt byte ranges, in order. */
   readonly damages: readonly DamagedStretch[];
-  /** Those that were left out of `damages`. */
+  /** The number of corrupt ranges omitted from the list. */
   readonly furtherDamages: number;
   /** SHA-256 of the valid bytes. */
   readonly digest: Buffer;
-  /** `null` if the file, or the copy that it is in, was not there when the last check was made. */
+  /** `null` if the file or its copy did not exist at the last check. */
   readonly baseline: Baseline | null;
-  /** SHA-256 of as many valid bytes as the baseline has; `null` if they are fewer, or there is no baseline. */
+  /** SHA-256 of the prefix that the baseline covers; `null` if too short or without a baseline. */
   readonly baselineDigest: Buffer | null;
   readonly end: ExpectedEnd | null;
 }
 
-/** A stretch of bytes that holds no whole record. */
+/** A byte range that contains no intact record. */
 export interface DamagedStretch {
   readonly position: number;
   readonly bytes: number;
-  /** Offset of the record that is due there. */
+  /** The record offset expected at this position. */
   readonly offset: bigint;
 }
 
-/** What was seen of a file when its frames were whole. */
+/** The state of a file when it was last seen intact. */
 export interface Baseline {
   readonly validBytes: number;
   /** SHA-256 of those bytes. */
   readonly digest: Buffer;
 }
 
-/** Where the records of a sealed file have to end, by what tells it. */
+/** The expected end offset of a sealed file, tagged with its source. */
 export type ExpectedEnd = { readonly endOffset: bigint } & (
   | { readonly kind: 'next_file'; readonly path: string }
   | { readonly kind: 'next_segment' }
-  /** The seal of a copy outside the replica set, which nobody expects to be whole. */
+  /** The copy is outside the replica set and need not be complete. */
   | { readonly kind: 'stray' }
   | {
       readonly kind: 'seal';
       readonly seal: Seal;
-      /** Of the copy's files in front of this one, its last: where they start, and their sizes. */
+      /** The copy's first offset and the total size of the files before this last one. */
       readonly firstOffset: bigint;
       readonly bytesBefore: number;
     }
 );
 
-/** One case of a finding in a sealed file. */
+/** One occurrence of a finding in a sealed file. */
 export interface Flaw {
-  /** The byte where it starts, as far as that is known. */
+  /** The starting byte, if known. */
   readonly position: number | null;
   /** Offset of the record there. */
   readonly offset: bigint | null;

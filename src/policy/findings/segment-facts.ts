@@ -4,7 +4,7 @@ import type { CopyStatus } from '../model/copy-holding.js';
 import type { Stretch } from '../common/offset-ranges.js';
 import type { Explanation } from './finding.js';
 
-/** Offsets whose records are whole nowhere, ends included, and the times (epoch ms) of the records around them. */
+/** An inclusive range of unrecoverable offsets, with its neighbours' timestamps (epoch ms). */
 export interface LostRecords {
   readonly first: bigint;
   readonly last: bigint;
@@ -13,28 +13,28 @@ export interface LostRecords {
 }
 
 /**
- * What inventories leave open of some offsets, for a digest is over all records of a range together:
+ * A question that inventories cannot answer, because each digest covers a range of records:
  *
- * - `same_records`: whether copies whose digests cannot be held against each other agree in the records that they share
- * - `true_record`: whether a frame that differs from the others' is a record, where it was only found or is an empty one
- * - `byte_size`: whether the records take the recorded bytes, where whole ranges do not add up to the seal's offsets
- * - `damaged_end`: whether another copy's records fill the damage at the end of one, where no metadata tells that end
- * - `keeps_up`: whether a running node lacks them for good, or only had its inventory taken before the others
+ * - `same_records`: do copies with incomparable digests agree on their shared records?
+ * - `true_record`: is a differing frame a real record, or an embedded frame or placeholder?
+ * - `byte_size`: do the records match the sealed size, if the seal falls inside a range?
+ * - `damaged_end`: can other replicas replace a corrupt tail whose end is not in the metadata?
+ * - `keeps_up`: is a running node lagging, or was its inventory just taken earlier?
  */
 export interface NotKnown extends Stretch {
   readonly what: 'same_records' | 'true_record' | 'byte_size' | 'damaged_end' | 'keeps_up';
-  /** Of `keeps_up`: the one that is behind. */
+  /** For `keeps_up`: the lagging node. */
   readonly node?: string;
 }
 
 export type SegmentNotKnown = NotKnown & { readonly segment: string };
 
-/** What putting the records of all copies together leaves open. */
+/** The problems that remain after merging the records of all copies. */
 export interface SegmentLosses {
   readonly lost: readonly LostRecords[];
-  /** Offsets whose records are only whole where they may be part of another one's value: repairing tells. */
+  /** Offsets found only in frames that may be embedded in another record. Repair decides. */
   readonly unsure: readonly Stretch[];
-  /** Records of which copies hold different versions, and offsets among which these are. */
+  /** The number of conflicting records. `differing` has the ranges that contain them. */
   readonly conflictRecords: bigint;
   readonly differing: readonly Stretch[];
   readonly notKnown: readonly NotKnown[];
@@ -44,25 +44,25 @@ export interface SegmentFacts extends SegmentLosses {
   readonly segment: string;
   readonly control: ControlFacts | null;
   readonly copies: readonly CopyNeed[];
-  /** The node that leads it, if it is active. */
+  /** `null` unless the segment is active. */
   readonly primary: string | null;
-  /** Records that other replicas have and the primary lacks: a start costs them, unless the copies are levelled first. */
+  /** Records that the primary lacks. Starting the nodes before a resync loses them. */
   readonly atRisk: readonly Stretch[];
-  /** Records behind its seal whose offsets the metadata gives to no segment. */
+  /** Records after the sealed length whose offsets the metadata assigns to no segment. */
   readonly unowned: readonly Stretch[];
 }
 
 export interface CopyNeed {
   readonly node: string;
-  /** What verification says of its bytes; `null` for a copy that was not given. */
+  /** The verification result; `null` if the copy was not supplied. */
   readonly status: CopyStatus | null;
   readonly need: Need;
-  /** Why it cannot be mended as it is, or what repairing cuts off, for a person. */
+  /** A message explaining why the copy cannot be repaired, or what repair will truncate. */
   readonly reason: string | null;
 }
 
-/** What only all copies of a segment together show. */
+/** A finding that requires comparing all copies of a segment. */
 export interface SegmentFinding extends Explanation {
-  /** A sentence for each case of it; none where it does not hold. */
+  /** Returns one message per occurrence. */
   tell(segments: readonly SegmentFacts[]): string[];
 }

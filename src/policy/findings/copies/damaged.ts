@@ -3,23 +3,23 @@ import { hasFalseFrames } from '../../model/copy-holding.js';
 import { standingIn, type UnsealedCopy, type CopyFinding } from '../copy-facts.js';
 import type { Legend } from '../finding.js';
 
-/** As a verdict of compare, the word is wider. */
+/** `compare` uses "damaged" in a broader sense. */
 export const damagedVerdict: Legend = {
-  summary:
-    'verification refuses bytes of the copy, among its records or behind them, or it cannot be read',
+  summary: 'the copy fails verification or cannot be read',
 };
 
 export const damagedCopy: CopyFinding = {
   term: 'damaged',
-  summary: 'settle: damage below the end; compare: a copy that cannot be trusted',
+  label: 'corrupt',
+  aliases: ['corrupt', 'corrupted', 'corruption', 'damage'],
+  summary: 'a copy with corrupt or unexpected records',
   what:
-    'For settle, the copy has rot, a gap, or whole records behind a tear below the recorded end, or its ' +
-    'records are not those of the seal. Nothing was cut. For compare, ' +
-    `${damagedVerdict.summary}: it is torn or rotten, say, or has a bad index.`,
-  next: 'Have it filled from a good copy. Where there is none, "malachi salvage" gets what is whole.',
+    'For diagnose and settle, the copy has rot, a gap or a tear within its expected records, or does not match the seal. ' +
+    `Settle leaves it unchanged. For compare, ${damagedVerdict.summary}, which includes a torn tail or a bad index.`,
+  next: 'Run "malachi repair" with the other replicas. If there are none, export the intact records with "malachi salvage".',
   tone: 'bad',
-  meaning: 'Records in it are damaged, or are others than the recorded ones.',
-  story: (records) => `damaged after ${records}`,
+  meaning: 'The copy has records that are corrupt or do not match the metadata.',
+  story: (records) => `corrupt after ${records}`,
   holdsOfCopy: (facts) =>
     facts.kind === 'unsealed' ? isDamaged(facts) : standingIn(facts) === 'damaged',
 };
@@ -28,10 +28,10 @@ function isDamaged({ copy, startOffset }: UnsealedCopy): boolean {
   const { status, unfinishedWrite, gaps, files, firstOffset } = copy;
   if (isDamage(status) && !unfinishedWrite) return true;
   if (gaps.length > 0 || files.some(hasFalseFrames)) return true;
-  // One that starts late is short.
+  // A copy that starts late is classified as short.
   if (startOffset !== null && firstOffset !== null && firstOffset !== startOffset)
     return firstOffset < startOffset;
   if (files.at(-1)?.namedEnd !== undefined) return true;
-  // Blank room in front of the last file counts into the size that is recorded at the seal, which no copy has then.
+  // Blank space in an earlier file would count toward the sealed size, which no copy could match.
   return startOffset !== null && files.slice(0, -1).some(({ size, valid }) => size > valid);
 }

@@ -5,14 +5,13 @@ import type { CopyFinding } from '../copy-facts.js';
 export const goodAfterSettleCopy: CopyFinding = {
   term: 'good_after_settle',
   aliases: ['past the seal'],
-  summary: 'a copy that has every record of the seal, and more behind them',
-  what:
-    'Records past the recorded end were never acknowledged; preallocated zeros, a torn or a damaged tail may ' +
-    'stand there too.',
-  next: '"malachi settle" brings it down to its recorded end, and keeps what it cuts.',
+  label: 'overrun',
+  summary: 'a copy that has every sealed record, followed by an overrun',
+  what: 'Records after the sealed length were never acknowledged. The overrun can also be preallocated zeros or a torn or corrupt tail.',
+  next: 'Run "malachi settle" to truncate the copy and quarantine the overrun.',
   tone: 'work',
-  meaning: 'It holds the records of the seal, and more behind them.',
-  story: (records) => `${records}, and more behind the recorded end`,
+  meaning: 'The copy has every sealed record, followed by an overrun.',
+  story: (records) => `${records}, followed by an overrun`,
   holdsOfCopy: (facts) => {
     if (facts.kind !== 'sealed') return false;
     const {
@@ -20,7 +19,7 @@ export const goodAfterSettleCopy: CopyFinding = {
       atSeal: { standing, records },
     } = facts;
     if (standing !== 'good') return standing === 'good_after_settle';
-    // Settling has vouched for the records, and damaged bytes, or more records, stand behind them.
+    // Settle confirmed the sealed records, but corrupt bytes or extra records still follow them.
     return (
       isDamage(copy.status) || (records !== null && isMeasured(copy) && copy.records > records)
     );

@@ -2,13 +2,12 @@ import { standingIn, type CopyFinding } from '../copy-facts.js';
 
 export const goodCopy: CopyFinding = {
   term: 'good',
-  summary: 'a copy that holds what it should',
-  what:
-    'Of a sealed segment it holds the records that the control plane recorded, and nothing else that is its ' +
-    'business. Others can be filled from it.',
-  next: 'Nothing. Keep it until the other copies are good too.',
+  aliases: ['healthy'],
+  summary: 'a copy that has all expected records',
+  what: 'For a sealed segment, the records match the metadata. The copy can be used to repair other replicas.',
+  next: 'Nothing. Keep this copy until the other copies are good too.',
   tone: 'good',
-  meaning: 'It holds its records.',
+  meaning: 'The copy has all expected records.',
   story: (records) => `good, ${records}`,
   holdsOfCopy: (facts) => facts.kind === 'unsealed' || standingIn(facts) === 'good',
 };

@@ -3,11 +3,11 @@ import { standingIn, type CopyFinding } from '../copy-facts.js';
 export const missingCopy: CopyFinding = {
   term: 'missing',
   summary: 'a node has no directory for the segment',
-  what: 'The node is in the replica set, and the copy is not there.',
-  node: 'It fills the copy from another one once it runs.',
-  next: 'See whether a volume is not mounted. "malachi diagnose" tells what to do before the node is started.',
+  what: 'The node is in the replica set but has no copy.',
+  node: 'The node backfills the copy after it starts, unless it is the primary of an active segment.',
+  next: 'Check that the volume is mounted. Run "malachi diagnose" before starting the node.',
   tone: 'bad',
-  meaning: 'It has no log file.',
+  meaning: 'The copy has no log file.',
   story: () => 'missing',
   holdsOfCopy: (facts) =>
     facts.kind === 'unsealed'

@@ -12,20 +12,20 @@ export const shortCopy: CopyFinding & SealedFinding = {
   aliases: ['short copy', 'under-filled'],
   summary: 'a copy that lacks records which others have',
   what:
-    'Of a sealed segment: its log files take fewer bytes than the control plane recorded, or it has no files at all. ' +
-    'Of an active one: it ends before another copy, and is not levelled while a copy is not at hand.',
-  node: 'It fills a copy of a sealed segment from another replica once it runs (a backfill). Of an active one it does not.',
+    'For a sealed segment, the log files are smaller than the sealed size or absent. ' +
+    'For an active segment, the copy is shorter than another and cannot be resynced while a replica is unavailable.',
+  node: 'A running node backfills sealed segments from another replica, but not active segments.',
   next:
-    'Nothing is to be cut. Mend it with the nodes stopped: "malachi repair --node NAME=LOG_ROOT --node NAME=LOG_ROOT ' +
-    '--metadata FILE". Or let the node do it, once "malachi diagnose" says that a start costs nothing.',
+    'Stop the nodes and run "malachi repair --node NAME=LOG_DIR --node NAME=LOG_DIR ' +
+    '--metadata FILE". Alternatively, let the node backfill once "malachi diagnose" reports that starting is safe.',
   tone: 'bad',
-  meaning: 'It ends before the recorded end.',
+  meaning: 'The copy is shorter than the sealed length.',
   story: (records) => `ends after ${records}`,
   holdsOfCopy: (facts) =>
     facts.kind === 'unsealed'
       ? startsLate(facts.copy.firstOffset, facts.startOffset)
       : standingIn(facts) === 'short',
-  // Of a file that was cut since its last check, it would say the same once more.
+  // A file truncated since the last check is already reported as changed.
   flaws: (facts) => (changesIn(facts).length > 0 ? [] : shortfallOf(facts)),
 };
 
@@ -34,7 +34,7 @@ function startsLate(firstOffset: bigint | null, startOffset: bigint | null): boo
   return firstOffset !== null && startOffset !== null && firstOffset > startOffset;
 }
 
-/** What a copy lacks, as its last file shows it. What stands behind its seal is no finding: settling gives it up. */
+/** Checks a copy's last file for missing records. Overruns are left to settle. */
 function shortfallOf({ file, end }: SealedFacts): Flaw[] {
   if (end?.kind !== 'seal' && end?.kind !== 'next_segment') return [];
   const { classification, validBytes, nextOffset } = file;
@@ -47,7 +47,7 @@ function shortfallOf({ file, end }: SealedFacts): Flaw[] {
   return [{ position: validBytes, offset: nextOffset, detail }];
 }
 
-/** By the sizes that a plan goes by; those of batches tell nothing. */
+/** Checks the sealed size and start offset. File sizes are not comparable in the batch format. */
 function lackAtSeal(
   file: FileFacts,
   { seal, firstOffset, bytesBefore }: ExpectedEnd & { readonly kind: 'seal' },
@@ -56,7 +56,7 @@ function lackAtSeal(
     const bytes = bytesBefore + (isDamage(file.classification) ? file.fileBytes : file.validBytes);
     const { standing } = standingOfSize(BigInt(bytes), seal, null);
     if (standing === 'short' || standing === 'missing')
-      return `the copy has ${bytes} of the ${seal.byteSize} bytes that are recorded of it`;
+      return `the copy has ${bytes} bytes, but the sealed size is ${seal.byteSize}`;
   }
   return startsLate(firstOffset, seal.startOffset)
     ? `the copy starts at offset ${firstOffset}, its segment at ${seal.startOffset}`

@@ -1,14 +1,12 @@
 import type { CopyFinding } from '../copy-facts.js';
 
-/** A copy is that by where it lies, whatever it holds. */
+/** A copy is stray because of its location, regardless of its contents. */
 export const strayCopy: Omit<CopyFinding, 'holdsOfCopy'> = {
   term: 'stray',
   summary: 'a copy on a node outside the replica set',
-  what:
-    'It does not count for the verdict. Its records do where the copies of the replica set lack them: repair takes ' +
-    'them, and diagnose has the copy kept.',
-  node: 'It deletes the directory once the control plane does not list it there.',
+  what: 'A stray copy does not affect the verdict. If it has records that the replicas lack, repair uses them and diagnose adds a backup step.',
+  node: 'The node deletes directories that the control plane does not assign to it.',
   tone: 'work',
-  meaning: 'Its node is not of the replica set, and deletes it once it runs.',
-  story: (records) => `${records}, and its node, which is not of the replica set, deletes it`,
+  meaning: 'The node is not in the replica set and will delete this copy.',
+  story: (records) => `${records}; the node is not in the replica set and will delete this copy`,
 };

@@ -1,13 +1,12 @@
 import type { Explanation } from '../finding.js';
 
-/** What plans call a copy past its seal: they go by sizes alone. */
+/** An overrun as detected by `plan-overrun`, which only compares sizes. */
 export const surplus: Explanation = {
   term: 'surplus',
-  aliases: ['overrun', 'sealed overrun', 'unsettled'],
+  label: 'overrun',
+  aliases: ['overrun', 'sealed overrun', 'unsettled', 'past its seal'],
   summary: 'a copy that is larger than its sealed segment',
-  what:
-    'Its log files take more bytes than the control plane recorded: records past the end that were never ' +
-    'committed, a torn or a blank tail.',
-  node: 'It is reported as unsettled, and a repair may copy from it what the cluster never agreed on.',
-  next: '"malachi plan-overrun" lists such copies, "malachi settle" cuts and fences them.',
+  what: 'The log files exceed the sealed size because of uncommitted records, a torn tail or a blank tail.',
+  node: 'The server reports the copy as unsettled, and its own repair may replicate the uncommitted records.',
+  next: 'List overruns with "malachi plan-overrun". Truncate and fence them with "malachi settle".',
 };

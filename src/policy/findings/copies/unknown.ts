@@ -2,14 +2,14 @@ import { standingIn, type CopyFinding } from '../copy-facts.js';
 
 export const unknownCopy: CopyFinding = {
   term: 'unknown',
-  aliases: ['look'],
-  summary: 'a copy that was not given, or could not be read',
-  what: 'Nothing can be said of it. It may be the best copy there is.',
+  aliases: ['look', 'investigate'],
+  summary: 'a copy that was not supplied or could not be read',
+  what: 'The copy was not checked. It may have records that no other replica has.',
   next:
-    'Give its node with --node, or what "malachi inventory --records" wrote on its host with --inventory. Where ' +
-    'an error names the copy, mend the cause. If its disk is lost for good: diagnose --without NODE.',
+    'Pass its log directory with --node, or the output of "malachi inventory --records" with --inventory. ' +
+    'Fix any read errors. If the disk is permanently lost, run diagnose with --without NODE.',
   tone: 'unknown',
-  meaning: 'It was not given, or could not be read.',
-  story: () => 'not given, or not to be read',
+  meaning: 'The copy was not supplied or could not be read.',
+  story: () => 'not supplied or unreadable',
   holdsOfCopy: (facts) => facts.kind === 'unread' || standingIn(facts) === 'unknown',
 };

@@ -6,17 +6,17 @@ import { provesLoss } from './lost-end.js';
 
 export const badIndex: FileFinding & CopyFinding = {
   term: 'bad_index',
-  aliases: ['bad index', 'index', 'sidecar'],
-  summary: 'a sidecar index that points to a wrong place',
+  aliases: ['bad index', 'index', 'sidecar', 'sidecar index'],
+  summary: 'a sidecar index with invalid entries',
   what:
-    'The .idx beside a sealed file lists where records stand. An entry points at no record with its offset, ' +
-    'the entries do not ascend, or the size is no multiple of 16. The records are good: the index is a hint ' +
-    'and has no checksum. reindex also tells missing ones and other ones (right, with another interval).',
-  node: 'It reads on from the start of the file where the index is wrong, which is slow, and reports it.',
-  next: '"malachi reindex PATH --apply" writes it anew.',
+    'The .idx file maps offsets to byte positions in a sealed log file. An entry points to the wrong position, ' +
+    'the entries are out of order, or the size is not a multiple of 16. The records are intact: the index is only a hint ' +
+    'and has no checksum. reindex also reports "missing" indexes and "other" ones (valid, with a different interval).',
+  node: 'The node reports the index and falls back to a slower scan from the start of the file.',
+  next: 'Rebuild the index with "malachi reindex PATH --apply".',
   tone: 'work',
-  meaning: 'Its records are good, and its sidecar index is not.',
-  story: (records) => `${records}, and a damaged index`,
+  meaning: 'The records are intact, but the sidecar index is corrupt.',
+  story: (records) => `${records}, with a corrupt index`,
   counted: 'with a bad index',
   holds: (file) => file.index.status === 'bad' && !provesLoss(file),
   tell: ({ index }) => [`The sidecar index ${faultOf(index)}. ${ONLY_SLOWER}`],
@@ -26,17 +26,15 @@ export const badIndex: FileFinding & CopyFinding = {
     if (status !== 'bad' || detail === null || provesLoss(file, end)) return [];
     return [{ position: Number(position), offset: null, detail }];
   },
-  // Settling writes the index anew.
+  // Settle rebuilds the index anyway.
   holdsOfCopy: (facts) =>
     'copy' in facts && facts.copy.status === 'bad_index' && !goodAfterSettleCopy.holdsOfCopy(facts),
 };
 
-export const ONLY_SLOWER = 'Reads stay right without it, only slower.';
+export const ONLY_SLOWER = 'Reads are still correct, but slower.';
 
 function faultOf({ detail, position }: IndexReport): string {
-  if (detail === 'trailing_bytes')
-    return 'ends inside an entry, or holds more than an index of this file can';
-  const fault =
-    detail === 'order' ? 'does not stand behind the one before it' : 'points at no such record';
+  if (detail === 'trailing_bytes') return 'ends inside an entry or is too large for this file';
+  const fault = detail === 'order' ? 'is out of order' : 'does not point to the expected record';
   return `has an entry (position ${position}) that ${fault}`;
 }

@@ -4,17 +4,16 @@ import { provesLoss } from './lost-end.js';
 export const badManifest: FileFinding = {
   term: 'bad_manifest',
   aliases: ['bad manifest', 'manifest'],
-  summary: 'a manifest that says something else than its file',
+  summary: 'a manifest that does not match its log file',
   what:
-    'Nodes since 0.26 keep a .manifest beside each sealed .log: how many records it has, their bytes and a checksum. This one ' +
-    'is cut, or tells of other records. The records are good. Without a .sealed beside it a manifest is a mere ' +
-    'cache, and never wrong.',
-  node: 'It believes a manifest of the right size without reading the file, and so may take a copy for another than it is.',
-  next: '"malachi reindex PATH --apply" writes it anew.',
+    'Since 0.26, each sealed .log has a .manifest with its record count, size and checksum. This manifest is truncated or ' +
+    'describes different records. The records are intact. The manifest of an unsealed file is only a cache and is never reported.',
+  node: 'The node trusts a manifest with the right size without reading the log file, so it may misjudge the copy.',
+  next: 'Rebuild the manifest with "malachi reindex PATH --apply".',
   counted: 'with a bad manifest',
   holds: (file) => file.manifest.status === 'bad' && !provesLoss(file),
   tell: () => [
-    'The manifest beside it says something else than its records. A node believes it without reading these.',
+    'The manifest does not match the records. A node trusts the manifest without reading them.',
   ],
   remedy: () => 'reindex',
   scrubbedAs: 'bad_index',

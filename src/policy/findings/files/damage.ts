@@ -3,19 +3,19 @@ import { count, number } from '../../../basics/counting.js';
 import type { FileFacts } from '../file-facts.js';
 import type { Flaw, SealedFacts } from '../sealed-facts.js';
 
-/** Where the good frames of a torn or rotten file end, and what is whole behind that. */
+/** Describes where the corruption starts and which intact records follow it. */
 export function tellDamage({ integrity, beyond, records }: FileFacts): string[] {
   if (!integrity || !beyond) return [];
   const { firstOffset, lastOffset, firstPosition } = beyond;
   const damage =
     `${integrity.reason} at byte ${number(integrity.position)}: ` +
-    `${count(integrity.unreadableBytes, 'byte')} unreadable behind ${count(records, 'good record')}.`;
+    `${count(integrity.unreadableBytes, 'byte')} unreadable after ${count(records, 'intact record')}.`;
   if (firstPosition === null) return [damage];
   const offsets =
     beyond.records === 1 ? `offset ${firstOffset}` : `offsets ${firstOffset} to ${lastOffset}`;
   return [
     damage,
-    `${count(beyond.records, 'whole record')} behind the damage, from byte ` +
+    `${count(beyond.records, 'intact record')} after the corruption, from byte ` +
       `${number(firstPosition)}: ${offsets}, ${count(beyond.bytes, 'byte')}.${oldVersions(beyond)}`,
   ];
 }
@@ -24,12 +24,12 @@ export function tellPreserved({ sealed }: FileFacts): string {
   return `A restart of the node keeps these bytes${sealed ? ': the file is sealed' : ' and refuses appends (damaged_tail)'}.`;
 }
 
-/** Whether whole records stand behind the damage that the file does not hold in front of it, and is to hold. */
+/** Whether needed records follow the corruption, excluding duplicates of earlier offsets. */
 export function hasRecordsBehind({ beyond, settled }: FileFacts): boolean {
   return !settled && beyond !== null && beyond.newFrames > 0;
 }
 
-/** What nodes of other releases do to the file, where that is something else. */
+/** Describes how other server versions treat the file, if that differs. */
 export function tellOtherRules({ otherRules }: Pick<FileFacts, 'otherRules'>): string[] {
   if (!otherRules) return [];
   const { rules, classification, records, action } = otherRules;
@@ -40,23 +40,23 @@ export function tellOtherRules({ otherRules }: Pick<FileFacts, 'otherRules'>): s
     preserve: 'keep the rest unread',
   }[action];
   return [
-    `Judged as nodes ${these} 0.26 do. Those ${others} call it ${classification}, take ${count(records, 'record')} and ${deed}; --release says which run here.`,
+    `This result applies to Malachi ${these} 0.26. Versions ${others} 0.26 classify the file as ${classification}, accept ${count(records, 'record')} and ${deed}. Select your version with --release.`,
   ];
 }
 
-/** What of the frames behind a damage is no loss. */
+/** Describes frames after the corruption that repeat earlier offsets and are safe to discard. */
 function oldVersions({ records, newFrames }: Beyond): string {
   const old = records - newFrames;
   if (old === 0) return '';
   const are = old === records ? (old === 1 ? 'It is' : 'They are') : `${number(old)} of them are`;
   const versions = old === 1 ? 'an old version of a record' : 'old versions of records';
-  return ` ${are.replace(/^1 of them are/, '1 of them is')} ${versions} that the file holds in front of it.`;
+  return ` ${are.replace(/^1 of them are/, '1 of them is')} ${versions} stored earlier in the file.`;
 }
 
-/** Each stretch of a sealed file that holds no whole record. */
+/** Reports each corrupt byte range of a sealed file. */
 export function damageFlaws({ damages, furtherDamages }: SealedFacts): Flaw[] {
   return damages.map(({ position, bytes, offset }, at) => {
     const more = at === damages.length - 1 && furtherDamages > 0 ? `; ${furtherDamages} more` : '';
-    return { position, offset, detail: `${bytes} bytes hold no whole record${more}` };
+    return { position, offset, detail: `${bytes} bytes contain no intact record${more}` };
   });
 }

@@ -7,24 +7,24 @@ import type { ExpectedEnd, SealedFacts } from '../sealed-facts.js';
 export const lostEnd: FileFinding = {
   term: 'lost_end',
   aliases: ['named_end'],
-  summary: 'a sealed file ends before records that its sidecars tell of',
+  summary: 'a sealed file that lacks records listed in its index or manifest',
   what:
-    'The file was cut or zeroed where a record ends, so that its frames look sound. Its index and manifest were made when it was sealed, ' +
-    'and are the proof: reindex leaves them alone. More records may have stood behind the last one that an index lists.',
-  node: 'It reports a bad index, and serves the records that are left.',
-  next: '"malachi repair" with the other copies and the metadata brings the records back, or the sidecars down to the seal.',
+    'The file was truncated or zeroed at a record boundary, so the remaining frames are valid. The index and manifest ' +
+    'are the evidence of the loss, so reindex leaves them unchanged. Records after the last index entry may also be lost.',
+  node: 'The node reports a bad index and serves the remaining records.',
+  next: 'Run "malachi repair" with the other replicas and the metadata. It restores the records, or corrects the sidecars to match the seal.',
   counted: 'with a lost end',
   holds: (file) => file.lostEnd !== undefined,
   tell: ({ lostEnd: offsets }) =>
     offsets
       ? [
-          `Records were lost at its end: ${offsetsText(offsets)}, and maybe more. Its sidecars tell of them: keep those.`,
+          `Records are missing at the end of the file: ${offsetsText(offsets)}, and possibly more. Keep the index and manifest as evidence.`,
         ]
       : [],
   remedy: () => 'repair',
   scrubbedAs: 'gaps',
   flaws: (facts) => {
-    // Where its end or its past is known, other kinds say the same better.
+    // With a known end or baseline, other findings report the loss more precisely.
     const detail = facts.end || changesIn(facts).length > 0 ? null : signOfLoss(facts);
     const { validBytes: position, nextOffset: offset } = facts.file;
     return detail === null ? [] : [{ position, offset, detail }];
@@ -34,13 +34,13 @@ export const lostEnd: FileFinding = {
 function signOfLoss({ file, marked }: SealedFacts): string | null {
   if (file.lostEnd) {
     const { first, last } = file.lostEnd;
-    return `offsets ${first} to ${last} or more are missing at its end: its index tells of them, or its manifest`;
+    return `offsets ${first} to ${last} or more are missing at its end, according to the index or manifest`;
   }
   if (!marked || file.classification !== 'blank') return null;
-  return `${file.fileBytes - file.validBytes} zeros stand at its end, which sealing cuts off: records stood there`;
+  return `the file ends in ${file.fileBytes - file.validBytes} zero bytes; sealing removes padding, so records were overwritten`;
 }
 
-/** Whether sidecars tell of records that the file is to have: then they are the proof of a loss, and not to be made anew. */
+/** Whether the sidecars list expected records that are missing. If so, do not rebuild them. */
 export function provesLoss(file: FileFacts, end: ExpectedEnd | null = null): boolean {
   return file.lostEnd !== undefined && (end === null || file.nextOffset < end.endOffset);
 }

@@ -5,20 +5,18 @@ import type { FileFinding } from '../finding.js';
 
 export const torn: FileFinding = {
   term: 'torn',
-  aliases: ['torn tail'],
-  summary: 'a write that did not finish, at the end of the file',
+  aliases: ['torn tail', 'torn write'],
+  summary: 'an incomplete write at the end of the file',
   what:
-    'The node died while it wrote. The file ends inside a record, or, in preallocated space, a record ' +
-    'gives out into zeros. Nobody was told that such a record is safe. But a rotted record, which was, can look the same: ' +
-    'where its length field grew, where it is the last one and ends in zeros, or where it is so large ' +
-    'that the node sees a part of it. Whole records may then stand behind it: see beyond.',
-  node: 'A restart discards the tail of a file that is not sealed, and all that stands behind it.',
+    'The node crashed during a write, so the last record is incomplete or ends in preallocated zeros. That record was never acknowledged. ' +
+    'Corruption of an acknowledged record can look the same if its length field grew, if it is the last record and ends in zeros, ' +
+    'or if it is so large that the node examines only part of it. Intact records may then follow (see beyond).',
+  node: 'On restart, the node discards the torn record and everything after it, unless the file is sealed.',
   next:
-    'Where inspect finds nothing beyond and gives no warning, nothing is lost by a restart, and "malachi recover --apply" ' +
-    'does the same with a quarantine. Where it says that the tail may be a rotted record: repair it, with --heal-bits ' +
-    'if no other copy has it. Where it finds records beyond: do not start the node on this file. "malachi repair --node ' +
-    'NAME=LOG_ROOT --node NAME=LOG_ROOT --metadata FILE" mends it from what is whole in any copy. Where there ' +
-    'is no other copy, "malachi salvage" gets the whole ones: see salvage for what to do with them.',
+    'If inspect finds no later records and prints no warning, restarting is safe. "malachi recover --apply" does the same truncation ' +
+    'and quarantines the tail. If inspect warns of a corrupt record or finds later records, do not start the node. Run "malachi repair --node ' +
+    'NAME=LOG_DIR --node NAME=LOG_DIR --metadata FILE", with --heal-bits if no replica has the record. ' +
+    'If there is no other copy, export the intact records with "malachi salvage" (see salvage).',
   holds: ({ classification }) => classification === 'torn',
   tell: (file) => [...tellDamage(file), ...tellRestart(file)],
   remedy: (file) => (hasRecordsBehind(file) || (file.sealed && !file.settled) ? 'repair' : null),
@@ -26,15 +24,15 @@ export const torn: FileFinding = {
   flaws: (facts) => (torn.holds(facts.file) ? damageFlaws(facts).slice(0, 1) : []),
 };
 
-/** Of a torn tail that is written to the end of its record. */
+/** The warning for a torn tail whose frame is full length. */
 export function mayBeRecordText({ format }: Pick<FileFacts, 'format'>): string {
   const [frame, healing] =
     format === 'batch'
       ? ['batch of many records', '']
-      : ['record', ', or tries to make it whole with --heal-bits'];
+      : ['record', ', or attempts to reconstruct it with --heal-bits'];
   return (
-    `WARNING: this may be a rotted ${frame}, not a write that did not finish: it is written to its last byte. ` +
-    `malachi repair takes it from another copy${healing}.`
+    `WARNING: this may be a corrupt ${frame} rather than a torn write, because the frame is full length. ` +
+    `malachi repair restores it from another copy${healing}.`
   );
 }
 
@@ -43,9 +41,11 @@ function tellRestart(file: FileFacts): string[] {
   if (sealed || !beyond) return [tellPreserved(file)];
   if (beyond.newFrames > 0)
     return [
-      `WARNING: a restart of the node would lose ${count(beyond.newFrames, 'whole record')}: it discards this tail.`,
+      `WARNING: a restart of the node would lose ${count(beyond.newFrames, 'intact record')}: it discards this tail.`,
     ];
-  const what = beyond.frames === 0 ? 'no whole record' : 'no record that the file does not hold';
-  const warning = mayBeRecord ? [`${mayBeRecordText(file)} Do not start the node before.`] : [];
-  return [`A restart of the node discards this tail; ${what} is behind it.`, ...warning];
+  const what = beyond.frames === 0 ? 'no intact records' : 'no new records';
+  const warning = mayBeRecord
+    ? [`${mayBeRecordText(file)} Repair the file before starting the node.`]
+    : [];
+  return [`A restart of the node discards this tail, which contains ${what}.`, ...warning];
 }

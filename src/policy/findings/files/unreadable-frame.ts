@@ -4,18 +4,16 @@ import type { FileFinding } from '../finding.js';
 export const unreadableFrame: FileFinding = {
   term: 'unreadable_frame',
   aliases: ['unreadable_batches', 'first_unreadable_position'],
-  summary: 'a checksum holds, and what it covers cannot be read',
-  what:
-    'The entries of a batch do not inflate, are malformed, or are not what its header says of them; or the lengths inside a ' +
-    'record do not fit. Such bytes were written that way.',
-  node: 'Since 0.26 it counts these records and finds nothing wrong. Every reader stops there.',
-  next: '"malachi repair" takes them from a copy in which they can be read; if there is none, see filled.',
+  summary: 'a frame that has a valid checksum but cannot be decoded',
+  what: 'A batch fails to decompress, is malformed or contradicts its header, or a record has inconsistent lengths. The frame was written that way.',
+  node: 'Since 0.26, the node counts these records and reports no error, but consumers cannot read past them.',
+  next: 'Run "malachi repair" to restore the records from another replica. If no replica has them, see placeholder.',
   counted: 'with unreadable frames',
   holds: (file) => file.unreadableBatches.length > 0,
   tell: (file) =>
     file.unreadableBatches.slice(0, 1).map(({ position, firstOffset: first, records }) => {
       const offsets = offsetsText({ first, last: first + BigInt(records - 1) });
-      return `${count(file.unreadableBatches.length, 'frame')} with a good checksum cannot be read, the first at byte ${number(position)}: ${offsets}. A node finds nothing wrong, and every reader stops there.`;
+      return `${count(file.unreadableBatches.length, 'frame')} with a valid checksum cannot be decoded, the first at byte ${number(position)}: ${offsets}. The node reports no error, but consumers cannot read past this position.`;
     }),
   remedy: () => 'repair',
   scrubbedAs: 'rot',
@@ -23,6 +21,6 @@ export const unreadableFrame: FileFinding = {
     file.unreadableBatches.map(({ position, firstOffset, records }) => ({
       position,
       offset: firstOffset,
-      detail: `the checksum of a batch holds, and its ${records} records cannot be read`,
+      detail: `a batch has a valid checksum, but its ${records} records cannot be decoded`,
     })),
 };

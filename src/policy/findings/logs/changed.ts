@@ -4,16 +4,14 @@ import type { Flaw, SealedFacts } from '../sealed-facts.js';
 
 export const changedFile: SealedFinding = {
   term: 'changed',
-  summary: 'a sealed file whose frames hold, and are not those that were there',
+  summary: 'a sealed file whose frames are valid but changed since the last check',
   what:
-    'What is sealed must not change: it may only grow, by a backfill, or be cut down to its seal. The records ' +
-    'that an earlier check saw are not all there any more, or others stand in their place, with checksums ' +
-    'that hold. No rot does that: somebody wrote to the file.',
-  node: 'It notices nothing.',
+    'A sealed file may only grow by backfill or be truncated to the sealed length. In this file, records were removed or ' +
+    'replaced. The checksums are valid, so the cause is a write, not rot.',
+  node: 'The node does not detect the change.',
   next:
-    'Find out who wrote: "malachi compare" tells whether the copies still agree. If it was on purpose, ' +
-    '"malachi scrub --accept FILE" takes the file as it is now. What a repair or a settle changed is no finding ' +
-    'where --quarantine names what they kept.',
+    'Find out what wrote to the file, and check the replicas with "malachi compare". If the change was intended, run ' +
+    '"malachi scrub --accept FILE". Pass --quarantine so that scrub recognizes changes made by repair and settle.',
   spoilsFrames: true,
   flaws: changesIn,
 };
@@ -27,6 +25,6 @@ export function changesIn({ file, baseline, baselineDigest, digest, end }: Seale
     return [{ position: validBytes, offset: nextOffset, detail }];
   }
   if (baselineDigest?.equals(baseline.digest) === true) return [];
-  const detail = `its frames hold, and are not those that were there before: SHA-256 ${digest.toString('hex')}`;
+  const detail = `the frames are valid but changed since the last check: SHA-256 ${digest.toString('hex')}`;
   return [{ position: null, offset: null, detail }];
 }

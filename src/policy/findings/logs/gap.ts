@@ -4,39 +4,31 @@ import { FORMATS, type FormatName } from '../../../format/frame-format.js';
 import type { Beyond } from '../../../format/scan/resync.js';
 import type { SealedFinding } from '../finding.js';
 
-/*
- * The files of one log follow each other: a file's first offset is where the file before it ends. Where it is
- * not, records are missing between two files, or two files hold the same offsets.
- */
 export const gaps: SealedFinding = {
   term: 'gap',
   aliases: ['gaps', 'overlap', 'missing offsets'],
-  summary: 'files of a segment that do not follow each other',
+  summary: 'the files of a segment are not contiguous',
   what:
-    "A file's first offset, its name, is where the file before it ends. Here it is higher, and the offsets " +
-    'between are missing; or lower, and two files claim them (overlap). What a damaged file itself may have ' +
-    'held is its damage, and no gap.',
-  node: 'It opens each file by its name and does not compare.',
-  next:
-    'Is a file missing in the directory? Else "malachi compare" shows which copies hold all records: let a ' +
-    'good one replace this one.',
+    "A file's name is its base offset, which must equal the end of the previous file. A higher offset leaves a gap, and a lower " +
+    'offset is an overlap. Offsets that may be in the corrupt part of a file are reported as corruption instead.',
+  node: 'The node does not check that files are contiguous.',
+  next: 'Check whether a file was removed. Otherwise find a complete replica with "malachi compare" and repair from it.',
   flaws: ({ file, end }) => {
     if (end?.kind !== 'next_file') return [];
     const next = unreadExtent({ path: end.path, baseOffset: end.endOffset });
     return gapsOf(file.segment, [extentOf(file), next]).map(({ kind, first, last, before }) => {
-      const what = kind === 'missing' ? 'missing in front of' : 'also in';
+      const what = kind === 'missing' ? 'missing before' : 'also in';
       const detail = `offsets ${first} to ${last} are ${what} ${basename(before)}`;
       return { position: file.validBytes, offset: first, detail };
     });
   },
 };
 
-/** One sentence on a gap: which offsets, between which files. */
 export function gapText({ kind, first, last, after, before }: SegmentGap): string {
   const offsets = first === last ? `Offset ${first} is` : `Offsets ${first} to ${last} are`;
   const [one, other] = [after, before].map((path) => basename(path));
   return kind === 'missing'
-    ? `${offsets} missing: no record of them stands in ${one} or ${other}, or between them.`
+    ? `${offsets} missing between ${one} and ${other}.`
     : `${offsets} claimed twice: ${other} starts before ${one} ends.`;
 }
 
@@ -44,13 +36,13 @@ export function gapText({ kind, first, last, after, before }: SegmentGap): strin
 export interface FileExtent {
   readonly path: string;
   readonly baseOffset: bigint;
-  /** Behind its last readable record; `null` if the file could not be read. */
+  /** The offset after the last readable record; `null` if the file could not be read. */
   readonly nextOffset: bigint | null;
-  /** Behind the last record that its damaged bytes can have held: these are lost with it, and no gap. */
+  /** The exclusive end of the offsets that the corrupt bytes could contain. These are not a gap. */
   readonly lostUpTo: bigint;
 }
 
-/** What a scan found of a file. Sizes in bytes. */
+/** The scan result for a file. Sizes are in bytes. */
 export interface ScannedExtent {
   readonly path: string;
   readonly baseOffset: bigint;
@@ -59,11 +51,11 @@ export interface ScannedExtent {
   readonly validBytes: number;
   /** Default: records. */
   readonly format?: FormatName | null;
-  /** The frames behind its damage; `null` for a file without damage, `NOT_LOOKED_FOR` for one that was not searched. */
+  /** Frames after the corruption; `null` if intact, `NOT_LOOKED_FOR` if not searched. */
   readonly beyond: Pick<Beyond, 'lastOffset' | 'endPosition'> | null;
 }
 
-/** For a damage behind which no frames were looked for: it may hold whatever it has room for. */
+/** Marks corrupt bytes that were not searched and may contain as many records as fit. */
 export const NOT_LOOKED_FOR = { lastOffset: null, endPosition: null };
 
 export function extentOf(file: ScannedExtent): FileExtent {
@@ -71,7 +63,7 @@ export function extentOf(file: ScannedExtent): FileExtent {
   return { path, baseOffset, nextOffset, lostUpTo: lostUpTo(file) };
 }
 
-/** Of a file that could not be read. */
+/** The extent of a file that could not be read. */
 export function unreadExtent({
   path,
   baseOffset,
@@ -79,7 +71,7 @@ export function unreadExtent({
   return { path, baseOffset, nextOffset: null, lostUpTo: baseOffset };
 }
 
-/** A damage holds no more records than its bytes have room for, behind the last frame that was found in it. */
+/** An upper bound that assumes minimum-size records after the last intact frame. */
 function lostUpTo({ nextOffset, fileBytes, validBytes, beyond, format }: ScannedExtent): bigint {
   if (beyond === null) return nextOffset;
   const { lastOffset, endPosition } = beyond;
@@ -99,7 +91,7 @@ export function gapsOf(segment: string, files: readonly FileExtent[]): SegmentGa
 /** Finds the gaps of one log, file by file. */
 export class GapFinder {
   readonly #segment: string;
-  /** The file that reaches farthest. */
+  /** The file with the highest end offset so far. */
   #farthest: {
     readonly path: string;
     readonly end: bigint;
@@ -110,7 +102,7 @@ export class GapFinder {
     this.#segment = segment;
   }
 
-  /** Takes the next file, in the order of their base offsets. @returns the gap in front of it, if there is one. */
+  /** Returns the gap before this file, if any. Call in base offset order. */
   next({ path, baseOffset, nextOffset, lostUpTo }: FileExtent): SegmentGap | null {
     const other = this.#farthest;
     const end = nextOffset ?? baseOffset;

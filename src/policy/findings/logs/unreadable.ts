@@ -4,18 +4,14 @@ import { isMediaErrorCode } from '../../../errors.js';
 
 export const unreadableFile: SealedFinding = {
   term: 'unreadable',
-  summary: 'a copy, or for scrub a file, that could not be read as a whole',
-  what:
-    'The system failed on it, or it is no copy that can be read: compare then calls it damaged. For scrub, the ' +
-    'device failed to read a sealed file, twice.',
-  next:
-    'Mend the cause that the error names, and compare again. Where the device fails (EIO): look at the ' +
-    "system's log, and move the copy to another device before it gets worse.",
+  summary: 'a copy or file that could not be read completely',
+  what: 'A system call failed, or the path is not a readable copy. compare reports the copy as damaged. For scrub, two reads of a sealed file failed.',
+  next: 'Fix the reported error and run the command again. For a device error (EIO), check the system log and move the copy to another device.',
 };
 
-/** What an error at a position says of the file; `null` if nothing. */
+/** Converts a media error into a finding. Returns `null` for other errors. */
 export function unreadableAt(position: number, code: string): ScrubFinding | null {
   if (!isMediaErrorCode(code)) return null;
-  const detail = `${code} when it is read, at this byte or less than 1 MiB behind it`;
+  const detail = `read failed with ${code} within 1 MiB after this byte`;
   return { kind: 'unreadable', position, offset: null, detail };
 }

@@ -3,12 +3,12 @@ import type { ScrubFinding, SealedFacts } from '../sealed-facts.js';
 
 export const unstableFile: SealedFinding = {
   term: 'unstable',
-  summary: 'two reads of the same bytes differ, and nobody wrote to them',
+  summary: 'two reads of an unmodified file returned different data',
   what:
-    'Before a finding the file is read again. The second read said something else, while neither the size nor ' +
-    'the time of the file changed. Memory, a cable or a controller is at fault, more likely than the disk.',
-  node: 'It hands out what it reads; its readers see checksums fail now and then.',
-  next: "Look at the system's log and test the memory. Move the node's work to another host meanwhile.",
+    'Scrub rereads a file before reporting a finding. The second read differed although the size and modification time ' +
+    'were unchanged. Faulty memory, a cable or a controller is more likely than a faulty disk.',
+  node: 'The node serves the data as read, so consumers see intermittent checksum failures.',
+  next: 'Check the system log and test the memory. Move the workload to another host in the meantime.',
 };
 
 export interface SealedRead {
@@ -17,14 +17,14 @@ export interface SealedRead {
   readonly findings: readonly ScrubFinding[];
 }
 
-/** How two reads of a file differ that nobody wrote to; `null` if they do not. */
+/** Compares two reads of an unmodified file. Returns `null` if they match. */
 export function instabilityOf(first: SealedRead, second: SealedRead): ScrubFinding | null {
   if (fingerprint(first) === fingerprint(second)) return null;
   const detail = `two reads differ: ${tell(first)}; then ${tell(second)}`;
   return { kind: 'unstable', position: null, offset: null, detail };
 }
 
-/** What stands next to a file may come or go, and says nothing of its bytes. */
+/** Excludes findings that depend on neighbouring files, which can change between reads. */
 export function restsOnFileAlone({ kind }: ScrubFinding): boolean {
   return kind !== 'gaps' && kind !== 'short';
 }
@@ -39,6 +39,6 @@ function fingerprint({ facts, findings }: SealedRead): string | null {
 function tell({ facts, findings }: SealedRead): string {
   if (!facts) return 'unreadable';
   return (
-    findings.map(({ kind, position }) => `${kind} at ${position ?? '?'}`).join(', ') || 'sound'
+    findings.map(({ kind, position }) => `${kind} at ${position ?? '?'}`).join(', ') || 'intact'
   );
 }

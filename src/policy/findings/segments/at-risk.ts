@@ -6,13 +6,13 @@ import type { SegmentFacts, SegmentFinding } from '../segment-facts.js';
 export const recordsAtRisk: SegmentFinding = {
   term: 'at_risk',
   summary: 'records that the primary of an active segment lacks',
-  what: 'Other replicas have them. A start costs them unless the copies are levelled.',
-  node: 'The primary gives their offsets to new records.',
-  next: 'Level the copies before any node starts, with the repair that "malachi diagnose" names.',
+  what: 'Only followers have these records. Starting the nodes before a resync loses them.',
+  node: 'The primary reuses their offsets for new records.',
+  next: 'Resync the copies before starting any node. Run the repair that "malachi diagnose" prints.',
   tell: (segments) => segments.filter(({ atRisk }) => atRisk.length > 0).map(riskSentence),
 };
 
-/** Records that other replicas read, and that are nowhere in a copy; none if that is not known. */
+/** Offsets readable on other replicas but absent on `node`. Empty if its copy was not read. */
 export function lackedBy(node: string, copies: ReadonlyMap<string, CopyHolding>): Stretch[] {
   const copy = copies.get(node);
   if (!copy || copy.status === 'unreadable') return [];
@@ -23,7 +23,7 @@ export function lackedBy(node: string, copies: ReadonlyMap<string, CopyHolding>)
   );
 }
 
-/** The worst of all cases: the primary begins the segment anew, and no other node fills it. */
+/** Whether the primary has no copy. It would restart the segment empty and never backfill it. */
 export function lacksPrimary({ copies, primary, atRisk }: SegmentFacts): boolean {
   return (
     atRisk.length > 0 &&
@@ -36,6 +36,6 @@ export function lacksPrimary({ copies, primary, atRisk }: SegmentFacts): boolean
 function riskSentence(diagnosis: SegmentFacts): string {
   const { segment, primary, atRisk } = diagnosis;
   return lacksPrimary(diagnosis)
-    ? `DO NOT START ${primary} yet: it is the primary of ${segment} and has no copy. It would begin the segment anew, and readers would lose ${stretchesText(atRisk)}.`
-    : `At risk until the copies are level: ${stretchesText(atRisk)} of ${segment}, which its primary, ${primary}, lacks.`;
+    ? `DO NOT START ${primary} yet: it is the primary of ${segment} and has no copy. It would recreate the segment empty, and consumers would lose ${stretchesText(atRisk)}.`
+    : `At risk until the copies are in sync: ${stretchesText(atRisk)} of ${segment}, missing on the primary, ${primary}.`;
 }

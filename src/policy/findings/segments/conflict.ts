@@ -3,11 +3,10 @@ import type { SegmentFinding } from '../segment-facts.js';
 
 export const conflictingRecords: SegmentFinding = {
   term: 'conflict',
-  summary: 'the same offset holds different records',
-  what: 'Two readings of one record differ, and both are whole, so nothing is written to the segment.',
-  next:
-    'How many copies agree does not tell which is right. ' +
-    'Look at both with the commands that "malachi repair" prints, and decide with --prefer NODE.',
+  aliases: ['divergent replicas', 'divergent', 'diverge', 'diverged', 'two histories'],
+  summary: 'replicas have different records at the same offset',
+  what: 'Both versions are intact, so repair leaves the segment unchanged.',
+  next: 'The majority is not necessarily right. Review both versions with the commands that "malachi repair" prints, then choose with --prefer NODE.',
   tell: (segments) => segments.flatMap(({ conflictRecords }) => tellConflict(conflictRecords)),
 };
 

@@ -2,18 +2,18 @@ import type { CopyNeed, SegmentFinding } from '../segment-facts.js';
 
 export const damageCutOff: SegmentFinding = {
   term: 'cut off',
-  summary: 'damage at the end of a copy that may have been records',
+  summary: 'a corrupt tail that may have contained records',
   what:
-    'No seal and no other copy tells where the copy is to end. A repair ends it behind its last whole record. ' +
-    'It also cuts off records whose offsets have no place in the segment, and replaces versions behind a damage by those that other nodes read.',
-  next: 'Keep the copy first, as "malachi diagnose" says: see keep and heal.',
+    'Neither a seal nor another replica shows where the copy should end, so repair truncates it after the last intact record. Repair also ' +
+    'removes records whose offsets do not fit the segment, and replaces versions found after corruption with those that other nodes serve.',
+  next: 'Back up the copy first, as "malachi diagnose" describes. See backup and heal.',
   tell: (segments) =>
     segments.flatMap(({ segment, copies }) =>
       copies.filter(losesDamage).map(({ node, reason }) => `${segment} on ${node}: ${reason}.`),
     ),
 };
 
-/** Whether repairing cuts off damage that may have been records, for nobody knows where the copy is to end. */
+/** Whether repair will truncate corrupt bytes that may have contained records. */
 export function losesDamage({ need, reason }: CopyNeed): boolean {
   return need === 'repair' && reason !== null;
 }

@@ -4,37 +4,39 @@ import type { LostRecords, SegmentFacts, SegmentFinding } from '../segment-facts
 
 export const lostRecords: SegmentFinding = {
   term: 'lost',
-  summary: 'offsets whose records are whole in no copy',
-  what: 'They are damaged or missing in every copy that was read. One that was not given, a backup or a quarantine entry may have them.',
-  next: 'Keep every copy. Give what you find to "malachi repair --donor": see heal. If nothing is found, see fill.',
+  aliases: ['unrecoverable', 'whole nowhere'],
+  summary: 'records that are corrupt or missing on every replica',
+  what: 'No checked copy has these records intact. They may survive on another node, in a backup or in a quarantine entry.',
+  next: 'Back up every copy. Pass any other source to "malachi repair --donor" (see heal). If there is none, see fill.',
   tell: (segments) => segments.flatMap(lossesOf),
 };
 
 function lossesOf(facts: SegmentFacts): string[] {
   const scope = scopeOfLoss(facts);
-  const head = scope === null ? 'Lost of' : `In no copy ${scope} of`;
+  const where = scope === null ? 'any replica' : `any replica ${scope}`;
   return facts.lost.map((loss) => {
     const times = writtenTimes(loss);
-    const period = times.length > 0 ? `, written ${sentenceList(times)}` : '';
-    return `${head} ${facts.segment}: ${offsetsText(loss)}${period}.`;
+    const period = times.length > 0 ? ` (written ${sentenceList(times)})` : '';
+    return `${facts.segment}: ${offsetsText(loss)} ${loss.first === loss.last ? 'is' : 'are'} not intact on ${where}${period}.`;
   });
 }
 
-/** Which copies are known, if others may have what these lack. */
+/** A qualifier for "replica" if unchecked replicas may have the records; otherwise `null`. */
 export function scopeOfLoss({ control, copies }: SegmentFacts): string | null {
   if (copies.some(({ status, need }) => need === 'look' && status !== null)) {
     return 'that could be read';
   }
-  // Without metadata nobody knows who else has one.
-  return control === null || copies.some(({ status }) => status === null) ? 'that was given' : null;
+  // Without metadata, the replica set is unknown.
+  return control === null || copies.some(({ status }) => status === null) ? 'checked' : null;
 }
 
-/** Between which times records were written that are lost, as far as that is known. */
+/** Describes when lost records were written, based on their neighbours' timestamps. */
 export function writtenTimes({
   timestampBefore: before,
   timestampAfter: after,
 }: Pick<LostRecords, 'timestampBefore' | 'timestampAfter'>): string[] {
-  // Producers set the times: those that run backwards tell nothing.
+  if (before !== null && before === after) return [`at ${timeText(before)}`];
+  // Producers set the timestamps, so they can be out of order and give no bounds.
   if (before !== null && after !== null && after < before) return [];
   return [
     ...(before === null ? [] : [`after ${timeText(before)}`]),

@@ -7,28 +7,27 @@ import type { SegmentFinding, NotKnown, SegmentLosses, SegmentNotKnown } from '.
 export const openQuestions: SegmentFinding = {
   term: 'not_known',
   aliases: ['not known', 'same_records', 'true_record', 'keeps_up'],
-  summary: 'what inventories cannot tell',
+  summary: 'questions that inventories cannot answer',
   what:
-    'An inventory has one digest and one size for a range of records. Of copies that hold different parts of a range it does ' +
-    'not tell whether they agree (same_records), nor what the records take up to a seal inside it (byte_size), nor ' +
-    'how many of them stood in the damage at the end of a copy (damaged_end). Inventories of running nodes are of different times: ' +
-    'one that is behind may have caught up since (keeps_up). Whether a differing frame behind a damage is a record or part of ' +
-    'a value, only its bytes tell (true_record).',
+    'An inventory has one digest and one size per range of records. It cannot show whether copies with different parts of a range ' +
+    'agree (same_records), the size up to a seal inside a range (byte_size), or how many records a corrupt tail contained (damaged_end). ' +
+    'A running node that appears to lag may have caught up since its inventory (keeps_up). A differing frame after corruption ' +
+    'may be a record or part of a value (true_record).',
   next:
-    'Follow the steps: repair and settle read the bytes on each host, and new inventories tell before the start. ' +
-    'To know at once, take all inventories with --exact SEGMENT:FIRST-LAST for the offsets in question.',
+    'Follow the steps: repair and settle check the actual bytes, and new inventories verify the result before the nodes start. ' +
+    'For an immediate answer, take all inventories with --exact SEGMENT:FIRST-LAST.',
   tell: (segments) =>
     notKnownSentences(segments.flatMap((facts) => notKnownOf(facts.segment, facts))),
 };
 
 const OPEN_QUESTIONS: Readonly<Record<NotKnown['what'], string>> = {
-  same_records: 'agree in all records that they share',
+  same_records: 'agree on all shared records',
   true_record:
-    'differ in records, or only in frames that do not count. "malachi repair" with all copies finds out',
-  byte_size: 'have the recorded size up to the seal, which repair and settle check',
-  damaged_end: 'can give each other all that stood in a damaged end. "malachi repair" finds out',
+    'have conflicting records or differ only in embedded frames or placeholders. Run "malachi repair" with all copies to check',
+  byte_size: 'match the sealed size. Repair and settle check this',
+  damaged_end: 'together contain every record of a corrupt tail. Run "malachi repair" to check',
   keeps_up:
-    'keep up. "malachi inventory --records" on one such node alone finds out: if that node is named again, stop the nodes and diagnose them',
+    'are keeping up. Rerun "malachi inventory --records" on one lagging node only. If that node is reported again, stop the nodes and diagnose them',
 };
 
 export function notKnownOf(segment: string, { notKnown }: SegmentLosses): SegmentNotKnown[] {
@@ -47,7 +46,7 @@ export function notKnownSentences(doubts: readonly SegmentNotKnown[] = []): stri
   });
 }
 
-/** The offsets whose records, digested one by one, answer such questions. */
+/** The offsets that need per-record digests to answer these questions. */
 export function offsetsToDigest(doubts: readonly SegmentNotKnown[]): SegmentStretch[] {
   return doubts.flatMap(({ segment, what, first, last }) => {
     if (what === 'same_records') return { segment, first, last };
@@ -55,10 +54,13 @@ export function offsetsToDigest(doubts: readonly SegmentNotKnown[]): SegmentStre
   });
 }
 
+/** Keeps the optional command readable when many ranges are unverified. */
+const MAX_EXACT_OPTIONS = 20;
+
 function finerInventory(doubts: readonly SegmentNotKnown[]): string {
   const options = exactWords(offsetsToDigest(doubts)).map((word) => `--exact ${word}`);
   if (options.length === 0) return '';
-  const rest =
-    options.length > SHOWN_LOSSES ? ', with an --exact for each not_known of --json' : '';
-  return ` "malachi inventory --records ${options.slice(0, SHOWN_LOSSES).join(' ')}" on each host finds out${rest}.`;
+  if (options.length > MAX_EXACT_OPTIONS)
+    return ' To compare record by record, see malachi explain not_known. --json lists the offsets.';
+  return ` Optional: to compare record by record, run "malachi inventory --records ${options.join(' ')}" on each host.`;
 }

@@ -5,19 +5,19 @@ import type { SegmentFinding } from '../segment-facts.js';
 
 export const unownedRecords: SegmentFinding = {
   term: 'unowned',
-  summary: 'records whose offsets the metadata gives to no segment',
-  what: 'They stand behind the recorded end of a segment, and the next one starts later. Most likely the metadata is old, or was changed.',
-  next: 'Do not cut them. Take the metadata anew with "malachi metadata": see retake.',
+  summary: 'records whose offsets the metadata assigns to no segment',
+  what: 'The records are between the sealed end of one segment and the start of the next. The metadata is probably stale or was edited.',
+  next: 'Do not truncate the records. Refresh the metadata with "malachi metadata" (see refresh).',
   tell: (segments) =>
     segments
       .filter(({ unowned }) => unowned.length > 0)
       .map(
         ({ segment, unowned }) =>
-          `In no segment of the metadata: ${stretchesText(unowned)}, behind the end of ${segment}.`,
+          `The metadata assigns ${stretchesText(unowned)}, after the end of ${segment}, to no segment.`,
       ),
 };
 
-/** Those of some offsets at which a copy has records. */
+/** The parts of `offsets` that are readable in at least one copy. */
 export function recordsAmong(
   offsets: Stretch,
   copies: ReadonlyMap<string, CopyHolding>,
