@@ -10,11 +10,9 @@ import { keepCommands } from './keeping.js';
 import { byHost, keepingOn, withNodesWritten, type StepInputs } from './step-inputs.js';
 import { copiesWhere, type Step, type StepList } from './step.js';
 
-/*
- * Steps that bring in what a diagnosis lacks: the metadata, and what other hosts hold.
- */
+/* Steps that collect missing inputs: the metadata and the inventories of other hosts. */
 
-/** The file that metadata is taken into: the one that was given, if it can be written anew. */
+/** Where to save fetched metadata: the supplied file, unless it is a pipe or one of several. */
 function metadataFile({ metadata, outside }: StepInputs): string {
   const [file, ...others] = metadata;
   return file === undefined || others.length > 0 || isPipePath(file)
@@ -22,12 +20,12 @@ function metadataFile({ metadata, outside }: StepInputs): string {
     : file;
 }
 
-/** Takes the metadata from any node that runs: all know the same. */
+/** The command that fetches the metadata. Any running node can serve it. */
 export function takingMetadata(plan: StepInputs): string[][] {
   return [callWords(metadataCall([...plan.running, ...plan.nodes.keys()], [metadataFile(plan)]))];
 }
 
-/** Asks for metadata that lists some segments, and offers the way on for those that were deleted. */
+/** Requests fresh metadata for unlisted segments, with a choice to move deleted ones aside. */
 export function addListing(
   steps: StepList,
   segments: readonly SegmentDiagnosis[],
@@ -35,10 +33,10 @@ export function addListing(
   plan: StepInputs,
 ): void {
   const copies = copiesWhere(segments, ({ status }) => status !== 'missing');
-  // One that has expired holds up nothing: it is kept, and its node deletes it.
+  // An expired segment does not block recovery: it is backed up, and its node deletes it.
   const blockers = copies.filter(({ segment }) => plan.unlisted.get(segment) !== 'older');
   const choices = [...byHost(blockers, plan)].map(([host, group]) => ({
-    when: 'Only if new metadata does not list them either, for they were deleted on purpose',
+    when: 'Only if the segments were deleted on purpose and refreshed metadata still does not list them',
     host,
     commands: keepCommands(group, { ...keepingOn(host, plan), run: `${plan.run}.unlisted` }, [
       'mv',
@@ -49,7 +47,7 @@ export function addListing(
   else steps.addFor('metadata', copies, step);
 }
 
-/** Asks for an inventory of each node that was not given. */
+/** Requests an inventory from each node that was not supplied. */
 export function addAbsent(
   steps: StepList,
   segments: readonly SegmentDiagnosis[],
@@ -69,16 +67,19 @@ export function addAbsent(
   }
 }
 
-/** More are asked about in the next round. */
+/** The limit on new --exact ranges. The next diagnosis requests the rest. */
 const MOST_QUESTIONS = 100;
 
-/** The plan with inventories that answer what the given ones leave open; `null` where the repairs will, or no inventory can. */
+/**
+ * Adds --exact ranges for the offsets that the inventories could not compare. Returns `null` if the
+ * repairs will verify those offsets or a finer inventory would not help.
+ */
 export function withFinerRule(
   segments: readonly SegmentDiagnosis[],
   plan: StepInputs,
 ): StepInputs | null {
   const { rangeRecords, exact = [] } = plan.rule;
-  // Repairs change no stray copy; and where whole copies are asked for, they had their turn.
+  // Repair never changes a stray copy, and --whole-copies means that repair was already tried.
   const doubts = segments
     .filter(({ copies }) => plan.wholeCopies || copies.some(({ state }) => state === 'stray'))
     .flatMap((diagnosis) => notKnownOf(diagnosis.segment, diagnosis));
@@ -94,7 +95,7 @@ export function withFinerRule(
   };
 }
 
-/** Has the given inventories taken anew. */
+/** Adds a step to refresh each supplied inventory. */
 export function addInventories(steps: StepList, plan: StepInputs): void {
   for (const [file, nodes] of groupBy([...plan.nodes], ([, { inventory }]) => inventory)) {
     if (file === null) continue;
@@ -137,7 +138,7 @@ function inventoryFile(node: string, { outside }: StepInputs): string {
   return join(outside, `${fileWord(node)}.json`);
 }
 
-/** Hosts are mostly set up alike: where a given node has its log root, with the other's name for its own. */
+/** Guesses a node's log directory by substituting its name into the path of a known node. */
 function likelyRoot(node: string, { nodes }: StepInputs): string {
   for (const [model, { root }] of nodes) {
     const names = new Map([
@@ -153,7 +154,7 @@ function likelyRoot(node: string, { nodes }: StepInputs): string {
   return UNKNOWN_ROOT;
 }
 
-/** The next diagnosis, with all that the steps so far have brought in. */
+/** Builds the next `diagnose` command, including the inputs collected by earlier steps. */
 export function diagnosing(
   steps: StepList,
   flags: readonly string[],
@@ -184,15 +185,15 @@ export function diagnosing(
   };
   const choices = absentNodes.map((node) => {
     return {
-      when: `Instead, if the disk of ${node} is lost for good`,
+      when: `Instead, if the disk of ${node} is permanently lost`,
       host: null,
       commands: commandsWithout([node]),
     };
   });
-  // That this host's node runs says nothing of the others.
+  // A running local node does not imply that the other nodes are running.
   if (absentNodes.length > 0 && plan.running.length > 0 && !steps.has('stop')) {
     const commands = commandsWithout([]).map((words) => [...words, '--running']);
-    choices.unshift({ when: 'Instead, if all nodes run', host: null, commands });
+    choices.unshift({ when: 'Instead, if all nodes are running', host: null, commands });
   }
   return { commands: commandsWithout([]), ...(choices.length > 0 && { choices }) };
 }

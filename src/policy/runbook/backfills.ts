@@ -5,14 +5,14 @@ import {
   type SegmentDiagnosis,
 } from '../assess/diagnose-segment.js';
 
-/** The copies of sealed segments that are not there at all, and that their nodes can fetch from one that has every record. */
+/** Returns the missing copies of a sealed segment that nodes can fetch from a complete replica. */
 export function fetchableCopies({ control, copies }: SegmentDiagnosis): CopyDiagnosis[] {
   return control?.state === 'sealed' && copies.some(hasAllRecords)
     ? copies.filter(({ state, need }) => state === 'missing' && need === 'repair')
     : [];
 }
 
-/** Leaves them to their nodes. */
+/** Marks the fetchable copies for backfill instead of offline repair. */
 export function withBackfills(segment: SegmentDiagnosis): SegmentDiagnosis {
   const backfills = fetchableCopies(segment);
   const copies = segment.copies.map((copy): CopyDiagnosis =>

@@ -21,12 +21,12 @@ import {
 } from './step.js';
 
 /*
- * What goes from host to host. Mostly pieces do: the records that a copy lacks. Where inventories cannot tell what a repair
- * comes to, each host gets the others' whole copies, and repairs as if all log roots were there: from the same bytes all come
- * to the same end.
+ * Plans transfers between hosts. Usually a host receives exported ranges with only the records it
+ * lacks. If inventories cannot predict the result of a repair, each host receives the full copies
+ * of the other replicas. Repair is deterministic, so all hosts reach the same result.
  */
 
-/** Whether hosts get each other's whole copies of a segment. */
+/** Whether the hosts must exchange full copies of a segment. */
 export function goesWhole(diagnosis: SegmentDiagnosis, plan: StepInputs): boolean {
   const { control, copies, lost, unsure, conflictRecords } = diagnosis;
   if (!plan.isApart || !control || fullyKnown([diagnosis]).length === 0) return false;
@@ -36,18 +36,18 @@ export function goesWhole(diagnosis: SegmentDiagnosis, plan: StepInputs): boolea
   return plan.wholeCopies && copies.some(({ need }) => need === 'repair' || need === 'settle');
 }
 
-/** The pieces that a copy gets. */
+/** The exported ranges needed to repair a copy. */
 export function piecesFor({ segment, copy }: DueCopy, plan: StepInputs): SegmentPiece[] {
   const { pieces } = mendingFor(segment, plan);
   return pieces.flatMap((piece) => (piece.for === copy.node ? { ...piece, segment } : []));
 }
 
-/** The log root on a host into which another node's copies are unpacked. */
+/** The staging log directory on `host` into which the copies from `node` are unpacked. */
 export function guestRoot(host: string, node: string, plan: StepInputs): string {
   return join(piecesDirectory(rootOf(host, plan)), `${fileWord(host)}.${plan.run}`, fileWord(node));
 }
 
-/** One node's whole copy on its way to another. */
+/** A tar archive of a full copy, to be transferred to another node. */
 interface Archive extends Pick<SegmentPiece, 'segment' | 'from' | 'for' | 'directory'> {
   readonly name: string;
 }
@@ -61,7 +61,7 @@ function archivesOf({ segment, copies }: SegmentDiagnosis, { run }: StepInputs):
   });
 }
 
-/** Adds the steps that bring each host the files that its commands name. */
+/** Adds the export, copy and unpack steps that deliver each host's input files. */
 export function addCarrying(
   steps: StepList,
   segments: readonly SegmentDiagnosis[],

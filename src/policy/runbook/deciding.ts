@@ -9,12 +9,11 @@ import { wholeIn, type CopyDiagnosis, type SegmentDiagnosis } from '../assess/di
 import { recordWords, keepCommands } from './keeping.js';
 import { FILLING, repairCommands, REMAKING } from './repair-commands.js';
 import { APPLY, keepingOn, byHost, mendingFor, type StepInputs } from './step-inputs.js';
-import { replicasOf, copiesWhere, type Choice, type StepList } from './step.js';
+import { DATA_LOSS, replicasOf, copiesWhere, type Choice, type StepList } from './step.js';
 
 /**
- * Shows each node's records where they differ, and offers the commands for each node's.
- *
- * @param fills records may be lost too, without whose places no copy can be written.
+ * Adds a step that shows the records of divergent replicas and offers one choice per node.
+ * @param fills whether records may also be lost, in which case repair needs placeholders.
  */
 export function addDecision(
   steps: StepList,
@@ -27,7 +26,7 @@ export function addDecision(
   const hosts = repairCommands(replicas, [diagnosis], [], plan);
   const [first] = hosts;
   if (!first) return;
-  // What counts is what each has now: the repair that would give it more has not come about.
+  // Use each copy's current records, because the conflict blocks the previewed repair.
   const holders = copies.filter(hasLogFile).map((copy) => {
     const mending = mendingFor(segment, plan).copies.get(copy.node);
     return mending ? { ...copy, readable: mending.held } : copy;
@@ -39,7 +38,7 @@ export function addDecision(
       ? (directory ?? segment)
       : join(guestRoot(host, node, plan), segment);
 
-  // No repair changes a copy that its node is to delete: left there, it would differ for ever.
+  // Repair never changes a stray copy. Move it aside, or the conflict would persist.
   const strays = [
     ...byHost(
       copiesWhere([diagnosis], ({ swept }) => swept),
@@ -52,11 +51,11 @@ export function addDecision(
     };
   });
 
-  // What can be healed of a damaged end is not to be cut off.
+  // Try to reconstruct a corrupt tail before truncating it.
   const isEndDamaged =
     diagnosis.control?.state === 'active' && copies.some(({ status }) => isDamage(status));
   const healing = isEndDamaged ? REMAKING : [];
-  // Digests cannot show what a choice costs, so from inventories every party is offered.
+  // Digests cannot show what a choice loses, so with inventories every candidate is offered.
   const { resolutions } = mendingFor(segment, plan);
   const options = plan.isApart
     ? eligible(copies).flatMap(({ node }) =>
@@ -68,9 +67,11 @@ export function addDecision(
   const choices = options.flatMap(({ node, lostRecords }) => {
     const isComplete = copies.some((copy) => copy.node === node && hasAllRecords(copy));
     const needsFill = lostRecords === null ? fills || !isComplete : lostRecords > 0n;
-    const price =
-      lostRecords === null ? 'any that is whole nowhere' : count(lostRecords, 'lost record');
-    const when = `To keep the records of ${node}${needsFill ? `, and give up ${price}` : ''}`;
+    const lost =
+      lostRecords === null
+        ? 'any unrecoverable records'
+        : count(lostRecords, 'unrecoverable record');
+    const when = `${DATA_LOSS}to keep the records of ${node}${needsFill ? `, replace ${lost} with placeholders` : ''} and discard the other versions of ${conflictText(diagnosis, plan)}`;
     const repairs = hosts.map(({ host, copies: targets }): Choice => {
       const isDonor = host !== null && plan.strangers.includes(node);
       const how = [
@@ -97,6 +98,12 @@ export function addDecision(
   });
 }
 
+/** Inventories compare ranges of records, so their conflict count is an estimate. */
+function conflictText({ conflictRecords }: SegmentDiagnosis, { isApart }: StepInputs): string {
+  if (conflictRecords === 0n) return 'the conflicting records that repair reported';
+  return `${isApart ? 'an estimated ' : ''}${count(conflictRecords, 'record')}`;
+}
+
 /** Excludes copies that have every offset of the seal but not its size: no repair accepts them. */
 function eligible(copies: readonly CopyDiagnosis[]): readonly CopyDiagnosis[] {
   return copies.filter(({ state, records }) => state !== 'damaged' || records !== null);
@@ -107,7 +114,7 @@ function partsIn(copy: CopyDiagnosis, offsets: readonly Stretch[]): Stretch[] {
   return offsets.flatMap((stretch) => overlapping(wholeOffsets, stretch));
 }
 
-/** As a table where a reader gets to all of them; behind damage they have to be searched for. */
+/** Prints records with `dump`, or with `salvage` if they may come after corruption. */
 function showingWords(
   directory: string,
   { status }: CopyDiagnosis,

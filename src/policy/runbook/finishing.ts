@@ -11,7 +11,7 @@ import {
 } from './step-inputs.js';
 import type { DueCopy, StepList } from './step.js';
 
-/** Adds what ends the work that was cut short: the same command again, where the copies are. */
+/** Adds the steps that rerun interrupted commands on the affected hosts. */
 export function addFinishing(steps: StepList, copies: readonly DueCopy[], plan: StepInputs): void {
   const { restoring } = plan;
   for (const [host, group] of byHost(copies, plan)) {
@@ -33,7 +33,7 @@ function obstacleTo(restore: BegunRestore | undefined): string[] {
   if (restore?.kind !== 'gone') return [];
   const { entry, note } = restore;
   return [
-    `${note} names ${entry === '' ? 'no entry' : entry}, which is not there: bring it back, or remove the note`,
+    `${note} refers to a missing quarantine entry${entry === '' ? '' : `, ${entry}`}. Put the entry back or remove this intent marker`,
   ];
 }
 

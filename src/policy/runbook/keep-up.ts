@@ -2,8 +2,8 @@ import type { Snapshot } from '../../control-plane/snapshot.js';
 import { compareUtf8 } from '../../control-plane/utf8-order.js';
 
 /**
- * The nodes that must not be stopped while others are down: each holds a copy of a segment of which one of those holds
- * another, so that the segment would be without two replicas.
+ * Returns the nodes that share a segment with a node that is down. Stopping any of them would take
+ * a second replica of that segment offline.
  */
 export function nodesToKeepUp(snapshot: Snapshot, down: ReadonlySet<string>): string[] {
   const keepUp = new Set<string>();

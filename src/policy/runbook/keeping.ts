@@ -8,10 +8,13 @@ import type { SegmentDiagnosis } from '../assess/diagnose-segment.js';
 import type { StartLoss } from './start-losses.js';
 import type { DueCopy } from './step.js';
 
-/** Beside the log roots: `malachi-kept/RUN/NODE/SEGMENT`, a run being a diagnosis. */
+/** Backups go in `malachi-kept/RUN/NODE/SEGMENT`, where RUN identifies the diagnosis. */
 export const KEPT_DIRECTORY = 'malachi-kept';
 
-/** The copies that a start may cost: those of which records are whole nowhere, or in several versions, or lost by it. */
+/**
+ * Selects the copies to back up: those with unrecoverable or conflicting records, and those that
+ * would lose records when the nodes start.
+ */
 export function copiesToKeep(
   segments: readonly SegmentDiagnosis[],
   losses: readonly StartLoss[],
@@ -20,7 +23,7 @@ export function copiesToKeep(
   const losers = new Set(losses.map(({ segment, node }) => `${segment} ${node}`));
   return segments.flatMap((diagnosis) => {
     const { segment, control, copies, notKnown } = diagnosis;
-    // Copies of an active segment that could not be held against each other may be two histories.
+    // Active copies that could not be compared may have diverged.
     const isOpen =
       unitedSegments.has(diagnosis) ||
       (control?.state === 'active' && notKnown.length > 0) ||
@@ -38,19 +41,19 @@ export function copiesToKeep(
   });
 }
 
-/** Records of a kept copy that the cluster does not have, or has others in the place of. */
+/** Records in a backup that are missing or different in the cluster. */
 export interface KeptRecords {
   readonly segment: string;
-  /** Of the kept copy. */
+  /** The backup's directory. */
   readonly directory: string;
   readonly offsets: readonly Stretch[];
-  /** The segment is active, and ends before some of them: they were cut off. */
+  /** The segment is active and was truncated before some of these records. */
   readonly isCut: boolean;
-  /** They follow on its end, and nothing was written in their place: a repair can put them back. */
+  /** The records directly follow the segment's current end, so repair can append them. */
   readonly followsEnd: boolean;
 }
 
-/** The command line that prints a copy's whole records from the first to the last of some offsets, or writes them as a log. */
+/** Builds a `salvage` command spanning `offsets`. It prints NDJSON unless `out` is a file. */
 export function recordWords(directory: string, offsets: readonly Stretch[], out = '-'): string[] {
   const options = [
     ...offsets.slice(0, 1).map(({ first }) => ({ flag: '--from-offset', value: `${first}` })),
@@ -62,16 +65,16 @@ export function recordWords(directory: string, offsets: readonly Stretch[], out 
 }
 
 export interface KeepingPlace {
-  /** A directory in no log root, where a node would delete what it does not know. */
+  /** A directory outside every log directory, because nodes delete unknown entries there. */
   readonly outside: string;
-  /** A name that no other diagnosis has given: what was kept before stays as it is. */
+  /** Unique to this diagnosis, so that earlier backups are never overwritten. */
   readonly run: string;
 }
 
-/** A link alone keeps nothing. Typed once more after a start, it must not put the poorer copy in the place of the better one. */
+/** -L copies the targets of symlinks. -n protects the backup if the command is rerun later. */
 const COPYING = ['cp', '-a', '-L', '-n'];
 
-/** Copies byte for byte, so that nothing which a node discards is gone. @param program one that moves them instead. */
+/** Builds the commands that back up copies. Pass `mv` as `program` to move them instead. */
 export function keepCommands(
   targets: readonly DueCopy[],
   { outside, run }: KeepingPlace,

@@ -8,7 +8,9 @@ import { addDecision } from './deciding.js';
 import { wholeIn, type SegmentDiagnosis } from '../assess/diagnose-segment.js';
 import { repairCommands, FILLING, REMAKING, type HostCommands } from './repair-commands.js';
 import { APPLY, byHost, optionsOn, withNodesWritten, type StepInputs } from './step-inputs.js';
+import { count } from '../../basics/counting.js';
 import {
+  DATA_LOSS,
   copiesThatNeed,
   copiesWhere,
   fullyKnown,
@@ -20,7 +22,7 @@ import {
 } from './step.js';
 import { withinSeal } from '../assess/stray-copies.js';
 
-/** Segments whose replicas end alike once a person has chosen between their records, or the lost ones are given up. */
+/** Segments whose replicas converge only after resolving a conflict or inserting placeholders. */
 export function unitedSegments(
   segments: readonly SegmentDiagnosis[],
   plan: StepInputs,
@@ -31,7 +33,7 @@ export function unitedSegments(
   );
 }
 
-/** Pieces did not mend it: only the repairs on the hosts tell why. */
+/** Exported ranges did not repair the segment. Only a repair with full copies can show why. */
 function isUnexplained(segment: SegmentDiagnosis, plan: StepInputs): boolean {
   return plan.wholeCopies && goesWhole(segment, plan);
 }
@@ -40,14 +42,14 @@ function mayLack(segment: SegmentDiagnosis, plan: StepInputs): boolean {
   return segment.lost.length + segment.unsure.length > 0 || isUnexplained(segment, plan);
 }
 
-/** Adds the steps that change copies, so that all of a segment hold the same. */
+/** Adds the heal, repair, decide, settle and fill steps that bring the replicas in sync. */
 export function addMending(
   steps: StepList,
   diagnoses: readonly SegmentDiagnosis[],
   plan: StepInputs,
 ): void {
   const knownSegments = new Set(fullyKnown(diagnoses));
-  // A copy that is not at hand may be the longest: to level the others does not help against it.
+  // Do not resync an active segment while a copy is unavailable: that copy may be the longest.
   const segments = diagnoses.filter(
     (segment) => segment.control?.state !== 'active' || knownSegments.has(segment),
   );
@@ -57,7 +59,7 @@ export function addMending(
     ({ control, lost, copies }) =>
       (control !== null && lost.length > 0) || copies.some(losesDamage),
   );
-  // Each host would tell the same.
+  // One dry run is enough, because every host would report the same result.
   const samples = plan.isApart
     ? damagedSegments.flatMap((segment) => replicasOf([segment]).slice(0, 1))
     : replicasOf(damagedSegments);
@@ -70,7 +72,7 @@ export function addMending(
       isUnexplained(segment, plan) || (needyCopies.length > 0 && goesWhole(segment, plan));
     return isForAll ? replicasOf([segment]) : needyCopies;
   });
-  // What can be healed of a damaged end is not to be cut off.
+  // Try to reconstruct a corrupt tail before truncating it.
   const healableNames = new Set(damagedSegments.map(({ segment }) => segment));
   for (const heals of [true, false]) {
     const copies = targets.filter(({ segment }) => healableNames.has(segment) === heals);
@@ -100,17 +102,17 @@ function addFilling(
   segments: readonly SegmentDiagnosis[],
   plan: StepInputs,
 ): void {
-  // A segment of which nothing is left may lie on volumes that are not mounted.
+  // A segment with no files may be on unmounted volumes, so the operator must confirm the loss.
   for (const [isGone, group] of groupBy(segments, ({ copies }) => !copies.some(hasLogFile))) {
     for (const step of repairCommands(replicasOf(group), group, [...FILLING, APPLY], plan)) {
       const names = new Set(step.copies.map(({ segment }) => segment));
       const ownSegments = group.filter(({ segment }) => names.has(segment));
+      const lostRecords = countOffsets(ownSegments.flatMap(({ lost }) => lost));
+      const when = `${DATA_LOSS}only if every copy is permanently lost, to accept the loss of ${count(lostRecords, 'record')}`;
       steps.addFor('fill', step.copies, {
         host: step.host,
-        ...(isGone
-          ? { choices: [choiceOf('If every copy is gone for good', step)] }
-          : { commands: step.commands }),
-        lostRecords: countOffsets(ownSegments.flatMap(({ lost }) => lost)),
+        ...(isGone ? { choices: [choiceOf(when, step)] } : { commands: step.commands }),
+        lostRecords,
         keptRecords: countOffsets(ownSegments.flatMap(behindLoss)),
         ...(ownSegments.some(({ lost, unsure }) => lost.length === 0 || unsure.length > 0) && {
           cause: 'not_known',
@@ -120,7 +122,7 @@ function addFilling(
   }
 }
 
-/** Whole records that no reader gets to, for one in front of them is lost. */
+/** Intact records that are unreadable because an earlier record is lost. */
 function behindLoss({ control, copies, lost }: SegmentDiagnosis): Stretch[] {
   const [hole] = lost;
   if (!hole) return [];
@@ -136,7 +138,7 @@ function addSettling(
   segments: readonly SegmentDiagnosis[],
   plan: StepInputs,
 ): void {
-  // Of segments that are not named it would cut what may be wanted yet: where copies differ, or records are lacking.
+  // Without --segment, settle could truncate records needed by a divergent or incomplete segment.
   const namesEach =
     copiesWhere(segments, ({ need }) => ['keep', 'decide', 'retake', 'look'].includes(need))
       .length > 0;
@@ -151,8 +153,12 @@ function addSettling(
     'retake',
   );
   for (const [host, targets] of byHost(overruns, plan)) {
+    const names = new Set(targets.map(({ segment }) => segment));
+    const records = countOffsets(
+      segments.flatMap(({ segment, unowned }) => (names.has(segment) ? unowned : [])),
+    );
     const choice = {
-      when: 'If new metadata says the same',
+      when: `${DATA_LOSS}only if the refreshed metadata is unchanged, to discard up to ${count(records, 'record')} that it assigns to no segment`,
       host,
       commands: settleCommands(host, targets, true, plan),
     };
@@ -185,7 +191,7 @@ function settleCommands(
   );
 }
 
-/** Settling refuses a node that no replica set has, for its name may be a slip. */
+/** Removes --node options. Settle rejects a node that is in no replica set as a likely typo. */
 function withoutNodes(
   options: readonly GivenOption[],
   nodes: readonly string[],

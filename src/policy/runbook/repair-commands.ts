@@ -19,16 +19,15 @@ import { namedSegments, type DueCopy, type Step } from './step.js';
 export const REMAKING: readonly GivenOption[] = [{ flag: '--heal-bits' }, { flag: '--splice' }];
 export const FILLING: readonly GivenOption[] = [...REMAKING, { flag: '--fill-lost' }];
 
-/** What is typed on one host, and the copies that it is for. */
+/** The commands to run on one host, and the copies they affect. */
 export interface HostCommands extends Pick<Step, 'host' | 'commands'> {
   readonly copies: readonly DueCopy[];
 }
 
 /**
- * The command lines that repair copies, by host.
- *
- * @param segments those of the copies.
- * @param how options beside those that say what to work on.
+ * Builds the repair commands for each host.
+ * @param segments the diagnoses that the copies belong to.
+ * @param how extra options, such as --apply or --fill-lost.
  */
 export function repairCommands(
   copies: readonly DueCopy[],
@@ -59,7 +58,7 @@ export function repairCommands(
   });
 }
 
-/** @param isSpecial what is asked for is to be done to these segments and to no other. */
+/** @param isSpecial always list the segments, so that extra options affect no others. */
 function callsHere(
   copies: readonly DueCopy[],
   isSpecial: boolean,
@@ -82,7 +81,7 @@ function callsHere(
   });
 }
 
-/** A repair refuses to mend many copies of a node, or any in an empty log root, unless that is meant. */
+/** Adds --max-mend, which repair requires for many copies or an empty log directory. */
 function limitFor(
   targets: readonly DueCopy[],
   { overLimit, emptyNodes }: StepInputs,
@@ -108,7 +107,7 @@ function callThere(target: DueCopy, diagnosis: SegmentDiagnosis, plan: StepInput
   if (goesWhole(diagnosis, plan)) {
     const guests = others.filter(hasLogFile).map(({ node }) => {
       const root = guestRoot(host, node, plan);
-      // A name that no replica set has would be taken for a slip.
+      // Repair rejects a --node that is in no replica set as a likely typo.
       return plan.strangers.includes(node)
         ? { flag: '--donor', value: root }
         : { flag: '--node', value: `${node}=${root}` };

@@ -3,18 +3,20 @@ import { joined, without, type Stretch } from '../common/offset-ranges.js';
 import { wholeIn, type CopyDiagnosis, type SegmentDiagnosis } from '../assess/diagnose-segment.js';
 import { withinSeal } from '../assess/stray-copies.js';
 
-/** Whole records that a copy holds, and no longer once the nodes were started. */
+/** Intact records that a copy loses when the nodes start. */
 export interface StartLoss extends Stretch {
   readonly segment: string;
   readonly node: string;
 }
 
 /**
- * Tells what a start of the nodes costs, once all is done that can be done before. A node discards a torn end with all that
- * stands behind it. Of an active segment only the primary's records last, whichever node starts first: new ones take the
- * offsets of what the others have beyond. What the control plane does not list for it, a node deletes.
+ * Predicts the records lost by starting the nodes after all offline steps are complete:
+ * - A node discards a torn tail and everything after it.
+ * - In an active segment only the primary's records survive, regardless of start order. New records
+ *   reuse the offsets that only followers have.
+ * - A node deletes copies that the control plane does not assign to it.
  *
- * @param unitedSegments segments whose replicas all get every record that one of them has, by filling or by a decision.
+ * @param unitedSegments segments whose replicas converge through a `decide` or `fill` step.
  */
 export function startLosses(
   segments: readonly SegmentDiagnosis[],
@@ -30,7 +32,7 @@ export function startLosses(
     }));
     const replicas = copies.filter(({ swept }) => !swept);
     const leader = replicas.find(({ node, state }) => node === primary && state !== 'unknown');
-    // Where the primary stays away, the segment is sealed at the highest end of the others.
+    // If the primary stays down, the segment is sealed at the end of the longest follower.
     const keepers = leader ? [leader] : replicas;
     const survivors = unitedSegments.has(diagnosis)
       ? joined(wholeIn(replicas).map(({ last }) => ({ first: 0n, last })))
@@ -48,16 +50,16 @@ export function startLosses(
 }
 
 interface StartedCopy extends CopyDiagnosis {
-  /** What stands behind damage in it once the nodes are to start. */
+  /** The records that still follow corruption when the nodes start. */
   readonly unread: readonly UnreadStretch[];
 }
 
-/** What is still there then for sure: a frame in a damaged record's value is none of the log's, whatever offset it carries. */
+/** The records certain to survive. Excludes frames that may be embedded in a corrupt value. */
 function keptBy({ readable, unread }: StartedCopy): Stretch[] {
   return [...readable, ...unread.filter(({ discarded, doubtful }) => !discarded && !doubtful)];
 }
 
-/** @param isMended whether repairing a copy is sure to mend it: else it may stay as it is. */
+/** @param isMended whether the repair is certain to succeed. */
 function unreadIn(
   { need, behindDamage }: CopyDiagnosis,
   isMended: boolean,

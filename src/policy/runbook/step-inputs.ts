@@ -12,35 +12,34 @@ import type { DueCopy } from './step.js';
 import type { SegmentStretch } from '../common/offset-ranges.js';
 import type { MisplacedCopy, SwappedVolume } from './placement.js';
 
-/** What is known of the quarantine entry from which a copy was being restored. */
+/** The state of the quarantine entry used by an interrupted restore. */
 export type BegunRestore =
   | { readonly kind: 'there'; readonly entry: string }
-  /** Nothing can end that restore: its note, by its path, says what nobody can do any more. */
+  /** The entry is missing, so the restore cannot resume. `note` is the intent marker's path. */
   | { readonly kind: 'gone'; readonly entry: string; readonly note: string }
   | { readonly kind: 'unreadable'; readonly reason: string };
 
-/** A node whose copies were given. */
 export interface GivenNode {
-  /** Its log root, on its own host; `null` where an inventory does not tell. */
+  /** The log directory on the node's host; `null` if the inventory omits it. */
   readonly root: string | null;
-  /** The file that tells of it; `null` where its log root is here. */
+  /** The inventory file; `null` for a local log directory. */
   readonly inventory: string | null;
 }
 
-/** What the steps are planned from, beside the segments. */
+/** Everything the planner needs besides the segment diagnoses. */
 export interface StepInputs extends KeepingPlace {
-  /** The options that name the nodes and the metadata, as a command takes them. */
+  /** The command-line options that specify the nodes and the metadata. */
   readonly inputs: readonly GivenOption[];
-  /** Paths; none if nobody knows what was recorded. */
+  /** Paths of the metadata files, if any. */
   readonly metadata: readonly string[];
   readonly nodes: ReadonlyMap<string, GivenNode>;
-  /** How new inventories are to digest records: as the given ones do. */
+  /** The digest ranges of the supplied inventories. New inventories use the same ranges. */
   readonly rule: RangeRule;
-  /** Nodes of replica sets that were not given, and those that the others are to do without. */
+  /** Replica nodes that were neither supplied nor excluded with --without. */
   readonly absent: readonly string[];
   readonly without: readonly string[];
   readonly running: readonly string[];
-  /** Nodes on which so much is to be mended that it has to be meant. */
+  /** Nodes that need more repairs than the default --max-mend allows. */
   readonly overLimit: readonly NodeNeeds[];
   /** Nodes that should have copies, and have none at all. */
   readonly emptyNodes: readonly string[];
@@ -50,32 +49,32 @@ export interface StepInputs extends KeepingPlace {
   readonly badMarkers: readonly string[];
   /** Offsets at which the inventories of running nodes do not show that the copies agree. */
   readonly unverifiedEnds: readonly SegmentStretch[];
-  /** Given nodes that no replica set has. */
+  /** Supplied nodes that are in no replica set. */
   readonly strangers: readonly string[];
-  /** Only some segments were looked at: what a start does to the others is not known. */
+  /** Only some segments were checked, so starting the nodes may be unsafe for the others. */
   readonly isPart: boolean;
   readonly unlisted: ReadonlyMap<string, Unlisted>;
   /** By segment. */
   readonly doubts: ReadonlyMap<string, MetadataDoubt>;
-  /** Of the copies that were being restored. */
+  /** The interrupted restores. */
   readonly restoring: ReadonlyMap<CopyDiagnosis, BegunRestore>;
-  /** Directories of copies that were kept before, as they are now. */
+  /** Directories of the copies that already have an up-to-date backup. */
   readonly keptAlready: ReadonlySet<string>;
   /** Paths of the files with bad sectors. */
   readonly badSectorFiles?: readonly string[];
   readonly kept: readonly KeptRecords[];
   readonly mendings: ReadonlyMap<string, Mending>;
-  /** Copies are on other hosts: what is to be done to them, is done there. */
+  /** The copies are on other hosts, so commands must run on those hosts. */
   readonly isApart: boolean;
-  /** Hosts get each other's whole copies of every segment to mend, not only the records that they lack. */
+  /** Transfer full copies instead of only the missing records. */
   readonly wholeCopies: boolean;
-  /** Missing copies of sealed segments are left to their nodes. */
+  /** Let the nodes backfill missing copies of sealed segments. */
   readonly backfill: boolean;
 }
 
 export const APPLY: GivenOption = { flag: '--apply' };
 
-/** Copies by the node on whose host they are changed; `null` for this host, where all log roots are here. */
+/** Groups copies by node, or under `null` if all log directories are local. */
 export function byHost(
   copies: readonly DueCopy[],
   { isApart }: StepInputs,
@@ -99,22 +98,25 @@ export function sharedOptions({ inputs, metadata }: StepInputs): GivenOption[] {
   ];
 }
 
-/** What a command that changes copies is given on a host. */
+/** The input options for a writing command on `host`. */
 export function optionsOn(host: string | null, plan: StepInputs): GivenOption[] {
   if (host !== null) return optionsThere(host, rootOf(host, plan), sharedOptions(plan));
   const { inputs, outside } = plan;
   const isNamed = inputs.some(({ cluster }) => cluster !== undefined);
-  // A quarantine inside a log root is refused.
+  // A quarantine inside a log directory is refused.
   const places = outside === '.' || isNamed ? [] : [join(outside, 'malachi-quarantine')];
   return [...inputs, ...optionsOf('--quarantine', places)];
 }
 
-/** Where copies are kept on a host. */
+/** The backup location on a host. */
 export function keepingOn(host: string | null, plan: StepInputs): KeepingPlace {
   return host === null ? plan : { outside: join(rootOf(host, plan) ?? '.', '..'), run: plan.run };
 }
 
-/** The same with the nodes written out: once one stands on a command line, those of a cluster's file do not count. */
+/**
+ * Expands the cluster file's nodes into explicit options, because any node on the command line
+ * overrides all nodes in that file.
+ */
 export function withNodesWritten(options: readonly GivenOption[]): GivenOption[] {
   return options.map((option) => {
     const { flag, value = '' } = option;

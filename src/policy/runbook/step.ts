@@ -5,7 +5,10 @@ import type { MetadataDoubt } from '../metadata/doubt.js';
 import type { StartLoss } from './start-losses.js';
 import type { SwappedVolume } from './placement.js';
 
-/** What there is to do, in the order in which it is done; `malachi explain` tells of each. */
+/** Starts the text of a step or choice that discards records. */
+export const DATA_LOSS = 'DATA LOSS: ';
+
+/** The kinds of step, in execution order. Each has an entry in `malachi explain`. */
 export const STEP_KINDS = [
   'retake',
   'metadata',
@@ -34,7 +37,10 @@ export type StepKind = (typeof STEP_KINDS)[number];
 
 const BEFORE_CHANGE: readonly StepKind[] = ['retake', 'volume', 'keep', 'copy', 'unpack'];
 
-/** Which of the earlier steps must be done before; for a kind that is not here, all but the same on other hosts. */
+/**
+ * The prerequisites of each kind. An unlisted kind depends on all earlier steps, except the same
+ * step on other hosts.
+ */
 const AFTER: Readonly<Partial<Record<StepKind, readonly StepKind[]>>> = {
   retake: [],
   metadata: [],
@@ -53,26 +59,26 @@ const AFTER: Readonly<Partial<Record<StepKind, readonly StepKind[]>>> = {
   seal: ['start'],
 };
 
-/** Commands that a person decides on: they are never among those that are run as they stand. */
+/** Commands that require an operator's decision and must never run automatically. */
 export interface Choice extends Pick<Step, 'host' | 'commands'> {
-  /** When to take it, for a person. One that takes commands on several hosts stands once for each. */
+  /** The condition shown to the operator. A choice spanning hosts has one entry per host. */
   readonly when: string;
 }
 
-/** Why a step is due, where its kind has several reasons. */
+/** The reason for a step, for kinds that have several. */
 export type StepCause = 'outdated' | 'unowned' | 'not_known' | 'running';
 
 export interface Step {
   /** From 1. */
   readonly number: number;
   readonly kind: StepKind;
-  /** The node on whose host the commands are run; `null` where they are run here. */
+  /** The node on whose host the commands run; `null` for the local host. */
   readonly host: string | null;
-  /** The words of each command line, to be run as they stand; none where no command does it. */
+  /** The argument list of each command. Empty for a manual step. */
   readonly commands: readonly (readonly string[])[];
-  /** What to copy to the host: files of this one, and `NODE:PATH` of others. */
+  /** Files to copy to the host: local paths, or `NODE:PATH` for remote files. */
   readonly files?: readonly string[];
-  /** What to copy from the host once its commands have run, and to where on this one. */
+  /** A file to copy back to the local host after the commands finish. */
   readonly fetch?: { readonly from: string; readonly to: string };
   readonly choices?: readonly Choice[];
   readonly cause?: StepCause;
@@ -82,29 +88,28 @@ export interface Step {
   readonly swapped?: readonly SwappedVolume[];
   /** For `retake`: why the metadata of these segments may be stale. */
   readonly doubt?: MetadataDoubt;
-  /** Of filling: how many records are given up, and how many whole ones behind them can be read again. */
+  /** For `fill`: the number of records lost, and of later records that become readable. */
   readonly lostRecords?: bigint;
   readonly keptRecords?: bigint;
-  /** Whom it concerns. */
   readonly nodes: readonly string[];
   readonly segments: readonly string[];
-  /** What keeps copies that were given from being read or changed, for a person. */
+  /** Messages for the errors that prevent reading or changing the copies. */
   readonly obstacles?: readonly string[];
-  /** What a start costs: whole records that copies hold now. */
+  /** For `start`: the intact records that the nodes will discard. */
   readonly loses?: readonly StartLoss[];
-  /** Of a start: nodes whose copies were not given, so that nobody can tell what it costs them. */
+  /** For `start`: excluded nodes, whose losses cannot be predicted. */
   readonly unseen?: readonly string[];
-  /** Numbers of the steps that must be done before. */
+  /** The numbers of the prerequisite steps. */
   readonly after: readonly number[];
 }
 
-/** A copy that a step is for. */
+/** A copy targeted by a step. */
 export interface DueCopy {
   readonly segment: string;
   readonly copy: CopyDiagnosis;
 }
 
-/** Steps as they are added, each behind those that it needs. */
+/** Numbers steps and computes their prerequisites as they are added. */
 export class StepList {
   readonly all: Step[] = [];
 
@@ -138,23 +143,22 @@ export class StepList {
   }
 }
 
-/** Those of which no copy is unknown: one that was not given, or could not be read, may have what the others lack. */
+/** Segments whose copies were all read. An unread copy may have records that the others lack. */
 export function fullyKnown(segments: readonly SegmentDiagnosis[]): SegmentDiagnosis[] {
   return segments.filter(({ copies }) => copies.every(({ need }) => need !== 'look'));
 }
 
-/** Why copies cannot be read or changed, each reason once. */
+/** The distinct errors that prevent reading or changing the copies. */
 export function obstaclesTo(copies: readonly DueCopy[]): string[] {
   const reasons = copies.flatMap(({ copy: { directory, reason, swept } }) => {
     if (reason === null || swept) return [];
-    // Of a log root that cannot be read, each copy says the same behind its own name.
+    // Strip the copy's path so that an unreadable log directory is reported only once.
     const prefix = `${directory}: `;
     return reason.startsWith(`${prefix}/`) ? reason.slice(prefix.length) : reason;
   });
   return [...new Set(reasons)];
 }
 
-/** The copies that need something. */
 export function copiesThatNeed(segments: readonly SegmentDiagnosis[], need: Need): DueCopy[] {
   return copiesWhere(segments, (copy) => copy.need === need);
 }
@@ -168,17 +172,17 @@ export function copiesWhere(
   );
 }
 
-/** Of more segments than these a command line names none, and works on all. */
+/** Above this count, a command omits --segment and processes all segments. */
 const NAMED_SEGMENTS = 20;
 
-/** @param namesEach name them, however many they are: the command would do to others what is not to be done to them. */
+/** @param namesEach ignore the limit, because the command must not touch other segments. */
 export function namedSegments(copies: readonly DueCopy[], namesEach = false): GivenOption[] {
   const names = [...new Set(copies.map(({ segment }) => segment))];
   if (names.length > NAMED_SEGMENTS && !namesEach) return [];
   return names.map((value) => ({ flag: '--segment', value }));
 }
 
-/** The copies that their nodes are to have. */
+/** The copies on nodes in the replica set. */
 export function replicasOf(segments: readonly SegmentDiagnosis[]): DueCopy[] {
   return copiesWhere(segments, ({ swept }) => !swept);
 }

@@ -28,7 +28,11 @@ import { addFinishing } from './finishing.js';
 import { backupCommands } from './backup-commands.js';
 import { addMoves, withExactEnds } from './evidence-steps.js';
 
-/** Plans the way to a healthy cluster; empty if it is one. Where something is not known yet, it ends in another diagnosis. */
+/**
+ * Plans the recovery steps: collect missing inputs, resume interrupted commands, back up, repair,
+ * start the nodes and verify. If later steps depend on an unknown result, the plan ends with
+ * another diagnosis. Returns no steps for a healthy cluster.
+ */
 export function planSteps(diagnoses: readonly SegmentDiagnosis[], plan: StepInputs): Step[] {
   return listSteps(diagnoses, plan).map((step) => guardStep(step, plan.doubts));
 }
@@ -71,7 +75,7 @@ function listSteps(diagnoses: readonly SegmentDiagnosis[], plan: StepInputs): St
   if (unfinishedCopies.length > 0) {
     addFinishing(steps, unfinishedCopies, plan);
     if (!unfinishedCopies.some(({ copy }) => isStuck(copy, plan))) return again('check');
-    // What cannot be ended here is no reason to leave the others.
+    // A command that cannot be resumed must not block the recovery of other segments.
     segments = segments.filter((segment) => copiesThatNeed([segment], 'finish').length === 0);
   }
   const suspects = new Set([...plan.overLimit.map(({ node }) => node), ...plan.emptyNodes]);
@@ -90,7 +94,7 @@ function listSteps(diagnoses: readonly SegmentDiagnosis[], plan: StepInputs): St
   }
   addMending(steps, segments, plan);
 
-  // What a start costs the others, or a copy that was not read, only the next diagnosis can tell.
+  // Starting is only known to be safe once every segment and copy has been checked.
   const isAllSeen =
     !plan.isPart &&
     plan.metadata.length > 0 &&
@@ -101,7 +105,7 @@ function listSteps(diagnoses: readonly SegmentDiagnosis[], plan: StepInputs): St
     addSealing(steps, plan.isPart ? segments : [], plan);
     return steps.all;
   }
-  // What a person has chosen, whether the seal had room for filling, and whether hosts came to one end is seen first.
+  // Verify the results of operator choices, placeholders and remote repairs before starting.
   const finerPlan = plan.running.length > 0 ? null : withFinerRule(segments, plan);
   const isOpen =
     finerPlan !== null ||
@@ -123,7 +127,9 @@ function listSteps(diagnoses: readonly SegmentDiagnosis[], plan: StepInputs): St
 
 const CHANGES: ReadonlySet<Need> = new Set(['finish', 'keep', 'decide', 'repair', 'settle']);
 
-/** Whether a node runs whose copy is to be changed, or that writes on in a segment of which one is. */
+/**
+ * Whether a running node owns a copy to be changed, or replicates an active segment to be changed.
+ */
 function hindersWork(segments: readonly SegmentDiagnosis[], { running }: StepInputs): boolean {
   return segments.some(({ control, copies }) => {
     const targets = copies.filter(({ need, swept }) => !swept && CHANGES.has(need));
@@ -132,7 +138,7 @@ function hindersWork(segments: readonly SegmentDiagnosis[], { running }: StepInp
   });
 }
 
-/** Asks for what is lacking or in doubt. */
+/** Adds the steps that request missing or possibly stale inputs. */
 function addQuestions(
   steps: StepList,
   segments: readonly SegmentDiagnosis[],
@@ -177,7 +183,7 @@ function addQuestions(
   steps.addFor('look', unreadCopies, { obstacles: obstaclesTo(unreadCopies) });
 }
 
-/** Offers what can be done with records that a start has cut off, and that a kept copy still has. */
+/** Offers to restore or replay records that a restart truncated and a backup still contains. */
 function addRescue(steps: StepList, plan: StepInputs): void {
   for (const [segment, keptCopies] of groupBy(
     plan.kept.filter(({ isCut }) => isCut),
@@ -193,12 +199,12 @@ function addRescue(steps: StepList, plan: StepInputs): void {
       APPLY,
     ];
     const back = {
-      when: 'To put back those that follow on its end, with the nodes stopped',
+      when: "To restore the records that directly follow the segment's end, with the nodes stopped",
       host: null,
       commands: [callWords({ name: 'repair', options })],
     };
     const aside = {
-      when: 'Once they are produced again, or given up',
+      when: 'After you have replayed the records or accepted their loss',
       host: null,
       commands: directories.map((directory) => ['mv', directory, `${directory}.done`]),
     };
@@ -217,7 +223,11 @@ function addSealing(
   plan: StepInputs,
 ): void {
   const choices = [
-    { when: 'Once the nodes run, to see the seal', host: null, commands: takingMetadata(plan) },
+    {
+      when: 'To verify the seal once the nodes are running',
+      host: null,
+      commands: takingMetadata(plan),
+    },
   ];
   steps.addFor(
     'seal',
@@ -226,13 +236,13 @@ function addSealing(
   );
 }
 
-/** Whether no command ends what was cut short in a copy. */
+/** Whether the interrupted command on a copy cannot be resumed. */
 function isStuck(copy: CopyDiagnosis, { restoring }: StepInputs): boolean {
   return restoring.get(copy)?.kind === 'unreadable';
 }
 
-/** Whether a copy was given, and what it holds is not known all the same. */
+/** Whether a copy was supplied but could not be read. */
 function isUnread({ need, status, swept }: CopyDiagnosis): boolean {
-  // One that the metadata does not list is to be looked at because of that.
+  // An unlisted copy has the need `look` even if it is readable.
   return need === 'look' && (swept ? status === 'unreadable' : status !== null);
 }
