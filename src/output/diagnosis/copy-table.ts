@@ -5,7 +5,7 @@ import { COPY_FINDINGS } from '../../policy/findings/kinds.js';
 import type { Style } from '../style.js';
 import { renderTable, type Column, type Row } from '../table.js';
 import { number, recordsOfSeal } from '../words.js';
-import { paintNeed } from './needs.js';
+import { NEED_WORDS, paintNeed } from './needs.js';
 
 const COLUMNS: readonly Column[] = [
   { head: 'SEGMENT', flexible: true, title: true },
@@ -15,20 +15,19 @@ const COLUMNS: readonly Column[] = [
   { head: 'TO DO', nodes: true },
 ];
 
-/** More copies than these are told in groups that are alike, so that the steps are on the first screen too. */
+/** Above this count, similar copies share a row so that the steps fit on the first screen. */
 const SHOWN_COPIES = 8;
 
 interface DueCopy {
   readonly segment: string;
-  /** Against those of the seal. */
+  /** The record count, compared with the sealed length. */
   readonly records: string;
   readonly copy: CopyDiagnosis;
 }
 
 /**
- * The copies that need something, the worst first.
- *
- * @param showsEach also where there are many of them.
+ * Renders the copies that need attention, most severe first.
+ * @param showsEach disables the grouping of similar copies.
  */
 export function renderCopies(
   segments: readonly SegmentDiagnosis[],
@@ -56,7 +55,7 @@ function rowOf(group: readonly DueCopy[], showsEach: boolean, style: Style): Row
     copy.node,
     group.every((other) => other.records === records) ? records : '…',
     state,
-    showsEach ? fullNeed(copy) : copy.need,
+    showsEach ? fullNeed(copy) : NEED_WORDS[copy.need].label,
   ];
 }
 
@@ -69,5 +68,7 @@ export function dueCopies(segments: readonly SegmentDiagnosis[]): DueCopy[] {
 }
 
 function fullNeed({ need, from }: CopyDiagnosis): string {
-  return need === 'repair' && from.length > 0 ? `repair from ${from.join(', ')}` : need;
+  return need === 'repair' && from.length > 0
+    ? `repair from ${from.join(', ')}`
+    : NEED_WORDS[need].label;
 }

@@ -11,11 +11,11 @@ import { remarksOf, ageSentence, lossSentences } from './remarks.js';
 import { shownStep, stepAnswer, stepsTitle, textBehind, HOW_TO_START } from './step-text.js';
 
 export interface DiagnosisView {
-  /** A row for each copy, however many they are. */
+  /** Show one row per copy instead of grouping similar copies. */
   readonly copies: boolean;
 }
 
-/** The answer for a person: how bad it is, which copies, what is lost, and what to do. */
+/** Renders the text output of `diagnose`: headline, affected copies, losses and recovery steps. */
 export function renderDiagnosis(answer: Diagnosis, view: DiagnosisView, style: Style): string {
   const { segments, steps } = answer;
   return [
@@ -42,19 +42,18 @@ function headline(answer: Diagnosis, { chalk }: Style): string {
   return paint(`${verdict}.`);
 }
 
-/** From when the copies on other hosts are known; empty if there are none. */
+/** Reports the age of the inventories. Empty if none were used. */
 function ageText({ takenAt, segments }: Diagnosis, style: Style): string {
   if (takenAt === null) return '';
   return paragraph(ageSentence(takenAt), style) + (segments.length > 0 ? '\n' : '');
 }
 
-/** Which records cannot be had any more; empty if there are none. */
+/** Lists the records that are lost or at risk. Empty if there are none. */
 export function renderLosses(segments: readonly SegmentDiagnosis[], style: Style): string {
   const text = paragraphs(lossSentences(segments), style);
   return text === '' ? '' : `${text}\n`;
 }
 
-/** What to do, in its order; empty if there is nothing. */
 export function renderSteps(steps: readonly Step[], style: Style): string {
   const head = steps.length > 1 ? paragraph(`${stepsTitle(steps)}:`, style) : '';
   return `${head}${steps.map((step) => renderStep(step, steps.length, style)).join('')}`;
@@ -74,12 +73,12 @@ function renderStep(step: Step, steps: number, style: Style): string {
 
 export function diagnosisDocument(answer: Diagnosis): object {
   const { takenAt, segments, summary, errors } = answer;
-  // Also where `explain` answers with it.
+  // `explain SEGMENT` uses the same schema.
   const schema = schemaOf('diagnose');
   return { schema, takenAt, segments, ...clusterDocument(answer), summary, errors };
 }
 
-/** What the JSON of a diagnosis and of a report tells of the cluster as a whole. */
+/** The cluster-wide JSON fields shared by `diagnose` and `report`. */
 export function clusterDocument({
   running,
   without,

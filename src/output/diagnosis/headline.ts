@@ -3,11 +3,11 @@ import type { Diagnosis } from '../../operations/diagnose/diagnose.js';
 import { count, number } from '../../basics/counting.js';
 import { scopeOfLoss } from '../../policy/findings/segments/lost.js';
 
-/** What everybody reads of a diagnosis, on a terminal and in a report. Its sentences have no full stops. */
+/** The summary line of a diagnosis or report. The sentences have no final period. */
 export interface Headline {
   readonly tone: Tone;
   readonly verdict: string;
-  /** How many records cannot be had, as far as the given copies tell. */
+  /** The number of records that are unrecoverable from the copies checked. */
   readonly loss?: string;
 }
 
@@ -21,7 +21,7 @@ export function headlineOf(diagnosis: Diagnosis): Headline {
     .filter(({ lost }) => lost.length > 0)
     .map(scopeOfLoss)
     .find(Boolean);
-  const loss = `${count(summary.lostRecords, 'record is', 'records are')} whole in no copy`;
+  const loss = `${count(summary.lostRecords, 'record is', 'records are')} not intact on any replica`;
   return { tone: 'lost', verdict, loss: scope ? `${loss} ${scope}` : loss };
 }
 
@@ -29,35 +29,38 @@ export function headlineText({ verdict, loss }: Headline): string {
   return loss === undefined ? verdict : `${verdict}. ${loss}`;
 }
 
-/** That no copy needs anything does not make a cluster healthy. */
+/** The headline when no copy needs attention. The cluster may still be unhealthy. */
 function withoutNeeds(
   { summary, steps, kept, errors, notKnown, activeWithoutFiles }: Diagnosis,
   total: string,
 ): Headline {
   const doubt = (verdict: string): Headline => ({ tone: 'unknown', verdict });
   if (kept.length > 0)
-    return doubt(`The copies of ${total} agree, but kept ones have other records`);
+    return doubt(`The copies of ${total} agree, but backups contain records that they lack`);
   if (steps.some(({ layout }) => layout))
-    return { tone: 'bad', verdict: `No damage in ${total}, but a log directory needs attention` };
+    return {
+      tone: 'bad',
+      verdict: `No corruption in ${total}, but a log directory needs attention`,
+    };
   if (notKnown?.some(({ what }) => what !== 'keeps_up'))
-    return doubt(`No damage in ${total}; whether all copies agree is not known`);
+    return doubt(`No corruption in ${total}; whether all copies agree is not known`);
   if (summary.isHealthy && activeWithoutFiles)
     return doubt(
-      `No damage in ${total}, but ${count(activeWithoutFiles.length, 'active segment has', 'active segments have')} no files`,
+      `No corruption in ${total}, but ${count(activeWithoutFiles.length, 'active segment has', 'active segments have')} no files`,
     );
   if (summary.isHealthy && notKnown)
-    return doubt(`No damage in ${total}; the copies agree, but replication lag is not known`);
+    return doubt(`No corruption in ${total}; the copies agree, but replication lag is not known`);
   if (summary.isHealthy) return { tone: 'good', verdict: `Healthy: ${total}, nothing to do` };
   if (summary.segments === 0)
-    return { tone: 'bad', verdict: 'No copy was found, so nothing can be said' };
+    return { tone: 'bad', verdict: 'No segment copies were found, so nothing was checked' };
   if (steps.some(({ kind }) => kind === 'volume'))
-    return { tone: 'bad', verdict: 'A log root is empty: whether it had records is not known' };
+    return { tone: 'bad', verdict: 'A log directory is empty and may have lost records' };
   if (errors.length === 0 && steps.length > 0)
-    return doubt(`No damage in ${total}; whether all records are there is not known`);
-  return doubt(`Nothing is wrong in ${total}${besides(errors)}`);
+    return doubt(`No corruption in ${total}; whether any records are missing is not known`);
+  return doubt(`No problems found in ${total}${besides(errors)}`);
 }
 
 function besides(errors: Diagnosis['errors']): string {
   if (errors.some(({ exitCode }) => exitCode > 1)) return ', but not everything could be read';
-  return errors.length > 0 ? ', but there is something beside them' : '';
+  return errors.length > 0 ? ', but other files need attention' : '';
 }

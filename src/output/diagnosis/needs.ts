@@ -5,73 +5,87 @@ import type { Style } from '../style.js';
 
 interface NeedWords {
   readonly tone: Tone;
-  /** Of a segment whose worst copy has this need. */
+  /** The action as shown in tables. JSON output uses the `Need` value. */
+  readonly label: string;
+  /** Describes a segment whose most severely affected copy has this need. */
   readonly meaning: string;
-  /** To the copy itself. @param from nodes that have what it lacks. */
+  /** Advice for one copy. `from` lists the nodes that have its missing records. */
   readonly advice: (from: readonly string[]) => string | null;
-  /** Where copies were only held against their seal, as `compare` does. */
+  /** The legend for `compare`, which only checks each copy against the seal. */
   readonly atSeal?: string;
 }
 
-/** What pages say of each need. */
 export const NEED_WORDS: Readonly<Record<Need, NeedWords>> = {
   finish: {
     tone: 'bad',
-    meaning: 'A command was cut short while it changed a copy: run it again.',
-    advice: () => 'Run the command again that was cut short while it changed this copy.',
+    label: 'resume',
+    meaning: 'A command was interrupted while changing a copy. Run the command again.',
+    advice: () => 'Rerun the command that was interrupted while changing this copy.',
   },
   keep: {
     tone: 'lost',
-    meaning: 'No copy holds all the records: keep every one, it may have what no other has.',
-    advice: () => 'Keep it: no copy holds all the records, and it may have what no other has.',
-    atSeal: 'no copy alone can fill it. malachi diagnose tells whether all copies together do.',
+    label: 'back up',
+    meaning: 'No copy is complete. Back up every copy: each may contain records that no other has.',
+    advice: () => 'Back up this copy. It may contain the only surviving version of some records.',
+    atSeal:
+      'no single copy is complete. Run malachi diagnose to check whether the copies together have every record.',
   },
   decide: {
     tone: 'bad',
-    meaning: 'Copies hold other records at the same offset: somebody has to say which are right.',
-    advice: () => 'Another copy holds other records at the same offsets: decide which are right.',
+    label: 'resolve conflict',
+    meaning: 'Divergent replicas have different records at the same offset. Choose which to keep.',
+    advice: () => 'Another copy has different records at the same offsets. Choose which to keep.',
   },
   retake: {
     tone: 'unknown',
-    meaning: 'All copies agree with each other, and not with the metadata: take that anew.',
-    advice: () => 'Take the metadata anew: all copies agree with each other, and not with it.',
+    label: 'refresh metadata',
+    meaning: 'The copies agree with each other but not with the metadata. Refresh the metadata.',
+    advice: () =>
+      'Refresh the metadata. It does not match the copies, which agree with each other.',
   },
   look: {
     tone: 'unknown',
+    label: 'investigate',
     meaning:
-      'A copy was not given, or could not be read; or the metadata does not list its segment.',
-    advice: () => 'Give it too, or mend what keeps it from being read.',
-    atSeal: 'it was not given, or could not be read.',
+      'A copy was not supplied or could not be read, or the metadata does not list its segment.',
+    advice: () => 'Supply this copy, or fix the error that prevents reading it.',
+    atSeal: 'the copy was not supplied or could not be read.',
   },
   repair: {
     tone: 'bad',
-    meaning: 'Records are missing or damaged in a copy, and each is whole in another one.',
+    label: 'repair',
+    meaning: 'A copy has missing or corrupt records, all of which are intact on other replicas.',
     advice: (from) =>
-      `Repair it${from.length === 0 ? '' : `: what it lacks is whole on ${sentenceList(from)}`}.`,
+      `Repair this copy${from.length === 0 ? '' : ` using the intact records on ${sentenceList(from)}`}.`,
     atSeal:
-      'the copy on the node named has every record. malachi repair takes from there what is lacking; a copy that ' +
-      'is short or missing is also filled by its node, when it starts.',
+      'the listed node has every record. Run malachi repair to copy the missing records from it. ' +
+      'A node also backfills a short or missing copy when it starts.',
   },
   settle: {
     tone: 'work',
-    meaning: 'A copy holds more than the recorded end: settling cuts it there.',
-    advice: () => 'Settle it: it holds more than the recorded end.',
-    atSeal: 'it has every record of the seal, and more behind them.',
+    label: 'settle',
+    meaning: 'A copy is longer than the sealed length. Settling truncates the overrun.',
+    advice: () => 'Settle this copy: it is longer than the sealed length.',
+    atSeal: 'the copy has every sealed record, followed by an overrun.',
   },
   seal: {
     tone: 'work',
-    meaning: 'The control plane has to seal the segment: its primary refuses every append.',
+    label: 'seal',
+    meaning: 'The primary refuses appends until the control plane seals the segment.',
     advice: () =>
-      'Have the control plane seal the segment: this copy is fenced and refuses appends.',
+      'Let the control plane seal the segment: this copy is fenced and refuses appends.',
   },
   backfill: {
     tone: 'work',
-    meaning: 'A node fills its copy from another one once it is started.',
-    advice: () => 'Its node fills the copy from another one once it runs: see the steps above.',
+    label: 'backfill',
+    meaning: 'The node fetches its copy from another replica after it starts.',
+    advice: () =>
+      'The node fetches this copy from another replica after it starts. See the steps above.',
   },
   nothing: {
     tone: 'good',
-    meaning: 'Every copy holds the same records, those that are recorded.',
+    label: 'nothing',
+    meaning: 'All copies have the same records and match the metadata.',
     advice: () => null,
   },
 };

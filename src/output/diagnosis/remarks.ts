@@ -12,7 +12,7 @@ import { withoutSentences } from './step-text.js';
 
 const SHOWN_KEPT = 3;
 
-/** What is worth knowing of a cluster, healthy or not: a sentence or two each. */
+/** Informational notes, shown whether or not the cluster is healthy. */
 export function remarksOf(diagnosis: Diagnosis): string[] {
   return [
     ...pastLossRemarks(diagnosis),
@@ -37,7 +37,7 @@ function leftoverRemarks({ leftovers, earlierBackups }: Diagnosis): string[] {
   return remarks;
 }
 
-/** More missing copies than these are a lost disk, which takes long to fill while all nodes stand still. */
+/** More missing copies than this suggest a lost disk, whose offline repair prolongs the outage. */
 const FEW_COPIES = 20;
 
 function backfillRemarks({ segments }: Diagnosis): string[] {
@@ -45,22 +45,20 @@ function backfillRemarks({ segments }: Diagnosis): string[] {
     .filter(([, { length }]) => length > FEW_COPIES)
     .map(
       ([node, { length }]) =>
-        `${node} lacks ${count(length, 'sealed segment')} that it can fetch itself while it runs. For shorter steps that leave them to it, add --backfill.`,
+        `${node} lacks ${count(length, 'sealed segment')} that it can fetch while running. Add --backfill to skip their offline repair.`,
     );
 }
 
-/** Records that were given up, or that only a kept copy still has. */
+/** Reports records that were replaced with placeholders or that survive only in a backup. */
 export function pastLossRemarks({ filled, kept, steps }: Diagnosis): string[] {
   const remarks = givenUpLines(filled);
   for (const { directory, offsets } of kept.slice(0, SHOWN_KEPT)) {
     remarks.push(`${directory} has records that the cluster does not: ${stretchesText(offsets)}.`);
   }
   if (kept.length > SHOWN_KEPT)
-    remarks.push(
-      `--json names ${count(kept.length - SHOWN_KEPT, 'more such copy', 'more such copies')}.`,
-    );
+    remarks.push(`Use --json to list ${count(kept.length - SHOWN_KEPT, 'more backup')}.`);
   if (kept.length > 0 && steps.length === 0)
-    remarks.push('To get them out: malachi explain rescue.');
+    remarks.push('To export these records, see malachi explain replay.');
   return remarks;
 }
 
@@ -76,14 +74,14 @@ function filelessRemarks({ activeWithoutFiles = [] }: Diagnosis): string[] {
   ];
 }
 
-/** Nodes that run, and those that are done without. */
+/** Reports running nodes, replication lag and nodes excluded with --without. */
 export function nodeRemarks(diagnosis: Diagnosis): string[] {
   const { running, without, lagging, notKnown, steps } = diagnosis;
   const remarks = filelessRemarks(diagnosis);
   if (running.length > 0) remarks.push(`Running: ${sentenceList(running)}.`);
   if (lagging.length > 0) {
     remarks.push(
-      `The copies of ${count(lagging.length, 'active segment')} end at different offsets, as is usual while nodes write.`,
+      `The copies of ${count(lagging.length, 'active segment')} end at different offsets, which is normal while nodes are writing.`,
       ...notKnownSentences(notKnown),
     );
   }
@@ -92,9 +90,9 @@ export function nodeRemarks(diagnosis: Diagnosis): string[] {
     : [...remarks, ...withoutSentences(without)];
 }
 
-/** Which records cannot be had any more, and when they were written: a sentence each. */
+/** Describes each range of records that is lost, at risk or unverified. */
 export function lossSentences(segments: readonly SegmentDiagnosis[]): string[] {
-  // The step that decides a conflict tells of it.
+  // Conflicts are reported by their `decide` step.
   const { conflict, notKnown } = SEGMENT_FINDINGS;
   const byKind = Object.values(SEGMENT_FINDINGS)
     .filter((kind) => kind !== conflict && kind !== notKnown)
@@ -105,7 +103,7 @@ export function lossSentences(segments: readonly SegmentDiagnosis[]): string[] {
   return [...sentences, ...notKnown.tell(segments)];
 }
 
-/** From when inventories are, the oldest of which was taken then (ms since 1970). */
+/** @param takenAt the time of the oldest inventory, in epoch milliseconds. */
 export function ageSentence(takenAt: bigint): string {
-  return `As the inventories have it, the oldest of which was taken at ${rfc3339(takenAt) ?? takenAt}: later damage is not in them.`;
+  return `Based on inventories taken at ${rfc3339(takenAt) ?? takenAt} or later.`;
 }

@@ -13,10 +13,10 @@ import type { Style } from '../style.js';
 import { count, number, sentenceList } from '../words.js';
 import { renderLosses, renderSteps } from './diagnosis-page.js';
 
-/** One segment over all nodes: what is broken where, what is still whole, who has the rest, and what to do. */
+/** Renders `explain SEGMENT`: the state of each copy, any corruption, and the recovery steps. */
 export function renderStory({ diagnosis, segments }: Report, { style }: RunView): string {
   const [segment] = segments();
-  if (!segment) throw new RangeError('no segment to tell of');
+  if (!segment) throw new RangeError('the report contains no segment');
   const entry = (text: string, indent = ''): string =>
     listEntry(indent, safeText(text), style, indent.length + 2);
   const copies = segment.copies.flatMap((copy) => [
@@ -28,14 +28,14 @@ export function renderStory({ diagnosis, segments }: Report, { style }: RunView)
 }
 
 function adviceText({ summary, segments, steps }: Diagnosis, style: Style): string {
-  if (summary.isHealthy) return `${style.chalk.green('Nothing is to be done.')}\n`;
+  if (summary.isHealthy) return `${style.chalk.green('Nothing to do.')}\n`;
   return renderLosses(segments, style) + renderSteps(steps, style);
 }
 
 function headOf({ segment, control }: ReportedSegment): string {
-  if (!control) return `${segment}: no metadata tells what it should hold.`;
+  if (!control) return `${segment}: no metadata, so the expected records are not known.`;
   const { state, startOffset, length } = control;
-  if (state === 'active') return `${segment}: active, from offset ${startOffset} on.`;
+  if (state === 'active') return `${segment}: active, starting at offset ${startOffset}.`;
   const offsets = length > 0n ? `, offsets ${startOffset} to ${startOffset + length - 1n}` : '';
   return `${segment}: sealed with ${count(length, 'record')}${offsets}.`;
 }
@@ -56,20 +56,20 @@ function recordsText(records: bigint | null, length: bigint | null = null): stri
 function damagesOf({ details }: ReportedCopy): string[] {
   if (!details) return [];
   if (details.mapped) return details.damaged.map(damageText);
-  // Of a copy on another host it is known where its records end, and not what stands there.
+  // An inventory records where the valid bytes end, but not what follows them.
   return details.files
     .filter(({ size, valid }) => valid < size)
     .map(({ baseOffset, valid }) => {
-      return `${fileStem(baseOffset)}.log, byte ${number(valid)}: no record can be read from there on.`;
+      return `${fileStem(baseOffset)}.log, byte ${number(valid)}: unreadable from this position.`;
     });
 }
 
-/** The file, the byte, and what stands behind it. */
+/** Describes the position and cause of the corruption, and the intact records after it. */
 function damageText({ path, integrity, beyond }: DamagedFile): string {
   if (!integrity) return path;
   const { reason, position } = integrity;
   const why = findExplanation(reason)?.summary ?? reason;
   const remark =
-    beyond && beyond.newFrames > 0 ? `; ${count(beyond.newFrames, 'whole record')} behind it` : '';
+    beyond && beyond.newFrames > 0 ? `; ${count(beyond.newFrames, 'intact record')} after it` : '';
   return `${basename(path)}, byte ${number(position)}: ${why}${remark}.`;
 }

@@ -1,105 +1,107 @@
 import type { ShownStep } from '../../report-viewer/data/model.js';
-import type { Step, StepKind, StepCause } from '../../policy/runbook/step.js';
+import { DATA_LOSS, type Step, type StepKind, type StepCause } from '../../policy/runbook/step.js';
+import { countOffsets, joined } from '../../policy/common/offset-ranges.js';
 import { DOUBT_TEXT } from '../../policy/metadata/doubt.js';
-import { number } from '../../basics/counting.js';
 import { groupBy } from '../../basics/lists.js';
 import { renderWords } from '../command-line.js';
 import { count, offsetsText, sentenceList, firstOf } from '../words.js';
+import { transferExamples } from './transfer-examples.js';
 
-/** Of a list so many are named to a person; a program gets all. */
+/** The number of list items to show in a sentence. JSON output has the full lists. */
 const SHOWN = 3;
 
-/** `at` is where it is done, if the step is not for one host; `obstacles` is `null` where none is in the way. */
+/** Phrases for a step's text. `at` names the nodes unless the step runs on a specific host. */
 type Words = Readonly<Record<'nodes' | 'segments' | 'at' | 'files', string>> & {
   readonly obstacles: string | null;
 };
 
-export const HOW_TO_START = 'in any order, and wait for none to be ready';
+export const HOW_TO_START =
+  'together. Do not wait for one node to become ready before starting the next';
 
-const RETAKE = 'Take the metadata anew from a node that runs';
-const BEGIN_AGAIN =
-  'If it says something else then, begin again with malachi diagnose: the other steps rest on it.';
+const REFRESH = 'Refresh the metadata from a running node';
+const DIAGNOSE_AGAIN =
+  'If the metadata has changed, run malachi diagnose again: the remaining steps depend on it.';
 const UNREPAIRABLE =
   'No repair can fix this, and diagnose will continue to report it. A node treats a copy that is smaller ' +
   'than the sealed size as corrupt and may delete it, so keep a backup of the copies.';
-const NO_NODE = 'If none runs: malachi explain retake.';
+const NO_NODE = 'If no node is running, see malachi explain refresh.';
 
-/** What each kind of step is, in a sentence or two. */
 const TEXT_OF: Readonly<Record<StepKind, (words: Words, step: Step) => string>> = {
   retake: ({ segments }, { cause, doubt }) =>
     doubt
-      ? `Refresh the metadata from a running node, then run malachi diagnose again: ${segments} ${DOUBT_TEXT[doubt]}. If the result is the same, continue with the next step. ${NO_NODE}`
+      ? `${REFRESH}, then run malachi diagnose again: ${segments} ${DOUBT_TEXT[doubt]}. If the result is the same, continue with the next step. ${NO_NODE}`
       : retakeText(segments, cause),
   metadata: ({ segments }) =>
     segments === ''
-      ? `Take the metadata from a node that runs: without it nobody knows whether the copies are complete. ${NO_NODE}`
-      : `Find out why the metadata does not list ${segments}: take it anew from a node that runs. Nodes delete the copies that it does not list.`,
+      ? `Fetch the metadata from a running node. It is required to check that the copies are complete. ${NO_NODE}`
+      : `${REFRESH}: it does not list ${segments}. Nodes delete copies that the control plane does not list.`,
   stop: ({ nodes }) =>
-    `Stop ${nodes}, and every other node that runs: no copy is changed under a node that runs.`,
+    `Stop ${nodes} and all other running nodes. A copy cannot be changed while its node is running.`,
   look: ({ nodes, segments, obstacles }, step) =>
     layoutText(step, nodes, segments) ??
     (obstacles === null
-      ? `Take an inventory (correct the log root if it is elsewhere)${fetchText(step)}. Its copies may have records that no other has: a start would put them at risk.`
-      : `Mend what keeps the copies of ${segments} on ${nodes} from being read or changed${obstacles}.`),
+      ? `Take an inventory (adjust the log directory if necessary)${fetchText(step)}. This node may have the only copy of some records, which starting the nodes could discard.`
+      : `Fix the errors that prevent reading or changing ${segments} on ${nodes}${obstacles}.`),
   finish: ({ segments, at, obstacles }) =>
-    `Finish what was cut short on ${segments}${at}: what else there is to do can only be told then.` +
-    (obstacles === null ? '' : ` In the way${obstacles}.`),
+    `Resume the interrupted command on ${segments}${at}. The remaining steps depend on its result.` +
+    (obstacles === null ? '' : ` Blocked${obstacles}.`),
   volume: ({ nodes }, { swapped }) =>
     swapped
       ? swappedText(swapped)
-      : `See whether the right volume is mounted for ${nodes}: all copies there are missing, or very many are damaged. If it is, go on; if not, mount it and begin again.`,
+      : `Check that the correct volume is mounted for ${nodes}: all copies are missing, or many are corrupt. If the volume is correct, continue. Otherwise mount it and diagnose again.`,
   rescue: ({ segments }) =>
-    `Rescue the records of ${segments} that only kept copies still have: this prints them.`,
-  keep: ({ segments }) => `Keep the copies of ${segments}: they may have the last of some records.`,
-  salvage: ({ nodes }) => `Get out the records that are needed on ${nodes}.`,
-  copy: ({ files }) => `Make this directory, and copy into it ${files}.`,
-  unpack: ({ nodes }) => `Unpack the copies of ${nodes}, to repair with all at hand.`,
+    `Export the records of ${segments} that survive only in backups, so that you can replay them.`,
+  keep: ({ segments }) =>
+    `Back up ${segments}. These files may contain the only surviving copy of some records.`,
+  salvage: ({ nodes }) => `Export the records needed on ${nodes}.`,
+  copy: ({ files }) => `Create this directory and copy ${files} into it.`,
+  unpack: ({ nodes }) => `Unpack the copies from ${nodes} so that repair can read every replica.`,
   heal: ({ segments }) =>
-    `Look for the lost or damaged records of ${segments} in backups and quarantine entries, and give these to malachi repair with ` +
-    '--donor. This tries what can be made of the damaged ones; with --apply it writes them. If none is found, go on.',
-  repair: ({ segments, at }) =>
-    `Repair ${segments}${at} from what is whole in any copy, so that all are level.`,
+    `Search backups and quarantine entries for the missing or corrupt records of ${segments}, and pass any that you find to malachi repair with ` +
+    '--donor. The command below attempts to reconstruct the corrupt records; add --apply to write the result. If nothing is recovered, continue.',
+  repair: ({ segments, at }) => `Repair ${segments}${at} using the intact records of all replicas.`,
   decide: ({ segments }, { cause, choices = [] }) =>
     choices.length === 0
       ? `The copies of ${segments} differ, and none of them fits the metadata. ${UNREPAIRABLE} These commands show the records.`
       : (cause === 'not_known'
-          ? `Only if a repair of ${segments} told of a conflict, decide whose records stay: `
-          : `Decide whose records of ${segments} stay: copies hold different ones at the same offsets, and `) +
-        "both may have been acknowledged. This names them, and shows each node's record by record. Produce those that go again afterwards.",
+          ? `Only if the repair of ${segments} reported a conflict, choose which node's records to keep. `
+          : `Choose which node's records of ${segments} to keep: the replicas have diverged. `) +
+        "Both versions may have been acknowledged. These commands list the conflicts and show each node's records. Replay the discarded records afterwards.",
   settle: ({ segments, at }, { commands }) =>
-    `Settle ${segments}${at} at the recorded end.` +
+    `Settle ${segments}${at}: truncate the overrun after the sealed length.` +
     (commands.some((words) => words.includes('--drop-rot'))
-      ? ' With --drop-rot, damaged bytes behind that end go into the quarantine too.'
+      ? ' --drop-rot also moves corrupt bytes in the overrun to the quarantine.'
       : ''),
   fill: ({ segments }, step) =>
-    `Give up what is still whole nowhere of ${segments}: ${fillNumbers(step)}. Readers get an empty record for each that cannot be healed or spliced.`,
+    `${DATA_LOSS}${placeholderText(segments, step)}. Records that can be reconstructed are restored instead.`,
   inventory: (_, step) => `Take a new inventory${fetchText(step)}.`,
   diagnose: () =>
-    'Before a node is started, diagnose again: what a start costs cannot be told yet.',
+    'Diagnose again before starting any node. It is not yet known whether starting a node would lose data.',
   start: (_, { nodes, cause }) =>
-    (cause === 'not_known' ? 'If that names steps, follow those instead. Else start ' : 'Start ') +
-    (nodes.length === 1 ? `${nodes.join()}.` : `the nodes, ${HOW_TO_START}.`),
+    (cause === 'not_known'
+      ? 'If diagnose lists new steps, follow those instead. Otherwise start '
+      : 'Start ') + (nodes.length === 1 ? `${nodes.join()}.` : `all nodes ${HOW_TO_START}.`),
   seal: ({ segments, nodes }, step) =>
     `Let the control plane seal ${segments}: ` +
     (step.segments.length === 1
       ? `its primary, ${nodes}, is fenced`
       : `the primary's copy of each, on ${nodes}, is fenced`) +
-    ' and refuses writes. Its healing does that by itself: malachi explain seal.',
-  check: () => 'See that all is well.',
+    ' and refuses writes. Sealing is automatic; see malachi explain seal.',
+  check: () => 'Verify that the cluster is healthy.',
 };
 
 function retakeText(segments: string, cause: StepCause | undefined): string {
   switch (cause) {
     case 'running':
-      return 'Take the metadata now, while a node runs.';
+      return 'Fetch the metadata now, while a node is still running.';
     case 'outdated':
-      return `${RETAKE}: it is older than the files, for it ends before ${segments}. Nothing else can be told until then. ${NO_NODE}`;
+      return `${REFRESH}: it was saved before the creation of ${segments}. The diagnosis requires current metadata. ${NO_NODE}`;
     case 'unowned':
-      return `${RETAKE}: behind the end of ${segments}, copies hold records whose offsets it gives to no segment. ${BEGIN_AGAIN}`;
+      return `${REFRESH}: the records after the sealed length of ${segments} belong to no listed segment. ${DIAGNOSE_AGAIN}`;
     case 'not_known':
-      return `${RETAKE}: no copy of ${segments} ends where it says, and whether its size is right is not known. ${BEGIN_AGAIN}`;
+      return `${REFRESH}: no copy of ${segments} ends at the sealed length, and the sealed size could not be verified. ${DIAGNOSE_AGAIN}`;
     case undefined:
-      return `${RETAKE}: all copies of ${segments} agree with each other, and not with it. ${BEGIN_AGAIN} Otherwise continue. ${UNREPAIRABLE}`;
+      return `${REFRESH}: the copies of ${segments} agree with each other but not with the metadata. ${DIAGNOSE_AGAIN} Otherwise continue. ${UNREPAIRABLE}`;
   }
 }
 
@@ -123,18 +125,20 @@ function swappedText(swapped: NonNullable<Step['swapped']>): string {
 }
 
 function fetchText({ fetch }: Step): string {
-  return fetch ? `, and copy it to where you diagnose, as ${fetch.to}` : '';
+  return fetch ? ` and copy it to ${fetch.to} on the host where you run diagnose` : '';
 }
 
-function fillNumbers({ lostRecords, keptRecords, cause }: Step): string {
-  if (!lostRecords) return 'whether any record is lost is not known, the repair has told';
-  const loss = `${cause === 'not_known' ? 'at least ' : ''}${count(lostRecords, 'record is', 'records are')} lost`;
+function placeholderText(segments: string, { lostRecords, keptRecords, cause }: Step): string {
+  if (!lostRecords)
+    return `replace any unrecoverable records of ${segments} with empty placeholders (the preceding repair reports how many)`;
+  const records = `${cause === 'not_known' ? 'at least ' : ''}${count(lostRecords, 'unrecoverable record')}`;
+  const action = `replace ${records} of ${segments} with ${lostRecords === 1n ? 'an empty placeholder' : 'empty placeholders'}`;
   return keptRecords
-    ? `${loss}; this keeps the ${number(keptRecords)} behind ${lostRecords === 1n ? 'it' : 'them'}`
-    : loss;
+    ? `${action} so that ${count(keptRecords, 'later record becomes', 'later records become')} readable`
+    : action;
 }
 
-/** What to do in a step; a person is told behind which other steps. */
+/** The instruction for a step, without its prerequisites. */
 export function stepText(step: Step): string {
   const { kind, host, nodes, segments, files = [], obstacles } = step;
   const namesOf = (list: readonly string[], noun: string): string => {
@@ -146,75 +150,75 @@ export function stepText(step: Step): string {
     {
       nodes: who,
       segments: namesOf(segments, 'segment'),
-      files: namedFiles(files),
+      files: namesOf(files, 'file'),
       obstacles: obstacles ? obstacleText(obstacles) : null,
       at,
     },
     step,
   );
-  const sentences = [text, ...costSentences(step)].join(' ');
-  return host === null ? sentences : `On ${host}: ${lowerFirst(sentences)}`;
+  const sentences = [
+    ...startLossSentences(step),
+    text,
+    ...withoutSentences(step.unseen ?? []),
+  ].join(' ');
+  return host === null ? sentences : withPrefix(`On ${host}:`, sentences);
 }
 
-/** Empty if nobody told what is in the way. */
 function obstacleText(obstacles: readonly string[]): string {
   return obstacles.length === 0 ? '' : `: ${someOf(obstacles)}`;
 }
 
-/** The first of a list, and how many more there are. */
+/** Lists the first few items and counts the rest. */
 function someOf(texts: readonly string[]): string {
-  return firstOf(texts, SHOWN, (rest) => `and ${rest} more, which --json names`).join('; ');
+  return firstOf(texts, SHOWN, (rest) => `and ${rest} more (see --json)`).join('; ');
 }
 
-/** What a start costs, which offsets on which node. */
-function costSentences({ loses = [], unseen = [] }: Step): string[] {
-  const doubts = withoutSentences(unseen);
-  if (loses.length === 0) return doubts;
+/** Warns about the records that starting the nodes discards, counting each offset once. */
+function startLossSentences({ loses = [] }: Step): string[] {
+  if (loses.length === 0) return [];
+  const bySegment = [...groupBy(loses, ({ segment }) => segment).values()];
+  const records = countOffsets(bySegment.flatMap((ranges) => joined(ranges)));
   const groups = groupBy(loses, (loss) => `${offsetsText(loss)} of ${loss.segment}`);
   const losses = [...groups].map(
     ([what, on]) => `${what} on ${sentenceList(on.map((one) => one.node))}`,
   );
   return [
-    `THIS LOSES whole records, which the nodes discard: ${someOf(losses)}. From then on only the ` +
-      'copies that were kept have them.',
-    ...doubts,
+    `${DATA_LOSS}starting the nodes discards ${count(records, 'intact record')}: ${someOf(losses)}.`,
+    'Discarded records survive only in the backups.',
   ];
 }
 
-/** Of nodes that the others do without; none if there are none. */
+/** Warns about the nodes excluded with --without. */
 export function withoutSentences(nodes: readonly string[]): string[] {
   if (nodes.length === 0) return [];
   return [
-    `What ${sentenceList(nodes)} alone had is not known. Diagnose with the log root of such a node, also an empty one, before it is started.`,
+    `Records stored only on ${sentenceList(nodes)} could not be checked. Before starting an excluded node, run diagnose with its log directory, even if that is empty.`,
   ];
 }
 
-function namedFiles(files: readonly string[]): string {
-  const restText = (rest: number): string => `${rest} more that malachi diagnose --json names`;
-  return sentenceList(firstOf(files, SHOWN_COMMANDS, restText));
-}
-
-/** Of a step's commands so many are shown to a person; a program gets all. */
-const SHOWN_COMMANDS = 10;
-
+/** Prepares a step for the terminal and for reports. */
 export function shownStep(step: Step): ShownStep {
-  const { after, commands, choices = [] } = step;
-  const rest = commands.length - SHOWN_COMMANDS;
-  const more = `These are the first ${SHOWN_COMMANDS} of ${commands.length} commands; malachi diagnose --json has all.`;
+  const choices = (step.choices ?? []).map(({ when, host, commands }) => ({
+    text: `${when}${host === null ? '' : `, on ${host}`}:`,
+    commands: commands.map(renderWords),
+  }));
+  const transfers = transferExamples(step).map(renderWords);
+  if (transfers.length > 0)
+    choices.push({
+      text: 'Example transfer, from the host where you run diagnose:',
+      commands: transfers,
+    });
   return {
-    after,
-    choices: choices.map((choice) => ({
-      text: `${choice.when}${choice.host === null ? '' : `, on ${choice.host}`}:`,
-      commands: choice.commands.map(renderWords),
-    })),
-    text: rest > 0 ? `${stepText(step)} ${more}` : stepText(step),
-    commands: commands.slice(0, SHOWN_COMMANDS).map(renderWords),
+    after: step.after,
+    choices,
+    text: stepText(step),
+    commands: step.commands.map(renderWords),
   };
 }
 
-/** The step's sentence behind those that must be done before. */
+/** Prefixes a step's text with the numbers of its prerequisites. */
 export function textBehind({ kind, after }: Step, text: string): string {
-  // The last one waits for all, as anybody expects.
+  // The final check depends on every step, which does not need saying.
   const [first] = after;
   if (first === undefined || kind === 'check') return text;
 
@@ -222,10 +226,10 @@ export function textBehind({ kind, after }: Step, text: string): string {
   const earlier = isRun
     ? `${first} to ${first + after.length - 1}`
     : sentenceList(after.map(String));
-  return `After ${earlier}: ${lowerFirst(text)}`;
+  return withPrefix(`After ${after.length === 1 ? 'step' : 'steps'} ${earlier},`, text);
 }
 
-/** The same step for a program, with its sentence and its command lines as they are typed. */
+/** The JSON form of a step, with its text and shell-quoted commands. */
 export function stepAnswer(step: Step): object {
   const choices = step.choices?.map((choice) => ({
     ...choice,
@@ -239,13 +243,20 @@ export function stepAnswer(step: Step): object {
   };
 }
 
-/** What stands above the steps: what they rest on is that no node runs before its turn. */
+/** The heading of the steps, which says how long the nodes must remain stopped. */
 export function stepsTitle(steps: readonly Step[]): string {
-  const has = (stepKind: StepKind): boolean => steps.some(({ kind }) => kind === stepKind);
-  if (has('start')) return 'What to do, with the nodes stopped until they are started here';
-  return has('repair') || has('settle') || has('fill')
-    ? 'What to do, with the nodes stopped'
-    : 'What to do';
+  const start = steps.find(({ kind }) => kind === 'start');
+  if (start) return `Recovery steps (keep the nodes stopped until step ${start.number})`;
+  return steps.some(({ kind }) => kind === 'repair' || kind === 'settle' || kind === 'fill')
+    ? 'Recovery steps (keep the nodes stopped)'
+    : 'Recovery steps';
+}
+
+/** Prepends a phrase. A data loss label stays at the start of the text. */
+function withPrefix(prefix: string, text: string): string {
+  return text.startsWith(DATA_LOSS)
+    ? `${DATA_LOSS}${lowerFirst(prefix)} ${text.slice(DATA_LOSS.length)}`
+    : `${prefix} ${lowerFirst(text)}`;
 }
 
 function lowerFirst(text: string): string {
