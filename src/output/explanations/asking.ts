@@ -1,55 +1,63 @@
 import { METADATA_LINE } from '../command-line.js';
 import { code, type ExplanationGroup } from './explanation.js';
 
-/** What there is to know of asking a node that runs. */
 export const asking: ExplanationGroup = {
-  title: 'Asking a node that runs',
+  title: 'Fetching the metadata',
   terms: [
     {
       term: 'metadata',
       aliases: ['/topic', 'dashboard', 'console'],
-      summary: 'what the control plane recorded of each segment',
+      summary: "the control plane's record of every segment",
       what:
-        'It says which segments there are, which nodes should have them, and of sealed ones how many records and bytes. ' +
-        'Without it nobody knows whether copies are complete. It is not in the log roots: a node that runs tells it.',
-      next: `"${METADATA_LINE}" takes it from one; --every 5m keeps it at hand for a night when none runs.`,
+        'The metadata lists the segments, their replicas, and each sealed length and size. It ' +
+        'is required to check that copies are complete. It is not stored in the log ' +
+        'directories; only a running node can serve it.',
+      next:
+        `Fetch it with "${METADATA_LINE}". Add --every 5m to keep a recent file available for ` +
+        'outages.',
     },
     code(
       'ELOGIN',
-      'a node refused a login or a token',
-      'The name or the password is wrong, or the user is locked for some minutes after five wrong ones: wait before the ' +
-        'next try. A token holds for an hour, on the node that gave it, and from the host that logged in.',
+      'a node rejected the login or token',
+      'The user name or password is wrong, or the user is locked out for a few minutes after ' +
+        'five failed attempts. A token is valid for one hour, only on the node that issued it ' +
+        'and from the host that logged in.',
     ),
     code(
       'EROLE',
       'the user may not read the metadata',
-      'An admin gives the role viewer; produce and consume are not enough.',
+      'Ask an administrator for the viewer role. The produce and consume permissions are not ' +
+        'enough.',
     ),
     code(
       'ENOTNODE',
-      'what answers there is no dashboard of a node',
-      'Its port is 4041, unless MALACHI_DASHBOARD_PORT says another. A proxy in front of it may want a path.',
+      'the server is not a Malachi dashboard',
+      'Check the port (4041 unless MALACHI_DASHBOARD_PORT is set). A proxy may require a ' +
+        'path in the URL.',
     ),
     code(
       'ENOTOPIC',
-      'a topic that could not be taken, or none at all',
-      'The file was left as it was. See what the message says of the topic, or take the others alone with --topic.',
+      'a topic could not be fetched, or there are no topics',
+      'The output file is unchanged. Fix the reported error, or select the other topics with ' +
+        '--topic.',
     ),
     code(
       'EBUSY',
-      'a node answers, but not this',
-      'It still starts, or gets too many requests. Ask it later, or another one.',
+      'a node is temporarily unable to serve the request',
+      'The node is starting or is receiving too many requests. Retry later or use another ' +
+        'node.',
     ),
     code(
       'ESILENT',
-      'a node took a request and did not answer',
-      'It may be overloaded: ask another one, or give it more time with --timeout.',
+      'a node accepted the request but did not respond',
+      'The node may be overloaded. Use another node or increase --timeout.',
       ['ECONNRESET'],
     ),
     code(
       'ECONNREFUSED',
       'no node was reached',
-      'It does not run, its host is down, or a firewall is in between. Any other node that runs will do.',
+      'The node is stopped, its host is down, or a firewall blocks the connection. Use any ' +
+        'other running node.',
       ['ETIMEDOUT', 'EPROTO'],
     ),
   ],

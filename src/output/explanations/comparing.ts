@@ -2,62 +2,67 @@ import type { Explanation } from '../../policy/findings/finding.js';
 import { METADATA_LINE } from '../command-line.js';
 import type { ExplanationGroup } from './explanation.js';
 
-/** Verdicts that do not pass, and are no kind of finding. */
+/** Failing verdicts that have no entry in the registry of findings. */
 export const VERDICT_TERMS = {
   trailing_garbage: {
     term: 'trailing_garbage',
-    summary: 'bytes that are no record stand behind the valid end',
-    what: 'A copy has other bytes than zeros behind its last good record.',
-    next: '"malachi inspect" the copy that is named, then settle or recover it.',
+    summary: 'invalid bytes follow the last valid record',
+    what: 'A copy has non-zero bytes after its last intact record.',
+    next: 'Run "malachi inspect" on the listed copy, then settle or recover it.',
   },
   empty: {
     term: 'empty',
     summary: 'a copy has no log file',
-    what: 'The directory is there and holds no record.',
-    node: 'It fills the copy from another one once it runs.',
-    next: '"malachi diagnose" tells what to do before the node is started.',
+    what: 'The directory exists but contains no records.',
+    node:
+      'The node backfills the copy after it starts, unless it is the primary of an active ' +
+      'segment.',
+    next: 'Run "malachi diagnose" before starting the node.',
   },
   extra: {
     term: 'extra',
-    summary: 'the metadata do not list the segment',
-    what: 'Copies are there of a segment that the control plane does not know, or no longer.',
-    next: 'Take the metadata of every topic anew before anything is removed: a node deletes the directories that are not listed.',
+    summary: 'the metadata does not list the segment',
+    what: 'The segment exists on disk, but it was deleted or is newer than the metadata.',
+    next:
+      'Refresh the metadata of all topics before removing anything. Nodes delete unlisted ' +
+      'directories.',
   },
   lagging: {
     term: 'lagging',
-    summary: 'only says that the numbers of records differ',
+    summary: 'the copies have different record counts',
     what:
-      'On an active segment that is usual. On a sealed one, some copy is short or past the end: those that are ' +
-      '"not at the seal". Past it: "malachi plan-overrun", then settle. Short of it: a backfill.',
-    next: 'The nodes that are named are the minority, and the minority may be right.',
+      'This is normal for an active segment. For a sealed segment, a copy is shorter or ' +
+      'longer than the sealed length. Settle an overrun (see "malachi plan-overrun"), and ' +
+      'repair or backfill a short copy.',
+    next: 'The listed nodes are the minority, which may still be correct.',
   },
   length_mismatch: {
     term: 'length_mismatch',
-    summary: 'the copies agree, and not with the recorded length',
-    what:
-      'The segment is sealed, and a copy holds another number of records than the control plane recorded, or as ' +
-      'many at other offsets.',
-    next: `Take the metadata anew ("${METADATA_LINE}"); then plan and settle.`,
+    summary: 'the copies agree with each other but not with the sealed length',
+    what: 'The record count or the offsets of a sealed segment differ from the metadata.',
+    next: `Refresh the metadata ("${METADATA_LINE}"), then run plan-overrun and settle.`,
   },
   content: {
     term: 'content',
-    summary: 'as many records, and different ones',
-    what: 'The digests over the records differ: at least one copy is not what was written.',
-    next: '"malachi dump" each copy and diff them: the minority is named, and nothing here says which one is right.',
+    summary: 'the copies have the same record count but different records',
+    what: 'The record digests differ, so at least one copy does not contain the original records.',
+    next:
+      'Run "malachi dump" on each copy and diff the output. The listed minority may still be ' +
+      'correct.',
   },
 } satisfies Record<string, Explanation>;
 
 /** The verdicts of `compare`. */
 export const comparing: ExplanationGroup = {
-  title: 'Verdicts of compare (the first that holds; see also damaged, unreadable)',
+  title: 'Verdicts of compare (first match; see also damaged, unreadable)',
   terms: [
     ...Object.values(VERDICT_TERMS),
     {
       term: 'benign',
-      summary: 'the same records in other files',
+      summary: 'the same records in a different file layout',
       what:
-        'Copies differ as files (where they were rolled, a blank tail) and hold the same records; or no copy ' +
-        'holds any and none is recorded.',
+        'The copies differ only in file boundaries or blank tails, or all are empty as ' +
+        'expected.',
       next: 'Nothing.',
     },
     {
@@ -68,34 +73,34 @@ export const comparing: ExplanationGroup = {
     },
     {
       term: 'met',
-      summary: "in compare --copies: the copy's records are those of the seal",
-      what: 'The copy of a sealed segment holds as many records as the control plane recorded, at its offsets, in as many bytes.',
+      summary: 'in compare --copies: the copy matches the seal',
+      what: 'The record count, offsets and size match the metadata.',
       next: 'Nothing.',
     },
     {
       term: 'off',
       aliases: ['off_seal', 'not at the seal'],
-      summary: "in compare --copies: the copy's records are not those of the seal",
+      summary: 'in compare --copies: the copy does not match the seal',
       what:
-        'The copy of a sealed segment holds another number of records than the control plane recorded, or other ' +
-        'offsets or bytes, or it is not there. A copy that could not be read is neither met nor off.',
-      next: 'More records: plan-overrun and settle. Fewer: a backfill. Damaged: see torn and rot.',
+        'The copy is missing, or its record count, offsets or size differ from the metadata. ' +
+        'An unreadable copy is neither met nor off.',
+      next: 'Settle an overrun. Repair or backfill a short copy. For corruption, see torn and rot.',
     },
     {
       term: 'control mismatch',
       aliases: ['mismatch', 'control', 'control ok'],
-      summary: 'compare: the copies are not what the metadata says',
+      summary: 'compare: the copies do not match the metadata',
       what:
-        'At least one copy is not at the seal of its segment, or the metadata do not list a segment. "Control ok" ' +
-        'says that there is none of that; the copies may still differ from each other.',
-      next: 'The table "not at the seal" and the verdicts name the copies.',
+        'A copy does not match its seal, or the metadata does not list a segment. "Control ok" ' +
+        'rules out both, but the copies may still differ from each other.',
+      next: 'See the tables of "malachi compare" for the affected copies.',
     },
     {
       term: 'unavailable',
       aliases: ['control unavailable'],
       summary: 'compare was given no metadata',
-      what: 'What should be there is not known, so that the comparison never passes (exit 1).',
-      next: `Take the metadata from a node that runs, "${METADATA_LINE}", and give it with --metadata.`,
+      what: 'Without metadata the expected records are unknown, so compare exits with code 1.',
+      next: `Fetch the metadata with "${METADATA_LINE}" and pass it with --metadata.`,
     },
   ],
 };

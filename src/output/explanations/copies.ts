@@ -4,159 +4,166 @@ import type { ExplanationGroup } from './explanation.js';
 export const staleCopy: Explanation = {
   term: 'stale',
   summary: 'the copy changed since it was planned',
-  what: 'An outcome of settle and repair: its files are not what the plan saw. Nothing was done to it.',
-  next: 'Make sure that the nodes are stopped, and run it again; make a saved plan anew.',
+  what: 'Settle or repair skipped the copy because its files no longer match the plan.',
+  next:
+    'Make sure that the nodes are stopped and run the command again. Regenerate any saved ' +
+    'plan.',
 };
 
-/** Copies of segments, and how they stand to what the control plane recorded. */
 export const copies: ExplanationGroup = {
   title: 'Copies and seals',
   terms: [
     {
       term: 'sealed',
-      aliases: ['.sealed'],
-      summary: 'no more records come: of a file, or of a segment',
+      aliases: ['sealed length', 'sealed size', '.sealed'],
+      summary: 'a file or segment that accepts no more records',
       what:
-        'A file is sealed by its .sealed marker, when its log went on in a new file. A segment is sealed by the ' +
-        'control plane, which records its length and size; most copies on disk carry no sign of that.',
+        'A file gets a .sealed marker when the log rolls to a new file. A segment is sealed by ' +
+        'the control plane, which records its sealed length (records) and sealed size (bytes). ' +
+        'Most copies on disk do not show that their segment is sealed.',
     },
     {
       term: 'fenced',
       aliases: ['SEALED', 'fence'],
-      summary: 'a copy that accepts no appends any more',
+      summary: 'a copy that no longer accepts appends',
       what:
-        'The directory has a SEALED marker. A copy of a sealed segment is to be fenced at the recorded end. As an ' +
-        'outcome of settle: the copy held exactly the records, its blank or torn tail was given up, and it is ' +
-        'fenced now.',
-      node: 'It refuses appends. A backfill still writes to the copy.',
+        'The directory has a SEALED marker. Copies of a sealed segment should be fenced at the ' +
+        'sealed length. As an outcome of settle: the copy had exactly the sealed records, any ' +
+        'blank or torn tail was removed, and the copy was fenced.',
+      node: 'The node refuses appends. A backfill can still write to the copy.',
     },
     {
       term: 'active',
-      summary: 'a segment that is written to',
+      summary: 'a segment that accepts writes',
       what:
-        'The control plane has recorded no end for it. Its copies may differ in length at any moment; settle and ' +
-        'the plan leave them alone.',
+        'The control plane has not sealed the segment, so its copies can differ in length. ' +
+        'settle and plan-overrun skip it.',
     },
     {
       term: 'backfill',
-      summary: 'a node fills its copy from another replica',
+      summary: 'a node fetches missing records from another replica',
       what:
-        'A node that lacks records of a sealed segment in whose replica set it is fetches them from a replica that has ' +
-        'them. A copy that is not there at all is fetched as a whole. A fence does not stop it. Nothing fills ' +
-        'the primary of an active segment.',
+        'A running replica fetches the records that it lacks of a sealed segment, even if its ' +
+        'copy is fenced or missing entirely. The primary of an active segment is never ' +
+        'backfilled.',
       next:
-        'See with "malachi diagnose" that another copy is good and that a start costs no other segment anything. Keep ' +
-        'the good copy until the backfill is done.',
+        'Run "malachi diagnose" to confirm that another copy is good and that starting is ' +
+        'safe. Keep the good copy until the backfill finishes.',
     },
     {
       term: 'seal_at',
       aliases: ['seal at', 'sealed at', 'settle'],
-      summary: "the node's call that ends a copy at the recorded length; settle does the same",
+      summary: 'truncate a copy to the sealed length and fence it',
       what:
-        'It gives up what a copy holds past the end of its segment, and fences the copy. A plan is a list of such ' +
-        'calls: the copy, the offset where the segment starts, and the one where it ends.',
-      next: '"malachi settle" does it offline, with a quarantine.',
+        'seal_at is the server operation that removes an overrun. A plan lists these ' +
+        'operations, each with a copy, a start offset and an end offset.',
+      next: '"malachi settle" does the same offline and quarantines the removed bytes.',
     },
     {
       term: 'held',
       aliases: ['measured'],
       summary: 'in a plan: copies compared with their seal; in settle: records of a copy',
       what:
-        'A plan holds the bytes of each copy of a sealed segment against the bytes that the control plane ' +
-        'recorded; copies that it skips are not held against anything. HELD in settle is the number of whole ' +
-        'records that were found in the copy.',
+        "A plan compares each copy's size with the sealed size; skipped copies are not " +
+        'counted. In settle, held is the number of intact records found in the copy.',
     },
     {
       term: 'trimmed',
-      summary: 'outcome of settle: records past the end were cut off',
+      summary: 'outcome of settle: the overrun was truncated',
       what:
-        'The copy held records past the recorded end. They went to the quarantine, the copy was cut at the last ' +
-        'record that belongs to it, and fenced.',
-      next: 'Nothing. "malachi restore" undoes it while the copy is as the cut left it.',
+        'The records after the sealed length were moved to the quarantine, and the copy was ' +
+        'fenced.',
+      next: 'Nothing. "malachi restore" can undo the truncation until the copy changes again.',
     },
     {
       term: 'confirmed',
       aliases: ['SETTLED'],
-      summary: 'outcome of settle: the records are right, rot behind them was left',
+      summary: 'outcome of settle: the records are intact, and later rot was preserved',
       what:
-        'The copy holds exactly the recorded records, and rot behind them. Rot is not discarded. The copy is ' +
-        'fenced, and a SETTLED file says that it was looked at, so that the next plan leaves it out. A node leaves ' +
-        'such a file too, an empty one, and believes it however the copy changed since; so do plans.',
-      next: 'Nothing; "malachi settle --drop-rot" also gives up the bytes behind the end.',
+        'The copy has exactly the sealed records, followed by rot. Settle fenced the copy and ' +
+        'wrote a SETTLED marker so that later plans skip it. Nodes write an empty SETTLED ' +
+        'marker, which nodes and plans trust even if the copy changes later.',
+      next: 'Nothing. To remove the corrupt bytes too, run "malachi settle --drop-rot".',
     },
     {
       term: 'finished',
-      summary: 'of a recovery that was cut short: this run goes on with it',
+      summary: 'an interrupted recovery was resumed',
       what:
-        'The copy is as the quarantine entry says, before the cut or on the way to its end, so what goes is kept ' +
-        'already.',
+        'The copy still matches the quarantine entry, which already contains the bytes to be ' +
+        'removed.',
     },
     {
       term: 'dropped',
-      summary: 'of a recovery that was cut short: it is left, and the copy judged afresh',
+      summary: 'an interrupted recovery was abandoned and the copy reassessed',
       what:
-        'The copy was changed since (the node ran), or the quarantine entry is not whole. The entry stays where it ' +
-        'is.',
+        'The copy has changed since the interruption, or the quarantine entry is incomplete. ' +
+        'The entry is preserved.',
     },
     {
       term: 'refused',
-      summary: 'outcome of settle and recover: it is not safe, or makes no sense',
+      summary: 'outcome of settle and recover: the change is unsafe or invalid',
       what:
-        'For settle, a file of the copy is open, the log root is locked, or the recorded end is below the start ' +
-        'of the segment. For recover, the tail that a restart would discard has whole records in it. Nothing was ' +
+        'For settle, a file is open, the log directory is locked, or the sealed end is before ' +
+        'the start of the segment. For recover, the tail contains intact records. Nothing was ' +
         'changed.',
-      next: 'Do what the reason says: stop the node, take the metadata anew, or salvage the records first.',
+      next:
+        'Depending on the reported reason, stop the node, refresh the metadata, or salvage the ' +
+        'records first.',
     },
     {
       term: 'failed',
       aliases: ['latched', 'latch'],
-      summary: 'outcome of settle: the system said no; in a plan: left out by --failed',
+      summary: 'outcome of settle: an I/O error; in a plan: excluded by --failed',
       what:
-        'Reading or writing failed. The copy is a readable log that holds every record below the end, and the ' +
-        'same command goes on from there. In a plan, a copy is latched as failed when --failed names it: it is ' +
-        'left out, so that it does not stand in the way of the others.',
-      next: 'Mend the cause that the error names, and run the command again.',
+        'A read or write failed. The copy is still readable and has every sealed record. In a ' +
+        'plan, --failed excludes (latches) a copy so that it does not block the others.',
+      next: 'Fix the reported error and run the command again to resume.',
     },
     staleCopy,
   ],
 };
 
-/** Reasons that plans alone have. */
+/** Skip reasons specific to overrun plans. */
 export const SKIP_TERMS = {
   replica_not_supplied: {
     term: 'replica_not_supplied',
-    summary: "a replica's log root was not given, so the segment waits",
-    what: 'A segment is judged when all its replicas can be seen.',
-    next: 'Give the other nodes with --node, or their inventories, or add --partial to plan the other replicas.',
+    summary: "a replica's log directory was not supplied",
+    what: 'A segment is planned only when all its replicas are available.',
+    next:
+      'Supply the other nodes with --node or --inventory, or add --partial to plan the ' +
+      'available replicas.',
   },
   under_replicated: {
     term: 'under_replicated',
     summary: 'the segment has fewer replicas than it should',
-    what: 'Nothing is cut while copies are missing: they may be needed to fill others.',
-    next: 'Let the cluster restore the replicas first. --replication-factor sets what is expected.',
+    what:
+      'Nothing is truncated while replicas are missing, because the remaining copies may be ' +
+      'needed to restore them.',
+    next:
+      'Let the cluster restore the replicas first. Set the expected count with ' +
+      '--replication-factor.',
   },
   foreign_id: {
     term: 'foreign_id',
-    summary: 'the segment has an id that names no directory',
-    what: 'Its topic or its number does not make a directory name that can be read back.',
+    summary: 'the segment ID does not map to a directory',
+    what: 'The topic or segment number does not form a parseable directory name.',
   },
   not_in_metadata: {
     term: 'not_in_metadata',
-    summary: 'a copy whose segment the metadata do not list',
-    what: 'The metadata are older than the copy, lack its topic, or the segment was deleted.',
-    node: 'It deletes directories that the control plane does not list, after about ten minutes.',
-    next: 'Take the metadata of every topic anew.',
+    summary: 'a copy whose segment the metadata does not list',
+    what: 'The metadata is stale or omits the topic, or the segment was deleted.',
+    node: 'The node deletes unlisted directories after about ten minutes.',
+    next: 'Refresh the metadata of all topics.',
   },
   not_a_replica: {
     term: 'not_a_replica',
-    summary: 'a copy on a node that the replica set does not name',
-    what: 'It is measured against no seal, for it is no copy that the cluster counts on.',
-    node: 'It deletes the directory once the control plane does not list it there.',
+    summary: 'a copy on a node outside the replica set',
+    what: 'The cluster does not use this copy, so it is not compared with the seal.',
+    node: 'The node deletes directories that the control plane does not assign to it.',
   },
 } satisfies Record<string, Explanation>;
 
-/** Why a plan passes a copy over. */
 export const skips: ExplanationGroup = {
-  title: 'Why a plan leaves a copy out (see also active, failed)',
+  title: 'Why a plan skips a copy (see also active, failed)',
   terms: [...Object.values(SKIP_TERMS)],
 };

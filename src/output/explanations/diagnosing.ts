@@ -1,48 +1,72 @@
 import { METADATA_LINE } from '../command-line.js';
 import type { ExplanationGroup } from './explanation.js';
 
-/** What `diagnose` calls copies, and what they need. */
 export const needs: ExplanationGroup = {
-  title: 'What diagnose says that a copy needs',
+  title: 'Actions recommended by diagnose',
   terms: [
     {
       term: 'keep',
-      summary: 'a copy that may hold the last of some records',
+      aliases: ['backup', 'back up', 'backups'],
+      summary: 'back up a copy that may have the only version of some records',
       what:
-        'Some records of the segment are whole in no copy, or copies hold different ones, or the control plane ' +
-        'does not list the copy for its node. A node that starts may discard what is left, and deletes what is not listed.',
+        'The segment has unrecoverable or conflicting records, or the copy is not assigned to ' +
+        'its node. Starting the node may truncate or delete the copy.',
       next:
-        'Copy its directory out of the log root, as diagnose says, before any node starts. Where records are lacking ' +
-        'later, diagnose finds it in malachi-kept and gives it to repair with --donor.',
+        'Run the backup commands from diagnose before starting any node. If records are ' +
+        'missing later, diagnose finds the backup in malachi-kept and passes it to repair with ' +
+        '--donor.',
     },
     {
       term: 'decide',
-      summary: 'copies hold different records at the same offset',
-      what: 'Each version is whole, and both may have been acknowledged: neither a checksum nor a majority tells which is right.',
-      node: 'A seal and one scrub can delete one of them for good, so both are kept before any node starts.',
+      aliases: ['resolve conflict', 'resolve'],
+      summary: 'choose between divergent replicas',
+      what:
+        'Copies have different intact records at the same offset, and both may have been ' +
+        'acknowledged. Neither checksums nor a majority show which is right.',
+      node:
+        "A seal followed by the server's scrub can permanently delete one version, so back up " +
+        'both before starting any node.',
       next:
-        'Read both with the commands of the step, and take one of its choices, the same on every host. Records at other offsets ' +
-        'stay, whichever node has them. Produce the replaced ones again: see rescue.',
+        "Review both versions with the step's commands, then apply the same choice on every " +
+        'host. Records at other offsets are preserved. Produce the discarded records again ' +
+        '(see replay).',
     },
     {
       term: 'retake',
-      aliases: ['outdated', 'rolled', 'expired', 'reused'],
-      summary: 'the metadata does not fit the files',
+      aliases: [
+        'refresh',
+        'refresh metadata',
+        'refresh the metadata',
+        'take anew',
+        'outdated',
+        'rolled',
+        'expired',
+        'reused',
+      ],
+      summary: 'refresh metadata that does not match the files',
       what:
-        'It ends before the newest segment (outdated), gives the offsets of some records to no segment (unowned), or records ' +
-        'another size than every copy has. Most likely it is old, or was changed. A listed segment may also have been sealed (rolled), ' +
-        'removed by retention (expired) or recreated (reused). repair and settle change such a segment only with --trust-metadata.',
+        'The metadata omits the newest segment (outdated), assigns some offsets to no segment ' +
+        '(unowned), or has a sealed size that no copy matches. It is probably stale or was ' +
+        'edited. A listed segment may also have been sealed (rolled), removed by retention ' +
+        '(expired) or recreated (reused). repair and settle change such a segment only with ' +
+        '--trust-metadata.',
       next:
-        `Take it anew from a node that runs, and diagnose with that alone: "${METADATA_LINE}". If none runs, take the newest ` +
-        'file that the service malachi-metadata has kept in /var/lib/malachi-metadata on any host. If none fits, copy every log ' +
-        'root aside, keep producers away, start the nodes, take the metadata and stop them: repair takes what that start has ' +
-        'discarded from those copies, with --donor.',
+        `Run "${METADATA_LINE}" against a running node, and diagnose with the new file only. ` +
+        'If no node is running, use the newest file that the malachi-metadata service saved in ' +
+        '/var/lib/malachi-metadata on any host. Do not start a node until diagnose allows it, ' +
+        'with one exception: no node is running AND no saved metadata matches the files. ' +
+        'Starting can discard records, so in that case: (1) back up every log directory, (2) ' +
+        'block all producers, (3) start the nodes, (4) fetch the metadata, (5) stop the nodes, ' +
+        '(6) pass the backups to repair with --donor to restore any discarded records.',
     },
     {
       term: 'finish',
-      summary: 'a copy on which a command of the toolkit was cut short',
-      what: 'A note in it says which: settle, restore, recover or repair. It may be half changed.',
-      next: 'Run the command again, as diagnose says. It ends the work, or undoes it.',
+      aliases: ['resume'],
+      summary: 'resume a command that was interrupted while changing a copy',
+      what:
+        'An intent marker in the copy identifies the command: settle, restore, recover or ' +
+        'repair. The change may be partly applied.',
+      next: 'Run the command that diagnose prints. It completes the change or rolls it back.',
     },
     {
       term: 'misplaced',
@@ -59,11 +83,12 @@ export const needs: ExplanationGroup = {
     {
       term: 'cluster file',
       aliases: ['--cluster', 'cluster', 'MALACHI_CLUSTER'],
-      summary: 'names log roots, inventories, metadata and quarantine once',
+      summary: 'a file that lists log directories, inventories, metadata and quarantine',
       what:
-        'JSON such as {"nodes": {"malachi@n1": "/mnt/n1"}, "metadata": ["topics.json"]}; also "inventories" and ' +
-        '"quarantine". Paths are relative to the file. Options on the command line win over it.',
-      next: 'Give it with --cluster FILE, or set MALACHI_CLUSTER.',
+        'JSON such as {"nodes": {"malachi@n1": "/mnt/n1"}, "metadata": ["topics.json"]}, ' +
+        'optionally with "inventories" and "quarantine". Paths are relative to the file. ' +
+        'Command-line options take precedence.',
+      next: 'Pass the file with --cluster FILE, or set MALACHI_CLUSTER.',
     },
   ],
 };

@@ -5,7 +5,7 @@ export interface ExplanationGroup {
   readonly terms: readonly Explanation[];
 }
 
-/** Explains a code of `errors`. */
+/** Builds the entry for an error code. */
 export function code(
   term: string,
   summary: string,

@@ -9,6 +9,7 @@ import type { Explanation } from '../../policy/findings/finding.js';
 import { asking } from './asking.js';
 import { comparing } from './comparing.js';
 import { copies, skips } from './copies.js';
+import { glossary } from './glossary.js';
 import { needs } from './diagnosing.js';
 import type { ExplanationGroup } from './explanation.js';
 import { plainWords } from './plain-words.js';
@@ -20,18 +21,19 @@ import { errorCodes, toolkit } from './toolkit.js';
 
 const inFiles = Object.values<Explanation>({ ...FILE_FINDINGS, ...LOG_FINDINGS });
 
-/** Every term, in the order in which an operator meets them. */
+/** All entries of `malachi explain`, in display order. */
 export const explanations: readonly ExplanationGroup[] = [
-  { title: 'What is found in a file', terms: inFiles },
+  glossary,
+  { title: 'Findings in a file', terms: inFiles },
   tails,
   halts,
   {
-    title: 'What a copy is (see also bad_index, short)',
+    title: 'States of a copy (see also bad_index, short)',
     terms: Object.values<Explanation>({ ...COPY_FINDINGS, ...COPY_REMARKS }).filter(
       (kind) => !inFiles.includes(kind),
     ),
   },
-  { title: 'What all copies of a segment show together', terms: Object.values(SEGMENT_FINDINGS) },
+  { title: 'Findings across replicas', terms: Object.values(SEGMENT_FINDINGS) },
   needs,
   steps,
   copies,
@@ -43,19 +45,19 @@ export const explanations: readonly ExplanationGroup[] = [
   errorCodes,
 ];
 
-/** Keys and values of JSON answers that a sentence is enough for. */
+/** Short entries for the keys and values of JSON output. */
 function jsonWords(): Explanation[] {
   const meanings = keyMeanings();
   for (const [word, meaning] of Object.entries(plainWords)) {
     const ofKey = meanings.get(word);
     meanings.set(word, ofKey === undefined ? meaning : `${ofKey} As a value: ${meaning}`);
   }
-  return [...meanings].map(([term, what]) => ({ term, summary: 'in JSON answers', what }));
+  return [...meanings].map(([term, what]) => ({ term, summary: 'in JSON output', what }));
 }
 
 const terms = explanations.flatMap((group) => group.terms);
 
-/** The explanation of a term or of another word for it, in any case and with spaces, `-` or `_`. */
+/** Looks up a term or alias, ignoring case and treating spaces, `-` and `_` as equal. */
 export function findExplanation(word: string): Explanation | null {
   const isIt = (other: string): boolean => fold(other) === fold(word);
   return (

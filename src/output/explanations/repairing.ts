@@ -2,85 +2,96 @@ import type { Explanation } from '../../policy/findings/finding.js';
 import type { ExplanationGroup } from './explanation.js';
 
 const CHECK_IT =
-  'That can be wrong, if rarely: "malachi dump" the record at its offset, and look whether it makes sense.';
+  'Reconstruction can be wrong in rare cases. Review the record with "malachi dump".';
 
-/** Outcomes that leave something to do, and are no kind of finding. */
+/** Outcomes that need follow-up and have no entry in the registry of findings. */
 export const OUTCOME_TERMS = {
   healed: {
     term: 'healed',
     aliases: ['heal-bits', 'flipped bit'],
-    summary: 'a record was whole nowhere, and is with one bit flipped back',
+    summary: 'a corrupt record was reconstructed by flipping one bit',
     what:
-      'With --heal-bits the ONE bit is looked for that explains why a record is damaged. It is believed only if the ' +
-      'record then has its checksum, parses, carries its offset and if no other bit would do. Damage of more bits ' +
-      'can look like that too: for a record of 1 KiB in two of a million damages. docs/healing.md has the numbers.',
+      '--heal-bits searches for a single flipped bit. The result must be unique, pass its ' +
+      'checksum, parse and have the expected offset. Multi-bit corruption passes these ' +
+      'checks in about 2 cases per million for a 1 KiB record. See docs/healing.md.',
     next: CHECK_IT,
   },
   spliced: {
     term: 'spliced',
     aliases: ['splice'],
-    summary: 'a record was damaged in every copy, and put together from what still stands',
+    summary: 'a record was reconstructed from several corrupt copies',
     what:
-      'With --splice the parts in which the damaged versions differ are tried from each of them, in 256 combinations ' +
-      'at most. One is believed only if it has its checksum, parses, carries its offset and is the only one: wrong ' +
-      'in 0.06 of a million records at most.',
+      '--splice tries up to 256 combinations of the parts in which the copies differ. The ' +
+      'result must be unique, pass its checksum, parse and have the expected offset. At most ' +
+      '0.06 results per million are wrong.',
     next: CHECK_IT,
   },
   incomplete: {
     term: 'incomplete copy',
     aliases: ['missing records'],
-    summary: 'a record is whole in no copy and no donor',
-    what: 'The missing offsets are named, with the times of the records around them.',
+    summary: 'a record is not intact in any copy or donor',
+    what:
+      'Repair lists the missing offsets and the timestamps of the adjacent records, and ' +
+      'leaves the copy unchanged.',
     next:
-      'Look for the records elsewhere (a backup, a quarantine entry, a replica that was not given) and give ' +
-      'them with --donor. Without them the copy stays as it is, and this stays a finding. Where nothing else ' +
-      'is left, --heal-bits and --splice try to make them from what is damaged; at last --fill-lost gives them up, ' +
-      'and keeps all behind them.',
+      'Search backups, quarantine entries and other replicas, and pass them with --donor. ' +
+      'Otherwise try --heal-bits and --splice. As a last resort, --fill-lost inserts ' +
+      'placeholders so that later records become readable.',
   },
 } satisfies Record<string, Explanation>;
 
-/** What `repair` makes of copies. */
 export const repairing: ExplanationGroup = {
   title: 'Outcomes of repair (also filled, conflict, unsettled, refused, failed, stale)',
   terms: [
     {
       term: 'mended',
-      aliases: ['whole', 'repair', 'mend'],
-      summary: 'a copy that was damaged, short or missing, and holds all its records again',
+      aliases: ['repaired', 'repair', 'mend'],
+      summary: 'a corrupt, short or missing copy was repaired',
       what:
-        'Every record that it should hold was whole in some copy or donor, and was taken from there byte for byte. ' +
-        'The files that it replaced are kept whole in the quarantine. The copies of an active segment are levelled: each is ' +
-        'to end where the longest one does.',
-      next: 'Look at a dry run of "malachi repair" first; "malachi restore" gives the old copy back.',
+        'Every expected record was copied byte for byte from a replica or donor. The replaced ' +
+        'files are in the quarantine. Copies of an active segment are resynced to the longest ' +
+        'copy.',
+      next: 'Review a dry run of "malachi repair" first. To undo a repair, run "malachi restore".',
     },
     {
       term: 'level',
-      aliases: ['levelled', 'levelling', 'not at hand', 'without'],
+      aliases: [
+        'in sync',
+        'resync',
+        'sync',
+        'out of sync',
+        'uneven',
+        'levelled',
+        'levelling',
+        'not at hand',
+        'without',
+      ],
       summary: 'all copies of an active segment end at the same record',
       what:
-        'The control plane says which node leads an active segment, whatever its copy holds. If it is shorter than ' +
-        "another, readers lose the other's records, and the longer copy stores none of the new ones. So repair has every " +
-        'copy end where the longest one does; then it does not matter which node starts first. Copies that hold different ' +
-        'records at one offset are a conflict, and stay as they are. A copy that is not at hand may be the longest: the ' +
-        'others are "short", or end alike and still may lack records.',
+        'The control plane assigns the primary regardless of its contents. If the primary is ' +
+        'shorter than a follower, consumers lose the extra records and that follower stores no ' +
+        'new ones. Repair therefore extends every copy to match the longest, after which start ' +
+        'order does not matter. Divergent replicas are left unchanged. An unavailable copy may ' +
+        'be the longest, so the others may lack records even if they agree.',
       next:
-        'Give the log roots of all nodes of the replica set with --node. --without NODE levels the others where its copy ' +
-        'is lost for good: that node must never start with it again.',
+        "Pass every replica's log directory with --node. If a copy is permanently lost, resync " +
+        'the others with --without NODE, and never start that node with its old copy.',
     },
     ...Object.values(OUTCOME_TERMS),
     {
       term: 'skipped',
-      summary: "a copy that is none of this run's to mend",
+      summary: 'a copy that this run does not repair',
       what:
-        'The metadata do not list its segment, the node is not of the replica set, or there is no record to give it. ' +
-        'What such a copy holds is still taken for the others.',
+        'The segment is not in the metadata, the node is not a replica, or there are no ' +
+        'records to write. The copy is still used as a source for other copies.',
     },
     {
       term: 'donor',
-      summary: 'a file that repair takes records from, and never changes',
+      summary: 'a read-only source of records for repair',
       what:
-        'A log file, a salvaged file, a segment directory or a quarantine entry. Of its names only the base offset ' +
-        'of a log file is believed; what counts is what its bytes hold.',
+        'A donor is a log file, a salvaged file, a segment directory or a quarantine entry. ' +
+        "Repair uses its contents and the base offset in a log file's name, and ignores other " +
+        'names.',
     },
   ],
 };

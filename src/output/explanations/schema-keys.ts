@@ -7,15 +7,15 @@ interface Schema {
   readonly properties?: Readonly<Record<string, Schema>>;
 }
 
-/** Of all answers, put here by the bundler; those that are left out describe what is given to the toolkit. */
+/** The output schemas, inlined by the bundler. Input schemas are excluded. */
 const SCHEMAS = import.meta.glob<Schema>(
   ['../../../schemas/*.schema.json', '!**/(case|cluster|fixture-spec).schema.json'],
   { eager: true, import: 'default' },
 );
 
 /**
- * What the keys of JSON answers mean, as their schemas describe them. Of a key that stands in many places, where each
- * description holds for its place alone, one `title` says what they have in common.
+ * Maps each JSON key to its schema description. A `title` takes precedence: it gives the general
+ * meaning of a key whose descriptions vary by context.
  */
 export function keyMeanings(): Map<string, string> {
   const meanings = new Map<string, string>();

@@ -7,114 +7,139 @@ export const steps: ExplanationGroup = {
     {
       term: 'step',
       aliases: ['steps'],
-      summary: 'one thing to do on the way to a healthy cluster',
+      summary: 'one action in a recovery plan',
       what:
-        'In their order: retake, metadata, stop, look, finish, volume, rescue, keep, salvage, copy, unpack, heal, repair, ' +
-        'decide, settle, fill, inventory, diagnose, start, seal, check. Each is a term here.',
+        'The kinds, in order: retake, metadata, stop, look, finish, volume, rescue, keep, ' +
+        'salvage, copy, unpack, heal, repair, decide, settle, fill, inventory, diagnose, ' +
+        'start, seal, check. explain describes each kind.',
       next:
-        'Run the commands as they stand, on the host that is named if there is one. Commands under a condition are choices: ' +
-        'take one at most.',
+        'Run the commands as printed, on the named host if there is one. Commands under a ' +
+        'condition are choices: pick at most one. Adapt the example scp commands to your hosts.',
     },
     {
       term: 'stop',
-      summary: 'stop the nodes whose copies are to be changed',
-      what: 'No copy is changed under a node that runs, and an active segment is levelled only while none of its nodes writes.',
-      next: 'Take the metadata first: only a node that runs tells it. Then stop them, and diagnose again.',
+      summary: 'stop the nodes whose copies must be changed',
+      what:
+        'A copy cannot be changed while its node is running. Resyncing an active segment ' +
+        'requires stopping all its replicas.',
+      next:
+        'Fetch the metadata first, because only a running node can serve it. Then stop the ' +
+        'nodes and diagnose again.',
     },
     {
       term: 'volume',
-      summary: 'see whether the right volume is mounted',
+      summary: 'check that the correct volume is mounted',
       what:
-        'A log root has no copy at all, or very many that are damaged. A repair would fill the directory below the mount ' +
-        'point.',
-      next: 'Look with "findmnt --target LOG_ROOT". If the disk is new, or nothing was ever written to it, go on.',
+        'A log directory is empty or has many corrupt copies. If the volume is not mounted, ' +
+        'repair would write to the underlying file system.',
+      next:
+        'Run "findmnt --target LOG_DIR". Continue if the disk is new or has never been written ' +
+        'to.',
     },
     {
       term: 'rescue',
-      aliases: ['malachi-kept'],
-      summary: 'records that only a kept copy still has',
+      aliases: ['replay', 'malachi-kept'],
+      summary: 'replay records that survive only in a backup',
       what:
-        'A copy in malachi-kept has records that the cluster does not: a start cut them off, or others took their offsets. ' +
-        'diagnose looks in the directory that it runs in, and beside the log roots.',
+        'A backup in malachi-kept has records that a restart truncated or whose offsets were ' +
+        'reused. diagnose searches for backups in the current directory and next to the log ' +
+        'directories.',
       next:
-        '"malachi salvage KEPT_COPY --from-offset A --to-offset B --format ndjson --out=-" prints them, to be produced ' +
-        'again; of those past a seal, only their producers know whether they were acknowledged. Then rename or remove the kept copy.',
+        'Export the records with "malachi salvage BACKUP --from-offset A --to-offset B ' +
+        '--format ndjson --out=-" and produce them again. For records after a seal, only the ' +
+        'producer knows whether they were acknowledged. Then rename or remove the backup.',
     },
     {
       term: 'copy',
-      aliases: ['malachi-pieces'],
-      summary: 'bring a host the files that its commands name',
-      what: 'The metadata, and records from other hosts (NODE:PATH). They go into malachi-pieces, beside the log root.',
-      next: 'Copy them with scp or the like. Remove malachi-pieces once all is well.',
+      aliases: ['exported range', 'exported ranges', 'transfer', 'scp', 'piece', 'malachi-pieces'],
+      summary: "a replica's files for one segment; as a step, a file transfer",
+      what:
+        'The step transfers the metadata and exported ranges (records that salvage wrote on ' +
+        'another host, listed as NODE:PATH) to malachi-pieces, next to the log directory.',
+      next: 'Use scp or a similar tool. Remove malachi-pieces when the cluster is healthy.',
     },
     {
       term: 'unpack',
       aliases: ['whole-copies'],
-      summary: "give a host the other nodes' whole copies of a segment",
+      summary: "extract the other nodes' full copies of a segment",
       what:
-        'Where records are lost or differ, or pieces did not mend a segment (diagnose --whole-copies), each host repairs ' +
-        'with all copies at hand. From the same bytes all come to the same end.',
+        'If records are lost or conflicting, or exported ranges were not enough (diagnose ' +
+        '--whole-copies), each host repairs from all copies. Identical inputs give every host ' +
+        'the same result.',
       next: 'Run the commands; they need tar and gzip.',
     },
     {
       term: 'heal',
-      summary: 'look for records that are whole in no copy',
-      what: 'A backup or a quarantine entry may have them, and --heal-bits and --splice may make them from the damaged bytes.',
-      next: 'Give what you find to "malachi repair --donor". If nothing is found, go on: see fill.',
+      summary: 'try to recover records that are corrupt on every replica',
+      what:
+        'A backup or quarantine entry may have the records. --heal-bits and --splice may ' +
+        'reconstruct them from the corrupt bytes.',
+      next: 'Pass any source that you find to "malachi repair --donor". If there is none, see fill.',
     },
     {
       term: 'fill',
-      summary: 'give up lost records, and keep all behind them',
+      aliases: ['accept the loss', 'give up'],
+      summary: 'replace unrecoverable records with placeholders',
       what:
-        'Readers stop at a hole, and an active segment takes no writes. "malachi repair --fill-lost" puts an empty record in' +
-        ' each place: see filled.',
-      next: 'Tell the consumers the offsets: code that parses every value may fail on an empty one.',
+        'Consumers cannot read past a lost record, and an affected active segment refuses ' +
+        'writes. "malachi repair --fill-lost" inserts an empty record at each lost offset (see ' +
+        'placeholder).',
+      next:
+        'Report the offsets to the owners of the consumers, which may fail to parse an empty ' +
+        'value.',
     },
     {
       term: 'inventory',
-      summary: 'what a host holds, in a file for another host',
+      summary: "a summary of a host's copies, for diagnosis on another host",
       what:
-        '"malachi inventory --records" writes offsets, sizes and digests, and no keys or values. It tells of the moment at ' +
-        'which it was taken.',
-      next: 'Take it anew after each change, and give it to diagnose with --inventory.',
+        '"malachi inventory --records" writes offsets, sizes and digests, but no keys or ' +
+        'values. Later changes are not reflected.',
+      next: 'Take a new inventory after each change, and pass it to diagnose with --inventory.',
     },
     {
       term: 'diagnose',
-      summary: 'look again, before any node is started',
-      what: 'Something was not at hand, or what the steps come to can only be seen afterwards.',
-      next: 'If it names steps, follow those. If all is healthy, start the nodes.',
+      summary: 'diagnose again before starting any node',
+      what: 'An input was unavailable, or the result of earlier steps must be verified.',
+      next: 'Follow any new steps. If the cluster is healthy, start the nodes.',
     },
     {
       term: 'start',
       summary: 'start the nodes, in any order',
       what:
-        'The primary of a segment leads, whoever is up before it and whoever holds most. Only level copies make a start ' +
-        'safe.',
-      node: "It waits 60 s for the control plane's quorum (MALACHI_LOG_RING_BOOT_TIMEOUT_MS), then refuses to boot.",
-      next: 'Start all, and wait for none to be ready.',
+        'The assigned primary leads a segment regardless of start order or copy length. ' +
+        'Starting is safe only when the copies are in sync.',
+      node:
+        'A node waits 60 s for a control plane quorum (MALACHI_LOG_RING_BOOT_TIMEOUT_MS), then ' +
+        'refuses to boot.',
+      next:
+        'Start all nodes together. Do not wait for one to become ready before starting the ' +
+        'next.',
     },
     {
       term: 'seal',
       summary: 'the control plane records where a segment ends',
       what:
-        'Only the control plane seals: when a segment rolls (size, age, a split), when its primary stays away, and when its ' +
-        "healing finds the primary's copy fenced. No command of this toolkit does; settle brings copies to a seal that is " +
-        'recorded already.',
-      node: "Healing passes run every 5 s. They seal at the fenced primary's end, and cut longer copies to it.",
+        'The control plane seals a segment when it rolls (size, age or a split), when its ' +
+        'primary stays down, or when a healing pass finds the primary fenced. malachi never ' +
+        'seals a segment; settle only applies an existing seal.',
+      node:
+        "Healing passes run every 5 s. They seal at the fenced primary's end and truncate " +
+        'longer copies.',
       next:
-        'For a fenced primary: level the copies, leave its SEALED marker, and start the nodes. Then take the metadata anew: ' +
-        'it should call the segment sealed. If it stays active, see whether the primary runs and the control plane has its ' +
-        'quorum.',
+        'For a fenced primary, resync the copies, leave the SEALED marker in place, and start ' +
+        'the nodes. Then refresh the metadata. If the segment is still active, check that the ' +
+        'primary is running and the control plane has a quorum.',
     },
     {
       term: 'check',
       aliases: ['running'],
-      summary: 'see that all is well, with the nodes running',
+      summary: 'verify the cluster while the nodes are running',
       what:
-        'A node runs if it is seen to have a file of its log root open, or by diagnose --running. Copies of an active ' +
-        'segment may then end at different offsets. In log roots, a primary that stays behind, or a follower that lacks over' +
-        ' 4,096 records, is still a finding.',
-      next: 'Take the metadata anew if segments were sealed meanwhile.',
+        'A node counts as running if it has a file open in its log directory, or with diagnose ' +
+        '--running. Copies of an active segment may then end at different offsets. With local ' +
+        'log directories, diagnose still reports a primary that stays behind or a follower ' +
+        'that lags by more than 4,096 records.',
+      next: 'Refresh the metadata if segments have been sealed since it was saved.',
     },
   ],
 };

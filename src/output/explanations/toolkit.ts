@@ -1,179 +1,196 @@
 import { code, type ExplanationGroup } from './explanation.js';
 
-/** How the toolkit works. */
 export const toolkit: ExplanationGroup = {
-  title: 'This toolkit',
+  title: 'Using malachi',
   terms: [
     {
       term: 'exit codes',
       aliases: ['exit', 'exit code', '0', '1', '2', '3', '4', '129', '130', '143'],
-      summary: '0 fine, 1 findings, 2 invalid input, 3 the system failed, 4 refused',
+      summary: '0 success, 1 findings, 2 invalid input, 3 system error, 4 refused',
       what:
-        'The largest that applies: 0 nothing needs attention; 1 findings, such as damage, a short copy, a ' +
-        'disagreement, work left over; 2 a wrong command line or input; 3 the system failed and the answer is not ' +
-        'complete; 4 refused for safety. An interrupt ends with 130, a termination with 143, a terminal hangup with 129.',
+        'The highest applicable code is returned: 0 nothing needs attention; 1 findings, such ' +
+        'as corruption, a short copy, a conflict or remaining work; 2 invalid arguments or ' +
+        'input; 3 a system error left the result incomplete; 4 refused for safety. SIGHUP ' +
+        'gives 129, SIGINT 130 and SIGTERM 143.',
     },
     {
       term: 'dry run',
       aliases: ['--apply', 'apply'],
       summary: 'without --apply nothing is changed',
       what:
-        'settle, recover, reindex and restore tell what they would do. With --apply they do it, one step after ' +
-        'the other, each on disk before the next: cut short, the same command goes on.',
+        'By default, repair, settle, recover, reindex and restore only report their changes. ' +
+        'With --apply, each change is synced to disk before the next. Rerun an interrupted ' +
+        'command to resume it.',
     },
     {
       term: 'quarantine',
-      summary: 'where everything that is cut is kept',
+      summary: 'the directory that stores removed data for undo',
       what:
-        'Before anything is cut, it is copied to the quarantine directory and is on disk there, with a manifest ' +
-        'that says what it is, where it comes from, and the checksums. It is never overwritten, and refused inside ' +
-        'a log root, where a node would delete it. If there is no space for it, nothing is cut.',
-      next: '"malachi restore ENTRY --apply" puts it back. Remove it when nobody asks for it any more.',
+        'Before removing data, malachi syncs it to the quarantine with a manifest of its ' +
+        'origin and checksums. Entries are never overwritten. The quarantine must be outside ' +
+        'the log directory, where a node would delete it. If the quarantine is full, nothing ' +
+        'is removed.',
+      next:
+        'Undo a change with "malachi restore ENTRY --apply". Delete entries that you no longer ' +
+        'need.',
     },
     {
-      term: 'work that was cut short',
-      aliases: ['REPAIRING', 'SETTLING', 'RESTORING', 'RECOVERING'],
-      summary: 'a note in a copy: a run that was changing it did not come to its end',
+      term: 'intent marker',
+      aliases: [
+        'interrupted',
+        'cut short',
+        'work that was cut short',
+        'REPAIRING',
+        'SETTLING',
+        'RESTORING',
+        'RECOVERING',
+      ],
+      summary: 'a file that records a change in progress',
       what:
-        'A command that changes a copy leaves a file by this name in it until all is done: REPAIRING is of repair, ' +
-        'SETTLING of settle, RESTORING of restore, RECOVERING of recover. If it is still there, the run was killed.',
-      next: 'Before the node starts, run that command again as it was given: it goes on. Do not remove the note.',
+        'repair, settle, restore and recover create a REPAIRING, SETTLING, RESTORING or ' +
+        'RECOVERING file in the copy and remove it when they finish. A leftover marker means ' +
+        'that the command was interrupted.',
+      next: 'Rerun the same command before starting the node. Do not remove the marker.',
     },
     {
       term: 'salvage',
       aliases: ['rescued', 'rescued file'],
-      summary: 'gets every whole record out of a damaged file, into a new one',
+      summary: 'export every intact record of a corrupt file to a new file',
       what:
-        'The rescued file holds the whole records in front of, between and behind damages, as they were written. ' +
-        'The damaged file is not changed.',
+        'The output has the intact records before, between and after the corrupt ranges. The ' +
+        'source is not changed.',
       node:
-        'It counts records by their place: where offsets are missing from a rescued file, it would read all the ' +
-        'later records under wrong ones.',
+        'Nodes count records by position. If the output has gaps, a node would serve later ' +
+        'records at the wrong offsets.',
       next:
-        'Keep the damaged file. Look at the rescued one with "malachi inspect" and "malachi dump". Where salvage ' +
-        'says that offsets are missing, do not put it into a log root: have its records written to the topic ' +
-        'again ("--format ndjson" gives them to a program). Where none is missing, and no other copy is good, it ' +
-        "may take the damaged file's place, under the name of its first offset, while the node is stopped.",
+        'Keep the corrupt file, and check the output with "malachi inspect" and "malachi ' +
+        'dump". If offsets are missing, do not put the output in a log directory; export with ' +
+        '"--format ndjson" and replay the records. If none are missing and no good replica ' +
+        'exists, stop the node and replace the corrupt file with the output, named after its ' +
+        'first offset.',
     },
     {
       term: 'scrub',
       aliases: ['scrub state', 'open finding'],
-      summary: 'looks for damage in sealed files before a reader does',
+      summary: 'check sealed files for corruption in the background',
       what:
-        'malachi scrub reads the sealed files of a node that may be running, the longest unchecked first, and ' +
-        'remembers what it saw in its state file. A finding stays open, with exit code 1, until a check finds ' +
-        'the file sound again or gone. A state that is cut, damaged or of another version is kept beside under ' +
-        'a name that ends in .unusable-N, and a new one is begun.',
-      node: 'It looks at its files when it starts, and not again.',
-      next: 'Run it from a timer; docs/scrub.md has one, with alerts and what to do for each finding.',
+        'malachi scrub reads sealed files, least recently checked first, and saves the results ' +
+        'in a state file. The node can be running. A finding stays open (exit code 1) until ' +
+        'the file is intact or deleted. A corrupt or incompatible state file is preserved with ' +
+        'the suffix .unusable-N, and scrub starts a new one.',
+      node: 'The node checks its files only at startup.',
+      next: 'Run scrub from a timer. See docs/scrub.md for setup, alerts and remedies.',
     },
     {
       term: 'growing',
       aliases: ['gone'],
       summary: 'a file that was written to, replaced or deleted while it was read',
       what:
-        'A running node rolls, backfills and deletes its files. A scrub that meets one in the middle of that has no ' +
-        'finding: it skips the file, and comes back to it in the next run.',
+        'A running node rolls, backfills and deletes files. Scrub skips a file that is ' +
+        'changing and retries it in the next run.',
       next: 'Nothing.',
     },
     {
       term: 'lock',
       aliases: ['malachi-toolkit.lock'],
-      summary: 'one writing run of the toolkit on a log root at a time',
+      summary: 'only one command at a time can write to a log directory',
       what:
-        'A run with --apply leaves a link named malachi-toolkit.lock in the log root that says which process it ' +
-        'is. The lock of a process that has ended is taken over.',
+        'A command with --apply creates the symlink malachi-toolkit.lock, which identifies its ' +
+        'process. The lock of a dead process is taken over automatically.',
     },
   ],
 };
 
-/** Codes of errors in a JSON answer. */
+/** The error codes in JSON output. */
 export const errorCodes: ExplanationGroup = {
   title: 'Error codes',
   terms: [
     code(
       'EINVALID',
-      'the input is not what was expected',
-      'The message names the thing and the place in it.',
+      'the input is invalid',
+      'The message gives the location and the expected value.',
     ),
     code(
       'EDUPLICATE',
-      'a thing was given twice',
-      'A node, a directory or a copy has to be named once.',
+      'an input was specified twice',
+      'Specify each node, directory and copy only once.',
     ),
     code(
       'ETOOMANY',
-      'very many copies of one node would be mended',
-      'Most likely the wrong volume is mounted, or none. If it is meant, add --yes or a larger --max-mend.',
+      'too many copies on one node need repair',
+      'Check that the correct volume is mounted. To proceed, add --yes or increase ' +
+        '--max-mend.',
     ),
     code(
       'ENOSHARD',
-      'it is not known in which data shard a missing copy belongs',
-      'No given node has its topic. See in which shard_<n> another replica has it, and add --shard with that number.',
+      'the data shard of a missing copy is unknown',
+      'No supplied node has the topic. Find its shard_<n> directory on another replica and ' +
+        'pass the number with --shard.',
     ),
     code(
       'EBADNAME',
-      'a name is not one that the system writes',
-      'A log file is named by 20 digits and .log: its first offset. Other names cannot be read as one.',
+      'invalid log file name',
+      'A log file name is the 20-digit base offset followed by .log.',
     ),
     code(
       'ELEFTOVER',
-      'a run that was killed has left files behind',
-      'Files that end in .malachi-new or .malachi-tmp were made ready and never put in place. A node ignores them, and they take ' +
-        'room. The next writing run on the copy removes them; where they are needed to finish what was begun, they stay until then.',
+      'an interrupted command left temporary files',
+      'Nodes ignore .malachi-new and .malachi-tmp files, but the files use disk space. The ' +
+        'next command that writes to the copy removes them, unless they are needed to resume ' +
+        'the interrupted change.',
     ),
     code(
       'ENOLOG',
       'an index, a seal or a manifest without its log file',
-      'An .idx, a .sealed or a .manifest is there, and the .log that it belongs to is not. Where the log file was taken away, ' +
-        'put it back, or let a good copy replace this one. Where other copies have no such file either, the removal ' +
-        'of it was cut short: the leftover can go. It is a finding, exit code 1: all that is there was read.',
+      'If the .log file was removed by mistake, put it back or repair the copy. If no ' +
+        'replica has the file, its deletion was interrupted and you can remove the leftover. ' +
+        'This is a finding (exit code 1), not a read error.',
     ),
     code(
       'ENORECORD',
-      'a donor gave nothing',
-      'What was named with --donor holds no whole record: it is no log file, or is damaged all over. The repair went on ' +
-        'without it.',
+      'a donor has no intact records',
+      'The --donor path is not a log file or is entirely corrupt. Repair continued without ' +
+        'it.',
     ),
     code(
       'EFORMAT',
-      'a log root of a format that is not known',
-      'Its malachi.format is above 1, or is no marker. ' +
-        'Use the release that it asks for, or add --ignore-format to read it all the same.',
+      'the log directory has an unknown format',
+      'malachi.format is malformed or specifies an unsupported version. Use the release that ' +
+        'it requires, or add --ignore-format.',
     ),
     code(
       'ENOSTART',
-      'a node would not start on this log root',
+      'a node would not start on this log directory',
       'A node refuses to start if malachi.format, malachi.cluster or malachi.incarnation is malformed. The segment files are ' +
         'not affected. Copy malachi.format or malachi.cluster from another node of the cluster. Move a malformed ' +
         'malachi.incarnation out of the log directory: a node starts without it.',
     ),
     code(
       'ECLUSTER',
-      'log roots of different clusters',
-      'Their malachi.cluster names them. Their segments may have the same names, but hold other records: give the log roots, ' +
-        'inventories and donors of one cluster at a time.',
+      'the log directories belong to different clusters',
+      'The malachi.cluster files differ. Segments with the same name may contain unrelated ' +
+        'records. Supply the log directories, inventories and donors of one cluster only.',
     ),
     code(
       'EQUARANTINE',
-      'a whole quarantine stood where one of its entries was expected',
-      'restore takes both: of a whole quarantine, all entries.',
+      'expected a quarantine entry, found a quarantine directory',
+      'restore accepts either. Given a quarantine directory, it restores all entries.',
     ),
     code('EINUSE', 'a process has a file of the copy open', 'Stop the node first.'),
     code(
       'EUNCHECKED',
-      'whether a file is in use cannot be seen',
+      'cannot check whether a file is in use',
       'Make sure that the node is stopped, then add --yes.',
     ),
     code(
       'ELOCKED',
-      'another run of the toolkit works on the log root',
-      'Wait for its end; see lock.',
+      'another malachi command has locked the log directory',
+      'Wait for that command to finish. See lock.',
     ),
     code(
       'EOUTDATED',
-      'the files are not what the plan or the entry says',
-      'Nothing was changed. Plan again.',
+      'the files do not match the plan or quarantine entry',
+      'Nothing was changed. Create a new plan.',
     ),
     code(
       'EMETADATA',
@@ -182,69 +199,72 @@ export const errorCodes: ExplanationGroup = {
     ),
     code(
       'EINSIDE',
-      'the place lies inside a log root',
-      'A node deletes there what it does not know. Give another place.',
+      'the path is inside a log directory',
+      'Nodes delete unknown entries there. Choose another path.',
     ),
     code(
       'ENOCOPY',
-      'the directory holds no copy of a segment',
-      'Neither a log file nor a SEALED is in it, so what the quarantine entry says of it is not believed.',
+      'the directory is not a segment copy',
+      'The quarantine entry was rejected because its target has no log file or SEALED marker.',
     ),
-    code('EEXIST', 'the name is taken', 'Nothing is overwritten. Give a new name.'),
+    code('EEXIST', 'the path already exists', 'Nothing was overwritten. Choose another name.'),
     code(
       'EUNFINISHED',
-      'a settle of the copy was cut short',
-      'Run "malachi settle" again, or restore its quarantine entry, before anything else.',
+      'a settle of the copy was interrupted',
+      'First run "malachi settle" again, or restore its quarantine entry.',
     ),
     code(
       'ENOTLAST',
-      "the file is not its log's last one",
-      'A restart recovers the last file alone; those before it are sealed.',
+      'the file is not the last in its log',
+      'A restart recovers only the last file. Earlier files are sealed.',
     ),
     code(
       'ELINK',
-      'a copy, or a file in it, is a link or no regular file',
-      'Nothing is changed behind a link: name the place itself.',
+      'a copy or one of its files is a link or special file',
+      'malachi does not write through links. Specify the real path.',
     ),
     code(
       'EPIECE',
-      'a quarantine entry is not whole',
-      'A piece is missing or is not what the manifest says. Nothing was put back.',
+      'a quarantine entry is incomplete or corrupt',
+      'A file is missing or does not match the manifest. Nothing was restored.',
     ),
     code(
       'EUNKEPT',
       'a quarantine entry without its manifest.json',
-      'A run was killed before it cut anything, or the manifest was lost since. Keep the entry until "malachi compare" ' +
-        'finds the copy whole; "malachi repair --donor ENTRY" takes the records in it.',
+      'A command was killed before it removed anything, or the manifest was lost. Keep the ' +
+        'entry until "malachi compare" shows that the copy is intact. "malachi repair --donor ' +
+        'ENTRY" can use its records.',
     ),
-    code('EDECLINED', 'the question was answered with no', 'Nothing was changed.', ['EWANTSYES']),
+    code('EDECLINED', 'the change was not confirmed', 'Nothing was changed.', ['EWANTSYES']),
     code(
       'ECHANGED',
       'a file was written to while it was read',
       'Stop the node, or look at a copy of the file.',
     ),
-    code('ENOTREG', 'the path is no regular file', 'It is a device, a pipe or a socket.'),
-    code('EFBIG', 'a file is larger than one of its kind can be', 'It is not what its name says.'),
+    code('ENOTREG', 'the path is not a regular file', 'The path is a device, a pipe or a socket.'),
+    code(
+      'EFBIG',
+      'a file is too large for its type',
+      'Check that the path refers to the right file.',
+    ),
     code(
       'EISDIR',
-      'the path is another kind of thing than expected',
-      'A directory stands where a file is expected, or a file where a directory is.',
+      'the path has the wrong file type',
+      'Expected a file and found a directory, or the reverse.',
       ['ENOTDIR'],
     ),
     code(
       'EHANDLE',
-      'a handle of the library is not to be used any more',
-      'It failed, or is closed: recover the file anew.',
+      'a library handle is no longer usable',
+      'The handle has failed or is closed. Recover the file again to get a new handle.',
     ),
     code(
       'EFENCED',
       'a fenced directory without a file',
       'The log cannot be opened for appending. See fenced.',
     ),
-    code('ENOENT', 'there is no such file or directory', 'See whether the volume is mounted.'),
-    code('EACCES', 'the system does not permit it', 'Run as the user that the node runs as.', [
-      'EPERM',
-    ]),
+    code('ENOENT', 'no such file or directory', 'Check the path and that the volume is mounted.'),
+    code('EACCES', 'permission denied', 'Run as the same user as the node.', ['EPERM']),
     code(
       'EIO',
       'the device failed to read or to write',
@@ -254,7 +274,8 @@ export const errorCodes: ExplanationGroup = {
     code(
       'ENOSPC',
       'no space left',
-      'Nothing was cut without its copy in the quarantine. Make room, and run again.',
+      'No data was removed without being quarantined. Free some space and run the command ' +
+        'again.',
     ),
   ],
 };

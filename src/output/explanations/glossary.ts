@@ -1,0 +1,69 @@
+import type { ExplanationGroup } from './explanation.js';
+
+export const glossary: ExplanationGroup = {
+  title: 'Basic terms',
+  terms: [
+    {
+      term: 'log directory',
+      aliases: ['log root', 'LOG_DIR'],
+      summary: 'the directory in which a node stores its segments',
+      what:
+        'It has one subdirectory per segment copy, optionally grouped into shard directories. ' +
+        'Store nothing else there: the node deletes directories that it does not know.',
+    },
+    {
+      term: 'segment',
+      aliases: ['range'],
+      summary: 'a run of consecutive records that is replicated as a unit',
+      what:
+        'A topic is divided into ranges, similar to Kafka partitions. Each range is a sequence ' +
+        'of segments: orders-r0-s4 is segment 4 of range 0 of the topic orders.',
+    },
+    {
+      term: 'replica',
+      aliases: ['follower'],
+      summary: 'a node that stores a segment',
+      what:
+        "A replica's files for one segment are called a copy. The primary accepts writes, and " +
+        'the other replicas follow it.',
+    },
+    {
+      term: 'frame',
+      summary: 'the unit of storage in a log file',
+      what: 'A frame contains one record or one batch, with a length and a checksum.',
+    },
+    {
+      term: 'intact',
+      aliases: ['whole'],
+      summary: 'complete, with a valid checksum',
+      what:
+        'Repair can restore any record that is intact in at least one copy, even after ' +
+        'corruption in the same file. A copy is intact ("whole" in JSON) if it needs no repair.',
+    },
+    {
+      term: 'truncate',
+      aliases: ['truncated', 'truncation', 'cut'],
+      summary: 'remove bytes from the end of a log',
+      what:
+        '"malachi settle" truncates an overrun, and "malachi recover" truncates a torn tail. ' +
+        'Both save the removed bytes in the quarantine (see undo). A restarting node truncates ' +
+        'a torn tail without saving it.',
+    },
+    {
+      term: 'data loss',
+      summary: 'the label of a step that discards records',
+      what:
+        'The step inserts placeholders, discards one version of conflicting records, or starts ' +
+        'nodes that will discard records. Complete the backup steps first. See fill, decide ' +
+        'and undo.',
+    },
+    {
+      term: 'undo',
+      aliases: ['restore', 'rollback', 'roll back', 'revert'],
+      summary: 'roll back a repair, settle or recover',
+      what:
+        'Stop the node and run "malachi restore ENTRY --apply" with the quarantine entry that ' +
+        'the command reported. The copy must not have changed since that command.',
+    },
+  ],
+};
