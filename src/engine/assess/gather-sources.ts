@@ -83,9 +83,13 @@ export function* gatherSourcesSteps(
       };
       yield* readInStep(disk, [request], { endOffset: null, tolerant: true });
     }
+    const hasReadError = problems.length > problemsBefore;
     if (gathering.files.length > filesBefore && gathering.runs.length === runsBefore)
       problems.push(withoutRecords(name));
-    if (problems.length > problemsBefore) unread.push({ name, role: 'donor' });
+    // A log file without records was read. Any other such file may be an archive that has them.
+    const isForeignFile =
+      problems.length > problemsBefore && files.some(({ baseOffset }) => baseOffset === null);
+    if (hasReadError || isForeignFile) unread.push({ name, role: 'donor' });
   }
   return { catalogue: gathering, copies, unread, problems };
 }

@@ -13,7 +13,8 @@ import { hasFalseFrames } from '../../policy/model/copy-holding.js';
 import type { Digests } from '../../policy/digests/digests.js';
 import { allWithout, joined } from '../../policy/common/offset-ranges.js';
 import { stretchOf } from '../../policy/model/outline.js';
-import { firstTimestampOf, writtenBehind, type Run } from '../../policy/runs/catalogue.js';
+import { writtenBehind, type Run } from '../../policy/runs/catalogue.js';
+import { firstTimestampOf } from '../../policy/runs/run-cursor.js';
 import { verifyRuns } from '../../policy/membership/verify-runs.js';
 import { requireChangeable } from '../copies/copy-directory.js';
 import { listCopyFiles, type CopyFiles, type EarlyListing } from '../copies/copy-files.js';
@@ -141,12 +142,9 @@ export function flawsOf(
 ): Omit<Digests, 'ranges' | 'doubtful'> {
   const files = copy.files.map(({ file }) => ({ ...file, source: 0 }));
   const allRuns = copy.files.flatMap(({ runs }, file) => runs.map((run) => ({ ...run, file })));
-  const { runs } = verifyRuns(
-    { files, runs: allRuns },
-    (file) => sourceOf(itemAt(copy.files, file), openFiles),
-    { seal: null, activeFrom: null },
-  );
-  const firstTimestamp = firstTimestampOf(files);
+  const bytesOf = (file: number) => sourceOf(itemAt(copy.files, file), openFiles);
+  const { runs } = verifyRuns({ files, runs: allRuns }, bytesOf, { seal: null, activeFrom: null });
+  const firstTimestamp = firstTimestampOf(runs[0], files, bytesOf);
   const hasMisplaced = copy.files.some(({ scanned }) => hasFalseFrames(scanned));
   return {
     ...(hasMisplaced && {

@@ -5,7 +5,6 @@ import type { Md5 } from '../../format/digest/md5.js';
 import { formatOf } from '../../format/frame-format.js';
 import { readU64 } from '../../format/frame/frame-header.js';
 import { TIMESTAMP_AT } from '../../format/frame/frame.js';
-import { RunCursor } from '../../policy/runs/run-cursor.js';
 import type { FrameKernel } from '../../format/kernel/frame-kernel.js';
 import type { ByteSource } from '../../format/scan/byte-source.js';
 import { isDamage } from '../../format/scan/tail.js';
@@ -104,7 +103,6 @@ export function* readCopyFile(
     },
   });
   const { stored, shown, view, runs, filled, unreadablePosition } = scan;
-  if (runs[0]) firstTimestamp ??= new RunCursor(runs[0], () => view).timestamp();
   const isDamaged = isDamage(stored.classification);
   // An unreadable index is rebuilt like a corrupt one.
   const badIndex =

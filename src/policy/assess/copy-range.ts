@@ -15,7 +15,7 @@ import {
   type RunOutline,
   type Source,
 } from '../model/outline.js';
-import type { Aim, CopyToJudge } from '../model/question.js';
+import type { CopyToJudge, Question } from '../model/question.js';
 
 /** The offsets that a copy should contain. The end is exclusive. */
 export interface CopyRange extends CopyEnd {
@@ -38,9 +38,10 @@ export interface CopyRange extends CopyEnd {
 export function rangeOf<V extends VersionOutline>(
   evidence: Evidence<V>,
   { source, fenced }: CopyToJudge,
-  { seal, activeFrom, absent }: Aim,
+  { seal, activeFrom, absent, prefer }: Question,
 ): CopyRange | null {
-  if (activeFrom !== null) return levelRange(evidence, source, activeFrom, absent.length > 0);
+  if (activeFrom !== null)
+    return levelRange(evidence, source, activeFrom, absent.length > 0, prefer);
   const basis = { source, goesOn: false, isShort: false, leavesUnfinished: false, damage: null };
   if (seal)
     return { ...basis, start: seal.startOffset, end: seal.endOffset, isSeal: true, fence: true };
@@ -69,11 +70,19 @@ function levelRange<V extends VersionOutline>(
   source: number | null,
   start: bigint,
   isBarred: boolean,
+  prefer: string | null,
 ): CopyRange {
   const { outline } = evidence;
   const itself = source === null ? [] : [source];
   const runs = outline.runs.filter((run) => ownerOf(outline, run).rejectedFrom === undefined);
-  const end = goOn(runs, furthestReach(outline, sourcesAs(outline, 'replica'), start));
+  // A donor extends the segment across a gap only if the operator prefers it.
+  const preferred = outline.sources.flatMap(({ name, role }, at) =>
+    role === 'donor' && name === prefer ? at : [],
+  );
+  const end = goOn(
+    runs,
+    furthestReach(outline, [...sourcesAs(outline, 'replica'), ...preferred], start),
+  );
   const reach = furthestReach(outline, itself, start);
   // The corrupt tail of a shorter copy is covered by the records of the longest copy.
   const damage = reach === end ? damageOf(evidence, source, end, true) : null;

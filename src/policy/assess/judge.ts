@@ -119,8 +119,9 @@ function costOf<V extends VersionOutline>(
 ): bigint | null {
   if (spans.some(({ kind }) => kind === 'conflict')) return null;
   const lostRecords = countOffsets(offsetsOf(spans.filter(({ kind }) => kind === 'missing')));
-  if (!seal) return lostRecords;
-  const { least, most } = evidence.sizeOf(spans.filter((span) => span.kind === 'known'));
+  const knownSpans = spans.filter((span) => span.kind === 'known');
+  if (!seal || knownSpans.length === 0) return lostRecords;
+  const { least, most } = evidence.sizeOf(knownSpans);
   const fits =
     least + Number(lostRecords) * MIN_FRAME_BYTES <= seal.byteSize &&
     (lostRecords > 0n || seal.byteSize <= most);

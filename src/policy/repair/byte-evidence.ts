@@ -2,13 +2,13 @@ import { sumOf } from '../../basics/lists.js';
 import { TolerantSource } from '../../format/scan/tolerant-source.js';
 import { edgesOf } from '../common/offset-ranges.js';
 import type { Evidence } from '../model/evidence.js';
-import { endOf, holds, ownerOf } from '../model/outline.js';
+import { endOf, holds, ownerOf, sourceOf } from '../model/outline.js';
 import type { Question } from '../model/question.js';
-import { firstTimestampOf, writtenBehind, type Catalogue } from '../runs/catalogue.js';
+import { writtenBehind, type Catalogue } from '../runs/catalogue.js';
 import { fillLost, isTakenBack, withoutOutweighed } from './fill-lost.js';
 import { verifyRuns } from '../membership/verify-runs.js';
 import { remakeLost } from './remake.js';
-import { RunCursor, type FileBytes } from '../runs/run-cursor.js';
+import { RunCursor, firstTimestampOf, type FileBytes } from '../runs/run-cursor.js';
 import type { Version } from '../runs/span.js';
 import { findVersions } from '../runs/versions.js';
 
@@ -45,7 +45,12 @@ export function byteEvidence(
       return { least: bytes, most: bytes };
     },
 
-    firstTimestamp: (source) => firstTimestampOf(files.filter((file) => file.source === source)),
+    firstTimestamp: (source) =>
+      firstTimestampOf(
+        runs.find((run) => sourceOf(catalogue, run) === source),
+        files,
+        bytesOf,
+      ),
 
     damageAtEnd(file) {
       const bytes = writtenBehind(

@@ -29,14 +29,8 @@ export interface CatalogueFile extends FileOutline, SeenFile {
   readonly likeness?: Likeness | null;
   /** Offsets that contain placeholders. */
   readonly filled: readonly Stretch[];
-  /** The timestamp of its first intact frame, in epoch milliseconds. */
+  /** The timestamp of the frame at position 0, in epoch milliseconds. */
   readonly firstTimestamp: bigint | null;
-}
-
-export function firstTimestampOf(
-  files: readonly Pick<CatalogueFile, 'firstTimestamp'>[],
-): bigint | null {
-  return files.find(({ firstTimestamp }) => firstTimestamp !== null)?.firstTimestamp ?? null;
 }
 
 /** An outline of local copies that also has the file position of each run. */

@@ -3,7 +3,7 @@ import { partitionPoint } from '../../basics/search.js';
 import { readBytes, type ByteSource } from '../../format/scan/byte-source.js';
 import { FRAME_HEADER_BYTES } from '../../format/frame/frame.js';
 import { readU32 } from '../../format/frame/frame-header.js';
-import type { Run } from './catalogue.js';
+import type { Catalogue, Run } from './catalogue.js';
 import { areAlike, type Likeness } from './likeness.js';
 
 /** Returns the contents of a catalogue file by index. Small sequential reads are cheap. */
@@ -117,4 +117,16 @@ export function rangesEqual(
     if (mine.compare(theirs, 0, length, 0, length) !== 0) return false;
   }
   return true;
+}
+
+/** The timestamp of a run's first record. The scan has already read it if the run starts its file. */
+export function firstTimestampOf(
+  run: Run | undefined,
+  files: Catalogue['files'],
+  bytesOf: FileBytes,
+): bigint | null {
+  if (!run) return null;
+  return run.position === 0
+    ? itemAt(files, run.file).firstTimestamp
+    : new RunCursor(run, bytesOf).timestamp();
 }

@@ -217,3 +217,12 @@ test('asks before spreading a deleted segment that two followers kept', async ()
   await cluster.repair('--prefer', 'malachi@n1');
   cluster.expectLogs(EMPTY, EMPTY, EMPTY);
 });
+
+test('extends an active segment across a gap only for a preferred donor', async () => {
+  const cluster = setUp([records(0, 3)]);
+  const donor = cluster.put('exported.log', records(5, 2));
+  await cluster.repair('--donor', donor, '--fill-lost');
+  expect(cluster.layouts()).toEqual(['ooo']);
+  await cluster.repair('--donor', donor, '--prefer', donor, '--fill-lost');
+  expect(cluster.layouts()).toEqual(['ooo__oo']);
+});
