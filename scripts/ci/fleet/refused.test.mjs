@@ -31,7 +31,7 @@ test('does not stop a node that would lose records or exceeds the repair limit',
   const before = bed.compare().answer;
   const run = await bed.play('repair');
   assert.notEqual(run.status, 0);
-  assert.match(run.text, /bills-r0-s4\S+: 6 whole records stand behind the damage/);
+  assert.match(run.text, /bills-r0-s4\S+: 6 intact records follow the corruption/);
   assert.match(
     run.text,
     /1 copies need repair, which exceeds the limit\. Check that the correct volume/,
@@ -44,7 +44,7 @@ test('does not stop a node that would lose records or exceeds the repair limit',
 test('settle previews startup recovery before stopping a node', async () => {
   const run = await bed.play('settle');
   assert.notEqual(run.status, 0);
-  assert.match(run.text, /bills-r0-s4\S+: 6 whole records stand behind the damage/);
+  assert.match(run.text, /bills-r0-s4\S+: 6 intact records follow the corruption/);
   assert.deepEqual(bed.nodeLog, []);
 });
 
