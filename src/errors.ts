@@ -58,11 +58,11 @@ export function hasCode(...codes: string[]): (error: unknown) => boolean {
 }
 
 /** Returns the result of `action`, or `null` if it throws an error that matches `isIgnored`. */
-export function orNull<T>(look: () => T, isNoAnswer: (error: unknown) => boolean): T | null {
+export function orNull<T>(action: () => T, isIgnored: (error: unknown) => boolean): T | null {
   try {
-    return look();
+    return action();
   } catch (error) {
-    if (isNoAnswer(error)) return null;
+    if (isIgnored(error)) return null;
     throw error;
   }
 }
@@ -71,8 +71,8 @@ export function orNull<T>(look: () => T, isNoAnswer: (error: unknown) => boolean
 export const isMissing = hasCode('ENOENT', 'ENOTDIR');
 
 /** Returns the result of `action`, or `null` if it fails because a path does not exist. */
-export function unlessMissing<T>(look: () => T): T | null {
-  return orNull(look, isMissing);
+export function unlessMissing<T>(action: () => T): T | null {
+  return orNull(action, isMissing);
 }
 
 /** 0 success, 1 findings, 2 invalid input, 3 I/O or system error, 4 refused for safety. */

@@ -1,15 +1,15 @@
 /** Strings carry integers that are too large for a JSON number. */
-type Whole = number | bigint | string;
+type IntegerLike = number | bigint | string;
 
-type Offsets = Readonly<Record<'first' | 'last', Whole>>;
+type Offsets = Readonly<Record<'first' | 'last', IntegerLike>>;
 
 /** Adds thousands separators: `1,048,576`. Avoids Intl, which takes 13 ms to initialize. */
-export function number(value: Whole): string {
+export function number(value: IntegerLike): string {
   return value.toString().replace(/\B(?=(\d{3})+$)/g, ',');
 }
 
 /** A number and its noun: `1 record`, `3 records`. */
-export function count(value: Whole, noun: string, plural = `${noun}s`): string {
+export function count(value: IntegerLike, noun: string, plural = `${noun}s`): string {
   return `${number(value)} ${BigInt(value) === 1n ? noun : plural}`;
 }
 
@@ -25,9 +25,9 @@ export function sentenceList(parts: readonly string[]): string {
 }
 
 /** Maximum ranges listed in text output. JSON output includes all of them. */
-export const SHOWN_LOSSES = 3;
+export const MAX_LISTED_RANGES = 3;
 
-export function stretchesText(stretches: readonly Offsets[]): string {
-  const more = stretches.length > SHOWN_LOSSES ? ['more'] : [];
-  return sentenceList([...stretches.slice(0, SHOWN_LOSSES).map(offsetsText), ...more]);
+export function offsetRangesText(ranges: readonly Offsets[]): string {
+  const more = ranges.length > MAX_LISTED_RANGES ? ['more'] : [];
+  return sentenceList([...ranges.slice(0, MAX_LISTED_RANGES).map(offsetsText), ...more]);
 }

@@ -5,7 +5,7 @@ import type { Page, RunView } from '../output/page.js';
 import { ResultWriter, type ResultSink } from '../output/result-writer.js';
 import type { Context } from './context.js';
 import type { QuarantineOptions } from './options/changing.js';
-import type { AnswerOptions } from './options/common.js';
+import type { OutputOptions } from './options/common.js';
 
 /** An error that affects one item of a result. */
 interface ItemProblem {
@@ -18,7 +18,7 @@ export interface WithProblems {
 }
 
 /** Where and in which format a result is printed. */
-interface Audience {
+interface PrintTarget {
   readonly sink: ResultSink;
   /** The text view or, for `--json`, the command name that identifies the schema. */
   readonly form: RunView | string;
@@ -26,23 +26,23 @@ interface Audience {
 }
 
 /** Prints a result. Resolves to its summary, or to `null` if the reader closed the pipe early. */
-export type Printable<End> = (audience: Audience) => Promise<End | null>;
+export type Printable<End> = (audience: PrintTarget) => Promise<End | null>;
 
 /**
  * Wraps a result that is complete before printing starts.
  *
  * @param documentOf converts the result to its JSON document.
  */
-export function wholeAnswer<Answer extends object>(
-  answer: Answer,
-  render: (answer: Answer, view: RunView) => string,
-  documentOf: (answer: Answer) => object = () => answer,
+export function completeResult<Answer extends object>(
+  result: Answer,
+  render: (result: Answer, view: RunView) => string,
+  documentOf: (result: Answer) => object = () => result,
 ): Printable<Answer> {
   return async ({ sink, form }) => {
     await sink.result(
-      typeof form === 'string' ? renderJson(form, documentOf(answer)) : render(answer, form),
+      typeof form === 'string' ? renderJson(form, documentOf(result)) : render(result, form),
     );
-    return answer;
+    return result;
   };
 }
 
@@ -56,7 +56,7 @@ interface StreamLayout<Item, End> {
 }
 
 /** Prints items as they are produced, with backpressure. Stops if the reader closes the pipe. */
-export function streamedAnswer<Item extends object, End extends object>(
+export function streamedResult<Item extends object, End extends object>(
   stream: AnswerStream<Item, End>,
   { head = {}, list, page: textPage, isShown = () => true, exitCodes }: StreamLayout<Item, End>,
 ): Printable<End> {
@@ -82,27 +82,27 @@ export function streamedAnswer<Item extends object, End extends object>(
 }
 
 /** Prints a result as JSON (`--json`) or as text. */
-export async function printAnswer<End>(
+export async function printResult<End>(
   context: Context,
-  options: AnswerOptions & Partial<QuarantineOptions>,
-  answer: Printable<End>,
+  options: OutputOptions & Partial<QuarantineOptions>,
+  result: Printable<End>,
   sink: ResultSink = context.output,
 ): Promise<End | null> {
   const form = options.json ? context.call.name : await viewOf(context, options, process.stdout);
-  return answer({ sink, form, raise: (codes) => context.raise(...codes) });
+  return result({ sink, form, raise: (codes) => context.raise(...codes) });
 }
 
 export async function viewOf(
   context: Context,
-  options: AnswerOptions & Partial<QuarantineOptions>,
+  options: OutputOptions & Partial<QuarantineOptions>,
   stream: NodeJS.WriteStream,
 ): Promise<RunView> {
   const style = await context.style(options, stream);
-  return { call: context.call, style, keepsNothing: options.hasQuarantine === false };
+  return { call: context.call, style, quarantineDisabled: options.hasQuarantine === false };
 }
 
 /** Prints each distinct error to stderr and raises the exit code accordingly. */
-export function tellProblems(context: Context, problems: readonly ItemProblem[]): void {
+export function reportProblems(context: Context, problems: readonly ItemProblem[]): void {
   for (const { exitCode = 0 } of problems) context.raise(exitCode);
   for (const message of new Set(problems.map((problem) => problem.message))) {
     context.output.error(message);

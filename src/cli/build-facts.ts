@@ -3,7 +3,7 @@ import { isExecutable } from '../executable.js';
 import { addonCrc32, hasNativeCrc32 } from '../format/frame/crc32.js';
 import { WINDOW_BYTES } from '../format/kernel/frame-kernel.js';
 import { createWasmKernel } from '../format/kernel/wasm-kernel.js';
-import { ownText, packageVersion } from './version.js';
+import { readPackageFile, packageVersion } from './version.js';
 
 /** Details for bug reports: version, commit, runtime and checksum implementations. */
 export function buildFacts(disk: Disk): string {
@@ -23,7 +23,8 @@ export function buildFacts(disk: Disk): string {
 /** The commit recorded at build time, if any. */
 function commit(disk: Disk): string | null {
   try {
-    return (JSON.parse(ownText(disk, 'dist/build.json')) as { commit: string | null }).commit;
+    return (JSON.parse(readPackageFile(disk, 'dist/build.json')) as { commit: string | null })
+      .commit;
   } catch {
     return null;
   }

@@ -8,19 +8,22 @@ import type { Context } from './context.js';
 import type { RunnerOptions } from './options/common.js';
 
 /** Maximum number of unchecked processes to list by name. */
-const NAMED_PROCESSES = 3;
+const MAX_LISTED_PROCESSES = 3;
 
 /** Warns about processes whose open files could not be checked. */
-export function noteUnseen({ output }: Context, processes: readonly NamedProcess[]): void {
+export function warnOfUncheckedProcesses(
+  { output }: Context,
+  processes: readonly NamedProcess[],
+): void {
   if (processes.length === 0) return;
   const names = processes.map(({ pid, name }) => `${pid} (${name})`);
-  const list = sentenceList(firstOf(names, NAMED_PROCESSES, (rest) => `${rest} more`));
+  const list = sentenceList(firstOf(names, MAX_LISTED_PROCESSES, (rest) => `${rest} more`));
   const noun = processes.length === 1 ? 'Process' : 'Processes';
   output.note(`${noun} ${list} could not be checked for open files.`);
 }
 
 /** Warns about processes that are reading files about to change. Readers do not block changes. */
-function noteReading({ output }: Context, processes: readonly FileHolder[]): void {
+function warnOfReaders({ output }: Context, processes: readonly FileHolder[]): void {
   for (const { pid, name, path } of processes) {
     output.note(`Process ${pid} (${name}) is reading ${path} and may see files change.`);
   }
@@ -53,8 +56,8 @@ export function listenerFor(
   return {
     onInterrupt: context.onInterrupt,
     locked: context.onInterrupt,
-    unseen: (processes) => noteUnseen(context, processes),
-    reading: (processes) => noteReading(context, processes),
+    unseen: (processes) => warnOfUncheckedProcesses(context, processes),
+    reading: (processes) => warnOfReaders(context, processes),
     progress: context.progress(options),
     runner: context.runner(options),
   };

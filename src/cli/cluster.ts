@@ -40,21 +40,21 @@ export function addClusterOption(command: Command): void {
 /** Fills in options from the cluster file unless they were given on the command line. */
 export async function applyCluster(context: Context, command: Command): Promise<void> {
   const path = command.getOptionValue('cluster') as string | undefined;
-  if (path === undefined || path === '' || !isWanted(command)) return;
+  if (path === undefined || path === '' || !needsClusterFile(command)) return;
   const { readClusterFile } = await import('../control-plane/cluster-file.js');
   const { readText } = await import('../engine/cluster/metadata.js');
   const text = readText(context.disk, path);
-  const home = context.isPipe(path) ? '.' : dirname(path);
-  const cluster = resolved(readClusterFile({ name: path, text }), home);
+  const baseDirectory = context.isPipe(path) ? '.' : dirname(path);
+  const cluster = resolvePaths(readClusterFile({ name: path, text }), baseDirectory);
   const { options = [] } = context.call;
   const callOptions = options.filter(({ flag }) => flag !== '--cluster');
-  const openNames = (Object.keys(FILE_OPTIONS) as FileOption[]).filter((name) => {
+  const unsetOptions = (Object.keys(FILE_OPTIONS) as FileOption[]).filter((name) => {
     return (
       command.options.some(({ long }) => long === FILE_OPTIONS[name].flag) &&
-      !isGiven(command, name)
+      !isOverridden(command, name)
     );
   });
-  for (const { flag, textsOf } of openNames.map((name) => FILE_OPTIONS[name])) {
+  for (const { flag, textsOf } of unsetOptions.map((name) => FILE_OPTIONS[name])) {
     for (const value of textsOf(cluster)) {
       // Emit the option event so that the value is parsed and validated like a typed one.
       (command as Command & EventEmitter).emit(`option:${flag.slice(2)}`, value);
@@ -65,7 +65,7 @@ export async function applyCluster(context: Context, command: Command): Promise<
 }
 
 /** `MALACHI_CLUSTER` applies to every command, but `explain` needs it only for a segment name. */
-function isWanted(command: Command): boolean {
+function needsClusterFile(command: Command): boolean {
   if (command.getOptionValueSource('cluster') !== 'env' || command.name() !== 'explain')
     return true;
   return command.args.length === 1 && parseSegmentName(itemAt(command.args, 0)) !== null;
@@ -75,12 +75,12 @@ function isWanted(command: Command): boolean {
  * Whether the command line overrides an option. Nodes and inventories together define the set of
  * copies, so giving either overrides both. A saved plan replaces the inventories.
  */
-function isGiven(command: Command, name: FileOption): boolean {
-  const isOnLine = (key: string): boolean => command.getOptionValueSource(key) === 'cli';
-  if (name === 'inventory' && isOnLine('plan')) return true;
+function isOverridden(command: Command, name: FileOption): boolean {
+  const isOnCommandLine = (key: string): boolean => command.getOptionValueSource(key) === 'cli';
+  if (name === 'inventory' && isOnCommandLine('plan')) return true;
   return name === 'node' || name === 'inventory'
-    ? isOnLine('node') || isOnLine('inventory') || hasDirectory(command)
-    : isOnLine(name);
+    ? isOnCommandLine('node') || isOnCommandLine('inventory') || hasDirectory(command)
+    : isOnCommandLine(name);
 }
 
 /** Whether a directory argument was given (`diagnose DIR`). */
@@ -94,7 +94,7 @@ function nodesOf({ nodes }: ClusterFile): string[] {
 }
 
 /** Resolves relative paths against the cluster file's directory. */
-function resolved(cluster: ClusterFile, directory: string): ClusterFile {
+function resolvePaths(cluster: ClusterFile, directory: string): ClusterFile {
   const resolve = (path: string): string => (isAbsolute(path) ? path : join(directory, path));
   const { nodes, inventories, metadata, quarantine } = cluster;
   return {

@@ -1,7 +1,7 @@
 import { createInterface } from 'node:readline/promises';
 
 /** Whether prompting is possible. Prompts are written to stderr and answered on stdin. */
-export function canAsk(): boolean {
+export function canPrompt(): boolean {
   return process.stdin.isTTY && process.stderr.isTTY;
 }
 

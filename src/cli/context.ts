@@ -12,7 +12,7 @@ import type { ProgressOptions, RunnerOptions } from './options/common.js';
 
 const STDOUT = 1;
 
-const MOST_PIPED_BYTES = 500_000_000;
+const MAX_PIPED_BYTES = 500_000_000;
 
 /** Returns `null` if `stat` fails. The code that later reads the path reports the error. */
 export function statOf(disk: Disk, path: string): FileStat | null {
@@ -28,7 +28,7 @@ export class Context {
   readonly #cleanUps: (() => void)[] = [];
   #exitCode: ExitCode = 0;
   #progress: ProgressLine | undefined;
-  readonly #keptPipes = new Map<string, string>();
+  readonly #bufferedPipes = new Map<string, string>();
 
   constructor(disk: Disk, output: Output) {
     this.disk = disk;
@@ -36,20 +36,21 @@ export class Context {
   }
 
   /** Buffers each path that is a pipe, so that it can be read like a regular file. */
-  async keepPipes(paths: readonly string[]): Promise<void> {
+  async bufferPipes(paths: readonly string[]): Promise<void> {
     for (const path of paths) {
-      if (this.#keptPipes.has(path) || statOf(this.disk, path)?.kind !== 'other') continue;
-      const { keepPipe, withKeptPipes } = await import('../disk/kept-pipe.js');
-      const copyPath = await keepPipe(this.disk, path, MOST_PIPED_BYTES);
+      if (this.#bufferedPipes.has(path) || statOf(this.disk, path)?.kind !== 'other') continue;
+      const { spoolPipe: keepPipe, withSpooledPipes: withKeptPipes } =
+        await import('../disk/kept-pipe.js');
+      const copyPath = await keepPipe(this.disk, path, MAX_PIPED_BYTES);
       if (copyPath === null) continue;
-      this.#keptPipes.set(path, copyPath);
-      this.disk = withKeptPipes(this.disk, this.#keptPipes);
+      this.#bufferedPipes.set(path, copyPath);
+      this.disk = withKeptPipes(this.disk, this.#bufferedPipes);
     }
   }
 
   /** Whether a document came through a pipe. */
   isPipe(path: string): boolean {
-    return this.#keptPipes.has(path);
+    return this.#bufferedPipes.has(path);
   }
 
   /** The process exits with the largest code that applies. */
@@ -90,7 +91,7 @@ export class Context {
    * Returns a lazy lookup of the output directory for suggested `salvage` commands, as seen from
    * the working directory.
    */
-  async rescues(): Promise<() => string> {
+  async salvageDirectory(): Promise<() => string> {
     const { rescueDirectory } = await import('../engine/output-files/output-place.js');
     let directory: string | undefined;
     return () => (directory ??= rescueDirectory(this.disk, process.cwd()));
@@ -112,7 +113,7 @@ export class Context {
    * Like `progress`, for commands that stream their output. Progress is shown only if stdout is a
    * file, because a process at the other end of a pipe may write to the same terminal.
    */
-  progressBeside(options: ProgressOptions): Progress | undefined {
+  streamingProgress(options: ProgressOptions): Progress | undefined {
     try {
       return this.disk.fstat(STDOUT).kind === 'file' ? this.progress(options) : undefined;
     } catch {
@@ -124,7 +125,7 @@ export class Context {
   /** Creates the job runner, using up to `--jobs` threads. */
   runner(options: RunnerOptions): JobRunner {
     // Worker threads cannot access buffered pipes.
-    const workers = this.#keptPipes.size > 0 ? 1 : (options.jobs ?? availableParallelism());
+    const workers = this.#bufferedPipes.size > 0 ? 1 : (options.jobs ?? availableParallelism());
     return autoRunner(this.disk, workers, this.progress(options));
   }
 }

@@ -1,6 +1,6 @@
 import { extname } from 'node:path';
 import type { Disk } from '../disk/disk.js';
-import { isThere } from '../disk/durable.js';
+import { pathExists } from '../disk/durable.js';
 import { isPipePath, type CommandCall } from '../policy/common/command-call.js';
 import { statOf } from './context.js';
 
@@ -28,17 +28,17 @@ export function documentsOf({ name, operands = [], options = [] }: CommandCall):
  * Supports globs such as `--metadata *.json` by repeating the flag before each following file that
  * has the same extension as the first. Also maps the JSON input `-` to /dev/stdin.
  */
-export function withEachFile(disk: Disk, argv: readonly string[]): string[] {
+export function expandFileOptions(disk: Disk, argv: readonly string[]): string[] {
   const words: string[] = [];
   let flag: string | undefined;
-  let ending = '';
+  let extension = '';
   for (const [at, word] of argv.entries()) {
     const previousWord = argv[at - 1];
     if (previousWord && REPEATED.includes(previousWord)) {
       flag = previousWord;
-      ending = extname(word);
+      extension = extname(word);
     } else if (flag !== undefined) {
-      if (ending !== '' && extname(word) === ending && statOf(disk, word)?.kind === 'file')
+      if (extension !== '' && extname(word) === extension && statOf(disk, word)?.kind === 'file')
         words.push(flag);
       else flag = undefined;
     }
@@ -53,7 +53,7 @@ export function withEachFile(disk: Disk, argv: readonly string[]): string[] {
  *
  * @returns the rewritten call and the generated names, none of which exists on disk.
  */
-export function withNames(
+export function namePipedInputs(
   disk: Disk,
   call: CommandCall,
   isPipe: (path: string) => boolean,
@@ -75,9 +75,9 @@ export function withNames(
   return { call: { ...call, ...(options && { options }) }, newNames: [...names.values()] };
 }
 
-function freeName(disk: Disk, front: string, takenNames: readonly string[]): string {
+function freeName(disk: Disk, stem: string, takenNames: readonly string[]): string {
   for (let number = 1; ; number++) {
-    const name = `${front}${number === 1 ? '' : `-${number}`}.json`;
-    if (!takenNames.includes(name) && !isThere(disk, name)) return name;
+    const name = `${stem}${number === 1 ? '' : `-${number}`}.json`;
+    if (!takenNames.includes(name) && !pathExists(disk, name)) return name;
   }
 }

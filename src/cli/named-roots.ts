@@ -17,13 +17,12 @@ export interface GivenCluster {
  *
  * @throws InvalidInputError if there are no nodes and no inventories.
  */
-export async function givenCluster(
+export async function resolveCluster(
   context: Context,
   directory: string | undefined,
   options: ClusterOptions,
 ): Promise<GivenCluster> {
-  const rootsByName =
-    directory === undefined ? [] : await noteNamedRoots(context, directory, options);
+  const rootsByName = directory === undefined ? [] : await inferNodes(context, directory, options);
   const nodes = [...options.nodes, ...rootsByName];
   if (nodes.length + options.inventories.length === 0) {
     throw new InvalidInputError(
@@ -35,7 +34,7 @@ export async function givenCluster(
 }
 
 /** Infers node names for a log directory, or a directory of them, and prints the assumption. */
-async function noteNamedRoots(
+async function inferNodes(
   { disk, output }: Context,
   directory: string,
   { metadata }: ClusterOptions,

@@ -1,11 +1,11 @@
 import type { Snapshot } from '../control-plane/snapshot.js';
 import { emptyRoots } from '../engine/cluster/empty-roots.js';
 import type { NodeRoot } from '../engine/cluster/nodes.js';
-import { judgeClusters } from '../engine/cluster/one-cluster.js';
+import { compareClusters } from '../engine/cluster/one-cluster.js';
 import type { Context } from './context.js';
 
 /** Warns about empty log directories, which are treated as nodes that lost all their data. */
-export function noteEmptyRoots({ disk, output }: Context, nodes: readonly NodeRoot[]): void {
+export function warnOfEmptyLogDirs({ disk, output }: Context, nodes: readonly NodeRoot[]): void {
   for (const { node, root } of emptyRoots(disk, nodes)) {
     const question = 'is this the log directory, and is its volume mounted?';
     output.note(`${node}: no copy was found below ${root}: ${question}`);
@@ -13,13 +13,13 @@ export function noteEmptyRoots({ disk, output }: Context, nodes: readonly NodeRo
 }
 
 /** Warns if the log directories belong to different clusters. */
-export function noteClusters({ disk, output }: Context, nodes: readonly NodeRoot[]): void {
-  const { apart } = judgeClusters(disk, nodes);
+export function warnOfMixedClusters({ disk, output }: Context, nodes: readonly NodeRoot[]): void {
+  const { apart } = compareClusters(disk, nodes);
   if (apart !== null) output.note(`${apart}: segments with the same name are unrelated`);
 }
 
 /** Warns about nodes that appear in no replica set, which suggests a typo. */
-export async function noteUnknownNodes(
+export async function warnOfUnknownNodes(
   { output }: Context,
   snapshot: Snapshot,
   nodes: readonly string[],

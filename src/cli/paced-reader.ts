@@ -22,7 +22,7 @@ export async function readerFor(
   const { pacedDisk } = await import('../operations/scrub/paced-disk.js');
   const { systemClock } = await import('../operations/scrub/clock.js');
   const { inProcessRunner } = await import('../engine/runtime/jobs.js');
-  const { Pace } = await import('../policy/scrub/pace.js');
-  const slowDisk = pacedDisk(disk, new Pace(options.maxRate), systemClock);
-  return { disk: slowDisk, runner: inProcessRunner(slowDisk, context.progressBeside(options)) };
+  const { RateLimiter } = await import('../policy/scrub/pace.js');
+  const slowDisk = pacedDisk(disk, new RateLimiter(options.maxRate), systemClock);
+  return { disk: slowDisk, runner: inProcessRunner(slowDisk, context.streamingProgress(options)) };
 }

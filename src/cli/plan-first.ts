@@ -1,14 +1,20 @@
 import { RefusedError, type ExitCode } from '../errors.js';
-import { HeldResult } from '../output/result-writer.js';
-import { printAnswer, tellProblems, viewOf, type Printable, type WithProblems } from './answer.js';
+import { BufferedResult } from '../output/result-writer.js';
+import {
+  printResult,
+  reportProblems,
+  viewOf,
+  type Printable,
+  type WithProblems,
+} from './answer.js';
 import { warnOfVolatileQuarantine } from './change-notes.js';
-import { ask, canAsk } from './confirm.js';
+import { ask, canPrompt } from './confirm.js';
 import type { Context } from './context.js';
 import type { ApplyOptions, QuarantineOptions } from './options/changing.js';
-import type { AnswerOptions } from './options/common.js';
+import type { OutputOptions } from './options/common.js';
 import type { ClusterOptions } from './options/nodes.js';
 
-type PlanFirstOptions = AnswerOptions &
+type ConfirmOptions = OutputOptions &
   ApplyOptions &
   Partial<QuarantineOptions & Pick<ClusterOptions, 'nodes'>>;
 
@@ -23,7 +29,7 @@ interface PlannedRun<End> {
   readonly changes: (plan: End) => number;
   readonly question: (changes: number, plan: End) => string;
   /** Exit codes in addition to those for errors and for a dry run with pending changes. */
-  readonly exitCodes?: (answer: End) => readonly ExitCode[];
+  readonly exitCodes?: (result: End) => readonly ExitCode[];
 }
 
 /**
@@ -34,9 +40,9 @@ interface PlannedRun<End> {
  * @throws RefusedError `EDECLINED` if the user declines; `EWANTSYES` if `--no-quarantine` is used
  *   with neither a terminal nor `--yes`.
  */
-export async function planFirst<End extends WithProblems>(
+export async function confirmAndRun<End extends WithProblems>(
   context: Context,
-  options: PlanFirstOptions,
+  options: ConfirmOptions,
   command: PlannedRun<End>,
 ): Promise<End | null> {
   const { quarantine, nodes = [] } = options;
@@ -46,44 +52,44 @@ export async function planFirst<End extends WithProblems>(
   if (options.apply && !options.yes) await confirm(context, options, command);
 
   // Buffer the output so that a slow or closed pipe cannot stall the changes.
-  const result = writes ? new HeldResult() : undefined;
-  const release = writes ? tellInterrupt(context, options) : undefined;
-  const end = await printAnswer(context, options, await command.run(options.apply), result);
+  const result = writes ? new BufferedResult() : undefined;
+  const release = writes ? warnOnInterrupt(context, options) : undefined;
+  const end = await printResult(context, options, await command.run(options.apply), result);
   release?.();
-  await result?.tell(context.output);
+  await result?.writeTo(context.output);
   if (!end) return null;
   if (!writes && command.changes(end) > 0) context.raise(1);
   if (command.exitCodes) for (const code of command.exitCodes(end)) context.raise(code);
-  tellProblems(context, end.errors);
+  reportProblems(context, end.errors);
   return end;
 }
 
 /** Shows the plan and the prompt on stderr, keeping stdout clean. Skipped if nothing changes. */
 async function confirm<End>(
   context: Context,
-  options: PlanFirstOptions,
+  options: ConfirmOptions,
   command: PlannedRun<End>,
 ): Promise<void> {
-  if (!canAsk()) {
+  if (!canPrompt()) {
     if (options.hasQuarantine !== false) return;
     throw new RefusedError(
       'EWANTSYES',
       'refused: --no-quarantine discards removed data permanently; add --yes to confirm',
     );
   }
-  const sink = new HeldResult();
-  const form = { ...(await viewOf(context, options, process.stderr)), asks: true };
+  const sink = new BufferedResult();
+  const form = { ...(await viewOf(context, options, process.stderr)), willPrompt: true };
   const print = await command.run(false);
   const plan = await print({ sink, form, raise: () => undefined });
   if (plan === null || command.changes(plan) === 0) return;
-  await sink.tell({ result: (text) => Promise.resolve(void process.stderr.write(text)) });
+  await sink.writeTo({ result: (text) => Promise.resolve(void process.stderr.write(text)) });
   process.stderr.write('\n');
   if (!(await ask(command.question(command.changes(plan), plan))))
     throw new RefusedError('EDECLINED', 'nothing was changed');
 }
 
 /** On interrupt, warns that files may have changed. Returns a function that cancels the warning. */
-function tellInterrupt(context: Context, { quarantine }: PlanFirstOptions): () => void {
+function warnOnInterrupt(context: Context, { quarantine }: ConfirmOptions): () => void {
   const remark =
     typeof quarantine === 'string' ? `. Replaced data is backed up in ${quarantine}` : '';
   return context.onInterrupt(() => {

@@ -8,28 +8,28 @@ import { applyCluster } from './cluster.js';
 import { commandGroups, commandTable, HELP_GROUP } from './command-table.js';
 import { ToolkitCommand } from './command.js';
 import { statOf, type Context } from './context.js';
-import { documentsOf, withNames } from './documents.js';
+import { documentsOf, namePipedInputs } from './documents.js';
 import { boundHeap } from './heap.js';
-import type { AnswerOptions } from './options/common.js';
+import type { OutputOptions } from './options/common.js';
 import { packageVersion } from './version.js';
 
 /** Shown first, for an on-call engineer who has never used the tool. */
-const BEGINNING = `Start here to find problems and get recovery steps (changes nothing):
+const HELP_INTRO = `Start here to find problems and get recovery steps (changes nothing):
   malachi diagnose --node NAME=LOG_DIR --node NAME=LOG_DIR --metadata FILE
 `;
 
 /** Commands that need every other command to be loaded. */
-const OVERVIEWS = ['help', 'completion'];
+const NEEDS_ALL_COMMANDS = ['help', 'completion'];
 
 /** Builds the program, loading only the command named in `argv` when possible. */
 export function buildProgram(context: Context, argv: readonly string[]): Promise<Command> {
   const name = argv.find((word) => word === 'help' || Object.hasOwn(commandTable, word));
-  return name === undefined || OVERVIEWS.includes(name)
-    ? buildWholeProgram(context)
+  return name === undefined || NEEDS_ALL_COMMANDS.includes(name)
+    ? buildFullProgram(context)
     : assemble(context, [name]);
 }
 
-export function buildWholeProgram(context: Context): Promise<Command> {
+export function buildFullProgram(context: Context): Promise<Command> {
   return assemble(context, Object.keys(commandTable));
 }
 
@@ -37,21 +37,21 @@ async function assemble(context: Context, names: readonly string[]): Promise<Com
   const program = new Command('malachi')
     .description('Offline inspection and repair of Malachi log segments.')
     .option('-V, --version', 'print the version (--verbose adds build details)')
-    .addHelpText('before', BEGINNING)
+    .addHelpText('before', HELP_INTRO)
     .helpOption('-h, --help', 'print help')
     .helpCommand(false)
     .showSuggestionAfterError(true)
     .hook('preAction', async (_, command) => {
-      if (command.args.includes('')) throw emptyWord(command, 'argument');
+      if (command.args.includes('')) throw emptyValueError(command, 'argument');
       context.call = { ...context.call, name: command.name(), operands: command.args };
-      if (command.opts<Partial<AnswerOptions>>().quiet === true) context.output.silence();
-      await context.keepPipes(documentsOf(context.call));
+      if (command.opts<Partial<OutputOptions>>().quiet === true) context.output.silence();
+      await context.bufferPipes(documentsOf(context.call));
       await applyCluster(context, command);
       const documents = documentsOf(context.call).flatMap(
         (path) => statOf(context.disk, path) ?? [],
       );
       boundHeap(sumOf(documents, ({ size }) => size));
-      nameDocuments(context, command.opts<Partial<AnswerOptions>>());
+      nameDocuments(context, command.opts<Partial<OutputOptions>>());
     });
   program.on('option:version', () => {
     // Replaces commander's version(), which would require reading package.json on every run.
@@ -68,7 +68,7 @@ async function assemble(context: Context, names: readonly string[]): Promise<Com
     }
     if (group === HELP_GROUP) program.addCommand(helpCommand(program));
   }
-  for (const command of program.commands) noteOptions(context, command);
+  for (const command of program.commands) recordOptions(context, command);
   for (const command of [program, ...program.commands]) {
     const next = command === program ? 'malachi help' : `malachi help ${command.name()}`;
     command.exitOverride().configureOutput({
@@ -79,8 +79,10 @@ async function assemble(context: Context, names: readonly string[]): Promise<Com
 }
 
 /** Assigns file names to piped inputs so that suggested commands can refer to them. */
-function nameDocuments(context: Context, { json = false }: Partial<AnswerOptions>): void {
-  const { call, newNames } = withNames(context.disk, context.call, (path) => context.isPipe(path));
+function nameDocuments(context: Context, { json = false }: Partial<OutputOptions>): void {
+  const { call, newNames } = namePipedInputs(context.disk, context.call, (path) =>
+    context.isPipe(path),
+  );
   context.call = call;
   if (newNames.length === 0 || json) return;
   const names = newNames.join(' and ');
@@ -101,14 +103,14 @@ function hintFor(command: Command, text: string): string | null {
  * Records the given options in `context.call`. Rejects empty values, which usually come from an
  * unset shell variable. `--filter` is exempt: an empty filter matches every name.
  */
-function noteOptions(context: Context, command: Command): void {
+function recordOptions(context: Context, command: Command): void {
   for (const { long } of command.options) {
     if (!long) continue;
     // Run before commander's listener so that all options report an empty value the same way.
     (command as Command & EventEmitter).prependListener(
       `option:${long.slice(2)}`,
       (value?: string) => {
-        if (value === '' && long !== '--filter') throw emptyWord(command, long);
+        if (value === '' && long !== '--filter') throw emptyValueError(command, long);
         const option = { flag: long, ...(typeof value === 'string' && { value }) };
         context.call = { ...context.call, options: [...(context.call.options ?? []), option] };
       },
@@ -116,7 +118,7 @@ function noteOptions(context: Context, command: Command): void {
   }
 }
 
-function emptyWord(command: Command, what: string): InvalidInputError {
+function emptyValueError(command: Command, what: string): InvalidInputError {
   return new InvalidInputError(`${command.name()}: ${what}: expected a value, found an empty one`);
 }
 

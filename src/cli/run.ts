@@ -6,7 +6,7 @@
 import type { CommanderError } from 'commander';
 import { nodeDisk } from '../disk/node-disk.js';
 import { MalachiError, isStorageError, orNull } from '../errors.js';
-import { turn } from '../engine/runtime/breathe.js';
+import { nextEventLoopTurn } from '../engine/runtime/breathe.js';
 import { Output } from '../output/output.js';
 import { Context } from './context.js';
 import { asksForBuildFacts, asksForVersion, packageVersion } from './version.js';
@@ -25,14 +25,14 @@ export async function run(argv: readonly string[]): Promise<number> {
   const output = new Output(process.stdout, process.stderr);
   const context = new Context(nodeDisk, output);
   handleSignals(context);
-  const failure = await tell(output, async () => {
+  const failure = await runAndReport(output, async () => {
     if (asksForVersion(argv)) return output.result(`${packageVersion(nodeDisk)}\n`);
     if (asksForBuildFacts(argv)) {
       const { buildFacts } = await import('./build-facts.js');
       return output.result(buildFacts(nodeDisk));
     }
     const { buildProgram } = await import('./program.js');
-    const { withEachFile } = await import('./documents.js');
+    const { expandFileOptions: withEachFile } = await import('./documents.js');
     const words = withEachFile(nodeDisk, argv);
     const program = await buildProgram(context, words);
     await program.parseAsync(words, { from: 'user' });
@@ -42,9 +42,9 @@ export async function run(argv: readonly string[]): Promise<number> {
     const { code, message } = failure;
     await output.result(renderJson('error', { errors: [{ code, message }] }));
   }
-  const outputFailure = await tell(output, () => output.finish());
+  const outputFailure = await runAndReport(output, () => output.finish());
   // Yield once so that a signal received during synchronous work is handled before returning.
-  await turn();
+  await nextEventLoopTurn();
   for (const error of [failure, outputFailure]) if (error) context.raise(error.exitCode);
   return context.exitCode;
 }
@@ -79,36 +79,36 @@ function closeStdio({ disk }: Context): void {
 type Failure = Pick<MalachiError, 'code' | 'message' | 'exitCode'>;
 
 /** Runs `work`. If it throws, prints the error and returns it. */
-async function tell(output: Output, work: () => Promise<void>): Promise<Failure | null> {
+async function runAndReport(output: Output, work: () => Promise<void>): Promise<Failure | null> {
   try {
     await work();
     return null;
   } catch (error) {
-    if (isCommanders(error)) {
+    if (isCommanderError(error)) {
       const { withoutPrefix } = await import('./program.js');
       // Commander has already printed the help, version or usage error.
       return error.exitCode === 0
         ? null
         : { code: 'EINVALID', message: withoutPrefix(error.message), exitCode: 2 };
     }
-    if (!(error instanceof MalachiError)) return tellUnexpected(output, error);
+    if (!(error instanceof MalachiError)) return reportUnexpected(output, error);
     output.error(error.message);
     return error;
   }
 }
 
 /** Checks the code instead of the class, so that `--version` does not need to load commander. */
-function isCommanders(error: unknown): error is CommanderError {
+function isCommanderError(error: unknown): error is CommanderError {
   if (!(error instanceof Error) || !('code' in error)) return false;
   return typeof error.code === 'string' && error.code.startsWith('commander.');
 }
 
-function tellUnexpected(output: Output, error: unknown): Failure {
+function reportUnexpected(output: Output, error: unknown): Failure {
   // Node's own system calls can fail too, for example if the working directory was deleted or file
   // descriptors ran out.
-  const isOfSystem = error instanceof Error && 'syscall' in error;
+  const isSystemError = error instanceof Error && 'syscall' in error;
   const text = error instanceof Error ? (error.stack ?? error.message) : String(error);
-  const message = isOfSystem
+  const message = isSystemError
     ? `system error: ${error.message.split('\n')[0]}`
     : `internal error, please report it: ${text}`;
   output.error(message);

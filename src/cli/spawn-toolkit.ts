@@ -7,7 +7,7 @@ import type { FinishedRun } from '../operations/check/run-case.js';
 import type { Context } from './context.js';
 
 /** Recursion limit, because a case may itself run `check`. */
-const MOST_NESTED = 4;
+const MAX_DEPTH = 4;
 /** Time allowed for cleanup between SIGTERM and SIGKILL. */
 const GRACE_MS = 2000;
 const DEPTH_VARIABLE = 'MALACHI_CHECK_DEPTH';
@@ -31,9 +31,9 @@ export async function spawnToolkit(
   timeoutSeconds: number,
 ): Promise<FinishedRun> {
   const depth = Number(process.env[DEPTH_VARIABLE] ?? OUTERMOST) + 1;
-  if (depth > MOST_NESTED) {
+  if (depth > MAX_DEPTH) {
     throw new InvalidInputError(
-      `${directory}: expected at most ${MOST_NESTED} nested runs of check, found more`,
+      `${directory}: expected at most ${MAX_DEPTH} nested runs of check, found more`,
     );
   }
   const startFailure = (error: unknown): StorageError => {
@@ -80,11 +80,11 @@ export async function spawnToolkit(
 
 /** @param stream absent if the spawn failed because file descriptors ran out. */
 function collect(stream: Readable | null | undefined): Buffer[] {
-  const pieces: Buffer[] = [];
-  stream?.on('data', (piece: Buffer) => pieces.push(piece));
-  return pieces;
+  const chunks: Buffer[] = [];
+  stream?.on('data', (chunk: Buffer) => chunks.push(chunk));
+  return chunks;
 }
 
-function textOf(pieces: readonly Buffer[]): string {
-  return Buffer.concat(pieces).toString('utf8');
+function textOf(chunks: readonly Buffer[]): string {
+  return Buffer.concat(chunks).toString('utf8');
 }

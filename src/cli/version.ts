@@ -4,11 +4,11 @@ import { readSmallFile } from '../disk/file-source.js';
 import { embeddedText, isExecutable } from '../executable.js';
 
 export function packageVersion(disk: Disk): string {
-  return (JSON.parse(ownText(disk, 'package.json')) as { version: string }).version;
+  return (JSON.parse(readPackageFile(disk, 'package.json')) as { version: string }).version;
 }
 
 /** Reads a file shipped with the package. `path` is relative to the package root. */
-export function ownText(disk: Disk, path: string): string {
+export function readPackageFile(disk: Disk, path: string): string {
   if (isExecutable) return embeddedText(path);
   const file = fileURLToPath(new URL(`../../${path}`, import.meta.url));
   return readSmallFile(disk, file, 1 << 20).toString('utf8');

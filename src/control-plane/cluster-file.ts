@@ -1,6 +1,6 @@
 import { isNodeName } from './copy-key.js';
 import { isObject, parseJson, type JsonNode } from './json-node.js';
-import { requireSingleKeys } from './json-text.js';
+import { requireUniqueKeys } from './json-text.js';
 import type { SourceText } from './snapshot.js';
 
 export const CLUSTER_SCHEMA = 'malachi.cluster/1';
@@ -25,7 +25,7 @@ const KEYS = ['schema', 'nodes', 'inventories', 'metadata', 'quarantine', 'relea
  */
 export function readClusterFile({ name, text }: SourceText): ClusterFile {
   const root = parseJson(name, text).object('a cluster description object');
-  requireSingleKeys(name, text);
+  requireUniqueKeys(name, text);
   for (const key of keysOf(root)) {
     if (!KEYS.includes(key)) {
       throw root.field(key).error(`one of the keys ${KEYS.join(', ')}`, 'an unknown key');

@@ -17,7 +17,7 @@ interface Encoding {
 }
 
 /** Prefixes that identify an encoding: a BOM, or an opening bracket next to a zero byte. */
-const FRONTS: readonly (readonly [readonly number[], Encoding])[] = [
+const ENCODING_PREFIXES: readonly (readonly [readonly number[], Encoding])[] = [
   [[0xef, 0xbb, 0xbf], { name: 'utf-8', markBytes: 3 }],
   [[0xff, 0xfe], { name: 'utf-16le', markBytes: 2 }],
   [[0xfe, 0xff], { name: 'utf-16be', markBytes: 2 }],
@@ -34,7 +34,7 @@ const PADDING = [0, 0x1a];
 const PIECE_BYTES = 1024 * 1024;
 
 function encodingOf(front: Uint8Array): Encoding {
-  return FRONTS.find(([bytes]) => beginsWith(front, bytes))?.[1] ?? PLAIN;
+  return ENCODING_PREFIXES.find(([bytes]) => beginsWith(front, bytes))?.[1] ?? PLAIN;
 }
 
 function beginsWith(text: Uint8Array, bytes: readonly number[]): boolean {

@@ -56,7 +56,7 @@ export interface InventoryHead {
 }
 
 const PIECE_BYTES = 1024 * 1024;
-const MOST_SHOWN_BYTES = 16 * PIECE_BYTES;
+const MAX_REPARSE_BYTES = 16 * PIECE_BYTES;
 
 /**
  * Reads an inventory in one pass, in bounded memory.
@@ -87,9 +87,9 @@ export function readInventoryHead(
     source.readInto(part, at);
     scan.push(part);
     // Near the end, reading on is cheap and gives a more precise error.
-    if (source.size - at > MOST_SHOWN_BYTES) requirePlausible(name, scan, part);
+    if (source.size - at > MAX_REPARSE_BYTES) requirePlausible(name, scan, part);
   }
-  if (!scan.isWhole && source.size > 0) throw damaged(name, 'a truncated file');
+  if (!scan.isWhole && source.size > 0) throw corruptInventoryError(name, 'a truncated file');
   if (scan.documents > 1) {
     throw new InvalidInputError(
       `${name}: expected one inventory in a file, found ${scan.documents}: save each to a separate file and repeat --inventory`,
@@ -102,7 +102,7 @@ export function readInventoryHead(
     throw schema.error(`"${SIZES_SCHEMA}" or "${RECORDS_SCHEMA}"`);
   }
   if (hasRecords && root.field('sha256').value !== scan.digestBeforeLastKey) {
-    throw damaged(name, 'a checksum mismatch');
+    throw corruptInventoryError(name, 'a checksum mismatch');
   }
   const nodes: InventoryNode[] = [];
   for (const element of root.field('nodes').elements('an array of nodes')) {
@@ -127,7 +127,7 @@ function readRest(name: string, source: ByteSource, rest: Uint8Array): JsonNode 
   try {
     return parseJson(name, decodeUtf8(name, rest));
   } catch (error) {
-    if (source.size <= MOST_SHOWN_BYTES) {
+    if (source.size <= MAX_REPARSE_BYTES) {
       parseJson(name, decodeUtf8(name, readBytes(source, 0, source.size)));
     }
     throw error;
@@ -147,7 +147,7 @@ function requirePlausible(name: string, scan: InventoryScan, latest: Buffer): vo
     throw refusal(`an entry of more than ${MAX_DOCUMENT_BYTES} bytes`);
 }
 
-function damaged(name: string, problem: string): InvalidInputError {
+function corruptInventoryError(name: string, problem: string): InvalidInputError {
   return new InvalidInputError(
     `${name}: expected an unmodified inventory, found ${problem}: copy it again, byte for byte (do not reorder its keys)`,
   );
@@ -159,10 +159,10 @@ function readRule(root: JsonNode): RecordsRule {
     rangeRecords: root.field('range_records').u64(),
     rangeBytes: root.field('range_bytes').u64(),
     ...(root.has('exact') && {
-      exact: [...root.field('exact').elements('an array of offsets')].map((stretch) => ({
-        segment: stretch.object('offsets, an object').field('segment').text("a segment's name"),
-        first: stretch.field('first').u64(),
-        last: stretch.field('last').u64(),
+      exact: [...root.field('exact').elements('an array of offsets')].map((range) => ({
+        segment: range.object('offsets, an object').field('segment').text("a segment's name"),
+        first: range.field('first').u64(),
+        last: range.field('last').u64(),
       })),
     }),
   };

@@ -12,7 +12,7 @@ import {
 } from './json-bytes.js';
 
 /** The byte range of one copy's JSON within an inventory. */
-export interface TextPlace {
+export interface TextSpan {
   readonly position: number;
   readonly bytes: number;
 }
@@ -22,7 +22,7 @@ export interface CopyText {
   /** Index of the node in the document; `number` is the index of the copy within that node. */
   readonly node: number;
   readonly number: number;
-  readonly place: TextPlace;
+  readonly place: TextSpan;
   /** The copy's JSON without whitespace. Valid only during the callback. */
   readonly text: Uint8Array;
 }
@@ -41,7 +41,7 @@ export class InventoryScan {
   readonly #onCopy: (copy: CopyText) => void;
   readonly #hash = createHash('sha256');
   /** Minified bytes that are not hashed yet, including all of the current copy. */
-  readonly #packed = new ByteList();
+  readonly #minified = new ByteList();
   /** The document without its copies. */
   readonly #rest = new ByteList();
   #position = 0;
@@ -68,7 +68,7 @@ export class InventoryScan {
     let from = 0;
     const keepTo = (end: number): void => {
       const bytes = text.subarray(from, end);
-      this.#packed.append(bytes);
+      this.#minified.append(bytes);
       if (this.#copyAt < 0) this.#rest.append(bytes);
       from = end;
     };
@@ -91,7 +91,7 @@ export class InventoryScan {
         } else if (this.#depth === COPY_DEPTH && this.#inCopies) {
           keepTo(at);
           // Commas between copies are hashed but, like the copies, omitted from `rest`.
-          this.#packed.append(text.subarray(at, at + 1));
+          this.#minified.append(text.subarray(at, at + 1));
           from = at + 1;
         }
       } else if (byte === OPEN_BRACE || byte === OPEN_BRACKET) {
@@ -162,21 +162,21 @@ export class InventoryScan {
       this.#node++;
       this.#number = 0;
     } else if (this.#depth === COPY_DEPTH && this.#inCopies && this.#rest.endsWith('[')) {
-      if (this.#packed.length >= DIGESTED_BYTES) this.#digestPacked();
+      if (this.#minified.length >= DIGESTED_BYTES) this.#digestPacked();
       this.#copyAt = position;
-      this.#copyPackedAt = this.#packed.length;
+      this.#copyPackedAt = this.#minified.length;
     }
   }
 
   #endCopy(end: number): void {
     const place = { position: this.#copyAt, bytes: end - this.#copyAt };
     this.#copyAt = -1;
-    const text = this.#packed.bytes.subarray(this.#copyPackedAt);
+    const text = this.#minified.bytes.subarray(this.#copyPackedAt);
     this.#onCopy({ node: this.#node, number: this.#number++, place, text });
   }
 
   #digestPacked(): void {
-    this.#hash.update(this.#packed.bytes);
-    this.#packed.clear();
+    this.#hash.update(this.#minified.bytes);
+    this.#minified.clear();
   }
 }

@@ -23,12 +23,12 @@ function toBigInt(value: number): bigint {
 }
 
 /** The location of a value. Does not reference the parsed document, so it is cheap to retain. */
-export class JsonPlace {
+export class JsonLocation {
   readonly #source: string;
-  readonly #parent: JsonPlace | null;
+  readonly #parent: JsonLocation | null;
   readonly #key: string | number;
 
-  constructor(source: string, parent: JsonPlace | null, key: string | number) {
+  constructor(source: string, parent: JsonLocation | null, key: string | number) {
     this.#source = source;
     this.#parent = parent;
     this.#key = key;
@@ -54,7 +54,7 @@ export class JsonNode {
   readonly #source: string;
   readonly #parent: JsonNode | null;
   readonly #key: string | number;
-  #placed: JsonPlace | null = null;
+  #location: JsonLocation | null = null;
 
   constructor(value: unknown, source: string, parent: JsonNode | null, key: string | number) {
     this.value = value;
@@ -63,9 +63,9 @@ export class JsonNode {
     this.#key = key;
   }
 
-  get placed(): JsonPlace {
-    this.#placed ??= new JsonPlace(this.#source, this.#parent?.placed ?? null, this.#key);
-    return this.#placed;
+  get placed(): JsonLocation {
+    this.#location ??= new JsonLocation(this.#source, this.#parent?.placed ?? null, this.#key);
+    return this.#location;
   }
 
   /** The value's location, formatted for error messages. */

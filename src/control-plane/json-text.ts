@@ -43,7 +43,7 @@ export function parsePlainJson(text: string): unknown {
  * Rejects duplicate keys, which are a mistake in hand-written files.
  * @throws {InvalidInputError} for the first duplicate.
  */
-export function requireSingleKeys(source: string, text: string): void {
+export function requireUniqueKeys(source: string, text: string): void {
   parseExactly(source, text, 0, ({ key, position }) => {
     const line = text.slice(0, position).split('\n').length;
     throw new InvalidInputError(

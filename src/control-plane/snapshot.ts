@@ -44,17 +44,17 @@ export function readSnapshot(sources: Iterable<SourceText<string | Uint8Array>>)
   const nodes = new Set<string>();
   let isExcerpt = false;
   for (const { name, text } of sources) {
-    const answers = readTopics(
+    const parsed = readTopics(
       topicsOf(name, typeof text === 'string' ? Buffer.from(text) : text),
       replicaSets,
     );
-    isExcerpt ||= answers.nodes.length > 0;
-    for (const node of answers.nodes) nodes.add(node);
-    for (const segment of answers.foreign) {
+    isExcerpt ||= parsed.nodes.length > 0;
+    for (const node of parsed.nodes) nodes.add(node);
+    for (const segment of parsed.foreign) {
       foreign.set(segment.label, segment);
       for (const node of segment.replicaSet) nodes.add(node);
     }
-    for (const segment of answers.segments) {
+    for (const segment of parsed.segments) {
       merge(entries, segment);
       for (const node of segment.entry.replicaSet) nodes.add(node);
     }
@@ -77,12 +77,12 @@ export function readSnapshot(sources: Iterable<SourceText<string | Uint8Array>>)
 
 function merge(entries: Map<string, PlacedSegment>, segment: PlacedSegment): void {
   const { name } = segment.entry;
-  const namesake = entries.get(name);
-  if (!namesake) {
+  const existing = entries.get(name);
+  if (!existing) {
     entries.set(name, segment);
-  } else if (!isSame(namesake.entry, segment.entry)) {
+  } else if (!isSame(existing.entry, segment.entry)) {
     throw new InvalidInputError(
-      `${segment.place.toString()}: expected consistent metadata for ${name}, found a conflict with ${namesake.place.toString()}`,
+      `${segment.place.toString()}: expected consistent metadata for ${name}, found a conflict with ${existing.place.toString()}`,
     );
   }
 }

@@ -1,16 +1,16 @@
 import { MAX_U64 } from '../basics/bigints.js';
 import { isTopicName, segmentName } from '../format/layout/names.js';
 import { isNodeName } from './copy-key.js';
-import type { JsonNode, JsonPlace } from './json-node.js';
+import type { JsonNode, JsonLocation } from './json-node.js';
 import type { ActiveSegment, ForeignSegment, ListedSegment } from './listed-segment.js';
 
 /** A segment and its location in the source document, for error messages. */
 export interface PlacedSegment {
   readonly entry: ListedSegment;
-  readonly place: JsonPlace;
+  readonly place: JsonLocation;
 }
 
-export interface TopicAnswers {
+export interface ParsedTopics {
   readonly segments: PlacedSegment[];
   readonly foreign: ForeignSegment[];
   /** Nodes from `known_nodes`, which the output of `compare` lists in addition to replica sets. */
@@ -21,44 +21,44 @@ export interface TopicAnswers {
 export type ReplicaSets = Map<string, readonly string[]>;
 
 /** Validates `/topic` responses and collects their segments. */
-export function readTopics(topics: Iterable<JsonNode>, replicaSets: ReplicaSets): TopicAnswers {
-  const answers: TopicAnswers = { segments: [], foreign: [], nodes: [] };
-  for (const topic of topics) readTopic(topic, answers, replicaSets);
-  return answers;
+export function readTopics(topics: Iterable<JsonNode>, replicaSets: ReplicaSets): ParsedTopics {
+  const parsed: ParsedTopics = { segments: [], foreign: [], nodes: [] };
+  for (const topic of topics) readTopic(topic, parsed, replicaSets);
+  return parsed;
 }
 
-function readTopic(node: JsonNode, answers: TopicAnswers, replicaSets: ReplicaSets): void {
+function readTopic(node: JsonNode, parsed: ParsedTopics, replicaSets: ReplicaSets): void {
   const topic = node
     .object('a /topic response, an object with "name" and "ranges"')
     .field('name')
     .text("the topic's name");
   if (node.has('known_nodes')) {
     for (const element of node.field('known_nodes').elements('an array of node names')) {
-      answers.nodes.push(element.text('the name of a node'));
+      parsed.nodes.push(element.text('the name of a node'));
     }
   }
   const labels = new Set<string>();
   for (const range of node.field('ranges').elements('an array of ranges')) {
     const rangeSeq = readSeq(range.object('a range, an object'));
     for (const segment of range.field('segments').elements('an array of segments')) {
-      readSegment(segment, { topic, rangeSeq, seen: labels, answers, replicaSets });
+      readSegment(segment, { topic, rangeSeq, seen: labels, answers: parsed, replicaSets });
     }
   }
 }
 
-interface Surroundings {
+interface SegmentContext {
   readonly topic: string;
   readonly rangeSeq: bigint | null;
   /** Segment names seen so far in this response. */
   readonly seen: Set<string>;
-  readonly answers: TopicAnswers;
+  readonly answers: ParsedTopics;
   readonly replicaSets: ReplicaSets;
 }
 
-function readSegment(node: JsonNode, surroundings: Surroundings): void {
-  const { topic, rangeSeq, seen, answers, replicaSets } = surroundings;
+function readSegment(node: JsonNode, context: SegmentContext): void {
+  const { topic, rangeSeq, seen, answers, replicaSets } = context;
   const seq = readSeq(node.object('a segment, an object'));
-  const replicaSet = shared(readReplicaSet(node), replicaSets);
+  const replicaSet = internReplicaSet(readReplicaSet(node), replicaSets);
   const primary = readPrimary(node, replicaSet);
   const startOffset = node.field('start_offset').u64();
   const seal = readSeal(node, startOffset);
@@ -119,7 +119,7 @@ function readTime(node: JsonNode, key: string): bigint | null {
 
 /** The number of a range or a segment; `null` for a foreign id. */
 function readSeq(node: JsonNode): bigint | null {
-  return ofCurrentRelease(node, 'seq').nullable((seq) => seq.u64('a whole number or null'));
+  return requireCurrentField(node, 'seq').nullable((seq) => seq.u64('a whole number or null'));
 }
 
 type Seal =
@@ -154,7 +154,7 @@ function readSeal(node: JsonNode, startOffset: bigint): Seal {
 }
 
 function readReplicaSet(node: JsonNode): readonly string[] {
-  const list = ofCurrentRelease(node, 'replica_set');
+  const list = requireCurrentField(node, 'replica_set');
   const replicas = new Set<string>();
   for (const element of list.elements('an array of node names')) {
     const expectation = 'the name of a node, without a slash';
@@ -168,11 +168,14 @@ function readReplicaSet(node: JsonNode): readonly string[] {
   return [...replicas];
 }
 
-function shared(replicaSet: readonly string[], replicaSets: ReplicaSets): readonly string[] {
+function internReplicaSet(
+  replicaSet: readonly string[],
+  replicaSets: ReplicaSets,
+): readonly string[] {
   const key = replicaSet.join('/');
-  const twin = replicaSets.get(key);
-  if (!twin) replicaSets.set(key, replicaSet);
-  return twin ?? replicaSet;
+  const existing = replicaSets.get(key);
+  if (!existing) replicaSets.set(key, replicaSet);
+  return existing ?? replicaSet;
 }
 
 function readPrimary(node: JsonNode, [first = '']: readonly string[]): string {
@@ -183,7 +186,7 @@ function readPrimary(node: JsonNode, [first = '']: readonly string[]): string {
   return first;
 }
 
-function ofCurrentRelease(node: JsonNode, name: string): JsonNode {
+function requireCurrentField(node: JsonNode, name: string): JsonNode {
   if (!node.has(name)) {
     throw node.error(
       `a "${name}"`,

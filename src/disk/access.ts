@@ -6,11 +6,11 @@ import type { Disk, FileStat } from './disk.js';
 /** The owner, group and permissions of a file or directory. */
 export interface FileAccess extends Pick<FileStat, 'ownerId' | 'groupId' | 'permissions'> {
   /** The file whose access control list (ACL) should be copied. */
-  readonly model?: string;
+  readonly aclSource?: string;
 }
 
 /** Limits the directory entries examined, since a log directory can be very large. */
-const MOST_NEIGHBOURS = 32;
+const MAX_NEIGHBOURS = 32;
 
 /**
  * Chooses the owner and permissions for a new file, preferring those of the file it replaces. In a
@@ -19,7 +19,7 @@ const MOST_NEIGHBOURS = 32;
  */
 export function accessForFile(disk: Disk, path: string): FileAccess | null {
   const oldFile = unlessMissing(() => disk.lstat(path));
-  if (oldFile?.kind === 'file') return { ...oldFile, model: path };
+  if (oldFile?.kind === 'file') return { ...oldFile, aclSource: path };
   const directory = dirname(path);
   if (!isCopyName(basename(directory))) return null;
   const near =
@@ -27,7 +27,7 @@ export function accessForFile(disk: Disk, path: string): FileAccess | null {
     logFileBeside(disk, directory) ??
     markerAbove(disk, directory);
   // A sealed file may be read-only, but the new file must be writable.
-  return near && { ...near.stat, permissions: near.stat.permissions | 0o600, model: near.path };
+  return near && { ...near.stat, permissions: near.stat.permissions | 0o600, aclSource: near.path };
 }
 
 /**
@@ -36,17 +36,17 @@ export function accessForFile(disk: Disk, path: string): FileAccess | null {
  */
 export function accessForDirectory(disk: Disk, path: string): FileAccess {
   const stat = unlessMissing(() => disk.stat(path));
-  if (stat) return { ...stat, model: path };
+  if (stat) return { ...stat, aclSource: path };
   const near = logFileBeside(disk, path);
-  if (near) return { ...disk.stat(dirname(near.path)), model: dirname(near.path) };
+  if (near) return { ...disk.stat(dirname(near.path)), aclSource: dirname(near.path) };
   const parent = disk.stat(dirname(path));
   return markerAbove(disk, path)
-    ? { ...parent, model: dirname(path) }
+    ? { ...parent, aclSource: dirname(path) }
     : { ...parent, permissions: 0o700 };
 }
 
 /** Applies owner, permissions and ACL to a descriptor, as far as the current user is allowed. */
-export function giveAccess(disk: Disk, fd: number, access: FileAccess): void {
+export function applyAccess(disk: Disk, fd: number, access: FileAccess): void {
   const { ownerId, groupId, permissions } = disk.fstat(fd);
   const isOwners = ownerId === access.ownerId;
   const hasGroup =
@@ -55,14 +55,14 @@ export function giveAccess(disk: Disk, fd: number, access: FileAccess): void {
     (!isOwners && isPermitted(() => disk.changeOwner(fd, ownerId, access.groupId)));
   // With an ACL, the group bits are the ACL mask. Copying the bits without the ACL could give the
   // group extra access.
-  const model = hasGroup && access.permissions & 0o070 ? access.model : undefined;
-  const isAlike = hasGroup && (model === undefined || copyList(disk, model, fd));
+  const model = hasGroup && access.permissions & 0o070 ? access.aclSource : undefined;
+  const isAlike = hasGroup && (model === undefined || copyAcl(disk, model, fd));
   const mode = isAlike ? access.permissions : forAnyGroup(access.permissions);
   if (mode !== permissions || model !== undefined) isPermitted(() => disk.changeMode(fd, mode));
 }
 
 /** @returns whether the ACL was copied, or the file system does not support ACLs. */
-function copyList(disk: Disk, model: string, fd: number): boolean {
+function copyAcl(disk: Disk, model: string, fd: number): boolean {
   return isPermitted(() => orNull(() => disk.copyAccessList(model, fd), hasCode('ENOTSUP')));
 }
 
@@ -85,7 +85,7 @@ interface Neighbour {
 }
 
 function logFileIn(disk: Disk, directory: string): Neighbour | null {
-  const names = disk.someNames(directory, MOST_NEIGHBOURS);
+  const names = disk.someNames(directory, MAX_NEIGHBOURS);
   const name = names.find((one) => parseLogName(one) !== null);
   return name === undefined ? null : neighbour(disk, join(directory, name));
 }
@@ -93,7 +93,7 @@ function logFileIn(disk: Disk, directory: string): Neighbour | null {
 /** Finds a log file of any segment in the same parent directory, skipping unreadable segments. */
 function logFileBeside(disk: Disk, directory: string): Neighbour | null {
   const parent = dirname(directory);
-  const names = ifReadable(() => disk.someNames(parent, MOST_NEIGHBOURS));
+  const names = ifReadable(() => disk.someNames(parent, MAX_NEIGHBOURS));
   if (!names) return null;
   for (const name of names.filter(isCopyName)) {
     const file = ifReadable(() => logFileIn(disk, join(parent, name)));

@@ -83,7 +83,7 @@ export type HeldAnswer =
 export type OpenMode = 'read' | 'write' | 'create';
 
 /** Mode, before the umask, for new directories that contain no records. */
-export const FOR_ALL = 0o777;
+export const DEFAULT_DIRECTORY_MODE = 0o777;
 
 export type FileKind = 'file' | 'directory' | 'link' | 'other';
 

@@ -1,6 +1,6 @@
 import { dirname } from 'node:path';
 import { StorageError, isStorageError, orNull, unlessMissing } from '../errors.js';
-import { accessForDirectory, accessForFile, forAnyGroup, giveAccess } from './access.js';
+import { accessForDirectory, accessForFile, forAnyGroup, applyAccess } from './access.js';
 import type { Disk } from './disk.js';
 
 /** Writes all the bytes, continuing after short writes. */
@@ -15,7 +15,7 @@ export function writeFully(disk: Disk, fd: number, bytes: Uint8Array, position: 
 }
 
 /** Writes chunks consecutively from the start of the file. */
-export function writeInTurn(disk: Disk, fd: number, pieces: Iterable<Uint8Array>): void {
+export function writeChunks(disk: Disk, fd: number, pieces: Iterable<Uint8Array>): void {
   let position = 0;
   for (const piece of pieces) {
     writeFully(disk, fd, piece, position);
@@ -26,15 +26,15 @@ export function writeInTurn(disk: Disk, fd: number, pieces: Iterable<Uint8Array>
 /**
  * Creates and fsyncs a new file. The caller must fsync the directory.
  *
- * @param standsFor the final path, which determines the owner and permissions.
+ * @param finalPath the final path, which determines the owner and permissions.
  */
 export function createFile(
   disk: Disk,
   path: string,
   bytes: Uint8Array,
-  standsFor: string = path,
+  finalPath: string = path,
 ): void {
-  fillNewFile(disk, path, standsFor, (fd) => {
+  fillNewFile(disk, path, finalPath, (fd) => {
     writeFully(disk, fd, bytes, 0);
   });
 }
@@ -43,16 +43,16 @@ export function createFile(
  * Creates an empty file that the node can use, copying the owner and permissions from the file it
  * will replace or from nearby files.
  *
- * @param standsFor the final path.
+ * @param finalPath the final path.
  * @returns a descriptor that the caller must close.
  */
-export function createForOwner(disk: Disk, path: string, standsFor: string = path): number {
-  const near = accessForFile(disk, standsFor);
+export function createForOwner(disk: Disk, path: string, finalPath: string = path): number {
+  const near = accessForFile(disk, finalPath);
   const access = near ?? disk.stat(dirname(path));
   const permissions = near ? forAnyGroup(near.permissions) : access.permissions & 0o644;
   const fd = disk.open(path, 'create', permissions);
   try {
-    giveAccess(disk, fd, near ?? { ...access, permissions: disk.fstat(fd).permissions });
+    applyAccess(disk, fd, near ?? { ...access, permissions: disk.fstat(fd).permissions });
     return fd;
   } catch (error) {
     disk.close(fd);
@@ -64,14 +64,14 @@ export function createForOwner(disk: Disk, path: string, standsFor: string = pat
  * Creates a directory with the owner and permissions of its sibling segments or its parent. The
  * caller must fsync the parent.
  *
- * @param standsFor the path that determines the owner and permissions.
+ * @param finalPath the path that determines the owner and permissions.
  */
-export function makeDirectoryForOwner(disk: Disk, path: string, standsFor: string = path): void {
-  const access = accessForDirectory(disk, standsFor);
+export function makeDirectoryForOwner(disk: Disk, path: string, finalPath: string = path): void {
+  const access = accessForDirectory(disk, finalPath);
   disk.makeDirectory(path, forAnyGroup(access.permissions));
   const fd = disk.open(path, 'read');
   try {
-    giveAccess(disk, fd, access);
+    applyAccess(disk, fd, access);
   } finally {
     disk.close(fd);
   }
@@ -81,10 +81,10 @@ export function makeDirectoryForOwner(disk: Disk, path: string, standsFor: strin
 export function fillNewFile(
   disk: Disk,
   path: string,
-  standsFor: string,
+  finalPath: string,
   fill: (fd: number) => void,
 ): void {
-  writeAndClose(disk, createForOwner(disk, path, standsFor), fill);
+  writeAndClose(disk, createForOwner(disk, path, finalPath), fill);
 }
 
 /** Calls `write` and fsyncs. Always closes the descriptor. */
@@ -114,29 +114,29 @@ export function replaceFile(disk: Disk, path: string, bytes: Uint8Array): void {
 /** Like `replaceFile`, with the contents written by `fill`. */
 export function replaceFileWith(disk: Disk, path: string, fill: (fd: number) => void): void {
   const temporary = `${path}${TEMPORARY_SUFFIX}`;
-  removeIfThere(disk, temporary);
+  removeIfExists(disk, temporary);
   try {
     fillNewFile(disk, temporary, path, fill);
     disk.rename(temporary, path);
   } catch (error) {
-    if (error instanceof StorageError) attempt(() => removeIfThere(disk, temporary));
+    if (error instanceof StorageError) bestEffort(() => removeIfExists(disk, temporary));
     throw error;
   }
   disk.syncDirectory(dirname(path));
 }
 
 /** Runs a cleanup and ignores its storage errors, so that they do not mask the original error. */
-export function attempt(tidyUp: () => void): void {
+export function bestEffort(tidyUp: () => void): void {
   orNull(tidyUp, isStorageError);
 }
 
 /** @returns whether there was anything to remove. */
-export function removeIfThere(disk: Disk, path: string): boolean {
+export function removeIfExists(disk: Disk, path: string): boolean {
   return unlessMissing(() => disk.unlink(path)) !== null;
 }
 
 /** Whether the path exists. A dangling symlink counts. */
-export function isThere(disk: Disk, path: string): boolean {
+export function pathExists(disk: Disk, path: string): boolean {
   return unlessMissing(() => disk.lstat(path)) !== null;
 }
 
@@ -145,7 +145,12 @@ export function isThere(disk: Disk, path: string): boolean {
  *
  * @throws StorageError `ECHANGED` if the file is shorter than `keepBytes`.
  */
-export function cutFile(disk: Disk, path: string, keepBytes: number, sizeBytes = keepBytes): void {
+export function truncateFile(
+  disk: Disk,
+  path: string,
+  keepBytes: number,
+  sizeBytes = keepBytes,
+): void {
   writeAndClose(disk, disk.open(path, 'write'), (fd) => {
     const { size } = disk.fstat(fd);
     if (size < keepBytes) {
@@ -157,7 +162,7 @@ export function cutFile(disk: Disk, path: string, keepBytes: number, sizeBytes =
 }
 
 /** @throws StorageError `ENOSPC` if fewer than `neededBytes` are free. */
-export function requireRoom(
+export function requireFreeSpace(
   disk: Disk,
   directory: string,
   neededBytes: number,
@@ -166,8 +171,8 @@ export function requireRoom(
 ): void {
   const freeBytes = disk.freeBytes(directory);
   if (freeBytes >= neededBytes) return;
-  const room = `${neededBytes} bytes are needed ${purpose}, ${freeBytes} are free`;
-  throw new StorageError('ENOSPC', directory, `${directory}: ${room}; ${outcome}`);
+  const shortage = `${neededBytes} bytes are needed ${purpose}, ${freeBytes} are free`;
+  throw new StorageError('ENOSPC', directory, `${directory}: ${shortage}; ${outcome}`);
 }
 
 /** Resolves symlinks; `null` if the path is missing or is not a directory. */

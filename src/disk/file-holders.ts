@@ -1,8 +1,8 @@
 import { join } from 'node:path';
 import { StorageError, isStorageError, orNull } from '../errors.js';
 import type { Disk, FileStat } from './disk.js';
-import { isThere } from './durable.js';
-import { isGone, pidNamespace, readOfProcess, isDenied } from './process-identity.js';
+import { pathExists } from './durable.js';
+import { isGone, pidNamespace, readProcFile, isDenied } from './process-identity.js';
 import { isRaftWal } from './raft-wal.js';
 import { FilesOfRoot, type WatchedFiles } from './watched-files.js';
 
@@ -26,12 +26,12 @@ export interface FileHolder extends NamedProcess {
 }
 
 /** The result of scanning `/proc` for open files. */
-export interface SeenProcesses {
+export interface ProcessScan {
   readonly holders: readonly FileHolder[];
   /** Processes that could not be inspected and either run as the files' owner or may be a node. */
   readonly unseen: readonly NamedProcess[];
   /** Why `/proc` may omit some processes; `null` if it lists all of them. */
-  readonly blindness: string | null;
+  readonly visibilityLimit: string | null;
 }
 
 /**
@@ -39,10 +39,10 @@ export interface SeenProcesses {
  * which covers links, bind mounts and deleted files. Only the watched copy's files are matched
  * under arbitrary names outside the directory.
  */
-export function findFileHolders(disk: Disk, watchedFiles: WatchedFiles): SeenProcesses {
+export function findFileHolders(disk: Disk, watchedFiles: WatchedFiles): ProcessScan {
   const holders: FileHolder[] = [];
   const unseen: NamedProcess[] = [];
-  const blindness = whyBlind(disk);
+  const visibilityLimit = findVisibilityLimit(disk);
   const files = new FilesOfRoot(disk, watchedFiles);
   // If /proc belongs to another PID namespace, this process has a different PID there.
   const self = Number(orNull(() => disk.readLink('/proc/self'), isGone) ?? process.pid);
@@ -54,25 +54,25 @@ export function findFileHolders(disk: Disk, watchedFiles: WatchedFiles): SeenPro
     } catch (error) {
       // Failing to inspect another process is not fatal.
       if (!(error instanceof StorageError)) throw error;
-      const stranger = { pid, name: processName(disk, pid) };
-      const { user, parent } = familyOf(disk, pid);
+      const uninspected = { pid, name: processName(disk, pid) };
+      const { user, parent } = userAndParentOf(disk, pid);
       // Ignore our own helper processes.
       if (parent === self) continue;
-      if (mayBeNode(stranger) || files.isOwner(user)) unseen.push(stranger);
+      if (mayBeNode(uninspected) || files.isOwner(user)) unseen.push(uninspected);
     }
   }
-  return { holders, unseen, blindness };
+  return { holders, unseen, visibilityLimit: visibilityLimit };
 }
 
 /** The host's initial PID namespace, from which all processes are visible. */
 const FIRST_PID_NAMESPACE = 'pid:[4026531836]';
 
-function whyBlind(disk: Disk): string | null {
+function findVisibilityLimit(disk: Disk): string | null {
   const namespace = pidNamespace(disk);
   if (namespace === null) return 'this system does not show which files are open';
   if (namespace !== FIRST_PID_NAMESPACE) return 'processes outside this container are not visible';
   // PID 1 belongs to root. If it is visible, /proc does not hide other users' processes.
-  return isThere(disk, '/proc/1') ? null : 'processes of other users are not visible';
+  return pathExists(disk, '/proc/1') ? null : 'processes of other users are not visible';
 }
 
 /** Malachi nodes run in the Erlang VM (BEAM). */
@@ -119,7 +119,7 @@ function findHolder(disk: Disk, pid: number, files: FilesOfRoot, root: string): 
 
 /** O_ACCMODE and O_NONBLOCK, as shown in /proc/PID/fdinfo. */
 const ACCESS_MODE = 0o3;
-const DOES_NOT_WAIT = 0o4000;
+const O_NONBLOCK = 0o4000;
 
 /**
  * Classifies a descriptor by its flags. Every release of `malachi` reads with O_NONBLOCK and nodes
@@ -127,19 +127,19 @@ const DOES_NOT_WAIT = 0o4000;
  */
 function useOf(disk: Disk, pid: number, descriptor: string): 'writer' | 'reader' | 'toolkit' {
   const text = orNull(
-    () => readOfProcess(disk, `/proc/${pid}/fdinfo/${descriptor}`),
+    () => readProcFile(disk, `/proc/${pid}/fdinfo/${descriptor}`),
     isStorageError,
   );
   const octal = text?.match(/^flags:\s*([0-7]+)/m)?.[1];
   if (octal === undefined) return 'writer';
   const flags = Number.parseInt(octal, 8);
   if ((flags & ACCESS_MODE) !== 0) return 'writer';
-  return flags & DOES_NOT_WAIT ? 'toolkit' : 'reader';
+  return flags & O_NONBLOCK ? 'toolkit' : 'reader';
 }
 
 /** Returns a name such as `malachi scrub` from the command line; `null` for other programs. */
 function commandOf(disk: Disk, pid: number): string | null {
-  const line = orNull(() => readOfProcess(disk, `/proc/${pid}/cmdline`), isStorageError);
+  const line = orNull(() => readProcFile(disk, `/proc/${pid}/cmdline`), isStorageError);
   if (line === null) return null;
   const words = line.split('\0');
   const at = words.findIndex((word) => /(?:^|\/)malachi(?:\.[cm]?js)?$/.test(word));
@@ -147,13 +147,13 @@ function commandOf(disk: Disk, pid: number): string | null {
 }
 
 function processName(disk: Disk, pid: number): string {
-  const read = (): string => readOfProcess(disk, `/proc/${pid}/comm`)?.trim() ?? ENDED;
+  const read = (): string => readProcFile(disk, `/proc/${pid}/comm`)?.trim() ?? ENDED;
   return orNull(read, isStorageError) ?? HIDDEN;
 }
 
 /** Returns a process's effective UID and parent PID; `null` if it has exited or is hidden. */
-function familyOf(disk: Disk, pid: number): Record<'user' | 'parent', number | null> {
-  const status = orNull(() => readOfProcess(disk, `/proc/${pid}/status`), isStorageError);
+function userAndParentOf(disk: Disk, pid: number): Record<'user' | 'parent', number | null> {
+  const status = orNull(() => readProcFile(disk, `/proc/${pid}/status`), isStorageError);
   const numberIn = (line: RegExp): number | null => {
     const text = status?.match(line)?.[1];
     return text === undefined ? null : Number(text);

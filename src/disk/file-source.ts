@@ -1,7 +1,7 @@
 import { StorageError } from '../errors.js';
 import { DescriptorSource } from './descriptor-source.js';
 import type { Disk, FileStat } from './disk.js';
-import { wholeDisk, type OwnDisk } from './own-disk.js';
+import { withDiskDefaults, type OwnDisk } from './own-disk.js';
 
 /** A regular file open for reading. Its size is fixed when it is opened. */
 export class FileSource extends DescriptorSource {
@@ -15,7 +15,7 @@ export class FileSource extends DescriptorSource {
 
   /** @throws StorageError if opening fails or it is not a regular file (`EISDIR`, `ENOTREG`). */
   static open(ownDisk: OwnDisk, path: string): FileSource {
-    const disk = wholeDisk(ownDisk);
+    const disk = withDiskDefaults(ownDisk);
     const fd = disk.open(path, 'read');
     try {
       const stat = statRegularFile(disk, fd, path);
@@ -75,10 +75,10 @@ export function* withFileSteps<T, Step = number>(
 
 /** @throws StorageError `ECHANGED` if the file was written to since it was opened. */
 export function requireUnchanged(source: FileSource, advice?: string): void {
-  if (source.changed()) throw writtenMeanwhile(source.path, advice);
+  if (source.changed()) throw concurrentWriteError(source.path, advice);
 }
 
-export function writtenMeanwhile(path: string, advice?: string): StorageError {
+export function concurrentWriteError(path: string, advice?: string): StorageError {
   const message = `${path} was written to while it was read`;
   return new StorageError(
     'ECHANGED',

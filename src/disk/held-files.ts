@@ -12,7 +12,7 @@ import { askInterpreter } from './interpreter.js';
  */
 
 /** Checks the files in order and reports the first that is open. */
-export function askWhoHolds(paths: readonly string[], by: HeldBy): HeldAnswer {
+export function checkLeases(paths: readonly string[], by: HeldBy): HeldAnswer {
   if (process.platform !== 'linux') {
     return { kind: 'unknown', reason: 'the check for open files requires Linux' };
   }
@@ -22,14 +22,14 @@ export function askWhoHolds(paths: readonly string[], by: HeldBy): HeldAnswer {
   }
   const result = askInterpreter(by, paths);
   if (result.kind === 'unavailable') return checkFailed(result.reason);
-  return parseAnswer(paths, result.line) ?? checkFailed('the helper sent an invalid response');
+  return parseResponse(paths, result.line) ?? checkFailed('the helper sent an invalid response');
 }
 
 function checkFailed(cause: string): HeldAnswer {
   return { kind: 'unknown', reason: `the check for open files failed because ${cause}` };
 }
 
-function parseAnswer(paths: readonly string[], text: string): HeldAnswer | null {
+function parseResponse(paths: readonly string[], text: string): HeldAnswer | null {
   const [heldAt, unknownAt, errno] = text.split(' ').map(Number);
   if (heldAt === undefined || unknownAt === undefined || errno === undefined) return null;
   const path = paths[heldAt];

@@ -20,15 +20,15 @@ export interface Bystanders {
 
 /** How long to wait for a reader to close its files. */
 const READER_WAIT_MS = 1000;
-const LOOK_AGAIN_MS = 50;
+const RETRY_INTERVAL_MS = 50;
 /** Log directories where the wait timed out. Waiting again for every copy could take hours. */
-const inVain = new Set<string>();
+const timedOutRoots = new Set<string>();
 
 /** A reason not to write. */
-interface Obstacle {
+interface Blocker {
   readonly error: RefusedError;
   /** The condition may be transient, so the check is retried. */
-  readonly passes: boolean;
+  readonly isTransient: boolean;
 }
 
 /**
@@ -43,27 +43,27 @@ export function requireUnused(
   watchedFiles: WatchedFiles,
   assumeUnused: boolean,
 ): Bystanders {
-  const until = performance.now() + (inVain.has(watchedFiles.root) ? 0 : READER_WAIT_MS);
+  const until = performance.now() + (timedOutRoots.has(watchedFiles.root) ? 0 : READER_WAIT_MS);
   for (;;) {
-    const { holders, unseen, blindness } = findFileHolders(disk, watchedFiles);
+    const { holders, unseen, visibilityLimit: blindness } = findFileHolders(disk, watchedFiles);
     const blindSpot = blindness ?? whyUnseen(unseen.find(mayBeNode));
     const isAllSeen = blindSpot === null && unseen.length === 0;
-    const obstacle =
-      obstacleAmong(holders) ??
-      (isAllSeen ? null : obstacleByKernel(disk, watchedFiles, assumeUnused ? null : blindSpot));
-    if (!obstacle) return { unseen, reading: holders };
-    if (!obstacle.passes) throw obstacle.error;
+    const blocker =
+      blockerAmong(holders) ??
+      (isAllSeen ? null : blockerFromLeases(disk, watchedFiles, assumeUnused ? null : blindSpot));
+    if (!blocker) return { unseen, reading: holders };
+    if (!blocker.isTransient) throw blocker.error;
     if (performance.now() > until) {
-      inVain.add(watchedFiles.root);
-      throw obstacle.error;
+      timedOutRoots.add(watchedFiles.root);
+      throw blocker.error;
     }
-    sleepMs(LOOK_AGAIN_MS);
+    sleepMs(RETRY_INTERVAL_MS);
   }
 }
 
 /** Whether there is evidence of a running node. `false` does not prove that the node is stopped. */
 export function isNodeRunning(disk: Disk, root: string): boolean {
-  const { holders, unseen, blindness } = findFileHolders(disk, { root });
+  const { holders, unseen, visibilityLimit: blindness } = findFileHolders(disk, { root });
   if (holders.some(({ role }) => role === 'node' || role === 'writer')) return true;
   return (blindness !== null || unseen.length > 0) && checkRaftWals(disk, root).kind === 'held';
 }
@@ -74,20 +74,20 @@ function whyUnseen(node: NamedProcess | undefined): string | null {
 }
 
 /** Returns the most serious conflict among the visible processes. */
-function obstacleAmong(holders: readonly FileHolder[]): Obstacle | null {
+function blockerAmong(holders: readonly FileHolder[]): Blocker | null {
   const harmful = holders.filter(({ role }) => role !== 'toolkit');
-  for (const [role, way] of WAYS) {
+  for (const [role, advice] of ADVICE_BY_ROLE) {
     const first = harmful.find((holder) => holder.role === role);
     if (!first) continue;
     const more = harmful.length > 1 ? ` (${harmful.length} processes have files open)` : '';
     const finding = `process ${first.pid} (${first.name}) has ${first.path} open${more}`;
-    return inUse(`${finding}: ${way}`, role === 'reader');
+    return inUse(`${finding}: ${advice}`, role === 'reader');
   }
   return null;
 }
 
 /** Advice for each role, most serious first. */
-const WAYS = [
+const ADVICE_BY_ROLE = [
   ['node', 'stop the node first'],
   ['writer', 'stop the process first'],
   ['reader', 'wait for the process to finish'],
@@ -98,11 +98,11 @@ const WAYS = [
  *
  * @param blindSpot why a node could be hidden; `null` to accept an inconclusive result.
  */
-function obstacleByKernel(
+function blockerFromLeases(
   disk: Disk,
   watchedFiles: WatchedFiles,
   blindSpot: string | null,
-): Obstacle | null {
+): Blocker | null {
   const { directory } = watchedFiles;
   const writers = findWriters(disk, watchedFiles);
   if (writers.kind === 'held') {
@@ -113,48 +113,49 @@ function obstacleByKernel(
   if (blindSpot === null) return null;
   if (writers.kind === 'unknown') return unchecked(`${blindSpot}, and ${writers.reason}`);
   if (directory === undefined) return null;
-  const answer = disk.whoHolds([...logFilesBelow(disk, directory, watchedFiles)], 'anybody');
-  if (answer.kind === 'free') return null;
+  const result = disk.whoHolds([...logFilesBelow(disk, directory, watchedFiles)], 'anybody');
+  if (result.kind === 'free') return null;
   const reason =
-    answer.kind === 'held'
-      ? `a process that may be a node is reading ${answer.path}`
-      : answer.reason;
-  return unchecked(`${blindSpot}, and ${reason}`, answer.kind === 'held');
+    result.kind === 'held'
+      ? `a process that may be a node is reading ${result.path}`
+      : result.reason;
+  return unchecked(`${blindSpot}, and ${reason}`, result.kind === 'held');
 }
 
 /** The WAL check is cheap, so it is never cached. An open file outranks an unknown result. */
 function findWriters(disk: Disk, watchedFiles: WatchedFiles): HeldAnswer {
   const wals = checkRaftWals(disk, watchedFiles.root);
   if (wals.kind === 'held') return wals;
-  const logs = askAboutRoot(disk, watchedFiles);
+  const logs = checkLogFiles(disk, watchedFiles);
   return logs.kind === 'free' ? wals : logs;
 }
 
 /** Cached results of slow checks, by log directory, with their expiry times. */
-const answers = new Map<string, { readonly answer: HeldAnswer; readonly until: number }>();
+const cachedChecks = new Map<string, { readonly answer: HeldAnswer; readonly until: number }>();
 /** Checks faster than this are not cached. */
-const SHORT_MS = 20;
+const MIN_CACHED_CHECK_MS = 20;
 /** Cache a check for this multiple of its duration: one run can change thousands of copies. */
-const LASTS_TIMES = 10;
+const CACHE_DURATION_FACTOR = 10;
 
-function askAboutRoot(disk: Disk, watchedFiles: WatchedFiles): HeldAnswer {
+function checkLogFiles(disk: Disk, watchedFiles: WatchedFiles): HeldAnswer {
   const { root } = watchedFiles;
   const startMs = performance.now();
-  const earlier = answers.get(root);
+  const earlier = cachedChecks.get(root);
   if (earlier && startMs < earlier.until) return earlier.answer;
-  const answer = disk.whoHolds([...logFilesBelow(disk, root, watchedFiles)], 'writers');
+  const result = disk.whoHolds([...logFilesBelow(disk, root, watchedFiles)], 'writers');
   const endMs = performance.now();
   const durationMs = endMs - startMs;
-  const isLong = durationMs > SHORT_MS && answer.kind === 'free';
-  if (isLong) answers.set(root, { answer, until: endMs + LASTS_TIMES * durationMs });
-  return answer;
+  const isLong = durationMs > MIN_CACHED_CHECK_MS && result.kind === 'free';
+  if (isLong)
+    cachedChecks.set(root, { answer: result, until: endMs + CACHE_DURATION_FACTOR * durationMs });
+  return result;
 }
 
-function inUse(reason: string, passes = false): Obstacle {
-  return { error: new RefusedError('EINUSE', `refused, ${reason}`), passes };
+function inUse(reason: string, isTransient = false): Blocker {
+  return { error: new RefusedError('EINUSE', `refused, ${reason}`), isTransient };
 }
 
-function unchecked(reason: string, passes = false): Obstacle {
-  const way = 'make sure that the node is stopped, then add --yes';
-  return { error: new RefusedError('EUNCHECKED', `refused, ${reason}: ${way}`), passes };
+function unchecked(reason: string, isTransient = false): Blocker {
+  const advice = 'make sure that the node is stopped, then add --yes';
+  return { error: new RefusedError('EUNCHECKED', `refused, ${reason}: ${advice}`), isTransient };
 }

@@ -30,11 +30,11 @@ export function askInterpreter(
   paths: readonly string[],
 ): { readonly kind: 'response'; readonly line: string } | Unavailable {
   for (let command; (command = interpreters[0]); interpreters.shift()) {
-    standingBy ??= start(command);
-    if (typeof standingBy !== 'function') return standingBy;
-    const line = standingBy([request, ...paths, '', ''].join('\0'));
+    helper ??= start(command);
+    if (typeof helper !== 'function') return helper;
+    const line = helper([request, ...paths, '', ''].join('\0'));
     if (line) return { kind: 'response', line };
-    standingBy = null;
+    helper = null;
   }
   return { kind: 'unavailable', reason: 'neither perl nor python3 can be run' };
 }
@@ -155,11 +155,11 @@ const interpreters = [
 ];
 
 /** @returns an empty string if the helper does not respond. */
-type Asker = (question: string) => string;
+type SendRequest = (request: string) => string;
 
-let standingBy: Asker | Unavailable | null = null;
+let helper: SendRequest | Unavailable | null = null;
 
-function start([program = '', ...args]: readonly string[]): Asker | Unavailable {
+function start([program = '', ...args]: readonly string[]): SendRequest | Unavailable {
   const pipes = openPipes();
   if ('reason' in pipes) return pipes;
   const { toChild, fromChild } = pipes;
@@ -174,17 +174,17 @@ function start([program = '', ...args]: readonly string[]): Asker | Unavailable 
   child.unref();
   fs.closeSync(toChild.read);
   fs.closeSync(fromChild.write);
-  return (question) => {
-    const answer = child.pid === undefined ? '' : exchange(question, toChild, fromChild);
-    if (answer === '') for (const fd of [toChild.write, fromChild.read]) fs.closeSync(fd);
-    return answer;
+  return (request) => {
+    const response = child.pid === undefined ? '' : exchange(request, toChild, fromChild);
+    if (response === '') for (const fd of [toChild.write, fromChild.read]) fs.closeSync(fd);
+    return response;
   };
 }
 
-function exchange(question: string, toChild: Pipe, fromChild: Pipe): string {
+function exchange(request: string, toChild: Pipe, fromChild: Pipe): string {
   const bytes = Buffer.alloc(64);
   try {
-    fs.writeFileSync(toChild.write, question);
+    fs.writeFileSync(toChild.write, request);
     return bytes.toString('latin1', 0, fs.readSync(fromChild.read, bytes));
   } catch {
     return '';

@@ -4,7 +4,7 @@ import { join } from 'node:path';
 import { pipeline } from 'node:stream/promises';
 import { InvalidInputError } from '../errors.js';
 import type { Disk } from './disk.js';
-import { isThere } from './durable.js';
+import { pathExists } from './durable.js';
 import { removeTree, makeTemporaryDirectory } from './tree.js';
 
 /**
@@ -15,12 +15,12 @@ import { removeTree, makeTemporaryDirectory } from './tree.js';
  * @throws InvalidInputError `EFBIG` if the input exceeds `limit` bytes.
  * @throws StorageError
  */
-export async function keepPipe(disk: Disk, path: string, limit: number): Promise<string | null> {
+export async function spoolPipe(disk: Disk, path: string, limit: number): Promise<string | null> {
   const pipe = openPipe(disk, path);
   if (!pipe) return null;
-  const file = openWithoutName(disk);
+  const file = openUnlinkedFile(disk);
   const limiter = (pieces: AsyncIterable<Buffer>): AsyncGenerator<Buffer> =>
-    counted(path, limit, pieces);
+    limitBytes(path, limit, pieces);
   await pipeline(pipe, limiter, createWriteStream('', { fd: file.toWrite }));
   return `/dev/fd/${file.toRead}`;
 }
@@ -36,15 +36,15 @@ export async function readPipe(disk: Disk, path: string, limit: number): Promise
   const pipe = isOther(disk, path) ? openPipe(disk, path) : null;
   if (!pipe) return null;
   const pieces: Buffer[] = [];
-  for await (const piece of counted(path, limit, pipe)) pieces.push(piece);
+  for await (const piece of limitBytes(path, limit, pipe)) pieces.push(piece);
   return Buffer.concat(pieces);
 }
 
 function isOther(disk: Disk, path: string): boolean {
-  return isThere(disk, path) && disk.stat(path).kind === 'other';
+  return pathExists(disk, path) && disk.stat(path).kind === 'other';
 }
 
-async function* counted(
+async function* limitBytes(
   path: string,
   limit: number,
   pieces: AsyncIterable<Buffer>,
@@ -60,7 +60,7 @@ async function* counted(
 }
 
 /** Opens and unlinks a temporary file, so that it disappears even if the process is killed. */
-function openWithoutName(disk: Disk): { readonly toWrite: number; readonly toRead: number } {
+function openUnlinkedFile(disk: Disk): { readonly toWrite: number; readonly toRead: number } {
   const directory = makeTemporaryDirectory(disk);
   try {
     const path = join(directory, 'document');
@@ -82,10 +82,10 @@ function openPipe(disk: Disk, path: string): Socket | null {
 }
 
 /** Returns a disk that redirects the paths of spooled pipes to their temporary files. */
-export function withKeptPipes(disk: Disk, keptPaths: ReadonlyMap<string, string>): Disk {
+export function withSpooledPipes(disk: Disk, spooledPaths: ReadonlyMap<string, string>): Disk {
   return {
     ...disk,
-    open: (path, ...how) => disk.open(keptPaths.get(path) ?? path, ...how),
-    stat: (path) => disk.stat(keptPaths.get(path) ?? path),
+    open: (path, ...how) => disk.open(spooledPaths.get(path) ?? path, ...how),
+    stat: (path) => disk.stat(spooledPaths.get(path) ?? path),
   };
 }

@@ -1,7 +1,7 @@
 import { basename, dirname, join } from 'node:path';
 import { RefusedError, StorageError, isMissing } from '../errors.js';
 import type { Disk } from './disk.js';
-import { removeIfThere } from './durable.js';
+import { removeIfExists } from './durable.js';
 import { currentProcess, processState, type ProcessIdentity } from './process-identity.js';
 
 /*
@@ -49,9 +49,9 @@ function takeLock(disk: Disk, root: string, prefix: string, self: ProcessIdentit
   const others = listLocks(disk, root, prefix).filter((lock) => lock.path !== path);
   try {
     for (const lock of others) refuseIfHeld(disk, root, lock, self);
-    for (const lock of others) removeIfThere(disk, lock.path);
+    for (const lock of others) removeIfExists(disk, lock.path);
   } catch (error) {
-    removeIfThere(disk, path);
+    removeIfExists(disk, path);
     throw error;
   }
 
@@ -59,7 +59,7 @@ function takeLock(disk: Disk, root: string, prefix: string, self: ProcessIdentit
   return {
     path,
     release: () => {
-      if (isHeld && readLock(disk, path) === text) removeIfThere(disk, path);
+      if (isHeld && readLock(disk, path) === text) removeIfExists(disk, path);
       isHeld = false;
     },
   };

@@ -4,7 +4,7 @@ import { getSystemErrorMap, getSystemErrorName } from 'node:util';
 import { StorageError } from '../errors.js';
 import type { DirectoryEntry, Disk, FileKind, FileStat, OpenMode } from './disk.js';
 import { isLocalFileSystem, storageKind } from './file-systems.js';
-import { askWhoHolds } from './held-files.js';
+import { checkLeases } from './held-files.js';
 import { askInterpreter, childProcess } from './interpreter.js';
 
 const { O_RDONLY, O_RDWR, O_WRONLY, O_CREAT, O_EXCL, O_NOFOLLOW, O_NONBLOCK } = fs.constants;
@@ -21,25 +21,26 @@ const openPaths = new Map<number, string>();
 /** The real file system. */
 export const nodeDisk: Disk = {
   open: (path, mode, permissions = 0o600) => {
-    const fd = attempt(path, () => openPatiently(path, FLAGS[mode], permissions));
+    const fd = withStorageError(path, () => openWaitingForLease(path, FLAGS[mode], permissions));
     openPaths.set(fd, path);
     return fd;
   },
   close: (fd) => {
-    attempt(fd, () => fs.closeSync(fd));
+    withStorageError(fd, () => fs.closeSync(fd));
     openPaths.delete(fd);
   },
   read: (fd, target, position) =>
-    attempt(fd, () => fs.readSync(fd, target, 0, target.length, position)),
+    withStorageError(fd, () => fs.readSync(fd, target, 0, target.length, position)),
   write: (fd, source, position) =>
-    attempt(fd, () => fs.writeSync(fd, source, 0, source.length, position)),
-  truncate: (fd, size) => attempt(fd, () => fs.ftruncateSync(fd, size)),
-  changeOwner: (fd, ownerId, groupId) => attempt(fd, () => fs.fchownSync(fd, ownerId, groupId)),
-  changeMode: (fd, mode) => attempt(fd, () => fs.fchmodSync(fd, mode)),
-  copyAccessList: (model, fd) => attempt(fd, () => copyAccessList(model, fd)),
-  sync: (fd) => attempt(fd, () => fs.fsyncSync(fd)),
+    withStorageError(fd, () => fs.writeSync(fd, source, 0, source.length, position)),
+  truncate: (fd, size) => withStorageError(fd, () => fs.ftruncateSync(fd, size)),
+  changeOwner: (fd, ownerId, groupId) =>
+    withStorageError(fd, () => fs.fchownSync(fd, ownerId, groupId)),
+  changeMode: (fd, mode) => withStorageError(fd, () => fs.fchmodSync(fd, mode)),
+  copyAccessList: (model, fd) => withStorageError(fd, () => copyAccessList(model, fd)),
+  sync: (fd) => withStorageError(fd, () => fs.fsyncSync(fd)),
   syncDirectory: (path) =>
-    attempt(path, () => {
+    withStorageError(path, () => {
       const fd = fs.openSync(path, O_RDONLY);
       try {
         fs.fsyncSync(fd);
@@ -47,24 +48,26 @@ export const nodeDisk: Disk = {
         fs.closeSync(fd);
       }
     }),
-  stat: (path) => attempt(path, () => toStat(fs.statSync(path, { bigint: true }))),
-  lstat: (path) => attempt(path, () => toStat(fs.lstatSync(path, { bigint: true }))),
-  fstat: (fd) => attempt(fd, () => toStat(fs.fstatSync(fd, { bigint: true }))),
-  readDirectory: (path) => attempt(path, () => listAscii(path) ?? listAsBytes(path)),
-  someNames: (path, count) => attempt(path, () => firstNames(path, count)),
-  realPath: (path) => attempt(path, () => fs.realpathSync.native(path)),
-  readLink: (path) => attempt(path, () => fs.readlinkSync(path)),
-  symbolicLink: (target, path) => attempt(path, () => fs.symlinkSync(target, path)),
-  rename: (from, to) => attempt(from, () => fs.renameSync(from, to)),
-  unlink: (path) => attempt(path, () => fs.unlinkSync(path)),
+  stat: (path) => withStorageError(path, () => toStat(fs.statSync(path, { bigint: true }))),
+  lstat: (path) => withStorageError(path, () => toStat(fs.lstatSync(path, { bigint: true }))),
+  fstat: (fd) => withStorageError(fd, () => toStat(fs.fstatSync(fd, { bigint: true }))),
+  readDirectory: (path) => withStorageError(path, () => listAscii(path) ?? listAsBytes(path)),
+  someNames: (path, count) => withStorageError(path, () => firstNames(path, count)),
+  realPath: (path) => withStorageError(path, () => fs.realpathSync.native(path)),
+  readLink: (path) => withStorageError(path, () => fs.readlinkSync(path)),
+  symbolicLink: (target, path) => withStorageError(path, () => fs.symlinkSync(target, path)),
+  rename: (from, to) => withStorageError(from, () => fs.renameSync(from, to)),
+  unlink: (path) => withStorageError(path, () => fs.unlinkSync(path)),
   makeDirectory: (path, permissions = 0o700) =>
-    attempt(path, () => fs.mkdirSync(path, permissions)),
-  removeDirectory: (path) => attempt(path, () => fs.rmdirSync(path)),
-  freeBytes: (path) => attempt(path, () => freeBytes(path)),
-  isLocal: (path) => attempt(path, () => isLocalFileSystem(path)),
-  storageKind: (path) => attempt(path, () => storageKind(path)),
+    withStorageError(path, () => fs.mkdirSync(path, permissions)),
+  removeDirectory: (path) => withStorageError(path, () => fs.rmdirSync(path)),
+  freeBytes: (path) => withStorageError(path, () => freeBytes(path)),
+  isLocal: (path) => withStorageError(path, () => isLocalFileSystem(path)),
+  storageKind: (path) => withStorageError(path, () => storageKind(path)),
   whoHolds: (paths, by) =>
-    paths[0] === undefined ? { kind: 'free' } : attempt(paths[0], () => askWhoHolds(paths, by)),
+    paths[0] === undefined
+      ? { kind: 'free' }
+      : withStorageError(paths[0], () => checkLeases(paths, by)),
 };
 
 /**
@@ -92,7 +95,7 @@ function copyAccessList(model: string, fd: number): void {
  * A non-blocking open fails with EAGAIN while another process has a lease. Retry in blocking mode,
  * since the lease is soon released or broken.
  */
-function openPatiently(path: string, flags: number, permissions: number): number {
+function openWaitingForLease(path: string, flags: number, permissions: number): number {
   try {
     return fs.openSync(path, flags, permissions);
   } catch (error) {
@@ -103,7 +106,7 @@ function openPatiently(path: string, flags: number, permissions: number): number
 
 let errorTexts: ReturnType<typeof getSystemErrorMap> | undefined;
 
-function attempt<T>(subject: string | number, call: () => T): T {
+function withStorageError<T>(subject: string | number, call: () => T): T {
   try {
     return call();
   } catch (error) {
@@ -141,7 +144,7 @@ function listAscii(path: string): DirectoryEntry[] | null {
       .map((entry) => ({ name: entry.name, kind: kindOf(entry), utf8: true }))
       .sort((a, b) => (a.name < b.name ? -1 : 1));
   } catch (error) {
-    if (isOfEntry(error)) return null;
+    if (isVanishedEntry(error)) return null;
     throw error;
   }
 }
@@ -157,7 +160,7 @@ function listDirectory(path: string): ListedEntry[] {
     const entries = fs.readdirSync(path, { withFileTypes: true, encoding: 'buffer' });
     return entries.map((entry) => ({ name: entry.name, kinded: entry }));
   } catch (error) {
-    if (!isOfEntry(error)) throw error;
+    if (!isVanishedEntry(error)) throw error;
     return listOneByOne(path);
   }
 }
@@ -177,7 +180,7 @@ function firstNames(path: string, count: number): string[] {
  * Whether a listing failed because an entry vanished, such as a process in /proc. This happens when
  * the file system reports no entry types and Node.js has to lstat each entry.
  */
-function isOfEntry(error: unknown): boolean {
+function isVanishedEntry(error: unknown): boolean {
   const { code, syscall } = error as NodeJS.ErrnoException;
   return code === 'ENOENT' && syscall === 'lstat';
 }

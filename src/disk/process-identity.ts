@@ -21,7 +21,7 @@ export function currentProcess(disk: Disk): ProcessIdentity {
   return {
     pid: process.pid,
     startTime: readStatus(disk, process.pid)?.startTime ?? null,
-    bootId: readOfProcess(disk, '/proc/sys/kernel/random/boot_id')?.trim() ?? null,
+    bootId: readProcFile(disk, '/proc/sys/kernel/random/boot_id')?.trim() ?? null,
     pidNamespace: pidNamespace(disk),
     host: hostname(),
   };
@@ -56,12 +56,12 @@ export function processState(
     return status.startTime === holder.startTime && !status.ended ? 'alive' : 'dead';
   }
   // The process has exited or is hidden from /proc.
-  if (!answersSignals(holder.pid)) return 'dead';
+  if (!processExists(holder.pid)) return 'dead';
   return holder.startTime === null ? 'alive' : 'unknown';
 }
 
 /** Whether the PID exists in this namespace. */
-export function answersSignals(pid: number): boolean {
+export function processExists(pid: number): boolean {
   try {
     process.kill(pid, 0);
     return true;
@@ -78,7 +78,7 @@ interface ProcessStatus {
 
 /** `null` if the process has ended, or is hidden from this user. */
 function readStatus(disk: Disk, pid: number): ProcessStatus | null {
-  const text = orNull(() => readOfProcess(disk, `/proc/${pid}/stat`), isDenied);
+  const text = orNull(() => readProcFile(disk, `/proc/${pid}/stat`), isDenied);
   if (text === null) return null;
   // The parenthesised name can contain any character. The state follows it, and the start time is
   // 19 fields later.
@@ -88,7 +88,7 @@ function readStatus(disk: Disk, pid: number): ProcessStatus | null {
 }
 
 /** Reads a file below a process's `/proc` directory; `null` if the process has gone. */
-export function readOfProcess(disk: Disk, path: string): string | null {
+export function readProcFile(disk: Disk, path: string): string | null {
   return orNull(() => readPseudoFile(disk, path), isGone);
 }
 

@@ -2,9 +2,9 @@ import { randomBytes } from 'node:crypto';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { StorageError, hasCode, orNull } from '../errors.js';
-import { readPieces } from '../format/scan/byte-source.js';
-import { FOR_ALL, type Disk } from './disk.js';
-import { writeInTurn } from './durable.js';
+import { readInChunks } from '../format/scan/byte-source.js';
+import { DEFAULT_DIRECTORY_MODE, type Disk } from './disk.js';
+import { writeChunks } from './durable.js';
 import { withFile } from './file-source.js';
 
 /** Creates a private, uniquely named directory in the system's temporary directory. */
@@ -18,12 +18,12 @@ export function makeTemporaryDirectory(disk: Disk): string {
 /** Like `mkdir -p`. The umask determines the permissions. */
 export function makeDirectories(disk: Disk, path: string): void {
   try {
-    disk.makeDirectory(path, FOR_ALL);
+    disk.makeDirectory(path, DEFAULT_DIRECTORY_MODE);
   } catch (error) {
     if (!(error instanceof StorageError)) throw error;
     if (error.code === 'ENOENT') {
       makeDirectories(disk, join(path, '..'));
-      disk.makeDirectory(path, FOR_ALL);
+      disk.makeDirectory(path, DEFAULT_DIRECTORY_MODE);
     } else if (error.code !== 'EEXIST' || disk.stat(path).kind !== 'directory') {
       throw error;
     }
@@ -52,7 +52,7 @@ function copyFile(disk: Disk, from: string, to: string): void {
   withFile(disk, from, (source) => {
     const fd = disk.open(to, 'create');
     try {
-      writeInTurn(disk, fd, readPieces(source, 0, source.size));
+      writeChunks(disk, fd, readInChunks(source, 0, source.size));
     } finally {
       disk.close(fd);
     }

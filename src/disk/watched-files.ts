@@ -12,7 +12,7 @@ export interface WatchedFiles {
 }
 
 /** How many entries of a log directory are sampled to find the node's user. */
-const MOST_ENTRIES = 32;
+const MAX_SAMPLED_ENTRIES = 32;
 
 /** Matches open files against a log directory, and against other paths to the watched copy. */
 export class FilesOfRoot {
@@ -39,7 +39,7 @@ export class FilesOfRoot {
 
   isOwner(user: number | null): boolean {
     if (!this.#hasAllOwners) {
-      for (const name of this.#disk.someNames(this.#root, MOST_ENTRIES))
+      for (const name of this.#disk.someNames(this.#root, MAX_SAMPLED_ENTRIES))
         this.#stat(this.#root + name);
       this.#hasAllOwners = true;
     }

@@ -3,30 +3,30 @@
  * which and returns a `FrameFormat`, through which callers scan, search and write either kind. Code
  * that needs individual records reads a view that presents batches as record frames.
  */
-import type { Steps } from '../basics/steps.js';
+import type { Interruptible } from '../basics/steps.js';
 import {
   BATCH_FRONT_BYTES,
   BATCH_HEADER_BYTES,
   BATCH_MAGIC,
-  claimedBytes,
+  declaredBatchBytes,
   lengthsAgree,
   readBatchHead,
   startsWithBatchMagic,
 } from './batch/batch-head.js';
 import { findBatches } from './batch/find-batches.js';
 import { packBatches } from './batch/pack.js';
-import { RECORDS_A_BYTE } from './batch/placed-batches.js';
+import { MAX_RECORDS_PER_BYTE } from './batch/placed-batches.js';
 import { RecordView } from './batch/record-view.js';
 import { walkBatches } from './batch/walk-batches.js';
 import { startsWithMagic } from './frame/frame-header.js';
 import { FRAME_HEADER_BYTES, MIN_FRAME_BYTES } from './frame/frame.js';
 import { isUnfinished, mayBeRecord } from './frame/rotted-record.js';
 import type { FrameKernel } from './kernel/frame-kernel.js';
-import { frontOf, readBytes, readPieces, type ByteSource } from './scan/byte-source.js';
-import { framesBehind } from './scan/frames-behind.js';
+import { prefixSource, readBytes, readInChunks, type ByteSource } from './scan/byte-source.js';
+import { findFramesAfterCorruption } from './scan/frames-behind.js';
 import type { Halt } from './scan/halt.js';
 import { findFrames, sumFrames, type FoundFrame } from './scan/resync.js';
-import { olderClaim, readTailShape, type Claim } from './scan/tail.js';
+import { legacyDeclaredSize, readTailShape, type DeclaredSizeRule } from './scan/tail.js';
 import { TolerantSource } from './scan/tolerant-source.js';
 import { runToEnd, walkSteps, type WalkOptions, type WalkResult } from './scan/walk.js';
 import { writtenEnd } from './scan/written-end.js';
@@ -44,8 +44,8 @@ export interface FrameFormat {
     source: ByteSource,
     kernel: FrameKernel,
     options: WalkOptions,
-  ) => Steps<WalkResult<Halt | 'limit'>>;
-  readonly claim: Claim;
+  ) => Interruptible<WalkResult<Halt | 'limit'>>;
+  readonly claim: DeclaredSizeRule;
   /**
    * Whether the server compares the file size with the sealed size. Otherwise it compares the
    * logical size of the frames, provided that the file is intact.
@@ -60,7 +60,7 @@ export interface FrameFormat {
     kernel?: FrameKernel,
   ) => Generator<FoundFrame | number, void>;
   /** Finds intact frames after corruption, excluding frames embedded in record values. */
-  readonly findBehind: typeof framesBehind;
+  readonly findBehind: typeof findFramesAfterCorruption;
   /** Whether an apparently torn tail may be a fully written frame that was corrupted later. */
   readonly mayBeRecord: (source: ByteSource, validBytes: number) => boolean;
   /** Whether the tail is a partially written frame. */
@@ -72,26 +72,26 @@ export interface FrameFormat {
 }
 
 /** The rule since Malachi 0.26: the magic determines how the frame size is read. */
-const newerClaim: Claim = (window, writtenBytes) => {
+const currentDeclaredSize: DeclaredSizeRule = (window, writtenBytes) => {
   if (writtenBytes === 1 && window[0] === BATCH_MAGIC[0]) return BATCH_MAGIC.length;
   if (startsWithMagic(window))
     return writtenBytes < FRAME_HEADER_BYTES
       ? FRAME_HEADER_BYTES
-      : olderClaim(window, writtenBytes);
+      : legacyDeclaredSize(window, writtenBytes);
   if (!startsWithBatchMagic(window)) return 0;
   if (writtenBytes < BATCH_HEADER_BYTES) return BATCH_HEADER_BYTES;
-  const bytes = claimedBytes(window.subarray(0, writtenBytes));
+  const bytes = declaredBatchBytes(window.subarray(0, writtenBytes));
   return typeof bytes === 'number' ? bytes : 0;
 };
 
 const olderRecordFrames: FrameFormat = {
   name: 'record',
   walk: walkSteps,
-  claim: olderClaim,
+  claim: legacyDeclaredSize,
   countsBySize: true,
   leastRecordBytes: MIN_FRAME_BYTES,
   find: findFrames,
-  findBehind: framesBehind,
+  findBehind: findFramesAfterCorruption,
   mayBeRecord,
   isUnfinished,
   view: (source) => source,
@@ -102,20 +102,20 @@ const recordFrames: FrameFormat = {
   ...olderRecordFrames,
   walk: (source, kernel, options) =>
     walkSteps(source, kernel, { ...options, parse: false, placed: true }),
-  claim: newerClaim,
+  claim: currentDeclaredSize,
 };
 
 const batchFrames: FrameFormat = {
   name: 'batch',
   walk: walkBatches,
-  claim: newerClaim,
-  leastRecordBytes: 1 / RECORDS_A_BYTE,
+  claim: currentDeclaredSize,
+  leastRecordBytes: 1 / MAX_RECORDS_PER_BYTE,
   countsBySize: false,
   find: findBatches,
   findBehind: (source, from) => findBatches(source, from + 1),
   mayBeRecord: mayBeBatch,
   isUnfinished: (source, validBytes) =>
-    readTailShape(source, validBytes, newerClaim).zerosStartInsideFrame &&
+    readTailShape(source, validBytes, currentDeclaredSize).zerosStartInsideFrame &&
     !mayBeBatch(source, validBytes),
   view: (source, baseOffset) => new RecordView(source, baseOffset),
   pack: (frames) => packBatches(frames),
@@ -128,12 +128,12 @@ export const FORMATS: Readonly<Record<FormatName, FrameFormat>> = {
 };
 
 /** A final entry without headers ends in four zeros, and its timestamp may contribute more. */
-const ZEROS_OF_A_BATCH = 8;
+const MAX_TRAILING_ZEROS = 8;
 
 function mayBeBatch(source: ByteSource, validBytes: number): boolean {
   const head = readBatchHead(source, validBytes);
   return (
-    head !== null && writtenEnd(source, validBytes) >= validBytes + head.bytes - ZEROS_OF_A_BATCH
+    head !== null && writtenEnd(source, validBytes) >= validBytes + head.bytes - MAX_TRAILING_ZEROS
   );
 }
 
@@ -152,12 +152,12 @@ export function formatOf(source: ByteSource, rules: Rules = 'older'): FrameForma
   const front = readBytes(source, 0, Math.min(source.size, BATCH_FRONT_BYTES));
   if (startsWithMagic(front)) return records;
   if (lengthsAgree(front)) return batchFrames;
-  const part = frontOf(source, SEARCHED_BYTES);
-  const wholeBytes = ({ find }: FrameFormat): number =>
+  const part = prefixSource(source, SEARCHED_BYTES);
+  const intactBytes = ({ find }: FrameFormat): number =>
     runToEnd(sumFrames(find(part, 0), 0n)).bytes;
-  const batchBytes = wholeBytes(batchFrames);
+  const batchBytes = intactBytes(batchFrames);
   const mayBeBatches = batchBytes > 0 || startsWithBatchMagic(front);
-  return mayBeBatches && batchBytes >= wholeBytes(records) ? batchFrames : records;
+  return mayBeBatches && batchBytes >= intactBytes(records) ? batchFrames : records;
 }
 
 /**
@@ -180,7 +180,7 @@ export function storedPosition(view: ByteSource, position: number): number {
 }
 
 /** Consecutive intact records in a view. */
-export interface ShownRecords {
+export interface ViewRange {
   readonly position: number;
   readonly bytes: number;
   readonly firstOffset: bigint;
@@ -194,12 +194,12 @@ export interface ShownRecords {
 export function storedAs(
   format: FormatName,
   view: ByteSource,
-  stretch: ShownRecords,
+  range: ViewRange,
 ): Iterable<Uint8Array> {
-  const { position, bytes, firstOffset, records } = stretch;
+  const { position, bytes, firstOffset, records } = range;
   if (format === 'batch' && view instanceof RecordView)
     return view.batches(position, firstOffset, records);
-  return FORMATS[format].pack(readPieces(view, position, position + bytes));
+  return FORMATS[format].pack(readInChunks(view, position, position + bytes));
 }
 
 /** Whether the file starts with the record magic or the batch magic. */

@@ -1,10 +1,10 @@
 import type { Disk } from '../disk/disk.js';
 import { JobQueue } from '../engine/runtime/job-queue.js';
-import { runHere, type JobRunner } from '../engine/runtime/jobs.js';
+import { runInProcess, type JobRunner } from '../engine/runtime/jobs.js';
 import type { Progress } from '../engine/runtime/progress.js';
 
 /** Below this total size, starting a worker costs more time than it saves. */
-const WORTH_A_WORKER_BYTES = 32 * 1024 * 1024;
+const MIN_PARALLEL_BYTES = 32 * 1024 * 1024;
 
 /**
  * Runs small workloads in the calling thread and larger ones in a pool.
@@ -15,8 +15,8 @@ export function autoRunner(disk: Disk, workers: number, progress?: Progress): Jo
   return {
     run: (kind, jobs) =>
       JobQueue.use(jobs, progress, async function* (queue) {
-        if (workers === 1 || queue.size < 2 || queue.bytes < WORTH_A_WORKER_BYTES) {
-          yield* runHere(disk, kind, queue);
+        if (workers === 1 || queue.size < 2 || queue.bytes < MIN_PARALLEL_BYTES) {
+          yield* runInProcess(disk, kind, queue);
           return;
         }
         const { runInPool } = await import('./pool.js');

@@ -7,7 +7,7 @@ import pLimit from 'p-limit';
 import { sumOf } from '../basics/lists.js';
 import { nodeDisk } from '../disk/node-disk.js';
 import type { Job, JobQueue } from '../engine/runtime/job-queue.js';
-import { runFiled, type JobKind, type Outcome } from '../engine/runtime/jobs.js';
+import { runToOutcome, type JobKind, type Outcome } from '../engine/runtime/jobs.js';
 import { totalBytes } from '../engine/runtime/progress.js';
 import { Thread } from './threads.js';
 
@@ -18,7 +18,7 @@ const BATCH_BYTES = 16 * 1024 * 1024;
 const BATCHES_AHEAD = 8;
 const BYTES_AHEAD = 128 * 1024 * 1024;
 /** Maximum number of jobs that have been dispatched but whose outcomes are not yet yielded. */
-const MOST_HELD_JOBS = 4096;
+const MAX_PENDING_JOBS = 4096;
 
 interface Batch<I, O> {
   readonly jobs: readonly Job<I>[];
@@ -27,10 +27,10 @@ interface Batch<I, O> {
 }
 
 /** A thread that runs jobs: the main thread or a worker. */
-interface Hand<I, O> {
-  carryOut(jobs: readonly Job<I>[]): Promise<readonly Outcome<O>[]>;
+interface Executor<I, O> {
+  execute(jobs: readonly Job<I>[]): Promise<readonly Outcome<O>[]>;
   /** True for workers, which receive new jobs only when the main thread is free to send them. */
-  readonly isFar: boolean;
+  readonly isWorker: boolean;
   /** Assigned batches that have not finished. */
   readonly batches: Set<Batch<I, O>>;
 }
@@ -48,8 +48,8 @@ export async function* runInPool<I, O>(
   const { abreast = 1 } = kind;
   /** Batches that were dispatched but not yet yielded, in job order. */
   const backlog: Batch<I, O>[] = [];
-  let heldJobs = 0;
-  let isOver = false;
+  let pendingJobs = 0;
+  let isStopped = false;
   let failure: { readonly error: unknown } | null = null;
   let wake = (): void => undefined;
   const fail = (error: unknown): void => {
@@ -59,71 +59,71 @@ export async function* runInPool<I, O>(
 
   const limit = pLimit(abreast);
   const advance = (bytes: number): void => {
-    if (isOver) throw new Error('the job pool was stopped');
+    if (isStopped) throw new Error('the job pool was stopped');
     queue.advance(bytes);
   };
-  const here: Hand<I, O> = {
-    carryOut: (jobs) =>
-      limit.map(jobs, (job) => runFiled(job, () => steps(nodeDisk, job.input), advance)),
-    isFar: false,
+  const mainThread: Executor<I, O> = {
+    execute: (jobs) =>
+      limit.map(jobs, (job) => runToOutcome(job, () => steps(nodeDisk, job.input), advance)),
+    isWorker: false,
     batches: new Set(),
   };
-  const others = startThreads(Math.min(threads, queue.size) - 1, queue.advance, fail);
-  const hands = [
-    here,
-    ...others.map((thread): Hand<I, O> => {
+  const workers = startThreads(Math.min(threads, queue.size) - 1, queue.advance, fail);
+  const executors = [
+    mainThread,
+    ...workers.map((thread): Executor<I, O> => {
       // The cast is safe: the worker looks up the same job kind by name.
-      const carryOut = (jobs: readonly Job<I>[]) =>
-        thread.carryOut(kind.name, jobs) as Promise<readonly Outcome<O>[]>;
-      return { carryOut, isFar: true, batches: new Set() };
+      const execute = (jobs: readonly Job<I>[]) =>
+        thread.execute(kind.name, jobs) as Promise<readonly Outcome<O>[]>;
+      return { execute, isWorker: true, batches: new Set() };
     }),
   ];
 
-  const isHungry = ({ batches, isFar }: Hand<I, O>): boolean => {
+  const hasCapacity = ({ batches, isWorker: isFar }: Executor<I, O>): boolean => {
     if (batches.size === 0) return true;
     const bytes = totalBytes([...batches]);
     if (sumOf(batches, ({ jobs }) => jobs.length) < abreast) {
-      const undone = sumOf(hands, (hand) => totalBytes([...hand.batches]));
-      return bytes < (undone + queue.waitingBytes) / hands.length;
+      const assignedBytes = sumOf(executors, (executor) => totalBytes([...executor.batches]));
+      return bytes < (assignedBytes + queue.waitingBytes) / executors.length;
     }
     // Queue less work near the end, so that all threads finish at about the same time.
-    const fairBytes = Math.min(BYTES_AHEAD, queue.waitingBytes / hands.length);
+    const fairBytes = Math.min(BYTES_AHEAD, queue.waitingBytes / executors.length);
     return isFar && batches.size < BATCHES_AHEAD && bytes < fairBytes;
   };
-  const feed = (hand: Hand<I, O>): void => {
-    while (!isOver && heldJobs < MOST_HELD_JOBS && isHungry(hand)) {
+  const dispatch = (executor: Executor<I, O>): void => {
+    while (!isStopped && pendingJobs < MAX_PENDING_JOBS && hasCapacity(executor)) {
       const batch = takeBatch<I, O>(queue);
       if (!batch) return;
-      heldJobs += batch.jobs.length;
+      pendingJobs += batch.jobs.length;
       backlog.push(batch);
-      hand.batches.add(batch);
+      executor.batches.add(batch);
       const onDone = (outcomes: readonly Outcome<O>[]): void => {
         batch.outcomes = outcomes;
-        hand.batches.delete(batch);
-        feed(hand);
+        executor.batches.delete(batch);
+        dispatch(executor);
         wake();
       };
-      hand.carryOut(batch.jobs).then(onDone).catch(fail);
+      executor.execute(batch.jobs).then(onDone).catch(fail);
     }
   };
 
   try {
     for (;;) {
-      for (const hand of hands) feed(hand);
+      for (const executor of executors) dispatch(executor);
       if (failure) throw (failure as { readonly error: unknown }).error;
       const [first] = backlog;
       if (!first) return;
       if (first.outcomes) {
         backlog.shift();
-        heldJobs -= first.jobs.length;
+        pendingJobs -= first.jobs.length;
         for (const outcome of first.outcomes) yield outcome;
       } else {
         await new Promise<void>((resolve) => (wake = resolve));
       }
     }
   } finally {
-    isOver = true;
-    for (const thread of others) thread.stop();
+    isStopped = true;
+    for (const thread of workers) thread.stop();
   }
 }
 

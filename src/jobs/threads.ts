@@ -4,7 +4,7 @@ import type { Job } from '../engine/runtime/job-queue.js';
 import type { Outcome } from '../engine/runtime/jobs.js';
 
 /** A batch of jobs sent to a worker. */
-export interface Order {
+export interface WorkerRequest {
   readonly number: number;
   /** The name of the job kind. */
   readonly kind: string;
@@ -12,7 +12,7 @@ export interface Order {
 }
 
 /** A worker's progress update. Includes the outcomes when a batch has finished. */
-export interface Answer {
+export interface WorkerMessage {
   /** Bytes processed since the previous message. */
   readonly doneBytes: number;
   readonly done?: { readonly number: number; readonly outcomes: readonly Outcome<unknown>[] };
@@ -21,26 +21,26 @@ export interface Answer {
 /** The main thread's handle to a worker. */
 export class Thread {
   readonly #worker = startWorker();
-  readonly #answered = new Map<number, (outcomes: readonly Outcome<unknown>[]) => void>();
-  #orders = 0;
+  readonly #resolvers = new Map<number, (outcomes: readonly Outcome<unknown>[]) => void>();
+  #nextRequestId = 0;
 
   /** @param fail called if the worker throws or exits abnormally. */
   constructor(advance: (bytes: number) => void, fail: (error: unknown) => void) {
-    this.#worker.on('message', ({ doneBytes, done }: Answer) => {
+    this.#worker.on('message', ({ doneBytes, done }: WorkerMessage) => {
       advance(doneBytes);
       if (!done) return;
-      this.#answered.get(done.number)?.(done.outcomes);
-      this.#answered.delete(done.number);
+      this.#resolvers.get(done.number)?.(done.outcomes);
+      this.#resolvers.delete(done.number);
     });
     this.#worker.once('error', fail).once('exit', (code) => {
       if (code !== 0) fail(new Error('a worker thread exited before finishing its jobs'));
     });
   }
 
-  carryOut(kind: string, jobs: readonly Job<unknown>[]): Promise<readonly Outcome<unknown>[]> {
-    const number = this.#orders++;
-    this.#worker.postMessage({ number, kind, jobs } satisfies Order);
-    return new Promise((resolve) => this.#answered.set(number, resolve));
+  execute(kind: string, jobs: readonly Job<unknown>[]): Promise<readonly Outcome<unknown>[]> {
+    const number = this.#nextRequestId++;
+    this.#worker.postMessage({ number, kind, jobs } satisfies WorkerRequest);
+    return new Promise((resolve) => this.#resolvers.set(number, resolve));
   }
 
   stop(): void {

@@ -2,38 +2,40 @@ import { parentPort } from 'node:worker_threads';
 import type { LimitFunction } from 'p-limit';
 import pLimit from 'p-limit';
 import { nodeDisk } from '../disk/node-disk.js';
-import { runFiled } from '../engine/runtime/jobs.js';
+import { runToOutcome } from '../engine/runtime/jobs.js';
 import { monotonicMs } from '../engine/runtime/monotonic.js';
 import { jobKindNamed } from './job-table.js';
-import type { Answer, Order } from './threads.js';
+import type { WorkerMessage, WorkerRequest } from './threads.js';
 
-const TOLD_EVERY_MS = 100;
+const PROGRESS_INTERVAL_MS = 100;
 
 let doneBytes = 0;
-let lastTold = monotonicMs();
+let lastUpdateMs = monotonicMs();
 /** Shared by all batches, so that jobs start in arrival order. */
 let limit: LimitFunction | null = null;
 
-function tell(result?: Answer['done']): void {
-  parentPort?.postMessage((result ? { doneBytes, done: result } : { doneBytes }) satisfies Answer);
+function postUpdate(result?: WorkerMessage['done']): void {
+  parentPort?.postMessage(
+    (result ? { doneBytes, done: result } : { doneBytes }) satisfies WorkerMessage,
+  );
   doneBytes = 0;
-  lastTold = monotonicMs();
+  lastUpdateMs = monotonicMs();
 }
 
 function advance(bytes: number): void {
   doneBytes += bytes;
-  if (monotonicMs() - lastTold >= TOLD_EVERY_MS) tell();
+  if (monotonicMs() - lastUpdateMs >= PROGRESS_INTERVAL_MS) postUpdate();
 }
 
-async function carryOut({ number, kind: name, jobs }: Order): Promise<void> {
+async function execute({ number, kind: name, jobs }: WorkerRequest): Promise<void> {
   const kind = jobKindNamed(name);
   limit ??= pLimit(kind.abreast ?? 1);
   const steps = await kind.load();
   const outcomes = await limit.map(jobs, (job) =>
-    runFiled(job, () => steps(nodeDisk, job.input), advance),
+    runToOutcome(job, () => steps(nodeDisk, job.input), advance),
   );
-  tell({ number, outcomes });
+  postUpdate({ number, outcomes });
 }
 
 // An unhandled rejection terminates the worker and raises an error event in the main thread.
-parentPort?.on('message', (order: Order) => void carryOut(order));
+parentPort?.on('message', (request: WorkerRequest) => void execute(request));

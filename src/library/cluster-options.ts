@@ -62,7 +62,7 @@ export function clusterOf(options: ReadingOptions): Cluster {
 }
 
 export function runnerOf({ jobs = 1, progress }: ClusterOptions): JobRunner {
-  return autoRunner(nodeDisk, requireWholeNumber('jobs', jobs, 1), progress);
+  return autoRunner(nodeDisk, requireInteger('jobs', jobs, 1), progress);
 }
 
 export function listOf(option: string, value: OneOrMore = []): string[] {
@@ -79,11 +79,9 @@ export function textOf(option: string, value: unknown): string {
   throw new InvalidInputError(`${option}: expected a path or a name, found ${finding}`);
 }
 
-export function requireWholeNumber(option: string, value: number, least: number): number {
-  if (Number.isSafeInteger(value) && value >= least) return value;
-  throw new InvalidInputError(
-    `${option}: expected an integer of at least ${least}, found ${value}`,
-  );
+export function requireInteger(option: string, value: number, min: number): number {
+  if (Number.isSafeInteger(value) && value >= min) return value;
+  throw new InvalidInputError(`${option}: expected an integer of at least ${min}, found ${value}`);
 }
 
 function nodeRoots(roots: Readonly<Record<string, string>>): NodeRoot[] {

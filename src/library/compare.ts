@@ -1,7 +1,7 @@
 import { nodeDisk } from '../disk/node-disk.js';
 import type { Comparison, ComparisonEnd } from '../operations/compare/compare.js';
 import { readMetadata } from '../engine/cluster/metadata.js';
-import { collectAnswer, type AnswerStream } from '../engine/runtime/stream.js';
+import { collectStream, type AnswerStream } from '../engine/runtime/stream.js';
 import type { ComparedSegment } from '../policy/model/compare-verdict.js';
 import { clusterOf, runnerOf, type ReadingOptions } from './cluster-options.js';
 
@@ -12,7 +12,7 @@ import { clusterOf, runnerOf, type ReadingOptions } from './cluster-options.js';
  *   the result's `errors`.
  */
 export async function compare(options: ReadingOptions): Promise<Comparison> {
-  const [segments, end] = await collectAnswer(compareStream(options));
+  const [segments, end] = await collectStream(compareStream(options));
   return { segments, ...end };
 }
 

@@ -36,11 +36,11 @@ export async function diagnose(options: DiagnoseOptions): Promise<Diagnosis> {
   const { stepText } = await import('../output/diagnosis/step-text.js');
   const { running, wholeCopies, backfill } = options;
   const without = listOf('without', options.without);
-  const answer = await operation.diagnose(
+  const result = await operation.diagnose(
     nodeDisk,
     { ...clusterOf(options), running, without, wholeCopies, backfill },
     runnerOf(options),
     options.progress,
   );
-  return { ...answer, steps: answer.steps.map((step) => ({ ...step, what: stepText(step) })) };
+  return { ...result, steps: result.steps.map((step) => ({ ...step, what: stepText(step) })) };
 }

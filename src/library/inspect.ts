@@ -1,13 +1,18 @@
-import type { Steps } from '../basics/steps.js';
-import { wholeDisk, type OwnDisk } from '../disk/own-disk.js';
-import { isNewerFault, olderWord, type NewerFault, type OlderHalt } from '../format/scan/halt.js';
+import type { Interruptible } from '../basics/steps.js';
+import { withDiskDefaults, type OwnDisk } from '../disk/own-disk.js';
+import {
+  isNewerFault,
+  toLegacyFault,
+  type NewerFault,
+  type OlderHalt,
+} from '../format/scan/halt.js';
 import { olderVerdict, type OlderVerdict } from '../format/scan/tail.js';
 import type { InspectionEnd, InspectOptions } from '../operations/inspect/inspect.js';
 import * as inner from '../operations/inspect/inspect.js';
 import type { FileReport as ExactReport } from '../engine/reading/inspect-file.js';
 import type { Job } from '../engine/runtime/job-queue.js';
 import type { JobKind, JobRunner, Outcome } from '../engine/runtime/jobs.js';
-import { mapAnswer, type AnswerStream } from '../engine/runtime/stream.js';
+import { mapStream, type AnswerStream } from '../engine/runtime/stream.js';
 
 /** How a node would classify one file, and which of its records are still recoverable. */
 export interface FileReport extends ExactReport {
@@ -22,29 +27,29 @@ export interface Inspection extends InspectionEnd {
   readonly files: readonly FileReport[];
 }
 
-function forPrograms(file: ExactReport): FileReport {
+function toPublicReport(file: ExactReport): FileReport {
   const { halt, integrity } = file;
   return {
     ...file,
-    halt: olderWord(halt),
+    halt: toLegacyFault(halt),
     integrity: olderVerdict(integrity),
     ...(isNewerFault(halt) && { fault: halt }),
   };
 }
 
 /** A caller-supplied job runner, which may use its own disk implementation. */
-interface OwnRunner {
-  run<I, O>(kind: OwnJobKind<I, O>, jobs: Iterable<Job<I>>): AsyncGenerator<Outcome<O>, void>;
+interface CustomRunner {
+  run<I, O>(kind: CustomJobKind<I, O>, jobs: Iterable<Job<I>>): AsyncGenerator<Outcome<O>, void>;
 }
 
-interface OwnJobKind<I, O> extends Omit<JobKind<I, O>, 'load'> {
-  load(): Promise<(disk: OwnDisk, input: I) => Steps<O>>;
+interface CustomJobKind<I, O> extends Omit<JobKind<I, O>, 'load'> {
+  load(): Promise<(disk: OwnDisk, input: I) => Interruptible<O>>;
 }
 
-function wholeRunner(runner: OwnRunner): JobRunner {
+function adaptRunner(runner: CustomRunner): JobRunner {
   const load = async <I, O>(kind: JobKind<I, O>) => {
     const steps = await kind.load();
-    return (disk: OwnDisk, input: I) => steps(wholeDisk(disk), input);
+    return (disk: OwnDisk, input: I) => steps(withDiskDefaults(disk), input);
   };
   return { run: (kind, jobs) => runner.run({ ...kind, load: () => load(kind) }, jobs) };
 }
@@ -58,15 +63,15 @@ export async function inspect(
   disk: OwnDisk,
   paths: readonly string[],
   options?: InspectOptions,
-  runner?: OwnRunner,
+  runner?: CustomRunner,
 ): Promise<Inspection> {
-  const answer = await inner.inspect(
-    wholeDisk(disk),
+  const result = await inner.inspect(
+    withDiskDefaults(disk),
     paths,
     options,
-    runner && wholeRunner(runner),
+    runner && adaptRunner(runner),
   );
-  return { ...answer, files: answer.files.map(forPrograms) };
+  return { ...result, files: result.files.map(toPublicReport) };
 }
 
 /** Streaming form of `inspect`: yields each file in path order, then returns the summary. */
@@ -74,10 +79,10 @@ export function inspectStream(
   disk: OwnDisk,
   paths: readonly string[],
   options?: InspectOptions,
-  runner?: OwnRunner,
+  runner?: CustomRunner,
 ): AnswerStream<FileReport, InspectionEnd> {
-  return mapAnswer(
-    inner.inspectStream(wholeDisk(disk), paths, options, runner && wholeRunner(runner)),
-    forPrograms,
+  return mapStream(
+    inner.inspectStream(withDiskDefaults(disk), paths, options, runner && adaptRunner(runner)),
+    toPublicReport,
   );
 }

@@ -2,10 +2,10 @@ import type { NamedProcess } from '../disk/file-holders.js';
 import { nodeDisk } from '../disk/node-disk.js';
 import { InvalidInputError, RefusedError } from '../errors.js';
 import {
-  copiesIn,
+  countCopies,
   exitCodesOf,
-  mendsIn,
-  type RepairAnswer,
+  countRepaired,
+  type RepairResult,
 } from '../operations/repair/repair-answer.js';
 import type { RepairRequest } from '../operations/repair/repair.js';
 import {
@@ -13,7 +13,7 @@ import {
   listOf,
   runnerOf,
   textOf,
-  requireWholeNumber,
+  requireInteger,
   type ClusterOptions,
   type OneOrMore,
 } from './cluster-options.js';
@@ -52,7 +52,7 @@ export interface RepairOptions extends ClusterOptions {
   readonly yes?: boolean;
 }
 
-export interface Repair extends RepairAnswer {
+export interface Repair extends RepairResult {
   /** False for a dry run. */
   readonly applied: boolean;
   /** True if every copy is intact or was repaired, so that the command would exit with 0. */
@@ -73,17 +73,17 @@ export async function repair(options: RepairOptions): Promise<Repair> {
   const request = requestOf(options);
   const operation = await import('../operations/repair/repair.js');
   const unseenProcesses: NamedProcess[] = [];
-  const answer = await operation.repair(nodeDisk, request, {
+  const result = await operation.repair(nodeDisk, request, {
     onInterrupt: atExit,
     unseen: (processes) => unseenProcesses.push(...processes),
     progress: options.progress,
     runner: runnerOf(options),
   });
   const isApplied = request.apply || request.out !== null;
-  return { ...answer, applied: isApplied, isDone: isDone(answer, isApplied), unseenProcesses };
+  return { ...result, applied: isApplied, isDone: isDone(result, isApplied), unseenProcesses };
 }
 
-const KNOWN: readonly string[] = [
+const KNOWN_OPTIONS: readonly string[] = [
   ...(['nodes', 'metadata', 'segments', 'ignoreFormat', 'jobs', 'progress', 'apply'] as const),
   ...(['out', 'quarantine', 'donors', 'prefer', 'without', 'healBits', 'splice'] as const),
   ...(['fillLost', 'shard', 'maxMend', 'yes', 'trustMetadata'] as const),
@@ -91,9 +91,11 @@ const KNOWN: readonly string[] = [
 
 function requestOf(options: RepairOptions): RepairRequest {
   // Reject unknown keys: a misspelled `segments` would otherwise repair every segment.
-  const unknownKey = Object.keys(options).find((key) => !KNOWN.includes(key));
+  const unknownKey = Object.keys(options).find((key) => !KNOWN_OPTIONS.includes(key));
   if (unknownKey !== undefined)
-    throw new InvalidInputError(`${unknownKey}: expected one of the options ${KNOWN.join(', ')}`);
+    throw new InvalidInputError(
+      `${unknownKey}: expected one of the options ${KNOWN_OPTIONS.join(', ')}`,
+    );
   const { out, prefer, maxMend, quarantine = './malachi-quarantine' } = options;
   const {
     nodes,
@@ -130,9 +132,8 @@ function requestOf(options: RepairOptions): RepairRequest {
       splice: options.splice === true,
       fillLost: options.fillLost === true,
     },
-    shard:
-      options.shard === undefined ? null : BigInt(requireWholeNumber('shard', options.shard, 0)),
-    maxMend: maxMend === undefined ? null : requireWholeNumber('maxMend', maxMend, 0),
+    shard: options.shard === undefined ? null : BigInt(requireInteger('shard', options.shard, 0)),
+    maxMend: maxMend === undefined ? null : requireInteger('maxMend', maxMend, 0),
     quarantine: quarantine === false ? null : textOf('quarantine', quarantine),
     out: out === undefined ? null : textOf('out', out),
   };
@@ -144,11 +145,11 @@ function atExit(cleanUp: () => void): () => void {
   return () => process.off('exit', cleanUp);
 }
 
-function isDone({ segments, summary, errors }: RepairAnswer, isApplied: boolean): boolean {
+function isDone({ segments, summary, errors }: RepairResult, isApplied: boolean): boolean {
   return (
     errors.length === 0 &&
-    copiesIn(summary) > summary.skipped &&
-    (isApplied || mendsIn(summary) === 0) &&
+    countCopies(summary) > summary.skipped &&
+    (isApplied || countRepaired(summary) === 0) &&
     segments.flatMap(exitCodesOf).every((code) => code === 0)
   );
 }

@@ -1,6 +1,6 @@
 /** Wrappers that accept the call signatures of all earlier releases. */
-import type { Steps } from '../basics/steps.js';
-import { wholeDisk, type OwnDisk } from '../disk/own-disk.js';
+import type { Interruptible } from '../basics/steps.js';
+import { withDiskDefaults, type OwnDisk } from '../disk/own-disk.js';
 import type { FrameKernel } from '../format/kernel/frame-kernel.js';
 import type { ByteSource } from '../format/scan/byte-source.js';
 import type { FramesBeyond, FoundFrame } from '../format/scan/resync.js';
@@ -25,21 +25,21 @@ export function beyondSteps(
   nextOffset: bigint,
   onFrame?: OnFrame,
   kernel?: FrameKernel,
-): Steps<FramesBeyond>;
+): Interruptible<FramesBeyond>;
 /** Overload for an unknown next offset: every frame counts as new. */
 export function beyondSteps(
   source: ByteSource,
   from: number,
   onFrame?: OnFrame,
   kernel?: FrameKernel,
-): Steps<FramesBeyond>;
+): Interruptible<FramesBeyond>;
 export function beyondSteps(
   source: ByteSource,
   from: number,
   third?: bigint | OnFrame,
   fourth?: OnFrame | FrameKernel,
   fifth?: FrameKernel,
-): Steps<FramesBeyond> {
+): Interruptible<FramesBeyond> {
   const [nextOffset, onFrame, kernel] =
     typeof third === 'bigint'
       ? [third, fourth as OnFrame | undefined, fifth]
@@ -55,6 +55,6 @@ export function sealAtSteps(
   disk: OwnDisk,
   copy: CopyToSeal,
   options: SealOptions,
-): Steps<SealResult> {
-  return settle.sealAtSteps(wholeDisk(disk), copy, options);
+): Interruptible<SealResult> {
+  return settle.sealAtSteps(withDiskDefaults(disk), copy, options);
 }

@@ -1,7 +1,7 @@
-import type { Steps } from '../basics/steps.js';
+import type { Interruptible } from '../basics/steps.js';
 import type { FrameKernel } from '../format/kernel/frame-kernel.js';
 import type { ByteSource } from '../format/scan/byte-source.js';
-import { olderWord, type OlderHalt } from '../format/scan/halt.js';
+import { toLegacyFault, type OlderHalt } from '../format/scan/halt.js';
 import {
   olderVerdict,
   type OlderVerdict,
@@ -29,9 +29,9 @@ export function* walkSteps(
   source: ByteSource,
   kernel: FrameKernel,
   options: WalkOptions,
-): Steps<WalkResult> {
+): Interruptible<WalkResult> {
   const result = yield* walk.walkSteps(source, kernel, options);
-  return { ...result, halt: olderWord(result.halt) };
+  return { ...result, halt: toLegacyFault(result.halt) };
 }
 
 /**
@@ -40,7 +40,7 @@ export function* walkSteps(
  * @throws RangeError if `halt` is `limit`, because the scan did not reach the tail.
  */
 export function classifyTail(halt: End, shape: TailShape): TailClass {
-  return tail.classifyTail(reached(halt), shape);
+  return tail.classifyTail(requireTailReached(halt), shape);
 }
 
 /**
@@ -56,10 +56,12 @@ export function integrityVerdict(
   isSealed: boolean,
   preallocates: boolean,
 ): OlderVerdict | null {
-  return olderVerdict(tail.integrityVerdict(reached(halt), shape, isSealed, preallocates));
+  return olderVerdict(
+    tail.integrityVerdict(requireTailReached(halt), shape, isSealed, preallocates),
+  );
 }
 
-function reached(halt: End): OlderHalt {
+function requireTailReached(halt: End): OlderHalt {
   if (halt !== 'limit') return halt;
   throw new RangeError('cannot classify the tail: the scan stopped at its record limit');
 }

@@ -10,7 +10,7 @@ export interface Network {
    * @throws StorageError if no response arrives. The code is an errno name or one of
    *   `RETRYABLE_CODES`.
    */
-  ask(request: HttpRequest): Promise<HttpAnswer>;
+  send(request: HttpRequest): Promise<HttpResponse>;
 }
 
 export interface HttpRequest {
@@ -22,10 +22,10 @@ export interface HttpRequest {
   /** IP address to connect to instead of resolving the host name. */
   readonly address?: string;
   /** Size limit for the response body. A larger response fails with `EFBIG`. */
-  readonly mostBytes: number;
+  readonly maxBytes: number;
 }
 
-export interface HttpAnswer {
+export interface HttpResponse {
   readonly status: number;
   /** Keyed by lowercase header name. */
   readonly headers: Readonly<Record<string, string | readonly string[] | undefined>>;
@@ -35,4 +35,4 @@ export interface HttpAnswer {
 }
 
 /** The node accepted the connection but closed it or timed out. A retry may succeed. */
-export const LOST_CODES: readonly string[] = ['ECONNRESET', 'ESILENT'];
+export const RETRYABLE_CODES: readonly string[] = ['ECONNRESET', 'ESILENT'];

@@ -2,13 +2,13 @@ import { request as requestPlain, type ClientRequest, type IncomingMessage } fro
 import { request as requestSecure } from 'node:https';
 import { isIP, type LookupFunction } from 'node:net';
 import { StorageError } from '../errors.js';
-import type { HttpAnswer, HttpRequest, Network } from './network.js';
+import type { HttpResponse, HttpRequest, Network } from './network.js';
 
-export interface Patience {
+export interface Timeouts {
   /** Maximum time without receiving data. */
-  readonly silenceMs: number;
+  readonly idleMs: number;
   /** Maximum total time per request, even if data keeps arriving. */
-  readonly answerMs: number;
+  readonly totalMs: number;
 }
 
 /** Connect timeout per address if a host name has several. Node's default is only 250 ms. */
@@ -19,15 +19,15 @@ interface RequestState {
   /** Saved on connect, because the peer address is unavailable after a connection reset. */
   address: string | undefined;
   /** Set when the request times out. */
-  gaveUp: StorageError | null;
+  timeoutError: StorageError | null;
 }
 
 /** Implements `Network` with Node's HTTP client. */
-export function nodeNetwork(patience: Patience): Network {
-  return { ask: (request) => ask(request, patience) };
+export function nodeNetwork(timeouts: Timeouts): Network {
+  return { send: (request) => sendRequest(request, timeouts) };
 }
 
-async function ask(request: HttpRequest, patience: Patience): Promise<HttpAnswer> {
+async function sendRequest(request: HttpRequest, timeouts: Timeouts): Promise<HttpResponse> {
   const { url, headers, body, address } = request;
   const send = url.startsWith('https:') ? requestSecure : requestPlain;
   const options = {
@@ -40,30 +40,30 @@ async function ask(request: HttpRequest, patience: Patience): Promise<HttpAnswer
       ...(body !== undefined && { 'Content-Length': Buffer.byteLength(body) }),
     },
     autoSelectFamilyAttemptTimeout: ADDRESS_MS,
-    ...(address !== undefined && { lookup: always(address) }),
+    ...(address !== undefined && { lookup: pinnedLookup(address) }),
   };
   const call = send(url, options);
-  const state: RequestState = { isConnected: false, address: undefined, gaveUp: null };
+  const state: RequestState = { isConnected: false, address: undefined, timeoutError: null };
   call.once('socket', (socket) => {
     socket.once('connect', () => {
       state.isConnected = true;
       state.address = socket.remoteAddress;
     });
   });
-  const giveUp = (): void => {
-    state.gaveUp ??= silent(url, state.isConnected);
-    call.destroy(state.gaveUp);
+  const onTimeout = (): void => {
+    state.timeoutError ??= createTimeoutError(url, state.isConnected);
+    call.destroy(state.timeoutError);
   };
-  const silence = setTimeout(giveUp, patience.silenceMs);
-  const end = setTimeout(giveUp, patience.answerMs);
+  const silence = setTimeout(onTimeout, timeouts.idleMs);
+  const end = setTimeout(onTimeout, timeouts.totalMs);
   try {
-    const answer = await answerOf(call, body);
-    const bytes = await bodyOf(answer, request, () => silence.refresh());
-    const { statusCode: status = 0, headers: answerHeaders } = answer;
-    return { status, headers: answerHeaders, body: bytes, address: state.address };
+    const response = await awaitResponse(call, body);
+    const bytes = await bodyOf(response, request, () => silence.refresh());
+    const { statusCode: status = 0, headers: responseHeaders } = response;
+    return { status, headers: responseHeaders, body: bytes, address: state.address };
   } catch (error) {
     // A timeout during the body surfaces as a connection reset, so report the timeout instead.
-    if (state.gaveUp) throw state.gaveUp;
+    if (state.timeoutError) throw state.timeoutError;
     throw error instanceof StorageError ? error : networkError(url, error);
   } finally {
     clearTimeout(silence);
@@ -72,7 +72,7 @@ async function ask(request: HttpRequest, patience: Patience): Promise<HttpAnswer
   }
 }
 
-function answerOf(call: ClientRequest, body: string | undefined): Promise<IncomingMessage> {
+function awaitResponse(call: ClientRequest, body: string | undefined): Promise<IncomingMessage> {
   return new Promise((resolve, reject) => {
     call.once('response', resolve);
     // Keep listening after the response starts: a later error would otherwise be unhandled.
@@ -82,26 +82,26 @@ function answerOf(call: ClientRequest, body: string | undefined): Promise<Incomi
 }
 
 async function bodyOf(
-  answer: IncomingMessage,
-  { url, mostBytes }: HttpRequest,
+  response: IncomingMessage,
+  { url, maxBytes: mostBytes }: HttpRequest,
   onBytes: () => void,
 ): Promise<Uint8Array> {
-  const pieces: Buffer[] = [];
+  const chunks: Buffer[] = [];
   let length = 0;
-  for await (const piece of answer as AsyncIterable<Buffer>) {
+  for await (const chunk of response as AsyncIterable<Buffer>) {
     onBytes();
-    length += piece.length;
+    length += chunk.length;
     if (length > mostBytes) {
       const message = `${url}: expected an answer of at most ${mostBytes} bytes, found more`;
       throw new StorageError('EFBIG', url, message);
     }
-    pieces.push(piece);
+    chunks.push(chunk);
   }
-  return Buffer.concat(pieces, length);
+  return Buffer.concat(chunks, length);
 }
 
 /** Pins DNS lookups to one address, because the name's other addresses may be other nodes. */
-function always(address: string): LookupFunction {
+function pinnedLookup(address: string): LookupFunction {
   const family = isIP(address);
   return (_, options, callback) => {
     if (options.all === true) callback(null, [{ address, family }]);
@@ -109,7 +109,7 @@ function always(address: string): LookupFunction {
   };
 }
 
-function silent(url: string, isConnected: boolean): StorageError {
+function createTimeoutError(url: string, isConnected: boolean): StorageError {
   return isConnected
     ? new StorageError('ESILENT', url, `${url}: connected, but timed out waiting for a response`)
     : new StorageError('ETIMEDOUT', url, `${url}: connection timed out: check that the host is up`);

@@ -1,5 +1,5 @@
 import {
-  callWords,
+  commandArgv,
   metadataCall,
   type CommandCall,
   type GivenOption,
@@ -8,7 +8,7 @@ import { shellWord } from './words.js';
 
 /** Formats a call as a single shell command line. */
 export function renderCall(call: CommandCall): string {
-  return renderWords(callWords(call));
+  return renderWords(commandArgv(call));
 }
 
 /** Quotes arbitrary arguments and joins them into a single shell command line. */
@@ -20,9 +20,9 @@ export function renderWords(words: readonly string[]): string {
 export const METADATA_LINE = renderCall(metadataCall());
 
 /** Formats the call with `options` added, replacing existing options with the same flags. */
-export function lineWith(call: CommandCall, options: readonly GivenOption[]): string {
+export function commandWithOptions(call: CommandCall, options: readonly GivenOption[]): string {
   const flags = options.map(({ flag }) => flag);
-  return renderCall({ ...call, options: [...without(call, flags), ...options] });
+  return renderCall({ ...call, options: [...omitOptions(call, flags), ...options] });
 }
 
 /**
@@ -30,8 +30,11 @@ export function lineWith(call: CommandCall, options: readonly GivenOption[]): st
  *
  * @param additions extra options that the command needs to avoid being refused.
  */
-export function applyingLine(call: CommandCall, additions: readonly GivenOption[] = []): string {
-  return lineWith({ ...call, options: without(call, ['--dry-run']) }, [
+export function applyCommandLine(
+  call: CommandCall,
+  additions: readonly GivenOption[] = [],
+): string {
+  return commandWithOptions({ ...call, options: omitOptions(call, ['--dry-run']) }, [
     ...additions,
     { flag: '--apply' },
   ]);
@@ -39,11 +42,11 @@ export function applyingLine(call: CommandCall, additions: readonly GivenOption[
 
 /** Returns the command for the batch that starts after `cursor`. */
 export function nextBatchLine(call: CommandCall, cursor: string): string {
-  return lineWith(call, [{ flag: '--after', value: cursor }]);
+  return commandWithOptions(call, [{ flag: '--after', value: cursor }]);
 }
 
 /** Returns the `settle` command for a plan, or `null` if the plan includes remote copies. */
-export function settlingLine(call: CommandCall): string | null {
+export function settleCommandLine(call: CommandCall): string | null {
   if (hasOption(call, '--inventory')) return null;
   return renderCall({
     name: 'settle',
@@ -66,24 +69,24 @@ const INPUTS = [
  * Returns the command that verifies a `settle` run. A saved plan can be applied without metadata;
  * in that case a dry run of the same plan reports the remaining work.
  */
-export function checkingLine(call: CommandCall): string {
+export function verifySettleCommandLine(call: CommandCall): string {
   if (hasOption(call, '--metadata')) {
     return renderCall({ name: 'plan-overrun', options: inputsOf(call, INPUTS) });
   }
-  return renderCall({ ...call, options: without(call, ['--apply', '--yes']) });
+  return renderCall({ ...call, options: omitOptions(call, ['--apply', '--yes']) });
 }
 
 /** Returns a command that verifies records, not just sizes; `null` if the call has no --node. */
-export function readingLine(call: CommandCall): string | null {
+export function verifyRecordsCommandLine(call: CommandCall): string | null {
   const options = inputsOf(call, ['--metadata', '--node', '--ignore-format']);
   if (!hasOption(call, '--node')) return null;
   return hasOption(call, '--metadata')
     ? renderCall({ name: 'compare', options })
-    : lookingLine(call);
+    : inspectCommandLine(call);
 }
 
 /** Returns the `inspect` command that shows corruption in the call's log directories. */
-export function lookingLine(call: CommandCall): string {
+export function inspectCommandLine(call: CommandCall): string {
   const options = [...inputsOf(call, ['--ignore-format']), { flag: '--only-findings' }];
   return renderCall({ name: 'inspect', operands: rootsOf(call), options });
 }
@@ -93,7 +96,7 @@ function rootsOf(call: CommandCall): string[] {
 }
 
 /** Returns a `repair` dry run, or `null` if there are fewer than two nodes and donors in total. */
-export function mendingLine(call: CommandCall): string | null {
+export function repairCommandLine(call: CommandCall): string | null {
   const options = inputsOf(call, ['--metadata', '--node', '--donor', '--ignore-format']);
   if (options.filter(({ flag }) => flag === '--node' || flag === '--donor').length < 2) return null;
   return renderCall({ name: 'repair', options });
@@ -117,7 +120,7 @@ export function withDonors(call: CommandCall, nodes: readonly string[]): Command
 }
 
 /** Returns the `diagnose` command for the same inputs, covering all segments. */
-export function diagnosingLine(call: CommandCall): string {
+export function diagnoseCommandLine(call: CommandCall): string {
   return renderCall({ name: 'diagnose', options: inputsOf(call) });
 }
 
@@ -127,7 +130,7 @@ export function diagnosingLine(call: CommandCall): string {
  * @param call the run that made the entries. If its `--node` options overrode a cluster file, they
  *   are repeated: `MALACHI_CLUSTER` would otherwise direct the restore to other directories.
  */
-export function restoringLine(entries: readonly string[], call?: CommandCall): string {
+export function restoreCommandLine(entries: readonly string[], call?: CommandCall): string {
   const options = call?.options ?? [];
   const usesCluster = options.some(({ cluster }) => cluster !== undefined);
   const nodes = options.filter(({ flag, cluster }) => flag === '--node' && cluster === undefined);
@@ -142,7 +145,7 @@ export function inputsOf(
   return options.filter(({ flag }) => flags.includes(flag));
 }
 
-function without({ options = [] }: CommandCall, flags: readonly string[]): GivenOption[] {
+function omitOptions({ options = [] }: CommandCall, flags: readonly string[]): GivenOption[] {
   return options.filter(({ flag }) => !flags.includes(flag));
 }
 

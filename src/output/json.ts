@@ -1,17 +1,17 @@
 import { quoted } from './safe-text.js';
 
 /** Renders a `--json` document, with snake_case keys and exact 64-bit integers. */
-export function renderJson(command: string, answer: object): string {
-  return `${jsonText({ schema: schemaOf(command), ...answer }, '')}\n`;
+export function renderJson(command: string, result: object): string {
+  return `${jsonText({ schema: schemaOf(command), ...result }, '')}\n`;
 }
 
 /** Like `renderJson`, but yields chunks. Use for results with long lists at any depth. */
-export function* jsonPieces(command: string, answer: object): Generator<string> {
-  yield* piecesOf({ schema: schemaOf(command), ...answer }, '');
+export function* jsonChunks(command: string, result: object): Generator<string> {
+  yield* chunksOf({ schema: schemaOf(command), ...result }, '');
   yield '\n';
 }
 
-function* piecesOf(value: unknown, indent: string): Generator<string> {
+function* chunksOf(value: unknown, indent: string): Generator<string> {
   const isList = Array.isArray(value);
   const isSplit =
     value instanceof Object && Object.values(value).some((part) => isList || Array.isArray(part));
@@ -19,11 +19,11 @@ function* piecesOf(value: unknown, indent: string): Generator<string> {
     yield jsonText(value, indent);
     return;
   }
-  let front = isList ? '[' : '{';
+  let prefix = isList ? '[' : '{';
   for (const [key, part] of isList ? value.entries() : fieldsOf(value)) {
-    yield `${front}\n${indent}${STEP}${isList ? '' : `${key}: `}`;
-    yield* piecesOf(part, indent + STEP);
-    front = ',';
+    yield `${prefix}\n${indent}${STEP}${isList ? '' : `${key}: `}`;
+    yield* chunksOf(part, indent + STEP);
+    prefix = ',';
   }
   yield `\n${indent}${isList ? ']' : '}'}`;
 }
@@ -34,7 +34,7 @@ function* piecesOf(value: unknown, indent: string): Generator<string> {
  * @param command selects the schema, `malachi.<command>/1`.
  */
 export class JsonPage<Item extends object, Rest extends object> {
-  #front: string;
+  #prefix: string;
 
   /**
    * @param head the fields that precede the list.
@@ -42,17 +42,17 @@ export class JsonPage<Item extends object, Rest extends object> {
    */
   constructor(command: string, head: object, list: string) {
     const text = jsonText({ schema: schemaOf(command), ...head }, '');
-    this.#front = `${text.slice(0, -'\n}'.length)},\n${STEP}${quoted(snakeCase(list))}: [`;
+    this.#prefix = `${text.slice(0, -'\n}'.length)},\n${STEP}${quoted(snakeCase(list))}: [`;
   }
 
   item(item: Item): string {
-    const front = this.#front;
-    this.#front = ',';
-    return `${front}\n${STEP}${STEP}${jsonText(item, STEP + STEP)}`;
+    const prefix = this.#prefix;
+    this.#prefix = ',';
+    return `${prefix}\n${STEP}${STEP}${jsonText(item, STEP + STEP)}`;
   }
 
   end(rest: Rest): string {
-    const close = this.#front === ',' ? `\n${STEP}]` : `${this.#front}]`;
+    const close = this.#prefix === ',' ? `\n${STEP}]` : `${this.#prefix}]`;
     return `${close},${jsonText(rest, '').slice('{'.length)}\n`;
   }
 }

@@ -1,10 +1,10 @@
 import { itemAt, sumOf } from '../basics/lists.js';
-import type { CaseReport, CheckAnswer } from '../operations/check/check.js';
+import type { CaseReport, CheckResult } from '../operations/check/check.js';
 import { failureLines } from './pages/check.js';
 
 /** Renders the result of `check` as JUnit XML. */
-export function renderJunit(answer: CheckAnswer, suite: string): string {
-  const { cases, summary } = answer;
+export function renderJunit(result: CheckResult, suite: string): string {
+  const { cases, summary } = result;
   const elapsedMs = sumOf(cases, (report) => report.elapsedMs);
   const counts = `tests="${summary.cases}" failures="${summary.failed}" errors="${summary.invalid}"`;
   const attributes = `${counts} time="${seconds(elapsedMs)}"`;
@@ -37,10 +37,12 @@ const ENTITIES: Readonly<Record<string, string>> = {
 };
 
 // Characters that XML 1.0 forbids, even as character references.
-const NO_XML =
+const INVALID_XML_CHARACTERS =
   /[\u0000-\u0008\u000b\u000c\u000e-\u001f\ufffe\uffff]|[\ud800-\udbff](?![\udc00-\udfff])|(?<![\ud800-\udbff])[\udc00-\udfff]/g;
 
 /** Escapes element or attribute text. Forbidden characters become U+FFFD. */
 function escapeXml(text: string): string {
-  return text.replace(NO_XML, '\ufffd').replace(/[&<>"]/g, (char) => ENTITIES[char] ?? char);
+  return text
+    .replace(INVALID_XML_CHARACTERS, '\ufffd')
+    .replace(/[&<>"]/g, (char) => ENTITIES[char] ?? char);
 }

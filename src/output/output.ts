@@ -1,5 +1,5 @@
 import { StorageError } from '../errors.js';
-import { turn } from '../engine/runtime/breathe.js';
+import { nextEventLoopTurn } from '../engine/runtime/breathe.js';
 import { safeText } from './safe-text.js';
 
 /** Writes a command's result to stdout, and its notes and errors to stderr. */
@@ -68,7 +68,7 @@ export class Output {
   /** Flushes stdout. @throws StorageError if a write failed, for example with `ENOSPC`. */
   async finish(): Promise<void> {
     // Errors from synchronous file writes arrive within one turn of the event loop.
-    await turn();
+    await nextEventLoopTurn();
     // Even an empty write fails on a full device, so only flush if data is pending.
     if (!this.readerGone && this.#stdout.writableLength > 0) {
       await new Promise<void>((resolve) => {

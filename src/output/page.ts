@@ -13,9 +13,9 @@ export interface RunView {
   readonly call: CommandCall;
   readonly style: Style;
   /** A confirmation prompt follows, so the --apply command is not suggested. */
-  readonly asks?: boolean;
+  readonly willPrompt?: boolean;
   /** Quarantine is disabled, so removed data cannot be restored. */
-  readonly keepsNothing?: boolean;
+  readonly quarantineDisabled?: boolean;
 }
 
 /** Page context for a command that modifies files. */

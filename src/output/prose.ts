@@ -30,7 +30,7 @@ export function indented(lines: readonly string[], indent = 2): string {
 }
 
 /** Renders a purpose followed by a suggested command. Empty if `line` is `null`. */
-export function proposal(purpose: string, line: string | null, style: Style): string {
+export function suggestCommand(purpose: string, line: string | null, style: Style): string {
   return line === null ? '' : paragraph(`${purpose}:`, style) + indented([line]);
 }
 

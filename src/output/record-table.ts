@@ -64,8 +64,8 @@ export function recordLine(
     time.padEnd(TIME_WIDTH),
     keyText(source, key, style).padEnd(widths.key),
   ].join('  ');
-  const room = style.columns - columns.length - 2;
-  const shownValue = fieldText(source, value, form, room, style);
+  const availableWidth = style.columns - columns.length - 2;
+  const shownValue = fieldText(source, value, form, availableWidth, style);
   const headers = headerText(source, record, style);
   return `${`${columns}  ${shownValue}${headers && `  ${style.chalk.dim(headers)}`}`.trimEnd()}\n`;
 }
@@ -102,29 +102,29 @@ function fieldText(
   if (form === 'none') return count(length, 'byte');
   if (length === 0) return '""';
   const shownBytes = Math.min(length, SHOWN_BYTES);
-  const front = loadBytes(source, position, shownBytes).slice(position, shownBytes);
-  const text = shownText(front, front.length < length, form);
-  const room = style.columns === Infinity ? Infinity : Math.max(8, width);
-  if (front.length === length && text.length <= room) return text;
+  const prefix = loadBytes(source, position, shownBytes).slice(position, shownBytes);
+  const text = shownText(prefix, prefix.length < length, form);
+  const availableWidth = style.columns === Infinity ? Infinity : Math.max(8, width);
+  if (prefix.length === length && text.length <= availableWidth) return text;
   const note = `… (${count(length, 'byte')})`;
-  return `${cut(text, room === Infinity ? text.length : Math.max(1, room - note.length))}${note}`;
+  return `${truncateText(text, availableWidth === Infinity ? text.length : Math.max(1, availableWidth - note.length))}${note}`;
 }
 
-function shownText(front: Buffer, isCut: boolean, form: ValueForm): string {
-  if (form === 'hex' || form === 'base64') return front.toString(form);
-  const ascii = front.toString('latin1');
+function shownText(prefix: Buffer, isTruncated: boolean, form: ValueForm): string {
+  if (form === 'hex' || form === 'base64') return prefix.toString(form);
+  const ascii = prefix.toString('latin1');
   if (PRINTABLE.test(ascii)) return ascii;
-  const text = decode(front, isCut, form === 'utf8');
-  if (text === null) return `0x${front.toString('hex')}`;
-  return safeText(isCut ? text : compactJson(text));
+  const text = decode(prefix, isTruncated, form === 'utf8');
+  if (text === null) return `0x${prefix.toString('hex')}`;
+  return safeText(isTruncated ? text : compactJson(text));
 }
 
 /** Decodes a field prefix. Unless forced, returns `null` for invalid UTF-8 or binary data. */
-function decode(front: Buffer, isCut: boolean, isForced: boolean): string | null {
+function decode(prefix: Buffer, isTruncated: boolean, isForced: boolean): string | null {
   try {
     const decoder = new TextDecoder('utf-8', { fatal: !isForced, ignoreBOM: true });
     // The prefix may end inside a character. Streaming mode drops the incomplete bytes.
-    const text = decoder.decode(front, { stream: isCut });
+    const text = decoder.decode(prefix, { stream: isTruncated });
     return isForced || !hasControls(text) ? text : null;
   } catch {
     return null;
@@ -146,7 +146,7 @@ function compactJson(text: string): string {
 }
 
 /** Truncates text without splitting a surrogate pair. */
-function cut(text: string, width: number): string {
-  const front = text.slice(0, width);
-  return /[\ud800-\udbff]$/.test(front) ? front.slice(0, -1) : front;
+function truncateText(text: string, width: number): string {
+  const prefix = text.slice(0, width);
+  return /[\ud800-\udbff]$/.test(prefix) ? prefix.slice(0, -1) : prefix;
 }

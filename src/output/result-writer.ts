@@ -6,7 +6,7 @@ export interface ResultSink {
 }
 
 /** Buffers output until its destination is known. Stores bytes, which use less memory. */
-export class HeldResult implements ResultSink {
+export class BufferedResult implements ResultSink {
   readonly readerGone = false;
   readonly #parts: Buffer[] = [];
 
@@ -15,7 +15,7 @@ export class HeldResult implements ResultSink {
     return Promise.resolve();
   }
 
-  async tell(sink: Pick<ResultSink, 'result'>): Promise<void> {
+  async writeTo(sink: Pick<ResultSink, 'result'>): Promise<void> {
     for (const part of this.#parts) await sink.result(part);
   }
 }
@@ -48,7 +48,7 @@ export class ResultWriter {
   }
 }
 
-export async function writePieces(sink: ResultSink, pieces: Iterable<string>): Promise<void> {
+export async function writeChunks(sink: ResultSink, pieces: Iterable<string>): Promise<void> {
   const writer = new ResultWriter(sink);
   for (const piece of pieces) {
     if (sink.readerGone) return;

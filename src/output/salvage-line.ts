@@ -7,12 +7,12 @@ import { renderCall } from './command-line.js';
  * avoid collisions. It is deliberately not a valid log file name: if a node read the file, missing
  * records would shift all later offsets.
  *
- * @param rescues returns the output directory.
+ * @param salvageDirectory returns the output directory.
  */
-export function salvageLine(path: string, rescues: () => string): string {
+export function salvageLine(path: string, salvageDirectory: () => string): string {
   const name = basename(path);
   const place = parseLogName(name) === null ? [name] : resolve(path).split('/').slice(-3);
-  const out = join(rescues(), place.filter((part) => part !== '').join('.'));
+  const out = join(salvageDirectory(), place.filter((part) => part !== '').join('.'));
   return renderCall({
     name: 'salvage',
     operands: [path],

@@ -1,6 +1,6 @@
 import stringWidth from 'fast-string-width';
 import { itemAt } from '../basics/lists.js';
-import { shortenApart } from './words.js';
+import { abbreviateDistinct } from './words.js';
 
 export interface Column {
   readonly head: string;
@@ -28,7 +28,7 @@ type CellRows = readonly (readonly Cell[])[];
 export const GAP = 2;
 /** Indentation of a row below its title. */
 export const INDENT = 2;
-const LEAST_FLEXIBLE_WIDTH = 16;
+const MIN_FLEXIBLE_WIDTH = 16;
 
 export interface TableLayout {
   readonly rows: CellRows;
@@ -43,18 +43,18 @@ export interface TableLayout {
  * names, abbreviate the flexible column, turn the first column into headings. The terminal wraps
  * rows that are still too wide.
  *
- * @param least minimum column widths.
+ * @param minWidths minimum column widths.
  */
 export function layOutTable(
   columns: readonly Column[],
   rows: CellRows,
-  least: readonly number[],
-  room: number,
+  minWidths: readonly number[],
+  terminalWidth: number,
 ): TableLayout {
   const excess = (candidate: CellRows, isTitled = false): number => {
-    const widths = widthsOf(candidate, least);
+    const widths = widthsOf(candidate, minWidths);
     const beside = isTitled ? [INDENT - GAP, ...widths.slice(1)] : widths;
-    return beside.reduce((sum, width) => sum + width + GAP, -GAP) - room;
+    return beside.reduce((sum, width) => sum + width + GAP, -GAP) - terminalWidth;
   };
   if (excess(rows) <= 0) return { rows, isTitled: false, nodes: null };
   const { rows: hostRows, nodes } = shortenNodes(columns, rows);
@@ -80,8 +80,8 @@ export function displayWidth(text: string): number {
 }
 
 /** Returns the width of the widest cell in each column. */
-export function widthsOf(rows: CellRows, least: readonly number[]): number[] {
-  const widths = [...least];
+export function widthsOf(rows: CellRows, minWidths: readonly number[]): number[] {
+  const widths = [...minWidths];
   for (const row of rows) {
     row.forEach(({ text }, at) => {
       widths[at] = Math.max(itemAt(widths, at), displayWidth(text));
@@ -96,7 +96,7 @@ function shortenFlexible(columns: readonly Column[], rows: CellRows, excess: num
   if (at < 0) return rows;
   const texts = rows.map((row) => itemAt(row, at).text);
   const width = Math.max(...texts.map(displayWidth), itemAt(columns, at).head.length);
-  const abbreviations = shortenApart(texts, Math.max(LEAST_FLEXIBLE_WIDTH, width - excess));
+  const abbreviations = abbreviateDistinct(texts, Math.max(MIN_FLEXIBLE_WIDTH, width - excess));
   return mapCells(rows, (text, column) =>
     column === at ? (abbreviations.get(text) ?? text) : text,
   );
@@ -111,15 +111,15 @@ function shortenNodes(
   columns: readonly Column[],
   rows: CellRows,
 ): Pick<TableLayout, 'rows' | 'nodes'> {
-  const around = new Set<string>();
+  const patterns = new Set<string>();
   for (const row of rows) {
     row.forEach(({ text }, at) => {
       if (columns[at]?.nodes !== true) return;
-      for (const [name] of text.matchAll(NODE)) around.add(name.replace(NODE, '$1NAME$3'));
+      for (const [name] of text.matchAll(NODE)) patterns.add(name.replace(NODE, '$1NAME$3'));
     });
   }
-  const [nodes = null] = around;
-  if (around.size !== 1) return { rows, nodes: null };
+  const [nodes = null] = patterns;
+  if (patterns.size !== 1) return { rows, nodes: null };
   const shortRows = mapCells(rows, (text, at) =>
     columns[at]?.nodes === true ? text.replace(NODE, '$2') : text,
   );

@@ -23,7 +23,7 @@ export type { Cell, Column } from './table-layout.js';
 export type Row = readonly (Cell | string)[];
 
 /** Batch size for streamed listings. A later batch can widen a column from that point on. */
-const ROWS_IN_PART = 1000;
+const BATCH_ROWS = 1000;
 
 /** Renders a complete table, fitted to the terminal where possible. */
 export function renderTable(
@@ -39,38 +39,43 @@ export function renderTable(
 export class Table {
   readonly #columns: readonly Column[];
   readonly #style: Style;
-  readonly #rowsInPart: number;
-  #part: Cell[][] = [];
+  readonly #batchRows: number;
+  #batch: Cell[][] = [];
   /** Column widths so far; `null` before the first batch. */
   #widths: readonly number[] | null = null;
   #title: string | null = null;
 
-  constructor(columns: readonly Column[], style: Style, rowsInPart = ROWS_IN_PART) {
+  constructor(columns: readonly Column[], style: Style, batchRows = BATCH_ROWS) {
     this.#columns = columns;
     this.#style = style;
-    this.#rowsInPart = rowsInPart;
+    this.#batchRows = batchRows;
   }
 
   add(row: Row): string {
-    const text = this.#part.length < this.#rowsInPart ? '' : this.#render(padRows);
-    this.#part.push(row.map(toCell));
+    const text = this.#batch.length < this.#batchRows ? '' : this.#render(padRows);
+    this.#batch.push(row.map(toCell));
     return text;
   }
 
   end(): string {
-    const isShort = this.#widths === null && this.#part.length <= ROWS_IN_PART;
+    const isShort = this.#widths === null && this.#batch.length <= BATCH_ROWS;
     return this.#render(isShort ? drawRows : padRows);
   }
 
   #render(format: typeof padRows): string {
-    const { chalk, columns: room } = this.#style;
+    const { chalk, columns: terminalWidth } = this.#style;
     const heads = this.#columns.map(({ head }) => ({ text: head, paint: chalk.dim }));
-    const least = this.#widths ?? heads.map(({ text }) => displayWidth(text));
-    const { rows, isTitled, nodes } = layOutTable(this.#columns, this.#part, least, room);
-    const widths = widthsOf(rows, least);
+    const minWidths = this.#widths ?? heads.map(({ text }) => displayWidth(text));
+    const { rows, isTitled, nodes } = layOutTable(
+      this.#columns,
+      this.#batch,
+      minWidths,
+      terminalWidth,
+    );
+    const widths = widthsOf(rows, minWidths);
     const allRows = this.#widths === null ? [heads, ...rows] : rows;
     this.#widths = widths;
-    this.#part = [];
+    this.#batch = [];
     const first = isTitled ? 1 : 0;
     const cells = allRows.map((row) => row.slice(first));
     const lines = format(this.#columns.slice(first), cells, widths.slice(first)).map((line, at) => {
@@ -142,7 +147,7 @@ function toCell(cell: Cell | string): Cell {
 }
 
 /** A table to print later. Rows are buffered as rendered text, which uses far less memory. */
-export class HeldTable {
+export class BufferedTable {
   readonly #table: Table;
   #text = '';
   #isEmpty = true;

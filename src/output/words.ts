@@ -13,7 +13,7 @@ export function shorten(text: string, width: number): string {
 }
 
 /** Maps each text to its abbreviation. Abbreviates nothing if two abbreviations would collide. */
-export function shortenApart(texts: Iterable<string>, width: number): Map<string, string> {
+export function abbreviateDistinct(texts: Iterable<string>, width: number): Map<string, string> {
   const originals = new Set(texts);
   const abbreviations = new Map([...originals].map((text) => [text, shorten(text, width)]));
   if (new Set(abbreviations.values()).size === originals.size) return abbreviations;

@@ -1,7 +1,7 @@
 import { readBytes, type ByteSource } from '../format/scan/byte-source.js';
 import { crc32 } from '../format/frame/crc32.js';
 import { decodePayload, FRAME_HEADER_BYTES, type SegmentRecord } from '../format/frame/frame.js';
-import { judgeFront, readU32, checksumHolds } from '../format/frame/frame-header.js';
+import { classifyFrameStart, readU32, frameChecksumMatches } from '../format/frame/frame-header.js';
 
 /** A record and the byte position of its frame. */
 export interface FoundRecord {
@@ -32,7 +32,7 @@ export class FrameReader {
   at(position: number): FoundRecord | null {
     const remaining = this.#source.size - position;
     const head = this.#bytes(position, Math.min(FRAME_HEADER_BYTES, remaining));
-    if (judgeFront(head, remaining) !== 'frame') return null;
+    if (classifyFrameStart(head, remaining) !== 'frame') return null;
     const length = readU32(head, 2);
     const payload = this.#payload(position, length, readU32(head, 6));
     const record = payload && decodePayload(payload);
@@ -43,7 +43,7 @@ export class FrameReader {
   #payload(position: number, length: number, checksum: number): Uint8Array | null {
     const payloadAt = position + FRAME_HEADER_BYTES;
     if (length > WINDOW_BYTES) {
-      return checksumHolds(this.#source, { position, end: payloadAt + length, checksum })
+      return frameChecksumMatches(this.#source, { position, end: payloadAt + length, checksum })
         ? readBytes(this.#source, payloadAt, length)
         : null;
     }

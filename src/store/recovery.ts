@@ -1,11 +1,11 @@
-import type { Steps } from '../basics/steps.js';
+import type { Interruptible } from '../basics/steps.js';
 import type { Disk } from '../disk/disk.js';
 import { RefusedError } from '../errors.js';
 import { formatOf } from '../format/frame-format.js';
 import type { ByteSource } from '../format/scan/byte-source.js';
 import type { FrameKernel } from '../format/kernel/frame-kernel.js';
 import type { ScanState } from '../format/kernel/scan-state.js';
-import { olderWord, type OlderHalt } from '../format/scan/halt.js';
+import { toLegacyFault, type OlderHalt } from '../format/scan/halt.js';
 import type { SidecarBuilder } from '../format/sidecar/sidecar.js';
 import {
   actionFor,
@@ -56,7 +56,7 @@ export interface RecoveryScanOptions {
 export function* recoveryScanSteps(
   source: ByteSource,
   options: RecoveryScanOptions,
-): Steps<RecoveryReport> {
+): Interruptible<RecoveryReport> {
   const { kernel, baseOffset, sealed, preallocates, sidecar } = options;
   const reading = yield* readLogFile(source, kernel, { baseOffset, parse: true, sidecar });
   const { halt, validBytes, state, tail: shape, classification } = reading;
@@ -66,7 +66,7 @@ export function* recoveryScanSteps(
   return {
     fileBytes: source.size,
     validBytes,
-    halt: olderWord(halt),
+    halt: toLegacyFault(halt),
     state,
     shape,
     classification,

@@ -1,12 +1,12 @@
 import { dirname } from 'node:path';
 import type { Disk } from '../disk/disk.js';
-import { isThere, removeIfThere, replaceFile } from '../disk/durable.js';
+import { pathExists, removeIfExists, replaceFile } from '../disk/durable.js';
 import { manifestPath } from '../format/layout/names.js';
 import type { SegmentFiles } from './segment-files.js';
 
 /** Whether the file's `.sealed` marker exists. @throws StorageError */
 export function isSealed(disk: Disk, files: SegmentFiles): boolean {
-  return isThere(disk, files.sealedPath);
+  return pathExists(disk, files.sealedPath);
 }
 
 /**
@@ -17,14 +17,14 @@ export function isSealed(disk: Disk, files: SegmentFiles): boolean {
  */
 export function writeSeal(disk: Disk, files: SegmentFiles, sidecar: Uint8Array): void {
   // This store does not write manifests, so remove any existing manifest, which may be stale.
-  removeIfThere(disk, manifestPath(files.logPath));
+  removeIfExists(disk, manifestPath(files.logPath));
   replaceFile(disk, files.sidecarPath, sidecar);
   writeMarker(disk, files.sealedPath);
 }
 
 /** Durably creates an empty marker file unless it exists. @throws StorageError */
 export function writeMarker(disk: Disk, path: string): void {
-  if (isThere(disk, path)) disk.syncDirectory(dirname(path));
+  if (pathExists(disk, path)) disk.syncDirectory(dirname(path));
   else replaceFile(disk, path, new Uint8Array(0));
 }
 
@@ -36,6 +36,6 @@ export function writeMarker(disk: Disk, path: string): void {
  */
 export function removeCompanions(disk: Disk, files: SegmentFiles): void {
   const paths = [files.sealedPath, files.sidecarPath, manifestPath(files.logPath)];
-  const removedPaths = paths.filter((path) => removeIfThere(disk, path));
+  const removedPaths = paths.filter((path) => removeIfExists(disk, path));
   if (removedPaths.length > 0) disk.syncDirectory(files.directory);
 }

@@ -1,6 +1,6 @@
-import type { Steps } from '../basics/steps.js';
+import type { Interruptible } from '../basics/steps.js';
 import { DescriptorSource } from '../disk/descriptor-source.js';
-import { createFile, isThere } from '../disk/durable.js';
+import { createFile, pathExists } from '../disk/durable.js';
 import { statRegularFile } from '../disk/file-source.js';
 import { SidecarBuilder } from '../format/sidecar/sidecar.js';
 import { extendOrRestore } from './preallocation.js';
@@ -30,7 +30,7 @@ export interface OpenSegment {
 /** Creates a segment's file and opens it. @throws StorageError */
 export function createSegment(files: SegmentFiles, settings: StoreSettings): OpenSegment {
   const { disk, preallocBytes, indexInterval } = settings;
-  if (!isThere(disk, files.logPath)) removeCompanions(disk, files);
+  if (!pathExists(disk, files.logPath)) removeCompanions(disk, files);
   createFile(disk, files.logPath, new Uint8Array(0));
   disk.syncDirectory(files.directory);
   const fd = disk.open(files.logPath, 'write');
@@ -60,7 +60,7 @@ export interface RecoveredFile {
 export function* recoverSegmentSteps(
   files: SegmentFiles,
   settings: StoreSettings,
-): Steps<RecoveredFile> {
+): Interruptible<RecoveredFile> {
   const { disk, preallocBytes, indexInterval } = settings;
   const hasSeal = isSealed(disk, files);
   const fd = disk.open(files.logPath, hasSeal ? 'read' : 'write');

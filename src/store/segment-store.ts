@@ -1,4 +1,4 @@
-import type { Steps } from '../basics/steps.js';
+import type { Interruptible } from '../basics/steps.js';
 import { DescriptorSource } from '../disk/descriptor-source.js';
 import type { Disk } from '../disk/disk.js';
 import { writeFully } from '../disk/durable.js';
@@ -89,7 +89,7 @@ export class SegmentStore {
   static *recoverSteps(
     files: SegmentFiles,
     options?: SegmentStoreOptions,
-  ): Steps<RecoveredSegment> {
+  ): Interruptible<RecoveredSegment> {
     const settings = storeSettings(options);
     const { segment, report } = yield* recoverSegmentSteps(files, settings);
     return { store: new SegmentStore(files, settings, segment), report };
@@ -187,7 +187,7 @@ export class SegmentStore {
     this.#latch.run(() => {
       if (this.#segment.sealed) return;
       this.#flush();
-      if (!this.#segment.holdsDamage) this.#cutToFrames();
+      if (!this.#segment.holdsDamage) this.#truncateToFrames();
       writeSeal(this.#disk, this.files, this.#segment.index.bytes());
       this.#segment.sealed = true;
     });
@@ -204,7 +204,7 @@ export class SegmentStore {
       if (!this.#latch.failed) {
         this.#latch.run(() => {
           this.#flush();
-          if (this.#segment.ownsBlankTail) this.#cutToFrames();
+          if (this.#segment.ownsBlankTail) this.#truncateToFrames();
         });
       }
     } finally {
@@ -227,7 +227,7 @@ export class SegmentStore {
     this.#buffer.clear();
   }
 
-  #cutToFrames(): void {
+  #truncateToFrames(): void {
     this.#disk.truncate(this.#segment.fd, this.#segment.writePosition);
     this.#disk.sync(this.#segment.fd);
     this.#segment.ownsBlankTail = false;

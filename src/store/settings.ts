@@ -1,6 +1,6 @@
 import type { Disk } from '../disk/disk.js';
 import { nodeDisk } from '../disk/node-disk.js';
-import { wholeDisk, type OwnDisk } from '../disk/own-disk.js';
+import { withDiskDefaults, type OwnDisk } from '../disk/own-disk.js';
 import type { FrameKernel } from '../format/kernel/frame-kernel.js';
 import { createKernel } from '../format/kernel/create-kernel.js';
 import { DEFAULT_INDEX_INTERVAL } from '../format/sidecar/sidecar.js';
@@ -33,7 +33,7 @@ export interface StoreSettings {
 export function storeSettings(options: SegmentStoreOptions = {}): StoreSettings {
   const { kernel, preallocBytes = 0 } = options;
   return {
-    disk: wholeDisk(options.disk ?? nodeDisk),
+    disk: withDiskDefaults(options.disk ?? nodeDisk),
     preallocBytes: atLeast(0, 'preallocBytes', preallocBytes),
     indexInterval: atLeast(1, 'indexInterval', options.indexInterval ?? DEFAULT_INDEX_INTERVAL),
     flushBytes: atLeast(1, 'flushBytes', options.flushBytes ?? DEFAULT_FLUSH_BYTES),

@@ -1,6 +1,6 @@
-import type { Steps } from '../basics/steps.js';
+import type { Interruptible } from '../basics/steps.js';
 import type { Disk } from '../disk/disk.js';
-import { isThere, removeIfThere, replaceFile } from '../disk/durable.js';
+import { pathExists, removeIfExists, replaceFile } from '../disk/durable.js';
 import { withFileSteps } from '../disk/file-source.js';
 import { manifestPath } from '../format/layout/names.js';
 import { SidecarBuilder } from '../format/sidecar/sidecar.js';
@@ -11,7 +11,7 @@ import type { SegmentFiles } from './segment-files.js';
 import type { ScanSettings } from './verification.js';
 
 /** Where to truncate a log file, and the resulting index. */
-export interface Cut {
+export interface TruncationPoint {
   readonly files: SegmentFiles;
   /** End of the last retained frame, in bytes. */
   readonly position: number;
@@ -24,11 +24,11 @@ export interface Cut {
  * @returns the truncation point, or the end offset of the valid frames if they end too early.
  * @throws StorageError
  */
-export function* findCutSteps(
+export function* findTruncationSteps(
   files: SegmentFiles,
   endOffset: bigint,
   settings: ScanSettings,
-): Steps<Cut | bigint> {
+): Interruptible<TruncationPoint | bigint> {
   const { baseOffset } = files;
   const sidecar = new SidecarBuilder(settings.indexInterval);
   const recordLimit = Number(endOffset - baseOffset);
@@ -47,9 +47,9 @@ export function* findCutSteps(
  *
  * @throws StorageError
  */
-export function writeCutSidecar(disk: Disk, { files, sidecar }: Cut): void {
-  if (removeIfThere(disk, manifestPath(files.logPath))) disk.syncDirectory(files.directory);
-  if (isThere(disk, files.sidecarPath) || isSealed(disk, files)) {
+export function writeTruncatedSidecar(disk: Disk, { files, sidecar }: TruncationPoint): void {
+  if (removeIfExists(disk, manifestPath(files.logPath))) disk.syncDirectory(files.directory);
+  if (pathExists(disk, files.sidecarPath) || isSealed(disk, files)) {
     replaceFile(disk, files.sidecarPath, sidecar);
   }
 }
@@ -61,11 +61,11 @@ export function writeCutSidecar(disk: Disk, { files, sidecar }: Cut): void {
  * @throws StorageError
  */
 export function removeSegment(disk: Disk, files: SegmentFiles): void {
-  removeIfThere(disk, files.sealedPath);
-  removeIfThere(disk, files.sidecarPath);
-  removeIfThere(disk, manifestPath(files.logPath));
+  removeIfExists(disk, files.sealedPath);
+  removeIfExists(disk, files.sidecarPath);
+  removeIfExists(disk, manifestPath(files.logPath));
   disk.syncDirectory(files.directory);
-  removeIfThere(disk, files.logPath);
+  removeIfExists(disk, files.logPath);
   disk.syncDirectory(files.directory);
 }
 

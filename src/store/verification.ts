@@ -1,4 +1,4 @@
-import type { Steps } from '../basics/steps.js';
+import type { Interruptible } from '../basics/steps.js';
 import { replaceFile } from '../disk/durable.js';
 import { readSmallFile, withFileSteps } from '../disk/file-source.js';
 import { unlessMissing } from '../errors.js';
@@ -38,7 +38,10 @@ export type ScanSettings = Pick<
  *
  * @throws StorageError
  */
-export function* verifySteps(files: SegmentFiles, settings: ScanSettings): Steps<VerifyResult> {
+export function* verifySteps(
+  files: SegmentFiles,
+  settings: ScanSettings,
+): Interruptible<VerifyResult> {
   const { disk, preallocBytes } = settings;
   const hasSeal = isSealed(disk, files);
   return yield* withFileSteps(disk, files.logPath, function* (source) {
@@ -60,7 +63,10 @@ export function* verifySteps(files: SegmentFiles, settings: ScanSettings): Steps
  * @returns the number of index entries.
  * @throws StorageError
  */
-export function* rebuildIndexSteps(files: SegmentFiles, settings: ScanSettings): Steps<number> {
+export function* rebuildIndexSteps(
+  files: SegmentFiles,
+  settings: ScanSettings,
+): Interruptible<number> {
   const { disk } = settings;
   const sidecar = yield* buildSidecarSteps(files, settings);
   replaceFile(disk, files.sidecarPath, sidecar.bytes());
@@ -71,7 +77,7 @@ export function* rebuildIndexSteps(files: SegmentFiles, settings: ScanSettings):
 export function* buildSidecarSteps(
   files: SegmentFiles,
   settings: ScanSettings,
-): Steps<SidecarBuilder> {
+): Interruptible<SidecarBuilder> {
   const sidecar = new SidecarBuilder(settings.indexInterval);
   return yield* withFileSteps(settings.disk, files.logPath, function* (source) {
     const { baseOffset } = files;

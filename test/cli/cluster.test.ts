@@ -2,7 +2,7 @@ import { mkdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { beforeEach, describe, expect, test } from 'vitest';
 import { Context } from '../../src/cli/context.js';
-import { buildWholeProgram } from '../../src/cli/program.js';
+import { buildFullProgram } from '../../src/cli/program.js';
 import { readClusterFile } from '../../src/control-plane/cluster-file.js';
 import { nodeDisk } from '../../src/disk/node-disk.js';
 import { Output } from '../../src/output/output.js';
@@ -28,7 +28,7 @@ beforeEach(() => {
 
 test('every command that takes what it names takes the file', async () => {
   const context = new Context(nodeDisk, new Output(process.stdout, process.stderr));
-  const { commands } = await buildWholeProgram(context);
+  const { commands } = await buildFullProgram(context);
   const taking = commands.filter(({ options }) => options.some(({ long }) => long === '--cluster'));
   expect(taking.map((command) => command.name())).toEqual(
     expect.arrayContaining(['diagnose', 'compare', 'plan-overrun', 'settle', 'repair', 'scrub']),

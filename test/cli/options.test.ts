@@ -1,12 +1,12 @@
 import { expect, test } from 'vitest';
 import { Context } from '../../src/cli/context.js';
-import { buildWholeProgram } from '../../src/cli/program.js';
+import { buildFullProgram } from '../../src/cli/program.js';
 import { nodeDisk } from '../../src/disk/node-disk.js';
 import { Output } from '../../src/output/output.js';
 import { malachi } from '../helpers/cli/cli.js';
 
 const context = new Context(nodeDisk, new Output(process.stdout, process.stderr));
-const program = (): ReturnType<typeof buildWholeProgram> => buildWholeProgram(context);
+const program = (): ReturnType<typeof buildFullProgram> => buildFullProgram(context);
 
 test('no option of any command takes an empty value, however it is given', async () => {
   const { commands } = await program();

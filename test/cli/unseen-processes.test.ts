@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { noteUnseen } from '../../src/cli/change-notes.js';
+import { warnOfUncheckedProcesses } from '../../src/cli/change-notes.js';
 import type { Context } from '../../src/cli/context.js';
 
 /** The notes for this many processes. */
@@ -7,7 +7,7 @@ function notes(processes: number): string[] {
   const told: string[] = [];
   const output = { note: (line: string) => void told.push(line) };
   const names = Array.from({ length: processes }, (_, n) => ({ pid: n + 2, name: `kworker/${n}` }));
-  noteUnseen({ output } as unknown as Context, names);
+  warnOfUncheckedProcesses({ output } as unknown as Context, names);
   return told;
 }
 

@@ -1,7 +1,7 @@
 import fc from 'fast-check';
 import { LosslessNumber } from 'lossless-json';
 import { expect, test } from 'vitest';
-import { parseJsonText, requireSingleKeys } from '../../src/control-plane/json-text.js';
+import { parseJsonText, requireUniqueKeys } from '../../src/control-plane/json-text.js';
 import { InvalidInputError } from '../../src/errors.js';
 
 test('integers of 64 bits are exact, wherever they stand', () => {
@@ -56,7 +56,7 @@ test.each([
 });
 
 test('so it does where a key stands twice', () => {
-  expect(() => requireSingleKeys('x.json', '{"a":1,\n"a":2}')).toThrow(
+  expect(() => requireUniqueKeys('x.json', '{"a":1,\n"a":2}')).toThrow(
     'x.json: expected every key once, found "a" twice, on line 2 again',
   );
 });
@@ -66,5 +66,5 @@ test('values nested beyond the stack are refused in one line', () => {
   const refusal = new InvalidInputError('x.json: expected JSON, found values nested too deeply');
   expect(() => parseJsonText('x.json', text)).toThrow(refusal);
   const closed = '['.repeat(1_000_000) + ']'.repeat(1_000_000);
-  expect(() => requireSingleKeys('x.json', closed)).toThrow(refusal);
+  expect(() => requireUniqueKeys('x.json', closed)).toThrow(refusal);
 });

@@ -3,21 +3,21 @@ import { expect, onTestFinished, test } from 'vitest';
 import { nodeNetwork } from '../../src/network/node-network.js';
 import { playNode, send } from '../helpers/network/played-node.js';
 
-const network = nodeNetwork({ silenceMs: 5000, answerMs: 10_000 });
-const impatient = nodeNetwork({ silenceMs: 150, answerMs: 400 });
-const plain = { headers: {}, mostBytes: 1000 };
+const network = nodeNetwork({ idleMs: 5000, totalMs: 10_000 });
+const impatient = nodeNetwork({ idleMs: 150, totalMs: 400 });
+const plain = { headers: {}, maxBytes: 1000 };
 
 test('each request has a connection of its own, for the node closes it without a word', async () => {
   const node = await playNode();
   for (let n = 0; n < 3; n++) {
-    const { status, address } = await network.ask({ ...plain, url: `${node.url}/ready` });
+    const { status, address } = await network.send({ ...plain, url: `${node.url}/ready` });
     expect([status, address]).toEqual([200, '127.0.0.1']);
   }
 });
 
 test('a redirect is an answer, and is not followed', async () => {
   const node = await playNode();
-  const { status, headers } = await network.ask({ ...plain, url: `${node.url}/logout` });
+  const { status, headers } = await network.send({ ...plain, url: `${node.url}/logout` });
   expect([status, headers['location'], node.requests]).toEqual([302, '/login', ['GET /logout']]);
 });
 
@@ -25,21 +25,21 @@ test('a name leads where it led before', async () => {
   const node = await playNode();
   // No name of this domain is ever known: to look it up would fail.
   const url = node.url.replace('127.0.0.1', 'n1.invalid');
-  const { status } = await network.ask({ ...plain, url: `${url}/ready`, address: '127.0.0.1' });
+  const { status } = await network.send({ ...plain, url: `${url}/ready`, address: '127.0.0.1' });
   expect(status).toBe(200);
 });
 
 test('a node that takes the request and stays silent, or drips for ever, is given up', async () => {
   const node = await playNode();
   node.interfere = () => true;
-  const asked = impatient.ask({ ...plain, url: node.url });
+  const asked = impatient.send({ ...plain, url: node.url });
   await expect(asked).rejects.toMatchObject({ code: 'ESILENT', exitCode: 3 });
   node.interfere = (_, answer) => {
     const dripping = setInterval(() => answer.write(' '), 50);
     answer.on('close', () => clearInterval(dripping));
     return true;
   };
-  await expect(impatient.ask({ ...plain, url: node.url })).rejects.toMatchObject({
+  await expect(impatient.send({ ...plain, url: node.url })).rejects.toMatchObject({
     code: 'ESILENT',
   });
 });
@@ -50,7 +50,7 @@ test('of an answer that is too large nothing is taken', async () => {
     send(answer, 200, 'x'.repeat(1001));
     return true;
   };
-  await expect(network.ask({ ...plain, url: node.url })).rejects.toMatchObject({ code: 'EFBIG' });
+  await expect(network.send({ ...plain, url: node.url })).rejects.toMatchObject({ code: 'EFBIG' });
 });
 
 test('a connection that is closed without an answer, or within one', async () => {
@@ -61,7 +61,7 @@ test('a connection that is closed without an answer, or within one', async () =>
       else answer.socket?.end(start);
       return true;
     };
-    await expect(network.ask({ ...plain, url: node.url })).rejects.toMatchObject({
+    await expect(network.send({ ...plain, url: node.url })).rejects.toMatchObject({
       code: 'ECONNRESET',
     });
   }
@@ -74,7 +74,7 @@ test('nothing listens, or something that speaks no HTTP', async () => {
   const held = connect(Number(port), hostname);
   onTestFinished(() => void held.destroy());
   await new Promise((resolve) => held.once('connect', resolve));
-  const closed = network.ask({ ...plain, url: `http://127.0.0.1:${held.localPort}/ready` });
+  const closed = network.send({ ...plain, url: `http://127.0.0.1:${held.localPort}/ready` });
   await expect(closed).rejects.toMatchObject({
     code: 'ECONNREFUSED',
     message: expect.stringContaining('nothing listens there') as string,
@@ -83,8 +83,8 @@ test('nothing listens, or something that speaks no HTTP', async () => {
   onTestFinished(() => void other.close());
   await new Promise<void>((resolve) => other.listen(0, '127.0.0.1', resolve));
   const url = `http://127.0.0.1:${(other.address() as AddressInfo).port}`;
-  await expect(network.ask({ ...plain, url })).rejects.toThrow(/does not speak HTTP/);
-  await expect(network.ask({ ...plain, url: node.url.replace('http:', 'https:') })).rejects.toThrow(
-    /does not speak HTTP/,
-  );
+  await expect(network.send({ ...plain, url })).rejects.toThrow(/does not speak HTTP/);
+  await expect(
+    network.send({ ...plain, url: node.url.replace('http:', 'https:') }),
+  ).rejects.toThrow(/does not speak HTTP/);
 });

@@ -2,12 +2,12 @@ import { spawnSync } from 'node:child_process';
 import fc from 'fast-check';
 import { expect, test } from 'vitest';
 import {
-  applyingLine,
-  checkingLine,
+  applyCommandLine,
+  verifySettleCommandLine,
   nextBatchLine,
   renderCall,
-  restoringLine,
-  settlingLine,
+  restoreCommandLine,
+  settleCommandLine,
 } from '../../src/output/command-line.js';
 
 /** What a real shell makes of a line's words. */
@@ -43,10 +43,10 @@ test('whatever its words hold, a call is one printable line that a shell reads a
 });
 
 test('a plain call is told plainly', () => {
-  expect(restoringLine(['/q/malachi@n3.events-r0-s1.1-2.T'])).toBe(
+  expect(restoreCommandLine(['/q/malachi@n3.events-r0-s1.1-2.T'])).toBe(
     'malachi restore /q/malachi@n3.events-r0-s1.1-2.T',
   );
-  expect(restoringLine(['=x', "a b's", 'c\nd'])).toBe(
+  expect(restoreCommandLine(['=x', "a b's", 'c\nd'])).toBe(
     "malachi restore '=x' 'a b'\\''s' $'c\\012d'",
   );
 });
@@ -61,7 +61,7 @@ const options = [
 
 test('the next command line differs in nothing but what it must', () => {
   const call = { name: 'settle', options: [...options, { flag: '--dry-run' }] };
-  expect(applyingLine(call)).toBe(
+  expect(applyCommandLine(call)).toBe(
     'malachi settle --all --node a=/x --metadata m --after a --partial --apply',
   );
   expect(nextBatchLine({ name: 'settle', options }, 'b')).toBe(
@@ -71,19 +71,19 @@ test('the next command line differs in nothing but what it must', () => {
 
 test('what settled is checked by the inputs that it was planned from; what is planned is settled by them', () => {
   const applied = [...options, { flag: '--apply' }, { flag: '--yes' }];
-  expect(checkingLine({ name: 'settle', options: applied })).toBe(
+  expect(verifySettleCommandLine({ name: 'settle', options: applied })).toBe(
     'malachi plan-overrun --node a=/x --metadata m --partial',
   );
   const followed = [
     { flag: '--plan', value: 'p' },
     { flag: '--node', value: 'a=/x' },
   ];
-  expect(checkingLine({ name: 'settle', options: [...followed, { flag: '--apply' }] })).toBe(
-    'malachi settle --plan p --node a=/x',
-  );
-  expect(settlingLine({ name: 'plan-overrun', options })).toBe(
+  expect(
+    verifySettleCommandLine({ name: 'settle', options: [...followed, { flag: '--apply' }] }),
+  ).toBe('malachi settle --plan p --node a=/x');
+  expect(settleCommandLine({ name: 'plan-overrun', options })).toBe(
     'malachi settle --node a=/x --metadata m --after a --partial',
   );
   const elsewhere = { flag: '--inventory', value: 'n2.json' };
-  expect(settlingLine({ name: 'plan-overrun', options: [...options, elsewhere] })).toBeNull();
+  expect(settleCommandLine({ name: 'plan-overrun', options: [...options, elsewhere] })).toBeNull();
 });

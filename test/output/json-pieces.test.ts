@@ -1,11 +1,11 @@
 import fc from 'fast-check';
 import { expect, test } from 'vitest';
-import { jsonPieces, renderJson } from '../../src/output/json.js';
+import { jsonChunks, renderJson } from '../../src/output/json.js';
 
 test('an answer in pieces is the answer as a whole', () => {
   const property = fc.property(fc.array(fc.jsonValue()), (someItems) => {
     const answer = { takenAt: 1n, absent: undefined, nodes: [{ someItems, errors: [] }] };
-    expect([...jsonPieces('inventory', answer)].join('')).toBe(renderJson('inventory', answer));
+    expect([...jsonChunks('inventory', answer)].join('')).toBe(renderJson('inventory', answer));
   });
   fc.assert(property, { seed: 1 });
 });

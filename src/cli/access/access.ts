@@ -1,6 +1,6 @@
 import { InvalidInputError, MalachiError } from '../../errors.js';
 import type { Credentials } from '../../operations/metadata/access.js';
-import { askLine, canAsk } from '../confirm.js';
+import { askLine, canPrompt } from '../confirm.js';
 import type { Context } from '../context.js';
 import { parsedOption, textOption, type ValuesOf } from '../options/kinds.js';
 import { readSecret } from './secrets.js';
@@ -45,7 +45,7 @@ export function checkedUrl(text: string): string {
   return url.href.replace(/\/+$/, '');
 }
 
-export async function accessOf(
+export async function readCredentials(
   context: Context,
   options: ValuesOf<typeof ACCESS_OPTIONS>,
 ): Promise<Credentials> {
@@ -57,7 +57,7 @@ export async function accessOf(
     if (passwordFile === null) return { kind: 'none' };
     throw new InvalidInputError('--password-file: requires --user');
   }
-  if (passwordFile === null && !canAsk()) {
+  if (passwordFile === null && !canPrompt()) {
     throw new InvalidInputError('--user: requires --password-file');
   }
   const password = await readSecret(context, '--password-file', passwordFile ?? '-');
@@ -65,13 +65,13 @@ export async function accessOf(
 }
 
 /** Prompts for credentials. Returns `null` if there is no terminal or the user name is empty. */
-export async function askForLogin(context: Context): Promise<Credentials | null> {
-  if (!canAsk()) return null;
+export async function promptForLogin(context: Context): Promise<Credentials | null> {
+  if (!canPrompt()) return null;
   const user = await askLine('The node requires a login. User: ');
   if (user === '') return null;
   return { kind: 'login', user, password: await readSecret(context, '--password-file', '-') };
 }
 
-export function wantsLogin(error: unknown, access: Credentials): boolean {
+export function isLoginRequired(error: unknown, access: Credentials): boolean {
   return error instanceof MalachiError && error.code === 'ELOGIN' && access.kind === 'none';
 }

@@ -4,11 +4,11 @@ import { readPipe } from '../../disk/kept-pipe.js';
 import { readSmallFile } from '../../disk/file-source.js';
 import { InvalidInputError } from '../../errors.js';
 import { withNamedFile } from '../../engine/cluster/metadata.js';
-import { canAsk } from '../confirm.js';
+import { canPrompt } from '../confirm.js';
 import type { Context } from '../context.js';
 
 /** Size limit for a password or token. */
-const MOST_BYTES = 4096;
+const MAX_SECRET_BYTES = 4096;
 
 /**
  * Reads a password or token from a file, a pipe or stdin (`-`). Prompts if stdin is a terminal.
@@ -20,13 +20,13 @@ export async function readSecret(
   flag: string,
   path: string,
 ): Promise<string> {
-  if (path === '-' && canAsk()) return requireSecret(flag, await askSecret('Password: '));
+  if (path === '-' && canPrompt()) return requireSecret(flag, await askSecret('Password: '));
   const bytes =
     path === '-'
       ? await readStdin(flag)
-      : ((await readPipe(disk, path, MOST_BYTES)) ??
-        withNamedFile(path, () => readSmallFile(disk, path, MOST_BYTES)));
-  if (path !== '-' && isForEverybody(disk.stat(path))) {
+      : ((await readPipe(disk, path, MAX_SECRET_BYTES)) ??
+        withNamedFile(path, () => readSmallFile(disk, path, MAX_SECRET_BYTES)));
+  if (path !== '-' && isWorldReadable(disk.stat(path))) {
     output.note(`${path}: readable by all users of this host. Run: chmod go= ${path}`);
   }
   return requireSecret(flag, bytes.toString('utf8'));
@@ -34,7 +34,7 @@ export async function readSecret(
 
 const READABLE_BY_OTHERS = 0o004;
 
-function isForEverybody({ kind, permissions }: { kind: string; permissions: number }): boolean {
+function isWorldReadable({ kind, permissions }: { kind: string; permissions: number }): boolean {
   return kind === 'file' && (permissions & READABLE_BY_OTHERS) !== 0;
 }
 
@@ -47,14 +47,15 @@ function requireSecret(flag: string, text: string): string {
 }
 
 async function readStdin(flag: string): Promise<Buffer> {
-  const pieces: Buffer[] = [];
+  const chunks: Buffer[] = [];
   let length = 0;
-  for await (const piece of process.stdin as AsyncIterable<Buffer>) {
-    pieces.push(piece);
-    length += piece.length;
-    if (length > MOST_BYTES) throw new InvalidInputError(`${flag}: expected one line, found more`);
+  for await (const chunk of process.stdin as AsyncIterable<Buffer>) {
+    chunks.push(chunk);
+    length += chunk.length;
+    if (length > MAX_SECRET_BYTES)
+      throw new InvalidInputError(`${flag}: expected one line, found more`);
   }
-  return Buffer.concat(pieces);
+  return Buffer.concat(chunks);
 }
 
 /** Prompts without echoing the input. */

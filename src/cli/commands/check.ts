@@ -1,6 +1,6 @@
 import { availableParallelism } from 'node:os';
 import { Argument } from 'commander';
-import { printAnswer, tellProblems, wholeAnswer } from '../answer.js';
+import { printResult, reportProblems, completeResult } from '../answer.js';
 import type { CommandSpec } from '../command.js';
 import type { Context } from '../context.js';
 import { PROGRESS_OPTIONS } from '../options/common.js';
@@ -54,7 +54,7 @@ async function runCheck(context: Context, options: Options, directory: string): 
   const { spawnToolkit } = await import('../spawn-toolkit.js');
   const { disk, onInterrupt } = context;
   const { filter, junit, timeoutSeconds } = options;
-  const answer = await check(
+  const result = await check(
     { disk, onInterrupt, run: (args, place) => spawnToolkit(context, args, place, timeoutSeconds) },
     directory,
     {
@@ -63,11 +63,11 @@ async function runCheck(context: Context, options: Options, directory: string): 
       ...(filter !== null && { filter }),
     },
   );
-  if (answer.summary.failed > 0) context.raise(1);
-  await printAnswer(context, options, wholeAnswer(answer, renderCheck, checkDocument));
-  tellProblems(context, answer.errors);
+  if (result.summary.failed > 0) context.raise(1);
+  await printResult(context, options, completeResult(result, renderCheck, checkDocument));
+  reportProblems(context, result.errors);
   if (junit === null) return;
   const { renderJunit } = await import('../../output/junit.js');
   const { writeJunit } = await import('../../operations/check/write-junit.js');
-  writeJunit(disk, junit, renderJunit(answer, directory));
+  writeJunit(disk, junit, renderJunit(result, directory));
 }

@@ -1,8 +1,8 @@
 import { InvalidInputError } from '../../errors.js';
-import { tellProblems, printAnswer, streamedAnswer } from '../answer.js';
+import { reportProblems, printResult, streamedResult } from '../answer.js';
 import type { CommandSpec } from '../command.js';
 import type { Context } from '../context.js';
-import { noteUnknownNodes, noteClusters, noteEmptyRoots } from '../notes.js';
+import { warnOfUnknownNodes, warnOfMixedClusters, warnOfEmptyLogDirs } from '../notes.js';
 import { IGNORE_FORMAT, RUNNER_OPTIONS, onlyFindingsOption } from '../options/common.js';
 import { flagOption, type ValuesOf } from '../options/kinds.js';
 import { CLUSTER_OPTIONS, snapshotOf } from '../options/nodes.js';
@@ -58,7 +58,7 @@ async function runCompare(context: Context, options: Options): Promise<void> {
   const progress = context.progress(options);
   const request = { inventories, ignoreFormat, onlyLooks: true, progress };
   const stream = compareStream(context.disk, nodes, snapshot, request, context.runner(options));
-  const answer = streamedAnswer(stream, {
+  const result = streamedResult(stream, {
     list: 'segments',
     page: async ({ call, style }) => {
       const { ComparisonPage } = await import('../../output/compare/compare-page.js');
@@ -69,11 +69,11 @@ async function runCompare(context: Context, options: Options): Promise<void> {
     isShown: (segment) =>
       !onlyFindings || segment.notSupplied.length + segment.stray.length > 0 || !isSound(segment),
   });
-  const end = await printAnswer(context, options, answer);
+  const end = await printResult(context, options, result);
   if (!end) return;
   if (!end.summary.passed) context.raise(1);
-  noteEmptyRoots(context, nodes);
-  noteClusters(context, nodes);
-  if (snapshot) await noteUnknownNodes(context, snapshot, end.unknownNodes);
-  tellProblems(context, end.errors);
+  warnOfEmptyLogDirs(context, nodes);
+  warnOfMixedClusters(context, nodes);
+  if (snapshot) await warnOfUnknownNodes(context, snapshot, end.unknownNodes);
+  reportProblems(context, end.errors);
 }

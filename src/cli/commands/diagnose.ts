@@ -1,9 +1,9 @@
 import { Argument } from 'commander';
-import { tellProblems, printAnswer, wholeAnswer } from '../answer.js';
+import { reportProblems, printResult, completeResult } from '../answer.js';
 import type { CommandSpec } from '../command.js';
 import type { Context } from '../context.js';
-import { givenCluster } from '../named-roots.js';
-import { noteEmptyRoots } from '../notes.js';
+import { resolveCluster } from '../named-roots.js';
+import { warnOfEmptyLogDirs } from '../notes.js';
 import { IGNORE_FORMAT, RUNNER_OPTIONS } from '../options/common.js';
 import { flagOption, type ValuesOf } from '../options/kinds.js';
 import { CLUSTER_OPTIONS, DIAGNOSIS_OPTIONS } from '../options/nodes.js';
@@ -48,19 +48,19 @@ export const diagnoseCommand: CommandSpec<typeof OPTIONS> = {
 };
 
 async function runDiagnose(context: Context, options: Options, directory?: string): Promise<void> {
-  const request = { ...options, ...(await givenCluster(context, directory, options)) };
+  const request = { ...options, ...(await resolveCluster(context, directory, options)) };
   const { diagnose } = await import('../../operations/diagnose/diagnose.js');
   const { diagnosisDocument, renderDiagnosis } =
     await import('../../output/diagnosis/diagnosis-page.js');
   const runner = context.runner(options);
   const diagnosis = await diagnose(context.disk, request, runner, context.progress(options));
   if (!diagnosis.summary.isHealthy) context.raise(1);
-  noteEmptyRoots(context, request.nodes);
-  const answer = wholeAnswer(
+  warnOfEmptyLogDirs(context, request.nodes);
+  const result = completeResult(
     diagnosis,
     (_, { style }) => renderDiagnosis(diagnosis, options, style),
     diagnosisDocument,
   );
-  await printAnswer(context, options, answer);
-  tellProblems(context, diagnosis.errors);
+  await printResult(context, options, result);
+  reportProblems(context, diagnosis.errors);
 }

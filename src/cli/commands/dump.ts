@@ -3,7 +3,7 @@ import type { DumpEnd, dumpSteps } from '../../operations/dump/dump.js';
 import type { DumpRenderer } from '../../output/pages/dump.js';
 import { VALUE_FORMS } from '../../output/record-json.js';
 import { ResultWriter } from '../../output/result-writer.js';
-import { tellProblems } from '../answer.js';
+import { reportProblems } from '../answer.js';
 import type { CommandSpec } from '../command.js';
 import type { Context } from '../context.js';
 import { IGNORE_FORMAT, PROGRESS_OPTIONS } from '../options/common.js';
@@ -14,7 +14,7 @@ import {
   parsedOption,
   type ValuesOf,
 } from '../options/kinds.js';
-import { parseOffset, wholeNumber } from '../options/parsers.js';
+import { parseOffset, integerParser } from '../options/parsers.js';
 
 const OPTIONS = {
   ...PROGRESS_OPTIONS,
@@ -24,7 +24,11 @@ const OPTIONS = {
     parseOffset,
     '0',
   ),
-  limit: parsedOption('--limit <n>', 'stop after this many records (default: all)', wholeNumber(1)),
+  limit: parsedOption(
+    '--limit <n>',
+    'stop after this many records (default: all)',
+    integerParser(1),
+  ),
   reverse: flagOption('--reverse', 'show the last record first'),
   format: choiceOption('--format <format>', 'how to show records', ['table', 'ndjson']),
   value: choiceOption('--value <form>', 'how to show values', VALUE_FORMS),
@@ -77,7 +81,7 @@ async function runDump(context: Context, options: Options, path: string): Promis
   const steps = dumpSteps(disk, target.files, {
     ...options,
     limit: options.limit ?? Infinity,
-    progress: context.progressBeside(options),
+    progress: context.streamingProgress(options),
   });
   const dump = await writeRecords(steps, renderer, writer, output);
   if (!dump) return;
@@ -85,13 +89,13 @@ async function runDump(context: Context, options: Options, path: string): Promis
   await writer.write(renderer.end(end));
   await writer.flush();
   if (end.damages.length + end.gaps.length > 0) context.raise(1);
-  const rescues = await context.rescues();
+  const salvageDirectory = await context.salvageDirectory();
   for (const damage of end.damages) {
     output.error(describeDamage(damage));
-    output.note(nextAfterDamage(damage, rescues));
+    output.note(nextAfterDamage(damage, salvageDirectory));
   }
   for (const gap of end.gaps) output.error(gapLine(gap));
-  tellProblems(context, end.errors);
+  reportProblems(context, end.errors);
 }
 
 /** Streams the records. Returns the summary, or `null` if the reader closed the pipe. */
@@ -101,14 +105,14 @@ async function writeRecords(
   writer: ResultWriter,
   output: Context['output'],
 ): Promise<DumpEnd | null> {
-  const { breathe } = await import('../../engine/runtime/breathe.js');
+  const { yieldToEventLoop: breathe } = await import('../../engine/runtime/breathe.js');
   try {
     for (;;) {
       const step = steps.next();
       if (step.done === true) return step.value;
       if (typeof step.value === 'object') {
-        for (const piece of renderer.records(step.value)) {
-          if (writer.add(piece)) await writer.flush();
+        for (const chunk of renderer.records(step.value)) {
+          if (writer.add(chunk)) await writer.flush();
         }
       }
       if (output.readerGone) return null;

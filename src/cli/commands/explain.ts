@@ -3,7 +3,7 @@ import { InvalidInputError } from '../../errors.js';
 import { parseSegmentName } from '../../format/layout/names.js';
 import { nearest } from '../../policy/common/nearest.js';
 import { inputsOf } from '../../output/command-line.js';
-import { tellProblems, printAnswer, wholeAnswer } from '../answer.js';
+import { reportProblems, printResult, completeResult } from '../answer.js';
 import type { CommandSpec } from '../command.js';
 import type { Context } from '../context.js';
 import { RUNNER_OPTIONS } from '../options/common.js';
@@ -47,10 +47,10 @@ async function runExplain(context: Context, options: Options, words: string[]): 
   const { renderExplanation, renderTerms, termsDocument } =
     await import('../../output/pages/explain.js');
   if (words.length === 0) {
-    const answer = wholeAnswer(explanations, renderTerms, (groups) =>
+    const result = completeResult(explanations, renderTerms, (groups) =>
       termsDocument(groups.flatMap(({ terms }) => terms)),
     );
-    await printAnswer(context, options, answer);
+    await printResult(context, options, result);
     return;
   }
   const term = findExplanation(word);
@@ -59,8 +59,8 @@ async function runExplain(context: Context, options: Options, words: string[]): 
     const hint = guess === null ? 'malachi explain lists the terms' : `did you mean ${guess}?`;
     throw new InvalidInputError(`unknown term '${word}' (${hint})`);
   }
-  const answer = wholeAnswer(term, renderExplanation, () => termsDocument([term]));
-  await printAnswer(context, options, answer);
+  const result = completeResult(term, renderExplanation, () => termsDocument([term]));
+  await printResult(context, options, result);
 }
 
 /** @throws InvalidInputError if no node is given, or no node has the segment. */
@@ -74,8 +74,8 @@ async function explainSegment(context: Context, options: Options, name: string):
   const inputs = inputsOf(context.call);
   const request = { ...options, inputs, segments: [name], ignoreFormat: false, withRecords: false };
   const runner = context.runner(options);
-  const answer = await report(context.disk, request, runner, context.progress(options));
-  const { diagnosis } = answer;
+  const result = await report(context.disk, request, runner, context.progress(options));
+  const { diagnosis } = result;
   if (diagnosis.summary.segments === 0) {
     throw new InvalidInputError(
       `${name}: expected a segment that exists on one of the given nodes`,
@@ -83,8 +83,9 @@ async function explainSegment(context: Context, options: Options, name: string):
   }
   if (!diagnosis.summary.isHealthy) context.raise(1);
   const { diagnosisDocument } = await import('../../output/diagnosis/diagnosis-page.js');
-  const { renderStory } = await import('../../output/diagnosis/segment-story.js');
-  const story = wholeAnswer(answer, renderStory, () => diagnosisDocument(diagnosis));
-  await printAnswer(context, options, story);
-  tellProblems(context, diagnosis.errors);
+  const { renderSegmentDetails: renderStory } =
+    await import('../../output/diagnosis/segment-story.js');
+  const story = completeResult(result, renderStory, () => diagnosisDocument(diagnosis));
+  await printResult(context, options, story);
+  reportProblems(context, diagnosis.errors);
 }

@@ -1,13 +1,13 @@
 import { Argument } from 'commander';
 import { sumOf } from '../../basics/lists.js';
-import { printAnswer, wholeAnswer } from '../answer.js';
+import { printResult, completeResult } from '../answer.js';
 import type { CommandSpec } from '../command.js';
 import type { Context } from '../context.js';
-import { ANSWER_OPTIONS } from '../options/common.js';
+import { OUTPUT_OPTIONS } from '../options/common.js';
 import { requiredOption, type ValuesOf } from '../options/kinds.js';
 
 const OPTIONS = {
-  ...ANSWER_OPTIONS,
+  ...OUTPUT_OPTIONS,
   out: requiredOption('--out <dir>', 'output directory to create'),
 };
 type Options = ValuesOf<typeof OPTIONS>;
@@ -57,5 +57,5 @@ async function runFixture(context: Context, options: Options, specPath: string):
   );
   const bytes = sumOf(files, (file) => file.bytes);
   const summary = { copies: spec.copies.length, files: files.length, bytes };
-  await printAnswer(context, options, wholeAnswer({ out, files, summary }, renderFixture));
+  await printResult(context, options, completeResult({ out, files, summary }, renderFixture));
 }

@@ -1,5 +1,5 @@
 import { Argument } from 'commander';
-import { tellProblems, printAnswer, streamedAnswer } from '../answer.js';
+import { reportProblems, printResult, streamedResult } from '../answer.js';
 import type { CommandSpec } from '../command.js';
 import type { Context } from '../context.js';
 import {
@@ -53,17 +53,17 @@ async function runInspect(context: Context, options: Options, paths: string[]): 
   const { inspectStream, hasFinding } = await import('../../operations/inspect/inspect.js');
   const request = { ...options, rules: options.release ?? undefined };
   const stream = inspectStream(context.disk, paths, request, context.runner(options));
-  const answer = streamedAnswer(stream, {
+  const result = streamedResult(stream, {
     list: 'files',
     page: async ({ style }) => {
       const { InspectionPage } = await import('../../output/pages/inspect.js');
-      return new InspectionPage(style, await context.rescues());
+      return new InspectionPage(style, await context.salvageDirectory());
     },
     isShown: (file) => !options.onlyFindings || hasFinding(file),
     exitCodes: (file) => [hasFinding(file) ? 1 : 0],
   });
-  const end = await printAnswer(context, options, answer);
+  const end = await printResult(context, options, result);
   if (!end) return;
   if (end.gaps.length > 0) context.raise(1);
-  tellProblems(context, end.errors);
+  reportProblems(context, end.errors);
 }

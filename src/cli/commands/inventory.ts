@@ -3,16 +3,16 @@ import { withFile } from '../../disk/file-source.js';
 import { InvalidInputError } from '../../errors.js';
 import { readBytes } from '../../format/scan/byte-source.js';
 import { atRealRoot, type NodeRoot } from '../../engine/cluster/nodes.js';
-import { judgeClusters } from '../../engine/cluster/one-cluster.js';
+import { compareClusters } from '../../engine/cluster/one-cluster.js';
 import type { OutputPlace } from '../../engine/output-files/output-place.js';
 import { orProblem } from '../../engine/runtime/problem.js';
 import { DEFAULT_RANGE_RULE, MAX_RANGE_RECORDS } from '../../policy/model/held-range.js';
-import { jsonPieces } from '../../output/json.js';
-import { ResultWriter, writePieces, type ResultSink } from '../../output/result-writer.js';
-import { tellProblems } from '../answer.js';
+import { jsonChunks } from '../../output/json.js';
+import { ResultWriter, writeChunks, type ResultSink } from '../../output/result-writer.js';
+import { reportProblems } from '../answer.js';
 import type { CommandSpec } from '../command.js';
 import type { Context } from '../context.js';
-import { noteClusters, noteEmptyRoots } from '../notes.js';
+import { warnOfMixedClusters, warnOfEmptyLogDirs } from '../notes.js';
 import { IGNORE_FORMAT, RUNNER_OPTIONS } from '../options/common.js';
 import {
   flagOption,
@@ -22,7 +22,7 @@ import {
   type ValuesOf,
 } from '../options/kinds.js';
 import { NODES, requireNodes } from '../options/nodes.js';
-import { wholeNumber, parseSegmentStretch } from '../options/parsers.js';
+import { integerParser, parseSegmentRange } from '../options/parsers.js';
 import { withNewFile } from '../output-file.js';
 import { maxRateOption, readerFor } from '../paced-reader.js';
 import { packageVersion } from '../version.js';
@@ -34,13 +34,13 @@ const OPTIONS = {
   rangeRecords: parsedOption(
     '--range-records <n>',
     `with --records: number of offsets per digest (default: ${DEFAULT_RANGE_RULE.rangeRecords})`,
-    wholeNumber(1, MAX_RANGE_RECORDS),
+    integerParser(1, MAX_RANGE_RECORDS),
   ),
   exact: listOption(
     '--exact <offsets>',
     'with --records: digest each record in SEGMENT:FIRST-LAST separately (use the same ranges ' +
       'on all hosts)',
-    parseSegmentStretch,
+    parseSegmentRange,
   ),
   maxRate: maxRateOption('with --records: '),
   out: textOption('--out <file>', 'write to this file atomically, replacing an earlier inventory'),
@@ -76,15 +76,15 @@ async function runInventory(context: Context, options: Options): Promise<void> {
   requireNodes(nodes);
   const write = (sink: ResultSink) => (records ? writeRecords : writeSizes)(context, options, sink);
   if (out === null) await write(context.output);
-  else await withNewFile(context, await placeOf(context, out, nodes), write);
-  noteEmptyRoots(context, nodes);
-  noteClusters(context, nodes);
+  else await withNewFile(context, await validateOutputPath(context, out, nodes), write);
+  warnOfEmptyLogDirs(context, nodes);
+  warnOfMixedClusters(context, nodes);
 }
 
 /** An inventory's schema name appears within this many bytes of the start of the file. */
 const HEAD_BYTES = 64;
 
-async function placeOf(
+async function validateOutputPath(
   { disk }: Context,
   path: string,
   nodes: readonly NodeRoot[],
@@ -112,9 +112,9 @@ async function writeSizes(context: Context, options: Options, sink: ResultSink):
   const takenAt = Date.now();
   const { disk } = context;
   const inventories = await takeInventory(disk, nodes, options, context.progress(options));
-  const { cluster } = judgeClusters(disk, nodes);
-  await writePieces(sink, jsonPieces('inventory', { takenAt, cluster, nodes: inventories }));
-  for (const { errors } of inventories) tellProblems(context, errors);
+  const { cluster } = compareClusters(disk, nodes);
+  await writeChunks(sink, jsonChunks('inventory', { takenAt, cluster, nodes: inventories }));
+  for (const { errors } of inventories) reportProblems(context, errors);
 }
 
 async function writeRecords(context: Context, options: Options, sink: ResultSink): Promise<void> {
@@ -128,7 +128,7 @@ async function writeRecords(context: Context, options: Options, sink: ResultSink
     ...(options.rangeRecords !== null && { rangeRecords: options.rangeRecords }),
     ...(options.exact.length > 0 && { exact: options.exact }),
   };
-  const progress = context.progressBeside(options);
+  const progress = context.streamingProgress(options);
   const { disk, runner } = await readerFor(context, options);
   // Use absolute paths: commands generated from the inventory must work in any directory.
   const nodes = options.nodes.map((node) => atRealRoot(context.disk, node));
@@ -138,7 +138,7 @@ async function writeRecords(context: Context, options: Options, sink: ResultSink
   let isStarted = false;
   for await (const part of parts) {
     if (!isStarted) {
-      const { cluster } = judgeClusters(disk, nodes);
+      const { cluster } = compareClusters(disk, nodes);
       const version = packageVersion(disk);
       await writer.write(page.start({ takenAt, cluster, host: hostname(), version, ...rule }));
     }
@@ -146,9 +146,9 @@ async function writeRecords(context: Context, options: Options, sink: ResultSink
     await writer.write(page.part(part));
     if (part.kind === 'copy') {
       for (const gap of part.copy.log.gaps) output.note(gapLine(gap));
-      tellProblems(context, part.copy.errors);
+      reportProblems(context, part.copy.errors);
     }
-    if (part.kind === 'node_end') tellProblems(context, part.errors);
+    if (part.kind === 'node_end') reportProblems(context, part.errors);
     if (sink.readerGone) return;
   }
   await writer.write(page.end());

@@ -1,10 +1,16 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import { InvalidInputError, MalachiError } from '../../errors.js';
 import type { Credentials } from '../../operations/metadata/access.js';
-import type { MetadataAnswer } from '../../operations/metadata/save-metadata.js';
+import type { MetadataResult } from '../../operations/metadata/save-metadata.js';
 import { monotonicMs } from '../../engine/runtime/monotonic.js';
-import { accessOf, askForLogin, checkedUrl, wantsLogin, ACCESS_OPTIONS } from '../access/access.js';
-import { printAnswer, tellProblems, wholeAnswer } from '../answer.js';
+import {
+  readCredentials,
+  promptForLogin,
+  checkedUrl,
+  isLoginRequired,
+  ACCESS_OPTIONS,
+} from '../access/access.js';
+import { printResult, reportProblems, completeResult } from '../answer.js';
 import type { CommandSpec } from '../command.js';
 import type { Context } from '../context.js';
 import { PROGRESS_OPTIONS } from '../options/common.js';
@@ -19,7 +25,7 @@ import {
 import { parseSeconds } from '../options/parsers.js';
 
 /** Time limit per response, generous enough for a large cluster on a slow link. */
-const LONGEST_ANSWER_MS = 600_000;
+const RESPONSE_TIMEOUT_MS = 600_000;
 
 const OPTIONS = {
   url: requiredOption('--url <url>', "a node's dashboard, http://HOST:4041"),
@@ -77,48 +83,53 @@ export const metadataCommand: CommandSpec<typeof OPTIONS> = {
 
 async function runMetadata(context: Context, options: Options): Promise<void> {
   const url = checkedUrl(options.url);
-  const access = await accessOf(context, options);
-  if (options.every !== null) return keepFresh(context, options, url, access, options.every);
+  const access = await readCredentials(context, options);
+  if (options.every !== null)
+    return refreshPeriodically(context, options, url, access, options.every);
   try {
-    await tell(context, options, await take(context, options, url, access));
+    await printSummary(context, options, await fetchAndSave(context, options, url, access));
   } catch (error) {
-    const login = wantsLogin(error, access) ? await askForLogin(context) : null;
+    const login = isLoginRequired(error, access) ? await promptForLogin(context) : null;
     if (login === null) throw error;
-    await tell(context, options, await take(context, options, url, login));
+    await printSummary(context, options, await fetchAndSave(context, options, url, login));
   }
 }
 
 /** Fetches the metadata and replaces the output file if every topic was fetched. */
-async function take(
+async function fetchAndSave(
   context: Context,
   options: Options,
   url: string,
   access: Credentials,
-): Promise<MetadataAnswer> {
+): Promise<MetadataResult> {
   const { topics, nodeName, out, timeout } = options;
   const { saveMetadata } = await import('../../operations/metadata/save-metadata.js');
   const { nodeNetwork } = await import('../../network/node-network.js');
-  const network = nodeNetwork({ silenceMs: timeout * 1000, answerMs: LONGEST_ANSWER_MS });
+  const network = nodeNetwork({ idleMs: timeout * 1000, totalMs: RESPONSE_TIMEOUT_MS });
   const { onInterrupt } = context;
-  const asking = { url, access, network, sleep, now: Date.now };
-  const request = { ...asking, topics, nodeName, out, onInterrupt };
+  const connection = { url, access, network, sleep, now: Date.now };
+  const request = { ...connection, topics, nodeName, out, onInterrupt };
   return saveMetadata(context.disk, request, context.progress(options));
 }
 
-async function tell(context: Context, options: Options, answer: MetadataAnswer): Promise<void> {
+async function printSummary(
+  context: Context,
+  options: Options,
+  result: MetadataResult,
+): Promise<void> {
   const { renderMetadata } = await import('../../output/metadata/metadata-page.js');
-  await printAnswer(context, options, wholeAnswer(answer, renderMetadata));
-  tellProblems(context, answer.errors);
+  await printResult(context, options, completeResult(result, renderMetadata));
+  reportProblems(context, result.errors);
 }
 
 /** Errors that a retry cannot fix. Retrying a rejected login would also lock the user out. */
-const FINAL_CODES = ['ELOGIN', 'EROLE', 'EINSIDE', 'EEXIST'];
+const FATAL_CODES = ['ELOGIN', 'EROLE', 'EINSIDE', 'EEXIST'];
 
 /**
  * Refreshes the metadata periodically. Every failure is logged and leaves the file unchanged. To
  * keep the log short, consecutive successes are logged only once.
  */
-async function keepFresh(
+async function refreshPeriodically(
   context: Context,
   options: Options,
   url: string,
@@ -128,18 +139,19 @@ async function keepFresh(
   if (options.json) {
     throw new InvalidInputError('--json: cannot be combined with --every');
   }
-  for (let isWell = false; ;) {
-    const began = monotonicMs();
+  for (let lastSucceeded = false; ;) {
+    const startedMs = monotonicMs();
     try {
-      const answer = await take(context, options, url, access);
-      const { written, keptAside } = answer;
-      if (!isWell || !written || keptAside !== null) await tell(context, options, answer);
-      isWell = written;
+      const result = await fetchAndSave(context, options, url, access);
+      const { written, keptAside } = result;
+      if (!lastSucceeded || !written || keptAside !== null)
+        await printSummary(context, options, result);
+      lastSucceeded = written;
     } catch (error) {
-      if (!(error instanceof MalachiError) || FINAL_CODES.includes(error.code)) throw error;
+      if (!(error instanceof MalachiError) || FATAL_CODES.includes(error.code)) throw error;
       context.output.error(error.message);
-      isWell = false;
+      lastSucceeded = false;
     }
-    await sleep(Math.max(0, began + everySeconds * 1000 - monotonicMs()));
+    await sleep(Math.max(0, startedMs + everySeconds * 1000 - monotonicMs()));
   }
 }

@@ -1,9 +1,9 @@
 import type { Snapshot } from '../../control-plane/snapshot.js';
 import { InvalidInputError } from '../../errors.js';
-import { printAnswer, tellProblems, wholeAnswer } from '../answer.js';
+import { printResult, reportProblems, completeResult } from '../answer.js';
 import type { CommandSpec } from '../command.js';
 import type { Context } from '../context.js';
-import { noteEmptyRoots } from '../notes.js';
+import { warnOfEmptyLogDirs } from '../notes.js';
 import { PROGRESS_OPTIONS } from '../options/common.js';
 import { listOption, type ValuesOf } from '../options/kinds.js';
 import { PLAN_OPTIONS } from '../options/planning.js';
@@ -49,11 +49,11 @@ async function runPlanOverrun(context: Context, options: Options): Promise<void>
   const { renderPlan } = await import('../../output/pages/plan-overrun.js');
   const { disk, output } = context;
   const { snapshot, answer } = await planFromInputs(disk, options, context.progress(options));
-  const keepUp = options.down.length > 0 ? await keptUp(snapshot, options.down) : undefined;
-  noteEmptyRoots(context, options.nodes);
+  const keepUp = options.down.length > 0 ? await requiredNodes(snapshot, options.down) : undefined;
+  warnOfEmptyLogDirs(context, options.nodes);
   if (needsAttention(answer)) context.raise(1);
-  await printAnswer(context, options, wholeAnswer({ ...answer, keepUp }, renderPlan));
-  tellProblems(context, answer.errors);
+  await printResult(context, options, completeResult({ ...answer, keepUp }, renderPlan));
+  reportProblems(context, answer.errors);
   if (keepUp && !options.json) output.note(keepUpText(keepUp));
   for (const key of unknownCopies(snapshot, options.failed)) {
     output.note(`--failed ${key}: the metadata has no such replica`);
@@ -61,11 +61,12 @@ async function runPlanOverrun(context: Context, options: Options): Promise<void>
 }
 
 /** @throws InvalidInputError if a node appears in no replica set, which suggests a typo. */
-async function keptUp(snapshot: Snapshot, down: readonly string[]): Promise<string[]> {
+async function requiredNodes(snapshot: Snapshot, down: readonly string[]): Promise<string[]> {
   const { nodesToKeepUp } = await import('../../policy/runbook/keep-up.js');
   const { unknownNodeText } = await import('../../policy/seal/overrun-plan.js');
-  const stranger = down.find((node) => !snapshot.nodes.has(node));
-  if (stranger !== undefined) throw new InvalidInputError(unknownNodeText(snapshot, stranger));
+  const unknownNode = down.find((node) => !snapshot.nodes.has(node));
+  if (unknownNode !== undefined)
+    throw new InvalidInputError(unknownNodeText(snapshot, unknownNode));
   return nodesToKeepUp(snapshot, new Set(down));
 }
 

@@ -1,9 +1,9 @@
 import { Argument } from 'commander';
 import { count } from '../../output/words.js';
-import { streamedAnswer } from '../answer.js';
+import { streamedResult } from '../answer.js';
 import type { CommandSpec } from '../command.js';
 import type { Context } from '../context.js';
-import { QUARANTINE_OPTIONS, applyOptions, keptWords } from '../options/changing.js';
+import { QUARANTINE_OPTIONS, applyOptions, describeBackup } from '../options/changing.js';
 import {
   IGNORE_FORMAT,
   RESTART_OPTIONS,
@@ -12,7 +12,7 @@ import {
 } from '../options/common.js';
 import { flagOption, type ValuesOf } from '../options/kinds.js';
 import { maxRateOption, readerFor } from '../paced-reader.js';
-import { planFirst } from '../plan-first.js';
+import { confirmAndRun } from '../plan-first.js';
 
 const OPTIONS = {
   ...applyOptions('change the files'),
@@ -71,14 +71,14 @@ async function runRecover(context: Context, options: Options, paths: string[]): 
     onLock: context.onInterrupt,
   };
   const { disk, runner } = await readerFor(context, options);
-  await planFirst(context, options, {
+  await confirmAndRun(context, options, {
     logPaths: paths,
     run: (isApplied) =>
-      streamedAnswer(recoverStream(disk, paths, { ...request, apply: isApplied }, runner), {
+      streamedResult(recoverStream(disk, paths, { ...request, apply: isApplied }, runner), {
         head: { applied: isApplied },
         list: 'files',
         page: async (view) =>
-          new RecoveryPage({ ...view, applied: isApplied }, await context.rescues()),
+          new RecoveryPage({ ...view, applied: isApplied }, await context.salvageDirectory()),
         isShown: ({ outcome, begun }) =>
           !options.onlyFindings || outcome !== 'none' || begun !== null,
       }),
@@ -86,7 +86,7 @@ async function runRecover(context: Context, options: Options, paths: string[]): 
     question: (files, { summary: { discardedRecords: records } }) => {
       const loss =
         records > 0 ? `DATA LOSS: ${count(records, 'intact record')} will be discarded. ` : '';
-      return `${loss}The node must be stopped. Recover ${count(files, 'file')} (${keptWords(options)})?`;
+      return `${loss}The node must be stopped. Recover ${count(files, 'file')} (${describeBackup(options)})?`;
     },
     exitCodes: ({ summary }) => [
       summary.refused > 0 ? 4 : 0,

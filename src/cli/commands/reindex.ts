@@ -1,13 +1,13 @@
 import { Argument } from 'commander';
 import { count } from '../../output/words.js';
-import { wholeAnswer } from '../answer.js';
+import { completeResult } from '../answer.js';
 import type { CommandSpec } from '../command.js';
 import type { Context } from '../context.js';
 import { applyOptions } from '../options/changing.js';
 import { IGNORE_FORMAT, PROGRESS_OPTIONS } from '../options/common.js';
 import { parsedOption, type ValuesOf } from '../options/kinds.js';
-import { wholeNumber } from '../options/parsers.js';
-import { planFirst } from '../plan-first.js';
+import { integerParser } from '../options/parsers.js';
+import { confirmAndRun } from '../plan-first.js';
 
 const OPTIONS = {
   ...applyOptions('write the indexes'),
@@ -15,7 +15,7 @@ const OPTIONS = {
   indexInterval: parsedOption(
     '--index-interval <n>',
     'minimum bytes between index entries (default: 4096)',
-    wholeNumber(1),
+    integerParser(1),
   ),
   ignoreFormat: IGNORE_FORMAT,
 };
@@ -53,9 +53,9 @@ async function runReindex(context: Context, options: Options, paths: string[]): 
   const { renderReindex } = await import('../../output/pages/reindex.js');
   const progress = context.progress(options);
   const request = { ...options, assumeUnused: options.yes, onLock: context.onInterrupt, progress };
-  await planFirst(context, options, {
+  await confirmAndRun(context, options, {
     run: async (apply) =>
-      wholeAnswer(await reindex(context.disk, paths, { ...request, apply }), renderReindex),
+      completeResult(await reindex(context.disk, paths, { ...request, apply }), renderReindex),
     changes: ({ summary }) => summary.rebuilt,
     question: (indexes) => `The node must be stopped. Write ${count(indexes, 'index', 'indexes')}?`,
     exitCodes: ({ summary }) => [summary.damaged + summary.lost_end > 0 ? 1 : 0],

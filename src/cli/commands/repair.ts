@@ -1,12 +1,12 @@
 import { InvalidInputError } from '../../errors.js';
-import { copiesIn, exitCodesOf, mendsIn } from '../../operations/repair/repair-answer.js';
+import { countCopies, exitCodesOf, countRepaired } from '../../operations/repair/repair-answer.js';
 import { count } from '../../output/words.js';
-import { streamedAnswer } from '../answer.js';
+import { streamedResult } from '../answer.js';
 import { listenerFor } from '../change-notes.js';
 import type { CommandSpec } from '../command.js';
 import type { Context } from '../context.js';
-import { noteEmptyRoots } from '../notes.js';
-import { QUARANTINE_OPTIONS, applyOptions, keptWords } from '../options/changing.js';
+import { warnOfEmptyLogDirs } from '../notes.js';
+import { QUARANTINE_OPTIONS, applyOptions, describeBackup } from '../options/changing.js';
 import { IGNORE_FORMAT, RUNNER_OPTIONS } from '../options/common.js';
 import {
   flagOption,
@@ -16,8 +16,8 @@ import {
   type ValuesOf,
 } from '../options/kinds.js';
 import { METADATA, NODES, TRUST_METADATA } from '../options/nodes.js';
-import { wholeNumber, parseOffset } from '../options/parsers.js';
-import { planFirst } from '../plan-first.js';
+import { integerParser, parseOffset } from '../options/parsers.js';
+import { confirmAndRun } from '../plan-first.js';
 
 const OPTIONS = {
   ...applyOptions('change the copies'),
@@ -56,7 +56,7 @@ const OPTIONS = {
     '--max-mend <n>',
     "maximum copies to repair per node without --yes (default: 20% of the node's segments, at " +
       'least 10; 0 if its log directory is empty)',
-    wholeNumber(0),
+    integerParser(0),
   ),
   healBits: flagOption(
     '--heal-bits',
@@ -119,28 +119,28 @@ async function runRepair(context: Context, options: Options): Promise<void> {
   const writes = (apply: boolean): boolean => apply || options.out !== null;
   async function* repair(apply: boolean): ReturnType<typeof repairStream> {
     const end = yield* repairStream(context.disk, { ...request, apply }, listener);
-    noteEmptyRoots(context, options.nodes);
+    warnOfEmptyLogDirs(context, options.nodes);
     return end;
   }
-  await planFirst(context, options, {
+  await confirmAndRun(context, options, {
     writes: writes(options.apply),
     run: (apply) =>
-      streamedAnswer(repair(apply), {
+      streamedResult(repair(apply), {
         head: { applied: writes(apply) },
         list: 'segments',
         page: (view) => Promise.resolve(new RepairPage({ ...view, applied: writes(apply) })),
         exitCodes: exitCodesOf,
       }),
-    changes: ({ summary }) => mendsIn(summary),
+    changes: ({ summary }) => countRepaired(summary),
     question: (copies, { summary }) => {
       const loss =
         summary.filled > 0
           ? 'DATA LOSS: placeholders will replace the unrecoverable records listed above. '
           : '';
-      return `${loss}The nodes must be stopped. Repair ${count(copies, 'copy', 'copies')} (${keptWords(options)})?`;
+      return `${loss}The nodes must be stopped. Repair ${count(copies, 'copy', 'copies')} (${describeBackup(options)})?`;
     },
     // A run that assessed no copies must not report success.
-    exitCodes: ({ summary }) => [copiesIn(summary) === summary.skipped ? 1 : 0],
+    exitCodes: ({ summary }) => [countCopies(summary) === summary.skipped ? 1 : 0],
   });
 }
 

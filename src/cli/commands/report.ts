@@ -1,15 +1,15 @@
 import { Argument } from 'commander';
-import { isThere } from '../../disk/durable.js';
+import { pathExists } from '../../disk/durable.js';
 import { InvalidInputError } from '../../errors.js';
 import type { NodeRoot } from '../../engine/cluster/nodes.js';
 import type { OutputPlace } from '../../engine/output-files/output-place.js';
-import { writePieces } from '../../output/result-writer.js';
+import { writeChunks } from '../../output/result-writer.js';
 import { safeText } from '../../output/safe-text.js';
-import { tellProblems } from '../answer.js';
+import { reportProblems } from '../answer.js';
 import type { CommandSpec } from '../command.js';
 import type { Context } from '../context.js';
-import { givenCluster } from '../named-roots.js';
-import { noteEmptyRoots } from '../notes.js';
+import { resolveCluster } from '../named-roots.js';
+import { warnOfEmptyLogDirs } from '../notes.js';
 import { IGNORE_FORMAT, RUNNER_OPTIONS } from '../options/common.js';
 import { choiceOption, flagOption, textOption, type ValuesOf } from '../options/kinds.js';
 import { CLUSTER_OPTIONS, DIAGNOSIS_OPTIONS } from '../options/nodes.js';
@@ -73,22 +73,23 @@ async function runReport(context: Context, options: Options, directory?: string)
   const { disk, output } = context;
   const { out, withRecords } = options;
   checkOptions(options);
-  const { nodes, inputs } = await givenCluster(context, directory, options);
+  const { nodes, inputs } = await resolveCluster(context, directory, options);
   const { report } = await import('../../operations/report/report.js');
-  const place = out === null || out === '-' ? null : await placeOf(context, nodes, options, out);
+  const place =
+    out === null || out === '-' ? null : await validateOutputPath(context, nodes, options, out);
   const facts = { takenAt: Date.now(), toolVersion: packageVersion(disk), withRecords };
   const request = { ...options, nodes, inputs };
-  const answer = await report(disk, request, context.runner(options), context.progress(options));
-  const { summary, errors } = answer.diagnosis;
+  const result = await report(disk, request, context.runner(options), context.progress(options));
+  const { summary, errors } = result.diagnosis;
   if (!summary.isHealthy) context.raise(1);
 
-  const pieces = async (): Promise<Iterable<string>> => {
+  const chunks = async (): Promise<Iterable<string>> => {
     if (options.format === 'html') {
       const { reportFile } = await import('../../output/html/report-file.js');
-      return reportFile(answer, facts);
+      return reportFile(result, facts);
     }
     const { renderReportMarkdown } = await import('../../output/html/report-markdown.js');
-    return [renderReportMarkdown(answer, facts.takenAt)];
+    return [renderReportMarkdown(result, facts.takenAt)];
   };
   // Record contents may be sensitive, so only the owner may read a report that includes them.
   const permissions = withRecords ? 0o600 : undefined;
@@ -96,22 +97,22 @@ async function runReport(context: Context, options: Options, directory?: string)
     await withNewFile(
       context,
       place,
-      async (sink) => writePieces(sink, await pieces()),
+      async (sink) => writeChunks(sink, await chunks()),
       permissions,
     );
   if (options.json) {
     const { reportJson } = await import('../../output/html/report-json.js');
-    await writePieces(output, reportJson(answer, facts));
+    await writeChunks(output, reportJson(result, facts));
   } else if (place) {
     const { headlineOf, headlineText } = await import('../../output/diagnosis/headline.js');
     await output.result(
-      `${headlineText(headlineOf(answer.diagnosis))}.\nWritten: ${safeText(place.path)}\n`,
+      `${headlineText(headlineOf(result.diagnosis))}.\nWritten: ${safeText(place.path)}\n`,
     );
   } else {
-    await writePieces(output, await pieces());
+    await writeChunks(output, await chunks());
   }
-  noteEmptyRoots(context, nodes);
-  tellProblems(context, errors);
+  warnOfEmptyLogDirs(context, nodes);
+  reportProblems(context, errors);
 }
 
 function checkOptions({ out, format, json, force }: Options): void {
@@ -125,14 +126,14 @@ function checkOptions({ out, format, json, force }: Options): void {
 }
 
 /** Validates the output path before the long scan starts. */
-async function placeOf(
+async function validateOutputPath(
   { disk }: Context,
   nodes: readonly NodeRoot[],
   { force }: Options,
   out: string,
 ): Promise<OutputPlace> {
   const { checkOutputPlace } = await import('../../engine/output-files/output-place.js');
-  const roots = nodes.map(({ root }) => root).filter((root) => isThere(disk, root));
+  const roots = nodes.map(({ root }) => root).filter((root) => pathExists(disk, root));
   const logRoots = roots.map((root) => disk.realPath(root));
   return checkOutputPlace(disk, out, { logRoots, replace: force });
 }

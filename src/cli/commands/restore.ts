@@ -1,13 +1,13 @@
 import { Argument } from 'commander';
 import { count } from '../../output/words.js';
-import { wholeAnswer } from '../answer.js';
+import { completeResult } from '../answer.js';
 import type { CommandSpec } from '../command.js';
 import type { Context } from '../context.js';
 import { applyOptions } from '../options/changing.js';
 import { IGNORE_FORMAT, PROGRESS_OPTIONS } from '../options/common.js';
 import type { ValuesOf } from '../options/kinds.js';
 import { NODES } from '../options/nodes.js';
-import { planFirst } from '../plan-first.js';
+import { confirmAndRun } from '../plan-first.js';
 
 const OPTIONS = {
   nodes: NODES,
@@ -65,15 +65,15 @@ async function runRestore(context: Context, options: Options, entries: string[])
     onRelocated: (recordedRoot: string, currentRoot: string) =>
       output.note(`Using ${currentRoot} for entries that were made in ${recordedRoot}.`),
   };
-  const answer = await planFirst(context, options, {
+  const result = await confirmAndRun(context, options, {
     run: async (apply) =>
-      wholeAnswer(await restoreEntries(disk, entries, { ...request, apply }), renderRestoration),
+      completeResult(await restoreEntries(disk, entries, { ...request, apply }), renderRestoration),
     changes: ({ results }) => results.filter(({ files }) => files.length > 0).length,
     question: (changes) =>
       `The node must be stopped. Restore ${count(changes, 'entry', 'entries')}?`,
   });
-  if (!answer) return;
-  for (const entry of answer.unfinished) {
+  if (!result) return;
+  for (const entry of result.unfinished) {
     output.note(
       `${entry} was not restored: it has no manifest.json. Either a run was interrupted before ` +
         'it changed the copy, or the manifest was lost. Keep the entry until you have verified ' +

@@ -3,7 +3,7 @@ import { InvalidInputError } from '../../errors.js';
 import type { Salvage } from '../../operations/salvage/salvage.js';
 import type { SalvageInput } from '../../operations/salvage/salvage-input.js';
 import type { ResultSink } from '../../output/result-writer.js';
-import { tellProblems, printAnswer, wholeAnswer } from '../answer.js';
+import { reportProblems, printResult, completeResult } from '../answer.js';
 import type { CommandSpec } from '../command.js';
 import type { Context } from '../context.js';
 import { IGNORE_FORMAT, PROGRESS_OPTIONS } from '../options/common.js';
@@ -79,30 +79,31 @@ async function runSalvage(context: Context, options: Options, path: string): Pro
   const { resolveSalvageInput } = await import('../../operations/salvage/salvage-input.js');
   const { hasSalvageFinding } = await import('../../operations/salvage/ledger.js');
   const { gapLine } = await import('../../output/gap-text.js');
-  const { placeLines, renderSalvage } = await import('../../output/pages/salvage.js');
+  const { placementWarnings: placeLines, renderSalvage } =
+    await import('../../output/pages/salvage.js');
   const { disk, output } = context;
   const { out, format } = options;
   const toStdout = out === '-';
   checkOptions(options);
-  const answer = await writeRecords(context, options, resolveSalvageInput(disk, path, options));
-  if (!answer) return;
-  if (hasSalvageFinding(answer, options) || (answer.gaps.length > 0 && options.to === null)) {
+  const result = await writeRecords(context, options, resolveSalvageInput(disk, path, options));
+  if (!result) return;
+  if (hasSalvageFinding(result, options) || (result.gaps.length > 0 && options.to === null)) {
     context.raise(1);
   }
 
   if (toStdout) {
     const style = await context.style({ color: false });
-    for (const line of renderSalvage(answer, null, style).trimEnd().split('\n')) output.note(line);
+    for (const line of renderSalvage(result, null, style).trimEnd().split('\n')) output.note(line);
   } else {
-    const page = wholeAnswer({ ...answer, out, format }, (_, { style }) =>
-      renderSalvage(answer, out, style),
+    const page = completeResult({ ...result, out, format }, (_, { style }) =>
+      renderSalvage(result, out, style),
     );
-    await printAnswer(context, options, page);
+    await printResult(context, options, page);
   }
-  for (const gap of answer.gaps) output.error(gapLine(gap));
-  tellProblems(context, answer.errors);
+  for (const gap of result.gaps) output.error(gapLine(gap));
+  reportProblems(context, result.errors);
   if (toStdout || format !== 'log') return;
-  for (const line of placeLines(answer, out)) output.note(line);
+  for (const line of placeLines(result, out)) output.note(line);
 }
 
 function checkOptions({ out, json, format, from, to }: Options): void {
@@ -132,7 +133,7 @@ async function writeRecords(
   const { framesJson } = await import('../../output/pages/salvage.js');
   const { disk } = context;
   const { out, format, from, to } = options;
-  const progress = out === '-' ? context.progressBeside(options) : context.progress(options);
+  const progress = out === '-' ? context.streamingProgress(options) : context.progress(options);
   const request = { ...options, range: { from, to }, progress };
   const write = (sink: ResultSink) =>
     salvage(disk, input, request, format === 'log' ? rawFrames : framesJson, {

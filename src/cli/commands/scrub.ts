@@ -1,12 +1,12 @@
 import { dirname, resolve } from 'node:path';
 import { InvalidInputError, StorageError, type ExitCode } from '../../errors.js';
-import type { ScrubAnswer } from '../../operations/scrub/scrub-answer.js';
+import type { ScrubResult } from '../../operations/scrub/scrub-answer.js';
 import { LEAST_RATE } from '../../policy/scrub/pace.js';
 import { renderJson } from '../../output/json.js';
-import { tellProblems } from '../answer.js';
+import { reportProblems } from '../answer.js';
 import type { CommandSpec } from '../command.js';
 import type { Context } from '../context.js';
-import { noteUnknownNodes, noteEmptyRoots } from '../notes.js';
+import { warnOfUnknownNodes, warnOfEmptyLogDirs } from '../notes.js';
 import { IGNORE_FORMAT, PROGRESS_OPTIONS } from '../options/common.js';
 import {
   defaultOption,
@@ -125,9 +125,9 @@ async function runScrub(context: Context, options: Options): Promise<void> {
     progress: context.progress(options),
   });
   /** Prints the result first, so that findings are reported even if no file can be written. */
-  const end = (exitCode: number): ScrubAnswer => {
-    const answer = run.answer();
-    void output.result(render(answer));
+  const end = (exitCode: number): ScrubResult => {
+    const result = run.result();
+    void output.result(render(result));
     let code = exitCode;
     const attempt = (work: () => void, isMetrics: boolean): void => {
       try {
@@ -140,13 +140,13 @@ async function runScrub(context: Context, options: Options): Promise<void> {
       }
     };
     attempt(() => run.close(), false);
-    if (metrics === null) return answer;
+    if (metrics === null) return result;
     attempt(() => {
       const view = { exitCode: code, version: packageVersion(disk), endedMs: Date.now() };
-      const text = renderScrubMetrics(answer, (name) => run.counters(name), view);
+      const text = renderScrubMetrics(result, (name) => run.counters(name), view);
       writeMetrics(disk, metrics, text);
     }, true);
-    return answer;
+    return result;
   };
   const release = context.onInterrupt(() => end(TERMINATED));
   let hasFailed = true;
@@ -157,18 +157,18 @@ async function runScrub(context: Context, options: Options): Promise<void> {
     release();
     if (hasFailed) end(3);
   }
-  for (const code of exitCodes(run.answer())) context.raise(code);
-  const answer = end(context.exitCode);
+  for (const code of exitCodes(run.result())) context.raise(code);
+  const result = end(context.exitCode);
 
-  noteEmptyRoots(context, nodes);
+  warnOfEmptyLogDirs(context, nodes);
   const names = nodes.map(({ node }) => node);
-  if (snapshot) await noteUnknownNodes(context, snapshot, names);
-  const { keptAside } = answer.state;
-  if (keptAside) output.error(`${statePath}: ${keptText(keptAside)}`);
-  for (const { node, root, filesKnown } of answer.nodes) {
+  if (snapshot) await warnOfUnknownNodes(context, snapshot, names);
+  const { keptAside } = result.state;
+  if (keptAside) output.error(`${statePath}: ${stateBackupText(keptAside)}`);
+  for (const { node, root, filesKnown } of result.nodes) {
     if (filesKnown === 0) output.note(`${node}: no sealed file was found below ${root}`);
   }
-  tellProblems(context, answer.errors);
+  reportProblems(context, result.errors);
 }
 
 function metricsText({ message, path }: StorageError): string {
@@ -179,7 +179,11 @@ function metricsText({ message, path }: StorageError): string {
   );
 }
 
-function keptText({ path, reason, part }: NonNullable<ScrubAnswer['state']['keptAside']>): string {
+function stateBackupText({
+  path,
+  reason,
+  part,
+}: NonNullable<ScrubResult['state']['keptAside']>): string {
   return part === 'state'
     ? `${reason}; the state file was backed up as ${path} and a new one was started`
     : `${reason}; only the intact entries were used. The journal was backed up as ${path}`;
@@ -189,17 +193,17 @@ function keptText({ path, reason, part }: NonNullable<ScrubAnswer['state']['kept
 async function rendererFor(
   context: Context,
   options: Options,
-): Promise<(answer: ScrubAnswer) => string> {
-  if (options.json) return (answer) => renderJson('scrub', answer);
+): Promise<(result: ScrubResult) => string> {
+  if (options.json) return (result) => renderJson('scrub', result);
   const { renderScrub } = await import('../../output/scrub/scrub-page.js');
   const style = await context.style(options);
-  return (answer) => renderScrub(answer, style);
+  return (result) => renderScrub(result, style);
 }
 
 /** Exit code of a process terminated by SIGTERM. */
 const TERMINATED = 143;
 
-function exitCodes({ errors, summary, nodes, state }: ScrubAnswer): ExitCode[] {
+function exitCodes({ errors, summary, nodes, state }: ScrubResult): ExitCode[] {
   const isSuspect =
     summary.open > 0 ||
     state.keptAside !== null ||

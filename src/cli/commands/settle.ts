@@ -2,17 +2,17 @@ import { InvalidInputError } from '../../errors.js';
 import { settleExitCodes } from '../../operations/settle/settle-exit.js';
 import { inputsOf } from '../../output/command-line.js';
 import { count } from '../../output/words.js';
-import { tellProblems, wholeAnswer } from '../answer.js';
+import { reportProblems, completeResult } from '../answer.js';
 import { listenerFor } from '../change-notes.js';
 import type { CommandSpec } from '../command.js';
 import type { Context } from '../context.js';
-import { noteEmptyRoots } from '../notes.js';
-import { QUARANTINE_OPTIONS, applyOptions, keptWords } from '../options/changing.js';
+import { warnOfEmptyLogDirs } from '../notes.js';
+import { QUARANTINE_OPTIONS, applyOptions, describeBackup } from '../options/changing.js';
 import { RUNNER_OPTIONS } from '../options/common.js';
 import { flagOption, textOption, type ValuesOf } from '../options/kinds.js';
 import { TRUST_METADATA, requireNodes } from '../options/nodes.js';
 import { PLAN_OPTIONS } from '../options/planning.js';
-import { planFirst } from '../plan-first.js';
+import { confirmAndRun } from '../plan-first.js';
 
 /** Planning options, which conflict with a saved plan (`--plan`). */
 const PLANNING = [
@@ -77,18 +77,18 @@ async function runSettle(context: Context, options: Options): Promise<void> {
   const { renderSettling } = await import('../../output/pages/settle.js');
   const request = { ...options, inputs: options, assumeUnused: options.yes };
   const listener = listenerFor(context, options);
-  const end = await planFirst(context, options, {
+  const end = await confirmAndRun(context, options, {
     run: async (apply) => {
-      const answer = await settle(context.disk, { ...request, apply }, listener);
-      noteEmptyRoots(context, options.nodes);
-      return wholeAnswer(answer, renderSettling);
+      const result = await settle(context.disk, { ...request, apply }, listener);
+      warnOfEmptyLogDirs(context, options.nodes);
+      return completeResult(result, renderSettling);
     },
     changes: ({ results }) => results.filter(({ changedFiles }) => changedFiles > 0).length,
     question: (copies) =>
-      `The nodes must be stopped. Settle ${count(copies, 'copy', 'copies')} (${keptWords(options)})?`,
+      `The nodes must be stopped. Settle ${count(copies, 'copy', 'copies')} (${describeBackup(options)})?`,
     exitCodes: settleExitCodes,
   });
   if (!end) return;
   const problems = end.results.flatMap(({ error }) => error ?? []);
-  tellProblems(context, problems);
+  reportProblems(context, problems);
 }

@@ -1,5 +1,5 @@
 /** Conventional line limit for man page source. */
-const MOST_COLUMNS = 78;
+const MAX_COLUMNS = 78;
 
 /** Formats text as mdoc, starting each sentence on a new line. */
 export function prose(text: string): string {
@@ -49,7 +49,7 @@ function literalLine(line: string): string {
 
 /** Escapes non-ASCII characters, and punctuation that roff would make unsafe to paste. */
 function escaped(text: string): string {
-  const signs: Record<string, string> = {
+  const escapes: Record<string, string> = {
     '\\': '\\e',
     '-': '\\-',
     "'": '\\(aq',
@@ -57,11 +57,15 @@ function escaped(text: string): string {
     '^': '\\(ha',
     '~': '\\(ti',
   };
-  return [...text].map((sign) => signs[sign] ?? (sign > '~' ? `\\[u${hex(sign)}]` : sign)).join('');
+  return [...text]
+    .map(
+      (character) => escapes[character] ?? (character > '~' ? `\\[u${hex(character)}]` : character),
+    )
+    .join('');
 }
 
-function hex(sign: string): string {
-  const point = sign.codePointAt(0);
+function hex(character: string): string {
+  const point = character.codePointAt(0);
   if (point === undefined) throw new RangeError('no character');
   return point.toString(16).toUpperCase().padStart(4, '0');
 }
@@ -71,7 +75,7 @@ function wrap(sentence: string): string[] {
   for (const word of sentence.split(' ')) {
     const last = lines.at(-1);
     // Measure after escaping, which lengthens the text.
-    if (last !== undefined && escaped(`${last} ${word}`).length <= MOST_COLUMNS) {
+    if (last !== undefined && escaped(`${last} ${word}`).length <= MAX_COLUMNS) {
       lines[lines.length - 1] = `${last} ${word}`;
     } else lines.push(word);
   }

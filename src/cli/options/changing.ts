@@ -29,7 +29,7 @@ export const QUARANTINE_OPTIONS = {
 export type QuarantineOptions = ValuesOf<typeof QUARANTINE_OPTIONS>;
 
 /** Describes the backup, or its absence, for a confirmation prompt. */
-export function keptWords({ quarantine }: QuarantineOptions): string {
+export function describeBackup({ quarantine }: QuarantineOptions): string {
   return quarantine === null
     ? 'NO BACKUP: removed data is lost permanently'
     : `removed data is backed up in ${safeText(quarantine)}`;

@@ -5,7 +5,7 @@ import {
   type TypedOption,
   type ValuesOf,
 } from './kinds.js';
-import { parseRelease, wholeNumber } from './parsers.js';
+import { parseRelease, integerParser } from './parsers.js';
 
 /** Options for commands without JSON output. */
 export const TEXT_OPTIONS = {
@@ -13,25 +13,25 @@ export const TEXT_OPTIONS = {
   quiet: flagOption('-q, --quiet', 'suppress progress and notes on stderr'),
 };
 
-export const ANSWER_OPTIONS = {
+export const OUTPUT_OPTIONS = {
   json: flagOption('--json', 'print one JSON document'),
   ...TEXT_OPTIONS,
 };
-export type AnswerOptions = ValuesOf<typeof ANSWER_OPTIONS>;
+export type OutputOptions = ValuesOf<typeof OUTPUT_OPTIONS>;
 
 const showsProgress = flagOption('--no-progress', 'hide the progress line');
 
 /** Options for long-running commands. */
-export const PROGRESS_OPTIONS = { ...ANSWER_OPTIONS, showsProgress };
+export const PROGRESS_OPTIONS = { ...OUTPUT_OPTIONS, showsProgress };
 export type ProgressOptions = ValuesOf<typeof PROGRESS_OPTIONS>;
 
 /** Options for commands that read files in parallel. */
 export const RUNNER_OPTIONS = {
-  ...ANSWER_OPTIONS,
+  ...OUTPUT_OPTIONS,
   jobs: parsedOption(
     '-j, --jobs <n>',
     'worker threads (default: the number of cores)',
-    wholeNumber(1),
+    integerParser(1),
   ),
   showsProgress,
 };
@@ -42,7 +42,7 @@ export const RESTART_OPTIONS = {
   preallocBytes: defaultOption(
     '--prealloc-bytes <n>',
     "the node's configured preallocation size",
-    wholeNumber(0),
+    integerParser(0),
     '0',
   ),
   release: parsedOption(

@@ -1,7 +1,7 @@
 import { InvalidArgumentError } from 'commander';
 import { MAX_U64 } from '../../basics/bigints.js';
 import type { Rules } from '../../format/frame-format.js';
-import type { SegmentStretch } from '../../policy/common/offset-ranges.js';
+import type { SegmentOffsetRange } from '../../policy/common/offset-ranges.js';
 
 const BYTE_UNITS: Readonly<Record<string, number>> = {
   '': 1,
@@ -14,9 +14,9 @@ const BYTE_UNITS: Readonly<Record<string, number>> = {
 const SECOND_UNITS: Readonly<Record<string, number>> = { s: 1, m: 60, h: 3600, d: 86400 };
 
 /** Parses a size such as `50MiB`, in bytes. */
-export function parseBytes(least: number): (text: string) => number {
-  const message = `Expected a size such as 50MiB (B, KiB, MiB, GiB or TiB), ${least} bytes or more.`;
-  return (text) => parse(text, BYTE_UNITS, least, message);
+export function parseBytes(min: number): (text: string) => number {
+  const message = `Expected a size such as 50MiB (B, KiB, MiB, GiB or TiB), ${min} bytes or more.`;
+  return (text) => parse(text, BYTE_UNITS, min, message);
 }
 
 /** Parses a time such as `30m`, in seconds. */
@@ -27,26 +27,26 @@ export function parseSeconds(text: string): number {
 function parse(
   text: string,
   units: Readonly<Record<string, number>>,
-  least: number,
+  min: number,
   message: string,
 ): number {
   const name = text.replace(/^\d+/, '');
   const unit = Object.hasOwn(units, name) ? units[name] : undefined;
   const amount = unit === undefined ? NaN : Number.parseInt(text, 10) * unit;
-  if (!Number.isSafeInteger(amount) || amount < least) throw new InvalidArgumentError(message);
+  if (!Number.isSafeInteger(amount) || amount < min) throw new InvalidArgumentError(message);
   return amount;
 }
 
 /** Returns an integer parser that accepts only digits, rejecting `1e3`, `0x10` and `-1`. */
-export function wholeNumber(
-  least: number,
-  most = Number.MAX_SAFE_INTEGER,
+export function integerParser(
+  min: number,
+  max = Number.MAX_SAFE_INTEGER,
 ): (text: string) => number {
   return (text) => {
     const number = Number(text);
-    if (!/^\d+$/.test(text) || number < least || number > most) {
-      const limit = most === Number.MAX_SAFE_INTEGER ? '2^53-1' : most;
-      throw new InvalidArgumentError(`Expected a whole number from ${least} to ${limit}.`);
+    if (!/^\d+$/.test(text) || number < min || number > max) {
+      const limit = max === Number.MAX_SAFE_INTEGER ? '2^53-1' : max;
+      throw new InvalidArgumentError(`Expected a whole number from ${min} to ${limit}.`);
     }
     return number;
   };
@@ -61,7 +61,7 @@ export function parseOffset(text: string): bigint {
   return offset;
 }
 
-export function parseSegmentStretch(text: string): SegmentStretch {
+export function parseSegmentRange(text: string): SegmentOffsetRange {
   const [, segment, first, last] = /^([^/]+):(\d+)-(\d+)$/.exec(text) ?? [];
   if (!segment || !first || !last || BigInt(first) > BigInt(last))
     throw new InvalidArgumentError('Expected a segment and offsets, such as orders-r0-s4:100-199.');

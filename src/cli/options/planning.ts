@@ -2,13 +2,13 @@ import { parseCopyKey } from '../../control-plane/copy-key.js';
 import { IGNORE_FORMAT } from './common.js';
 import { defaultOption, flagOption, listOption, parsedOption } from './kinds.js';
 import { CLUSTER_OPTIONS } from './nodes.js';
-import { wholeNumber } from './parsers.js';
+import { integerParser } from './parsers.js';
 
 /** Options that select the batch of copies for `plan-overrun` and `settle`. */
 export const PLAN_OPTIONS = {
   ...CLUSTER_OPTIONS,
   segments: listOption('--segment <name>', 'only this segment', String),
-  batchSize: defaultOption('--batch-size <n>', 'maximum copies per batch', wholeNumber(1), '64'),
+  batchSize: defaultOption('--batch-size <n>', 'maximum copies per batch', integerParser(1), '64'),
   after: parsedOption(
     '--after <segment/node>',
     'start after this copy; the list wraps around to the beginning, so stop paging when a ' +
@@ -18,7 +18,7 @@ export const PLAN_OPTIONS = {
   replicationFactor: parsedOption(
     '--replication-factor <n>',
     'skip segments with fewer replicas than this (default: skip none)',
-    wholeNumber(1),
+    integerParser(1),
   ),
   partial: flagOption('--partial', 'include segments with a replica on a node that was not given'),
   failed: listOption(

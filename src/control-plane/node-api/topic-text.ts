@@ -20,7 +20,7 @@ export interface TopicText {
 /** Maps each range to its highest segment number, which never decreases. */
 export type RangeHeads = ReadonlyMap<bigint, bigint>;
 
-export interface TopicAnswer {
+export interface TopicResponse {
   /** Origin of the response, for error messages. */
   readonly source: string;
   readonly body: Uint8Array;
@@ -35,9 +35,9 @@ const PROCESS_NAME = /"(#PID<[\d.]+>)"/g;
  * Validates a `/topic` response by the same rules as `--metadata`, and adds a timestamp.
  * @throws InvalidInputError with the location of the invalid value.
  */
-export function topicText(name: string, answer: TopicAnswer): TopicText {
-  const { source, takenAt, nodeName } = answer;
-  const bodyText = decodeUtf8(source, answer.body).trim();
+export function topicText(name: string, response: TopicResponse): TopicText {
+  const { source, takenAt, nodeName } = response;
+  const bodyText = decodeUtf8(source, response.body).trim();
   // A topic name cannot look like a process ID, so every match is a replica name.
   const text =
     nodeName === null ? bodyText : bodyText.replace(PROCESS_NAME, () => JSON.stringify(nodeName));
@@ -83,10 +83,10 @@ export function topicsAhead(
   const ahead: string[] = [];
   for (const topic of topicsOf(source, text)) {
     const name = topic.field('name').text("the topic's name");
-    const namesake = byName.get(name);
+    const otherHeads = byName.get(name);
     const heads = headsOf(readTopics([topic], new Map()).segments);
-    const isAhead = [...heads].some(([range, head]) => head > (namesake?.get(range) ?? head));
-    if (!namesake || isAhead) ahead.push(name);
+    const isAhead = [...heads].some(([range, head]) => head > (otherHeads?.get(range) ?? head));
+    if (!otherHeads || isAhead) ahead.push(name);
   }
   return ahead;
 }

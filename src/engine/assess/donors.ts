@@ -1,13 +1,13 @@
 import { basename, dirname, join, resolve } from 'node:path';
 import type { Disk } from '../../disk/disk.js';
-import { isThere } from '../../disk/durable.js';
+import { pathExists } from '../../disk/durable.js';
 import { InvalidInputError, StorageError, isMissing } from '../../errors.js';
-import { isTakenForLog, parseLogName, parseSegmentName } from '../../format/layout/names.js';
-import { NOTHING_BESIDE } from '../copies/file-targets.js';
-import { checkFormat, logRootAround } from '../copies/log-root.js';
+import { matchesLogGlob, parseLogName, parseSegmentName } from '../../format/layout/names.js';
+import { NO_SIDECARS } from '../copies/file-targets.js';
+import { checkFormat, enclosingLogRoot } from '../copies/log-root.js';
 import { copiesBelow, problemsOf } from '../copies/root-listing.js';
 import { MANIFEST_NAME, readManifest } from '../quarantine/quarantine-manifest.js';
-import { isPieceOfLog } from '../quarantine/whole-pieces.js';
+import { isLogBackupName } from '../quarantine/whole-pieces.js';
 import type { FileToRead } from '../reading/read-in-step.js';
 import type { Problem } from '../runtime/problem.js';
 
@@ -55,8 +55,8 @@ export function resolveDonors(disk: Disk, name: string, segments: ReadonlySet<st
 /** @throws RefusedError `EFORMAT` if the donor is in a log directory with an unsupported format. */
 export function checkDonorFormat(disk: Disk, name: string): void {
   // resolveDonors reports a missing path.
-  if (!isThere(disk, name)) return;
-  const root = logRootAround(disk, disk.realPath(name), []);
+  if (!pathExists(disk, name)) return;
+  const root = enclosingLogRoot(disk, disk.realPath(name), []);
   if (root !== null) checkFormat(disk, root);
 }
 
@@ -82,17 +82,17 @@ function filesIn(disk: Disk, directory: string): FileToRead[] {
   return disk
     .readDirectory(directory)
     .filter(({ name, kind }) => {
-      return kind !== 'directory' && (isTakenForLog(name) || isPieceOfLog(name));
+      return kind !== 'directory' && (matchesLogGlob(name) || isLogBackupName(name));
     })
     .map(({ name }) => fileToRead(join(directory, name)));
 }
 
 function fileToRead(path: string): FileToRead {
-  return { path, baseOffset: parseLogName(basename(path)), ...NOTHING_BESIDE };
+  return { path, baseOffset: parseLogName(basename(path)), ...NO_SIDECARS };
 }
 
 function claimedSegment(disk: Disk, directory: string): string {
-  if (!isThere(disk, join(directory, MANIFEST_NAME))) return basename(directory);
+  if (!pathExists(disk, join(directory, MANIFEST_NAME))) return basename(directory);
   try {
     return readManifest(disk, directory).segment;
   } catch (error) {

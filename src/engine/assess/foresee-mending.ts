@@ -1,25 +1,25 @@
 import { join, relative } from 'node:path';
-import type { Steps } from '../../basics/steps.js';
+import type { Interruptible } from '../../basics/steps.js';
 import type { Disk } from '../../disk/disk.js';
 import type { GivenOption } from '../../policy/common/command-call.js';
 import { nodeToPrefer } from '../../policy/assess/copy-reason.js';
-import { mendingOf, type Mending } from '../../policy/assess/mending.js';
-import type { Aim } from '../../policy/model/question.js';
-import { NO_REMAKING } from '../../policy/model/made-record.js';
+import { repairPreviewOf, type RepairPreview } from '../../policy/assess/mending.js';
+import type { SegmentTarget } from '../../policy/model/question.js';
+import { NO_RECONSTRUCTION } from '../../policy/model/made-record.js';
 import type { OpenFiles } from '../reading/open-files.js';
 import type { CopiesRead } from '../reading/read-copies.js';
 import { orProblem, type Problem } from '../runtime/problem.js';
 import { resolveDonors } from './donors.js';
-import { judgeReadSteps } from './judge-segment.js';
-import type { JudgedSegment } from './judged-segment.js';
+import { assessReadCopiesSteps } from './judge-segment.js';
+import type { SegmentRepairPlan } from './judged-segment.js';
 import type { RepairTask, TaskCopy } from './repair-task.js';
 
 /** The inputs of a repair preview, other than the contents of the copies. */
-export interface MendingQuestion extends Aim {
+export interface RepairPreviewInput extends SegmentTarget {
   readonly segment: string;
   readonly copies: readonly Pick<
     TaskCopy,
-    'node' | 'logRoot' | 'directory' | 'exists' | 'skipped' | 'obstacle'
+    'node' | 'logRoot' | 'directory' | 'exists' | 'skipped' | 'readError'
   >[];
   /** Directories with earlier backups of this segment. */
   readonly kept: readonly string[];
@@ -29,24 +29,31 @@ export interface MendingQuestion extends Aim {
  * Previews a repair of copies that have already been read. Also tries `--prefer`, and backups as
  * donors, if either could save more records.
  */
-export function* foreseeMendingSteps(
+export function* previewRepairSteps(
   disk: Disk,
-  question: MendingQuestion,
+  input: RepairPreviewInput,
   segmentRead: CopiesRead,
   files: OpenFiles,
-): Steps<{ readonly mending: Mending; readonly problems: readonly Problem[] }> {
-  const copies = question.copies.map((copy) => {
+): Interruptible<{ readonly mending: RepairPreview; readonly problems: readonly Problem[] }> {
+  const copies = input.copies.map((copy) => {
     const logRoot = orProblem(copy.logRoot, [], () => disk.realPath(copy.logRoot)) ?? copy.logRoot;
     const place = join(logRoot, relative(copy.logRoot, copy.directory));
-    return { ...copy, logRoot, place, early: null, barred: null, begun: null };
+    return { ...copy, logRoot, place, cachedListing: null, writeError: null, begun: null };
   });
-  const task = { ...question, copies, donors: [], prefer: null, remaking: NO_REMAKING, out: null };
+  const task = {
+    ...input,
+    copies,
+    donors: [],
+    prefer: null,
+    remaking: NO_RECONSTRUCTION,
+    out: null,
+  };
   let best = {
-    ...(yield* judgeReadSteps(disk, task, segmentRead, files)),
+    ...(yield* assessReadCopiesSteps(disk, task, segmentRead, files)),
     options: [] as GivenOption[],
   };
-  for (const [extras, options] of furtherTries(disk, best.plan, question)) {
-    const attempt = yield* judgeReadSteps(disk, { ...task, ...extras }, segmentRead, files);
+  for (const [extras, options] of alternativeOptions(disk, best.plan, input)) {
+    const attempt = yield* assessReadCopiesSteps(disk, { ...task, ...extras }, segmentRead, files);
     // Reject attempts that add conflicts: a backup diverges if a restarted node reused its offsets.
     if (attempt.plan.conflictRecords <= best.plan.conflictRecords) best = { ...attempt, options };
   }
@@ -58,14 +65,18 @@ export function* foreseeMendingSteps(
     return { node, directory: place, from, skipped, refusal: problem ? problem.message : null };
   });
   // Unlike the outline, the plan has the timestamps of the records around each loss.
-  const mending = { ...mendingOf(outline, judgement, givenCopies), lost: plan.missing, options };
+  const mending = {
+    ...repairPreviewOf(outline, judgement, givenCopies),
+    lost: plan.missing,
+    options,
+  };
   return { mending, problems: plan.problems };
 }
 
-function* furtherTries(
+function* alternativeOptions(
   disk: Disk,
-  { copies, conflictRecords, missing }: JudgedSegment,
-  { segment, kept }: MendingQuestion,
+  { copies, conflictRecords, missing }: SegmentRepairPlan,
+  { segment, kept }: RepairPreviewInput,
 ): Generator<[Partial<RepairTask>, GivenOption[]]> {
   const prefer = nodeToPrefer({
     copies: copies.flatMap(({ judgement }) => judgement ?? []),

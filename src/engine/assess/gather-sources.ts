@@ -1,21 +1,21 @@
-import type { Steps } from '../../basics/steps.js';
+import type { Interruptible } from '../../basics/steps.js';
 import type { Disk } from '../../disk/disk.js';
 import { REPAIRING_MARKER } from '../../format/layout/names.js';
 import type { Source } from '../../policy/model/outline.js';
 import {
   sourceFor,
   NO_MARKERS,
-  type Question,
+  type AssessmentRequest,
   type CopyMarkers,
 } from '../../policy/model/question.js';
 import type { Catalogue, CatalogueFile, Run } from '../../policy/runs/catalogue.js';
 import type { CopyToRepair } from '../../policy/repair/plan-repair.js';
 import { requireChangeable } from '../copies/copy-directory.js';
-import { isWithoutLog, type CopyFiles } from '../copies/copy-files.js';
-import { requireEnded } from '../copies/copy-targets.js';
+import { isOrphanedSidecar, type CopyFiles } from '../copies/copy-files.js';
+import { requireNotInterrupted } from '../copies/copy-targets.js';
 import { readSettled } from '../copies/settled-marker.js';
 import type { CopiesRead, ReadCopy } from '../reading/read-copies.js';
-import { readInStep, type AskedFile, type ReadFile } from '../reading/read-in-step.js';
+import { readInLockstep, type FileReadRequest, type ReadFile } from '../reading/read-in-step.js';
 import { orProblem, type Problem } from '../runtime/problem.js';
 import type { RepairTask, TaskCopy } from './repair-task.js';
 
@@ -24,7 +24,7 @@ interface SourceCopy extends CopyToRepair {
   readonly problem: Problem | null;
 }
 
-export interface ReadSources extends Pick<Question, 'unread'> {
+export interface ReadSources extends Pick<AssessmentRequest, 'unread'> {
   readonly catalogue: Catalogue;
   /** The copies to repair. */
   readonly copies: readonly SourceCopy[];
@@ -34,7 +34,7 @@ export interface ReadSources extends Pick<Question, 'unread'> {
 
 /** The directories of the copies that can be read. */
 export function readablePaths({ copies }: RepairTask): string[] {
-  return copies.flatMap(({ directory, exists, obstacle }) =>
+  return copies.flatMap(({ directory, exists, readError: obstacle }) =>
     exists && !obstacle ? directory : [],
   );
 }
@@ -47,13 +47,13 @@ export function* gatherSourcesSteps(
   disk: Disk,
   task: RepairTask,
   segmentRead: CopiesRead,
-): Steps<ReadSources> {
-  const gathering = new Gathering();
+): Interruptible<ReadSources> {
+  const builder = new CatalogueBuilder();
   const copies = task.copies.flatMap((copy) => {
     const { node, logRoot, directory, exists, skipped } = copy;
     const state = addCopy(
       disk,
-      gathering,
+      builder,
       copy,
       segmentRead.copies.find(({ path }) => path === directory),
     );
@@ -61,19 +61,19 @@ export function* gatherSourcesSteps(
       ? { node, segment: task.segment, logRoot, directory, exists, ...state }
       : [];
   });
-  const { problems, unread } = gathering;
+  const { problems, unread } = builder;
   for (const { name, files } of task.donors) {
-    const source = gathering.addSource({ name, role: 'donor' });
-    const { length: filesBefore } = gathering.files;
-    const { length: runsBefore } = gathering.runs;
+    const source = builder.addSource({ name, role: 'donor' });
+    const { length: filesBefore } = builder.files;
+    const { length: runsBefore } = builder.runs;
     const { length: problemsBefore } = problems;
     const onRead = (file: ReadFile): void => {
       // Count each file once, even if several paths lead to it.
-      if (!gathering.identities.has(file.file.identity))
-        gathering.add({ ...file, file: { ...file.file, likeness: null } }, source);
+      if (!builder.identities.has(file.file.identity))
+        builder.add({ ...file, file: { ...file.file, likeness: null } }, source);
     };
     for (const file of files) {
-      const request: AskedFile = {
+      const request: FileReadRequest = {
         ...file,
         number: 0,
         before: 'none',
@@ -81,36 +81,36 @@ export function* gatherSourcesSteps(
         onRead,
         onFailed: (problem) => problems.push(problem),
       };
-      yield* readInStep(disk, [request], { endOffset: null, tolerant: true });
+      yield* readInLockstep(disk, [request], { endOffset: null, tolerant: true });
     }
     const hasReadError = problems.length > problemsBefore;
-    if (gathering.files.length > filesBefore && gathering.runs.length === runsBefore)
-      problems.push(withoutRecords(name));
+    if (builder.files.length > filesBefore && builder.runs.length === runsBefore)
+      problems.push(emptyDonorProblem(name));
     // A log file without records was read. Any other such file may be an archive that has them.
     const isForeignFile =
       problems.length > problemsBefore && files.some(({ baseOffset }) => baseOffset === null);
     if (hasReadError || isForeignFile) unread.push({ name, role: 'donor' });
   }
-  return { catalogue: gathering, copies, unread, problems };
+  return { catalogue: builder, copies, unread, problems };
 }
 
 /** The donor is either not a log file or completely corrupt. */
-function withoutRecords(donor: string): Problem {
+function emptyDonorProblem(donor: string): Problem {
   const message = `--donor ${donor}: expected records, found no intact record`;
   return { path: donor, code: 'ENORECORD', message, exitCode: 1 };
 }
 
 function addCopy(
   disk: Disk,
-  gathering: Gathering,
+  builder: CatalogueBuilder,
   copy: TaskCopy,
   reading: ReadCopy | undefined,
 ): CopyMarkers & Pick<SourceCopy, 'source' | 'problem'> {
-  const { directory, obstacle } = copy;
+  const { directory, readError: obstacle } = copy;
   const owner = sourceFor(copy);
   // A log file with an invalid name is not read, so it could contain any record.
-  const isListed = reading?.listing?.problems.every(isWithoutLog) === true;
-  if (reading ? reading.failures.length > 0 || !isListed : obstacle) gathering.unread.push(owner);
+  const isListed = reading?.listing?.problems.every(isOrphanedSidecar) === true;
+  if (reading ? reading.failures.length > 0 || !isListed : obstacle) builder.unread.push(owner);
   const nothing = { source: null, ...NO_MARKERS };
   if (!reading) return { ...nothing, problem: obstacle };
   const { listing, files, failures } = reading;
@@ -119,8 +119,8 @@ function addCopy(
   const claim = listing && orProblem(directory, problems, () => readSettled(disk, listing));
   const problem = problems[0] ?? failures[0] ?? null;
   if (!listing) return { ...nothing, problem };
-  const source = gathering.addSource(owner);
-  for (const file of files) gathering.add(file, source);
+  const source = builder.addSource(owner);
+  for (const file of files) builder.add(file, source);
   return {
     source,
     problem,
@@ -141,13 +141,13 @@ function requireRepairable(
   if (skipped !== null) return;
   const notes = requireChangeable(disk, logRoot, directory, listing);
   // An interrupted repair has already been handled.
-  requireEnded(
+  requireNotInterrupted(
     directory,
     notes.filter((name) => name !== REPAIRING_MARKER),
   );
 }
 
-class Gathering implements Catalogue {
+class CatalogueBuilder implements Catalogue {
   readonly sources: Source[] = [];
   readonly files: CatalogueFile[] = [];
   readonly runs: Run[] = [];

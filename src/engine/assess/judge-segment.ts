@@ -4,11 +4,11 @@
  * Nothing here writes; rebuild/ carries out the plans.
  */
 import { sumOf } from '../../basics/lists.js';
-import type { Steps } from '../../basics/steps.js';
+import type { Interruptible } from '../../basics/steps.js';
 import type { Disk } from '../../disk/disk.js';
 import { RefusedError } from '../../errors.js';
-import { reaching } from '../../format/scan/walk.js';
-import { judge, type Judgement } from '../../policy/assess/judge.js';
+import { mapPositions } from '../../format/scan/walk.js';
+import { assess, type Assessment } from '../../policy/assess/judge.js';
 import type { Outline } from '../../policy/model/outline.js';
 import { NO_MARKERS } from '../../policy/model/question.js';
 import { byteEvidence } from '../../policy/repair/byte-evidence.js';
@@ -17,7 +17,7 @@ import type { Version } from '../../policy/runs/span.js';
 import { readCopiesSteps, type CopiesRead } from '../reading/read-copies.js';
 import type { Problem } from '../runtime/problem.js';
 import { findingsOf } from '../../policy/repair/span-findings.js';
-import { NOTHING_JUDGED, type JudgedSegment } from './judged-segment.js';
+import { EMPTY_SEGMENT_PLAN, type SegmentRepairPlan } from './judged-segment.js';
 import { OpenFiles } from '../reading/open-files.js';
 import { gatherSourcesSteps, readablePaths } from './gather-sources.js';
 import type { RepairTask } from './repair-task.js';
@@ -25,11 +25,14 @@ import type { RepairTask } from './repair-task.js';
 /**
  * Reads a segment's copies and donors and plans each copy's repair. Yields the total bytes read.
  */
-export function* judgeSegmentSteps(disk: Disk, task: RepairTask): Steps<JudgedSegment> {
-  if (task.copies.every(({ skipped }) => skipped !== null)) return NOTHING_JUDGED;
+export function* readAndAssessSteps(
+  disk: Disk,
+  task: RepairTask,
+): Interruptible<SegmentRepairPlan> {
+  if (task.copies.every(({ skipped }) => skipped !== null)) return EMPTY_SEGMENT_PLAN;
   const segmentRead = yield* readCopiesSteps(disk, {
     paths: readablePaths(task),
-    early: task.copies.map(({ early }) => early),
+    early: task.copies.map(({ cachedListing: early }) => early),
     endOffset: null,
     tolerant: true,
     undigested: true,
@@ -37,7 +40,7 @@ export function* judgeSegmentSteps(disk: Disk, task: RepairTask): Steps<JudgedSe
   const files = new OpenFiles(disk);
   try {
     refuseChanged(segmentRead.copies.flatMap(({ failures }) => failures));
-    const { plan } = yield* judgeReadSteps(disk, task, segmentRead, files);
+    const { plan } = yield* assessReadCopiesSteps(disk, task, segmentRead, files);
     refuseChanged(plan.problems);
     return plan;
   } finally {
@@ -51,21 +54,21 @@ function refuseChanged(problems: readonly Problem[]): void {
   if (problem) throw new RefusedError(problem.code, problem.message);
 }
 
-export interface JudgedFiles {
+export interface AssessedFiles {
   readonly outline: Outline;
-  readonly judgement: Judgement<Version, CopyToRepair>;
-  readonly plan: JudgedSegment;
+  readonly judgement: Assessment<Version, CopyToRepair>;
+  readonly plan: SegmentRepairPlan;
 }
 
 /** Assesses copies that have already been read, and plans their repair. */
-export function* judgeReadSteps(
+export function* assessReadCopiesSteps(
   disk: Disk,
   task: RepairTask,
   segmentRead: CopiesRead,
   files: OpenFiles,
-): Steps<JudgedFiles> {
+): Interruptible<AssessedFiles> {
   const bytesRead = sumOf(segmentRead.files.values(), ({ storedBytes }) => storedBytes);
-  const { catalogue, copies, unread, problems } = yield* reaching(
+  const { catalogue, copies, unread, problems } = yield* mapPositions(
     gatherSourcesSteps(disk, task, segmentRead),
     (position) => bytesRead + position,
   );
@@ -74,12 +77,12 @@ export function* judgeReadSteps(
   const targets = out
     ? [{ node: '', segment, ...out, ...NO_MARKERS, exists: false, source: null, problem: null }]
     : copies;
-  const steps = judge(
+  const steps = assess(
     evidence,
     targets.filter(({ problem }) => !problem),
     { ...task, unread },
   );
-  const judgement = yield* reaching(steps, () => bytesRead);
+  const judgement = yield* mapPositions(steps, () => bytesRead);
   const { bytesOf } = evidence;
   const { sources } = judgement.outline;
   const outline = { ...evidence.outline, sources, defaultFormat: task.defaultFormat };

@@ -2,7 +2,7 @@ import type { CopyRepair } from '../../policy/repair/plan-repair.js';
 import type { Problem } from '../runtime/problem.js';
 import type { SpanFindings } from '../../policy/repair/span-findings.js';
 
-export interface JudgedCopy {
+export interface CopyWithPlan {
   readonly replica: string | null;
   readonly directory: string;
   readonly judgement: CopyRepair | null;
@@ -10,18 +10,18 @@ export interface JudgedCopy {
   readonly problem: Problem | null;
 }
 
-export interface JudgedSegment extends SpanFindings {
+export interface SegmentRepairPlan extends SpanFindings {
   /** Replicas whose copies are unavailable. They may have records that exist nowhere else. */
   readonly absent: readonly string[];
   /** The offset range that the copies should cover; `null` if unknown. */
   readonly startOffset: bigint | null;
   readonly endOffset: bigint | null;
-  readonly copies: readonly JudgedCopy[];
+  readonly copies: readonly CopyWithPlan[];
   readonly problems: readonly Problem[];
 }
 
 /** The result when every copy of the segment is skipped. */
-export const NOTHING_JUDGED: JudgedSegment = {
+export const EMPTY_SEGMENT_PLAN: SegmentRepairPlan = {
   absent: [],
   startOffset: null,
   endOffset: null,

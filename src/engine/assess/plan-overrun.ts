@@ -10,7 +10,11 @@ import type { Disk } from '../../disk/disk.js';
 import { withFile } from '../../disk/file-source.js';
 import { InvalidInputError } from '../../errors.js';
 import { sealContextOf } from '../../policy/metadata/check-seal.js';
-import { planOverrun, refuseNodes, type OverrunPlan } from '../../policy/seal/overrun-plan.js';
+import {
+  planOverrun,
+  validateNodeNames,
+  type OverrunPlan,
+} from '../../policy/seal/overrun-plan.js';
 import { problemsOf, type RootOptions } from '../copies/root-listing.js';
 import { readMetadata, withNamedFile } from '../cluster/metadata.js';
 import { checkNodeRoots, type NodeRoot } from '../cluster/nodes.js';
@@ -102,10 +106,10 @@ export async function measureInputs(
   });
   checkNodeRoots(disk, inputs.nodes, { ...ANY_FORMAT, onlyLooks: true });
   requireOneCluster(disk, inputs.nodes, inventories);
-  const distantNodes = inventories.flatMap(({ nodes }) => nodes);
-  refuseNodes(
+  const remoteNodes = inventories.flatMap(({ nodes }) => nodes);
+  validateNodeNames(
     snapshot,
-    [...inputs.nodes, ...distantNodes].map(({ node }) => node),
+    [...inputs.nodes, ...remoteNodes].map(({ node }) => node),
   );
 
   const localNodes: (NodeCopies & { readonly errors: readonly Problem[] })[] = [];
@@ -117,7 +121,7 @@ export async function measureInputs(
     });
     localNodes.push({ node, copies, ...end });
   }
-  const supplied = [...localNodes, ...distantNodes].map((node) =>
+  const supplied = [...localNodes, ...remoteNodes].map((node) =>
     snapshot === metadata ? node : { ...node, copies: listedCopies(node, snapshot) },
   );
   const errors = [

@@ -1,7 +1,7 @@
 import type { FormatName } from '../../format/frame-format.js';
-import type { Aim } from '../../policy/model/question.js';
-import type { Remaking } from '../../policy/model/made-record.js';
-import type { EarlyListing } from '../copies/copy-files.js';
+import type { SegmentTarget } from '../../policy/model/question.js';
+import type { ReconstructionOptions } from '../../policy/model/made-record.js';
+import type { CachedListing } from '../copies/copy-files.js';
 import type { Problem } from '../runtime/problem.js';
 import type { Donor } from './donors.js';
 
@@ -14,18 +14,18 @@ export interface TaskCopy {
   readonly directory: string;
   readonly exists: boolean;
   /** A cached file listing; `null` to list the copy when it is read. */
-  readonly early: EarlyListing | null;
+  readonly cachedListing: CachedListing | null;
   /** Why the copy is only used as a source; `null` if it is to be repaired. */
   readonly skipped: string | null;
   /** Why the copy cannot be read. */
-  readonly obstacle: Problem | null;
+  readonly readError: Problem | null;
   /** Why the copy cannot be changed now. Its records can still repair other copies. */
-  readonly barred: Problem | null;
+  readonly writeError: Problem | null;
   /** An interrupted repair of this copy. */
-  readonly begun: BegunRepair | null;
+  readonly begun: InterruptedRepair | null;
 }
 
-export interface BegunRepair {
+export interface InterruptedRepair {
   /** The quarantine entry in the intent marker; `null` if the repair made no backup. */
   readonly entry: string | null;
   /**
@@ -38,12 +38,12 @@ export interface BegunRepair {
 }
 
 /** A segment to assess. Must be plain data, because it is sent to a worker thread. */
-export interface RepairTask extends Aim {
+export interface RepairTask extends SegmentTarget {
   readonly segment: string;
   readonly copies: readonly TaskCopy[];
   readonly donors: readonly Donor[];
   readonly prefer: string | null;
-  readonly remaking: Remaking;
+  readonly remaking: ReconstructionOptions;
   /** The format of placeholders if no file of the segment shows one. */
   readonly defaultFormat?: FormatName | undefined;
   /** Where to write a new copy instead of changing the existing copies. */

@@ -5,7 +5,7 @@ import { formatOf } from '../../format/frame-format.js';
 import { readChain, recordsOf } from '../../format/frame/frame-chain.js';
 import { FRAME_HEADER_BYTES } from '../../format/frame/frame.js';
 import { withKernel } from '../../format/kernel/kernel-pool.js';
-import { frontOf } from '../../format/scan/byte-source.js';
+import { prefixSource } from '../../format/scan/byte-source.js';
 import { loadBytes } from '../../format/scan/loaded-bytes.js';
 import { runToEnd } from '../../format/scan/walk.js';
 import type { ClusterFiles } from '../../policy/metadata/check-metadata.js';
@@ -59,7 +59,7 @@ function firstTimestamp(disk: Disk, { path, baseOffset }: LogFile): bigint | nul
     if (end > source.size) return null;
     return runToEnd(
       withKernel(function* (kernel) {
-        for (const run of readChain(frontOf(source, end), kernel, 0)) {
+        for (const run of readChain(prefixSource(source, end), kernel, 0)) {
           if (typeof run === 'number') yield run;
           else for (const record of recordsOf(run)) return record.timestamp;
         }

@@ -1,6 +1,6 @@
 import { join } from 'node:path';
 import type { Disk } from '../../disk/disk.js';
-import { isThere } from '../../disk/durable.js';
+import { pathExists } from '../../disk/durable.js';
 import { MalachiError } from '../../errors.js';
 import { FORMAT_MARKER } from '../../format/layout/names.js';
 import { holdsCopy } from '../copies/roots-below.js';
@@ -13,7 +13,7 @@ import type { NodeRoot } from './nodes.js';
 export function emptyRoots(disk: Disk, nodes: readonly NodeRoot[]): NodeRoot[] {
   return nodes.filter(({ root }) => {
     try {
-      return !isThere(disk, join(root, FORMAT_MARKER)) && !holdsCopy(disk, root);
+      return !pathExists(disk, join(root, FORMAT_MARKER)) && !holdsCopy(disk, root);
     } catch (error) {
       if (error instanceof MalachiError) return false;
       throw error;

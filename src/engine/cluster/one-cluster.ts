@@ -8,7 +8,7 @@ import { CLUSTER_MARKER } from '../../format/layout/names.js';
 const MARKER_LIMIT_BYTES = 65536;
 
 /** An input and the name of its cluster (`null` if unknown). */
-export interface OfCluster {
+export interface ClusterInput {
   readonly name: string;
   readonly cluster: string | null;
 }
@@ -23,23 +23,23 @@ export interface OfCluster {
 export function requireOneCluster(
   disk: Disk,
   roots: readonly { readonly root: string }[],
-  others: readonly OfCluster[] = [],
+  others: readonly ClusterInput[] = [],
 ): string | null {
-  const { cluster, apart } = judgeClusters(disk, roots, others);
+  const { cluster, apart } = compareClusters(disk, roots, others);
   if (apart !== null) throw new RefusedError('ECLUSTER', apart);
   return cluster;
 }
 
 /** Like `requireOneCluster`, but returns a mismatch as a message, for read-only commands. */
-export function judgeClusters(
+export function compareClusters(
   disk: Disk,
   roots: readonly { readonly root: string }[],
-  others: readonly OfCluster[] = [],
+  others: readonly ClusterInput[] = [],
 ): { readonly cluster: string | null; readonly apart: string | null } {
   const ofRoots = roots.map(({ root }) => ({ name: root, cluster: clusterOf(disk, root) }));
-  const witnesses = [...ofRoots, ...others].filter(({ cluster }) => cluster !== null);
-  const [first] = witnesses;
-  const other = witnesses.find(({ cluster }) => cluster !== first?.cluster);
+  const identified = [...ofRoots, ...others].filter(({ cluster }) => cluster !== null);
+  const [first] = identified;
+  const other = identified.find(({ cluster }) => cluster !== first?.cluster);
   if (!first || !other) return { cluster: first?.cluster ?? null, apart: null };
   const mismatch =
     `${other.name}: expected the cluster ${JSON.stringify(first.cluster)}, as in ${first.name}, ` +
@@ -48,7 +48,7 @@ export function judgeClusters(
 }
 
 /** Finds the cluster of a path from the nearest cluster marker at or above it. */
-export function ofClusterAround(disk: Disk, path: string): OfCluster {
+export function clusterInputAt(disk: Disk, path: string): ClusterInput {
   try {
     for (let at = disk.realPath(path); ; at = dirname(at)) {
       const cluster = clusterOf(disk, at);
@@ -70,7 +70,7 @@ function clusterOf(disk: Disk, root: string): string | null {
 }
 
 /** An unreadable marker means an unknown cluster. Read errors are reported by later checks. */
-function unknown(name: string, error: unknown): OfCluster {
+function unknown(name: string, error: unknown): ClusterInput {
   if (error instanceof MalachiError) return { name, cluster: null };
   throw error;
 }

@@ -1,6 +1,6 @@
 import { basename, join } from 'node:path';
 import type { Disk } from '../../disk/disk.js';
-import { isThere } from '../../disk/durable.js';
+import { pathExists } from '../../disk/durable.js';
 import { InvalidInputError, StorageError } from '../../errors.js';
 import { FORMAT_MARKER, isShardName, parseSegmentName } from '../../format/layout/names.js';
 import { isCopyDirectory, logRootOfCopy } from '../copies/log-root.js';
@@ -10,21 +10,21 @@ import { holdsCopy, logRootsBelow } from '../copies/roots-below.js';
  * Refuses a path above or below the real log directory, where every copy would look missing and be
  * recreated. An empty directory is accepted, because it may be a replaced disk.
  *
- * @param takesShards accept a shard directory, for read-only commands.
+ * @param allowShards accept a shard directory, for read-only commands.
  * @throws InvalidInputError with the correct path.
  */
-export function requireRootLevel(disk: Disk, root: string, takesShards: boolean): void {
-  const complaint = orNothing(() => wrongLevel(disk, root, takesShards));
+export function requireRootLevel(disk: Disk, root: string, allowShards: boolean): void {
+  const complaint = orNothing(() => wrongLevel(disk, root, allowShards));
   if (complaint !== null) throw new InvalidInputError(complaint);
 }
 
-function wrongLevel(disk: Disk, root: string, takesShards: boolean): string | null {
-  if (isThere(disk, join(root, FORMAT_MARKER))) return null;
+function wrongLevel(disk: Disk, root: string, allowShards: boolean): string | null {
+  if (pathExists(disk, join(root, FORMAT_MARKER))) return null;
   const entries = disk.readDirectory(root);
   const realPath = disk.realPath(root);
   const name = basename(realPath);
   const isShard = isShardName(name);
-  if (isShard && takesShards) return null;
+  if (isShard && allowShards) return null;
   const isCopy =
     parseSegmentName(name) !== null || (entries.length > 0 && isCopyDirectory(name, entries));
   if (isShard || isCopy) {

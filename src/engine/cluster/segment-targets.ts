@@ -11,12 +11,12 @@ import { unknownNodeText } from '../../policy/seal/overrun-plan.js';
  */
 export function unknownNodes(names: readonly string[], snapshot: Snapshot | null): string[] {
   if (!snapshot || snapshot.nodes.size === 0) return [];
-  const strangers = names.filter((name) => !snapshot.nodes.has(name));
-  const [first] = strangers;
-  if (first !== undefined && strangers.length === names.length) {
+  const unknownNames = names.filter((name) => !snapshot.nodes.has(name));
+  const [first] = unknownNames;
+  if (first !== undefined && unknownNames.length === names.length) {
     throw new InvalidInputError(unknownNodeText(snapshot, first));
   }
-  return strangers;
+  return unknownNames;
 }
 
 /**
@@ -28,10 +28,10 @@ export function unknownNodes(names: readonly string[], snapshot: Snapshot | null
  */
 export function refuseMisnamed(names: readonly string[], snapshot: Snapshot | null): void {
   if (!snapshot || [...snapshot.nodes].every((node) => names.includes(node))) return;
-  const stranger = names.find((name) => !snapshot.nodes.has(name));
-  if (stranger === undefined) return;
+  const unknownName = names.find((name) => !snapshot.nodes.has(name));
+  if (unknownName === undefined) return;
   throw new InvalidInputError(
-    `${unknownNodeText(snapshot, stranger)}; if the node is a former replica, pass its log directory to repair with --donor`,
+    `${unknownNodeText(snapshot, unknownName)}; if the node is a former replica, pass its log directory to repair with --donor`,
   );
 }
 

@@ -1,7 +1,7 @@
 import { basename, isAbsolute, join } from 'node:path';
 import { isDeepStrictEqual } from 'node:util';
 import type { Disk } from '../../disk/disk.js';
-import { isThere } from '../../disk/durable.js';
+import { pathExists } from '../../disk/durable.js';
 import {
   RefusedError,
   isExpected,
@@ -15,8 +15,8 @@ import type { FileChange } from '../../policy/changes/copy-change.js';
 import { listForChange } from '../copies/copy-directory.js';
 import type { CopyPlace } from '../copies/copy-targets.js';
 import { hasDigest } from '../quarantine/file-pieces.js';
-import { fileStates, requireWholeEntry, type FileStates } from '../quarantine/file-states.js';
-import { planFiles, requireKeepable, stateAfter } from '../quarantine/quarantine-entry.js';
+import { fileStates, requireIntactEntry, type FileStates } from '../quarantine/file-states.js';
+import { planFiles, requireSidecarSizes, stateAfter } from '../quarantine/quarantine-entry.js';
 import {
   readManifest,
   type Manifest,
@@ -31,8 +31,8 @@ import {
   type WriteOptions,
 } from './change-copy.js';
 import { remainingChanges } from './repair-intent.js';
-import { READY_SUFFIX } from './take-steps.js';
-import { notedEntry, readRepairIntent } from './work-notes.js';
+import { PREPARED_SUFFIX } from './take-steps.js';
+import { entryInMarker, readRepairIntent } from './work-notes.js';
 
 /*
  * Resumes interrupted changes. The intent marker is not trusted: anyone could have written it, and
@@ -41,9 +41,9 @@ import { notedEntry, readRepairIntent } from './work-notes.js';
  */
 
 /** Whether to resume or abandon an interrupted change. `entry` comes from the intent marker. */
-export type BegunWork = Finishable | Dropped;
+export type InterruptedChange = Resumable | Dropped;
 
-interface Finishable {
+interface Resumable {
   readonly outcome: 'finished';
   readonly entry: string;
   /** The files that the entry lists; none without a quarantine. */
@@ -63,10 +63,10 @@ interface Dropped {
  * Checks an interrupted change against a new plan for the same copy. The change can be resumed if
  * both produce the same files. Returns `null` if nothing was interrupted.
  */
-export function lookAtBegunChange(disk: Disk, copy: CopyChange): BegunWork | null {
+export function checkInterruptedChange(disk: Disk, copy: CopyChange): InterruptedChange | null {
   // No error in the old entry is fatal, because a new entry can be created.
-  return lookAtBegun(disk, copy, isExpected, (entry, states) => {
-    requireKeepable(copy);
+  return checkResumable(disk, copy, isExpected, (entry, states) => {
+    requireSidecarSizes(copy);
     const files = new Map([...states.keys()].map((file) => [file.name, file]));
     for (const plan of planFiles(disk, copy)) {
       const file = files.get(plan.name);
@@ -74,8 +74,8 @@ export function lookAtBegunChange(disk: Disk, copy: CopyChange): BegunWork | nul
         file !== undefined &&
         isDeepStrictEqual(stateAfter(disk, plan), file.after) &&
         (plan.keepTo === plan.leftBytes ||
-          (states.get(file) === 'as_it_was' && hasOwnPiece(disk, entry, file)));
-      if (!isCovered) throw doubt(`its quarantine entry does not cover ${plan.name}`);
+          (states.get(file) === 'as_it_was' && hasIndependentBackup(disk, entry, file)));
+      if (!isCovered) throw cannotResume(`its quarantine entry does not cover ${plan.name}`);
     }
     return copy.changes;
   });
@@ -87,21 +87,21 @@ export function lookAtBegunChange(disk: Disk, copy: CopyChange): BegunWork | nul
  *
  * @throws RefusedError if a process has a file open, or `ELINK`; StorageError.
  */
-export function endBegunRepair(
+export function resumeInterruptedRepair(
   disk: Disk,
   place: CopyPlace,
   options: WriteOptions & Partial<ChangeOptions>,
-): BegunWork | null {
+): InterruptedChange | null {
   const { directory, logRoot } = place;
-  if (notedEntry(disk, directory, 'repair') === null) return null;
+  if (entryInMarker(disk, directory, 'repair') === null) return null;
   const presentFiles = listForChange(disk, logRoot, directory);
   const copy = { ...place, presentFiles, operation: 'repair' } as const;
   const work =
-    lookAtRepairIntent(disk, copy, typeof options.quarantine === 'string') ??
-    lookAtBegun(disk, copy, isOfEntry, (_, states) =>
+    checkRepairIntent(disk, copy, typeof options.quarantine === 'string') ??
+    checkResumable(disk, copy, isInvalidEntryError, (_, states) =>
       [...states]
         .filter(([, state]) => state === 'as_it_was' || state === 'between')
-        .map(([file]) => readyChange(disk, directory, file)),
+        .map(([file]) => preparedChange(disk, directory, file)),
     );
   if (options.apply)
     finishChange(disk, copy, work?.outcome === 'finished' ? work.changes : [], options);
@@ -113,7 +113,11 @@ export function endBegunRepair(
  *
  * @param wantsBackup this run has a quarantine, so it must not discard a log file without a backup.
  */
-function lookAtRepairIntent(disk: Disk, copy: NotedCopy, wantsBackup: boolean): BegunWork | null {
+function checkRepairIntent(
+  disk: Disk,
+  copy: MarkedCopy,
+  wantsBackup: boolean,
+): InterruptedChange | null {
   const { directory, presentFiles } = copy;
   const intent = readRepairIntent(disk, directory);
   if (intent === null) return null;
@@ -121,78 +125,78 @@ function lookAtRepairIntent(disk: Disk, copy: NotedCopy, wantsBackup: boolean): 
     const changes = remainingChanges(disk, directory, presentFiles, intent);
     const names = new Set(changes.map(({ name }) => name));
     if (wantsBackup && presentFiles.some(({ kind, name }) => kind === 'log' && names.has(name)))
-      throw doubt('resuming would replace log files without a backup');
+      throw cannotResume('resuming would replace log files without a backup');
     return { outcome: 'finished', entry: NO_ENTRY, files: [], changes };
   } catch (error) {
-    if (!isOfEntry(error)) throw error;
+    if (!isInvalidEntryError(error)) throw error;
     return { outcome: 'dropped', entry: NO_ENTRY, reason: error.message };
   }
 }
 
 /**
- * @param isDoubt selects the errors that abandon the change instead of being thrown.
+ * @param shouldAbandon selects the errors that abandon the change instead of being thrown.
  * @param changesLeft called only if the entry is intact and every file is in its original state,
  *   its final state or an expected intermediate state.
  */
-function lookAtBegun(
+function checkResumable(
   disk: Disk,
-  copy: NotedCopy,
-  isDoubt: (error: unknown) => error is MalachiError,
+  copy: MarkedCopy,
+  shouldAbandon: (error: unknown) => error is MalachiError,
   changesLeft: (entry: string, states: FileStates) => readonly FileChange[],
-): BegunWork | null {
-  const entry = notedEntry(disk, copy.directory, copy.operation);
+): InterruptedChange | null {
+  const entry = entryInMarker(disk, copy.directory, copy.operation);
   if (entry === null) return null;
   try {
     const manifest = ownManifest(disk, entry, copy);
-    requireWholeEntry(disk, entry, manifest);
+    requireIntactEntry(disk, entry, manifest);
     const changes = changesLeft(entry, fileStates(disk, entry, manifest, copy.presentFiles, true));
     return { outcome: 'finished', entry, files: manifest.files, changes };
   } catch (error) {
-    if (!isDoubt(error)) throw error;
+    if (!shouldAbandon(error)) throw error;
     return { outcome: 'dropped', entry, reason: error.message };
   }
 }
 
-type NotedCopy = CopyPlace & Pick<CopyChange, 'operation' | 'presentFiles'>;
+type MarkedCopy = CopyPlace & Pick<CopyChange, 'operation' | 'presentFiles'>;
 
 /**
  * Reads the entry's manifest. The entry must be outside every log directory, have no symlink in its
  * path, and have been created for this copy by the same operation.
  */
-function ownManifest(disk: Disk, entry: string, copy: NotedCopy): Manifest {
-  if (entry === NO_ENTRY) throw doubt('it made no backup of the files it replaced');
+function ownManifest(disk: Disk, entry: string, copy: MarkedCopy): Manifest {
+  if (entry === NO_ENTRY) throw cannotResume('it made no backup of the files it replaced');
   const isInPlace =
     isAbsolute(entry) &&
     isEntryName(basename(entry)) &&
     !entry.startsWith(join(copy.logRoot, '/')) &&
-    isThere(disk, entry) &&
+    pathExists(disk, entry) &&
     resolveQuarantine(disk, entry, [copy.logRoot]) === entry;
-  if (!isInPlace) throw doubt('its quarantine entry is missing');
+  if (!isInPlace) throw cannotResume('its quarantine entry is missing');
   const manifest = readManifest(disk, entry);
   const { operation, directory, segment } = manifest;
   if (operation === copy.operation && directory === copy.directory && segment === copy.segment)
     return manifest;
-  throw doubt('its quarantine entry belongs to another copy');
+  throw cannotResume('its quarantine entry belongs to another copy');
 }
 
 /** Whether the backup has no other hard link through which it could be truncated or modified. */
-function hasOwnPiece(disk: Disk, entry: string, { before }: ManifestFile): boolean {
+function hasIndependentBackup(disk: Disk, entry: string, { before }: ManifestFile): boolean {
   return !before?.piece || disk.lstat(join(entry, before.piece.file)).linkCount === 1;
 }
 
-function readyChange(disk: Disk, directory: string, { name, after }: ManifestFile): FileChange {
-  if (after && unlessMissing(() => hasDigest(disk, join(directory, name + READY_SUFFIX), after)))
+function preparedChange(disk: Disk, directory: string, { name, after }: ManifestFile): FileChange {
+  if (after && unlessMissing(() => hasDigest(disk, join(directory, name + PREPARED_SUFFIX), after)))
     return { kind: 'replace', name, ...after };
   // A log file's manifest is optional.
   if (!after || copyFileOf(name).kind === 'manifest') return { kind: 'remove', name };
-  throw doubt(`the prepared replacement for ${name} is missing or has changed`);
+  throw cannotResume(`the prepared replacement for ${name} is missing or has changed`);
 }
 
-function doubt(reason: string): RefusedError {
+function cannotResume(reason: string): RefusedError {
   return new RefusedError('EOUTDATED', reason);
 }
 
 /** Whether an error means that the entry is invalid or missing, as opposed to an I/O failure. */
-function isOfEntry(error: unknown): error is MalachiError {
+function isInvalidEntryError(error: unknown): error is MalachiError {
   return isExpected(error) && (error.exitCode !== 3 || isMissing(error));
 }

@@ -11,7 +11,7 @@
  * and append records that the backup lacks.
  */
 import type { Disk } from '../../disk/disk.js';
-import { attempt } from '../../disk/durable.js';
+import { bestEffort } from '../../disk/durable.js';
 import { requireUnused } from '../../disk/in-use.js';
 import { RefusedError, isExpected } from '../../errors.js';
 import {
@@ -23,21 +23,17 @@ import {
 } from '../../policy/changes/copy-change.js';
 import { isSameListing, listForChange } from '../copies/copy-directory.js';
 import { allowBatches } from '../copies/root-release.js';
-import {
-  discardEntry,
-  quarantineCopy,
-  type EndangeredCopy,
-} from '../quarantine/quarantine-entry.js';
+import { discardEntry, quarantineCopy, type CopyToBackUp } from '../quarantine/quarantine-entry.js';
 import type { Problem } from '../runtime/problem.js';
-import { requireRoomForLinkedFiles } from './linked-files.js';
-import { takeSteps, removeLeftOvers } from './take-steps.js';
-import { removeNotes, writeNote, type Work } from './work-notes.js';
+import { requireSpaceForLinkedFiles } from './linked-files.js';
+import { applyFileChanges, removeLeftovers } from './take-steps.js';
+import { removeIntentMarkers, writeIntentMarker, type Intent } from './work-notes.js';
 
 /** A copy and its file listing at the time of the assessment. */
-type ListedCopy = Pick<EndangeredCopy, 'logRoot' | 'directory' | 'presentFiles'>;
+type ListedCopy = Pick<CopyToBackUp, 'logRoot' | 'directory' | 'presentFiles'>;
 
-export type CopyChange = EndangeredCopy &
-  Work & {
+export type CopyChange = CopyToBackUp &
+  Intent & {
     /** An interrupted change. If it is resumed, its quarantine entry is reused. */
     readonly begun?: { readonly entry: string; readonly outcome: 'finished' | 'dropped' } | null;
     /** The change writes batch frames, so the log directory's format must allow them. */
@@ -77,15 +73,15 @@ export function changeCopy(
   const { directory, logRoot, changes, begun } = copy;
   let entry = begun?.outcome === 'finished' ? begun.entry : null;
   try {
-    requireRoomForLinkedFiles(disk, copy, changes);
+    requireSpaceForLinkedFiles(disk, copy, changes);
     if (entry === null && changes.length > 0 && options.quarantine !== null)
-      entry = keep(disk, copy, options.quarantine, options);
+      entry = backUp(disk, copy, options.quarantine, options);
     else requireUntouched(disk, copy, options);
     if (copy.bringsBatches === true) allowBatches(disk, logRoot);
-    if (changes.length > 0) writeNote(disk, directory, copy, entry);
+    if (changes.length > 0) writeIntentMarker(disk, directory, copy, entry);
   } catch (error) {
     const hasReadyFiles = changes.some(({ kind }) => kind === 'replace');
-    if (hasReadyFiles && isExpected(error)) attempt(() => removeLeftOvers(disk, directory));
+    if (hasReadyFiles && isExpected(error)) bestEffort(() => removeLeftovers(disk, directory));
     throw error;
   }
   finish(disk, directory, orderChanges(changes), verify);
@@ -112,9 +108,9 @@ export function undoChange(
   options: InUseOptions,
 ): void {
   requireUntouched(disk, copy, options);
-  requireRoomForLinkedFiles(disk, copy, undoing);
+  requireSpaceForLinkedFiles(disk, copy, undoing);
   if (undoing.length > 0)
-    writeNote(disk, copy.directory, { operation: 'restore' }, disk.realPath(entry));
+    writeIntentMarker(disk, copy.directory, { operation: 'restore' }, disk.realPath(entry));
   finish(disk, copy.directory, undoSteps(undoing));
 }
 
@@ -124,16 +120,16 @@ function finish(
   steps: readonly ChangeStep[],
   verify?: () => void,
 ): void {
-  takeSteps(disk, directory, steps);
+  applyFileChanges(disk, directory, steps);
   verify?.();
-  removeLeftOvers(disk, directory);
-  removeNotes(disk, directory);
+  removeLeftovers(disk, directory);
+  removeIntentMarkers(disk, directory);
 }
 
-function keep(disk: Disk, copy: CopyChange, quarantine: string, options: InUseOptions): string {
+function backUp(disk: Disk, copy: CopyChange, quarantine: string, options: InUseOptions): string {
   const sinceSeen = performance.now() - (unusedSince.get(copy.logRoot) ?? -Infinity);
-  if (sinceSeen > SEEN_LATELY_MS) requireUntouched(disk, copy, options);
-  else requireAsJudged(disk, copy);
+  if (sinceSeen > RECENT_CHECK_MS) requireUntouched(disk, copy, options);
+  else requireSameListing(disk, copy);
   let entry: string | null = null;
   try {
     entry = quarantineCopy(disk, quarantine, copy, new Date());
@@ -151,7 +147,7 @@ const unusedSince = new Map<string, number>();
  * Skip the open-file check before a backup if one passed this recently. That check only avoids a
  * wasted backup; the check after the backup always runs.
  */
-const SEEN_LATELY_MS = 1000;
+const RECENT_CHECK_MS = 1000;
 
 /**
  * Guards every write to a copy. Checks for open files first and compares the listing second, so the
@@ -162,10 +158,10 @@ const SEEN_LATELY_MS = 1000;
 export function requireUntouched(disk: Disk, copy: ListedCopy, options: InUseOptions): void {
   requireUnused(disk, { root: copy.logRoot, directory: copy.directory }, options.assumeUnused);
   unusedSince.set(copy.logRoot, performance.now());
-  requireAsJudged(disk, copy);
+  requireSameListing(disk, copy);
 }
 
-function requireAsJudged(disk: Disk, { logRoot, directory, presentFiles }: ListedCopy): void {
+function requireSameListing(disk: Disk, { logRoot, directory, presentFiles }: ListedCopy): void {
   if (isSameListing(presentFiles, listForChange(disk, logRoot, directory))) return;
   const reason = 'the copy changed after it was read: stop the node and run the command again';
   throw new RefusedError('EOUTDATED', `${directory}: refused, ${reason}`);

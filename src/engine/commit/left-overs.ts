@@ -1,11 +1,11 @@
 import type { Disk, DirectoryEntry } from '../../disk/disk.js';
 import { unlessMissing } from '../../errors.js';
-import { WORK_NOTES } from '../../format/layout/names.js';
+import { INTENT_MARKERS } from '../../format/layout/names.js';
 import type { CopyPlace } from '../copies/copy-targets.js';
-import { listWithNotes } from '../copies/copy-directory.js';
+import { listWithIntentMarkers } from '../copies/copy-directory.js';
 import { LEFT_OVER, orProblem, type Problem } from '../runtime/problem.js';
 import { requireUntouched, type WriteOptions } from './change-copy.js';
-import { isLeftOver, removeLeftOvers } from './take-steps.js';
+import { isLeftoverFile, removeLeftovers } from './take-steps.js';
 
 /**
  * Removes the temporary files of an interrupted run, or reports them in a dry run. If the copy has
@@ -13,7 +13,7 @@ import { isLeftOver, removeLeftOvers } from './take-steps.js';
  *
  * @param problems receives the dry-run finding and any removal error.
  */
-export function clearLeftOvers(
+export function clearLeftovers(
   disk: Disk,
   place: CopyPlace,
   options: WriteOptions,
@@ -23,13 +23,13 @@ export function clearLeftOvers(
   orProblem(directory, problems, () => {
     const entries = unlessMissing(() => disk.readDirectory(directory));
     if (!entries) return;
-    const [first, ...others] = entries.filter(isLeftOver).map(({ name }) => name);
+    const [first, ...others] = entries.filter(isLeftoverFile).map(({ name }) => name);
     if (first === undefined) return;
-    const { presentFiles, notes } = listWithNotes(disk, logRoot, directory);
+    const { presentFiles, notes } = listWithIntentMarkers(disk, logRoot, directory);
     if (notes.length > 0) return;
     if (options.apply) {
       requireUntouched(disk, { ...place, presentFiles }, options);
-      removeLeftOvers(disk, directory);
+      removeLeftovers(disk, directory);
       return;
     }
     const files = others.length === 0 ? `${first} was` : `${first} and ${others.length} more were`;
@@ -39,6 +39,6 @@ export function clearLeftOvers(
 }
 
 /** Whether a directory entry is an intent marker or a temporary file of an interrupted run. */
-export function isTraceOfWork(entry: DirectoryEntry): boolean {
-  return WORK_NOTES.has(entry.name) || isLeftOver(entry);
+export function isFromInterruptedRun(entry: DirectoryEntry): boolean {
+  return INTENT_MARKERS.has(entry.name) || isLeftoverFile(entry);
 }

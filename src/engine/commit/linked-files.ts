@@ -1,9 +1,9 @@
 import { sumOf } from '../../basics/lists.js';
 import type { Disk } from '../../disk/disk.js';
-import { replaceFileWith, requireRoom } from '../../disk/durable.js';
+import { replaceFileWith, requireFreeSpace } from '../../disk/durable.js';
 import { withFile } from '../../disk/file-source.js';
 import type { ChangeStep } from '../../policy/changes/copy-change.js';
-import type { EndangeredCopy } from '../quarantine/quarantine-entry.js';
+import type { CopyToBackUp } from '../quarantine/quarantine-entry.js';
 import { copyRange } from '../quarantine/file-pieces.js';
 
 /*
@@ -25,13 +25,13 @@ export function breakHardLink(disk: Disk, path: string): void {
 }
 
 /** @throws StorageError `ENOSPC` if the private copies that the steps need do not fit. */
-export function requireRoomForLinkedFiles(
+export function requireSpaceForLinkedFiles(
   disk: Disk,
-  { directory, presentFiles }: Pick<EndangeredCopy, 'directory' | 'presentFiles'>,
+  { directory, presentFiles }: Pick<CopyToBackUp, 'directory' | 'presentFiles'>,
   steps: readonly ChangeStep[],
 ): void {
   const names = new Set(steps.filter(isInPlace).map(({ name }) => name));
   const files = presentFiles.filter(({ name, linkCount }) => linkCount > 1 && names.has(name));
   const bytes = sumOf(files, ({ sizeBytes }) => sizeBytes);
-  if (bytes > 0) requireRoom(disk, directory, bytes, 'to copy hard-linked files');
+  if (bytes > 0) requireFreeSpace(disk, directory, bytes, 'to copy hard-linked files');
 }

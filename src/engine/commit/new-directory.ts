@@ -1,17 +1,17 @@
 import { randomBytes } from 'node:crypto';
 import { basename, dirname, join, resolve } from 'node:path';
-import { FOR_ALL, type Disk } from '../../disk/disk.js';
-import { isThere, makeDirectoryForOwner, realDirectory } from '../../disk/durable.js';
+import { DEFAULT_DIRECTORY_MODE, type Disk } from '../../disk/disk.js';
+import { pathExists, makeDirectoryForOwner, realDirectory } from '../../disk/durable.js';
 import { removeTree } from '../../disk/tree.js';
 import { InvalidInputError, RefusedError, unlessMissing } from '../../errors.js';
-import { logRootAround } from '../copies/log-root.js';
+import { enclosingLogRoot } from '../copies/log-root.js';
 import { orDiscard, type OnInterrupt } from '../runtime/interrupt.js';
 
 /**
  * Creates a directory atomically: `build` fills a temporary directory, which is then renamed.
  *
  * @param path must not exist, or must be an empty directory.
- * @param standsFor the directory to copy owner and permissions from (default: current user and
+ * @param permissionsFrom the directory to copy owner and permissions from (default: current user and
  *   umask).
  * @throws RefusedError `EEXIST` if the path is taken, `EINSIDE` if it is in a log directory.
  * @throws InvalidInputError if the parent directory is missing. Errors from `build` propagate.
@@ -21,22 +21,22 @@ export async function makeNewDirectory<T>(
   path: string,
   onInterrupt: OnInterrupt,
   build: (directory: string) => Promise<T>,
-  standsFor?: string,
+  permissionsFrom?: string,
 ): Promise<T> {
-  const target = placeFor(disk, path);
+  const target = resolveTarget(disk, path);
   const temporary = join(dirname(target), `.${basename(target)}.${randomBytes(4).toString('hex')}`);
-  if (standsFor === undefined) disk.makeDirectory(temporary, FOR_ALL);
-  else makeDirectoryForOwner(disk, temporary, standsFor);
+  if (permissionsFrom === undefined) disk.makeDirectory(temporary, DEFAULT_DIRECTORY_MODE);
+  else makeDirectoryForOwner(disk, temporary, permissionsFrom);
   const remove = (): void => void unlessMissing(() => removeTree(disk, temporary));
   return orDiscard(onInterrupt, remove, async () => {
-    const answer = await build(temporary);
+    const result = await build(temporary);
     disk.rename(temporary, target);
     disk.syncDirectory(dirname(target));
-    return answer;
+    return result;
   });
 }
 
-function placeFor(disk: Disk, path: string): string {
+function resolveTarget(disk: Disk, path: string): string {
   const absolute = resolve(path);
   const parent = realDirectory(disk, dirname(absolute));
   if (parent === null)
@@ -44,7 +44,7 @@ function placeFor(disk: Disk, path: string): string {
       `${path}: expected the parent directory ${dirname(absolute)} to exist`,
       'ENOENT',
     );
-  const root = logRootAround(disk, parent, []);
+  const root = enclosingLogRoot(disk, parent, []);
   if (root !== null) {
     throw new RefusedError(
       'EINSIDE',
@@ -53,7 +53,7 @@ function placeFor(disk: Disk, path: string): string {
     );
   }
   const target = join(parent, basename(absolute));
-  if (isThere(disk, target) && !isEmptyDirectory(disk, target)) {
+  if (pathExists(disk, target) && !isEmptyDirectory(disk, target)) {
     throw new RefusedError(
       'EEXIST',
       `${path}: refused, it already exists and is not empty: choose another name`,

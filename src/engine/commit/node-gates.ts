@@ -9,7 +9,7 @@ import type { NodeRoot } from '../cluster/nodes.js';
 import { WritableRoots } from './writable-roots.js';
 
 /** The result of the access checks on a node's log directory. */
-export interface NodeGate extends NodeRoot {
+export interface NodeAccess extends NodeRoot {
   /** The log directory with symlinks resolved, or as given if resolving failed. */
   readonly realRoot: string;
   readonly obstacle: MalachiError | null;
@@ -17,15 +17,15 @@ export interface NodeGate extends NodeRoot {
   readonly readable: boolean;
 }
 
-export interface GateOptions {
+export interface NodeAccessOptions {
   /** Prepare for writing: take the locks and check for open files. */
   readonly apply: boolean;
   readonly assumeUnused: boolean;
   readonly ignoreFormat: boolean;
 }
 
-export interface OpenGates {
-  readonly gates: ReadonlyMap<string, NodeGate>;
+export interface AcquiredNodes {
+  readonly gates: ReadonlyMap<string, NodeAccess>;
   /** Processes whose open files could not be inspected. */
   readonly unseen: readonly NamedProcess[];
   /** Other `malachi` commands that are reading these directories. */
@@ -35,11 +35,15 @@ export interface OpenGates {
 }
 
 /** Checks each log directory and, with `apply`, locks it. A failure affects only that node. */
-export function openGates(disk: Disk, nodes: readonly NodeRoot[], options: GateOptions): OpenGates {
+export function acquireNodes(
+  disk: Disk,
+  nodes: readonly NodeRoot[],
+  options: NodeAccessOptions,
+): AcquiredNodes {
   const locks = new WritableRoots(disk);
   const unseen = new Map<number, NamedProcess>();
   const reading = new Map<number, FileHolder>();
-  const gates = new Map<string, NodeGate>();
+  const gates = new Map<string, NodeAccess>();
   const release = (): void => locks.release();
   for (const { node, root } of nodes) {
     let realRoot = root;

@@ -6,7 +6,7 @@ import { copyFileOf, parseCopyFileName } from '../../format/layout/names.js';
 import type { FileChange } from '../../policy/changes/copy-change.js';
 import type { PresentFile } from '../copies/copy-directory.js';
 import { hasDigest } from '../quarantine/file-pieces.js';
-import { READY_SUFFIX } from './take-steps.js';
+import { PREPARED_SUFFIX } from './take-steps.js';
 
 /*
  * A repair without a quarantine has no entry to resume from, so its intent marker lists the changes.
@@ -49,7 +49,7 @@ export function remainingChanges(
     if (change?.kind === 'remove' && !now.has(name)) continue;
     if (
       change?.kind === 'replace' &&
-      !unlessMissing(() => hasDigest(disk, path + READY_SUFFIX, change))
+      !unlessMissing(() => hasDigest(disk, path + PREPARED_SUFFIX, change))
     ) {
       if (now.has(name) && hasDigest(disk, path, change)) continue;
       throw changedSince(name);

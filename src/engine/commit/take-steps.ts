@@ -2,9 +2,9 @@ import { join } from 'node:path';
 import type { Disk, DirectoryEntry } from '../../disk/disk.js';
 import {
   TEMPORARY_SUFFIX,
-  removeIfThere,
+  removeIfExists,
   replaceFile,
-  cutFile,
+  truncateFile,
   replaceFileWith,
   writeAndClose,
 } from '../../disk/durable.js';
@@ -20,7 +20,11 @@ import { breakHardLink, isInPlace } from './linked-files.js';
  *
  * @throws StorageError, leaving the earlier changes applied.
  */
-export function takeSteps(disk: Disk, directory: string, steps: readonly ChangeStep[]): void {
+export function applyFileChanges(
+  disk: Disk,
+  directory: string,
+  steps: readonly ChangeStep[],
+): void {
   // Set while an unlink is not yet fsynced and could be undone by a power failure.
   let isPending = false;
   const makeDurable = (): void => {
@@ -36,20 +40,20 @@ export function takeSteps(disk: Disk, directory: string, steps: readonly ChangeS
         replaceFile(disk, path, step.bytes);
         break;
       case 'replace':
-        disk.rename(path + READY_SUFFIX, path);
+        disk.rename(path + PREPARED_SUFFIX, path);
         disk.syncDirectory(directory);
         break;
       case 'remove':
-        removeIfThere(disk, path);
+        removeIfExists(disk, path);
         isPending = true;
         // A log file's sidecars are removed just before it, so one fsync covers them all.
         if (path.endsWith(LOG_SUFFIX)) makeDurable();
         break;
       case 'put_back':
-        putBack(disk, path, step);
+        restoreFile(disk, path, step);
         break;
       case 'cut':
-        cutFile(disk, path, step.keepBytes, step.sizeBytes);
+        truncateFile(disk, path, step.keepBytes, step.sizeBytes);
         break;
     }
   }
@@ -57,19 +61,19 @@ export function takeSteps(disk: Disk, directory: string, steps: readonly ChangeS
 }
 
 /** Suffix of a prepared file: a replacement that is written and fsynced before its rename. */
-export const READY_SUFFIX = '.malachi-new';
+export const PREPARED_SUFFIX = '.malachi-new';
 
 /** Whether this is a prepared or temporary file that was never renamed into place. */
-export function isLeftOver({ name, kind }: DirectoryEntry): boolean {
-  return kind === 'file' && (name.endsWith(READY_SUFFIX) || name.endsWith(TEMPORARY_SUFFIX));
+export function isLeftoverFile({ name, kind }: DirectoryEntry): boolean {
+  return kind === 'file' && (name.endsWith(PREPARED_SUFFIX) || name.endsWith(TEMPORARY_SUFFIX));
 }
 
-export function removeLeftOvers(disk: Disk, directory: string): void {
-  for (const { name } of disk.readDirectory(directory).filter(isLeftOver))
+export function removeLeftovers(disk: Disk, directory: string): void {
+  for (const { name } of disk.readDirectory(directory).filter(isLeftoverFile))
     disk.unlink(join(directory, name));
 }
 
-function putBack(disk: Disk, path: string, { leftBytes, piecePath, sizeBytes }: PutBack): void {
+function restoreFile(disk: Disk, path: string, { leftBytes, piecePath, sizeBytes }: PutBack): void {
   const write = (fd: number): void => {
     if (piecePath !== null)
       withFile(disk, piecePath, (piece) => copyRange(disk, piece, 0, piece.size, fd, leftBytes));

@@ -1,11 +1,11 @@
 import { join, basename, resolve } from 'node:path';
 import type { Disk } from '../../disk/disk.js';
-import { removeIfThere, replaceFile } from '../../disk/durable.js';
+import { removeIfExists, replaceFile } from '../../disk/durable.js';
 import { readSmallFile } from '../../disk/file-source.js';
 import { unlessMissing } from '../../errors.js';
 import {
   parseSettling,
-  renderSettlingNote,
+  renderSettlingMarker,
   NO_ENTRY,
   type SettlingMarker,
 } from '../../format/layout/markers.js';
@@ -14,7 +14,7 @@ import {
   REPAIRING_MARKER,
   RESTORING_MARKER,
   SETTLING_MARKER,
-  WORK_NOTES,
+  INTENT_MARKERS,
   MANIFEST_SUFFIX,
 } from '../../format/layout/names.js';
 import type { FileChange } from '../../policy/changes/copy-change.js';
@@ -27,28 +27,28 @@ import { isRepairIntent, renderRepairIntent } from './repair-intent.js';
  * run uses the marker to detect an interruption and resume or roll back. Nodes ignore the marker.
  */
 
-const NOTE_LIMIT_BYTES = 65536;
+const MARKER_LIMIT_BYTES = 65536;
 /** The marker of a repair can list every file of the copy. */
-const REPAIR_NOTE_LIMIT_BYTES = 64 * 1024 * 1024;
+const REPAIR_MARKER_LIMIT_BYTES = 64 * 1024 * 1024;
 /**
  * The number of manifest names that fit in a marker. The last names, nearest the truncation, are
  * recorded. Omitting the others is safe because manifests are optional.
  */
-const MOST_MANIFESTS = 1500;
+const MAX_MANIFESTS = 1500;
 
-const NOTE_OF = {
+const MARKER_NAMES = {
   settle: SETTLING_MARKER,
   restore: RESTORING_MARKER,
   recover: RECOVERING_MARKER,
   repair: REPAIRING_MARKER,
 };
 
-export type Operation = keyof typeof NOTE_OF;
+export type Operation = keyof typeof MARKER_NAMES;
 
 /**
  * The operation and the data that its intent marker records in addition to the quarantine entry.
  */
-export type Work =
+export type Intent =
   | { readonly operation: 'settle'; readonly seal: Seal; readonly changes: readonly FileChange[] }
   | {
       readonly operation: 'repair';
@@ -58,24 +58,24 @@ export type Work =
   | { readonly operation: 'recover' | 'restore' };
 
 /** Reads the intent marker of an interrupted settle; `null` if there is none. */
-export function readSettlingNote(disk: Disk, directory: string): SettlingMarker | null {
-  const text = readNote(disk, join(directory, SETTLING_MARKER));
+export function readSettlingMarker(disk: Disk, directory: string): SettlingMarker | null {
+  const text = readIntentMarker(disk, join(directory, SETTLING_MARKER));
   return text === null ? null : parseSettling(text);
 }
 
 /** Returns the quarantine entry in an operation's intent marker; `null` if there is no marker. */
-export function notedEntry(disk: Disk, directory: string, operation: Operation): string | null {
+export function entryInMarker(disk: Disk, directory: string, operation: Operation): string | null {
   if (operation !== 'settle') {
-    const text = readNote(disk, join(directory, NOTE_OF[operation]));
+    const text = readIntentMarker(disk, join(directory, MARKER_NAMES[operation]));
     return text !== null && isRepairIntent(text) ? NO_ENTRY : text;
   }
-  const note = readSettlingNote(disk, directory);
-  return note && (note.quarantine ?? NO_ENTRY);
+  const marker = readSettlingMarker(disk, directory);
+  return marker && (marker.quarantine ?? NO_ENTRY);
 }
 
 /** Returns the marker of an interrupted repair that ran without a quarantine, or `null`. */
 export function readRepairIntent(disk: Disk, directory: string): string | null {
-  const text = readNote(disk, join(directory, REPAIRING_MARKER));
+  const text = readIntentMarker(disk, join(directory, REPAIRING_MARKER));
   return text !== null && isRepairIntent(text) ? text : null;
 }
 
@@ -83,23 +83,32 @@ export function readRepairIntent(disk: Disk, directory: string): string | null {
  * Lists the interrupted operations that use this entry. Only the entry's name is compared, because
  * the quarantine may have been moved.
  */
-export function begunWith(disk: Disk, directory: string, entry: string): Operation[] {
-  return (Object.keys(NOTE_OF) as Operation[]).filter((operation) => {
-    const path = notedEntry(disk, directory, operation);
+export function interruptedOperations(disk: Disk, directory: string, entry: string): Operation[] {
+  return (Object.keys(MARKER_NAMES) as Operation[]).filter((operation) => {
+    const path = entryInMarker(disk, directory, operation);
     return path !== null && basename(path) === basename(resolve(entry));
   });
 }
 
-export function writeNote(disk: Disk, directory: string, work: Work, entry: string | null): void {
+export function writeIntentMarker(
+  disk: Disk,
+  directory: string,
+  work: Intent,
+  entry: string | null,
+): void {
   // A node restart completes a recovery, so the marker is only needed to record the entry.
   if (work.operation === 'recover' && entry === null) return;
-  replaceFile(disk, join(directory, NOTE_OF[work.operation]), Buffer.from(renderNote(work, entry)));
+  replaceFile(
+    disk,
+    join(directory, MARKER_NAMES[work.operation]),
+    Buffer.from(renderIntentMarker(work, entry)),
+  );
 }
 
-function renderNote(work: Work, entry: string | null): string {
+function renderIntentMarker(work: Intent, entry: string | null): string {
   if (work.operation === 'settle') {
     const manifests = newManifests(work.changes);
-    return renderSettlingNote({ ...work.seal, quarantine: entry, manifests });
+    return renderSettlingMarker({ ...work.seal, quarantine: entry, manifests });
   }
   if (entry !== null) return entry;
   return work.operation === 'repair'
@@ -110,19 +119,20 @@ function renderNote(work: Work, entry: string | null): string {
 function newManifests(changes: readonly FileChange[]): string[] {
   return changes
     .filter(({ kind, name }) => kind === 'write' && name.endsWith(MANIFEST_SUFFIX))
-    .slice(-MOST_MANIFESTS)
+    .slice(-MAX_MANIFESTS)
     .map(({ name }) => name);
 }
 
 /** Durably removes all intent markers, which completes the change. */
-export function removeNotes(disk: Disk, directory: string): void {
-  const removedNames = [...WORK_NOTES.keys()].filter((name) =>
-    removeIfThere(disk, join(directory, name)),
+export function removeIntentMarkers(disk: Disk, directory: string): void {
+  const removedNames = [...INTENT_MARKERS.keys()].filter((name) =>
+    removeIfExists(disk, join(directory, name)),
   );
   if (removedNames.length > 0) disk.syncDirectory(directory);
 }
 
-function readNote(disk: Disk, path: string): string | null {
-  const limit = basename(path) === REPAIRING_MARKER ? REPAIR_NOTE_LIMIT_BYTES : NOTE_LIMIT_BYTES;
+function readIntentMarker(disk: Disk, path: string): string | null {
+  const limit =
+    basename(path) === REPAIRING_MARKER ? REPAIR_MARKER_LIMIT_BYTES : MARKER_LIMIT_BYTES;
   return unlessMissing(() => readSmallFile(disk, path, limit).toString('utf8'));
 }

@@ -3,8 +3,8 @@ import type { Disk, DirectoryEntry } from '../../disk/disk.js';
 import { RefusedError } from '../../errors.js';
 import {
   LOG_SUFFIX,
-  WORK_NOTES,
-  isTakenForLog,
+  INTENT_MARKERS,
+  matchesLogGlob,
   parseCopyFileName,
   type CopyFileName,
 } from '../../format/layout/names.js';
@@ -36,15 +36,15 @@ export interface CopyListing {
  */
 function requireOwnFiles(directory: string, entries: readonly DirectoryEntry[]): string[] {
   for (const { name, kind } of entries) {
-    const isOwn = parseCopyFileName(name) !== null || WORK_NOTES.has(name);
-    if (isOwn ? kind === 'file' : !isTakenForLog(name)) continue;
+    const isOwn = parseCopyFileName(name) !== null || INTENT_MARKERS.has(name);
+    if (isOwn ? kind === 'file' : !matchesLogGlob(name)) continue;
     const refusal = `${join(directory, name)}: refused, expected`;
     if (!isOwn)
       throw new RefusedError('EBADNAME', `${refusal} a name like <20 digits>${LOG_SUFFIX}`);
     const what = kind === 'other' ? 'special file' : kind;
     throw new RefusedError('ELINK', `${refusal} a regular file, found a ${what}`);
   }
-  return entries.map(({ name }) => name).filter((name) => WORK_NOTES.has(name));
+  return entries.map(({ name }) => name).filter((name) => INTENT_MARKERS.has(name));
 }
 
 /**
@@ -65,22 +65,22 @@ export function requireChangeable(
 }
 
 /** Lists a copy with enough detail to detect later changes. @throws RefusedError */
-export function listWithNotes(disk: Disk, root: string, directory: string): CopyListing {
+export function listWithIntentMarkers(disk: Disk, root: string, directory: string): CopyListing {
   requireRealDirectory(disk, root, directory);
   const entries = disk.readDirectory(directory);
-  const notes = requireOwnFiles(directory, entries);
+  const intentMarkers = requireOwnFiles(directory, entries);
   const presentFiles = entries.flatMap(({ name }): PresentFile[] => {
     const fileName = parseCopyFileName(name);
     if (!fileName) return [];
     const { size, mtimeNs, identity, linkCount } = disk.lstat(join(directory, name));
     return [{ name, sizeBytes: size, mtimeNs, identity, linkCount, ...fileName }];
   });
-  return { presentFiles, notes };
+  return { presentFiles, notes: intentMarkers };
 }
 
 /** Lists a copy for a change, without its intent markers. */
 export function listForChange(disk: Disk, root: string, directory: string): readonly PresentFile[] {
-  return listWithNotes(disk, root, directory).presentFiles;
+  return listWithIntentMarkers(disk, root, directory).presentFiles;
 }
 
 /**

@@ -9,14 +9,14 @@ import {
   SEALED_SUFFIX,
   SETTLED_MARKER,
   SIDECAR_SUFFIX,
-  WORK_NOTES,
-  isTakenForLog,
+  INTENT_MARKERS,
+  matchesLogGlob,
   parseCopyFileName,
   parseLogName,
 } from '../../format/layout/names.js';
 import { badName, toProblem, orProblem, type Problem } from '../runtime/problem.js';
 
-const NOTES = [...WORK_NOTES];
+const NOTES = [...INTENT_MARKERS];
 
 /** A `.log` file, and which of its sidecars and markers exist. */
 export interface LogFile {
@@ -57,9 +57,10 @@ export function listCopyFiles(
   const logFiles: LogFile[] = [];
   const problems: Problem[] = [];
   for (const { name } of entries) {
-    if (!isTakenForLog(name)) {
+    if (!matchesLogGlob(name)) {
       const log = logOf(name);
-      if (log !== null && !names.has(log)) problems.push(withoutLog(join(path, name), log));
+      if (log !== null && !names.has(log))
+        problems.push(orphanedSidecarProblem(join(path, name), log));
       continue;
     }
     const filePath = join(path, name);
@@ -80,7 +81,7 @@ export function listCopyFiles(
   return {
     path,
     entries: entries.filter(
-      ({ name }) => isTakenForLog(name) || WORK_NOTES.has(name) || parseCopyFileName(name),
+      ({ name }) => matchesLogGlob(name) || INTENT_MARKERS.has(name) || parseCopyFileName(name),
     ),
     logFiles,
     fenced: names.has(FENCE_MARKER),
@@ -91,7 +92,7 @@ export function listCopyFiles(
 }
 
 /** A listing cached when the job was queued, possibly hours before the copy is read. */
-export interface EarlyListing {
+export interface CachedListing {
   readonly entries: readonly DirectoryEntry[];
   /** The directory's inode and mtime before the listing. The cache is valid while both match. */
   readonly identity: string;
@@ -101,11 +102,11 @@ export interface EarlyListing {
 }
 
 /** Returns `null` if listing fails. The error is reported when the copy is read. */
-export function listEarly(disk: Disk, path: string): EarlyListing | null {
+export function prefetchListing(disk: Disk, path: string): CachedListing | null {
   return orProblem(path, [], () => {
     const { identity, mtimeNs } = disk.stat(path);
     const entries = disk.readDirectory(path);
-    const logs = entries.filter(({ name }) => isTakenForLog(name));
+    const logs = entries.filter(({ name }) => matchesLogGlob(name));
     const bytes = sumOf(logs, ({ name }) => disk.stat(`${path}/${name}`).size);
     return { entries, identity, mtimeNs, bytes };
   });
@@ -123,12 +124,12 @@ function logOf(name: string): string | null {
 }
 
 /** The log file was deleted, or the server was interrupted while removing both files. */
-function withoutLog(path: string, log: string): Problem {
+function orphanedSidecarProblem(path: string, log: string): Problem {
   const message = `${path}: expected ${log} beside it, found none`;
   return { path, code: 'ENOLOG', message, exitCode: 1 };
 }
 
 /** Whether the problem is an orphaned sidecar or marker. The rest of the copy is still readable. */
-export function isWithoutLog({ code }: Problem): boolean {
+export function isOrphanedSidecar({ code }: Problem): boolean {
   return code === 'ENOLOG';
 }

@@ -2,7 +2,7 @@ import { basename, dirname, join, resolve } from 'node:path';
 import type { Disk } from '../../disk/disk.js';
 import { RefusedError } from '../../errors.js';
 import { REPAIRING_MARKER, RESTORING_MARKER, SETTLING_MARKER } from '../../format/layout/names.js';
-import { listWithNotes, type CopyListing } from './copy-directory.js';
+import { listWithIntentMarkers, type CopyListing } from './copy-directory.js';
 import type { FileTarget } from './file-targets.js';
 import { logRootOfCopy } from './log-root.js';
 
@@ -36,14 +36,14 @@ const UNFINISHED: Readonly<Record<string, string>> = {
  * @throws StorageError
  */
 export function listPlace(disk: Disk, { logRoot, directory }: CopyPlace): CopyListing {
-  const listing = listWithNotes(disk, logRoot, directory);
-  requireEnded(directory, listing.notes);
+  const listing = listWithIntentMarkers(disk, logRoot, directory);
+  requireNotInterrupted(directory, listing.notes);
   return listing;
 }
 
 /** @throws RefusedError `EUNFINISHED` for the intent marker of any command except `recover`. */
-export function requireEnded(directory: string, notes: readonly string[]): void {
-  const [reason] = notes.flatMap((name) => UNFINISHED[name] ?? []);
+export function requireNotInterrupted(directory: string, intentMarkers: readonly string[]): void {
+  const [reason] = intentMarkers.flatMap((name) => UNFINISHED[name] ?? []);
   if (reason === undefined) return;
   throw new RefusedError('EUNFINISHED', `${directory}: refused, ${reason}`);
 }

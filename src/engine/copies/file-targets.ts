@@ -1,11 +1,11 @@
 import { basename, dirname, join, resolve } from 'node:path';
 import type { Disk } from '../../disk/disk.js';
-import { isThere } from '../../disk/durable.js';
+import { pathExists } from '../../disk/durable.js';
 import { withFile } from '../../disk/file-source.js';
 import { InvalidInputError, unlessMissing } from '../../errors.js';
 import { readBytes, type ByteSource } from '../../format/scan/byte-source.js';
 import { FRAME_HEADER_BYTES, MIN_FRAME_BYTES } from '../../format/frame/frame.js';
-import { judgeFront } from '../../format/frame/frame-header.js';
+import { classifyFrameStart } from '../../format/frame/frame-header.js';
 import {
   FENCE_MARKER,
   LOG_SUFFIX,
@@ -23,12 +23,12 @@ import { listCopyFiles, type CopyFiles, type LogFile } from './copy-files.js';
 import { checkFormat, hasFormatMarker, isCopyDirectory, logRootOfCopy } from './log-root.js';
 import type { Job } from '../runtime/job-queue.js';
 import { orProblem, toProblem, type Problem } from '../runtime/problem.js';
-import { eachOnce, inPathOrder, overlap, type OrderedSource } from './target-order.js';
+import { uniqueByPath, inPathOrder, overlap, type OrderedSource } from './target-order.js';
 import { logRootsBelow } from './roots-below.js';
 import { TolerantSource } from '../../format/scan/tolerant-source.js';
 
 /** A log file without sidecars and markers. */
-export const NOTHING_BESIDE = { sealed: false, indexed: false, manifested: false };
+export const NO_SIDECARS = { sealed: false, indexed: false, manifested: false };
 
 /** A log file selected by a command's arguments. */
 export interface FileTarget extends LogFile {
@@ -73,10 +73,15 @@ export function resolveTargets(
     const list = isDirectory ? targetsBelow : loneTarget;
     // Normalise the prefix the same way that join() normalises the paths under it.
     const front = isDirectory ? join(path, '_').slice(0, -1) : path;
-    return [{ front, files: untilProblem(path, problems, list(disk, path, options, problems)) }];
+    return [
+      {
+        lowerBound: front,
+        files: untilProblem(path, problems, list(disk, path, options, problems)),
+      },
+    ];
   });
   const targets = inPathOrder(sources);
-  return { files: overlap(paths) ? eachOnce(targets) : targets, problems };
+  return { files: overlap(paths) ? uniqueByPath(targets) : targets, problems };
 }
 
 /** Whether one of the directories already covers this log file. */
@@ -149,7 +154,7 @@ function* targetsBelow(
   yield* inPathOrder(
     roots.map((root) => {
       const files = targetsBelow(disk, root, { ignoreFormat }, problems);
-      return { front: `${root}/`, files: untilProblem(root, problems, files) };
+      return { lowerBound: `${root}/`, files: untilProblem(root, problems, files) };
     }),
   );
 }
@@ -182,17 +187,17 @@ function kindOf(disk: Disk, path: string): string {
 
 function loneFile(disk: Disk, path: string): FileTarget {
   const baseOffset = parseLogName(basename(path));
-  if (baseOffset === null) return freeFile(disk, path);
+  if (baseOffset === null) return standaloneFile(disk, path);
   const directory = dirname(path);
   const stem = path.slice(0, -LOG_SUFFIX.length);
   return {
     path,
     baseOffset,
     segment: segmentOf(path),
-    sealed: isThere(disk, stem + SEALED_SUFFIX),
-    indexed: isThere(disk, stem + SIDECAR_SUFFIX),
-    manifested: isThere(disk, stem + MANIFEST_SUFFIX),
-    fenced: isThere(disk, join(directory, FENCE_MARKER)),
+    sealed: pathExists(disk, stem + SEALED_SUFFIX),
+    indexed: pathExists(disk, stem + SIDECAR_SUFFIX),
+    manifested: pathExists(disk, stem + MANIFEST_SUFFIX),
+    fenced: pathExists(disk, join(directory, FENCE_MARKER)),
   };
 }
 
@@ -202,8 +207,8 @@ function loneFile(disk: Disk, path: string): FileTarget {
  */
 function segmentOf(path: string): string {
   const name = basename(dirname(resolve(path)));
-  const isTold = dirname(path) !== '.' || isCopyName(name);
-  return isTold ? name : basename(path, LOG_SUFFIX);
+  const usesDirectoryName = dirname(path) !== '.' || isCopyName(name);
+  return usesDirectoryName ? name : basename(path, LOG_SUFFIX);
 }
 
 /** Returns the size for progress, or 0 on error. The error is reported when the file is opened. */
@@ -216,14 +221,14 @@ export function sizeOf(disk: Disk, target: { readonly path: string }): number {
 }
 
 /** Any printable name ending in `.log`, such as that of a backup or a salvaged file. */
-const FREE_NAME = /^[^\p{Cc}]+\.log$/u;
+const STANDALONE_NAME = /^[^\p{Cc}]+\.log$/u;
 
 /**
  * Describes a file with a non-standard name. Its base offset comes from its first record, and
  * nearby sidecars and markers are ignored.
  */
-function freeFile(disk: Disk, path: string): FileTarget {
-  if (!FREE_NAME.test(basename(path))) {
+function standaloneFile(disk: Disk, path: string): FileTarget {
+  if (!STANDALONE_NAME.test(basename(path))) {
     throw new InvalidInputError(
       `${path}: expected a name that ends in ${LOG_SUFFIX}, preferably <20 digits>${LOG_SUFFIX}, where the digits are the first offset`,
       'EBADNAME',
@@ -231,11 +236,11 @@ function freeFile(disk: Disk, path: string): FileTarget {
   }
   const baseOffset = withFile(disk, path, (source) => firstOffset(new TolerantSource(source)));
   const segment = segmentOf(path);
-  return { path, baseOffset, segment, ...NOTHING_BESIDE, fenced: false };
+  return { path, baseOffset, segment, ...NO_SIDECARS, fenced: false };
 }
 
 function firstOffset(source: ByteSource): bigint {
   const head = readBytes(source, 0, Math.min(source.size, MIN_FRAME_BYTES));
-  if (judgeFront(head, source.size) !== 'frame') return 0n;
+  if (classifyFrameStart(head, source.size) !== 'frame') return 0n;
   return Buffer.from(head.buffer, head.byteOffset, head.length).readBigUInt64BE(FRAME_HEADER_BYTES);
 }

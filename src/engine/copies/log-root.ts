@@ -1,13 +1,13 @@
 import { dirname, join, basename } from 'node:path';
 import type { DirectoryEntry, Disk } from '../../disk/disk.js';
 import { documentText } from '../../control-plane/document-text.js';
-import { isThere } from '../../disk/durable.js';
+import { pathExists } from '../../disk/durable.js';
 import { readSmallFile } from '../../disk/file-source.js';
 import { RefusedError, unlessMissing } from '../../errors.js';
 import {
   KNOWN_FORMAT,
   formatMarkerFault,
-  judgeFormat,
+  parseFormatMarker,
   type FormatVerdict,
 } from '../../format/layout/markers.js';
 import {
@@ -51,11 +51,11 @@ export function readFormat(disk: Disk, root: string): FormatMarker | null {
   const path = join(root, FORMAT_MARKER);
   const bytes = unlessMissing(() => readSmallFile(disk, path, MARKER_LIMIT_BYTES));
   if (!bytes) {
-    if (!isThere(disk, path)) return null;
+    if (!pathExists(disk, path)) return null;
     throw refusedFormat(root, `${FORMAT_MARKER} is a dangling symbolic link`);
   }
   const text = documentText(path, bytes);
-  return { path, text, verdict: judgeFormat(text), isPlain: bytes.equals(Buffer.from(text)) };
+  return { path, text, verdict: parseFormatMarker(text), isPlain: bytes.equals(Buffer.from(text)) };
 }
 
 /**
@@ -100,14 +100,14 @@ export function logRootOfCopy(copyPath: string): string {
  *
  * @param directory with symlinks resolved.
  */
-export function logRootAround(
+export function enclosingLogRoot(
   disk: Disk,
   directory: string,
   logRoots: readonly string[],
 ): string | null {
   const roots = new Set(logRoots.map((root) => disk.stat(root).identity));
   for (let at = directory; ; at = dirname(at)) {
-    if (roots.has(disk.stat(at).identity) || isThere(disk, join(at, FORMAT_MARKER))) return at;
+    if (roots.has(disk.stat(at).identity) || pathExists(disk, join(at, FORMAT_MARKER))) return at;
     if (dirname(at) === at) return null;
   }
 }
@@ -122,7 +122,7 @@ export function outsideLogRoots(
   directory: string,
   logRoots: readonly string[],
 ): string {
-  const root = logRootAround(disk, directory, logRoots);
+  const root = enclosingLogRoot(disk, directory, logRoots);
   if (root === null || dirname(root) === root) return directory;
   return outsideLogRoots(disk, dirname(root), logRoots);
 }

@@ -3,7 +3,7 @@ import type { Disk } from '../../disk/disk.js';
 import { InvalidInputError, unlessMissing } from '../../errors.js';
 import { parseLogName } from '../../format/layout/names.js';
 import {
-  NOTHING_BESIDE,
+  NO_SIDECARS,
   resolveTargets,
   type FileTarget,
   type TargetOptions,
@@ -22,7 +22,7 @@ export interface CopyTargets {
  */
 export function resolveCopy(disk: Disk, path: string, options: TargetOptions): CopyTargets {
   if (parseLogName(basename(path)) === null && unlessMissing(() => disk.stat(path).kind) === 'file')
-    return freeFile(path);
+    return standaloneFile(path);
   const targets = resolveTargets(disk, [path], options);
   const files = [...targets.files];
   const absolute = resolve(path);
@@ -39,8 +39,8 @@ export function resolveCopy(disk: Disk, path: string, options: TargetOptions): C
 }
 
 /** Describes a file with a non-standard name, such as a backup. Nearby sidecars are ignored. */
-function freeFile(path: string): CopyTargets {
+function standaloneFile(path: string): CopyTargets {
   const segment = basename(dirname(resolve(path)));
-  const file = { path, segment, baseOffset: 0n, ...NOTHING_BESIDE, fenced: false };
+  const file = { path, segment, baseOffset: 0n, ...NO_SIDECARS, fenced: false };
   return { files: [file], problems: [] };
 }

@@ -16,12 +16,12 @@ import {
   shardName,
   shardOf,
 } from '../../format/layout/names.js';
-import { breathe } from '../runtime/breathe.js';
+import { yieldToEventLoop } from '../runtime/breathe.js';
 import { badName, orProblem, toProblem, type Problem } from '../runtime/problem.js';
 import { withProgress, type Progress } from '../runtime/progress.js';
 import { listCopyFiles, type CopyFiles } from './copy-files.js';
 import { checkFormat, hasFormatMarker, isCopyDirectory, readFormat } from './log-root.js';
-import { takesBatches } from './root-release.js';
+import { supportsBatches } from './root-release.js';
 import { checkIdentityMarkers } from './boot-markers.js';
 
 /** A segment directory. The parent is a log directory or a shard. */
@@ -56,8 +56,8 @@ export function* copiesBelow(
     const path = join(parent, name);
     if (!mayBeDirectory(disk, entry, path)) continue;
     // Ignore errors in directories that a node would not read. Any other could contain copies.
-    const isNobodys = isForeignDirectory(name) || (isRoot && !mayHoldCopies(name));
-    const content = orProblem(path, isNobodys ? [] : problems, () => {
+    const isIgnoredByNode = isForeignDirectory(name) || (isRoot && !mayHoldCopies(name));
+    const content = orProblem(path, isIgnoredByNode ? [] : problems, () => {
       if (!entry.utf8) throw badName(path, 'a segment directory, in UTF-8');
       if (kind === 'link') requireTarget(disk, path);
       return disk.readDirectory(path);
@@ -136,7 +136,7 @@ export class RootListing {
       if (!ignoreFormat) {
         const marker = readFormat(disk, root);
         listing.problems.push(...checkFormat(disk, root, marker));
-        listing.mayHoldBatches = takesBatches(disk, root, marker);
+        listing.mayHoldBatches = supportsBatches(disk, root, marker);
       }
       const entries = disk.readDirectory(root);
       listing.problems.push(...checkIdentityMarkers(disk, root));
@@ -145,7 +145,7 @@ export class RootListing {
         for (const copy of copiesBelow(disk, root, obstacles, entries)) {
           listing.#add(copy);
           progress?.advance(1);
-          await breathe();
+          await yieldToEventLoop();
         }
       });
     } catch (error) {
@@ -182,21 +182,19 @@ export class RootListing {
   /**
    * Chooses the directory for a missing copy. A sharded node stores each topic in a single shard.
    *
-   * @param fellows the other nodes' listings, used to find the shard if this node lost the topic.
+   * @param peers the other nodes' listings, used to find the shard if this node lost the topic.
    * @param shard takes precedence over the other nodes' shard.
    * @returns `null` if the node is sharded and the topic's shard is unknown.
    */
   placeFor(
     segment: string,
-    fellows: readonly RootListing[],
+    peers: readonly RootListing[],
     shard: bigint | null = null,
   ): string | null {
     if (!this.#hasShards && this.#parents.size > 0) return join(this.root, segment);
     const topic = topicOf(segment);
     const number =
-      this.#shards.get(topic) ??
-      shard ??
-      fellows.flatMap((fellow) => fellow.#shards.get(topic) ?? [])[0];
+      this.#shards.get(topic) ?? shard ?? peers.flatMap((peer) => peer.#shards.get(topic) ?? [])[0];
     if (number !== undefined) return join(this.root, shardName(number), segment);
     return this.#hasShards ? null : join(this.root, segment);
   }

@@ -2,7 +2,7 @@ import { dirname, join, resolve } from 'node:path';
 import type { Disk } from '../../disk/disk.js';
 import { replaceFile } from '../../disk/durable.js';
 import type { Rules } from '../../format/frame-format.js';
-import { BATCH_ROOT, raisedFormat } from '../../format/layout/markers.js';
+import { BATCH_ROOT, upgradeFormatMarker } from '../../format/layout/markers.js';
 import { FORMAT_MARKER, parseCopyFileName, parseSegmentName } from '../../format/layout/names.js';
 import { orProblem } from '../runtime/problem.js';
 import { logRootOfCopy, readFormat } from './log-root.js';
@@ -10,10 +10,14 @@ import { logRootOfCopy, readFormat } from './log-root.js';
 /* Infers the Malachi server's version from the contents of its log directory. */
 
 /** How many sibling copies are searched for a manifest. */
-const MOST_NEIGHBOURS = 64;
+const MAX_NEIGHBOURS = 64;
 
 /** Whether the format marker allows batch frames. A node updates it before writing any. */
-export function takesBatches(disk: Disk, root: string, marker = readFormat(disk, root)): boolean {
+export function supportsBatches(
+  disk: Disk,
+  root: string,
+  marker = readFormat(disk, root),
+): boolean {
   if (!marker) return false;
   const { verdict } = marker;
   return (
@@ -24,12 +28,12 @@ export function takesBatches(disk: Disk, root: string, marker = readFormat(disk,
 /** Durably upgrades the format marker, as a node does before its first batch frame. */
 export function allowBatches(disk: Disk, root: string): void {
   const marker = readFormat(disk, root);
-  if (takesBatches(disk, root, marker)) return;
-  replaceFile(disk, join(root, FORMAT_MARKER), Buffer.from(raisedFormat(marker?.text)));
+  if (supportsBatches(disk, root, marker)) return;
+  replaceFile(disk, join(root, FORMAT_MARKER), Buffer.from(upgradeFormatMarker(marker?.text)));
 }
 
 /** Chooses the newer recovery rules if the log directory allows batches or has a manifest. */
-export function rulesAround(disk: Disk, directory: string): Rules {
+export function inferRecoveryRules(disk: Disk, directory: string): Rules {
   const root = logRootOfCopy(resolve(directory));
   const parent = dirname(resolve(directory));
   const hasManifest = (path: string): boolean =>
@@ -37,9 +41,9 @@ export function rulesAround(disk: Disk, directory: string): Rules {
       disk.readDirectory(path).some(({ name }) => parseCopyFileName(name)?.kind === 'manifest'),
     ) === true;
   const isNewer = (): boolean =>
-    takesBatches(disk, root) ||
+    supportsBatches(disk, root) ||
     disk
-      .someNames(parent, MOST_NEIGHBOURS)
+      .someNames(parent, MAX_NEIGHBOURS)
       .some((name) => parseSegmentName(name) !== null && hasManifest(join(parent, name)));
   return hasManifest(directory) || orProblem(root, [], isNewer) === true ? 'newer' : 'older';
 }

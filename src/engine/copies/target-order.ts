@@ -9,7 +9,7 @@ interface Located {
 /** A sequence of files sorted by path. */
 export interface OrderedSource<T extends Located> {
   /** A lower bound on the paths in `files`. */
-  readonly front: string;
+  readonly lowerBound: string;
   readonly files: Iterator<T, unknown>;
 }
 
@@ -17,12 +17,12 @@ export interface OrderedSource<T extends Located> {
 export function* inPathOrder<T extends Located>(
   sources: readonly OrderedSource<T>[],
 ): Generator<T> {
-  const queue = sources.toSorted((a, b) => compareUtf8(a.front, b.front)).values();
+  const queue = sources.toSorted((a, b) => compareUtf8(a.lowerBound, b.lowerBound)).values();
   const cursors: { file: T; readonly rest: Iterator<T, unknown> }[] = [];
   let next = queue.next();
   for (;;) {
     const [first] = cursors.sort((a, b) => compareUtf8(a.file.path, b.file.path));
-    if (next.done !== true && !(first && compareUtf8(first.file.path, next.value.front) < 0)) {
+    if (next.done !== true && !(first && compareUtf8(first.file.path, next.value.lowerBound) < 0)) {
       const rest = next.value.files;
       const { done, value } = rest.next();
       if (done !== true) cursors.push({ file: value, rest });
@@ -44,7 +44,7 @@ export function overlap(paths: readonly string[]): boolean {
 }
 
 /** Removes duplicates by absolute path. */
-export function* eachOnce<T extends Located>(files: Iterable<T>): Generator<T> {
+export function* uniqueByPath<T extends Located>(files: Iterable<T>): Generator<T> {
   const paths = new Set<string>();
   for (const file of files) {
     const path = resolve(file.path);

@@ -2,10 +2,10 @@ import { hash } from 'node:crypto';
 import { itemAt } from '../../basics/lists.js';
 import { QUOTE } from '../../control-plane/json-bytes.js';
 import { parseCopy, segmentOf } from '../../control-plane/inventory.js';
-import type { TextPlace, CopyText } from '../../control-plane/inventory-scan.js';
+import type { TextSpan, CopyText } from '../../control-plane/inventory-scan.js';
 
 /** The location of a copy's JSON entry in an inventory file. */
-export interface EntryPlace extends TextPlace {
+export interface EntryLocation extends TextSpan {
   readonly inventory: string;
   readonly segment: string;
   /** A prefix of the entry's SHA-256, so that identical entries are parsed only once. */
@@ -13,7 +13,7 @@ export interface EntryPlace extends TextPlace {
 }
 
 /** The prefix of every entry that `malachi inventory` writes. */
-const FRONT = Buffer.from('{"segment":"');
+const ENTRY_PREFIX = Buffer.from('{"segment":"');
 const NONE = -1;
 
 /** Entries per block. A single growing array would need twice the memory while it is resized. */
@@ -27,7 +27,7 @@ interface PlaceBlock {
 }
 
 /** A compact index of the entries in inventory files, which can list millions of copies. */
-export class EntryPlaces {
+export class EntryIndex {
   /** The inventory path for each node. */
   readonly #inventories: string[] = [];
   /** For each segment, the head of its linked list of copies. */
@@ -72,7 +72,7 @@ export class EntryPlaces {
     return this.#find(node, segment) !== NONE;
   }
 
-  get(node: number, segment: string): EntryPlace | undefined {
+  get(node: number, segment: string): EntryLocation | undefined {
     const copy = this.#find(node, segment);
     const places = this.#blocks[Math.floor(copy / BLOCK_COPIES)]?.places;
     if (!places) return undefined;
@@ -117,9 +117,9 @@ function fingerprintOf(text: Uint8Array): number {
 
 /** Extracts the segment name without parsing the JSON; `null` if parsing is required. */
 function plainSegment(text: Uint8Array): string | null {
-  const end = text.indexOf(QUOTE, FRONT.length);
-  if (end < 0 || FRONT.compare(text, 0, FRONT.length) !== 0) return null;
+  const end = text.indexOf(QUOTE, ENTRY_PREFIX.length);
+  if (end < 0 || ENTRY_PREFIX.compare(text, 0, ENTRY_PREFIX.length) !== 0) return null;
   // Decode only the name: a substring would keep the entire entry in memory.
-  const name = Buffer.from(text.subarray(FRONT.length, end)).toString('latin1');
+  const name = Buffer.from(text.subarray(ENTRY_PREFIX.length, end)).toString('latin1');
   return /^[ !#-[\]-~]+$/.test(name) ? name : null;
 }

@@ -3,7 +3,7 @@ import type { Disk } from '../../disk/disk.js';
 import { withFile } from '../../disk/file-source.js';
 import { BufferedSource } from '../../format/scan/buffered-source.js';
 import { readBytes, type ByteSource } from '../../format/scan/byte-source.js';
-import type { EntryPlace } from './entry-places.js';
+import type { EntryLocation } from './entry-places.js';
 
 /** Read-ahead per inventory: about twenty entries. */
 const AHEAD_BYTES = 16 * 1024;
@@ -16,10 +16,10 @@ export class EntryTexts {
   readonly #sources = new Map<string, ByteSource>();
 
   /** Returns a copy's JSON. @throws StorageError if the entry is no longer readable. */
-  read(disk: Disk, { inventory, position, bytes }: EntryPlace): Uint8Array {
+  read(disk: Disk, { inventory, position, bytes }: EntryLocation): Uint8Array {
     let source = this.#sources.get(inventory);
     if (!source) {
-      const text = textSource(inventory, closedBetween(disk, inventory));
+      const text = textSource(inventory, reopeningSource(disk, inventory));
       source = new BufferedSource(text, AHEAD_BYTES);
       this.#sources.set(inventory, source);
     }
@@ -27,7 +27,7 @@ export class EntryTexts {
   }
 }
 
-function closedBetween(disk: Disk, path: string): ByteSource {
+function reopeningSource(disk: Disk, path: string): ByteSource {
   return {
     size: disk.stat(path).size,
     readInto: (target, position) => {

@@ -1,9 +1,9 @@
 import { itemAt } from '../../basics/lists.js';
-import type { Steps } from '../../basics/steps.js';
+import type { Interruptible } from '../../basics/steps.js';
 import type { Disk } from '../../disk/disk.js';
 import type { TailClass } from '../../format/scan/tail.js';
 import {
-  hasFalseFrames,
+  hasInvalidFrames,
   type ComparedFile,
   type CopyHolding,
 } from '../../policy/model/copy-holding.js';
@@ -12,10 +12,10 @@ import type { RangeRule } from '../../policy/model/held-range.js';
 import { digestRuns, NO_DIGESTS, type Digests } from '../../policy/digests/digests.js';
 import { RangeStream } from '../../policy/digests/range-stream.js';
 import type { Run } from '../../policy/runs/catalogue.js';
-import { without, type Stretch } from '../../policy/common/offset-ranges.js';
+import { subtractFromRange, type OffsetRange } from '../../policy/common/offset-ranges.js';
 import { listCopyFiles } from '../copies/copy-files.js';
 import { logRootOfCopy } from '../copies/log-root.js';
-import { takesBatches } from '../copies/root-release.js';
+import { supportsBatches } from '../copies/root-release.js';
 import { claimOf } from '../copies/settled-marker.js';
 import { unreadable, type CopyReading } from '../reading/copy-reading.js';
 import { OpenFiles } from '../reading/open-files.js';
@@ -35,7 +35,7 @@ export type InventoriedLog = CopyHolding &
   Digests & {
     readonly files: readonly InventoriedFile[];
     /** Offsets between the ranges. */
-    readonly missing: readonly Stretch[];
+    readonly missing: readonly OffsetRange[];
   };
 
 export interface InventoriedFile extends ComparedFile {
@@ -74,7 +74,7 @@ export interface CopiesToInventory extends Pick<CopiesToRead, 'paths' | 'early'>
 export function* inventoryCopiesSteps(
   disk: Disk,
   { paths, early, rule }: CopiesToInventory,
-): Steps<InventoriedCopy[]> {
+): Interruptible<InventoriedCopy[]> {
   const stream = new RangeStream(rule);
   const segmentRead = yield* readCopiesSteps(disk, {
     paths,
@@ -94,8 +94,8 @@ export function* inventoryCopiesSteps(
       const twin = originals.find((one) => areSameRuns(one.runs, runs));
       const digests =
         twin?.digests ??
-        (at === 0 && !reading.holding.files.some(hasFalseFrames)
-          ? seenWhole(stream, runs)
+        (at === 0 && !reading.holding.files.some(hasInvalidFrames)
+          ? streamedDigests(stream, runs)
           : null) ??
         (yield* digestRuns(runs, files.of(segmentRead.files), rule));
       if (!twin) originals.push({ runs, digests });
@@ -121,7 +121,7 @@ export function* inventoryCopiesSteps(
  * Returns the digests computed during the scan. Returns `null` if they do not cover exactly the
  * intact records, because records follow a corruption or the read failed.
  */
-function seenWhole(stream: RangeStream, runs: readonly Run[]): Digests | null {
+function streamedDigests(stream: RangeStream, runs: readonly Run[]): Digests | null {
   const isSeen = runs.length > 0 && runs.every(({ chain }) => chain);
   return isSeen && !stream.isBroken ? { ranges: stream.finish(), doubtful: [] } : null;
 }
@@ -144,7 +144,7 @@ function measure(disk: Disk, path: string, reading: CopyReading): Measured {
       measureCopy(
         disk,
         listCopyFiles(disk, path),
-        holding.fenced !== null || takesBatches(disk, logRootOfCopy(path)),
+        holding.fenced !== null || supportsBatches(disk, logRootOfCopy(path)),
       ),
     ) ?? UNMEASURED
   );
@@ -165,8 +165,8 @@ function inventoriedLog(
   return { ...holding, files, ...digests, missing: holesOf(digests) };
 }
 
-function holesOf({ ranges }: Digests): Stretch[] {
+function holesOf({ ranges }: Digests): OffsetRange[] {
   const [first] = ranges;
   const last = ranges.at(-1);
-  return first && last ? without({ first: first.first, last: last.last }, ranges) : [];
+  return first && last ? subtractFromRange({ first: first.first, last: last.last }, ranges) : [];
 }

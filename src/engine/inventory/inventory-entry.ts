@@ -14,15 +14,15 @@ import {
   type CopyHolding,
   type SegmentGap,
 } from '../../policy/model/copy-holding.js';
-import type { HeldRange } from '../../policy/model/held-range.js';
+import type { DigestedRange } from '../../policy/model/held-range.js';
 import type { Digests, LogTail } from '../../policy/digests/digests.js';
 import { sizeWithin } from '../../policy/digests/size-bounds.js';
-import type { Stretch } from '../../policy/common/offset-ranges.js';
+import type { OffsetRange } from '../../policy/common/offset-ranges.js';
 import type { SizeBounds } from '../../policy/model/evidence.js';
 import type { ScannedLogFile, Seal } from '../../policy/seal/seal-decision.js';
 import type { CopyReading } from '../reading/copy-reading.js';
 import { oneOf } from '../runtime/json-fields.js';
-import type { EntryPlace } from './entry-places.js';
+import type { EntryLocation } from './entry-places.js';
 import type { EntryTexts } from './entry-texts.js';
 
 export interface InventoryEntry {
@@ -39,7 +39,7 @@ export interface InventoryEntry {
 export function readEntries(
   disk: Disk,
   texts: EntryTexts,
-  places: readonly (EntryPlace | null)[],
+  places: readonly (EntryLocation | null)[],
   seal: Seal | null,
 ): (InventoryEntry | null)[] {
   const byFingerprint = new Map<number, InventoryEntry>();
@@ -60,7 +60,7 @@ export function readEntries(
  * @throws {InvalidInputError} if the entry is malformed.
  */
 function readInventoryEntry(
-  { inventory, segment }: EntryPlace,
+  { inventory, segment }: EntryLocation,
   text: Uint8Array,
   seal: Seal | null,
 ): InventoryEntry {
@@ -75,7 +75,7 @@ function readInventoryEntry(
   const problems = readProblems(copy);
   const holding = readFacts(log);
   const ranges = [...log.field('ranges').elements('an array of ranges')].map(readRange);
-  const doubtful = readStretches(log.field('doubtful'));
+  const doubtful = readOffsetRanges(log.field('doubtful'));
   const isRead = holding.status !== 'unreadable';
   const files = [...log.field('files').elements('an array of files')];
   const scanned = isRead ? scannedFiles(files, holding.files, ranges, seal) : null;
@@ -93,8 +93,8 @@ function readInventoryEntry(
     digests: {
       ranges,
       doubtful,
-      ...(log.has('in_place') && { inPlace: readStretches(log.field('in_place')) }),
-      ...(log.has('unverified') && { unverified: readStretches(log.field('unverified')) }),
+      ...(log.has('in_place') && { inPlace: readOffsetRanges(log.field('in_place')) }),
+      ...(log.has('unverified') && { unverified: readOffsetRanges(log.field('unverified')) }),
       ...(log.has('first_timestamp') && { firstTimestamp: log.field('first_timestamp').u64() }),
       ...(log.has('tail') && { tail: readTail(log.field('tail')) }),
     },
@@ -118,7 +118,7 @@ function readFacts(log: JsonNode): CopyHolding {
     trailing: readNumber(log.field('trailing')),
     files: [...log.field('files').elements('an array of files')].map(readFile),
     ...(log.has('filled') && {
-      filled: readStretches(log.field('filled')),
+      filled: readOffsetRanges(log.field('filled')),
     }),
     ...(log.has('unfinished_write') &&
       log.field('unfinished_write').boolean() && { unfinishedWrite: true }),
@@ -127,7 +127,7 @@ function readFacts(log: JsonNode): CopyHolding {
         const discarded = run.field('discarded').boolean();
         // Older inventories lack this key.
         const doubtful = run.has('doubtful') && run.field('doubtful').boolean();
-        return { ...readStretch(run), discarded, doubtful };
+        return { ...readOffsetRange(run), discarded, doubtful };
       }),
     }),
   };
@@ -175,17 +175,17 @@ function readGap(gap: JsonNode): SegmentGap {
   };
 }
 
-function readStretches(list: JsonNode): Stretch[] {
-  return [...list.elements('an array of offsets')].map(readStretch);
+function readOffsetRanges(list: JsonNode): OffsetRange[] {
+  return [...list.elements('an array of offsets')].map(readOffsetRange);
 }
 
-function readStretch(range: JsonNode): Stretch {
+function readOffsetRange(range: JsonNode): OffsetRange {
   const first = range.object('offsets, an object').field('first').u64();
   return { first, last: range.field('last').u64() };
 }
 
-function readRange(range: JsonNode): HeldRange {
-  const { first, last } = readStretch(range);
+function readRange(range: JsonNode): DigestedRange {
+  const { first, last } = readOffsetRange(range);
   return {
     first,
     last,
@@ -199,7 +199,7 @@ function readRange(range: JsonNode): HeldRange {
 function scannedFiles(
   nodes: readonly JsonNode[],
   files: readonly ComparedFile[],
-  ranges: readonly HeldRange[],
+  ranges: readonly DigestedRange[],
   seal: Seal | null,
 ): ScannedLogFile[] {
   let bytesBefore = 0;
@@ -209,9 +209,11 @@ function scannedFiles(
     const node = itemAt(nodes, at);
     const classification = oneOf(node.field('classification'), TAIL_CLASSES);
     const end = baseOffset + BigInt(records);
-    const isWhole = seal === null || seal.endOffset >= end;
-    const recordsBelowEnd = isWhole ? records : Math.max(0, Number(seal.endOffset - baseOffset));
-    const bytesBelowEnd = isWhole
+    const isWithinSeal = seal === null || seal.endOffset >= end;
+    const recordsBelowEnd = isWithinSeal
+      ? records
+      : Math.max(0, Number(seal.endOffset - baseOffset));
+    const bytesBelowEnd = isWithinSeal
       ? logicalBytes
       : nearestTo(
           Number(seal.byteSize) - bytesBefore,

@@ -7,14 +7,14 @@ import {
 import type { Disk } from '../../disk/disk.js';
 import { withFile } from '../../disk/file-source.js';
 import { InvalidInputError } from '../../errors.js';
-import { exactWords, type RangeRule } from '../../policy/model/held-range.js';
+import { exactArguments, type RangeRule } from '../../policy/model/held-range.js';
 import { withNamedFile } from '../cluster/metadata.js';
 import type { Copies } from '../cluster/segment-targets.js';
-import { EntryPlaces, type EntryPlace } from './entry-places.js';
+import { EntryIndex, type EntryLocation } from './entry-places.js';
 
 /** A node in an inventory taken with `--records`. */
 export interface InventoriedNode extends InventoryNode {
-  readonly copies: Copies<EntryPlace>;
+  readonly copies: Copies<EntryLocation>;
   /** When the inventory was taken, in Unix milliseconds. */
   readonly takenAt: bigint;
 }
@@ -22,7 +22,7 @@ export interface InventoriedNode extends InventoryNode {
 export interface InventoriedNodes {
   readonly nodes: readonly InventoriedNode[];
   /** The entries of all nodes. Node numbers are indexes into `nodes`. */
-  readonly places: EntryPlaces;
+  readonly places: EntryIndex;
   readonly inventories: readonly InventoryHead[];
   /** The hashing parameters that all inventories share; `null` if there are no inventories. */
   readonly rule: RangeRule | null;
@@ -36,7 +36,7 @@ export interface InventoriedNodes {
  */
 export function openInventories(disk: Disk, paths: readonly string[]): InventoriedNodes {
   const heads: InventoryHead[] = [];
-  const places = new EntryPlaces();
+  const places = new EntryIndex();
   const nodes: InventoriedNode[] = [];
   for (const inventory of paths) {
     const from = nodes.length;
@@ -48,7 +48,7 @@ export function openInventories(disk: Disk, paths: readonly string[]): Inventori
       ),
     );
     heads.push(head);
-    refuseOther(head, heads[0] ?? head);
+    requireCompatible(head, heads[0] ?? head);
     for (const node of head.nodes) {
       const number = nodes.length;
       const copies = {
@@ -61,7 +61,7 @@ export function openInventories(disk: Disk, paths: readonly string[]): Inventori
   return { nodes, places, inventories: heads, rule: heads[0] ? ruleOf(heads[0]) : null };
 }
 
-function refuseOther(head: InventoryHead, first: InventoryHead): void {
+function requireCompatible(head: InventoryHead, first: InventoryHead): void {
   const { name, rule } = head;
   if (!rule) {
     throw new InvalidInputError(
@@ -76,7 +76,7 @@ function refuseOther(head: InventoryHead, first: InventoryHead): void {
   const firstRule = first.rule;
   if (!firstRule) return;
   const [ownWords, firstWords] = [rule, firstRule].map(
-    ({ exact }) => exactWords(exact).join(' ') || 'none',
+    ({ exact }) => exactArguments(exact).join(' ') || 'none',
   );
   if (ownWords !== firstWords) {
     throw new InvalidInputError(

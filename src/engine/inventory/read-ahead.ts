@@ -3,7 +3,7 @@ import { itemAt } from '../../basics/lists.js';
 import type { Disk } from '../../disk/disk.js';
 import { parseSegmentName, shardOf } from '../../format/layout/names.js';
 import { ruleFor, type RangeRule } from '../../policy/model/held-range.js';
-import { listEarly } from '../copies/copy-files.js';
+import { prefetchListing } from '../copies/copy-files.js';
 import type { RootListing } from '../copies/root-listing.js';
 import type { Job } from '../runtime/job-queue.js';
 import type { JobRunner } from '../runtime/jobs.js';
@@ -17,9 +17,9 @@ import {
 import { inventoryJob } from './inventory-job.js';
 
 /** Smaller copies are cheaper to read separately than to cache. */
-const WORTH_HOLDING_BYTES = 1024 * 1024;
+const MIN_CACHED_COPY_BYTES = 1024 * 1024;
 /** Total size of the copies whose entries are cached. The entries take tens of MiB at most. */
-const MOST_HELD_BYTES = 64 * 1024 ** 3;
+const MAX_CACHED_COPY_BYTES = 64 * 1024 ** 3;
 
 /**
  * Reads all local copies of a segment together, because most are identical. The output is ordered
@@ -81,11 +81,12 @@ export class ReadAhead {
       const paths = [path];
       queue.push(paths);
       if (this.#cached.has(path)) continue;
-      const early = [listEarly(this.#disk, path)];
+      const early = [prefetchListing(this.#disk, path)];
       const bytes = totalBytes(early);
       for (const copies of later) {
         const other = copies.get(segment);
-        if (!other || bytes < WORTH_HOLDING_BYTES || this.#cachedBytes >= MOST_HELD_BYTES) continue;
+        if (!other || bytes < MIN_CACHED_COPY_BYTES || this.#cachedBytes >= MAX_CACHED_COPY_BYTES)
+          continue;
         this.#cachedBytes += bytes;
         paths.push(other);
       }

@@ -10,8 +10,13 @@ import type { SettledClaim } from '../../format/layout/markers.js';
 import { shardOf } from '../../format/layout/names.js';
 import { RootListing, type RootOptions } from '../copies/root-listing.js';
 import { probeFile } from '../reading/probe.js';
-import { breathe } from '../runtime/breathe.js';
-import { isWithoutLog, unfinishedIn, type CopyFiles, listCopyFiles } from '../copies/copy-files.js';
+import { yieldToEventLoop } from '../runtime/breathe.js';
+import {
+  isOrphanedSidecar,
+  unfinishedIn,
+  type CopyFiles,
+  listCopyFiles,
+} from '../copies/copy-files.js';
 import { readSettled } from '../copies/settled-marker.js';
 import { checkNodeRoots, type NodeRoot } from '../cluster/nodes.js';
 import { orProblem, type Problem } from '../runtime/problem.js';
@@ -88,7 +93,7 @@ export async function measureRoot(
       const measure = () => measureCopy(disk, listCopyFiles(disk, path), listing.mayHoldBatches);
       take(segment, listing.obstacleOf(segment) ? null : orProblem(path, errors, measure), path);
       progress?.advance(1);
-      await breathe();
+      await yieldToEventLoop();
     }
   });
   return { complete: listing.complete, errors };
@@ -101,7 +106,10 @@ export async function measureRoot(
  */
 export function measureCopy(disk: Disk, files: CopyFiles, hasBatches: boolean): MeasuredCopy {
   let storedBytes = 0n;
-  for (const file of [...files.logFiles, ...files.problems.filter((one) => !isWithoutLog(one))]) {
+  for (const file of [
+    ...files.logFiles,
+    ...files.problems.filter((one) => !isOrphanedSidecar(one)),
+  ]) {
     const { path } = file;
     const { kind, size } = disk.stat(path);
     if (kind !== 'file') throw new StorageError('ENOTREG', path, `${path} is not a regular file`);

@@ -1,7 +1,7 @@
 import { basename, dirname, join } from 'node:path';
-import { FOR_ALL, type Disk } from '../../disk/disk.js';
-import { createForOwner, removeIfThere, writeFully, attempt } from '../../disk/durable.js';
-import { answersSignals } from '../../disk/process-identity.js';
+import { DEFAULT_DIRECTORY_MODE, type Disk } from '../../disk/disk.js';
+import { createForOwner, removeIfExists, writeFully, bestEffort } from '../../disk/durable.js';
+import { processExists } from '../../disk/process-identity.js';
 import { RefusedError, hasCode } from '../../errors.js';
 import { orDiscard, type OnInterrupt } from '../runtime/interrupt.js';
 import type { OutputPlace } from './output-place.js';
@@ -34,7 +34,7 @@ export class NewFile {
     this.#disk = disk;
     this.#place = place;
     this.#partial = `${place.path}${PARTIAL_SUFFIX}${process.pid}`;
-    if (place.makesDirectory) disk.makeDirectory(dirname(place.path), FOR_ALL);
+    if (place.makesDirectory) disk.makeDirectory(dirname(place.path), DEFAULT_DIRECTORY_MODE);
     try {
       removeDeadParts(disk, place.path);
       this.#fd = place.replaces
@@ -78,7 +78,7 @@ export class NewFile {
     try {
       disk.rename(this.#partial, path);
     } catch (error) {
-      if (!replaces) removeIfThere(disk, path);
+      if (!replaces) removeIfExists(disk, path);
       throw error;
     }
     disk.syncDirectory(dirname(path));
@@ -88,7 +88,7 @@ export class NewFile {
   /** Removes the partial file, and its directory if that was created for it. */
   discard(): void {
     this.#close();
-    removeIfThere(this.#disk, this.#partial);
+    removeIfExists(this.#disk, this.#partial);
     this.#removeDirectory();
   }
 
@@ -107,7 +107,7 @@ export class NewFile {
   #removeDirectory(): void {
     if (!this.#place.makesDirectory) return;
     // This fails harmlessly if another process has added files.
-    attempt(() => this.#disk.removeDirectory(dirname(this.#place.path)));
+    bestEffort(() => this.#disk.removeDirectory(dirname(this.#place.path)));
   }
 }
 
@@ -116,8 +116,8 @@ function removeDeadParts(disk: Disk, path: string): void {
   for (const { name } of disk.readDirectory(dirname(path))) {
     const pid = name.startsWith(prefix) ? Number(name.slice(prefix.length)) : NaN;
     // A file with our PID is from an earlier process, because ours has not been created yet.
-    if (pid > 0 && (pid === process.pid || !answersSignals(pid))) {
-      removeIfThere(disk, join(dirname(path), name));
+    if (pid > 0 && (pid === process.pid || !processExists(pid))) {
+      removeIfExists(disk, join(dirname(path), name));
     }
   }
 }

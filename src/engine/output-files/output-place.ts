@@ -1,7 +1,7 @@
 import { basename, dirname, join, relative, resolve } from 'node:path';
 import { itemAt } from '../../basics/lists.js';
 import type { Disk } from '../../disk/disk.js';
-import { isThere, realDirectory } from '../../disk/durable.js';
+import { pathExists, realDirectory } from '../../disk/durable.js';
 import { InvalidInputError, RefusedError, StorageError } from '../../errors.js';
 import {
   FENCE_MARKER,
@@ -10,7 +10,7 @@ import {
   parseLogName,
   parseSegmentName,
 } from '../../format/layout/names.js';
-import { logRootAround, logRootOfCopy, outsideLogRoots } from '../copies/log-root.js';
+import { enclosingLogRoot, logRootOfCopy, outsideLogRoots } from '../copies/log-root.js';
 
 /** A validated output path, with symlinks in its parents resolved. */
 export interface OutputPlace {
@@ -41,7 +41,7 @@ export function checkOutputPlace(
   { logRoots, replace = false }: OutputRules,
 ): OutputPlace {
   const parent = dirname(resolve(output));
-  const makesDirectory = !isThere(disk, parent);
+  const makesDirectory = !pathExists(disk, parent);
   const nearest = makesDirectory ? dirname(parent) : parent;
   const existing = realDirectory(disk, nearest);
   if (existing === null)
@@ -55,9 +55,9 @@ export function checkOutputPlace(
   const parents = ancestors(existing);
   const copy = parents.find((at) => isCopy(disk, at));
   if (copy !== undefined) throw inside(output, `the segment directory ${copy}`);
-  const root = logRootAround(disk, existing, logRoots);
+  const root = enclosingLogRoot(disk, existing, logRoots);
   if (root !== null) throw inside(output, `the log directory ${root}`);
-  const replaces = isThere(disk, path);
+  const replaces = pathExists(disk, path);
   if (replaces && !(replace && disk.lstat(path).kind === 'file')) {
     throw new RefusedError(
       'EEXIST',
@@ -75,7 +75,7 @@ function ancestors(path: string): string[] {
 
 /** Whether a directory has a fence marker, or has a segment's name and a log file. */
 function isCopy(disk: Disk, path: string): boolean {
-  if (isThere(disk, join(path, FENCE_MARKER))) return true;
+  if (pathExists(disk, join(path, FENCE_MARKER))) return true;
   return (
     isCopyName(basename(path)) &&
     disk.readDirectory(path).some(({ name }) => parseLogName(name) !== null)

@@ -2,7 +2,7 @@ import { createHash, type Hash } from 'node:crypto';
 import { writeFully } from '../../disk/durable.js';
 import type { Disk } from '../../disk/disk.js';
 import { withFile } from '../../disk/file-source.js';
-import { readPieces, type ByteSource } from '../../format/scan/byte-source.js';
+import { readInChunks, type ByteSource } from '../../format/scan/byte-source.js';
 
 const PIECE_BYTES = 1024 * 1024;
 const zeros = Buffer.alloc(PIECE_BYTES);
@@ -10,7 +10,7 @@ const zeros = Buffer.alloc(PIECE_BYTES);
 /** The digest of `keepBytes` bytes of a file followed by zeros up to `sizeBytes`. */
 export function digestPadded(source: ByteSource, keepBytes: number, sizeBytes = keepBytes): string {
   const hash = createHash('sha256');
-  for (const piece of readPieces(source, 0, keepBytes)) hash.update(piece);
+  for (const piece of readInChunks(source, 0, keepBytes)) hash.update(piece);
   hashZeros(hash, sizeBytes - keepBytes);
   return hash.digest('hex');
 }
@@ -21,12 +21,12 @@ export interface Digested {
   readonly sha256: string;
 }
 
-export function isAsDigested(source: ByteSource, { bytes, sha256 }: Digested): boolean {
+export function matchesDigest(source: ByteSource, { bytes, sha256 }: Digested): boolean {
   return source.size === bytes && digestPadded(source, bytes) === sha256;
 }
 
 export function hasDigest(disk: Disk, path: string, digest: Digested): boolean {
-  return withFile(disk, path, (source) => isAsDigested(source, digest));
+  return withFile(disk, path, (source) => matchesDigest(source, digest));
 }
 
 export function digestOf(bytes: Uint8Array): string {
@@ -50,7 +50,7 @@ export function copyRange(
 ): string {
   const hash = createHash('sha256');
   let at = position;
-  for (const piece of readPieces(source, from, to)) {
+  for (const piece of readInChunks(source, from, to)) {
     writeFully(disk, target, piece, at);
     hash.update(piece);
     at += piece.length;

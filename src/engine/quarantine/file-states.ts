@@ -4,12 +4,12 @@ import { withFile } from '../../disk/file-source.js';
 import { RefusedError } from '../../errors.js';
 import { withKernel } from '../../format/kernel/kernel-pool.js';
 import { copyFileOf } from '../../format/layout/names.js';
-import { readPieces, readBytes, type ByteSource } from '../../format/scan/byte-source.js';
+import { readInChunks, readBytes, type ByteSource } from '../../format/scan/byte-source.js';
 import { readLogFile } from '../../format/scan/read-log-file.js';
 import { runToEnd } from '../../format/scan/walk.js';
 import type { PresentFile } from '../copies/copy-directory.js';
 import { writtenEnd } from '../../format/scan/written-end.js';
-import { digestPadded, hasDigest, isAsDigested, type Digested } from './file-pieces.js';
+import { digestPadded, hasDigest, matchesDigest, type Digested } from './file-pieces.js';
 import {
   isUntouched,
   type Manifest,
@@ -31,7 +31,7 @@ export type FileState = 'as_left' | 'between' | 'as_it_was' | 'unchanged';
 export type FileStates = ReadonlyMap<ManifestFile, FileState>;
 
 /** @throws RefusedError `EPIECE` if a backup file does not match the entry's manifest. */
-export function requireWholeEntry(disk: Disk, entry: string, manifest: Manifest): void {
+export function requireIntactEntry(disk: Disk, entry: string, manifest: Manifest): void {
   for (const { before } of manifest.files) {
     const piece = before?.piece;
     if (!piece) continue;
@@ -47,7 +47,7 @@ export function requireWholeEntry(disk: Disk, entry: string, manifest: Manifest)
 /**
  * Compares a copy's current files with a quarantine manifest.
  *
- * @param isBegun a command using this entry was interrupted, so a mix of states is allowed.
+ * @param wasInterrupted a command using this entry was interrupted, so a mix of states is allowed.
  * @throws RefusedError `EOUTDATED` if anything else has modified the copy.
  */
 export function fileStates(
@@ -55,13 +55,13 @@ export function fileStates(
   entry: string,
   manifest: Manifest,
   presentFiles: readonly PresentFile[],
-  isBegun: boolean,
+  wasInterrupted: boolean,
 ): FileStates {
   const entryNames = new Set(manifest.files.map(({ name }) => name));
-  const stranger = presentFiles.find(
+  const addedFile = presentFiles.find(
     ({ name, kind }) => kind !== 'manifest' && !entryNames.has(name),
   );
-  if (stranger) throw changed(manifest, `${stranger.name} was added`);
+  if (addedFile) throw changed(manifest, `${addedFile.name} was added`);
   const presentNames = new Set(presentFiles.map(({ name }) => name));
   const states = new Map<ManifestFile, FileState>();
   for (const file of manifest.files) {
@@ -78,7 +78,7 @@ export function fileStates(
     if (state === null) throw changed(manifest, `${file.name} was modified or removed`);
     states.set(file, state);
   }
-  const isMixed = !isBegun && !isAll(states, 'as_left') && !isAll(states, 'as_it_was');
+  const isMixed = !wasInterrupted && !isAll(states, 'as_left') && !isAll(states, 'as_it_was');
   if (isMixed) throw changed(manifest, 'only some of its files are in their original state');
   return states;
 }
@@ -106,30 +106,34 @@ function stateOfPresent(
 ): FileState | null {
   const { before, after } = file;
   const { kind, baseOffset } = copyFileOf(file.name);
-  const isAsLeft = (): boolean => after !== null && isAsDigested(source, after);
+  const isAsLeft = (): boolean => after !== null && matchesDigest(source, after);
   const isAsItWas =
     source.size === before?.bytes &&
-    (before.leftBytes === 0 || isCutTo(source, before, after)) &&
-    hasKeptBytes(disk, entry, before, source);
+    (before.leftBytes === 0 || hasRetainedPrefix(source, before, after)) &&
+    matchesBackup(disk, entry, before, source);
   // The change may have rewritten the file with identical contents.
   if (isAsItWas) return isUntouched(file) || isAsLeft() ? 'unchanged' : 'as_it_was';
   if (isAsLeft()) return 'as_left';
   if (kind === 'manifest') return 'between';
-  if (kind !== 'log' || !before || !after || !isCutTo(source, before, after)) return null;
+  if (kind !== 'log' || !before || !after || !hasRetainedPrefix(source, before, after)) return null;
   // The truncation finished, but padding back to the preallocated size was interrupted.
   if (source.size < after.bytes && writtenEnd(source, before.leftBytes) === before.leftBytes)
     return 'as_left';
-  const isOnItsWay =
+  const isPartlyRestored =
     before.leftBytes > 0 &&
     source.size <= Math.max(before.bytes, after.bytes) &&
-    hasKeptBytes(disk, entry, before, source, readableBytes(source, baseOffset));
-  return isOnItsWay ? 'between' : null;
+    matchesBackup(disk, entry, before, source, readableBytes(source, baseOffset));
+  return isPartlyRestored ? 'between' : null;
 }
 
 /**
  * Whether the retained prefix is unchanged: padded with zeros, it must match the `after` digest.
  */
-function isCutTo(source: ByteSource, { leftBytes }: FileBefore, after: Digested | null): boolean {
+function hasRetainedPrefix(
+  source: ByteSource,
+  { leftBytes }: FileBefore,
+  after: Digested | null,
+): boolean {
   return (
     after !== null &&
     leftBytes <= source.size &&
@@ -149,7 +153,7 @@ function readableBytes(source: ByteSource, baseOffset: bigint): number {
  *
  * @param zerosFrom from this position, a zero is accepted as a byte that is not yet restored.
  */
-function hasKeptBytes(
+function matchesBackup(
   disk: Disk,
   entry: string,
   before: FileBefore,
@@ -162,11 +166,11 @@ function hasKeptBytes(
   if (!piece) return true;
   return withFile(disk, join(entry, piece.file), (pieceSource) => {
     let position = leftBytes;
-    for (const bytes of readPieces(source, leftBytes, Math.min(source.size, pieceEnd))) {
-      const keptBytes = readBytes(pieceSource, position - leftBytes, bytes.length);
-      const willDo = (byte: number, n: number): boolean =>
-        byte === keptBytes[n] || (byte === 0 && position + n >= zerosFrom);
-      if (Buffer.compare(bytes, keptBytes) !== 0 && !bytes.every(willDo)) return false;
+    for (const bytes of readInChunks(source, leftBytes, Math.min(source.size, pieceEnd))) {
+      const backupBytes = readBytes(pieceSource, position - leftBytes, bytes.length);
+      const isAcceptable = (byte: number, n: number): boolean =>
+        byte === backupBytes[n] || (byte === 0 && position + n >= zerosFrom);
+      if (Buffer.compare(bytes, backupBytes) !== 0 && !bytes.every(isAcceptable)) return false;
       position += bytes.length;
     }
     return true;

@@ -1,6 +1,6 @@
 import { dirname, resolve } from 'node:path';
 import type { Disk, StorageKind } from '../../disk/disk.js';
-import { isThere } from '../../disk/durable.js';
+import { pathExists } from '../../disk/durable.js';
 import { isStorageError, orNull } from '../../errors.js';
 
 const DURABILITY: Record<StorageKind, number> = { memory: 0, container: 1, persistent: 2 };
@@ -27,5 +27,5 @@ export function volatileQuarantine(
 }
 
 function existingAncestor(disk: Disk, path: string): string {
-  return isThere(disk, path) ? path : existingAncestor(disk, dirname(path));
+  return pathExists(disk, path) ? path : existingAncestor(disk, dirname(path));
 }

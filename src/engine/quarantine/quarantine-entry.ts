@@ -7,7 +7,13 @@
 import { join } from 'node:path';
 import { sumOf } from '../../basics/lists.js';
 import type { Disk } from '../../disk/disk.js';
-import { attempt, isThere, replaceFile, requireRoom, writeAndClose } from '../../disk/durable.js';
+import {
+  bestEffort,
+  pathExists,
+  replaceFile,
+  requireFreeSpace,
+  writeAndClose,
+} from '../../disk/durable.js';
 import { withFile } from '../../disk/file-source.js';
 import { StorageError } from '../../errors.js';
 import type { FileChange } from '../../policy/changes/copy-change.js';
@@ -15,19 +21,19 @@ import type { PresentFile } from '../copies/copy-directory.js';
 import { writtenEnd } from '../../format/scan/written-end.js';
 import { copyRange, digestOf, digestPadded, type Digested } from './file-pieces.js';
 import { entryName } from './quarantine-name.js';
-import { ANOTHER_PLACE, makeQuarantine } from './quarantine-place.js';
+import { QUARANTINE_ADVICE, makeQuarantine } from './quarantine-place.js';
 import {
   MANIFEST_NAME,
   pieceName,
   renderManifest,
-  type KeptPiece,
+  type BackupPiece,
   type Manifest,
   type ManifestFile,
 } from './quarantine-manifest.js';
 import { TolerantSource } from '../../format/scan/tolerant-source.js';
 
 /** A copy that is about to be changed. */
-export interface EndangeredCopy {
+export interface CopyToBackUp {
   /** The command that changes it. */
   readonly operation: string;
   /** `null` if the command takes no node names. */
@@ -55,27 +61,27 @@ const MANIFEST_BYTES_PER_FILE = 1024;
 export function quarantineCopy(
   disk: Disk,
   quarantine: string,
-  copy: EndangeredCopy,
+  copy: CopyToBackUp,
   now: Date,
 ): string {
-  requireKeepable(copy);
+  requireSidecarSizes(copy);
   const plans = planFiles(disk, copy);
-  const keptBytes = sumOf(plans, (plan) => plan.keepTo - plan.leftBytes);
-  const neededBytes = keptBytes + MANIFEST_BYTES + MANIFEST_BYTES_PER_FILE * plans.length;
+  const backupBytes = sumOf(plans, (plan) => plan.keepTo - plan.leftBytes);
+  const neededBytes = backupBytes + MANIFEST_BYTES + MANIFEST_BYTES_PER_FILE * plans.length;
   makeQuarantine(disk, quarantine);
-  requireRoom(
+  requireFreeSpace(
     disk,
     quarantine,
     neededBytes,
     'for the quarantine',
-    `nothing was changed: ${ANOTHER_PLACE}`,
+    `nothing was changed: ${QUARANTINE_ADVICE}`,
   );
 
-  const { fromByte, toByte } = cutRange(plans);
+  const { fromByte, toByte } = removedRange(plans);
   const { operation, node, segment, logRoot, directory } = copy;
   const entry = makeEntry(disk, quarantine, entryName({ node, segment, fromByte, toByte, now }));
   try {
-    const files = plans.map((plan) => keepFile(disk, entry, plan));
+    const files = plans.map((plan) => backUpFile(disk, entry, plan));
     const head = { operation, createdAt: now.toISOString(), node, segment, logRoot, directory };
     const { directoryMade = false } = copy;
     const manifest: Manifest = { ...head, fromByte, toByte, directoryMade, files };
@@ -89,20 +95,20 @@ export function quarantineCopy(
 }
 
 /** A larger sidecar or marker has a corrupt size, and reading it could take days. */
-const KEPT_BESIDE_LOG_BYTES = 2 ** 30;
+const MAX_SIDECAR_BYTES = 2 ** 30;
 
 /** @throws StorageError `EFBIG` if a sidecar or marker is too large to back up. */
-export function requireKeepable({ directory, presentFiles }: EndangeredCopy): void {
+export function requireSidecarSizes({ directory, presentFiles }: CopyToBackUp): void {
   const large = presentFiles.find(
-    ({ kind, sizeBytes }) => kind !== 'log' && sizeBytes > KEPT_BESIDE_LOG_BYTES,
+    ({ kind, sizeBytes }) => kind !== 'log' && sizeBytes > MAX_SIDECAR_BYTES,
   );
   if (!large) return;
   const path = join(directory, large.name);
-  const way =
+  const advice =
     large.kind === 'sidecar'
       ? 'rebuild it with malachi reindex --apply'
       : 'move it out of the log directory first';
-  const message = `${path} has ${large.sizeBytes} bytes, which is too large to be valid: ${way}`;
+  const message = `${path} has ${large.sizeBytes} bytes, which is too large to be valid: ${advice}`;
   throw new StorageError('EFBIG', path, message);
 }
 
@@ -120,7 +126,7 @@ interface FilePlan {
 
 export function planFiles(
   disk: Disk,
-  { directory, presentFiles, changes }: EndangeredCopy,
+  { directory, presentFiles, changes }: CopyToBackUp,
 ): FilePlan[] {
   const changeOf = new Map(changes.map((change) => [change.name, change]));
   const fileOf = new Map(presentFiles.map((file) => [file.name, file]));
@@ -144,9 +150,9 @@ function leftInPlace(file: PresentFile, change: FileChange | null): number {
   return change.kind === 'cut' ? change.keepBytes : 0;
 }
 
-function keepFile(disk: Disk, entry: string, plan: FilePlan): ManifestFile {
+function backUpFile(disk: Disk, entry: string, plan: FilePlan): ManifestFile {
   const { name, file, leftBytes, keepTo } = plan;
-  const piece = keepTo > leftBytes ? keepPiece(disk, entry, plan) : null;
+  const piece = keepTo > leftBytes ? backUpRange(disk, entry, plan) : null;
   const before = file && {
     bytes: file.sizeBytes,
     leftBytes,
@@ -157,7 +163,7 @@ function keepFile(disk: Disk, entry: string, plan: FilePlan): ManifestFile {
 }
 
 /** Bad sectors are stored as filler, and listed with the piece. */
-function keepPiece(disk: Disk, entry: string, plan: FilePlan): KeptPiece {
+function backUpRange(disk: Disk, entry: string, plan: FilePlan): BackupPiece {
   const { name, path, leftBytes, keepTo } = plan;
   const file = pieceName(name, leftBytes, keepTo);
   return withFile(disk, path, (opened) => {
@@ -189,7 +195,7 @@ export function stateAfter(disk: Disk, { path, change, leftBytes }: FilePlan): D
 }
 
 /** The range from the first removed byte to the end, with the copy's log files concatenated. */
-function cutRange(plans: readonly FilePlan[]): { fromByte: number; toByte: number } {
+function removedRange(plans: readonly FilePlan[]): { fromByte: number; toByte: number } {
   let at = 0;
   let fromByte: number | null = null;
   for (const { file, leftBytes } of plans) {
@@ -203,14 +209,15 @@ function cutRange(plans: readonly FilePlan[]): { fromByte: number; toByte: numbe
 /** Creates the entry's directory, adding a numeric suffix to avoid overwriting another entry. */
 function makeEntry(disk: Disk, quarantine: string, name: string): string {
   let path = join(quarantine, name);
-  for (let number = 2; isThere(disk, path); number++) path = join(quarantine, `${name}-${number}`);
+  for (let number = 2; pathExists(disk, path); number++)
+    path = join(quarantine, `${name}-${number}`);
   disk.makeDirectory(path);
   return path;
 }
 
 /** Removes an entry created by this run. Only safe before the copy has been changed. */
 export function discardEntry(disk: Disk, entry: string): void {
-  attempt(() => {
+  bestEffort(() => {
     for (const { name } of disk.readDirectory(entry)) disk.unlink(join(entry, name));
     disk.removeDirectory(entry);
   });

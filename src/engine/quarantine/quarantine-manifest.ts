@@ -2,7 +2,7 @@ import { basename, dirname, join, resolve } from 'node:path';
 import { sumOf } from '../../basics/lists.js';
 import { parseJson, type JsonNode } from '../../control-plane/json-node.js';
 import type { Disk } from '../../disk/disk.js';
-import { isThere } from '../../disk/durable.js';
+import { pathExists } from '../../disk/durable.js';
 import { readSmallFile } from '../../disk/file-source.js';
 import { logRootOfCopy } from '../copies/log-root.js';
 import type { Digested } from './file-pieces.js';
@@ -16,7 +16,7 @@ const MANIFEST_SCHEMA = 'malachi.quarantine/1';
 const MANIFEST_LIMIT_BYTES = 64 * 1024 * 1024;
 
 /** A backed-up byte range, stored as one file in the entry. */
-export interface KeptPiece extends Digested {
+export interface BackupPiece extends Digested {
   /** The file name within the entry. */
   readonly file: string;
   /** Bad sectors of the original file. The piece has filler in their place. */
@@ -29,7 +29,7 @@ export interface FileBefore {
   /** The length of the prefix that the change leaves in place. */
   readonly leftBytes: number;
   /** The backup of the bytes after the prefix; `null` if there were none or all were zero. */
-  readonly piece: KeptPiece | null;
+  readonly piece: BackupPiece | null;
   /** The number of trailing zeros, which are not copied. */
   readonly blankBytes: number;
 }
@@ -115,7 +115,7 @@ export function readManifest(disk: Disk, entry: string): Manifest {
 
 function noManifest(disk: Disk, entry: string): InvalidInputError {
   const expectation = `${entry}: expected a quarantine entry, a directory with a ${MANIFEST_NAME}`;
-  if (!isThere(disk, entry))
+  if (!pathExists(disk, entry))
     return new InvalidInputError(`${expectation}, found nothing`, 'ENOENT');
   if (isEntryName(basename(resolve(entry)))) {
     const reason =
@@ -132,8 +132,9 @@ function noManifest(disk: Disk, entry: string): InvalidInputError {
 /** Expands a quarantine directory to its entries. Any other path is returned as is. */
 export function entriesAt(disk: Disk, path: string): string[] {
   const isEntry = (at: string): boolean =>
-    isEntryName(basename(resolve(at))) || isThere(disk, join(at, MANIFEST_NAME));
-  if (isEntry(path) || !isThere(disk, path) || disk.stat(path).kind !== 'directory') return [path];
+    isEntryName(basename(resolve(at))) || pathExists(disk, join(at, MANIFEST_NAME));
+  if (isEntry(path) || !pathExists(disk, path) || disk.stat(path).kind !== 'directory')
+    return [path];
   const names = disk.readDirectory(path).filter(({ utf8 }) => utf8);
   const entries = names.map(({ name }) => join(path, name)).filter(isEntry);
   return entries.length > 0 ? entries : [path];
@@ -155,7 +156,7 @@ function parseManifest(path: string, text: string): Manifest {
     directoryMade: root.field('directory_made').value === true,
     files: [...root.field('files').elements('an array of files')].map(parseFile),
   };
-  requirePlace(root, manifest);
+  requireConsistentPaths(root, manifest);
   requireFilesOnce(root, manifest);
   if (manifest.directoryMade && !wasEmpty(manifest)) {
     throw root.field('directory_made').error('false, because the copy already had files');
@@ -164,7 +165,7 @@ function parseManifest(path: string, text: string): Manifest {
 }
 
 /** Checks that the paths and segment name agree, so one bad field cannot misdirect a restore. */
-function requirePlace(root: JsonNode, { segment, logRoot, directory }: Manifest): void {
+function requireConsistentPaths(root: JsonNode, { segment, logRoot, directory }: Manifest): void {
   if (segment === '' || resolve(directory) !== directory || basename(directory) !== segment) {
     throw root.field('directory').error(`the absolute path of a directory named ${segment}`);
   }
@@ -216,7 +217,7 @@ function parseBefore(node: JsonNode, name: string): FileBefore {
   return { bytes, leftBytes, piece, blankBytes };
 }
 
-function parsePiece(piece: JsonNode, name: string, leftBytes: number): KeptPiece {
+function parsePiece(piece: JsonNode, name: string, leftBytes: number): BackupPiece {
   const file = piece.field('file');
   const bytes = size(piece.field('bytes'));
   const expectation = pieceName(name, leftBytes, leftBytes + bytes);

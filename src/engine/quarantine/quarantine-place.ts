@@ -1,11 +1,11 @@
 import { dirname, join, resolve } from 'node:path';
 import type { Disk } from '../../disk/disk.js';
-import { isThere, realDirectory } from '../../disk/durable.js';
+import { pathExists, realDirectory } from '../../disk/durable.js';
 import { InvalidInputError, RefusedError, StorageError, hasCode, orNull } from '../../errors.js';
-import { logRootAround } from '../copies/log-root.js';
+import { enclosingLogRoot } from '../copies/log-root.js';
 
 /** What to do about a quarantine that cannot be used. */
-export const ANOTHER_PLACE = 'choose another location with --quarantine DIR';
+export const QUARANTINE_ADVICE = 'choose another location with --quarantine DIR';
 
 /**
  * Validates the quarantine path and resolves its symlinks. Creates nothing.
@@ -18,16 +18,16 @@ export const ANOTHER_PLACE = 'choose another location with --quarantine DIR';
 export function resolveQuarantine(disk: Disk, path: string, logRoots: readonly string[]): string {
   const missingPaths: string[] = [];
   let ancestor = resolve(path);
-  while (!isThere(disk, ancestor)) {
+  while (!pathExists(disk, ancestor)) {
     missingPaths.unshift(ancestor);
     ancestor = dirname(ancestor);
   }
-  const [realPath, root] = whereItIs(disk, path, ancestor, logRoots);
+  const [realPath, root] = resolveAncestor(disk, path, ancestor, logRoots);
   if (root !== null) {
     throw new RefusedError(
       'EINSIDE',
       `${path}: refused as a quarantine, it is inside the log directory ${root}, where a node deletes ` +
-        `unknown files: ${ANOTHER_PLACE}`,
+        `unknown files: ${QUARANTINE_ADVICE}`,
     );
   }
   const names = missingPaths.map((parent) => parent.slice(dirname(parent).length));
@@ -35,7 +35,7 @@ export function resolveQuarantine(disk: Disk, path: string, logRoots: readonly s
 }
 
 /** Returns the resolved path of `ancestor` and its enclosing log directory, if any. */
-function whereItIs(
+function resolveAncestor(
   disk: Disk,
   path: string,
   ancestor: string,
@@ -43,18 +43,18 @@ function whereItIs(
 ): [string, string | null] {
   try {
     const realPath = realDirectory(disk, ancestor);
-    if (realPath !== null) return [realPath, logRootAround(disk, realPath, logRoots)];
+    if (realPath !== null) return [realPath, enclosingLogRoot(disk, realPath, logRoots)];
     throw new InvalidInputError(`${ancestor}: expected a directory for the quarantine`, 'ENOTDIR');
   } catch (error) {
     if (!(error instanceof StorageError)) throw error;
-    const message = `${path}: cannot be used as the quarantine (${error.code}): ${ANOTHER_PLACE}`;
+    const message = `${path}: cannot be used as the quarantine (${error.code}): ${QUARANTINE_ADVICE}`;
     throw new StorageError(error.code, path, message);
   }
 }
 
 /** Durably creates the quarantine directory and any missing parents, with owner-only access. */
 export function makeQuarantine(disk: Disk, path: string): void {
-  if (isThere(disk, path)) return;
+  if (pathExists(disk, path)) return;
   const parent = dirname(path);
   makeQuarantine(disk, parent);
   // A concurrent run on another log directory may have just created it.

@@ -5,7 +5,7 @@ import { isInvalidInput, orNull } from '../../errors.js';
 import { readManifest } from './quarantine-manifest.js';
 
 /** Whether this is the name of a backed-up range of a log file: `<log name>.FROM-TO`. */
-export function isPieceOfLog(name: string): boolean {
+export function isLogBackupName(name: string): boolean {
   return /^\d{20}\.log\.\d+-\d+$/.test(name);
 }
 
@@ -16,12 +16,12 @@ const UNKNOWN_BLANK_BYTES = 65536;
  * Returns a disk that reads backup files with their omitted trailing zeros restored. The zeros can
  * be record data: a record without headers ends in four.
  */
-export function withWholePieces(disk: Disk): Disk {
+export function withPaddedBackups(disk: Disk): Disk {
   const blankOf = new Map<string, number>();
   const blankByDescriptor = new Map<number, number>();
   const blankBytes = (path: string): number => {
-    if (!isPieceOfLog(basename(path))) return 0;
-    const bytes = blankOf.get(path) ?? blankBehind(disk, path);
+    if (!isLogBackupName(basename(path))) return 0;
+    const bytes = blankOf.get(path) ?? trailingZerosOf(disk, path);
     blankOf.set(path, bytes);
     return bytes;
   };
@@ -51,7 +51,7 @@ export function withWholePieces(disk: Disk): Disk {
   });
 }
 
-function blankBehind(disk: Disk, path: string): number {
+function trailingZerosOf(disk: Disk, path: string): number {
   const manifest = orNull(() => readManifest(disk, dirname(path)), isInvalidInput);
   const file = manifest?.files.find(({ before }) => before?.piece?.file === basename(path));
   return file?.before?.blankBytes ?? UNKNOWN_BLANK_BYTES;

@@ -6,10 +6,10 @@ import type { ByteSource } from '../../format/scan/byte-source.js';
 import type { LogFileReading } from '../../format/scan/read-log-file.js';
 import {
   intervalOf,
-  judgeSidecar,
-  type SidecarJudgement,
+  assessSidecar,
+  type SidecarAssessment,
 } from '../../format/sidecar/judge-sidecar.js';
-import { endNamedBy } from '../../format/sidecar/named-end.js';
+import { indexedEndOffset } from '../../format/sidecar/named-end.js';
 import { DEFAULT_INDEX_INTERVAL, SidecarBuilder } from '../../format/sidecar/sidecar.js';
 
 /** A sidecar index's contents, its read error, or `large` if it is too big to be valid. */
@@ -38,14 +38,14 @@ export function builderLike(index: FoundIndex): SidecarBuilder {
  * @param builder the index rebuilt during the scan.
  * @throws StorageError if the index could not be read.
  */
-export function judgeIndex(
+export function validateIndex(
   index: FoundIndex,
   builder: SidecarBuilder,
   source: ByteSource,
   validBytes: number,
-): SidecarJudgement {
+): SidecarAssessment {
   if (index instanceof StorageError) throw index;
-  if (index !== 'large') return judgeSidecar(index, builder, source, validBytes);
+  if (index !== 'large') return assessSidecar(index, builder, source, validBytes);
   const position = BigInt(validBytes);
   return { status: 'bad', entries: null, detail: 'trailing_bytes', position };
 }
@@ -56,5 +56,5 @@ export function endInIndex(
   { state, validBytes, format }: LogFileReading,
 ): bigint | null {
   if (!(index instanceof Uint8Array)) return null;
-  return endNamedBy(index, state.nextOffset, validBytes, format.leastRecordBytes);
+  return indexedEndOffset(index, state.nextOffset, validBytes, format.leastRecordBytes);
 }

@@ -3,7 +3,10 @@ import { readSmallFile } from '../../disk/file-source.js';
 import { StorageError, isMediaError, isMissing } from '../../errors.js';
 import type { ScanState } from '../../format/kernel/scan-state.js';
 import { manifestPath } from '../../format/layout/names.js';
-import { believedBytes, recordsOfLonger } from '../../format/sidecar/file-manifest.js';
+import {
+  trustedLogicalBytes,
+  recordsBeforeTruncation,
+} from '../../format/sidecar/file-manifest.js';
 import type { ManifestStatus } from '../../policy/findings/file-facts.js';
 import type { LogFile } from '../copies/copy-files.js';
 
@@ -31,7 +34,7 @@ export function findManifest(
 export function isBadManifest(onDisk: Uint8Array | null, ofFrames: Uint8Array | null): boolean {
   if (onDisk === null || ofFrames === null || Buffer.compare(onDisk, ofFrames) === 0) return false;
   // An empty log file has no detectable format, so a manifest of either format is valid.
-  return [onDisk, ofFrames].some((manifest) => believedBytes(Buffer.from(manifest), 0) !== 0);
+  return [onDisk, ofFrames].some((manifest) => trustedLogicalBytes(Buffer.from(manifest), 0) !== 0);
 }
 
 /** @param isChecked the manifest was read and the frames are intact, so `isBad` is meaningful. */
@@ -51,6 +54,6 @@ export function endInManifest(
   { baseOffset, records }: Pick<ScanState, 'baseOffset' | 'records'>,
   validBytes: number,
 ): bigint | null {
-  const total = manifest && recordsOfLonger(manifest, validBytes);
+  const total = manifest && recordsBeforeTruncation(manifest, validBytes);
   return total !== null && total > records ? baseOffset + total : null;
 }

@@ -1,7 +1,7 @@
-import type { Steps } from '../../basics/steps.js';
+import type { Interruptible } from '../../basics/steps.js';
 import type { FrameKernel } from '../../format/kernel/frame-kernel.js';
 import type { ByteSource } from '../../format/scan/byte-source.js';
-import { beyondOf } from '../../format/scan/read-log-file.js';
+import { summarizeAfterCorruption } from '../../format/scan/read-log-file.js';
 import { sumFrames, type FoundFrame } from '../../format/scan/resync.js';
 import { integrityVerdict } from '../../format/scan/tail.js';
 import type { FileFacts } from '../../policy/findings/file-facts.js';
@@ -24,7 +24,7 @@ export function* drawDamage(
   kernel: FrameKernel,
   path: string,
   { stored, view, runs }: ScannedRuns,
-): Steps<DamagedFile> {
+): Interruptible<DamagedFile> {
   const { validBytes, halt, tail, classification, state } = stored;
   const map = new FileMapBuilder(source.size, validBytes);
   const onFrame = (frame: FoundFrame): void => map.recoverable(frame);
@@ -34,7 +34,7 @@ export function* drawDamage(
   // In a batch file, run positions refer to the decoded view, so the file must be searched again.
   const beyond = yield* view === source
     ? sumFrames(finds, state.nextOffset, onFrame)
-    : beyondOf(source, kernel, stored, onFrame);
+    : summarizeAfterCorruption(source, kernel, stored, onFrame);
   return {
     path,
     baseOffset: state.baseOffset,

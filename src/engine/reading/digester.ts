@@ -1,7 +1,7 @@
-import type { Steps } from '../../basics/steps.js';
+import type { Interruptible } from '../../basics/steps.js';
 import { Md5 } from '../../format/digest/md5.js';
 import { FORMATS, type FrameFormat } from '../../format/frame-format.js';
-import { isAllZero, readPieces, type ByteSource } from '../../format/scan/byte-source.js';
+import { isAllZero, readInChunks, type ByteSource } from '../../format/scan/byte-source.js';
 import type { LogFileReading } from '../../format/scan/read-log-file.js';
 import { TappedSource } from '../../format/scan/tapped-source.js';
 
@@ -48,10 +48,10 @@ export class Digester {
   }
 
   /** Yields the position reached. */
-  *finish(): Steps<FileDigests> {
+  *finish(): Interruptible<FileDigests> {
     yield* this.source.finish();
     const zeros: ByteSource = { size: this.#blankBytes, readInto: (target) => target.fill(0) };
-    for (const piece of readPieces(zeros, 0, zeros.size)) {
+    for (const piece of readInChunks(zeros, 0, zeros.size)) {
       this.#file.update(piece);
       yield this.source.size;
     }

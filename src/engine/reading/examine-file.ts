@@ -1,4 +1,4 @@
-import type { Steps } from '../../basics/steps.js';
+import type { Interruptible } from '../../basics/steps.js';
 import type { Disk } from '../../disk/disk.js';
 import { formatOf, hasMagic, type Rules } from '../../format/frame-format.js';
 import type { FrameKernel } from '../../format/kernel/frame-kernel.js';
@@ -13,7 +13,13 @@ import type { SidecarBuilder } from '../../format/sidecar/sidecar.js';
 import type { FileFacts, IndexReport } from '../../policy/findings/file-facts.js';
 import type { FileTarget } from '../copies/file-targets.js';
 import { orProblem, type Problem } from '../runtime/problem.js';
-import { builderLike, endInIndex, findIndex, judgeIndex, type FoundIndex } from './check-index.js';
+import {
+  builderLike,
+  endInIndex,
+  findIndex,
+  validateIndex,
+  type FoundIndex,
+} from './check-index.js';
 import { endInManifest, findManifest, isBadManifest, manifestStatus } from './check-manifest.js';
 
 export interface Examination {
@@ -24,9 +30,9 @@ export interface Examination {
   /** Called for valid frames during the scan. */
   readonly listeners: Pick<WalkOptions, 'filled' | 'onValidBytes'>;
   /** The maximum number of unreadable frames to report (default: no limit). */
-  readonly mostUnreadable?: number;
+  readonly maxUnreadable?: number;
   /** Searches for intact frames after the corruption. */
-  lookBehind(reading: LogFileReading): Steps<Beyond>;
+  searchAfterCorruption(reading: LogFileReading): Interruptible<Beyond>;
 }
 
 /**
@@ -43,7 +49,7 @@ export function* examineFile(
   kernel: FrameKernel,
   target: FileTarget,
   options: Examination,
-): Steps<{ readonly facts: FileFacts; readonly problems: readonly Problem[] }> {
+): Interruptible<{ readonly facts: FileFacts; readonly problems: readonly Problem[] }> {
   const { baseOffset, sealed } = target;
   const problems: Problem[] = [];
   const sidecar = target.indexed ? findIndex(disk, target.path, source.size) : null;
@@ -52,10 +58,10 @@ export function* examineFile(
   const content = manifest ? new FileContent() : undefined;
   const format = formatOf(source, options.rules);
   const unreadable: UnreadableFrame[] = [];
-  const { mostUnreadable = Infinity } = options;
+  const { maxUnreadable = Infinity } = options;
   const reading = yield* readLogFile(source, kernel, {
     format,
-    onUnreadable: (frame) => void (unreadable.length < mostUnreadable && unreadable.push(frame)),
+    onUnreadable: (frame) => void (unreadable.length < maxUnreadable && unreadable.push(frame)),
     baseOffset,
     parse: true,
     content,
@@ -64,7 +70,7 @@ export function* examineFile(
   });
   const { halt, validBytes, state, tail, classification } = reading;
   const isDamaged = isDamage(classification);
-  const beyond = isDamaged ? yield* options.lookBehind(reading) : null;
+  const beyond = isDamaged ? yield* options.searchAfterCorruption(reading) : null;
   const namedEnd =
     sealed && !isDamaged
       ? (endInManifest(manifest, state, validBytes) ?? endInIndex(sidecar, reading))
@@ -122,7 +128,7 @@ function indexOf(
   problems: Problem[],
 ): IndexReport | null {
   const verdict = orProblem(sidecarPath(path), problems, () =>
-    judgeIndex(sidecar, builder, source, validBytes),
+    validateIndex(sidecar, builder, source, validBytes),
   );
   // An empty index cannot misdirect a read, and the server's verification accepts it.
   if (verdict?.status === 'stale' && verdict.entries === 0) return indexReport('ok', 0);

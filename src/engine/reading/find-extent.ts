@@ -1,4 +1,4 @@
-import type { Steps } from '../../basics/steps.js';
+import type { Interruptible } from '../../basics/steps.js';
 import type { Disk } from '../../disk/disk.js';
 import { StorageError } from '../../errors.js';
 import { readLogFile } from '../../format/scan/read-log-file.js';
@@ -16,7 +16,7 @@ import { LAST_RECORD, seekRecord } from './seek-record.js';
 export function* findExtentSteps(
   disk: Disk,
   file: Pick<LogFile, 'path' | 'baseOffset' | 'indexed'>,
-): Steps<FileExtent> {
+): Interruptible<FileExtent> {
   const { path, baseOffset } = file;
   try {
     return yield* withLogFile(disk, path, function* (source, kernel) {

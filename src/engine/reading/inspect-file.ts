@@ -1,17 +1,17 @@
 import { dirname } from 'node:path';
-import type { Steps } from '../../basics/steps.js';
+import type { Interruptible } from '../../basics/steps.js';
 import type { Disk } from '../../disk/disk.js';
 import { withFileSteps, type FileSource } from '../../disk/file-source.js';
 import { StorageError } from '../../errors.js';
 import type { Rules } from '../../format/frame-format.js';
 import { FRAME_HEADER_BYTES } from '../../format/frame/frame.js';
-import { FilledRecords } from '../../format/healing/filled-records.js';
+import { PlaceholderCollector } from '../../format/healing/filled-records.js';
 import type { FrameKernel } from '../../format/kernel/frame-kernel.js';
 import { withKernel } from '../../format/kernel/kernel-pool.js';
-import { reaching } from '../../format/scan/walk.js';
-import { beyondOf } from '../../format/scan/read-log-file.js';
+import { mapPositions } from '../../format/scan/walk.js';
+import { summarizeAfterCorruption } from '../../format/scan/read-log-file.js';
 import type { FileFacts } from '../../policy/findings/file-facts.js';
-import { rulesAround } from '../copies/root-release.js';
+import { inferRecoveryRules } from '../copies/root-release.js';
 import { readDamageView, type DamageView } from './damage-view.js';
 import { examineFile } from './examine-file.js';
 import { FileMapBuilder, type FileMap } from './file-map.js';
@@ -53,15 +53,15 @@ export function inspectFileSteps(
   disk: Disk,
   target: FileTarget,
   options: InspectFileOptions,
-): Steps<InspectedFile> {
+): Interruptible<InspectedFile> {
   return withFileSteps(disk, target.path, (source) =>
     withKernel(function* (kernel) {
       const byRules = (rules: Rules) =>
         inspectSource(disk, source, kernel, target, { ...options, rules });
       const olderReading = yield* byRules('older');
       if (!rulesMayDiffer(olderReading.report)) return olderReading;
-      const newerReading = yield* reaching(byRules('newer'), () => source.size);
-      const isNewer = (options.rules ?? rulesAround(disk, dirname(target.path))) === 'newer';
+      const newerReading = yield* mapPositions(byRules('newer'), () => source.size);
+      const isNewer = (options.rules ?? inferRecoveryRules(disk, dirname(target.path))) === 'newer';
       return isNewer
         ? withOther(newerReading, olderReading.report, 'older')
         : withOther(olderReading, newerReading.report, 'newer');
@@ -94,8 +94,8 @@ function* inspectSource(
   kernel: FrameKernel,
   target: FileTarget,
   options: InspectFileOptions,
-): Steps<InspectedFile> {
-  const filled = new FilledRecords();
+): Interruptible<InspectedFile> {
+  const filled = new PlaceholderCollector();
   const newMap = (validBytes: number) =>
     options.map === true ? new FileMapBuilder(source.size, validBytes) : null;
   let map: FileMapBuilder | null | undefined;
@@ -103,9 +103,9 @@ function* inspectSource(
     rules: options.rules,
     preallocates: options.preallocBytes > 0,
     listeners: { filled },
-    lookBehind: (reading) => {
+    searchAfterCorruption: (reading) => {
       map = newMap(reading.validBytes);
-      return beyondOf(source, kernel, reading, (frame) => map?.recoverable(frame));
+      return summarizeAfterCorruption(source, kernel, reading, (frame) => map?.recoverable(frame));
     },
   });
   const { classification, validBytes, index, manifest } = facts;

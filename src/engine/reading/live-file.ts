@@ -1,5 +1,5 @@
 import { basename, dirname } from 'node:path';
-import type { Steps } from '../../basics/steps.js';
+import type { Interruptible } from '../../basics/steps.js';
 import type { Disk } from '../../disk/disk.js';
 import { findFileHolders } from '../../disk/file-holders.js';
 import { withFileSteps } from '../../disk/file-source.js';
@@ -11,11 +11,15 @@ import type { ScannedLogFile } from '../../policy/seal/seal-decision.js';
 import type { CopyFileReading } from './read-copy-file.js';
 
 /** Whether an intact frame now follows the last one that the scan found. */
-export function* hasGrown(disk: Disk, path: string, scanned: ScannedLogFile): Steps<boolean> {
+export function* hasGrown(
+  disk: Disk,
+  path: string,
+  scanned: ScannedLogFile,
+): Interruptible<boolean> {
   return yield* withFileSteps(disk, path, (source) => hasNextFrame(source, scanned));
 }
 
-function* hasNextFrame(source: ByteSource, scanned: ScannedLogFile): Steps<boolean> {
+function* hasNextFrame(source: ByteSource, scanned: ScannedLogFile): Interruptible<boolean> {
   const next = {
     baseOffset: scanned.baseOffset + BigInt(scanned.records),
     from: scanned.validBytes,
@@ -41,12 +45,12 @@ function hasWriter(disk: Disk, path: string): boolean {
  * @param source the open file, if its size has not changed.
  * @returns `null` if no append explains the corrupt tail.
  */
-export function* asItStood(
+export function* withoutPendingAppend(
   disk: Disk,
   path: string,
   reading: CopyFileReading,
   source?: ByteSource,
-): Steps<CopyFileReading | null> {
+): Interruptible<CopyFileReading | null> {
   const { scanned, readable, digests, runs } = reading;
   if (!isDamage(scanned.classification)) return reading;
   const isBeingWritten = readable.unfinished !== null && hasWriter(disk, path);

@@ -4,24 +4,24 @@ import type { Disk } from '../../disk/disk.js';
 import { readSmallFile } from '../../disk/file-source.js';
 import { FORMATS } from '../../format/frame-format.js';
 import { parseCopyFileName } from '../../format/layout/names.js';
-import { endNamedBy } from '../../format/sidecar/named-end.js';
-import { isWithoutLog, type CopyFiles } from '../copies/copy-files.js';
+import { indexedEndOffset } from '../../format/sidecar/named-end.js';
+import { isOrphanedSidecar, type CopyFiles } from '../copies/copy-files.js';
 import { orProblem } from '../runtime/problem.js';
 import { endInManifest } from './check-manifest.js';
 import type { ReadFile } from './read-in-step.js';
 
-const MOST_SIDECAR_BYTES = 64 * 1024 * 1024;
+const MAX_SIDECAR_BYTES = 64 * 1024 * 1024;
 
 /** Returns the offset after the last record that any orphaned sidecar refers to, or `null`. */
 function endOfLostFiles(disk: Disk, { problems }: CopyFiles): bigint | null {
-  const ends = problems.filter(isWithoutLog).flatMap(({ path }) => {
+  const ends = problems.filter(isOrphanedSidecar).flatMap(({ path }) => {
     const { kind, baseOffset = null } = parseCopyFileName(basename(path)) ?? {};
-    const bytes = orProblem(path, [], () => readSmallFile(disk, path, MOST_SIDECAR_BYTES));
+    const bytes = orProblem(path, [], () => readSmallFile(disk, path, MAX_SIDECAR_BYTES));
     if (!bytes || baseOffset === null) return [];
     const end =
       kind === 'manifest'
         ? endInManifest(bytes, { baseOffset, records: 0 }, 0)
-        : endNamedBy(bytes, baseOffset, 0, FORMATS.batch.leastRecordBytes);
+        : indexedEndOffset(bytes, baseOffset, 0, FORMATS.batch.leastRecordBytes);
     return end ?? [];
   });
   return ends.length === 0 ? null : ends.reduce(larger);

@@ -7,7 +7,7 @@ import type { ByteSource } from '../../format/scan/byte-source.js';
 import type { CatalogueFile } from '../../policy/runs/catalogue.js';
 import type { FileBytes, KnownSource } from '../../policy/runs/run-cursor.js';
 
-const OPEN_AT_MOST = 64;
+const MAX_OPEN_FILES = 64;
 
 /** Buffers reads. Falls back to an exact read, since read-ahead can run into a bad sector. */
 function readingAhead(file: ByteSource): ByteSource {
@@ -62,14 +62,14 @@ export class OpenFiles {
   #bytesOf({ path, format, baseOffset }: KnownFile): ByteSource {
     const handle = this.#open.get(path);
     if (handle) {
-      if (this.#open.size > OPEN_AT_MOST / 2) {
+      if (this.#open.size > MAX_OPEN_FILES / 2) {
         this.#open.delete(path);
         this.#open.set(path, handle);
       }
       return handle.bytes;
     }
     const [oldest] = this.#open;
-    if (oldest && this.#open.size >= OPEN_AT_MOST) {
+    if (oldest && this.#open.size >= MAX_OPEN_FILES) {
       oldest[1].file.close();
       this.#open.delete(oldest[0]);
     }

@@ -5,7 +5,7 @@ import { withKernel } from '../../format/kernel/kernel-pool.js';
 import { readLogFile } from '../../format/scan/read-log-file.js';
 import { isDamage } from '../../format/scan/tail.js';
 import { runToEnd } from '../../format/scan/walk.js';
-import { believedBytes } from '../../format/sidecar/file-manifest.js';
+import { trustedLogicalBytes } from '../../format/sidecar/file-manifest.js';
 import { verifySidecar } from '../../format/sidecar/sidecar.js';
 import type { LogFile } from '../copies/copy-files.js';
 import { findIndex } from './check-index.js';
@@ -18,7 +18,7 @@ export function probeFile(
 ): number {
   // A node trusts the manifest even if the file is not sealed.
   const manifest = findManifest(disk, { path, manifested, sealed: true });
-  const bytes = manifest && believedBytes(Buffer.from(manifest), disk.stat(path).size);
+  const bytes = manifest && trustedLogicalBytes(Buffer.from(manifest), disk.stat(path).size);
   if (bytes !== null) return bytes;
   return withFile(disk, path, (source) => {
     const format = formatOf(source);

@@ -4,34 +4,39 @@
  * yields its runs of intact records, including those after a corruption.
  */
 import { itemAt } from '../../basics/lists.js';
-import type { Steps } from '../../basics/steps.js';
+import type { Interruptible } from '../../basics/steps.js';
 import type { Disk } from '../../disk/disk.js';
 import { StorageError } from '../../errors.js';
 import { isDamage } from '../../format/scan/tail.js';
-import { reaching } from '../../format/scan/walk.js';
-import { hasFalseFrames } from '../../policy/model/copy-holding.js';
+import { mapPositions } from '../../format/scan/walk.js';
+import { hasInvalidFrames } from '../../policy/model/copy-holding.js';
 import type { Digests } from '../../policy/digests/digests.js';
-import { allWithout, joined } from '../../policy/common/offset-ranges.js';
-import { stretchOf } from '../../policy/model/outline.js';
-import { writtenBehind, type Run } from '../../policy/runs/catalogue.js';
+import { subtractRanges, mergeRanges } from '../../policy/common/offset-ranges.js';
+import { rangeOfRun } from '../../policy/model/outline.js';
+import { bytesWrittenAfter, type Run } from '../../policy/runs/catalogue.js';
 import { firstTimestampOf } from '../../policy/runs/run-cursor.js';
 import { verifyRuns } from '../../policy/membership/verify-runs.js';
 import { requireChangeable } from '../copies/copy-directory.js';
-import { listCopyFiles, type CopyFiles, type EarlyListing } from '../copies/copy-files.js';
+import { listCopyFiles, type CopyFiles, type CachedListing } from '../copies/copy-files.js';
 import { logRootOfCopy } from '../copies/log-root.js';
 import { orProblem, type Problem } from '../runtime/problem.js';
 import { withLostFiles } from './lost-files.js';
 import type { OpenFiles } from './open-files.js';
 import type { FrameListener } from './read-copy-file.js';
-import { readInStep, type AskedFile, type InStepOptions, type ReadFile } from './read-in-step.js';
+import {
+  readInLockstep,
+  type FileReadRequest,
+  type LockstepOptions,
+  type ReadFile,
+} from './read-in-step.js';
 import { TolerantSource } from '../../format/scan/tolerant-source.js';
 import type { ByteSource } from '../../format/scan/byte-source.js';
 
-export interface CopiesToRead extends InStepOptions {
+export interface CopiesToRead extends LockstepOptions {
   /** The segment directories. */
   readonly paths: readonly string[];
   /** Any listings that were cached when the job was queued. */
-  readonly early?: readonly (EarlyListing | null)[] | undefined;
+  readonly early?: readonly (CachedListing | null)[] | undefined;
   /** Leave out the digests, which only a comparison needs. */
   readonly undigested?: boolean;
   /** Receives the first copy's valid frames. `begin` is called again if a file is reread. */
@@ -62,12 +67,12 @@ export interface CopiesRead {
 export function* readCopiesSteps(
   disk: Disk,
   { paths, early = [], undigested = false, onFrames, ...options }: CopiesToRead,
-): Steps<CopiesRead> {
+): Interruptible<CopiesRead> {
   const copies = listCopies(disk, paths, early);
   const files = new Map<number, ReadFile['file']>();
   let doneBytes = 0;
   for (let at = 0; ; at++) {
-    const requests = copies.flatMap((copy, place): AskedFile[] => {
+    const requests = copies.flatMap((copy, place): FileReadRequest[] => {
       const file = copy.listing?.logFiles[at];
       if (!file) return [];
       const number = at * copies.length + place;
@@ -92,8 +97,8 @@ export function* readCopiesSteps(
     });
     if (requests.length === 0) return { copies, files };
     const bytesBefore = doneBytes;
-    doneBytes += yield* reaching(
-      readInStep(disk, requests, options),
+    doneBytes += yield* mapPositions(
+      readInLockstep(disk, requests, options),
       (bytes) => bytesBefore + bytes,
     );
   }
@@ -102,7 +107,7 @@ export function* readCopiesSteps(
 function listCopies(
   disk: Disk,
   paths: readonly string[],
-  early: readonly (EarlyListing | null)[],
+  early: readonly (CachedListing | null)[],
 ): ReadCopy[] {
   const byIdentity = new Map<string, string>();
   return paths.map((path) => {
@@ -145,17 +150,20 @@ export function flawsOf(
   const bytesOf = (file: number) => sourceOf(itemAt(copy.files, file), openFiles);
   const { runs } = verifyRuns({ files, runs: allRuns }, bytesOf, { seal: null, activeFrom: null });
   const firstTimestamp = firstTimestampOf(runs[0], files, bytesOf);
-  const hasMisplaced = copy.files.some(({ scanned }) => hasFalseFrames(scanned));
+  const hasMisplaced = copy.files.some(({ scanned }) => hasInvalidFrames(scanned));
   return {
     ...(hasMisplaced && {
-      inPlace: joined(
+      inPlace: mergeRanges(
         runsOf(copy)
           .filter(({ chain }) => chain)
-          .map(stretchOf),
+          .map(rangeOfRun),
       ),
     }),
     ...(allRuns.some(({ chain }) => !chain) && {
-      unverified: allWithout(joined(allRuns.map(stretchOf)), joined(runs.map(stretchOf))),
+      unverified: subtractRanges(
+        mergeRanges(allRuns.map(rangeOfRun)),
+        mergeRanges(runs.map(rangeOfRun)),
+      ),
     }),
     ...(firstTimestamp !== null && { firstTimestamp }),
     ...tailOf(
@@ -180,7 +188,7 @@ function tailOf(
   if (!lastFile || lastFile.file.verdict === 'clean') return {};
   const { file } = lastFile;
   const damagedBytes = isDamage(file.verdict)
-    ? writtenBehind(runs, sourceOf(lastFile, openFiles))
+    ? bytesWrittenAfter(runs, sourceOf(lastFile, openFiles))
     : 0;
   return { tail: { sealed: file.sealed, damagedBytes, unfinished: file.unfinished !== null } };
 }

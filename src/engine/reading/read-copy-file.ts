@@ -1,5 +1,5 @@
 import { basename } from 'node:path';
-import type { Steps } from '../../basics/steps.js';
+import type { Interruptible } from '../../basics/steps.js';
 import { StorageError } from '../../errors.js';
 import type { Md5 } from '../../format/digest/md5.js';
 import { formatOf } from '../../format/frame-format.js';
@@ -15,7 +15,7 @@ import type { CatalogueFile, Run } from '../../policy/runs/catalogue.js';
 import { scanRuns, type ScannedRuns } from '../../policy/runs/scan-runs.js';
 import type { ScannedLogFile } from '../../policy/seal/seal-decision.js';
 import type { SeenFile } from '../../policy/model/repair-plan.js';
-import { builderLike, endInIndex, judgeIndex, type FoundIndex } from './check-index.js';
+import { builderLike, endInIndex, validateIndex, type FoundIndex } from './check-index.js';
 import { drawDamage, type DamagedFile } from './damaged-file.js';
 import { Digester, type FileDigests } from './digester.js';
 import { scannedOf } from './scan-log-file.js';
@@ -79,7 +79,7 @@ export function* readCopyFile(
     drawn,
     onFrames,
   }: CopyFileToRead,
-): Steps<CopyFileReading> {
+): Interruptible<CopyFileReading> {
   const format = formatOf(file);
   const digester = before === 'none' ? null : new Digester(file, format, before);
   const source = digester?.source ?? file;
@@ -110,7 +110,7 @@ export function* readCopyFile(
     sidecar !== null &&
     !isDamaged &&
     (index instanceof StorageError ||
-      judgeIndex(index, sidecar, source, stored.validBytes).status === 'bad');
+      validateIndex(index, sidecar, source, stored.validBytes).status === 'bad');
   const { state, logicalBytes, classification } = unreadablePosition === null ? stored : shown;
   return {
     scanned: {

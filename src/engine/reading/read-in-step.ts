@@ -1,19 +1,19 @@
-import type { Steps } from '../../basics/steps.js';
+import type { Interruptible } from '../../basics/steps.js';
 import type { Disk } from '../../disk/disk.js';
 import { FileSource } from '../../disk/file-source.js';
 import { StorageError, isMediaError } from '../../errors.js';
 import { withKernel } from '../../format/kernel/kernel-pool.js';
 import { TappedSource } from '../../format/scan/tapped-source.js';
 import { TolerantSource } from '../../format/scan/tolerant-source.js';
-import { reaching } from '../../format/scan/walk.js';
+import { mapPositions } from '../../format/scan/walk.js';
 import type { CatalogueFile } from '../../policy/runs/catalogue.js';
-import { areAlike, type Deviation, type Likeness } from '../../policy/runs/likeness.js';
+import { areKnownEqual, type Deviation, type Likeness } from '../../policy/runs/likeness.js';
 import type { LogFile } from '../copies/copy-files.js';
 import { digestOf } from '../quarantine/file-pieces.js';
 import { toProblem, type Problem } from '../runtime/problem.js';
 import { findIndex, type FoundIndex } from './check-index.js';
 import { findManifest, isBadManifest, endInManifest } from './check-manifest.js';
-import { asItStood } from './live-file.js';
+import { withoutPendingAppend } from './live-file.js';
 import { readCopyFile, type CopyFileReading, type CopyFileToRead } from './read-copy-file.js';
 import { badSectorsIn } from '../runtime/bad-sectors.js';
 import { sidecarPath } from '../../format/layout/names.js';
@@ -24,7 +24,7 @@ export interface FileToRead extends Omit<LogFile, 'baseOffset'> {
 }
 
 /** A file to read, with callbacks for the result. */
-export interface AskedFile
+export interface FileReadRequest
   extends FileToRead, Pick<CopyFileToRead, 'number' | 'before' | 'onFrames'> {
   readonly onRead: (file: ReadFile) => void;
   readonly onFailed: (problem: Problem) => void;
@@ -39,7 +39,7 @@ export interface ReadFile extends Pick<CopyFileReading, 'scanned' | 'runs' | 'di
   readonly unreadIndex: Problem | null;
 }
 
-export interface InStepOptions {
+export interface LockstepOptions {
   /** The segment's sealed end offset, if known. */
   readonly endOffset: bigint | null;
   /** The node may be running: ignore concurrent appends instead of failing. */
@@ -50,32 +50,32 @@ export interface InStepOptions {
   readonly drawn?: boolean;
 }
 
-interface OpenedFile extends AskedFile {
+interface OpenedFile extends FileReadRequest {
   readonly source: FileSource;
   readonly index: FoundIndex | null;
   readonly manifest: Uint8Array | null;
   likeness: (Likeness & { readonly deviations: Deviation[] }) | null;
 }
 
-const MOST_LOOKS_AGAIN = 5;
+const MAX_RETRIES = 5;
 /** Stop comparing a file with the lead once more than this many chunks differ. */
-const MOST_DEVIATIONS = 16;
+const MAX_DEVIATIONS = 16;
 const PIECE_BYTES = 256 * 1024;
-const theirs = Buffer.allocUnsafe(PIECE_BYTES);
+const followerBuffer = Buffer.allocUnsafe(PIECE_BYTES);
 
 /**
  * Reads corresponding files of several copies in lockstep. One lead file is parsed and hashed, and
  * the others are compared with it byte for byte. A file that differs is then scanned separately.
  * Periodically yields the bytes read so far, and returns the total.
  */
-export function* readInStep(
+export function* readInLockstep(
   disk: Disk,
-  files: readonly AskedFile[],
-  options: InStepOptions,
-  looks = 0,
-): Steps<number> {
+  files: readonly FileReadRequest[],
+  options: LockstepOptions,
+  retries = 0,
+): Interruptible<number> {
   const openFiles = files.flatMap((file) => open(disk, file, options) ?? []);
-  const changingFiles: AskedFile[] = [];
+  const changingFiles: FileReadRequest[] = [];
   let doneBytes = 0;
   try {
     // Only the lead's index is validated, so prefer a lead that has an index.
@@ -85,13 +85,13 @@ export function* readInStep(
       const others = queue.filter(mayBeSameAs(lead));
       const group = [lead];
       try {
-        const steps = readAndAnswer(disk, lead, others, options);
+        const steps = scanLead(disk, lead, others, options);
         group.push(
-          ...(yield* reaching(steps, (position) => doneBytes + position * (1 + others.length))),
+          ...(yield* mapPositions(steps, (position) => doneBytes + position * (1 + others.length))),
         );
       } catch (error) {
         const problem = toProblem(lead.path, error);
-        if (options.live === true && problem.code === 'ECHANGED' && looks < MOST_LOOKS_AGAIN)
+        if (options.live === true && problem.code === 'ECHANGED' && retries < MAX_RETRIES)
           changingFiles.push(lead);
         else lead.onFailed(problem);
         for (const other of others) other.likeness = null;
@@ -103,11 +103,15 @@ export function* readInStep(
     for (const { source } of openFiles) source.close();
   }
   if (changingFiles.length > 0)
-    yield* reaching(readInStep(disk, changingFiles, options, looks + 1), () => doneBytes);
+    yield* mapPositions(readInLockstep(disk, changingFiles, options, retries + 1), () => doneBytes);
   return doneBytes;
 }
 
-function open(disk: Disk, file: AskedFile, { tolerant = false }: InStepOptions): OpenedFile | null {
+function open(
+  disk: Disk,
+  file: FileReadRequest,
+  { tolerant = false }: LockstepOptions,
+): OpenedFile | null {
   try {
     const manifest = findManifest(disk, file, tolerant);
     const source = FileSource.open(disk, file.path);
@@ -136,20 +140,20 @@ function mayBeSameAs(lead: OpenedFile): (other: OpenedFile) => boolean {
  * @returns the identical files.
  * @throws StorageError if the lead cannot be read.
  */
-function* readAndAnswer(
+function* scanLead(
   disk: Disk,
   lead: OpenedFile,
   others: readonly OpenedFile[],
-  { endOffset, live = false, tolerant = false, drawn = false }: InStepOptions,
-): Steps<OpenedFile[]> {
+  { endOffset, live = false, tolerant = false, drawn = false }: LockstepOptions,
+): Interruptible<OpenedFile[]> {
   const { path, source } = lead;
-  const around = tolerant ? new TolerantSource(source) : null;
+  const tolerantSource = tolerant ? new TolerantSource(source) : null;
   // A lead that was a follower in an earlier pass has already been compared with the others.
   const followers = lead.likeness ? [] : others.filter(({ likeness }) => !likeness);
   for (const file of [lead, ...followers])
     file.likeness ??= { family: lead.number, deviations: [] };
   const inStep = new TappedSource(
-    around ?? source,
+    tolerantSource ?? source,
     followers.length > 0 ? 0 : source.size,
     (bytes, position) => {
       for (const follower of followers) follow(follower, bytes, position);
@@ -162,28 +166,28 @@ function* readAndAnswer(
   );
   yield* inStep.finish();
   const asRead = reading;
-  if (source.changed()) reading = live ? yield* asItStood(disk, path, reading) : null;
+  if (source.changed()) reading = live ? yield* withoutPendingAppend(disk, path, reading) : null;
   // Modification times are coarse, so a write into preallocated space may not have changed them.
-  else if (live && endOffset === null && !lead.sealed && !around?.firstError)
-    reading = (yield* asItStood(disk, path, reading, source)) ?? reading;
+  else if (live && endOffset === null && !lead.sealed && !tolerantSource?.firstError)
+    reading = (yield* withoutPendingAppend(disk, path, reading, source)) ?? reading;
   if (!reading)
     throw new StorageError(
       'ECHANGED',
       path,
       `${path} was written to while it was read: stop the node, or work on copies of the files`,
     );
-  const unread = around && around.firstError;
+  const unread = tolerantSource && tolerantSource.firstError;
   const { scanned, readable, runs, digests, damage } = reading;
   // In record format, run positions are file positions.
   const isStored = scanned.format === 'record';
   // Never trust a record that overlaps a bad sector, even if the filler passes the checksum.
-  if (unread && isStored && runs.some((run) => around.hasHole(run.position, run.bytes)))
+  if (unread && isStored && runs.some((run) => tolerantSource.hasHole(run.position, run.bytes)))
     throw unread;
   const twins = others.filter(
     (other) =>
       !unread &&
       reading === asRead &&
-      areAlike(lead.likeness, other.likeness, 0, source.size) &&
+      areKnownEqual(lead.likeness, other.likeness, 0, source.size) &&
       !other.source.changed(),
   );
   for (const { path, sealed, index, manifest, likeness, source, onRead } of [lead, ...twins]) {
@@ -213,7 +217,7 @@ function* readAndAnswer(
         path,
         integrity: damage.integrity && { ...damage.integrity, sealed },
       },
-      unread: around && badSectorsIn(path, around),
+      unread: tolerantSource && badSectorsIn(path, tolerantSource),
       unreadIndex:
         index instanceof StorageError && readable.badIndex
           ? {
@@ -230,11 +234,11 @@ function* readAndAnswer(
 function follow(file: OpenedFile, bytes: Uint8Array, position: number): void {
   try {
     for (let at = 0; at < bytes.length && file.likeness; at += PIECE_BYTES) {
-      const piece = theirs.subarray(0, Math.min(PIECE_BYTES, bytes.length - at));
+      const piece = followerBuffer.subarray(0, Math.min(PIECE_BYTES, bytes.length - at));
       file.source.readInto(piece, position + at);
       if (piece.equals(bytes.subarray(at, at + piece.length))) continue;
       const deviation = { position: position + at, bytes: piece.length, sha256: digestOf(piece) };
-      if (file.likeness.deviations.push(deviation) > MOST_DEVIATIONS) file.likeness = null;
+      if (file.likeness.deviations.push(deviation) > MAX_DEVIATIONS) file.likeness = null;
     }
   } catch (error) {
     // The error is reported when this file is scanned separately.

@@ -1,18 +1,18 @@
-import type { Steps } from '../../basics/steps.js';
+import type { Interruptible } from '../../basics/steps.js';
 import type { Disk } from '../../disk/disk.js';
 import { withFileSteps, type FileSource } from '../../disk/file-source.js';
 import type { FrameKernel } from '../../format/kernel/frame-kernel.js';
 import { withKernel } from '../../format/kernel/kernel-pool.js';
 import type { ByteSource } from '../../format/scan/byte-source.js';
-import { beyondOf, type LogFileReading } from '../../format/scan/read-log-file.js';
+import { summarizeAfterCorruption, type LogFileReading } from '../../format/scan/read-log-file.js';
 import type { ScannedLogFile } from '../../policy/seal/seal-decision.js';
 
 /** Calls `read` with the open file and a pooled frame-scanning kernel. */
 export function withLogFile<T>(
   disk: Disk,
   path: string,
-  read: (source: FileSource, kernel: FrameKernel) => Steps<T>,
-): Steps<T> {
+  read: (source: FileSource, kernel: FrameKernel) => Interruptible<T>,
+): Interruptible<T> {
   return withFileSteps(disk, path, (source) => withKernel((kernel) => read(source, kernel)));
 }
 
@@ -22,7 +22,7 @@ export function* scannedOf(
   kernel: FrameKernel,
   name: string,
   reading: LogFileReading,
-): Steps<ScannedLogFile> {
+): Interruptible<ScannedLogFile> {
   const { validBytes, logicalBytes, classification, belowEnd } = reading;
   const { baseOffset, records, firstOutOfSequencePosition } = reading.state;
   return {
@@ -37,7 +37,10 @@ export function* scannedOf(
     bytesBelowEnd: belowEnd.bytes + (belowEnd.lastBatch ? belowEnd.lastBatch.length : 0),
     logicalBytesBelowEnd: belowEnd.logicalBytes,
     classification,
-    framesBeyond: classification === 'torn' ? (yield* beyondOf(source, kernel, reading)).frames : 0,
+    framesBeyond:
+      classification === 'torn'
+        ? (yield* summarizeAfterCorruption(source, kernel, reading)).frames
+        : 0,
     ...(firstOutOfSequencePosition !== null && { firstOutOfSequencePosition }),
   };
 }

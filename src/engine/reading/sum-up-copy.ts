@@ -4,18 +4,21 @@ import type { Disk } from '../../disk/disk.js';
 import { Md5 } from '../../format/digest/md5.js';
 import { FORMATS } from '../../format/frame-format.js';
 import { isDamage } from '../../format/scan/tail.js';
-import type { ComparedFile, CopyStatus, UnreadStretch } from '../../policy/model/copy-holding.js';
-import { isDoubtful } from '../../policy/digests/doubtful.js';
-import { joined, allWithout, type Stretch } from '../../policy/common/offset-ranges.js';
-import { stretchOf, unfinishedWriteIn } from '../../policy/model/outline.js';
-import type { Run } from '../../policy/runs/catalogue.js';
+import type {
+  ComparedFile,
+  CopyStatus,
+  UnreachableRange,
+} from '../../policy/model/copy-holding.js';
+import { isPossiblyEmbedded } from '../../policy/digests/doubtful.js';
 import {
-  NOT_LOOKED_FOR,
-  extentOf,
-  gapsOf,
-  type FileExtent,
-} from '../../policy/findings/logs/gap.js';
-import { isWithoutLog, unfinishedIn } from '../copies/copy-files.js';
+  mergeRanges,
+  subtractRanges,
+  type OffsetRange,
+} from '../../policy/common/offset-ranges.js';
+import { rangeOfRun, unfinishedWriteIn } from '../../policy/model/outline.js';
+import type { Run } from '../../policy/runs/catalogue.js';
+import { NOT_SEARCHED, extentOf, gapsOf, type FileExtent } from '../../policy/findings/logs/gap.js';
+import { isOrphanedSidecar, unfinishedIn } from '../copies/copy-files.js';
 import { readSettled } from '../copies/settled-marker.js';
 import { orProblem } from '../runtime/problem.js';
 import { unreadable, type CopyReading } from './copy-reading.js';
@@ -33,7 +36,7 @@ export function sumUpCopy(
 ): CopyReading {
   const errors = readings.flatMap(({ unread, unreadIndex }) => unread ?? unreadIndex ?? []);
   const problems = [...failures, ...errors.filter((error) => !isBadSector(error))].slice(0, 1);
-  if (listing && !listing.problems.every(isWithoutLog)) return unreadable(listing.problems);
+  if (listing && !listing.problems.every(isOrphanedSidecar)) return unreadable(listing.problems);
   const claim =
     listing && problems.length === 0
       ? orProblem(path, problems, () => readSettled(disk, listing))
@@ -43,8 +46,8 @@ export function sumUpCopy(
   const files = readings.map(comparedFile);
   const damaged = readings.flatMap(({ damage }) => damage ?? []);
   const last = readings.at(-1);
-  const filled = joined(readings.flatMap(({ file }) => file.filled));
-  const behindDamage = readings.flatMap((file) => behindDamageIn(file, file === last));
+  const filled = mergeRanges(readings.flatMap(({ file }) => file.filled));
+  const behindDamage = readings.flatMap((file) => rangesAfterCorruption(file, file === last));
   const isUnfinished =
     last !== undefined &&
     unfinishedWriteIn({ ...last.file, source: 0 }) === 'dropped' &&
@@ -118,7 +121,7 @@ function nextOffsetOf({ scanned }: ReadFile): bigint {
 
 function extentOfFile(reading: ReadFile): FileExtent {
   const { baseOffset, sizeBytes: fileBytes, validBytes, format, classification } = reading.scanned;
-  const beyond = isDamage(classification) ? NOT_LOOKED_FOR : null;
+  const beyond = isDamage(classification) ? NOT_SEARCHED : null;
   return extentOf({
     path: reading.file.path,
     baseOffset,
@@ -130,14 +133,14 @@ function extentOfFile(reading: ReadFile): FileExtent {
   });
 }
 
-function behindDamageIn(reading: ReadFile, isLast: boolean): UnreadStretch[] {
+function rangesAfterCorruption(reading: ReadFile, isLast: boolean): UnreachableRange[] {
   const { file, scanned, runs } = reading;
   // A node only runs recovery on the last file of a copy.
   const discarded = isLast && scanned.classification === 'torn' && !file.sealed;
   return [false, true].flatMap((doubtful) => {
-    const group = runs.filter((run) => isDoubtful(run, file.sizeBytes) === doubtful);
-    return foundFrom(nextOffsetOf(reading), group).map((stretch) => ({
-      ...stretch,
+    const group = runs.filter((run) => isPossiblyEmbedded(run, file.sizeBytes) === doubtful);
+    return foundFrom(nextOffsetOf(reading), group).map((range) => ({
+      ...range,
       discarded,
       doubtful,
     }));
@@ -145,7 +148,7 @@ function behindDamageIn(reading: ReadFile, isLast: boolean): UnreadStretch[] {
 }
 
 /** Returns the offsets, from `next` onwards, of intact records found after a corruption. */
-function foundFrom(next: bigint, runs: readonly Run[]): Stretch[] {
-  const finds = joined(runs.filter(({ chain }) => !chain).map(stretchOf));
-  return allWithout(finds, [{ first: 0n, last: next - 1n }]);
+function foundFrom(next: bigint, runs: readonly Run[]): OffsetRange[] {
+  const finds = mergeRanges(runs.filter(({ chain }) => !chain).map(rangeOfRun));
+  return subtractRanges(finds, [{ first: 0n, last: next - 1n }]);
 }

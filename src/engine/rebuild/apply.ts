@@ -1,11 +1,11 @@
 import { sumOf } from '../../basics/lists.js';
 import type { Disk } from '../../disk/disk.js';
-import { attempt } from '../../disk/durable.js';
+import { bestEffort } from '../../disk/durable.js';
 import { StorageError, isExpected } from '../../errors.js';
 import { hasBatches } from '../../policy/model/repair-plan.js';
 import { changeCopy, type ChangeOptions } from '../commit/change-copy.js';
 import { listForChange } from '../copies/copy-directory.js';
-import { removeIfMade, type PreparedMend } from './prepare.js';
+import { removeIfMade, type PreparedRepair } from './prepare.js';
 
 /**
  * Renames the prepared files into place: logs, then indexes and seals, then the fence. The caller
@@ -15,25 +15,29 @@ import { removeIfMade, type PreparedMend } from './prepare.js';
  * @throws RefusedError if the copy is in use or has changed; StorageError. A failure before the
  *   first rename leaves the copy unchanged. After that, `resumeInterruptedRepair` can continue.
  */
-export function applyMend(disk: Disk, mend: PreparedMend, options: ChangeOptions): string | null {
-  const { plan, changes } = mend;
+export function applyRepair(
+  disk: Disk,
+  prepared: PreparedRepair,
+  options: ChangeOptions,
+): string | null {
+  const { plan, changes } = prepared;
   if (changes.length === 0) return null;
   const change = {
     ...plan,
-    ...mend,
+    ...prepared,
     operation: 'repair',
     bringsBatches: hasBatches(plan),
   } as const;
   try {
-    return changeCopy(disk, change, options, () => requireMended(disk, mend));
+    return changeCopy(disk, change, options, () => requireRepaired(disk, prepared));
   } catch (error) {
-    if (isExpected(error)) attempt(() => removeIfMade(disk, plan));
+    if (isExpected(error)) bestEffort(() => removeIfMade(disk, plan));
     throw error;
   }
 }
 
 /** @throws StorageError if the names or sizes of the log files differ from the plan. */
-function requireMended(disk: Disk, { plan, presentFiles, changes }: PreparedMend): void {
+function requireRepaired(disk: Disk, { plan, presentFiles, changes }: PreparedRepair): void {
   const { directory, logRoot, files, byteSize } = plan;
   const sizes = new Map(presentFiles.map(({ name, sizeBytes }) => [name, sizeBytes]));
   for (const change of changes) if (change.kind === 'replace') sizes.set(change.name, change.bytes);

@@ -1,5 +1,5 @@
 import { join } from 'node:path';
-import type { Steps } from '../../basics/steps.js';
+import type { Interruptible } from '../../basics/steps.js';
 import type { Disk } from '../../disk/disk.js';
 import { createFile, makeDirectoryForOwner } from '../../disk/durable.js';
 import {
@@ -8,28 +8,28 @@ import {
   SIDECAR_SUFFIX,
   fileStem,
 } from '../../format/layout/names.js';
-import type { CopyMend } from '../../policy/model/repair-plan.js';
+import type { CopyRepairPlan } from '../../policy/model/repair-plan.js';
 import { writeLogFileSteps } from './new-log-file.js';
 
 /**
  * Writes a copy into a new directory and reads each log file back. This is not atomic, so never use
  * it where a node could start. Yields the bytes processed in each step.
  *
- * @param standsFor the segment directory to copy owners and permissions from.
+ * @param permissionsFrom the segment directory to copy owners and permissions from.
  * @throws RefusedError `EOUTDATED` if the source data no longer matches the plan; StorageError.
  */
 export function* writeFreshCopySteps(
   disk: Disk,
-  { directory, files, fence }: CopyMend,
-  standsFor: string,
-): Steps<void> {
+  { directory, files, fence }: CopyRepairPlan,
+  permissionsFrom: string,
+): Interruptible<void> {
   const create = (name: string, bytes: Uint8Array): void =>
-    createFile(disk, join(directory, name), bytes, join(standsFor, name));
+    createFile(disk, join(directory, name), bytes, join(permissionsFrom, name));
   const nothing = new Uint8Array(0);
-  makeDirectoryForOwner(disk, directory, standsFor);
+  makeDirectoryForOwner(disk, directory, permissionsFrom);
   for (const file of files) {
     const { name } = file;
-    const log = writeLogFileSteps(disk, join(directory, name), join(standsFor, name), file);
+    const log = writeLogFileSteps(disk, join(directory, name), join(permissionsFrom, name), file);
     const { sidecar } = yield* log;
     if (!file.sealed) continue;
     const stem = fileStem(file.baseOffset);

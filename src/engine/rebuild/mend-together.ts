@@ -4,22 +4,22 @@
  * changed, because the copies take records from each other.
  */
 import type { Disk } from '../../disk/disk.js';
-import type { CopyMend } from '../../policy/model/repair-plan.js';
+import type { CopyRepairPlan } from '../../policy/model/repair-plan.js';
 import { failureOf, type ChangeOptions } from '../commit/change-copy.js';
-import { runBreathing } from '../runtime/breathe.js';
+import { runCooperatively } from '../runtime/breathe.js';
 import type { OnInterrupt } from '../runtime/interrupt.js';
 import { toProblem, type Problem } from '../runtime/problem.js';
-import { applyMend } from './apply.js';
-import { discardPrepared, prepareMendSteps, type PreparedMend } from './prepare.js';
+import { applyRepair } from './apply.js';
+import { discardPrepared, prepareRepairSteps, type PreparedRepair } from './prepare.js';
 
-export interface MendOptions extends ChangeOptions {
+export interface RebuildOptions extends ChangeOptions {
   readonly onInterrupt: OnInterrupt;
   /** Called with the number of bytes written or read back. */
   readonly onBytes?: (bytes: number) => void;
 }
 
 /** The result for one copy: the quarantine entry with its backup, or the error. */
-export type MendOutcome =
+export type RebuildOutcome =
   | { readonly kind: 'mended'; readonly quarantine: string | null }
   | { readonly kind: 'refused' | 'stale' | 'failed'; readonly problem: Problem };
 
@@ -30,37 +30,37 @@ export type MendOutcome =
  *
  * @returns one outcome per plan, in order.
  */
-export async function mendTogether(
+export async function rebuildCopies(
   disk: Disk,
-  plans: readonly CopyMend[],
-  options: MendOptions,
-): Promise<MendOutcome[]> {
-  const begunPlans: CopyMend[] = [];
-  const preparations: (PreparedMend | MendOutcome)[] = [];
+  plans: readonly CopyRepairPlan[],
+  options: RebuildOptions,
+): Promise<RebuildOutcome[]> {
+  const startedPlans: CopyRepairPlan[] = [];
+  const preparations: (PreparedRepair | RebuildOutcome)[] = [];
   const release = options.onInterrupt(() => {
-    for (const plan of begunPlans) discardPrepared(disk, plan);
+    for (const plan of startedPlans) discardPrepared(disk, plan);
   });
   for (const plan of plans) {
-    begunPlans.push(plan);
+    startedPlans.push(plan);
     try {
-      preparations.push(await runBreathing(prepareMendSteps(disk, plan), options.onBytes));
+      preparations.push(await runCooperatively(prepareRepairSteps(disk, plan), options.onBytes));
     } catch (error) {
       preparations.push(outcomeOf(plan, error));
     }
   }
   release();
-  return preparations.map((mend) => {
-    if ('kind' in mend) return mend;
+  return preparations.map((prepared) => {
+    if ('kind' in prepared) return prepared;
     try {
-      return { kind: 'mended', quarantine: applyMend(disk, mend, options) };
+      return { kind: 'mended', quarantine: applyRepair(disk, prepared, options) };
     } catch (error) {
-      return outcomeOf(mend.plan, error);
+      return outcomeOf(prepared.plan, error);
     }
   });
 }
 
 /** Rethrows unexpected errors. */
-function outcomeOf({ directory }: CopyMend, error: unknown): MendOutcome {
+function outcomeOf({ directory }: CopyRepairPlan, error: unknown): RebuildOutcome {
   const problem = toProblem(directory, error);
   return { kind: failureOf(problem), problem };
 }

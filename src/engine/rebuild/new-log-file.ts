@@ -1,20 +1,20 @@
 import { createHash } from 'node:crypto';
 import { basename } from 'node:path';
-import type { Steps } from '../../basics/steps.js';
+import type { Interruptible } from '../../basics/steps.js';
 import type { Disk } from '../../disk/disk.js';
 import { createForOwner, writeFully } from '../../disk/durable.js';
 import { withFileSteps } from '../../disk/file-source.js';
 import { RefusedError, StorageError } from '../../errors.js';
 import { FORMATS, recordsIn, storedAs, type FormatName } from '../../format/frame-format.js';
-import { filledFrames } from '../../format/healing/filled-record.js';
+import { encodePlaceholders } from '../../format/healing/filled-record.js';
 import { parseLogName } from '../../format/layout/names.js';
 import { readLogFile } from '../../format/scan/read-log-file.js';
-import { reaching } from '../../format/scan/walk.js';
+import { mapPositions } from '../../format/scan/walk.js';
 import { FileContent } from '../../format/sidecar/file-manifest.js';
 import { DEFAULT_INDEX_INTERVAL, SidecarBuilder } from '../../format/sidecar/sidecar.js';
-import type { MendFile, MendPiece } from '../../policy/model/repair-plan.js';
+import type { RepairFilePlan, RepairFilePart } from '../../policy/model/repair-plan.js';
 import type { Digested } from '../quarantine/file-pieces.js';
-import { withWholePieces } from '../quarantine/whole-pieces.js';
+import { withPaddedBackups } from '../quarantine/whole-pieces.js';
 import { withLogFile } from '../reading/scan-log-file.js';
 
 /** The result of reading a complete log file back from disk. */
@@ -30,17 +30,17 @@ export interface VerifiedFile extends Digested {
  * or read in each step.
  *
  * @param path must not exist.
- * @param standsFor the final path, which determines the owner and permissions.
+ * @param finalPath the final path, which determines the owner and permissions.
  * @throws RefusedError `EOUTDATED` if the source data no longer matches the plan; StorageError.
  */
 export function* writeLogFileSteps(
   disk: Disk,
   path: string,
-  standsFor: string,
-  file: MendFile,
-): Steps<VerifiedFile> {
+  finalPath: string,
+  file: RepairFilePlan,
+): Interruptible<VerifiedFile> {
   const fileHash = createHash('sha256');
-  const fd = createForOwner(disk, path, standsFor);
+  const fd = createForOwner(disk, path, finalPath);
   try {
     let at = 0;
     for (const piece of file.pieces) {
@@ -64,10 +64,10 @@ export function* writeLogFileSteps(
   );
 }
 
-function bytesOf(disk: Disk, piece: MendPiece, format: FormatName): Iterable<Uint8Array> {
+function bytesOf(disk: Disk, piece: RepairFilePart, format: FormatName): Iterable<Uint8Array> {
   if (piece.kind !== 'range')
-    return FORMATS[format].pack(piece.kind === 'bytes' ? [piece.bytes] : filledFrames(piece));
-  return withFileSteps(withWholePieces(disk), piece.path, function* (source) {
+    return FORMATS[format].pack(piece.kind === 'bytes' ? [piece.bytes] : encodePlaceholders(piece));
+  return withFileSteps(withPaddedBackups(disk), piece.path, function* (source) {
     yield* storedAs(format, recordsIn(source, parseLogName(basename(piece.path))), piece);
   });
 }
@@ -81,8 +81,8 @@ function bytesOf(disk: Disk, piece: MendPiece, format: FormatName): Iterable<Uin
 export function* verifyLogFileSteps(
   disk: Disk,
   path: string,
-  { baseOffset, bytes, records }: Pick<MendFile, 'baseOffset' | 'bytes' | 'records'>,
-): Steps<VerifiedFile> {
+  { baseOffset, bytes, records }: Pick<RepairFilePlan, 'baseOffset' | 'bytes' | 'records'>,
+): Interruptible<VerifiedFile> {
   const hash = createHash('sha256');
   const sidecar = new SidecarBuilder(DEFAULT_INDEX_INTERVAL);
   const content = new FileContent();
@@ -90,7 +90,7 @@ export function* verifyLogFileSteps(
   const options = { baseOffset, parse: true, sidecar, content, onValidBytes };
   const steps = withLogFile(disk, path, (source, kernel) => readLogFile(source, kernel, options));
   let lastPosition = 0;
-  const { validBytes, logicalBytes, classification, state, tail } = yield* reaching(
+  const { validBytes, logicalBytes, classification, state, tail } = yield* mapPositions(
     steps,
     (position) => {
       const stepBytes = position - lastPosition;

@@ -1,13 +1,13 @@
 import { dirname, join } from 'node:path';
 import { sumOf } from '../../basics/lists.js';
-import type { Steps } from '../../basics/steps.js';
+import type { Interruptible } from '../../basics/steps.js';
 import type { Disk } from '../../disk/disk.js';
 import {
-  attempt,
+  bestEffort,
   createFile,
-  isThere,
+  pathExists,
   makeDirectoryForOwner,
-  requireRoom,
+  requireFreeSpace,
 } from '../../disk/durable.js';
 import { RefusedError, isMediaError, orNull, unlessMissing } from '../../errors.js';
 import {
@@ -21,16 +21,16 @@ import {
 } from '../../format/layout/names.js';
 import { DEFAULT_INDEX_INTERVAL, SIDECAR_ENTRY_BYTES } from '../../format/sidecar/sidecar.js';
 import type { FileChange } from '../../policy/changes/copy-change.js';
-import type { CopyMend, MendFile, SeenFile } from '../../policy/model/repair-plan.js';
-import { READY_SUFFIX, removeLeftOvers } from '../commit/take-steps.js';
+import type { CopyRepairPlan, RepairFilePlan, SeenFile } from '../../policy/model/repair-plan.js';
+import { PREPARED_SUFFIX, removeLeftovers } from '../commit/take-steps.js';
 import { listForChange, type PresentFile } from '../copies/copy-directory.js';
 import { digestOf, hasDigest } from '../quarantine/file-pieces.js';
-import { withWholePieces } from '../quarantine/whole-pieces.js';
+import { withPaddedBackups } from '../quarantine/whole-pieces.js';
 import { verifyLogFileSteps, writeLogFileSteps, type VerifiedFile } from './new-log-file.js';
 
 /** A copy whose replacement files are verified and fsynced, under names that nodes ignore. */
-export interface PreparedMend {
-  readonly plan: CopyMend;
+export interface PreparedRepair {
+  readonly plan: CopyRepairPlan;
   /** The copy's current files. */
   readonly presentFiles: readonly PresentFile[];
   readonly changes: readonly FileChange[];
@@ -49,18 +49,26 @@ const BLOCK_BYTES = 4096;
  * @throws RefusedError `ELINK`, `EBADNAME`, or `EOUTDATED` if the copy or a source has changed.
  * @throws StorageError
  */
-export function* prepareMendSteps(disk: Disk, plan: CopyMend): Steps<PreparedMend> {
-  requireAsSeen(disk, plan.seen);
+export function* prepareRepairSteps(
+  disk: Disk,
+  plan: CopyRepairPlan,
+): Interruptible<PreparedRepair> {
+  requireSourcesUnchanged(disk, plan.seen);
   const { directory } = plan;
   try {
     if (shardOf(directory) !== null) makeIfMissing(disk, dirname(directory));
     const directoryMade = makeIfMissing(disk, directory);
-    removeLeftOvers(disk, directory);
+    removeLeftovers(disk, directory);
     const presentFiles = listForChange(disk, plan.logRoot, directory);
-    requireRoom(disk, directory, sumOf(plan.files, roomOf) + 2 * BLOCK_BYTES, 'for the new files');
+    requireFreeSpace(
+      disk,
+      directory,
+      sumOf(plan.files, spaceNeeded) + 2 * BLOCK_BYTES,
+      'for the new files',
+    );
     const changes = yield* prepareFiles(disk, plan, presentFiles);
     disk.syncDirectory(directory);
-    requireAsSeen(disk, plan.seen);
+    requireSourcesUnchanged(disk, plan.seen);
     return { plan, presentFiles, changes, directoryMade };
   } catch (error) {
     discardPrepared(disk, plan);
@@ -69,27 +77,27 @@ export function* prepareMendSteps(disk: Disk, plan: CopyMend): Steps<PreparedMen
 }
 
 /** Removes any prepared files, on a best-effort basis. */
-export function discardPrepared(disk: Disk, plan: CopyMend): void {
-  attempt(() => {
-    removeLeftOvers(disk, plan.directory);
+export function discardPrepared(disk: Disk, plan: CopyRepairPlan): void {
+  bestEffort(() => {
+    removeLeftovers(disk, plan.directory);
     removeIfMade(disk, plan);
   });
 }
 
 /** Removes the directory created for a missing copy if it is still empty. */
-export function removeIfMade(disk: Disk, { directory, exists }: CopyMend): void {
+export function removeIfMade(disk: Disk, { directory, exists }: CopyRepairPlan): void {
   if (!exists && disk.readDirectory(directory).length === 0) disk.removeDirectory(directory);
 }
 
 function makeIfMissing(disk: Disk, directory: string): boolean {
-  if (isThere(disk, directory)) return false;
+  if (pathExists(disk, directory)) return false;
   makeDirectoryForOwner(disk, directory);
   disk.syncDirectory(dirname(directory));
   return true;
 }
 
 /** Disk space needed for a log file, if it is rewritten, plus an upper bound for its sidecars. */
-function roomOf({ kept, bytes, sealed }: MendFile): number {
+function spaceNeeded({ kept, bytes, sealed }: RepairFilePlan): number {
   const blocks = (size: number): number => Math.ceil(size / BLOCK_BYTES) * BLOCK_BYTES;
   const indexBytes = SIDECAR_ENTRY_BYTES * (1 + Math.floor(bytes / DEFAULT_INDEX_INTERVAL));
   return (kept ? 0 : blocks(bytes)) + (sealed ? blocks(indexBytes) + BLOCK_BYTES : 0);
@@ -97,44 +105,44 @@ function roomOf({ kept, bytes, sealed }: MendFile): number {
 
 function* prepareFiles(
   disk: Disk,
-  { directory, files, removes, fence }: CopyMend,
+  { directory, files, removes, fence }: CopyRepairPlan,
   presentFiles: readonly PresentFile[],
-): Steps<FileChange[]> {
+): Interruptible<FileChange[]> {
   const byName = new Map(presentFiles.map((file) => [file.name, file]));
-  const stays = new Set<string>();
+  const retained = new Set<string>();
   const changes: FileChange[] = [];
-  const makeReady = (name: string, bytes: Uint8Array): void => {
-    stays.add(name);
+  const prepareSmallFile = (name: string, bytes: Uint8Array): void => {
+    retained.add(name);
     const digest = { bytes: bytes.length, sha256: digestOf(bytes) };
     if (
       byName.has(name) &&
       orNull(() => hasDigest(disk, join(directory, name), digest), isMediaError)
     )
       return;
-    createFile(disk, join(directory, name + READY_SUFFIX), bytes, join(directory, name));
+    createFile(disk, join(directory, name + PREPARED_SUFFIX), bytes, join(directory, name));
     changes.push({ kind: 'replace', name, ...digest });
   };
   for (const file of files) {
-    stays.add(file.name);
+    retained.add(file.name);
     const { sidecar, manifest, ...digest } = yield* prepareLogFile(disk, directory, file);
     if (!file.kept) changes.push({ kind: 'replace', name: file.name, ...digest });
     const stem = fileStem(file.baseOffset);
     const index = stem + SIDECAR_SUFFIX;
     const seal = stem + SEALED_SUFFIX;
-    const vouches = stem + MANIFEST_SUFFIX;
+    const manifestName = stem + MANIFEST_SUFFIX;
     if (file.sealed) {
-      makeReady(index, sidecar);
-      makeReady(seal, new Uint8Array(0));
-      if (byName.has(vouches)) makeReady(vouches, manifest);
+      prepareSmallFile(index, sidecar);
+      prepareSmallFile(seal, new Uint8Array(0));
+      if (byName.has(manifestName)) prepareSmallFile(manifestName, manifest);
     } else if (file.kept) {
-      stays.add(seal).add(vouches);
-      if (!file.badIndex) stays.add(index);
+      retained.add(seal).add(manifestName);
+      if (!file.badIndex) retained.add(index);
     }
   }
-  if (fence) makeReady(FENCE_MARKER, new Uint8Array(0));
+  if (fence) prepareSmallFile(FENCE_MARKER, new Uint8Array(0));
   for (const { name, kind } of presentFiles) {
     const isOfFile = kind !== 'fence' && kind !== 'settled';
-    if (isOfFile && !stays.has(name)) changes.push({ kind: 'remove', name });
+    if (isOfFile && !retained.has(name)) changes.push({ kind: 'remove', name });
   }
   // The settled marker describes the old contents, so any change invalidates it.
   const isChanged = changes.length > 0 || removes.includes(SETTLED_MARKER);
@@ -144,18 +152,22 @@ function* prepareFiles(
   return changes;
 }
 
-function prepareLogFile(disk: Disk, directory: string, file: MendFile): Steps<VerifiedFile> {
+function prepareLogFile(
+  disk: Disk,
+  directory: string,
+  file: RepairFilePlan,
+): Interruptible<VerifiedFile> {
   const path = join(directory, file.name);
   return file.kept
     ? verifyLogFileSteps(disk, path, file)
-    : writeLogFileSteps(disk, path + READY_SUFFIX, path, file);
+    : writeLogFileSteps(disk, path + PREPARED_SUFFIX, path, file);
 }
 
 /** @throws RefusedError `EOUTDATED` if a file changed after it was read. */
-function requireAsSeen(disk: Disk, files: readonly SeenFile[]): void {
-  const view = withWholePieces(disk);
+function requireSourcesUnchanged(disk: Disk, files: readonly SeenFile[]): void {
+  const view = withPaddedBackups(disk);
   for (const file of files) {
-    if (isAsSeen(view, file)) continue;
+    if (isUnchanged(view, file)) continue;
     throw new RefusedError(
       'EOUTDATED',
       `${file.path} changed after it was read: run the command again`,
@@ -163,7 +175,7 @@ function requireAsSeen(disk: Disk, files: readonly SeenFile[]): void {
   }
 }
 
-function isAsSeen(disk: Disk, { path, storedBytes, mtimeNs, identity }: SeenFile): boolean {
+function isUnchanged(disk: Disk, { path, storedBytes, mtimeNs, identity }: SeenFile): boolean {
   const now = unlessMissing(() => disk.stat(path));
   return now?.size === storedBytes && now.mtimeNs === mtimeNs && now.identity === identity;
 }

@@ -1,25 +1,25 @@
-import type { Steps } from '../../basics/steps.js';
+import type { Interruptible } from '../../basics/steps.js';
 import { monotonicMs } from './monotonic.js';
 
 /** How long work may run before it yields to the event loop. */
-const BREATH_MS = 5;
-let lastBreath = monotonicMs();
+const TIME_SLICE_MS = 5;
+let lastYieldMs = monotonicMs();
 /** The pending yield. Concurrent jobs share it so that they advance evenly. */
-let breath: Promise<void> | null = null;
+let pendingYield: Promise<void> | null = null;
 
 /** Waits for one event loop iteration, so that pending signals and I/O are handled. */
-export async function turn(): Promise<void> {
+export async function nextEventLoopTurn(): Promise<void> {
   await new Promise<void>((resolve) => setImmediate(resolve));
 }
 
 /** Yields to the event loop if the current time slice is used up. */
-export async function breathe(): Promise<void> {
-  if (monotonicMs() - lastBreath < BREATH_MS) return;
-  breath ??= turn().then(() => {
-    lastBreath = monotonicMs();
-    breath = null;
+export async function yieldToEventLoop(): Promise<void> {
+  if (monotonicMs() - lastYieldMs < TIME_SLICE_MS) return;
+  pendingYield ??= nextEventLoopTurn().then(() => {
+    lastYieldMs = monotonicMs();
+    pendingYield = null;
   });
-  await breath;
+  await pendingYield;
 }
 
 /**
@@ -27,8 +27,8 @@ export async function breathe(): Promise<void> {
  *
  * @param onPosition called with each value that the generator yields.
  */
-export async function runBreathing<T>(
-  steps: Steps<T>,
+export async function runCooperatively<T>(
+  steps: Interruptible<T>,
   onPosition?: (position: number) => void,
 ): Promise<T> {
   try {
@@ -36,7 +36,7 @@ export async function runBreathing<T>(
       const step = steps.next();
       if (step.done === true) return step.value;
       onPosition?.(step.value);
-      await breathe();
+      await yieldToEventLoop();
     }
   } finally {
     // If onPosition threw, the generator still has to close its files.

@@ -1,4 +1,4 @@
-import { attempt } from '../../disk/durable.js';
+import { bestEffort } from '../../disk/durable.js';
 
 /** Registers a cleanup to run on interrupt. Returns a function that unregisters it. */
 export type OnInterrupt = (cleanUp: () => void) => () => void;
@@ -9,7 +9,7 @@ export async function orDiscard<T>(
   discard: () => void,
   work: () => T | Promise<T>,
 ): Promise<T> {
-  const release = onInterrupt?.(() => attempt(discard));
+  const release = onInterrupt?.(() => bestEffort(discard));
   try {
     return await work();
   } catch (error) {

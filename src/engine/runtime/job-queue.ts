@@ -1,4 +1,4 @@
-import { breathe } from './breathe.js';
+import { yieldToEventLoop } from './breathe.js';
 import type { Progress } from './progress.js';
 
 export interface Job<Input> {
@@ -10,7 +10,7 @@ export interface Job<Input> {
 }
 
 /** How many jobs are prefetched. For most runs this reveals the total size at the start. */
-const AHEAD = 4096;
+const PREFETCH_JOBS = 4096;
 
 /** A bounded queue, refilled from a lazy sequence of jobs. */
 export class JobQueue<I> {
@@ -35,7 +35,7 @@ export class JobQueue<I> {
     const queue = new JobQueue(jobs, progress);
     progress?.begin(null, 'bytes');
     try {
-      while (queue.#waiting.length < AHEAD && queue.#prefetch()) await breathe();
+      while (queue.#waiting.length < PREFETCH_JOBS && queue.#prefetch()) await yieldToEventLoop();
       yield* run(queue);
     } finally {
       progress?.end();

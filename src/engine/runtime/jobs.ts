@@ -3,15 +3,15 @@
  * them in this thread or in workers, reports progress, and handles signals between steps. Expected
  * errors become `Problem` values, so one bad file does not stop a run.
  */
-import type { Steps } from '../../basics/steps.js';
+import type { Interruptible } from '../../basics/steps.js';
 import type { Disk } from '../../disk/disk.js';
-import { runBreathing } from './breathe.js';
+import { runCooperatively } from './breathe.js';
 import { JobQueue, type Job } from './job-queue.js';
 import { toProblem, type Problem } from './problem.js';
 import { forwardOnly, type Progress } from './progress.js';
 
 /** Processes one file or copy. Input and output must be plain data, to cross thread boundaries. */
-export type JobSteps<Input, Output> = (disk: Disk, input: Input) => Steps<Output>;
+export type JobSteps<Input, Output> = (disk: Disk, input: Input) => Interruptible<Output>;
 
 /** A job type. Worker threads look it up by name. */
 export interface JobKind<Input, Output> {
@@ -38,14 +38,14 @@ export interface JobRunner {
 }
 
 /** Runs a job and returns an expected error as a problem. Progress always advances by `bytes`. */
-export async function runFiled<T>(
+export async function runToOutcome<T>(
   { path, bytes }: Pick<Job<unknown>, 'path' | 'bytes'>,
-  steps: () => Steps<T>,
+  steps: () => Interruptible<T>,
   advance: (bytes: number) => void = () => undefined,
 ): Promise<Outcome<T>> {
   const reach = forwardOnly(bytes, advance);
   try {
-    return { ok: true, value: await runBreathing(steps(), reach) };
+    return { ok: true, value: await runCooperatively(steps(), reach) };
   } catch (error) {
     return { ok: false, problem: toProblem(path, error) };
   } finally {
@@ -56,7 +56,7 @@ export async function runFiled<T>(
 /** Runs jobs sequentially in the current thread. */
 export function inProcessRunner(disk: Disk, progress?: Progress): JobRunner {
   return {
-    run: (kind, jobs) => JobQueue.use(jobs, progress, (queue) => runHere(disk, kind, queue)),
+    run: (kind, jobs) => JobQueue.use(jobs, progress, (queue) => runInProcess(disk, kind, queue)),
   };
 }
 
@@ -78,7 +78,7 @@ export async function* runEach<T, I, O>(
 }
 
 /** Like `runEach`, but sequential and in the current thread. Suits very many small jobs. */
-export async function* runEachHere<T, I, O>(
+export async function* runEachInProcess<T, I, O>(
   disk: Disk,
   kind: JobKind<I, O>,
   items: Iterable<T>,
@@ -87,11 +87,11 @@ export async function* runEachHere<T, I, O>(
   const steps = await kind.load();
   for (const item of items) {
     const job = jobOf(item);
-    yield [item, await runFiled(job, () => steps(disk, job.input))];
+    yield [item, await runToOutcome(job, () => steps(disk, job.input))];
   }
 }
 
-export async function* runHere<I, O>(
+export async function* runInProcess<I, O>(
   disk: Disk,
   kind: JobKind<I, O>,
   queue: JobQueue<I>,
@@ -99,6 +99,6 @@ export async function* runHere<I, O>(
   const steps = await kind.load();
   for (let job = queue.take(); job; job = queue.take()) {
     const { input } = job;
-    yield await runFiled(job, () => steps(disk, input), queue.advance);
+    yield await runToOutcome(job, () => steps(disk, input), queue.advance);
   }
 }

@@ -39,7 +39,7 @@ export function badName(path: string, pattern: string): StorageError {
 export const LEFT_OVER = 'ELEFTOVER';
 
 /** Counts the problems that prevented work. Leftover files are only informational. */
-export function countUndone(problems: readonly Problem[]): number {
+export function countBlockingProblems(problems: readonly Problem[]): number {
   return problems.filter(({ code }) => code !== LEFT_OVER).length;
 }
 

@@ -22,7 +22,7 @@ export const BATCH_HEADER_BYTES = 18;
 /** The header and the fixed fields of the body. */
 export const BATCH_FRONT_BYTES = 62;
 export const FIXED_BODY_BYTES = BATCH_FRONT_BYTES - BATCH_HEADER_BYTES;
-const MOST_FRAME_BYTES = 269_484_094;
+const MAX_FRAME_BYTES = 269_484_094;
 const VERSION = 1;
 
 /** Indexed by the value of the codec field. */
@@ -55,13 +55,16 @@ export interface BatchHead extends BatchContent {
 }
 
 /** The fields of a batch that contribute to its file's totals. */
-export type BatchSums = Pick<
+export type BatchTotals = Pick<
   BatchHead,
   'bytes' | 'records' | 'logicalBytes' | 'entriesBytes' | 'entriesChecksum'
 >;
 
 /** Reads the totals of an in-memory batch. Its lengths must already be validated. */
-export function sumsAt(view: DataView, at: number): BatchSums & Pick<BatchHead, 'checksum'> {
+export function readBatchTotals(
+  view: DataView,
+  at: number,
+): BatchTotals & Pick<BatchHead, 'checksum'> {
   return {
     bytes: BATCH_HEADER_BYTES + view.getUint32(at + 14),
     checksum: view.getUint32(at + 10),
@@ -91,10 +94,10 @@ export function lengthsAgree(front: Uint8Array): boolean {
  * @param leftBytes bytes from the start of `front` to the end of the file.
  * @returns `blank` if `front` starts with zeros, even if data follows later in the file.
  */
-export function judgeBatchFront(front: Uint8Array, leftBytes: number): BatchHead | Halt {
+export function parseBatchHead(front: Uint8Array, leftBytes: number): BatchHead | Halt {
   const hasMagic = startsWithBatchMagic(front);
   if (hasMagic && leftBytes >= BATCH_HEADER_BYTES) {
-    const bytes = claimedBytes(front);
+    const bytes = declaredBatchBytes(front);
     if (typeof bytes === 'string') return bytes;
     return leftBytes < bytes ? 'eof' : headOf(front, bytes);
   }
@@ -106,16 +109,16 @@ export function judgeBatchFront(front: Uint8Array, leftBytes: number): BatchHead
 export function readBatchHead(source: ByteSource, position: number): BatchHead | null {
   const leftBytes = source.size - position;
   if (leftBytes < BATCH_FRONT_BYTES) return null;
-  const head = judgeBatchFront(readBytes(source, position, BATCH_FRONT_BYTES), leftBytes);
+  const head = parseBatchHead(readBytes(source, position, BATCH_FRONT_BYTES), leftBytes);
   return typeof head === 'string' ? null : head;
 }
 
 /** Returns the frame size that a header declares, or why that size is invalid. */
-export function claimedBytes(front: Uint8Array): number | 'batch_too_large' | 'bad_length' {
+export function declaredBatchBytes(front: Uint8Array): number | 'batch_too_large' | 'bad_length' {
   const bytes = BATCH_HEADER_BYTES + readU32(front, 14);
-  if (bytes > MOST_FRAME_BYTES) return 'batch_too_large';
-  const isDenied = front.length >= BATCH_FRONT_BYTES && !lengthsAgree(front);
-  return bytes < BATCH_FRONT_BYTES || isDenied ? 'bad_length' : bytes;
+  if (bytes > MAX_FRAME_BYTES) return 'batch_too_large';
+  const lengthsConflict = front.length >= BATCH_FRONT_BYTES && !lengthsAgree(front);
+  return bytes < BATCH_FRONT_BYTES || lengthsConflict ? 'bad_length' : bytes;
 }
 
 function headOf(front: Uint8Array, bytes: number): BatchHead {
@@ -168,7 +171,11 @@ export function frameBatch(
   return frame;
 }
 
-export function batchHolds(window: SlidingWindow, position: number, head: BatchHead): boolean {
+export function batchChecksumMatches(
+  window: SlidingWindow,
+  position: number,
+  head: BatchHead,
+): boolean {
   let checksum = 0;
   let headerBytes = BATCH_HEADER_BYTES;
   for (const piece of window.pieces(position, head.bytes)) {

@@ -24,22 +24,22 @@ import { inflate } from './zstd.js';
  * Keys, header names and header values are optional: `0` if absent, else `1 | length u32 | bytes`.
  */
 
-const MOST_ENTRIES_BYTES = 256 * 1024 * 1024;
+const MAX_ENTRIES_BYTES = 256 * 1024 * 1024;
 export const MIN_ENTRY_BYTES = 18;
 /** Maximum zstd compression ratio: four bytes expand to at most 128 KiB. */
-const MOST_INFLATION = 32_768;
+const MAX_COMPRESSION_RATIO = 32_768;
 
 /** Checks that the declared sizes are plausible. Call before allocating memory for them. */
-export function isPossible({
+export function hasPlausibleSizes({
   bytes,
   codec,
   records,
   entriesBytes,
   logicalBytes,
 }: BatchHead): boolean {
-  const room = (bytes - BATCH_FRONT_BYTES) * (codec === 'zstd' ? MOST_INFLATION : 1);
+  const capacity = (bytes - BATCH_FRONT_BYTES) * (codec === 'zstd' ? MAX_COMPRESSION_RATIO : 1);
   return (
-    entriesBytes <= Math.min(room, MOST_ENTRIES_BYTES) &&
+    entriesBytes <= Math.min(capacity, MAX_ENTRIES_BYTES) &&
     records * MIN_ENTRY_BYTES <= entriesBytes &&
     records * MIN_FRAME_BYTES <= logicalBytes &&
     // The worst case is an empty header: 2 bytes in an entry, 8 in a record frame.
@@ -58,8 +58,8 @@ export interface Entries extends BatchContent {
  * Decodes the entries of a batch whose checksum has been verified. Returns `null` if they are
  * malformed or disagree with `head`.
  */
-export function entriesOf(frame: Buffer, head: BatchHead): Entries | null {
-  if (!isPossible(head)) return null;
+export function decodeEntries(frame: Buffer, head: BatchHead): Entries | null {
+  if (!hasPlausibleSizes(head)) return null;
   const payload = frame.subarray(BATCH_FRONT_BYTES);
   const bytes = head.codec === 'zstd' ? inflate(payload, head.entriesBytes) : payload;
   if (bytes?.length !== head.entriesBytes) return null;
@@ -69,18 +69,18 @@ export function entriesOf(frame: Buffer, head: BatchHead): Entries | null {
       ? crc32OfSuffix(head.checksum, crc32(fixedFields), payload.length)
       : crc32(bytes);
   const entries = checksum === head.entriesChecksum ? parseEntries(bytes) : null;
-  const isAsTold =
+  const matchesHead =
     entries?.records === head.records &&
     entries.logicalBytes === head.logicalBytes &&
     entries.firstTimestamp === head.firstTimestamp &&
     entries.greatestTimestamp === head.greatestTimestamp;
-  return isAsTold ? entries : null;
+  return matchesHead ? entries : null;
 }
 
 /**
  * Parses entries up to the record limit. Returns `null` if they are malformed or there are none.
  */
-export function parseEntries(bytes: Buffer, mostRecords = Infinity): Entries | null {
+export function parseEntries(bytes: Buffer, maxRecords = Infinity): Entries | null {
   const view = new DataView(bytes.buffer, bytes.byteOffset, bytes.length);
   let at = 0;
   let records = 0;
@@ -89,9 +89,9 @@ export function parseEntries(bytes: Buffer, mostRecords = Infinity): Entries | n
   let firstTimeAt = 0;
   let greatestTimeAt = 0;
   try {
-    for (; at < bytes.length && records < mostRecords; records++) {
+    for (; at < bytes.length && records < maxRecords; records++) {
       if (view.getUint8(at) > 1) return null;
-      const keyBytes = textBytes(view, at + 1);
+      const keyBytes = optionalFieldLength(view, at + 1);
       at += keyBytes < 0 ? 2 : 6 + keyBytes;
       const valueBytes = view.getUint32(at);
       at += 4 + valueBytes;
@@ -101,7 +101,7 @@ export function parseEntries(bytes: Buffer, mostRecords = Infinity): Entries | n
       else if (isGreater(view, at, greatestTimeAt)) greatestTimeAt = at;
       at += 12;
       for (let texts = 2 * view.getUint32(at - 4); texts > 0; texts--) {
-        const length = textBytes(view, at);
+        const length = optionalFieldLength(view, at);
         at += length < 0 ? 1 : 5 + length;
         logicalBytes += 4 + Math.max(0, length);
       }
@@ -125,7 +125,7 @@ export function parseEntries(bytes: Buffer, mostRecords = Infinity): Entries | n
  * Returns the length of an optional field, or -1 if it is absent.
  * @throws RangeError if the field is malformed.
  */
-function textBytes(view: DataView, at: number): number {
+function optionalFieldLength(view: DataView, at: number): number {
   const mark = view.getUint8(at);
   if (mark > 1) throw new RangeError('invalid presence flag in a batch entry');
   return mark === 0 ? -1 : view.getUint32(at + 1);

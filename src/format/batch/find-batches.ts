@@ -1,4 +1,4 @@
-import type { Steps } from '../../basics/steps.js';
+import type { Interruptible } from '../../basics/steps.js';
 import { PrefixChecksums } from '../frame/prefix-checksums.js';
 import type { ByteSource } from '../scan/byte-source.js';
 import { PageCache } from '../scan/page-cache.js';
@@ -8,8 +8,8 @@ import {
   BATCH_FRONT_BYTES,
   BATCH_HEADER_BYTES,
   BATCH_MAGIC,
-  judgeBatchFront,
-  batchHolds,
+  parseBatchHead,
+  batchChecksumMatches,
   type BatchHead,
 } from './batch-head.js';
 import { SlidingWindow } from '../scan/sliding-window.js';
@@ -40,7 +40,7 @@ export class BatchSearch {
   }
 
   /** Returns the first intact batch at or after `from`. Yields the current position. */
-  *next(from: number): Steps<PlacedBatch | null> {
+  *next(from: number): Interruptible<PlacedBatch | null> {
     const { size } = this.#source;
     for (let position = from; position + BATCH_FRONT_BYTES <= size;) {
       const bytes = this.#window.from(position, BATCH_FRONT_BYTES);
@@ -50,15 +50,15 @@ export class BatchSearch {
         if (at < 0) yield position;
         continue;
       }
-      const head = judgeBatchFront(bytes, size - position);
-      if (typeof head !== 'string' && !head.fault && this.holds(position, head))
+      const head = parseBatchHead(bytes, size - position);
+      if (typeof head !== 'string' && !head.fault && this.checksumMatches(position, head))
         return { ...head, position };
       position++;
     }
     return null;
   }
 
-  holds(position: number, head: BatchHead): boolean {
+  checksumMatches(position: number, head: BatchHead): boolean {
     const source = this.#source;
     if (this.#wastedBytes > source.size) {
       this.#table ??= runToEnd(
@@ -69,9 +69,9 @@ export class BatchSearch {
         head.checksum
       );
     }
-    const holds = batchHolds(this.#window, position, head);
-    if (!holds) this.#wastedBytes += head.bytes;
-    return holds;
+    const matches = batchChecksumMatches(this.#window, position, head);
+    if (!matches) this.#wastedBytes += head.bytes;
+    return matches;
   }
 }
 

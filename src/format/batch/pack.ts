@@ -24,7 +24,7 @@ export function* packBatches(
   let entries: Buffer[] = [];
   let bytes = 0;
   let offset = 0n;
-  for (const frame of wholeFrames(pieces)) {
+  for (const frame of reassembleFrames(pieces)) {
     const record = decodePayload(frame.subarray(FRAME_HEADER_BYTES));
     if (!record) throw new RangeError('cannot pack a malformed frame');
     const isFull = entries.length === batchRecords || bytes + frame.length > BATCH_BYTES;
@@ -42,7 +42,7 @@ export function* packBatches(
  * Builds a batch with the same codec from consecutive records of another batch.
  * @param skippedRecords number of leading records to drop.
  */
-export function cutBatch(
+export function sliceBatch(
   { bytes }: Entries,
   head: BatchHead,
   skippedRecords: number,
@@ -64,7 +64,7 @@ function firstEntries(bytes: Buffer, records: number): Entries {
   return entries;
 }
 
-function* wholeFrames(pieces: Iterable<Uint8Array>): Generator<Buffer> {
+function* reassembleFrames(pieces: Iterable<Uint8Array>): Generator<Buffer> {
   let queue: Buffer[] = [];
   let missingBytes = FRAME_HEADER_BYTES;
   for (const piece of pieces) {

@@ -11,16 +11,16 @@ import {
   startsWithBatchMagic,
   type BatchHead,
 } from './batch-head.js';
-import { isPossible } from './entries.js';
+import { hasPlausibleSizes } from './entries.js';
 import { BatchSearch, type PlacedBatch } from './find-batches.js';
 
 /** Assumed upper bound on the number of records per corrupt byte. */
-export const RECORDS_A_BYTE = 4;
+export const MAX_RECORDS_PER_BYTE = 4;
 /** A skipped or duplicated batch cannot shift an offset this far from the expected value. */
-const FAR = 2n ** 20n;
+const IMPLAUSIBLE_OFFSET_JUMP = 2n ** 20n;
 
 /** The data preceding a batch, which determines the batch's expected offset (`due`). */
-type Before =
+type Predecessor =
   /** A trusted batch, or the start of the file. */
   | { readonly kind: 'whole'; readonly due: bigint }
   /** Corruption that starts at `position`, where offset `due` was expected. */
@@ -38,33 +38,37 @@ export function* placedBatches(
   baseOffset: bigint | null,
 ): Generator<PlacedBatch & { readonly isMoved: boolean }> {
   const search = new BatchSearch(source);
-  let doubles: ReadonlySet<string> | undefined;
+  let duplicates: ReadonlySet<string> | undefined;
   let position = 0;
-  let predecessor: Before = { kind: 'whole', due: baseOffset ?? LOWEST_OFFSET };
-  const damageHere = (): Before =>
+  let predecessor: Predecessor = { kind: 'whole', due: baseOffset ?? LOWEST_OFFSET };
+  const damageHere = (): Predecessor =>
     predecessor.kind === 'damage'
       ? predecessor
       : { kind: 'damage', due: predecessor.due, position };
   for (let head = readBatchHead(source, 0); ;) {
     const next: BatchHead | null = head && readBatchHead(source, position + head.bytes);
     // If the next batch continues the offsets, defer the checksum until the records are read.
-    if (!head || head.fault || !(next?.offset === endOf(head) || search.holds(position, head))) {
+    if (
+      !head ||
+      head.fault ||
+      !(next?.offset === endOf(head) || search.checksumMatches(position, head))
+    ) {
       predecessor = damageHere();
-      const successor = batchBehind(source, search, position);
+      const successor = nextBatchAfterCorruption(source, search, position);
       if (!successor) return;
       [head, position] = [successor, successor.position];
       continue;
     }
     const batch: PlacedBatch = { ...head, position };
-    const trustedOffset: bigint | null = believedOffset(source, predecessor, batch, next);
+    const trustedOffset: bigint | null = resolveOffset(source, predecessor, batch, next);
     // A misdirected write duplicates an intact batch. Do not mistake that for a corrupt offset.
-    const isTwin: boolean =
+    const isDuplicate: boolean =
       trustedOffset !== null &&
       trustedOffset !== head.offset &&
-      (doubles ??= doubledOffsets(source)).has(keyOf(head));
+      (duplicates ??= findDuplicateBatches(source)).has(keyOf(head));
     const offset: bigint | null =
-      (isTwin ? null : trustedOffset) ?? (baseOffset === null ? head.offset : null);
-    if (offset !== null && isPossible(head))
+      (isDuplicate ? null : trustedOffset) ?? (baseOffset === null ? head.offset : null);
+    if (offset !== null && hasPlausibleSizes(head))
       yield { ...batch, offset, isMoved: offset !== head.offset };
     predecessor =
       offset === null ? damageHere() : { kind: 'whole', due: offset + BigInt(head.records) };
@@ -75,26 +79,26 @@ export function* placedBatches(
 
 const keyOf = ({ offset, checksum }: BatchHead): string => `${offset} ${checksum}`;
 
-function doubledOffsets(source: ByteSource): Set<string> {
+function findDuplicateBatches(source: ByteSource): Set<string> {
   const search = new BatchSearch(source);
-  const [keys, doubles] = [new Set<string>(), new Set<string>()];
+  const [keys, duplicates] = [new Set<string>(), new Set<string>()];
   for (
     let from = 0, batch;
     (batch = runToEnd(search.next(from)));
     from = batch.position + batch.bytes
   ) {
-    (keys.has(keyOf(batch)) ? doubles : keys).add(keyOf(batch));
+    (keys.has(keyOf(batch)) ? duplicates : keys).add(keyOf(batch));
   }
-  return doubles;
+  return duplicates;
 }
 
 function endOf({ offset, records }: BatchHead): bigint {
   return offset + BigInt(records);
 }
 
-function believedOffset(
+function resolveOffset(
   source: ByteSource,
-  predecessor: Before,
+  predecessor: Predecessor,
   batch: PlacedBatch,
   next: BatchHead | null,
 ): bigint | null {
@@ -102,12 +106,15 @@ function believedOffset(
   const { due } = predecessor;
   if (offset === due || next?.offset === endOf(batch)) return offset;
   if (predecessor.kind === 'whole') {
-    const isBorneOut =
-      next?.offset === due + BigInt(records) || (position > 0 && (offset ^ due) >= FAR);
-    if (isBorneOut && isOneBit(offset ^ due)) return due;
+    const isConfirmed =
+      next?.offset === due + BigInt(records) ||
+      (position > 0 && (offset ^ due) >= IMPLAUSIBLE_OFFSET_JUMP);
+    if (isConfirmed && isOneBit(offset ^ due)) return due;
     // The file's name is probably wrong. The caller still needs evidence for the batch's offset.
     const isMisnamed =
-      position === 0 && offset < due && (!isOneBit(offset ^ due) || due - offset >= FAR);
+      position === 0 &&
+      offset < due &&
+      (!isOneBit(offset ^ due) || due - offset >= IMPLAUSIBLE_OFFSET_JUMP);
     return isMisnamed ? offset : null;
   }
   // The record count of a corrupt batch is usually still readable.
@@ -120,11 +127,12 @@ function believedOffset(
       endOf(batch) + BigInt(next.records)
       ? offset
       : null;
-  const hasRoom =
-    offset > due && offset - due <= (position - predecessor.position) * RECORDS_A_BYTE;
-  const isDenied = isAdjacent && countedOffset !== null && isOneBit(offset ^ countedOffset);
-  return hasRoom &&
-    (!isDenied || holdsWithCount(source, predecessor.position, damagedHead, offset - due))
+  const gapFits =
+    offset > due && offset - due <= (position - predecessor.position) * MAX_RECORDS_PER_BYTE;
+  const isContradicted = isAdjacent && countedOffset !== null && isOneBit(offset ^ countedOffset);
+  return gapFits &&
+    (!isContradicted ||
+      checksumMatchesWithCount(source, predecessor.position, damagedHead, offset - due))
     ? offset
     : null;
 }
@@ -134,7 +142,7 @@ function isOneBit(bits: bigint): boolean {
 }
 
 /** Whether a corrupt batch passes its checksum once its record count is replaced by `count`. */
-function holdsWithCount(
+function checksumMatchesWithCount(
   source: ByteSource,
   position: number,
   head: BatchHead,
@@ -146,7 +154,7 @@ function holdsWithCount(
 }
 
 /** Finds the first intact batch after a corrupt batch, skipping batches embedded in its values. */
-function batchBehind(
+function nextBatchAfterCorruption(
   source: ByteSource,
   search: BatchSearch,
   position: number,

@@ -8,11 +8,11 @@ import { BATCH_HEADER_BYTES, BATCH_MAGIC, readBatchHead, type BatchHead } from '
 import {
   MIN_ENTRY_BYTES,
   entriesAsFrames,
-  entriesOf,
-  isPossible,
+  decodeEntries,
+  hasPlausibleSizes,
   type Entries,
 } from './entries.js';
-import { cutBatch } from './pack.js';
+import { sliceBatch } from './pack.js';
 import { placedBatches } from './placed-batches.js';
 
 /** Represents corrupt bytes. Zeros would be mistaken for unwritten space. */
@@ -23,7 +23,7 @@ const FILLER = 0xa5;
  */
 const DENSITY_MARGIN = 8;
 /** Bounds the size of the view, whatever a corrupt header claims. */
-const MOST_LOST_A_BYTE = 64;
+const MAX_LOST_RECORDS_PER_BYTE = 64;
 
 /**
  * A region that starts at `position` in the file and at `start` in the view. For a batch, `content`
@@ -51,32 +51,32 @@ export class RecordView implements ByteSource {
     this.#source = source;
     let position = 0;
     let start = 0;
-    let dueOffset = baseOffset;
+    let expectedOffset = baseOffset;
     let recordsPerByte = 1 / MIN_ENTRY_BYTES;
-    const add = (content: Part['content'], storedBytes: number, shownBytes = storedBytes): void => {
-      if (shownBytes > 0) this.#parts.push({ position, start, content });
+    const add = (content: Part['content'], storedBytes: number, viewBytes = storedBytes): void => {
+      if (viewBytes > 0) this.#parts.push({ position, start, content });
       position += storedBytes;
-      start += shownBytes;
+      start += viewBytes;
     };
     for (const batch of placedBatches(source, baseOffset)) {
       const bytes = batch.position - position;
       const corruptBatch = bytes > 0 ? readBatchHead(source, position) : null;
       for (const head of [batch, corruptBatch])
-        if (head?.codec === 'zstd' && isPossible(head))
+        if (head?.codec === 'zstd' && hasPlausibleSizes(head))
           recordsPerByte = Math.max(recordsPerByte, (DENSITY_MARGIN * head.records) / head.bytes);
       const lostRecords = Math.min(
-        dueOffset === null ? 0 : Number(batch.offset - dueOffset),
-        Math.floor(bytes * Math.min(MOST_LOST_A_BYTE, recordsPerByte)),
+        expectedOffset === null ? 0 : Number(batch.offset - expectedOffset),
+        Math.floor(bytes * Math.min(MAX_LOST_RECORDS_PER_BYTE, recordsPerByte)),
       );
       // The server stops at a batch with an unexpected offset, so readers of the view must too.
-      const isBreak = baseOffset !== null && (batch.isMoved || batch.offset !== dueOffset);
+      const isBreak = baseOffset !== null && (batch.isMoved || batch.offset !== expectedOffset);
       add(
         'damage',
         bytes,
         Math.max(bytes, lostRecords * MIN_FRAME_BYTES, isBreak ? MIN_FRAME_BYTES : 0),
       );
       add(batch.offset, batch.bytes, batch.logicalBytes);
-      dueOffset = batch.offset + BigInt(batch.records);
+      expectedOffset = batch.offset + BigInt(batch.records);
     }
     add('damage', writtenEnd(source, position) - position);
     // Emit at least two zeros: older releases do not treat a single zero as a blank tail.
@@ -132,7 +132,7 @@ export class RecordView implements ByteSource {
       const skippedRecords = Number(firstOffset - head.offset) + doneRecords;
       const share = Math.min(head.records - skippedRecords, records - doneRecords);
       if (skippedRecords < 0 || share < 1) return;
-      yield share === head.records ? frame : cutBatch(entries, head, skippedRecords, share);
+      yield share === head.records ? frame : sliceBatch(entries, head, skippedRecords, share);
       doneRecords += share;
     }
   }
@@ -175,6 +175,6 @@ export function readBatch(source: ByteSource, position: number, offset: bigint):
   source.readInto(frame, position);
   frame.writeBigUInt64BE(offset, BATCH_MAGIC.length);
   const entries =
-    crc32(frame.subarray(BATCH_HEADER_BYTES)) === head.checksum ? entriesOf(frame, head) : null;
+    crc32(frame.subarray(BATCH_HEADER_BYTES)) === head.checksum ? decodeEntries(frame, head) : null;
   return entries && { frame, head: { ...head, offset }, entries };
 }

@@ -1,4 +1,4 @@
-import type { Steps } from '../../basics/steps.js';
+import type { Interruptible } from '../../basics/steps.js';
 import { crc32OfBoth } from '../frame/crc32-combine.js';
 import type { FrameKernel } from '../kernel/frame-kernel.js';
 import { ScanState } from '../kernel/scan-state.js';
@@ -8,15 +8,15 @@ import { zerosReachEnd, type WalkOptions, type WalkResult } from '../scan/walk.j
 import {
   BATCH_FRONT_BYTES,
   BATCH_MAGIC,
-  judgeBatchFront,
+  parseBatchHead,
   BATCH_HEADER_BYTES,
   FIXED_BODY_BYTES,
-  batchHolds,
-  sumsAt,
+  batchChecksumMatches,
+  readBatchTotals,
   type BatchHead,
-  type BatchSums,
+  type BatchTotals,
 } from './batch-head.js';
-import { entriesAsFrames, entriesOf } from './entries.js';
+import { entriesAsFrames, decodeEntries } from './entries.js';
 import { SlidingWindow } from '../scan/sliding-window.js';
 
 /** The batch equivalent of `walkSteps`. Stops before a batch that would exceed the record limit. */
@@ -24,21 +24,21 @@ export function* walkBatches(
   source: ByteSource,
   kernel: FrameKernel,
   options: WalkOptions,
-): Steps<WalkResult<Halt | 'limit'>> {
+): Interruptible<WalkResult<Halt | 'limit'>> {
   const { state = new ScanState(options.baseOffset), recordLimit = Infinity, from = 0 } = options;
   const window = new SlidingWindow(source, kernel.window);
   let position = from;
   /** Batches before this position skip the fast path and are checked individually. */
-  let lookedAt = from;
-  let toldPosition = from;
+  let slowPathEnd = from;
+  let reportedPosition = from;
   const endWith = (halt: Halt | 'limit'): WalkResult<Halt | 'limit'> => {
     if (position > from) state.lastOffset = state.nextOffset - 1n;
     return { halt, validBytes: position, state };
   };
   while (position < source.size) {
-    if (position - toldPosition >= kernel.window.length) yield (toldPosition = position);
+    if (position - reportedPosition >= kernel.window.length) yield (reportedPosition = position);
     const leftBytes = source.size - position;
-    const head = judgeBatchFront(
+    const head = parseBatchHead(
       window.bytes(position, Math.min(leftBytes, BATCH_FRONT_BYTES)),
       leftBytes,
     );
@@ -48,15 +48,15 @@ export function* walkBatches(
       );
     }
     if (typeof head === 'string') return endWith(head);
-    if (position >= lookedAt && head.codec === 'none' && head.bytes <= kernel.window.length) {
+    if (position >= slowPathEnd && head.codec === 'none' && head.bytes <= kernel.window.length) {
       const bytes = window.from(position, head.bytes);
       const takenBytes = takePlainBatches(kernel, bytes, position, state, options);
       position += takenBytes;
       if (takenBytes > 0) continue;
       // Without this, every unusual batch could trigger another scan of the rest of the window.
-      lookedAt = position + bytes.length;
+      slowPathEnd = position + bytes.length;
     }
-    if (!batchHolds(window, position, head)) return endWith('bad_crc');
+    if (!batchChecksumMatches(window, position, head)) return endWith('bad_crc');
     if (head.fault) return endWith(head.fault);
     if (head.offset !== state.nextOffset) return endWith('bad_offset');
     if (state.records + head.records > recordLimit) return endWith('limit');
@@ -83,7 +83,7 @@ function takePlainBatches(
   const view = new DataView(bytes.buffer, bytes.byteOffset, end);
   let at = 0;
   while (at < end && view.getBigUint64(at + BATCH_MAGIC.length) === state.nextOffset) {
-    const batch = sumsAt(view, at);
+    const batch = readBatchTotals(view, at);
     const fixedChecksum = kernel.checksum(start + at + BATCH_HEADER_BYTES, FIXED_BODY_BYTES);
     if (crc32OfBoth(fixedChecksum, batch.entriesChecksum, batch.entriesBytes) !== batch.checksum)
       break;
@@ -106,7 +106,7 @@ function takeBatch(
 ): void {
   const { offset, records } = head;
   if (options.onUnreadable) {
-    const entries = entriesOf(frame, head);
+    const entries = decodeEntries(frame, head);
     if (!entries) options.onUnreadable({ position, firstOffset: offset, records });
     else if (entries.hasEmpty) options.filled?.look(entriesAsFrames(entries, offset));
     options.filled?.endBatch(head);
@@ -117,7 +117,7 @@ function takeBatch(
   count(state, head);
 }
 
-function count(state: ScanState, { records, logicalBytes }: BatchSums): void {
+function count(state: ScanState, { records, logicalBytes }: BatchTotals): void {
   state.firstOffset ??= state.nextOffset;
   state.records += records;
   state.batches++;

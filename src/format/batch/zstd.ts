@@ -41,7 +41,7 @@ export function inflate(payload: Buffer, bytes: number): Buffer | null {
  * reach further.
  * @throws RangeError if a frame is malformed.
  */
-function* boundedFrames(payload: Buffer, mostBytes: number): Generator<Buffer> {
+function* boundedFrames(payload: Buffer, maxBytes: number): Generator<Buffer> {
   for (let start = 0, at = 0; start < payload.length; start = at) {
     if (payload.readUInt32LE(at) !== MAGIC) throw new RangeError('not a zstd frame');
     const flags = payload.readUInt8(at + 4);
@@ -49,18 +49,18 @@ function* boundedFrames(payload: Buffer, mostBytes: number): Generator<Buffer> {
     const sizeBytes = flags >> 6 === 0 ? Number(isSingle) : 1 << (flags >> 6);
     const dictionaryBytes = (1 << (flags & 3)) >> 1;
     at += (isSingle ? 5 : 6) + dictionaryBytes + sizeBytes;
-    const claim = payload
+    const declaredSize = payload
       .subarray(at - sizeBytes, at)
       .reduceRight((size, byte) => size * 256 + byte, 0);
-    let room = 0;
-    for (let header = 0; (header & 1) === 0; room += BLOCK_BYTES) {
+    let capacity = 0;
+    for (let header = 0; (header & 1) === 0; capacity += BLOCK_BYTES) {
       header = payload.readUIntLE(at, 3);
       at += 3 + (((header >> 1) & 3) === RLE_BLOCK ? 1 : header >> 3);
     }
     // If this bit is set, a four-byte checksum follows.
     at += flags & 4;
-    const bound = Math.min(room, mostBytes);
-    if (claim > bound || at > payload.length)
+    const bound = Math.min(capacity, maxBytes);
+    if (declaredSize > bound || at > payload.length)
       throw new RangeError('zstd frame size is out of bounds');
     const frame = payload.subarray(start, at);
     const window = Math.ceil(Math.log2(Math.max(bound, BLOCK_BYTES)) - 10) << 3;

@@ -2,9 +2,9 @@ import { MD5_WASM } from './md5-wasm.js';
 
 export const BLOCK_BYTES = 64;
 /** Number of sequences hashed in parallel. */
-const ABREAST = 8;
+const PARALLEL_SEQUENCES = 8;
 /** Below this many sequences, Node's MD5 is faster for a sequence that has not started yet. */
-const WORTH_IT = 3;
+const MIN_PARALLEL_SEQUENCES = 3;
 
 const PAGE_BYTES = 65536;
 /** Enough for one scan window plus the remainder of the previous window. */
@@ -20,13 +20,13 @@ export interface Sequence {
   /** Words A to D, in the output byte order of RFC 1321. */
   readonly state: Buffer;
   /** Whether any block has been hashed into `state`. */
-  begun: boolean;
+  started: boolean;
   /**
    * Address of the lane that buffers the pending bytes; `null` while less than a block is pending.
    */
   lane: number | null;
   /** Number of pending bytes. */
-  waiting: number;
+  pendingBytes: number;
   /** Pending bytes, buffered until a lane is assigned. */
   readonly rest: Buffer;
 }
@@ -67,27 +67,27 @@ export class Md5Lanes {
 
   /** Buffers input. Returns `false` if the lane is full: call `advance` and retry. */
   append(sequence: Sequence, bytes: Uint8Array): boolean {
-    if (sequence.waiting + bytes.length > LANE_BYTES) return false;
+    if (sequence.pendingBytes + bytes.length > LANE_BYTES) return false;
     if (sequence.lane === null) {
       sequence.lane = this.#free.pop() ?? this.#grow();
       this.#sequences.add(sequence);
-      this.#bytes.set(sequence.rest.subarray(0, sequence.waiting), sequence.lane);
+      this.#bytes.set(sequence.rest.subarray(0, sequence.pendingBytes), sequence.lane);
     }
-    this.#bytes.set(bytes, sequence.lane + sequence.waiting);
-    sequence.waiting += bytes.length;
+    this.#bytes.set(bytes, sequence.lane + sequence.pendingBytes);
+    sequence.pendingBytes += bytes.length;
     return true;
   }
 
   /**
    * Hands back a sequence's pending bytes. They are valid until the next `append` to any sequence.
    */
-  takeBack(sequence: Sequence): Buffer {
-    const { lane, waiting, rest } = sequence;
+  takePending(sequence: Sequence): Buffer {
+    const { lane, pendingBytes: waiting, rest } = sequence;
     if (lane === null) return rest.subarray(0, waiting);
     this.#free.push(lane);
     this.#sequences.delete(sequence);
     sequence.lane = null;
-    sequence.waiting = 0;
+    sequence.pendingBytes = 0;
     return this.#bytes.subarray(lane, lane + waiting);
   }
 
@@ -99,46 +99,46 @@ export class Md5Lanes {
    */
   advance(sequence: Sequence): boolean {
     const half = blocksIn(sequence) / 2;
-    const together = [sequence];
+    const group = [sequence];
     for (const other of this.#sequences) {
-      if (together.length === ABREAST) break;
-      if (other !== sequence && blocksIn(other) >= half) together.push(other);
+      if (group.length === PARALLEL_SEQUENCES) break;
+      if (other !== sequence && blocksIn(other) >= half) group.push(other);
     }
-    if (!sequence.begun && together.length < WORTH_IT) return false;
-    this.#digest(sequence, together, Math.min(...together.map(blocksIn)));
+    if (!sequence.started && group.length < MIN_PARALLEL_SEQUENCES) return false;
+    this.#digest(sequence, group, Math.min(...group.map(blocksIn)));
     return true;
   }
 
-  #digest(lead: Sequence, together: readonly Sequence[], blocks: number): void {
+  #digest(lead: Sequence, group: readonly Sequence[], blocks: number): void {
     const bytes = this.#bytes;
-    for (let n = 0; n < ABREAST; n++) {
+    for (let n = 0; n < PARALLEL_SEQUENCES; n++) {
       // Unused SIMD slots repeat the lead sequence.
-      const sequence = together[n] ?? lead;
+      const sequence = group[n] ?? lead;
       bytes.writeInt32LE(laneOf(sequence), ADDRESSES_AT + n * 4);
       for (let at = 0; at < 16; at += 4) sequence.state.copy(bytes, stateAt(n, at), at, at + 4);
     }
     this.#run(blocks);
-    for (const [n, sequence] of together.entries()) {
+    for (const [n, sequence] of group.entries()) {
       for (let at = 0; at < 16; at += 4) {
         bytes.copy(sequence.state, at, stateAt(n, at), stateAt(n, at) + 4);
       }
-      sequence.begun = true;
+      sequence.started = true;
       this.#drop(sequence, blocks * BLOCK_BYTES);
     }
   }
 
   /** Releases a sequence's lane if less than one block is pending. */
-  leave(sequence: Sequence): void {
+  releaseLane(sequence: Sequence): void {
     if (sequence.lane !== null) this.#drop(sequence, 0);
   }
 
   /** Discards the first `length` pending bytes. Releases the lane if less than a block remains. */
   #drop(sequence: Sequence, length: number): void {
     const lane = laneOf(sequence);
-    this.#bytes.copyWithin(lane, lane + length, lane + sequence.waiting);
-    sequence.waiting -= length;
-    if (sequence.waiting >= BLOCK_BYTES) return;
-    this.#bytes.copy(sequence.rest, 0, lane, lane + sequence.waiting);
+    this.#bytes.copyWithin(lane, lane + length, lane + sequence.pendingBytes);
+    sequence.pendingBytes -= length;
+    if (sequence.pendingBytes >= BLOCK_BYTES) return;
+    this.#bytes.copy(sequence.rest, 0, lane, lane + sequence.pendingBytes);
     this.#free.push(lane);
     this.#sequences.delete(sequence);
     sequence.lane = null;
@@ -152,7 +152,7 @@ export class Md5Lanes {
   }
 }
 
-function blocksIn({ waiting }: Sequence): number {
+function blocksIn({ pendingBytes: waiting }: Sequence): number {
   return Math.floor(waiting / BLOCK_BYTES);
 }
 

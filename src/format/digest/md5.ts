@@ -11,7 +11,7 @@ const lanes = Md5Lanes.create();
  * there are too few, it falls back to Node's MD5.
  */
 export class Md5 {
-  #alone: Hash | null = lanes ? null : createHash('md5');
+  #native: Hash | null = lanes ? null : createHash('md5');
   #sequence = newSequence();
   #length = 0;
 
@@ -24,62 +24,62 @@ export class Md5 {
 
   /** Returns an independent digest with the same state. */
   copy(): Md5 {
-    this.#settle();
+    this.#flush();
     const copy = new Md5();
-    copy.#alone = this.#alone?.copy() ?? null;
-    const { state, begun, waiting, rest } = this.#sequence;
-    copy.#sequence = { ...newSequence(state, rest), begun, waiting };
+    copy.#native = this.#native?.copy() ?? null;
+    const { state, started: begun, pendingBytes: waiting, rest } = this.#sequence;
+    copy.#sequence = { ...newSequence(state, rest), started: begun, pendingBytes: waiting };
     copy.#length = this.#length;
     return copy;
   }
 
   /** Finalizes the digest and returns 32 hexadecimal digits. */
   digest(): string {
-    this.#settle();
-    if (!this.#sequence.begun) this.#goAlone();
-    if (this.#alone) return this.#alone.digest('hex');
-    const { waiting, state } = this.#sequence;
+    this.#flush();
+    if (!this.#sequence.started) this.#switchToNative();
+    if (this.#native) return this.#native.digest('hex');
+    const { pendingBytes: waiting, state } = this.#sequence;
     const end = Buffer.alloc((waiting < 56 ? BLOCK_BYTES : 2 * BLOCK_BYTES) - waiting);
     end.writeUInt8(0x80);
     end.writeBigUInt64LE(BigInt(this.#length) * 8n, end.length - 8);
     this.#append(end);
-    this.#settle();
+    this.#flush();
     return state.toString('hex');
   }
 
   #append(bytes: Uint8Array): void {
-    while (!this.#alone && lanes?.append(this.#sequence, bytes) === false) this.#advance();
-    this.#alone?.update(bytes);
+    while (!this.#native && lanes?.append(this.#sequence, bytes) === false) this.#advance();
+    this.#native?.update(bytes);
   }
 
   /** Hashes all complete blocks and releases the lane. */
-  #settle(): void {
-    while (!this.#alone && this.#sequence.waiting >= BLOCK_BYTES) this.#advance();
-    lanes?.leave(this.#sequence);
+  #flush(): void {
+    while (!this.#native && this.#sequence.pendingBytes >= BLOCK_BYTES) this.#advance();
+    lanes?.releaseLane(this.#sequence);
   }
 
   #advance(): void {
-    if (lanes?.advance(this.#sequence) === false) this.#goAlone();
+    if (lanes?.advance(this.#sequence) === false) this.#switchToNative();
   }
 
-  #goAlone(): void {
-    this.#alone ??= ownDigest();
-    if (this.#alone) {
-      if (lanes) this.#alone.update(lanes.takeBack(this.#sequence));
-    } else this.#sequence.begun = true; // No native MD5: use a lane even without other sequences.
+  #switchToNative(): void {
+    this.#native ??= createNativeMd5();
+    if (this.#native) {
+      if (lanes) this.#native.update(lanes.takePending(this.#sequence));
+    } else this.#sequence.started = true; // No native MD5: use a lane even without other sequences.
   }
 }
 
-let isRefused = false;
+let isNativeUnavailable = false;
 
 /** Returns Node's MD5, or `null` if OpenSSL rejects MD5 because the host is in FIPS mode. */
-function ownDigest(): Hash | null {
-  if (isRefused) return null;
+function createNativeMd5(): Hash | null {
+  if (isNativeUnavailable) return null;
   try {
     return createHash('md5');
   } catch (error) {
     if (!lanes) throw error;
-    isRefused = true;
+    isNativeUnavailable = true;
     return null;
   }
 }
@@ -91,9 +91,9 @@ function newSequence(
 ): Sequence {
   return {
     state: Buffer.from(state),
-    begun: false,
+    started: false,
     lane: null,
-    waiting: 0,
+    pendingBytes: 0,
     rest: Buffer.from(rest),
   };
 }

@@ -40,14 +40,14 @@ export function addonCrc32(): Crc32 | null {
     const { crc32: candidate } = createRequire(import.meta.url)('@node-rs/crc32') as {
       crc32: Crc32;
     };
-    addon = isRight(candidate) ? candidate : null;
+    addon = passesSelfTest(candidate) ? candidate : null;
   } catch {
     addon = null;
   }
   return addon;
 }
 
-function isRight(candidate: Crc32): boolean {
+function passesSelfTest(candidate: Crc32): boolean {
   const digits = Buffer.from('123456789');
   const long = new Uint8Array(LONG_BYTES).fill(7);
   return (

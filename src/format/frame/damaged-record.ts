@@ -1,6 +1,6 @@
 import { isAllZero, readBytes, type ByteSource } from '../scan/byte-source.js';
 import { FRAME_HEADER_BYTES, KEY_LENGTH_AT, MIN_FRAME_BYTES, MIN_PAYLOAD_BYTES } from './frame.js';
-import { readU32, startsWithMagic, readFrameHead, checksumHolds } from './frame-header.js';
+import { readU32, startsWithMagic, readFrameHead, frameChecksumMatches } from './frame-header.js';
 import { readStoredRecord } from './stored-record.js';
 
 /** Maximum number of headers to parse in a corrupt record. */
@@ -42,7 +42,7 @@ export class DamagedRecords {
     if (byFields !== undefined) {
       const agrees =
         byFields === claimedEnd ||
-        this.#checksumHolds(position, byFields, readU32(head, 6)) ||
+        this.#checksumMatches(position, byFields, readU32(head, 6)) ||
         (this.#isValidFrame(byFields) && !this.#leadsToFrame(head, claimedEnd));
       if (agrees) return byFields;
     }
@@ -50,11 +50,11 @@ export class DamagedRecords {
     if (claimedEnd > source.size) {
       return fieldsRunPastFile(source, position, claimedEnd) ? source.size : null;
     }
-    return this.#endsThere(claimedEnd) ? claimedEnd : null;
+    return this.#isFrameBoundary(claimedEnd) ? claimedEnd : null;
   }
 
   /** Whether `position` is the end of the file or the start of a possibly corrupt frame. */
-  #endsThere(position: number): boolean {
+  #isFrameBoundary(position: number): boolean {
     const leftBytes = this.#source.size - position;
     return (
       leftBytes === 0 || (leftBytes >= 2 && startsWithMagic(readBytes(this.#source, position, 2)))
@@ -75,14 +75,14 @@ export class DamagedRecords {
 
   #isValidFrame(position: number): boolean {
     const head = readFrameHead(this.#source, position);
-    return head !== null && this.#checksumHolds(position, head.end, head.checksum);
+    return head !== null && this.#checksumMatches(position, head.end, head.checksum);
   }
 
-  #checksumHolds(position: number, end: number, checksum: number): boolean {
+  #checksumMatches(position: number, end: number, checksum: number): boolean {
     const payloadBytes = end - position - FRAME_HEADER_BYTES;
     if (payloadBytes > this.#budgetBytes) return false;
     this.#budgetBytes -= payloadBytes;
-    return checksumHolds(this.#source, { position, end, checksum });
+    return frameChecksumMatches(this.#source, { position, end, checksum });
   }
 }
 

@@ -7,7 +7,7 @@ import { FRAME_HEADER_BYTES } from './frame.js';
 import { readStoredRecord, type StoredRecord } from './stored-record.js';
 
 /** Consecutive valid frames. `source` is valid only until the generator is resumed. */
-export interface GoodFrames {
+export interface ValidFrames {
   readonly source: ByteSource;
   /** Start of the first frame; `until` is the end of the last. */
   readonly from: number;
@@ -31,21 +31,21 @@ export function* readChain(
   source: ByteSource,
   kernel: FrameKernel,
   from: number,
-): Generator<GoodFrames | number, ChainEnd> {
+): Generator<ValidFrames | number, ChainEnd> {
   let memory: LoadedBytes | null = null;
   const onFrames = (frames: Uint8Array, position: number): void => {
     memory = new LoadedBytes(frames, position);
   };
   /** End of the last valid frame. Frames before `yieldedEnd` have already been yielded. */
   let validEnd = from;
-  let toldEnd = from;
+  let yieldedEnd = from;
   const onReached = (_: number, position: number): void => {
     validEnd = position;
   };
   // A frame too large for memory is yielded as a separate run, backed by the file.
-  const untold = function* (until: number): Generator<GoodFrames> {
-    if (until > toldEnd) yield { source, from: toldEnd, until };
-    toldEnd = until;
+  const yieldPending = function* (until: number): Generator<ValidFrames> {
+    if (until > yieldedEnd) yield { source, from: yieldedEnd, until };
+    yieldedEnd = until;
   };
   const options = { baseOffset: 0n, from, parse: true, onFrames, onReached };
   const steps = walkSteps(source, kernel, options);
@@ -53,14 +53,14 @@ export function* readChain(
     const step = steps.next();
     const run = memory as LoadedBytes | null;
     memory = null;
-    yield* untold(run?.start ?? validEnd);
+    yield* yieldPending(run?.start ?? validEnd);
     if (step.done === true) {
       const { halt, validBytes, state } = step.value;
       return { halt, validBytes, lastOffset: state.lastOffset };
     }
     if (run) {
       yield { source: run, from: run.start, until: run.size };
-      toldEnd = run.size;
+      yieldedEnd = run.size;
     } else {
       yield step.value;
     }
@@ -68,7 +68,7 @@ export function* readChain(
 }
 
 /** The records of a run, in order. */
-export function* recordsOf({ source, from, until }: GoodFrames): Generator<StoredRecord> {
+export function* recordsOf({ source, from, until }: ValidFrames): Generator<StoredRecord> {
   for (let position = from; position < until;) {
     const length = loadBytes(source, position, FRAME_HEADER_BYTES).u32(position + 2);
     const end = position + FRAME_HEADER_BYTES + length;

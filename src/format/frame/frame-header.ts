@@ -1,4 +1,4 @@
-import { readBytes, readPieces, type ByteSource } from '../scan/byte-source.js';
+import { readBytes, readInChunks, type ByteSource } from '../scan/byte-source.js';
 import { crc32 } from './crc32.js';
 import { MAGIC, FRAME_HEADER_BYTES, MIN_PAYLOAD_BYTES, MIN_FRAME_BYTES } from './frame.js';
 
@@ -30,7 +30,7 @@ export function startsWithMagic(bytes: Uint8Array, at = 0): boolean {
  * - `zeros`: two leading zeros; blank if the rest of the file is zero, otherwise `bad_magic`
  * - `bad_magic`: anything else
  */
-export type FrontKind = 'frame' | 'incomplete' | 'zeros' | 'bad_magic';
+export type FrameStartKind = 'frame' | 'incomplete' | 'zeros' | 'bad_magic';
 
 /**
  * Classifies the bytes at a frame boundary. The checks must run in the same order as in the Malachi
@@ -38,7 +38,7 @@ export type FrontKind = 'frame' | 'incomplete' | 'zeros' | 'bad_magic';
  * @param head the next 10 bytes, or fewer at the end of the file.
  * @param remaining bytes from the boundary to the end of the file.
  */
-export function judgeFront(head: Uint8Array, remaining: number): FrontKind {
+export function classifyFrameStart(head: Uint8Array, remaining: number): FrameStartKind {
   if (remaining >= FRAME_HEADER_BYTES && startsWithMagic(head)) {
     const length = readU32(head, 2);
     if (remaining - FRAME_HEADER_BYTES < length) return 'incomplete';
@@ -49,8 +49,10 @@ export function judgeFront(head: Uint8Array, remaining: number): FrontKind {
 }
 
 /** Since Malachi 0.26, one leading zero is enough for `zeros` if less than a header remains. */
-export function judgeNewerFront(head: Uint8Array, remaining: number): FrontKind {
-  return remaining < FRAME_HEADER_BYTES && head[0] === 0 ? 'zeros' : judgeFront(head, remaining);
+export function classifyNewerFrameStart(head: Uint8Array, remaining: number): FrameStartKind {
+  return remaining < FRAME_HEADER_BYTES && head[0] === 0
+    ? 'zeros'
+    : classifyFrameStart(head, remaining);
 }
 
 /** The header and offset of a frame that fits in its file. The checksum has not been verified. */
@@ -69,7 +71,7 @@ export function readFrameHead(
 ): FrameHead | null {
   if (position + MIN_FRAME_BYTES > size) return null;
   const front = readBytes(source, position, FRAME_HEADER_BYTES + 8);
-  if (judgeFront(front, size - position) !== 'frame') return null;
+  if (classifyFrameStart(front, size - position) !== 'frame') return null;
   const end = position + FRAME_HEADER_BYTES + readU32(front, 2);
   return { position, end, checksum: readU32(front, 6), offset: readU64(front, FRAME_HEADER_BYTES) };
 }
@@ -79,9 +81,9 @@ export function offsetAt(source: ByteSource, position: number): bigint {
   return readU64(readBytes(source, position + FRAME_HEADER_BYTES, 8), 0);
 }
 
-export function checksumHolds(source: ByteSource, head: Omit<FrameHead, 'offset'>): boolean {
+export function frameChecksumMatches(source: ByteSource, head: Omit<FrameHead, 'offset'>): boolean {
   let checksum = 0;
-  for (const piece of readPieces(source, head.position + FRAME_HEADER_BYTES, head.end))
+  for (const piece of readInChunks(source, head.position + FRAME_HEADER_BYTES, head.end))
     checksum = crc32(piece, checksum);
   return checksum === head.checksum;
 }

@@ -1,5 +1,5 @@
 import { itemAt } from '../../basics/lists.js';
-import type { Steps } from '../../basics/steps.js';
+import type { Interruptible } from '../../basics/steps.js';
 import type { ByteSource } from '../scan/byte-source.js';
 import { crc32OfSuffix } from './crc32-combine.js';
 import { crc32 } from './crc32.js';
@@ -48,7 +48,7 @@ export class PrefixChecksums {
     from: number,
     piece: Uint8Array,
     maxEntries = MAX_ENTRIES,
-  ): Steps<PrefixChecksums> {
+  ): Interruptible<PrefixChecksums> {
     const start = from - (from % PAGE_BYTES);
     let stepBytes = PAGE_BYTES;
     while ((source.size - start) / stepBytes > maxEntries) stepBytes *= 2;

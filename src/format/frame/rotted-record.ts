@@ -6,7 +6,7 @@ import { readBytes, type ByteSource } from '../scan/byte-source.js';
 import { writtenEnd } from '../scan/written-end.js';
 
 /** Number of trailing zeros in a record with an empty value and no headers. */
-const ZEROS_OF_A_RECORD = 8;
+const MAX_TRAILING_ZEROS = 8;
 
 /**
  * Whether an apparently torn tail may be a fully written record that was corrupted later. That is
@@ -19,7 +19,7 @@ export function mayBeRecord(source: ByteSource, validBytes: number): boolean {
   if (!startsWithMagic(header)) return false;
   const dataEnd = writtenEnd(source, validBytes);
   const isEnd = (end: number): boolean =>
-    end <= source.size && dataEnd <= end && dataEnd >= end - ZEROS_OF_A_RECORD;
+    end <= source.size && dataEnd <= end && dataEnd >= end - MAX_TRAILING_ZEROS;
   const length = readU32(header, 2);
   if (length >= MIN_PAYLOAD_BYTES && isEnd(validBytes + FRAME_HEADER_BYTES + length)) return true;
   const record = readStoredRecord(source, validBytes, source.size, HEADER_LIMIT);

@@ -9,19 +9,19 @@ import { readU32 } from '../frame/frame-header.js';
  */
 
 /** Name of the header that identifies a placeholder. */
-export const FILLED_HEADER = 'malachi-repair';
+export const PLACEHOLDER_HEADER = 'malachi-repair';
 
 /** Size of the smallest placeholder that contains the full header name. */
-export const PLAIN_FILLED_BYTES = MIN_FRAME_BYTES + 8 + FILLED_HEADER.length;
+export const STANDARD_PLACEHOLDER_BYTES = MIN_FRAME_BYTES + 8 + PLACEHOLDER_HEADER.length;
 /** Number of leading frame bytes needed to recognize a placeholder. */
-export const FILLED_FRONT_BYTES = PLAIN_FILLED_BYTES;
+export const PLACEHOLDER_PREFIX_BYTES = STANDARD_PLACEHOLDER_BYTES;
 
 /** Size of the smallest frame that can contain a header (with an empty name). */
 export const WITH_HEADER_BYTES = MIN_FRAME_BYTES + 8;
 const BLANK = 0x20;
 const PIECE_BYTES = 64 * 1024;
 
-export interface FilledRecord {
+export interface PlaceholderRecord {
   readonly offset: bigint;
   /** The preceding record's timestamp, in milliseconds since the Unix epoch. */
   readonly timestamp: bigint;
@@ -34,12 +34,17 @@ export interface FilledRecord {
  * header, with its name truncated to fit. Frames of 40 to 46 bytes have a value of spaces instead.
  * A 39-byte frame has no marker.
  */
-export function* filledFrame({ offset, timestamp, bytes }: FilledRecord): Generator<Uint8Array> {
-  const room = bytes - MIN_FRAME_BYTES;
-  if (room < 0) throw new RangeError(`a frame has ${MIN_FRAME_BYTES} bytes or more, not ${bytes}`);
-  const name = Buffer.from(FILLED_HEADER).subarray(0, Math.max(0, room - 8));
+export function* encodePlaceholder({
+  offset,
+  timestamp,
+  bytes,
+}: PlaceholderRecord): Generator<Uint8Array> {
+  const spareBytes = bytes - MIN_FRAME_BYTES;
+  if (spareBytes < 0)
+    throw new RangeError(`a frame has ${MIN_FRAME_BYTES} bytes or more, not ${bytes}`);
+  const name = Buffer.from(PLACEHOLDER_HEADER).subarray(0, Math.max(0, spareBytes - 8));
   const hasHeader = bytes >= WITH_HEADER_BYTES;
-  const blanks = hasHeader ? room - 8 - name.length : room;
+  const blanks = hasHeader ? spareBytes - 8 - name.length : spareBytes;
   const front = Buffer.alloc(bytes - blanks - (hasHeader ? 0 : 4));
   front.writeUInt16BE(MAGIC, 0);
   front.writeUInt32BE(bytes - FRAME_HEADER_BYTES, 2);
@@ -52,7 +57,7 @@ export function* filledFrame({ offset, timestamp, bytes }: FilledRecord): Genera
   }
   // Length of the padding: the header's value, or the record's value if there is no header.
   front.writeUInt32BE(blanks, front.length - 4);
-  const rest = (): Generator<Uint8Array> => blanksAnd(blanks, hasHeader ? 0 : 4);
+  const rest = (): Generator<Uint8Array> => paddingChunks(blanks, hasHeader ? 0 : 4);
   let checksum = crc32(front.subarray(FRAME_HEADER_BYTES));
   for (const piece of rest()) checksum = crc32(piece, checksum);
   front.writeUInt32BE(checksum, 6);
@@ -61,7 +66,7 @@ export function* filledFrame({ offset, timestamp, bytes }: FilledRecord): Genera
 }
 
 /** Consecutive placeholders with a given total size. */
-export interface Filling {
+export interface PlaceholderSequence {
   readonly firstOffset: bigint;
   readonly records: number;
   readonly bytes: number;
@@ -69,29 +74,34 @@ export interface Filling {
 }
 
 /** Encodes the placeholders in chunks. Leftover bytes go to the first records, one each. */
-export function* filledFrames({
+export function* encodePlaceholders({
   firstOffset,
   records,
   bytes,
   timestamp,
-}: Filling): Generator<Uint8Array> {
+}: PlaceholderSequence): Generator<Uint8Array> {
   for (let n = 0; n < records; n++) {
-    yield* filledFrame({
+    yield* encodePlaceholder({
       offset: firstOffset + BigInt(n),
       timestamp,
-      bytes: shareOf(bytes, records, n, 1),
+      bytes: placeholderSliceBytes(bytes, records, n, 1),
     });
   }
 }
 
 /** Total size of `count` placeholders from index `first`, when `records` of them share `bytes`. */
-export function shareOf(bytes: number, records: number, first: number, count: number): number {
+export function placeholderSliceBytes(
+  bytes: number,
+  records: number,
+  first: number,
+  count: number,
+): number {
   return (
     Math.floor(bytes / records) * count + Math.min(count, Math.max(0, (bytes % records) - first))
   );
 }
 
-function* blanksAnd(blanks: number, zeros: number): Generator<Uint8Array> {
+function* paddingChunks(blanks: number, zeros: number): Generator<Uint8Array> {
   const piece = Buffer.alloc(Math.min(blanks, PIECE_BYTES), BLANK);
   for (let leftBytes = blanks; leftBytes > 0; leftBytes -= PIECE_BYTES) {
     yield leftBytes < PIECE_BYTES ? piece.subarray(0, leftBytes) : piece;
@@ -104,7 +114,7 @@ function* blanksAnd(blanks: number, zeros: number): Generator<Uint8Array> {
  * the record. A 39-byte placeholder has no marker and is treated as an ordinary record.
  * @param bytes must contain the frame's first 61 bytes at `at`, or all of a shorter frame.
  */
-export function isFilled(bytes: Uint8Array, at = 0): boolean {
+export function isPlaceholderFrame(bytes: Uint8Array, at = 0): boolean {
   const payloadAt = at + FRAME_HEADER_BYTES;
   const keyLengthAt = payloadAt + KEY_LENGTH_AT;
   if (readU32(bytes, keyLengthAt) !== 0 || bytes[keyLengthAt - 1] !== 0) return false;
@@ -117,10 +127,10 @@ export function isFilled(bytes: Uint8Array, at = 0): boolean {
   }
   const nameAt = at + MIN_FRAME_BYTES + 4;
   if (valueLength !== 0 || readU32(bytes, nameAt - 8) !== 1) return false;
-  const nameBytes = Math.min(FILLED_HEADER.length, frameBytes - WITH_HEADER_BYTES);
+  const nameBytes = Math.min(PLACEHOLDER_HEADER.length, frameBytes - WITH_HEADER_BYTES);
   if (readU32(bytes, nameAt - 4) !== nameBytes) return false;
   for (let n = 0; n < nameBytes; n++) {
-    if (bytes[nameAt + n] !== FILLED_HEADER.charCodeAt(n)) return false;
+    if (bytes[nameAt + n] !== PLACEHOLDER_HEADER.charCodeAt(n)) return false;
   }
   return readU32(bytes, nameAt + nameBytes) === frameBytes - WITH_HEADER_BYTES - nameBytes;
 }

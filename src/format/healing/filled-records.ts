@@ -1,14 +1,14 @@
 import type { BatchHead } from '../batch/batch-head.js';
 import { readU32, readU64 } from '../frame/frame-header.js';
 import { FRAME_HEADER_BYTES, TIMESTAMP_AT } from '../frame/frame.js';
-import { WITH_HEADER_BYTES, isFilled } from './filled-record.js';
+import { WITH_HEADER_BYTES, isPlaceholderFrame } from './filled-record.js';
 
 /**
  * Collects the offsets of placeholders while a file is scanned. A producer can write a record that
  * looks like a placeholder without a header, so such a frame must also have its neighbour's
  * timestamp.
  */
-export class FilledRecords {
+export class PlaceholderCollector {
   /** Inclusive offset ranges. */
   readonly stretches: { readonly first: bigint; last: bigint }[] = [];
   #previousBatch: BatchHead | null = null;
@@ -17,7 +17,7 @@ export class FilledRecords {
   look(frames: Uint8Array): void {
     for (let at = 0, previous = null, next; at < frames.length; previous = at, at = next) {
       next = at + FRAME_HEADER_BYTES + readU32(frames, at + 2);
-      if (!isFilled(frames, at)) continue;
+      if (!isPlaceholderFrame(frames, at)) continue;
       const offset = readU64(frames, at + FRAME_HEADER_BYTES);
       if (next - at < WITH_HEADER_BYTES) {
         const timestamp = readU64(frames, at + TIMESTAMP_AT);
@@ -28,8 +28,8 @@ export class FilledRecords {
             : timestamp !== readU64(frames, neighbour + TIMESTAMP_AT);
         if (isProduced) continue;
       }
-      const stretch = this.stretches.at(-1);
-      if (stretch?.last === offset - 1n) stretch.last = offset;
+      const range = this.stretches.at(-1);
+      if (range?.last === offset - 1n) range.last = offset;
       else this.stretches.push({ first: offset, last: offset });
     }
   }

@@ -8,7 +8,7 @@ import { crc32 } from '../frame/crc32.js';
 import { FRAME_HEADER_BYTES, MAGIC, MIN_FRAME_BYTES, MIN_PAYLOAD_BYTES } from '../frame/frame.js';
 import { readU32, readU16 } from '../frame/frame-header.js';
 import { readBytes, type ByteSource } from '../scan/byte-source.js';
-import { isSoundRecord } from './sound-record.js';
+import { isIntactRecord } from './sound-record.js';
 import { bitsOfSyndrome, type BitPlace } from './syndrome.js';
 
 const MAGIC_BYTES = 2;
@@ -19,7 +19,7 @@ const MAGIC_BYTES = 2;
 const HEAL_MAX_PAYLOAD_BYTES = 4096;
 
 /** A corrupt byte range where a frame was expected. */
-export interface DamagedPlace {
+export interface CorruptRegion {
   /** End of the preceding intact frame, or the start of the file. */
   readonly position: number;
   /** Start of the next intact frame, or the end of the file. */
@@ -57,7 +57,7 @@ export interface HealedFrame {
  *   (`too_large`), or has more than a single-bit error (`not_one_bit`)
  * - `ambiguous`: several corrections are valid, so none is trusted
  */
-export type HealAnswer =
+export type HealResult =
   | HealedFrame
   | { readonly kind: 'none'; readonly reason: 'sound' | 'too_large' | 'not_one_bit' }
   | { readonly kind: 'ambiguous'; readonly flips: readonly BitFlip[] };
@@ -70,37 +70,37 @@ export type HealAnswer =
  */
 export function healFrame(
   source: ByteSource,
-  place: DamagedPlace,
+  place: CorruptRegion,
   maxPayloadBytes = HEAL_MAX_PAYLOAD_BYTES,
-): HealAnswer {
+): HealResult {
   const { position, end, offset } = place;
-  const room = end - position;
-  if (room < MIN_FRAME_BYTES) return { kind: 'none', reason: 'not_one_bit' };
+  const regionBytes = end - position;
+  if (regionBytes < MIN_FRAME_BYTES) return { kind: 'none', reason: 'not_one_bit' };
   // Read the largest allowed frame plus the next magic, which confirms the frame boundary.
   const bytes = readBytes(
     source,
     position,
-    Math.min(room, FRAME_HEADER_BYTES + MAGIC_BYTES + maxPayloadBytes),
+    Math.min(regionBytes, FRAME_HEADER_BYTES + MAGIC_BYTES + maxPayloadBytes),
   );
 
   const fits = (length: number): boolean =>
     length >= MIN_PAYLOAD_BYTES &&
     length <= maxPayloadBytes &&
-    mayEndAt(bytes, FRAME_HEADER_BYTES + length, room, place.records);
+    mayEndAt(bytes, FRAME_HEADER_BYTES + length, regionBytes, place.records);
   const claimedLength = readU32(bytes, 2);
   if (
     fits(claimedLength) &&
-    isSoundRecord(bytes.subarray(0, FRAME_HEADER_BYTES + claimedLength), offset)
+    isIntactRecord(bytes.subarray(0, FRAME_HEADER_BYTES + claimedLength), offset)
   ) {
     return { kind: 'none', reason: 'sound' };
   }
 
   const frames: HealedFrame[] = [];
-  for (const { at, bit } of suspects(bytes, fits)) {
+  for (const { at, bit } of candidateBits(bytes, fits)) {
     const length = readU32(flipped(bytes.subarray(0, FRAME_HEADER_BYTES), at, bit), 2);
     if (!fits(length)) continue;
     const frame = flipped(bytes.subarray(0, FRAME_HEADER_BYTES + length), at, bit);
-    if (!isSoundRecord(frame, offset)) continue;
+    if (!isIntactRecord(frame, offset)) continue;
     frames.push({
       kind: 'healed',
       frame,
@@ -109,8 +109,8 @@ export function healFrame(
   }
   const [only] = frames;
   if (only === undefined) {
-    const length = place.records === 1 ? room - FRAME_HEADER_BYTES : claimedLength;
-    const tooLarge = length > maxPayloadBytes && FRAME_HEADER_BYTES + length <= room;
+    const length = place.records === 1 ? regionBytes - FRAME_HEADER_BYTES : claimedLength;
+    const tooLarge = length > maxPayloadBytes && FRAME_HEADER_BYTES + length <= regionBytes;
     return { kind: 'none', reason: tooLarge ? 'too_large' : 'not_one_bit' };
   }
   if (frames.length > 1) return { kind: 'ambiguous', flips: frames.map(({ flip }) => flip) };
@@ -118,7 +118,7 @@ export function healFrame(
 }
 
 /** Yields candidate bits: in the magic, in the length, and those located by the CRC syndrome. */
-function* suspects(bytes: Uint8Array, fits: (length: number) => boolean): Generator<BitPlace> {
+function* candidateBits(bytes: Uint8Array, fits: (length: number) => boolean): Generator<BitPlace> {
   const magic = magicDamage(bytes);
   if (magic !== 0) {
     if (isOneBit(magic)) yield* bitsSet(magic, 0, 2);
@@ -147,8 +147,13 @@ function* bitsSet(mask: number, at: number, maskBytes: number): Generator<BitPla
  * remaining records must still fit, and the next bytes must be zeros or a magic with at most one
  * flipped bit.
  */
-function mayEndAt(bytes: Uint8Array, at: number, room: number, records: number | null): boolean {
-  const leftBytes = room - at;
+function mayEndAt(
+  bytes: Uint8Array,
+  at: number,
+  regionBytes: number,
+  records: number | null,
+): boolean {
+  const leftBytes = regionBytes - at;
   if (records === 1) return leftBytes === 0;
   if (records !== null && leftBytes < (records - 1) * MIN_FRAME_BYTES) return false;
   if (leftBytes < MAGIC_BYTES) return leftBytes === 0;

@@ -1,11 +1,11 @@
 import { DamagedRecords } from '../frame/damaged-record.js';
 import type { ByteSource } from '../scan/byte-source.js';
-import { healFrame, type DamagedPlace, type HealAnswer } from './heal-bits.js';
+import { healFrame, type CorruptRegion, type HealResult } from './heal-bits.js';
 
 /** The result of trying to heal one record of a corrupt region. */
 export interface HealStep {
-  readonly place: DamagedPlace;
-  readonly answer: HealAnswer;
+  readonly place: CorruptRegion;
+  readonly result: HealResult;
 }
 
 /**
@@ -13,15 +13,15 @@ export interface HealStep {
  * healed if its end is known, and otherwise stops.
  * @throws any read error from the source.
  */
-export function* healStretch(source: ByteSource, stretch: DamagedPlace): Generator<HealStep, void> {
+export function* healRegion(source: ByteSource, region: CorruptRegion): Generator<HealStep, void> {
   const damagedRecords = new DamagedRecords(source);
-  let place = stretch;
+  let place = region;
   while (place.position < place.end && place.records !== 0) {
-    const answer = healFrame(source, place);
-    yield { place, answer };
+    const result = healFrame(source, place);
+    yield { place, result };
     const next =
-      answer.kind === 'healed'
-        ? place.position + answer.frame.length
+      result.kind === 'healed'
+        ? place.position + result.frame.length
         : damagedRecords.endOf(place.position);
     if (next === null) return;
     const records = place.records === null ? null : place.records - 1;

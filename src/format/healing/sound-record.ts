@@ -4,7 +4,7 @@ import { readU32, startsWithMagic, readU64 } from '../frame/frame-header.js';
 import { payloadParses } from '../frame/payload-parser.js';
 
 /** Whether the bytes are exactly one intact, well-formed frame with the given offset. */
-export function isSoundRecord(frame: Uint8Array, offset: bigint): boolean {
+export function isIntactRecord(frame: Uint8Array, offset: bigint): boolean {
   if (frame.length < MIN_FRAME_BYTES || !startsWithMagic(frame)) return false;
   const payload = frame.subarray(FRAME_HEADER_BYTES);
   return (

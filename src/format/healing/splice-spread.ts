@@ -16,7 +16,7 @@ export interface SpliceVersion {
 }
 
 /** A partially reconstructed record. */
-interface Start {
+interface PartialRecord {
   readonly base: Uint8Array;
   /** 1 for each byte whose correct value is still unknown. */
   readonly open: Uint8Array;
@@ -29,7 +29,7 @@ interface Part {
 }
 
 /** All candidate combinations for the unresolved parts of a record. */
-export interface Spread {
+export interface SearchSpace {
   readonly base: Uint8Array;
   readonly parts: readonly Part[];
   readonly combinations: number;
@@ -40,29 +40,29 @@ export interface Spread {
  * length.
  * @param majority also accept a byte's most common value if at least two versions share it.
  */
-export function withMajority(versions: readonly SpliceVersion[], majority: boolean): Start {
+export function withMajority(versions: readonly SpliceVersion[], majority: boolean): PartialRecord {
   const base = Uint8Array.from(itemAt(versions, 0).bytes);
-  const doubts = new Uint8Array(base.length);
+  const unresolved = new Uint8Array(base.length);
   const front = Buffer.alloc(6);
   front.writeUInt16BE(MAGIC);
   front.writeUInt32BE(base.length - FRAME_HEADER_BYTES, 2);
   for (let at = 0; at < base.length; at++) {
     const first = base[at];
     if (versions.every(({ bytes }) => bytes[at] === first)) continue;
-    const dueByte = front[at];
-    if (dueByte !== undefined && versions.some(({ bytes }) => bytes[at] === dueByte)) {
-      base[at] = dueByte;
+    const expectedByte = front[at];
+    if (expectedByte !== undefined && versions.some(({ bytes }) => bytes[at] === expectedByte)) {
+      base[at] = expectedByte;
       continue;
     }
-    const winner = majority ? favourite(versions.map(({ bytes }) => itemAt(bytes, at))) : null;
-    if (winner === null) doubts[at] = 1;
+    const winner = majority ? mostCommon(versions.map(({ bytes }) => itemAt(bytes, at))) : null;
+    if (winner === null) unresolved[at] = 1;
     else base[at] = winner;
   }
-  return { base, open: doubts };
+  return { base, open: unresolved };
 }
 
 /** Returns the most common value, or `null` if there is a tie or no value occurs twice. */
-function favourite(values: readonly number[]): number | null {
+function mostCommon(values: readonly number[]): number | null {
   let best: number | null = null;
   let bestCount = 1;
   for (const value of new Set(values)) {
@@ -79,21 +79,21 @@ function favourite(values: readonly number[]): number | null {
  * Splits the unresolved bytes as finely as `limit` combinations allow. Returns `null` if even the
  * coarsest split exceeds the limit.
  */
-export function finestSpread(
+export function finestSearchSpace(
   versions: readonly SpliceVersion[],
-  { base, open }: Start,
+  { base, open }: PartialRecord,
   bySector: boolean,
   limit: number,
-): Spread | null {
-  const together = (a: number, b: number): boolean =>
+): SearchSpace | null {
+  const canMerge = (a: number, b: number): boolean =>
     a < FRAME_HEADER_BYTES === b < FRAME_HEADER_BYTES &&
     (!bySector || versions.every(({ position }) => sector(position + a) === sector(position + b)));
 
   for (const gapBytes of GAPS_BYTES) {
     const parts: Part[] = [];
     let combinations = 1;
-    for (const { at, end } of runs(open, gapBytes, together)) {
-      const choices = differing(versions.map(({ bytes }) => bytes.subarray(at, end)));
+    for (const { at, end } of runs(open, gapBytes, canMerge)) {
+      const choices = distinctChunks(versions.map(({ bytes }) => bytes.subarray(at, end)));
       parts.push({ at, choices });
       combinations *= choices.length;
       if (combinations > limit) break;
@@ -104,24 +104,24 @@ export function finestSpread(
 }
 
 function* runs(
-  doubts: Uint8Array,
+  unresolved: Uint8Array,
   gapBytes: number,
-  together: (a: number, b: number) => boolean,
+  canMerge: (a: number, b: number) => boolean,
 ): Generator<{ at: number; end: number }> {
-  let at = doubts.indexOf(1);
+  let at = unresolved.indexOf(1);
   while (at >= 0) {
     let last = at;
-    let next = doubts.indexOf(1, last + 1);
-    while (next >= 0 && next - last - 1 <= gapBytes && together(at, next)) {
+    let next = unresolved.indexOf(1, last + 1);
+    while (next >= 0 && next - last - 1 <= gapBytes && canMerge(at, next)) {
       last = next;
-      next = doubts.indexOf(1, last + 1);
+      next = unresolved.indexOf(1, last + 1);
     }
     yield { at, end: last + 1 };
     at = next;
   }
 }
 
-function differing(pieces: readonly Uint8Array[]): Uint8Array[] {
+function distinctChunks(pieces: readonly Uint8Array[]): Uint8Array[] {
   return pieces.filter(
     (piece, n) => pieces.findIndex((other) => Buffer.compare(other, piece) === 0) === n,
   );

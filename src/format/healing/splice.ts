@@ -3,8 +3,13 @@ import { crc32OfSuffix } from '../frame/crc32-combine.js';
 import { crc32 } from '../frame/crc32.js';
 import { FRAME_HEADER_BYTES, MIN_FRAME_BYTES } from '../frame/frame.js';
 import { readU32 } from '../frame/frame-header.js';
-import { isSoundRecord } from './sound-record.js';
-import { finestSpread, withMajority, type SpliceVersion, type Spread } from './splice-spread.js';
+import { isIntactRecord } from './sound-record.js';
+import {
+  finestSearchSpace,
+  withMajority,
+  type SpliceVersion,
+  type SearchSpace,
+} from './splice-spread.js';
 
 export type { SpliceVersion } from './splice-spread.js';
 
@@ -23,7 +28,7 @@ export interface SplicedBlock {
  * - `none`: no combination tried is intact
  * - `ambiguous`: several different combinations are intact, so none is trusted
  */
-export type SpliceAnswer =
+export type SpliceResult =
   | {
       readonly kind: 'spliced';
       readonly frame: Uint8Array;
@@ -40,7 +45,7 @@ export type SpliceAnswer =
  * @param versions complete frames of equal length.
  * @throws RangeError if the lengths differ.
  */
-export function spliceFrame(versions: readonly SpliceVersion[], offset: bigint): SpliceAnswer {
+export function spliceFrame(versions: readonly SpliceVersion[], offset: bigint): SpliceResult {
   if (versions.length < 2) return { kind: 'none', combinations: 0 };
   const { length } = itemAt(versions, 0).bytes;
   if (versions.some(({ bytes }) => bytes.length !== length)) {
@@ -49,11 +54,11 @@ export function spliceFrame(versions: readonly SpliceVersion[], offset: bigint):
   const frames: Uint8Array[] = [];
   let combinations = 0;
   if (length >= MIN_FRAME_BYTES) {
-    for (const spread of spreads(versions, () => SPLICE_MAX_COMBINATIONS - combinations)) {
-      combinations += spread.combinations;
-      for (const frame of passing(spread)) {
+    for (const space of searchSpaces(versions, () => SPLICE_MAX_COMBINATIONS - combinations)) {
+      combinations += space.combinations;
+      for (const frame of matchingCombinations(space)) {
         const isNew = frames.every((earlierFrame) => Buffer.compare(earlierFrame, frame) !== 0);
-        if (isNew && isSoundRecord(frame, offset)) frames.push(frame);
+        if (isNew && isIntactRecord(frame, offset)) frames.push(frame);
       }
     }
   }
@@ -64,13 +69,16 @@ export function spliceFrame(versions: readonly SpliceVersion[], offset: bigint):
 }
 
 /** Yields the search spaces in order of preference while the combination budget lasts. */
-function* spreads(versions: readonly SpliceVersion[], remainder: () => number): Generator<Spread> {
+function* searchSpaces(
+  versions: readonly SpliceVersion[],
+  remainder: () => number,
+): Generator<SearchSpace> {
   for (const majority of versions.length > 2 ? [true, false] : [false]) {
     const start = withMajority(versions, majority);
     // Disks lose entire sectors, so adjacent sectors may have to come from different replicas.
     for (const bySector of [true, false]) {
-      const spread = finestSpread(versions, start, bySector, remainder());
-      if (spread) yield spread;
+      const space = finestSearchSpace(versions, start, bySector, remainder());
+      if (space) yield space;
     }
   }
 }
@@ -79,9 +87,11 @@ function* spreads(versions: readonly SpliceVersion[], remainder: () => number): 
  * Yields the combinations whose checksum matches. CRC is linear, so each part's contribution is
  * computed only once.
  */
-function* passing({ base, parts, combinations }: Spread): Generator<Uint8Array> {
+function* matchingCombinations({ base, parts, combinations }: SearchSpace): Generator<Uint8Array> {
   const syndrome = (crc32(base.subarray(FRAME_HEADER_BYTES)) ^ readU32(base, 6)) >>> 0;
-  const weights = parts.map(({ at, choices }) => choices.map((bytes) => weight(base, at, bytes)));
+  const weights = parts.map(({ at, choices }) =>
+    choices.map((bytes) => syndromeDelta(base, at, bytes)),
+  );
   for (let n = 0; n < combinations; n++) {
     let rest = n;
     let remainder = syndrome;
@@ -102,7 +112,7 @@ function* passing({ base, parts, combinations }: Spread): Generator<Uint8Array> 
  * Returns the change in the syndrome when `bytes` are written at `at`. The range must not span both
  * header and payload.
  */
-function weight(base: Uint8Array, at: number, bytes: Uint8Array): number {
+function syndromeDelta(base: Uint8Array, at: number, bytes: Uint8Array): number {
   if (at < FRAME_HEADER_BYTES) {
     const header = Uint8Array.from(base.subarray(0, FRAME_HEADER_BYTES));
     header.set(bytes, at);
@@ -119,13 +129,13 @@ function blocksOf(frame: Uint8Array, versions: readonly SpliceVersion[]): Splice
   let at = 0;
   let from: number[] = [];
   frame.forEach((byte, here) => {
-    const holds = (version: number): boolean => versions[version]?.bytes[here] === byte;
-    const still = from.filter(holds);
-    if (still.length === 0) {
+    const matches = (version: number): boolean => versions[version]?.bytes[here] === byte;
+    const stillMatching = from.filter(matches);
+    if (stillMatching.length === 0) {
       if (here > at) blocks.push({ at, bytes: here - at, from });
       at = here;
-      from = versions.map((_, version) => version).filter(holds);
-    } else if (still.length < from.length) from = still;
+      from = versions.map((_, version) => version).filter(matches);
+    } else if (stillMatching.length < from.length) from = stillMatching;
   });
   blocks.push({ at, bytes: frame.length - at, from });
   return blocks;

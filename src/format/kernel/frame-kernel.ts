@@ -27,7 +27,7 @@ export interface KernelJob {
   readonly sidecar: SidecarBuilder | null;
 }
 
-export interface KernelAnswer {
+export interface KernelResult {
   readonly stop: KernelStop;
   /** Total size of the valid frames. */
   readonly consumed: number;
@@ -45,15 +45,15 @@ export interface FrameKernel {
   /** Memory to read the file into. */
   readonly window: Uint8Array;
   /** Validates consecutive complete frames from the start of the window. */
-  run(job: KernelJob): KernelAnswer;
+  run(job: KernelJob): KernelResult;
   /**
    * Finds the first plausible frame header at or after `at`: a valid magic, a length of at least 29
    * that fits in the file, and a key that fits in the payload.
    * @param end number of window bytes that contain file data.
-   * @param room bytes from the start of the window to the end of the file.
+   * @param remainingBytes bytes from the start of the window to the end of the file.
    * @returns the candidate's index, or else the first index with less than a header left.
    */
-  findCandidate(at: number, end: number, room: number): number;
+  findCandidate(at: number, end: number, remainingBytes: number): number;
   /**
    * Optional fast path. Returns the end of the consecutive batches from `at` that are uncompressed,
    * match their checksums and declared totals, and contain no possible placeholder. Does not check

@@ -4,7 +4,7 @@ import { readU32, startsWithMagic, readU64 } from '../frame/frame-header.js';
 import {
   WINDOW_BYTES,
   type FrameKernel,
-  type KernelAnswer,
+  type KernelResult,
   type KernelJob,
 } from './frame-kernel.js';
 import { payloadParses } from '../frame/payload-parser.js';
@@ -17,13 +17,13 @@ export function createPlainKernel(windowBytes = WINDOW_BYTES): FrameKernel {
   return {
     window,
     run: (job) => runPlain(window, job),
-    findCandidate: (at, end, room) => findPlain(window, at, end, room),
+    findCandidate: (at, end, remainingBytes) => findPlain(window, at, end, remainingBytes),
     checksum: (at, length) => crc32(window.subarray(at, at + length)),
   };
 }
 
 /** Validates the frames in a window, starting at `from`. */
-export function runPlain(window: Uint8Array, job: KernelJob, from = 0): KernelAnswer {
+export function runPlain(window: Uint8Array, job: KernelJob, from = 0): KernelResult {
   const { state, windowPosition, windowLength, parse, recordLimit, sidecar } = job;
   let at = from;
   for (;;) {
@@ -43,13 +43,13 @@ export function runPlain(window: Uint8Array, job: KernelJob, from = 0): KernelAn
   return { stop: 'not_whole', consumed: at };
 }
 
-function findPlain(window: Uint8Array, from: number, end: number, room: number): number {
+function findPlain(window: Uint8Array, from: number, end: number, remainingBytes: number): number {
   const keyLengthAt = FRAME_HEADER_BYTES + KEY_LENGTH_AT;
   let at = from;
   for (; at + FRAME_HEADER_BYTES <= end; at++) {
     if (!startsWithMagic(window, at)) continue;
     const length = readU32(window, at + 2);
-    if (length < MIN_PAYLOAD_BYTES || at + FRAME_HEADER_BYTES + length > room) continue;
+    if (length < MIN_PAYLOAD_BYTES || at + FRAME_HEADER_BYTES + length > remainingBytes) continue;
     if (at + keyLengthAt + 4 > end) return at;
     if (readU32(window, at + keyLengthAt) <= length - MIN_PAYLOAD_BYTES) return at;
   }

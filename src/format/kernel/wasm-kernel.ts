@@ -1,5 +1,5 @@
 import { readU64 } from '../frame/frame-header.js';
-import type { FrameKernel, KernelAnswer, KernelJob, KernelStop } from './frame-kernel.js';
+import type { FrameKernel, KernelResult, KernelJob, KernelStop } from './frame-kernel.js';
 import { FRAME_HEADER_BYTES } from '../frame/frame.js';
 import { runPlain } from './plain-kernel.js';
 import { FRAME_KERNEL_WASM } from './frame-kernel-wasm.js';
@@ -23,14 +23,14 @@ interface KernelExports {
     at: number,
     end: number,
     position: bigint,
-    dueOffset: bigint,
+    expectedOffset: bigint,
     limit: number,
     parse: number,
     isPlaced: number,
     indexAt: number,
     indexInterval: number,
   ): number;
-  findCandidate(at: number, end: number, room: number): number;
+  findCandidate(at: number, end: number, remainingBytes: number): number;
   checksum(at: number, length: number): number;
   plainBatchesEnd(at: number, end: number): number;
   readonly at: WebAssembly.Global;
@@ -82,7 +82,7 @@ class WasmKernel implements FrameKernel {
     this.window = bytes.subarray(WINDOW_AT, WINDOW_AT + windowBytes);
   }
 
-  run(job: KernelJob): KernelAnswer {
+  run(job: KernelJob): KernelResult {
     let doneBytes = 0;
     let hasEmpty = false;
     for (;;) {
@@ -97,8 +97,12 @@ class WasmKernel implements FrameKernel {
     }
   }
 
-  findCandidate(at: number, end: number, room: number): number {
-    const address = this.#module.findCandidate(WINDOW_AT + at, WINDOW_AT + end, room - at);
+  findCandidate(at: number, end: number, remainingBytes: number): number {
+    const address = this.#module.findCandidate(
+      WINDOW_AT + at,
+      WINDOW_AT + end,
+      remainingBytes - at,
+    );
     return address - WINDOW_AT;
   }
 
@@ -114,7 +118,7 @@ class WasmKernel implements FrameKernel {
     const { state, windowPosition, windowLength, sidecar } = job;
     const module = this.#module;
     const positionOfZero = windowPosition - WINDOW_AT;
-    const answer = module.run(
+    const stopCode = module.run(
       WINDOW_AT + from,
       WINDOW_AT + windowLength,
       BigInt(positionOfZero),
@@ -137,8 +141,8 @@ class WasmKernel implements FrameKernel {
       state.firstOutOfSequencePosition ??= positionOfZero + module.firstOutOfSequence.value;
     }
     sidecar?.append(this.#bytes.subarray(ENTRIES_AT, module.entriesEnd.value));
-    const stop = STOPS[answer];
-    if (stop === undefined) throw new RangeError(`unknown kernel stop code ${answer}`);
+    const stop = STOPS[stopCode];
+    if (stop === undefined) throw new RangeError(`unknown kernel stop code ${stopCode}`);
     return stop;
   }
 

@@ -19,7 +19,7 @@ export function parseKeyValues(text: string): Map<string, string> | null {
  * Parses a log directory marker, which may have been edited by hand. Like the server, accepts CRLF
  * line endings and whitespace around keys and values.
  */
-function parseEdited(text: string): Map<string, string> | null {
+function parseLenient(text: string): Map<string, string> | null {
   const pairs = new Map<string, string>();
   for (const line of text.split('\n')) {
     if (line.trim() === '') continue;
@@ -45,8 +45,8 @@ export type FormatVerdict =
   | { readonly kind: 'too_new'; readonly format: string; readonly requires: string | null }
   | { readonly kind: 'no_marker' };
 
-export function judgeFormat(text: string): FormatVerdict {
-  const pairs = parseEdited(text);
+export function parseFormatMarker(text: string): FormatVerdict {
+  const pairs = parseLenient(text);
   const format = pairs?.get('format');
   if (!pairs || format === undefined || !/^\d+$/.test(format)) return { kind: 'no_marker' };
   const requires = pairs.get('requires') ?? null;
@@ -59,7 +59,7 @@ export function judgeFormat(text: string): FormatVerdict {
  * accepts the file.
  */
 export function formatMarkerFault(text: string): string | null {
-  const pairs = parseEdited(text);
+  const pairs = parseLenient(text);
   if (!pairs) return 'lines of key=value';
   const missing = ['requires', 'written_by'].find((key) => !pairs.get(key));
   if (missing) return `a line ${missing}=<release>, found none`;
@@ -70,9 +70,9 @@ export function formatMarkerFault(text: string): string | null {
 }
 
 /** Upgrades the contents of `malachi.format` to allow batches, preserving `written_by`. */
-export function raisedFormat(text = ''): string {
+export function upgradeFormatMarker(text = ''): string {
   const { format, requires } = BATCH_ROOT;
-  const writtenBy = parseEdited(text)?.get('written_by') ?? requires;
+  const writtenBy = parseLenient(text)?.get('written_by') ?? requires;
   return renderKeyValues([
     ['format', format],
     ['written_by', writtenBy],
@@ -140,7 +140,7 @@ export function parseSettling(text: string): SettlingMarker | null {
   return { startOffset, endOffset, byteSize, quarantine: decodePath(quarantine), manifests };
 }
 
-export function renderSettlingNote(marker: SettlingMarker): string {
+export function renderSettlingMarker(marker: SettlingMarker): string {
   return renderKeyValues([
     ['start_offset', marker.startOffset],
     ['end_offset', marker.endOffset],

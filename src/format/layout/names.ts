@@ -21,7 +21,7 @@ export const RECOVERING_MARKER = 'RECOVERING';
 /** Intent marker for `repair`. Contains the quarantine path, or is empty if there is no backup. */
 export const REPAIRING_MARKER = 'REPAIRING';
 /** Maps each intent marker to the command that writes it. The server ignores these files. */
-export const WORK_NOTES: ReadonlyMap<string, string> = new Map([
+export const INTENT_MARKERS: ReadonlyMap<string, string> = new Map([
   [SETTLING_MARKER, 'settle'],
   [RESTORING_MARKER, 'restore'],
   [RECOVERING_MARKER, 'recover'],
@@ -95,7 +95,7 @@ export function copyFileOf(name: string): CopyFileName {
  * macOS `._` files. Leftovers from editors or an interrupted server (`*.log.rewrite`,
  * `*.manifest.tmp`) are ignored too.
  */
-export function isTakenForLog(name: string): boolean {
+export function matchesLogGlob(name: string): boolean {
   return name.endsWith(LOG_SUFFIX) && !name.startsWith('.');
 }
 

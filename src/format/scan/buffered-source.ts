@@ -37,11 +37,11 @@ export class BufferedSource implements ByteSource {
     target.set(this.#block.subarray(at, at + target.length));
   }
 
-  #fill(position: number, leastBytes: number): void {
+  #fill(position: number, minBytes: number): void {
     const isForward =
       position >= this.#start && position <= this.#start + this.#filled + this.#block.length;
     this.#aheadBytes = isForward ? this.#aheadBytes * GROWTH : JUMP_BYTES;
-    this.#aheadBytes = Math.min(Math.max(this.#aheadBytes, leastBytes), this.#block.length);
+    this.#aheadBytes = Math.min(Math.max(this.#aheadBytes, minBytes), this.#block.length);
     const length = Math.min(this.#aheadBytes, this.size - position);
     this.#filled = 0;
     this.#source.readInto(this.#block.subarray(0, length), position);

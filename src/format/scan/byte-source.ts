@@ -33,28 +33,28 @@ const zeros = Buffer.alloc(65536);
 /** Returns true for an empty array too. */
 export function isAllZero(bytes: Uint8Array): boolean {
   for (let at = 0; at < bytes.length; at += zeros.length) {
-    const piece = bytes.subarray(at, at + zeros.length);
-    if (!zeros.subarray(0, piece.length).equals(piece)) return false;
+    const chunk = bytes.subarray(at, at + zeros.length);
+    if (!zeros.subarray(0, chunk.length).equals(chunk)) return false;
   }
   return true;
 }
 
 /** Limits a source to its first `bytes` bytes. */
-export function frontOf(source: ByteSource, bytes: number): ByteSource {
+export function prefixSource(source: ByteSource, bytes: number): ByteSource {
   return {
     size: Math.min(bytes, source.size),
     readInto: (target, position) => source.readInto(target, position),
   };
 }
 
-const PIECE_BYTES = 1024 * 1024;
+const CHUNK_BYTES = 1024 * 1024;
 
 /** Reads a range in bounded chunks. Each chunk overwrites the previous one. */
-export function* readPieces(source: ByteSource, from: number, to: number): Generator<Uint8Array> {
-  const buffer = Buffer.allocUnsafe(Math.min(PIECE_BYTES, Math.max(0, to - from)));
+export function* readInChunks(source: ByteSource, from: number, to: number): Generator<Uint8Array> {
+  const buffer = Buffer.allocUnsafe(Math.min(CHUNK_BYTES, Math.max(0, to - from)));
   for (let at = from; at < to; at += buffer.length) {
-    const piece = buffer.subarray(0, Math.min(buffer.length, to - at));
-    source.readInto(piece, at);
-    yield piece;
+    const chunk = buffer.subarray(0, Math.min(buffer.length, to - at));
+    source.readInto(chunk, at);
+    yield chunk;
   }
 }

@@ -1,4 +1,4 @@
-import type { Steps } from '../../basics/steps.js';
+import type { Interruptible } from '../../basics/steps.js';
 import type { ByteSource } from './byte-source.js';
 import { crc32 } from '../frame/crc32.js';
 import { FRAME_HEADER_BYTES, KEY_LENGTH_AT } from '../frame/frame.js';
@@ -14,7 +14,7 @@ const ALLOWED_BYTES = 8 * 1024 * 1024;
 const ALLOWED_FACTOR = 4;
 /** Longer header lists are parsed only after the checksum has been verified. */
 const SHORT_LIST = 4;
-const FIELDS_A_STEP = 1_000_000;
+const FIELDS_PER_YIELD = 1_000_000;
 
 /**
  * Verifies candidate frames. Adversarial data can contain a candidate every few bytes, each
@@ -47,7 +47,7 @@ export class CandidateCheck {
    * too.
    * @param position start of the candidate. Its payload must fit in the file.
    */
-  outlook(position: number, length: number): 'refused' | 'checksum' | 'headers' {
+  precheck(position: number, length: number): 'refused' | 'checksum' | 'headers' {
     const listAt = this.#headerListAt(position, length);
     if (listAt === null) return 'refused';
     const count = this.#pages.u32(listAt);
@@ -82,7 +82,7 @@ export class CandidateCheck {
   }
 
   /** Computes the checksum by reading the payload or building the table. Yields periodically. */
-  *checksum(position: number, length: number): Steps<number> {
+  *checksum(position: number, length: number): Interruptible<number> {
     const payloadAt = position + FRAME_HEADER_BYTES;
     if (length > SHORT_BYTES && !this.#mayRead(position, length)) {
       this.#prefixes = yield* PrefixChecksums.build(
@@ -108,7 +108,7 @@ export class CandidateCheck {
   /**
    * Validates a long header list known to have at least 8 bytes per header. Yields periodically.
    */
-  *headersParse(position: number, length: number): Steps<boolean> {
+  *headersParse(position: number, length: number): Interruptible<boolean> {
     const listAt = this.#headerListAt(position, length);
     if (listAt === null) return false;
     const fields = this.#pages.u32(listAt) * 2;
@@ -117,7 +117,7 @@ export class CandidateCheck {
     for (let n = 0; n < fields; n++) {
       at = this.#fieldEnd(at, end);
       if (at === null) return false;
-      if (n % FIELDS_A_STEP === 0) yield position;
+      if (n % FIELDS_PER_YIELD === 0) yield position;
     }
     return true;
   }

@@ -1,12 +1,12 @@
 import { DamagedRecords } from '../frame/damaged-record.js';
-import { offsetAt, readFrameHead, checksumHolds } from '../frame/frame-header.js';
+import { offsetAt, readFrameHead, frameChecksumMatches } from '../frame/frame-header.js';
 import type { FrameKernel } from '../kernel/frame-kernel.js';
 import { BufferedSource } from './buffered-source.js';
 import type { ByteSource } from './byte-source.js';
 import { findFrames, type FoundFrame } from './resync.js';
 
 /** Frames that could be classified once a later frame was found, in file order. */
-export interface SiftedFrames {
+export interface ClassifiedFrames {
   /** Frames embedded in a corrupt record's value. */
   readonly inside: readonly FoundFrame[];
   /** Frames at plausible record boundaries. They come after the frames in `inside`. */
@@ -15,7 +15,7 @@ export interface SiftedFrames {
   readonly searchFrom: number | null;
 }
 
-const NONE: SiftedFrames = { inside: [], records: [], searchFrom: null };
+const NONE: ClassifiedFrames = { inside: [], records: [], searchFrom: null };
 
 /**
  * Distinguishes real records from intact frames embedded in a corrupt record's value.
@@ -26,7 +26,7 @@ const NONE: SiftedFrames = { inside: [], records: [], searchFrom: null };
  *   declared end, or
  * - its offsets run consecutively from the corrupt record to the frame at the declared end.
  */
-export class DamageSieve {
+export class EmbeddedFrameFilter {
   readonly #source: ByteSource;
   readonly #damaged: DamagedRecords;
   #end: number;
@@ -49,7 +49,7 @@ export class DamageSieve {
    * Searches for intact frames. Yields classified frames and the current position.
    * @param kernel see `findFrames`.
    */
-  *sift(from: number, kernel: FrameKernel): Generator<SiftedFrames | number, void> {
+  *classify(from: number, kernel: FrameKernel): Generator<ClassifiedFrames | number, void> {
     for (let searchFrom: number | null = from; searchFrom !== null;) {
       const search: Generator<FoundFrame | number, void> = findFrames(
         this.#source,
@@ -66,48 +66,48 @@ export class DamageSieve {
     }
   }
 
-  #take(frame: FoundFrame): SiftedFrames {
+  #take(frame: FoundFrame): ClassifiedFrames {
     const damagedEnd = this.#skipTo(frame.position);
-    const heldFrames = this.#inside;
-    const goesOn = followsOn(heldFrames, frame);
+    const pendingFrames = this.#inside;
+    const isContiguous = extendsChain(pendingFrames, frame);
     if (frame.position >= damagedEnd) {
-      if (!goesOn || !this.#leadTo([...heldFrames, frame]))
-        return this.#sifted(heldFrames, [frame]);
-      return this.#sifted([], [...heldFrames, frame]);
+      if (!isContiguous || !this.#haveExpectedOffsets([...pendingFrames, frame]))
+        return this.#accept(pendingFrames, [frame]);
+      return this.#accept([], [...pendingFrames, frame]);
     }
-    if (goesOn) heldFrames.push(frame);
+    if (isContiguous) pendingFrames.push(frame);
     else this.#inside = [frame];
-    const inside = goesOn ? [] : heldFrames;
+    const inside = isContiguous ? [] : pendingFrames;
     const end = frame.position + frame.bytes;
     // A header count always follows a value, so a frame that ends the file is probably a real
     // record.
     if (end <= damagedEnd && end < this.#source.size) return { ...NONE, inside };
-    if (!startsFrame(this.#source, damagedEnd)) return this.#sifted(inside, this.#inside);
-    return { ...NONE, inside: [...inside, ...this.rest()], searchFrom: damagedEnd };
+    if (!startsFrame(this.#source, damagedEnd)) return this.#accept(inside, this.#inside);
+    return { ...NONE, inside: [...inside, ...this.takePending()], searchFrom: damagedEnd };
   }
 
   /** Resumes at the given position and offset after the caller has consumed frames itself. */
-  goOn(position: number, offset: bigint): void {
+  resumeAt(position: number, offset: bigint): void {
     this.#end = position;
     this.#offset = offset;
     this.#inside = [];
   }
 
   /** Removes and returns the unclassified frames within the corrupt record. */
-  rest(): readonly FoundFrame[] {
+  takePending(): readonly FoundFrame[] {
     const inside = this.#inside;
     this.#inside = [];
     return inside;
   }
 
-  #sifted(inside: readonly FoundFrame[], records: readonly FoundFrame[]): SiftedFrames {
+  #accept(inside: readonly FoundFrame[], records: readonly FoundFrame[]): ClassifiedFrames {
     const last = records.at(-1);
-    if (last) this.goOn(last.position + last.bytes, last.offset + 1n);
+    if (last) this.resumeAt(last.position + last.bytes, last.offset + 1n);
     return { ...NONE, inside, records };
   }
 
   /** Whether the frames have the consecutive offsets expected after the corrupt records. */
-  #leadTo(frames: readonly FoundFrame[]): boolean {
+  #haveExpectedOffsets(frames: readonly FoundFrame[]): boolean {
     return frames.every(({ offset }, at) => offset === this.#offset + BigInt(at));
   }
 
@@ -134,15 +134,15 @@ export class DamageSieve {
 }
 
 /** Bounds memory use. Longer chains within one corrupt record are treated as embedded. */
-const HELD_FRAMES = 1000;
+const MAX_PENDING_FRAMES = 1000;
 
-function followsOn(frames: readonly FoundFrame[], { position }: FoundFrame): boolean {
+function extendsChain(frames: readonly FoundFrame[], { position }: FoundFrame): boolean {
   const last = frames.at(-1);
-  if (!last || frames.length === HELD_FRAMES) return false;
+  if (!last || frames.length === MAX_PENDING_FRAMES) return false;
   return last.position + last.bytes === position;
 }
 
 function startsFrame(source: ByteSource, position: number): boolean {
   const head = readFrameHead(source, position);
-  return head !== null && checksumHolds(source, head);
+  return head !== null && frameChecksumMatches(source, head);
 }

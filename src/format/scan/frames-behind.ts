@@ -1,6 +1,6 @@
 import type { FrameKernel } from '../kernel/frame-kernel.js';
 import type { ByteSource } from './byte-source.js';
-import { DamageSieve } from './damage-sieve.js';
+import { EmbeddedFrameFilter } from './damage-sieve.js';
 import type { FoundFrame } from './resync.js';
 
 /**
@@ -10,13 +10,13 @@ import type { FoundFrame } from './resync.js';
  * @param offset expected offset of the record at `from`.
  * @param kernel see `findFrames`.
  */
-export function* framesBehind(
+export function* findFramesAfterCorruption(
   source: ByteSource,
   from: number,
   offset: bigint,
   kernel: FrameKernel,
 ): Generator<FoundFrame | number, void> {
-  for (const step of new DamageSieve(source, from, offset).sift(from + 1, kernel)) {
+  for (const step of new EmbeddedFrameFilter(source, from, offset).classify(from + 1, kernel)) {
     if (typeof step === 'number') yield step;
     else yield* step.records;
   }

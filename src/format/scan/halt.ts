@@ -27,7 +27,7 @@ export function isNewerFault(word: string): word is NewerFault {
  * Maps errors added in 0.26 to `bad_magic`, as older servers would report them. Existing API
  * clients may not know the newer values.
  */
-export function olderWord<Word extends string>(
+export function toLegacyFault<Word extends string>(
   word: Word,
 ): Exclude<Word, NewerFault> | 'bad_magic' {
   return isNewerFault(word) ? 'bad_magic' : (word as Exclude<Word, NewerFault>);

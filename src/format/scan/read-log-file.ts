@@ -1,6 +1,6 @@
-import type { Steps } from '../../basics/steps.js';
+import type { Interruptible } from '../../basics/steps.js';
 import { readBatchHead, BATCH_MAGIC } from '../batch/batch-head.js';
-import { cutBatch } from '../batch/pack.js';
+import { sliceBatch } from '../batch/pack.js';
 import { readBatch } from '../batch/record-view.js';
 import { formatOf, type FrameFormat } from '../frame-format.js';
 import type { FrameKernel } from '../kernel/frame-kernel.js';
@@ -59,7 +59,7 @@ export function* readLogFile(
   source: ByteSource,
   kernel: FrameKernel,
   { endOffset = null, format = formatOf(source), ...options }: ReadLogFileOptions,
-): Steps<LogFileReading> {
+): Interruptible<LogFileReading> {
   const { baseOffset } = options;
   const recordLimit = endOffset === null ? Infinity : recordsUpTo(endOffset, baseOffset);
   const front = yield* format.walk(source, kernel, { ...options, recordLimit });
@@ -85,12 +85,12 @@ export function* readLogFile(
 }
 
 /** Summarizes the intact frames after the corruption. Yields the current position. */
-export function beyondOf(
+export function summarizeAfterCorruption(
   source: ByteSource,
   kernel: FrameKernel,
   { format, validBytes, state }: LogFileReading,
   onFrame?: (frame: FoundFrame) => void,
-): Steps<Beyond> {
+): Interruptible<Beyond> {
   return sumFrames(format.find(source, validBytes + 1, kernel), state.nextOffset, onFrame);
 }
 
@@ -104,7 +104,7 @@ function belowEndOf(
   recordLimit: number,
   { sidecar, content }: Pick<WalkOptions, 'sidecar' | 'content'>,
 ): RecordsBelowEnd {
-  const wholeFrames = {
+  const completeFrames = {
     records: state.records,
     logicalBytes: logicalBytesOf(state, bytes),
     bytes,
@@ -114,16 +114,16 @@ function belowEndOf(
   };
   const isInside = halt === 'limit' && state.records < recordLimit;
   const batch = isInside ? readBatch(source, bytes, state.nextOffset) : null;
-  const lastBatch = batch && cutBatch(batch.entries, batch.head, 0, recordLimit - state.records);
+  const lastBatch = batch && sliceBatch(batch.entries, batch.head, 0, recordLimit - state.records);
   const head = lastBatch && readBatchHead(memorySource(lastBatch), 0);
-  if (!head) return wholeFrames;
+  if (!head) return completeFrames;
   // Safe to add: the resumed scan offers the original batch with the same offset and position.
   sidecar?.offer(lastBatch, bytes, BATCH_MAGIC.length);
   const contentBelow = content && Object.assign(new FileContent(), content);
   contentBelow?.addBatch(head);
   return {
     records: recordLimit,
-    logicalBytes: wholeFrames.logicalBytes + head.logicalBytes,
+    logicalBytes: completeFrames.logicalBytes + head.logicalBytes,
     bytes,
     lastBatch,
     index: sidecar?.bytes() ?? null,

@@ -1,4 +1,4 @@
-import type { Steps } from '../../basics/steps.js';
+import type { Interruptible } from '../../basics/steps.js';
 import type { ByteSource } from './byte-source.js';
 import { CandidateCheck } from './candidate-check.js';
 import { FRAME_HEADER_BYTES, MIN_FRAME_BYTES } from '../frame/frame.js';
@@ -50,8 +50,8 @@ export function beyondSteps(
   nextOffset: bigint,
   onFrame?: (frame: FoundFrame) => void,
   kernel?: FrameKernel,
-): Steps<FramesBeyond> {
-  return sumUp(findFrames(source, from, kernel), nextOffset, onFrame);
+): Interruptible<FramesBeyond> {
+  return summarize(findFrames(source, from, kernel), nextOffset, onFrame);
 }
 
 /** Like `beyondSteps`, for any frame search. Also counts records. */
@@ -59,20 +59,20 @@ export function* sumFrames(
   search: Iterable<FoundFrame | number>,
   nextOffset: bigint,
   onFrame?: (frame: FoundFrame) => void,
-): Steps<Beyond> {
+): Interruptible<Beyond> {
   let records = 0;
-  const frames = yield* sumUp(search, nextOffset, (frame) => {
+  const frames = yield* summarize(search, nextOffset, (frame) => {
     records += frame.records ?? 1;
     onFrame?.(frame);
   });
   return { ...frames, records };
 }
 
-function* sumUp(
+function* summarize(
   search: Iterable<FoundFrame | number>,
   nextOffset: bigint,
   onFrame?: (frame: FoundFrame) => void,
-): Steps<FramesBeyond> {
+): Interruptible<FramesBeyond> {
   let frames = 0;
   let newFrames = 0;
   let bytes = 0;
@@ -120,27 +120,27 @@ export function* findFrames(
   const check = new CandidateCheck(file, from);
   let position = from;
   while (position + MIN_FRAME_BYTES <= source.size) {
-    const room = source.size - position;
+    const remainingBytes = source.size - position;
     const end = file.slideTo(position);
-    let at = kernel.findCandidate(0, end, room);
+    let at = kernel.findCandidate(0, end, remainingBytes);
     while (at + FRAME_HEADER_BYTES <= end) {
       const length = readU32(window, at + 2);
       const frameAt = position + at;
-      const outlook = check.outlook(frameAt, length);
-      let holds = outlook !== 'refused';
-      if (holds) {
+      const precheck = check.precheck(frameAt, length);
+      let isValid = precheck !== 'refused';
+      if (isValid) {
         const checksum =
           check.checksumNow(frameAt, length, kernel, at, end) ??
           (yield* check.checksum(frameAt, length));
-        holds = checksum === readU32(window, at + 6);
+        isValid = checksum === readU32(window, at + 6);
       }
-      if (holds && outlook === 'headers') holds = yield* check.headersParse(frameAt, length);
-      if (holds) {
+      if (isValid && precheck === 'headers') isValid = yield* check.headersParse(frameAt, length);
+      if (isValid) {
         const offset = check.u64(frameAt + FRAME_HEADER_BYTES);
         yield { position: frameAt, bytes: FRAME_HEADER_BYTES + length, offset };
       }
-      at += holds ? FRAME_HEADER_BYTES + length : 1;
-      if (at < end) at = kernel.findCandidate(at, end, room);
+      at += isValid ? FRAME_HEADER_BYTES + length : 1;
+      if (at < end) at = kernel.findCandidate(at, end, remainingBytes);
     }
     position += at;
     yield position;

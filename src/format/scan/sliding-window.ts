@@ -1,7 +1,7 @@
 import type { ByteSource } from './byte-source.js';
 
 /** Largest frame to buffer in full. Equals the server's default maximum batch size. */
-const MOST_HELD_BYTES = 16 * 1024 * 1024;
+const MAX_BUFFERED_BYTES = 16 * 1024 * 1024;
 
 /** Reads a file forwards through one buffer. Buffered bytes are not read from the source again. */
 export class SlidingWindow implements ByteSource {
@@ -54,8 +54,8 @@ export class SlidingWindow implements ByteSource {
     if (length <= this.#memory.length) return this.from(position, length).subarray(0, length);
     const last = this.#large;
     if (last?.position === position && last.bytes.length === length) return last.bytes;
-    const hasRoom = last !== null && last.bytes.buffer.byteLength >= length;
-    const bytes = Buffer.from(hasRoom ? last.bytes.buffer : new ArrayBuffer(length), 0, length);
+    const canReuse = last !== null && last.bytes.buffer.byteLength >= length;
+    const bytes = Buffer.from(canReuse ? last.bytes.buffer : new ArrayBuffer(length), 0, length);
     this.#large = null;
     this.readInto(bytes, position);
     this.#large = { position, bytes };
@@ -66,7 +66,7 @@ export class SlidingWindow implements ByteSource {
    * Yields a range of any length in bounded memory. A range that fits in one chunk stays cached.
    */
   *pieces(position: number, length: number): Generator<Buffer, void> {
-    const pieceBytes = length <= MOST_HELD_BYTES ? length : this.#memory.length;
+    const pieceBytes = length <= MAX_BUFFERED_BYTES ? length : this.#memory.length;
     for (let at = 0; at < length; at += pieceBytes) {
       yield this.bytes(position + at, Math.min(pieceBytes, length - at));
     }

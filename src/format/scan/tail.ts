@@ -5,7 +5,7 @@
 import { readBytes, type ByteSource } from './byte-source.js';
 import { FRAME_HEADER_BYTES } from '../frame/frame.js';
 import { readU32, startsWithMagic } from '../frame/frame-header.js';
-import { olderWord, type FrameFault, type Halt, type OlderFault } from './halt.js';
+import { toLegacyFault, type FrameFault, type Halt, type OlderFault } from './halt.js';
 
 /** Like the server (`classify_tail/2`), examine only this many bytes of the tail. */
 export const TAIL_WINDOW_BYTES = 65536;
@@ -52,10 +52,10 @@ export interface IntegrityVerdict {
 }
 
 /** Returns the size declared by the invalid frame at the start of a tail, or 0 if unknown. */
-export type Claim = (window: Uint8Array, writtenBytes: number) => number;
+export type DeclaredSizeRule = (window: Uint8Array, writtenBytes: number) => number;
 
 /** The rule before Malachi 0.26. */
-export const olderClaim: Claim = (window) =>
+export const legacyDeclaredSize: DeclaredSizeRule = (window) =>
   window.length >= FRAME_HEADER_BYTES && startsWithMagic(window)
     ? FRAME_HEADER_BYTES + readU32(window, 2)
     : 0;
@@ -63,11 +63,16 @@ export const olderClaim: Claim = (window) =>
 export function readTailShape(
   source: ByteSource,
   validBytes: number,
-  claim = olderClaim,
+  declaredSize = legacyDeclaredSize,
 ): TailShape {
   const trailingBytes = source.size - validBytes;
   const windowBytes = Math.min(TAIL_WINDOW_BYTES, trailingBytes);
-  return tailShape(readBytes(source, validBytes, windowBytes), validBytes, trailingBytes, claim);
+  return tailShape(
+    readBytes(source, validBytes, windowBytes),
+    validBytes,
+    trailingBytes,
+    declaredSize,
+  );
 }
 
 /** @param window the first bytes of the tail, at most 65536. */
@@ -75,7 +80,7 @@ export function tailShape(
   window: Uint8Array,
   position: number,
   trailingBytes: number,
-  claim = olderClaim,
+  declaredSize = legacyDeclaredSize,
 ): TailShape {
   let writtenBytes = window.length;
   while (writtenBytes > 0 && window[writtenBytes - 1] === 0) writtenBytes--;
@@ -85,7 +90,7 @@ export function tailShape(
     trailingBytes,
     writtenBytes,
     blankTailBytes: zerosReachTheEnd ? trailingBytes - writtenBytes : 0,
-    zerosStartInsideFrame: writtenBytes < claim(window, writtenBytes),
+    zerosStartInsideFrame: writtenBytes < declaredSize(window, writtenBytes),
     zerosReachTheEnd,
   };
 }
@@ -138,5 +143,5 @@ export interface OlderVerdict extends IntegrityVerdict {
 }
 
 export function olderVerdict(verdict: IntegrityVerdict | null): OlderVerdict | null {
-  return verdict && { ...verdict, reason: olderWord(verdict.reason) };
+  return verdict && { ...verdict, reason: toLegacyFault(verdict.reason) };
 }

@@ -1,5 +1,5 @@
-import type { Steps } from '../../basics/steps.js';
-import { readBytes, readPieces, type ByteSource } from './byte-source.js';
+import type { Interruptible } from '../../basics/steps.js';
+import { readBytes, readInChunks, type ByteSource } from './byte-source.js';
 
 /** A read that skips at most this many bytes still counts as sequential. */
 const NEAR_BYTES = 4096;
@@ -8,19 +8,19 @@ const NEAR_BYTES = 4096;
 export class TappedSource implements ByteSource {
   readonly size: number;
   readonly #source: ByteSource;
-  readonly #show: (bytes: Uint8Array, position: number) => void;
+  readonly #onBytes: (bytes: Uint8Array, position: number) => void;
   /** Bytes before this position have been passed to the callback or deliberately skipped. */
   reached: number;
 
   constructor(
     source: ByteSource,
     from: number,
-    show: (bytes: Uint8Array, position: number) => void,
+    onBytes: (bytes: Uint8Array, position: number) => void,
   ) {
     this.size = source.size;
     this.#source = source;
     this.reached = from;
-    this.#show = show;
+    this.#onBytes = onBytes;
   }
 
   readInto(target: Uint8Array, position: number): void {
@@ -29,13 +29,13 @@ export class TappedSource implements ByteSource {
     this.#source.readInto(target, position);
     const end = position + target.length;
     if (position > this.reached || end <= this.reached) return;
-    this.#show(target.subarray(this.reached - position), this.reached);
+    this.#onBytes(target.subarray(this.reached - position), this.reached);
     this.reached = end;
   }
 
   /** Reads the bytes that the callback has not seen yet. Yields the current position. */
-  *finish(): Steps<void> {
-    const pieces = readPieces(this, this.reached, this.size);
+  *finish(): Interruptible<void> {
+    const pieces = readInChunks(this, this.reached, this.size);
     while (pieces.next().done !== true) yield this.reached;
   }
 }

@@ -3,13 +3,18 @@
  * module moves the window, streams frames that are too large for it, and determines why the valid
  * frames end.
  */
-import type { Steps } from '../../basics/steps.js';
-import { FILLED_FRONT_BYTES } from '../healing/filled-record.js';
-import type { FilledRecords } from '../healing/filled-records.js';
+import type { Interruptible } from '../../basics/steps.js';
+import { PLACEHOLDER_PREFIX_BYTES } from '../healing/filled-record.js';
+import type { PlaceholderCollector } from '../healing/filled-records.js';
 import { isAllZero, readBytes, type ByteSource } from './byte-source.js';
 import { crc32 } from '../frame/crc32.js';
 import { FRAME_HEADER_BYTES } from '../frame/frame.js';
-import { judgeFront, readU32, judgeNewerFront, readU64 } from '../frame/frame-header.js';
+import {
+  classifyFrameStart,
+  readU32,
+  classifyNewerFrameStart,
+  readU64,
+} from '../frame/frame-header.js';
 import type { FrameKernel } from '../kernel/frame-kernel.js';
 import { PayloadParser } from '../frame/payload-parser.js';
 import { ScanState } from '../kernel/scan-state.js';
@@ -46,7 +51,7 @@ export interface WalkOptions {
    */
   readonly onUnreadable?: (frame: UnreadableFrame) => void;
   /** Collects the offsets of placeholders. */
-  readonly filled?: FilledRecords;
+  readonly filled?: PlaceholderCollector;
   /** Stop once this many records of the file have been read. Default: no limit. */
   readonly recordLimit?: number;
   readonly sidecar?: SidecarBuilder;
@@ -76,18 +81,18 @@ export function walkSteps(
   source: ByteSource,
   kernel: FrameKernel,
   options: WalkOptions & { readonly recordLimit?: never },
-): Steps<WalkResult>;
+): Interruptible<WalkResult>;
 /** With a record limit, halts with `limit` if the limit is reached before the end of the file. */
 export function walkSteps(
   source: ByteSource,
   kernel: FrameKernel,
   options: WalkOptions,
-): Steps<WalkResult<Halt | 'limit'>>;
+): Interruptible<WalkResult<Halt | 'limit'>>;
 export function* walkSteps(
   source: ByteSource,
   kernel: FrameKernel,
   options: WalkOptions,
-): Steps<WalkResult<Halt | 'limit'>> {
+): Interruptible<WalkResult<Halt | 'limit'>> {
   const { state = new ScanState(options.baseOffset), placed = false, onValidBytes } = options;
   let parse = options.parse || options.onUnreadable !== undefined;
   const { sidecar = null, recordLimit = Infinity, from = 0 } = options;
@@ -99,7 +104,7 @@ export function* walkSteps(
   };
 
   /** Reports a malformed payload and returns true if the scan should continue past it. */
-  const passes = (fault: Halt): boolean => {
+  const toleratesFault = (fault: Halt): boolean => {
     if (fault !== 'bad_payload' || options.parse) return false;
     options.onUnreadable?.({ position, firstOffset: state.nextOffset, records: 1 });
     parse = false;
@@ -130,26 +135,28 @@ export function* walkSteps(
     yield position;
     if (stop === 'limit') return endWith(position < source.size ? 'limit' : 'eof');
     if (stop !== 'not_whole') {
-      if (passes(stop)) continue;
+      if (toleratesFault(stop)) continue;
       return endWith(stop);
     }
 
     const leftBytes = remaining - consumed;
     if (leftBytes === 0) break;
     const head = readBytes(file, position, Math.min(FRAME_HEADER_BYTES, leftBytes));
-    const front = placed ? judgeNewerFront(head, leftBytes) : judgeFront(head, leftBytes);
+    const front = placed
+      ? classifyNewerFrameStart(head, leftBytes)
+      : classifyFrameStart(head, leftBytes);
     if (front === 'incomplete') return endWith('eof');
     if (front === 'bad_magic') return endWith('bad_magic');
     if (front === 'zeros') {
       return endWith((yield* zerosReachEnd(source, window, position)) ? 'blank' : 'bad_magic');
     }
     if (consumed === 0) {
-      const answer = yield* checkLargeFrame(file, position, { ...options, parse }, state);
-      if (typeof answer === 'string') {
-        if (passes(answer)) continue;
-        return endWith(answer);
+      const result = yield* checkLargeFrame(file, position, { ...options, parse }, state);
+      if (typeof result === 'string') {
+        if (toleratesFault(result)) continue;
+        return endWith(result);
       }
-      position = answer;
+      position = result;
       options.onReached?.(state.records, position);
       yield position;
     }
@@ -165,7 +172,10 @@ export function runToEnd<T>(steps: Generator<unknown, T>): T {
 }
 
 /** Runs a generator and maps the progress positions that it yields. */
-export function* reaching<T>(steps: Steps<T>, positionOf: (position: number) => number): Steps<T> {
+export function* mapPositions<T>(
+  steps: Interruptible<T>,
+  positionOf: (position: number) => number,
+): Interruptible<T> {
   try {
     let step = steps.next();
     for (; step.done !== true; step = steps.next()) yield positionOf(step.value);
@@ -181,7 +191,7 @@ export function* zerosReachEnd(
   source: ByteSource,
   window: Uint8Array,
   from: number,
-): Steps<boolean> {
+): Interruptible<boolean> {
   for (let at = from; at < source.size; at += window.length) {
     const piece = window.subarray(0, Math.min(window.length, source.size - at));
     source.readInto(piece, at);
@@ -197,8 +207,8 @@ function* checkLargeFrame(
   position: number,
   options: WalkOptions,
   state: ScanState,
-): Steps<FrameFault | number> {
-  const head = readBytes(file, position, Math.min(FILLED_FRONT_BYTES, file.size - position));
+): Interruptible<FrameFault | number> {
+  const head = readBytes(file, position, Math.min(PLACEHOLDER_PREFIX_BYTES, file.size - position));
   const length = readU32(head, 2);
   const parser = options.parse ? new PayloadParser(length) : null;
   const end = position + FRAME_HEADER_BYTES + length;

@@ -1,4 +1,4 @@
-import type { Steps } from '../../basics/steps.js';
+import type { Interruptible } from '../../basics/steps.js';
 import { isAllZero, type ByteSource } from './byte-source.js';
 import { runToEnd } from './walk.js';
 
@@ -10,7 +10,7 @@ export function writtenEnd(source: ByteSource, from: number): number {
 }
 
 /** Interruptible `writtenEnd`. Scans backwards, but yields increasing positions for progress. */
-export function* writtenEndSteps(source: ByteSource, from: number): Steps<number> {
+export function* writtenEndSteps(source: ByteSource, from: number): Interruptible<number> {
   for (let end = source.size; end > from; end = Math.max(from, end - PIECE_BYTES)) {
     const start = Math.max(from, end - PIECE_BYTES);
     const piece = new Uint8Array(end - start);

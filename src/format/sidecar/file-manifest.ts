@@ -1,4 +1,4 @@
-import type { BatchSums } from '../batch/batch-head.js';
+import type { BatchTotals } from '../batch/batch-head.js';
 import { crc32 } from '../frame/crc32.js';
 import { crc32OfBoth } from '../frame/crc32-combine.js';
 import { FRAME_HEADER_BYTES } from '../frame/frame.js';
@@ -45,7 +45,7 @@ export class FileContent {
     this.records++;
   }
 
-  addBatch({ entriesChecksum, entriesBytes, logicalBytes, records }: BatchSums): void {
+  addBatch({ entriesChecksum, entriesBytes, logicalBytes, records }: BatchTotals): void {
     this.hash = crc32OfBoth(this.hash, entriesChecksum, entriesBytes);
     this.bytes += logicalBytes;
     this.records += records;
@@ -70,13 +70,13 @@ export class FileContent {
 /**
  * Returns the logical size, or `null` if the server would reject the manifest for this file size.
  */
-export function believedBytes(manifest: Buffer, storedBytes: number): number | null {
-  const isWhole =
+export function trustedLogicalBytes(manifest: Buffer, storedBytes: number): number | null {
+  const isIntact =
     manifest.length === FILE_MANIFEST_BYTES &&
     manifest.toString('latin1', 0, 4) === MAGIC &&
     manifest[4] === VERSION &&
     manifest.readUInt32BE(34) === crc32(manifest.subarray(0, 34));
-  return isWhole && manifest.readBigUInt64BE(26) === BigInt(storedBytes)
+  return isIntact && manifest.readBigUInt64BE(26) === BigInt(storedBytes)
     ? Number(manifest.readBigUInt64BE(14))
     : null;
 }
@@ -85,11 +85,11 @@ export function believedBytes(manifest: Buffer, storedBytes: number): number | n
  * Returns the record count of an intact manifest that describes a file longer than `validBytes`;
  * otherwise `null`.
  */
-export function recordsOfLonger(bytes: Uint8Array, validBytes: number): bigint | null {
+export function recordsBeforeTruncation(bytes: Uint8Array, validBytes: number): bigint | null {
   const manifest = Buffer.from(bytes);
   const storedBytes =
     manifest.length === FILE_MANIFEST_BYTES ? Number(manifest.readBigUInt64BE(26)) : 0;
-  return storedBytes > validBytes && believedBytes(manifest, storedBytes) !== null
+  return storedBytes > validBytes && trustedLogicalBytes(manifest, storedBytes) !== null
     ? manifest.readBigUInt64BE(6)
     : null;
 }

@@ -58,12 +58,12 @@ function entryAt(sidecar: ByteSource, index: number): SidecarEntry {
   return { offset: readU64(bytes, 0), position: readU64(bytes, 8) };
 }
 
-const MOST_ENTRIES_BEFORE = 256;
+const MAX_ENTRIES_BEFORE = 256;
 
 /** Returns `last` and enough preceding entries to span `CHECKED_BYTES`, if available. */
 function entriesBefore(sidecar: ByteSource, lastAt: number, last: SidecarEntry): SidecarEntry[] {
   const entries = [last];
-  for (let at = lastAt - 1; at >= 0 && entries.length < MOST_ENTRIES_BEFORE; at--) {
+  for (let at = lastAt - 1; at >= 0 && entries.length < MAX_ENTRIES_BEFORE; at--) {
     const entry = entryAt(sidecar, at);
 
     entries.unshift(entry);

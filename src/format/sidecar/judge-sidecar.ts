@@ -16,7 +16,7 @@ import {
  * - `stale`: all entries are correct, but the entry for the first frame (`first`) or for later
  *   frames (`interval`) is missing
  */
-export type SidecarJudgement =
+export type SidecarAssessment =
   | { readonly status: 'ok'; readonly entries: number }
   | {
       readonly status: 'bad';
@@ -36,15 +36,15 @@ export type SidecarJudgement =
  * yields `Infinity`.
  */
 export function intervalOf(sidecar: Uint8Array): number {
-  let least = Infinity;
+  let minDistance = Infinity;
   let entries = 0;
   let last: SidecarEntry | null = null;
   for (const entry of decodeSidecar(sidecar)) {
-    if (last) least = Math.min(least, Number(entry.position - last.position));
+    if (last) minDistance = Math.min(minDistance, Number(entry.position - last.position));
     last = entry;
     entries++;
   }
-  return entries === 0 || least < 1 ? DEFAULT_INDEX_INTERVAL : least;
+  return entries === 0 || minDistance < 1 ? DEFAULT_INDEX_INTERVAL : minDistance;
 }
 
 /**
@@ -52,12 +52,12 @@ export function intervalOf(sidecar: Uint8Array): number {
  * @param rebuilt the index rebuilt from the file with `intervalOf(sidecar)`.
  * @param validBytes end of the last valid frame.
  */
-export function judgeSidecar(
+export function assessSidecar(
   sidecar: Uint8Array,
   rebuilt: SidecarBuilder,
   source: ByteSource,
   validBytes: number,
-): SidecarJudgement {
+): SidecarAssessment {
   const { entries } = rebuilt;
   if (rebuilt.hasBytes(sidecar)) return { status: 'ok', entries };
   const verdict = verifySidecar(sidecar, source, validBytes);

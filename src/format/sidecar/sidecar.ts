@@ -1,7 +1,7 @@
-import { readBatchHead, batchHolds } from '../batch/batch-head.js';
+import { readBatchHead, batchChecksumMatches } from '../batch/batch-head.js';
 import { SlidingWindow } from '../scan/sliding-window.js';
 import type { ByteSource } from '../scan/byte-source.js';
-import { readU32, checksumHolds, readFrameHead } from '../frame/frame-header.js';
+import { readU32, frameChecksumMatches, readFrameHead } from '../frame/frame-header.js';
 
 /*
  * The sidecar is a sparse index stored next to a sealed file. Entries are 16 bytes and ascending:
@@ -42,7 +42,7 @@ export class SidecarBuilder {
    */
   offer(bytes: Uint8Array, position: number, offsetAt = 0): void {
     if (position < this.#nextPosition) return;
-    this.#makeRoom(SIDECAR_ENTRY_BYTES);
+    this.#reserve(SIDECAR_ENTRY_BYTES);
     this.#bytes.writeUInt32BE(readU32(bytes, offsetAt), this.#length);
     this.#bytes.writeUInt32BE(readU32(bytes, offsetAt + 4), this.#length + 4);
     this.#bytes.writeUInt32BE(Math.floor(position / 2 ** 32), this.#length + 8);
@@ -54,7 +54,7 @@ export class SidecarBuilder {
   /** Appends encoded entries for later frames. They must have been built with the same interval. */
   append(entries: Uint8Array): void {
     if (entries.length === 0) return;
-    this.#makeRoom(entries.length);
+    this.#reserve(entries.length);
     this.#bytes.set(entries, this.#length);
     this.#length += entries.length;
     const lastPosition = this.#bytes.readBigUInt64BE(this.#length - 8);
@@ -75,7 +75,7 @@ export class SidecarBuilder {
     return this.#length / SIDECAR_ENTRY_BYTES;
   }
 
-  #makeRoom(bytes: number): void {
+  #reserve(bytes: number): void {
     const neededBytes = this.#length + bytes;
     if (neededBytes <= this.#bytes.length) return;
     const larger = Buffer.alloc(Math.max(neededBytes, this.#bytes.length * 2));
@@ -133,11 +133,11 @@ function pointsAtFrame(
   if (entryPosition >= BigInt(validBytes)) return false;
   const position = Number(entryPosition);
   const head = readFrameHead(source, position, validBytes);
-  if (head) return head.offset === offset && checksumHolds(source, head);
+  if (head) return head.offset === offset && frameChecksumMatches(source, head);
   const batch = readBatchHead(source, position);
   if (batch?.offset !== offset || position + batch.bytes > validBytes) return false;
   const memory = Buffer.allocUnsafe(Math.min(batch.bytes, PIECE_BYTES));
-  return batchHolds(new SlidingWindow(source, memory), position, batch);
+  return batchChecksumMatches(new SlidingWindow(source, memory), position, batch);
 }
 
 const PIECE_BYTES = 256 * 1024;

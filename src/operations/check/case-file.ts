@@ -34,18 +34,18 @@ const READING_COMMANDS = new Set([
 export function readCase(disk: Disk, path: string): CheckCase {
   const text = documentText(path, readSmallFile(disk, path, CASE_FILE_LIMIT_BYTES));
   const node = parseJson(path, text);
-  if (isDeep(node.value)) throw node.error(`JSON nested at most ${MOST_LEVELS} levels deep`);
+  if (isDeep(node.value)) throw node.error(`JSON nested at most ${MAX_DEPTH} levels deep`);
   onlyKeys(node, KEYS);
   optional(node, 'description', (field) => field.text('a string'), null);
-  const args = words(node.field('args'), 'an array of arguments, the command first');
+  const args = readStrings(node.field('args'), 'an array of arguments, the command first');
   const [command] = args;
   if (command === undefined) throw node.field('args').error('a command');
   for (const element of node.field('args').elements('an array')) {
     if (String(element.value).includes('\0')) throw element.error('a string without NUL');
   }
-  const copy = optional(node, 'copy', (field) => words(field, 'an array of paths'), []);
+  const copy = optional(node, 'copy', (field) => readStrings(field, 'an array of paths'), []);
   const inCopy = copy.length > 0 || !READING_COMMANDS.has(command);
-  if (inCopy) refuseWaysOut(node.field('args'));
+  if (inCopy) rejectEscapingPaths(node.field('args'));
   return {
     args,
     exit: numberIn(node.field('exit'), 0, 255),
@@ -55,7 +55,7 @@ export function readCase(disk: Disk, path: string): CheckCase {
   };
 }
 
-function words(node: JsonNode, expectation: string): string[] {
+function readStrings(node: JsonNode, expectation: string): string[] {
   return [...node.elements(expectation)].map((element) => {
     if (typeof element.value !== 'string') throw element.error('a string');
     return element.value;
@@ -63,7 +63,7 @@ function words(node: JsonNode, expectation: string): string[] {
 }
 
 /** Rejects paths that would let a command write outside the temporary copy. */
-function refuseWaysOut(args: JsonNode): void {
+function rejectEscapingPaths(args: JsonNode): void {
   for (const element of args.elements('an array')) {
     for (const part of String(element.value).split('=')) {
       if (isAbsolute(part) || normalize(part).split(sep).includes('..')) {
@@ -74,12 +74,12 @@ function refuseWaysOut(args: JsonNode): void {
 }
 
 /** Deeper than any command's output, but shallow enough for safe recursion. */
-const MOST_LEVELS = 500;
+const MAX_DEPTH = 500;
 
 function isDeep(value: unknown): boolean {
   let level: unknown[] = [value];
   for (let levels = 0; level.length > 0; levels++) {
-    if (levels > MOST_LEVELS) return true;
+    if (levels > MAX_DEPTH) return true;
     level = level.flatMap((member) =>
       typeof member === 'object' && member !== null
         ? Object.values(member as Record<string, unknown>)

@@ -22,7 +22,7 @@ export interface CaseReport extends Partial<CaseRun> {
   readonly error?: Problem;
 }
 
-export interface CheckAnswer {
+export interface CheckResult {
   /** Sorted by name. */
   readonly cases: readonly CaseReport[];
   /** Errors that prevented cases from being found or run. */
@@ -52,7 +52,7 @@ export async function check(
   tools: CheckTools,
   directory: string,
   options: CheckOptions,
-): Promise<CheckAnswer> {
+): Promise<CheckResult> {
   const errors: Problem[] = [];
   const places = findCases(tools.disk, directory, errors);
   const { filter = '' } = options;
@@ -83,8 +83,8 @@ async function runOne(tools: CheckTools, place: FoundCase): Promise<CaseReport> 
   const elapsedMs = (): number => Math.round(monotonicMs() - startMs);
   try {
     const run = await runCase(tools, place, readCase(tools.disk, join(directory, CASE_FILE)));
-    const holds = run.exit.expected === run.exit.found && run.differences.length === 0;
-    const status = holds ? 'passed' : 'failed';
+    const passed = run.exit.expected === run.exit.found && run.differences.length === 0;
+    const status = passed ? 'passed' : 'failed';
     return { name, status, elapsedMs: elapsedMs(), ...run };
   } catch (error) {
     return { name, status: 'invalid', elapsedMs: elapsedMs(), error: toProblem(directory, error) };

@@ -1,7 +1,7 @@
 import { basename, join } from 'node:path';
 import { parseJson } from '../../control-plane/json-node.js';
 import type { Disk } from '../../disk/disk.js';
-import { attempt, isThere } from '../../disk/durable.js';
+import { bestEffort, pathExists } from '../../disk/durable.js';
 import { copyTree, makeTemporaryDirectory, removeTree } from '../../disk/tree.js';
 import { InvalidInputError } from '../../errors.js';
 import { missingFrom, type Difference } from '../../policy/common/json-containment.js';
@@ -37,17 +37,18 @@ export async function runCase(
   place: FoundCase,
   checkCase: CheckCase,
 ): Promise<CaseRun> {
-  if (!checkCase.inCopy) return judge(checkCase, await tools.run(checkCase.args, place.directory));
+  if (!checkCase.inCopy)
+    return evaluateRun(checkCase, await tools.run(checkCase.args, place.directory));
   const { disk } = tools;
   const temporary = makeTemporaryDirectory(disk);
   const remove = (): void => removeTree(disk, temporary);
-  const release = tools.onInterrupt(() => attempt(remove));
+  const release = tools.onInterrupt(() => bestEffort(remove));
   try {
     const directory = join(temporary, 'case');
     copyTree(disk, place.directory, directory);
     for (const path of checkCase.copy)
       copyInto(disk, join(place.directory, path), directory, place);
-    return judge(checkCase, await tools.run(checkCase.args, directory));
+    return evaluateRun(checkCase, await tools.run(checkCase.args, directory));
   } finally {
     release();
     remove();
@@ -57,29 +58,30 @@ export async function runCase(
 function copyInto(disk: Disk, from: string, directory: string, { directory: home }: FoundCase) {
   const to = join(directory, basename(from));
   const place = `${join(home, CASE_FILE)}: /copy`;
-  if (!isThere(disk, from)) throw new InvalidInputError(`${place}: no such path ${from}`, 'ENOENT');
-  if (isThere(disk, to)) {
+  if (!pathExists(disk, from))
+    throw new InvalidInputError(`${place}: no such path ${from}`, 'ENOENT');
+  if (pathExists(disk, to)) {
     throw new InvalidInputError(`${place}: expected unique names, found ${basename(to)} twice`);
   }
   copyTree(disk, from, to);
 }
 
-function judge(checkCase: CheckCase, run: FinishedRun): CaseRun {
+function evaluateRun(checkCase: CheckCase, run: FinishedRun): CaseRun {
   return {
     exit: { expected: checkCase.exit, found: run.exitCode },
-    differences: checkCase.json === undefined ? [] : compareAnswer(checkCase.json, run.stdout),
+    differences: checkCase.json === undefined ? [] : compareOutput(checkCase.json, run.stdout),
     stderr: run.stderr,
   };
 }
 
-function compareAnswer(expectation: unknown, stdout: string): Difference[] {
-  let answer: unknown;
+function compareOutput(expectation: unknown, stdout: string): Difference[] {
+  let output: unknown;
   try {
-    answer = parseJson('stdout', stdout).value;
+    output = parseJson('stdout', stdout).value;
   } catch (error) {
     if (!(error instanceof InvalidInputError)) throw error;
     // Report output that is not valid JSON as plain text.
     return [{ pointer: '', expected: expectation, found: stdout === '' ? undefined : stdout }];
   }
-  return missingFrom(expectation, answer);
+  return missingFrom(expectation, output);
 }

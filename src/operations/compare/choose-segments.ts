@@ -2,7 +2,7 @@ import { basename } from 'node:path';
 import type { ListedSegment } from '../../control-plane/listed-segment.js';
 import type { Snapshot } from '../../control-plane/snapshot.js';
 import { ruleFor } from '../../policy/model/held-range.js';
-import { aimOf } from '../../policy/model/question.js';
+import { segmentTargetOf } from '../../policy/model/question.js';
 import { isUnlisted, segmentNames } from '../../engine/cluster/segment-targets.js';
 import type { CopiesToCompare } from './compare-copies.js';
 import type { ComparedNode, ListOptions, ComparedNodes } from './compared-nodes.js';
@@ -54,7 +54,7 @@ export function* chooseSegments(
       skip({ segment, reason: 'replica_not_supplied', stray });
       continue;
     }
-    const aim = aimOf(
+    const aim = segmentTargetOf(
       entry,
       replicas.map(({ node }) => node),
       judging ? judging.without : [],

@@ -1,21 +1,27 @@
 import { join } from 'node:path';
 import { itemAt } from '../../basics/lists.js';
-import type { Steps } from '../../basics/steps.js';
+import type { Interruptible } from '../../basics/steps.js';
 import type { Disk } from '../../disk/disk.js';
 import { contentOf } from '../../policy/model/compare-verdict.js';
-import { hasFalseFrames, isMeasured, type CopyStatus } from '../../policy/model/copy-holding.js';
+import { hasInvalidFrames, isMeasured, type CopyStatus } from '../../policy/model/copy-holding.js';
 import { differByRanges } from '../../policy/digests/differ-by-ranges.js';
 import { differByRecords } from '../../policy/digests/differ-by-records.js';
 import type { DifferingRun } from '../../policy/model/differing-run.js';
 import type { RangeRule } from '../../policy/model/held-range.js';
 import { digestRuns, type Digests } from '../../policy/digests/digests.js';
-import { mendingByDigests, type DistantCopy } from '../../policy/digests/mending-by-digests.js';
-import type { Giver, PiecesAim } from '../../policy/digests/pieces.js';
-import type { Mending } from '../../policy/assess/mending.js';
-import { sourceFor, whySkipped, type Aim } from '../../policy/model/question.js';
+import {
+  previewRepairFromDigests,
+  type RemoteCopy,
+} from '../../policy/digests/mending-by-digests.js';
+import type { ExportSource, ExportTarget } from '../../policy/digests/pieces.js';
+import type { RepairPreview } from '../../policy/assess/mending.js';
+import { sourceFor, whySkipped, type SegmentTarget } from '../../policy/model/question.js';
 import { readEntries, type InventoryEntry } from '../../engine/inventory/inventory-entry.js';
 import type { EntryTexts } from '../../engine/inventory/entry-texts.js';
-import { foreseeMendingSteps, type MendingQuestion } from '../../engine/assess/foresee-mending.js';
+import {
+  previewRepairSteps,
+  type RepairPreviewInput,
+} from '../../engine/assess/foresee-mending.js';
 import type { CopyReading } from '../../engine/reading/copy-reading.js';
 import { OpenFiles } from '../../engine/reading/open-files.js';
 import {
@@ -33,14 +39,14 @@ import { directoriesOf, unreadAt, type CopyToCompare } from './copy-location.js'
 export interface CopiesToCompare extends Pick<CopiesToRead, 'early' | 'live' | 'drawn'> {
   readonly segment: string;
   readonly copies: readonly CopyToCompare[];
-  readonly aim: Aim;
+  readonly aim: SegmentTarget;
   /** How the inventories split records into digest ranges; `null` without inventories. */
   readonly rule: RangeRule | null;
   /**
    * Requests a repair preview. Copies on several hosts are always assessed, to determine which
    * ranges to export.
    */
-  readonly judging?: Pick<MendingQuestion, 'kept'> & { readonly isUnlisted: boolean };
+  readonly judging?: Pick<RepairPreviewInput, 'kept'> & { readonly isUnlisted: boolean };
 }
 
 export interface CopiesCompared {
@@ -49,7 +55,7 @@ export interface CopiesCompared {
   /** Offset ranges in which the readable copies differ. */
   readonly differs: readonly DifferingRun[];
   /** Absent if no preview was requested or the copies are clearly healthy. */
-  readonly mending?: Mending;
+  readonly mending?: RepairPreview;
   /** Errors encountered during the assessment. */
   readonly problems?: readonly Problem[];
 }
@@ -67,7 +73,7 @@ export function* compareCopiesSteps(
   disk: Disk,
   request: CopiesToCompare,
   texts: EntryTexts,
-): Steps<CopiesCompared> {
+): Interruptible<CopiesCompared> {
   const { segment, aim, rule, judging } = request;
   const places = request.copies.map(({ place }) =>
     place.kind === 'inventory' ? place.entry : null,
@@ -98,22 +104,22 @@ export function* compareCopiesSteps(
   });
   const readings = copies.map(({ reading }) => reading);
   const isSame = areEqual(readings);
-  if (isSame && (!judging || arePlain(copies, aim))) return { readings, differs: [] };
+  if (isSame && (!judging || areClearlyHealthy(copies, aim))) return { readings, differs: [] };
   // Without metadata, it is unknown which nodes should have a copy.
   const isListed = aim.seal !== null || aim.activeFrom !== null;
-  const parties = copies.filter(({ place }) => isListed || place.kind !== 'missing');
+  const participants = copies.filter(({ place }) => isListed || place.kind !== 'missing');
   const openFiles = new OpenFiles(disk);
   const bytesOf = openFiles.of(segmentRead.files);
   try {
     if (rule) {
       // Identical copies have identical range digests, so reuse the inventory's.
       const twin = isSame ? entries.find((entry) => entry !== null)?.digests : undefined;
-      const digest = function* (files: ReadCopy): Steps<Digests> {
+      const digest = function* (files: ReadCopy): Interruptible<Digests> {
         const { ranges, doubtful } = twin ?? (yield* digestRuns(runsOf(files), bytesOf, rule));
         return { ranges, doubtful, ...flawsOf(files, openFiles) };
       };
       const piecesAim = { ...aim, crossChecks: judging !== undefined };
-      return { readings, ...(yield* compareByDigests(disk, parties, piecesAim, digest)) };
+      return { readings, ...(yield* compareByDigests(disk, participants, piecesAim, digest)) };
     }
     const replicas = copies.flatMap(({ node, isStray, files, reading }) =>
       files && reading.scanned && !isStray ? { node, reading, runs: runsOf(files) } : [],
@@ -122,16 +128,16 @@ export function* compareCopiesSteps(
       ? []
       : yield* differByRecords(replicas, bytesOf);
     if (!judging) return { readings, differs };
-    const question = {
+    const previewRequest = {
       ...aim,
       segment,
       kept: judging.kept,
-      copies: parties.flatMap((copy) => localCopy(copy, segment)),
+      copies: participants.flatMap((copy) => localCopy(copy, segment)),
     };
     return {
       readings,
       differs,
-      ...(yield* foreseeMendingSteps(disk, question, segmentRead, openFiles)),
+      ...(yield* previewRepairSteps(disk, previewRequest, segmentRead, openFiles)),
     };
   } finally {
     openFiles.close();
@@ -142,30 +148,33 @@ export function* compareCopiesSteps(
 function* compareByDigests(
   disk: Disk,
   copies: readonly LoadedCopy[],
-  aim: PiecesAim,
-  digest: (files: ReadCopy) => Steps<Digests>,
-): Steps<Pick<CopiesCompared, 'differs' | 'mending'>> {
-  const distantCopies: DistantCopy[] = [];
+  aim: ExportTarget,
+  digest: (files: ReadCopy) => Interruptible<Digests>,
+): Interruptible<Pick<CopiesCompared, 'differs' | 'mending'>> {
+  const remoteCopies: RemoteCopy[] = [];
   for (const copy of copies) {
     const { root, entry, files, reading } = copy;
     const digests =
       files && reading.scanned
         ? { ...(yield* digest(files)), directory: files.path }
         : entry && { ...entry.digests, directory: join(root ?? '.', entry.directory) };
-    distantCopies.push(
-      distantCopy(copy, digests, files ? whyUnchangeable(disk, files) : entry && entry.refusal),
+    remoteCopies.push(
+      remoteCopy(copy, digests, files ? whyUnchangeable(disk, files) : entry && entry.refusal),
     );
   }
-  const replicas = distantCopies.flatMap(({ content }, at) =>
+  const replicas = remoteCopies.flatMap(({ content }, at) =>
     typeof content === 'string' || itemAt(copies, at).isStray ? [] : content,
   );
-  return { differs: differByRanges(replicas), mending: mendingByDigests(distantCopies, aim) };
+  return {
+    differs: differByRanges(replicas),
+    mending: previewRepairFromDigests(remoteCopies, aim),
+  };
 }
 
 function localCopy(
   { node, root, place, skipped }: LoadedCopy,
   segment: string,
-): MendingQuestion['copies'] {
+): RepairPreviewInput['copies'] {
   if (root === null) return [];
   const exists = place.kind === 'directory';
   const obstacle = place.kind === 'unreadable' ? place.obstacle : null;
@@ -175,17 +184,17 @@ function localCopy(
       logRoot: root,
       directory: ('path' in place ? place.path : null) ?? join(root, segment),
       exists,
-      obstacle,
+      readError: obstacle,
       skipped,
     },
   ];
 }
 
-function distantCopy(
+function remoteCopy(
   copy: LoadedCopy,
-  digests: Pick<Giver, keyof Digests | 'directory'> | null,
+  digests: Pick<ExportSource, keyof Digests | 'directory'> | null,
   refusal: string | null,
-): DistantCopy {
+): RemoteCopy {
   const { node, root, skipped } = copy;
   const { holding, scanned, settled, settledByNode = false } = copy.reading;
   const head = {
@@ -218,13 +227,21 @@ function areEqual(readings: readonly CopyReading[]): boolean {
  * Whether identical copies can skip the assessment: every replica is present, matches the metadata
  * exactly and has no unexpected marker.
  */
-function arePlain(copies: readonly LoadedCopy[], { absent, seal, activeFrom }: Aim): boolean {
-  const isPlain = ({ holding, unfinished, settled, settledByNode = false }: CopyReading): boolean =>
+function areClearlyHealthy(
+  copies: readonly LoadedCopy[],
+  { absent, seal, activeFrom }: SegmentTarget,
+): boolean {
+  const isClearlyHealthy = ({
+    holding,
+    unfinished,
+    settled,
+    settledByNode = false,
+  }: CopyReading): boolean =>
     holding.status === 'ok' &&
     unfinished === undefined &&
     holding.gaps.length === 0 &&
     holding.files.every(
-      (file) => file.size === file.valid && file.namedEnd === undefined && !hasFalseFrames(file),
+      (file) => file.size === file.valid && file.namedEnd === undefined && !hasInvalidFrames(file),
     ) &&
     (seal
       ? holding.firstOffset === seal.startOffset &&
@@ -233,6 +250,6 @@ function arePlain(copies: readonly LoadedCopy[], { absent, seal, activeFrom }: A
       : holding.firstOffset === activeFrom && !holding.fenced && !settled && !settledByNode);
   return (
     absent.length === 0 &&
-    copies.every(({ skipped, reading }) => skipped === null && isPlain(reading))
+    copies.every(({ skipped, reading }) => skipped === null && isClearlyHealthy(reading))
   );
 }

@@ -12,19 +12,19 @@ import { ComparisonTally, type CompareSummary } from '../../policy/model/compare
 import type { SegmentNotKnown } from '../../policy/findings/segment-facts.js';
 import { notKnownOf } from '../../policy/findings/segments/not-known.js';
 import type { ComparedSegment } from '../../policy/model/compare-verdict.js';
-import type { SegmentPiece } from '../../policy/digests/piece-calls.js';
-import { NO_MENDING, type Mending } from '../../policy/assess/mending.js';
+import type { SegmentExport } from '../../policy/digests/piece-calls.js';
+import { EMPTY_REPAIR_PREVIEW, type RepairPreview } from '../../policy/assess/mending.js';
 import { unreachedSegment, type UnreachedSegment } from '../../policy/seal/seal-standing.js';
-import { listEarly } from '../../engine/copies/copy-files.js';
+import { prefetchListing } from '../../engine/copies/copy-files.js';
 import { emptyRoots } from '../../engine/cluster/empty-roots.js';
 import type { NodeRoot } from '../../engine/cluster/nodes.js';
 import { isUnlisted, refuseMisnamed, unknownNodes } from '../../engine/cluster/segment-targets.js';
 import type { CopyReading } from '../../engine/reading/copy-reading.js';
 import type { Job } from '../../engine/runtime/job-queue.js';
-import { runEach, runEachHere, type JobRunner } from '../../engine/runtime/jobs.js';
+import { runEach, runEachInProcess, type JobRunner } from '../../engine/runtime/jobs.js';
 import type { Problem } from '../../engine/runtime/problem.js';
 import { totalBytes } from '../../engine/runtime/progress.js';
-import { mapAnswer, type AnswerStream } from '../../engine/runtime/stream.js';
+import { mapStream, type AnswerStream } from '../../engine/runtime/stream.js';
 import { chooseSegments, type ChosenSegment, type UncomparedSegment } from './choose-segments.js';
 import type { CopiesCompared, CopiesToCompare } from './compare-copies.js';
 import { compareJob } from './compare-job.js';
@@ -33,7 +33,7 @@ import { isSound, comparedSegment } from './compared-segment.js';
 import { directoriesOf, unreadAt, type CopyToCompare } from './copy-location.js';
 
 /** A range to export, with the receiving node's log directory (`null` if unknown). */
-export type PlacedPiece = SegmentPiece & { readonly logRoot: string | null };
+export type PlacedPiece = SegmentExport & { readonly logRoot: string | null };
 
 /** Results that are available after every segment has been compared. */
 export interface ComparisonEnd {
@@ -74,7 +74,7 @@ export interface Comparison extends ComparisonEnd {
 export function compareStream(
   ...request: Parameters<typeof examineStream>
 ): AnswerStream<ComparedSegment, ComparisonEnd> {
-  return mapAnswer(examineStream(...request), ({ segment }) => segment);
+  return mapStream(examineStream(...request), ({ segment }) => segment);
 }
 
 /** A compared segment, with the details gathered while reading its copies. */
@@ -83,7 +83,7 @@ export interface ExaminedSegment {
   /** By node, including stray copies. */
   readonly readings: ReadonlyMap<string, CopyReading>;
   readonly copies: readonly CopyToCompare[];
-  readonly mending: Mending;
+  readonly mending: RepairPreview;
   /** Errors encountered during the assessment. */
   readonly problems: readonly Problem[];
 }
@@ -99,7 +99,7 @@ export async function* examineStream(
   const cluster = await listNodes(disk, roots, options);
   const names = cluster.nodes.map(({ node }) => node);
   if (options.refusesMisnamed === true) refuseMisnamed(names, snapshot);
-  const strangers = unknownNodes(names, snapshot);
+  const unrecognizedNodes = unknownNodes(names, snapshot);
   const errors = cluster.nodes.flatMap(({ problems }) => problems);
   const foreign = options.segments ? [] : (snapshot?.foreign ?? []);
   const skipped: UncomparedSegment[] = foreign.map(({ label }) => {
@@ -115,13 +115,13 @@ export async function* examineStream(
   const outcomes =
     roots.length > 0
       ? runEach(runner, compareJob, selection, jobOf)
-      : runEachHere(disk, compareJob, selection, jobOf);
+      : runEachInProcess(disk, compareJob, selection, jobOf);
   for await (const [{ entry, stray, input }, outcome] of outcomes) {
     const { segment: name, copies, aim } = input;
     const result: CopiesCompared = outcome.ok
       ? outcome.value
       : { readings: copies.map(({ place }) => unreadAt(place, [outcome.problem])), differs: [] };
-    const { differs, mending = NO_MENDING, problems = [] } = result;
+    const { differs, mending = EMPTY_REPAIR_PREVIEW, problems = [] } = result;
     const readings = new Map(copies.map(({ node }, at) => [node, itemAt(result.readings, at)]));
     for (const reading of result.readings) errors.push(...reading.problems);
     for (const piece of mending.pieces) {
@@ -129,7 +129,7 @@ export async function* examineStream(
       pieces.push({ segment: name, ...piece, logRoot: root });
     }
     notKnown.push(...notKnownOf(name, mending));
-    if (entry === null && result.readings.every(isNothing)) continue;
+    if (entry === null && result.readings.every(isMissingOrEmpty)) continue;
     const segment = comparedSegment({
       segment: name,
       entry,
@@ -156,7 +156,7 @@ export async function* examineStream(
     pieces,
     ...(notKnown.length > 0 && { notKnown }),
     topics,
-    unknownNodes: strangers,
+    unknownNodes: unrecognizedNodes,
     takenAt: cluster.takenAt,
     errors,
     summary,
@@ -165,12 +165,16 @@ export async function* examineStream(
 
 function jobFor(disk: Disk, { input }: ChosenSegment): Job<CopiesToCompare> {
   const paths = directoriesOf(input.copies);
-  const early = paths.map((path) => listEarly(disk, path));
-  return { path: paths[0] ?? input.segment, bytes: totalBytes(early), input: { early, ...input } };
+  const cachedListings = paths.map((path) => prefetchListing(disk, path));
+  return {
+    path: paths[0] ?? input.segment,
+    bytes: totalBytes(cachedListings),
+    input: { early: cachedListings, ...input },
+  };
 }
 
 /** Whether the copy is missing, or is an empty leftover directory without markers. */
-function isNothing({ holding, problems, settled, unfinished }: CopyReading): boolean {
+function isMissingOrEmpty({ holding, problems, settled, unfinished }: CopyReading): boolean {
   if (holding.status === 'missing') return true;
   const isMarked = holding.fenced === true || settled !== null || unfinished !== undefined;
   return holding.status === 'empty' && problems.length === 0 && !isMarked;

@@ -8,7 +8,7 @@ import { InvalidInputError } from '../../errors.js';
 import type { RangeRule } from '../../policy/model/held-range.js';
 import { RootListing } from '../../engine/copies/root-listing.js';
 import { openInventories, type InventoriedNodes } from '../../engine/inventory/open-inventories.js';
-import type { EntryPlace } from '../../engine/inventory/entry-places.js';
+import type { EntryLocation } from '../../engine/inventory/entry-places.js';
 import { ANY_FORMAT } from '../../engine/inventory/take-inventory.js';
 import { checkNodeRoots, type NodeRoot } from '../../engine/cluster/nodes.js';
 import { requireOneCluster } from '../../engine/cluster/one-cluster.js';
@@ -22,7 +22,7 @@ export interface ComparedNode {
   /** The log directory on the node's host; `null` if the inventory does not record it. */
   readonly root: string | null;
   /** By segment name, the copy's directory or position in an inventory; `null` if unreadable. */
-  readonly copies: Copies<string | EntryPlace | null>;
+  readonly copies: Copies<string | EntryLocation | null>;
   /** Whether every directory was listed. Only then is an unlisted copy known to be missing. */
   readonly complete: boolean;
   readonly problems: readonly Problem[];
@@ -36,24 +36,24 @@ export class ComparedNodes {
   /** How the inventories split records into digest ranges; `null` without inventories. */
   readonly rule: RangeRule | null;
   readonly #listings: readonly ListedNode[];
-  readonly #distantNodes: InventoriedNodes;
+  readonly #remoteNodes: InventoriedNodes;
   readonly #numbers: ReadonlyMap<string, number>;
 
   constructor(
     nodes: readonly ComparedNode[],
     listings: readonly ListedNode[],
-    distantNodes: InventoriedNodes,
+    remoteNodes: InventoriedNodes,
   ) {
     this.nodes = nodes;
-    this.rule = distantNodes.rule;
+    this.rule = remoteNodes.rule;
     this.#listings = listings;
-    this.#distantNodes = distantNodes;
+    this.#remoteNodes = remoteNodes;
     this.#numbers = new Map(nodes.map(({ node }, number) => [node, number]));
   }
 
   /** Time of the oldest inventory in epoch milliseconds; `null` without inventories. */
   get takenAt(): bigint | null {
-    return this.#distantNodes.nodes.reduce<bigint | null>((oldest, { takenAt }) => {
+    return this.#remoteNodes.nodes.reduce<bigint | null>((oldest, { takenAt }) => {
       return oldest === null || takenAt < oldest ? takenAt : oldest;
     }, null);
   }
@@ -61,12 +61,12 @@ export class ComparedNodes {
   /** Yields the segments that have a copy on any node, in no particular order. */
   *segments(): Generator<string, void> {
     for (const { copies } of this.#listings) yield* copies.segments();
-    yield* this.#distantNodes.places.segments();
+    yield* this.#remoteNodes.places.segments();
   }
 
   /** The nodes that have a copy of the segment, in input order. */
   holders(segment: string): ComparedNode[] {
-    const { nodes, places } = this.#distantNodes;
+    const { nodes, places } = this.#remoteNodes;
     const names = this.#listings
       .filter(({ copies }) => copies.has(segment))
       .map(({ node }) => node);
@@ -144,12 +144,11 @@ export async function listNodes(
 ): Promise<ComparedNodes> {
   const { inventories = [], progress, onlyLooks = false } = options;
   checkNodeRoots(disk, roots, { ...ANY_FORMAT, onlyLooks });
-  const distantNodes = openInventories(disk, inventories);
-  options.onInventories?.(distantNodes.inventories);
-  if (!onlyLooks || inventories.length > 0)
-    requireOneCluster(disk, roots, distantNodes.inventories);
+  const remoteNodes = openInventories(disk, inventories);
+  options.onInventories?.(remoteNodes.inventories);
+  if (!onlyLooks || inventories.length > 0) requireOneCluster(disk, roots, remoteNodes.inventories);
   const names = new Set(roots.map(({ node }) => node));
-  for (const { node } of distantNodes.nodes) {
+  for (const { node } of remoteNodes.nodes) {
     if (names.has(node)) {
       const message = `--inventory: expected each node once, found ${JSON.stringify(node)} again`;
       throw new InvalidInputError(message);
@@ -161,10 +160,10 @@ export async function listNodes(
     const copies = await RootListing.of(disk, root, options, progress);
     listings.push({ node, root, copies, complete: copies.complete, problems: copies.problems });
   }
-  const nodes = [...listings, ...distantNodes.nodes];
+  const nodes = [...listings, ...remoteNodes.nodes];
   // The input order is unknown when log directories and inventories are mixed, so sort by name.
-  if (roots.length > 0 && distantNodes.nodes.length > 0) {
+  if (roots.length > 0 && remoteNodes.nodes.length > 0) {
     nodes.sort((a, b) => compareUtf8(a.node, b.node));
   }
-  return new ComparedNodes(nodes, listings, distantNodes);
+  return new ComparedNodes(nodes, listings, remoteNodes);
 }

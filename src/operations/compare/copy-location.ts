@@ -1,5 +1,5 @@
 import { unmeasured } from '../../policy/model/copy-holding.js';
-import type { EntryPlace } from '../../engine/inventory/entry-places.js';
+import type { EntryLocation } from '../../engine/inventory/entry-places.js';
 import { unreadable, type CopyReading } from '../../engine/reading/copy-reading.js';
 import type { Problem } from '../../engine/runtime/problem.js';
 
@@ -14,7 +14,7 @@ export interface CopyToCompare {
 
 export type CopyLocation =
   | { readonly kind: 'directory'; readonly path: string }
-  | { readonly kind: 'inventory'; readonly entry: EntryPlace }
+  | { readonly kind: 'inventory'; readonly entry: EntryLocation }
   /** `path` is the expected location, if known. */
   | { readonly kind: 'missing'; readonly path: string | null }
   | { readonly kind: 'unreadable'; readonly obstacle: Problem | null };

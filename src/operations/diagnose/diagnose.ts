@@ -4,7 +4,7 @@
  */
 import { join, relative } from 'node:path';
 import type { Disk } from '../../disk/disk.js';
-import { isThere } from '../../disk/durable.js';
+import { pathExists } from '../../disk/durable.js';
 import { InvalidInputError } from '../../errors.js';
 import { RESTORING_MARKER } from '../../format/layout/names.js';
 import type { GivenOption } from '../../policy/common/command-call.js';
@@ -12,19 +12,23 @@ import { withBackfills } from '../../policy/runbook/backfills.js';
 import type { SegmentNotKnown } from '../../policy/findings/segment-facts.js';
 import { notKnownOf } from '../../policy/findings/segments/not-known.js';
 import {
-  compareGravity,
+  compareSeverity,
   diagnoseSegment,
   type SegmentDiagnosis,
 } from '../../policy/assess/diagnose-segment.js';
-import type { KeptRecords } from '../../policy/runbook/keeping.js';
-import type { BegunRestore, StepInputs } from '../../policy/runbook/step-inputs.js';
+import type { BackupRecords } from '../../policy/runbook/keeping.js';
+import type { InterruptedRestore, StepInputs } from '../../policy/runbook/step-inputs.js';
 import { copiesWhere, type Step } from '../../policy/runbook/step.js';
 import { mayBeScannedEarlier } from '../../policy/runbook/inventory-timing.js';
 import { planSteps } from '../../policy/runbook/steps.js';
 import { countOffsets } from '../../policy/common/offset-ranges.js';
-import { NO_MENDING } from '../../policy/assess/mending.js';
-import { MendNeeds, nodesPastLimit, countsAgainstLimit } from '../../policy/repair/mend-limit.js';
-import { notedEntry } from '../../engine/commit/work-notes.js';
+import { EMPTY_REPAIR_PREVIEW } from '../../policy/assess/mending.js';
+import {
+  RepairCounter,
+  nodesPastLimit,
+  countsAgainstLimit,
+} from '../../policy/repair/mend-limit.js';
+import { entryInMarker } from '../../engine/commit/work-notes.js';
 import { outsideLogRoots } from '../../engine/copies/log-root.js';
 import { readMetadata } from '../../engine/cluster/metadata.js';
 import type { NodeRoot } from '../../engine/cluster/nodes.js';
@@ -37,10 +41,10 @@ import {
   type Problem,
 } from '../../engine/runtime/problem.js';
 import type { Progress } from '../../engine/runtime/progress.js';
-import { keptAlready } from './kept-already.js';
-import { keptCopies } from './kept-copies.js';
-import { MetadataReview, isEarlierBackup, withDoubt } from './metadata-review.js';
-import { checkReplicationLag, recordsOnlyKept } from './second-look.js';
+import { alreadyBackedUp } from './kept-already.js';
+import { findBackups } from './kept-copies.js';
+import { MetadataReview, isEarlierBackup, deferIfMetadataStale } from './metadata-review.js';
+import { checkReplicationLag, recordsOnlyInBackups } from './second-look.js';
 import { survey, type DiagnoseRequest, type Survey } from './survey.js';
 import { isBadSector } from '../../engine/runtime/bad-sectors.js';
 import type { FilelessSegment } from './observations.js';
@@ -68,7 +72,7 @@ export interface Diagnosis {
   readonly activeWithoutFiles?: readonly FilelessSegment[];
   /** Offsets whose lost records were replaced with empty placeholders. */
   readonly filled: Survey['filled'];
-  readonly kept: readonly KeptRecords[];
+  readonly kept: readonly BackupRecords[];
   /** Expired or purged segments that are still on disk. They count as healthy. */
   readonly leftovers?: readonly string[];
   /** Backup directories that probably belong to a deleted segment of the same name. */
@@ -103,28 +107,28 @@ export async function diagnose(
 ): Promise<Diagnosis> {
   const { nodes, metadata, without = [], backfill = false } = request;
   const snapshot = metadata.length > 0 ? readMetadata(disk, metadata) : null;
-  const outside = outsideOf(disk, nodes);
+  const outside = safeWorkingDirectory(disk, nodes);
   const problems: Problem[] = [];
   // Steps that run on a node's own host store their backups next to its log directory.
   const places = new Set([
     outside,
     ...nodes.map(({ root }) => relative('.', join(root, '..')) || '.'),
   ]);
-  const copiesKept = keptCopies(disk, [...places], problems);
+  const backups = findBackups(disk, [...places], problems);
   const review = new MetadataReview();
   const cluster = await survey(disk, review.observe(request), {
     snapshot,
-    kept: copiesKept,
+    kept: backups,
     runner,
     progress,
   });
-  const { comparison, isApart, mendings, running } = cluster;
-  const stranger = without.find(
+  const { comparison, isRemote, repairPreviews, running } = cluster;
+  const invalidNode = without.find(
     (node) => snapshot?.nodes.has(node) !== true || cluster.nodes.has(node),
   );
-  if (stranger !== undefined) {
+  if (invalidNode !== undefined) {
     throw new InvalidInputError(
-      `--without ${stranger}: expected a node that is in the metadata and has no --node or --inventory`,
+      `--without ${invalidNode}: expected a node that is in the metadata and has no --node or --inventory`,
     );
   }
 
@@ -137,33 +141,33 @@ export async function diagnose(
     const lag = await checkReplicationLag(runner, facts);
     if (lag.kind !== 'stalled') {
       lagging.push(segment);
-      notKnown.push(...notKnownOf(segment, mendings.get(segment) ?? NO_MENDING));
+      notKnown.push(...notKnownOf(segment, repairPreviews.get(segment) ?? EMPTY_REPAIR_PREVIEW));
       if (lag.kind === 'unknown') notKnown.push(...lag.unverified);
     } else unhealthy.push(facts);
   }
-  const keptRecords: KeptRecords[] = [];
+  const backupRecords: BackupRecords[] = [];
   const earlierBackups: string[] = [];
-  for (const facts of cluster.onceKept) {
+  for (const facts of cluster.backedUp) {
     const openedAt = snapshot?.byName.get(facts.segment)?.openedAt ?? null;
-    const directories = copiesKept.get(facts.segment) ?? [];
-    for (const backup of await recordsOnlyKept(runner, facts, directories, problems)) {
+    const directories = backups.get(facts.segment) ?? [];
+    for (const backup of await recordsOnlyInBackups(runner, facts, directories, problems)) {
       if (isEarlierBackup(disk, backup, facts, openedAt)) earlierBackups.push(backup.directory);
-      else keptRecords.push(backup);
+      else backupRecords.push(backup);
     }
   }
 
-  const needs = new MendNeeds(cluster.bareNodes);
+  const needs = new RepairCounter(cluster.bareNodes);
   const diagnoses = unhealthy.map((facts) => {
-    const mending = mendings.get(facts.segment) ?? NO_MENDING;
-    for (const [node, { outcome }] of mending.copies) {
-      const mend =
+    const preview = repairPreviews.get(facts.segment) ?? EMPTY_REPAIR_PREVIEW;
+    for (const [node, { outcome }] of preview.copies) {
+      const repairPlan =
         outcome === 'mended' ? { exists: facts.copies.get(node)?.status !== 'missing' } : null;
       if (outcome !== 'skipped')
-        needs.add(node, countsAgainstLimit(mend, facts.control?.state === 'active'));
+        needs.add(node, countsAgainstLimit(repairPlan, facts.control?.state === 'active'));
     }
-    return diagnoseSegment(facts, mending);
+    return diagnoseSegment(facts, preview);
   });
-  const segments = (backfill ? diagnoses.map(withBackfills) : diagnoses).sort(compareGravity);
+  const segments = (backfill ? diagnoses.map(withBackfills) : diagnoses).sort(compareSeverity);
   const { volumes, shards, fileless } = cluster.placement;
   const isStalledPrimary = ({ segment, node }: SegmentNotKnown): boolean =>
     node !== undefined &&
@@ -171,7 +175,7 @@ export async function diagnose(
     request.nodes.length === 0 &&
     !mayBeScannedEarlier(node, cluster.inventoryHeads);
   const unverifiedEnds = notKnown.filter(
-    (doubt) => doubt.what === 'same_records' || isStalledPrimary(doubt),
+    (unverified) => unverified.what === 'same_records' || isStalledPrimary(unverified),
   );
   const steps = planSteps(segments, {
     ...cluster,
@@ -181,12 +185,12 @@ export async function diagnose(
     backfill,
     wholeCopies: request.wholeCopies === true,
     overLimit: nodesPastLimit(needs.nodes, null),
-    restoring: isApart ? new Map() : restoringIn(disk, segments),
-    strangers: comparison.unknownNodes,
-    isPart: request.segments !== undefined,
+    restoring: isRemote ? new Map() : interruptedRestores(disk, segments),
+    nonReplicaNodes: comparison.unknownNodes,
+    isPartial: request.segments !== undefined,
     ...findings,
     outside,
-    kept: keptRecords,
+    kept: backupRecords,
     swapped: request.segments ? [] : volumes.swapped(),
     misplaced: shards.misplaced(),
     badMarkers: comparison.errors.flatMap(({ code, message }) =>
@@ -194,11 +198,13 @@ export async function diagnose(
     ),
     unverifiedEnds,
     badSectorFiles: comparison.errors.filter(isBadSector).map(({ path }) => path),
-    keptAlready: isApart ? new Set() : keptAlready(disk, copiesKept, segments),
+    alreadyBackedUp: isRemote ? new Set() : alreadyBackedUp(disk, backups, segments),
     run: stampOf(new Date()),
   });
   const errors = uniqueProblems([...comparison.errors, ...problems, ...cluster.problems]);
-  const reported = segments.map((one) => withDoubt(one, findings.doubts.get(one.segment)));
+  const reported = segments.map((one) =>
+    deferIfMetadataStale(one, findings.doubts.get(one.segment)),
+  );
   const total = comparison.summary.segments;
   return {
     nodes: [...cluster.nodes.keys()],
@@ -211,7 +217,7 @@ export async function diagnose(
     ...(notKnown.length > 0 && { notKnown }),
     ...(fileless.length > 0 && { activeWithoutFiles: fileless }),
     filled: cluster.filled,
-    kept: keptRecords,
+    kept: backupRecords,
     ...(leftovers.size > 0 && { leftovers: [...leftovers] }),
     ...(earlierBackups.length > 0 && { earlierBackups }),
     steps,
@@ -226,28 +232,33 @@ export async function diagnose(
 }
 
 /** Looks up the quarantine entry of each interrupted restore. */
-function restoringIn(disk: Disk, segments: readonly SegmentDiagnosis[]): StepInputs['restoring'] {
+function interruptedRestores(
+  disk: Disk,
+  segments: readonly SegmentDiagnosis[],
+): StepInputs['restoring'] {
   return new Map(
     copiesWhere(segments, ({ unfinished }) => unfinished === 'restore').flatMap(({ copy }) => {
-      const restore = copy.directory !== null && begunRestore(disk, copy.directory);
+      const restore = copy.directory !== null && readInterruptedRestore(disk, copy.directory);
       return restore ? [[copy, restore]] : [];
     }),
   );
 }
 
-function begunRestore(disk: Disk, directory: string): BegunRestore | null {
-  const note = join(directory, RESTORING_MARKER);
+function readInterruptedRestore(disk: Disk, directory: string): InterruptedRestore | null {
+  const markerPath = join(directory, RESTORING_MARKER);
   try {
-    const entry = notedEntry(disk, directory, 'restore');
+    const entry = entryInMarker(disk, directory, 'restore');
     if (entry === null) return null;
-    return isThere(disk, entry) ? { kind: 'there', entry } : { kind: 'gone', entry, note };
+    return pathExists(disk, entry)
+      ? { kind: 'there', entry }
+      : { kind: 'gone', entry, note: markerPath };
   } catch (error) {
-    return { kind: 'unreadable', reason: toProblem(note, error).message };
+    return { kind: 'unreadable', reason: toProblem(markerPath, error).message };
   }
 }
 
 /** The working directory, or its nearest ancestor that is outside every log directory. */
-function outsideOf(disk: Disk, nodes: readonly NodeRoot[]): string {
+function safeWorkingDirectory(disk: Disk, nodes: readonly NodeRoot[]): string {
   const roots = nodes.flatMap(({ root }) => orProblem(root, [], () => disk.realPath(root)) ?? []);
   const start = disk.realPath('.');
   return relative(start, outsideLogRoots(disk, start, roots)) || '.';

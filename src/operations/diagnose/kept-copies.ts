@@ -1,8 +1,8 @@
 import { join, basename } from 'node:path';
 import { addTo } from '../../basics/lists.js';
 import type { Disk } from '../../disk/disk.js';
-import { isThere } from '../../disk/durable.js';
-import { KEPT_DIRECTORY } from '../../policy/runbook/keeping.js';
+import { pathExists } from '../../disk/durable.js';
+import { BACKUP_DIRECTORY } from '../../policy/runbook/keeping.js';
 import { listCopyFiles } from '../../engine/copies/copy-files.js';
 import { orProblem, type Problem } from '../../engine/runtime/problem.js';
 
@@ -12,22 +12,25 @@ import { orProblem, type Problem } from '../../engine/runtime/problem.js';
  * @param places directories that may contain backups.
  * @returns backup directories by segment.
  */
-export function keptCopies(
+export function findBackups(
   disk: Disk,
   places: readonly string[],
   problems: Problem[],
 ): Map<string, string[]> {
   const bySegment = new Map<string, string[]>();
-  const below = (directory: string): string[] =>
+  const subdirectories = (directory: string): string[] =>
     orProblem(directory, problems, () =>
       disk.readDirectory(directory).flatMap(({ name, kind }) => {
         return kind === 'directory' ? join(directory, name) : [];
       }),
     ) ?? [];
-  const keptRoots = places
-    .map((place) => join(place, KEPT_DIRECTORY))
-    .filter((path) => orProblem(path, [], () => isThere(disk, path)) === true);
-  for (const directory of keptRoots.flatMap(below).flatMap(below).flatMap(below)) {
+  const backupRoots = places
+    .map((place) => join(place, BACKUP_DIRECTORY))
+    .filter((path) => orProblem(path, [], () => pathExists(disk, path)) === true);
+  for (const directory of backupRoots
+    .flatMap(subdirectories)
+    .flatMap(subdirectories)
+    .flatMap(subdirectories)) {
     const segment = basename(directory);
     const hasLog = orProblem(
       directory,

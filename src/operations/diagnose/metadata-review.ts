@@ -1,8 +1,8 @@
 import { sumOf } from '../../basics/lists.js';
 import type { Snapshot } from '../../control-plane/snapshot.js';
 import type { Disk } from '../../disk/disk.js';
-import type { KeptRecords } from '../../policy/runbook/keeping.js';
-import type { Unlisted, MetadataDoubt } from '../../policy/metadata/doubt.js';
+import type { BackupRecords } from '../../policy/runbook/keeping.js';
+import type { Unlisted, StalenessReason } from '../../policy/metadata/doubt.js';
 import { recordsAmong } from '../../policy/findings/segments/unowned.js';
 import { isMeasured } from '../../policy/model/copy-holding.js';
 import type { SegmentDiagnosis } from '../../policy/assess/diagnose-segment.js';
@@ -14,7 +14,7 @@ import type { LocatedSegment } from './second-look.js';
 import type { DiagnoseRequest, Survey } from './survey.js';
 
 interface MetadataFindings {
-  readonly doubts: Map<string, MetadataDoubt>;
+  readonly doubts: Map<string, StalenessReason>;
   readonly unlisted: Map<string, Unlisted>;
   /** Expired or purged segments that a node has not deleted yet. */
   readonly leftovers: Set<string>;
@@ -44,7 +44,7 @@ export class MetadataReview {
   findings(
     disk: Disk,
     snapshot: Snapshot | null,
-    { unhealthy, mendings }: Survey,
+    { unhealthy, repairPreviews }: Survey,
   ): MetadataFindings {
     const findings: MetadataFindings = {
       doubts: new Map(),
@@ -67,11 +67,12 @@ export class MetadataReview {
     for (const { segment, unowned, copies } of unhealthy) {
       // Copies on other hosts cannot be probed, but their inventories list the offsets.
       const hasUnowned = unowned && recordsAmong(unowned, copies).length > 0;
-      const agreeing = mendings.get(segment)?.conflictRecords === 0n ? [...copies.values()] : [];
+      const agreeing =
+        repairPreviews.get(segment)?.conflictRecords === 0n ? [...copies.values()] : [];
       const sizes = agreeing
         .filter(isMeasured)
         .map(({ files }) => sumOf(files, ({ size }) => size));
-      const doubt = check.doubtAbout(segment, sizes) ?? (hasUnowned ? 'unowned' : null);
+      const doubt = check.stalenessOf(segment, sizes) ?? (hasUnowned ? 'unowned' : null);
       const unlisted = check.whyUnlisted(segment);
       if (doubt !== null) findings.doubts.set(segment, doubt);
       if (unlisted !== null) findings.unlisted.set(segment, unlisted);
@@ -86,9 +87,9 @@ function exists({ place }: CopyToCompare): boolean {
 }
 
 /** If a segment's metadata may be stale, replaces its planned changes with a metadata refresh. */
-export function withDoubt(
+export function deferIfMetadataStale(
   diagnosis: SegmentDiagnosis,
-  doubt: MetadataDoubt | undefined,
+  doubt: StalenessReason | undefined,
 ): SegmentDiagnosis {
   if (doubt === undefined) return diagnosis;
   const copies = diagnosis.copies.map((copy) =>
@@ -104,7 +105,7 @@ export function withDoubt(
 
 export function isEarlierBackup(
   disk: Disk,
-  backup: KeptRecords,
+  backup: BackupRecords,
   { locations }: LocatedSegment,
   openedAt: bigint | null,
 ): boolean {

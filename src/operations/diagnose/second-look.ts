@@ -5,14 +5,18 @@ import type { Disk } from '../../disk/disk.js';
 import { isNodeRunning } from '../../disk/in-use.js';
 import type { SegmentNotKnown } from '../../policy/findings/segment-facts.js';
 import type { ComparedFacts } from '../../policy/assess/copy-state.js';
-import type { KeptRecords } from '../../policy/runbook/keeping.js';
-import { readIn, readInPlace, type CopyHolding } from '../../policy/model/copy-holding.js';
-import { joined, overlapping, allWithout } from '../../policy/common/offset-ranges.js';
-import { aimOf } from '../../policy/model/question.js';
+import type { BackupRecords } from '../../policy/runbook/keeping.js';
+import {
+  readableRangesOf,
+  inSequenceRangesOf,
+  type CopyHolding,
+} from '../../policy/model/copy-holding.js';
+import { mergeRanges, intersectRanges, subtractRanges } from '../../policy/common/offset-ranges.js';
+import { segmentTargetOf } from '../../policy/model/question.js';
 import type { CopiesCompared } from '../compare/compare-copies.js';
 import { compareJob } from '../compare/compare-job.js';
 import { directoriesOf, type CopyToCompare } from '../compare/copy-location.js';
-import { isWithoutLog } from '../../engine/copies/copy-files.js';
+import { isOrphanedSidecar } from '../../engine/copies/copy-files.js';
 import type { NodeRoot } from '../../engine/cluster/nodes.js';
 import type { JobRunner } from '../../engine/runtime/jobs.js';
 import { orProblem, type Problem } from '../../engine/runtime/problem.js';
@@ -50,9 +54,9 @@ export async function checkReplicationLag(
   const unverified: SegmentNotKnown[] = [];
   const end = [...copies.values()].flatMap(({ nextOffset }) => nextOffset ?? []).reduce(larger);
   for (const [node, copy] of copies) {
-    const least = node === primary ? end : end - USUAL_LAG;
+    const minOffset = node === primary ? end : end - USUAL_LAG;
     const reaches = ({ nextOffset }: CopyHolding): boolean =>
-      nextOffset !== null && nextOffset >= least;
+      nextOffset !== null && nextOffset >= minOffset;
     const [directory] = directoriesOf(locations.filter((one) => one.node === node));
     if (reaches(copy)) continue;
     if (directory === undefined) {
@@ -67,43 +71,43 @@ export async function checkReplicationLag(
 }
 
 /** Finds the records that exist only in backups. The segment's replicas must agree. */
-export async function recordsOnlyKept(
+export async function recordsOnlyInBackups(
   runner: JobRunner,
   { segment, copies, control, locations }: LocatedSegment,
-  keptDirectories: readonly string[],
+  backupDirectories: readonly string[],
   problems: Problem[],
-): Promise<KeptRecords[]> {
+): Promise<BackupRecords[]> {
   const samples = directoriesOf(locations.filter(({ isStray }) => !isStray)).slice(0, 1);
-  const clusterOffsets = joined([...copies.values()].flatMap(readIn));
-  const records: KeptRecords[] = [];
-  for (const directory of keptDirectories) {
+  const clusterOffsets = mergeRanges([...copies.values()].flatMap(readableRangesOf));
+  const records: BackupRecords[] = [];
+  for (const directory of backupDirectories) {
     const {
       readings: [reading],
       differs,
     } = await readAgain(runner, [directory, ...samples], problems);
     if (!reading) continue;
     const { holding } = reading;
-    const wholeOffsets = joined([
-      ...readInPlace(holding),
+    const intactOffsets = mergeRanges([
+      ...inSequenceRangesOf(holding),
       ...(holding.behindDamage ?? []).filter(({ doubtful }) => !doubtful),
     ]);
     // Offsets before the start offset belong to another segment.
-    const keptOffsets = control
-      ? allWithout(wholeOffsets, [{ first: 0n, last: control.startOffset - 1n }])
-      : wholeOffsets;
-    const surplus = allWithout(keptOffsets, clusterOffsets);
-    const offsets = joined([
-      ...surplus,
-      ...differs.flatMap((run) => overlapping(keptOffsets, run)),
+    const backupOffsets = control
+      ? subtractRanges(intactOffsets, [{ first: 0n, last: control.startOffset - 1n }])
+      : intactOffsets;
+    const backupOnly = subtractRanges(backupOffsets, clusterOffsets);
+    const offsets = mergeRanges([
+      ...backupOnly,
+      ...differs.flatMap((run) => intersectRanges(backupOffsets, run)),
     ]);
-    const isCut = control?.state === 'active' && surplus.length > 0;
+    const isCut = control?.state === 'active' && backupOnly.length > 0;
     const last = clusterOffsets.at(-1)?.last;
     const end = last === undefined ? control?.startOffset : last + 1n;
     const followsEnd =
       isCut &&
       end !== undefined &&
       offsets[0]?.first === end &&
-      overlapping(readInPlace(holding), { first: end, last: end }).length > 0;
+      intersectRanges(inSequenceRangesOf(holding), { first: end, last: end }).length > 0;
     if (offsets.length > 0) records.push({ segment, directory, offsets, isCut, followsEnd });
   }
   return records;
@@ -120,7 +124,7 @@ async function readAgain(
   const input = {
     segment: basename(itemAt(directories, 0)),
     copies,
-    aim: aimOf(null, [], []),
+    aim: segmentTargetOf(null, [], []),
     live: true,
     rule: null,
   };
@@ -130,7 +134,7 @@ async function readAgain(
     problems.push(
       ...(outcome.ok
         ? outcome.value.readings.flatMap((reading) =>
-            reading.problems.filter((one) => !isWithoutLog(one)),
+            reading.problems.filter((one) => !isOrphanedSidecar(one)),
           )
         : [outcome.problem]),
     );

@@ -3,13 +3,13 @@ import type { InventoryHead } from '../../control-plane/inventory-head.js';
 import type { Snapshot } from '../../control-plane/snapshot.js';
 import type { Disk } from '../../disk/disk.js';
 import type { GivenOption } from '../../policy/common/command-call.js';
-import { joined, type SegmentStretch } from '../../policy/common/offset-ranges.js';
+import { mergeRanges, type SegmentOffsetRange } from '../../policy/common/offset-ranges.js';
 import { passes, type ComparedSegment } from '../../policy/model/compare-verdict.js';
 import type { ComparedFacts } from '../../policy/assess/copy-state.js';
 import { isHealthy, onlyLags } from '../../policy/assess/health.js';
-import type { GivenNode, StepInputs } from '../../policy/runbook/step-inputs.js';
+import type { SuppliedNode, StepInputs } from '../../policy/runbook/step-inputs.js';
 import { DEFAULT_RANGE_RULE } from '../../policy/model/held-range.js';
-import type { Mending } from '../../policy/assess/mending.js';
+import type { RepairPreview } from '../../policy/assess/mending.js';
 import { standingOfSegment } from '../../policy/seal/seal-standing.js';
 import { examineStream, type ComparisonEnd, type ExaminedSegment } from '../compare/compare.js';
 import type { ListOptions } from '../compare/compared-nodes.js';
@@ -49,7 +49,7 @@ export interface DiagnoseRequest extends Pick<ListOptions, 'onInventories' | 'dr
 /** The result of comparing all copies. Retains almost no data for healthy segments. */
 export interface Survey extends Pick<
   StepInputs,
-  'nodes' | 'absent' | 'running' | 'emptyNodes' | 'isApart' | 'mendings' | 'rule'
+  'nodes' | 'absent' | 'running' | 'emptyNodes' | 'isRemote' | 'repairPreviews' | 'rule'
 > {
   readonly placement: Placement;
   readonly comparison: ComparisonEnd;
@@ -62,11 +62,11 @@ export interface Survey extends Pick<
   /** Active segments on running nodes whose copies differ only in length. */
   readonly lagging: readonly LocatedSegment[];
   /** Segments that have backups and whose replicas agree. */
-  readonly onceKept: readonly LocatedSegment[];
-  readonly filled: readonly SegmentStretch[];
+  readonly backedUp: readonly LocatedSegment[];
+  readonly filled: readonly SegmentOffsetRange[];
 }
 
-interface Surroundings {
+interface SurveyContext {
   readonly snapshot: Snapshot | null;
   readonly kept: ReadonlyMap<string, readonly string[]>;
   readonly runner: JobRunner;
@@ -77,11 +77,12 @@ interface Surroundings {
 export async function survey(
   disk: Disk,
   request: DiagnoseRequest,
-  { snapshot, kept, runner, progress }: Surroundings,
+  { snapshot, kept, runner, progress }: SurveyContext,
 ): Promise<Survey> {
   const { nodes: roots, inventories = [], without = [], ignoreFormat, segments } = request;
   const seenRunning = request.running === true ? [] : runningNodes(disk, roots);
-  const runs = (node: string): boolean => request.running === true || seenRunning.includes(node);
+  const isRunning = (node: string): boolean =>
+    request.running === true || seenRunning.includes(node);
   const problems: Problem[] = [];
   const heads: InventoryHead[] = [];
   const startedAt = Date.now();
@@ -89,9 +90,9 @@ export async function survey(
   const presence = new Presence();
   const unhealthy: ComparedFacts[] = [];
   const lagging: LocatedSegment[] = [];
-  const onceKept: LocatedSegment[] = [];
-  const filled: SegmentStretch[] = [];
-  const mendings = new Map<string, Mending>();
+  const backedUp: LocatedSegment[] = [];
+  const filled: SegmentOffsetRange[] = [];
+  const previews = new Map<string, RepairPreview>();
   const options: ListOptions = {
     ignoreFormat,
     inventories,
@@ -125,24 +126,24 @@ export async function survey(
       presence.add(facts, healthy);
       const listed = snapshot?.byName.get(name);
       if (listed) placement.add(listed, facts, examination);
-      if (!healthy && listed?.state !== 'sealed' && ![...copies.keys()].every(runs))
+      if (!healthy && listed?.state !== 'sealed' && ![...copies.keys()].every(isRunning))
         seenRunning.push(...writingNodes(disk, examination, startedAt));
-      const lags = !healthy && [...copies.keys()].every(runs) && onlyLags(facts, mending);
+      const lags = !healthy && [...copies.keys()].every(isRunning) && onlyLags(facts, mending);
       if (!healthy) {
         if (lags) lagging.push({ ...facts, locations: examination.copies });
         else unhealthy.push(facts);
-        mendings.set(name, mending);
+        previews.set(name, mending);
         problems.push(...examination.problems);
       }
       if (kept.has(name) && (healthy || lags || passes(facts.verdict)))
-        onceKept.push({ ...facts, locations: examination.copies });
-      for (const stretch of joined([...copies.values()].flatMap((copy) => copy.filled ?? []))) {
-        filled.push({ segment: name, ...stretch });
+        backedUp.push({ ...facts, locations: examination.copies });
+      for (const range of mergeRanges([...copies.values()].flatMap((copy) => copy.filled ?? []))) {
+        filled.push({ segment: name, ...range });
       }
     },
   );
 
-  const nodes = new Map<string, GivenNode>(
+  const nodes = new Map<string, SuppliedNode>(
     roots.map(({ node, root }) => [node, { root: resolve(root), inventory: null }]),
   );
   for (const { name, nodes: listed } of heads) {
@@ -161,15 +162,15 @@ export async function survey(
     inventoryHeads: heads,
     placement,
     unhealthy,
-    mendings,
+    repairPreviews: previews,
     lagging,
-    onceKept,
+    backedUp: backedUp,
     filled,
     problems,
-    isApart: inventories.length > 0,
+    isRemote: inventories.length > 0,
     nodes,
     absent: [...new Set(absentNodes)].filter((node) => !without.includes(node)).sort(),
-    running: [...nodes.keys()].filter(runs),
+    running: [...nodes.keys()].filter(isRunning),
     bareNodes,
     emptyNodes: presence.emptyNodes(bareNodes, segments !== undefined),
     rule: (heads[0] && ruleOf(heads[0])) ?? DEFAULT_RANGE_RULE,

@@ -1,5 +1,5 @@
 import { basename } from 'node:path';
-import type { Steps } from '../../basics/steps.js';
+import type { Interruptible } from '../../basics/steps.js';
 import { formatOf, storedPosition, type FrameFormat } from '../../format/frame-format.js';
 import { offsetAt } from '../../format/frame/frame-header.js';
 import { parseLogName } from '../../format/layout/names.js';
@@ -7,14 +7,14 @@ import { sumFrames, type Beyond } from '../../format/scan/resync.js';
 import { forwardOnly, type Progress } from '../../engine/runtime/progress.js';
 import type { Disk } from '../../disk/disk.js';
 import { withFileSteps, requireUnchanged } from '../../disk/file-source.js';
-import { frontOf, type ByteSource } from '../../format/scan/byte-source.js';
-import { readChain, recordsOf, type GoodFrames } from '../../format/frame/frame-chain.js';
+import { prefixSource, type ByteSource } from '../../format/scan/byte-source.js';
+import { readChain, recordsOf, type ValidFrames } from '../../format/frame/frame-chain.js';
 import { createKernel } from '../../format/kernel/create-kernel.js';
 import type { FrameKernel } from '../../format/kernel/frame-kernel.js';
 import { withKernel } from '../../format/kernel/kernel-pool.js';
 import type { StoredRecord } from '../../format/frame/stored-record.js';
 import { integrityVerdict, readTailShape, type IntegrityVerdict } from '../../format/scan/tail.js';
-import { extentOf, NOT_LOOKED_FOR, type FileExtent } from '../../policy/findings/logs/gap.js';
+import { extentOf, NOT_SEARCHED, type FileExtent } from '../../policy/findings/logs/gap.js';
 import { LAST_RECORD, seekRecord } from '../../engine/reading/seek-record.js';
 import type { FileTarget } from '../../engine/copies/file-targets.js';
 import { recordsInReverse, reverseSteps, type ReadEnd } from './reverse.js';
@@ -94,10 +94,10 @@ export function dumpFileSteps(
           reachInPass(step);
           yield step;
         } else if ('halt' in step) {
-          const mostSearched = Number.isFinite(limit) ? SEARCHED_BYTES : Infinity;
+          const maxSearchBytes = Number.isFinite(limit) ? SEARCHED_BYTES : Infinity;
           const end =
             file === storedFile ? step : yield* storedEnd(storedFile, file, format, step, target);
-          for (const endStep of endSteps(target, storedFile, format, end, mostSearched)) {
+          for (const endStep of endSteps(target, storedFile, format, end, maxSearchBytes)) {
             if (typeof endStep === 'number') reachInPass(endStep);
             else if ('damage' in endStep)
               requireUnchanged(opened, 'stop the node, or dump a copy of the file');
@@ -107,7 +107,7 @@ export function dumpFileSteps(
           // The dump of this file ends at a bad sector, so its output is incomplete.
           if (problem) yield { problem: { ...problem, exitCode: 3 } };
         } else {
-          yield { source: step.source, records: wantedOf(step, options) };
+          yield { source: step.source, records: selectRecords(step, options) };
           lastEnd ??= step.until;
           reach(reverse ? Math.floor(file.size * (1 - step.from / lastEnd / 2)) : step.until);
         }
@@ -117,7 +117,10 @@ export function dumpFileSteps(
   return Number.isFinite(limit) ? read(createKernel(LIMITED_WINDOW_BYTES)) : withKernel(read);
 }
 
-function* wantedOf(run: GoodFrames, { fromOffset, reverse }: DumpOptions): Generator<StoredRecord> {
+function* selectRecords(
+  run: ValidFrames,
+  { fromOffset, reverse }: DumpOptions,
+): Generator<StoredRecord> {
   for (const record of reverse ? recordsInReverse(run) : recordsOf(run)) {
     if (record.offset >= fromOffset) yield record;
   }
@@ -127,7 +130,7 @@ function* forwardSteps(
   source: ByteSource,
   kernel: FrameKernel,
   start: number,
-): Generator<GoodFrames | number | ReadEnd, void> {
+): Generator<ValidFrames | number | ReadEnd, void> {
   yield { ...(yield* readChain(source, kernel, start)), shownFrom: null };
 }
 
@@ -138,7 +141,7 @@ function* storedEnd(
   format: FrameFormat,
   end: ReadEnd,
   target: FileTarget,
-): Steps<ReadEnd> {
+): Interruptible<ReadEnd> {
   const from = storedPosition(view, end.validBytes);
   const next = {
     baseOffset: nextAfter(end.lastOffset, target.baseOffset),
@@ -158,7 +161,7 @@ function* endSteps(
   file: ByteSource,
   format: FrameFormat,
   { halt, validBytes, lastOffset, shownFrom }: ReadEnd,
-  mostSearched: number,
+  maxSearchBytes: number,
 ): Generator<DumpStep, void> {
   const nextOffset = nextAfter(lastOffset, baseOffset);
   const tail = readTailShape(file, validBytes, format.claim);
@@ -167,14 +170,14 @@ function* endSteps(
   if (verdict) {
     const end = shownFrom ?? file.size;
     const unreadableBytes = end - validBytes;
-    if (unreadableBytes <= mostSearched)
-      beyond = yield* sumFrames(format.find(frontOf(file, end), validBytes + 1), nextOffset);
+    if (unreadableBytes <= maxSearchBytes)
+      beyond = yield* sumFrames(format.find(prefixSource(file, end), validBytes + 1), nextOffset);
     yield { damage: { path, ...verdict, unreadableBytes, beyond, shownFrom } };
   }
   if (shownFrom !== null) return;
   const sizes = { fileBytes: file.size, validBytes, format: format.name };
-  const framesBehind = verdict && (beyond ?? NOT_LOOKED_FOR);
-  yield { extent: extentOf({ path, baseOffset, nextOffset, ...sizes, beyond: framesBehind }) };
+  const framesAfter = verdict && (beyond ?? NOT_SEARCHED);
+  yield { extent: extentOf({ path, baseOffset, nextOffset, ...sizes, beyond: framesAfter }) };
 }
 
 /** Estimates a frame position at least `records` records before the end; 0 if unknown. */

@@ -9,7 +9,7 @@ import type { StoredRecord } from '../../format/frame/stored-record.js';
 import { runToEnd } from '../../format/scan/walk.js';
 import { gapsOf, unreadExtent, type FileExtent } from '../../policy/findings/logs/gap.js';
 import type { SegmentGap } from '../../policy/model/copy-holding.js';
-import { withWholePieces } from '../../engine/quarantine/whole-pieces.js';
+import { withPaddedBackups } from '../../engine/quarantine/whole-pieces.js';
 import { toProblem, type Problem } from '../../engine/runtime/problem.js';
 import {
   dumpFileSteps,
@@ -39,12 +39,12 @@ export function* dumpSteps(
   files: readonly FileTarget[],
   options: DumpOptions,
 ): Generator<number | DumpedRecords, DumpEnd> {
-  const disk = withWholePieces(ownDisk);
+  const disk = withPaddedBackups(ownDisk);
   const dumpedFiles = filesInOrder(files, options);
   const { progress } = options;
   progress?.begin(bytesToRead(disk, dumpedFiles, options), 'bytes');
   try {
-    return yield* dumpInTurn(disk, dumpedFiles, options);
+    return yield* dumpFiles(disk, dumpedFiles, options);
   } finally {
     progress?.end();
   }
@@ -56,11 +56,12 @@ function bytesToRead(
   files: readonly FileTarget[],
   { fromOffset, limit }: DumpOptions,
 ): number | null {
-  const isWhole = limit === Infinity && files.every(({ baseOffset }) => baseOffset >= fromOffset);
-  return isWhole ? sumOf(files, (file) => sizeOf(disk, file)) : null;
+  const readsAllBytes =
+    limit === Infinity && files.every(({ baseOffset }) => baseOffset >= fromOffset);
+  return readsAllBytes ? sumOf(files, (file) => sizeOf(disk, file)) : null;
 }
 
-function* dumpInTurn(
+function* dumpFiles(
   disk: Disk,
   files: readonly FileTarget[],
   options: DumpOptions,
@@ -69,7 +70,7 @@ function* dumpInTurn(
   const errors: Problem[] = [];
   const extents: FileExtent[] = [];
   let records = 0;
-  const sumUp = (): DumpEnd => {
+  const summarize = (): DumpEnd => {
     const inOrder = options.reverse ? extents.toReversed() : extents;
     const gaps = files[0] ? gapsOf(files[0].segment, inOrder) : [];
     return { records, damages, gaps, errors };
@@ -105,13 +106,13 @@ function* dumpInTurn(
           // Count the records that the consumer did not iterate over.
           runToEnd(stepRecords);
         }
-        if (records === options.limit) return sumUp();
+        if (records === options.limit) return summarize();
       }
     } catch (error) {
       errors.push(toProblem(file.path, error));
     }
   }
-  return sumUp();
+  return summarize();
 }
 
 /** Skips the files that end before `fromOffset`, based on the next file's base offset. */

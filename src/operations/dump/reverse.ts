@@ -1,10 +1,10 @@
-import type { Steps } from '../../basics/steps.js';
+import type { Interruptible } from '../../basics/steps.js';
 import type { ByteSource } from '../../format/scan/byte-source.js';
 import {
   readChain,
   recordsOf,
   type ChainEnd,
-  type GoodFrames,
+  type ValidFrames,
 } from '../../format/frame/frame-chain.js';
 import { readStoredRecord, type StoredRecord } from '../../format/frame/stored-record.js';
 import type { FrameKernel } from '../../format/kernel/frame-kernel.js';
@@ -29,7 +29,7 @@ export function* reverseSteps(
   kernel: FrameKernel,
   from: number,
   near: number,
-): Generator<GoodFrames | number | ReadEnd, void> {
+): Generator<ValidFrames | number | ReadEnd, void> {
   const last = yield* readStarts(source, kernel, near, source.size);
   yield { ...last.end, shownFrom: null };
   yield* backwards(source, kernel, last);
@@ -39,7 +39,7 @@ export function* reverseSteps(
   yield* backwards(source, kernel, first);
 }
 
-export function* recordsInReverse(run: GoodFrames): Generator<StoredRecord> {
+export function* recordsInReverse(run: ValidFrames): Generator<StoredRecord> {
   const positions: number[] = [];
   for (const { position } of recordsOf(run)) positions.push(position);
   let end = run.until;
@@ -61,7 +61,7 @@ function* readStarts(
   kernel: FrameKernel,
   from: number,
   until: number,
-): Steps<Starts> {
+): Interruptible<Starts> {
   const starts: number[] = [];
   const chain = readChain(source, kernel, from);
   for (;;) {
@@ -83,7 +83,7 @@ function* backwards(
   source: ByteSource,
   kernel: FrameKernel,
   { starts, end }: Starts,
-): Generator<GoodFrames, void> {
+): Generator<ValidFrames, void> {
   let until = end.validBytes;
   for (const start of starts.toReversed()) {
     for (const run of readChain(source, kernel, start)) {
@@ -96,7 +96,7 @@ function* backwards(
 }
 
 /** The frames of a run that start before a position. */
-function upTo(run: GoodFrames, position: number): GoodFrames {
+function upTo(run: ValidFrames, position: number): ValidFrames {
   if (run.until <= position) return run;
   let until = run.from;
   for (const record of recordsOf(run)) {

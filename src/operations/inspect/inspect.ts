@@ -21,7 +21,7 @@ import {
 } from '../../engine/copies/file-targets.js';
 import { extentOf, GapFinder, unreadExtent } from '../../policy/findings/logs/gap.js';
 import type { SegmentGap } from '../../policy/model/copy-holding.js';
-import { collectAnswer, type AnswerStream } from '../../engine/runtime/stream.js';
+import { collectStream, type AnswerStream } from '../../engine/runtime/stream.js';
 import { inspectJob } from './inspect-job.js';
 import { inProcessRunner, runEach, type JobRunner } from '../../engine/runtime/jobs.js';
 import type { Problem } from '../../engine/runtime/problem.js';
@@ -62,7 +62,7 @@ export async function inspect(
   options: InspectOptions = {},
   runner: JobRunner = inProcessRunner(disk),
 ): Promise<Inspection> {
-  const [files, end] = await collectAnswer(inspectStream(disk, paths, options, runner));
+  const [files, end] = await collectStream(inspectStream(disk, paths, options, runner));
   return { files, ...end };
 }
 

@@ -11,7 +11,7 @@ import type { TopicReading, TopicSource } from './topic-source.js';
 /** The server's maximum page size. */
 const PAGE_SIZE = 1000;
 /** Maximum number of attempts to read a consistent set of pages. */
-const MOST_READINGS = 5;
+const MAX_READ_ATTEMPTS = 5;
 const PAUSE_MS = 200;
 
 type Pages<Item> =
@@ -47,10 +47,10 @@ export class ConsoleApi implements TopicSource {
 
   async read(name: string): Promise<TopicReading> {
     let previousText: string | null = null;
-    for (let reading = 0; reading < MOST_READINGS; reading++) {
+    for (let reading = 0; reading < MAX_READ_ATTEMPTS; reading++) {
       if (reading > 0) await this.#sleep(PAUSE_MS);
       // The server fails a page that ends at a foreign segment ID, so vary the page size.
-      const paging = await this.#pages(this.placeOf(name), PAGE_SIZE - 7 * reading, segmentsPage);
+      const paging = await this.#pages(this.urlOf(name), PAGE_SIZE - 7 * reading, segmentsPage);
       if (paging.kind === 'not_found') return { kind: 'absent' };
       if (paging.kind === 'broken') continue;
       const times = new Set(paging.pages.map(({ sampledAt }) => sampledAt));
@@ -65,7 +65,7 @@ export class ConsoleApi implements TopicSource {
     return { kind: 'restless' };
   }
 
-  placeOf(name: string): string {
+  urlOf(name: string): string {
     return `${this.#url}/${encodeURIComponent(name)}/segments`;
   }
 

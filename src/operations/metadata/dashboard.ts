@@ -22,14 +22,14 @@ export class Dashboard implements TopicSource {
   }
 
   async read(name: string): Promise<TopicReading> {
-    const url = this.placeOf(name);
+    const url = this.urlOf(name);
     const reply = await this.#session.get(url);
     if (reply.kind === 'answer') return { kind: 'topic', body: reply.body };
     if (reply.refusal.kind === 'not_found') return { kind: 'absent' };
     throw this.#session.refused(url, reply.refusal);
   }
 
-  placeOf(name: string): string {
+  urlOf(name: string): string {
     return `${this.#url}/topic?name=${encodeURIComponent(name)}`;
   }
 

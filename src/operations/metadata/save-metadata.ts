@@ -7,10 +7,10 @@ import { checkOutputPlace } from '../../engine/output-files/output-place.js';
 import type { OnInterrupt } from '../../engine/runtime/interrupt.js';
 import type { Problem } from '../../engine/runtime/problem.js';
 import type { Progress } from '../../engine/runtime/progress.js';
-import { takeMetadata, type MetadataRequest, type TakenMetadata } from './take-metadata.js';
-import { writeMetadata, type KeptFile } from './write-metadata.js';
+import { fetchMetadata, type MetadataRequest, type FetchedMetadata } from './take-metadata.js';
+import { writeMetadata, type MetadataBackup } from './write-metadata.js';
 
-export interface MetadataAnswer {
+export interface MetadataResult {
   readonly url: string;
   readonly out: string;
   /** If false, the output file is unchanged. */
@@ -23,7 +23,7 @@ export interface MetadataAnswer {
   }[];
   /** Replica names that a standalone node reports, such as `#PID<0.807.0>`. */
   readonly processNames: readonly string[];
-  readonly keptAside: KeptFile | null;
+  readonly keptAside: MetadataBackup | null;
   readonly errors: readonly Problem[];
 }
 
@@ -41,12 +41,12 @@ export async function saveMetadata(
   disk: Disk,
   request: SaveRequest,
   progress?: Progress,
-): Promise<MetadataAnswer> {
+): Promise<MetadataResult> {
   const { url, out, now, onInterrupt } = request;
   const placeOf = () => checkOutputPlace(disk, out, { logRoots: [], replace: true });
   // Validate the output path before contacting the node.
   placeOf();
-  const metadata = await takeMetadata(request, progress);
+  const metadata = await fetchMetadata(request, progress);
   const errors = [...metadata.errors, ...noTopics(url, metadata)];
   const isWritten = errors.length === 0;
   const keptAside = isWritten
@@ -65,7 +65,7 @@ export async function saveMetadata(
 }
 
 /** Empty metadata would make every copy look stray, so it must not replace an existing file. */
-function noTopics(url: string, { topics, errors }: TakenMetadata): Problem[] {
+function noTopics(url: string, { topics, errors }: FetchedMetadata): Problem[] {
   if (topics.length + errors.length > 0) return [];
   const message = `${url}: the node lists no topic, so nothing was written`;
   return [{ path: url, code: 'ENOTOPIC', message, exitCode: 1 }];

@@ -1,10 +1,10 @@
 import { refusalOf, type Refusal } from '../../control-plane/node-api/refusal.js';
 import { MalachiError, StorageError } from '../../errors.js';
-import { LOST_CODES, type HttpAnswer, type Network } from '../../network/network.js';
+import { RETRYABLE_CODES, type HttpResponse, type Network } from '../../network/network.js';
 import type { Credentials } from './access.js';
 import { notNodeError, refusedError } from './refused-error.js';
 
-export interface Asking {
+export interface SessionOptions {
   readonly network: Network;
   readonly access: Credentials;
   /** Injectable so that tests do not wait. */
@@ -16,17 +16,17 @@ export type Reply =
   | { readonly kind: 'refused'; readonly refusal: Refusal };
 
 /** Maximum response size, within the file size limit of `--metadata`. */
-const MOST_BYTES = 400_000_000;
-const MOST_LOGIN_BYTES = 1_000_000;
+const MAX_RESPONSE_BYTES = 400_000_000;
+const MAX_LOGIN_BYTES = 1_000_000;
 /** Maximum attempts when the node reports that it is busy. */
-const MOST_TRIES = 5;
+const MAX_BUSY_ATTEMPTS = 5;
 /** Maximum attempts when no response arrives. Lower, because each can cost a full timeout. */
-const MOST_LOST = 3;
+const MAX_NETWORK_ATTEMPTS = 3;
 const FIRST_PAUSE_MS = 500;
 
 /** An authenticated HTTP session with one node. The caller must call `close`. */
 export class Session {
-  readonly #asking: Asking;
+  readonly #options: SessionOptions;
   /** Base URL for login, without a trailing slash. */
   readonly #loginUrl: string;
   #token: string | null;
@@ -37,10 +37,10 @@ export class Session {
   #address: string | undefined;
   #failedLogin: MalachiError | null = null;
 
-  constructor(loginUrl: string, asking: Asking) {
+  constructor(loginUrl: string, options: SessionOptions) {
     this.#loginUrl = loginUrl;
-    this.#asking = asking;
-    this.#token = asking.access.kind === 'token' ? asking.access.token : null;
+    this.#options = options;
+    this.#token = options.access.kind === 'token' ? options.access.token : null;
   }
 
   /**
@@ -53,17 +53,17 @@ export class Session {
     let isRenewed = false;
     for (let tries = 1; ; tries++) {
       if (!isPublic && this.#token === null) await this.#logIn();
-      const answer = await this.#answer(url, isPublic, tries);
-      if (answer === null) continue;
-      if (answer.status === 200) return { kind: 'answer', body: answer.body };
-      const refusal = refusalOf(answer);
-      if (refusal.kind === 'token' && this.#asking.access.kind === 'login' && !isRenewed) {
+      const response = await this.#tryGet(url, isPublic, tries);
+      if (response === null) continue;
+      if (response.status === 200) return { kind: 'answer', body: response.body };
+      const refusal = refusalOf(response);
+      if (refusal.kind === 'token' && this.#options.access.kind === 'login' && !isRenewed) {
         // The token expired or the node restarted.
         isRenewed = true;
         this.#token = null;
       } else if (
         (refusal.kind === 'busy' || refusal.kind === 'unavailable') &&
-        tries < MOST_TRIES
+        tries < MAX_BUSY_ATTEMPTS
       ) {
         await this.#pause(refusal, tries);
       } else {
@@ -73,13 +73,13 @@ export class Session {
   }
 
   refused(url: string, refusal: Refusal): MalachiError {
-    return refusedError(url, refusal, this.#asking.access);
+    return refusedError(url, refusal, this.#options.access);
   }
 
   /** Logs out on a best-effort basis. */
   async close(): Promise<void> {
     const token = this.#token;
-    if (token === null || this.#asking.access.kind !== 'login') return;
+    if (token === null || this.#options.access.kind !== 'login') return;
     this.#token = null;
     try {
       // Older releases read the token only from the cookie. The redirect response is ignored.
@@ -92,33 +92,33 @@ export class Session {
   }
 
   /** @returns `null` if no response arrived and the request should be retried. */
-  async #answer(url: string, isPublic: boolean, tries: number): Promise<HttpAnswer | null> {
+  async #tryGet(url: string, isPublic: boolean, tries: number): Promise<HttpResponse | null> {
     try {
       const headers = isPublic || this.#token === null ? {} : bearer(this.#token);
       return await this.#send(url, headers);
     } catch (error) {
-      const isLost = error instanceof StorageError && LOST_CODES.includes(error.code);
-      if (!isLost || tries >= MOST_LOST) throw error;
+      const isLost = error instanceof StorageError && RETRYABLE_CODES.includes(error.code);
+      if (!isLost || tries >= MAX_NETWORK_ATTEMPTS) throw error;
       await this.#pause(null, tries);
       return null;
     }
   }
 
   async #send(url: string, headers: Readonly<Record<string, string>>, body?: string) {
-    const answer = await this.#asking.network.ask({
+    const response = await this.#options.network.send({
       url,
       headers: { Accept: 'application/json', ...headers },
-      mostBytes: body === undefined ? MOST_BYTES : MOST_LOGIN_BYTES,
+      maxBytes: body === undefined ? MAX_RESPONSE_BYTES : MAX_LOGIN_BYTES,
       ...(body !== undefined && { body }),
       ...(this.#address !== undefined && { address: this.#address }),
     });
-    this.#address ??= answer.address;
-    return answer;
+    this.#address ??= response.address;
+    return response;
   }
 
   /** A failed login is cached and rethrown, because five wrong passwords lock the account. */
   async #logIn(): Promise<void> {
-    const { access } = this.#asking;
+    const { access } = this.#options;
     if (access.kind !== 'login') return;
     if (this.#failedLogin) throw this.#failedLogin;
     const body = JSON.stringify({ username: access.user, password: access.password });
@@ -132,18 +132,18 @@ export class Session {
 
   async #newToken(url: string, body: string): Promise<string> {
     for (let tries = 1; ; tries++) {
-      const answer = await this.#send(url, { 'Content-Type': 'application/json' }, body);
-      if (answer.status === 200) return tokenIn(url, answer.body);
-      const refusal = refusalOf(answer, true);
-      const mayPass = refusal.kind === 'busy' || refusal.kind === 'unavailable';
-      if (!mayPass || tries >= MOST_TRIES) throw this.refused(url, refusal);
+      const response = await this.#send(url, { 'Content-Type': 'application/json' }, body);
+      if (response.status === 200) return tokenIn(url, response.body);
+      const refusal = refusalOf(response, true);
+      const isTransient = refusal.kind === 'busy' || refusal.kind === 'unavailable';
+      if (!isTransient || tries >= MAX_BUSY_ATTEMPTS) throw this.refused(url, refusal);
       await this.#pause(refusal, tries);
     }
   }
 
   async #pause(refusal: Refusal | null, tries: number): Promise<void> {
     const backoffMs = FIRST_PAUSE_MS * 2 ** (tries - 1);
-    await this.#asking.sleep(refusal?.kind === 'busy' ? refusal.waitMs : backoffMs);
+    await this.#options.sleep(refusal?.kind === 'busy' ? refusal.waitMs : backoffMs);
   }
 }
 

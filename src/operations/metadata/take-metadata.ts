@@ -5,10 +5,10 @@ import type { Problem } from '../../engine/runtime/problem.js';
 import { withProgress, type Progress } from '../../engine/runtime/progress.js';
 import { ConsoleApi } from './console-api.js';
 import { Dashboard } from './dashboard.js';
-import { Session, type Asking } from './session.js';
+import { Session, type SessionOptions } from './session.js';
 import type { TopicSource } from './topic-source.js';
 
-export interface MetadataRequest extends Asking {
+export interface MetadataRequest extends SessionOptions {
   /** A node's dashboard URL, including any proxy path prefix, without a trailing slash. */
   readonly url: string;
   /** Topics to fetch; empty selects all topics. */
@@ -19,7 +19,7 @@ export interface MetadataRequest extends Asking {
   readonly now: () => number;
 }
 
-export interface TakenMetadata {
+export interface FetchedMetadata {
   /** One consistent snapshot per topic, in the order listed by the node. */
   readonly topics: readonly TopicText[];
   /** Topics that could not be fetched. Any error means that the metadata is incomplete. */
@@ -27,7 +27,7 @@ export interface TakenMetadata {
 }
 
 /** Maximum attempts to fetch a topic that is listed but unreadable. */
-const MOST_ROUNDS = 4;
+const MAX_ROUNDS = 4;
 const PAUSE_MS = 1000;
 
 /**
@@ -36,27 +36,27 @@ const PAUSE_MS = 1000;
  * @throws StorageError if the node does not respond or is not ready.
  * @throws InvalidInputError if the node rejects the request.
  */
-export async function takeMetadata(
+export async function fetchMetadata(
   request: MetadataRequest,
   progress?: Progress,
-): Promise<TakenMetadata> {
-  const places = placesOf(request.url);
-  const session = new Session(places.dashboard, request);
+): Promise<FetchedMetadata> {
+  const endpoints = endpointsOf(request.url);
+  const session = new Session(endpoints.dashboard, request);
   try {
-    const { source, names } = await sourceOf(places, session, request);
-    return await new Taking(source, request, progress).takeAll(names);
+    const { source, names } = await sourceOf(endpoints, session, request);
+    return await new TopicFetcher(source, request, progress).fetchAll(names);
   } finally {
     await session.close();
   }
 }
 
-interface Places {
+interface Endpoints {
   readonly dashboard: string;
   readonly console: string;
 }
 
 /** Derives both endpoints from a default port. With any other port, both use the given URL. */
-function placesOf(url: string): Places {
+function endpointsOf(url: string): Endpoints {
   const { port } = new URL(url);
   const at = (other: string): string => {
     const address = new URL(url);
@@ -72,16 +72,16 @@ function placesOf(url: string): Places {
 const WITHOUT_DASHBOARD = ['ENOTNODE', 'EROLE', 'EINVALID', 'ECONNREFUSED'];
 
 async function sourceOf(
-  places: Places,
+  endpoints: Endpoints,
   session: Session,
   { sleep }: MetadataRequest,
 ): Promise<{ readonly source: TopicSource; readonly names: readonly string[] }> {
-  const dashboard = new Dashboard(places.dashboard, session);
+  const dashboard = new Dashboard(endpoints.dashboard, session);
   try {
     return { source: dashboard, names: await dashboard.names() };
   } catch (error) {
     if (!(error instanceof MalachiError) || !WITHOUT_DASHBOARD.includes(error.code)) throw error;
-    const other = new ConsoleApi(places.console, session, sleep);
+    const other = new ConsoleApi(endpoints.console, session, sleep);
     try {
       return { source: other, names: await other.names() };
     } catch (second) {
@@ -92,7 +92,7 @@ async function sourceOf(
   }
 }
 
-class Taking {
+class TopicFetcher {
   readonly #source: TopicSource;
   readonly #request: MetadataRequest;
   readonly #progress: Progress | undefined;
@@ -106,15 +106,15 @@ class Taking {
   }
 
   /** @param listing the initial topic list. */
-  async takeAll(listing: readonly string[]): Promise<TakenMetadata> {
+  async fetchAll(listing: readonly string[]): Promise<FetchedMetadata> {
     let names = this.#select(listing);
     for (let round = 1; ; round++) {
       const backlog = names.filter((name) => !this.#topics.has(name) && !this.#errors.has(name));
       if (round > 1 && backlog.length === 0) break;
       const absent = await withProgress(this.#progress, backlog.length, 'topics', () =>
-        this.#take(backlog),
+        this.#fetch(backlog),
       );
-      if (round >= MOST_ROUNDS) for (const name of absent) this.#fail(name, NOT_TOLD);
+      if (round >= MAX_ROUNDS) for (const name of absent) this.#fail(name, NO_SEGMENTS_MESSAGE);
       else if (absent.length > 0) await this.#request.sleep(PAUSE_MS);
       // List again to detect topics that were created or deleted during the fetch.
       names = this.#select(await this.#source.names());
@@ -124,13 +124,13 @@ class Taking {
   }
 
   /** @returns the topics that the node did not return in this round. */
-  async #take(names: readonly string[]): Promise<string[]> {
+  async #fetch(names: readonly string[]): Promise<string[]> {
     const absent: string[] = [];
     for (const name of names) {
       const takenAt = this.#request.now();
       const reading = await this.#source.read(name);
-      if (reading.kind === 'restless') this.#fail(name, RESTLESS);
-      else if (reading.kind === 'absent' || isCutOff(reading.body)) absent.push(name);
+      if (reading.kind === 'restless') this.#fail(name, UNSTABLE_MESSAGE);
+      else if (reading.kind === 'absent' || isTruncated(reading.body)) absent.push(name);
       else this.#keep(name, reading.body, takenAt);
       this.#progress?.advance(1);
     }
@@ -138,7 +138,7 @@ class Taking {
   }
 
   #keep(name: string, body: Uint8Array, takenAt: number): void {
-    const source = this.#source.placeOf(name);
+    const source = this.#source.urlOf(name);
     const { nodeName } = this.#request;
     try {
       this.#topics.set(name, topicText(name, { source, body, takenAt, nodeName }));
@@ -149,7 +149,7 @@ class Taking {
   }
 
   #fail(name: string, reason: string): void {
-    const message = `${this.#source.placeOf(name)}: ${reason}`;
+    const message = `${this.#source.urlOf(name)}: ${reason}`;
     this.#errors.set(name, { path: name, code: 'ENOTOPIC', message, exitCode: 1 });
   }
 
@@ -169,11 +169,11 @@ class Taking {
  * Detects a truncated body. The node ends each response by closing the connection, so an early
  * close raises no error.
  */
-function isCutOff(body: Uint8Array): boolean {
+function isTruncated(body: Uint8Array): boolean {
   return Buffer.from(body.subarray(-8)).toString('latin1').trimEnd().at(-1) !== '}';
 }
 
-const NOT_TOLD =
+const NO_SEGMENTS_MESSAGE =
   'the node lists this topic but did not return its segments. Retry or use another node';
-const RESTLESS =
+const UNSTABLE_MESSAGE =
   'the segments changed during every read attempt. Retry when write traffic is lower';

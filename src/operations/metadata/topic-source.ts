@@ -11,5 +11,5 @@ export interface TopicSource {
   names(): Promise<string[]>;
   read(name: string): Promise<TopicReading>;
   /** The topic's URL, for messages. */
-  placeOf(name: string): string;
+  urlOf(name: string): string;
 }

@@ -12,14 +12,14 @@ import type { OutputPlace } from '../../engine/output-files/output-place.js';
 import type { OnInterrupt } from '../../engine/runtime/interrupt.js';
 
 /** A backup of the previous metadata file, which had information that the new file lacks. */
-export interface KeptFile {
+export interface MetadataBackup {
   readonly path: string;
   /** Topics that are missing or older in the new file; empty if the old file was invalid. */
   readonly topics: readonly string[];
 }
 
 /** The file size limit of `--metadata`. */
-const MOST_BYTES = 500_000_000;
+const MAX_FILE_BYTES = 500_000_000;
 
 /**
  * Atomically replaces the metadata file. Backs up the old file first if it has more or newer
@@ -35,8 +35,8 @@ export async function writeMetadata(
   topics: readonly TopicText[],
   now: number,
   onInterrupt?: OnInterrupt,
-): Promise<KeptFile | null> {
-  const backup = place.replaces ? keepAside(disk, place.path, topics, now) : null;
+): Promise<MetadataBackup | null> {
+  const backup = place.replaces ? backUpIfNewer(disk, place.path, topics, now) : null;
   const file = new NewFile(disk, place);
   await writeNewFile(file, onInterrupt, () => {
     for (const piece of metadataPieces(topics)) file.write(Buffer.from(piece));
@@ -44,13 +44,13 @@ export async function writeMetadata(
   return backup;
 }
 
-function keepAside(
+function backUpIfNewer(
   disk: Disk,
   path: string,
   topics: readonly TopicText[],
   now: number,
-): KeptFile | null {
-  const bytes = readSmallFile(disk, path, MOST_BYTES);
+): MetadataBackup | null {
+  const bytes = readSmallFile(disk, path, MAX_FILE_BYTES);
   if (bytes.length === 0) return null;
   const ahead = orNull(() => topicsAhead(path, bytes, topics), isInvalidInput);
   if (ahead?.length === 0) return null;

@@ -1,5 +1,5 @@
 import { basename, dirname, join } from 'node:path';
-import type { Steps } from '../../basics/steps.js';
+import type { Interruptible } from '../../basics/steps.js';
 import type { Disk } from '../../disk/disk.js';
 import { RefusedError } from '../../errors.js';
 import { RECOVERING_MARKER } from '../../format/layout/names.js';
@@ -12,7 +12,7 @@ import {
   type TailChange,
   type RecoveryOptions,
 } from '../../policy/changes/recovery-decision.js';
-import { lookAtBegunChange, type BegunWork } from '../../engine/commit/begun-work.js';
+import { checkInterruptedChange, type InterruptedChange } from '../../engine/commit/begun-work.js';
 import {
   changeCopy,
   type ChangeOptions,
@@ -37,11 +37,11 @@ import type { SegmentGap } from '../../policy/model/copy-holding.js';
 import { findExtentSteps } from '../../engine/reading/find-extent.js';
 import type { FileTarget } from '../../engine/copies/file-targets.js';
 
-export type RecoverLookOptions = RecoveryOptions & Pick<InspectFileOptions, 'rules'>;
+export type RecoverPlanOptions = RecoveryOptions & Pick<InspectFileOptions, 'rules'>;
 
-export type RecoverOptions = RecoverLookOptions & ChangeOptions & WriteOptions;
+export type RecoverOptions = RecoverPlanOptions & ChangeOptions & WriteOptions;
 
-export type BegunRecovery = Pick<BegunWork, 'entry' | 'outcome'>;
+export type BegunRecovery = Pick<InterruptedChange, 'entry' | 'outcome'>;
 
 /** The planned or applied recovery of a log's last file. Sizes are in bytes. */
 export interface RecoveredFileReport extends Pick<FileReport, 'format' | 'otherRules'> {
@@ -83,11 +83,11 @@ export interface RecoveryPlan {
  * @throws RefusedError if the copy must not be modified.
  * @throws StorageError
  */
-export function* lookAtLastFileSteps(
+export function* planRecoverySteps(
   disk: Disk,
   target: FileTarget,
-  options: RecoverLookOptions,
-): Steps<RecoveryPlan> {
+  options: RecoverPlanOptions,
+): Interruptible<RecoveryPlan> {
   const place = placeOf(disk, target);
   const { presentFiles, notes } = listPlace(disk, place);
   requireLast(target, presentFiles);
@@ -97,33 +97,36 @@ export function* lookAtLastFileSteps(
   const { outcome, afterBytes, reason, cut } = decideRecovery(report, options);
   const changes = cut ? toFileChanges(target, presentFiles, cut) : [];
   const change: CopyChange = { ...place, operation: 'recover', node: null, presentFiles, changes };
-  const isNoted = outcome !== 'refused' && notes.includes(RECOVERING_MARKER);
+  const hasIntentMarker = outcome !== 'refused' && notes.includes(RECOVERING_MARKER);
   const file = { path, segment, baseOffset, sealed, classification, action, beyond, mayBeRecord };
   const sizes = { format, records, validBytes, fileBytes, ...(otherRules && { otherRules }) };
-  const begunWork = tellBegun(isNoted ? lookAtBegunChange(disk, change) : null, outcome);
+  const interrupted = describeInterruptedRecovery(
+    hasIntentMarker ? checkInterruptedChange(disk, change) : null,
+    outcome,
+  );
   return {
     change,
     gaps: yield* gapsBefore(disk, target, presentFiles, report),
-    report: { ...file, ...sizes, outcome, afterBytes, reason, ...begunWork },
+    report: { ...file, ...sizes, outcome, afterBytes, reason, ...interrupted },
   };
 }
 
 /** Reports a resumed recovery as if this run had performed all of it. */
-function tellBegun(
-  begunWork: BegunWork | null,
+function describeInterruptedRecovery(
+  interrupted: InterruptedChange | null,
   outcome: RecoveryOutcome,
 ): Pick<RecoveredFileReport, 'begun' | 'quarantine'> & Partial<RecoveredFileReport> {
-  if (!begunWork) return { begun: null, quarantine: null };
-  const { entry } = begunWork;
-  const files = begunWork.outcome === 'finished' ? begunWork.files : [];
+  if (!interrupted) return { begun: null, quarantine: null };
+  const { entry } = interrupted;
+  const files = interrupted.outcome === 'finished' ? interrupted.files : [];
   const [before] = logsBefore(files.filter((file) => !isUntouched(file)));
   if (!before) return { begun: { entry, outcome: 'dropped' }, quarantine: null };
-  const isCut = outcome === 'discarded' || before.leftBytes < before.bytes;
+  const isTruncated = outcome === 'discarded' || before.leftBytes < before.bytes;
   return {
     begun: { entry, outcome: 'finished' },
     quarantine: entry,
     fileBytes: before.bytes,
-    outcome: isCut ? 'discarded' : 'extended',
+    outcome: isTruncated ? 'discarded' : 'extended',
   };
 }
 
@@ -133,7 +136,7 @@ function* gapsBefore(
   target: FileTarget,
   presentFiles: readonly PresentFile[],
   report: ScannedExtent,
-): Steps<SegmentGap[]> {
+): Interruptible<SegmentGap[]> {
   if (target.alone === true) return [];
   const extents: FileExtent[] = [];
   const sidecars = presentFiles.filter(({ kind }) => kind === 'sidecar');
@@ -179,9 +182,9 @@ function toFileChanges(
   presentFiles: readonly PresentFile[],
   change: TailChange,
 ): FileChange[] {
-  const beside = presentFiles.filter(
+  const sidecars = presentFiles.filter(
     (file) => file.baseOffset === baseOffset && file.kind !== 'log',
   );
-  const removals = beside.map(({ name }) => ({ kind: 'remove', name }) as const);
+  const removals = sidecars.map(({ name }) => ({ kind: 'remove', name }) as const);
   return [...removals, { ...change, name: basename(path) }];
 }

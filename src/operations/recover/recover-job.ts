@@ -1,17 +1,17 @@
 import type { FileTarget } from '../../engine/copies/file-targets.js';
 import type { JobKind } from '../../engine/runtime/jobs.js';
-import type { RecoveryPlan, RecoverLookOptions } from './recover-file.js';
+import type { RecoveryPlan, RecoverPlanOptions } from './recover-file.js';
 
 export interface RecoverInput {
   readonly target: FileTarget;
-  readonly options: RecoverLookOptions;
+  readonly options: RecoverPlanOptions;
 }
 
 /** Plans the recovery of a log's last file. */
 export const recoverJob: JobKind<RecoverInput, RecoveryPlan> = {
   name: 'recover',
   load: async () => {
-    const { lookAtLastFileSteps } = await import('./recover-file.js');
+    const { planRecoverySteps: lookAtLastFileSteps } = await import('./recover-file.js');
     return (disk, { target, options }) => lookAtLastFileSteps(disk, target, options);
   },
 };

@@ -5,7 +5,7 @@
 import { dirname, resolve } from 'node:path';
 import type { Disk } from '../../disk/disk.js';
 import type { SegmentGap } from '../../policy/model/copy-holding.js';
-import { clearLeftOvers } from '../../engine/commit/left-overs.js';
+import { clearLeftovers } from '../../engine/commit/left-overs.js';
 import { WritableRoots } from '../../engine/commit/writable-roots.js';
 import { placeOf } from '../../engine/copies/copy-targets.js';
 import {
@@ -91,7 +91,7 @@ export async function* recoverStream(
           )
         : value.report;
       const report = result ?? (errors.at(-1)?.exitCode === 4 ? refusedReport(value.report) : null);
-      if (result) clearLeftOvers(disk, value.change, request, errors);
+      if (result) clearLeftovers(disk, value.change, request, errors);
       if (!report) continue;
       const { outcome: became, beyond, begun } = report;
       summary.files++;

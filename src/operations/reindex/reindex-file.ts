@@ -1,11 +1,11 @@
 import { basename } from 'node:path';
-import type { Steps } from '../../basics/steps.js';
+import type { Interruptible } from '../../basics/steps.js';
 import type { Disk } from '../../disk/disk.js';
 import { requireUnchanged, type FileSource } from '../../disk/file-source.js';
 import { StorageError, isMissing } from '../../errors.js';
 import type { FrameKernel } from '../../format/kernel/frame-kernel.js';
 import { manifestPath, sidecarPath } from '../../format/layout/names.js';
-import { reaching } from '../../format/scan/walk.js';
+import { mapPositions } from '../../format/scan/walk.js';
 import { FileContent } from '../../format/sidecar/file-manifest.js';
 import { DEFAULT_INDEX_INTERVAL, SidecarBuilder } from '../../format/sidecar/sidecar.js';
 import { isDamage, type TailClass } from '../../format/scan/tail.js';
@@ -13,7 +13,7 @@ import { readLogFile } from '../../format/scan/read-log-file.js';
 import type { FileChange } from '../../policy/changes/copy-change.js';
 import type { ManifestStatus } from '../../policy/findings/file-facts.js';
 import { requireUntouched, type WriteOptions } from '../../engine/commit/change-copy.js';
-import { takeSteps } from '../../engine/commit/take-steps.js';
+import { applyFileChanges } from '../../engine/commit/take-steps.js';
 import { sizeOf, type FileTarget } from '../../engine/copies/file-targets.js';
 import {
   findManifest,
@@ -24,7 +24,7 @@ import {
 import {
   builderLike,
   findIndex,
-  judgeIndex,
+  validateIndex,
   endInIndex,
 } from '../../engine/reading/check-index.js';
 import { listPlace, placeOf } from '../../engine/copies/copy-targets.js';
@@ -93,7 +93,7 @@ export function* reindexFilesSteps(
   roots: Pick<WritableRoots, 'lock'>,
   options: ReindexOptions,
   onFailed: (path: string, error: unknown) => void,
-): Steps<ReindexedFile[]> {
+): Interruptible<ReindexedFile[]> {
   const place = placeOf(disk, targets[0]);
   if (options.apply) roots.lock(place.logRoot);
   const { presentFiles } = listPlace(disk, place);
@@ -104,7 +104,7 @@ export function* reindexFilesSteps(
       const steps = withLogFile(disk, target.path, (source, kernel) =>
         planSteps(disk, target, source, kernel, options),
       );
-      plans.set(...(yield* reaching(steps, (at) => doneBytes + at)));
+      plans.set(...(yield* mapPositions(steps, (at) => doneBytes + at)));
     } catch (error) {
       onFailed(target.path, error);
     }
@@ -123,7 +123,7 @@ export function* reindexFilesSteps(
   // marker is needed.
   for (const [file, changes] of rebuilds) {
     try {
-      takeSteps(disk, place.directory, changes);
+      applyFileChanges(disk, place.directory, changes);
     } catch (error) {
       fail(file, error);
     }
@@ -137,7 +137,7 @@ function* planSteps(
   source: FileSource,
   kernel: FrameKernel,
   { indexInterval }: ReindexOptions,
-): Steps<[ReindexedFile, FileChange[]]> {
+): Interruptible<[ReindexedFile, FileChange[]]> {
   const { path, segment, baseOffset } = target;
   const sidecar = new SidecarBuilder(indexInterval ?? DEFAULT_INDEX_INTERVAL);
   const oldManifest = findManifest(disk, target);
@@ -154,7 +154,7 @@ function* planSteps(
   );
   const index = isDamaged
     ? ({ state: 'damaged', entries: null } as const)
-    : yield* judgeSidecarSteps(disk, target, sidecar, source, kernel, validBytes);
+    : yield* assessSidecarSteps(disk, target, sidecar, source, kernel, validBytes);
   const file = { path, segment, baseOffset, classification, ...index, manifest: { status } };
   if (!isDamaged && endInManifest(oldManifest, reading.state, validBytes) !== null)
     file.state = 'lost_end';
@@ -169,24 +169,31 @@ function* planSteps(
   return [{ ...file, rebuiltEntries: sidecar.entries, rebuilt: changes.length > 0 }, changes];
 }
 
-function* judgeSidecarSteps(
+function* assessSidecarSteps(
   disk: Disk,
   { path, baseOffset, sealed }: FileTarget,
   rebuilt: SidecarBuilder,
   source: FileSource,
   kernel: FrameKernel,
   validBytes: number,
-): Steps<Pick<ReindexedFile, 'state' | 'entries'>> {
+): Interruptible<Pick<ReindexedFile, 'state' | 'entries'>> {
   const index = findIndex(disk, path, source.size);
   if (index instanceof StorageError && isMissing(index)) return { state: 'missing', entries: null };
   if (index instanceof Uint8Array && rebuilt.hasBytes(index)) {
     return { state: 'ok', entries: rebuilt.entries };
   }
-  const like = builderLike(index);
-  const reading = yield* readLogFile(source, kernel, { baseOffset, parse: true, sidecar: like });
-  const judgement = judgeIndex(index, like, source, validBytes);
-  const { status, entries } = judgement;
+  const matchingBuilder = builderLike(index);
+  const reading = yield* readLogFile(source, kernel, {
+    baseOffset,
+    parse: true,
+    sidecar: matchingBuilder,
+  });
+  const assessment = validateIndex(index, matchingBuilder, source, validBytes);
+  const { status, entries } = assessment;
   if (sealed && endInIndex(index, reading) !== null) return { state: 'lost_end', entries };
   const state = status === 'ok' ? 'other' : status;
-  return { state: status === 'stale' && judgement.detail === 'first' ? 'partial' : state, entries };
+  return {
+    state: status === 'stale' && assessment.detail === 'first' ? 'partial' : state,
+    entries,
+  };
 }

@@ -12,7 +12,7 @@ import {
   type FileTarget,
   type TargetOptions,
 } from '../../engine/copies/file-targets.js';
-import { runBreathing } from '../../engine/runtime/breathe.js';
+import { runCooperatively } from '../../engine/runtime/breathe.js';
 import { orProblem, toProblem, type Problem } from '../../engine/runtime/problem.js';
 import {
   totalBytes,
@@ -27,10 +27,10 @@ import {
   type ReindexedFile,
   type ReindexOptions,
 } from './reindex-file.js';
-import { clearLeftOvers } from '../../engine/commit/left-overs.js';
+import { clearLeftovers } from '../../engine/commit/left-overs.js';
 import { WritableRoots } from '../../engine/commit/writable-roots.js';
 
-export interface ReindexAnswer {
+export interface ReindexResult {
   readonly applied: boolean;
   /** The files that are sealed or already indexed, sorted by path. */
   readonly files: readonly ReindexedFile[];
@@ -55,7 +55,7 @@ export async function reindex(
   disk: Disk,
   paths: readonly string[],
   request: ReindexRequest,
-): Promise<ReindexAnswer> {
+): Promise<ReindexResult> {
   const targets = resolveTargets(disk, paths, request);
   const allFiles = [...targets.files];
   const errors: Problem[] = [...targets.problems];
@@ -74,7 +74,7 @@ export async function reindex(
         const reach = forwardOnly(bytes, (more) => progress?.advance(more));
         try {
           const steps = reindexFilesSteps(disk, members, roots, request, onFailed);
-          for (const file of await runBreathing(steps, reach)) files.push(file);
+          for (const file of await runCooperatively(steps, reach)) files.push(file);
         } catch (error) {
           for (const { path } of members) onFailed(path, error);
         }
@@ -128,7 +128,7 @@ function clearAll(
     orProblem(directory, [], () => {
       const place = placeOf(disk, target);
       if (request.apply) roots.lock(place.logRoot);
-      clearLeftOvers(disk, place, request, errors);
+      clearLeftovers(disk, place, request, errors);
     });
   }
 }
@@ -136,7 +136,7 @@ function clearAll(
 function summarise(
   files: readonly ReindexedFile[],
   unsealedFiles: number,
-): ReindexAnswer['summary'] {
+): ReindexResult['summary'] {
   return {
     files: files.length,
     ...countsOf(

@@ -2,7 +2,7 @@ import type { Snapshot } from '../../control-plane/snapshot.js';
 import type { Disk } from '../../disk/disk.js';
 import { MetadataCheck } from '../../policy/metadata/check-metadata.js';
 import { refusalText } from '../../policy/metadata/doubt.js';
-import { NOTHING_JUDGED } from '../../engine/assess/judged-segment.js';
+import { EMPTY_SEGMENT_PLAN } from '../../engine/assess/judged-segment.js';
 import type { RepairTask } from '../../engine/assess/repair-task.js';
 import { clusterFiles, metadataProblem } from '../../engine/cluster/cluster-files.js';
 import type { NodeToRepair } from './plan-tasks.js';
@@ -39,17 +39,19 @@ export function metadataGuard(
       );
     }
     const isIntact =
-      plan.mends.every((mend) => mend === null) &&
+      plan.copyPlans.every((mend) => mend === null) &&
       plan.segment.copies.every(({ outcome }) => outcome === 'whole' || outcome === 'skipped');
     const agree = plan.segment.conflictRecords === 0n && task.prefer === null;
-    const sizes = agree ? task.copies.flatMap(({ early }) => early?.bytes ?? []) : [];
-    const doubt = isIntact || trusted.includes(segment) ? null : check.doubtAbout(segment, sizes);
+    const sizes = agree
+      ? task.copies.flatMap(({ cachedListing: early }) => early?.bytes ?? [])
+      : [];
+    const doubt = isIntact || trusted.includes(segment) ? null : check.stalenessOf(segment, sizes);
     // Naming a segment and supplying its backup is an explicit request to restore it.
     const isRestore = task.donors.length > 0 && selected.includes(segment);
     if (doubt === null || (doubt === 'expired' && isRestore)) return plan;
     const copies = task.copies.map((copy) => ({ ...copy, skipped: 'the metadata may be stale' }));
     const entry = snapshot.byName.get(segment) ?? null;
-    const skipped = planOf({ ...task, copies }, entry, { ok: true, value: NOTHING_JUDGED });
+    const skipped = planOf({ ...task, copies }, entry, { ok: true, value: EMPTY_SEGMENT_PLAN });
     const problems = [...plan.problems, ...plan.segment.copies.flatMap(({ error }) => error ?? [])];
     return withProblem({ ...skipped, problems }, refusalText(segment, doubt));
   };

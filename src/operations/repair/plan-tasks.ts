@@ -3,11 +3,11 @@ import type { ListedSegment } from '../../control-plane/listed-segment.js';
 import type { Snapshot } from '../../control-plane/snapshot.js';
 import type { Disk } from '../../disk/disk.js';
 import { InvalidInputError, RefusedError } from '../../errors.js';
-import { aimOf, whySkipped } from '../../policy/model/question.js';
+import { segmentTargetOf, whySkipped } from '../../policy/model/question.js';
 import { nearest } from '../../policy/common/nearest.js';
-import type { Remaking } from '../../policy/model/made-record.js';
-import type { NodeGate } from '../../engine/commit/node-gates.js';
-import { listEarly } from '../../engine/copies/copy-files.js';
+import type { ReconstructionOptions } from '../../policy/model/made-record.js';
+import type { NodeAccess } from '../../engine/commit/node-gates.js';
+import { prefetchListing } from '../../engine/copies/copy-files.js';
 import type { RootListing } from '../../engine/copies/root-listing.js';
 import { isUnlisted, segmentNames } from '../../engine/cluster/segment-targets.js';
 import { toProblem } from '../../engine/runtime/problem.js';
@@ -17,7 +17,7 @@ import { neighbourFormat } from './neighbour-format.js';
 
 /** A node to repair, with the listing of its log directory. */
 export interface NodeToRepair {
-  readonly gate: NodeGate;
+  readonly gate: NodeAccess;
   /** `null` if the log directory is unreadable. */
   readonly listing: RootListing | null;
 }
@@ -33,7 +33,7 @@ export interface TaskInputs {
   /** Shard in which to create a missing copy if the node has no other segment of the topic. */
   readonly shard?: bigint | null;
   readonly prefer: string | null;
-  readonly remaking: Remaking;
+  readonly remaking: ReconstructionOptions;
   /** New log directory for the repaired copies; `null` repairs in place. */
   readonly out: string | null;
 }
@@ -81,8 +81,8 @@ function chooseNames({ nodes, snapshot, segments }: TaskInputs): string[] {
   const unknownName = segments.find((name) => !nameSet.has(name));
   const selection = new Set(segments);
   if (unknownName === undefined) return names.filter((name) => selection.has(name));
-  const like = nearest(unknownName, names);
-  const hint = like === null ? '' : `, did you mean ${like}?`;
+  const suggestion = nearest(unknownName, names);
+  const hint = suggestion === null ? '' : `, did you mean ${suggestion}?`;
   throw new InvalidInputError(
     `--segment ${unknownName}: expected a segment that a given node holds or should hold${hint}`,
   );
@@ -101,7 +101,7 @@ function taskOf(
   const placeIn = (listing: RootListing) => listing.placeFor(segment, listings, shard);
   return {
     segment,
-    ...aimOf(entry, nodeNames, without),
+    ...segmentTargetOf(entry, nodeNames, without),
     copies: nodes.flatMap((node) => copyOf(disk, segment, node, entry, isLeftOut, placeIn) ?? []),
     donors: donors.filter((donor) => donor.segment === segment),
     prefer,
@@ -127,29 +127,29 @@ function copyOf(
   if (!exists && !isReplica) return null;
   const place = listing && (exists ? listing.directoryOf(segment) : placeIn(listing));
   const directory = place ?? join(realRoot, segment);
-  const obstacle = listing
+  const readError = listing
     ? listing.obstacleOf(segment)
     : gate.obstacle && toProblem(directory, gate.obstacle);
-  const early = exists && !obstacle ? listEarly(disk, directory) : null;
+  const cachedListing = exists && !readError ? prefetchListing(disk, directory) : null;
   const skipped = whySkipped(isLeftOut, entry !== null && !isReplica);
   const refusal =
     (gate.readable ? gate.obstacle : null) ??
-    (listing && place === null ? withoutShard(directory) : null);
-  const barred = refusal && toProblem(directory, refusal);
+    (listing && place === null ? unknownShardError(directory) : null);
+  const writeError = refusal && toProblem(directory, refusal);
   return {
     node,
     logRoot: realRoot,
     directory,
     exists,
-    early,
+    cachedListing: cachedListing,
     skipped,
-    obstacle,
-    barred,
+    readError: readError,
+    writeError: writeError,
     begun: null,
   };
 }
 
-function withoutShard(directory: string): RefusedError {
+function unknownShardError(directory: string): RefusedError {
   return new RefusedError(
     'ENOSHARD',
     `${directory}: refused, cannot determine which of the node's data shards stores this topic: add --shard N`,

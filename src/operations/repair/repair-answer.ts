@@ -2,11 +2,11 @@ import { countsOf } from '../../basics/lists.js';
 import type { ExitCode } from '../../errors.js';
 import type { CopyReason } from '../../policy/assess/copy-reason.js';
 import type { Taken } from '../../policy/repair/layout.js';
-import type { NodeNeeds } from '../../policy/repair/mend-limit.js';
+import type { NodeRepairCount } from '../../policy/repair/mend-limit.js';
 import type { CopyRepair } from '../../policy/repair/plan-repair.js';
-import type { JudgedSegment } from '../../engine/assess/judged-segment.js';
+import type { SegmentRepairPlan } from '../../engine/assess/judged-segment.js';
 import type { Problem } from '../../engine/runtime/problem.js';
-import type { BegunRepair } from '../../engine/assess/repair-task.js';
+import type { InterruptedRepair } from '../../engine/assess/repair-task.js';
 
 export const REPAIR_OUTCOMES = [
   'whole',
@@ -39,11 +39,11 @@ export interface RepairedCopy extends CopyReason {
   readonly changedFiles: number;
   readonly quarantine: string | null;
   /** An interrupted earlier repair of this copy, and how it is resolved. */
-  readonly begun: BegunRepair | null;
+  readonly begun: InterruptedRepair | null;
   readonly error: Problem | null;
 }
 
-export interface RepairedSegment extends Omit<JudgedSegment, 'copies' | 'problems'> {
+export interface RepairedSegment extends Omit<SegmentRepairPlan, 'copies' | 'problems'> {
   readonly segment: string;
   /** `null` without metadata. */
   readonly control: {
@@ -58,7 +58,7 @@ export interface RepairEnd {
   /** Segments in the metadata whose directory name cannot be derived. */
   readonly foreign: readonly string[];
   /** Nodes that need more repairs than are allowed without confirmation. */
-  readonly overLimit: readonly NodeNeeds[];
+  readonly overLimit: readonly NodeRepairCount[];
   /** The given nodes. Once their copies are in sync, they can start in any order. */
   readonly startOrder: readonly string[];
   readonly summary: Readonly<Record<RepairOutcome, number>>;
@@ -66,7 +66,7 @@ export interface RepairEnd {
   readonly errors: readonly Problem[];
 }
 
-export interface RepairAnswer extends RepairEnd {
+export interface RepairResult extends RepairEnd {
   /** In segment ID order. */
   readonly segments: readonly RepairedSegment[];
 }
@@ -76,11 +76,11 @@ export function emptySummary(): Record<RepairOutcome, number> {
 }
 
 /** Counts the copies that were rewritten, or would be in a dry run. */
-export function mendsIn({ mended, healed, spliced, filled }: RepairEnd['summary']): number {
+export function countRepaired({ mended, healed, spliced, filled }: RepairEnd['summary']): number {
   return mended + healed + spliced + filled;
 }
 
-export function copiesIn(summary: RepairEnd['summary']): number {
+export function countCopies(summary: RepairEnd['summary']): number {
   return Object.values(summary).reduce((sum, copies) => sum + copies, 0);
 }
 
@@ -102,14 +102,14 @@ const CODE_OF: Readonly<Record<RepairOutcome, ExitCode>> = {
 
 export function exitCodesOf(segment: RepairedSegment): ExitCode[] {
   const codes = segment.copies.map(({ outcome, error }) => error?.exitCode ?? CODE_OF[outcome]);
-  return isLevel(segment) ? codes : [...codes, 1];
+  return isInSync(segment) ? codes : [...codes, 1];
 }
 
 /**
  * Whether the copies of an active segment have the same length. Lengths can differ if a replica was
  * unavailable, because each copy is then repaired independently.
  */
-function isLevel({ control, absent, copies }: RepairedSegment): boolean {
+function isInSync({ control, absent, copies }: RepairedSegment): boolean {
   if (control?.state !== 'active' || absent.length === 0) return true;
   return new Set(copies.flatMap(({ records }) => records ?? [])).size < 2;
 }

@@ -7,31 +7,35 @@ import type { Snapshot } from '../../control-plane/snapshot.js';
 import type { Disk } from '../../disk/disk.js';
 import type { FileHolder, NamedProcess } from '../../disk/file-holders.js';
 import { InvalidInputError, RefusedError } from '../../errors.js';
-import { nodesPastLimit, countsAgainstLimit, MendNeeds } from '../../policy/repair/mend-limit.js';
-import type { Remaking } from '../../policy/model/made-record.js';
+import {
+  nodesPastLimit,
+  countsAgainstLimit,
+  RepairCounter,
+} from '../../policy/repair/mend-limit.js';
+import type { ReconstructionOptions } from '../../policy/model/made-record.js';
 import type { ChangeOptions } from '../../engine/commit/change-copy.js';
-import { openGates } from '../../engine/commit/node-gates.js';
+import { acquireNodes } from '../../engine/commit/node-gates.js';
 import { sizeOf } from '../../engine/copies/file-targets.js';
 import { RootListing } from '../../engine/copies/root-listing.js';
 import { emptyRoots } from '../../engine/cluster/empty-roots.js';
 import { readMetadata } from '../../engine/cluster/metadata.js';
 import { checkNodeRoots, type NodeRoot } from '../../engine/cluster/nodes.js';
 import { refuseMisnamed } from '../../engine/cluster/segment-targets.js';
-import { ofClusterAround, requireOneCluster } from '../../engine/cluster/one-cluster.js';
+import { clusterInputAt, requireOneCluster } from '../../engine/cluster/one-cluster.js';
 import { resolveQuarantine } from '../../engine/quarantine/quarantine-place.js';
 import type { OnInterrupt } from '../../engine/runtime/interrupt.js';
 import type { Job } from '../../engine/runtime/job-queue.js';
 import { runEach, type JobRunner } from '../../engine/runtime/jobs.js';
 import { uniqueProblems, type Problem } from '../../engine/runtime/problem.js';
 import { totalBytes, type Progress } from '../../engine/runtime/progress.js';
-import { collectAnswer, type AnswerStream } from '../../engine/runtime/stream.js';
+import { collectStream, type AnswerStream } from '../../engine/runtime/stream.js';
 import { checkDonorFormat } from '../../engine/assess/donors.js';
-import { endBegun, mendAll } from './mend-copies.js';
+import { resumeInterruptedRepairs, applyRepairs } from './mend-copies.js';
 import { metadataGuard, type MetadataGuard } from './metadata-guard.js';
 import { planTasks, type NodeToRepair } from './plan-tasks.js';
 import {
   emptySummary,
-  type RepairAnswer,
+  type RepairResult,
   type RepairedSegment,
   type RepairEnd,
 } from './repair-answer.js';
@@ -55,7 +59,7 @@ export interface RepairRequest {
   /** Shard in which to create a missing copy if the node has no other segment of the topic. */
   readonly shard?: bigint | null;
   /** Reconstruction methods allowed for records that are corrupt on every replica. */
-  readonly remaking: Remaking;
+  readonly remaking: ReconstructionOptions;
   /** Maximum number of copies to repair per node; `null` for the default. */
   readonly maxMend: number | null;
   readonly apply: boolean;
@@ -95,12 +99,12 @@ export async function* repairStream(
 ): AnswerStream<RepairedSegment, RepairEnd> {
   const { nodes, apply, out, yes, ignoreFormat } = request;
   checkNodeRoots(disk, nodes, { ignoreFormat: true });
-  const donors = request.donors.map((donor) => ofClusterAround(disk, donor));
+  const donors = request.donors.map((donor) => clusterInputAt(disk, donor));
   requireOneCluster(disk, nodes, donors);
   if (!ignoreFormat) for (const donor of request.donors) checkDonorFormat(disk, donor);
   checkPreferred(request);
   const snapshot = request.metadata.length > 0 ? readMetadata(disk, request.metadata) : null;
-  checkGivenUp(request, snapshot);
+  checkExcludedNodes(request, snapshot);
   if (request.remaking.fillLost === true && !snapshot)
     throw new InvalidInputError(
       '--fill-lost: expected --metadata, which is needed to verify that every replica was checked',
@@ -113,7 +117,7 @@ export async function* repairStream(
   const quarantine =
     request.quarantine === null ? null : resolveQuarantine(disk, request.quarantine, roots);
   const changes = apply && out === null;
-  const gates = openGates(disk, nodes, { apply: changes, assumeUnused: yes, ignoreFormat });
+  const gates = acquireNodes(disk, nodes, { apply: changes, assumeUnused: yes, ignoreFormat });
   const release = listener.onInterrupt(() => gates.release());
   try {
     listener.unseen(gates.unseen);
@@ -126,18 +130,23 @@ export async function* repairStream(
       listedNodes.push({ gate, listing });
     }
     const freshTasks = planTasks(disk, { ...request, nodes: listedNodes, snapshot });
-    const mending = { quarantine, assumeUnused: yes };
+    const changeOptions = { quarantine, assumeUnused: yes };
     const leftOvers: Problem[] = [];
     const tasks =
       out === null
-        ? endBegun(disk, freshTasks, { ...mending, apply: changes }, leftOvers)
+        ? resumeInterruptedRepairs(
+            disk,
+            freshTasks,
+            { ...changeOptions, apply: changes },
+            leftOvers,
+          )
         : freshTasks;
-    const needs = new MendNeeds(emptyRoots(disk, nodes));
+    const needs = new RepairCounter(emptyRoots(disk, nodes));
     const guard = metadataGuard(disk, snapshot, listedNodes, request);
     const planStream = planSegments(disk, tasks, snapshot, guard, needs, listener.runner);
     const isWritten = changes || out !== null;
     const results = isWritten
-      ? carryOut(disk, request, planStream, needs, mending, listener)
+      ? executePlans(disk, request, planStream, needs, changeOptions, listener)
       : planStream;
     const summary = emptySummary();
     const errors = listedNodes.flatMap((node) => node.listing?.problems ?? []);
@@ -164,8 +173,8 @@ export async function repair(
   disk: Disk,
   request: RepairRequest,
   listener: RepairListener,
-): Promise<RepairAnswer> {
-  const [segments, end] = await collectAnswer(repairStream(disk, request, listener));
+): Promise<RepairResult> {
+  const [segments, end] = await collectStream(repairStream(disk, request, listener));
   return { segments, ...end };
 }
 
@@ -174,7 +183,7 @@ async function* planSegments(
   tasks: Iterable<RepairTask>,
   snapshot: Snapshot | null,
   guard: MetadataGuard,
-  needs: MendNeeds,
+  needs: RepairCounter,
   runner: JobRunner,
 ): AsyncGenerator<PlannedSegment, void> {
   const jobOf = (task: RepairTask) => jobFor(disk, task);
@@ -182,26 +191,26 @@ async function* planSegments(
     const plan = guard(task, planOf(task, snapshot?.byName.get(task.segment) ?? null, outcome));
     for (const [at, { replica, outcome }] of plan.segment.copies.entries()) {
       if (replica === null || outcome === 'skipped') continue;
-      needs.add(replica, countsAgainstLimit(plan.mends[at], task.activeFrom !== null));
+      needs.add(replica, countsAgainstLimit(plan.copyPlans[at], task.activeFrom !== null));
     }
     yield plan;
   }
 }
 
 /** Waits for all plans, then applies them in place or writes them to `out`. */
-async function* carryOut(
+async function* executePlans(
   disk: Disk,
   { nodes, out, yes, maxMend }: RepairRequest,
   planStream: AsyncIterable<PlannedSegment>,
-  needs: MendNeeds,
-  mending: ChangeOptions,
+  needs: RepairCounter,
+  changeOptions: ChangeOptions,
   listener: RepairListener,
 ): AsyncGenerator<PlannedSegment, void> {
   const plans: PlannedSegment[] = [];
   for await (const plan of planStream) plans.push(plan);
   if (out === null) {
     if (!yes) refuseTooMany(nodesPastLimit(needs.nodes, maxMend));
-    yield* mendAll(disk, plans, mending, listener);
+    yield* applyRepairs(disk, plans, changeOptions, listener);
     return;
   }
   const roots = nodes.map(({ root }) => root);
@@ -211,25 +220,25 @@ async function* carryOut(
 
 /** The size is only used for progress. The job itself reports listing errors. */
 function jobFor(disk: Disk, task: RepairTask): Job<RepairTask> {
-  const donations = task.donors.flatMap(({ files }) => files);
-  const ofCopies = totalBytes(task.copies.map(({ early }) => early));
-  const bytes = donations.reduce((sum, file) => sum + sizeOf(disk, file), ofCopies);
+  const donorFiles = task.donors.flatMap(({ files }) => files);
+  const ofCopies = totalBytes(task.copies.map(({ cachedListing: early }) => early));
+  const bytes = donorFiles.reduce((sum, file) => sum + sizeOf(disk, file), ofCopies);
   return { path: task.segment, bytes, input: task };
 }
 
 function checkPreferred({ nodes, donors, without, prefer }: RepairRequest): void {
-  const givers = [...nodes.map(({ node }) => node), ...donors, ...without];
-  if (prefer === null || givers.includes(prefer)) return;
+  const sources = [...nodes.map(({ node }) => node), ...donors, ...without];
+  if (prefer === null || sources.includes(prefer)) return;
   throw new InvalidInputError(`--prefer ${prefer}: expected one of the given nodes or donors`);
 }
 
-function checkGivenUp({ without }: RepairRequest, snapshot: Snapshot | null): void {
-  const stranger = without.find((node) => snapshot?.nodes.has(node) !== true);
-  if (stranger === undefined) return;
+function checkExcludedNodes({ without }: RepairRequest, snapshot: Snapshot | null): void {
+  const unknownNode = without.find((node) => snapshot?.nodes.has(node) !== true);
+  if (unknownNode === undefined) return;
   const expectation = snapshot
     ? 'a node of a replica set'
     : '--metadata, which lists the replica sets';
-  throw new InvalidInputError(`--without ${stranger}: expected ${expectation}`);
+  throw new InvalidInputError(`--without ${unknownNode}: expected ${expectation}`);
 }
 
 function refuseTooMany(nodes: ReturnType<typeof nodesPastLimit>): void {

@@ -1,11 +1,11 @@
 import type { ListedSegment } from '../../control-plane/listed-segment.js';
-import type { CopyMend } from '../../policy/model/repair-plan.js';
+import type { CopyRepairPlan } from '../../policy/model/repair-plan.js';
 import type { Outcome } from '../../engine/runtime/jobs.js';
 import type { Problem } from '../../engine/runtime/problem.js';
 import {
-  NOTHING_JUDGED,
-  type JudgedCopy,
-  type JudgedSegment,
+  EMPTY_SEGMENT_PLAN,
+  type CopyWithPlan,
+  type SegmentRepairPlan,
 } from '../../engine/assess/judged-segment.js';
 import type { RepairedCopy, RepairedSegment } from './repair-answer.js';
 import type { RepairTask, TaskCopy } from '../../engine/assess/repair-task.js';
@@ -14,28 +14,28 @@ import type { RepairTask, TaskCopy } from '../../engine/assess/repair-task.js';
 export interface PlannedSegment {
   readonly segment: RepairedSegment;
   /** Parallel to `segment.copies`; `null` for a copy that is left unchanged. */
-  readonly mends: readonly (CopyMend | null)[];
+  readonly copyPlans: readonly (CopyRepairPlan | null)[];
   readonly problems: readonly Problem[];
 }
 
 export function planOf(
   { segment, copies }: RepairTask,
   entry: ListedSegment | null,
-  outcome: Outcome<JudgedSegment>,
+  outcome: Outcome<SegmentRepairPlan>,
 ): PlannedSegment {
-  const result = outcome.ok ? outcome.value : NOTHING_JUDGED;
+  const result = outcome.ok ? outcome.value : EMPTY_SEGMENT_PLAN;
   const failure = outcome.ok ? null : outcome.problem;
-  const answers = [
+  const plannedCopies = [
     ...result.copies.map((copy) =>
-      answerOf(
+      assessedCopy(
         copy,
         copies.find(({ node }) => node === copy.replica),
       ),
     ),
     ...(failure ? copies.filter(({ skipped }) => skipped === null) : []).map((copy) =>
-      problemAnswer(copy.node, copy.directory, failure),
+      failedCopy(copy.node, copy.directory, failure),
     ),
-    ...copies.flatMap((copy) => skippedAnswer(copy) ?? []),
+    ...copies.flatMap((copy) => skippedCopy(copy) ?? []),
   ];
   const { problems, ...findings } = result;
   const control = entry && {
@@ -43,15 +43,15 @@ export function planOf(
     length: entry.state === 'sealed' ? entry.length : null,
   };
   return {
-    segment: { segment, control, ...findings, copies: answers.map(({ copy }) => copy) },
-    mends: answers.map(({ mend }) => mend),
+    segment: { segment, control, ...findings, copies: plannedCopies.map(({ copy }) => copy) },
+    copyPlans: plannedCopies.map(({ mend }) => mend),
     problems,
   };
 }
 
-interface Answer {
+interface PlannedCopy {
   readonly copy: RepairedCopy;
-  readonly mend: CopyMend | null;
+  readonly mend: CopyRepairPlan | null;
 }
 
 const UNREAD = {
@@ -63,15 +63,15 @@ const UNREAD = {
   begun: null,
 };
 
-function answerOf(
-  { replica, directory, judgement, problem }: JudgedCopy,
+function assessedCopy(
+  { replica, directory, judgement, problem }: CopyWithPlan,
   task: TaskCopy | undefined,
-): Answer {
-  if (!judgement) return problemAnswer(replica, directory, problem);
+): PlannedCopy {
+  if (!judgement) return failedCopy(replica, directory, problem);
   const { mend, ...judged } = judgement;
   const begun = task?.begun ?? null;
   // A write restriction, such as a running node, only matters if the copy needs a change.
-  if (task?.barred && (mend || begun)) return problemAnswer(replica, directory, task.barred);
+  if (task?.writeError && (mend || begun)) return failedCopy(replica, directory, task.writeError);
   const changedFiles = mend
     ? mend.files.filter(({ kept }) => !kept).length + mend.removes.length
     : 0;
@@ -84,14 +84,18 @@ function answerOf(
   return { copy, mend };
 }
 
-function problemAnswer(replica: string | null, directory: string, problem: Problem | null): Answer {
+function failedCopy(
+  replica: string | null,
+  directory: string,
+  problem: Problem | null,
+): PlannedCopy {
   const outcome = problem?.exitCode === 4 ? 'refused' : 'failed';
   const reason = problem?.message ?? null;
   const copy: RepairedCopy = { replica, directory, outcome, ...UNREAD, reason, error: problem };
   return { copy, mend: null };
 }
 
-function skippedAnswer({ node, directory, skipped }: TaskCopy): Answer | null {
+function skippedCopy({ node, directory, skipped }: TaskCopy): PlannedCopy | null {
   if (skipped === null) return null;
   const head = { replica: node, directory, outcome: 'skipped' } as const;
   return { copy: { ...head, ...UNREAD, reason: skipped, error: null }, mend: null };

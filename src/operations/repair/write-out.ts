@@ -1,14 +1,14 @@
 import { join } from 'node:path';
 import type { Disk } from '../../disk/disk.js';
-import { createFile, isThere } from '../../disk/durable.js';
+import { createFile, pathExists } from '../../disk/durable.js';
 import { readSmallFile } from '../../disk/file-source.js';
 import { CLUSTER_MARKER, FORMAT_MARKER } from '../../format/layout/names.js';
 import { hasBatches } from '../../policy/model/repair-plan.js';
 import { makeNewDirectory } from '../../engine/commit/new-directory.js';
 import { allowBatches } from '../../engine/copies/root-release.js';
 import { writeFreshCopySteps } from '../../engine/rebuild/fresh-copy.js';
-import { breathe } from '../../engine/runtime/breathe.js';
-import type { MendListener } from './mend-copies.js';
+import { yieldToEventLoop } from '../../engine/runtime/breathe.js';
+import type { ApplyListener } from './mend-copies.js';
 import type { PlannedSegment } from './segment-answer.js';
 
 /** Markers to copy. The incarnation marker identifies one node and is never copied. */
@@ -28,25 +28,25 @@ export async function writeOut(
   out: string,
   roots: readonly string[],
   plans: readonly PlannedSegment[],
-  { onInterrupt, progress }: MendListener,
+  { onInterrupt, progress }: ApplyListener,
 ): Promise<void> {
-  const mends = plans.flatMap((plan) => plan.mends.flatMap((mend) => mend ?? []));
-  if (mends.length === 0) return;
+  const copyPlans = plans.flatMap((plan) => plan.copyPlans.flatMap((copyPlan) => copyPlan ?? []));
+  if (copyPlans.length === 0) return;
   const [root = out] = roots;
   const build = async (directory: string): Promise<void> => {
     for (const name of ROOT_MARKERS) {
-      const from = roots.find((root) => isThere(disk, join(root, name)));
+      const from = roots.find((root) => pathExists(disk, join(root, name)));
       if (from === undefined) continue;
       const marker = join(from, name);
       const bytes = readSmallFile(disk, marker, MARKER_LIMIT_BYTES);
       createFile(disk, join(directory, name), bytes, marker);
     }
-    if (mends.some(hasBatches)) allowBatches(disk, directory);
-    for (const mend of mends) {
-      const copy = { ...mend, directory: join(directory, mend.segment) };
-      for (const bytes of writeFreshCopySteps(disk, copy, join(root, mend.segment))) {
+    if (copyPlans.some(hasBatches)) allowBatches(disk, directory);
+    for (const copyPlan of copyPlans) {
+      const copy = { ...copyPlan, directory: join(directory, copyPlan.segment) };
+      for (const bytes of writeFreshCopySteps(disk, copy, join(root, copyPlan.segment))) {
         progress?.advance(bytes);
-        await breathe();
+        await yieldToEventLoop();
       }
     }
     disk.syncDirectory(directory);

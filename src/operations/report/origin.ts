@@ -3,7 +3,7 @@ import type { InventoryHead } from '../../control-plane/inventory-head.js';
 import type { Disk } from '../../disk/disk.js';
 import { withNamedFile, metadataTakenAt } from '../../engine/cluster/metadata.js';
 import { atRealRoot, type NodeRoot } from '../../engine/cluster/nodes.js';
-import { judgeClusters } from '../../engine/cluster/one-cluster.js';
+import { compareClusters } from '../../engine/cluster/one-cluster.js';
 
 /** The report's inputs, for readers who did not see the command line. */
 export interface Origin {
@@ -55,5 +55,10 @@ export function originOf(
       nodes.map(({ node, root }) => ({ node, root, host, takenAt })),
     ),
   ];
-  return { cluster: judgeClusters(disk, roots, inventories).cluster, host: here, nodes, metadata };
+  return {
+    cluster: compareClusters(disk, roots, inventories).cluster,
+    host: here,
+    nodes,
+    metadata,
+  };
 }

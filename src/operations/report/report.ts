@@ -43,13 +43,13 @@ export async function report(
 ): Promise<Report> {
   /** Healthy segments are summarized immediately to save memory. */
   const comparisons: (ReportedSegment | ComparedSegment)[] = [];
-  const pictures = new Map<string, readonly DamagedFile[]>();
+  const corruptionMaps = new Map<string, readonly DamagedFile[]>();
   const mask = (file: DamagedFile): DamagedFile =>
     file.hex && !request.withRecords ? { ...file, hex: withoutRecords(file.hex) } : file;
   const onCompared = ({ segment, readings }: ExaminedSegment, healthy: boolean): void => {
     comparisons.push(healthy ? healthySegment(segment) : segment);
     for (const [node, { damaged }] of readings) {
-      if (damaged) pictures.set(`${segment.segment}/${node}`, damaged.map(mask));
+      if (damaged) corruptionMaps.set(`${segment.segment}/${node}`, damaged.map(mask));
     }
   };
   const metadata = metadataOrigins(disk, request.metadata);
@@ -63,7 +63,7 @@ export async function report(
     runner,
     progress,
   );
-  const { damaged, unmapped } = chooseDamaged(diagnosis.segments, pictures);
+  const { damaged, unmapped } = chooseDamaged(diagnosis.segments, corruptionMaps);
   const segments = () => reportSegments(comparisons, diagnosis.segments, damaged);
   const origin = originOf(disk, request.nodes, inventories, metadata);
   return { origin, diagnosis, unmapped, segments };
@@ -91,13 +91,13 @@ function* reportSegments(
 /** Selects the corrupt files to map, by copy directory. Copies from inventories have no map. */
 function chooseDamaged(
   segments: readonly SegmentDiagnosis[],
-  pictures: ReadonlyMap<string, readonly DamagedFile[]>,
+  corruptionMaps: ReadonlyMap<string, readonly DamagedFile[]>,
 ) {
   const damagedFiles = new Map<string, readonly DamagedFile[]>();
   let unmappedCopies = 0;
   for (const { segment, copies } of segments) {
     for (const { node, directory } of copies.filter(({ status }) => isDamage(status))) {
-      const files = pictures.get(`${segment}/${node}`);
+      const files = corruptionMaps.get(`${segment}/${node}`);
       if (!files || directory === null || damagedFiles.size === MAPPED_COPIES) unmappedCopies++;
       else
         damagedFiles.set(

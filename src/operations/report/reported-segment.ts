@@ -5,7 +5,7 @@ import type { Need } from '../../policy/model/need.js';
 import type { LostRecords } from '../../policy/findings/segment-facts.js';
 import { unmeasured, type CopyHolding } from '../../policy/model/copy-holding.js';
 import type { DifferingRun } from '../../policy/model/differing-run.js';
-import type { Stretch } from '../../policy/common/offset-ranges.js';
+import type { OffsetRange } from '../../policy/common/offset-ranges.js';
 import { isDamage } from '../../format/scan/tail.js';
 import type { DamagedFile } from '../../engine/reading/damaged-file.js';
 
@@ -20,7 +20,7 @@ export interface ReportedSegment {
   /**
    * Offsets whose only intact frames may be embedded in another record's value. `repair` decides.
    */
-  readonly unsure?: readonly Stretch[];
+  readonly unsure?: readonly OffsetRange[];
   /** Number of records that differ between replicas. */
   readonly conflictRecords?: bigint;
   readonly differs?: readonly DifferingRun[];
@@ -43,7 +43,7 @@ export interface ReportedCopyDetails extends Pick<
   readonly from: readonly string[];
   readonly directory: string | null;
   /** Intact records that are unreachable because they follow the corruption. */
-  readonly behindDamage: readonly Stretch[];
+  readonly behindDamage: readonly OffsetRange[];
   /** The corrupt files, each with a map and a hex dump of the start of the corruption. */
   readonly damaged: readonly DamagedFile[];
   /** Whether `damaged` includes every corrupt file of the copy. */
@@ -56,7 +56,7 @@ export function healthySegment({ segment, control, copies }: ComparedSegment): R
     control,
     need: 'nothing',
     copies: [...copies].map(([node, { records, bytes }]) => {
-      return { node, state: 'good', records: whole(records), bytes: whole(bytes) };
+      return { node, state: 'good', records: toBigInt(records), bytes: toBigInt(bytes) };
     }),
   };
 }
@@ -89,7 +89,7 @@ export function unhealthySegment(
         damaged: damagedFiles ?? [],
         mapped: isMapped,
       };
-      return { node, state, records, bytes: whole(bytes), details };
+      return { node, state, records, bytes: toBigInt(bytes), details };
     }),
     lost,
     unsure,
@@ -98,6 +98,6 @@ export function unhealthySegment(
   };
 }
 
-function whole(value: number | null): bigint | null {
+function toBigInt(value: number | null): bigint | null {
   return value === null ? null : BigInt(value);
 }

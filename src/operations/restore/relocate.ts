@@ -1,6 +1,6 @@
 import { basename, dirname, join, relative } from 'node:path';
 import type { Disk } from '../../disk/disk.js';
-import { isThere, realDirectory } from '../../disk/durable.js';
+import { pathExists, realDirectory } from '../../disk/durable.js';
 import { InvalidInputError, RefusedError } from '../../errors.js';
 import { isShardName } from '../../format/layout/names.js';
 import { logRootOfCopy } from '../../engine/copies/log-root.js';
@@ -27,7 +27,7 @@ export function relocate(disk: Disk, manifest: Manifest, options: RelocateOption
   const target = nodes.find((candidate) => candidate.node === node || takesUnnamed);
   if (target) return moveTo(disk, manifest, target);
   const advice = `give its current location with ${node === null ? 'a single --node NAME' : `--node ${node}`}=DIR`;
-  if (!isThere(disk, logRoot))
+  if (!pathExists(disk, logRoot))
     throw new RefusedError(
       'EOUTDATED',
       `${logRoot}: refused, the log directory does not exist: ${advice}`,

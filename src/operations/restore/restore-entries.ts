@@ -5,13 +5,13 @@
  */
 import { sumOf } from '../../basics/lists.js';
 import type { DirectoryEntry, Disk } from '../../disk/disk.js';
-import { isThere } from '../../disk/durable.js';
+import { pathExists } from '../../disk/durable.js';
 import { lockLogRoot } from '../../disk/lock.js';
 import { RefusedError } from '../../errors.js';
 import { FENCE_MARKER, isCopyName, parseLogName } from '../../format/layout/names.js';
 import type { WriteOptions } from '../../engine/commit/change-copy.js';
-import { clearLeftOvers } from '../../engine/commit/left-overs.js';
-import { breathe } from '../../engine/runtime/breathe.js';
+import { clearLeftovers } from '../../engine/commit/left-overs.js';
+import { yieldToEventLoop } from '../../engine/runtime/breathe.js';
 import { checkFormat, logRootOfCopy } from '../../engine/copies/log-root.js';
 import { orProblem, type Problem } from '../../engine/runtime/problem.js';
 import { totalBytes, withProgress, type Progress } from '../../engine/runtime/progress.js';
@@ -27,7 +27,7 @@ import { relocate, type RelocateOptions } from './relocate.js';
 import { restoreEntry, type Restoration } from './restore.js';
 import { restoredView } from './restored-view.js';
 
-export interface RestoreAnswer {
+export interface RestoreResult {
   readonly applied: boolean;
   readonly results: readonly Restoration[];
   /**
@@ -55,26 +55,26 @@ export async function restoreEntries(
   disk: Disk,
   entries: readonly string[],
   options: RestoreEntriesOptions,
-): Promise<RestoreAnswer> {
+): Promise<RestoreResult> {
   const results: Restoration[] = [];
   let errors: Problem[] = [];
-  const wholeEntries: FoundEntry[] = [];
+  const validEntries: FoundEntry[] = [];
   const paths = entries.flatMap(
     (path) => orProblem(path, errors, () => entriesAt(disk, path)) ?? [],
   );
   for (const entry of new Set(paths)) {
     const manifest = orProblem(entry, errors, () => readManifest(disk, entry));
-    if (manifest) wholeEntries.push({ entry, manifest });
+    if (manifest) validEntries.push({ entry, manifest });
   }
   // `DIR/*` also matches entries without a manifest. Treat them as errors only if no valid entry
   // was given, which suggests a mistyped path.
   const isUnfinished = ({ code }: Problem): boolean =>
-    wholeEntries.length > 0 && code === 'EUNKEPT';
+    validEntries.length > 0 && code === 'EUNKEPT';
   const unfinishedEntries = errors.filter(isUnfinished).map(({ path }) => path);
   errors = errors.filter((problem) => !isUnfinished(problem));
-  wholeEntries.sort(latestFirst);
+  validEntries.sort(latestFirst);
   const views = new Map<string, Disk>();
-  const inTurn = ({ entry, manifest: recorded }: FoundEntry): void => {
+  const restoreNext = ({ entry, manifest: recorded }: FoundEntry): void => {
     const manifest = orProblem(entry, errors, () => relocate(disk, recorded, options));
     if (!manifest) return;
     const { directory } = manifest;
@@ -83,18 +83,18 @@ export async function restoreEntries(
     const restoration = orProblem(entry, errors, () => restoreOne(view, entry, manifest, options));
     if (!restoration) return;
     results.push(restoration);
-    if (!options.apply && restoration.files.length === 0 && isThere(disk, directory)) {
-      clearLeftOvers(disk, manifest, options, errors);
+    if (!options.apply && restoration.files.length === 0 && pathExists(disk, directory)) {
+      clearLeftovers(disk, manifest, options, errors);
     }
     const names = new Set(restoration.files.map(({ name }) => name));
     if (!options.apply) views.set(directory, restoredView(view, entry, manifest, names));
   };
   const { progress } = options;
-  const jobs = wholeEntries.map((one) => ({ ...one, bytes: keptBytes(one.manifest) }));
+  const jobs = validEntries.map((one) => ({ ...one, bytes: backupBytes(one.manifest) }));
   await withProgress(progress, totalBytes(jobs), 'bytes', async () => {
     for (const one of jobs) {
-      await breathe();
-      inTurn(one);
+      await yieldToEventLoop();
+      restoreNext(one);
       progress?.advance(one.bytes);
     }
   });
@@ -102,7 +102,7 @@ export async function restoreEntries(
 }
 
 /** Size of an entry's backup data, all of which is read during verification. */
-function keptBytes({ files }: Manifest): number {
+function backupBytes({ files }: Manifest): number {
   const pieces = files.flatMap(({ before }) => before?.piece ?? []);
   return sumOf(pieces, ({ bytes }) => bytes);
 }
@@ -116,7 +116,7 @@ function keptBytes({ files }: Manifest): number {
  */
 function requireCopy(disk: Disk, manifest: Manifest): void {
   const { directory, segment } = manifest;
-  if (!isThere(disk, directory)) return;
+  if (!pathExists(disk, directory)) return;
   const realPath = disk.realPath(directory);
   if (realPath !== directory) {
     throw new RefusedError(
@@ -145,7 +145,7 @@ function restoreOne(
   requireCopy(disk, manifest);
   const logRoot = logRootOfCopy(directory);
   if (options.ignoreFormat !== true) checkFormat(disk, logRoot);
-  const lock = options.apply && isThere(disk, directory) ? lockLogRoot(disk, logRoot) : null;
+  const lock = options.apply && pathExists(disk, directory) ? lockLogRoot(disk, logRoot) : null;
   try {
     return restoreEntry(disk, entry, manifest, options);
   } finally {

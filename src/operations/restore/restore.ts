@@ -1,7 +1,7 @@
 import { dirname, join } from 'node:path';
 import { sumOf } from '../../basics/lists.js';
 import type { Disk } from '../../disk/disk.js';
-import { isThere, requireRoom } from '../../disk/durable.js';
+import { pathExists, requireFreeSpace } from '../../disk/durable.js';
 import { RefusedError, unlessMissing } from '../../errors.js';
 import { parseLogName } from '../../format/layout/names.js';
 import { orderUndoing, type FileUndo } from '../../policy/changes/copy-change.js';
@@ -9,7 +9,7 @@ import { undoChange, type WriteOptions } from '../../engine/commit/change-copy.j
 import { listForChange, type PresentFile } from '../../engine/copies/copy-directory.js';
 import {
   fileStates,
-  requireWholeEntry,
+  requireIntactEntry,
   type FileStates,
   type FileState,
 } from '../../engine/quarantine/file-states.js';
@@ -20,7 +20,7 @@ import {
   type Manifest,
   type ManifestFile,
 } from '../../engine/quarantine/quarantine-manifest.js';
-import { removeNotes, begunWith } from '../../engine/commit/work-notes.js';
+import { removeIntentMarkers, interruptedOperations } from '../../engine/commit/work-notes.js';
 
 /** A file that is restored, or removed because it did not exist before the change. */
 export interface RestoredFile {
@@ -58,19 +58,19 @@ export function restoreEntry(
   manifest: Manifest,
   options: WriteOptions,
 ): Restoration {
-  requireWholeEntry(disk, entry, manifest);
+  requireIntactEntry(disk, entry, manifest);
   const { directory, node, segment } = manifest;
   const presentFiles = listCopy(disk, manifest);
-  const states = statesOrGiveUp(disk, entry, manifest, presentFiles, options);
+  const states = fileStatesOrAbandon(disk, entry, manifest, presentFiles, options);
   const files = filesToUndo(states, presentFiles);
   const undoing = orderUndoing(
     files.map((file) => ({ ...undoOf(entry, file), report: describe(file, states.get(file)) })),
   );
-  const neededBytes = roomFor(files, presentFiles);
-  if (neededBytes > 0) requireRoom(disk, directory, neededBytes, 'to restore it');
-  if (options.apply && isThere(disk, directory)) {
+  const neededBytes = spaceNeeded(files, presentFiles);
+  if (neededBytes > 0) requireFreeSpace(disk, directory, neededBytes, 'to restore it');
+  if (options.apply && pathExists(disk, directory)) {
     undoChange(disk, { ...manifest, presentFiles }, entry, undoing, options);
-    if (manifest.directoryMade) removeMade(disk, directory);
+    if (manifest.directoryMade) removeIfEmpty(disk, directory);
   }
   const restoredBytes = sumOf(logsBefore(files), ({ bytes, leftBytes }) => bytes - leftBytes);
   return {
@@ -111,7 +111,7 @@ function undoOf(entry: string, { name, before }: ManifestFile): FileUndo {
  * Determines the state of each file. If the copy was modified after an interrupted restore,
  * abandons that restore, because its intent marker would block every other command.
  */
-function statesOrGiveUp(
+function fileStatesOrAbandon(
   disk: Disk,
   entry: string,
   manifest: Manifest,
@@ -119,12 +119,12 @@ function statesOrGiveUp(
   { apply }: WriteOptions,
 ): FileStates {
   const { directory } = manifest;
-  const operations = begunWith(disk, directory, entry);
+  const operations = interruptedOperations(disk, directory, entry);
   try {
     return fileStates(disk, entry, manifest, presentFiles, operations.length > 0);
   } catch (error) {
     if (!(error instanceof RefusedError && operations.includes('restore'))) throw error;
-    if (apply) removeNotes(disk, directory);
+    if (apply) removeIntentMarkers(disk, directory);
     const verb = apply ? 'was abandoned' : 'would be abandoned';
     const outcome = `the interrupted restore ${verb}, and the removed data remains in the quarantine entry`;
     throw new RefusedError(error.code, `${error.message}; ${outcome}`);
@@ -132,7 +132,7 @@ function statesOrGiveUp(
 }
 
 /** Disk space needed for the restore. Blank tails count, because the node had allocated them. */
-function roomFor(files: readonly ManifestFile[], presentFiles: readonly PresentFile[]): number {
+function spaceNeeded(files: readonly ManifestFile[], presentFiles: readonly PresentFile[]): number {
   const growth = new Map(
     files.flatMap(({ name, before }) => (before ? [[name, before.bytes]] : [])),
   );
@@ -156,8 +156,8 @@ function listCopy(disk: Disk, manifest: Manifest): readonly PresentFile[] {
 }
 
 /** Removes a directory that a repair created, if the directory is empty. */
-function removeMade(disk: Disk, directory: string): void {
-  if (!isThere(disk, directory) || disk.readDirectory(directory).length > 0) return;
+function removeIfEmpty(disk: Disk, directory: string): void {
+  if (!pathExists(disk, directory) || disk.readDirectory(directory).length > 0) return;
   disk.removeDirectory(directory);
   disk.syncDirectory(dirname(directory));
 }

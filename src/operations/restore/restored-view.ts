@@ -2,7 +2,7 @@ import { join } from 'node:path';
 import type { DirectoryEntry, Disk, FileStat } from '../../disk/disk.js';
 import { overlay } from '../../disk/overlay.js';
 import { StorageError } from '../../errors.js';
-import { WORK_NOTES } from '../../format/layout/names.js';
+import { INTENT_MARKERS } from '../../format/layout/names.js';
 import type { Manifest, FileBefore } from '../../engine/quarantine/quarantine-manifest.js';
 
 /** An open simulated file: the prefix left in place, then the quarantined bytes, then zeros. */
@@ -29,7 +29,7 @@ export function restoredView(
   names: ReadonlySet<string>,
 ): Disk {
   const restoredFiles = new Map<string, FileBefore | null>();
-  for (const note of WORK_NOTES.keys()) restoredFiles.set(join(directory, note), null);
+  for (const note of INTENT_MARKERS.keys()) restoredFiles.set(join(directory, note), null);
   for (const { name, before } of files) {
     if (names.has(name)) restoredFiles.set(join(directory, name), before);
   }

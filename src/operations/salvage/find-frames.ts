@@ -1,12 +1,12 @@
-import type { Steps } from '../../basics/steps.js';
+import type { Interruptible } from '../../basics/steps.js';
 import { LOWEST_OFFSET } from '../../format/frame/frame.js';
 import { createKernel } from '../../format/kernel/create-kernel.js';
 import type { ByteSource } from '../../format/scan/byte-source.js';
-import { DamageSieve, type SiftedFrames } from '../../format/scan/damage-sieve.js';
+import { EmbeddedFrameFilter, type ClassifiedFrames } from '../../format/scan/damage-sieve.js';
 import type { FoundFrame } from '../../format/scan/resync.js';
 import { walkSteps } from '../../format/scan/walk.js';
 import { writtenEndSteps } from '../../format/scan/written-end.js';
-import { NOT_LOOKED_FOR, type ScannedExtent } from '../../policy/findings/logs/gap.js';
+import { NOT_SEARCHED, type ScannedExtent } from '../../policy/findings/logs/gap.js';
 import type { FrameRuns } from '../../policy/sequence/frame-runs.js';
 
 /** A corrupt byte range between two valid frames or after the last valid frame. */
@@ -33,7 +33,7 @@ export interface FoundInFile {
  * Switch from searching to a sequential walk after this many bytes of valid frames. A walk is much
  * faster, but must first load its own read window.
  */
-const WALK_BEHIND_BYTES = 256 * 1024;
+const WALK_THRESHOLD_BYTES = 256 * 1024;
 
 /**
  * Finds every valid frame and corrupt range in a file. Periodically yields the file position.
@@ -46,11 +46,11 @@ export function* findSteps(
   file: number,
   baseOffset: bigint | null,
   { runs, addDamage }: FramesSink,
-): Steps<FoundInFile> {
+): Interruptible<FoundInFile> {
   const kernel = createKernel();
-  const sieve = new DamageSieve(source, 0, baseOffset ?? LOWEST_OFFSET);
+  const sieve = new EmbeddedFrameFilter(source, 0, baseOffset ?? LOWEST_OFFSET);
   /** Expected offset of the next frame; `null` once the sequence is broken. */
-  let dueOffset = baseOffset;
+  let expectedOffset = baseOffset;
   let chainEnd = { validBytes: 0, nextOffset: baseOffset ?? LOWEST_OFFSET };
   let beyond: ScannedExtent['beyond'] = null;
   /** End of the previous frame. Any bytes between here and the next frame are corrupt. */
@@ -58,15 +58,22 @@ export function* findSteps(
   /** Start of the current run of valid frames, or the end of the last walk. */
   let goodFrom = 0;
   /** Records a run of adjacent valid frames with consecutive offsets. */
-  const take = (position: number, until: number, first: bigint, records: number): void => {
+  const addRun = (position: number, until: number, first: bigint, records: number): void => {
     const last = first + BigInt(records - 1);
     if (position > end) {
       addDamage({ position: end, bytes: position - end });
       goodFrom = position;
     }
-    if (position > end || first !== dueOffset) dueOffset = null;
-    runs.add(file, dueOffset === null ? 'found' : 'chain', position, until - position, first, last);
-    if (dueOffset !== null) dueOffset = last + 1n;
+    if (position > end || first !== expectedOffset) expectedOffset = null;
+    runs.add(
+      file,
+      expectedOffset === null ? 'found' : 'chain',
+      position,
+      until - position,
+      first,
+      last,
+    );
+    if (expectedOffset !== null) expectedOffset = last + 1n;
     if (position > end || beyond !== null) {
       beyond = { lastOffset: last, endPosition: until };
     } else {
@@ -74,44 +81,44 @@ export function* findSteps(
     }
     end = until;
   };
-  const leaveOut = (frames: readonly FoundFrame[]): void => {
+  const addEmbedded = (frames: readonly FoundFrame[]): void => {
     for (const { position, bytes, offset } of frames) {
       runs.add(file, 'inside', position, bytes, offset);
     }
   };
   let from: number | null = 0;
   while (from !== null) {
-    const search: Generator<SiftedFrames | number, void> = sieve.sift(from, kernel);
+    const search: Generator<ClassifiedFrames | number, void> = sieve.classify(from, kernel);
     from = null;
     for (const step of search) {
       if (typeof step === 'number') {
         yield step;
         continue;
       }
-      leaveOut(step.inside);
+      addEmbedded(step.inside);
       for (const { position, bytes, offset } of step.records)
-        take(position, position + bytes, offset, 1);
+        addRun(position, position + bytes, offset, 1);
       const last = step.records.at(-1);
-      if (!last || end - goodFrom < WALK_BEHIND_BYTES) continue;
+      if (!last || end - goodFrom < WALK_THRESHOLD_BYTES) continue;
       const baseOffset = last.offset + 1n;
       const walk = yield* walkSteps(source, kernel, { baseOffset, from: end, parse: true });
       const { records, outOfSequence } = walk.state;
       if (records > 0 && outOfSequence === 0) {
-        take(end, walk.validBytes, baseOffset, records);
-        sieve.goOn(end, baseOffset + BigInt(records));
+        addRun(end, walk.validBytes, baseOffset, records);
+        sieve.resumeAt(end, baseOffset + BigInt(records));
       }
       goodFrom = walk.validBytes;
       from = end;
       break;
     }
   }
-  leaveOut(sieve.rest());
+  addEmbedded(sieve.takePending());
   const writtenEnd = yield* writtenEndSteps(source, end);
   // A single trailing zero byte counts as a torn frame, not a blank tail.
   const damageEnd = writtenEnd === end && source.size - end === 1 ? source.size : writtenEnd;
   if (damageEnd > end) {
     addDamage({ position: end, bytes: damageEnd - end });
-    beyond ??= NOT_LOOKED_FOR;
+    beyond ??= NOT_SEARCHED;
   }
   return { blankTailBytes: source.size - damageEnd, ...chainEnd, beyond };
 }

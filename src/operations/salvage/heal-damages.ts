@@ -1,6 +1,6 @@
-import type { Steps } from '../../basics/steps.js';
+import type { Interruptible } from '../../basics/steps.js';
 import type { HealedBit } from '../../format/healing/heal-bits.js';
-import { healStretch } from '../../format/healing/heal-stretch.js';
+import { healRegion } from '../../format/healing/heal-stretch.js';
 import type { ByteSource } from '../../format/scan/byte-source.js';
 import type { FrameRuns } from '../../policy/sequence/frame-runs.js';
 
@@ -13,7 +13,7 @@ export function* healDamages(
   source: ByteSource,
   runs: FrameRuns,
   base: bigint | null,
-): Steps<HealedBit[]> {
+): Interruptible<HealedBit[]> {
   const bits: HealedBit[] = [];
   let position = 0;
   let nextOffset = base;
@@ -24,7 +24,7 @@ export function* healDamages(
     const end = next?.position ?? source.size;
     const records = nextOffset === null || next === null ? null : Number(next.first - nextOffset);
     if (nextOffset !== null && end > position && (records === null || records > 0)) {
-      for (const { place, answer } of healStretch(source, {
+      for (const { place, result: answer } of healRegion(source, {
         position,
         end,
         offset: nextOffset,

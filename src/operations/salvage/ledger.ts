@@ -1,12 +1,12 @@
 import { LOWEST_OFFSET } from '../../format/frame/frame.js';
 import type { HealedBit } from '../../format/healing/heal-bits.js';
 import type { FoundFrame } from '../../format/scan/resync.js';
-import type { Stretch } from '../../policy/common/offset-ranges.js';
-import type { OffsetRange, OutOfSequenceReason } from '../../policy/sequence/split-run.js';
+import type { OffsetRange } from '../../policy/common/offset-ranges.js';
+import type { OffsetFilter, OutOfSequenceReason } from '../../policy/sequence/split-run.js';
 import type { Damage } from './find-frames.js';
 
 /** Maximum number of findings listed per kind. All findings are counted. */
-const LISTED = 1000;
+const MAX_LISTED = 1000;
 
 /** `path` is set if the copy has several files. */
 interface InFile {
@@ -42,7 +42,7 @@ export interface SalvageFindings {
   /** Records recovered by correcting a single bit, if requested. */
   readonly healed: { readonly count: number; readonly list: readonly HealedInFile[] };
   /** Offsets missing before or between the salvaged records, or after them up to the end offset. */
-  readonly missing: { readonly offsets: bigint; readonly list: readonly Stretch[] };
+  readonly missing: { readonly offsets: bigint; readonly list: readonly OffsetRange[] };
   /** Total trailing zero bytes in the files. */
   readonly blankTailBytes: number;
 }
@@ -54,7 +54,7 @@ export class SalvageLedger {
   #bytes = 0;
   #first: bigint | null = null;
   #last: bigint | null = null;
-  #due: bigint | null;
+  #expectedOffset: bigint | null;
   #others = 0;
   #missing = 0n;
   #damages = 0;
@@ -63,19 +63,20 @@ export class SalvageLedger {
   #healed = 0;
   readonly #healedList: HealedInFile[] = [];
   readonly #otherList: OutOfSequenceFrame[] = [];
-  readonly #gapList: Stretch[] = [];
+  readonly #gapList: OffsetRange[] = [];
   readonly #damageList: SalvageDamage[] = [];
 
   /** @param base the expected offset of the first record, if known. */
-  constructor(base: bigint | null, { from, to }: OffsetRange) {
-    this.#due = from ?? base;
+  constructor(base: bigint | null, { from, to }: OffsetFilter) {
+    this.#expectedOffset = from ?? base;
     this.#end = to;
   }
 
   /** Advances the expected offset and records any gap before `first`. */
   addInSequence(first: bigint, last: bigint): void {
-    if (this.#due !== null && first > this.#due) this.#addGap(this.#due, first - 1n);
-    this.#due = last + 1n;
+    if (this.#expectedOffset !== null && first > this.#expectedOffset)
+      this.#addGap(this.#expectedOffset, first - 1n);
+    this.#expectedOffset = last + 1n;
   }
 
   /** Counts written frames, whether in sequence or not. */
@@ -89,10 +90,10 @@ export class SalvageLedger {
   /** @param frames iterated lazily, only until the list is full. */
   addOutOfSequence(count: number, frames: () => Iterable<OutOfSequenceFrame>): void {
     this.#others += count;
-    if (this.#otherList.length === LISTED) return;
+    if (this.#otherList.length === MAX_LISTED) return;
     for (const frame of frames()) {
       this.#otherList.push(frame);
-      if (this.#otherList.length === LISTED) return;
+      if (this.#otherList.length === MAX_LISTED) return;
     }
   }
 
@@ -112,7 +113,7 @@ export class SalvageLedger {
   }
 
   findings(keepAll: boolean): SalvageFindings {
-    const nextOffset = this.#due ?? LOWEST_OFFSET;
+    const nextOffset = this.#expectedOffset ?? LOWEST_OFFSET;
     if (this.#end !== null && this.#end >= nextOffset) this.#addGap(nextOffset, this.#end);
     return {
       records: this.#records,
@@ -138,14 +139,14 @@ export class SalvageLedger {
 }
 
 function list<T>(findings: T[], finding: T): void {
-  if (findings.length < LISTED) findings.push(finding);
+  if (findings.length < MAX_LISTED) findings.push(finding);
 }
 
 /**
  * Whether records were missing or bit-corrected. Corruption and out-of-sequence frames also count,
  * unless the range has an end offset.
  */
-export function hasSalvageFinding(findings: SalvageFindings, range: OffsetRange): boolean {
+export function hasSalvageFinding(findings: SalvageFindings, range: OffsetFilter): boolean {
   if (findings.missing.offsets > 0n || findings.healed.count > 0) return true;
   return range.to === null && findings.damaged.count + findings.outOfSequence.count > 0;
 }

@@ -12,10 +12,10 @@ import { extentOf, gapsOf, unreadExtent, type FileExtent } from '../../policy/fi
 import type { SegmentGap } from '../../policy/model/copy-holding.js';
 import { FrameRuns } from '../../policy/sequence/frame-runs.js';
 import { keptFrames } from '../../policy/sequence/kept-frames.js';
-import type { OffsetRange } from '../../policy/sequence/split-run.js';
+import type { OffsetFilter } from '../../policy/sequence/split-run.js';
 import { sizeOf } from '../../engine/copies/file-targets.js';
-import { withWholePieces } from '../../engine/quarantine/whole-pieces.js';
-import { runBreathing } from '../../engine/runtime/breathe.js';
+import { withPaddedBackups } from '../../engine/quarantine/whole-pieces.js';
+import { runCooperatively } from '../../engine/runtime/breathe.js';
 import { toProblem, type Problem } from '../../engine/runtime/problem.js';
 import { forwardOnly, withProgress, type Progress } from '../../engine/runtime/progress.js';
 import { findSteps, type FoundInFile, type Damage } from './find-frames.js';
@@ -29,7 +29,7 @@ import { writeFrames, type SalvageSink } from './write-frames.js';
 export interface SalvageRequest {
   /** Also output valid frames that are out of sequence or embedded in a corrupt record. */
   readonly includeOutOfSequence: boolean;
-  readonly range: OffsetRange;
+  readonly range: OffsetFilter;
   /** Correct a record if a single flipped bit explains its corruption. */
   readonly healBits: boolean;
   readonly progress?: Progress | undefined;
@@ -62,7 +62,7 @@ export async function salvage(
   writer: SpanWriter,
   sink: SalvageSink,
 ): Promise<Salvage | null> {
-  const view = withWholePieces(disk);
+  const view = withPaddedBackups(disk);
   const total = sumOf(inputs, (file) => sizeOf(view, file));
   const files = inputs.map((file) => new SalvagedFile(view, file));
   const base = files[0]?.baseOffset ?? null;
@@ -127,9 +127,9 @@ async function heal(
   const bits = await file.scan(async (source) => {
     let damages = 0;
     const addDamage = (): void => void damages++;
-    await runBreathing(findSteps(source, at, file.baseOffset, { runs, addDamage }), reach);
+    await runCooperatively(findSteps(source, at, file.baseOffset, { runs, addDamage }), reach);
     if (damages === 0) return [];
-    return runBreathing(healDamages(source, runs, file.baseOffset), reach);
+    return runCooperatively(healDamages(source, runs, file.baseOffset), reach);
   });
   file.heal(bits);
   for (const record of bits) {
@@ -146,16 +146,16 @@ async function find(
   reach: (position: number) => void,
 ): Promise<FoundInFile & { readonly fileBytes: number }> {
   return file.scan(async (source) => {
-    const addDamage = (stretch: Damage): void => {
-      const position = storedPosition(source, stretch.position);
+    const addDamage = (range: Damage): void => {
+      const position = storedPosition(source, range.position);
       const damage = {
         position,
-        bytes: storedPosition(source, stretch.position + stretch.bytes) - position,
+        bytes: storedPosition(source, range.position + range.bytes) - position,
       };
       ledger.addDamage(namesFile ? { path: file.path, ...damage } : damage);
     };
     const steps = findSteps(source, at, file.baseOffset, { runs, addDamage });
-    const extent = await runBreathing(steps, reach);
+    const extent = await runCooperatively(steps, reach);
     ledger.addBlankTail(extent.blankTailBytes);
     return { ...extent, fileBytes: source.size };
   });

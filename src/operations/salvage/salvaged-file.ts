@@ -1,5 +1,5 @@
 import type { Disk, FileStat } from '../../disk/disk.js';
-import { FileSource, requireUnchanged, writtenMeanwhile } from '../../disk/file-source.js';
+import { FileSource, requireUnchanged, concurrentWriteError } from '../../disk/file-source.js';
 import { FORMATS, formatOf } from '../../format/frame-format.js';
 import { LOWEST_OFFSET } from '../../format/frame/frame.js';
 import type { HealedBit } from '../../format/healing/heal-bits.js';
@@ -61,7 +61,7 @@ export class SalvagedFile {
         size === this.#firstStat.size &&
         mtimeNs === this.#firstStat.mtimeNs &&
         identity === this.#firstStat.identity;
-      if (!isSame) throw writtenMeanwhile(this.path, ADVICE);
+      if (!isSame) throw concurrentWriteError(this.path, ADVICE);
       this.size = size;
       const tolerant = new TolerantSource(source, onScanned ? null : this.#holes);
       this.format = formatOf(tolerant);

@@ -2,8 +2,8 @@ import { BufferedSource } from '../../format/scan/buffered-source.js';
 import type { ByteSource } from '../../format/scan/byte-source.js';
 import type { FrameRun, FrameRuns } from '../../policy/sequence/frame-runs.js';
 import type { AscentPart } from '../../policy/sequence/longest-ascent.js';
-import { splitRun, type OffsetRange, type RunPart } from '../../policy/sequence/split-run.js';
-import { breathe } from '../../engine/runtime/breathe.js';
+import { splitRun, type OffsetFilter, type RunPart } from '../../policy/sequence/split-run.js';
+import { yieldToEventLoop } from '../../engine/runtime/breathe.js';
 import { framesWithin, spansOf, rawFrames, type SpanWriter } from './frame-span.js';
 import type { OutOfSequenceFrame, SalvageLedger } from './ledger.js';
 import type { SalvagedFile } from './salvaged-file.js';
@@ -19,7 +19,7 @@ export interface SalvageSink {
 export interface FrameChoice {
   readonly runs: FrameRuns;
   readonly kept: readonly AscentPart[];
-  readonly range: OffsetRange;
+  readonly range: OffsetFilter;
   /** Also write the frames outside `kept`. */
   readonly keepAll: boolean;
 }
@@ -49,7 +49,7 @@ export async function writeFrames(
       const source = new BufferedSource(view, READ_AHEAD_BYTES);
       for (; next.done !== true && next.value.run.file === at; next = parts.next()) {
         const { run, part, bytesBefore } = next.value;
-        enter(source, run, part, files.length > 1 ? file.path : null, ledger);
+        recordInLedger(source, run, part, files.length > 1 ? file.path : null, ledger);
         if (part.reason !== null && !choice.keepAll) continue;
         for (const { source: memory, span } of spansOf(source, run, part)) {
           const bytes = await writeSpan(writer(memory, span, view, file.format.name), sink);
@@ -92,7 +92,7 @@ function* partsOf({ runs, kept, range }: FrameChoice): Generator<Step, void> {
   }
 }
 
-function enter(
+function recordInLedger(
   source: ByteSource,
   run: FrameRun,
   part: RunPart,
@@ -119,7 +119,7 @@ async function writeSpan(pieces: Iterable<Uint8Array>, sink: SalvageSink): Promi
     if (sink.isGone) return null;
     bytes += piece.length;
     await sink.write(piece);
-    await breathe();
+    await yieldToEventLoop();
   }
   return bytes;
 }

@@ -8,7 +8,7 @@ import type { ByteSource } from '../../format/scan/byte-source.js';
  * descriptor would make writing commands refuse that file. Reads fail with `ECHANGED` if the file
  * is modified or replaced.
  */
-export class BriefSource implements ByteSource {
+export class ReopeningSource implements ByteSource {
   readonly path: string;
   /** The file's fingerprint when it was first opened. */
   readonly stamp: string;

@@ -1,26 +1,26 @@
-import type { Steps } from '../../basics/steps.js';
+import type { Interruptible } from '../../basics/steps.js';
 import type { Disk } from '../../disk/disk.js';
 import { StorageError, isMissing, unlessMissing } from '../../errors.js';
 import type { FrameKernel } from '../../format/kernel/frame-kernel.js';
 import { sidecarPath } from '../../format/layout/names.js';
-import { reaching } from '../../format/scan/walk.js';
+import { mapPositions } from '../../format/scan/walk.js';
 import { findingsInSealed } from '../../policy/findings/in-sealed-file.js';
 import { unreadableAt } from '../../policy/findings/logs/unreadable.js';
 import {
   instabilityOf,
-  restsOnFileAlone,
+  dependsOnlyOnFile,
   type SealedRead,
 } from '../../policy/findings/logs/unstable.js';
 import type { Baseline } from '../../policy/findings/sealed-facts.js';
 import { toProblem, type Problem } from '../../engine/runtime/problem.js';
-import { BriefSource, stampOfStat } from './brief-source.js';
+import { ReopeningSource, stampOfStat } from './brief-source.js';
 import type { Clock } from './clock.js';
 import { scanSealedFile } from './scan-sealed-file.js';
 import type { SealedFile, SealedFiles } from './sealed-files.js';
-import { lastChange, sleepSince } from './still.js';
+import { lastChange, waitForQuietPeriod } from './still.js';
 
 /** Delay before a recheck, to let an in-flight write finish. */
-const SECOND_LOOK_AFTER_MS = 20;
+const RECHECK_DELAY_MS = 20;
 
 export interface CheckContext {
   /** Rate-limited. */
@@ -57,30 +57,30 @@ export function* checkSealedFile(
   files: SealedFiles,
   file: SealedFile,
   baseline: Baseline | null,
-): Steps<CheckOutcome> {
+): Interruptible<CheckOutcome> {
   const { disk, clock } = context;
-  const first = yield* look(context, files, file, baseline);
+  const first = yield* checkOnce(context, files, file, baseline);
   if (first.kind !== 'checked' || first.findings.length === 0) return first;
 
   const isShort = first.findings.some(({ kind }) => kind === 'short');
   const changeBefore = isShort ? lastChange(disk, file.path) : null;
-  if (changeBefore !== null) yield* sleepSince(clock, changeBefore);
-  clock.sleepMs(SECOND_LOOK_AFTER_MS);
-  const fileNow = files.lookAgain(file);
+  if (changeBefore !== null) yield* waitForQuietPeriod(clock, changeBefore);
+  clock.sleepMs(RECHECK_DELAY_MS);
+  const fileNow = files.refresh(file);
   if (!fileNow) return GONE;
   if (!fileNow.copy.equals(file.copy)) return GROWING;
-  const second = yield* look(context, files, fileNow, baseline);
+  const second = yield* checkOnce(context, files, fileNow, baseline);
   if (second.kind !== 'checked') return second;
-  const isStill = !isShort || lastChange(disk, file.path) === changeBefore;
-  if (first.stamp !== second.stamp || !isStill) return GROWING;
+  const isUnchanged = !isShort || lastChange(disk, file.path) === changeBefore;
+  if (first.stamp !== second.stamp || !isUnchanged) return GROWING;
 
   const instability = instabilityOf(first, second);
   if (instability) return { kind: 'checked', findings: [instability], facts: null, problem: null };
   if (!second.facts) return second;
   const findings =
-    nextPathOf(files.lookAgain(file)) === nextPathOf(fileNow)
+    nextPathOf(files.refresh(file)) === nextPathOf(fileNow)
       ? second.findings.filter(({ kind }) => kind !== 'short' || isShort)
-      : second.findings.filter(restsOnFileAlone);
+      : second.findings.filter(dependsOnlyOnFile);
   return { ...second, findings };
 }
 
@@ -88,23 +88,23 @@ function nextPathOf(file: SealedFile | null): string | null {
   return file?.end?.kind === 'next_file' ? file.end.path : null;
 }
 
-interface Look extends CheckedFile {
+interface CheckAttempt extends CheckedFile {
   /** Fingerprint of the file and its index; `null` if `stat` failed. */
   readonly stamp: string | null;
 }
 
-function* look(
+function* checkOnce(
   { disk, kernel }: CheckContext,
   { names }: SealedFiles,
   file: SealedFile,
   baseline: Baseline | null,
-): Steps<Unchecked | Look> {
+): Interruptible<Unchecked | CheckAttempt> {
   let position = 0;
   let stamp: string | null = null;
   try {
     stamp = stampOf(disk, file);
-    const source = new BriefSource(disk, file.path);
-    const scan = yield* reaching(
+    const source = new ReopeningSource(disk, file.path);
+    const scan = yield* mapPositions(
       scanSealedFile(disk, source, kernel, file, baseline),
       (at) => (position = at),
     );

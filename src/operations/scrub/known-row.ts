@@ -1,4 +1,4 @@
-import { firstKeyOf } from '../../policy/scrub/file-key.js';
+import { legacyKeyOf } from '../../policy/scrub/file-key.js';
 import type { FileRow, FileTable } from '../../policy/scrub/file-table.js';
 
 /** Identifies a file and distinguishes it from a later file at the same path. */
@@ -18,7 +18,7 @@ export interface FileIdentity {
 export function findRow(table: FileTable, { node, relativePath, key }: FileIdentity): number {
   const row = table.find(key);
   if (row >= 0) return row;
-  const former = table.find(firstKeyOf(node, relativePath));
+  const former = table.find(legacyKeyOf(node, relativePath));
   if (former < 0) return former;
   const bytes = Buffer.from(table.rowBytes(former));
   key.copy(bytes);

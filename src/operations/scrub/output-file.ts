@@ -1,9 +1,9 @@
 import { dirname, resolve } from 'node:path';
 import type { Disk } from '../../disk/disk.js';
-import { isThere, replaceFileWith, writeFully } from '../../disk/durable.js';
+import { pathExists, replaceFileWith, writeFully } from '../../disk/durable.js';
 import { InvalidInputError, RefusedError, unlessMissing } from '../../errors.js';
 import type { NodeRoot } from '../../engine/cluster/nodes.js';
-import { logRootAround } from '../../engine/copies/log-root.js';
+import { enclosingLogRoot } from '../../engine/copies/log-root.js';
 
 /**
  * Validates the path of a state or metrics file.
@@ -16,7 +16,7 @@ export function checkOutputFile(disk: Disk, path: string, nodes: readonly NodeRo
   if (directory === null) {
     throw new InvalidInputError(`${path}: expected a path in an existing directory`, 'ENOENT');
   }
-  const root = logRootAround(
+  const root = enclosingLogRoot(
     disk,
     directory,
     nodes.map((node) => node.root),
@@ -33,7 +33,7 @@ const METRICS_MODE = 0o644;
 
 /** Atomically replaces the metrics file. The exporter ignores the temporary file's name. */
 export function writeMetrics(disk: Disk, path: string, text: string): void {
-  const isNew = !isThere(disk, path);
+  const isNew = !pathExists(disk, path);
   replaceFileWith(disk, path, (fd) => {
     writeFully(disk, fd, Buffer.from(text), 0);
     if (isNew) disk.changeMode(fd, METRICS_MODE);

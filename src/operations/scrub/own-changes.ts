@@ -1,5 +1,5 @@
 import { basename } from 'node:path';
-import type { Steps } from '../../basics/steps.js';
+import type { Interruptible } from '../../basics/steps.js';
 import type { Disk } from '../../disk/disk.js';
 import { StorageError, isInvalidInput, orNull } from '../../errors.js';
 import type { Baseline } from '../../policy/findings/sealed-facts.js';
@@ -17,10 +17,10 @@ import type { SealedFile, SealedFiles } from './sealed-files.js';
  * Allowed delay between the creation of a quarantine entry and its change. A large backup takes
  * time, during which the old file can still pass a check.
  */
-const KEEPING_MS = 3_600_000;
+const BACKUP_GRACE_MS = 3_600_000;
 
 /** A file's size and digest after a change. */
-interface LeftFile extends Baseline {
+interface FileVersion extends Baseline {
   readonly changedMs: number;
 }
 
@@ -28,10 +28,10 @@ interface LeftFile extends Baseline {
  * Recognizes intentional changes by `repair`, `settle` and `recover` from their quarantine
  * manifests. The manifests are loaded when the first changed file is found.
  */
-export class OwnChanges {
+export class IntentionalChanges {
   readonly #disk: Disk;
   readonly #quarantine: string | null;
-  #byFile: ReadonlyMap<string, readonly LeftFile[]> | null = null;
+  #byFile: ReadonlyMap<string, readonly FileVersion[]> | null = null;
 
   /** @param quarantine `null` if none is known. */
   constructor(disk: Disk, quarantine: string | null) {
@@ -48,17 +48,17 @@ export class OwnChanges {
     files: SealedFiles,
     file: SealedFile,
     { baseline, goodMs }: { readonly baseline: Baseline | null; readonly goodMs: number | null },
-  ): Steps<CheckOutcome> {
+  ): Interruptible<CheckOutcome> {
     const outcome = yield* checkSealedFile(context, files, file, baseline);
     if (this.#quarantine === null || !hasChanged(outcome)) return outcome;
     try {
-      this.#byFile ??= leftFilesOf(this.#disk, this.#quarantine);
+      this.#byFile ??= loadFileVersions(this.#disk, this.#quarantine);
     } catch (error) {
       if (!(error instanceof StorageError)) throw error;
       return { ...outcome, problem: toProblem(this.#quarantine, error) };
     }
-    for (const version of this.#byFile.get(placeOf(file.segment, basename(file.path))) ?? []) {
-      if (goodMs !== null && version.changedMs + KEEPING_MS < goodMs) continue;
+    for (const version of this.#byFile.get(versionKey(file.segment, basename(file.path))) ?? []) {
+      if (goodMs !== null && version.changedMs + BACKUP_GRACE_MS < goodMs) continue;
       const retry = yield* checkSealedFile(context, files, file, version);
       if (!hasChanged(retry)) return retry;
     }
@@ -71,19 +71,19 @@ function hasChanged(outcome: CheckOutcome): outcome is CheckedFile {
 }
 
 /** Omits the log directory, which the writing command may have accessed under another path. */
-function placeOf(segment: string, name: string): string {
+function versionKey(segment: string, name: string): string {
   return `${segment}/${name}`;
 }
 
-function leftFilesOf(disk: Disk, quarantine: string): Map<string, LeftFile[]> {
-  const byFile = new Map<string, LeftFile[]>();
+function loadFileVersions(disk: Disk, quarantine: string): Map<string, FileVersion[]> {
+  const byFile = new Map<string, FileVersion[]>();
   for (const entry of entriesAt(disk, quarantine)) {
     // Skip entries without a valid manifest.
     const manifest = orNull(() => readManifest(disk, entry), isInvalidInput);
     if (!manifest) continue;
     for (const { name, after } of manifest.files) {
       if (!after) continue;
-      const place = placeOf(basename(manifest.directory), name);
+      const place = versionKey(basename(manifest.directory), name);
       const version = {
         validBytes: after.bytes,
         digest: Buffer.from(after.sha256, 'hex'),

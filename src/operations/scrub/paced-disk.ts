@@ -1,6 +1,6 @@
 import type { Disk } from '../../disk/disk.js';
 import { overlay } from '../../disk/overlay.js';
-import type { Pace } from '../../policy/scrub/pace.js';
+import type { RateLimiter } from '../../policy/scrub/pace.js';
 import type { Clock } from './clock.js';
 
 /**
@@ -8,7 +8,7 @@ import type { Clock } from './clock.js';
  * thread, so no caller can bypass the limit. `open` also waits, so that a file is not held open
  * until its first read is allowed.
  */
-export function pacedDisk(disk: Disk, pace: Pace, clock: Clock): Disk {
+export function pacedDisk(disk: Disk, pace: RateLimiter, clock: Clock): Disk {
   const wait = (): void => {
     for (let leftMs = pace.waitMs(clock.nowMs()); leftMs > 0; leftMs = pace.waitMs(clock.nowMs())) {
       clock.sleepMs(leftMs);

@@ -1,4 +1,4 @@
-import { spoilsFrames } from '../../policy/findings/in-sealed-file.js';
+import { invalidatesBaseline } from '../../policy/findings/in-sealed-file.js';
 import type { FileRow } from '../../policy/scrub/file-table.js';
 import type { CheckedFile } from './check-sealed-file.js';
 import type { SealedFile } from './sealed-files.js';
@@ -17,7 +17,7 @@ export function rowAfter(
   { nowMs, turn }: { readonly nowMs: number; readonly turn: number },
 ): FileRow {
   const baseline =
-    facts && !findings.some(spoilsFrames)
+    facts && !findings.some(invalidatesBaseline)
       ? { digest: facts.digest, validBytes: facts.file.validBytes }
       : { digest: oldRow?.digest ?? NO_DIGEST, validBytes: oldRow?.validBytes ?? null };
   const goodMs = findings.length === 0 ? nowMs : (oldRow?.goodMs ?? null);

@@ -1,5 +1,5 @@
 import { createHash, type Hash } from 'node:crypto';
-import type { Steps } from '../../basics/steps.js';
+import type { Interruptible } from '../../basics/steps.js';
 import type { Disk } from '../../disk/disk.js';
 import { StorageError } from '../../errors.js';
 import { DamagedRecords } from '../../format/frame/damaged-record.js';
@@ -9,12 +9,16 @@ import { BufferedSource } from '../../format/scan/buffered-source.js';
 import type { LogFileReading } from '../../format/scan/read-log-file.js';
 import { sumFrames, type Beyond } from '../../format/scan/resync.js';
 import { zerosReachEnd } from '../../format/scan/walk.js';
-import type { Baseline, SealedFacts, DamagedStretch } from '../../policy/findings/sealed-facts.js';
+import type {
+  Baseline,
+  SealedFacts,
+  CorruptByteRange,
+} from '../../policy/findings/sealed-facts.js';
 import { examineFile } from '../../engine/reading/examine-file.js';
 import type { SealedFile } from './sealed-files.js';
 
 /** Maximum number of corrupt ranges listed per file. Further ranges are only counted. */
-const MOST_DAMAGES = 10_000;
+const MAX_CORRUPT_RANGES = 10_000;
 
 /**
  * Scans a sealed file, computing its digest and collecting corrupt ranges in the same pass.
@@ -28,7 +32,7 @@ export function* scanSealedFile(
   kernel: FrameKernel,
   file: SealedFile,
   baseline: Baseline | null,
-): Steps<Omit<SealedFacts, 'end'>> {
+): Interruptible<Omit<SealedFacts, 'end'>> {
   const { path, baseOffset, segment, fenced, indexed, sealed: marked } = file;
   // The file is sealed even without a seal marker, but its manifest is then only a cache.
   const target = {
@@ -41,15 +45,15 @@ export function* scanSealedFile(
     manifested: marked && file.manifested,
   };
   const hash = new PrefixHash(baseline && baseline.validBytes);
-  const damages: DamagedStretch[] = [];
+  const damages: CorruptByteRange[] = [];
   let furtherDamages = 0;
   const { facts, problems } = yield* examineFile(disk, source, kernel, target, {
     preallocates: false,
     listeners: { onValidBytes: (bytes) => hash.update(bytes) },
-    mostUnreadable: MOST_DAMAGES,
-    lookBehind: (reading) =>
+    maxUnreadable: MAX_CORRUPT_RANGES,
+    searchAfterCorruption: (reading) =>
       findDamages(source, kernel, reading, (damage) => {
-        if (damages.length < MOST_DAMAGES) damages.push(damage);
+        if (damages.length < MAX_CORRUPT_RANGES) damages.push(damage);
         else furtherDamages++;
       }),
   });
@@ -72,12 +76,12 @@ function* findDamages(
   source: ByteSource,
   kernel: FrameKernel,
   { format, validBytes, state }: LogFileReading,
-  onDamage: (damage: DamagedStretch) => void,
-): Steps<Beyond> {
+  onDamage: (damage: CorruptByteRange) => void,
+): Interruptible<Beyond> {
   const records = new DamagedRecords(new BufferedSource(source));
   let position = validBytes;
   let offset = state.nextOffset;
-  const tellUpTo = (stop: number): void => {
+  const reportUpTo = (stop: number): void => {
     while (position < stop) {
       const end = Math.min(records.endOf(position) ?? stop, stop);
       onDamage({ position, bytes: end - position, offset: offset++ });
@@ -86,12 +90,12 @@ function* findDamages(
   };
   const frames = format.findBehind(source, validBytes, state.nextOffset, kernel);
   const beyond = yield* sumFrames(frames, state.nextOffset, (frame) => {
-    tellUpTo(frame.position);
+    reportUpTo(frame.position);
     position = frame.position + frame.bytes;
     offset = frame.offset + BigInt(frame.records ?? 1);
   });
   if (beyond.frames === 0 || !(yield* zerosReachEnd(source, kernel.window, position)))
-    tellUpTo(source.size);
+    reportUpTo(source.size);
   return beyond;
 }
 

@@ -7,12 +7,12 @@ import { estimatePass, type PassEstimate } from '../../policy/scrub/pass-estimat
 import type { Problem } from '../../engine/runtime/problem.js';
 import type { FileSkipReason } from './check-sealed-file.js';
 import type { NodeTally } from './node-tally.js';
-import type { KeptAside, StateStore } from './state-store.js';
+import type { PreservedState, StateStore } from './state-store.js';
 
 /** An RFC 3339 timestamp. */
 type Time = string;
 
-export interface FindingAnswer extends Omit<
+export interface ScrubFindingResult extends Omit<
   OpenFinding,
   'firstSeen' | 'lastSeen' | 'lastSeenGood'
 > {
@@ -46,25 +46,25 @@ interface Extent {
   readonly oldestCheck: Time | null;
 }
 
-export interface NodeAnswer extends Extent {
+export interface ScrubNodeResult extends Extent {
   readonly node: string;
   readonly root: string;
   /** Whether every directory was listed. Otherwise `filesKnown` is a lower bound. */
   readonly listed: boolean;
 }
 
-export interface ScrubAnswer extends Extent {
+export interface ScrubResult extends Extent {
   readonly startedAt: Time;
   readonly elapsedMs: number;
   /** Whether this run visited every sealed file. */
   readonly complete: boolean;
   readonly pass: PassEstimate;
-  readonly nodes: readonly NodeAnswer[];
-  readonly findings: readonly FindingAnswer[];
+  readonly nodes: readonly ScrubNodeResult[];
+  readonly findings: readonly ScrubFindingResult[];
   readonly skipped: readonly SkippedFile[];
   readonly errors: readonly Problem[];
   readonly summary: Readonly<Record<string, number>> & { readonly open: number };
-  readonly state: { readonly path: string; readonly keptAside: KeptAside | null };
+  readonly state: { readonly path: string; readonly keptAside: PreservedState | null };
 }
 
 /** Details of a run that are not stored in the state file. */
@@ -80,8 +80,8 @@ export interface RunFacts {
   readonly goalSeconds: number;
 }
 
-export function answerOf(store: StateStore, run: RunFacts): ScrubAnswer {
-  const nodes = run.tallies.map((tally) => nodeAnswer(store.state.table, tally, run.endedMs));
+export function buildScrubResult(store: StateStore, run: RunFacts): ScrubResult {
+  const nodes = run.tallies.map((tally) => nodeResult(store.state.table, tally, run.endedMs));
   const findings = openFindings(store, run.tallies);
   const total = (
     key: 'filesKnown' | 'bytesKnown' | 'filesChecked' | 'bytesChecked' | 'neverChecked',
@@ -124,7 +124,7 @@ export function answerOf(store: StateStore, run: RunFacts): ScrubAnswer {
   };
 }
 
-function nodeAnswer(table: FileTable, tally: NodeTally, nowMs: number): NodeAnswer {
+function nodeResult(table: FileTable, tally: NodeTally, nowMs: number): ScrubNodeResult {
   let oldest: FileRow | null = null;
   let checks = 0;
   for (let row = 0; row < table.count; row++) {
@@ -157,15 +157,15 @@ function nodeAnswer(table: FileTable, tally: NodeTally, nowMs: number): NodeAnsw
 const WHOLE_FILE = -1;
 
 /** Sorted by path, then by position. */
-function openFindings(store: StateStore, tallies: readonly NodeTally[]): FindingAnswer[] {
+function openFindings(store: StateStore, tallies: readonly NodeTally[]): ScrubFindingResult[] {
   const roots = new Map(tallies.map(({ node }) => [node.node, node.root]));
-  const answers: FindingAnswer[] = [];
+  const results: ScrubFindingResult[] = [];
   for (const ofFile of store.state.findings.values()) {
     for (const finding of ofFile) {
       const root = roots.get(finding.node);
       if (root === undefined) continue;
       const { firstSeen, lastSeen, lastSeenGood } = finding;
-      answers.push({
+      results.push({
         ...finding,
         path: join(root, finding.path),
         firstSeen: time(firstSeen),
@@ -174,7 +174,7 @@ function openFindings(store: StateStore, tallies: readonly NodeTally[]): Finding
       });
     }
   }
-  return answers.sort((a, b) =>
+  return results.sort((a, b) =>
     a.path < b.path
       ? -1
       : a.path > b.path

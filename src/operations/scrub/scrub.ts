@@ -7,14 +7,14 @@ import { join, relative, resolve } from 'node:path';
 import { sumOf } from '../../basics/lists.js';
 import type { Snapshot } from '../../control-plane/snapshot.js';
 import type { Disk } from '../../disk/disk.js';
-import { isThere } from '../../disk/durable.js';
+import { pathExists } from '../../disk/durable.js';
 import { createKernel } from '../../format/kernel/create-kernel.js';
 import { keyOfPath } from '../../policy/scrub/file-key.js';
 import { keepOpen } from '../../policy/scrub/open-finding.js';
-import { MAX_READ_BYTES, Pace } from '../../policy/scrub/pace.js';
-import { countMore, NO_COUNTERS, type NodeCounters } from '../../policy/scrub/counters.js';
+import { MAX_READ_BYTES, RateLimiter } from '../../policy/scrub/pace.js';
+import { countCheck, NO_COUNTERS, type NodeCounters } from '../../policy/scrub/counters.js';
 import { checkNodeRoots, type NodeRoot } from '../../engine/cluster/nodes.js';
-import { breathe, turn } from '../../engine/runtime/breathe.js';
+import { yieldToEventLoop, nextEventLoopTurn } from '../../engine/runtime/breathe.js';
 import { forwardOnly, withProgress, type Progress } from '../../engine/runtime/progress.js';
 import {
   GROWING,
@@ -26,20 +26,20 @@ import {
 import type { Clock } from './clock.js';
 import { NodeTally } from './node-tally.js';
 import { checkOutputFile } from './output-file.js';
-import { OwnChanges } from './own-changes.js';
+import { IntentionalChanges } from './own-changes.js';
 import { pacedDisk } from './paced-disk.js';
 import { rowAfter } from './row-after.js';
-import { answerOf, type ScrubAnswer, type SkippedFile } from './scrub-answer.js';
+import { buildScrubResult, type ScrubResult, type SkippedFile } from './scrub-answer.js';
 import { knownRow } from './known-row.js';
 import { SealedFiles, type SealedFile } from './sealed-files.js';
 import { StateStore } from './state-store.js';
-import { Turns, type Candidate } from './turns.js';
+import { ScrubScheduler, type Candidate } from './turns.js';
 
 /** Per-run budget for prioritizing files with open findings, so that other files do not starve. */
 const SUSPECT_BYTES = 1 << 30;
 /** The read window shrinks at low rates, because signals are handled only between windows. */
-const LEAST_WINDOW_BYTES = 65536;
-const PIECES_A_WINDOW = 8;
+const MIN_WINDOW_BYTES = 65536;
+const READS_PER_WINDOW = 8;
 
 export interface ScrubRequest {
   readonly nodes: readonly NodeRoot[];
@@ -65,11 +65,11 @@ export class ScrubRun {
   readonly #store: StateStore;
   readonly #tallies: readonly NodeTally[];
   readonly #check: CheckContext;
-  readonly #ownChanges: OwnChanges;
+  readonly #intentionalChanges: IntentionalChanges;
   readonly #startedMs: number;
   readonly #startedAt: number;
   readonly #skips: SkippedFile[] = [];
-  readonly #turns: Turns;
+  readonly #scheduler: ScrubScheduler;
   #checks = 0;
   #suspectBytes = 0;
   #complete = false;
@@ -86,17 +86,17 @@ export class ScrubRun {
     this.#request = request;
     this.#startedMs = clock.wallMs();
     this.#startedAt = clock.nowMs();
-    const pace = new Pace(bytesPerSecond);
-    const windowBytes = Math.max(LEAST_WINDOW_BYTES, pace.pieceBytes * PIECES_A_WINDOW);
+    const pace = new RateLimiter(bytesPerSecond);
+    const windowBytes = Math.max(MIN_WINDOW_BYTES, pace.pieceBytes * READS_PER_WINDOW);
     const kernel = createKernel(Math.min(MAX_READ_BYTES, windowBytes));
     this.#check = { disk: pacedDisk(disk, pace, clock), kernel, clock };
-    this.#ownChanges = new OwnChanges(disk, request.quarantine ?? null);
+    this.#intentionalChanges = new IntentionalChanges(disk, request.quarantine ?? null);
     this.#store = StateStore.open(disk, statePath, clock);
     const { table } = this.#store.state;
     this.#tallies = nodes.map(
       (node) => new NodeTally(new SealedFiles(disk, node, snapshot, table)),
     );
-    this.#turns = new Turns({
+    this.#scheduler = new ScrubScheduler({
       disk,
       clock,
       tallies: this.#tallies,
@@ -114,13 +114,13 @@ export class ScrubRun {
     await withProgress(progress, null, 'bytes', async () => {
       let isTotalKnown = false;
       while (!this.#isTimeOver()) {
-        const candidate = await this.#turns.next();
-        if (!isTotalKnown && this.#turns.isListed) {
+        const candidate = await this.#scheduler.next();
+        if (!isTotalKnown && this.#scheduler.isListed) {
           isTotalKnown = true;
           progress?.know(sumOf(this.#tallies, ({ bytesKnown }) => bytesKnown));
         }
         this.#complete = candidate === null;
-        if (!candidate || !(await this.#take(candidate))) return;
+        if (!candidate || !(await this.#process(candidate))) return;
       }
     });
     for (const tally of this.#tallies) this.#countSuccess(tally);
@@ -138,9 +138,9 @@ export class ScrubRun {
     }
   }
 
-  answer(): ScrubAnswer {
+  result(): ScrubResult {
     const { statePath, bytesPerSecond, goalSeconds, clock } = this.#request;
-    return answerOf(this.#store, {
+    return buildScrubResult(this.#store, {
       startedMs: this.#startedMs,
       elapsedMs: clock.nowMs() - this.#startedAt,
       endedMs: clock.wallMs(),
@@ -167,24 +167,24 @@ export class ScrubRun {
       if (first?.node !== node) continue;
       const row = table.find(Buffer.from(key, 'hex'));
       if (row >= 0 && table.isSeen(row)) continue;
-      if (!isThere(this.#disk, join(root, first.path))) findings.delete(key);
+      if (!pathExists(this.#disk, join(root, first.path))) findings.delete(key);
     }
   }
 
   /** @returns false if the time limit expired during the check. */
-  async #take(candidate: Candidate): Promise<boolean> {
+  async #process(candidate: Candidate): Promise<boolean> {
     const { tally, file, suspect } = candidate;
     if ('kind' in file) {
       this.#checks++;
-      this.#passOver(candidate, file);
+      this.#recordSkip(candidate, file);
       return true;
     }
     const outcome = await this.#checkOne(tally, file);
     if (!outcome) return false;
     this.#checks++;
     if (suspect) this.#suspectBytes += file.sizeBytes;
-    if (outcome.kind === 'checked') this.#note(tally, file, outcome);
-    else this.#passOver(candidate, outcome);
+    if (outcome.kind === 'checked') this.#recordResult(tally, file, outcome);
+    else this.#recordSkip(candidate, outcome);
     return true;
   }
 
@@ -201,16 +201,16 @@ export class ScrubRun {
         ? { validBytes: oldRow.validBytes, digest: oldRow.digest }
         : null;
     const goodMs = oldRow?.goodMs ?? null;
-    const steps = this.#ownChanges.check(this.#check, files, file, { baseline, goodMs });
+    const steps = this.#intentionalChanges.check(this.#check, files, file, { baseline, goodMs });
     for (;;) {
       const step = steps.next();
       if (step.done === true) {
         advance(file.sizeBytes);
-        await turn();
+        await nextEventLoopTurn();
         return step.value;
       }
       advance(step.value);
-      await breathe();
+      await yieldToEventLoop();
       if (this.#isTimeOver()) {
         steps.return(GROWING);
         return null;
@@ -219,7 +219,7 @@ export class ScrubRun {
   }
 
   /** Records a skipped or failed check. The file is retried in the next run. */
-  #passOver({ tally, path, file }: Candidate, outcome: Unchecked): void {
+  #recordSkip({ tally, path, file }: Candidate, outcome: Unchecked): void {
     if (outcome.kind === 'failed') {
       tally.problems.push(outcome.problem);
       return;
@@ -235,11 +235,11 @@ export class ScrubRun {
     tally.filesKnown--;
     if (!('kind' in file)) tally.bytesKnown -= file.sizeBytes;
     const counters = this.counters(node);
-    this.#store.note({ row: null, key: key.toString('hex'), node, counters, findings: [] });
+    this.#store.append({ row: null, key: key.toString('hex'), node, counters, findings: [] });
   }
 
   /** Records a file's result in the state and the journal. */
-  #note(tally: NodeTally, file: SealedFile, outcome: CheckedFile): void {
+  #recordResult(tally: NodeTally, file: SealedFile, outcome: CheckedFile): void {
     const { table, findings } = this.#store.state;
     const key = file.key.toString('hex');
     const node = tally.node.node;
@@ -259,11 +259,11 @@ export class ScrubRun {
     const newRow = rowAfter(file, tally.id, oldRow, outcome, { nowMs, turn: table.nextTurn() });
     const row = table.set(file.key, newRow);
     table.markSeen(row, true);
-    this.#store.note({
+    this.#store.append({
       row: table.rowBytes(row).toString('base64'),
       key,
       node,
-      counters: countMore(this.counters(node), file.sizeBytes, openFindings, formerFindings),
+      counters: countCheck(this.counters(node), file.sizeBytes, openFindings, formerFindings),
       findings: openFindings,
     });
   }

@@ -77,7 +77,7 @@ export class SealedFiles {
     const directory = this.#disk.stat(copy.path);
     const relativeCopy = relative(root, copy.path);
     const keyOfCopy = copyKey(node, relativeCopy);
-    const ofAll = {
+    const shared = {
       node,
       segment,
       fenced: copy.fenced,
@@ -92,7 +92,7 @@ export class SealedFiles {
       const next = copy.logFiles[at + 1] ?? null;
       const { size } = this.#disk.stat(log.path);
       const file: SealedFile = {
-        ...ofAll,
+        ...shared,
         ...log,
         relativePath: `${relativeCopy}${log.path.slice(copy.path.length)}`,
         sizeBytes: size,
@@ -109,7 +109,7 @@ export class SealedFiles {
   }
 
   /** Lists the file again; `null` if it was deleted or is no longer sealed. @throws StorageError */
-  lookAgain(file: Pick<SealedFile, 'path'>): SealedFile | null {
+  refresh(file: Pick<SealedFile, 'path'>): SealedFile | null {
     const copy = unlessMissing(() => this.ofDirectory(dirname(file.path)));
     return copy?.files.find(({ path }) => path === file.path) ?? null;
   }

@@ -1,14 +1,14 @@
 import { dirname } from 'node:path';
 import type { Disk } from '../../disk/disk.js';
 import {
-  attempt,
+  bestEffort,
   createForOwner,
-  isThere,
-  removeIfThere,
+  pathExists,
+  removeIfExists,
   replaceFile,
   replaceFileWith,
   writeFully,
-  writeInTurn,
+  writeChunks,
 } from '../../disk/durable.js';
 import { readSmallFile } from '../../disk/file-source.js';
 import { lockFile, type LogRootLock } from '../../disk/lock.js';
@@ -25,7 +25,7 @@ import {
   decodeState,
   emptyState,
   encodeState,
-  renewState,
+  migrateState,
   type ScrubState,
 } from '../../policy/scrub/state-format.js';
 import type { Clock } from './clock.js';
@@ -39,10 +39,10 @@ const SYNC_EVERY_MS = 1000;
  * Checkpoint once the journal exceeds this size. The next run must read both the journal and the
  * state, which takes 96 MB per million files.
  */
-const MOST_JOURNAL_BYTES = 32 * 1024 * 1024;
+const MAX_JOURNAL_BYTES = 32 * 1024 * 1024;
 
 /** A preserved state or journal file that could not be loaded. */
-export interface KeptAside {
+export interface PreservedState {
   readonly path: string;
   readonly reason: string;
   /** `state`: all history was lost. `journal`: only some results of the last run were lost. */
@@ -52,7 +52,7 @@ export interface KeptAside {
 /** Persists the scrub state as a snapshot plus a journal. Holds an exclusive lock until `close`. */
 export class StateStore {
   readonly state: ScrubState;
-  readonly keptAside: KeptAside | null;
+  readonly keptAside: PreservedState | null;
   readonly #disk: Disk;
   readonly #path: string;
   readonly #clock: Clock;
@@ -71,7 +71,7 @@ export class StateStore {
     this.state = state;
     this.keptAside = keptAside;
     this.#generation = state.generation;
-    this.#isSaved = isThere(disk, path) && !isThere(disk, journalPath(path)) && !isRenewed;
+    this.#isSaved = pathExists(disk, path) && !pathExists(disk, journalPath(path)) && !isRenewed;
   }
 
   /** @throws RefusedError `ELOCKED` if another run holds the lock. */
@@ -88,13 +88,13 @@ export class StateStore {
   }
 
   /** Applies one file's result to the in-memory state and appends it to the journal. */
-  note(entry: JournalEntry): void {
+  append(entry: JournalEntry): void {
     applyEntry(this.state, entry);
     const journal = (this.#journal ??= this.#startJournal());
     const line = journalLine(this.#generation, entry);
     writeFully(this.#disk, journal.fd, line, journal.end);
     journal.end += line.length;
-    if (journal.end > MOST_JOURNAL_BYTES) {
+    if (journal.end > MAX_JOURNAL_BYTES) {
       this.save();
       return;
     }
@@ -109,9 +109,9 @@ export class StateStore {
     this.#endJournal();
     const generation = this.#generation + 1;
     const pieces = encodeState({ ...this.state, generation });
-    replaceFileWith(this.#disk, this.#path, (fd) => writeInTurn(this.#disk, fd, pieces));
+    replaceFileWith(this.#disk, this.#path, (fd) => writeChunks(this.#disk, fd, pieces));
     this.#generation = generation;
-    removeIfThere(this.#disk, journalPath(this.#path));
+    removeIfExists(this.#disk, journalPath(this.#path));
   }
 
   close(): void {
@@ -132,7 +132,7 @@ export class StateStore {
     const journal = this.#journal;
     if (!journal) return;
     this.#journal = null;
-    attempt(() => this.#disk.close(journal.fd));
+    bestEffort(() => this.#disk.close(journal.fd));
   }
 }
 
@@ -142,7 +142,7 @@ function journalPath(path: string): string {
 
 interface LoadedState {
   readonly state: ScrubState;
-  readonly keptAside: KeptAside | null;
+  readonly keptAside: PreservedState | null;
   /** Whether the state was migrated from an older format version. */
   readonly isRenewed: boolean;
 }
@@ -153,7 +153,7 @@ function load(disk: Disk, path: string): LoadedState {
   const reading = decodeState(bytes);
   if (reading.kind === 'unusable') {
     const keptAside = {
-      path: keepAside(disk, path),
+      path: moveAside(disk, path),
       reason: reading.reason,
       part: 'state',
     } as const;
@@ -162,12 +162,17 @@ function load(disk: Disk, path: string): LoadedState {
   const { state, version } = reading;
   const keptAside = replay(disk, path, state, version);
   const isRenewed = version !== STATE_VERSION;
-  if (isRenewed) renewState(state);
+  if (isRenewed) migrateState(state);
   return { state, keptAside, isRenewed };
 }
 
 /** Replays the intact entries. Backs up a corrupt journal, which may have recorded a finding. */
-function replay(disk: Disk, path: string, state: ScrubState, version: number): KeptAside | null {
+function replay(
+  disk: Disk,
+  path: string,
+  state: ScrubState,
+  version: number,
+): PreservedState | null {
   const journal = readIfThere(disk, journalPath(path));
   if (!journal) return null;
   const { whole, damaged } = replayJournal(state, version, journal);
@@ -183,9 +188,9 @@ function readIfThere(disk: Disk, path: string): Buffer | null {
 }
 
 /** Renames a state file and its journal to unused names. */
-function keepAside(disk: Disk, path: string): string {
+function moveAside(disk: Disk, path: string): string {
   const newPath = freeName(disk, path);
-  if (isThere(disk, journalPath(path))) disk.rename(journalPath(path), journalPath(newPath));
+  if (pathExists(disk, journalPath(path))) disk.rename(journalPath(path), journalPath(newPath));
   disk.rename(path, newPath);
   disk.syncDirectory(dirname(path));
   return newPath;
@@ -193,6 +198,6 @@ function keepAside(disk: Disk, path: string): string {
 
 function freeName(disk: Disk, path: string): string {
   let number = 1;
-  while (isThere(disk, `${path}.unusable-${number}`)) number++;
+  while (pathExists(disk, `${path}.unusable-${number}`)) number++;
   return `${path}.unusable-${number}`;
 }

@@ -1,12 +1,12 @@
 import { dirname } from 'node:path';
 import { larger } from '../../basics/bigints.js';
-import type { Steps } from '../../basics/steps.js';
+import type { Interruptible } from '../../basics/steps.js';
 import type { Disk } from '../../disk/disk.js';
 import { unlessMissing } from '../../errors.js';
 import type { Clock } from './clock.js';
 
 /** A copy that is being backfilled or deleted changes at least once in this interval. */
-const STILL_AFTER_MS = 5000;
+const QUIET_PERIOD_MS = 5000;
 /** Sleep in short steps so that signals are handled. */
 const STEP_MS = 100;
 
@@ -20,9 +20,9 @@ export function lastChange(disk: Disk, path: string): bigint | null {
 }
 
 /** Sleeps until the quiet period after a change has passed. Clock skew cannot extend the wait. */
-export function* sleepSince(clock: Clock, changeNs: bigint): Steps<void> {
+export function* waitForQuietPeriod(clock: Clock, changeNs: bigint): Interruptible<void> {
   const age = clock.wallMs() - Number(changeNs / 1_000_000n);
-  const untilMs = clock.nowMs() + STILL_AFTER_MS - Math.max(0, age);
+  const untilMs = clock.nowMs() + QUIET_PERIOD_MS - Math.max(0, age);
   while (clock.nowMs() < untilMs) {
     clock.sleepMs(STEP_MS);
     yield 0;

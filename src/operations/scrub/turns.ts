@@ -4,9 +4,9 @@ import type { Disk } from '../../disk/disk.js';
 import { unlessMissing } from '../../errors.js';
 import { fileStem, LOG_SUFFIX } from '../../format/layout/names.js';
 import { NameList } from '../../policy/scrub/name-list.js';
-import { surelyDue, WaitingFiles, type WaitingFile } from '../../policy/scrub/order.js';
+import { surelyDue, FileQueue, type QueuedFile } from '../../policy/scrub/order.js';
 import type { ScrubState } from '../../policy/scrub/state-format.js';
-import { breathe } from '../../engine/runtime/breathe.js';
+import { yieldToEventLoop } from '../../engine/runtime/breathe.js';
 import { toProblem } from '../../engine/runtime/problem.js';
 import { GONE, type Unchecked } from './check-sealed-file.js';
 import type { Clock } from './clock.js';
@@ -22,7 +22,7 @@ const DUE_EARLY = 8192;
 /** Time allowed for a node to finish deleting a large file and its sidecars. */
 const LISTING_SETTLES_MS = 1000;
 /** How long a copy's directory listing is cached. */
-const LISTING_HOLDS_MS = 1000;
+const LISTING_TTL_MS = 1000;
 
 /** The next file to check, from a recent directory listing. */
 export interface Candidate {
@@ -38,7 +38,7 @@ interface ListedCopy {
   readonly untilMs: number;
 }
 
-interface Surroundings {
+interface SchedulerContext {
   readonly disk: Disk;
   readonly tallies: readonly NodeTally[];
   readonly clock: Clock;
@@ -50,21 +50,21 @@ interface Surroundings {
 }
 
 /** Schedules the files to check. Lists each node once and retains only the file locations. */
-export class Turns {
-  readonly #around: Surroundings;
-  readonly #waiting = new WaitingFiles();
+export class ScrubScheduler {
+  readonly #context: SchedulerContext;
+  readonly #waiting = new FileQueue();
   /** Copies with queued files, stored as "NODE_INDEX DIRECTORY". */
   readonly #copies = new NameList();
   readonly #listing: Generator<void, void>;
   #isListed = false;
   #listFromMs = 0;
-  #surelyDue: ((file: WaitingFile) => boolean) | null = null;
+  #surelyDue: ((file: QueuedFile) => boolean) | null = null;
   #lastCopy: ListedCopy | null = null;
 
-  constructor(around: Surroundings) {
-    this.#around = around;
+  constructor(context: SchedulerContext) {
+    this.#context = context;
     this.#listing = this.#list();
-    this.#listFromMs = around.clock.nowMs();
+    this.#listFromMs = context.clock.nowMs();
   }
 
   /** Whether all files are listed. */
@@ -75,7 +75,7 @@ export class Turns {
   /** @returns `null` once every file has been scheduled. */
   async next(): Promise<Candidate | null> {
     for (;;) {
-      const isListingDue = !this.#isListed && this.#around.clock.nowMs() >= this.#listFromMs;
+      const isListingDue = !this.#isListed && this.#context.clock.nowMs() >= this.#listFromMs;
       if (isListingDue) await this.#listForAWhile();
       const first = this.#waiting.first();
       if (!first || !this.#isDue(first)) {
@@ -84,34 +84,34 @@ export class Turns {
         continue;
       }
       this.#waiting.removeFirst();
-      const candidate = this.#look(first);
-      if (!first.suspect || this.#around.suspectsFirst()) return candidate;
+      const candidate = this.#resolve(first);
+      if (!first.suspect || this.#context.suspectsFirst()) return candidate;
       // The priority budget is spent, so requeue the file at normal priority.
-      const row = 'key' in candidate.file ? findRow(this.#around.state.table, candidate.file) : -1;
-      const turn = row < 0 ? 0 : this.#around.state.table.turnOf(row);
+      const row = 'key' in candidate.file ? findRow(this.#context.state.table, candidate.file) : -1;
+      const turn = row < 0 ? 0 : this.#context.state.table.turnOf(row);
       this.#waiting.add({ ...first, suspect: false, turn });
     }
   }
 
   async #listForAWhile(): Promise<void> {
-    const { clock } = this.#around;
+    const { clock } = this.#context;
     const untilMs = clock.nowMs() + SLICE_MS;
     while (!this.#isListed && clock.nowMs() < untilMs) {
       this.#isListed = this.#listing.next().done === true;
-      await breathe();
+      await yieldToEventLoop();
     }
     this.#listFromMs = clock.nowMs() + SLICE_MS;
   }
 
   /** While the listing is incomplete, an unlisted file may still have higher priority. */
-  #isDue(file: WaitingFile): boolean {
+  #isDue(file: QueuedFile): boolean {
     if (this.#isListed) return true;
-    this.#surelyDue ??= surelyDue(this.#around.state.table.turns(), DUE_EARLY);
+    this.#surelyDue ??= surelyDue(this.#context.state.table.turns(), DUE_EARLY);
     return this.#surelyDue(file);
   }
 
   *#list(): Generator<void, void> {
-    const { disk, tallies, clock, state } = this.#around;
+    const { disk, tallies, clock, state } = this.#context;
     const { table, findings } = state;
     for (const [number, tally] of tallies.entries()) {
       const pause = (): void => clock.sleepMs(LISTING_SETTLES_MS);
@@ -130,14 +130,14 @@ export class Turns {
         this.#waiting.add({ suspect, turn, tie, copy, baseOffset });
         yield;
       }
-      this.#around.onListed(tally);
+      this.#context.onListed(tally);
     }
   }
 
-  #look({ copy, suspect, baseOffset }: WaitingFile): Candidate {
+  #resolve({ copy, suspect, baseOffset }: QueuedFile): Candidate {
     const name = this.#copies.get(copy);
     const blank = name.indexOf(' ');
-    const tally = itemAt(this.#around.tallies, Number(name.slice(0, blank)));
+    const tally = itemAt(this.#context.tallies, Number(name.slice(0, blank)));
     const directory = join(tally.node.root, name.slice(blank + 1));
     const path = join(directory, fileStem(baseOffset) + LOG_SUFFIX);
     try {
@@ -150,12 +150,12 @@ export class Turns {
 
   /** Caches the last listing, because a copy's files are usually checked consecutively. */
   #filesOf(copy: number, tally: NodeTally, directory: string): ReadonlyMap<bigint, SealedFile> {
-    const nowMs = this.#around.clock.nowMs();
+    const nowMs = this.#context.clock.nowMs();
     if (this.#lastCopy?.copy !== copy || nowMs >= this.#lastCopy.untilMs) {
       const files = new Map(
         tally.files.ofDirectory(directory).files.map((file) => [file.baseOffset, file]),
       );
-      this.#lastCopy = { copy, files, untilMs: nowMs + LISTING_HOLDS_MS };
+      this.#lastCopy = { copy, files, untilMs: nowMs + LISTING_TTL_MS };
     }
     return this.#lastCopy.files;
   }

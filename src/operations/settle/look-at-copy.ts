@@ -1,6 +1,6 @@
 import { join, basename } from 'node:path';
 import { sumOf, itemAt } from '../../basics/lists.js';
-import type { Steps } from '../../basics/steps.js';
+import type { Interruptible } from '../../basics/steps.js';
 import type { Disk } from '../../disk/disk.js';
 import { readSmallFile, requireUnchanged, type FileSource } from '../../disk/file-source.js';
 import { RefusedError, unlessMissing } from '../../errors.js';
@@ -18,7 +18,7 @@ import { DEFAULT_INDEX_INTERVAL, SidecarBuilder } from '../../format/sidecar/sid
 import type { FileChange } from '../../policy/changes/copy-change.js';
 import {
   sealChanges,
-  type DueSidecars,
+  type ExpectedSidecars,
   type PresentNames,
 } from '../../policy/seal/seal-changes.js';
 import {
@@ -30,13 +30,13 @@ import {
 import {
   isSameListing,
   listForChange,
-  listWithNotes,
+  listWithIntentMarkers,
   type PresentFile,
 } from '../../engine/copies/copy-directory.js';
 import { listCopyFiles } from '../../engine/copies/copy-files.js';
-import { requireEnded } from '../../engine/copies/copy-targets.js';
+import { requireNotInterrupted } from '../../engine/copies/copy-targets.js';
 import { probeFile } from '../../engine/reading/probe.js';
-import { readSettlingNote, notedEntry } from '../../engine/commit/work-notes.js';
+import { readSettlingMarker, entryInMarker } from '../../engine/commit/work-notes.js';
 import { scannedOf, withLogFile } from '../../engine/reading/scan-log-file.js';
 import type { Rewrite } from './rewrite.js';
 import { TolerantSource } from '../../format/scan/tolerant-source.js';
@@ -74,18 +74,22 @@ export interface SealPlan {
  * @throws RefusedError `EOUTDATED` if the copy is missing, changed during the read, or no longer
  *   matches the plan.
  */
-export function* lookSteps(disk: Disk, copy: CopyToSeal, dropRot: boolean): Steps<SealPlan> {
+export function* planSealSteps(
+  disk: Disk,
+  copy: CopyToSeal,
+  dropRot: boolean,
+): Interruptible<SealPlan> {
   const { logRoot, directory, segment, seal } = copy;
-  const listing = unlessMissing(() => listWithNotes(disk, logRoot, directory));
+  const listing = unlessMissing(() => listWithIntentMarkers(disk, logRoot, directory));
   if (!listing) throw new RefusedError('EOUTDATED', `${segment}: the copy no longer exists`);
   const { presentFiles, notes } = listing;
   // Settling would delete the prepared files that an interrupted repair needs to complete.
-  requireEnded(
+  requireNotInterrupted(
     directory,
     notes.filter((name) => name === REPAIRING_MARKER),
   );
-  const note = readSettlingNote(disk, directory);
-  const restoredFrom = notedEntry(disk, directory, 'restore');
+  const marker = readSettlingMarker(disk, directory);
+  const restoredFrom = entryInMarker(disk, directory, 'restore');
   if (restoredFrom !== null) {
     throw new RefusedError(
       'EUNFINISHED',
@@ -93,7 +97,7 @@ export function* lookSteps(disk: Disk, copy: CopyToSeal, dropRot: boolean): Step
         `${RESTORING_MARKER} if the quarantine entry no longer exists`,
     );
   }
-  const names = new Set(note?.manifests);
+  const names = new Set(marker?.manifests);
   for (const { name } of presentFiles) names.add(name);
   const files: FileToSeal[] = [];
   const isSealable = seal.endOffset >= seal.startOffset;
@@ -118,28 +122,29 @@ export function* lookSteps(disk: Disk, copy: CopyToSeal, dropRot: boolean): Step
     decision,
     seal,
     withBytes(disk, directory, presentFiles),
-    (at, sizeBytes) => dueSidecars(itemAt(files, at), sizeBytes),
+    (at, sizeBytes) => expectedSidecars(itemAt(files, at), sizeBytes),
   );
   // Skip the size check if the copy needs no change or an interrupted settle is being resumed.
-  const isGoingOn = note?.endOffset === seal.endOffset && note.startOffset === seal.startOffset;
-  if (changes.length > 0 && !isGoingOn) requireAsPlanned(disk, copy, files);
+  const isResuming =
+    marker?.endOffset === seal.endOffset && marker.startOffset === seal.startOffset;
+  if (changes.length > 0 && !isResuming) requireAsPlanned(disk, copy, files);
   const rewrite =
     decision.outcome === 'trimmed' ? itemAt(files, decision.keep.length - 1).rewrite : null;
-  const hasNote = notes.includes(SETTLING_MARKER);
+  const hasIntentMarker = notes.includes(SETTLING_MARKER);
   return {
     rewrite,
     presentFiles,
     storedBytes: storedBytesOf(presentFiles),
     decision,
     changes,
-    noted: hasNote,
+    noted: hasIntentMarker,
   };
 }
 
 interface FileToSeal extends ScannedLogFile {
   /** Expected sidecars for all records. `sidecarsBelowEnd` stops at the sealed end. */
-  readonly sidecars: DueSidecars;
-  readonly sidecarsBelowEnd: DueSidecars;
+  readonly sidecars: ExpectedSidecars;
+  readonly sidecarsBelowEnd: ExpectedSidecars;
   readonly rewrite: Rewrite | null;
 }
 
@@ -148,7 +153,7 @@ function* readToSeal(
   source: FileSource,
   kernel: FrameKernel,
   options: Pick<ReadLogFileOptions, 'baseOffset' | 'content'> & Pick<Seal, 'endOffset'>,
-): Steps<FileToSeal> {
+): Interruptible<FileToSeal> {
   const name = basename(source.path);
   const sidecar = new SidecarBuilder(DEFAULT_INDEX_INTERVAL);
   const unreadable: number[] = [];
@@ -179,7 +184,7 @@ function* readToSeal(
 }
 
 /** The sidecars that the file should have after truncation to `sizeBytes`. */
-function dueSidecars(file: FileToSeal, sizeBytes: number): DueSidecars {
+function expectedSidecars(file: FileToSeal, sizeBytes: number): ExpectedSidecars {
   if (sizeBytes === file.bytesBelowEnd) return file.sidecarsBelowEnd;
   return sizeBytes === file.validBytes ? file.sidecars : { ...file.sidecars, manifest: null };
 }
@@ -195,13 +200,13 @@ function withBytes(
   presentFiles: readonly PresentFile[],
 ): PresentNames {
   // An index entry is smaller than any frame, so a valid index is no larger than its log.
-  const mostBytes = storedBytesOf(presentFiles) + SMALL_FILE_BYTES;
+  const maxBytes = storedBytesOf(presentFiles) + SMALL_FILE_BYTES;
   return new Map(
     presentFiles.map((file) => {
       const isCompared = ['sidecar', 'manifest', 'settled'].includes(file.kind);
       if (!isCompared) return [file.name, file];
       const path = join(directory, file.name);
-      const bytes = file.sizeBytes > mostBytes ? null : readSmallFile(disk, path, mostBytes);
+      const bytes = file.sizeBytes > maxBytes ? null : readSmallFile(disk, path, maxBytes);
       return [file.name, { ...file, bytes }];
     }),
   );

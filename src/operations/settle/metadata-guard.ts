@@ -2,8 +2,8 @@ import type { Disk } from '../../disk/disk.js';
 import { RefusedError } from '../../errors.js';
 import { MetadataCheck } from '../../policy/metadata/check-metadata.js';
 import { checkSeal } from '../../policy/metadata/check-seal.js';
-import { DOUBT_TEXT, refusalText, type MetadataDoubt } from '../../policy/metadata/doubt.js';
-import type { NodeGate } from '../../engine/commit/node-gates.js';
+import { STALENESS_TEXT, refusalText, type StalenessReason } from '../../policy/metadata/doubt.js';
+import type { NodeAccess } from '../../engine/commit/node-gates.js';
 import { RootListing } from '../../engine/copies/root-listing.js';
 import { ANY_FORMAT } from '../../engine/inventory/take-inventory.js';
 import { clusterFiles, metadataProblem } from '../../engine/cluster/cluster-files.js';
@@ -17,7 +17,7 @@ import type { SettleWork } from './settle-work.js';
 export async function guardWork(
   disk: Disk,
   work: SettleWork,
-  gates: Iterable<NodeGate>,
+  gates: Iterable<NodeAccess>,
   trusted: readonly string[] = [],
 ): Promise<SettleWork> {
   const listings = new Map<string, RootListing>();
@@ -27,9 +27,9 @@ export async function guardWork(
   const files = clusterFiles(disk, listings);
   const check = work.metadata && new MetadataCheck(work.metadata, files);
   const planned = new Map(work.plannedSeals.map((context) => [context.segment, context]));
-  const doubtAbout = ({ segment, seal }: CopyToSeal): MetadataDoubt | null => {
+  const doubtAbout = ({ segment, seal }: CopyToSeal): StalenessReason | null => {
     if (trusted.includes(segment)) return null;
-    if (check) return check.doubtAbout(segment);
+    if (check) return check.stalenessOf(segment);
     const context = planned.get(segment);
     return context ? checkSeal(seal, context, files.copiesOf) : null;
   };
@@ -42,11 +42,11 @@ export async function guardWork(
     };
   });
   const rolled = work.activeSegments
-    .filter((name) => !trusted.includes(name) && check?.doubtAbout(name) === 'rolled')
+    .filter((name) => !trusted.includes(name) && check?.stalenessOf(name) === 'rolled')
     .map((name) =>
       metadataProblem(
         name,
-        `${name} ${DOUBT_TEXT.rolled}. Refresh the metadata with "malachi metadata"`,
+        `${name} ${STALENESS_TEXT.rolled}. Refresh the metadata with "malachi metadata"`,
       ),
     );
   return { ...work, items, errors: [...work.errors, ...rolled] };

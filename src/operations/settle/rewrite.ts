@@ -1,9 +1,9 @@
 import { join } from 'node:path';
 import type { Disk } from '../../disk/disk.js';
-import { fillNewFile, removeIfThere, writeFully } from '../../disk/durable.js';
+import { fillNewFile, removeIfExists, writeFully } from '../../disk/durable.js';
 import { withFile } from '../../disk/file-source.js';
 import type { FileChange } from '../../policy/changes/copy-change.js';
-import { READY_SUFFIX } from '../../engine/commit/take-steps.js';
+import { PREPARED_SUFFIX } from '../../engine/commit/take-steps.js';
 import { copyRange, digestPadded } from '../../engine/quarantine/file-pieces.js';
 
 /** A file that cannot be truncated in place, because the sealed end is inside a batch. */
@@ -21,8 +21,8 @@ export function prepareRewrite(
   { name, keepBytes, lastBatch }: Rewrite,
 ): FileChange {
   const path = join(directory, name);
-  const readyPath = path + READY_SUFFIX;
-  removeIfThere(disk, readyPath);
+  const readyPath = path + PREPARED_SUFFIX;
+  removeIfExists(disk, readyPath);
   fillNewFile(disk, readyPath, path, (fd) => {
     withFile(disk, path, (source) => copyRange(disk, source, 0, keepBytes, fd, 0));
     writeFully(disk, fd, lastBatch, keepBytes);

@@ -1,8 +1,8 @@
-import type { Steps } from '../../basics/steps.js';
+import type { Interruptible } from '../../basics/steps.js';
 import type { Disk } from '../../disk/disk.js';
-import { attempt } from '../../disk/durable.js';
+import { bestEffort } from '../../disk/durable.js';
 import { MalachiError, isExpected } from '../../errors.js';
-import { lookAtBegunChange } from '../../engine/commit/begun-work.js';
+import { checkInterruptedChange } from '../../engine/commit/begun-work.js';
 import {
   changeCopy,
   requireUntouched,
@@ -10,8 +10,8 @@ import {
   type CopyChange,
   type WriteOptions,
 } from '../../engine/commit/change-copy.js';
-import { removeLeftOvers } from '../../engine/commit/take-steps.js';
-import { lookSteps, type CopyToSeal, type SealPlan } from './look-at-copy.js';
+import { removeLeftovers } from '../../engine/commit/take-steps.js';
+import { planSealSteps, type CopyToSeal, type SealPlan } from './look-at-copy.js';
 import { prepareRewrite } from './rewrite.js';
 import { failedResult, resultOf, type SealResult } from './seal-result.js';
 
@@ -29,9 +29,9 @@ export function* sealAtSteps(
   disk: Disk,
   copy: CopyToSeal,
   options: SealOptions,
-): Steps<SealResult> {
+): Interruptible<SealResult> {
   try {
-    return sealAsPlanned(disk, copy, yield* lookSteps(disk, copy, options.dropRot), options);
+    return sealAsPlanned(disk, copy, yield* planSealSteps(disk, copy, options.dropRot), options);
   } catch (error) {
     if (!(error instanceof MalachiError)) throw error;
     return failedResult(disk, copy, error);
@@ -77,10 +77,10 @@ function apply(
         changes: changes.map((one) => (one.name === rewrite.name ? replacement : one)),
       };
     }
-    const begunWork = noted ? lookAtBegunChange(disk, change) : null;
-    return changeCopy(disk, { ...change, begun: begunWork }, options);
+    const interrupted = noted ? checkInterruptedChange(disk, change) : null;
+    return changeCopy(disk, { ...change, begun: interrupted }, options);
   } catch (error) {
-    if (rewrite && isExpected(error)) attempt(() => removeLeftOvers(disk, copy.directory));
+    if (rewrite && isExpected(error)) bestEffort(() => removeLeftovers(disk, copy.directory));
     throw error;
   }
 }

@@ -1,13 +1,13 @@
 import { join } from 'node:path';
 import { sumOf } from '../../basics/lists.js';
 import type { Disk } from '../../disk/disk.js';
-import { isThere } from '../../disk/durable.js';
+import { pathExists } from '../../disk/durable.js';
 import { isExpected, orNull } from '../../errors.js';
 import { FENCE_MARKER } from '../../format/layout/names.js';
 import type { SealOutcome } from '../../policy/seal/seal-decision.js';
 import { failureOf } from '../../engine/commit/change-copy.js';
 import type { CopyToSeal, SealPlan } from './look-at-copy.js';
-import { readSettlingNote } from '../../engine/commit/work-notes.js';
+import { readSettlingMarker } from '../../engine/commit/work-notes.js';
 import type { Problem } from '../../engine/runtime/problem.js';
 
 /** The removed bytes: from `position` in `firstFile` to the end of `lastFile`. */
@@ -79,8 +79,8 @@ export function failedResult(
     byteSize: null,
     changedFiles: 0,
     // Ignore secondary errors, which would hide the original error.
-    fenced: orNull(() => isThere(disk, join(directory, FENCE_MARKER)), isExpected),
-    quarantine: orNull(() => readSettlingNote(disk, directory), isExpected)?.quarantine ?? null,
+    fenced: orNull(() => pathExists(disk, join(directory, FENCE_MARKER)), isExpected),
+    quarantine: orNull(() => readSettlingMarker(disk, directory), isExpected)?.quarantine ?? null,
     cut: null,
     reason: null,
     error: { code, message: text },

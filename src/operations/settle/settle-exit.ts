@@ -1,6 +1,6 @@
 import type { ExitCode } from '../../errors.js';
 import type { SealOutcome } from '../../policy/seal/seal-decision.js';
-import type { SettleAnswer } from './settle.js';
+import type { SettleResult } from './settle.js';
 
 const CODE_OF: Readonly<Record<SealOutcome, ExitCode>> = {
   trimmed: 0,
@@ -14,11 +14,11 @@ const CODE_OF: Readonly<Record<SealOutcome, ExitCode>> = {
 };
 
 /** Remaining work, including the changes planned by a dry run, yields exit code 1. */
-export function settleExitCodes(answer: SettleAnswer): ExitCode[] {
-  const { applied, results, remaining, measured, waiting, errors } = answer;
-  const { shortCopies, orphanedFences, unreached } = answer;
-  const isDue = !applied && results.some(({ changedFiles }) => changedFiles > 0);
-  const isWorkLeft = isDue || remaining > 0 || (waiting > 0 && measured === 0);
+export function settleExitCodes(result: SettleResult): ExitCode[] {
+  const { applied, results, remaining, measured, waiting, errors } = result;
+  const { shortCopies, orphanedFences, unreached } = result;
+  const hasPendingChanges = !applied && results.some(({ changedFiles }) => changedFiles > 0);
+  const isWorkLeft = hasPendingChanges || remaining > 0 || (waiting > 0 && measured === 0);
   return [
     isWorkLeft || [shortCopies, orphanedFences, unreached?.length].some(Boolean) ? 1 : 0,
     ...results.map(({ outcome }) => CODE_OF[outcome]),

@@ -10,7 +10,7 @@ export interface SettleInput {
 export const settleJob: JobKind<SettleInput, SealPlan> = {
   name: 'settle',
   load: async () => {
-    const { lookSteps } = await import('./look-at-copy.js');
+    const { planSealSteps: lookSteps } = await import('./look-at-copy.js');
     return (disk, { copy, dropRot }) => lookSteps(disk, copy, dropRot);
   },
 };

@@ -11,7 +11,7 @@ import type { Snapshot } from '../../control-plane/snapshot.js';
 import { compareUtf8 } from '../../control-plane/utf8-order.js';
 import type { Disk } from '../../disk/disk.js';
 import { InvalidInputError, RefusedError, isExpected, orNull } from '../../errors.js';
-import type { Stretch } from '../../policy/common/offset-ranges.js';
+import type { OffsetRange } from '../../policy/common/offset-ranges.js';
 import type { CopyName } from '../../policy/seal/orphaned-fence.js';
 import {
   standingOnceSettled,
@@ -20,12 +20,12 @@ import {
 } from '../../policy/seal/seal-standing.js';
 import { sealOf } from '../../policy/seal/seal-decision.js';
 import { findUnreached } from '../../policy/seal/unreached-segments.js';
-import type { NodeGate } from '../../engine/commit/node-gates.js';
+import type { NodeAccess } from '../../engine/commit/node-gates.js';
 import { RootListing } from '../../engine/copies/root-listing.js';
 import { ANY_FORMAT } from '../../engine/inventory/take-inventory.js';
 import type { CopyToSeal } from './look-at-copy.js';
 import type { SealResult } from './seal-result.js';
-import { readSettlingNote } from '../../engine/commit/work-notes.js';
+import { readSettlingMarker } from '../../engine/commit/work-notes.js';
 import { readMetadata, readText } from '../../engine/cluster/metadata.js';
 import {
   type PlanAnswer,
@@ -48,7 +48,7 @@ export interface PlanFindings {
   readonly shortCopies: number | null;
   readonly orphanedFences: number | null;
   /** Offsets after a segment's sealed end that the metadata assigns to no other segment. */
-  readonly unowned: readonly (Stretch & { readonly segment: string })[];
+  readonly unowned: readonly (OffsetRange & { readonly segment: string })[];
   /** Per-node counts of a saved plan's copies on nodes that were not given. */
   readonly elsewhere: readonly CopiesOfNode[];
 }
@@ -83,10 +83,10 @@ export interface SettleWork {
   readonly errors: readonly Problem[];
 }
 
-type Gates = ReadonlyMap<string, NodeGate>;
+type Gates = ReadonlyMap<string, NodeAccess>;
 
 /** A copy to settle whose directory has not been located yet. */
-type DueCopy = Omit<CopyToSeal, 'logRoot' | 'directory'>;
+type PendingCopy = Omit<CopyToSeal, 'logRoot' | 'directory'>;
 
 /**
  * Selects the copies of a saved plan that are on the given nodes.
@@ -112,7 +112,7 @@ export async function workFromPlan(
   const ownActions = plan.actions.filter(({ replica }) => gates.has(replica));
   const items = (await locate(disk, gates, ownActions.map(plannedCopy))).map(
     ({ copy, obstacle }) => {
-      return { copy, obstacle: (snapshot && disagreement(copy, snapshot)) ?? obstacle };
+      return { copy, obstacle: (snapshot && metadataConflict(copy, snapshot)) ?? obstacle };
     },
   );
   const { nextAfter, remaining } = plan;
@@ -158,20 +158,20 @@ export async function workFromInputs(
   const measurement = await measureInputs(disk, inputs, progress);
   const { snapshot, supplied } = measurement;
   const failedKeys = new Set(inputs.failed.map(renderCopyKey));
-  const copiesWithNotes = notedCopies(snapshot, supplied, gates).filter(
+  const marked = interruptedCopies(snapshot, supplied, gates).filter(
     (copy) => !failedKeys.has(copyName(copy)),
   );
-  const unfinishedItems = (await locate(disk, gates, copiesWithNotes)).filter(({ copy }) =>
+  const unfinishedItems = (await locate(disk, gates, marked)).filter(({ copy }) =>
     isUnfinished(disk, copy),
   );
   const unfinishedKeys = new Set(unfinishedItems.map(({ copy }) => copyName(copy)));
   // If some actions will be filtered out, plan all of them and apply the batch size afterwards.
   const plansAll = all || unfinishedKeys.size > 0 || supplied.length > gates.size;
   const batchSize = plansAll ? Number.MAX_SAFE_INTEGER : inputs.batchSize;
-  const answer = planMeasured(measurement, { ...inputs, batchSize });
+  const result = planMeasured(measurement, { ...inputs, batchSize });
   const ownCopies = [
-    ...answer.actions.filter((action) => !unfinishedKeys.has(copyName(action))),
-    ...(dropRot ? answer.confirmed : []),
+    ...result.actions.filter((action) => !unfinishedKeys.has(copyName(action))),
+    ...(dropRot ? result.confirmed : []),
   ].filter(({ replica }) => gates.has(replica));
   const batchCopies = (all ? ownCopies : ownCopies.slice(0, inputs.batchSize)).flatMap(
     (copy: PlannedAction | CopyName) =>
@@ -188,26 +188,29 @@ export async function workFromInputs(
     ),
     counts: {
       nextAfter: last ? copyName(last.copy) : null,
-      remaining: answer.remaining + ownCopies.length - batch.length,
-      measured: answer.measured,
-      waiting: inputs.partial ? 0 : waitingSegments(answer),
+      remaining: result.remaining + ownCopies.length - batch.length,
+      measured: result.measured,
+      waiting: inputs.partial ? 0 : waitingSegments(result),
     },
     findings: {
-      shortCopies: answer.short.length,
-      orphanedFences: answer.orphanedFences.length,
+      shortCopies: result.short.length,
+      orphanedFences: result.orphanedFences.length,
       unowned: unownedIn(snapshot),
       elsewhere: [],
     },
     unreached: (results) => {
       const nodes = new Map(supplied.map((copies) => [copies.node, copies]));
-      return findUnreached(snapshot, nodes, standingsOf(snapshot, results));
+      return findUnreached(snapshot, nodes, settledStates(snapshot, results));
     },
-    errors: answer.errors,
+    errors: result.errors,
   };
 }
 
 /** The state of each examined copy after settling, by copy key. */
-function standingsOf(snapshot: Snapshot, results: readonly SealResult[]): Map<string, CopyAtSeal> {
+function settledStates(
+  snapshot: Snapshot,
+  results: readonly SealResult[],
+): Map<string, CopyAtSeal> {
   const standings = new Map<string, CopyAtSeal>();
   for (const result of results) {
     const { outcome, heldRecords, byteSize: keptBytes, segment } = result;
@@ -224,45 +227,52 @@ function waitingSegments({ skipped }: PlanAnswer): number {
   return new Set(waitingCopies.map(({ segment }) => segment)).size;
 }
 
-function plannedCopy(action: PlannedAction): DueCopy {
+function plannedCopy(action: PlannedAction): PendingCopy {
   const { replica, segment, startOffset, endOffset, recordedBytes, storedBytes } = action;
   const seal = { startOffset, endOffset, byteSize: recordedBytes };
   return { replica, segment, seal, plannedBytes: storedBytes };
 }
 
 /** Selects the copy regardless of its size, if the metadata lists the segment as sealed. */
-function sealedCopy(snapshot: Snapshot, { replica, segment }: CopyName): DueCopy[] {
+function sealedCopy(snapshot: Snapshot, { replica, segment }: CopyName): PendingCopy[] {
   const listing = snapshot.byName.get(segment);
   if (listing?.state !== 'sealed') return [];
   return [{ replica, segment, seal: sealOf(listing), plannedBytes: null }];
 }
 
 /** Lists the copies that contain the intent marker of an interrupted settle. */
-function notedCopies(snapshot: Snapshot, nodes: readonly NodeCopies[], gates: Gates): DueCopy[] {
-  const copiesWithNotes: DueCopy[] = [];
+function interruptedCopies(
+  snapshot: Snapshot,
+  nodes: readonly NodeCopies[],
+  gates: Gates,
+): PendingCopy[] {
+  const marked: PendingCopy[] = [];
   for (const { node: replica, copies } of nodes) {
     if (gates.get(replica)?.obstacle !== null) continue;
     for (const [segment, copy] of copies) {
-      if (copy?.unfinished === 'settle')
-        copiesWithNotes.push(...sealedCopy(snapshot, { replica, segment }));
+      if (copy?.unfinished === 'settle') marked.push(...sealedCopy(snapshot, { replica, segment }));
     }
   }
-  return copiesWithNotes;
+  return marked;
 }
 
 /** Finds each copy's directory and any error that prevents settling the copy. */
-async function locate(disk: Disk, gates: Gates, copies: readonly DueCopy[]): Promise<WorkItem[]> {
-  const items = new Map<DueCopy, WorkItem>();
+async function locate(
+  disk: Disk,
+  gates: Gates,
+  copies: readonly PendingCopy[],
+): Promise<WorkItem[]> {
+  const items = new Map<PendingCopy, WorkItem>();
   for (const { node, realRoot: logRoot, obstacle } of gates.values()) {
     const ownCopies = copies.filter(({ replica }) => replica === node);
     if (ownCopies.length === 0) continue;
     const listing = await RootListing.of(disk, logRoot, ANY_FORMAT);
-    for (const dueCopy of ownCopies) {
-      const copy = { logRoot, directory: listing.directoryOf(dueCopy.segment), ...dueCopy };
-      const problem = listing.obstacleOf(dueCopy.segment);
+    for (const pending of ownCopies) {
+      const copy = { logRoot, directory: listing.directoryOf(pending.segment), ...pending };
+      const problem = listing.obstacleOf(pending.segment);
       // A duplicate copy is a refusal (exit 4), not an I/O failure (exit 3).
       const exitCode = problem?.code === 'EDUPLICATE' ? 4 : 3;
-      items.set(dueCopy, { copy, obstacle: obstacle ?? (problem && { ...problem, exitCode }) });
+      items.set(pending, { copy, obstacle: obstacle ?? (problem && { ...problem, exitCode }) });
     }
   }
   return copies.flatMap((copy) => items.get(copy) ?? []);
@@ -270,13 +280,13 @@ async function locate(disk: Disk, gates: Gates, copies: readonly DueCopy[]): Pro
 
 /** An unreadable or invalid intent marker counts too: it is handled when the copy is read. */
 function isUnfinished(disk: Disk, { directory, seal }: CopyToSeal): boolean {
-  const note = orNull(() => readSettlingNote(disk, directory), isExpected);
+  const note = orNull(() => readSettlingMarker(disk, directory), isExpected);
   return note === null || note.endOffset === seal.endOffset;
 }
 
 /** Returns an error if newer metadata contradicts a planned action. */
-function disagreement(
-  { segment, replica, seal }: DueCopy,
+function metadataConflict(
+  { segment, replica, seal }: PendingCopy,
   snapshot: Snapshot,
 ): RefusedError | null {
   const listing = snapshot.byName.get(segment);

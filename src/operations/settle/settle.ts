@@ -8,9 +8,9 @@ import type { Disk } from '../../disk/disk.js';
 import type { FileHolder, NamedProcess } from '../../disk/file-holders.js';
 import { SEAL_OUTCOMES, type SealOutcome } from '../../policy/seal/seal-decision.js';
 import type { UnreachedSegment } from '../../policy/seal/seal-standing.js';
-import { breathe } from '../../engine/runtime/breathe.js';
-import { clearLeftOvers } from '../../engine/commit/left-overs.js';
-import { openGates } from '../../engine/commit/node-gates.js';
+import { yieldToEventLoop } from '../../engine/runtime/breathe.js';
+import { clearLeftovers } from '../../engine/commit/left-overs.js';
+import { acquireNodes } from '../../engine/commit/node-gates.js';
 import { checkNodeRoots } from '../../engine/cluster/nodes.js';
 import type { CopyToSeal } from './look-at-copy.js';
 import { guardWork } from './metadata-guard.js';
@@ -45,7 +45,7 @@ export interface SettleRequest {
   readonly assumeUnused: boolean;
 }
 
-export interface SettleAnswer extends PlanFindings, BatchCounts {
+export interface SettleResult extends PlanFindings, BatchCounts {
   readonly applied: boolean;
   readonly results: readonly SealResult[];
 
@@ -79,7 +79,7 @@ export async function settle(
   disk: Disk,
   request: SettleRequest,
   listener: SettleListener,
-): Promise<SettleAnswer> {
+): Promise<SettleResult> {
   const { inputs, apply, assumeUnused } = request;
   const { nodes, ignoreFormat = false } = inputs;
   checkNodeRoots(disk, nodes, { ignoreFormat: true });
@@ -87,7 +87,7 @@ export async function settle(
   const quarantine =
     request.quarantine === null ? null : resolveQuarantine(disk, request.quarantine, roots);
 
-  const openedGates = openGates(disk, nodes, { apply, assumeUnused, ignoreFormat });
+  const openedGates = acquireNodes(disk, nodes, { apply, assumeUnused, ignoreFormat });
   listener.locked(() => openedGates.release());
   try {
     listener.unseen(openedGates.unseen);
@@ -104,7 +104,7 @@ export async function settle(
 
     const errors = [...work.errors];
     for (const { copy, obstacle } of work.items) {
-      if (!obstacle) clearLeftOvers(disk, copy, request, errors);
+      if (!obstacle) clearLeftovers(disk, copy, request, errors);
     }
     const head = { applied: apply, results, ...work.counts, ...work.findings };
     const unreachedSegments = work.unreached?.(results) ?? null;
@@ -132,7 +132,7 @@ async function sealAll(
     const outcomes = runner.run(settleJob, jobs);
     try {
       for (const { copy, obstacle } of items) {
-        await breathe();
+        await yieldToEventLoop();
         const outcome = obstacle ? null : (await outcomes.next()).value;
         const problem = obstacle ?? (outcome?.ok === false ? outcome.problem : null);
         if (problem) results.push(failedResult(disk, copy, problem));

@@ -27,7 +27,7 @@ export class SegmentNotes {
   readonly missing = new Map<string, string[]>();
   /** Number of segments whose copies match each other but not the seal. */
   offSeal = 0;
-  wantsSettling = false;
+  needsSettle = false;
   /** Number of active segments whose copies differ in length, which is normal during writes. */
   activeLagging = 0;
 
@@ -46,7 +46,7 @@ export class SegmentNotes {
     for (const node of notSupplied) addTo(this.missing, node, segment);
     if (verdict === 'lagging' && comparison.control?.state === 'active') this.activeLagging++;
     if (passes(verdict) && offSeal.length > 0) this.offSeal++;
-    if (seal && seal.goodAfterSettle.length > 0) this.wantsSettling = true;
+    if (seal && seal.goodAfterSettle.length > 0) this.needsSettle = true;
   }
 }
 
@@ -114,19 +114,19 @@ function names(list: readonly string[]): string {
 }
 
 /** Renders the totals and the overall result, with the reasons for a failure. */
-export function closingLines(
-  answer: ComparisonEnd,
+export function renderCompareSummary(
+  comparisonEnd: ComparisonEnd,
   notes: SegmentNotes,
   paint: (verdict: CompareVerdict) => (text: string) => string,
   style: Style,
 ): string {
-  const { verdicts, control, passed, segments } = answer.summary;
+  const { verdicts, control, passed, segments } = comparisonEnd.summary;
   const states = breakdown(COMPARE_VERDICTS, verdicts, (amount, verdict) =>
     paint(verdict)(`${amount} ${labelOf(verdict)}`),
   );
   const result = passed
     ? style.chalk.green('Passed.')
-    : `${style.chalk.red('Not passed')}: ${reasons(answer, notes).join('; ') || ALL_EMPTY}.`;
+    : `${style.chalk.red('Not passed')}: ${reasons(comparisonEnd, notes).join('; ') || ALL_EMPTY}.`;
   return [`${count(segments, 'segment')}${states}.`, `Metadata check: ${control}. ${result}`]
     .map((line) => paragraph(line, style))
     .join('');

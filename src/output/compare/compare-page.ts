@@ -10,24 +10,24 @@ import {
   type ComparedSegment,
 } from '../../policy/model/compare-verdict.js';
 import { metadataCall, type CommandCall } from '../../policy/common/command-call.js';
-import { givenUpIn, givenUpLines } from '../../policy/findings/given-up.js';
+import { placeholderRangesIn, placeholderLines } from '../../policy/findings/given-up.js';
 import {
-  lookingLine,
-  mendingLine,
+  inspectCommandLine,
+  repairCommandLine,
   renderCall,
-  settlingLine,
+  settleCommandLine,
   withDonors,
   hasOption,
 } from '../command-line.js';
 import { VERDICT_TERMS } from '../explanations/comparing.js';
 import type { Page } from '../page.js';
 import { unreachedText } from '../pages/seal-lines.js';
-import { listEntry, proposal } from '../prose.js';
+import { listEntry, suggestCommand } from '../prose.js';
 import { safeText } from '../safe-text.js';
-import { HeldTable, Table, type Column } from '../table.js';
+import { BufferedTable, Table, type Column } from '../table.js';
 import { NeedsTable } from './needs-table.js';
-import { renderPieces } from './piece-lines.js';
-import { closingLines, compareRemarks, SegmentNotes } from './closing.js';
+import { renderExportSteps } from './piece-lines.js';
+import { renderCompareSummary, compareRemarks, SegmentNotes } from './closing.js';
 import type { Style } from '../style.js';
 import { number, numberOr } from '../words.js';
 import { labelOf } from '../labels.js';
@@ -76,17 +76,17 @@ export class ComparisonPage implements Page<ComparedSegment, ComparisonEnd> {
   readonly #options: CompareReportOptions;
   readonly #call: CommandCall;
   readonly #style: Style;
-  readonly #copies: HeldTable;
+  readonly #copies: BufferedTable;
   readonly #needs: NeedsTable;
   readonly #notes = new SegmentNotes();
-  readonly #givenUp: ReturnType<typeof givenUpIn> = [];
+  readonly #placeholders: ReturnType<typeof placeholderRangesIn> = [];
   #segments: Table | null = null;
 
   constructor(options: CompareReportOptions, call: CommandCall, style: Style) {
     this.#options = options;
     this.#call = call;
     this.#style = style;
-    this.#copies = new HeldTable(COPY_COLUMNS, style);
+    this.#copies = new BufferedTable(COPY_COLUMNS, style);
     this.#needs = new NeedsTable(style);
   }
 
@@ -94,27 +94,32 @@ export class ComparisonPage implements Page<ComparedSegment, ComparisonEnd> {
     if (this.#options.copies) for (const row of copyRows(segment)) this.#copies.add(row);
     this.#needs.add(segment);
     this.#notes.add(segment);
-    this.#givenUp.push(...givenUpIn(segment));
+    this.#placeholders.push(...placeholderRangesIn(segment));
     this.#segments ??= new Table(SEGMENT_COLUMNS, this.#style);
     return this.#segments.add(segmentRow(segment, this.#options.hasMetadata, this.#style));
   }
 
-  end(answer: ComparisonEnd): string {
+  end(result: ComparisonEnd): string {
     const style = this.#style;
     const notes = this.#notes;
     let text = this.#segments ? `${this.#segments.end()}\n` : '';
     text += this.#copies.end('\n') + this.#needs.end();
     const lines = [
-      ...advice(answer),
-      ...compareRemarks(answer, notes),
-      ...givenUpLines(this.#givenUp).map(safeText),
+      ...advice(result),
+      ...compareRemarks(result, notes),
+      ...placeholderLines(this.#placeholders).map(safeText),
     ];
     for (const line of lines) text += listEntry('', line, style, 2);
-    text += nextText(answer, notes, this.#call, style);
-    text += renderPieces({ pieces: answer.pieces, run: this.#options.run }, this.#call, style);
-    const alarm = unreachedText(answer.unreached, style);
+    text += nextText(result, notes, this.#call, style);
+    text += renderExportSteps({ pieces: result.pieces, run: this.#options.run }, this.#call, style);
+    const alarm = unreachedText(result.unreached, style);
     if (alarm !== '') text += `\n${alarm}`;
-    const closing = closingLines(answer, notes, (verdict) => paintVerdict(verdict, style), style);
+    const closing = renderCompareSummary(
+      result,
+      notes,
+      (verdict) => paintVerdict(verdict, style),
+      style,
+    );
     return `${text}${lines.length > 0 ? '\n' : ''}${closing}`;
   }
 }
@@ -164,30 +169,31 @@ function advice({ summary }: ComparisonEnd): string[] {
 }
 
 /** Verdicts that a repair from other copies may resolve. */
-const MENDABLE: readonly CompareVerdict[] = ['damaged', 'missing', 'empty', 'lagging', 'content'];
+const REPAIRABLE: readonly CompareVerdict[] = ['damaged', 'missing', 'empty', 'lagging', 'content'];
 
 /** Renders the suggested follow-up commands. */
 function nextText(
-  answer: ComparisonEnd,
+  result: ComparisonEnd,
   notes: SegmentNotes,
   call: CommandCall,
   style: Style,
 ): string {
-  const { unknownNodes, summary } = answer;
+  const { unknownNodes, summary } = result;
   const isFound = (verdict: CompareVerdict): boolean =>
     summary.verdicts[verdict] > (verdict === 'lagging' ? notes.activeLagging : 0);
   const metadataLine =
     summary.control === 'unavailable' ? renderCall(metadataCall([...notes.nodes])) : null;
   const callWithDonors = withDonors(call, unknownNodes);
-  const inspectLine = hasOption(call, '--node') && DAMAGE.some(isFound) ? lookingLine(call) : null;
-  const repairLine = MENDABLE.some(isFound) ? mendingLine(callWithDonors) : null;
-  const settleLine = notes.wantsSettling ? settlingLine(callWithDonors) : null;
+  const inspectLine =
+    hasOption(call, '--node') && CORRUPT_VERDICTS.some(isFound) ? inspectCommandLine(call) : null;
+  const repairLine = REPAIRABLE.some(isFound) ? repairCommandLine(callWithDonors) : null;
+  const settleLine = notes.needsSettle ? settleCommandLine(callWithDonors) : null;
   return (
-    proposal('To fetch a file for --metadata from a running node', metadataLine, style) +
-    proposal('To inspect the corruption', inspectLine, style) +
-    proposal('To preview a repair', repairLine, style) +
-    proposal('To settle, first as a dry run', settleLine, style)
+    suggestCommand('To fetch a file for --metadata from a running node', metadataLine, style) +
+    suggestCommand('To inspect the corruption', inspectLine, style) +
+    suggestCommand('To preview a repair', repairLine, style) +
+    suggestCommand('To settle, first as a dry run', settleLine, style)
   );
 }
 
-const DAMAGE: readonly CompareVerdict[] = ['damaged', 'trailing_garbage'];
+const CORRUPT_VERDICTS: readonly CompareVerdict[] = ['damaged', 'trailing_garbage'];

@@ -2,11 +2,11 @@ import { itemAt } from '../../basics/lists.js';
 import type { ComparedSegment } from '../../policy/model/compare-verdict.js';
 import { NEEDS, needAtSeal, type Need } from '../../policy/model/need.js';
 import type { SegmentStanding } from '../../policy/seal/seal-standing.js';
-import { NEED_WORDS, paintNeed } from '../diagnosis/needs.js';
+import { NEED_TEXT, paintNeed } from '../diagnosis/needs.js';
 import { listEntry } from '../prose.js';
 import type { Style } from '../style.js';
 import type { Column } from '../table-layout.js';
-import { HeldTable } from '../table.js';
+import { BufferedTable } from '../table.js';
 import { recordsOfSeal } from '../words.js';
 import { labelOf } from '../labels.js';
 
@@ -21,11 +21,11 @@ const COLUMNS: readonly Column[] = [
 /** Lists the action each copy needs, for sealed segments where any copy does not match the seal. */
 export class NeedsTable {
   readonly #needs = new Set<Need>();
-  readonly #table: HeldTable;
+  readonly #table: BufferedTable;
   readonly #style: Style;
 
   constructor(style: Style) {
-    this.#table = new HeldTable(COLUMNS, style);
+    this.#table = new BufferedTable(COLUMNS, style);
     this.#style = style;
   }
 
@@ -43,7 +43,7 @@ export class NeedsTable {
 
   end(): string {
     const legend = NEEDS.filter((need) => this.#needs.has(need)).flatMap((need) => {
-      const { atSeal } = NEED_WORDS[need];
+      const { atSeal } = NEED_TEXT[need];
       return atSeal === undefined ? [] : listEntry('', `${need}: ${atSeal}`, this.#style, 2);
     });
     return this.#table.end(`${legend.join('')}\n`);

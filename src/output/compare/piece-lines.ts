@@ -3,10 +3,10 @@ import { optionsOf, type CommandCall } from '../../policy/common/command-call.js
 import { groupBy, itemAt, sumOf } from '../../basics/lists.js';
 import {
   filesToCopy,
-  mendingCall,
-  piecesDirectory,
-  salvagingWords,
-  type NamedPieces,
+  remoteRepairCall,
+  stagingDirectoryOf,
+  salvageCommands,
+  type ExportSet,
 } from '../../policy/digests/piece-calls.js';
 import { renderCall, renderWords, valuesOf } from '../command-line.js';
 import { indented, paragraph } from '../prose.js';
@@ -15,24 +15,24 @@ import type { Style } from '../style.js';
 import { count } from '../words.js';
 
 /** Maximum number of exported ranges per node in text output. JSON output lists them all. */
-const SHOWN_PIECES = 10;
+const SHOWN_EXPORTS = 10;
 
-export interface PiecesToShow extends NamedPieces {
+export interface ExportsToShow extends ExportSet {
   readonly pieces: readonly PlacedPiece[];
 }
 
 /** Renders the steps of a cross-host repair: export ranges, copy them, and repair each target. */
-export function renderPieces(
-  { pieces, run }: PiecesToShow,
+export function renderExportSteps(
+  { pieces, run }: ExportsToShow,
   call: CommandCall,
   style: Style,
 ): string {
   const byNode = [...groupBy(pieces, (piece) => piece.for)];
-  const firstPieces = byNode.flatMap(([, group]) => group.slice(0, SHOWN_PIECES));
+  const shownExports = byNode.flatMap(([, group]) => group.slice(0, SHOWN_EXPORTS));
   let text = '';
-  for (const [from, group] of groupBy(firstPieces, (piece) => piece.from)) {
+  for (const [from, group] of groupBy(shownExports, (piece) => piece.from)) {
     text += prose(`On ${from}, export the records that other replicas need:`, style);
-    text += `${indented(salvagingWords({ pieces: group, run }).map(renderWords))}\n`;
+    text += `${indented(salvageCommands({ pieces: group, run }).map(renderWords))}\n`;
   }
   return (
     text +
@@ -42,16 +42,16 @@ export function renderPieces(
 
 function renderNode(
   node: string,
-  { pieces, run }: PiecesToShow,
+  { pieces, run }: ExportsToShow,
   call: CommandCall,
   style: Style,
 ): string {
-  const firstPieces = pieces.slice(0, SHOWN_PIECES);
+  const shownExports = pieces.slice(0, SHOWN_EXPORTS);
   const records = sumOf(pieces, (piece) => piece.records);
   const bytes = sumOf(pieces, (piece) => piece.bytes);
-  const rest = pieces.length - firstPieces.length;
+  const rest = pieces.length - shownExports.length;
   const more =
-    rest > 0 ? ` Only the first ${SHOWN_PIECES} ranges are shown; --json lists all.` : '';
+    rest > 0 ? ` Only the first ${SHOWN_EXPORTS} ranges are shown; --json lists all.` : '';
   const root = itemAt(pieces, 0).logRoot;
   // Pass --metadata explicitly, because the target host does not have this cluster file.
   const metadata = optionsOf('--metadata', valuesOf(call, '--metadata'));
@@ -59,15 +59,15 @@ function renderNode(
     `To repair ${node}, copy ${count(records, 'record')} (${count(bytes, 'byte')}) from other hosts.${more} On its host:`,
     style,
   );
-  text += indented([renderWords(['mkdir', '-p', piecesDirectory(root)])]);
+  text += indented([renderWords(['mkdir', '-p', stagingDirectoryOf(root)])]);
   text += prose('Copy these files into that directory:', style);
-  for (const file of filesToCopy({ pieces: firstPieces, run }, metadata))
+  for (const file of filesToCopy({ pieces: shownExports, run }, metadata))
     text += `  ${safeText(file)}\n`;
   text += prose('Stop the node, then preview the repair on its host:', style);
-  for (const [segment, group] of groupBy(firstPieces, (piece) => piece.segment)) {
-    text += `  ${renderCall(mendingCall({ node, root, segment, pieces: group, run }, metadata))}\n`;
+  for (const [segment, group] of groupBy(shownExports, (piece) => piece.segment)) {
+    text += `  ${renderCall(remoteRepairCall({ node, root, segment, pieces: group, run }, metadata))}\n`;
   }
-  if (firstPieces.some(({ reason }) => reason === 'differs')) {
+  if (shownExports.some(({ reason }) => reason === 'differs')) {
     text += prose(
       `${node} has conflicting versions of some records. repair lists the conflicts. ` +
         'Use --prefer to choose the node or donor whose version to keep.',

@@ -1,11 +1,11 @@
 import type { CopyDiagnosis, SegmentDiagnosis } from '../../policy/assess/diagnose-segment.js';
 import { groupBy, itemAt } from '../../basics/lists.js';
-import { wordOf } from '../../policy/findings/finding.js';
+import { displayName } from '../../policy/findings/finding.js';
 import { COPY_FINDINGS } from '../../policy/findings/kinds.js';
 import type { Style } from '../style.js';
 import { renderTable, type Column, type Row } from '../table.js';
 import { number, recordsOfSeal } from '../words.js';
-import { NEED_WORDS, paintNeed } from './needs.js';
+import { NEED_TEXT, paintNeed } from './needs.js';
 
 const COLUMNS: readonly Column[] = [
   { head: 'SEGMENT', flexible: true, title: true },
@@ -18,7 +18,7 @@ const COLUMNS: readonly Column[] = [
 /** Above this count, similar copies share a row so that the steps fit on the first screen. */
 const SHOWN_COPIES = 8;
 
-interface DueCopy {
+interface AffectedCopy {
   readonly segment: string;
   /** The record count, compared with the sealed length. */
   readonly records: string;
@@ -27,39 +27,39 @@ interface DueCopy {
 
 /**
  * Renders the copies that need attention, most severe first.
- * @param showsEach disables the grouping of similar copies.
+ * @param showAll disables the grouping of similar copies.
  */
 export function renderCopies(
   segments: readonly SegmentDiagnosis[],
-  showsEach: boolean,
+  showAll: boolean,
   style: Style,
 ): string {
-  const copies = dueCopies(segments);
+  const copies = affectedCopies(segments);
   if (copies.length === 0) return '';
   const groups =
-    showsEach || copies.length <= SHOWN_COPIES
+    showAll || copies.length <= SHOWN_COPIES
       ? copies.map((one) => [one])
       : groupBy(copies, ({ copy: { node, state, need } }) => `${need} ${state} ${node}`).values();
-  const rows = [...groups].map((group) => rowOf(group, showsEach, style));
+  const rows = [...groups].map((group) => rowOf(group, showAll, style));
   return `${renderTable(COLUMNS, rows, style)}\n`;
 }
 
-function rowOf(group: readonly DueCopy[], showsEach: boolean, style: Style): Row {
+function rowOf(group: readonly AffectedCopy[], showAll: boolean, style: Style): Row {
   const { segment, copy, records } = itemAt(group, 0);
   const more = group.length > 1 ? ` and ${number(group.length - 1)} more` : '';
 
   const paint = paintNeed(copy.need, style);
-  const state = { text: wordOf(COPY_FINDINGS[copy.state]), paint };
+  const state = { text: displayName(COPY_FINDINGS[copy.state]), paint };
   return [
     `${segment}${more}`,
     copy.node,
     group.every((other) => other.records === records) ? records : '…',
     state,
-    showsEach ? fullNeed(copy) : NEED_WORDS[copy.need].label,
+    showAll ? detailedAction(copy) : NEED_TEXT[copy.need].label,
   ];
 }
 
-export function dueCopies(segments: readonly SegmentDiagnosis[]): DueCopy[] {
+export function affectedCopies(segments: readonly SegmentDiagnosis[]): AffectedCopy[] {
   return segments.flatMap(({ segment, control, copies }) =>
     copies
       .filter(({ need }) => need !== 'nothing')
@@ -67,8 +67,8 @@ export function dueCopies(segments: readonly SegmentDiagnosis[]): DueCopy[] {
   );
 }
 
-function fullNeed({ need, from }: CopyDiagnosis): string {
+function detailedAction({ need, from }: CopyDiagnosis): string {
   return need === 'repair' && from.length > 0
     ? `repair from ${from.join(', ')}`
-    : NEED_WORDS[need].label;
+    : NEED_TEXT[need].label;
 }

@@ -8,7 +8,13 @@ import type { Style } from '../style.js';
 import { renderCopies } from './copy-table.js';
 import { headlineOf } from './headline.js';
 import { remarksOf, ageSentence, lossSentences } from './remarks.js';
-import { shownStep, stepAnswer, stepsTitle, textBehind, HOW_TO_START } from './step-text.js';
+import {
+  shownStep,
+  stepDocument,
+  stepsTitle,
+  withPrerequisites,
+  HOW_TO_START,
+} from './step-text.js';
 
 export interface DiagnosisView {
   /** Show one row per copy instead of grouping similar copies. */
@@ -16,27 +22,27 @@ export interface DiagnosisView {
 }
 
 /** Renders the text output of `diagnose`: headline, affected copies, losses and recovery steps. */
-export function renderDiagnosis(answer: Diagnosis, view: DiagnosisView, style: Style): string {
-  const { segments, steps } = answer;
+export function renderDiagnosis(diagnosis: Diagnosis, view: DiagnosisView, style: Style): string {
+  const { segments, steps } = diagnosis;
   return [
-    `${headline(answer, style)}\n`,
-    ageText(answer, style),
+    `${headline(diagnosis, style)}\n`,
+    ageText(diagnosis, style),
     renderCopies(segments, view.copies, style),
     renderLosses(segments, style),
-    paragraphs([...remarksOf(answer), ...leaveToStart(answer)], style),
+    paragraphs([...remarksOf(diagnosis), ...startAdvice(diagnosis)], style),
     renderSteps(steps, style),
   ].join('');
 }
 
-function leaveToStart({ summary, running }: Diagnosis): string[] {
+function startAdvice({ summary, running }: Diagnosis): string[] {
   return summary.isHealthy && running.length === 0
     ? [`If the nodes are stopped, start them ${HOW_TO_START}.`]
     : [];
 }
 
-function headline(answer: Diagnosis, { chalk }: Style): string {
-  const { tone, verdict, loss } = headlineOf(answer);
-  if (answer.segments.length > 0)
+function headline(diagnosis: Diagnosis, { chalk }: Style): string {
+  const { tone, verdict, loss } = headlineOf(diagnosis);
+  if (diagnosis.segments.length > 0)
     return `${chalk.bold(`${verdict}.`)}${loss === undefined ? '' : ` ${chalk.red(`${loss}.`)}`}\n`;
   const paint = tone === 'good' ? chalk.green : tone === 'bad' ? chalk.red : chalk.yellow;
   return paint(`${verdict}.`);
@@ -63,7 +69,7 @@ function renderStep(step: Step, steps: number, style: Style): string {
   const { text, commands, choices } = shownStep(step);
   const indent = `${steps}. `.length;
   return [
-    listEntry(`${step.number}.`.padEnd(indent), safeText(textBehind(step, text)), style),
+    listEntry(`${step.number}.`.padEnd(indent), safeText(withPrerequisites(step, text)), style),
     indented(commands, indent + 2),
     ...choices.map(
       (choice) => paragraphs([choice.text], style, indent) + indented(choice.commands, indent + 2),
@@ -71,11 +77,11 @@ function renderStep(step: Step, steps: number, style: Style): string {
   ].join('');
 }
 
-export function diagnosisDocument(answer: Diagnosis): object {
-  const { takenAt, segments, summary, errors } = answer;
+export function diagnosisDocument(diagnosis: Diagnosis): object {
+  const { takenAt, segments, summary, errors } = diagnosis;
   // `explain SEGMENT` uses the same schema.
   const schema = schemaOf('diagnose');
-  return { schema, takenAt, segments, ...clusterDocument(answer), summary, errors };
+  return { schema, takenAt, segments, ...clusterDocument(diagnosis), summary, errors };
 }
 
 /** The cluster-wide JSON fields shared by `diagnose` and `report`. */
@@ -101,6 +107,6 @@ export function clusterDocument({
     kept,
     ...(leftovers && { leftovers }),
     ...(earlierBackups && { earlierBackups }),
-    steps: steps.map(stepAnswer),
+    steps: steps.map(stepDocument),
   };
 }

@@ -14,7 +14,7 @@ export interface Headline {
 export function headlineOf(diagnosis: Diagnosis): Headline {
   const { summary, segments } = diagnosis;
   const total = count(summary.segments, 'segment');
-  if (segments.length === 0) return withoutNeeds(diagnosis, total);
+  if (segments.length === 0) return clusterHeadline(diagnosis, total);
   const verdict = `${number(segments.length)} of ${total} ${segments.length === 1 ? 'needs' : 'need'} attention`;
   if (summary.lostRecords === 0n) return { tone: 'bad', verdict };
   const scope = segments
@@ -30,37 +30,39 @@ export function headlineText({ verdict, loss }: Headline): string {
 }
 
 /** The headline when no copy needs attention. The cluster may still be unhealthy. */
-function withoutNeeds(
+function clusterHeadline(
   { summary, steps, kept, errors, notKnown, activeWithoutFiles }: Diagnosis,
   total: string,
 ): Headline {
-  const doubt = (verdict: string): Headline => ({ tone: 'unknown', verdict });
+  const inconclusive = (verdict: string): Headline => ({ tone: 'unknown', verdict });
   if (kept.length > 0)
-    return doubt(`The copies of ${total} agree, but backups contain records that they lack`);
+    return inconclusive(`The copies of ${total} agree, but backups contain records that they lack`);
   if (steps.some(({ layout }) => layout))
     return {
       tone: 'bad',
       verdict: `No corruption in ${total}, but a log directory needs attention`,
     };
   if (notKnown?.some(({ what }) => what !== 'keeps_up'))
-    return doubt(`No corruption in ${total}; whether all copies agree is not known`);
+    return inconclusive(`No corruption in ${total}; whether all copies agree is not known`);
   if (summary.isHealthy && activeWithoutFiles)
-    return doubt(
+    return inconclusive(
       `No corruption in ${total}, but ${count(activeWithoutFiles.length, 'active segment has', 'active segments have')} no files`,
     );
   if (summary.isHealthy && notKnown)
-    return doubt(`No corruption in ${total}; the copies agree, but replication lag is not known`);
+    return inconclusive(
+      `No corruption in ${total}; the copies agree, but replication lag is not known`,
+    );
   if (summary.isHealthy) return { tone: 'good', verdict: `Healthy: ${total}, nothing to do` };
   if (summary.segments === 0)
     return { tone: 'bad', verdict: 'No segment copies were found, so nothing was checked' };
   if (steps.some(({ kind }) => kind === 'volume'))
     return { tone: 'bad', verdict: 'A log directory is empty and may have lost records' };
   if (errors.length === 0 && steps.length > 0)
-    return doubt(`No corruption in ${total}; whether any records are missing is not known`);
-  return doubt(`No problems found in ${total}${besides(errors)}`);
+    return inconclusive(`No corruption in ${total}; whether any records are missing is not known`);
+  return inconclusive(`No problems found in ${total}${errorSuffix(errors)}`);
 }
 
-function besides(errors: Diagnosis['errors']): string {
+function errorSuffix(errors: Diagnosis['errors']): string {
   if (errors.some(({ exitCode }) => exitCode > 1)) return ', but not everything could be read';
   return errors.length > 0 ? ', but other files need attention' : '';
 }

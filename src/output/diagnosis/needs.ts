@@ -3,7 +3,7 @@ import type { Need } from '../../policy/model/need.js';
 import { sentenceList } from '../../basics/counting.js';
 import type { Style } from '../style.js';
 
-interface NeedWords {
+interface NeedText {
   readonly tone: Tone;
   /** The action as shown in tables. JSON output uses the `Need` value. */
   readonly label: string;
@@ -15,7 +15,7 @@ interface NeedWords {
   readonly atSeal?: string;
 }
 
-export const NEED_WORDS: Readonly<Record<Need, NeedWords>> = {
+export const NEED_TEXT: Readonly<Record<Need, NeedText>> = {
   finish: {
     tone: 'bad',
     label: 'resume',
@@ -91,6 +91,6 @@ export const NEED_WORDS: Readonly<Record<Need, NeedWords>> = {
 };
 
 export function paintNeed(need: Need, { chalk }: Style): (text: string) => string {
-  const { tone } = NEED_WORDS[need];
+  const { tone } = NEED_TEXT[need];
   return tone === 'good' ? chalk.green : tone === 'work' ? chalk.yellow : chalk.red;
 }

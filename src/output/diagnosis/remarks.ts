@@ -4,13 +4,13 @@ import type { Diagnosis } from '../../operations/diagnose/diagnose.js';
 import { fetchableCopies } from '../../policy/runbook/backfills.js';
 import { notKnownSentences } from '../../policy/findings/segments/not-known.js';
 import type { SegmentDiagnosis } from '../../policy/assess/diagnose-segment.js';
-import { count, stretchesText, SHOWN_LOSSES, number } from '../../basics/counting.js';
-import { givenUpLines } from '../../policy/findings/given-up.js';
+import { count, offsetRangesText, MAX_LISTED_RANGES, number } from '../../basics/counting.js';
+import { placeholderLines } from '../../policy/findings/given-up.js';
 import { SEGMENT_FINDINGS } from '../../policy/findings/kinds.js';
 import { firstOf, sentenceList } from '../words.js';
-import { withoutSentences } from './step-text.js';
+import { excludedNodeWarnings } from './step-text.js';
 
-const SHOWN_KEPT = 3;
+const MAX_LISTED_BACKUPS = 3;
 
 /** Informational notes, shown whether or not the cluster is healthy. */
 export function remarksOf(diagnosis: Diagnosis): string[] {
@@ -24,7 +24,7 @@ export function remarksOf(diagnosis: Diagnosis): string[] {
 
 function leftoverRemarks({ leftovers, earlierBackups }: Diagnosis): string[] {
   const list = (names: readonly string[]): string =>
-    sentenceList(firstOf(names, SHOWN_KEPT, (rest) => `${number(rest)} more`));
+    sentenceList(firstOf(names, MAX_LISTED_BACKUPS, (rest) => `${number(rest)} more`));
   const remarks: string[] = [];
   if (leftovers)
     remarks.push(
@@ -38,11 +38,11 @@ function leftoverRemarks({ leftovers, earlierBackups }: Diagnosis): string[] {
 }
 
 /** More missing copies than this suggest a lost disk, whose offline repair prolongs the outage. */
-const FEW_COPIES = 20;
+const BACKFILL_HINT_THRESHOLD = 20;
 
 function backfillRemarks({ segments }: Diagnosis): string[] {
   return [...groupBy(segments.flatMap(fetchableCopies), ({ node }) => node)]
-    .filter(([, { length }]) => length > FEW_COPIES)
+    .filter(([, { length }]) => length > BACKFILL_HINT_THRESHOLD)
     .map(
       ([node, { length }]) =>
         `${node} lacks ${count(length, 'sealed segment')} that it can fetch while running. Add --backfill to skip their offline repair.`,
@@ -51,12 +51,14 @@ function backfillRemarks({ segments }: Diagnosis): string[] {
 
 /** Reports records that were replaced with placeholders or that survive only in a backup. */
 export function pastLossRemarks({ filled, kept, steps }: Diagnosis): string[] {
-  const remarks = givenUpLines(filled);
-  for (const { directory, offsets } of kept.slice(0, SHOWN_KEPT)) {
-    remarks.push(`${directory} has records that the cluster does not: ${stretchesText(offsets)}.`);
+  const remarks = placeholderLines(filled);
+  for (const { directory, offsets } of kept.slice(0, MAX_LISTED_BACKUPS)) {
+    remarks.push(
+      `${directory} has records that the cluster does not: ${offsetRangesText(offsets)}.`,
+    );
   }
-  if (kept.length > SHOWN_KEPT)
-    remarks.push(`Use --json to list ${count(kept.length - SHOWN_KEPT, 'more backup')}.`);
+  if (kept.length > MAX_LISTED_BACKUPS)
+    remarks.push(`Use --json to list ${count(kept.length - MAX_LISTED_BACKUPS, 'more backup')}.`);
   if (kept.length > 0 && steps.length === 0)
     remarks.push('To export these records, see malachi explain replay.');
   return remarks;
@@ -68,7 +70,7 @@ function filelessRemarks({ activeWithoutFiles = [] }: Diagnosis): string[] {
     openedAt === null ? segment : `${segment} (opened at ${rfc3339(openedAt) ?? openedAt})`,
   );
   return [
-    `No replica has a log file for ${sentenceList(firstOf(names, SHOWN_LOSSES, (rest) => `${rest} more (see --json)`))}. ` +
+    `No replica has a log file for ${sentenceList(firstOf(names, MAX_LISTED_RANGES, (rest) => `${rest} more (see --json)`))}. ` +
       'This is normal for an active segment that has received no records. ' +
       'Any records produced since the segment was opened are lost, and the nodes will reuse their offsets.',
   ];
@@ -87,7 +89,7 @@ export function nodeRemarks(diagnosis: Diagnosis): string[] {
   }
   return steps.some(({ kind }) => kind === 'start')
     ? remarks
-    : [...remarks, ...withoutSentences(without)];
+    : [...remarks, ...excludedNodeWarnings(without)];
 }
 
 /** Describes each range of records that is lost, at risk or unverified. */
@@ -96,11 +98,11 @@ export function lossSentences(segments: readonly SegmentDiagnosis[]): string[] {
   const { conflict, notKnown } = SEGMENT_FINDINGS;
   const byKind = Object.values(SEGMENT_FINDINGS)
     .filter((kind) => kind !== conflict && kind !== notKnown)
-    .map((kind) => kind.tell(segments));
-  const sentences = byKind.flatMap((ofKind) => ofKind.slice(0, SHOWN_LOSSES));
+    .map((kind) => kind.describe(segments));
+  const sentences = byKind.flatMap((ofKind) => ofKind.slice(0, MAX_LISTED_RANGES));
   const rest = byKind.flat().length - sentences.length;
   if (rest > 0) sentences.push(`And ${number(rest)} more: see --json.`);
-  return [...sentences, ...notKnown.tell(segments)];
+  return [...sentences, ...notKnown.describe(segments)];
 }
 
 /** @param takenAt the time of the oldest inventory, in epoch milliseconds. */

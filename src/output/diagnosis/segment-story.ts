@@ -14,14 +14,14 @@ import { count, number, sentenceList } from '../words.js';
 import { renderLosses, renderSteps } from './diagnosis-page.js';
 
 /** Renders `explain SEGMENT`: the state of each copy, any corruption, and the recovery steps. */
-export function renderStory({ diagnosis, segments }: Report, { style }: RunView): string {
+export function renderSegmentDetails({ diagnosis, segments }: Report, { style }: RunView): string {
   const [segment] = segments();
   if (!segment) throw new RangeError('the report contains no segment');
   const entry = (text: string, indent = ''): string =>
     listEntry(indent, safeText(text), style, indent.length + 2);
   const copies = segment.copies.flatMap((copy) => [
     entry(`${copy.node}: ${copyText(copy, segment)}`),
-    ...damagesOf(copy).map((text) => entry(text, '  ')),
+    ...corruptionLines(copy).map((text) => entry(text, '  ')),
   ]);
 
   return `${entry(headOf(segment))}${copies.join('')}\n${adviceText(diagnosis, style)}`;
@@ -43,7 +43,7 @@ function headOf({ segment, control }: ReportedSegment): string {
 function copyText({ state, records, details }: ReportedCopy, { control }: ReportedSegment): string {
   const from = details?.need === 'repair' || details?.need === 'backfill' ? details.from : [];
   const rest = from.length > 0 ? `; the rest is on ${sentenceList(from)}` : '';
-  return `${COPY_FINDINGS[state].story(recordsText(records, control?.length))}${rest}.`;
+  return `${COPY_FINDINGS[state].describeCopy(recordsText(records, control?.length))}${rest}.`;
 }
 
 function recordsText(records: bigint | null, length: bigint | null = null): string {
@@ -53,9 +53,9 @@ function recordsText(records: bigint | null, length: bigint | null = null): stri
     : `${number(records)} of ${count(length, 'record')}`;
 }
 
-function damagesOf({ details }: ReportedCopy): string[] {
+function corruptionLines({ details }: ReportedCopy): string[] {
   if (!details) return [];
-  if (details.mapped) return details.damaged.map(damageText);
+  if (details.mapped) return details.damaged.map(corruptionText);
   // An inventory records where the valid bytes end, but not what follows them.
   return details.files
     .filter(({ size, valid }) => valid < size)
@@ -65,7 +65,7 @@ function damagesOf({ details }: ReportedCopy): string[] {
 }
 
 /** Describes the position and cause of the corruption, and the intact records after it. */
-function damageText({ path, integrity, beyond }: DamagedFile): string {
+function corruptionText({ path, integrity, beyond }: DamagedFile): string {
   if (!integrity) return path;
   const { reason, position } = integrity;
   const why = findExplanation(reason)?.summary ?? reason;

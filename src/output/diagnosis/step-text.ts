@@ -1,7 +1,7 @@
 import type { ShownStep } from '../../report-viewer/data/model.js';
 import { DATA_LOSS, type Step, type StepKind, type StepCause } from '../../policy/runbook/step.js';
-import { countOffsets, joined } from '../../policy/common/offset-ranges.js';
-import { DOUBT_TEXT } from '../../policy/metadata/doubt.js';
+import { countOffsets, mergeRanges } from '../../policy/common/offset-ranges.js';
+import { STALENESS_TEXT } from '../../policy/metadata/doubt.js';
 import { groupBy } from '../../basics/lists.js';
 import { renderWords } from '../command-line.js';
 import { count, offsetsText, sentenceList, firstOf } from '../words.js';
@@ -11,7 +11,7 @@ import { transferExamples } from './transfer-examples.js';
 const SHOWN = 3;
 
 /** Phrases for a step's text. `at` names the nodes unless the step runs on a specific host. */
-type Words = Readonly<Record<'nodes' | 'segments' | 'at' | 'files', string>> & {
+type StepPhrases = Readonly<Record<'nodes' | 'segments' | 'at' | 'files', string>> & {
   readonly obstacles: string | null;
 };
 
@@ -26,11 +26,11 @@ const UNREPAIRABLE =
   'than the sealed size as corrupt and may delete it, so keep a backup of the copies.';
 const NO_NODE = 'If no node is running, see malachi explain refresh.';
 
-const TEXT_OF: Readonly<Record<StepKind, (words: Words, step: Step) => string>> = {
+const TEXT_OF: Readonly<Record<StepKind, (words: StepPhrases, step: Step) => string>> = {
   retake: ({ segments }, { cause, doubt }) =>
     doubt
-      ? `${REFRESH}, then run malachi diagnose again: ${segments} ${DOUBT_TEXT[doubt]}. If the result is the same, continue with the next step. ${NO_NODE}`
-      : retakeText(segments, cause),
+      ? `${REFRESH}, then run malachi diagnose again: ${segments} ${STALENESS_TEXT[doubt]}. If the result is the same, continue with the next step. ${NO_NODE}`
+      : refreshText(segments, cause),
   metadata: ({ segments }) =>
     segments === ''
       ? `Fetch the metadata from a running node. It is required to check that the copies are complete. ${NO_NODE}`
@@ -90,7 +90,7 @@ const TEXT_OF: Readonly<Record<StepKind, (words: Words, step: Step) => string>> 
   check: () => 'Verify that the cluster is healthy.',
 };
 
-function retakeText(segments: string, cause: StepCause | undefined): string {
+function refreshText(segments: string, cause: StepCause | undefined): string {
   switch (cause) {
     case 'running':
       return 'Fetch the metadata now, while a node is still running.';
@@ -110,7 +110,7 @@ function layoutText(
   nodes: string,
   segments: string,
 ): string | null {
-  if (layout === 'markers') return `Correct the marker files. ${someOf(obstacles)}.`;
+  if (layout === 'markers') return `Correct the marker files. ${abbreviatedList(obstacles)}.`;
   return layout === 'misplaced'
     ? `Move ${segments} into the topic's shard directory before you start ${nodes}. The node ignores copies outside that directory.`
     : null;
@@ -119,7 +119,7 @@ function layoutText(
 function swappedText(swapped: NonNullable<Step['swapped']>): string {
   const matches = swapped.map(({ node, owner }) => `${node} has the segments of ${owner}`);
   return (
-    `Check the volumes and node names. The log directories look swapped: ${someOf(matches)}. ` +
+    `Check the volumes and node names. The log directories look swapped: ${abbreviatedList(matches)}. ` +
     'Correct the mounts or the --node options and diagnose again. Continue below only if both are already correct.'
   );
 }
@@ -159,17 +159,17 @@ export function stepText(step: Step): string {
   const sentences = [
     ...startLossSentences(step),
     text,
-    ...withoutSentences(step.unseen ?? []),
+    ...excludedNodeWarnings(step.unseen ?? []),
   ].join(' ');
   return host === null ? sentences : withPrefix(`On ${host}:`, sentences);
 }
 
 function obstacleText(obstacles: readonly string[]): string {
-  return obstacles.length === 0 ? '' : `: ${someOf(obstacles)}`;
+  return obstacles.length === 0 ? '' : `: ${abbreviatedList(obstacles)}`;
 }
 
 /** Lists the first few items and counts the rest. */
-function someOf(texts: readonly string[]): string {
+function abbreviatedList(texts: readonly string[]): string {
   return firstOf(texts, SHOWN, (rest) => `and ${rest} more (see --json)`).join('; ');
 }
 
@@ -177,19 +177,19 @@ function someOf(texts: readonly string[]): string {
 function startLossSentences({ loses = [] }: Step): string[] {
   if (loses.length === 0) return [];
   const bySegment = [...groupBy(loses, ({ segment }) => segment).values()];
-  const records = countOffsets(bySegment.flatMap((ranges) => joined(ranges)));
+  const records = countOffsets(bySegment.flatMap((ranges) => mergeRanges(ranges)));
   const groups = groupBy(loses, (loss) => `${offsetsText(loss)} of ${loss.segment}`);
   const losses = [...groups].map(
     ([what, on]) => `${what} on ${sentenceList(on.map((one) => one.node))}`,
   );
   return [
-    `${DATA_LOSS}starting the nodes discards ${count(records, 'intact record')}: ${someOf(losses)}.`,
+    `${DATA_LOSS}starting the nodes discards ${count(records, 'intact record')}: ${abbreviatedList(losses)}.`,
     'Discarded records survive only in the backups.',
   ];
 }
 
 /** Warns about the nodes excluded with --without. */
-export function withoutSentences(nodes: readonly string[]): string[] {
+export function excludedNodeWarnings(nodes: readonly string[]): string[] {
   if (nodes.length === 0) return [];
   return [
     `Records stored only on ${sentenceList(nodes)} could not be checked. Before starting an excluded node, run diagnose with its log directory, even if that is empty.`,
@@ -217,7 +217,7 @@ export function shownStep(step: Step): ShownStep {
 }
 
 /** Prefixes a step's text with the numbers of its prerequisites. */
-export function textBehind({ kind, after }: Step, text: string): string {
+export function withPrerequisites({ kind, after }: Step, text: string): string {
   // The final check depends on every step, which does not need saying.
   const [first] = after;
   if (first === undefined || kind === 'check') return text;
@@ -230,7 +230,7 @@ export function textBehind({ kind, after }: Step, text: string): string {
 }
 
 /** The JSON form of a step, with its text and shell-quoted commands. */
-export function stepAnswer(step: Step): object {
+export function stepDocument(step: Step): object {
   const choices = step.choices?.map((choice) => ({
     ...choice,
     commands: choice.commands.map(renderWords),

@@ -1,7 +1,7 @@
 import { METADATA_LINE } from '../command-line.js';
 import { code, type ExplanationGroup } from './explanation.js';
 
-export const asking: ExplanationGroup = {
+export const metadataTerms: ExplanationGroup = {
   title: 'Fetching the metadata',
   terms: [
     {

@@ -6,13 +6,13 @@ import {
   COPY_REMARKS,
 } from '../../policy/findings/kinds.js';
 import type { Explanation } from '../../policy/findings/finding.js';
-import { asking } from './asking.js';
+import { metadataTerms } from './asking.js';
 import { comparing } from './comparing.js';
 import { copies, skips } from './copies.js';
 import { glossary } from './glossary.js';
 import { needs } from './diagnosing.js';
 import type { ExplanationGroup } from './explanation.js';
-import { plainWords } from './plain-words.js';
+import { jsonValueMeanings } from './plain-words.js';
 import { repairing } from './repairing.js';
 import { keyMeanings } from './schema-keys.js';
 import { steps } from './steps.js';
@@ -40,7 +40,7 @@ export const explanations: readonly ExplanationGroup[] = [
   skips,
   comparing,
   repairing,
-  asking,
+  metadataTerms,
   toolkit,
   errorCodes,
 ];
@@ -48,7 +48,7 @@ export const explanations: readonly ExplanationGroup[] = [
 /** Short entries for the keys and values of JSON output. */
 function jsonWords(): Explanation[] {
   const meanings = keyMeanings();
-  for (const [word, meaning] of Object.entries(plainWords)) {
+  for (const [word, meaning] of Object.entries(jsonValueMeanings)) {
     const ofKey = meanings.get(word);
     meanings.set(word, ofKey === undefined ? meaning : `${ofKey} As a value: ${meaning}`);
   }
@@ -59,11 +59,11 @@ const terms = explanations.flatMap((group) => group.terms);
 
 /** Looks up a term or alias, ignoring case and treating spaces, `-` and `_` as equal. */
 export function findExplanation(word: string): Explanation | null {
-  const isIt = (other: string): boolean => fold(other) === fold(word);
+  const matches = (other: string): boolean => normalize(other) === normalize(word);
   return (
-    terms.find(({ term }) => isIt(term)) ??
-    terms.find(({ aliases }) => aliases?.some(isIt)) ??
-    jsonWords().find(({ term }) => isIt(term)) ??
+    terms.find(({ term }) => matches(term)) ??
+    terms.find(({ aliases }) => aliases?.some(matches)) ??
+    jsonWords().find(({ term }) => matches(term)) ??
     null
   );
 }
@@ -76,7 +76,7 @@ export function explainedWords(): string[] {
   return [...new Set(words), ...others];
 }
 
-function fold(word: string): string {
+function normalize(word: string): string {
   return word
     .toLowerCase()
     .replace(/[\s_-]+/g, ' ')

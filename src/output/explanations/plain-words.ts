@@ -1,5 +1,5 @@
 /** One-sentence definitions of simple JSON values. */
-export const plainWords: Readonly<Record<string, string>> = {
+export const jsonValueMeanings: Readonly<Record<string, string>> = {
   absent: 'There is no sidecar index. This is not an error.',
   bad: 'Its entries are wrong: see bad_index.',
   base64: 'Bytes written as Base64.',

@@ -1,7 +1,7 @@
 import type { Explanation } from '../../policy/findings/finding.js';
 import type { ExplanationGroup } from './explanation.js';
 
-const CHECK_IT =
+const REVIEW_ADVICE =
   'Reconstruction can be wrong in rare cases. Review the record with "malachi dump".';
 
 /** Outcomes that need follow-up and have no entry in the registry of findings. */
@@ -14,7 +14,7 @@ export const OUTCOME_TERMS = {
       '--heal-bits searches for a single flipped bit. The result must be unique, pass its ' +
       'checksum, parse and have the expected offset. Multi-bit corruption passes these ' +
       'checks in about 2 cases per million for a 1 KiB record. See docs/healing.md.',
-    next: CHECK_IT,
+    next: REVIEW_ADVICE,
   },
   spliced: {
     term: 'spliced',
@@ -24,7 +24,7 @@ export const OUTCOME_TERMS = {
       '--splice tries up to 256 combinations of the parts in which the copies differ. The ' +
       'result must be unique, pass its checksum, parse and have the expected offset. At most ' +
       '0.06 results per million are wrong.',
-    next: CHECK_IT,
+    next: REVIEW_ADVICE,
   },
   incomplete: {
     term: 'incomplete copy',

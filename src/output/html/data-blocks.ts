@@ -3,7 +3,7 @@ import type { SegmentDetails, SegmentRow } from '../../report-viewer/data/model.
 import { ColumnWriter } from '../../report-viewer/data/write-columns.js';
 import { safeText } from '../safe-text.js';
 
-const ROWS = 4096;
+const ROWS_PER_BLOCK = 4096;
 /** A details block is flushed once its JSON exceeds this many characters. */
 const DETAILS_LENGTH = 256 * 1024;
 
@@ -32,7 +32,7 @@ export class DataBlocks {
       this.#detailsLength += text.length;
       if (this.#detailsLength > DETAILS_LENGTH) this.#endDetails();
     }
-    if (this.#rows.rows === ROWS) this.#endRows();
+    if (this.#rows.rows === ROWS_PER_BLOCK) this.#endRows();
   }
 
   /** Flushes pending data and returns all blocks. Call after adding the last segment. */

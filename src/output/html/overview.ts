@@ -51,7 +51,7 @@ export function overviewOf(
     remarks: [
       ...(takenAt === null ? [] : [ageSentence(takenAt)]),
       ...nodeRemarks(diagnosis),
-      ...placeSentences(diagnosis, origin),
+      ...workingDirectoryNotes(diagnosis, origin),
       ...firstOf(problems, SHOWN_ERRORS, (rest) => `Not read: ${number(rest)} more.`),
       ...(undetailed > 0
         ? [
@@ -71,9 +71,9 @@ function unmappedSentence(copies: number): string {
 }
 
 /** States the working directory for the commands, since their paths may be relative. */
-export function placeSentences({ steps, directory }: Diagnosis, origin: Origin): string[] {
-  const isHere = steps.some(({ host, commands }) => host === null && commands.length > 0);
-  return isHere
+export function workingDirectoryNotes({ steps, directory }: Diagnosis, origin: Origin): string[] {
+  const hasLocalCommands = steps.some(({ host, commands }) => host === null && commands.length > 0);
+  return hasLocalCommands
     ? [`Unless a step specifies a host, run its commands in ${directory} on ${origin.host}.`]
     : [];
 }

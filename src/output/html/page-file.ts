@@ -4,7 +4,7 @@ import type { Overview } from '../../report-viewer/data/model.js';
 import { dataBlock, dataText, type DataBlock } from './data-blocks.js';
 
 /** Blocks all external resources and allows only the bundled script and style sheet. */
-const POLICY = [
+const CONTENT_SECURITY_POLICY = [
   "default-src 'none'",
   `script-src ${hashSource(script)}`,
   `style-src ${hashSource(style)}`,
@@ -20,7 +20,7 @@ export function* pageFile(overview: Overview, blocks: readonly DataBlock[]): Gen
 <html lang="en">
 <head>
 <meta charset="utf-8">
-<meta http-equiv="Content-Security-Policy" content="${POLICY}">
+<meta http-equiv="Content-Security-Policy" content="${CONTENT_SECURITY_POLICY}">
 <meta name="viewport" content="width=device-width">
 <meta name="color-scheme" content="light dark">
 <meta name="referrer" content="no-referrer">

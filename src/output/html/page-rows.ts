@@ -11,11 +11,11 @@ import type { DamagedFile } from '../../engine/reading/damaged-file.js';
 import type { ReportedCopy, ReportedSegment } from '../../operations/report/reported-segment.js';
 import { COPY_STATES } from '../../policy/assess/copy-state.js';
 import { NEEDS } from '../../policy/model/need.js';
-import { tellConflict } from '../../policy/findings/segments/conflict.js';
+import { describeConflict } from '../../policy/findings/segments/conflict.js';
 import { writtenTimes } from '../../policy/findings/segments/lost.js';
-import { doubtSentence } from '../../policy/findings/segments/unsure.js';
-import { readIn } from '../../policy/model/copy-holding.js';
-import { NEED_WORDS } from '../diagnosis/needs.js';
+import { possibleLossSentence } from '../../policy/findings/segments/unsure.js';
+import { readableRangesOf } from '../../policy/model/copy-holding.js';
+import { NEED_TEXT } from '../diagnosis/needs.js';
 import { sentenceList } from '../words.js';
 import { findExplanation } from '../explanations/index.js';
 
@@ -48,8 +48,8 @@ export function detailsOf(
   steps: readonly number[],
 ): SegmentDetails | null {
   if (lost === undefined) return null;
-  const sentences = unsure.map((run) => doubtSentence(segment, run));
-  sentences.push(...tellConflict(conflictRecords));
+  const sentences = unsure.map((run) => possibleLossSentence(segment, run));
+  sentences.push(...describeConflict(conflictRecords));
   return {
     name: segment,
     sentences,
@@ -88,9 +88,9 @@ function copyDetails({ node, details }: ReportedCopy): CopyDetails[] {
       node,
       path: directory,
       fenced,
-      readable: readIn(details),
+      readable: readableRangesOf(details),
       behindDamage,
-      need: NEED_WORDS[need].advice(from),
+      need: NEED_TEXT[need].advice(from),
       digest,
       files,
     },

@@ -17,7 +17,7 @@ import { copyStates, needStates } from './states.js';
 /** Maximum number of segments listed in the static HTML. */
 const SHOWN_FINDINGS = 200;
 /** Maximum number of segments with details. Bounds the file size when an entire node is lost. */
-const DETAILED = 5000;
+const MAX_DETAILED_SEGMENTS = 5000;
 
 export type ReportFacts = Pick<OverviewFacts, 'takenAt' | 'toolVersion' | 'withRecords'>;
 
@@ -33,7 +33,7 @@ export function* reportFile(
   const worstRows = new Map<string, SegmentRow | null>(
     worst.slice(0, SHOWN_FINDINGS).map((name) => [name, null]),
   );
-  const namesWithDetails = new Set(worst.slice(0, DETAILED));
+  const namesWithDetails = new Set(worst.slice(0, MAX_DETAILED_SEGMENTS));
   const counts = needStates.map(() => 0);
   const usedStates = new Set<number>();
   const data = new DataBlocks();
@@ -52,14 +52,14 @@ export function* reportFile(
     ...needStates.filter((_, at) => itemAt(counts, at) > 0),
     ...copyStates.filter((_, at) => usedStates.has(at)),
   ];
-  const bareSegments = Math.max(0, worst.length - DETAILED);
+  const segmentsWithoutDetails = Math.max(0, worst.length - MAX_DETAILED_SEGMENTS);
   const shownFacts = {
     ...facts,
     nodes,
     counts,
     words,
     findings,
-    undetailed: bareSegments,
+    undetailed: segmentsWithoutDetails,
     unmapped,
   };
   yield* pageFile(overviewOf(diagnosis, origin, shownFacts), data.finish());

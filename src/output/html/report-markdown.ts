@@ -1,12 +1,12 @@
 import type { Report } from '../../operations/report/report.js';
-import { dueCopies } from '../diagnosis/copy-table.js';
+import { affectedCopies } from '../diagnosis/copy-table.js';
 import { headlineOf, headlineText } from '../diagnosis/headline.js';
 import { remarksOf, ageSentence, lossSentences } from '../diagnosis/remarks.js';
-import { shownStep, stepsTitle, textBehind } from '../diagnosis/step-text.js';
+import { shownStep, stepsTitle, withPrerequisites } from '../diagnosis/step-text.js';
 import { safeText } from '../safe-text.js';
 import { count } from '../words.js';
 import { originFacts } from './origin-text.js';
-import { placeSentences } from './overview.js';
+import { workingDirectoryNotes } from './overview.js';
 
 /** Maximum number of copies in the table. The rest are summarized as a count. */
 const SHOWN_COPIES = 50;
@@ -18,7 +18,7 @@ const TABLE_HEAD = [
 /** Renders the findings and recovery steps as Markdown, for pasting into a ticket. */
 export function renderReportMarkdown({ diagnosis, origin }: Report, now: number): string {
   const { takenAt, segments, steps, errors } = diagnosis;
-  const rows = dueCopies(segments).map(
+  const rows = affectedCopies(segments).map(
     ({ segment, records, copy: { node, state, need } }) =>
       `| ${[code(segment), code(node), records, state, need].join(' | ')} |`,
   );
@@ -26,7 +26,7 @@ export function renderReportMarkdown({ diagnosis, origin }: Report, now: number)
   const parts = [
     `## ${headlineText(headlineOf(diagnosis))}`,
     originFacts(origin, now)
-      .map(({ name, text }) => `- ${name}: ${plain(text)}`)
+      .map(({ name, text }) => `- ${name}: ${escapeMarkdown(text)}`)
       .join('\n'),
     ...(takenAt === null ? [] : [ageSentence(takenAt)]),
     ...(rows.length > 0 ? [[...TABLE_HEAD, ...rows.slice(0, SHOWN_COPIES)].join('\n')] : []),
@@ -34,19 +34,19 @@ export function renderReportMarkdown({ diagnosis, origin }: Report, now: number)
     ...[
       ...lossSentences(segments),
       ...remarksOf(diagnosis),
-      ...placeSentences(diagnosis, origin),
-    ].map(plain),
+      ...workingDirectoryNotes(diagnosis, origin),
+    ].map(escapeMarkdown),
     ...(steps.length > 0 ? [`${stepsTitle(steps)}:`] : []),
     ...steps.map((step) => {
       const view = shownStep(step);
-      const text = `${step.number}. ${plain(textBehind(step, view.text))}`;
+      const text = `${step.number}. ${escapeMarkdown(withPrerequisites(step, view.text))}`;
       const choices = view.choices.flatMap((choice) => [
-        plain(choice.text),
-        ...typed(choice.commands),
+        escapeMarkdown(choice.text),
+        ...commandBlock(choice.commands),
       ]);
-      return [text, ...[...typed(view.commands), ...choices].map(indented)].join('\n\n');
+      return [text, ...[...commandBlock(view.commands), ...choices].map(indented)].join('\n\n');
     }),
-    ...errors.map(({ message }) => `Not read: ${plain(message)}`),
+    ...errors.map(({ message }) => `Not read: ${escapeMarkdown(message)}`),
   ];
   return `${parts.join('\n\n')}\n`;
 }
@@ -54,21 +54,21 @@ export function renderReportMarkdown({ diagnosis, origin }: Report, now: number)
 /** Formats text as an inline code span that is safe inside a table cell. */
 function code(text: string): string {
   const content = safeText(text).replaceAll('|', '\\|');
-  const ticks = '`'.repeat(longestRun(content) + 1);
+  const ticks = '`'.repeat(longestBacktickRun(content) + 1);
   return ticks.length > 1 ? `${ticks} ${content} ${ticks}` : `\`${content}\``;
 }
 
 /** Escapes Markdown syntax. */
-function plain(text: string): string {
+function escapeMarkdown(text: string): string {
   return safeText(text).replace(/[\\`*_{}[\]<>#|~&]/g, '\\$&');
 }
 
-function typed(commands: readonly string[]): string[] {
-  return commands.length === 0 ? [] : [fenced(commands.join('\n'))];
+function commandBlock(commands: readonly string[]): string[] {
+  return commands.length === 0 ? [] : [fencedCodeBlock(commands.join('\n'))];
 }
 
-function fenced(lines: string): string {
-  const fence = '`'.repeat(Math.max(3, longestRun(lines) + 1));
+function fencedCodeBlock(lines: string): string {
+  const fence = '`'.repeat(Math.max(3, longestBacktickRun(lines) + 1));
   return `${fence}sh\n${lines}\n${fence}`;
 }
 
@@ -76,6 +76,6 @@ function indented(lines: string): string {
   return lines.replace(/^/gm, '   ');
 }
 
-function longestRun(text: string): number {
+function longestBacktickRun(text: string): number {
   return Math.max(0, ...(text.match(/`+/g) ?? []).map((run) => run.length));
 }

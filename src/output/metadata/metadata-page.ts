@@ -1,31 +1,34 @@
 import { sumOf } from '../../basics/lists.js';
-import type { MetadataAnswer } from '../../operations/metadata/save-metadata.js';
-import { lineWith } from '../command-line.js';
+import type { MetadataResult } from '../../operations/metadata/save-metadata.js';
+import { commandWithOptions } from '../command-line.js';
 import type { RunView } from '../page.js';
 import { rfc3339 } from '../../basics/timestamp.js';
-import { paragraphs, proposal } from '../prose.js';
+import { paragraphs, suggestCommand } from '../prose.js';
 import { count, sentenceList } from '../words.js';
 
 /** Limit for text output. JSON output lists every name. */
 const SHOWN_NAMES = 10;
 
 /** Text output of `metadata`. */
-export function renderMetadata(answer: MetadataAnswer, { call, style }: RunView): string {
-  const { url, out, written, topics, errors } = answer;
+export function renderMetadata(result: MetadataResult, { call, style }: RunView): string {
+  const { url, out, written, topics, errors } = result;
   const segments = sumOf(topics, (topic) => topic.segments);
   const total = `${count(topics.length, 'topic')} with ${count(segments, 'segment')}`;
   const lines = written
-    ? [`Written: ${out}, ${total}.`, `Fetched from ${url}${timeOf(answer)}.`, ...remarks(answer)]
+    ? [`Written: ${out}, ${total}.`, `Fetched from ${url}${timeOf(result)}.`, ...remarks(result)]
     : [
         `Not written: ${out}. ${topics.length === 0 ? 'No topic' : `Only ${total}`} could be fetched.`,
       ];
   const text = paragraphs(lines, style);
   if (errors.length === 0 || topics.length === 0 || topics.length > SHOWN_NAMES) return text;
   const others = topics.map(({ name }) => ({ flag: '--topic', value: name }));
-  return text + proposal('To fetch only the available topics', lineWith(call, others), style);
+  return (
+    text +
+    suggestCommand('To fetch only the available topics', commandWithOptions(call, others), style)
+  );
 }
 
-function remarks({ keptAside: oldFile, processNames }: MetadataAnswer): string[] {
+function remarks({ keptAside: oldFile, processNames }: MetadataResult): string[] {
   const lines: string[] = [];
   if (oldFile) {
     const topics = sentenceList(oldFile.topics.slice(0, SHOWN_NAMES));
@@ -46,7 +49,7 @@ function remarks({ keptAside: oldFile, processNames }: MetadataAnswer): string[]
   return lines;
 }
 
-function timeOf({ topics }: MetadataAnswer): string {
+function timeOf({ topics }: MetadataResult): string {
   const oldest = topics.reduce((least, { takenAt }) => Math.min(least, takenAt), Infinity);
   return Number.isFinite(oldest) ? ` at ${rfc3339(BigInt(oldest)) ?? oldest}` : '';
 }

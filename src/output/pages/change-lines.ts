@@ -1,20 +1,25 @@
-import { countUndone, type Problem } from '../../engine/runtime/problem.js';
+import { countBlockingProblems, type Problem } from '../../engine/runtime/problem.js';
 import { count } from '../../basics/counting.js';
-import { applyingLine, diagnosingLine } from '../command-line.js';
+import { applyCommandLine, diagnoseCommandLine } from '../command-line.js';
 import type { ChangeView, RunView } from '../page.js';
-import { breakdown, proposal } from '../prose.js';
+import { breakdown, suggestCommand } from '../prose.js';
 import { labelOf } from '../labels.js';
 
 /* Text shared by all commands that modify files. */
 
 /** The first line of a dry run. Omitted when the plan is followed by a confirmation prompt. */
-export function dryRunBanner({ applied, asks, style }: ChangeView): string {
-  return applied || asks ? '' : `${style.chalk.bold('Dry run: nothing was changed.')}\n\n`;
+export function dryRunBanner({ applied, willPrompt, style }: ChangeView): string {
+  return applied || willPrompt ? '' : `${style.chalk.bold('Dry run: nothing was changed.')}\n\n`;
 }
 
 /** Suggests the command that applies a dry run. */
-export function applyText({ applied, asks, call, style }: ChangeView, hasChanges: boolean): string {
-  return applied || asks || !hasChanges ? '' : proposal('To apply', applyingLine(call), style);
+export function applyText(
+  { applied, willPrompt, call, style }: ChangeView,
+  hasChanges: boolean,
+): string {
+  return applied || willPrompt || !hasChanges
+    ? ''
+    : suggestCommand('To apply', applyCommandLine(call), style);
 }
 
 /** Formats the count of each outcome. In a dry run, the outcomes in `changes` get "would be". */
@@ -31,26 +36,26 @@ export function outcomesText<Outcome extends string>(
   );
 }
 
-export function undoneText(errors: readonly Problem[]): string {
-  const paths = countUndone(errors);
+export function failedPathsText(errors: readonly Problem[]): string {
+  const paths = countBlockingProblems(errors);
   return paths > 0 ? `; ${count(paths, 'path')} could not be processed` : '';
 }
 
-export function goneForGood(loss: string): string {
+export function noBackupWarning(loss: string): string {
   return `DATA LOSS: quarantine is disabled, so ${loss} cannot be restored.`;
 }
 
 /** Maximum number of quarantine entries to list in a suggested `restore` command. */
-export const PASTED_ENTRIES = 3;
+export const MAX_LISTED_ENTRIES = 3;
 
 /**
  * Suggests running `diagnose`. Even after a successful change, starting a node can lose records in
  * other segments or in copies that were skipped.
  */
 export function beforeStartText({ call, style }: RunView): string {
-  return proposal(
+  return suggestCommand(
     'Before starting any node, check for remaining problems',
-    diagnosingLine(call),
+    diagnoseCommandLine(call),
     style,
   );
 }

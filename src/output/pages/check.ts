@@ -1,5 +1,5 @@
 import { LosslessNumber, stringify } from 'lossless-json';
-import type { CaseReport, CheckAnswer } from '../../operations/check/check.js';
+import type { CaseReport, CheckResult } from '../../operations/check/check.js';
 import type { Difference } from '../../policy/common/json-containment.js';
 import type { RunView } from '../page.js';
 import { breakdown } from '../prose.js';
@@ -7,7 +7,7 @@ import { safeText } from '../safe-text.js';
 import { count, number } from '../words.js';
 
 /** Text output of `check`: the failed cases, then totals. */
-export function renderCheck({ cases, summary }: CheckAnswer, { style }: RunView): string {
+export function renderCheck({ cases, summary }: CheckResult, { style }: RunView): string {
   let text = '';
   for (const report of cases) {
     if (report.status !== 'failed') continue;
@@ -51,8 +51,8 @@ function valueText(value: unknown): string {
 }
 
 /** JSON output of `check`. Keys inside expected and actual values keep their spelling. */
-export function checkDocument(answer: CheckAnswer): object {
-  const cases = answer.cases.map(({ differences, ...rest }) => ({
+export function checkDocument(result: CheckResult): object {
+  const cases = result.cases.map(({ differences, ...rest }) => ({
     ...rest,
     ...(differences && {
       differences: differences.map(({ pointer, expected, found }) => ({
@@ -62,7 +62,7 @@ export function checkDocument(answer: CheckAnswer): object {
       })),
     }),
   }));
-  return { ...answer, cases };
+  return { ...result, cases };
 }
 
 /** Converts objects to maps, so that the JSON renderer does not convert keys to snake_case. */

@@ -46,9 +46,9 @@ export class DumpRenderer {
     const { records, damages, gaps, errors } = end;
     if (this.#format === 'table') return records + errors.length === 0 ? 'No records.\n' : '';
     const summary = { records, damages: damages.length, gaps: gaps.length };
-    const answer = { damages, gaps, errors, summary };
+    const result = { damages, gaps, errors, summary };
     // Drop the schema line, which is already part of DOCUMENT_HEAD.
-    const rest = renderJson('dump', answer).replace(SCHEMA_LINE, '');
+    const rest = renderJson('dump', result).replace(SCHEMA_LINE, '');
     return this.#records === 0 ? `${DOCUMENT_HEAD}],\n${rest}` : `\n  ],\n${rest}`;
   }
 }
@@ -62,11 +62,11 @@ export function describeDamage(damage: FileDamage): string {
   const until = shownFrom === null ? '' : ` (output resumes at byte ${number(shownFrom)})`;
   return (
     `${path}: ${reason} at byte ${number(position)}: ` +
-    `${count(unreadableBytes, 'byte')} not shown${until}${behindDamage(damage)}.`
+    `${count(unreadableBytes, 'byte')} not shown${until}${afterCorruptionText(damage)}.`
   );
 }
 
-function behindDamage({ beyond }: FileDamage): string {
+function afterCorruptionText({ beyond }: FileDamage): string {
   if (!beyond) return ' (too large to search for intact records with --limit)';
   const { frames, newFrames } = beyond;
   if (newFrames > 0) return `, with ${count(newFrames, 'intact record')} after the corruption`;
@@ -76,9 +76,12 @@ function behindDamage({ beyond }: FileDamage): string {
 /**
  * Suggests `salvage` if intact records follow the corruption, and `inspect` otherwise.
  *
- * @param rescues returns the directory for salvaged files.
+ * @param salvageDirectory returns the directory for salvaged files.
  */
-export function nextAfterDamage({ path, beyond }: FileDamage, rescues: () => string): string {
-  const isWorthIt = beyond !== null && beyond.newFrames > 0;
-  return `  Next: ${isWorthIt ? salvageLine(path, rescues) : renderCall({ name: 'inspect', operands: [path] })}`;
+export function nextAfterDamage(
+  { path, beyond }: FileDamage,
+  salvageDirectory: () => string,
+): string {
+  const canSalvage = beyond !== null && beyond.newFrames > 0;
+  return `  Next: ${canSalvage ? salvageLine(path, salvageDirectory) : renderCall({ name: 'inspect', operands: [path] })}`;
 }

@@ -1,8 +1,11 @@
 import { dirname } from 'node:path';
 import type { FileReport } from '../../engine/reading/inspect-file.js';
-import { hasRecordsBehind, tellOtherRules } from '../../policy/findings/files/damage.js';
+import {
+  hasRecordsAfterCorruption,
+  describeOtherRules,
+} from '../../policy/findings/files/damage.js';
 import { findingsIn } from '../../policy/findings/kinds.js';
-import { WARNING, wordOf } from '../../policy/findings/finding.js';
+import { WARNING, displayName } from '../../policy/findings/finding.js';
 import type { SegmentGap } from '../../policy/model/copy-holding.js';
 import { gapText } from '../../policy/findings/logs/gap.js';
 import { renderCall } from '../command-line.js';
@@ -24,19 +27,23 @@ export function paintState(
 /**
  * Describes a file that needs attention: the problem, the effect of a restart, and the fix.
  *
- * @param rescues returns the directory for salvaged files.
+ * @param salvageDirectory returns the directory for salvaged files.
  */
-export function renderFinding(file: FileReport, style: Style, rescues: () => string): string {
+export function renderFinding(
+  file: FileReport,
+  style: Style,
+  salvageDirectory: () => string,
+): string {
   const paint = paintState(file.classification, style);
   const findings = findingsIn(file);
-  const heading = findings[0] ? wordOf(findings[0]) : file.classification;
-  const canSalvage = hasRecordsBehind(file);
-  const sentences = [...findings.flatMap((kind) => kind.tell(file)), ...tellOtherRules(file)];
+  const heading = findings[0] ? displayName(findings[0]) : file.classification;
+  const canSalvage = hasRecordsAfterCorruption(file);
+  const sentences = [...findings.flatMap((kind) => kind.tell(file)), ...describeOtherRules(file)];
   if (file.settled)
     sentences.push(
       'Settled: the SETTLED marker confirms that the preceding records match the seal. No action is needed.',
     );
-  if (wantsGoodCopy(file))
+  if (needsIntactCopy(file))
     sentences.push(
       `Repair: use an intact copy, as described below.${canSalvage ? ' If there is none:' : ''}`,
     );
@@ -46,7 +53,7 @@ export function renderFinding(file: FileReport, style: Style, rescues: () => str
     ),
   );
   // Commands are not wrapped, so that they can be pasted.
-  if (canSalvage) lines.push(`Next: ${salvageLine(file.path, rescues)}`);
+  if (canSalvage) lines.push(`Next: ${salvageLine(file.path, salvageDirectory)}`);
   if (findings.some((kind) => kind.remedy(file) === 'reindex'))
     lines.push(`Next: ${renderCall({ name: 'reindex', operands: [file.path] })}`);
   return `${paint(heading)} ${style.chalk.bold(safeText(file.path))}\n${indented(lines)}`;
@@ -64,12 +71,12 @@ export function renderGap(gap: SegmentGap, style: Style): string {
 const INDENT = '  ';
 
 /** Whether the file has missing or corrupt records that must come from another copy. */
-export function wantsGoodCopy(file: FileReport): boolean {
+export function needsIntactCopy(file: FileReport): boolean {
   return findingsIn(file).some((kind) => kind.remedy(file) === 'repair');
 }
 
 /** Renders repair instructions, printed once for all affected files. */
-export function renderGoodCopyAdvice(style: Style): string {
+export function renderRepairAdvice(style: Style): string {
   const text =
     'Repair: stop the nodes, then rebuild the corrupt copies from intact records on other replicas. To preview: ' +
     'malachi repair --node NAME=LOG_DIR --node NAME=LOG_DIR --metadata FILE. Add --apply to write the changes. ' +

@@ -3,8 +3,8 @@ import { itemAt } from '../../basics/lists.js';
 import type { FileReport } from '../../engine/reading/inspect-file.js';
 import { hasFinding, type InspectionEnd } from '../../operations/inspect/inspect.js';
 import { FILE_FINDINGS, FILE_FINDING_KEYS, findingsIn } from '../../policy/findings/kinds.js';
-import { wordOf } from '../../policy/findings/finding.js';
-import { givenUpLines, type GivenUp } from '../../policy/findings/given-up.js';
+import { displayName } from '../../policy/findings/finding.js';
+import { placeholderLines, type PlaceholderRange } from '../../policy/findings/given-up.js';
 import { renderHexView } from '../hex-view.js';
 import { paragraph, breakdown } from '../prose.js';
 import { FILE_COLUMNS, type Cell, type Column } from '../table.js';
@@ -12,13 +12,13 @@ import {
   paintState,
   renderFinding,
   renderGap,
-  renderGoodCopyAdvice,
-  wantsGoodCopy,
+  renderRepairAdvice,
+  needsIntactCopy,
 } from './inspect-finding.js';
 import { RootTables } from './root-tables.js';
 import { safeText } from '../safe-text.js';
 import type { Style } from '../style.js';
-import { count, number, sentenceList, shortenApart } from '../words.js';
+import { count, number, sentenceList, abbreviateDistinct } from '../words.js';
 
 const COLUMNS: readonly Column[] = [
   ...FILE_COLUMNS,
@@ -32,36 +32,39 @@ const COLUMNS: readonly Column[] = [
 /** Text output of `inspect`: a table per log directory, a paragraph per finding, then totals. */
 export class InspectionPage {
   readonly #style: Style;
-  readonly #rescues: () => string;
+  readonly #salvageDirectory: () => string;
   readonly #tables: RootTables<FileReport>;
   readonly #mapped: FileReport[] = [];
-  readonly #givenUp: GivenUp[] = [];
+  readonly #placeholders: PlaceholderRange[] = [];
   #findings = '';
-  #wantsGoodCopy = false;
+  #needsIntactCopy = false;
 
-  /** @param rescues returns the directory for salvaged files. */
-  constructor(style: Style, rescues: () => string) {
+  /** @param salvageDirectory returns the directory for salvaged files. */
+  constructor(style: Style, salvageDirectory: () => string) {
     this.#style = style;
-    this.#rescues = rescues;
+    this.#salvageDirectory = salvageDirectory;
     this.#tables = new RootTables(COLUMNS, (file) => rowOf(file, style), style);
   }
 
   item(file: FileReport): string {
     if (file.map) this.#mapped.push(file);
-    for (const stretch of file.filled ?? [])
-      this.#givenUp.push({ segment: file.segment, ...stretch });
+    for (const range of file.filled ?? [])
+      this.#placeholders.push({ segment: file.segment, ...range });
     if (hasFinding(file) || file.otherRules) {
-      this.#findings += `${renderFinding(file, this.#style, this.#rescues)}${hexView(file, this.#style)}\n`;
-      this.#wantsGoodCopy ||= wantsGoodCopy(file);
+      this.#findings += `${renderFinding(file, this.#style, this.#salvageDirectory)}${hexView(file, this.#style)}\n`;
+      this.#needsIntactCopy ||= needsIntactCopy(file);
     }
     return this.#tables.add(file);
   }
 
   end(end: InspectionEnd): string {
-    const closing = [...givenUpLines(this.#givenUp).map(safeText), closingLine(end, this.#style)]
+    const closing = [
+      ...placeholderLines(this.#placeholders).map(safeText),
+      closingLine(end, this.#style),
+    ]
       .map((line) => paragraph(line, this.#style))
       .join('');
-    const repair = this.#wantsGoodCopy ? renderGoodCopyAdvice(this.#style) : '';
+    const repair = this.#needsIntactCopy ? renderRepairAdvice(this.#style) : '';
     const maps = renderMaps(this.#mapped, this.#style);
     const gaps = end.gaps.map((gap) => renderGap(gap, this.#style)).join('');
     return `${this.#tables.end()}${maps}${this.#findings}${gaps}${repair}${closing}`;
@@ -88,7 +91,7 @@ function noteOf(file: FileReport, style: Style): Cell {
   const { fenced, sealed } = file;
   const findings = findingsIn(file)
     .filter(({ counted }) => counted)
-    .map(wordOf);
+    .map(displayName);
   const marker = fenced ? ['fenced'] : sealed ? ['sealed'] : [];
   const text = [...marker, ...findings].join(', ');
   return findings.length > 0 ? { text, paint: style.chalk.red } : { text };
@@ -104,7 +107,7 @@ const PICTURE: Readonly<Record<string, 'green' | 'red' | 'yellow' | 'dim'>> = {
 
 function renderMaps(files: readonly FileReport[], style: Style): string {
   const names = mapNames(files);
-  const shortNames = shortenApart(names, style.columns - MAP_WIDTH - 4);
+  const shortNames = abbreviateDistinct(names, style.columns - MAP_WIDTH - 4);
   let text = '';
   for (const [at, { map }] of files.entries()) {
     if (!map) continue;
@@ -124,10 +127,10 @@ function mapNames(files: readonly FileReport[]): string[] {
   const roots = files.map(({ path }) => dirname(dirname(path)).split('/'));
   const [first = []] = roots;
   const differs = first.findIndex((part, at) => roots.some((root) => root[at] !== part));
-  const isOne = roots.every((root) => root.join('/') === first.join('/'));
+  const isSingleRoot = roots.every((root) => root.join('/') === first.join('/'));
   return files.map(({ segment, baseOffset }, at) => {
     const root = itemAt(roots, at).slice(differs < 0 ? first.length : differs);
-    const place = isOne || root.length === 0 ? '' : `${root.join('/')}/`;
+    const place = isSingleRoot || root.length === 0 ? '' : `${root.join('/')}/`;
     return safeText(`${place}${segment} @${baseOffset}`);
   });
 }

@@ -4,10 +4,10 @@ import type { CopyName } from '../../policy/seal/orphaned-fence.js';
 import { measuredNothing, type PlanAnswer } from '../../engine/assess/plan-overrun.js';
 import type { SkipReason } from '../../policy/seal/skipped-copies.js';
 import type { CommandCall } from '../../policy/common/command-call.js';
-import { nextBatchLine, readingLine, settlingLine } from '../command-line.js';
+import { nextBatchLine, verifyRecordsCommandLine, settleCommandLine } from '../command-line.js';
 import { SKIP_TERMS } from '../explanations/copies.js';
 import type { RunView } from '../page.js';
-import { joinSections, paragraph, paragraphs, proposal } from '../prose.js';
+import { joinSections, paragraph, paragraphs, suggestCommand } from '../prose.js';
 import type { Style } from '../style.js';
 import { renderTable, COPY_COLUMN, type Row, type Column } from '../table.js';
 import { unreachedText } from './seal-lines.js';
@@ -51,7 +51,7 @@ export function renderPlan(plan: PlanAnswer, { call, style }: RunView): string {
     renderFences(plan.orphanedFences, style),
     renderConfirmed(plan.confirmed, style),
     renderSkipped(plan, style),
-    closing(plan, style) + sizesText(plan, call, style),
+    renderSummary(plan, style) + sizesText(plan, call, style),
   ];
   return joinSections(sections);
 }
@@ -74,7 +74,9 @@ function renderBatch(plan: PlanAnswer, call: CommandCall, style: Style): string 
     : '';
   const sum = `This batch covers ${number(actions.length)} of ${count(unsettled, 'copy', 'copies')}`;
   const rest =
-    remaining > 0 ? proposal(`${sum}. Next batch`, nextBatchLine(call, nextAfter), style) : '';
+    remaining > 0
+      ? suggestCommand(`${sum}. Next batch`, nextBatchLine(call, nextAfter), style)
+      : '';
   const table = section(style.chalk.yellow(title), ACTION_COLUMNS, rows, style);
   return table + legend + wrapAroundText(plan, style) + rest + settlingText(call, style);
 }
@@ -92,8 +94,8 @@ function wrapAroundText({ after, actions }: PlanAnswer, style: Style): string {
 }
 
 function settlingText(call: CommandCall, style: Style): string {
-  const line = settlingLine(call);
-  if (line !== null) return proposal('To settle them, first as a dry run', line, style);
+  const line = settleCommandLine(call);
+  if (line !== null) return suggestCommand('To settle them, first as a dry run', line, style);
   return paragraph(
     'To settle: save the plan (--json > plan.json), and on each host run ' +
       'malachi settle --plan plan.json --node NAME=LOG_DIR, first without --apply.',
@@ -153,14 +155,14 @@ function renderSkipped({ skipped }: PlanAnswer, style: Style): string {
 /** Warns that a matching size does not prove that the records are intact. */
 function sizesText({ measured }: PlanAnswer, call: CommandCall, style: Style): string {
   if (measured === 0) return '';
-  const line = readingLine(call);
+  const line = verifyRecordsCommandLine(call);
   const text = 'Only sizes were checked: a copy of the correct size can still be corrupt.';
   if (line === null)
     return paragraph(`${text} Run malachi inspect on each host to verify the records.`, style);
-  return proposal(`${text} To verify the records`, line, style);
+  return suggestCommand(`${text} To verify the records`, line, style);
 }
 
-function closing(plan: PlanAnswer, style: Style): string {
+function renderSummary(plan: PlanAnswer, style: Style): string {
   const { yellow, red, green } = style.chalk;
   const parts: string[] = [];
   if (plan.unsettled > 0) parts.push(yellow(`${number(plan.unsettled)} overrun`));

@@ -1,12 +1,12 @@
 import type { RecoveryEnd } from '../../operations/recover/recover.js';
 import type { RecoveredFileReport, BegunRecovery } from '../../operations/recover/recover-file.js';
-import { tellOtherRules } from '../../policy/findings/files/damage.js';
+import { describeOtherRules } from '../../policy/findings/files/damage.js';
 import { mayBeRecordText } from '../../policy/findings/files/torn.js';
-import { restoringLine } from '../command-line.js';
+import { restoreCommandLine } from '../command-line.js';
 import type { ChangeView } from '../page.js';
 import { breakdown, paragraph } from '../prose.js';
 import { FILE_COLUMNS, type Column, type Row } from '../table.js';
-import { applyText, dryRunBanner, goneForGood, undoneText } from './change-lines.js';
+import { applyText, dryRunBanner, noBackupWarning, failedPathsText } from './change-lines.js';
 import { paintState, renderGap } from './inspect-finding.js';
 import { RootTables } from './root-tables.js';
 import { salvageLine } from '../salvage-line.js';
@@ -26,22 +26,22 @@ const COLUMNS: readonly Column[] = [
 /** Text output of `recover`: the outcome for each file, reasons for refusals, and next steps. */
 export class RecoveryPage {
   readonly #run: ChangeView;
-  readonly #rescues: () => string;
+  readonly #salvageDirectory: () => string;
   readonly #tables: RootTables<RecoveredFileReport>;
   #paragraphs = '';
   /** Cleared once printed. */
   #banner: string;
 
-  /** @param rescues returns the directory for salvaged files. */
-  constructor(run: ChangeView, rescues: () => string) {
+  /** @param salvageDirectory returns the directory for salvaged files. */
+  constructor(run: ChangeView, salvageDirectory: () => string) {
     this.#run = run;
-    this.#rescues = rescues;
+    this.#salvageDirectory = salvageDirectory;
     this.#banner = dryRunBanner(run);
     this.#tables = new RootTables(COLUMNS, (file) => rowOf(file, run), run.style);
   }
 
   item(file: RecoveredFileReport): string {
-    this.#paragraphs += paragraphOf(file, this.#run, this.#rescues);
+    this.#paragraphs += paragraphOf(file, this.#run, this.#salvageDirectory);
     const text = this.#banner + this.#tables.add(file);
     this.#banner = '';
     return text;
@@ -49,7 +49,7 @@ export class RecoveryPage {
 
   end(end: RecoveryEnd): string {
     const gaps = end.gaps.map((gap) => renderGap(gap, this.#run.style));
-    return `${this.#banner}${this.#tables.end()}${this.#paragraphs}${gaps.join('')}${closing(end, this.#run)}`;
+    return `${this.#banner}${this.#tables.end()}${this.#paragraphs}${gaps.join('')}${renderSummary(end, this.#run)}`;
   }
 }
 
@@ -69,12 +69,15 @@ function rowOf(file: RecoveredFileReport, { applied, style }: ChangeView): Row {
 
 function paragraphOf(
   file: RecoveredFileReport,
-  { applied, style, keepsNothing }: ChangeView,
-  rescues: () => string,
+  { applied, style, quarantineDisabled }: ChangeView,
+  salvageDirectory: () => string,
 ): string {
   const { outcome, reason, quarantine, validBytes, fileBytes, beyond } = file;
   const text = (words: string): string => paragraph(words, style, 2);
-  const notes = [...(file.begun ? [begunWords(file.begun, applied)] : []), ...tellOtherRules(file)]
+  const notes = [
+    ...(file.begun ? [interruptedText(file.begun, applied)] : []),
+    ...describeOtherRules(file),
+  ]
     .map(text)
     .join('');
   const title = `${style.chalk.bold(safeText(file.path))}\n${notes}`;
@@ -82,18 +85,18 @@ function paragraphOf(
     case 'refused':
       // A refusal without a reason is reported as an error instead.
       if (reason === null) return '';
-      return `${title}${text(`refused: ${reason}.`)}  Next: ${salvageLine(file.path, rescues)}\n\n`;
+      return `${title}${text(`refused: ${reason}.`)}  Next: ${salvageLine(file.path, salvageDirectory)}\n\n`;
     case 'preserved':
       return `${title}${text('After a restart, the node keeps the corrupt data and rejects appends. Repair this copy from another replica.')}\n`;
     case 'discarded': {
       const tail = `${count(fileBytes - validBytes, 'byte')} starting at byte ${number(validBytes)}`;
       const start = applied ? `Discarded ${tail}.` : `Would discard ${tail}.`;
       const loss = lostRecords(beyond, applied);
-      if (keepsNothing) loss.push(goneForGood('the discarded data'));
+      if (quarantineDisabled) loss.push(noBackupWarning('the discarded data'));
       const undoLines =
         quarantine === null
           ? ''
-          : `  Backed up in ${safeText(quarantine)}\n  To undo: ${restoringLine([quarantine])}\n`;
+          : `  Backed up in ${safeText(quarantine)}\n  To undo: ${restoreCommandLine([quarantine])}\n`;
       const warning = file.mayBeRecord ? text(mayBeRecordText(file)) : '';
       return `${title}${[start, ...loss].map(text).join('')}${warning}${undoLines}\n`;
     }
@@ -104,7 +107,7 @@ function paragraphOf(
 }
 
 /** Describes how an interrupted recovery is handled. */
-function begunWords({ outcome, entry }: BegunRecovery, isApplied: boolean): string {
+function interruptedText({ outcome, entry }: BegunRecovery, isApplied: boolean): string {
   const verb = isApplied ? 'was' : 'would be';
   return outcome === 'finished'
     ? `An interrupted recovery ${verb} completed, reusing its backup.`
@@ -126,13 +129,13 @@ function lostRecords(beyond: RecoveredFileReport['beyond'], isApplied: boolean):
   return [`DATA LOSS: the ${tailHas} ${count(newFrames, 'intact record')}${offsets}.`, ...oldText];
 }
 
-function closing({ summary, errors }: RecoveryEnd, view: ChangeView): string {
+function renderSummary({ summary, errors }: RecoveryEnd, view: ChangeView): string {
   const outcomes = breakdown(
     ['none', 'discarded', 'extended', 'preserved', 'refused'],
     summary,
     (amount, outcome) => `${amount} ${wordsFor(outcome, summary[outcome], view.applied)}`,
   );
-  const line = `${count(summary.files, 'file')}${outcomes}${undoneText(errors)}.`;
+  const line = `${count(summary.files, 'file')}${outcomes}${failedPathsText(errors)}.`;
   return paragraph(line, view.style) + applyText(view, summary.due > 0);
 }
 

@@ -1,9 +1,9 @@
 import type { ReindexedFile } from '../../operations/reindex/reindex-file.js';
-import type { ReindexAnswer } from '../../operations/reindex/reindex.js';
+import type { ReindexResult } from '../../operations/reindex/reindex.js';
 import type { RunView, ChangeView } from '../page.js';
 import { breakdown, paragraph } from '../prose.js';
 import { FILE_COLUMNS, type Column, type Row } from '../table.js';
-import { applyText, dryRunBanner, undoneText } from './change-lines.js';
+import { applyText, dryRunBanner, failedPathsText } from './change-lines.js';
 import { RootTables } from './root-tables.js';
 import { type Style } from '../style.js';
 import { count, number, numberOr } from '../words.js';
@@ -16,17 +16,17 @@ const COLUMNS: readonly Column[] = [
 ];
 
 /** Text output of `reindex`: the state of each sidecar index, and next steps. */
-export function renderReindex(answer: ReindexAnswer, view: RunView): string {
+export function renderReindex(result: ReindexResult, view: RunView): string {
   const { style } = view;
-  const rebuilt: Column = { head: answer.applied ? 'REBUILT' : 'WOULD REBUILD', align: 'right' };
+  const rebuilt: Column = { head: result.applied ? 'REBUILT' : 'WOULD REBUILD', align: 'right' };
   const table = new RootTables(
     [...COLUMNS, rebuilt],
     (file: ReindexedFile) => rowOf(file, style),
     style,
   );
-  const tables = answer.files.map((file) => table.add(file)).join('') + table.end();
-  const run = { ...view, applied: answer.applied };
-  return dryRunBanner(run) + tables + closing(answer, run);
+  const tables = result.files.map((file) => table.add(file)).join('') + table.end();
+  const run = { ...view, applied: result.applied };
+  return dryRunBanner(run) + tables + renderSummary(result, run);
 }
 
 /** The key order is also the order of states in the summary line. */
@@ -56,7 +56,7 @@ function rowOf(file: ReindexedFile, style: Style): Row {
   ];
 }
 
-function closing({ applied, summary, errors }: ReindexAnswer, view: ChangeView): string {
+function renderSummary({ applied, summary, errors }: ReindexResult, view: ChangeView): string {
   const outcome = breakdown(Object.keys(COLOURS) as ReindexedFile['state'][], summary);
   const remark =
     summary.unsealed > 0
@@ -70,6 +70,6 @@ function closing({ applied, summary, errors }: ReindexAnswer, view: ChangeView):
     summary.lost_end > 0
       ? ' Indexes that refer to lost records are preserved as evidence. See malachi explain lost_end.'
       : '';
-  const line = `${indexes}${outcome}${remark}${undoneText(errors)}.${end}${proof}`;
+  const line = `${indexes}${outcome}${remark}${failedPathsText(errors)}.${end}${proof}`;
   return paragraph(line, view.style) + applyText(view, summary.rebuilt > 0);
 }

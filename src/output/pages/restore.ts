@@ -1,5 +1,5 @@
 import { sumOf } from '../../basics/lists.js';
-import type { RestoreAnswer } from '../../operations/restore/restore-entries.js';
+import type { RestoreResult } from '../../operations/restore/restore-entries.js';
 import type { Restoration } from '../../operations/restore/restore.js';
 import type { RunView, ChangeView } from '../page.js';
 import { safeText } from '../safe-text.js';
@@ -15,10 +15,10 @@ const COLUMNS: readonly Column[] = [
 ];
 
 /** Text output of `restore`: the changed files and their new sizes, per quarantine entry. */
-export function renderRestoration(answer: RestoreAnswer, view: RunView): string {
-  const run = { ...view, applied: answer.applied };
-  const sections = answer.results.map((copy) => renderCopy(copy, run));
-  return dryRunBanner(run) + [...sections, closing(answer, run)].join('\n');
+export function renderRestoration(result: RestoreResult, view: RunView): string {
+  const run = { ...view, applied: result.applied };
+  const sections = result.results.map((copy) => renderCopy(copy, run));
+  return dryRunBanner(run) + [...sections, renderSummary(result, run)].join('\n');
 }
 
 function renderCopy(
@@ -42,7 +42,7 @@ function renderCopy(
   return title + renderTable(COLUMNS, rows, style) + warnings.join('');
 }
 
-function closing({ applied, results, errors }: RestoreAnswer, view: ChangeView): string {
+function renderSummary({ applied, results, errors }: RestoreResult, view: ChangeView): string {
   const changes = results.filter(({ files }) => files.length > 0);
   const bytes = sumOf(changes, ({ restoredBytes }) => restoredBytes);
   const directories = new Set(changes.map(({ directory }) => directory));

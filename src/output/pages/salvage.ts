@@ -30,10 +30,10 @@ export function* framesJson(source: ByteSource, span: FrameSpan): Generator<Uint
 }
 
 /** Text output of `salvage`: corrupt regions, skipped and missing records, and totals. */
-export function renderSalvage(answer: Salvage, output: string | null, style: Style): string {
-  const { damaged, healed, outOfSequence, missing } = answer;
+export function renderSalvage(result: Salvage, output: string | null, style: Style): string {
+  const { damaged, healed, outOfSequence, missing } = result;
   const { red, yellow, bold } = style.chalk;
-  const lines: string[] = [bold(safeText(answer.path))];
+  const lines: string[] = [bold(safeText(result.path))];
   for (const { position, bytes, path } of damaged.list.slice(0, SHOWN)) {
     lines.push(
       `  ${red('corrupt')}  ${count(bytes, 'byte')} at byte ${number(position)}${ofFile(path)}`,
@@ -55,7 +55,7 @@ export function renderSalvage(answer: Salvage, output: string | null, style: Sty
     lines.push(`  ${yellow('missing')}  ${offsetsText(range)}`);
   }
   if (missing.list.length > SHOWN) lines.push(`  … ${count(missing.offsets, 'offset')} missing`);
-  const closing = closingLines(answer, output).map((line) => paragraph(line, style));
+  const closing = closingLines(result, output).map((line) => paragraph(line, style));
   return `${lines.join('\n')}${lines.length > 1 ? '\n\n' : '\n'}${closing.join('')}`;
 }
 
@@ -67,18 +67,18 @@ function more(total: number, noun: string, plural?: string): string[] {
   return total > SHOWN ? [`  … ${count(total, noun, plural)}`] : [];
 }
 
-function closingLines(answer: Salvage, output: string | null): string[] {
-  const { records, bytes, damaged, outOfSequence } = answer;
+function closingLines(result: Salvage, output: string | null): string[] {
+  const { records, bytes, damaged, outOfSequence } = result;
 
   const place = output === null ? '' : ` to ${safeText(output)}`;
   const leftOut = outOfSequence.kept ? 0 : outOfSequence.count;
   return [
-    `${count(records, 'record')}${offsetsNote(answer)}, ${count(bytes, 'byte')} written${place}.`,
+    `${count(records, 'record')}${offsetsNote(result)}, ${count(bytes, 'byte')} written${place}.`,
     `${count(damaged.bytes, 'byte')} corrupt, ${count(leftOut, 'record')} left out, ` +
-      `${count(answer.missing.offsets, 'offset')} missing.`,
-    ...(answer.healed.count > 0
+      `${count(result.missing.offsets, 'offset')} missing.`,
+    ...(result.healed.count > 0
       ? [
-          `${count(answer.healed.count, 'record')} healed: the checksum located a single flipped bit. In rare cases ` +
+          `${count(result.healed.count, 'record')} healed: the checksum located a single flipped bit. In rare cases ` +
             'the correction is wrong. See malachi explain healed.',
         ]
       : []),
@@ -92,8 +92,8 @@ function closingLines(answer: Salvage, output: string | null): string[] {
  * Warns if the salvaged file is unsafe to give to a node, or must be renamed first. A node derives
  * offsets from record positions, so missing or extra records shift all later offsets.
  */
-export function placeLines(answer: Salvage, output: string): string[] {
-  const { missing, outOfSequence, fromOffset, toOffset, logName, records } = answer;
+export function placementWarnings(result: Salvage, output: string): string[] {
+  const { missing, outOfSequence, fromOffset, toOffset, logName, records } = result;
   if (records > 0 && (missing.offsets > 0n || outOfSequence.kept)) {
     const why = missing.offsets > 0n ? 'missing offsets' : 'records out of sequence';
     return [
@@ -102,8 +102,8 @@ export function placeLines(answer: Salvage, output: string): string[] {
       `  Next: malachi explain salvage`,
     ];
   }
-  const isPiece = fromOffset !== null || toOffset !== null;
-  if (isPiece || logName === null || basename(output) === logName) return [];
+  const isRangeExport = fromOffset !== null || toOffset !== null;
+  if (isRangeExport || logName === null || basename(output) === logName) return [];
   const [from, to] = [output, join(dirname(output), logName)].map(shellWord);
   return [
     `Rename the file to ${logName} (its first offset) before use.`,

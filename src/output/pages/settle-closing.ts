@@ -1,23 +1,23 @@
 import { dirname } from 'node:path';
 import { sumOf } from '../../basics/lists.js';
-import type { SettleAnswer } from '../../operations/settle/settle.js';
+import type { SettleResult } from '../../operations/settle/settle.js';
 import { offsetsText } from '../../basics/counting.js';
 import { SEAL_OUTCOMES, type SealOutcome } from '../../policy/seal/seal-decision.js';
 import {
-  checkingLine,
+  verifySettleCommandLine,
   nextBatchLine,
-  readingLine,
+  verifyRecordsCommandLine,
   METADATA_LINE,
-  restoringLine,
+  restoreCommandLine,
 } from '../command-line.js';
 import type { RunView, ChangeView } from '../page.js';
-import { paragraph, proposal } from '../prose.js';
+import { paragraph, suggestCommand } from '../prose.js';
 import {
   applyText,
   beforeStartText,
-  goneForGood,
+  noBackupWarning,
   outcomesText,
-  PASTED_ENTRIES,
+  MAX_LISTED_ENTRIES,
 } from './change-lines.js';
 import { unreachedText } from './seal-lines.js';
 import { safeText } from '../safe-text.js';
@@ -25,69 +25,70 @@ import { type Style } from '../style.js';
 import { count, number, sentenceList, shellWord } from '../words.js';
 
 /** Renders the totals of `settle`, unresolved problems, and commands to apply, undo or verify. */
-export function renderSettlingClosing(answer: SettleAnswer, view: ChangeView): string {
-  const { applied, results } = answer;
-  const { style, asks, keepsNothing } = view;
-  const isDue = results.some(({ changedFiles }) => changedFiles > 0);
-  const hasCut = results.some(({ cut }) => cut);
-  const summary = results.length === 0 ? 'Nothing to settle.' : summaryLine(answer, view);
-  const warning = hasCut && keepsNothing ? [goneForGood('the truncated data')] : [];
+export function renderSettleSummary(result: SettleResult, view: ChangeView): string {
+  const { applied, results } = result;
+  const { style, willPrompt, quarantineDisabled } = view;
+  const hasChanges = results.some(({ changedFiles }) => changedFiles > 0);
+  const hasTruncation = results.some(({ cut }) => cut);
+  const summary = results.length === 0 ? 'Nothing to settle.' : summaryLine(result, view);
+  const warning =
+    hasTruncation && quarantineDisabled ? [noBackupWarning('the truncated data')] : [];
   let text =
-    unreachedText(answer.unreached ?? [], style) +
-    unownedText(answer, style) +
+    unreachedText(result.unreached ?? [], style) +
+    unownedText(result, style) +
     [summary, ...warning].map((line) => paragraph(line, style)).join('') +
-    leftText(answer, view);
-  if (!asks && (!applied || answer.remaining > 0)) text += sizesText(answer, view);
-  if (!applied) return text + applyText(view, isDue);
+    unresolvedText(result, view);
+  if (!willPrompt && (!applied || result.remaining > 0)) text += sizesText(result, view);
+  if (!applied) return text + applyText(view, hasChanges);
   const entries = results.flatMap(({ quarantine }) => quarantine ?? []);
-  text += undoText(hasCut ? 'truncated' : 'replaced', entries, view);
-  if (isDue) text += proposal('To verify', checkingLine(view.call), style);
-  return text + nextText(answer, view);
+  text += undoText(hasTruncation ? 'truncated' : 'replaced', entries, view);
+  if (hasChanges) text += suggestCommand('To verify', verifySettleCommandLine(view.call), style);
+  return text + nextText(result, view);
 }
 
 /** Outcomes that need --apply to take effect. The other outcomes are findings. */
 export const SETTLED_OUTCOMES: readonly SealOutcome[] = ['trimmed', 'fenced', 'confirmed'];
 
-function summaryLine({ results, remaining, summary }: SettleAnswer, view: ChangeView): string {
+function summaryLine({ results, remaining, summary }: SettleResult, view: ChangeView): string {
   const head = count(results.length, 'copy', 'copies');
   const restText =
     remaining > 0 ? `; ${count(remaining, 'copy is', 'copies are')} left for a later batch` : '';
   return `${head}${outcomesText(SEAL_OUTCOMES, SETTLED_OUTCOMES, summary, view)}${restText}.`;
 }
 
-function unownedText({ unowned, results, applied }: SettleAnswer, style: Style): string {
-  const cutSegments = new Set(
+function unownedText({ unowned, results, applied }: SettleResult, style: Style): string {
+  const truncatedSegments = new Set(
     results.flatMap(({ outcome, segment }) => (outcome === 'trimmed' ? segment : [])),
   );
   const places = unowned
-    .filter(({ segment }) => cutSegments.has(segment))
+    .filter(({ segment }) => truncatedSegments.has(segment))
     .map((gap) => `${offsetsText(gap)}, after ${safeText(gap.segment)}`);
   if (places.length === 0) return '';
   const text =
     `DATA LOSS: no segment in the metadata covers ${places.join('; ')}. Records at these offsets ${applied ? 'were' : 'would be'} removed, and no ` +
     'other segment has them. Refresh the metadata to check that it is correct';
-  return proposal(text, METADATA_LINE, style);
+  return suggestCommand(text, METADATA_LINE, style);
 }
 
-function nextText({ measured, remaining, nextAfter }: SettleAnswer, view: RunView): string {
+function nextText({ measured, remaining, nextAfter }: SettleResult, view: RunView): string {
   if (remaining === 0) return beforeStartText(view);
   if (nextAfter === null) return '';
   return measured === null
     ? `For the next batch, plan again with --after ${shellWord(nextAfter)}.\n`
-    : proposal('Next batch', nextBatchLine(view.call, nextAfter), view.style);
+    : suggestCommand('Next batch', nextBatchLine(view.call, nextAfter), view.style);
 }
 
 /** Warns that copies matching the sealed size were not read. */
-function sizesText({ measured, results }: SettleAnswer, { call, style }: RunView): string {
+function sizesText({ measured, results }: SettleResult, { call, style }: RunView): string {
   if (measured === null || measured <= results.length) return '';
   const which = results.length === 0 ? '' : ' for the other copies';
   const text = `Only sizes were checked${which}: a copy of the correct size can still be corrupt. To verify the records`;
-  return proposal(text, readingLine(call), style);
+  return suggestCommand(text, verifyRecordsCommandLine(call), style);
 }
 
 /** Lists the problems that this run could not address and that still need attention. */
-function leftText(
-  { waiting, shortCopies, orphanedFences, elsewhere }: SettleAnswer,
+function unresolvedText(
+  { waiting, shortCopies, orphanedFences, elsewhere }: SettleResult,
   { call, style }: RunView,
 ): string {
   let text = '';
@@ -96,7 +97,7 @@ function leftText(
   if (orphanedFences) findings.push(count(orphanedFences, 'orphaned fence'));
   if (findings.length > 0) {
     const line = `Found ${sentenceList(findings)}, which settle cannot fix. For details`;
-    text += proposal(line, checkingLine(call), style);
+    text += suggestCommand(line, verifySettleCommandLine(call), style);
   }
   if (waiting > 0) {
     const line = `Skipped ${count(waiting, 'segment')} with a replica whose node was not given. Add it with --node, or use --partial.`;
@@ -122,8 +123,8 @@ function undoText(
   const [first] = entries;
   if (first === undefined) return '';
   const place = `The ${change} data is backed up in ${safeText(dirname(first))}`;
-  if (entries.length <= PASTED_ENTRIES)
-    return proposal(`${place}. To undo`, restoringLine(entries, call), style);
+  if (entries.length <= MAX_LISTED_ENTRIES)
+    return suggestCommand(`${place}. To undo`, restoreCommandLine(entries, call), style);
   const text = `${place}, in ${number(entries.length)} entries. To restore every backup there, including those from other runs`;
-  return proposal(text, restoringLine([dirname(first)], call), style);
+  return suggestCommand(text, restoreCommandLine([dirname(first)], call), style);
 }

@@ -1,10 +1,10 @@
 import { copyName } from '../../control-plane/copy-key.js';
 import type { SealResult } from '../../operations/settle/seal-result.js';
-import type { SettleAnswer } from '../../operations/settle/settle.js';
+import type { SettleResult } from '../../operations/settle/settle.js';
 import type { SealOutcome } from '../../policy/seal/seal-decision.js';
 import type { ChangeView, RunView } from '../page.js';
 import { joinSections, paragraphs } from '../prose.js';
-import { renderSettlingClosing, SETTLED_OUTCOMES } from './settle-closing.js';
+import { renderSettleSummary, SETTLED_OUTCOMES } from './settle-closing.js';
 import { safeText } from '../safe-text.js';
 import { type Style } from '../style.js';
 import { renderTable, COPY_COLUMN, type Column, type Row } from '../table.js';
@@ -27,13 +27,13 @@ function painter(outcome: SealOutcome, style: Style): (text: string) => string {
 }
 
 /** Text output of `settle`: a table of outcomes, details for each copy, and next steps. */
-export function renderSettling(answer: SettleAnswer, view: RunView): string {
-  const { results, applied } = answer;
+export function renderSettling(result: SettleResult, view: RunView): string {
+  const { results, applied } = result;
   const run = { ...view, applied };
   const rows = results.map((copy) => rowOf(copy, run));
   const table = rows.length === 0 ? '' : renderTable(COLUMNS, rows, view.style);
   const details = results.map((copy) => detailsText(copy, run)).join('');
-  return dryRunBanner(run) + joinSections([table, details, renderSettlingClosing(answer, run)]);
+  return dryRunBanner(run) + joinSections([table, details, renderSettleSummary(result, run)]);
 }
 
 function rowOf(copy: SealResult, { applied, style }: ChangeView): Row {

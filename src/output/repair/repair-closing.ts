@@ -1,7 +1,7 @@
 import { dirname } from 'node:path';
 import {
   REPAIR_OUTCOMES,
-  mendsIn,
+  countRepaired,
   type RepairEnd,
   type RepairOutcome,
 } from '../../operations/repair/repair-answer.js';
@@ -11,9 +11,9 @@ import { surplus } from '../../policy/findings/copies/surplus.js';
 import { legendOf, type Legend } from '../../policy/findings/finding.js';
 import { filledRecords } from '../../policy/findings/given-up.js';
 import { conflictingRecords } from '../../policy/findings/segments/conflict.js';
-import { isCarried } from '../../policy/digests/piece-calls.js';
+import { isStagedPath } from '../../policy/digests/piece-calls.js';
 import { limitThatPasses } from '../../policy/repair/mend-limit.js';
-import { applyingLine, hasOption, valuesOf, restoringLine } from '../command-line.js';
+import { applyCommandLine, hasOption, valuesOf, restoreCommandLine } from '../command-line.js';
 import { staleCopy } from '../explanations/copies.js';
 import { OUTCOME_TERMS } from '../explanations/repairing.js';
 import type { ChangeView, RunView } from '../page.js';
@@ -22,9 +22,9 @@ import { safeText } from '../safe-text.js';
 import { count, number, sentenceList } from '../words.js';
 import {
   beforeStartText,
-  goneForGood,
+  noBackupWarning,
   outcomesText,
-  PASTED_ENTRIES,
+  MAX_LISTED_ENTRIES,
 } from '../pages/change-lines.js';
 import { labelOf } from '../labels.js';
 
@@ -54,21 +54,21 @@ export interface RepairTally {
   readonly entries: string[];
 }
 
-export function renderRepairClosing(end: RepairEnd, tally: RepairTally, run: ChangeView): string {
+export function renderRepairSummary(end: RepairEnd, tally: RepairTally, run: ChangeView): string {
   const { summary, overLimit, foreign } = end;
-  const { applied, call, style, asks, keepsNothing } = run;
+  const { applied, call, style, willPrompt, quarantineDisabled } = run;
   const remarks = [summaryLine(end, tally, run)];
-  if (keepsNothing && !tally.areNew && mendsIn(summary) > 0) {
-    remarks.push(goneForGood('the replaced data'));
+  if (quarantineDisabled && !tally.areNew && countRepaired(summary) > 0) {
+    remarks.push(noBackupWarning('the replaced data'));
   }
   for (const { node, mends, segments } of overLimit) {
     const copies = `${number(mends)} of ${count(segments, 'copy', 'copies')}`;
     remarks.push(`${node}: ${copies} to repair. Check that the correct volume is mounted.`);
   }
   for (const outcome of REPAIR_OUTCOMES) {
-    const isTold = summary[outcome] > 0 && (outcome !== 'conflict' || tally.differ);
+    const isReported = summary[outcome] > 0 && (outcome !== 'conflict' || tally.differ);
     const legend = LEGENDS[outcome];
-    if (!isTold || !legend) continue;
+    if (!isReported || !legend) continue;
     remarks.push(legendOf(labelOf(outcome), legend));
     if (outcome === 'healed' || outcome === 'spliced')
       remarks.push(`For the risk of a wrong result, see malachi explain ${outcome}.`);
@@ -95,8 +95,8 @@ export function renderRepairClosing(end: RepairEnd, tally: RepairTally, run: Cha
   const text = paragraphs(remarks, style);
   const next = tally.areNew ? '' : nextText(run);
   if (applied) return text + undoText(tally.entries, call) + next;
-  if (mendsIn(summary) === 0) return text + next;
-  if (asks) return text;
+  if (countRepaired(summary) === 0) return text + next;
+  if (willPrompt) return text;
   const condition = overLimit.length > 0 ? ', once you have checked the volume' : '';
   const lines = applyingLines(call, limitThatPasses(overLimit), tally);
   return `${text}To apply${condition}:\n${indented(lines)}`;
@@ -114,15 +114,15 @@ function applyingLines(
   const isGiven = hasOption(call, '--prefer');
   const byNode = groupBy(isGiven ? [] : preferences, ({ node }) => node);
   if (byNode.size <= 1 && !differ)
-    return [applyingLine(call, [...limit, ...optionsOf('--prefer', byNode.keys())])];
+    return [applyCommandLine(call, [...limit, ...optionsOf('--prefer', byNode.keys())])];
   const preferring = [...byNode].map(([node, group]) => {
     const segments = optionsOf(
       '--segment',
       group.map(({ segment }) => segment),
     );
-    return applyingLine(call, [...limit, ...segments, ...optionsOf('--prefer', [node])]);
+    return applyCommandLine(call, [...limit, ...segments, ...optionsOf('--prefer', [node])]);
   });
-  return [...preferring, applyingLine(call, limit)];
+  return [...preferring, applyCommandLine(call, limit)];
 }
 
 /** Warns that an unavailable copy may be the longest, so resyncing the others is not enough. */
@@ -140,12 +140,12 @@ function absentText({ absent, absentSegments }: RepairTally): string {
 
 /** Suggests `diagnose`, except for transferred copies, which do not reflect their hosts' state. */
 function nextText(view: RunView): string {
-  if (valuesOf(view.call, '--node').some(isCarried))
+  if (valuesOf(view.call, '--node').some(isStagedPath))
     return 'The copies on the other hosts are unchanged. Do not start any node yet.\nContinue with the recovery steps from diagnose.\n';
   return beforeStartText(view);
 }
 
-const MENDS: readonly RepairOutcome[] = ['mended', 'healed', 'spliced', 'filled'];
+const REPAIRED_OUTCOMES: readonly RepairOutcome[] = ['mended', 'healed', 'spliced', 'filled'];
 
 function summaryLine(
   { summary }: RepairEnd,
@@ -154,13 +154,13 @@ function summaryLine(
 ): string {
   if (copies === 0) return 'No copy to repair was found.';
   const head = `${count(copies, 'copy', 'copies')} of ${count(segments, 'segment')}`;
-  return `${head}${outcomesText(REPAIR_OUTCOMES, MENDS, summary, view)}.`;
+  return `${head}${outcomesText(REPAIR_OUTCOMES, REPAIRED_OUTCOMES, summary, view)}.`;
 }
 
 function undoText(entries: readonly string[], call: CommandCall): string {
   const [first] = entries;
   if (first === undefined) return '';
-  const areFew = entries.length <= PASTED_ENTRIES;
+  const areFew = entries.length <= MAX_LISTED_ENTRIES;
   const purpose = `To undo${areFew ? '' : ' the first repair'}`;
-  return `The replaced data is backed up in ${safeText(dirname(first))}. ${purpose}:\n  ${restoringLine(areFew ? entries : [first], call)}\n`;
+  return `The replaced data is backed up in ${safeText(dirname(first))}. ${purpose}:\n  ${restoreCommandLine(areFew ? entries : [first], call)}\n`;
 }

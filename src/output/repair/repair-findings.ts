@@ -19,15 +19,15 @@ const SHOWN_DIGEST = 12;
 /**
  * Lists the missing records and the time window in which they were written.
  *
- * @param isAll whether every copy could be read.
+ * @param allCopiesRead whether every copy could be read.
  */
-export function missingText(losses: readonly LostRecords[], isAll: boolean): string[] {
+export function missingText(losses: readonly LostRecords[], allCopiesRead: boolean): string[] {
   if (losses.length === 0) return [];
   const records = countOffsets(losses);
   const lines = losses
     .slice(0, SHOWN)
     .map((range) => `missing: ${[offsetsText(range), ...writtenTimes(range)].join(', ')}`);
-  const where = isAll ? 'every copy and donor' : 'every copy that could be read';
+  const where = allCopiesRead ? 'every copy and donor' : 'every copy that could be read';
   const sum = `${count(records, 'record is', 'records are')} corrupt or missing in ${where}.`;
   return [sum, ...lines, ...more(losses.length)];
 }

@@ -5,8 +5,8 @@ import type {
   RepairEnd,
   RepairOutcome,
 } from '../../operations/repair/repair-answer.js';
-import type { BegunRepair } from '../../engine/assess/repair-task.js';
-import { givenUpLines } from '../../policy/findings/given-up.js';
+import type { InterruptedRepair } from '../../engine/assess/repair-task.js';
+import { placeholderLines } from '../../policy/findings/given-up.js';
 import { nodeToPrefer } from '../../policy/assess/copy-reason.js';
 import type { ChangeView } from '../page.js';
 import { indented, joinSections, paragraphs } from '../prose.js';
@@ -14,7 +14,7 @@ import { safeText } from '../safe-text.js';
 import { type Style } from '../style.js';
 import { renderTable, COPY_COLUMN, type Column, type Row } from '../table.js';
 import { number, numberOr } from '../words.js';
-import { renderRepairClosing, type RepairTally } from './repair-closing.js';
+import { renderRepairSummary, type RepairTally } from './repair-closing.js';
 import {
   conflictText,
   healedText,
@@ -82,7 +82,7 @@ export class RepairPage {
 
   end(end: RepairEnd): string {
     const table = this.#rows.length === 0 ? '' : renderTable(COLUMNS, this.#rows, this.#run.style);
-    const sections = [table, ...this.#findings, renderRepairClosing(end, this.#tally, this.#run)];
+    const sections = [table, ...this.#findings, renderRepairSummary(end, this.#tally, this.#run)];
     return dryRunBanner(this.#run) + joinSections(sections);
   }
 }
@@ -102,13 +102,18 @@ function rowOf(segment: string, copy: RepairedCopy, { applied, style }: ChangeVi
   ];
 }
 
-const IN_PART: ReadonlySet<RepairOutcome> = new Set(['short', 'unsettled', 'skipped', 'stale']);
+const WARNING_OUTCOMES: ReadonlySet<RepairOutcome> = new Set([
+  'short',
+  'unsettled',
+  'skipped',
+  'stale',
+]);
 
 function painter(outcome: RepairOutcome, style: Style): (text: string) => string {
   const { green, yellow, red } = style.chalk;
   if (outcome === 'whole' || outcome === 'mended') return green;
   if (outcome === 'healed' || outcome === 'spliced' || outcome === 'filled') return yellow;
-  return IN_PART.has(outcome) ? yellow : red;
+  return WARNING_OUTCOMES.has(outcome) ? yellow : red;
 }
 
 /** Describes a segment's lost and conflicting records, and why any copy was left unchanged. */
@@ -129,13 +134,13 @@ function findingsText(
     ...splicedText(spliced),
     ...(copies.some(({ outcome }) => outcome === 'filled')
       ? placeholderText(rest.filled, isApplied)
-      : givenUpLines(rest.filled.map((range) => ({ ...range, segment })))),
+      : placeholderLines(rest.filled.map((range) => ({ ...range, segment })))),
     ...copies.flatMap((copy) => {
       const { reason, outcome, begun } = copy;
       // The segment name is already in the heading.
       const name = copy.replica ?? copy.directory;
       return [
-        ...(begun ? [`${name}: ${begunWords(begun, isApplied)}`] : []),
+        ...(begun ? [`${name}: ${interruptedText(begun, isApplied)}`] : []),
         ...(reason === null ? [] : [`${outcomeLabel(outcome, isApplied)}, ${name}: ${reason}.`]),
       ];
     }),
@@ -145,7 +150,7 @@ function findingsText(
 }
 
 /** Describes how an interrupted repair is handled. */
-function begunWords({ reason }: BegunRepair, isApplied: boolean): string {
+function interruptedText({ reason }: InterruptedRepair, isApplied: boolean): string {
   const verb = isApplied ? 'was' : 'would be';
   return reason === null
     ? `an interrupted repair ${verb} completed.`

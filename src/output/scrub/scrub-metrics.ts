@@ -1,4 +1,4 @@
-import type { ScrubAnswer } from '../../operations/scrub/scrub-answer.js';
+import type { ScrubResult } from '../../operations/scrub/scrub-answer.js';
 import { SCRUB_KINDS } from '../../policy/findings/in-sealed-file.js';
 import { timesFound, type NodeCounters } from '../../policy/scrub/counters.js';
 
@@ -20,15 +20,15 @@ type Sample = readonly [labels: Labels, value: number | null];
  * @param countersOf returns a node's cumulative counters.
  */
 export function renderScrubMetrics(
-  answer: ScrubAnswer,
+  result: ScrubResult,
   countersOf: (node: string) => NodeCounters,
   { exitCode, version, endedMs }: RunEnd,
 ): string {
-  const nodes = answer.nodes.map((node) => ({
+  const nodes = result.nodes.map((node) => ({
     ...node,
     labels: { node: node.node },
     counters: countersOf(node.node),
-    open: answer.findings.filter((finding) => finding.node === node.node),
+    open: result.findings.filter((finding) => finding.node === node.node),
   }));
   type Node = (typeof nodes)[number];
   const byNode = (value: (node: Node) => number | null): Sample[] =>
@@ -111,7 +111,7 @@ export function renderScrubMetrics(
     gauge(
       'last_run_duration_seconds',
       'Duration of the last run.',
-      byNode(() => answer.elapsedMs / 1000),
+      byNode(() => result.elapsedMs / 1000),
     ),
     gauge(
       'last_run_exit_code',
@@ -121,19 +121,19 @@ export function renderScrubMetrics(
     gauge(
       'rate_limit_bytes_per_second',
       'Most bytes that are read in a second.',
-      byNode(() => answer.pass.bytesPerSecond),
+      byNode(() => result.pass.bytesPerSecond),
     ),
     gauge(
       'pass_estimate_seconds',
       'Time that one pass over all sealed files takes at the rate limit.',
       byNode(({ listed, bytesKnown }) =>
-        listed ? Math.ceil(bytesKnown / answer.pass.bytesPerSecond) : null,
+        listed ? Math.ceil(bytesKnown / result.pass.bytesPerSecond) : null,
       ),
     ),
     gauge(
       'goal_seconds',
       'Time in which every sealed file is to be checked.',
-      byNode(() => answer.pass.goalSeconds),
+      byNode(() => result.pass.goalSeconds),
     ),
     family(
       'malachi_build_info',

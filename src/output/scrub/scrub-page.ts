@@ -1,29 +1,29 @@
 import { sumOf } from '../../basics/lists.js';
-import type { ScrubAnswer, FindingAnswer } from '../../operations/scrub/scrub-answer.js';
+import type { ScrubResult, ScrubFindingResult } from '../../operations/scrub/scrub-answer.js';
 import { paragraph, paragraphs } from '../prose.js';
 import { safeText } from '../safe-text.js';
 import { type Style } from '../style.js';
 import { bytesInUnits, count, number, sentenceList, wrap } from '../words.js';
 
 /** Text output of `scrub`: open findings, skipped files, and coverage. */
-export function renderScrub(answer: ScrubAnswer, style: Style): string {
-  const skips = answer.skipped.map(({ path, reason }) =>
+export function renderScrub(result: ScrubResult, style: Style): string {
+  const skips = result.skipped.map(({ path, reason }) =>
     entry(`Skipped ${safeText(path)}: ${reason}`, style),
   );
-  const findings = answer.findings.map((finding) => findingText(finding, style));
+  const findings = result.findings.map((finding) => findingText(finding, style));
   const lines = [
-    ...leftOutLines(answer, style),
-    summaryLine(answer),
-    ...absentLines(answer),
-    ...ageLines(answer),
-    ...goalLines(answer),
+    ...uncheckedLines(result, style),
+    summaryLine(result),
+    ...absentLines(result),
+    ...ageLines(result),
+    ...goalLines(result),
   ];
   const prose = lines.map((line) => paragraph(line, style));
-  const next = answer.findings.length > 0 ? 'What to do about each: malachi explain KIND\n' : '';
+  const next = result.findings.length > 0 ? 'What to do about each: malachi explain KIND\n' : '';
   return [...findings, ...skips, ...prose, next].join('');
 }
 
-function findingText(finding: FindingAnswer, style: Style): string {
+function findingText(finding: ScrubFindingResult, style: Style): string {
   const { path, kind, position, offset, firstSeen, lastSeenGood, detail } = finding;
   const place = [
     ...(position === null ? [] : [`byte ${number(position)}`]),
@@ -42,31 +42,31 @@ function entry(text: string, { columns }: Style): string {
   return `${wrap(text, columns - 2).join('\n  ')}\n`;
 }
 
-function summaryLine(answer: ScrubAnswer): string {
-  const { summary, filesChecked, bytesChecked, filesKnown, bytesKnown, complete } = answer;
+function summaryLine(result: ScrubResult): string {
+  const { summary, filesChecked, bytesChecked, filesKnown, bytesKnown, complete } = result;
   const kinds = Object.entries(summary)
     .filter(([kind, cases]) => kind !== 'open' && cases > 0)
     .map(([kind, cases]) => `${number(cases)} ${kind}`);
-  const others = nodesTotal(answer, 'filesUnsealed') > 0 ? ' in the other files' : '';
+  const others = nodesTotal(result, 'filesUnsealed') > 0 ? ' in the other files' : '';
   const openText =
     kinds.length === 0 ? `No open findings${others}` : `Open: ${sentenceList(kinds)}`;
   const ending = complete ? '' : '; stopped at the time limit';
-  const scope = answer.nodes.every(({ listed }) => listed) ? '' : ' that could be listed';
+  const scope = result.nodes.every(({ listed }) => listed) ? '' : ' that could be listed';
   return (
     `${openText}. Checked ${number(filesChecked)} of ${count(filesKnown, 'sealed file')}${scope}, ` +
     `${bytesInUnits(bytesChecked)} of ${bytesInUnits(bytesKnown)}, in ` +
-    `${(answer.elapsedMs / 1000).toFixed(1)} s${ending}.`
+    `${(result.elapsedMs / 1000).toFixed(1)} s${ending}.`
   );
 }
 
 /** Reports unchecked files. Printed first, so that "No open findings" is not read as all clear. */
-function leftOutLines(answer: ScrubAnswer, { chalk }: Style): string[] {
-  const files = nodesTotal(answer, 'filesUnsealed');
+function uncheckedLines(result: ScrubResult, { chalk }: Style): string[] {
+  const files = nodesTotal(result, 'filesUnsealed');
   if (files === 0) return [];
-  const bytes = nodesTotal(answer, 'bytesUnsealed');
-  const filesText = `${number(files)} of ${count(answer.filesKnown + files, 'file')}`;
-  const extent = `${filesText}, ${bytesInUnits(bytes)} of ${bytesInUnits(answer.bytesKnown + bytes)}`;
-  const doubtful = nodesTotal(answer, 'filesDoubtful');
+  const bytes = nodesTotal(result, 'bytesUnsealed');
+  const filesText = `${number(files)} of ${count(result.filesKnown + files, 'file')}`;
+  const extent = `${filesText}, ${bytesInUnits(bytes)} of ${bytesInUnits(result.bytesKnown + bytes)}`;
+  const doubtful = nodesTotal(result, 'filesDoubtful');
   if (doubtful === 0) {
     return [
       `Not checked: ${extent}, still being written. Use "malachi inspect" to check active files.`,
@@ -79,8 +79,8 @@ function leftOutLines(answer: ScrubAnswer, { chalk }: Style): string[] {
   return [`${chalk.yellow('NOT CHECKED:')} ${extent}. ${hint}`];
 }
 
-function absentLines(answer: ScrubAnswer): string[] {
-  const absent = nodesTotal(answer, 'copiesAbsent');
+function absentLines(result: ScrubResult): string[] {
+  const absent = nodesTotal(result, 'copiesAbsent');
   if (absent === 0) return [];
   const copies = `${count(absent, 'sealed segment')} in the metadata ${absent === 1 ? 'has' : 'have'}`;
   return [`Not assessed: ${copies} no file here. Run "malachi compare" to check for lost copies.`];
@@ -88,7 +88,7 @@ function absentLines(answer: ScrubAnswer): string[] {
 
 /** Sums a field over the nodes for which it is known. */
 function nodesTotal(
-  { nodes }: ScrubAnswer,
+  { nodes }: ScrubResult,
   key: 'filesUnsealed' | 'bytesUnsealed' | 'filesDoubtful' | 'copiesAbsent',
 ): number {
   return sumOf(
@@ -97,12 +97,12 @@ function nodesTotal(
   );
 }
 
-function ageLines({ oldestCheck, neverChecked }: ScrubAnswer): string[] {
+function ageLines({ oldestCheck, neverChecked }: ScrubResult): string[] {
   const never = neverChecked > 0 ? `; ${number(neverChecked)} never checked` : '';
   return oldestCheck === null ? [] : [`Oldest check: ${oldestCheck}${never}.`];
 }
 
-function goalLines({ pass }: ScrubAnswer): string[] {
+function goalLines({ pass }: ScrubResult): string[] {
   if (pass.reachesGoal) return [];
   const rate = (bytes: number): string => `${bytesInUnits(bytes)}/s`;
   return [

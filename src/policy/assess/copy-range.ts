@@ -2,11 +2,11 @@ import { compareBigints, larger, smaller } from '../../basics/bigints.js';
 import { isDamage } from '../../format/scan/tail.js';
 import { reachOf } from '../membership/reach.js';
 import type { VersionOutline } from '../model/choice.js';
-import type { CopyEnd, EndDamage, Evidence } from '../model/evidence.js';
+import type { CopyEnd, CorruptTail, Evidence } from '../model/evidence.js';
 import {
   endOf,
   filesOf,
-  holds,
+  runContains,
   ownerOf,
   unfinishedWriteIn,
   type FileOutline,
@@ -15,7 +15,7 @@ import {
   type RunOutline,
   type Source,
 } from '../model/outline.js';
-import type { CopyToJudge, Question } from '../model/question.js';
+import type { CopyToAssess, AssessmentRequest } from '../model/question.js';
 
 /** The offsets that a copy should contain. The end is exclusive. */
 export interface CopyRange extends CopyEnd {
@@ -27,7 +27,7 @@ export interface CopyRange extends CopyEnd {
   /** The log is fenced, so its last file is sealed too. */
   readonly fence: boolean;
   /** The metadata lists the segment as active. */
-  readonly goesOn: boolean;
+  readonly isActive: boolean;
   /** The copy stays shorter than the others because an unavailable replica blocks the resync. */
   readonly isShort: boolean;
   /** An interrupted write at the tail needs no repair if the node drops it on restart. */
@@ -37,24 +37,24 @@ export interface CopyRange extends CopyEnd {
 /** Returns the offsets that a copy should contain, or `null` without metadata and log files. */
 export function rangeOf<V extends VersionOutline>(
   evidence: Evidence<V>,
-  { source, fenced }: CopyToJudge,
-  { seal, activeFrom, absent, prefer }: Question,
+  { source, fenced }: CopyToAssess,
+  { seal, activeFrom, absent, prefer }: AssessmentRequest,
 ): CopyRange | null {
   if (activeFrom !== null)
-    return levelRange(evidence, source, activeFrom, absent.length > 0, prefer);
-  const basis = { source, goesOn: false, isShort: false, leavesUnfinished: false, damage: null };
+    return resyncRange(evidence, source, activeFrom, absent.length > 0, prefer);
+  const basis = { source, isActive: false, isShort: false, leavesUnfinished: false, damage: null };
   if (seal)
     return { ...basis, start: seal.startOffset, end: seal.endOffset, isSeal: true, fence: true };
   const { outline } = evidence;
   // A new copy of an unsealed segment gets every record that the existing copies have.
-  const sources = source === null ? sourcesAs(outline, 'replica', 'stray') : [source];
+  const sources = source === null ? sourcesWithRole(outline, 'replica', 'stray') : [source];
   const start = firstBase(outline, sources);
   if (start === null) return null;
   const end = furthestReach(outline, sources, start);
-  const leavesUnfinished = !outline.runs.some((run) => holds(run, end));
-  const damage = damageOf(evidence, source, end, leavesUnfinished);
+  const leavesUnfinished = !outline.runs.some((run) => runContains(run, end));
+  const damage = corruptTailOf(evidence, source, end, leavesUnfinished);
   const range = { ...basis, start, end, isSeal: false, fence: fenced, leavesUnfinished };
-  return damage ? { ...range, ...evidence.fillDamage(end, damage) } : range;
+  return damage ? { ...range, ...evidence.coverCorruptTail(end, damage) } : range;
 }
 
 /**
@@ -65,11 +65,11 @@ export function rangeOf<V extends VersionOutline>(
  * @param hasAbsentReplica an unavailable replica may be the longest, so the copies are not
  *   resynced. Each copy keeps its own bounds, extended only by records from donors.
  */
-function levelRange<V extends VersionOutline>(
+function resyncRange<V extends VersionOutline>(
   evidence: Evidence<V>,
   source: number | null,
   start: bigint,
-  isBarred: boolean,
+  hasAbsentReplica: boolean,
   prefer: string | null,
 ): CopyRange {
   const { outline } = evidence;
@@ -79,43 +79,43 @@ function levelRange<V extends VersionOutline>(
   const preferred = outline.sources.flatMap(({ name, role }, at) =>
     role === 'donor' && name === prefer ? at : [],
   );
-  const end = goOn(
+  const end = contiguousEnd(
     runs,
-    furthestReach(outline, [...sourcesAs(outline, 'replica'), ...preferred], start),
+    furthestReach(outline, [...sourcesWithRole(outline, 'replica'), ...preferred], start),
   );
   const reach = furthestReach(outline, itself, start);
   // The corrupt tail of a shorter copy is covered by the records of the longest copy.
-  const damage = reach === end ? damageOf(evidence, source, end, true) : null;
+  const damage = reach === end ? corruptTailOf(evidence, source, end, true) : null;
   const basis = {
     source,
     damage,
     isSeal: false,
     fence: false,
-    goesOn: true,
+    isActive: true,
     leavesUnfinished: true,
   };
-  if (!isBarred) return { ...basis, start, end, isShort: false };
+  if (!hasAbsentReplica) return { ...basis, start, end, isShort: false };
   const donations = runs.filter((run) => ownerOf(outline, run).role === 'donor');
   const ownStart = firstBase(outline, itself) ?? start;
-  const from = goOn(donations, start) < ownStart ? ownStart : start;
-  const to = goOn(donations, larger(from, reach));
+  const from = contiguousEnd(donations, start) < ownStart ? ownStart : start;
+  const to = contiguousEnd(donations, larger(from, reach));
   return { ...basis, start: from, end: to, isShort: from > start || to < end };
 }
 
 /** Returns the end of the chain records that continue from an offset without a gap. */
-function goOn(runs: readonly RunOutline[], from: bigint): bigint {
+function contiguousEnd(runs: readonly RunOutline[], from: bigint): bigint {
   return runs
     .filter(({ chain }) => chain)
     .sort((a, b) => compareBigints(a.firstOffset, b.firstOffset))
-    .reduce((end, run) => (holds(run, end) ? endOf(run) : end), from);
+    .reduce((end, run) => (runContains(run, end) ? endOf(run) : end), from);
 }
 
-function damageOf<V extends VersionOutline>(
+function corruptTailOf<V extends VersionOutline>(
   evidence: Evidence<V>,
   source: number | null,
   end: bigint,
   leavesUnfinished: boolean,
-): EndDamage | null {
+): CorruptTail | null {
   const { files } = evidence.outline;
   const ownFiles = filesOf(files, source);
   // Skip empty misnamed files, which would hide corruption in the preceding file.
@@ -124,10 +124,10 @@ function damageOf<V extends VersionOutline>(
   );
   if (!file || !isDamage(file.verdict)) return null;
   if (leavesUnfinished && file === ownFiles.at(-1) && unfinishedWriteIn(file)) return null;
-  return evidence.damageAtEnd(files.indexOf(file));
+  return evidence.corruptTail(files.indexOf(file));
 }
 
-function sourcesAs({ sources }: Outline, ...roles: Source['role'][]): number[] {
+function sourcesWithRole({ sources }: Outline, ...roles: Source['role'][]): number[] {
   return sources.flatMap(({ role }, number) => (roles.includes(role) ? number : []));
 }
 

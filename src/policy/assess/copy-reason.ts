@@ -1,24 +1,24 @@
 import { sumOf, itemAt } from '../../basics/lists.js';
-import { stretchesText } from '../../basics/counting.js';
+import { offsetRangesText } from '../../basics/counting.js';
 import { isDamage } from '../../format/scan/tail.js';
 import { REUSED_NAME_REASON } from '../findings/segments/reused-name.js';
-import { joined, allWithout } from '../common/offset-ranges.js';
-import type { Remaking } from '../model/made-record.js';
+import { mergeRanges, subtractRanges } from '../common/offset-ranges.js';
+import type { ReconstructionOptions } from '../model/made-record.js';
 import { offsetsOf, type KnownSpan, type VersionOutline } from '../model/choice.js';
 import type { CopyRange } from './copy-range.js';
 import type { CopyOutcome } from './judge-copy.js';
 import {
   filesOf,
-  holds,
+  runContains,
   ownerOf,
   segmentFormat,
   sourceOf,
-  stretchOf,
+  rangeOfRun,
   unverifiedOnly,
   type Outline,
   type RunOutline,
 } from '../model/outline.js';
-import type { Question } from '../model/question.js';
+import type { AssessmentRequest } from '../model/question.js';
 
 export interface CopyReason {
   /** For the operator: why the copy cannot be repaired, or what its repair discards. */
@@ -30,16 +30,16 @@ export interface CopyReason {
 export function reasonOf(
   outline: Outline,
   copy: CopyOutcome<VersionOutline>,
-  question: Question,
+  question: AssessmentRequest,
   isSuspect: boolean,
 ): CopyReason {
   if (isSuspect && copy.outcome === 'conflict') return { reason: REUSED_NAME_REASON };
   if (copy.outcome === 'mended') {
-    const cut = whatIsCut(outline, copy.range, question.remaking);
+    const cut = describeTruncation(outline, copy.range, question.remaking);
     const reasons = [
-      describeRejection(outline, copy.range) ?? whatIsOutside(outline, copy.range),
+      describeRejection(outline, copy.range) ?? describeOutOfRange(outline, copy.range),
       describeUnverified(outline, copy.range),
-      whatGivesWay(outline, copy.range, copy.spans),
+      describeReplacedVersions(outline, copy.range, copy.spans),
       cut.reason,
     ].filter((one) => one !== null);
     return reasons.length > 0 ? { ...cut, reason: reasons.join('; ') } : cut;
@@ -47,7 +47,7 @@ export function reasonOf(
   return { reason: copy.outcome === 'incomplete' ? whyIncomplete(question) : copy.reason };
 }
 
-function whyIncomplete({ unread, absent, remaking }: Question): string | null {
+function whyIncomplete({ unread, absent, remaking }: AssessmentRequest): string | null {
   const donor = unread.find(({ role }) => role === 'donor');
   if (donor)
     return `--donor ${donor.name} could not be read and may have the missing records. Fix or omit it`;
@@ -71,12 +71,12 @@ function describeUnverified(outline: Outline, { source }: CopyRange): string | n
   const ownRuns = unverified.filter((run) => sourceOf(outline, run) === source);
   const offsets = unverifiedOnly(outline, ownRuns);
   return offsets.length > 0
-    ? `the repair removes unverified frames (${stretchesText(offsets)}), which do not fit their position in the file`
+    ? `the repair removes unverified frames (${offsetRangesText(offsets)}), which do not fit their position in the file`
     : null;
 }
 
 /** Reports frames after corruption that are replaced by default, although they may be divergent. */
-function whatGivesWay(
+function describeReplacedVersions(
   outline: Outline,
   { source }: CopyRange,
   spans: readonly KnownSpan<VersionOutline>[],
@@ -91,7 +91,7 @@ function whatGivesWay(
     ),
   );
   return offsets.length > 0
-    ? `the repair replaces conflicting versions of ${stretchesText(offsets)}, found after the corruption`
+    ? `the repair replaces conflicting versions of ${offsetRangesText(offsets)}, found after the corruption`
     : null;
 }
 
@@ -99,16 +99,19 @@ function whatGivesWay(
  * Reports records outside the segment's range, which may be the last surviving records of another
  * segment. Overrun belongs to no segment and is not reported.
  */
-function whatIsOutside(outline: Outline, { source, start, end, isSeal }: CopyRange): string | null {
+function describeOutOfRange(
+  outline: Outline,
+  { source, start, end, isSeal }: CopyRange,
+): string | null {
   // A frame found after corruption may be embedded in a record value.
   const isRecord = (run: RunOutline): boolean =>
     run.chain || (start < end && !isDamage(itemAt(outline.files, run.file).verdict));
   const runs = outline.runs.filter((run) => sourceOf(outline, run) === source && isRecord(run));
-  const offsets = allWithout(joined(runs.map(stretchOf)), [
+  const offsets = subtractRanges(mergeRanges(runs.map(rangeOfRun)), [
     { first: start, last: end - 1n },
   ]).filter(({ first }) => !isSeal || first < start);
   return offsets.length > 0
-    ? `the repair removes ${stretchesText(offsets)}: intact, but outside this segment's range`
+    ? `the repair removes ${offsetRangesText(offsets)}: intact, but outside this segment's range`
     : null;
 }
 
@@ -116,10 +119,10 @@ function whatIsOutside(outline: Outline, { source, start, end, isSeal }: CopyRan
  * Reports the tail that the repair truncates. Records after a copy's last intact record are only
  * restored on request, because they may never have been acknowledged.
  */
-function whatIsCut(
+function describeTruncation(
   outline: Outline,
   { source, start, end, damage }: CopyRange,
-  { healBits }: Remaking,
+  { healBits }: ReconstructionOptions,
 ): CopyReason {
   if (!damage) {
     const records = start === end ? countMisplaced(outline, source) : 0;
@@ -128,11 +131,11 @@ function whatIsCut(
   }
   const size = damage.bytes === null ? '' : `${damage.bytes} bytes of `;
   const cut = `the repair truncates ${size}corrupt data after the last intact record, from offset ${end} onward`;
-  const run = outline.runs.find((one) => one.chain && holds(one, end));
-  const giver = run && ownerOf(outline, run);
-  if (giver && giver.role !== 'donor') {
-    const reason = `${cut}. Add --prefer ${giver.name} to restore the records from that node`;
-    return { reason, prefer: giver.name };
+  const run = outline.runs.find((one) => one.chain && runContains(one, end));
+  const supplier = run && ownerOf(outline, run);
+  if (supplier && supplier.role !== 'donor') {
+    const reason = `${cut}. Add --prefer ${supplier.name} to restore the records from that node`;
+    return { reason, prefer: supplier.name };
   }
   if (segmentFormat(outline, source) === 'batch') {
     return {

@@ -3,7 +3,7 @@ import { orphanedFenceCopy } from '../findings/copies/orphaned-fence.js';
 import type { ReplicaFacts } from '../findings/copy-facts.js';
 import { COPY_FINDINGS } from '../findings/kinds.js';
 import type { CopyHolding, CopyStatus } from '../model/copy-holding.js';
-import type { Stretch } from '../common/offset-ranges.js';
+import type { OffsetRange } from '../common/offset-ranges.js';
 import { UNKNOWN_COPY } from '../seal/seal-standing.js';
 
 export type CopyState = keyof typeof COPY_FINDINGS;
@@ -19,7 +19,7 @@ export interface ComparedFacts extends ComparedSegment {
   /** Copies on nodes outside of the replica set. */
   readonly strays: ReadonlyMap<string, CopyHolding>;
   /** Offsets after the sealed end that the metadata assigns to no segment. */
-  readonly unowned: Stretch | null;
+  readonly unowned: OffsetRange | null;
 }
 
 const REPLICA_STATES = COPY_STATES.filter((state) => state !== 'stray');
@@ -27,7 +27,7 @@ const REPLICA_STATES = COPY_STATES.filter((state) => state !== 'stray');
 /** Returns the most severe state that applies to a node's copy. */
 export function stateOf(segment: ComparedFacts, node: string): ReplicaState {
   const facts = factsOf(segment, node);
-  return REPLICA_STATES.find((state) => COPY_FINDINGS[state].holdsOfCopy(facts)) ?? 'unknown';
+  return REPLICA_STATES.find((state) => COPY_FINDINGS[state].appliesToCopy(facts)) ?? 'unknown';
 }
 
 function factsOf({ control, copies, seal, primary }: ComparedFacts, node: string): ReplicaFacts {
@@ -40,7 +40,7 @@ function factsOf({ control, copies, seal, primary }: ComparedFacts, node: string
 
 /** Whether a fence makes the copy reject writes to an active segment, regardless of its state. */
 export function isOrphanedFence(segment: ComparedFacts, node: string): boolean {
-  return orphanedFenceCopy.holdsOfCopy(factsOf(segment, node));
+  return orphanedFenceCopy.appliesToCopy(factsOf(segment, node));
 }
 
 /** Whether the copy was supplied and is neither missing nor an empty directory. */

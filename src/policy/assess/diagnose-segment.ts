@@ -1,10 +1,20 @@
 import type { CompareVerdict } from '../model/compare-verdict.js';
 import type { CopyNeed, SegmentFacts } from '../findings/segment-facts.js';
-import { lackedBy, lacksPrimary } from '../findings/segments/at-risk.js';
+import { offsetsMissingOn, lacksPrimary } from '../findings/segments/at-risk.js';
 import { recordsAmong } from '../findings/segments/unowned.js';
-import { readIn, isMeasured, type CopyHolding, type UnreadStretch } from '../model/copy-holding.js';
-import { joined, overlapping, without, type Stretch } from '../common/offset-ranges.js';
-import type { Mending, MendingOfCopy } from './mending.js';
+import {
+  readableRangesOf,
+  isMeasured,
+  type CopyHolding,
+  type UnreachableRange,
+} from '../model/copy-holding.js';
+import {
+  mergeRanges,
+  intersectRanges,
+  subtractFromRange,
+  type OffsetRange,
+} from '../common/offset-ranges.js';
+import type { RepairPreview, CopyRepairPreview } from './mending.js';
 import {
   COPY_STATES,
   isOrphanedFence,
@@ -36,9 +46,9 @@ export interface CopyDiagnosis extends CopyNeed {
   /** The copy's directory, if an action is needed there. */
   readonly directory: string | null;
   /** Offsets that the node is certain to read after the repair. */
-  readonly readable: readonly Stretch[];
+  readonly readable: readonly OffsetRange[];
   /** Intact records that are currently unreadable because they follow corruption. */
-  readonly behindDamage: readonly UnreadStretch[];
+  readonly behindDamage: readonly UnreachableRange[];
 }
 
 /** A segment that needs attention. */
@@ -49,68 +59,74 @@ export interface SegmentDiagnosis extends SegmentFacts {
 }
 
 /** Determines the state and required action of every copy. All advice derives from this result. */
-export function diagnoseSegment(facts: ComparedFacts, mending: Mending): SegmentDiagnosis {
+export function diagnoseSegment(facts: ComparedFacts, preview: RepairPreview): SegmentDiagnosis {
   const { segment, control, verdict, notSupplied } = facts;
-  const { lost, unsure, conflictRecords, differing, notKnown } = mending;
+  const { lost, unsure, conflictRecords, differing, notKnown } = preview;
   const unowned = facts.unowned ? recordsAmong(facts.unowned, facts.copies) : [];
   const copies = [...facts.copies.keys(), ...notSupplied].map((node): CopyDiagnosis => {
     let state = stateOf(facts, node);
-    const ownMending = mending.copies.get(node) ?? null;
+    const copyPreview = preview.copies.get(node) ?? null;
     const standing = facts.seal?.copies.get(node);
     const unfinished = facts.unfinished.get(node) ?? null;
     const swept = facts.unlisted && state !== 'missing';
-    let need = needOf(state, ownMending, facts, conflictRecords);
+    let need = needOf(state, copyPreview, facts, conflictRecords);
     // One inventory may not show a mismatch with the seal that the other inventories prove.
     if (need === 'retake' && state === 'good_after_settle') state = 'damaged';
     if (facts.unlisted) need = swept ? 'look' : 'nothing';
     if (need === 'settle' && unowned.length > 0) need = 'retake';
     if (unfinished !== null) need = 'finish';
     return {
-      ...copyAsItStands(node, facts.copies.get(node), state, need),
+      ...baseDiagnosis(node, facts.copies.get(node), state, need),
       swept,
       unfinished,
       orphanedFence: isOrphanedFence(facts, node),
       ...(standing && { records: standing.records, keepsRot: standing.keepsRot }),
-      ...(ownMending && {
-        from: ownMending.from,
-        directory: ownMending.directory,
-        reason: ownMending.reason,
-        behindDamage: verifiedParts(facts.copies.get(node), ownMending),
+      ...(copyPreview && {
+        from: copyPreview.from,
+        directory: copyPreview.directory,
+        reason: copyPreview.reason,
+        behindDamage: verifiedParts(facts.copies.get(node), copyPreview),
       }),
       // Only the repair can confirm uncertain records. It changes nothing if they are absent.
-      ...(ownMending?.outcome === 'mended' && unsure.length === 0 && { readable: ownMending.due }),
+      ...(copyPreview?.outcome === 'mended' &&
+        unsure.length === 0 && { readable: copyPreview.expected }),
     };
   });
   const readableOffsets = copies.flatMap(({ readable }) => readable);
   for (const [node, copy] of facts.strays) {
     const need = conflictRecords > 0n ? 'keep' : needOfStray(copy, facts, readableOffsets);
-    const directory = mending.copies.get(node)?.directory ?? null;
-    copies.push({ ...copyAsItStands(node, copy, 'stray', need), swept: true, directory });
+    const directory = preview.copies.get(node)?.directory ?? null;
+    copies.push({ ...baseDiagnosis(node, copy, 'stray', need), swept: true, directory });
   }
-  copies.sort(compareCopyGravity);
+  copies.sort(compareCopySeverity);
   const primary = control?.state === 'active' ? facts.primary : null;
-  const verified = joined([...mending.copies.values()].flatMap((copy) => copy.held));
-  const atRisk = (primary === null ? [] : lackedBy(primary, facts.copies)).flatMap((stretch) =>
-    mending.copies.size > 0 ? overlapping(verified, stretch) : stretch,
+  const verified = mergeRanges([...preview.copies.values()].flatMap((copy) => copy.intact));
+  const atRisk = (primary === null ? [] : offsetsMissingOn(primary, facts.copies)).flatMap(
+    (range) => (preview.copies.size > 0 ? intersectRanges(verified, range) : range),
   );
   const findings = { lost, unsure, conflictRecords, differing, notKnown, atRisk, unowned };
   return { segment, control, primary, verdict, copies, ...findings };
 }
 
 /** The frames after corruption in a copy that are verified records. */
-function verifiedParts(copy: CopyHolding | undefined, mending: MendingOfCopy): UnreadStretch[] {
-  return (copy?.behindDamage ?? []).flatMap((stretch) =>
-    without(stretch, mending.unverified).map((part) => ({ ...stretch, ...part })),
+function verifiedParts(
+  copy: CopyHolding | undefined,
+  preview: CopyRepairPreview,
+): UnreachableRange[] {
+  return (copy?.behindDamage ?? []).flatMap((range) =>
+    subtractFromRange(range, preview.unverified).map((part) => ({ ...range, ...part })),
   );
 }
 
 /** Offsets that are intact in any of the copies, including records after corruption. */
-export function wholeIn(copies: readonly CopyDiagnosis[]): Stretch[] {
-  return joined(copies.flatMap(({ readable, behindDamage }) => [...readable, ...behindDamage]));
+export function intactOffsetsIn(copies: readonly CopyDiagnosis[]): OffsetRange[] {
+  return mergeRanges(
+    copies.flatMap(({ readable, behindDamage }) => [...readable, ...behindDamage]),
+  );
 }
 
 /** @param copy `undefined` if the copy was not supplied. */
-function copyAsItStands(
+function baseDiagnosis(
   node: string,
   copy: CopyHolding | undefined,
   state: CopyState,
@@ -128,7 +144,7 @@ function copyAsItStands(
     unfinished: null,
     from: [],
     directory: null,
-    readable: copy ? readIn(copy) : [],
+    readable: copy ? readableRangesOf(copy) : [],
     behindDamage: copy?.behindDamage ?? [],
     reason: null,
   };
@@ -136,15 +152,15 @@ function copyAsItStands(
 
 function needOf(
   state: ReplicaState,
-  mending: MendingOfCopy | null,
+  preview: CopyRepairPreview | null,
   facts: ComparedFacts,
   conflictRecords: bigint,
 ): Need {
   if (state === 'unknown') return 'look';
-  switch (mending?.outcome) {
+  switch (preview?.outcome) {
     case 'mended':
       // If the copy has every record, settling suffices: it also rebuilds the sidecar indexes.
-      return state === 'good_after_settle' && mending.from.length === 0 ? 'settle' : 'repair';
+      return state === 'good_after_settle' && preview.from.length === 0 ? 'settle' : 'repair';
     case 'unsettled':
       return 'settle';
     case 'incomplete':
@@ -156,8 +172,8 @@ function needOf(
     default:
       // The copy has no records to hold, so a repair would not create it.
       if (
-        mending &&
-        mending.outcome !== 'short' &&
+        preview &&
+        preview.outcome !== 'short' &&
         state === 'missing' &&
         facts.control?.state === 'active'
       )
@@ -183,7 +199,7 @@ function needOfState(state: ReplicaState, { control, seal }: ComparedFacts): Nee
 }
 
 /** Sorts the most severe copy first. */
-export function compareCopyGravity(a: CopyDiagnosis, b: CopyDiagnosis): number {
+export function compareCopySeverity(a: CopyDiagnosis, b: CopyDiagnosis): number {
   return rankOf(a) - rankOf(b);
 }
 
@@ -192,7 +208,7 @@ function rankOf({ state, need }: CopyDiagnosis): number {
 }
 
 /** Sorts segments whose primary has no copy first, then by the worst copy's need and state. */
-export function compareGravity(a: SegmentDiagnosis, b: SegmentDiagnosis): number {
-  const gravity = ({ copies: [worst] }: SegmentDiagnosis): number => (worst ? rankOf(worst) : 0);
-  return Number(lacksPrimary(b)) - Number(lacksPrimary(a)) || gravity(a) - gravity(b);
+export function compareSeverity(a: SegmentDiagnosis, b: SegmentDiagnosis): number {
+  const severity = ({ copies: [worst] }: SegmentDiagnosis): number => (worst ? rankOf(worst) : 0);
+  return Number(lacksPrimary(b)) - Number(lacksPrimary(a)) || severity(a) - severity(b);
 }

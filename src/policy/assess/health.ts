@@ -1,14 +1,14 @@
 import { compareHoldings, passes, type CompareVerdict } from '../model/compare-verdict.js';
-import { isMeasured, readIn, type CopyHolding } from '../model/copy-holding.js';
-import type { Mending } from './mending.js';
+import { isMeasured, readableRangesOf, type CopyHolding } from '../model/copy-holding.js';
+import type { RepairPreview } from './mending.js';
 import { hasLogFile, stateOf, type ComparedFacts } from './copy-state.js';
 import { needOfStray } from './stray-copies.js';
 
 /** Whether no copy of the segment needs any action. */
-export function isHealthy(facts: ComparedFacts, mending: Mending): boolean {
+export function isHealthy(facts: ComparedFacts, preview: RepairPreview): boolean {
   const { copies, notSupplied, offSeal, seal, unlisted } = facts;
-  const mends = [...mending.copies.values()].some(({ outcome }) => outcome === 'mended');
-  if (facts.control?.state === 'active' && mends) return false;
+  const needsRepair = [...preview.copies.values()].some(({ outcome }) => outcome === 'mended');
+  if (facts.control?.state === 'active' && needsRepair) return false;
   return (
     (passes(verdictOnceRestarted(facts)) || hasNoRecords(facts)) &&
     !unlisted &&
@@ -16,7 +16,7 @@ export function isHealthy(facts: ComparedFacts, mending: Mending): boolean {
     offSeal.length === 0 &&
     facts.unfinished.size === 0 &&
     [...facts.strays.values()].every((stray) => {
-      const offsets = [...copies.values()].flatMap(readIn);
+      const offsets = [...copies.values()].flatMap(readableRangesOf);
       return needOfStray(stray, facts, offsets) === 'nothing';
     }) &&
     [...copies].every(([node, { gaps }]) => gaps.length === 0 && isGood(facts, node)) &&
@@ -42,17 +42,19 @@ function isGood(facts: ComparedFacts, node: string): boolean {
 
 /** Whether the metadata expects no records and no copy has any. A missing copy is then harmless. */
 function hasNoRecords({ control, copies }: ComparedFacts): boolean {
-  const isDue = control?.state === 'sealed' && control.length > 0n;
+  const expectsRecords = control?.state === 'sealed' && control.length > 0n;
   const isBlank = ({ status, records, unfinishedWrite }: CopyHolding): boolean =>
     control?.state === 'active' && records === 0 && (status === 'ok' || unfinishedWrite === true);
-  return !isDue && [...copies.values()].every((copy) => !hasLogFile(copy) || isBlank(copy));
+  return (
+    !expectsRecords && [...copies.values()].every((copy) => !hasLogFile(copy) || isBlank(copy))
+  );
 }
 
 /** Whether the copies of an active segment differ only in length, as on a running cluster. */
-export function onlyLags(facts: ComparedFacts, mending: Mending): boolean {
+export function onlyLags(facts: ComparedFacts, preview: RepairPreview): boolean {
   const { control, copies, notSupplied, unfinished } = facts;
   if (control?.state !== 'active' || notSupplied.length + unfinished.size > 0) return false;
-  const outcomes = [...copies.keys()].map((node) => mending.copies.get(node)?.outcome);
+  const outcomes = [...copies.keys()].map((node) => preview.copies.get(node)?.outcome);
   const states = [...copies].map(([node, { fenced }]) => ({ fenced, state: stateOf(facts, node) }));
   return (
     outcomes.every((outcome) => outcome === 'whole' || outcome === 'mended') &&

@@ -11,7 +11,7 @@ import {
   type NamedFile,
   type Outline,
 } from '../model/outline.js';
-import type { CopyToJudge } from '../model/question.js';
+import type { CopyToAssess } from '../model/question.js';
 
 /**
  * The result of comparing a copy with the records that it should contain. `mended` means that all
@@ -30,9 +30,9 @@ export type CopyOutcome<V> = { readonly reason: string | null } & (
 );
 
 /** @param segmentSpans must be split at both ends of `range` and at every file's base offset. */
-export function judgeCopy<V extends VersionOutline>(
+export function assessCopy<V extends VersionOutline>(
   evidence: Evidence<V>,
-  copy: CopyToJudge,
+  copy: CopyToAssess,
   range: CopyRange | null,
   seal: Seal | null,
   segmentSpans: readonly ChosenSpan<V>[],
@@ -46,22 +46,22 @@ export function judgeCopy<V extends VersionOutline>(
   ) => ({ outcome, reason, spans });
   if (!range)
     return as('skipped', 'the copy has no log file, and no metadata describes its contents');
-  const { start, end, goesOn, isShort } = range;
+  const { start, end, isActive, isShort } = range;
   const files = filesOf(evidence.outline.files, copy.source);
   if (start === end && !copy.exists) {
     if (isShort) return as('short');
     return as(
       'skipped',
-      goesOn ? 'no copy of the segment has any records' : 'the segment has no records',
+      isActive ? 'no copy of the segment has any records' : 'the segment has no records',
     );
   }
-  if (start === end && files.length === 0 && goesOn) return as(isShort ? 'short' : 'whole');
+  if (start === end && files.length === 0 && isActive) return as(isShort ? 'short' : 'whole');
   if (spans.some(({ kind }) => kind === 'conflict')) return as('conflict');
   if (!spans.every((span) => span.kind === 'known')) return as('incomplete');
-  const misfit = seal && misfitOf(evidence.sizeOf(spans), seal);
-  if (misfit !== null) return as('conflict', misfit);
+  const mismatch = seal && describeSizeMismatch(evidence.sizeOf(spans), seal);
+  if (mismatch !== null) return as('conflict', mismatch);
   // On an active segment, a `SETTLED` marker would wrongly cover later writes.
-  if ((goesOn && copy.settled) || !isWhole(evidence.outline, files, range, spans))
+  if ((isActive && copy.settled) || !isIntact(evidence.outline, files, range, spans))
     return { outcome: 'mended', reason: null, range, spans };
   if (isShort) return as('short');
   return seal && files.some((file) => hasBytesPast(file, end)) && !copy.settledByNode
@@ -73,14 +73,14 @@ function hasBytesPast({ baseOffset, records, sizeBytes }: NamedFile, end: bigint
   return sizeBytes > 0 && baseOffset + BigInt(records) > end;
 }
 
-function misfitOf({ least, most }: SizeBounds, { byteSize }: Seal): string | null {
+function describeSizeMismatch({ least, most }: SizeBounds, { byteSize }: Seal): string | null {
   if (least <= byteSize && byteSize <= most) return null;
   const size = least === most ? least : `${least} to ${most}`;
   return `the records total ${size} bytes, but the sealed size is ${byteSize}: refresh the metadata`;
 }
 
 /** Whether the copy's own files already contain the expected records, contiguous and in order. */
-function isWhole(
+function isIntact(
   outline: Outline,
   ownFiles: readonly NamedFile[],
   range: CopyRange,
@@ -102,22 +102,22 @@ function isWhole(
       if (!span.version.holders.some(({ run }) => run.chain && outline.files[run.file] === file))
         return false;
     }
-    return !file.badIndex && endsWell(file, end, range, n === files.length - 1);
+    return !file.badIndex && hasValidTail(file, end, range, n === files.length - 1);
   });
 }
 
 /** Whether the tail needs no change, given that the file's records up to `end` are correct. */
-function endsWell(
+function hasValidTail(
   file: NamedFile,
   end: bigint,
-  { isSeal, goesOn, leavesUnfinished }: CopyRange,
+  { isSeal, isActive, leavesUnfinished }: CopyRange,
   isLast: boolean,
 ): boolean {
   const { baseOffset, records, verdict, validBytes, sizeBytes, sealed } = file;
   if (isLast && isSeal) return true;
   if (baseOffset + BigInt(records) !== end) return false;
   // Zero padding would count toward the future sealed size, except in the file being written.
-  if (goesOn && (!isLast || sealed)) return sizeBytes === validBytes;
+  if (isActive && (!isLast || sealed)) return sizeBytes === validBytes;
   return (
     !isDamage(verdict) || (isLast && leavesUnfinished && unfinishedWriteIn(file) === 'dropped')
   );

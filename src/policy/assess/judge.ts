@@ -1,7 +1,7 @@
 import { larger, smaller } from '../../basics/bigints.js';
 import { itemAt } from '../../basics/lists.js';
-import type { Steps } from '../../basics/steps.js';
-import { NO_REMAKING, type Remaking } from '../model/made-record.js';
+import type { Interruptible } from '../../basics/steps.js';
+import { NO_RECONSTRUCTION, type ReconstructionOptions } from '../model/made-record.js';
 import {
   offsetsOf,
   type ChosenSpan,
@@ -16,18 +16,18 @@ import { MIN_FRAME_BYTES } from '../../format/frame/frame.js';
 import { rangeOf, type CopyRange } from './copy-range.js';
 import { reasonOf, type CopyReason } from './copy-reason.js';
 import type { Evidence } from '../model/evidence.js';
-import { judgeCopy, type CopyOutcome } from './judge-copy.js';
+import { assessCopy, type CopyOutcome } from './judge-copy.js';
 import { ownerOf, type Outline } from '../model/outline.js';
-import type { CopyToJudge, Question } from '../model/question.js';
+import type { CopyToAssess, AssessmentRequest } from '../model/question.js';
 
-export interface Judgement<V, Copy> {
+export interface Assessment<V, Copy> {
   /** Replicas that are unavailable and may have records that no other copy has. */
   readonly absent: readonly string[];
   /** The combined range that the copies should contain; `null` if it cannot be determined. */
   readonly bounds: SpanBounds | null;
   /** The chosen version of each offset and the sources that have it. */
   readonly spans: readonly ChosenSpan<V>[];
-  readonly copies: readonly CopyJudgement<V, Copy>[];
+  readonly copies: readonly CopyAssessment<V, Copy>[];
   /** The evidence's outline, with rejected sources marked. */
   readonly outline: Outline;
   /** If there is a conflict: the values of `--prefer` that resolve it. */
@@ -40,7 +40,7 @@ export interface Resolution {
   readonly lostRecords: bigint;
 }
 
-export type CopyJudgement<V, Copy> = CopyOutcome<V> & CopyReason & { readonly copy: Copy };
+export type CopyAssessment<V, Copy> = CopyOutcome<V> & CopyReason & { readonly copy: Copy };
 
 /**
  * Assesses all copies of a segment. Both `repair` and `diagnose` build on the result, whether the
@@ -51,12 +51,16 @@ export type CopyJudgement<V, Copy> = CopyOutcome<V> & CopyReason & { readonly co
  * 3. If allowed, reconstruct missing records or insert placeholders.
  * 4. Compare each copy with the chosen versions.
  */
-export function* judge<
+export function* assess<
   V extends VersionOutline,
-  Copy extends CopyToJudge & { readonly node: string },
->(evidence: Evidence<V>, copies: readonly Copy[], request: Question): Steps<Judgement<V, Copy>> {
+  Copy extends CopyToAssess & { readonly node: string },
+>(
+  evidence: Evidence<V>,
+  copies: readonly Copy[],
+  request: AssessmentRequest,
+): Interruptible<Assessment<V, Copy>> {
   const question = withUnread(request);
-  const reason = startMisfit(evidence.outline, question);
+  const reason = describeStartMismatch(evidence.outline, question);
   if (reason !== null) {
     const refusals = copies.map(
       (copy) => ({ outcome: 'conflict', reason, spans: [], copy }) as const,
@@ -88,9 +92,16 @@ export function* judge<
   if (bounds && evidence.remake) {
     const isOpen = ranges.some((range) => range?.damage && range.end === bounds.end);
     const openEnd = isOpen ? bounds.end : null;
-    spans = yield* evidence.remake(spans, allowedRemaking(question), openEnd, outline.sources);
+    spans = yield* evidence.remake(
+      spans,
+      allowedReconstruction(question),
+      openEnd,
+      outline.sources,
+    );
   }
-  const finalRanges = ranges.map((range) => range && bounds && withMade(range, bounds, spans));
+  const finalRanges = ranges.map(
+    (range) => range && bounds && withReconstructedTail(range, bounds, spans),
+  );
   const nodes = spans.some(({ kind }) => kind === 'conflict')
     ? [...copies.map(({ node }) => node), ...outline.sources.map(({ name }) => name)]
     : [];
@@ -104,7 +115,7 @@ export function* judge<
       return lostRecords === null ? [] : { node, lostRecords };
     }),
     copies: copies.map((copy, at) => {
-      const outcome = judgeCopy(evidence, copy, itemAt(finalRanges, at), question.seal, spans);
+      const outcome = assessCopy(evidence, copy, itemAt(finalRanges, at), question.seal, spans);
       const isSuspect = copy.source !== null && suspects.has(copy.source);
       return { ...outcome, ...reasonOf(outline, outcome, question, isSuspect), copy };
     }),
@@ -115,7 +126,7 @@ export function* judge<
 function costOf<V extends VersionOutline>(
   spans: readonly ChosenSpan<V>[],
   evidence: Evidence<V>,
-  { seal }: Question,
+  { seal }: AssessmentRequest,
 ): bigint | null {
   if (spans.some(({ kind }) => kind === 'conflict')) return null;
   const lostRecords = countOffsets(offsetsOf(spans.filter(({ kind }) => kind === 'missing')));
@@ -129,7 +140,7 @@ function costOf<V extends VersionOutline>(
 }
 
 /** Treats unreadable replicas as absent, and ignores the nodes excluded with `--without`. */
-function withUnread(question: Question): Question {
+function withUnread(question: AssessmentRequest): AssessmentRequest {
   const counts = (node: string): boolean => !question.without.includes(node);
   const unread = question.unread.filter(({ name }) => counts(name));
   const replicas = unread.flatMap(({ name, role }) => (role === 'replica' ? name : []));
@@ -140,7 +151,10 @@ function withUnread(question: Question): Question {
  * Returns an error if the copies contradict the start offset in the metadata: a replica has earlier
  * records, and no file starts at that offset. Otherwise returns `null`.
  */
-function startMisfit(outline: Outline, { seal, activeFrom }: Question): string | null {
+function describeStartMismatch(
+  outline: Outline,
+  { seal, activeFrom }: AssessmentRequest,
+): string | null {
   const start = seal ? seal.startOffset : activeFrom;
   if (start === null) return null;
   if (outline.files.some(({ baseOffset }) => baseOffset === start)) return null;
@@ -161,9 +175,9 @@ function boundsOf(ranges: readonly (CopyRange | null)[]): SpanBounds | null {
 /** Finds the versions of every offset that any copy may have to hold, whichever history is chosen. */
 function* findAllVersions<V extends VersionOutline>(
   evidence: Evidence<V>,
-  copies: readonly CopyToJudge[],
-  question: Question,
-): Steps<Span<V>[]> {
+  copies: readonly CopyToAssess[],
+  question: AssessmentRequest,
+): Interruptible<Span<V>[]> {
   const ranges = copies.flatMap((copy) => rangeOf(evidence, copy, question) ?? []);
   const bounds = boundsOf(ranges);
   if (!bounds) return [];
@@ -176,15 +190,25 @@ function* findAllVersions<V extends VersionOutline>(
 }
 
 /** Restricts reconstruction and placeholders while an unavailable copy may have the real record. */
-function allowedRemaking({ remaking, unread, absent, seal, activeFrom }: Question): Remaking {
-  if (unread.some(({ role }) => role !== 'donor')) return NO_REMAKING;
+function allowedReconstruction({
+  remaking,
+  unread,
+  absent,
+  seal,
+  activeFrom,
+}: AssessmentRequest): ReconstructionOptions {
+  if (unread.some(({ role }) => role !== 'donor')) return NO_RECONSTRUCTION;
   const areAllHere = (seal !== null || activeFrom !== null) && absent.length + unread.length === 0;
   return areAllHere ? remaking : { ...remaking, fillLost: false };
 }
 
 /** Extends an active or corrupt-tailed copy over the records reconstructed from the tail. */
-function withMade(range: CopyRange, bounds: SpanBounds, spans: readonly SpanBounds[]): CopyRange {
+function withReconstructedTail(
+  range: CopyRange,
+  bounds: SpanBounds,
+  spans: readonly SpanBounds[],
+): CopyRange {
   const { end } = spans.at(-1) ?? bounds;
-  const grows = range.end === bounds.end && end > range.end && (range.goesOn || range.damage);
+  const grows = range.end === bounds.end && end > range.end && (range.isActive || range.damage);
   return grows ? { ...range, end, damage: null } : range;
 }

@@ -1,6 +1,11 @@
 import { contentOf, type ControlFacts, type SegmentCopies } from '../model/compare-verdict.js';
-import { readIn, type CopyHolding } from '../model/copy-holding.js';
-import { joined, without, overlapping, type Stretch } from '../common/offset-ranges.js';
+import { readableRangesOf, type CopyHolding } from '../model/copy-holding.js';
+import {
+  mergeRanges,
+  subtractFromRange,
+  intersectRanges,
+  type OffsetRange,
+} from '../common/offset-ranges.js';
 import type { Need } from '../model/need.js';
 
 /**
@@ -12,14 +17,14 @@ import type { Need } from '../model/need.js';
 export function needOfStray(
   copy: CopyHolding,
   { control, copies }: SegmentCopies,
-  offsets: readonly Stretch[],
+  offsets: readonly OffsetRange[],
 ): Need {
-  const others = joined(offsets);
-  const isWanted = (stretch: Stretch): boolean => without(stretch, others).length > 0;
+  const others = mergeRanges(offsets);
+  const isWanted = (range: OffsetRange): boolean => subtractFromRange(range, others).length > 0;
   const seal = control?.state === 'sealed' ? control : null;
-  if (seal && !sealStretch(seal).some(isWanted)) return 'nothing';
+  if (seal && !sealedRange(seal).some(isWanted)) return 'nothing';
   if (copy.status === 'unreadable') return 'look';
-  const ownOffsets = [...readIn(copy), ...(copy.behindDamage ?? [])];
+  const ownOffsets = [...readableRangesOf(copy), ...(copy.behindDamage ?? [])];
   if (seal) return withinSeal(ownOffsets, seal).some(isWanted) ? 'keep' : 'nothing';
   // A stray copy of an active segment may have diverged.
   const isCopy =
@@ -31,10 +36,10 @@ export function needOfStray(
 type Sealed = Pick<Extract<ControlFacts, { state: 'sealed' }>, 'startOffset' | 'length'>;
 
 /** Drops the offsets after the sealed end, which belong to the next segment. */
-export function withinSeal(stretches: readonly Stretch[], seal: Sealed): Stretch[] {
-  return overlapping(stretches, { first: 0n, last: seal.startOffset + seal.length - 1n });
+export function withinSeal(ranges: readonly OffsetRange[], seal: Sealed): OffsetRange[] {
+  return intersectRanges(ranges, { first: 0n, last: seal.startOffset + seal.length - 1n });
 }
 
-function sealStretch({ startOffset, length }: Sealed): Stretch[] {
+function sealedRange({ startOffset, length }: Sealed): OffsetRange[] {
   return length > 0n ? [{ first: startOffset, last: startOffset + length - 1n }] : [];
 }

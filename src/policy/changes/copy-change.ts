@@ -63,10 +63,10 @@ const UNDO_PHASE = { unfence: 0, unsealFiles: 1, removeLogs: 2, putBack: 3 } as 
  * @returns the changes, plus an early removal of each manifest or index that would become stale.
  */
 export function orderChanges(changes: readonly FileChange[]): FileChange[] {
-  const cutLogs = logsAmong(changes.filter(({ kind }) => kind === 'cut'));
+  const truncatedLogs = logsAmong(changes.filter(({ kind }) => kind === 'cut'));
   const newLogs = logsAmong(changes.filter(({ kind }) => kind === 'replace'));
-  return sortedBy([...misleading(changes, newLogs), ...changes], (change) =>
-    rankOf(change, cutLogs, newLogs),
+  return sortedBy([...staleFileRemovals(changes, newLogs), ...changes], (change) =>
+    rankOf(change, truncatedLogs, newLogs),
   );
 }
 
@@ -82,11 +82,11 @@ export function orderUndoing<T extends FileUndo>(undoing: readonly T[]): T[] {
   return sortedBy(undoing, ({ kind, name }) => {
     const file = copyFileOf(name);
     if (kind === 'put_back')
-      return [UNDO_PHASE.putBack + PUT_BACK.indexOf(file.kind), upwards(file), 0];
-    if (file.kind === 'log') return [UNDO_PHASE.removeLogs, -upwards(file), 0];
+      return [UNDO_PHASE.putBack + PUT_BACK.indexOf(file.kind), sortPosition(file), 0];
+    if (file.kind === 'log') return [UNDO_PHASE.removeLogs, -sortPosition(file), 0];
     return [
       file.baseOffset === null ? UNDO_PHASE.unfence : UNDO_PHASE.unsealFiles,
-      upwards(file),
+      sortPosition(file),
       0,
     ];
   });
@@ -97,7 +97,7 @@ export function undoSteps(undoing: readonly FileUndo[]): FileUndo[] {
   const newLogs = logsAmong(
     undoing.filter((undo) => undo.kind === 'remove' || undo.leftBytes === 0),
   );
-  return [...misleading(undoing, newLogs), ...undoing];
+  return [...staleFileRemovals(undoing, newLogs), ...undoing];
 }
 
 /** The base offsets of a set of log files. */
@@ -108,14 +108,14 @@ function logsAmong(steps: readonly ChangeStep[]): Logs {
 }
 
 /** Whether a file would contradict its log file while the log file is being changed. */
-function misleads({ kind, baseOffset }: CopyFileName, newLogs: Logs): boolean {
+function becomesStale({ kind, baseOffset }: CopyFileName, newLogs: Logs): boolean {
   return kind === 'manifest' || (kind === 'sidecar' && newLogs.has(baseOffset));
 }
 
 /** Removes the files that would become stale. Later steps recreate them. */
-function misleading(steps: readonly ChangeStep[], newLogs: Logs): (FileChange & FileUndo)[] {
+function staleFileRemovals(steps: readonly ChangeStep[], newLogs: Logs): (FileChange & FileUndo)[] {
   return steps
-    .filter(({ kind, name }) => kind !== 'remove' && misleads(copyFileOf(name), newLogs))
+    .filter(({ kind, name }) => kind !== 'remove' && becomesStale(copyFileOf(name), newLogs))
     .map(({ name }) => ({ kind: 'remove', name }));
 }
 
@@ -125,14 +125,14 @@ const KINDS = ['sidecar', 'sealed', 'manifest', 'log', 'fence', 'settled'] as co
 /** Sort key, compared element by element. */
 type Rank = readonly [phase: number, position: bigint, kind: number];
 
-function rankOf(change: FileChange, cutLogs: Logs, newLogs: Logs): Rank {
+function rankOf(change: FileChange, truncatedLogs: Logs, newLogs: Logs): Rank {
   const file = copyFileOf(change.name);
-  const position = upwards(file);
+  const position = sortPosition(file);
   const kind = KINDS.indexOf(file.kind);
   const sealing: Rank = [file.baseOffset === null ? PHASE.fence : PHASE.sealFiles, position, kind];
   switch (change.kind) {
     case 'remove':
-      return file.kind === 'settled' || misleads(file, newLogs)
+      return file.kind === 'settled' || becomesStale(file, newLogs)
         ? [PHASE.invalidate, 0n, 0]
         : [PHASE.removeFiles, -position, kind];
     case 'cut':
@@ -140,17 +140,17 @@ function rankOf(change: FileChange, cutLogs: Logs, newLogs: Logs): Rank {
     case 'replace':
       return file.kind === 'log' ? [PHASE.replaceLogs, -position, 0] : sealing;
     case 'write':
-      return file.kind === 'sidecar' && cutLogs.has(file.baseOffset)
+      return file.kind === 'sidecar' && truncatedLogs.has(file.baseOffset)
         ? [PHASE.shortenIndexes, -position, 0]
         : sealing;
   }
 }
 
 /** Sort position of the markers that apply to the entire log and have no base offset. */
-const FRONT = 0n;
+const MARKER_POSITION = 0n;
 
-function upwards({ baseOffset }: CopyFileName): bigint {
-  return baseOffset ?? FRONT;
+function sortPosition({ baseOffset }: CopyFileName): bigint {
+  return baseOffset ?? MARKER_POSITION;
 }
 
 function sortedBy<T>(steps: readonly T[], rank: (step: T) => Rank): T[] {

@@ -14,7 +14,7 @@ export interface CommandCall {
 }
 
 /** Builds the argument vector for a call. Handles values and operands that start with a dash. */
-export function callWords({ name, operands = [], options = [] }: CommandCall): string[] {
+export function commandArgv({ name, operands = [], options = [] }: CommandCall): string[] {
   const files = new Set(options.flatMap(({ cluster }) => cluster ?? []));
   const ownOptions = options.filter(({ cluster }) => cluster === undefined);
   const clusterOptions = [...files].map((value) => ({ flag: '--cluster', value }));

@@ -1,27 +1,32 @@
 /** An inclusive range of offsets. */
-export interface Stretch {
+export interface OffsetRange {
   readonly first: bigint;
   readonly last: bigint;
 }
 
-export interface SegmentStretch extends Stretch {
+export interface SegmentOffsetRange extends OffsetRange {
   readonly segment: string;
 }
 
 /** Sorts ranges and merges overlapping or adjacent ones. */
-export function joined(stretches: readonly Stretch[]): Stretch[] {
-  const result: Stretch[] = [];
-  for (const next of stretches.toSorted((a, b) => (a.first < b.first ? -1 : 1))) {
-    const front = result.at(-1);
-    if (!front || next.first > front.last + 1n) result.push({ first: next.first, last: next.last });
-    else if (next.last > front.last) result[result.length - 1] = { ...front, last: next.last };
+export function mergeRanges(ranges: readonly OffsetRange[]): OffsetRange[] {
+  const result: OffsetRange[] = [];
+  for (const next of ranges.toSorted((a, b) => (a.first < b.first ? -1 : 1))) {
+    const previous = result.at(-1);
+    if (!previous || next.first > previous.last + 1n)
+      result.push({ first: next.first, last: next.last });
+    else if (next.last > previous.last)
+      result[result.length - 1] = { ...previous, last: next.last };
   }
   return result;
 }
 
 /** Subtracts `others`, which must be sorted and disjoint, from one range. */
-export function without({ first, last }: Stretch, others: readonly Stretch[]): Stretch[] {
-  const rest: Stretch[] = [];
+export function subtractFromRange(
+  { first, last }: OffsetRange,
+  others: readonly OffsetRange[],
+): OffsetRange[] {
+  const rest: OffsetRange[] = [];
   let next = first;
   for (const other of others) {
     if (other.first > last) break;
@@ -33,8 +38,11 @@ export function without({ first, last }: Stretch, others: readonly Stretch[]): S
 }
 
 /** Clips each range to the given bounds and drops ranges outside them. */
-export function overlapping(stretches: readonly Stretch[], { first, last }: Stretch): Stretch[] {
-  return stretches.flatMap((one) => {
+export function intersectRanges(
+  ranges: readonly OffsetRange[],
+  { first, last }: OffsetRange,
+): OffsetRange[] {
+  return ranges.flatMap((one) => {
     if (one.first > last || one.last < first) return [];
     return {
       first: one.first > first ? one.first : first,
@@ -43,23 +51,26 @@ export function overlapping(stretches: readonly Stretch[], { first, last }: Stre
   });
 }
 
-export function countOffsets(stretches: readonly Stretch[]): bigint {
-  return stretches.reduce((sum, { first, last }) => sum + last - first + 1n, 0n);
+export function countOffsets(ranges: readonly OffsetRange[]): bigint {
+  return ranges.reduce((sum, { first, last }) => sum + last - first + 1n, 0n);
 }
 
 /** Subtracts `others`, which must be sorted and disjoint, from each range. */
-export function allWithout(stretches: readonly Stretch[], others: readonly Stretch[]): Stretch[] {
-  return stretches.flatMap((stretch) => without(stretch, others));
+export function subtractRanges(
+  ranges: readonly OffsetRange[],
+  others: readonly OffsetRange[],
+): OffsetRange[] {
+  return ranges.flatMap((range) => subtractFromRange(range, others));
 }
 
-export function includes(stretches: readonly Stretch[], offset: bigint): boolean {
-  return stretches.some(({ first, last }) => first <= offset && offset <= last);
+export function containsOffset(ranges: readonly OffsetRange[], offset: bigint): boolean {
+  return ranges.some(({ first, last }) => first <= offset && offset <= last);
 }
 
 /** The first offset and the exclusive end. */
-export function edgesOf({ first, last }: Stretch): bigint[] {
+export function edgesOf({ first, last }: OffsetRange): bigint[] {
   return [first, last + 1n];
 }
 
 /** More records than any segment contains. A larger gap indicates a misnamed file. */
-export const LARGEST_HOLE = 30_000_000;
+export const MAX_GAP_RECORDS = 30_000_000;

@@ -2,13 +2,13 @@ import { compareBigints, larger } from '../../basics/bigints.js';
 import { itemAt } from '../../basics/lists.js';
 import { minorityOf } from '../common/minority.js';
 import { DifferingRuns, type DifferingRun } from '../model/differing-run.js';
-import type { HeldRange } from '../model/held-range.js';
-import type { Stretch } from '../common/offset-ranges.js';
+import type { DigestedRange } from '../model/held-range.js';
+import type { OffsetRange } from '../common/offset-ranges.js';
 
 /** The digested ranges of one copy, in offset order. */
 export interface CopyRanges {
   readonly node: string;
-  readonly ranges: readonly HeldRange[];
+  readonly ranges: readonly DigestedRange[];
 }
 
 /**
@@ -17,19 +17,19 @@ export interface CopyRanges {
  */
 export function differByRanges(copies: readonly CopyRanges[]): DifferingRun[] {
   const differences = new DifferingRuns();
-  for (const { first, last, digests } of comparableStretches(copies)) {
+  for (const { first, last, digests } of comparableRanges(copies)) {
     differences.add(first, last, minorityOf(digests));
   }
   return differences.runs;
 }
 
-export interface ComparableStretch extends Stretch {
+export interface ComparableRange extends OffsetRange {
   /** A comparison key per node. Equal keys mean identical records. */
   readonly digests: ReadonlyMap<string, string>;
 }
 
 /** Yields the smallest ranges over which the copies' digests are comparable. */
-export function* comparableStretches(copies: readonly CopyRanges[]): Generator<ComparableStretch> {
+export function* comparableRanges(copies: readonly CopyRanges[]): Generator<ComparableRange> {
   const ranges = copies
     .flatMap(({ node, ranges }) => ranges.map((range) => ({ node, ...range })))
     .sort((a, b) => compareBigints(a.first, b.first));

@@ -1,6 +1,6 @@
 import { larger, smaller } from '../../basics/bigints.js';
 import { itemAt } from '../../basics/lists.js';
-import type { Steps } from '../../basics/steps.js';
+import type { Interruptible } from '../../basics/steps.js';
 import type { Span, SpanBounds } from '../model/choice.js';
 import { endOf } from '../model/outline.js';
 import { minorityOf } from '../common/minority.js';
@@ -31,7 +31,7 @@ export function areSameRuns(a: readonly Run[], b: readonly Run[]): boolean {
 }
 
 /** A copy's versions of a span: from its chain if possible, otherwise from after the corruption. */
-export function heldVersions({ versions }: Span<Version>, runs: ReadonlySet<Run>): Version[] {
+export function versionsInCopy({ versions }: Span<Version>, runs: ReadonlySet<Run>): Version[] {
   const inChain = versions.filter(({ holders }) =>
     holders.some(({ run }) => run.chain && runs.has(run)),
   );
@@ -46,16 +46,16 @@ export function heldVersions({ versions }: Span<Version>, runs: ReadonlySet<Run>
 export function* differByRecords(
   copies: readonly CopyRuns[],
   bytesOf: FileBytes,
-): Steps<DifferingRun[]> {
-  const areOne = copies.every(({ runs }) => areSameRuns(runs, itemAt(copies, 0).runs));
+): Interruptible<DifferingRun[]> {
+  const areIdentical = copies.every(({ runs }) => areSameRuns(runs, itemAt(copies, 0).runs));
   const allRuns = [...new Set(copies.flatMap(({ runs }) => runs))];
   const extent = extentOfRuns(allRuns);
-  if (areOne || !extent) return [];
+  if (areIdentical || !extent) return [];
   const differences = new DifferingRuns();
   const sets = copies.map(({ node, runs }) => ({ node, runs: new Set(runs) }));
   for (const span of yield* findVersions(allRuns, extent.first, extent.end, [], bytesOf)) {
     const choices = sets.map(({ node, runs }): [string, string] => {
-      const versions = heldVersions(span, runs).map((version) => span.versions.indexOf(version));
+      const versions = versionsInCopy(span, runs).map((version) => span.versions.indexOf(version));
       return [node, versions.join(' ')];
     });
     differences.add(span.first, span.end - 1n, minorityOf(new Map(choices)));

@@ -5,10 +5,10 @@ import { sweepRuns, type Span, type VersionOutline } from '../model/choice.js';
 import type { Evidence } from '../model/evidence.js';
 import { ownerOf, sourceOf, unverifiedOnly, type RunOutline } from '../model/outline.js';
 import type { Seal } from '../seal/seal-decision.js';
-import { ambiguousIn, outlineOf, doubtfulIn, type DigestedCopy } from './digested-copy.js';
-import { compareDigests, uncheckedIn, type OtherVersions } from './other-versions.js';
+import { ambiguousIn, outlineOf, possiblyEmbeddedIn, type DigestedCopy } from './digested-copy.js';
+import { compareDigests, incomparableRangesOf, type DivergentRange } from './other-versions.js';
 import { ANY_SIZE, sizeAtSeal } from './size-bounds.js';
-import { allWithout, edgesOf, includes, joined } from '../common/offset-ranges.js';
+import { subtractRanges, edgesOf, containsOffset, mergeRanges } from '../common/offset-ranges.js';
 
 export interface DigestedVersion extends VersionOutline {
   /** False if the frames may be embedded in a corrupt value, or the copy has several versions. */
@@ -16,7 +16,7 @@ export interface DigestedVersion extends VersionOutline {
 }
 
 export interface DigestEvidence extends Evidence<DigestedVersion> {
-  readonly disputes: readonly OtherVersions[];
+  readonly disputes: readonly DivergentRange[];
   /**
    * Unproven assumptions. Records are assumed to match each other and the seal unless the digests
    * show otherwise.
@@ -30,22 +30,22 @@ export function digestEvidence(copies: readonly DigestedCopy[], seal: Seal | nul
   const { disputes, doubts } = compareDigests(copies, seal);
   const flaws = copies.map((copy) => {
     const { filled = [] } = copy.holding;
-    return { doubtful: doubtfulIn(copy), ambiguous: ambiguousIn(copy), filled };
+    return { doubtful: possiblyEmbeddedIn(copy), ambiguous: ambiguousIn(copy), filled };
   });
   /** Lower is more trustworthy. A copy's record is replaced by one with a lower rank. */
   const rankOf = (run: RunOutline, offset: bigint): number => {
     const { doubtful, ambiguous, filled } = itemAt(flaws, sourceOf(outline, run));
-    if (includes(ambiguous, offset)) return RANK.ambiguous;
-    if (includes(doubtful, offset)) return RANK.doubtful;
-    return includes(filled, offset) ? RANK.filled : RANK.real;
+    if (containsOffset(ambiguous, offset)) return RANK.ambiguous;
+    if (containsOffset(doubtful, offset)) return RANK.doubtful;
+    return containsOffset(filled, offset) ? RANK.filled : RANK.real;
   };
   // The bytes of another copy, or the sealed size, may still verify these frames.
   const { unverified = [] } = outline;
   const notKnown = [
     ...doubts,
-    ...unverifiedOnly(outline, unverified).map((stretch): NotKnown => ({
+    ...unverifiedOnly(outline, unverified).map((range): NotKnown => ({
       what: 'true_record',
-      ...stretch,
+      ...range,
     })),
   ];
   const isCertain = doubts.length === 0 && flaws.every(({ doubtful }) => doubtful.length === 0);
@@ -65,22 +65,22 @@ export function digestEvidence(copies: readonly DigestedCopy[], seal: Seal | nul
     firstTimestamp: (source) => itemAt(copies, source).firstTimestamp ?? null,
 
     *versions(start, end, cuts) {
-      const stretches = [
+      const boundaryRanges = [
         ...disputes,
-        ...copies.flatMap((copy) => uncheckedIn(copy, copies)),
+        ...copies.flatMap((copy) => incomparableRangesOf(copy, copies)),
         ...flaws.flatMap((flaw) => Object.values(flaw).flat()),
       ];
       const spans: Span<DigestedVersion>[] = [];
       for (const { runs, ...bounds } of sweepRuns([...outline.runs, ...unverified], start, end, [
         ...cuts,
-        ...stretches.flatMap(edgesOf),
+        ...boundaryRanges.flatMap(edgesOf),
       ])) {
         const ranks = runs.map((run) => rankOf(run, bounds.first));
         const rank = Math.min(...ranks);
         const holders = runs.flatMap((run, at) => (ranks[at] === rank ? { run } : []));
         const sides = groupBy(holders, ({ run }) =>
           disputes.find(
-            (one) => one.node === ownerOf(outline, run).name && includes([one], bounds.first),
+            (one) => one.node === ownerOf(outline, run).name && containsOffset([one], bounds.first),
           ),
         );
         spans.push({
@@ -95,32 +95,35 @@ export function digestEvidence(copies: readonly DigestedCopy[], seal: Seal | nul
       return spans;
     },
 
-    damageAtEnd(file) {
+    corruptTail(file) {
       const { source } = itemAt(outline.files, file);
       const { tail, holding, ranges } = itemAt(copies, source);
-      const isWhole = holding.behindDamage?.some(
+      const endsIntact = holding.behindDamage?.some(
         ({ last, doubtful }) => !doubtful && last === ranges.at(-1)?.last,
       );
       if (tail && outline.files[file + 1]?.source !== source)
         return tail.damagedBytes > 0 ? { bytes: tail.damagedBytes } : null;
-      return isWhole === true ? null : { bytes: null };
+      return endsIntact === true ? null : { bytes: null };
     },
 
     // Uses any copy that certainly has the records. Their number is estimated from the average
     // record size; the repair on the host measures it exactly.
-    fillDamage(end, damage) {
+    coverCorruptTail(end, damage) {
       for (const copy of copies) {
         const { ranges } = copy;
-        const range = ranges.find((one) => includes([one], end));
-        const offer = allWithout(joined(ranges), doubtfulIn(copy)).find((one) =>
-          includes([one], end),
+        const range = ranges.find((one) => containsOffset([one], end));
+        const offer = subtractRanges(mergeRanges(ranges), possiblyEmbeddedIn(copy)).find((one) =>
+          containsOffset([one], end),
         );
         if (!range || !offer) continue;
-        const room =
+        const estimatedRecords =
           damage.bytes === null
             ? range.records
             : Math.round((damage.bytes * range.records) / range.bytes);
-        return { end: smaller(offer.last + 1n, end + BigInt(Math.max(1, room))), damage: null };
+        return {
+          end: smaller(offer.last + 1n, end + BigInt(Math.max(1, estimatedRecords))),
+          damage: null,
+        };
       }
       return { end, damage };
     },

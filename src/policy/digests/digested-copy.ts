@@ -12,14 +12,19 @@ import {
 } from '../model/outline.js';
 import type { ScannedLogFile } from '../seal/seal-decision.js';
 import {
-  readInPlace,
+  inSequenceRangesOf,
   hasBadIndex,
-  hasFalseFrames,
-  readIn,
+  hasInvalidFrames,
+  readableRangesOf,
   type MeasuredHolding,
 } from '../model/copy-holding.js';
 import type { Digests } from './digests.js';
-import { allWithout, joined, overlapping, type Stretch } from '../common/offset-ranges.js';
+import {
+  subtractRanges,
+  mergeRanges,
+  intersectRanges,
+  type OffsetRange,
+} from '../common/offset-ranges.js';
 
 /** A copy with digests, computed from its files or loaded from an inventory. */
 export interface DigestedCopy extends Digests, Pick<Source, 'role'> {
@@ -35,7 +40,7 @@ export function outlineOf(copies: readonly DigestedCopy[]): Outline {
   const unverified: RunOutline[] = [];
   for (const [source, copy] of copies.entries()) {
     const { holding, scanned, ranges, tail } = copy;
-    const addRun = (at: number, chain: boolean, { first, last }: Stretch, list = runs): void =>
+    const addRun = (at: number, chain: boolean, { first, last }: OffsetRange, list = runs): void =>
       void list.push({
         file: files.length + at,
         chain,
@@ -43,20 +48,20 @@ export function outlineOf(copies: readonly DigestedCopy[]): Outline {
         records: Number(last - first + 1n),
       });
     const prefix = chainOf(copy);
-    const amongMisplaced = allWithout(prefix, readInPlace(holding));
+    const amongMisplaced = subtractRanges(prefix, inSequenceRangesOf(holding));
     for (const [at, file] of holding.files.entries()) {
-      const places = readIn({ files: [file] });
-      const stretches = hasFalseFrames(file)
-        ? places.flatMap((place) => overlapping(amongMisplaced, place))
+      const places = readableRangesOf({ files: [file] });
+      const chainRanges = hasInvalidFrames(file)
+        ? places.flatMap((place) => intersectRanges(amongMisplaced, place))
         : places;
-      for (const stretch of stretches) addRun(at, true, stretch);
+      for (const range of chainRanges) addRun(at, true, range);
     }
-    const finds = scanned.length > 0 ? allWithout(joined(ranges), prefix) : [];
-    const suspects = copy.unverified ?? finds.filter((stretch) => !hasRoom(scanned, stretch));
-    for (const stretch of allWithout(finds, suspects))
-      addRun(likeliestFile(scanned, stretch.first), false, stretch);
-    for (const stretch of finds.flatMap((one) => overlapping(suspects, one)))
-      addRun(likeliestFile(scanned, stretch.first), false, stretch, unverified);
+    const finds = scanned.length > 0 ? subtractRanges(mergeRanges(ranges), prefix) : [];
+    const suspects = copy.unverified ?? finds.filter((range) => !fitsInFiles(scanned, range));
+    for (const range of subtractRanges(finds, suspects))
+      addRun(likeliestFile(scanned, range.first), false, range);
+    for (const range of finds.flatMap((one) => intersectRanges(suspects, one)))
+      addRun(likeliestFile(scanned, range.first), false, range, unverified);
     for (const [at, file] of scanned.entries()) {
       const { format, baseOffset, records, logicalBytes, classification } = file;
       const isLast = at === scanned.length - 1;
@@ -91,19 +96,21 @@ export function outlineOf(copies: readonly DigestedCopy[]): Outline {
 }
 
 /** Older inventories do not list unverified offsets. File sizes are the only evidence in them. */
-function hasRoom(files: readonly ScannedLogFile[], { last }: Stretch): boolean {
-  return files.some((file) => file.format === 'batch' || roomBehind(file, last + 1n) >= 0);
+function fitsInFiles(files: readonly ScannedLogFile[], { last }: OffsetRange): boolean {
+  return files.some((file) => file.format === 'batch' || spareBytesAfter(file, last + 1n) >= 0);
 }
 
 /** The spare bytes of a file that reaches an offset, allowing for half of its bytes to be lost. */
-function roomBehind({ baseOffset, sizeBytes }: ScannedLogFile, offset: bigint): number {
+function spareBytesAfter({ baseOffset, sizeBytes }: ScannedLogFile, offset: bigint): number {
   return 2 * sizeBytes - Number(offset - baseOffset) * MIN_FRAME_BYTES;
 }
 
 /** Inventories do not record where a frame was found. Picks the file with the most spare bytes. */
 function likeliestFile(files: readonly ScannedLogFile[], offset: bigint): number {
-  const candidates = files.filter((file) => isDamage(file.classification) || hasFalseFrames(file));
-  const [file] = candidates.sort((a, b) => roomBehind(b, offset) - roomBehind(a, offset));
+  const candidates = files.filter(
+    (file) => isDamage(file.classification) || hasInvalidFrames(file),
+  );
+  const [file] = candidates.sort((a, b) => spareBytesAfter(b, offset) - spareBytesAfter(a, offset));
   return file ? files.indexOf(file) : files.length - 1;
 }
 
@@ -113,20 +120,22 @@ function unfinishedIn({ tail, holding }: DigestedCopy, verdict: TailClass): Unfi
 }
 
 /** Offsets for which a copy has several versions. */
-export function ambiguousIn({ ranges }: Digests): Stretch[] {
-  return joined(ranges.filter(({ first, last, records }) => BigInt(records) !== last - first + 1n));
+export function ambiguousIn({ ranges }: Digests): OffsetRange[] {
+  return mergeRanges(
+    ranges.filter(({ first, last, records }) => BigInt(records) !== last - first + 1n),
+  );
 }
 
 /**
  * Offsets whose frames may be embedded in a value. Chain records are exempt: the digest covers the
  * chain's version.
  */
-export function doubtfulIn(copy: DigestedCopy): Stretch[] {
+export function possiblyEmbeddedIn(copy: DigestedCopy): OffsetRange[] {
   const { doubtful, unverified = [] } = copy;
-  return allWithout(joined([...doubtful, ...unverified]), chainOf(copy));
+  return subtractRanges(mergeRanges([...doubtful, ...unverified]), chainOf(copy));
 }
 
 /** Offsets of the records that a node reads at their expected positions. */
-export function chainOf({ inPlace, holding }: DigestedCopy): readonly Stretch[] {
-  return inPlace ?? readInPlace(holding);
+export function chainOf({ inPlace, holding }: DigestedCopy): readonly OffsetRange[] {
+  return inPlace ?? inSequenceRangesOf(holding);
 }

@@ -1,27 +1,27 @@
-import type { Steps } from '../../basics/steps.js';
+import type { Interruptible } from '../../basics/steps.js';
 import type { Run } from '../runs/catalogue.js';
 import type { FileBytes } from '../runs/run-cursor.js';
-import { doubtfulOffsets } from './doubtful.js';
-import type { HeldRange, RangeRule } from '../model/held-range.js';
-import { heldRanges } from './held-ranges.js';
-import type { Stretch } from '../common/offset-ranges.js';
+import { possiblyEmbeddedOffsets } from './doubtful.js';
+import type { DigestedRange, RangeRule } from '../model/held-range.js';
+import { digestRanges } from './held-ranges.js';
+import type { OffsetRange } from '../common/offset-ranges.js';
 
 /** A summary of a copy's records, which lets another host compare them without the files. */
 export interface Digests {
   /** In offset order. */
-  readonly ranges: readonly HeldRange[];
+  readonly ranges: readonly DigestedRange[];
   /** Offsets whose frames may be embedded in a value. */
-  readonly doubtful: readonly Stretch[];
+  readonly doubtful: readonly OffsetRange[];
   /**
    * Offsets of the records at their expected positions. Absent if that applies to all readable
    * records, and in older inventories.
    */
-  readonly inPlace?: readonly Stretch[];
+  readonly inPlace?: readonly OffsetRange[];
   /**
    * Offsets that this copy alone cannot verify. Absent if every frame is in a valid prefix, and in
    * older inventories.
    */
-  readonly unverified?: readonly Stretch[];
+  readonly unverified?: readonly OffsetRange[];
   /** The timestamp of the first intact frame. Absent if there is none, and in older inventories. */
   readonly firstTimestamp?: bigint;
   /** Absent if the last file ends with its last record, and in older inventories. */
@@ -44,7 +44,7 @@ export function* digestRuns(
   runs: readonly Run[],
   bytesOf: FileBytes,
   rule: RangeRule,
-): Steps<Digests> {
-  const ranges = yield* heldRanges(runs, bytesOf, rule);
-  return { ranges, doubtful: doubtfulOffsets(runs, (file) => bytesOf(file).size) };
+): Interruptible<Digests> {
+  const ranges = yield* digestRanges(runs, bytesOf, rule);
+  return { ranges, doubtful: possiblyEmbeddedOffsets(runs, (file) => bytesOf(file).size) };
 }

@@ -1,6 +1,6 @@
-import { stretchOf } from '../model/outline.js';
+import { rangeOfRun } from '../model/outline.js';
 import type { Run } from '../runs/catalogue.js';
-import { joined, type Stretch } from '../common/offset-ranges.js';
+import { mergeRanges, type OffsetRange } from '../common/offset-ranges.js';
 
 /** The largest value that is assumed to contain embedded frames. */
 const VALUE_BYTES = 1024 * 1024;
@@ -12,12 +12,15 @@ const VALUE_BYTES = 1024 * 1024;
  *
  * @param fileBytes the size of the run's file.
  */
-export function isDoubtful({ chain, position, bytes }: Run, fileBytes: number): boolean {
+export function isPossiblyEmbedded({ chain, position, bytes }: Run, fileBytes: number): boolean {
   return !chain && bytes <= VALUE_BYTES && position + bytes !== fileBytes;
 }
 
 /** The offsets of possibly embedded frames. `sizeOf` maps a file index to the file's size. */
-export function doubtfulOffsets(runs: readonly Run[], sizeOf: (file: number) => number): Stretch[] {
-  const doubtful = runs.filter((run) => isDoubtful(run, sizeOf(run.file)));
-  return joined(doubtful.map(stretchOf));
+export function possiblyEmbeddedOffsets(
+  runs: readonly Run[],
+  sizeOf: (file: number) => number,
+): OffsetRange[] {
+  const doubtful = runs.filter((run) => isPossiblyEmbedded(run, sizeOf(run.file)));
+  return mergeRanges(doubtful.map(rangeOfRun));
 }

@@ -1,30 +1,30 @@
 import { hash } from 'node:crypto';
 import { compareBigints } from '../../basics/bigints.js';
 import { itemAt } from '../../basics/lists.js';
-import type { Steps } from '../../basics/steps.js';
+import type { Interruptible } from '../../basics/steps.js';
 import { readBytes } from '../../format/scan/byte-source.js';
 import type { SpanBounds } from '../model/choice.js';
 import type { Run } from '../runs/catalogue.js';
 import { RunCursor, type FileBytes } from '../runs/run-cursor.js';
 import type { Version } from '../runs/span.js';
 import { findVersions } from '../runs/versions.js';
-import { extentOfRuns, heldVersions } from './differ-by-records.js';
-import type { HeldRange, RangeRule } from '../model/held-range.js';
+import { extentOfRuns, versionsInCopy } from './differ-by-records.js';
+import type { DigestedRange, RangeRule } from '../model/held-range.js';
 import { RangeStream } from './range-stream.js';
 
 /** Digests a copy range by range. Periodically yields the number of bytes read. */
-export function* heldRanges(
+export function* digestRanges(
   runs: readonly Run[],
   bytesOf: FileBytes,
   rule: RangeRule,
-): Steps<HeldRange[]> {
+): Interruptible<DigestedRange[]> {
   const extent = extentOfRuns(runs);
   if (!extent) return [];
   const stream = new RangeStream(rule);
-  const ambiguities: HeldRange[] = [];
+  const ambiguities: DigestedRange[] = [];
   const ownRuns = new Set(runs);
   for (const span of yield* findVersions(runs, extent.first, extent.end, [], bytesOf)) {
-    const versions = heldVersions(span, ownRuns);
+    const versions = versionsInCopy(span, ownRuns);
     if (versions.length > 1) {
       for (const range of rangesOfVersions(span, versions, bytesOf)) {
         ambiguities.push(range);
@@ -35,11 +35,11 @@ export function* heldRanges(
       const { run, position } = itemAt(holders, 0);
       stream.begin(span.first);
       for (let at = 0; at < bytes;) {
-        const piece = buffer.subarray(0, Math.min(buffer.length, bytes - at));
-        bytesOf(run.file).readInto(piece, position + at);
+        const chunk = buffer.subarray(0, Math.min(buffer.length, bytes - at));
+        bytesOf(run.file).readInto(chunk, position + at);
         // Always advance: after a concurrent change, a chunk can be shorter than a header.
-        at += Math.max(1, stream.push(piece));
-        yield piece.length;
+        at += Math.max(1, stream.push(chunk));
+        yield chunk.length;
       }
     }
   }
@@ -53,7 +53,7 @@ function* rangesOfVersions(
   { first, end }: SpanBounds,
   versions: readonly Version[],
   bytesOf: FileBytes,
-): Generator<HeldRange> {
+): Generator<DigestedRange> {
   const cursors = versions.map(({ holders }) => new RunCursor(itemAt(holders, 0).run, bytesOf));
   for (let offset = first; offset < end; offset++) {
     const frames = cursors.map((cursor) => {

@@ -2,14 +2,20 @@ import { groupBy, itemAt } from '../../basics/lists.js';
 import type { NotKnown } from '../findings/segment-facts.js';
 import { minorityOf } from '../common/minority.js';
 import type { Seal } from '../seal/seal-decision.js';
-import { comparableStretches } from './differ-by-ranges.js';
-import { ambiguousIn, doubtfulIn, chainOf, type DigestedCopy } from './digested-copy.js';
+import { comparableRanges } from './differ-by-ranges.js';
+import { ambiguousIn, possiblyEmbeddedIn, chainOf, type DigestedCopy } from './digested-copy.js';
 import type { Digests } from './digests.js';
-import { allWithout, edgesOf, joined, overlapping, type Stretch } from '../common/offset-ranges.js';
+import {
+  subtractRanges,
+  edgesOf,
+  mergeRanges,
+  intersectRanges,
+  type OffsetRange,
+} from '../common/offset-ranges.js';
 import { checksumsAgree } from './tail-checksums.js';
 
 /** A range in which a node's records differ from another node's. */
-export interface OtherVersions extends Stretch {
+export interface DivergentRange extends OffsetRange {
   readonly node: string;
   /** The node to compare with. */
   readonly from: string;
@@ -24,40 +30,40 @@ export interface OtherVersions extends Stretch {
 export function compareDigests(
   copies: readonly DigestedCopy[],
   seal: Seal | null,
-): { readonly disputes: OtherVersions[]; readonly doubts: NotKnown[] } {
-  const disputes: OtherVersions[] = [];
-  const doubts = copies
-    .flatMap((copy) => uncheckedIn(copy, copies))
+): { readonly disputes: DivergentRange[]; readonly doubts: NotKnown[] } {
+  const disputes: DivergentRange[] = [];
+  const uncertainties = copies
+    .flatMap((copy) => incomparableRangesOf(copy, copies))
     .filter((offsets) => seal !== null || !checksumsAgree(copies, offsets));
   // Single-record ranges, which `--exact` cannot refine.
-  const singles: Stretch[] = [];
+  const singles: OffsetRange[] = [];
   const holders = copies.map((copy) => {
     const { node, ranges, holding } = copy;
     const { filled = [] } = holding;
-    const suspects = joined([...doubtfulIn(copy), ...ambiguousIn(copy)]);
-    const chain = allWithout(chainOf(copy), joined([...filled, ...suspects]));
+    const suspects = mergeRanges([...possiblyEmbeddedIn(copy), ...ambiguousIn(copy)]);
+    const chain = subtractRanges(chainOf(copy), mergeRanges([...filled, ...suspects]));
     return {
       node,
-      offsets: joined(ranges),
+      offsets: mergeRanges(ranges),
       suspects,
       filled,
       chain,
     };
   });
-  for (const stretch of comparableStretches(copies)) {
-    const keyOf = (offsets: readonly Stretch[]): string =>
-      overlapping(offsets, stretch).flatMap(edgesOf).join();
+  for (const range of comparableRanges(copies)) {
+    const keyOf = (offsets: readonly OffsetRange[]): string =>
+      intersectRanges(offsets, range).flatMap(edgesOf).join();
     const dissenters = (group: typeof holders): string[] =>
       minorityOf(
-        new Map([...stretch.digests].filter(([name]) => group.some(({ node }) => node === name))),
+        new Map([...range.digests].filter(([name]) => group.some(({ node }) => node === name))),
       );
     for (const peers of groupBy(holders, ({ offsets }) => keyOf(offsets)).values()) {
       if (dissenters(peers).length === 0) continue;
-      const parts = overlapping(itemAt(peers, 0).offsets, stretch);
+      const parts = intersectRanges(itemAt(peers, 0).offsets, range);
       // Differences in an overrun do not matter.
       const isDue = !seal || parts.every(({ last }) => last < seal.endOffset);
-      if (!isDue || peers.some(({ chain }) => allWithout(parts, chain).length > 0))
-        (stretch.first === stretch.last ? singles : doubts).push(...parts);
+      if (!isDue || peers.some(({ chain }) => subtractRanges(parts, chain).length > 0))
+        (range.first === range.last ? singles : uncertainties).push(...parts);
       const parties = isDue ? peers.filter(({ suspects }) => keyOf(suspects) === '') : [];
       for (const rivals of groupBy(parties, ({ filled }) => keyOf(filled)).values()) {
         const nodes = dissenters(rivals);
@@ -69,25 +75,28 @@ export function compareDigests(
       }
     }
   }
-  const notKnown = (what: NotKnown['what'], stretches: readonly Stretch[]): NotKnown[] => {
-    const offsets = joined(stretches);
+  const notKnown = (what: NotKnown['what'], ranges: readonly OffsetRange[]): NotKnown[] => {
+    const offsets = mergeRanges(ranges);
     const dueOffsets = seal
-      ? overlapping(offsets, { first: seal.startOffset, last: seal.endOffset - 1n })
+      ? intersectRanges(offsets, { first: seal.startOffset, last: seal.endOffset - 1n })
       : offsets;
-    return dueOffsets.map((stretch) => ({ what, ...stretch }));
+    return dueOffsets.map((range) => ({ what, ...range }));
   };
   const pairs = [...groupBy(disputes, ({ node, from }) => `${node} ${from}`).values()];
   return {
     disputes: pairs.flatMap((pair) =>
-      joined(pair).map((part) => ({ ...itemAt(pair, 0), ...part })),
+      mergeRanges(pair).map((part) => ({ ...itemAt(pair, 0), ...part })),
     ),
-    doubts: [...notKnown('same_records', doubts), ...notKnown('true_record', singles)],
+    doubts: [...notKnown('same_records', uncertainties), ...notKnown('true_record', singles)],
   };
 }
 
 /** The ranges of a copy that cannot be compared because another copy's range extends past them. */
-export function uncheckedIn({ ranges }: Digests, copies: readonly Digests[]): Stretch[] {
-  return joined(
+export function incomparableRangesOf(
+  { ranges }: Digests,
+  copies: readonly Digests[],
+): OffsetRange[] {
+  return mergeRanges(
     copies.flatMap(({ ranges: others }) => {
       let at = 0;
       const spans = (offset: bigint): boolean => {

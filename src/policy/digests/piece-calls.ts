@@ -2,25 +2,25 @@ import { basename, join } from 'node:path';
 import { itemAt } from '../../basics/lists.js';
 import { shardOf } from '../../format/layout/names.js';
 import {
-  callWords,
+  commandArgv,
   isPipePath,
   optionsOf,
   type CommandCall,
   type GivenOption,
 } from '../common/command-call.js';
-import type { Piece } from '../model/piece.js';
+import type { ExportedRange } from '../model/piece.js';
 
-export type SegmentPiece = Piece & { readonly segment: string };
+export type SegmentExport = ExportedRange & { readonly segment: string };
 
 /** Exported ranges and the ID used in their file names. */
-export interface NamedPieces {
-  readonly pieces: readonly SegmentPiece[];
+export interface ExportSet {
+  readonly pieces: readonly SegmentExport[];
   /** Unique per run, so that earlier exports, which may differ, are not overwritten or reused. */
   readonly run: string;
 }
 
 /** A copy on another host and the ranges exported for it. */
-export interface CopyToMend extends NamedPieces {
+export interface RemoteRepair extends ExportSet {
   readonly node: string;
   /** The node's log directory on its own host; `null` if unknown. */
   readonly root: string | null;
@@ -28,7 +28,7 @@ export interface CopyToMend extends NamedPieces {
 }
 
 export const UNKNOWN_ROOT = 'LOG_DIR';
-const PIECES = 'malachi-pieces';
+const STAGING_DIRECTORY = 'malachi-pieces';
 
 /** A path next to the log directory, where the node neither reads nor deletes files. */
 function besideRoot(root: string | null, name: string): string {
@@ -36,31 +36,31 @@ function besideRoot(root: string | null, name: string): string {
 }
 
 /** The staging directory for exported ranges and metadata on a node's host. */
-export function piecesDirectory(root: string | null): string {
-  return besideRoot(root, PIECES);
+export function stagingDirectoryOf(root: string | null): string {
+  return besideRoot(root, STAGING_DIRECTORY);
 }
 
 /** Whether a path is inside a staging directory. */
-export function isCarried(path: string): boolean {
-  return path.split('/').includes(PIECES);
+export function isStagedPath(path: string): boolean {
+  return path.split('/').includes(STAGING_DIRECTORY);
 }
 
 /** A file name that nodes ignore. It includes the source node because versions may differ. */
-function fileOf({ segment, firstOffset, lastOffset, from }: SegmentPiece, run: string): string {
-  return `${segment}.${firstOffset}-${lastOffset}.${fileWord(from)}.${run}.log`;
+function fileOf({ segment, firstOffset, lastOffset, from }: SegmentExport, run: string): string {
+  return `${segment}.${firstOffset}-${lastOffset}.${safeNodeName(from)}.${run}.log`;
 }
 
 /** Makes a node name safe for use in a file name. */
-export function fileWord(node: string): string {
+export function safeNodeName(node: string): string {
   return node.replaceAll(/[^\w.@-]/g, '_');
 }
 
-function salvagedFile(piece: SegmentPiece, run: string): string {
-  return join(piecesDirectory(piece.fromRoot), fileOf(piece, run));
+function salvagedFile(piece: SegmentExport, run: string): string {
+  return join(stagingDirectoryOf(piece.fromRoot), fileOf(piece, run));
 }
 
 /** The `salvage` commands for a source host. A range that several nodes need is exported once. */
-export function salvagingWords({ pieces, run }: NamedPieces): string[][] {
+export function salvageCommands({ pieces, run }: ExportSet): string[][] {
   const byFile = new Map(pieces.map((piece) => [salvagedFile(piece, run), piece]));
   return [...byFile].map(([out, { directory, firstOffset, lastOffset }]) => {
     const options = [
@@ -68,13 +68,13 @@ export function salvagingWords({ pieces, run }: NamedPieces): string[][] {
       { flag: '--to-offset', value: lastOffset.toString() },
       { flag: '--out', value: out },
     ];
-    return callWords({ name: 'salvage', operands: [directory], options });
+    return commandArgv({ name: 'salvage', operands: [directory], options });
   });
 }
 
 /** The files to copy into a node's staging directory, as local paths or `NODE:PATH`. */
 export function filesToCopy(
-  { pieces, run }: NamedPieces,
+  { pieces, run }: ExportSet,
   sharedOptions: readonly GivenOption[],
 ): string[] {
   const paths = pieces.map((piece) => `${piece.from}:${salvagedFile(piece, run)}`);
@@ -84,7 +84,7 @@ export function filesToCopy(
 /** The local metadata files to copy, with the new name where it differs. */
 export function metadataToCopy(sharedOptions: readonly GivenOption[]): string[] {
   const metadata = metadataIn(sharedOptions);
-  return namesThere(metadata).map((name, at) => {
+  return stagedNames(metadata).map((name, at) => {
     const path = itemAt(metadata, at);
     return name === basename(path) ? path : `${path} as ${name}`;
   });
@@ -95,7 +95,7 @@ function metadataIn(sharedOptions: readonly GivenOption[]): string[] {
 }
 
 /** Assigns unique names to files that are copied into one directory. */
-function namesThere(paths: readonly string[]): string[] {
+function stagedNames(paths: readonly string[]): string[] {
   // A pipe has no meaningful name.
   const names = paths.map((path) => (isPipePath(path) ? 'metadata.json' : basename(path)));
   return names.map((name, at) => (names.indexOf(name) === at ? name : `${at + 1}-${name}`));
@@ -106,29 +106,30 @@ function namesThere(paths: readonly string[]): string[] {
  *
  * @param sharedOptions options common to all hosts, such as `--metadata`.
  */
-export function mendingCall(
-  { node, root, segment, pieces, run }: CopyToMend,
+export function remoteRepairCall(
+  { node, root, segment, pieces, run }: RemoteRepair,
   sharedOptions: readonly GivenOption[],
 ): CommandCall {
-  const placeOf = (piece: SegmentPiece): string => join(piecesDirectory(root), fileOf(piece, run));
+  const placeOf = (piece: SegmentExport): string =>
+    join(stagingDirectoryOf(root), fileOf(piece, run));
   const donors = pieces.map((piece) => ({ flag: '--donor', value: placeOf(piece) }));
   const ending = pieces.findLast(({ reason }) => reason === 'damaged_end');
   if (ending) donors.push({ flag: '--prefer', value: placeOf(ending) });
   const options = [
-    ...optionsThere(node, root, sharedOptions),
+    ...remoteOptions(node, root, sharedOptions),
     { flag: '--segment', value: segment },
   ];
   return { name: 'repair', options: [...options, ...shardOptions(pieces), ...donors] };
 }
 
 /** The options for a writing command on a node's host, independent of the working directory. */
-export function optionsThere(
+export function remoteOptions(
   node: string,
   root: string | null,
   sharedOptions: readonly GivenOption[],
 ): GivenOption[] {
-  const metadata = namesThere(metadataIn(sharedOptions)).map((name) => {
-    return { flag: '--metadata', value: join(piecesDirectory(root), name) };
+  const metadata = stagedNames(metadataIn(sharedOptions)).map((name) => {
+    return { flag: '--metadata', value: join(stagingDirectoryOf(root), name) };
   });
   return [
     { flag: '--node', value: `${node}=${root ?? UNKNOWN_ROOT}` },

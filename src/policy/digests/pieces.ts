@@ -1,25 +1,30 @@
-import type { Piece, PieceReason } from '../model/piece.js';
+import type { ExportedRange, ExportReason } from '../model/piece.js';
 import { smaller } from '../../basics/bigints.js';
 import { sumOf, itemAt } from '../../basics/lists.js';
 import { isDamage } from '../../format/scan/tail.js';
 import { versionsOf } from '../model/choice.js';
-import type { CopyJudgement } from '../assess/judge.js';
+import type { CopyAssessment } from '../assess/judge.js';
 import { sourceOf } from '../model/outline.js';
-import type { Aim, CopyToJudge } from '../model/question.js';
+import type { SegmentTarget, CopyToAssess } from '../model/question.js';
 import type { DigestEvidence, DigestedVersion } from './digest-evidence.js';
 import type { DigestedCopy } from './digested-copy.js';
-import type { HeldRange } from '../model/held-range.js';
+import type { DigestedRange } from '../model/held-range.js';
 import { NO_DIGESTS, type Digests } from './digests.js';
-import { uncheckedIn } from './other-versions.js';
-import { countOffsets, includes, overlapping, type Stretch } from '../common/offset-ranges.js';
+import { incomparableRangesOf } from './other-versions.js';
+import {
+  countOffsets,
+  containsOffset,
+  intersectRanges,
+  type OffsetRange,
+} from '../common/offset-ranges.js';
 
 /** A copy that ranges can be exported from. */
-export interface Giver extends DigestedCopy {
+export interface ExportSource extends DigestedCopy {
   readonly root: string | null;
   readonly directory: string;
 }
 
-export interface PiecesAim extends Aim {
+export interface ExportTarget extends SegmentTarget {
   /** For sealed segments, also export ranges that the receiver has but digests cannot compare. */
   readonly crossChecks?: boolean;
 }
@@ -30,25 +35,26 @@ export interface PiecesAim extends Aim {
  *
  * @param suppliers the evidence's sources, in the same order.
  */
-export function planPieces(
+export function planExports(
   { outline, disputes }: DigestEvidence,
-  givers: readonly Giver[],
+  suppliers: readonly ExportSource[],
   {
     copy: { node, source },
     spans,
     outcome,
-  }: CopyJudgement<DigestedVersion, CopyToJudge & { readonly node: string }>,
-  { seal, activeFrom, crossChecks = false }: PiecesAim,
-): Piece[] {
-  const taker = source === null ? null : itemAt(givers, source);
+  }: CopyAssessment<DigestedVersion, CopyToAssess & { readonly node: string }>,
+  { seal, activeFrom, crossChecks = false }: ExportTarget,
+): ExportedRange[] {
+  const receiver = source === null ? null : itemAt(suppliers, source);
   // Never merge divergent replicas. The receiving host must compare the ranges that digests cannot.
-  const replicas = givers.filter(({ role }) => role === 'replica');
+  const replicas = suppliers.filter(({ role }) => role === 'replica');
   const isJoined = activeFrom !== null || (crossChecks && seal !== null && outcome === 'mended');
-  const doubts = taker && isJoined ? uncheckedIn(taker, replicas) : [];
+  const incomparable = receiver && isJoined ? incomparableRangesOf(receiver, replicas) : [];
   // Frames after the last readable record may be embedded in a corrupt record's value.
-  const isEndOpen = !seal && activeFrom === null && isDamage(taker?.scanned.at(-1)?.classification);
-  const openFrom = isEndOpen && taker ? readableEnd(taker) : null;
-  const wants: Want[] = [];
+  const isEndOpen =
+    !seal && activeFrom === null && isDamage(receiver?.scanned.at(-1)?.classification);
+  const openFrom = isEndOpen && receiver ? readableEnd(receiver) : null;
+  const wants: NeededRange[] = [];
   for (const span of spans) {
     const versions = versionsOf(span);
     const isSure = versions.every((version) => version.isSure);
@@ -56,38 +62,43 @@ export function planPieces(
       version.holders.map(({ run }) => sourceOf(outline, run)),
     );
     const sources = holders.filter((holder) => holder !== source);
-    const hasIt = isSure && sources.length < holders.length && !includes(doubts, span.first);
+    const hasIt =
+      isSure && sources.length < holders.length && !containsOffset(incomparable, span.first);
     if (!hasIt && sources.length > 0)
-      addWant(wants, { first: span.first, last: span.end - 1n, sources, isSure });
+      addNeededRange(wants, { first: span.first, last: span.end - 1n, sources, isSure });
   }
-  const pieceOf = (giver: Giver, reason: PieceReason, { first, last }: Stretch): Piece => ({
+  const pieceOf = (
+    supplier: ExportSource,
+    reason: ExportReason,
+    { first, last }: OffsetRange,
+  ): ExportedRange => ({
     for: node,
-    from: giver.node,
+    from: supplier.node,
     reason,
     firstOffset: first,
     lastOffset: last,
     records: Number(last - first + 1n),
-    bytes: sumOf(giver.ranges, (range) => {
-      const records = Number(countOffsets(overlapping([range], { first, last })));
-      return records > 0 ? shareOf(range, records, taker ?? NO_DIGESTS) : 0;
+    bytes: sumOf(supplier.ranges, (range) => {
+      const records = Number(countOffsets(intersectRanges([range], { first, last })));
+      return records > 0 ? estimateBytes(range, records, receiver ?? NO_DIGESTS) : 0;
     }),
-    directory: giver.directory,
-    fromRoot: giver.root,
+    directory: supplier.directory,
+    fromRoot: supplier.root,
   });
   return [
     ...wants.map((want) => {
       // Preferring an embedded frame would overwrite the real record.
       const isEnd = want.isSure && openFrom !== null && want.last >= openFrom;
       return pieceOf(
-        itemAt(givers, Math.min(...want.sources)),
+        itemAt(suppliers, Math.min(...want.sources)),
         isEnd ? 'damaged_end' : 'missing',
         want,
       );
     }),
-    ...givers.flatMap((giver) =>
+    ...suppliers.flatMap((supplier) =>
       disputes
-        .filter((one) => one.node === node && one.from === giver.node)
-        .map((one) => pieceOf(giver, 'differs', one)),
+        .filter((one) => one.node === node && one.from === supplier.node)
+        .map((one) => pieceOf(supplier, 'differs', one)),
     ),
   ];
 }
@@ -99,13 +110,13 @@ function readableEnd({ holding: { nextOffset }, ranges }: DigestedCopy): bigint 
 }
 
 /** A range that a copy needs, and the sources that have all of it. */
-interface Want extends Stretch {
+interface NeededRange extends OffsetRange {
   readonly sources: readonly number[];
   readonly isSure: boolean;
 }
 
 /** Merges adjacent ranges that one source can supply. */
-function addWant(wants: Want[], want: Want): void {
+function addNeededRange(wants: NeededRange[], want: NeededRange): void {
   const front = wants.at(-1);
   const sources = want.sources.filter((source) => front?.sources.includes(source));
   if (front?.last === want.first - 1n && front.isSure === want.isSure && sources.length > 0) {
@@ -114,7 +125,7 @@ function addWant(wants: Want[], want: Want): void {
 }
 
 /** Estimates the size of part of a range. Exact for the full range or its entire missing part. */
-function shareOf(range: HeldRange, wantedRecords: number, { ranges }: Digests): number {
+function estimateBytes(range: DigestedRange, wantedRecords: number, { ranges }: Digests): number {
   let records = Number(range.last - range.first + 1n);
   let { bytes } = range;
   const ownRanges = ranges.filter(({ first, last }) => first >= range.first && last <= range.last);

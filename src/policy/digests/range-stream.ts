@@ -2,8 +2,8 @@ import { createHash, hash, type Hash } from 'node:crypto';
 import { itemAt } from '../../basics/lists.js';
 import { FRAME_HEADER_BYTES } from '../../format/frame/frame.js';
 import { readU32 } from '../../format/frame/frame-header.js';
-import type { HeldRange, RangeRule } from '../model/held-range.js';
-import { overlapping } from '../common/offset-ranges.js';
+import type { DigestedRange, RangeRule } from '../model/held-range.js';
+import { intersectRanges } from '../common/offset-ranges.js';
 import { TailChecksums } from './tail-checksums.js';
 
 const FIRST_BYTES = 64 * 1024;
@@ -22,11 +22,11 @@ interface CellPart {
 export class RangeStream {
   readonly #rule: RangeRule;
   readonly #tail: TailChecksums | null;
-  readonly #ranges: HeldRange[] = [];
+  readonly #ranges: DigestedRange[] = [];
   /** The running hash of a frame larger than `rangeBytes`, which is not buffered. */
   #largeFrame: Hash | null = null;
   /** Bytes of the current frame that have not arrived yet. */
-  #lacking = 0;
+  #pendingBytes = 0;
   /** Offset of the first buffered record, or of the next record if the buffer is empty. */
   #first = 0n;
   /** End position of each record in the buffer. */
@@ -55,7 +55,7 @@ export class RangeStream {
   /** Sets the offset of the next record. */
   begin(offset: bigint): void {
     const next = this.#first + BigInt(this.#ends.length);
-    this.isBroken ||= offset < next || this.#lacking > 0;
+    this.isBroken ||= offset < next || this.#pendingBytes > 0;
     if (offset === next) return;
     this.#endCell();
     this.#first = offset;
@@ -71,36 +71,36 @@ export class RangeStream {
     let from = 0;
     let at = 0;
     while (at < frames.length && !this.isBroken) {
-      if (this.#lacking === 0) {
+      if (this.#pendingBytes === 0) {
         if (at + FRAME_HEADER_BYTES > frames.length) break;
-        this.#lacking = FRAME_HEADER_BYTES + readU32(frames, at + 2);
+        this.#pendingBytes = FRAME_HEADER_BYTES + readU32(frames, at + 2);
         this.#tail?.add(readU32(frames, at + 6));
-        if (this.#filled + at - from + this.#lacking > this.#rangeBytes) {
-          this.#keep(frames.subarray(from, at));
+        if (this.#filled + at - from + this.#pendingBytes > this.#rangeBytes) {
+          this.#append(frames.subarray(from, at));
           from = at;
-          this.#makeRoom();
+          this.#splitUntilFits();
         }
       }
-      const bytes = Math.min(this.#lacking, frames.length - at);
+      const bytes = Math.min(this.#pendingBytes, frames.length - at);
       at += bytes;
-      this.#lacking -= bytes;
-      if (this.#lacking > 0) break;
+      this.#pendingBytes -= bytes;
+      if (this.#pendingBytes > 0) break;
       this.#ends.push(this.#filled + at - from);
       if (++this.#number < this.#part.end) continue;
-      this.#keep(frames.subarray(from, at));
+      this.#append(frames.subarray(from, at));
       from = at;
       this.#endPart();
     }
-    this.#keep(frames.subarray(from, at));
+    this.#append(frames.subarray(from, at));
     return this.isBroken ? frames.length : at;
   }
 
-  finish(): HeldRange[] {
+  finish(): DigestedRange[] {
     this.#endCell();
     return this.#tail?.attachTo(this.#ranges) ?? this.#ranges;
   }
 
-  #keep(bytes: Uint8Array): void {
+  #append(bytes: Uint8Array): void {
     const length = this.#filled + bytes.length;
     if (!this.#largeFrame && length > this.#bytes.length) {
       const larger = Buffer.allocUnsafe(2 * length);
@@ -113,9 +113,9 @@ export class RangeStream {
   }
 
   /** Halves the current part until the incoming frame fits or is the part's only record. */
-  #makeRoom(): void {
+  #splitUntilFits(): void {
     let { from, end } = this.#part;
-    while (this.#filled + this.#lacking > this.#rangeBytes && end - from > 1) {
+    while (this.#filled + this.#pendingBytes > this.#rangeBytes && end - from > 1) {
       const middle = from + Math.floor((end - from) / 2);
       if (this.#number < middle) {
         this.#later.push({ from: middle, end });
@@ -126,7 +126,7 @@ export class RangeStream {
       }
     }
     this.#part = { from, end };
-    if (this.#lacking > this.#rule.rangeBytes) this.#largeFrame = createHash('sha256');
+    if (this.#pendingBytes > this.#rule.rangeBytes) this.#largeFrame = createHash('sha256');
   }
 
   #endPart(): void {
@@ -141,7 +141,7 @@ export class RangeStream {
   #bytesOfCell(): number {
     const { rangeRecords, rangeBytes, exact = [] } = this.#rule;
     const first = this.#first - BigInt(this.#number);
-    return overlapping(exact, { first, last: first + BigInt(rangeRecords - 1) }).length > 0
+    return intersectRanges(exact, { first, last: first + BigInt(rangeRecords - 1) }).length > 0
       ? 0
       : rangeBytes;
   }

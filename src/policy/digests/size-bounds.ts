@@ -2,11 +2,15 @@ import { compareBigints, larger, smaller } from '../../basics/bigints.js';
 import { MIN_FRAME_BYTES } from '../../format/frame/frame.js';
 import type { SizeBounds } from '../model/evidence.js';
 import type { Seal } from '../seal/seal-decision.js';
-import type { HeldRange } from '../model/held-range.js';
-import type { Stretch } from '../common/offset-ranges.js';
+import type { DigestedRange } from '../model/held-range.js';
+import type { OffsetRange } from '../common/offset-ranges.js';
 
 /** Bounds the size of the records in `[start, end)` using one copy's ranges. */
-export function sizeWithin(ranges: readonly HeldRange[], start: bigint, end: bigint): SizeBounds {
+export function sizeWithin(
+  ranges: readonly DigestedRange[],
+  start: bigint,
+  end: bigint,
+): SizeBounds {
   let least = 0;
   let most = 0;
   for (const { first, last, records, bytes } of ranges) {
@@ -26,10 +30,10 @@ export const ANY_SIZE: SizeBounds = { least: 0, most: Infinity };
  * @param isCertain the ranges contain only real records. Otherwise a size mismatch proves nothing.
  */
 export function sizeAtSeal(
-  ranges: readonly HeldRange[],
+  ranges: readonly DigestedRange[],
   seal: Seal,
   isCertain: boolean,
-): SizeBounds & { readonly unmeasured: Stretch | null } {
+): SizeBounds & { readonly unmeasured: OffsetRange | null } {
   const from = (first: bigint) =>
     first < seal.endOffset ? { first, last: seal.endOffset - 1n } : null;
   const { least, most, measuredEnd } = addUp(ranges, seal);
@@ -46,7 +50,7 @@ export function sizeAtSeal(
  * @returns the bounds, and the offset up to which the size is exact.
  */
 function addUp(
-  ranges: readonly HeldRange[],
+  ranges: readonly DigestedRange[],
   { startOffset, endOffset }: Seal,
 ): SizeBounds & { readonly measuredEnd: bigint } {
   const bytesUpTo = new Map([[startOffset, 0]]);

@@ -1,6 +1,6 @@
 import { larger, smaller } from '../../basics/bigints.js';
-import type { HeldRange } from '../model/held-range.js';
-import type { Stretch } from '../common/offset-ranges.js';
+import type { DigestedRange } from '../model/held-range.js';
+import type { OffsetRange } from '../common/offset-ranges.js';
 
 /*
  * Copies of an active segment end at different offsets, so the digest of the shorter copy's last
@@ -24,7 +24,7 @@ export class TailChecksums {
    * Adds `checksums` to the ranges that the buffer covers. The ranges must contain exactly the
    * added records.
    */
-  attachTo(ranges: readonly HeldRange[]): HeldRange[] {
+  attachTo(ranges: readonly DigestedRange[]): DigestedRange[] {
     const oldest = this.#count % TAIL_RECORDS;
     const bytes = Buffer.alloc(this.#ring.length * CRC_BYTES);
     for (const [at, crc] of [...this.#ring.slice(oldest), ...this.#ring.slice(0, oldest)].entries())
@@ -40,8 +40,8 @@ export class TailChecksums {
 
 /** Whether the copies agree on all shared records in `offsets`. False if checksums are missing. */
 export function checksumsAgree(
-  copies: readonly { readonly ranges: readonly HeldRange[] }[],
-  offsets: Stretch,
+  copies: readonly { readonly ranges: readonly DigestedRange[] }[],
+  offsets: OffsetRange,
 ): boolean {
   const byOffset = new Map<bigint, number>();
   for (const { first, last, checksums = '' } of copies.flatMap(({ ranges }) => ranges)) {

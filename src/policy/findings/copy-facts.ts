@@ -25,12 +25,12 @@ export interface CopyFinding extends Explanation {
   readonly tone: 'good' | 'work' | 'bad' | 'unknown';
   /** One sentence for a legend. */
   readonly meaning: string;
-  holdsOfCopy(facts: ReplicaFacts): boolean;
+  appliesToCopy(facts: ReplicaFacts): boolean;
   /** Describes a copy after its node name. `records` is a phrase such as "3 of 5 records". */
-  story(records: string): string;
+  describeCopy(records: string): string;
 }
 
 /** The result of comparing a copy with its seal; `null` if it was not compared. */
-export function standingIn(facts: ReplicaFacts): Standing | null {
+export function sealStatusOf(facts: ReplicaFacts): Standing | null {
   return facts.kind === 'sealed' ? facts.atSeal.standing : null;
 }

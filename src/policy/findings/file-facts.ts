@@ -3,7 +3,7 @@ import type { Halt } from '../../format/scan/halt.js';
 import type { Beyond } from '../../format/scan/resync.js';
 import type { IntegrityVerdict, TailAction, TailClass, TailShape } from '../../format/scan/tail.js';
 import type { UnreadableFrame } from '../../format/scan/walk.js';
-import type { Stretch } from '../common/offset-ranges.js';
+import type { OffsetRange } from '../common/offset-ranges.js';
 
 /**
  * The state of a log file's manifest:
@@ -64,9 +64,9 @@ export interface FileFacts {
   /** Frames that a node counts but cannot decode: every such batch, and the first such record. */
   readonly unreadableBatches: readonly UnreadableFrame[];
   /** Offsets listed in a sealed file's index but missing from the file. More may be lost. */
-  readonly lostEnd?: Stretch;
+  readonly lostEnd?: OffsetRange;
   /** Offsets of placeholder records. */
-  readonly filled?: readonly Stretch[];
+  readonly filled?: readonly OffsetRange[];
   /** The verdict of other server versions, if it differs. */
   readonly otherRules?: OtherVerdict;
 }

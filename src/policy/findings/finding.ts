@@ -44,7 +44,7 @@ export interface FileFinding extends SealedFinding {
 }
 
 /** The display name of a term. */
-export function wordOf({ term, label }: Explanation): string {
+export function displayName({ term, label }: Explanation): string {
   return label ?? term.replaceAll('_', ' ');
 }
 

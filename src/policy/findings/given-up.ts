@@ -1,6 +1,6 @@
 import { groupBy } from '../../basics/lists.js';
 import type { CopyHolding } from '../model/copy-holding.js';
-import { joined, countOffsets, type Stretch } from '../common/offset-ranges.js';
+import { mergeRanges, countOffsets, type OffsetRange } from '../common/offset-ranges.js';
 import { count, offsetsText, sentenceList } from '../../basics/counting.js';
 import type { Explanation } from './finding.js';
 
@@ -16,29 +16,29 @@ export const filledRecords: Explanation = {
 };
 
 /** A range of placeholder records in a segment. */
-export interface GivenUp extends Stretch {
+export interface PlaceholderRange extends OffsetRange {
   readonly segment: string;
 }
 
-export function givenUpIn({
+export function placeholderRangesIn({
   segment,
   copies,
 }: {
   readonly segment: string;
   readonly copies: ReadonlyMap<string, CopyHolding>;
-}): GivenUp[] {
-  return joined([...copies.values()].flatMap(({ filled = [] }) => filled)).map((stretch) => ({
+}): PlaceholderRange[] {
+  return mergeRanges([...copies.values()].flatMap(({ filled = [] }) => filled)).map((range) => ({
     segment,
-    ...stretch,
+    ...range,
   }));
 }
 
 const SHOWN = 10;
 
 /** Summarizes the placeholders in at most one line, counting each offset once. */
-export function givenUpLines(givenUp: readonly GivenUp[]): string[] {
-  const parts = [...groupBy(givenUp, ({ segment }) => segment)].flatMap(([segment, stretches]) =>
-    joined(stretches).map((stretch) => ({ segment, ...stretch })),
+export function placeholderLines(placeholders: readonly PlaceholderRange[]): string[] {
+  const parts = [...groupBy(placeholders, ({ segment }) => segment)].flatMap(([segment, ranges]) =>
+    mergeRanges(ranges).map((range) => ({ segment, ...range })),
   );
   if (parts.length === 0) return [];
   const places = parts.slice(0, SHOWN).map((place) => `${offsetsText(place)} of ${place.segment}`);

@@ -27,6 +27,6 @@ function flawsOf(finding: SealedFinding | FileFinding, facts: SealedFacts): Flaw
   return [{ position: null, offset: null, detail: finding.tell(facts.file).join(' ') }];
 }
 
-export function spoilsFrames({ kind }: ScrubFinding): boolean {
+export function invalidatesBaseline({ kind }: ScrubFinding): boolean {
   return KINDS.some((entry) => entry.kind === kind && entry.finding.spoilsFrames);
 }

@@ -7,7 +7,7 @@ export interface SealedFacts {
   /** The file has a `.sealed` marker. A node truncates the blank tail before creating it. */
   readonly marked: boolean;
   /** The corrupt byte ranges, in order. */
-  readonly damages: readonly DamagedStretch[];
+  readonly damages: readonly CorruptByteRange[];
   /** The number of corrupt ranges omitted from the list. */
   readonly furtherDamages: number;
   /** SHA-256 of the valid bytes. */
@@ -20,7 +20,7 @@ export interface SealedFacts {
 }
 
 /** A byte range that contains no intact record. */
-export interface DamagedStretch {
+export interface CorruptByteRange {
   readonly position: number;
   readonly bytes: number;
   /** The record offset expected at this position. */

@@ -1,7 +1,7 @@
 import type { ControlFacts } from '../model/compare-verdict.js';
 import type { Need } from '../model/need.js';
 import type { CopyStatus } from '../model/copy-holding.js';
-import type { Stretch } from '../common/offset-ranges.js';
+import type { OffsetRange } from '../common/offset-ranges.js';
 import type { Explanation } from './finding.js';
 
 /** An inclusive range of unrecoverable offsets, with its neighbours' timestamps (epoch ms). */
@@ -21,7 +21,7 @@ export interface LostRecords {
  * - `damaged_end`: can other replicas replace a corrupt tail whose end is not in the metadata?
  * - `keeps_up`: is a running node lagging, or was its inventory just taken earlier?
  */
-export interface NotKnown extends Stretch {
+export interface NotKnown extends OffsetRange {
   readonly what: 'same_records' | 'true_record' | 'byte_size' | 'damaged_end' | 'keeps_up';
   /** For `keeps_up`: the lagging node. */
   readonly node?: string;
@@ -33,10 +33,10 @@ export type SegmentNotKnown = NotKnown & { readonly segment: string };
 export interface SegmentLosses {
   readonly lost: readonly LostRecords[];
   /** Offsets found only in frames that may be embedded in another record. Repair decides. */
-  readonly unsure: readonly Stretch[];
+  readonly unsure: readonly OffsetRange[];
   /** The number of conflicting records. `differing` has the ranges that contain them. */
   readonly conflictRecords: bigint;
-  readonly differing: readonly Stretch[];
+  readonly differing: readonly OffsetRange[];
   readonly notKnown: readonly NotKnown[];
 }
 
@@ -47,9 +47,9 @@ export interface SegmentFacts extends SegmentLosses {
   /** `null` unless the segment is active. */
   readonly primary: string | null;
   /** Records that the primary lacks. Starting the nodes before a resync loses them. */
-  readonly atRisk: readonly Stretch[];
+  readonly atRisk: readonly OffsetRange[];
   /** Records after the sealed length whose offsets the metadata assigns to no segment. */
-  readonly unowned: readonly Stretch[];
+  readonly unowned: readonly OffsetRange[];
 }
 
 export interface CopyNeed {
@@ -64,5 +64,5 @@ export interface CopyNeed {
 /** A finding that requires comparing all copies of a segment. */
 export interface SegmentFinding extends Explanation {
   /** Returns one message per occurrence. */
-  tell(segments: readonly SegmentFacts[]): string[];
+  describe(segments: readonly SegmentFacts[]): string[];
 }

@@ -2,7 +2,7 @@ import { itemAt } from '../../basics/lists.js';
 import type { Span, VersionOutline } from '../model/choice.js';
 import type { Evidence } from '../model/evidence.js';
 import { endOf, filesOf, sourceOf } from '../model/outline.js';
-import type { CopyToJudge, Question } from '../model/question.js';
+import type { CopyToAssess, AssessmentRequest } from '../model/question.js';
 import { sourcesOf } from './histories.js';
 
 /** Producers set timestamps, so only a large difference is worth a question. */
@@ -21,8 +21,8 @@ export function predates(timestamp: bigint | null = null, openedAt: bigint | nul
 export function findSuspects<V extends VersionOutline>(
   evidence: Evidence<V>,
   spans: readonly Span<V>[],
-  copies: readonly CopyToJudge[],
-  { seal, activeFrom, prefer, without, openedAt = null, primary = null }: Question,
+  copies: readonly CopyToAssess[],
+  { seal, activeFrom, prefer, without, openedAt = null, primary = null }: AssessmentRequest,
 ): Set<number> {
   const { outline } = evidence;
   const groups = spans.flatMap(({ versions }) => versions.map((one) => sourcesOf(outline, one)));

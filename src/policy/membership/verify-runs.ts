@@ -15,7 +15,7 @@
 import { groupBy, itemAt } from '../../basics/lists.js';
 import { sweepRuns } from '../model/choice.js';
 import { endOf } from '../model/outline.js';
-import type { Aim } from '../model/question.js';
+import type { SegmentTarget } from '../model/question.js';
 import type { Seal } from '../seal/seal-decision.js';
 import type { Catalogue, Run } from '../runs/catalogue.js';
 import type { FileBytes } from '../runs/run-cursor.js';
@@ -32,7 +32,7 @@ export interface VerifiedRuns {
 export function verifyRuns(
   { files, runs }: Pick<Catalogue, 'files' | 'runs'>,
   bytesOf: FileBytes,
-  { seal, activeFrom }: Pick<Aim, 'seal' | 'activeFrom'>,
+  { seal, activeFrom }: Pick<SegmentTarget, 'seal' | 'activeFrom'>,
 ): VerifiedRuns {
   const verified = new Set(runs.filter(({ chain }) => chain));
   if (verified.size === runs.length) return { runs, unverified: [] };

@@ -1,7 +1,10 @@
 import { compareBigints, larger, smaller } from '../../basics/bigints.js';
 import { groupBy, itemAt } from '../../basics/lists.js';
 import { partitionPoint } from '../../basics/search.js';
-import { FILLED_FRONT_BYTES, isFilled } from '../../format/healing/filled-record.js';
+import {
+  PLACEHOLDER_PREFIX_BYTES,
+  isPlaceholderFrame,
+} from '../../format/healing/filled-record.js';
 import { readBytes } from '../../format/scan/byte-source.js';
 import { endOf } from '../model/outline.js';
 import type { Catalogue, Run } from '../runs/catalogue.js';
@@ -40,8 +43,12 @@ export class Witnesses {
         rangesEqual(own.source, own.position, other.source, other.position, bytes)
       )
         return 'same';
-      const front = readBytes(other.source, other.position, Math.min(bytes, FILLED_FRONT_BYTES));
-      if (!isFilled(front)) result = 'different';
+      const front = readBytes(
+        other.source,
+        other.position,
+        Math.min(bytes, PLACEHOLDER_PREFIX_BYTES),
+      );
+      if (!isPlaceholderFrame(front)) result = 'different';
     }
     return result;
   }

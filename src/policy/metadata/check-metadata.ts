@@ -2,7 +2,7 @@ import { compareSegmentIds } from '../../control-plane/copy-key.js';
 import type { ListedSegment, SealedSegment } from '../../control-plane/listed-segment.js';
 import type { Snapshot } from '../../control-plane/snapshot.js';
 import { parseSegmentName, type SegmentId } from '../../format/layout/names.js';
-import type { Unlisted, MetadataDoubt } from './doubt.js';
+import type { Unlisted, StalenessReason } from './doubt.js';
 import { sealOf } from '../seal/seal-decision.js';
 import { checkSeal, sealContextOf, type CopyProbe } from './check-seal.js';
 
@@ -62,7 +62,7 @@ export class MetadataCheck {
    * @param agreeingSizes the sizes of the copies, if a full read found no divergence. A match saves
    *   reading them again.
    */
-  doubtAbout(segment: string, agreeingSizes: readonly number[] = []): MetadataDoubt | null {
+  stalenessOf(segment: string, agreeingSizes: readonly number[] = []): StalenessReason | null {
     const entry = this.#snapshot.byName.get(segment);
     if (!entry) return null;
     if (entry.state === 'active')

@@ -3,7 +3,7 @@ import type { SealContext } from '../../control-plane/plan-document.js';
 import type { Snapshot } from '../../control-plane/snapshot.js';
 import { parseSegmentName, segmentName } from '../../format/layout/names.js';
 import type { Seal } from '../seal/seal-decision.js';
-import type { MetadataDoubt } from './doubt.js';
+import type { StalenessReason } from './doubt.js';
 
 /** Facts about one copy, read on demand. `null` means unknown. */
 export interface CopyProbe {
@@ -30,7 +30,7 @@ export function checkSeal(
   { endOffset, byteSize }: Seal,
   { segment, sealedAt, gapFollows }: SealContext,
   copiesOf: (segment: string) => readonly CopyProbe[],
-): MetadataDoubt | null {
+): StalenessReason | null {
   const copies = copiesOf(segment);
   if (gapFollows && copies.some((copy) => exceeds(copy.logicalBytes(), byteSize))) return 'unowned';
   if (sealedAt === null) return null;

@@ -1,10 +1,10 @@
 /** Why the metadata entry of a segment may be stale. */
-export type MetadataDoubt = 'rolled' | 'expired' | 'reused' | 'unowned';
+export type StalenessReason = 'rolled' | 'expired' | 'reused' | 'unowned';
 
 export const TRUST_FLAG = '--trust-metadata';
 
 /** Each text follows the name of one or more segments. */
-export const DOUBT_TEXT: Readonly<Record<MetadataDoubt, string>> = {
+export const STALENESS_TEXT: Readonly<Record<StalenessReason, string>> = {
   rolled: 'may have been sealed since the metadata was saved (a newer segment exists on disk)',
   expired:
     'may have expired since the metadata was saved (oldest in the range, and missing on most or all replicas)',
@@ -14,9 +14,9 @@ export const DOUBT_TEXT: Readonly<Record<MetadataDoubt, string>> = {
     'may have a wrong sealed length (the metadata assigns the following offsets to no segment)',
 };
 
-export function refusalText(segment: string, doubt: MetadataDoubt): string {
+export function refusalText(segment: string, reason: StalenessReason): string {
   return (
-    `${segment} ${DOUBT_TEXT[doubt]}. Refresh the metadata with "malachi metadata". ` +
+    `${segment} ${STALENESS_TEXT[reason]}. Refresh the metadata with "malachi metadata". ` +
     `If the metadata is current, add ${TRUST_FLAG} ${segment}`
   );
 }

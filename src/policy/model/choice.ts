@@ -1,6 +1,6 @@
 import { compareBigints } from '../../basics/bigints.js';
 import { itemAt } from '../../basics/lists.js';
-import { joined, type Stretch } from '../common/offset-ranges.js';
+import { mergeRanges, type OffsetRange } from '../common/offset-ranges.js';
 import { endOf, ownerOf, sourceOf, type Outline, type RunOutline, type Source } from './outline.js';
 
 /** One version of a span's records. All holders have identical bytes. */
@@ -40,8 +40,8 @@ export function versionsOf<V>(span: ChosenSpan<V>): readonly V[] {
   return span.kind === 'known' ? [span.version] : span.kind === 'conflict' ? span.versions : [];
 }
 
-export function offsetsOf(spans: readonly SpanBounds[]): Stretch[] {
-  return joined(spans.map(({ first, end }) => ({ first, last: end - 1n })));
+export function offsetsOf(spans: readonly SpanBounds[]): OffsetRange[] {
+  return mergeRanges(spans.map(({ first, end }) => ({ first, last: end - 1n })));
 }
 
 /**
@@ -57,7 +57,7 @@ export function chooseVersions<V extends VersionOutline>(
   spans: readonly Span<V>[],
   outline: Outline,
   prefer: string | null,
-  goesOn: boolean,
+  isActive: boolean,
 ): ChosenSpan<V>[] {
   const nodesAmong = (holders: VersionOutline['holders']): Set<Source> =>
     new Set(holders.map(({ run }) => ownerOf(outline, run)).filter(({ role }) => role !== 'donor'));
@@ -68,7 +68,7 @@ export function chooseVersions<V extends VersionOutline>(
     const backers = new Set(
       version.holders.flatMap(({ run }) => (run.chain ? sourceOf(outline, run) : [])),
     );
-    const weight = goesOn ? 1 : nodesAmong(version.holders).size;
+    const weight = isActive ? 1 : nodesAmong(version.holders).size;
     const isOutweighed = versions.some((other) => {
       const rivals = other.holders.filter(({ run }) => !backers.has(sourceOf(outline, run)));
       return other !== version && rivals.length > 0 && nodesAmong(rivals).size >= weight;

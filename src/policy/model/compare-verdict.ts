@@ -1,6 +1,6 @@
 import {
   failsVerification,
-  hasFalseFrames,
+  hasInvalidFrames,
   isMeasured,
   type CopyHolding,
   type ComparedFile,
@@ -158,7 +158,7 @@ function minority(
 export function nodesOffSeal({ control, copies }: SegmentCopies): string[] {
   if (!control) return [];
   const isOff = (copy: CopyHolding): boolean =>
-    copy.files.some(hasFalseFrames) ||
+    copy.files.some(hasInvalidFrames) ||
     (control.state === 'active' &&
       copy.firstOffset !== null &&
       copy.firstOffset !== control.startOffset) ||

@@ -1,4 +1,4 @@
-import { joined, type Stretch } from '../common/offset-ranges.js';
+import { mergeRanges, type OffsetRange } from '../common/offset-ranges.js';
 
 /**
  * The result of reading one copy:
@@ -49,7 +49,7 @@ export interface ComparedFile {
 }
 
 /** Whether a file has frames that pass verification but are out of sequence or undecodable. */
-export function hasFalseFrames(
+export function hasInvalidFrames(
   file: Pick<ComparedFile, 'firstOutOfSequencePosition' | 'firstUnreadablePosition'>,
 ): boolean {
   return (
@@ -87,11 +87,11 @@ export interface MeasuredHolding {
   readonly trailing: number;
   readonly files: readonly ComparedFile[];
   /** Offsets that contain placeholders. Absent if there are none. */
-  readonly filled?: readonly Stretch[];
+  readonly filled?: readonly OffsetRange[];
   /** Set if the only defect is an interrupted final write, which a restart drops. */
   readonly unfinishedWrite?: true;
   /** Intact records that are unreadable because they follow corruption. Absent if none. */
-  readonly behindDamage?: readonly UnreadStretch[];
+  readonly behindDamage?: readonly UnreachableRange[];
 }
 
 export function isMeasured(copy: CopyHolding): copy is MeasuredHolding {
@@ -105,7 +105,7 @@ export function unmeasured(status: 'unreadable' | 'missing'): CopyHolding {
 }
 
 /** A range of intact records that follow corruption in their file. */
-export interface UnreadStretch extends Stretch {
+export interface UnreachableRange extends OffsetRange {
   /** A node restart discards these records along with the torn tail. */
   readonly discarded: boolean;
   /** The frames may be embedded in the value of a corrupt record. */
@@ -113,8 +113,8 @@ export interface UnreadStretch extends Stretch {
 }
 
 /** The offsets that a node can read from a copy. */
-export function readIn({ files }: Pick<CopyHolding, 'files'>): Stretch[] {
-  return joined(
+export function readableRangesOf({ files }: Pick<CopyHolding, 'files'>): OffsetRange[] {
+  return mergeRanges(
     files.flatMap(({ baseOffset, records }) =>
       records > 0 ? { first: baseOffset, last: baseOffset + BigInt(records) - 1n } : [],
     ),
@@ -122,8 +122,8 @@ export function readIn({ files }: Pick<CopyHolding, 'files'>): Stretch[] {
 }
 
 /** The readable offsets, excluding files with out-of-sequence or undecodable frames. */
-export function readInPlace({ files }: Pick<CopyHolding, 'files'>): Stretch[] {
-  return readIn({ files: files.filter((file) => !hasFalseFrames(file)) });
+export function inSequenceRangesOf({ files }: Pick<CopyHolding, 'files'>): OffsetRange[] {
+  return readableRangesOf({ files: files.filter((file) => !hasInvalidFrames(file)) });
 }
 
 export interface SegmentGap {

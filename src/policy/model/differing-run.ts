@@ -13,11 +13,11 @@ export class DifferingRuns {
   add(first: bigint, last: bigint, nodes: readonly string[]): void {
     if (nodes.length === 0) return;
     const lastRun = this.runs.at(-1);
-    const goesOn =
+    const extendsLastRun =
       lastRun?.last === first - 1n &&
       lastRun.nodes.length === nodes.length &&
       lastRun.nodes.every((node, at) => node === nodes[at]);
-    if (goesOn) this.runs[this.runs.length - 1] = { ...lastRun, last };
+    if (extendsLastRun) this.runs[this.runs.length - 1] = { ...lastRun, last };
     else this.runs.push({ first, last, nodes });
   }
 }

@@ -1,5 +1,5 @@
-import type { Steps } from '../../basics/steps.js';
-import type { Remaking } from './made-record.js';
+import type { Interruptible } from '../../basics/steps.js';
+import type { ReconstructionOptions } from './made-record.js';
 import type { ChosenSpan, KnownSpan, Span, VersionOutline } from './choice.js';
 import type { Outline } from './outline.js';
 
@@ -11,15 +11,15 @@ export interface Evidence<V extends VersionOutline> {
    *
    * @param cuts additional offsets at which to split spans.
    */
-  versions(start: bigint, end: bigint, cuts: readonly bigint[]): Steps<Span<V>[]>;
+  versions(start: bigint, end: bigint, cuts: readonly bigint[]): Interruptible<Span<V>[]>;
   /** The total size of the records. `spans` covers the entire segment. */
   sizeOf(spans: readonly KnownSpan<V>[]): SizeBounds;
   /** The timestamp of a source's first record, in epoch milliseconds; `null` if unknown. */
   firstTimestamp(source: number): bigint | null;
   /** The corruption after the last intact record of the file at this index, or `null`. */
-  damageAtEnd(file: number): EndDamage | null;
+  corruptTail(file: number): CorruptTail | null;
   /** Covers a corrupt tail with another source's records. Returns the new end and what remains. */
-  fillDamage(end: bigint, damage: EndDamage): CopyEnd;
+  coverCorruptTail(end: bigint, damage: CorruptTail): CopyEnd;
   /**
    * Reconstructs records that no source has intact. Requires access to the file contents.
    *
@@ -27,10 +27,10 @@ export interface Evidence<V extends VersionOutline> {
    */
   remake?(
     spans: readonly ChosenSpan<V>[],
-    remaking: Remaking,
+    remaking: ReconstructionOptions,
     openEnd: bigint | null,
     sources: Outline['sources'],
-  ): Steps<readonly ChosenSpan<V>[]>;
+  ): Interruptible<readonly ChosenSpan<V>[]>;
 }
 
 /** Bounds in bytes. They are equal if the exact size is known. */
@@ -39,7 +39,7 @@ export interface SizeBounds {
   readonly most: number;
 }
 
-export interface EndDamage {
+export interface CorruptTail {
   /** `null` if the inventory does not record the size. */
   readonly bytes: number | null;
 }
@@ -47,5 +47,5 @@ export interface EndDamage {
 export interface CopyEnd {
   readonly end: bigint;
   /** Corrupt records or a partial write after `end`. Only set if no seal defines the end. */
-  readonly damage: EndDamage | null;
+  readonly damage: CorruptTail | null;
 }

@@ -1,7 +1,7 @@
-import type { SegmentStretch } from '../common/offset-ranges.js';
+import type { SegmentOffsetRange } from '../common/offset-ranges.js';
 
 /** Consecutive records of a copy, with a digest for comparison with other copies. */
-export interface HeldRange {
+export interface DigestedRange {
   readonly first: bigint;
   readonly last: bigint;
   /** Number of frames. Exceeds the number of offsets only if an offset has several versions. */
@@ -27,7 +27,7 @@ export interface RangeRule {
   /** A larger range is halved repeatedly, down to single records. */
   readonly rangeBytes: number;
   /** A range that contains any of these offsets is halved regardless of its size. */
-  readonly exact?: readonly SegmentStretch[];
+  readonly exact?: readonly SegmentOffsetRange[];
   /** The segment may be active, so its last ranges get `checksums`. */
   readonly mayGrow?: boolean;
 }
@@ -39,9 +39,9 @@ export function ruleFor(rule: RangeRule, segment: string, mayGrow = false): Rang
 }
 
 /** Formats ranges as arguments of `inventory --exact`. */
-export function exactWords(stretches: readonly SegmentStretch[] = []): string[] {
+export function exactArguments(ranges: readonly SegmentOffsetRange[] = []): string[] {
   return [
-    ...new Set(stretches.map(({ segment, first, last }) => `${segment}:${first}-${last}`)),
+    ...new Set(ranges.map(({ segment, first, last }) => `${segment}:${first}-${last}`)),
   ].sort();
 }
 

@@ -2,7 +2,7 @@ import type { BitFlip } from '../../format/healing/heal-bits.js';
 import type { SplicedBlock } from '../../format/healing/splice.js';
 
 /** The methods allowed for records that are corrupt in every copy. */
-export interface Remaking {
+export interface ReconstructionOptions {
   /** Correct a single flipped bit. */
   readonly healBits: boolean;
   /** Combine copies of a record that are corrupt at different positions. */
@@ -11,10 +11,10 @@ export interface Remaking {
   readonly fillLost?: boolean;
 }
 
-export const NO_REMAKING: Remaking = { healBits: false, splice: false };
+export const NO_RECONSTRUCTION: ReconstructionOptions = { healBits: false, splice: false };
 
 /** A record reconstructed from its corrupt versions. */
-export type MadeRecord =
+export type ReconstructedRecord =
   | {
       readonly kind: 'healed';
       readonly frame: Uint8Array;

@@ -2,7 +2,7 @@ import { compareBigints } from '../../basics/bigints.js';
 import { itemAt } from '../../basics/lists.js';
 import type { FormatName } from '../../format/frame-format.js';
 import { TAIL_WINDOW_BYTES, type TailClass } from '../../format/scan/tail.js';
-import { allWithout, joined, type Stretch } from '../common/offset-ranges.js';
+import { subtractRanges, mergeRanges, type OffsetRange } from '../common/offset-ranges.js';
 
 /** Maps a segment's offsets to sources and files. Built from a scan or from inventories. */
 export interface Outline {
@@ -83,11 +83,11 @@ export function endOf(run: RunOutline): bigint {
   return run.firstOffset + BigInt(run.records);
 }
 
-export function holds(run: RunOutline, offset: bigint): boolean {
+export function runContains(run: RunOutline, offset: bigint): boolean {
   return run.firstOffset <= offset && offset < endOf(run);
 }
 
-export function stretchOf(run: RunOutline): Stretch {
+export function rangeOfRun(run: RunOutline): OffsetRange {
   return { first: run.firstOffset, last: endOf(run) - 1n };
 }
 
@@ -106,8 +106,11 @@ export function isRejectedAt(outline: Outline, run: RunOutline, offset: bigint):
 }
 
 /** The offsets of unverified runs that no source has a verified record for. */
-export function unverifiedOnly({ runs }: Outline, unverified: readonly RunOutline[]): Stretch[] {
-  return allWithout(joined(unverified.map(stretchOf)), joined(runs.map(stretchOf)));
+export function unverifiedOnly(
+  { runs }: Outline,
+  unverified: readonly RunOutline[],
+): OffsetRange[] {
+  return subtractRanges(mergeRanges(unverified.map(rangeOfRun)), mergeRanges(runs.map(rangeOfRun)));
 }
 
 export type NamedFile<File = FileOutline> = File & { readonly baseOffset: bigint };

@@ -1,7 +1,7 @@
-export type PieceReason = 'missing' | 'differs' | 'damaged_end';
+export type ExportReason = 'missing' | 'differs' | 'damaged_end';
 
 /** An exported range: records to `salvage` on one node and pass to `repair` on another. */
-export interface Piece {
+export interface ExportedRange {
   /** The node that needs the records. */
   readonly for: string;
   readonly from: string;
@@ -10,7 +10,7 @@ export interface Piece {
    * - `damaged_end`: the records were in the receiver's corrupt tail, which a repair truncates
    *   unless their source is preferred
    */
-  readonly reason: PieceReason;
+  readonly reason: ExportReason;
   readonly firstOffset: bigint;
   readonly lastOffset: bigint;
   readonly records: number;

@@ -1,10 +1,10 @@
 import type { ListedSegment } from '../../control-plane/listed-segment.js';
-import type { Remaking } from './made-record.js';
+import type { ReconstructionOptions } from './made-record.js';
 import { sealOf, type Seal } from '../seal/seal-decision.js';
 import type { Source } from './outline.js';
 
 /** The target state of a segment's copies. Without metadata, each copy keeps its own bounds. */
-export interface Aim {
+export interface SegmentTarget {
   readonly seal: Seal | null;
   /** The start offset of an active segment, whose copies must be in sync; otherwise `null`. */
   readonly activeFrom: bigint | null;
@@ -18,11 +18,11 @@ export interface Aim {
 }
 
 /** @param nodes the supplied nodes. */
-export function aimOf(
+export function segmentTargetOf(
   entry: ListedSegment | null,
   nodes: readonly string[],
   without: readonly string[],
-): Aim {
+): SegmentTarget {
   return {
     seal: entry?.state === 'sealed' ? sealOf(entry) : null,
     activeFrom: entry?.state === 'active' ? entry.startOffset : null,
@@ -33,12 +33,12 @@ export function aimOf(
   };
 }
 
-export interface Question extends Aim {
+export interface AssessmentRequest extends SegmentTarget {
   /** Supplied sources that could not be read. They may contain additional records. */
   readonly unread: readonly Source[];
   /** The source that wins conflicts; `null` for none. */
   readonly prefer: string | null;
-  readonly remaking: Remaking;
+  readonly remaking: ReconstructionOptions;
 }
 
 /** The markers in a copy's directory. */
@@ -53,7 +53,7 @@ export interface CopyMarkers {
 
 export const NO_MARKERS: CopyMarkers = { fenced: false, settled: false, settledByNode: false };
 
-export interface CopyToJudge extends CopyMarkers {
+export interface CopyToAssess extends CopyMarkers {
   readonly exists: boolean;
   /** Index into `Outline.sources`; `null` if the copy is missing. */
   readonly source: number | null;

@@ -1,5 +1,5 @@
 import type { FormatName } from '../../format/frame-format.js';
-import type { Filling } from '../../format/healing/filled-record.js';
+import type { PlaceholderSequence } from '../../format/healing/filled-record.js';
 
 /**
  * A self-contained plan for repairing one copy: the resulting log files, the origin of their bytes,
@@ -7,7 +7,7 @@ import type { Filling } from '../../format/healing/filled-record.js';
  */
 
 /** Part of a new file: intact frames from a copy or donor, reconstructed bytes, or placeholders. */
-export type MendPiece =
+export type RepairFilePart =
   | {
       readonly kind: 'range';
       readonly path: string;
@@ -22,17 +22,17 @@ export type MendPiece =
       readonly firstOffset: bigint;
       readonly records: number;
     }
-  | ({ readonly kind: 'filled' } & Filling);
+  | ({ readonly kind: 'filled' } & PlaceholderSequence);
 
 /** One log file of the repaired copy. Its parts are contiguous from the base offset. */
-export interface MendFile {
+export interface RepairFilePlan {
   readonly name: string;
   readonly baseOffset: bigint;
   readonly format: FormatName;
   /** The size of the records when encoded as record frames. */
   readonly bytes: number;
   readonly records: number;
-  readonly pieces: readonly MendPiece[];
+  readonly pieces: readonly RepairFilePart[];
   /** The existing file contains exactly these frames and is not rewritten. */
   readonly kept: boolean;
   /** Gets a sidecar and a `.sealed` marker. */
@@ -49,7 +49,7 @@ export interface SeenFile {
   readonly identity: string;
 }
 
-export interface CopyMend {
+export interface CopyRepairPlan {
   readonly node: string;
   readonly segment: string;
   /** Absolute path of the node's log directory, or of its counterpart under `--out`. */
@@ -65,7 +65,7 @@ export interface CopyMend {
   /** Write a `SEALED` marker as the last step. */
   readonly fence: boolean;
   /** Ascending by base offset. */
-  readonly files: readonly MendFile[];
+  readonly files: readonly RepairFilePlan[];
   /** Names of the log files (with their indexes and markers) and copy markers to remove. */
   readonly removes: readonly string[];
   /** Every file that supplies bytes, and every log file of the copy itself. */
@@ -73,6 +73,6 @@ export interface CopyMend {
 }
 
 /** Whether the log directory must be marked as containing batch files. */
-export function hasBatches({ files }: CopyMend): boolean {
+export function hasBatches({ files }: CopyRepairPlan): boolean {
   return files.some(({ format }) => format === 'batch');
 }

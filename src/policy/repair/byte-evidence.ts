@@ -2,18 +2,22 @@ import { sumOf } from '../../basics/lists.js';
 import { TolerantSource } from '../../format/scan/tolerant-source.js';
 import { edgesOf } from '../common/offset-ranges.js';
 import type { Evidence } from '../model/evidence.js';
-import { endOf, holds, ownerOf, sourceOf } from '../model/outline.js';
-import type { Question } from '../model/question.js';
-import { writtenBehind, type Catalogue } from '../runs/catalogue.js';
-import { fillLost, isTakenBack, withoutOutweighed } from './fill-lost.js';
+import { endOf, runContains, ownerOf, sourceOf } from '../model/outline.js';
+import type { AssessmentRequest } from '../model/question.js';
+import { bytesWrittenAfter, type Catalogue } from '../runs/catalogue.js';
+import {
+  insertPlaceholders,
+  replacesPlaceholders,
+  dropSupersededPlaceholders,
+} from './fill-lost.js';
 import { verifyRuns } from '../membership/verify-runs.js';
-import { remakeLost } from './remake.js';
+import { reconstructMissing } from './remake.js';
 import { RunCursor, firstTimestampOf, type FileBytes } from '../runs/run-cursor.js';
 import type { Version } from '../runs/span.js';
 import { findVersions } from '../runs/versions.js';
 
 /** Maximum number of records to reconstruct from a corrupt tail. */
-const RECORDS_AT_END = 10_000n;
+const MAX_TAIL_RECORDS = 10_000n;
 
 export interface ByteEvidence extends Evidence<Version> {
   readonly outline: Catalogue;
@@ -24,10 +28,10 @@ export interface ByteEvidence extends Evidence<Version> {
 export function byteEvidence(
   sources: Catalogue,
   bytesOf: FileBytes,
-  question: Pick<Question, 'seal' | 'activeFrom' | 'prefer'>,
+  question: Pick<AssessmentRequest, 'seal' | 'activeFrom' | 'prefer'>,
 ): ByteEvidence {
   const { seal, prefer } = question;
-  const damagedBytesOf = aroundHoles(bytesOf);
+  const damagedBytesOf = toleratingReadErrors(bytesOf);
   const catalogue = { ...sources, ...verifyRuns(sources, damagedBytesOf, question) };
   const { files, runs } = catalogue;
   return {
@@ -37,7 +41,7 @@ export function byteEvidence(
     *versions(start, end, cuts) {
       const fillEdges = files.flatMap(({ filled }) => filled.flatMap(edgesOf));
       const spans = yield* findVersions(runs, start, end, [...cuts, ...fillEdges], bytesOf);
-      return withoutOutweighed(spans, catalogue, bytesOf);
+      return dropSupersededPlaceholders(spans, catalogue, bytesOf);
     },
 
     sizeOf(spans) {
@@ -52,8 +56,8 @@ export function byteEvidence(
         bytesOf,
       ),
 
-    damageAtEnd(file) {
-      const bytes = writtenBehind(
+    corruptTail(file) {
+      const bytes = bytesWrittenAfter(
         runs.filter((run) => run.file === file),
         damagedBytesOf(file),
       );
@@ -61,10 +65,10 @@ export function byteEvidence(
     },
 
     // Takes records from the preferred source only, until their sizes cover the corrupt bytes.
-    fillDamage(from, { bytes }) {
+    coverCorruptTail(from, { bytes }) {
       const offers = runs.filter((run) => ownerOf(catalogue, run).name === prefer);
       let end = from;
-      for (let run; bytes !== null && (run = offers.find((one) => holds(one, end)));) {
+      for (let run; bytes !== null && (run = offers.find((one) => runContains(one, end)));) {
         const cursor = new RunCursor(run, bytesOf);
         while (end < endOf(run)) {
           cursor.seekOffset(end++);
@@ -78,28 +82,32 @@ export function byteEvidence(
     *remake(spans, remaking, openEnd, owners) {
       const history = { ...catalogue, sources: owners };
       if (remaking.healBits || remaking.splice) {
-        const room =
+        const tailSpan =
           openEnd === null
             ? null
-            : ({ kind: 'missing', first: openEnd, end: openEnd + RECORDS_AT_END } as const);
-        spans = yield* remakeLost(
-          room ? [...spans, room] : spans,
+            : ({ kind: 'missing', first: openEnd, end: openEnd + MAX_TAIL_RECORDS } as const);
+        spans = yield* reconstructMissing(
+          tailSpan ? [...spans, tailSpan] : spans,
           history,
           remaking,
           damagedBytesOf,
         );
         // Drop the rest of the speculative span: there is no evidence that those records existed.
-        if (room && spans.at(-1)?.end === room.end) spans = spans.slice(0, -1);
+        if (tailSpan && spans.at(-1)?.end === tailSpan.end) spans = spans.slice(0, -1);
       }
-      return remaking.fillLost === true || isTakenBack(spans, catalogue)
-        ? fillLost(spans, { catalogue: history, byteSize: seal && seal.byteSize, bytesOf })
+      return remaking.fillLost === true || replacesPlaceholders(spans, catalogue)
+        ? insertPlaceholders(spans, {
+            catalogue: history,
+            byteSize: seal && seal.byteSize,
+            bytesOf,
+          })
         : spans;
     },
   };
 }
 
 /** Tolerates read errors, so that partly unreadable records can still be examined. */
-function aroundHoles(bytesOf: FileBytes): FileBytes {
+function toleratingReadErrors(bytesOf: FileBytes): FileBytes {
   const sources = new Map<number, TolerantSource>();
   return (file) => {
     const source = sources.get(file) ?? new TolerantSource(bytesOf(file));

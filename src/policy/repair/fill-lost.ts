@@ -2,18 +2,23 @@ import { sumOf } from '../../basics/lists.js';
 import { readU32 } from '../../format/frame/frame-header.js';
 import { FRAME_HEADER_BYTES, MIN_FRAME_BYTES } from '../../format/frame/frame.js';
 import {
-  FILLED_FRONT_BYTES,
-  PLAIN_FILLED_BYTES,
+  PLACEHOLDER_PREFIX_BYTES,
+  STANDARD_PLACEHOLDER_BYTES,
   WITH_HEADER_BYTES,
-  isFilled,
-  shareOf,
+  isPlaceholderFrame,
+  placeholderSliceBytes,
 } from '../../format/healing/filled-record.js';
 import { readBytes } from '../../format/scan/byte-source.js';
 import { ownerOf } from '../model/outline.js';
-import { includes, joined, overlapping, LARGEST_HOLE } from '../common/offset-ranges.js';
+import {
+  containsOffset,
+  mergeRanges,
+  intersectRanges,
+  MAX_GAP_RECORDS,
+} from '../common/offset-ranges.js';
 import type { Catalogue } from '../runs/catalogue.js';
 import type { ChosenSpan, SpanBounds, Span } from '../model/choice.js';
-import { LostPlaces, SPANS_PASSED } from './lost-places.js';
+import { LostRecordLocator, MAX_SPANS_SEARCHED } from './lost-places.js';
 import type { FileBytes } from '../runs/run-cursor.js';
 import { timestampAt } from '../runs/span-records.js';
 import type { Version } from '../runs/span.js';
@@ -28,16 +33,16 @@ import type { Version } from '../runs/span.js';
 const NO_TIMESTAMP = 0n;
 
 /** Marks placeholder versions, and drops them if any source has the real records. */
-export function withoutOutweighed(
+export function dropSupersededPlaceholders(
   spans: readonly Span<Version>[],
   catalogue: Catalogue,
   bytesOf: FileBytes,
 ): Span<Version>[] {
-  const fills = joined(catalogue.files.flatMap((file) => file.filled));
+  const fills = mergeRanges(catalogue.files.flatMap((file) => file.filled));
   return spans.map((span) => {
-    const mayBeFilled = span.versions.length > 1 || includes(fills, span.first);
+    const mayBeFilled = span.versions.length > 1 || containsOffset(fills, span.first);
     if (!mayBeFilled) return span;
-    const realVersions = span.versions.filter((version) => !areFilled(version, bytesOf));
+    const realVersions = span.versions.filter((version) => !isPlaceholderVersion(version, bytesOf));
     // A placeholder too small for its header could be a real record. Only a donor overrides it.
     const isAmbiguous = span.versions.some(
       (version) =>
@@ -46,7 +51,7 @@ export function withoutOutweighed(
     const hasDonor = realVersions.some(({ holders }) =>
       holders.some(({ run }) => ownerOf(catalogue, run).role === 'donor'),
     );
-    if (isAmbiguous && realVersions.length > 0 && !(hasDonor && includes(fills, span.first)))
+    if (isAmbiguous && realVersions.length > 0 && !(hasDonor && containsOffset(fills, span.first)))
       return span;
     // Hosts repaired separately may have different placeholders. Any deterministic choice works.
     const [largest] = span.versions.toSorted((a, b) => b.bytes - a.bytes);
@@ -58,15 +63,15 @@ export function withoutOutweighed(
   });
 }
 
-function areFilled({ holders: [holder], bytes }: Version, bytesOf: FileBytes): boolean {
+function isPlaceholderVersion({ holders: [holder], bytes }: Version, bytesOf: FileBytes): boolean {
   if (!holder) return false;
   for (let at = 0; at < bytes;) {
     const front = readBytes(
       bytesOf(holder.run.file),
       holder.position + at,
-      Math.min(FILLED_FRONT_BYTES, bytes - at),
+      Math.min(PLACEHOLDER_PREFIX_BYTES, bytes - at),
     );
-    if (!isFilled(front)) return false;
+    if (!isPlaceholderFrame(front)) return false;
     at += FRAME_HEADER_BYTES + readU32(front, 2);
   }
   return true;
@@ -92,39 +97,47 @@ interface Hole {
  * placeholders, resizes the rest to match the sealed size. Changes nothing if there is a conflict
  * or the placeholders do not fit the sealed size.
  */
-export function fillLost(
+export function insertPlaceholders(
   spans: readonly ChosenSpan<Version>[],
   facts: FillFacts,
 ): readonly ChosenSpan<Version>[] {
   const { catalogue, byteSize, bytesOf } = facts;
   if (spans.some(({ kind }) => kind === 'conflict')) return spans;
   const isMissing = ({ kind }: ChosenSpan<Version>): boolean => kind === 'missing';
-  const roomBeside = (isOpen: typeof isMissing): number =>
+  const bytesAvailableFor = (isOpen: typeof isMissing): number =>
     spans.reduce(
-      (room, span) => (span.kind !== 'known' || isOpen(span) ? room : room - span.version.bytes),
+      (availableBytes, span) =>
+        span.kind !== 'known' || isOpen(span)
+          ? availableBytes
+          : availableBytes - span.version.bytes,
       Number(byteSize),
     );
-  const isResized = byteSize !== null && !spans.some(isMissing) && roomBeside(isMissing) !== 0;
-  const isOpen = isResized ? isFilledSpan : isMissing;
+  const isResized =
+    byteSize !== null && !spans.some(isMissing) && bytesAvailableFor(isMissing) !== 0;
+  const isOpen = isResized ? isPlaceholderSpan : isMissing;
   const holes = holesIn(spans, isOpen);
   const records = sumOf(holes, (hole) => recordsOf(hole));
-  const room = byteSize === null ? null : roomBeside(isOpen);
-  if (records > LARGEST_HOLE || (room !== null && room < records * MIN_FRAME_BYTES)) return spans;
+  const availableBytes = byteSize === null ? null : bytesAvailableFor(isOpen);
+  if (
+    records > MAX_GAP_RECORDS ||
+    (availableBytes !== null && availableBytes < records * MIN_FRAME_BYTES)
+  )
+    return spans;
 
-  const places = new LostPlaces(catalogue);
+  const places = new LostRecordLocator(catalogue);
   const sizedHoles = holes.map((hole) => ({
     ...hole,
     bytes: measure(hole, spans, places, catalogue),
   }));
   const result = [...spans];
-  for (const hole of withSizes(sizedHoles, room)) {
+  for (const hole of withSizes(sizedHoles, availableBytes)) {
     const timestamp =
       timestampAt(spans[hole.from - 1], hole.first - 1n, bytesOf) ??
       timestampAt(spans[hole.until], hole.end, bytesOf) ??
       NO_TIMESTAMP;
     for (const [n, span] of spans.slice(hole.from, hole.until).entries()) {
       const { first, end } = span;
-      const bytes = shareOf(
+      const bytes = placeholderSliceBytes(
         hole.bytes,
         recordsOf(hole),
         Number(first - hole.first),
@@ -148,7 +161,7 @@ export function fillLost(
   return result;
 }
 
-export function isFilledSpan(span: ChosenSpan<Version>): boolean {
+export function isPlaceholderSpan(span: ChosenSpan<Version>): boolean {
   return span.kind === 'known' && span.version.isFilled === true;
 }
 
@@ -177,13 +190,13 @@ function holesIn(
 function measure(
   hole: Hole,
   spans: readonly ChosenSpan<Version>[],
-  places: LostPlaces,
+  places: LostRecordLocator,
   { files }: Catalogue,
 ): number | null {
   const records = recordsOf(hole);
-  const front = spans.slice(Math.max(0, hole.from - SPANS_PASSED), hole.from);
+  const front = spans.slice(Math.max(0, hole.from - MAX_SPANS_SEARCHED), hole.from);
   const sizes = places
-    .of(hole.first, hole.end, front, spans.slice(hole.until, hole.until + SPANS_PASSED))
+    .of(hole.first, hole.end, front, spans.slice(hole.until, hole.until + MAX_SPANS_SEARCHED))
     // Only in the record format does the stored size equal the logical size.
     .filter((place) => place.records === records && files[place.file]?.format === 'record')
     .map(({ position, end }) => end - position);
@@ -194,35 +207,38 @@ function measure(
 /** Uses measured sizes if they fit the sealed size. Unmeasured holes share the remaining bytes. */
 function withSizes(
   holes: readonly (Hole & { readonly bytes: number | null })[],
-  room: number | null,
+  availableBytes: number | null,
 ): (Hole & { readonly bytes: number })[] {
   const openRecords = sumOf(holes, (hole) => (hole.bytes === null ? recordsOf(hole) : 0));
   const leftBytes =
-    room === null
-      ? openRecords * PLAIN_FILLED_BYTES
-      : holes.reduce((rest, { bytes }) => (bytes === null ? rest : rest - bytes), room);
+    availableBytes === null
+      ? openRecords * STANDARD_PLACEHOLDER_BYTES
+      : holes.reduce((rest, { bytes }) => (bytes === null ? rest : rest - bytes), availableBytes);
   const fits = openRecords === 0 ? leftBytes === 0 : leftBytes >= openRecords * MIN_FRAME_BYTES;
   if (!fits && holes.length > 0)
     return withSizes(
       holes.map((hole) => ({ ...hole, bytes: null })),
-      room,
+      availableBytes,
     );
   let sharedRecords = 0;
   return holes.map((hole) => {
     if (hole.bytes !== null) return { ...hole, bytes: hole.bytes };
-    const bytes = shareOf(leftBytes, openRecords, sharedRecords, recordsOf(hole));
+    const bytes = placeholderSliceBytes(leftBytes, openRecords, sharedRecords, recordsOf(hole));
     sharedRecords += recordsOf(hole);
     return { ...hole, bytes };
   });
 }
 
 /** Whether real records replace placeholders and none are missing. This needs no `--fill-lost`. */
-export function isTakenBack(spans: readonly ChosenSpan<Version>[], { files }: Catalogue): boolean {
-  const fills = joined(files.flatMap((file) => file.filled));
+export function replacesPlaceholders(
+  spans: readonly ChosenSpan<Version>[],
+  { files }: Catalogue,
+): boolean {
+  const fills = mergeRanges(files.flatMap((file) => file.filled));
   const wasFilled = ({ first, end }: ChosenSpan<Version>): boolean =>
-    overlapping(fills, { first, last: end - 1n }).length > 0;
+    intersectRanges(fills, { first, last: end - 1n }).length > 0;
   return (
     spans.every(({ kind }) => kind === 'known') &&
-    spans.some((span) => !isFilledSpan(span) && wasFilled(span))
+    spans.some((span) => !isPlaceholderSpan(span) && wasFilled(span))
   );
 }

@@ -7,7 +7,7 @@ import { filesInRange, type CopyRange } from '../assess/copy-range.js';
 import { filesOf, ownerOf, sourceOf, segmentFormat, type NamedFile } from '../model/outline.js';
 import type { Catalogue, CatalogueFile } from '../runs/catalogue.js';
 import type { KnownSpan } from '../model/choice.js';
-import type { MendFile, MendPiece } from '../model/repair-plan.js';
+import type { RepairFilePlan, RepairFilePart } from '../model/repair-plan.js';
 import type { Holder, Version } from '../runs/span.js';
 
 /** An inclusive range of records copied from another source. */
@@ -19,7 +19,7 @@ export interface Taken {
 }
 
 export interface CopyLayout {
-  readonly files: readonly MendFile[];
+  readonly files: readonly RepairFilePlan[];
   readonly taken: readonly Taken[];
 }
 
@@ -46,7 +46,7 @@ export function layOutCopy(
     filesOf(catalogue.files, copy.source).map((file) => [file.baseOffset, file]),
   );
   const format = segmentFormat(catalogue, copy.source);
-  const files: MendFile[] = [];
+  const files: RepairFilePlan[] = [];
   const taken: Taken[] = [];
   let at = 0;
   for (const [n, base] of bases.entries()) {
@@ -57,11 +57,11 @@ export function layOutCopy(
     const isLast = n === bases.length - 1;
     const file = planFile(catalogue, copy, base, fileParts, isLast, ownFiles.get(base));
     // A copy may end in the middle of its source's batch. The full batch replaces the partial one.
-    const wholePieces =
-      copy.goesOn && !FORMATS[format].countsBySize && !file.kept
+    const singleRunParts =
+      copy.isActive && !FORMATS[format].countsBySize && !file.kept
         ? fromOneRun(catalogue, fileParts)
         : null;
-    files.push({ ...file, format, pieces: wholePieces ?? file.pieces });
+    files.push({ ...file, format, pieces: singleRunParts ?? file.pieces });
     if (!file.kept) for (const part of fileParts) addTaken(taken, catalogue, copy, part);
   }
   return { files, taken };
@@ -75,22 +75,22 @@ function chooseHolders(
   { source }: CopyRange,
   spans: readonly KnownSpan<Version>[],
 ): Part[] {
-  const giverOf = ({ run }: Holder): number => sourceOf(catalogue, run);
-  let lastGiver: Holder | null = null;
+  const supplierOf = ({ run }: Holder): number => sourceOf(catalogue, run);
+  let lastSupplier: Holder | null = null;
   return spans.flatMap((span): Part[] => {
     const { holders, made } = span.version;
     if (made) return [{ span, holder: null }];
-    const last = lastGiver;
-    const ownHolders = holders.filter((one) => giverOf(one) === source);
+    const last = lastSupplier;
+    const ownHolders = holders.filter((one) => supplierOf(one) === source);
     const holder: Holder | undefined =
       latest(ownHolders.filter(({ run }) => run.chain)) ??
       latest(ownHolders) ??
       holders.find((one) => one.run === last?.run) ??
-      holders.find((one) => last !== null && giverOf(one) === giverOf(last)) ??
+      holders.find((one) => last !== null && supplierOf(one) === supplierOf(last)) ??
       holders.find((one) => one.run.chain) ??
       holders[0];
     if (!holder) return [];
-    if (giverOf(holder) !== source) lastGiver = holder;
+    if (supplierOf(holder) !== source) lastSupplier = holder;
     return [{ span, holder }];
   });
 }
@@ -107,12 +107,12 @@ function boundaries(catalogue: Catalogue, copy: CopyRange, parts: readonly Part[
   const bases = new Set([start]);
   const ownFiles = filesInRange(catalogue.files, copy);
   for (const { baseOffset } of ownFiles) bases.add(baseOffset);
-  const behindSealed = copy.goesOn ? endOfSealed(ownFiles) : null;
+  const sealedEnd = copy.isActive ? endOfSealed(ownFiles) : null;
   // An out-of-sequence frame can put this offset inside a span. A file named after the offset would
   // then start with the wrong record.
-  if (behindSealed !== null && parts.some(({ span }) => span.first === behindSealed))
-    bases.add(behindSealed);
-  const helper = mostTaken(catalogue, copy, parts);
+  if (sealedEnd !== null && parts.some(({ span }) => span.first === sealedEnd))
+    bases.add(sealedEnd);
+  const helper = mainSupplier(catalogue, copy, parts);
   let next = 0;
   for (const { baseOffset } of filesOf(catalogue.files, helper)) {
     if (baseOffset <= start || baseOffset >= end) continue;
@@ -137,7 +137,7 @@ function endOfSealed(ownFiles: readonly NamedFile[]): bigint | null {
 }
 
 /** The other source that most of the records come from. */
-function mostTaken(
+function mainSupplier(
   catalogue: Catalogue,
   { source }: CopyRange,
   parts: readonly Part[],
@@ -158,8 +158,8 @@ function planFile(
   parts: readonly Part[],
   isLast: boolean,
   ownFile: CatalogueFile | undefined,
-): Omit<MendFile, 'format'> {
-  const pieces: MendPiece[] = [];
+): Omit<RepairFilePlan, 'format'> {
+  const pieces: RepairFilePart[] = [];
   let bytes = 0;
   let records = 0;
   for (const { span, holder } of parts) {
@@ -181,15 +181,15 @@ function planFile(
   const badIndex = ownFile?.badIndex === true;
   const kept = isOwn && ownFile.validBytes === bytes && ownFile.sizeBytes === bytes;
   // A node appends to the last file of an unfenced log, unless the file was already sealed.
-  const isSealed = ownFile?.sealed === true && (kept || !copy.goesOn);
+  const isSealed = ownFile?.sealed === true && (kept || !copy.isActive);
   const sealed = !isLast || copy.fence || isSealed;
   return { ...plan, sealed, badIndex, kept };
 }
 
 /** Takes all parts from a single run; `null` if the last part's run does not cover them. */
-function fromOneRun(catalogue: Catalogue, parts: readonly Part[]): MendPiece[] | null {
+function fromOneRun(catalogue: Catalogue, parts: readonly Part[]): RepairFilePart[] | null {
   const run = parts.at(-1)?.holder?.run;
-  const pieces: MendPiece[] = [];
+  const pieces: RepairFilePart[] = [];
   for (const { span } of parts) {
     const holder = span.version.holders.find((one) => one.run === run);
     if (!holder) return null;
@@ -199,7 +199,7 @@ function fromOneRun(catalogue: Catalogue, parts: readonly Part[]): MendPiece[] |
 }
 
 function addPiece(
-  pieces: MendPiece[],
+  pieces: RepairFilePart[],
   { files }: Catalogue,
   { first, end, version: { bytes, made } }: KnownSpan<Version>,
   holder: Holder | null,

@@ -1,23 +1,23 @@
 import { itemAt } from '../../basics/lists.js';
-import type { DamagedPlace } from '../../format/healing/heal-bits.js';
+import type { CorruptRegion } from '../../format/healing/heal-bits.js';
 import { endOf } from '../model/outline.js';
 import type { Catalogue, Run } from '../runs/catalogue.js';
 import type { ChosenSpan, KnownSpan } from '../model/choice.js';
 import type { Version } from '../runs/span.js';
 
 /** The bytes of one file where missing records must have been stored. */
-export interface LostPlace extends DamagedPlace {
+export interface LostRecordLocation extends CorruptRegion {
   /** Index into the catalogue's files. */
   readonly file: number;
 }
 
 /** Maximum number of known spans between a missing record and the run that locates it. */
-export const SPANS_PASSED = 256;
+export const MAX_SPANS_SEARCHED = 256;
 /** Number of runs to examine after corruption. The first ones may be embedded in values. */
-const RUNS_PASSED = 4;
+const MAX_RUNS_SEARCHED = 4;
 
 /** Locates missing records in each file from the nearest intact runs and known record sizes. */
-export class LostPlaces {
+export class LostRecordLocator {
   readonly #files: Catalogue['files'];
   readonly #sources: Catalogue['sources'];
   readonly #runsOf: Run[][];
@@ -38,7 +38,7 @@ export class LostPlaces {
     end: bigint,
     spansBefore: readonly ChosenSpan<Version>[],
     spansAfter: Iterable<ChosenSpan<Version>>,
-  ): LostPlace[] {
+  ): LostRecordLocation[] {
     const knownSpans = [...known(spansAfter, end)];
     return this.#files.flatMap(({ baseOffset, sizeBytes, source }, file) => {
       const { rejectedFrom } = itemAt(this.#sources, source);
@@ -52,7 +52,7 @@ export class LostPlaces {
       const lead = bytesBetween(knownBackwards(spansBefore, first), anchor.offset, first);
       if (lead === null) return [];
       const position = anchor.position + lead;
-      const next = closest(runs.slice(at + 1, at + 1 + RUNS_PASSED), end);
+      const next = closest(runs.slice(at + 1, at + 1 + MAX_RUNS_SEARCHED), end);
       if (!next) return { file, position, end: sizeBytes, offset: first, records: null };
       const tail = bytesBetween(knownSpans, end, next.firstOffset);
       // If the sizes of the records after the hole are unknown, include those records.
@@ -77,7 +77,7 @@ function* known(
   let edge = from;
   let count = 0;
   for (const span of spans) {
-    if (span.kind !== 'known' || span.first !== edge || count++ === SPANS_PASSED) return;
+    if (span.kind !== 'known' || span.first !== edge || count++ === MAX_SPANS_SEARCHED) return;
     edge = span.end;
     yield span;
   }
@@ -88,7 +88,7 @@ function* knownBackwards(
   to: bigint,
 ): Generator<KnownSpan<Version>, void> {
   let edge = to;
-  for (let at = spans.length - 1; at >= spans.length - SPANS_PASSED; at--) {
+  for (let at = spans.length - 1; at >= spans.length - MAX_SPANS_SEARCHED; at--) {
     const span = spans[at];
     if (span?.kind !== 'known' || span.end !== edge) return;
     edge = span.first;

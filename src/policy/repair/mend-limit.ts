@@ -1,8 +1,8 @@
 import type { GivenOption } from '../common/command-call.js';
-import type { CopyMend } from '../model/repair-plan.js';
+import type { CopyRepairPlan } from '../model/repair-plan.js';
 
 /** The number of repairs planned for one node. */
-export interface NodeNeeds {
+export interface NodeRepairCount {
   readonly node: string;
   /** Number of segments assessed on the node. */
   readonly segments: number;
@@ -13,15 +13,15 @@ export interface NodeNeeds {
 
 /** Existing copies of active segments do not count: most lack a few records after any crash. */
 export function countsAgainstLimit(
-  mend: Pick<CopyMend, 'exists'> | null | undefined,
+  mend: Pick<CopyRepairPlan, 'exists'> | null | undefined,
   isActive: boolean,
 ): boolean {
   return mend ? !(isActive && mend.exists) : false;
 }
 
 /** Counts the planned repairs per node. */
-export class MendNeeds {
-  readonly #needs = new Map<string, NodeNeeds>();
+export class RepairCounter {
+  readonly #needs = new Map<string, NodeRepairCount>();
   readonly #emptyNodes: ReadonlySet<string>;
 
   /** @param empty the nodes whose log directories are empty. */
@@ -44,14 +44,14 @@ export class MendNeeds {
     });
   }
 
-  get nodes(): NodeNeeds[] {
+  get nodes(): NodeRepairCount[] {
     return [...this.#needs.values()];
   }
 }
 
 /** The default limit is at least this many copies per node. */
 export const ALWAYS_ALLOWED = 10;
-const ALLOWED_PART = 0.2;
+const ALLOWED_FRACTION = 0.2;
 
 /**
  * Lists the nodes that need suspiciously many repairs, which suggests an unmounted or wrong volume.
@@ -59,15 +59,18 @@ const ALLOWED_PART = 0.2;
  * @param maxMend the limit per node. `null` means 20% of the node's segments with a minimum of 10,
  *   or 0 if the log directory is empty.
  */
-export function nodesPastLimit(needs: readonly NodeNeeds[], maxMend: number | null): NodeNeeds[] {
+export function nodesPastLimit(
+  needs: readonly NodeRepairCount[],
+  maxMend: number | null,
+): NodeRepairCount[] {
   return needs.filter(({ segments, mends, isEmpty }) => {
-    const usualLimit = isEmpty ? 0 : Math.max(ALWAYS_ALLOWED, segments * ALLOWED_PART);
+    const usualLimit = isEmpty ? 0 : Math.max(ALWAYS_ALLOWED, segments * ALLOWED_FRACTION);
     return mends > (maxMend ?? usualLimit);
   });
 }
 
 /** The `--max-mend` option that allows the repair of these nodes. */
-export function limitThatPasses(nodes: readonly NodeNeeds[]): GivenOption[] {
+export function limitThatPasses(nodes: readonly NodeRepairCount[]): GivenOption[] {
   if (nodes.length === 0) return [];
   return [{ flag: '--max-mend', value: `${Math.max(...nodes.map(({ mends }) => mends))}` }];
 }

@@ -4,17 +4,17 @@ import { versionsOf } from '../model/choice.js';
 import type { CopyRange } from '../assess/copy-range.js';
 import type { CopyReason } from '../assess/copy-reason.js';
 import type { CopyOutcome } from '../assess/judge-copy.js';
-import type { CopyJudgement } from '../assess/judge.js';
+import type { CopyAssessment } from '../assess/judge.js';
 import { sourceOf } from '../model/outline.js';
-import type { CopyToJudge } from '../model/question.js';
+import type { CopyToAssess } from '../model/question.js';
 import type { Seal } from '../seal/seal-decision.js';
 import type { Catalogue } from '../runs/catalogue.js';
 import { layOutCopy, type CopyLayout, type Taken } from './layout.js';
-import type { CopyMend, SeenFile } from '../model/repair-plan.js';
+import type { CopyRepairPlan, SeenFile } from '../model/repair-plan.js';
 import type { Version } from '../runs/span.js';
 
 /** A local copy that the repair can write to. */
-export interface CopyToRepair extends CopyToJudge {
+export interface CopyToRepair extends CopyToAssess {
   readonly node: string;
   readonly segment: string;
   readonly logRoot: string;
@@ -29,30 +29,30 @@ export interface CopyToRepair extends CopyToJudge {
  * - `spliced`: a record was assembled from corrupt versions
  * - `filled`: a placeholder replaces a lost record
  */
-export type MendedOutcome = 'mended' | 'healed' | 'spliced' | 'filled';
+export type RepairedOutcome = 'mended' | 'healed' | 'spliced' | 'filled';
 
 /** What a repair does with one copy. */
 export interface CopyRepair extends CopyReason {
-  readonly outcome: CopyOutcome<Version>['outcome'] | MendedOutcome;
+  readonly outcome: CopyOutcome<Version>['outcome'] | RepairedOutcome;
   /** The copy's record count and frame bytes, after the repair if there is one. */
   readonly records: bigint;
   readonly bytes: bigint;
   readonly taken: readonly Taken[];
-  readonly mend: CopyMend | null;
+  readonly mend: CopyRepairPlan | null;
 }
 
 /** Turns a copy's assessment into a plan of the files to write and remove. Performs no I/O. */
 export function planRepair(
   catalogue: Catalogue,
-  judgement: CopyJudgement<Version, CopyToRepair>,
+  assessment: CopyAssessment<Version, CopyToRepair>,
   seal: Seal | null,
 ): CopyRepair {
-  const { copy, outcome, reason, prefer } = judgement;
+  const { copy, outcome, reason, prefer } = assessment;
   const isOwn = ({ holders }: Version): boolean =>
     holders.some(({ run }) => sourceOf(catalogue, run) === copy.source);
   let records = 0n;
   let bytes = 0n;
-  for (const span of judgement.spans) {
+  for (const span of assessment.spans) {
     // For an unchanged copy, count its own records, whichever version they are.
     const version = versionsOf(span).find((one) => outcome === 'mended' || isOwn(one));
     if (!version) continue;
@@ -60,7 +60,7 @@ export function planRepair(
     bytes += BigInt(version.bytes);
   }
   if (outcome !== 'mended') return { records, bytes, taken: [], reason, mend: null, outcome };
-  const { range, spans } = judgement;
+  const { range, spans } = assessment;
   const layout = layOutCopy(catalogue, range, spans);
   const kinds = new Set(
     spans.map(({ version }) =>
@@ -72,19 +72,19 @@ export function planRepair(
     bytes,
     taken: layout.taken,
     reason,
-    mend: mendOf(catalogue, copy, range, seal, layout),
+    mend: buildPlan(catalogue, copy, range, seal, layout),
     outcome: (['filled', 'spliced', 'healed'] as const).find((kind) => kinds.has(kind)) ?? 'mended',
     ...(prefer !== undefined && { prefer }),
   };
 }
 
-function mendOf(
+function buildPlan(
   { files, sources }: Catalogue,
   { node, segment, logRoot, directory, exists, fenced, settled, source }: CopyToRepair,
-  { start, end, fence, goesOn }: CopyRange,
+  { start, end, fence, isActive }: CopyRange,
   seal: Seal | null,
   layout: CopyLayout,
-): CopyMend {
+): CopyRepairPlan {
   const ownFiles = files.filter((file) => file.source === source);
   const names = new Set(layout.files.map(({ name }) => name));
   const paths = new Set(
@@ -107,8 +107,8 @@ function mendOf(
     files: layout.files,
     removes: [
       ...ownFiles.map(({ path }) => basename(path)).filter((name) => !names.has(name)),
-      ...(goesOn && settled ? [SETTLED_MARKER] : []),
-      ...(goesOn && fenced && isRejected ? [FENCE_MARKER] : []),
+      ...(isActive && settled ? [SETTLED_MARKER] : []),
+      ...(isActive && fenced && isRejected ? [FENCE_MARKER] : []),
     ],
     seen: files.filter((file) => file.source === source || paths.has(file.path)).map(seenOf),
   };

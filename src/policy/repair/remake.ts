@@ -1,4 +1,4 @@
-import type { Steps } from '../../basics/steps.js';
+import type { Interruptible } from '../../basics/steps.js';
 import { FRAME_HEADER_BYTES, MIN_FRAME_BYTES } from '../../format/frame/frame.js';
 import { readU32 } from '../../format/frame/frame-header.js';
 import { healFrame } from '../../format/healing/heal-bits.js';
@@ -6,15 +6,15 @@ import { spliceFrame } from '../../format/healing/splice.js';
 import { readBytes } from '../../format/scan/byte-source.js';
 import type { Catalogue } from '../runs/catalogue.js';
 import type { ChosenSpan } from '../model/choice.js';
-import { LostPlaces, type LostPlace } from './lost-places.js';
-import type { MadeRecord, Remaking } from '../model/made-record.js';
+import { LostRecordLocator, type LostRecordLocation } from './lost-places.js';
+import type { ReconstructedRecord, ReconstructionOptions } from '../model/made-record.js';
 import type { FileBytes } from '../runs/run-cursor.js';
 import type { Version } from '../runs/span.js';
 
 /** Maximum number of reconstructed records per segment. They are kept in memory. */
-const MADE_AT_MOST = 10_000;
+const MAX_RECONSTRUCTED_RECORDS = 10_000;
 /** Larger records are not spliced. */
-const SPLICED_BYTES = 1024 * 1024;
+const MAX_SPLICED_BYTES = 1024 * 1024;
 
 /**
  * Tries to reconstruct the missing records by bit correction or splicing. Records that cannot be
@@ -22,15 +22,15 @@ const SPLICED_BYTES = 1024 * 1024;
  *
  * @param bytesOf must tolerate unreadable regions.
  */
-export function* remakeLost(
+export function* reconstructMissing(
   spans: readonly ChosenSpan<Version>[],
   catalogue: Catalogue,
-  remaking: Remaking,
+  remaking: ReconstructionOptions,
   bytesOf: FileBytes,
-): Steps<ChosenSpan<Version>[]> {
-  const places = new LostPlaces(catalogue);
+): Interruptible<ChosenSpan<Version>[]> {
+  const places = new LostRecordLocator(catalogue);
   const result: ChosenSpan<Version>[] = [];
-  let allowance = MADE_AT_MOST;
+  let allowance = MAX_RECONSTRUCTED_RECORDS;
   for (const [at, span] of spans.entries()) {
     if (span.kind !== 'missing') {
       result.push(span);
@@ -47,7 +47,7 @@ export function* remakeLost(
       const bytes = record.frame.length;
       const version = { bytes, holders: [], made: record };
       result.push({ kind: 'known', first: offset, end: offset + 1n, version });
-      candidates = candidates.map((place) => behind(place, bytes));
+      candidates = candidates.map((place) => nextLocation(place, bytes));
     }
     if (offset < span.end) result.push({ ...span, first: offset });
   }
@@ -59,28 +59,34 @@ function* from<T>(list: readonly T[], start: number): Generator<T, void> {
 }
 
 /** The location of the next record. */
-function behind(place: LostPlace, bytes: number): LostPlace {
+function nextLocation(place: LostRecordLocation, bytes: number): LostRecordLocation {
   const { position, offset, records } = place;
   const next = { position: position + bytes, offset: offset + 1n };
   return { ...place, ...next, records: records === null ? null : records - 1 };
 }
 
 /** Corrects a single flipped bit. All correctable files must yield the same record. */
-function heal(places: readonly LostPlace[], bytesOf: FileBytes): MadeRecord | null {
-  let record: MadeRecord | null = null;
+function heal(
+  places: readonly LostRecordLocation[],
+  bytesOf: FileBytes,
+): ReconstructedRecord | null {
+  let record: ReconstructedRecord | null = null;
   for (const place of places) {
-    const answer = healFrame(bytesOf(place.file), place);
-    if (answer.kind !== 'healed') continue;
-    const { frame, flip } = answer;
+    const result = healFrame(bytesOf(place.file), place);
+    if (result.kind !== 'healed') continue;
+    const { frame, flip } = result;
     if (record && Buffer.compare(record.frame, frame) !== 0) return null;
     record ??= { kind: 'healed', frame, file: place.file, flip };
   }
   return record;
 }
 
-function splice(places: readonly LostPlace[], bytesOf: FileBytes): MadeRecord | null {
+function splice(
+  places: readonly LostRecordLocation[],
+  bytesOf: FileBytes,
+): ReconstructedRecord | null {
   const bytes = frameBytes(places, bytesOf);
-  if (bytes === null || bytes < MIN_FRAME_BYTES || bytes > SPLICED_BYTES) return null;
+  if (bytes === null || bytes < MIN_FRAME_BYTES || bytes > MAX_SPLICED_BYTES) return null;
   const candidates = places.filter(({ position, end }) => position + bytes <= end);
   const [first] = candidates;
   if (!first) return null;
@@ -88,14 +94,14 @@ function splice(places: readonly LostPlace[], bytesOf: FileBytes): MadeRecord | 
     bytes: readBytes(bytesOf(file), position, bytes),
     position,
   }));
-  const answer = spliceFrame(versions, first.offset);
-  if (answer.kind !== 'spliced') return null;
-  const { frame, blocks } = answer;
+  const result = spliceFrame(versions, first.offset);
+  if (result.kind !== 'spliced') return null;
+  const { frame, blocks } = result;
   return { kind: 'spliced', frame, blocks, files: candidates.map(({ file }) => file) };
 }
 
 /** The frame length from the surrounding records, or else the headers; `null` if files disagree. */
-function frameBytes(places: readonly LostPlace[], bytesOf: FileBytes): number | null {
+function frameBytes(places: readonly LostRecordLocation[], bytesOf: FileBytes): number | null {
   const exactPlaces = places.filter(({ records }) => records === 1);
   const lengths =
     exactPlaces.length > 0 ? exactPlaces.map(({ position, end }) => end - position) : [];

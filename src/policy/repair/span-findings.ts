@@ -1,13 +1,13 @@
 import { createHash } from 'node:crypto';
 import { itemAt } from '../../basics/lists.js';
 import type { HealedBit } from '../../format/healing/heal-bits.js';
-import { readPieces } from '../../format/scan/byte-source.js';
+import { readInChunks } from '../../format/scan/byte-source.js';
 import type { LostRecords } from '../findings/segment-facts.js';
-import { countOffsets, type Stretch } from '../common/offset-ranges.js';
+import { countOffsets, type OffsetRange } from '../common/offset-ranges.js';
 import { offsetsOf, type ChosenSpan } from '../model/choice.js';
-import { ownerOf, stretchOf } from '../model/outline.js';
+import { ownerOf, rangeOfRun } from '../model/outline.js';
 import type { Catalogue } from '../runs/catalogue.js';
-import { isFilledSpan } from './fill-lost.js';
+import { isPlaceholderSpan } from './fill-lost.js';
 import type { FileBytes } from '../runs/run-cursor.js';
 import { cursorAt, timestampAt } from '../runs/span-records.js';
 import type { Version } from '../runs/span.js';
@@ -42,10 +42,10 @@ export interface SpanFindings {
   readonly healed: readonly HealedRecord[];
   readonly spliced: readonly SplicedRecord[];
   /** Offsets with placeholders from this repair or an earlier one. */
-  readonly filled: readonly Stretch[];
+  readonly filled: readonly OffsetRange[];
   readonly filledRecords: bigint;
   /** Intact frames without evidence that they belong to the segment. Absent if there are none. */
-  readonly unverified?: readonly (Stretch & { readonly in: string })[];
+  readonly unverified?: readonly (OffsetRange & { readonly in: string })[];
   /** Sources that contradict the history chosen with `--prefer`. Absent if there are none. */
   readonly rejected?: readonly { readonly in: string; readonly fromOffset: bigint }[];
 }
@@ -83,28 +83,28 @@ export function findingsOf(
       conflicts.push({ offset, versions });
     }
   }
-  const filled = offsetsOf(spans.filter(isFilledSpan));
+  const filled = offsetsOf(spans.filter(isPlaceholderSpan));
   return {
     missing,
     conflicts,
     conflictRecords,
     filled,
     filledRecords: countOffsets(filled),
-    ...madeOf(catalogue, spans),
+    ...reconstructedRecordsOf(catalogue, spans),
     ...unusedFrames(catalogue),
   };
 }
 
 function unusedFrames(catalogue: Catalogue): Pick<SpanFindings, 'unverified' | 'rejected'> {
   const { sources, unverified: runs = [] } = catalogue;
-  const unverified = runs.map((run) => ({ in: ownerOf(catalogue, run).name, ...stretchOf(run) }));
+  const unverified = runs.map((run) => ({ in: ownerOf(catalogue, run).name, ...rangeOfRun(run) }));
   const rejected = sources.flatMap(({ name, rejectedFrom }) =>
     rejectedFrom === undefined ? [] : { in: name, fromOffset: rejectedFrom },
   );
   return { ...(unverified.length > 0 && { unverified }), ...(rejected.length > 0 && { rejected }) };
 }
 
-function madeOf(
+function reconstructedRecordsOf(
   { files }: Catalogue,
   spans: readonly ChosenSpan<Version>[],
 ): Pick<SpanFindings, 'healed' | 'spliced'> {
@@ -132,7 +132,7 @@ function digestAt(version: Version, offset: bigint, bytesOf: FileBytes): string 
   const cursor = cursorAt(version, offset, bytesOf);
   if (cursor) {
     const { source, position } = cursor;
-    for (const piece of readPieces(source, position, position + cursor.frameBytes())) {
+    for (const piece of readInChunks(source, position, position + cursor.frameBytes())) {
       hash.update(piece);
     }
   }

@@ -1,13 +1,19 @@
 import { join } from 'node:path';
-import { callWords, hostOf, metadataCall, optionsOf, isPipePath } from '../common/command-call.js';
+import {
+  commandArgv,
+  hostOf,
+  metadataCall,
+  optionsOf,
+  isPipePath,
+} from '../common/command-call.js';
 import { groupBy } from '../../basics/lists.js';
 import { notKnownOf, offsetsToDigest } from '../findings/segments/not-known.js';
-import { DEFAULT_RANGE_RULE, exactWords } from '../model/held-range.js';
-import { UNKNOWN_ROOT, fileWord, piecesDirectory } from '../digests/piece-calls.js';
-import { joined, without } from '../common/offset-ranges.js';
+import { DEFAULT_RANGE_RULE, exactArguments } from '../model/held-range.js';
+import { UNKNOWN_ROOT, safeNodeName, stagingDirectoryOf } from '../digests/piece-calls.js';
+import { mergeRanges, subtractFromRange } from '../common/offset-ranges.js';
 import type { SegmentDiagnosis } from '../assess/diagnose-segment.js';
-import { keepCommands } from './keeping.js';
-import { byHost, keepingOn, withNodesWritten, type StepInputs } from './step-inputs.js';
+import { copyAsideCommands } from './keeping.js';
+import { byHost, backupLocationOn, withExplicitNodes, type StepInputs } from './step-inputs.js';
 import { copiesWhere, type Step, type StepList } from './step.js';
 
 /* Steps that collect missing inputs: the metadata and the inventories of other hosts. */
@@ -21,12 +27,12 @@ function metadataFile({ metadata, outside }: StepInputs): string {
 }
 
 /** The command that fetches the metadata. Any running node can serve it. */
-export function takingMetadata(plan: StepInputs): string[][] {
-  return [callWords(metadataCall([...plan.running, ...plan.nodes.keys()], [metadataFile(plan)]))];
+export function fetchMetadataCommands(plan: StepInputs): string[][] {
+  return [commandArgv(metadataCall([...plan.running, ...plan.nodes.keys()], [metadataFile(plan)]))];
 }
 
 /** Requests fresh metadata for unlisted segments, with a choice to move deleted ones aside. */
-export function addListing(
+export function addUnlistedSegmentStep(
   steps: StepList,
   segments: readonly SegmentDiagnosis[],
   isOutdated: boolean,
@@ -38,17 +44,19 @@ export function addListing(
   const choices = [...byHost(blockers, plan)].map(([host, group]) => ({
     when: 'Only if the segments were deleted on purpose and refreshed metadata still does not list them',
     host,
-    commands: keepCommands(group, { ...keepingOn(host, plan), run: `${plan.run}.unlisted` }, [
-      'mv',
-    ]),
+    commands: copyAsideCommands(
+      group,
+      { ...backupLocationOn(host, plan), run: `${plan.run}.unlisted` },
+      ['mv'],
+    ),
   }));
-  const step = { commands: takingMetadata(plan), choices };
+  const step = { commands: fetchMetadataCommands(plan), choices };
   if (isOutdated) steps.addFor('retake', copies, { ...step, cause: 'outdated' });
   else steps.addFor('metadata', copies, step);
 }
 
 /** Requests an inventory from each node that was not supplied. */
-export function addAbsent(
+export function addAbsentNodeSteps(
   steps: StepList,
   segments: readonly SegmentDiagnosis[],
   plan: StepInputs,
@@ -61,14 +69,14 @@ export function addAbsent(
     const roots = new Map([[node, likelyRoot(node, plan)]]);
     const names = byNode.get(node)?.map(({ segment }) => segment) ?? [];
     steps.add('look', {
-      ...takingInventory(roots, inventoryFile(node, plan), plan),
+      ...inventoryStep(roots, inventoryFile(node, plan), plan),
       segments: names,
     });
   }
 }
 
 /** The limit on new --exact ranges. The next diagnosis requests the rest. */
-const MOST_QUESTIONS = 100;
+const MAX_EXACT_RANGES = 100;
 
 /**
  * Adds --exact ranges for the offsets that the inventories could not compare. Returns `null` if the
@@ -80,18 +88,20 @@ export function withFinerRule(
 ): StepInputs | null {
   const { rangeRecords, exact = [] } = plan.rule;
   // Repair never changes a stray copy, and --whole-copies means that repair was already tried.
-  const doubts = segments
+  const unverified = segments
     .filter(({ copies }) => plan.wholeCopies || copies.some(({ state }) => state === 'stray'))
     .flatMap((diagnosis) => notKnownOf(diagnosis.segment, diagnosis));
-  const questions = offsetsToDigest(doubts).filter(
-    (stretch) =>
-      without(stretch, joined(exact.filter(({ segment }) => segment === stretch.segment))).length >
-      0,
+  const questions = offsetsToDigest(unverified).filter(
+    (range) =>
+      subtractFromRange(
+        range,
+        mergeRanges(exact.filter(({ segment }) => segment === range.segment)),
+      ).length > 0,
   );
   if (rangeRecords === 1 || questions.length === 0) return null;
   return {
     ...plan,
-    rule: { ...plan.rule, exact: [...exact, ...questions.slice(0, MOST_QUESTIONS)] },
+    rule: { ...plan.rule, exact: [...exact, ...questions.slice(0, MAX_EXACT_RANGES)] },
   };
 }
 
@@ -100,18 +110,18 @@ export function addInventories(steps: StepList, plan: StepInputs): void {
   for (const [file, nodes] of groupBy([...plan.nodes], ([, { inventory }]) => inventory)) {
     if (file === null) continue;
     const roots = new Map(nodes.map(([node, { root }]) => [node, root ?? UNKNOWN_ROOT]));
-    steps.add('inventory', takingInventory(roots, file, plan));
+    steps.add('inventory', inventoryStep(roots, file, plan));
   }
 }
 
-function takingInventory(
+function inventoryStep(
   roots: ReadonlyMap<string, string>,
   to: string,
   plan: StepInputs,
 ): Partial<Step> {
   const [[host, root] = ['', null]] = roots;
   const { rangeRecords, exact } = plan.rule;
-  const from = join(piecesDirectory(root), `${fileWord(host)}.json`);
+  const from = join(stagingDirectoryOf(root), `${safeNodeName(host)}.json`);
   const options = [
     { flag: '--records' },
     ...optionsOf(
@@ -122,20 +132,20 @@ function takingInventory(
       '--range-records',
       rangeRecords === DEFAULT_RANGE_RULE.rangeRecords ? [] : [`${rangeRecords}`],
     ),
-    ...optionsOf('--exact', exactWords(exact)),
+    ...optionsOf('--exact', exactArguments(exact)),
     ...plan.inputs.filter(({ flag }) => flag === '--ignore-format'),
     { flag: '--out', value: from },
   ];
   return {
     host,
     nodes: [...roots.keys()],
-    commands: [callWords({ name: 'inventory', options })],
+    commands: [commandArgv({ name: 'inventory', options })],
     fetch: { from, to },
   };
 }
 
 function inventoryFile(node: string, { outside }: StepInputs): string {
-  return join(outside, `${fileWord(node)}.json`);
+  return join(outside, `${safeNodeName(node)}.json`);
 }
 
 /** Guesses a node's log directory by substituting its name into the path of a known node. */
@@ -155,7 +165,7 @@ function likelyRoot(node: string, { nodes }: StepInputs): string {
 }
 
 /** Builds the next `diagnose` command, including the inputs collected by earlier steps. */
-export function diagnosing(
+export function diagnoseStep(
   steps: StepList,
   flags: readonly string[],
   plan: StepInputs,
@@ -175,13 +185,13 @@ export function diagnosing(
       .filter((node) => !lostNodes.includes(node))
       .map((node) => inventoryFile(node, plan));
     const options = [
-      ...(files.length > 0 ? withNodesWritten(inputs) : inputs),
+      ...(files.length > 0 ? withExplicitNodes(inputs) : inputs),
       ...optionsOf('--inventory', files),
       ...optionsOf('--without', [...plan.without, ...lostNodes]),
       ...(plan.backfill ? [{ flag: '--backfill' }] : []),
       ...flags.map((flag) => ({ flag })),
     ];
-    return [callWords({ name: 'diagnose', options })];
+    return [commandArgv({ name: 'diagnose', options })];
   };
   const choices = absentNodes.map((node) => {
     return {

@@ -1,6 +1,6 @@
 import { hasAllRecords } from '../assess/copy-state.js';
 import {
-  compareCopyGravity,
+  compareCopySeverity,
   type CopyDiagnosis,
   type SegmentDiagnosis,
 } from '../assess/diagnose-segment.js';
@@ -18,5 +18,5 @@ export function withBackfills(segment: SegmentDiagnosis): SegmentDiagnosis {
   const copies = segment.copies.map((copy): CopyDiagnosis =>
     backfills.includes(copy) ? { ...copy, need: 'backfill', readable: [] } : copy,
   );
-  return { ...segment, copies: copies.sort(compareCopyGravity) };
+  return { ...segment, copies: copies.sort(compareCopySeverity) };
 }

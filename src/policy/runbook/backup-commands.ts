@@ -1,19 +1,19 @@
 import { basename, dirname, join, relative } from 'node:path';
-import { KEPT_DIRECTORY, keepCommands } from './keeping.js';
-import { keepingOn, rootOf, type StepInputs } from './step-inputs.js';
-import type { DueCopy } from './step.js';
+import { BACKUP_DIRECTORY, copyAsideCommands } from './keeping.js';
+import { backupLocationOn, rootOf, type StepInputs } from './step-inputs.js';
+import type { TargetCopy } from './step.js';
 
 /** Backs up the copies on a host. `cp` stops at a bad sector, so `dd` copies the affected files first. */
 export function backupCommands(
-  targets: readonly DueCopy[],
+  targets: readonly TargetCopy[],
   host: string | null,
   plan: StepInputs,
 ): string[][] {
-  const place = keepingOn(host, plan);
+  const place = backupLocationOn(host, plan);
   const rescues = targets.flatMap(({ segment, copy: { node, directory } }) => {
     const names = filesWithBadSectors(segment, node, plan);
     if (directory === null || names.length === 0) return [];
-    const backup = join(place.outside, KEPT_DIRECTORY, place.run, node, segment);
+    const backup = join(place.outside, BACKUP_DIRECTORY, place.run, node, segment);
     return [
       ['mkdir', '-p', backup],
       ...names.map((name) => [
@@ -25,7 +25,7 @@ export function backupCommands(
       ]),
     ];
   });
-  return [...rescues, ...keepCommands(targets, place)];
+  return [...rescues, ...copyAsideCommands(targets, place)];
 }
 
 function filesWithBadSectors(segment: string, node: string, plan: StepInputs): string[] {

@@ -1,22 +1,22 @@
 import { basename, dirname, join } from 'node:path';
 import { groupBy } from '../../basics/lists.js';
-import { losesDamage } from '../findings/segments/damage-cut-off.js';
+import { truncatesCorruption } from '../findings/segments/damage-cut-off.js';
 import {
-  fileWord,
+  safeNodeName,
   filesToCopy,
-  piecesDirectory,
-  salvagingWords,
-  type SegmentPiece,
+  stagingDirectoryOf,
+  salvageCommands,
+  type SegmentExport,
 } from '../digests/piece-calls.js';
 import { hasLogFile } from '../assess/copy-state.js';
 import type { SegmentDiagnosis } from '../assess/diagnose-segment.js';
-import { rootOf, sharedOptions, mendingFor, type StepInputs } from './step-inputs.js';
+import { rootOf, sharedOptions, repairPreviewFor, type StepInputs } from './step-inputs.js';
 import {
   copiesThatNeed,
   copiesWhere,
   fullyKnown,
   replicasOf,
-  type DueCopy,
+  type TargetCopy,
   type StepList,
 } from './step.js';
 
@@ -27,65 +27,72 @@ import {
  */
 
 /** Whether the hosts must exchange full copies of a segment. */
-export function goesWhole(diagnosis: SegmentDiagnosis, plan: StepInputs): boolean {
+export function needsFullCopies(diagnosis: SegmentDiagnosis, plan: StepInputs): boolean {
   const { control, copies, lost, unsure, conflictRecords } = diagnosis;
-  if (!plan.isApart || !control || fullyKnown([diagnosis]).length === 0) return false;
-  if (lost.length + unsure.length > 0 || conflictRecords > 0n || copies.some(losesDamage))
+  if (!plan.isRemote || !control || fullyKnown([diagnosis]).length === 0) return false;
+  if (lost.length + unsure.length > 0 || conflictRecords > 0n || copies.some(truncatesCorruption))
     return true;
-  if (mendingFor(diagnosis.segment, plan).needsAllCopies) return true;
+  if (repairPreviewFor(diagnosis.segment, plan).needsAllCopies) return true;
   return plan.wholeCopies && copies.some(({ need }) => need === 'repair' || need === 'settle');
 }
 
 /** The exported ranges needed to repair a copy. */
-export function piecesFor({ segment, copy }: DueCopy, plan: StepInputs): SegmentPiece[] {
-  const { pieces } = mendingFor(segment, plan);
+export function exportedRangesFor(
+  { segment, copy }: TargetCopy,
+  plan: StepInputs,
+): SegmentExport[] {
+  const { pieces } = repairPreviewFor(segment, plan);
   return pieces.flatMap((piece) => (piece.for === copy.node ? { ...piece, segment } : []));
 }
 
 /** The staging log directory on `host` into which the copies from `node` are unpacked. */
-export function guestRoot(host: string, node: string, plan: StepInputs): string {
-  return join(piecesDirectory(rootOf(host, plan)), `${fileWord(host)}.${plan.run}`, fileWord(node));
+export function stagingDirectory(host: string, node: string, plan: StepInputs): string {
+  return join(
+    stagingDirectoryOf(rootOf(host, plan)),
+    `${safeNodeName(host)}.${plan.run}`,
+    safeNodeName(node),
+  );
 }
 
 /** A tar archive of a full copy, to be transferred to another node. */
-interface Archive extends Pick<SegmentPiece, 'segment' | 'from' | 'for' | 'directory'> {
+interface Archive extends Pick<SegmentExport, 'segment' | 'from' | 'for' | 'directory'> {
   readonly name: string;
 }
 
 function archivesOf({ segment, copies }: SegmentDiagnosis, { run }: StepInputs): Archive[] {
   return copies.filter(hasLogFile).flatMap(({ node: from, directory }) => {
     if (directory === null) return [];
-    const name = `${segment}.${fileWord(from)}.${run}.tar.gz`;
-    const takers = copies.filter(({ node, swept }) => !swept && node !== from);
-    return takers.map(({ node }) => ({ segment, from, for: node, directory, name }));
+    const name = `${segment}.${safeNodeName(from)}.${run}.tar.gz`;
+    const recipients = copies.filter(({ node, swept }) => !swept && node !== from);
+    return recipients.map(({ node }) => ({ segment, from, for: node, directory, name }));
   });
 }
 
 /** Adds the export, copy and unpack steps that deliver each host's input files. */
-export function addCarrying(
+export function addTransferSteps(
   steps: StepList,
   segments: readonly SegmentDiagnosis[],
   plan: StepInputs,
 ): void {
   const { run } = plan;
-  const wholeSegments = segments.filter((segment) => goesWhole(segment, plan));
-  const others = segments.filter((segment) => !goesWhole(segment, plan));
-  const takers = copiesThatNeed(others, 'repair');
-  const pieces = takers.flatMap((taker) => piecesFor(taker, plan));
-  const archives = wholeSegments.flatMap((segment) => archivesOf(segment, plan));
+  const fullCopySegments = segments.filter((segment) => needsFullCopies(segment, plan));
+  const others = segments.filter((segment) => !needsFullCopies(segment, plan));
+  const recipients = copiesThatNeed(others, 'repair');
+  const pieces = recipients.flatMap((recipient) => exportedRangesFor(recipient, plan));
+  const archives = fullCopySegments.flatMap((segment) => archivesOf(segment, plan));
   const placeOn = (host: string, name = ''): string =>
-    join(piecesDirectory(rootOf(host, plan)), name);
+    join(stagingDirectoryOf(rootOf(host, plan)), name);
 
-  for (const [host, parcels] of groupBy([...pieces, ...archives], ({ from }) => from)) {
+  for (const [host, transfers] of groupBy([...pieces, ...archives], ({ from }) => from)) {
     const directories = new Map(
       archives.filter(({ from }) => from === host).map(({ name, directory }) => [name, directory]),
     );
     steps.add('salvage', {
       host,
-      nodes: [...new Set(parcels.map((parcel) => parcel.for))],
-      segments: [...new Set(parcels.map(({ segment }) => segment))],
+      nodes: [...new Set(transfers.map((transfer) => transfer.for))],
+      segments: [...new Set(transfers.map(({ segment }) => segment))],
       commands: [
-        ...salvagingWords({ pieces: pieces.filter(({ from }) => from === host), run }),
+        ...salvageCommands({ pieces: pieces.filter(({ from }) => from === host), run }),
         ...(directories.size > 0 ? [['mkdir', '-p', placeOn(host)]] : []),
         ...[...directories].map(([name, copy]) => [
           'tar',
@@ -103,7 +110,7 @@ export function addCarrying(
     ({ state, need }) => need === 'settle' || state === 'good_after_settle',
   );
   for (const [host, copies] of groupBy(
-    [...takers, ...replicasOf(wholeSegments), ...overruns],
+    [...recipients, ...replicasOf(fullCopySegments), ...overruns],
     ({ copy }) => copy.node,
   )) {
     const files = [
@@ -125,13 +132,13 @@ export function addCarrying(
       nodes,
       segments: [...new Set(arrivals.map(({ segment }) => segment))],
       commands: [
-        ['mkdir', '-p', ...nodes.map((node) => guestRoot(host, node, plan))],
+        ['mkdir', '-p', ...nodes.map((node) => stagingDirectory(host, node, plan))],
         ...arrivals.map(({ from, name }) => [
           'tar',
           '-xzf',
           placeOn(host, name),
           '-C',
-          guestRoot(host, from, plan),
+          stagingDirectory(host, from, plan),
         ]),
       ],
     });

@@ -1,24 +1,34 @@
 import { join } from 'node:path';
 import { isDamage } from '../../format/scan/tail.js';
-import { callWords } from '../common/command-call.js';
+import { commandArgv } from '../common/command-call.js';
 import { count } from '../../basics/counting.js';
-import { joined, overlapping, type Stretch } from '../common/offset-ranges.js';
-import { guestRoot } from './carrying.js';
+import { mergeRanges, intersectRanges, type OffsetRange } from '../common/offset-ranges.js';
+import { stagingDirectory } from './carrying.js';
 import { hasLogFile, hasAllRecords } from '../assess/copy-state.js';
-import { wholeIn, type CopyDiagnosis, type SegmentDiagnosis } from '../assess/diagnose-segment.js';
-import { recordWords, keepCommands } from './keeping.js';
-import { FILLING, repairCommands, REMAKING } from './repair-commands.js';
-import { APPLY, keepingOn, byHost, mendingFor, type StepInputs } from './step-inputs.js';
+import {
+  intactOffsetsIn,
+  type CopyDiagnosis,
+  type SegmentDiagnosis,
+} from '../assess/diagnose-segment.js';
+import { exportRecordsCommand, copyAsideCommands } from './keeping.js';
+import { PLACEHOLDER_OPTIONS, repairCommands, RECONSTRUCT_OPTIONS } from './repair-commands.js';
+import {
+  APPLY,
+  backupLocationOn,
+  byHost,
+  repairPreviewFor,
+  type StepInputs,
+} from './step-inputs.js';
 import { DATA_LOSS, replicasOf, copiesWhere, type Choice, type StepList } from './step.js';
 
 /**
  * Adds a step that shows the records of divergent replicas and offers one choice per node.
- * @param fills whether records may also be lost, in which case repair needs placeholders.
+ * @param mayNeedPlaceholders whether records may also be lost, in which case repair needs placeholders.
  */
-export function addDecision(
+export function addConflictStep(
   steps: StepList,
   diagnosis: SegmentDiagnosis,
-  fills: boolean,
+  mayNeedPlaceholders: boolean,
   plan: StepInputs,
 ): void {
   const { segment, copies, differing, notKnown } = diagnosis;
@@ -28,15 +38,15 @@ export function addDecision(
   if (!first) return;
   // Use each copy's current records, because the conflict blocks the previewed repair.
   const holders = copies.filter(hasLogFile).map((copy) => {
-    const mending = mendingFor(segment, plan).copies.get(copy.node);
-    return mending ? { ...copy, readable: mending.held } : copy;
+    const copyPlan = repairPreviewFor(segment, plan).copies.get(copy.node);
+    return copyPlan ? { ...copy, readable: copyPlan.intact } : copy;
   });
   const parties = holders.filter((copy) => partsIn(copy, differing).length > 0);
   const candidates = parties.length > 0 ? parties : holders;
   const directoryOn = (host: string | null, { node, directory }: CopyDiagnosis): string =>
     host === null || host === node
       ? (directory ?? segment)
-      : join(guestRoot(host, node, plan), segment);
+      : join(stagingDirectory(host, node, plan), segment);
 
   // Repair never changes a stray copy. Move it aside, or the conflict would persist.
   const strays = [
@@ -47,17 +57,21 @@ export function addDecision(
   ].map(([host, group]) => {
     return {
       host,
-      commands: keepCommands(group, { ...keepingOn(host, plan), run: `${plan.run}.stray` }, ['mv']),
+      commands: copyAsideCommands(
+        group,
+        { ...backupLocationOn(host, plan), run: `${plan.run}.stray` },
+        ['mv'],
+      ),
     };
   });
 
   // Try to reconstruct a corrupt tail before truncating it.
   const isEndDamaged =
     diagnosis.control?.state === 'active' && copies.some(({ status }) => isDamage(status));
-  const healing = isEndDamaged ? REMAKING : [];
+  const healing = isEndDamaged ? RECONSTRUCT_OPTIONS : [];
   // Digests cannot show what a choice loses, so with inventories every candidate is offered.
-  const { resolutions } = mendingFor(segment, plan);
-  const options = plan.isApart
+  const { resolutions } = repairPreviewFor(segment, plan);
+  const options = plan.isRemote
     ? eligible(copies).flatMap(({ node }) =>
         [...candidates, ...resolutions].some((one) => one.node === node)
           ? { node, lostRecords: null }
@@ -66,17 +80,17 @@ export function addDecision(
     : copies.flatMap(({ node }) => resolutions.filter((one) => one.node === node));
   const choices = options.flatMap(({ node, lostRecords }) => {
     const isComplete = copies.some((copy) => copy.node === node && hasAllRecords(copy));
-    const needsFill = lostRecords === null ? fills || !isComplete : lostRecords > 0n;
+    const needsFill = lostRecords === null ? mayNeedPlaceholders || !isComplete : lostRecords > 0n;
     const lost =
       lostRecords === null
         ? 'any unrecoverable records'
         : count(lostRecords, 'unrecoverable record');
     const when = `${DATA_LOSS}to keep the records of ${node}${needsFill ? `, replace ${lost} with placeholders` : ''} and discard the other versions of ${conflictText(diagnosis, plan)}`;
     const repairs = hosts.map(({ host, copies: targets }): Choice => {
-      const isDonor = host !== null && plan.strangers.includes(node);
+      const isDonor = host !== null && plan.nonReplicaNodes.includes(node);
       const how = [
-        { flag: '--prefer', value: isDonor ? guestRoot(host, node, plan) : node },
-        ...(needsFill ? FILLING : healing),
+        { flag: '--prefer', value: isDonor ? stagingDirectory(host, node, plan) : node },
+        ...(needsFill ? PLACEHOLDER_OPTIONS : healing),
         APPLY,
       ];
       const commands = repairCommands(targets, [diagnosis], how, plan).flatMap(
@@ -86,12 +100,12 @@ export function addDecision(
     });
     return [...repairs, ...strays.map((moving) => ({ when, ...moving }))];
   });
-  const offsets = differing.length > 0 ? differing : joined(notKnown);
+  const offsets = differing.length > 0 ? differing : mergeRanges(notKnown);
   steps.addFor('decide', replicas, {
     host: first.host,
     commands: [
       ...first.commands,
-      ...candidates.map((copy) => showingWords(directoryOn(first.host, copy), copy, offsets)),
+      ...candidates.map((copy) => showRecordsCommand(directoryOn(first.host, copy), copy, offsets)),
     ],
     choices,
     ...(differing.length === 0 && { cause: 'not_known' }),
@@ -99,9 +113,9 @@ export function addDecision(
 }
 
 /** Inventories compare ranges of records, so their conflict count is an estimate. */
-function conflictText({ conflictRecords }: SegmentDiagnosis, { isApart }: StepInputs): string {
+function conflictText({ conflictRecords }: SegmentDiagnosis, { isRemote }: StepInputs): string {
   if (conflictRecords === 0n) return 'the conflicting records that repair reported';
-  return `${isApart ? 'an estimated ' : ''}${count(conflictRecords, 'record')}`;
+  return `${isRemote ? 'an estimated ' : ''}${count(conflictRecords, 'record')}`;
 }
 
 /** Excludes copies that have every offset of the seal but not its size: no repair accepts them. */
@@ -109,23 +123,23 @@ function eligible(copies: readonly CopyDiagnosis[]): readonly CopyDiagnosis[] {
   return copies.filter(({ state, records }) => state !== 'damaged' || records !== null);
 }
 
-function partsIn(copy: CopyDiagnosis, offsets: readonly Stretch[]): Stretch[] {
-  const wholeOffsets = wholeIn([copy]);
-  return offsets.flatMap((stretch) => overlapping(wholeOffsets, stretch));
+function partsIn(copy: CopyDiagnosis, offsets: readonly OffsetRange[]): OffsetRange[] {
+  const intactOffsets = intactOffsetsIn([copy]);
+  return offsets.flatMap((range) => intersectRanges(intactOffsets, range));
 }
 
 /** Prints records with `dump`, or with `salvage` if they may come after corruption. */
-function showingWords(
+function showRecordsCommand(
   directory: string,
   { status }: CopyDiagnosis,
-  offsets: readonly Stretch[],
+  offsets: readonly OffsetRange[],
 ): string[] {
   const [first, last] = [offsets[0]?.first, offsets.at(-1)?.last];
   if (status !== 'ok' || first === undefined || last === undefined)
-    return recordWords(directory, offsets);
+    return exportRecordsCommand(directory, offsets);
   const options = [
     { flag: '--from-offset', value: `${first}` },
     { flag: '--limit', value: `${last - first + 1n}` },
   ];
-  return callWords({ name: 'dump', operands: [directory], options });
+  return commandArgv({ name: 'dump', operands: [directory], options });
 }

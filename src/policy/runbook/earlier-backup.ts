@@ -1,4 +1,4 @@
-import type { KeptRecords } from './keeping.js';
+import type { BackupRecords } from './keeping.js';
 import type { CopyProbe } from '../metadata/check-seal.js';
 
 /** A range must be idle for this long before it can expire completely and reuse its segment names. */
@@ -9,7 +9,7 @@ const IDLE_RANGE_MS = 7n * 86_400_000n;
  * segment, and its first record is much older than the start of that segment.
  */
 export function isOfEarlierSegment(
-  { offsets }: KeptRecords,
+  { offsets }: BackupRecords,
   backup: CopyProbe,
   startedAt: bigint | null,
 ): boolean {

@@ -10,7 +10,7 @@ export function addMoves(steps: StepList, plan: StepInputs): void {
   for (const [node, copies] of groupBy(plan.misplaced, (copy) => copy.node)) {
     const root = rootOf(node, plan) ?? UNKNOWN_ROOT;
     steps.add('look', {
-      host: plan.isApart ? node : null,
+      host: plan.isRemote ? node : null,
       nodes: [node],
       segments: copies.map(({ segment }) => segment),
       layout: 'misplaced',

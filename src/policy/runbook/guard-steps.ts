@@ -1,12 +1,12 @@
 import type { Step } from './step.js';
-import { TRUST_FLAG, type MetadataDoubt } from '../metadata/doubt.js';
+import { TRUST_FLAG, type StalenessReason } from '../metadata/doubt.js';
 
 type Command = readonly string[];
 
 const CONDITION = 'Only if refreshed metadata gives the same result';
 
 /** Turns the commands that change a segment with doubtful metadata into a choice for the operator. */
-export function guardStep(step: Step, doubts: ReadonlyMap<string, MetadataDoubt>): Step {
+export function guardStep(step: Step, doubts: ReadonlyMap<string, StalenessReason>): Step {
   const doubted = step.segments.filter((segment) => doubts.has(segment));
   if (doubted.length === 0) return step;
   const targetsOf = (command: Command): readonly string[] => {

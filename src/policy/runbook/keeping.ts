@@ -1,31 +1,31 @@
 import { join } from 'node:path';
-import { callWords, optionsOf } from '../common/command-call.js';
+import { commandArgv, optionsOf } from '../common/command-call.js';
 import { groupBy } from '../../basics/lists.js';
-import { losesDamage } from '../findings/segments/damage-cut-off.js';
-import type { Stretch } from '../common/offset-ranges.js';
+import { truncatesCorruption } from '../findings/segments/damage-cut-off.js';
+import type { OffsetRange } from '../common/offset-ranges.js';
 import { hasLogFile } from '../assess/copy-state.js';
 import type { SegmentDiagnosis } from '../assess/diagnose-segment.js';
 import type { StartLoss } from './start-losses.js';
-import type { DueCopy } from './step.js';
+import type { TargetCopy } from './step.js';
 
 /** Backups go in `malachi-kept/RUN/NODE/SEGMENT`, where RUN identifies the diagnosis. */
-export const KEPT_DIRECTORY = 'malachi-kept';
+export const BACKUP_DIRECTORY = 'malachi-kept';
 
 /**
  * Selects the copies to back up: those with unrecoverable or conflicting records, and those that
  * would lose records when the nodes start.
  */
-export function copiesToKeep(
+export function copiesToBackUp(
   segments: readonly SegmentDiagnosis[],
   losses: readonly StartLoss[],
-  unitedSegments: ReadonlySet<SegmentDiagnosis>,
-): DueCopy[] {
+  convergingSegments: ReadonlySet<SegmentDiagnosis>,
+): TargetCopy[] {
   const losers = new Set(losses.map(({ segment, node }) => `${segment} ${node}`));
   return segments.flatMap((diagnosis) => {
     const { segment, control, copies, notKnown } = diagnosis;
     // Active copies that could not be compared may have diverged.
     const isOpen =
-      unitedSegments.has(diagnosis) ||
+      convergingSegments.has(diagnosis) ||
       (control?.state === 'active' && notKnown.length > 0) ||
       copies.some(({ need, swept }) => need === 'decide' || (need === 'keep' && !swept));
     return copies
@@ -34,7 +34,7 @@ export function copiesToKeep(
         (copy) =>
           isOpen ||
           copy.need === 'keep' ||
-          losesDamage(copy) ||
+          truncatesCorruption(copy) ||
           losers.has(`${segment} ${copy.node}`),
       )
       .map((copy) => ({ segment, copy }));
@@ -42,11 +42,11 @@ export function copiesToKeep(
 }
 
 /** Records in a backup that are missing or different in the cluster. */
-export interface KeptRecords {
+export interface BackupRecords {
   readonly segment: string;
   /** The backup's directory. */
   readonly directory: string;
-  readonly offsets: readonly Stretch[];
+  readonly offsets: readonly OffsetRange[];
   /** The segment is active and was truncated before some of these records. */
   readonly isCut: boolean;
   /** The records directly follow the segment's current end, so repair can append them. */
@@ -54,17 +54,21 @@ export interface KeptRecords {
 }
 
 /** Builds a `salvage` command spanning `offsets`. It prints NDJSON unless `out` is a file. */
-export function recordWords(directory: string, offsets: readonly Stretch[], out = '-'): string[] {
+export function exportRecordsCommand(
+  directory: string,
+  offsets: readonly OffsetRange[],
+  out = '-',
+): string[] {
   const options = [
     ...offsets.slice(0, 1).map(({ first }) => ({ flag: '--from-offset', value: `${first}` })),
     ...offsets.slice(-1).map(({ last }) => ({ flag: '--to-offset', value: `${last}` })),
     ...optionsOf('--format', out === '-' ? ['ndjson'] : []),
     { flag: '--out', value: out },
   ];
-  return callWords({ name: 'salvage', operands: [directory], options });
+  return commandArgv({ name: 'salvage', operands: [directory], options });
 }
 
-export interface KeepingPlace {
+export interface BackupLocation {
   /** A directory outside every log directory, because nodes delete unknown entries there. */
   readonly outside: string;
   /** Unique to this diagnosis, so that earlier backups are never overwritten. */
@@ -72,20 +76,20 @@ export interface KeepingPlace {
 }
 
 /** -L copies the targets of symlinks. -n protects the backup if the command is rerun later. */
-const COPYING = ['cp', '-a', '-L', '-n'];
+const COPY_COMMAND = ['cp', '-a', '-L', '-n'];
 
 /** Builds the commands that back up copies. Pass `mv` as `program` to move them instead. */
-export function keepCommands(
-  targets: readonly DueCopy[],
-  { outside, run }: KeepingPlace,
-  program: readonly string[] = COPYING,
+export function copyAsideCommands(
+  targets: readonly TargetCopy[],
+  { outside, run }: BackupLocation,
+  program: readonly string[] = COPY_COMMAND,
 ): string[][] {
   const places = targets.flatMap(({ copy: { node, directory } }) =>
     directory === null ? [] : { node, directory },
   );
   if (places.length === 0) return [];
   const byNode = groupBy(places, ({ node }) => node);
-  const placeOf = (node: string): string => join(outside, KEPT_DIRECTORY, run, node);
+  const placeOf = (node: string): string => join(outside, BACKUP_DIRECTORY, run, node);
   return [
     ['mkdir', '-p', ...[...byNode.keys()].map(placeOf)],
     ...[...byNode].map(([node, copies]) => {

@@ -1,13 +1,18 @@
-import { callWords, type GivenOption } from '../common/command-call.js';
+import { commandArgv, type GivenOption } from '../common/command-call.js';
 import { groupBy } from '../../basics/lists.js';
-import { losesDamage } from '../findings/segments/damage-cut-off.js';
-import { countOffsets, without, type Stretch } from '../common/offset-ranges.js';
-import { addCarrying, goesWhole } from './carrying.js';
+import { truncatesCorruption } from '../findings/segments/damage-cut-off.js';
+import { countOffsets, subtractFromRange, type OffsetRange } from '../common/offset-ranges.js';
+import { addTransferSteps, needsFullCopies } from './carrying.js';
 import { hasLogFile } from '../assess/copy-state.js';
-import { addDecision } from './deciding.js';
-import { wholeIn, type SegmentDiagnosis } from '../assess/diagnose-segment.js';
-import { repairCommands, FILLING, REMAKING, type HostCommands } from './repair-commands.js';
-import { APPLY, byHost, optionsOn, withNodesWritten, type StepInputs } from './step-inputs.js';
+import { addConflictStep } from './deciding.js';
+import { intactOffsetsIn, type SegmentDiagnosis } from '../assess/diagnose-segment.js';
+import {
+  repairCommands,
+  PLACEHOLDER_OPTIONS,
+  RECONSTRUCT_OPTIONS,
+  type HostCommands,
+} from './repair-commands.js';
+import { APPLY, byHost, optionsOn, withExplicitNodes, type StepInputs } from './step-inputs.js';
 import { count } from '../../basics/counting.js';
 import {
   DATA_LOSS,
@@ -17,33 +22,34 @@ import {
   namedSegments,
   replicasOf,
   type Choice,
-  type DueCopy,
+  type TargetCopy,
   type StepList,
 } from './step.js';
 import { withinSeal } from '../assess/stray-copies.js';
 
 /** Segments whose replicas converge only after resolving a conflict or inserting placeholders. */
-export function unitedSegments(
+export function convergingSegments(
   segments: readonly SegmentDiagnosis[],
   plan: StepInputs,
 ): SegmentDiagnosis[] {
   return fullyKnown(segments).filter(
     (segment) =>
-      segment.control !== null && (segment.conflictRecords > 0n || mayLack(segment, plan)),
+      segment.control !== null &&
+      (segment.conflictRecords > 0n || mayHaveLostRecords(segment, plan)),
   );
 }
 
 /** Exported ranges did not repair the segment. Only a repair with full copies can show why. */
 function isUnexplained(segment: SegmentDiagnosis, plan: StepInputs): boolean {
-  return plan.wholeCopies && goesWhole(segment, plan);
+  return plan.wholeCopies && needsFullCopies(segment, plan);
 }
 
-function mayLack(segment: SegmentDiagnosis, plan: StepInputs): boolean {
+function mayHaveLostRecords(segment: SegmentDiagnosis, plan: StepInputs): boolean {
   return segment.lost.length + segment.unsure.length > 0 || isUnexplained(segment, plan);
 }
 
 /** Adds the heal, repair, decide, settle and fill steps that bring the replicas in sync. */
-export function addMending(
+export function addRepairSteps(
   steps: StepList,
   diagnoses: readonly SegmentDiagnosis[],
   plan: StepInputs,
@@ -53,40 +59,45 @@ export function addMending(
   const segments = diagnoses.filter(
     (segment) => segment.control?.state !== 'active' || knownSegments.has(segment),
   );
-  if (plan.isApart) addCarrying(steps, segments, plan);
+  if (plan.isRemote) addTransferSteps(steps, segments, plan);
 
   const damagedSegments = [...knownSegments].filter(
     ({ control, lost, copies }) =>
-      (control !== null && lost.length > 0) || copies.some(losesDamage),
+      (control !== null && lost.length > 0) || copies.some(truncatesCorruption),
   );
   // One dry run is enough, because every host would report the same result.
-  const samples = plan.isApart
+  const samples = plan.isRemote
     ? damagedSegments.flatMap((segment) => replicasOf([segment]).slice(0, 1))
     : replicasOf(damagedSegments);
-  for (const { copies: group, ...step } of repairCommands(samples, damagedSegments, REMAKING, plan))
+  for (const { copies: group, ...step } of repairCommands(
+    samples,
+    damagedSegments,
+    RECONSTRUCT_OPTIONS,
+    plan,
+  ))
     steps.addFor('heal', group, step);
 
   const targets = segments.flatMap((segment) => {
-    const needyCopies = copiesThatNeed([segment], 'repair');
+    const copiesToRepair = copiesThatNeed([segment], 'repair');
     const isForAll =
-      isUnexplained(segment, plan) || (needyCopies.length > 0 && goesWhole(segment, plan));
-    return isForAll ? replicasOf([segment]) : needyCopies;
+      isUnexplained(segment, plan) || (copiesToRepair.length > 0 && needsFullCopies(segment, plan));
+    return isForAll ? replicasOf([segment]) : copiesToRepair;
   });
   // Try to reconstruct a corrupt tail before truncating it.
   const healableNames = new Set(damagedSegments.map(({ segment }) => segment));
   for (const heals of [true, false]) {
     const copies = targets.filter(({ segment }) => healableNames.has(segment) === heals);
-    const how = heals ? [...REMAKING, APPLY] : [APPLY];
+    const how = heals ? [...RECONSTRUCT_OPTIONS, APPLY] : [APPLY];
     for (const { copies: group, ...step } of repairCommands(copies, segments, how, plan))
       steps.addFor('repair', group, step);
   }
-  const unions = unitedSegments(segments, plan);
+  const unions = convergingSegments(segments, plan);
   for (const segment of unions) {
     if (segment.conflictRecords > 0n || isUnexplained(segment, plan))
-      addDecision(steps, segment, mayLack(segment, plan), plan);
+      addConflictStep(steps, segment, mayHaveLostRecords(segment, plan), plan);
   }
-  addSettling(steps, segments, plan);
-  addFilling(
+  addSettleSteps(steps, segments, plan);
+  addPlaceholderSteps(
     steps,
     unions.filter(({ conflictRecords }) => conflictRecords === 0n),
     plan,
@@ -97,14 +108,19 @@ function choiceOf(when: string, { host, commands }: HostCommands): Choice {
   return { when, host, commands };
 }
 
-function addFilling(
+function addPlaceholderSteps(
   steps: StepList,
   segments: readonly SegmentDiagnosis[],
   plan: StepInputs,
 ): void {
   // A segment with no files may be on unmounted volumes, so the operator must confirm the loss.
   for (const [isGone, group] of groupBy(segments, ({ copies }) => !copies.some(hasLogFile))) {
-    for (const step of repairCommands(replicasOf(group), group, [...FILLING, APPLY], plan)) {
+    for (const step of repairCommands(
+      replicasOf(group),
+      group,
+      [...PLACEHOLDER_OPTIONS, APPLY],
+      plan,
+    )) {
       const names = new Set(step.copies.map(({ segment }) => segment));
       const ownSegments = group.filter(({ segment }) => names.has(segment));
       const lostRecords = countOffsets(ownSegments.flatMap(({ lost }) => lost));
@@ -113,7 +129,7 @@ function addFilling(
         host: step.host,
         ...(isGone ? { choices: [choiceOf(when, step)] } : { commands: step.commands }),
         lostRecords,
-        keptRecords: countOffsets(ownSegments.flatMap(behindLoss)),
+        keptRecords: countOffsets(ownSegments.flatMap(recordsAfterLoss)),
         ...(ownSegments.some(({ lost, unsure }) => lost.length === 0 || unsure.length > 0) && {
           cause: 'not_known',
         }),
@@ -123,29 +139,31 @@ function addFilling(
 }
 
 /** Intact records that are unreadable because an earlier record is lost. */
-function behindLoss({ control, copies, lost }: SegmentDiagnosis): Stretch[] {
+function recordsAfterLoss({ control, copies, lost }: SegmentDiagnosis): OffsetRange[] {
   const [hole] = lost;
   if (!hole) return [];
   const offsets =
-    control?.state === 'sealed' ? withinSeal(wholeIn(copies), control) : wholeIn(copies);
-  return offsets.flatMap((stretch) =>
-    without(stretch, [{ first: 0n, last: hole.last }, ...lost.slice(1)]),
+    control?.state === 'sealed'
+      ? withinSeal(intactOffsetsIn(copies), control)
+      : intactOffsetsIn(copies);
+  return offsets.flatMap((range) =>
+    subtractFromRange(range, [{ first: 0n, last: hole.last }, ...lost.slice(1)]),
   );
 }
 
-function addSettling(
+function addSettleSteps(
   steps: StepList,
   segments: readonly SegmentDiagnosis[],
   plan: StepInputs,
 ): void {
   // Without --segment, settle could truncate records needed by a divergent or incomplete segment.
-  const namesEach =
+  const listAll =
     copiesWhere(segments, ({ need }) => ['keep', 'decide', 'retake', 'look'].includes(need))
       .length > 0;
   for (const [host, targets] of byHost(copiesThatNeed(segments, 'settle'), plan)) {
     steps.addFor('settle', targets, {
       host,
-      commands: settleCommands(host, targets, namesEach, plan),
+      commands: settleCommands(host, targets, listAll, plan),
     });
   }
   const overruns = copiesThatNeed(
@@ -168,8 +186,8 @@ function addSettling(
 
 function settleCommands(
   host: string | null,
-  copies: readonly DueCopy[],
-  namesEach: boolean,
+  copies: readonly TargetCopy[],
+  listAll: boolean,
   plan: StepInputs,
 ): string[][] {
   const isPartial = host !== null || plan.absent.length + plan.without.length > 0;
@@ -179,14 +197,14 @@ function settleCommands(
   return [...groupBy(copies, ({ segment }) => rottenNames.has(segment))].map(
     ([dropsRot, targets]) => {
       const options = [
-        ...withoutNodes(optionsOn(host, plan), plan.strangers),
-        ...namedSegments(targets, namesEach || dropsRot),
+        ...withoutNodes(optionsOn(host, plan), plan.nonReplicaNodes),
+        ...namedSegments(targets, listAll || dropsRot),
         { flag: '--all' },
         ...(isPartial ? [{ flag: '--partial' }] : []),
         ...(dropsRot ? [{ flag: '--drop-rot' }] : []),
         APPLY,
       ];
-      return callWords({ name: 'settle', options });
+      return commandArgv({ name: 'settle', options });
     },
   );
 }
@@ -197,7 +215,7 @@ function withoutNodes(
   nodes: readonly string[],
 ): readonly GivenOption[] {
   if (nodes.length === 0) return options;
-  return withNodesWritten(options).filter(
+  return withExplicitNodes(options).filter(
     ({ flag, value = '' }) =>
       flag !== '--node' || !nodes.some((node) => value.startsWith(`${node}=`)),
   );

@@ -1,8 +1,8 @@
-import { callWords, optionsOf, type GivenOption } from '../common/command-call.js';
+import { commandArgv, optionsOf, type GivenOption } from '../common/command-call.js';
 import { groupBy } from '../../basics/lists.js';
-import { mendingCall, shardOptions } from '../digests/piece-calls.js';
+import { remoteRepairCall, shardOptions } from '../digests/piece-calls.js';
 import { ALWAYS_ALLOWED } from '../repair/mend-limit.js';
-import { goesWhole, guestRoot, piecesFor } from './carrying.js';
+import { needsFullCopies, stagingDirectory, exportedRangesFor } from './carrying.js';
 import { hasLogFile } from '../assess/copy-state.js';
 import type { CopyDiagnosis, SegmentDiagnosis } from '../assess/diagnose-segment.js';
 import {
@@ -11,60 +11,66 @@ import {
   optionsOn,
   rootOf,
   sharedOptions,
-  mendingFor,
+  repairPreviewFor,
   type StepInputs,
 } from './step-inputs.js';
-import { namedSegments, type DueCopy, type Step } from './step.js';
+import { namedSegments, type TargetCopy, type Step } from './step.js';
 
-export const REMAKING: readonly GivenOption[] = [{ flag: '--heal-bits' }, { flag: '--splice' }];
-export const FILLING: readonly GivenOption[] = [...REMAKING, { flag: '--fill-lost' }];
+export const RECONSTRUCT_OPTIONS: readonly GivenOption[] = [
+  { flag: '--heal-bits' },
+  { flag: '--splice' },
+];
+export const PLACEHOLDER_OPTIONS: readonly GivenOption[] = [
+  ...RECONSTRUCT_OPTIONS,
+  { flag: '--fill-lost' },
+];
 
 /** The commands to run on one host, and the copies they affect. */
 export interface HostCommands extends Pick<Step, 'host' | 'commands'> {
-  readonly copies: readonly DueCopy[];
+  readonly copies: readonly TargetCopy[];
 }
 
 /**
  * Builds the repair commands for each host.
  * @param segments the diagnoses that the copies belong to.
- * @param how extra options, such as --apply or --fill-lost.
+ * @param extraOptions extra options, such as --apply or --fill-lost.
  */
 export function repairCommands(
-  copies: readonly DueCopy[],
+  copies: readonly TargetCopy[],
   segments: readonly SegmentDiagnosis[],
-  how: readonly GivenOption[],
+  extraOptions: readonly GivenOption[],
   plan: StepInputs,
 ): HostCommands[] {
   const byName = new Map(segments.map((segment) => [segment.segment, segment]));
   return [...byHost(copies, plan)].map(([host, targets]) => {
     const calls =
       host === null
-        ? callsHere(
+        ? localRepairOptions(
             targets,
-            how.some((option) => option !== APPLY),
+            extraOptions.some((option) => option !== APPLY),
             plan,
           )
         : targets.flatMap((one) => {
             const segment = byName.get(one.segment);
-            return segment ? [callThere(one, segment, plan)] : [];
+            return segment ? [remoteRepairOptions(one, segment, plan)] : [];
           });
     return {
       host,
       copies: targets,
       commands: calls.map((options) =>
-        callWords({ name: 'repair', options: [...options, ...how] }),
+        commandArgv({ name: 'repair', options: [...options, ...extraOptions] }),
       ),
     };
   });
 }
 
-/** @param isSpecial always list the segments, so that extra options affect no others. */
-function callsHere(
-  copies: readonly DueCopy[],
-  isSpecial: boolean,
+/** @param hasExtraOptions always list the segments, so that extra options affect no others. */
+function localRepairOptions(
+  copies: readonly TargetCopy[],
+  hasExtraOptions: boolean,
   plan: StepInputs,
 ): GivenOption[][] {
-  const ownOptions = ({ segment }: DueCopy) => mendingFor(segment, plan).options;
+  const ownOptions = ({ segment }: TargetCopy) => repairPreviewFor(segment, plan).options;
   const groups = [...groupBy(copies, (target) => JSON.stringify(ownOptions(target))).values()];
   return groups.map((targets) => {
     const extras = targets.slice(0, 1).flatMap(ownOptions);
@@ -72,7 +78,7 @@ function callsHere(
       ...optionsOn(null, plan),
       ...namedSegments(
         targets,
-        isSpecial || plan.backfill || groups.length > 1 || extras.length > 0,
+        hasExtraOptions || plan.backfill || groups.length > 1 || extras.length > 0,
       ),
       ...extras,
       ...optionsOf('--without', plan.without),
@@ -83,7 +89,7 @@ function callsHere(
 
 /** Adds --max-mend, which repair requires for many copies or an empty log directory. */
 function limitFor(
-  targets: readonly DueCopy[],
+  targets: readonly TargetCopy[],
   { overLimit, emptyNodes }: StepInputs,
 ): GivenOption[] {
   const counts = [...groupBy(targets, ({ copy }) => copy.node)].flatMap(([node, { length }]) =>
@@ -94,7 +100,11 @@ function limitFor(
   return optionsOf('--max-mend', [`${Math.max(segments, ...overLimit.map(({ mends }) => mends))}`]);
 }
 
-function callThere(target: DueCopy, diagnosis: SegmentDiagnosis, plan: StepInputs): GivenOption[] {
+function remoteRepairOptions(
+  target: TargetCopy,
+  diagnosis: SegmentDiagnosis,
+  plan: StepInputs,
+): GivenOption[] {
   const { segment, copies, control } = diagnosis;
   const { node: host } = target.copy;
   const others = copies.filter(({ node }) => node !== host);
@@ -104,11 +114,11 @@ function callThere(target: DueCopy, diagnosis: SegmentDiagnosis, plan: StepInput
       ...plan.without,
     ]);
   const limit = limitFor([target], plan);
-  if (goesWhole(diagnosis, plan)) {
+  if (needsFullCopies(diagnosis, plan)) {
     const guests = others.filter(hasLogFile).map(({ node }) => {
-      const root = guestRoot(host, node, plan);
+      const root = stagingDirectory(host, node, plan);
       // Repair rejects a --node that is in no replica set as a likely typo.
-      return plan.strangers.includes(node)
+      return plan.nonReplicaNodes.includes(node)
         ? { flag: '--donor', value: root }
         : { flag: '--node', value: `${node}=${root}` };
     });
@@ -125,9 +135,9 @@ function callThere(target: DueCopy, diagnosis: SegmentDiagnosis, plan: StepInput
     node: host,
     root: rootOf(host, plan),
     segment,
-    pieces: piecesFor(target, plan),
+    pieces: exportedRangesFor(target, plan),
     run: plan.run,
   };
-  const { options = [] } = mendingCall(copy, sharedOptions(plan));
+  const { options = [] } = remoteRepairCall(copy, sharedOptions(plan));
   return [...options, ...(control?.state === 'active' ? doWithout(others) : []), ...limit];
 }

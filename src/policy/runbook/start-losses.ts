@@ -1,10 +1,14 @@
-import type { UnreadStretch } from '../model/copy-holding.js';
-import { joined, without, type Stretch } from '../common/offset-ranges.js';
-import { wholeIn, type CopyDiagnosis, type SegmentDiagnosis } from '../assess/diagnose-segment.js';
+import type { UnreachableRange } from '../model/copy-holding.js';
+import { mergeRanges, subtractFromRange, type OffsetRange } from '../common/offset-ranges.js';
+import {
+  intactOffsetsIn,
+  type CopyDiagnosis,
+  type SegmentDiagnosis,
+} from '../assess/diagnose-segment.js';
 import { withinSeal } from '../assess/stray-copies.js';
 
 /** Intact records that a copy loses when the nodes start. */
-export interface StartLoss extends Stretch {
+export interface StartLoss extends OffsetRange {
   readonly segment: string;
   readonly node: string;
 }
@@ -16,16 +20,16 @@ export interface StartLoss extends Stretch {
  *   reuse the offsets that only followers have.
  * - A node deletes copies that the control plane does not assign to it.
  *
- * @param unitedSegments segments whose replicas converge through a `decide` or `fill` step.
+ * @param convergingSegments segments whose replicas converge through a `decide` or `fill` step.
  */
 export function startLosses(
   segments: readonly SegmentDiagnosis[],
-  unitedSegments: ReadonlySet<SegmentDiagnosis>,
+  convergingSegments: ReadonlySet<SegmentDiagnosis>,
 ): StartLoss[] {
   return segments.flatMap((diagnosis) => {
     const { segment, control, primary, unsure } = diagnosis;
     const isSealed = control?.state === 'sealed';
-    if (isSealed && unitedSegments.has(diagnosis)) return [];
+    if (isSealed && convergingSegments.has(diagnosis)) return [];
     const copies = diagnosis.copies.map((copy) => ({
       ...copy,
       unread: unreadIn(copy, unsure.length === 0),
@@ -34,35 +38,35 @@ export function startLosses(
     const leader = replicas.find(({ node, state }) => node === primary && state !== 'unknown');
     // If the primary stays down, the segment is sealed at the end of the longest follower.
     const keepers = leader ? [leader] : replicas;
-    const survivors = unitedSegments.has(diagnosis)
-      ? joined(wholeIn(replicas).map(({ last }) => ({ first: 0n, last })))
-      : joined(keepers.flatMap(keptBy));
+    const survivors = convergingSegments.has(diagnosis)
+      ? mergeRanges(intactOffsetsIn(replicas).map(({ last }) => ({ first: 0n, last })))
+      : mergeRanges(keepers.flatMap(survivingRecords));
     return copies.flatMap((copy) => {
       const { node, readable, unread } = copy;
-      const stakes = keepers.includes(copy)
+      const atRisk = keepers.includes(copy)
         ? unread.filter(({ discarded }) => discarded)
         : [...readable, ...unread];
-      return joined(isSealed ? withinSeal(stakes, control) : stakes)
-        .flatMap((stretch) => without(stretch, survivors))
-        .map((stretch) => ({ segment, node, ...stretch }));
+      return mergeRanges(isSealed ? withinSeal(atRisk, control) : atRisk)
+        .flatMap((range) => subtractFromRange(range, survivors))
+        .map((range) => ({ segment, node, ...range }));
     });
   });
 }
 
 interface StartedCopy extends CopyDiagnosis {
   /** The records that still follow corruption when the nodes start. */
-  readonly unread: readonly UnreadStretch[];
+  readonly unread: readonly UnreachableRange[];
 }
 
 /** The records certain to survive. Excludes frames that may be embedded in a corrupt value. */
-function keptBy({ readable, unread }: StartedCopy): Stretch[] {
+function survivingRecords({ readable, unread }: StartedCopy): OffsetRange[] {
   return [...readable, ...unread.filter(({ discarded, doubtful }) => !discarded && !doubtful)];
 }
 
-/** @param isMended whether the repair is certain to succeed. */
+/** @param isRepairCertain whether the repair is certain to succeed. */
 function unreadIn(
   { need, behindDamage }: CopyDiagnosis,
-  isMended: boolean,
-): readonly UnreadStretch[] {
-  return (need === 'repair' && isMended) || need === 'settle' ? [] : behindDamage;
+  isRepairCertain: boolean,
+): readonly UnreachableRange[] {
+  return (need === 'repair' && isRepairCertain) || need === 'settle' ? [] : behindDamage;
 }

@@ -1,7 +1,7 @@
 import type { GivenOption } from '../common/command-call.js';
 import type { CopyDiagnosis, SegmentDiagnosis } from '../assess/diagnose-segment.js';
 import type { Need } from '../model/need.js';
-import type { MetadataDoubt } from '../metadata/doubt.js';
+import type { StalenessReason } from '../metadata/doubt.js';
 import type { StartLoss } from './start-losses.js';
 import type { SwappedVolume } from './placement.js';
 
@@ -41,7 +41,7 @@ const BEFORE_CHANGE: readonly StepKind[] = ['retake', 'volume', 'keep', 'copy', 
  * The prerequisites of each kind. An unlisted kind depends on all earlier steps, except the same
  * step on other hosts.
  */
-const AFTER: Readonly<Partial<Record<StepKind, readonly StepKind[]>>> = {
+const PREREQUISITES: Readonly<Partial<Record<StepKind, readonly StepKind[]>>> = {
   retake: [],
   metadata: [],
   look: ['stop'],
@@ -87,7 +87,7 @@ export interface Step {
   /** For a `volume` step: the log directories that appear to belong to other nodes. */
   readonly swapped?: readonly SwappedVolume[];
   /** For `retake`: why the metadata of these segments may be stale. */
-  readonly doubt?: MetadataDoubt;
+  readonly doubt?: StalenessReason;
   /** For `fill`: the number of records lost, and of later records that become readable. */
   readonly lostRecords?: bigint;
   readonly keptRecords?: bigint;
@@ -104,7 +104,7 @@ export interface Step {
 }
 
 /** A copy targeted by a step. */
-export interface DueCopy {
+export interface TargetCopy {
   readonly segment: string;
   readonly copy: CopyDiagnosis;
 }
@@ -116,7 +116,7 @@ export class StepList {
   add(kind: StepKind, step: Partial<Step>): void {
     const lastOther = this.all.findLastIndex((earlier) => earlier.kind !== kind);
     const after = this.all
-      .filter((earlier, at) => AFTER[kind]?.includes(earlier.kind) ?? at <= lastOther)
+      .filter((earlier, at) => PREREQUISITES[kind]?.includes(earlier.kind) ?? at <= lastOther)
       .map(({ number }) => number);
     this.all.push({
       host: null,
@@ -135,7 +135,7 @@ export class StepList {
   }
 
   /** Adds a step for some copies, if there are any. */
-  addFor(kind: StepKind, copies: readonly DueCopy[], step: Partial<Step> = {}): void {
+  addFor(kind: StepKind, copies: readonly TargetCopy[], step: Partial<Step> = {}): void {
     if (copies.length === 0) return;
     const nodes = [...new Set(copies.map(({ copy }) => copy.node))];
     const segments = [...new Set(copies.map(({ segment }) => segment))];
@@ -149,7 +149,7 @@ export function fullyKnown(segments: readonly SegmentDiagnosis[]): SegmentDiagno
 }
 
 /** The distinct errors that prevent reading or changing the copies. */
-export function obstaclesTo(copies: readonly DueCopy[]): string[] {
+export function obstaclesTo(copies: readonly TargetCopy[]): string[] {
   const reasons = copies.flatMap(({ copy: { directory, reason, swept } }) => {
     if (reason === null || swept) return [];
     // Strip the copy's path so that an unreadable log directory is reported only once.
@@ -159,30 +159,30 @@ export function obstaclesTo(copies: readonly DueCopy[]): string[] {
   return [...new Set(reasons)];
 }
 
-export function copiesThatNeed(segments: readonly SegmentDiagnosis[], need: Need): DueCopy[] {
+export function copiesThatNeed(segments: readonly SegmentDiagnosis[], need: Need): TargetCopy[] {
   return copiesWhere(segments, (copy) => copy.need === need);
 }
 
 export function copiesWhere(
   segments: readonly SegmentDiagnosis[],
-  isDue: (copy: CopyDiagnosis) => boolean,
-): DueCopy[] {
+  predicate: (copy: CopyDiagnosis) => boolean,
+): TargetCopy[] {
   return segments.flatMap(({ segment, copies }) =>
-    copies.filter(isDue).map((copy) => ({ segment, copy })),
+    copies.filter(predicate).map((copy) => ({ segment, copy })),
   );
 }
 
 /** Above this count, a command omits --segment and processes all segments. */
 const NAMED_SEGMENTS = 20;
 
-/** @param namesEach ignore the limit, because the command must not touch other segments. */
-export function namedSegments(copies: readonly DueCopy[], namesEach = false): GivenOption[] {
+/** @param listAll ignore the limit, because the command must not touch other segments. */
+export function namedSegments(copies: readonly TargetCopy[], listAll = false): GivenOption[] {
   const names = [...new Set(copies.map(({ segment }) => segment))];
-  if (names.length > NAMED_SEGMENTS && !namesEach) return [];
+  if (names.length > NAMED_SEGMENTS && !listAll) return [];
   return names.map((value) => ({ flag: '--segment', value }));
 }
 
 /** The copies on nodes in the replica set. */
-export function replicasOf(segments: readonly SegmentDiagnosis[]): DueCopy[] {
+export function replicasOf(segments: readonly SegmentDiagnosis[]): TargetCopy[] {
   return copiesWhere(segments, ({ swept }) => !swept);
 }

@@ -1,16 +1,16 @@
-import { callWords, optionsOf } from '../common/command-call.js';
+import { commandArgv, optionsOf } from '../common/command-call.js';
 import { groupBy } from '../../basics/lists.js';
 import {
-  addAbsent,
+  addAbsentNodeSteps,
   addInventories,
-  addListing,
-  diagnosing,
-  takingMetadata,
+  addUnlistedSegmentStep,
+  diagnoseStep,
+  fetchMetadataCommands,
   withFinerRule,
 } from './asking-steps.js';
 import type { CopyDiagnosis, SegmentDiagnosis } from '../assess/diagnose-segment.js';
-import { copiesToKeep, recordWords } from './keeping.js';
-import { addMending, unitedSegments } from './mending-steps.js';
+import { copiesToBackUp, exportRecordsCommand } from './keeping.js';
+import { addRepairSteps, convergingSegments } from './mending-steps.js';
 import type { Need } from '../model/need.js';
 import { guardStep } from './guard-steps.js';
 import { startLosses } from './start-losses.js';
@@ -24,7 +24,7 @@ import {
   type Step,
   type StepKind,
 } from './step.js';
-import { addFinishing } from './finishing.js';
+import { addResumeSteps } from './finishing.js';
 import { backupCommands } from './backup-commands.js';
 import { addMoves, withExactEnds } from './evidence-steps.js';
 
@@ -39,90 +39,92 @@ export function planSteps(diagnoses: readonly SegmentDiagnosis[], plan: StepInpu
 
 function listSteps(diagnoses: readonly SegmentDiagnosis[], plan: StepInputs): Step[] {
   const steps = new StepList();
-  const again = (kind: StepKind, flags: readonly string[] = [], nextPlan = plan): Step[] => {
+  const addDiagnosis = (kind: StepKind, flags: readonly string[] = [], nextPlan = plan): Step[] => {
     const hasChanges = steps.all.some((step) => step.kind !== 'look' || step.layout);
     if (hasChanges || plan.unverifiedEnds.length > 0)
       addInventories(steps, withExactEnds(nextPlan));
-    steps.add(kind, diagnosing(steps, flags, plan));
+    steps.add(kind, diagnoseStep(steps, flags, plan));
     return steps.all;
   };
-  const asNow = plan.running.length === plan.nodes.size + plan.absent.length ? ['--running'] : [];
+  const runningFlags =
+    plan.running.length === plan.nodes.size + plan.absent.length ? ['--running'] : [];
   const { swapped, badMarkers } = plan;
   if (swapped.length > 0) steps.add('volume', { nodes: swapped.map(({ node }) => node), swapped });
   if (badMarkers.length > 0) steps.add('look', { layout: 'markers', obstacles: badMarkers });
   const newerSegments = diagnoses.filter(({ segment }) => plan.unlisted.get(segment) === 'newer');
   if (newerSegments.length > 0) {
-    addListing(steps, newerSegments, true, plan);
-    return again('diagnose', asNow);
+    addUnlistedSegmentStep(steps, newerSegments, true, plan);
+    return addDiagnosis('diagnose', runningFlags);
   }
   let segments = diagnoses.filter(({ segment }) => plan.unlisted.get(segment) !== 'topic');
   if (
-    hindersWork(segments, plan) ||
+    requiresStop(segments, plan) ||
     plan.misplaced.some(({ node }) => plan.running.includes(node))
   ) {
-    steps.add('retake', { cause: 'running', commands: takingMetadata(plan) });
+    steps.add('retake', { cause: 'running', commands: fetchMetadataCommands(plan) });
     steps.add('stop', { nodes: plan.running });
-    addAbsent(steps, segments, plan);
-    return again('diagnose');
+    addAbsentNodeSteps(steps, segments, plan);
+    return addDiagnosis('diagnose');
   }
   if (plan.misplaced.length > 0) {
     addMoves(steps, plan);
-    return again('diagnose');
+    return addDiagnosis('diagnose');
   }
-  addQuestions(steps, diagnoses, plan);
+  addInputSteps(steps, diagnoses, plan);
 
   const unfinishedCopies = copiesThatNeed(segments, 'finish');
   if (unfinishedCopies.length > 0) {
-    addFinishing(steps, unfinishedCopies, plan);
-    if (!unfinishedCopies.some(({ copy }) => isStuck(copy, plan))) return again('check');
+    addResumeSteps(steps, unfinishedCopies, plan);
+    if (!unfinishedCopies.some(({ copy }) => isStuck(copy, plan))) return addDiagnosis('check');
     // A command that cannot be resumed must not block the recovery of other segments.
     segments = segments.filter((segment) => copiesThatNeed([segment], 'finish').length === 0);
   }
   const suspects = new Set([...plan.overLimit.map(({ node }) => node), ...plan.emptyNodes]);
   if (suspects.size > 0) steps.add('volume', { nodes: [...suspects] });
-  addRescue(steps, plan);
+  addReplaySteps(steps, plan);
   if (diagnoses.length + steps.all.length === 0)
-    return plan.unverifiedEnds.length > 0 ? again('check', ['--running']) : [];
+    return plan.unverifiedEnds.length > 0 ? addDiagnosis('check', ['--running']) : [];
 
-  const unions = new Set(unitedSegments(segments, plan));
+  const unions = new Set(convergingSegments(segments, plan));
   const loses = startLosses(segments, unions);
-  const endangeredCopies = copiesToKeep(segments, loses, unions).filter(
-    ({ copy }) => copy.directory === null || !plan.keptAlready.has(copy.directory),
+  const endangeredCopies = copiesToBackUp(segments, loses, unions).filter(
+    ({ copy }) => copy.directory === null || !plan.alreadyBackedUp.has(copy.directory),
   );
   for (const [host, targets] of byHost(endangeredCopies, plan)) {
     steps.addFor('keep', targets, { host, commands: backupCommands(targets, host, plan) });
   }
-  addMending(steps, segments, plan);
+  addRepairSteps(steps, segments, plan);
 
   // Starting is only known to be safe once every segment and copy has been checked.
   const isAllSeen =
-    !plan.isPart &&
+    !plan.isPartial &&
     plan.metadata.length > 0 &&
     !steps.has('look') &&
     segments.length === diagnoses.length;
   if (!isAllSeen) {
-    again('diagnose', asNow);
-    addSealing(steps, plan.isPart ? segments : [], plan);
+    addDiagnosis('diagnose', runningFlags);
+    addSealing(steps, plan.isPartial ? segments : [], plan);
     return steps.all;
   }
   // Verify the results of operator choices, placeholders and remote repairs before starting.
   const finerPlan = plan.running.length > 0 ? null : withFinerRule(segments, plan);
-  const isOpen =
+  const needsVerification =
     finerPlan !== null ||
     steps.has('rescue', 'fill') ||
     steps.all.some(({ kind, choices = [] }) => kind === 'decide' && choices.length > 0) ||
-    (plan.isApart && steps.has('repair', 'settle'));
-  if (isOpen) again('diagnose', plan.isApart ? ['--whole-copies'] : [], finerPlan ?? plan);
+    (plan.isRemote && steps.has('repair', 'settle'));
+  if (needsVerification)
+    addDiagnosis('diagnose', plan.isRemote ? ['--whole-copies'] : [], finerPlan ?? plan);
   const nodes = [...plan.nodes.keys()].filter((node) => !plan.running.includes(node));
   if (nodes.length > 0)
     steps.add('start', {
       nodes,
       loses,
       unseen: plan.without,
-      ...(isOpen && { cause: 'not_known' }),
+      ...(needsVerification && { cause: 'not_known' }),
     });
   addSealing(steps, segments, plan);
-  return again('check', ['--running']);
+  return addDiagnosis('check', ['--running']);
 }
 
 const CHANGES: ReadonlySet<Need> = new Set(['finish', 'keep', 'decide', 'repair', 'settle']);
@@ -130,7 +132,7 @@ const CHANGES: ReadonlySet<Need> = new Set(['finish', 'keep', 'decide', 'repair'
 /**
  * Whether a running node owns a copy to be changed, or replicates an active segment to be changed.
  */
-function hindersWork(segments: readonly SegmentDiagnosis[], { running }: StepInputs): boolean {
+function requiresStop(segments: readonly SegmentDiagnosis[], { running }: StepInputs): boolean {
   return segments.some(({ control, copies }) => {
     const targets = copies.filter(({ need, swept }) => !swept && CHANGES.has(need));
     const parties = control?.state === 'active' && targets.length > 0 ? copies : targets;
@@ -139,12 +141,12 @@ function hindersWork(segments: readonly SegmentDiagnosis[], { running }: StepInp
 }
 
 /** Adds the steps that request missing or possibly stale inputs. */
-function addQuestions(
+function addInputSteps(
   steps: StepList,
   segments: readonly SegmentDiagnosis[],
   plan: StepInputs,
 ): void {
-  const commands = takingMetadata(plan);
+  const commands = fetchMetadataCommands(plan);
   if (plan.metadata.length === 0) steps.add('metadata', { commands });
   for (const [isUnowned, group] of groupBy(segments, ({ unowned }) => unowned.length > 0)) {
     steps.addFor('retake', copiesThatNeed(group, 'retake'), {
@@ -166,7 +168,7 @@ function addQuestions(
       cause: 'not_known',
     },
   );
-  addListing(
+  addUnlistedSegmentStep(
     steps,
     segments.filter(({ segment }) => plan.unlisted.has(segment)),
     false,
@@ -178,13 +180,13 @@ function addQuestions(
   for (const [doubt, group] of groupBy(unquestioned, ({ segment }) => plan.doubts.get(segment))) {
     if (doubt) steps.addFor('retake', replicasOf(group), { commands, doubt });
   }
-  addAbsent(steps, segments, plan);
+  addAbsentNodeSteps(steps, segments, plan);
   const unreadCopies = copiesWhere(segments, isUnread);
   steps.addFor('look', unreadCopies, { obstacles: obstaclesTo(unreadCopies) });
 }
 
 /** Offers to restore or replay records that a restart truncated and a backup still contains. */
-function addRescue(steps: StepList, plan: StepInputs): void {
+function addReplaySteps(steps: StepList, plan: StepInputs): void {
   for (const [segment, keptCopies] of groupBy(
     plan.kept.filter(({ isCut }) => isCut),
     (one) => one.segment,
@@ -201,18 +203,20 @@ function addRescue(steps: StepList, plan: StepInputs): void {
     const back = {
       when: "To restore the records that directly follow the segment's end, with the nodes stopped",
       host: null,
-      commands: [callWords({ name: 'repair', options })],
+      commands: [commandArgv({ name: 'repair', options })],
     };
     const aside = {
       when: 'After you have replayed the records or accepted their loss',
       host: null,
       commands: directories.map((directory) => ['mv', directory, `${directory}.done`]),
     };
-    const commands = keptCopies.map(({ directory, offsets }) => recordWords(directory, offsets));
+    const commands = keptCopies.map(({ directory, offsets }) =>
+      exportRecordsCommand(directory, offsets),
+    );
     steps.add('rescue', {
       segments: [segment],
       commands,
-      choices: plan.isApart || donor === undefined ? [aside] : [back, aside],
+      choices: plan.isRemote || donor === undefined ? [aside] : [back, aside],
     });
   }
 }
@@ -226,7 +230,7 @@ function addSealing(
     {
       when: 'To verify the seal once the nodes are running',
       host: null,
-      commands: takingMetadata(plan),
+      commands: fetchMetadataCommands(plan),
     },
   ];
   steps.addFor(

@@ -1,7 +1,7 @@
 import type { ByteSource } from '../../format/scan/byte-source.js';
 import type { FoundFrame } from '../../format/scan/resync.js';
 import { writtenEnd } from '../../format/scan/written-end.js';
-import type { Stretch } from '../common/offset-ranges.js';
+import type { OffsetRange } from '../common/offset-ranges.js';
 import { endOf, type FileOutline, type Outline, type RunOutline } from '../model/outline.js';
 import type { GapEvidence } from './gap-evidence.js';
 import type { Likeness } from './likeness.js';
@@ -28,7 +28,7 @@ export interface Run extends RunOutline {
 export interface CatalogueFile extends FileOutline, SeenFile {
   readonly likeness?: Likeness | null;
   /** Offsets that contain placeholders. */
-  readonly filled: readonly Stretch[];
+  readonly filled: readonly OffsetRange[];
   /** The timestamp of the frame at position 0, in epoch milliseconds. */
   readonly firstTimestamp: bigint | null;
 }
@@ -40,7 +40,7 @@ export interface Catalogue extends Outline {
 }
 
 /** Bytes written after a file's last run, excluding preallocated zeros. */
-export function writtenBehind(runs: readonly Run[], file: ByteSource): number {
+export function bytesWrittenAfter(runs: readonly Run[], file: ByteSource): number {
   const end = runs.reduce((most, { position, bytes }) => Math.max(most, position + bytes), 0);
   return writtenEnd(file, end) - end;
 }
@@ -60,9 +60,9 @@ export class RunCollector {
 
   add({ position, bytes, offset }: FoundFrame, chain: boolean): void {
     const run = this.#open;
-    const goesOn =
+    const extendsLastRun =
       run?.chain === chain && position === run.position + run.bytes && offset === endOf(run);
-    if (!goesOn) {
+    if (!extendsLastRun) {
       this.#marks = [];
       const first = { firstOffset: offset, records: 1, position, bytes, marks: this.#marks };
       this.#open = { file: this.#file, chain, ...first };

@@ -1,5 +1,5 @@
 import { sumOf, itemAt } from '../../basics/lists.js';
-import type { Steps } from '../../basics/steps.js';
+import type { Interruptible } from '../../basics/steps.js';
 import type { Span } from '../model/choice.js';
 import { rangesEqual, type RunCursor } from './run-cursor.js';
 import type { Holder, Version } from './span.js';
@@ -19,7 +19,7 @@ export function* compareRuns(
   cursors: readonly RunCursor[],
   first: bigint,
   end: bigint,
-): Steps<Span<Version>[]> {
+): Interruptible<Span<Version>[]> {
   const spans = new SpanList();
   const [lead] = cursors;
   let offset = first;
@@ -42,7 +42,7 @@ function* compareRecords(
   first: bigint,
   count: number,
   spans: SpanList,
-): Steps<void> {
+): Interruptible<void> {
   for (const { cursors, holders } of groups) {
     cursors.forEach((cursor, n) => {
       cursor.jump(cursor.record - count, itemAt(holders, n).position);
@@ -64,11 +64,11 @@ function* compareRecords(
       return { cursors: members, holders, bytes };
     });
     spans.add(offset, offset + 1n, recordGroups);
-    if (n % RECORDS_A_STEP === 0) yield 0;
+    if (n % RECORDS_PER_YIELD === 0) yield 0;
   }
 }
 
-const RECORDS_A_STEP = 1000;
+const RECORDS_PER_YIELD = 1000;
 
 /** Advances each cursor by `count` records and groups the cursors by the bytes passed. */
 function groupEqual(cursors: readonly RunCursor[], count: number): Group[] {

@@ -29,7 +29,7 @@ interface Header {
   readonly isIntact: boolean;
 }
 
-const PIECE_BYTES = 4096;
+const CHUNK_BYTES = 4096;
 
 /** Positions are those of the stored file. */
 export function examineGap(
@@ -57,11 +57,11 @@ export function examineGap(
   const offsetsMatch = cursor.offset === to.offset || (format === 'batch' && cursor !== from);
   if (cursor.position === to.position && offsetsMatch) return 'connected';
   const records = Number(to.offset - trusted.offset);
-  const room = to.position - trusted.position;
-  if (trusted !== from && (records <= 0 || room < minimum * (format === 'batch' ? 1 : records)))
+  const gapBytes = to.position - trusted.position;
+  if (trusted !== from && (records <= 0 || gapBytes < minimum * (format === 'batch' ? 1 : records)))
     return 'contradicted';
   const zeros = countZeros(source, trusted.position, to.position);
-  if (zeros === room) return 'blank';
+  if (zeros === gapBytes) return 'blank';
   // Zeros after a corrupt record are usually the rest of that corruption.
   return zeros >= (trusted === from ? FRAME_HEADER_BYTES : 2 * minimum) ? 'unwritten' : 'unknown';
 }
@@ -83,8 +83,8 @@ function recordHeader(source: ByteSource, { position, offset }: Boundary, to: Bo
 }
 
 function countZeros(source: ByteSource, from: number, end: number): number {
-  for (let position = from; position < end; position += PIECE_BYTES) {
-    const piece = readBytes(source, position, Math.min(PIECE_BYTES, end - position));
+  for (let position = from; position < end; position += CHUNK_BYTES) {
+    const piece = readBytes(source, position, Math.min(CHUNK_BYTES, end - position));
     if (!isAllZero(piece)) return position - from + piece.findIndex((byte) => byte !== 0);
   }
   return end - from;

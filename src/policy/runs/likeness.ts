@@ -13,7 +13,7 @@ export interface Likeness {
 }
 
 /** Whether two files are known to be equal in a byte range, without reading them again. */
-export function areAlike(
+export function areKnownEqual(
   a: Likeness | null,
   b: Likeness | null,
   position: number,

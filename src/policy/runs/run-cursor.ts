@@ -4,7 +4,7 @@ import { readBytes, type ByteSource } from '../../format/scan/byte-source.js';
 import { FRAME_HEADER_BYTES } from '../../format/frame/frame.js';
 import { readU32 } from '../../format/frame/frame-header.js';
 import type { Catalogue, Run } from './catalogue.js';
-import { areAlike, type Likeness } from './likeness.js';
+import { areKnownEqual, type Likeness } from './likeness.js';
 
 /** Returns the contents of a catalogue file by index. Small sequential reads are cheap. */
 export type FileBytes = (file: number) => KnownSource;
@@ -93,9 +93,9 @@ function firstPast(marks: Run['marks'], record: number): number {
   return partitionPoint(marks.length, (at) => itemAt(marks, at).record <= record);
 }
 
-const PIECE_BYTES = 256 * 1024;
-const mine = Buffer.allocUnsafe(PIECE_BYTES);
-const theirs = Buffer.allocUnsafe(PIECE_BYTES);
+const CHUNK_BYTES = 256 * 1024;
+const mine = Buffer.allocUnsafe(CHUNK_BYTES);
+const theirs = Buffer.allocUnsafe(CHUNK_BYTES);
 
 /** Compares two byte ranges, skipping chunks that a lockstep read already showed to be equal. */
 export function rangesEqual(
@@ -105,11 +105,11 @@ export function rangesEqual(
   bPosition: number,
   bytes: number,
 ): boolean {
-  for (let at = 0; at < bytes; at += PIECE_BYTES) {
-    const length = Math.min(PIECE_BYTES, bytes - at);
+  for (let at = 0; at < bytes; at += CHUNK_BYTES) {
+    const length = Math.min(CHUNK_BYTES, bytes - at);
     if (
       aPosition === bPosition &&
-      areAlike(a.likeness ?? null, b.likeness ?? null, aPosition + at, length)
+      areKnownEqual(a.likeness ?? null, b.likeness ?? null, aPosition + at, length)
     )
       continue;
     a.readInto(mine.subarray(0, length), aPosition + at);

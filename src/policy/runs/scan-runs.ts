@@ -1,18 +1,18 @@
-import type { Steps } from '../../basics/steps.js';
+import type { Interruptible } from '../../basics/steps.js';
 import { FORMATS, storedPosition, type FrameFormat } from '../../format/frame-format.js';
 import { FRAME_HEADER_BYTES, MIN_FRAME_BYTES } from '../../format/frame/frame.js';
-import { FilledRecords } from '../../format/healing/filled-records.js';
+import { PlaceholderCollector } from '../../format/healing/filled-records.js';
 import type { FrameKernel } from '../../format/kernel/frame-kernel.js';
 import { readBytes, type ByteSource } from '../../format/scan/byte-source.js';
-import { framesBehind } from '../../format/scan/frames-behind.js';
+import { findFramesAfterCorruption } from '../../format/scan/frames-behind.js';
 import {
   readLogFile,
   type LogFileReading,
   type ReadLogFileOptions,
 } from '../../format/scan/read-log-file.js';
 import { findFrames } from '../../format/scan/resync.js';
-import { reaching, type UnreadableFrame } from '../../format/scan/walk.js';
-import type { Stretch } from '../common/offset-ranges.js';
+import { mapPositions, type UnreadableFrame } from '../../format/scan/walk.js';
+import type { OffsetRange } from '../common/offset-ranges.js';
 import { examineGap, type Boundary } from './gap-evidence.js';
 import { boundaryAfter, startOf } from './run-edges.js';
 import { RunCollector, type Mark, type Run } from './catalogue.js';
@@ -31,7 +31,7 @@ export interface ScannedRuns {
   /** File position of the first frame that verifies but cannot be decoded, or `null`. */
   readonly unreadablePosition: number | null;
   /** Offsets that contain placeholders. */
-  readonly filled: readonly Stretch[];
+  readonly filled: readonly OffsetRange[];
 }
 
 export interface FileToScan extends Pick<
@@ -59,14 +59,14 @@ export function* scanRuns(
   source: ByteSource,
   kernel: FrameKernel,
   { number: file, baseOffset, onRecords, onWalked, ...options }: FileToScan,
-): Steps<ScannedRuns> {
+): Interruptible<ScannedRuns> {
   const view = options.format.view(source, baseOffset);
   const isOwnView = view === source;
-  const firstOffset = baseOffset ?? carriedOffset(view);
+  const firstOffset = baseOffset ?? firstStoredOffset(view);
   const marks: Mark[] = [];
   const onReached = (record: number, position: number): void =>
     void marks.push({ record, position });
-  const filled = new FilledRecords();
+  const filled = new PlaceholderCollector();
   const unparsedFrames: UnreadableFrame[] = [];
   const onValidBytes = (bytes: Uint8Array): void => {
     options.onValidBytes?.(bytes);
@@ -95,21 +95,21 @@ export function* scanRuns(
       onReached,
       ...listeners,
     });
-    shown = yield* reaching(steps, () => stored.validBytes);
+    shown = yield* mapPositions(steps, () => stored.validBytes);
   }
   const { state, validBytes: bytes } = shown;
   const { records } = state;
   const collector = new RunCollector(file);
   const inFile = (position: number): number => storedPosition(view, position);
   if (state.outOfSequence > 0)
-    yield* reaching(collectMisplaced(view, kernel, baseOffset, bytes, collector), inFile);
+    yield* mapPositions(collectMisplaced(view, kernel, baseOffset, bytes, collector), inFile);
   else if (records > 0)
     collector.runs.push({ file, chain: true, firstOffset, records, position: 0, bytes, marks });
   if (isDamage(shown.classification)) {
     // Without a base offset or a preceding record, any offset may come first.
-    const behindLast = state.lastOffset === null ? 0n : state.lastOffset + 1n;
-    const dueOffset = baseOffset === null ? behindLast : state.nextOffset;
-    for (const frame of framesBehind(view, bytes, dueOffset, kernel)) {
+    const afterLast = state.lastOffset === null ? 0n : state.lastOffset + 1n;
+    const expectedOffset = baseOffset === null ? afterLast : state.nextOffset;
+    for (const frame of findFramesAfterCorruption(view, bytes, expectedOffset, kernel)) {
       if (typeof frame === 'number') yield inFile(frame);
       else collector.add(frame, false);
     }
@@ -151,7 +151,7 @@ function* collectMisplaced(
   baseOffset: bigint | null,
   validBytes: number,
   collector: RunCollector,
-): Steps<void> {
+): Interruptible<void> {
   let place = baseOffset;
   for (const frame of findFrames(source, 0, kernel)) {
     if (typeof frame === 'number') {
@@ -165,7 +165,7 @@ function* collectMisplaced(
 }
 
 /** Reads the first frame's offset field without validating the frame. */
-function carriedOffset(source: ByteSource): bigint {
+function firstStoredOffset(source: ByteSource): bigint {
   if (source.size < MIN_FRAME_BYTES) return 0n;
   return Buffer.from(readBytes(source, FRAME_HEADER_BYTES, 8)).readBigUInt64BE();
 }

@@ -1,6 +1,6 @@
-import type { Filling } from '../../format/healing/filled-record.js';
+import type { PlaceholderSequence } from '../../format/healing/filled-record.js';
 import type { Run } from './catalogue.js';
-import type { MadeRecord } from '../model/made-record.js';
+import type { ReconstructedRecord } from '../model/made-record.js';
 
 /** A run that contains a span, and the file position of the span's first record. */
 export interface Holder {
@@ -13,7 +13,7 @@ export interface Version {
   readonly bytes: number;
   readonly holders: readonly Holder[];
   /** Set if no source has the span: one reconstructed record, or placeholders for all offsets. */
-  readonly made?: MadeRecord | ({ readonly kind: 'filled' } & Filling);
+  readonly made?: ReconstructedRecord | ({ readonly kind: 'filled' } & PlaceholderSequence);
   /** The records are placeholders, from this repair or an earlier one. */
   readonly isFilled?: boolean;
 }

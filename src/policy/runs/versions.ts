@@ -1,4 +1,4 @@
-import type { Steps } from '../../basics/steps.js';
+import type { Interruptible } from '../../basics/steps.js';
 import { sweepRuns, type Span } from '../model/choice.js';
 import type { Run } from './catalogue.js';
 import { compareRuns } from './compare-runs.js';
@@ -18,7 +18,7 @@ export function* findVersions(
   end: bigint,
   cuts: readonly bigint[],
   bytesOf: FileBytes,
-): Steps<Span<Version>[]> {
+): Interruptible<Span<Version>[]> {
   const spans: Span<Version>[] = [];
   let cursors = new Map<Run, RunCursor>();
   for (const part of sweepRuns(runs, start, end, cuts)) {

@@ -19,7 +19,7 @@ export const NO_COUNTERS: NodeCounters = {
 };
 
 /** Adds one file check to the totals. Only new findings are counted. */
-export function countMore(
+export function countCheck(
   counters: NodeCounters,
   bytes: number,
   openFindings: readonly OpenFinding[],

@@ -35,6 +35,6 @@ export function keyOfPath(node: string, path: string): Buffer | null {
 }
 
 /** The file key used by the earliest state files. */
-export function firstKeyOf(node: string, path: string): Buffer {
+export function legacyKeyOf(node: string, path: string): Buffer {
   return shortDigest(`${node}\0${path}`);
 }

@@ -28,9 +28,9 @@ export const ROW_BYTES = 96;
 const PAGE_BITS = 14;
 const PAGE_ROWS = 2 ** PAGE_BITS;
 const PAGE_BYTES = PAGE_ROWS * ROW_BYTES;
-const NEVER_WHOLE = -1;
+const NEVER_INTACT = -1;
 const NEVER_MS = 0;
-const LEAST_SLOTS = 128;
+const MIN_SLOTS = 128;
 
 export interface FileRow {
   readonly digest: Buffer;
@@ -50,9 +50,9 @@ export class FileTable {
   readonly #pages: Buffer[] = [];
   #count: number;
   /** Open-addressing index with at least twice as many slots as rows. */
-  #slots = new Int32Array(LEAST_SLOTS);
+  #slots = new Int32Array(MIN_SLOTS);
   /** Flags the files listed in this run. Not persisted. */
-  #marks = new Uint8Array(LEAST_SLOTS / 2);
+  #marks = new Uint8Array(MIN_SLOTS / 2);
   #lastTurn: number | null = null;
 
   /** @param rows serialized rows. The table takes ownership of the buffer. */
@@ -130,7 +130,7 @@ export class FileTable {
     const bytes = Buffer.alloc(ROW_BYTES);
     key.copy(bytes);
     digest.copy(bytes, DIGEST_AT);
-    bytes.writeDoubleLE(validBytes ?? NEVER_WHOLE, VALID_AT);
+    bytes.writeDoubleLE(validBytes ?? NEVER_INTACT, VALID_AT);
     bytes.writeDoubleLE(checkedMs ?? NEVER_MS, CHECKED_AT);
     bytes.writeDoubleLE(goodMs ?? NEVER_MS, GOOD_AT);
     copy?.copy(bytes, COPY_AT);
@@ -183,7 +183,7 @@ export class FileTable {
   }
 
   #index(): void {
-    const slots = Math.max(LEAST_SLOTS, 2 ** Math.ceil(Math.log2(this.#count * 2)));
+    const slots = Math.max(MIN_SLOTS, 2 ** Math.ceil(Math.log2(this.#count * 2)));
     this.#slots = new Int32Array(slots);
     const marks = new Uint8Array(slots / 2);
     marks.set(this.#marks.subarray(0, this.#count));
@@ -212,7 +212,7 @@ function startOf(row: number): number {
  * Migrates a version 1 row in place. Version 1 had no sequence numbers, and its copy IDs did not
  * survive a reboot.
  */
-export function renewRow(bytes: Buffer): void {
+export function migrateRow(bytes: Buffer): void {
   UNKNOWN_COPY.copy(bytes, COPY_AT);
   bytes.writeDoubleLE(bytes.readDoubleLE(CHECKED_AT), TURN_AT);
 }

@@ -72,7 +72,7 @@ export function replayJournal(
   const firstEnd = journal.indexOf(NEWLINE);
   const head = headOf(journal.subarray(0, Math.max(0, firstEnd)), version);
   if (head !== null && head !== generation) return { whole: 0, damaged: 0 };
-  let wholeEntries = 0;
+  let intactEntries = 0;
   let damagedEntries = firstEnd < 0 || head !== null ? 0 : 1;
   let from = firstEnd + 1;
   for (let end = journal.indexOf(NEWLINE, from); end >= 0; end = journal.indexOf(NEWLINE, from)) {
@@ -80,13 +80,13 @@ export function replayJournal(
     const entry = tryJson(version === 1 ? line.toString() : textOf(line, generation));
     if (isEntry(entry)) {
       applyEntry(state, entry);
-      wholeEntries++;
+      intactEntries++;
     } else if (!line.includes(UNWRITTEN)) {
       damagedEntries++;
     }
     from = end + 1;
   }
-  return { whole: wholeEntries, damaged: damagedEntries };
+  return { whole: intactEntries, damaged: damagedEntries };
 }
 
 /** Parses the generation from the first line; `null` if the line is corrupt. */

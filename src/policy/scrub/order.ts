@@ -1,5 +1,5 @@
 /** A file queued for a check. */
-export interface WaitingFile {
+export interface QueuedFile {
   /** The file has an open finding. */
   readonly suspect: boolean;
   /** The sequence number of the last check; 0 if never checked. */
@@ -22,20 +22,20 @@ const TIE_AT = 8;
 const COPY_AT = 12;
 const OFFSET_AT = 16;
 const ROW_BYTES = 24;
-const LEAST_ROWS = 1024;
+const INITIAL_ROWS = 1024;
 
 /**
  * A priority queue: suspect files first, then unchecked files, then the least recently checked.
  * Implemented as a binary heap that takes 24 MB per million files.
  */
-export class WaitingFiles {
+export class FileQueue {
   #count = 0;
-  #rows = new DataView(new ArrayBuffer(LEAST_ROWS * ROW_BYTES));
+  #rows = new DataView(new ArrayBuffer(INITIAL_ROWS * ROW_BYTES));
 
-  add({ suspect, turn, tie, copy, baseOffset }: WaitingFile): void {
+  add({ suspect, turn, tie, copy, baseOffset }: QueuedFile): void {
     let at = this.#count++;
     const start = at * ROW_BYTES;
-    if (start === this.#rows.byteLength) this.#makeRoom();
+    if (start === this.#rows.byteLength) this.#grow();
     this.#rows.setFloat64(start, suspect ? 0 : turn + 1);
     this.#rows.setUint32(start + TIE_AT, tie);
     this.#rows.setUint32(start + COPY_AT, copy);
@@ -47,7 +47,7 @@ export class WaitingFiles {
   }
 
   /** The next file to check; `null` if the queue is empty. */
-  first(): WaitingFile | null {
+  first(): QueuedFile | null {
     if (this.#count === 0) return null;
     const rank = this.#rows.getFloat64(0);
     return {
@@ -90,7 +90,7 @@ export class WaitingFiles {
     }
   }
 
-  #makeRoom(): void {
+  #grow(): void {
     const bytes = new Uint8Array(this.#rows.byteLength * 2);
     bytes.set(new Uint8Array(this.#rows.buffer));
     this.#rows = new DataView(bytes.buffer);
@@ -103,7 +103,7 @@ export class WaitingFiles {
  *
  * @param turns the sequence numbers of all known files. Sorted in place.
  */
-export function surelyDue(turns: Float64Array, count: number): (file: WaitingFile) => boolean {
+export function surelyDue(turns: Float64Array, count: number): (file: QueuedFile) => boolean {
   const latest = turns.sort()[count - 1] ?? Infinity;
   return ({ suspect, turn }) => suspect || turn <= latest;
 }

@@ -12,7 +12,7 @@ const SLACK_SECONDS = 0.02;
  * A token bucket. Callers wait for `waitMs` before each read and read at most `pieceBytes`. The
  * reads started in any second total at most 1.05 times the rate, including the slack and one read.
  */
-export class Pace {
+export class RateLimiter {
   readonly pieceBytes: number;
   readonly #bytesPerMs: number;
   /** The earliest time at which the next read may start. */

@@ -1,5 +1,5 @@
 import { createHash } from 'node:crypto';
-import { FileTable, renewRow, ROW_BYTES } from './file-table.js';
+import { FileTable, migrateRow, ROW_BYTES } from './file-table.js';
 import type { NodeCounters } from './counters.js';
 import { keyOfPath } from './file-key.js';
 import { isSameFinding, mergeFindings, type OpenFinding } from './open-finding.js';
@@ -106,8 +106,8 @@ function unusable(reason: string): DecodedState {
  * Migrates a version 1 state in place. Rekeys the findings by path, and merges the duplicates of
  * files that were stored under both key schemes.
  */
-export function renewState({ table, findings }: ScrubState): void {
-  for (let row = 0; row < table.count; row++) renewRow(table.rowBytes(row));
+export function migrateState({ table, findings }: ScrubState): void {
+  for (let row = 0; row < table.count; row++) migrateRow(table.rowBytes(row));
   const former = [...findings.values()].flat();
   findings.clear();
   for (const finding of former) {

@@ -106,7 +106,7 @@ class Probe implements ProbeAnswer {
       }
     }
     if (!allLive && !this.#options.partial) return;
-    for (const [replica, copy] of copies) this.#judge(segment, replica, copy);
+    for (const [replica, copy] of copies) this.#classify(segment, replica, copy);
   }
 
   #find(segment: SealedSegment, replica: string): MeasuredCopy | 'absent' | ProbeSkipReason {
@@ -119,7 +119,7 @@ class Probe implements ProbeAnswer {
     return copy ?? 'unreadable';
   }
 
-  #judge(segment: SealedSegment, replica: string, copy: MeasuredCopy | 'absent'): void {
+  #classify(segment: SealedSegment, replica: string, copy: MeasuredCopy | 'absent'): void {
     this.measured += 1;
     const storedBytes = copy === 'absent' ? 0n : copy.storedBytes;
     const measurement = { segment, replica, storedBytes };

@@ -53,7 +53,7 @@ export function planOverrun(
   nodeCopies: readonly NodeCopies[],
   options: OverrunPlanOptions,
 ): OverrunPlan {
-  refuseNodes(
+  validateNodeNames(
     snapshot,
     nodeCopies.map(({ node }) => node),
   );
@@ -87,7 +87,7 @@ export function planOverrun(
  * @throws {InvalidInputError} for a duplicate node, or a node that is in no replica set. An unknown
  *   name is probably a typo, and the node's copies would be ignored.
  */
-export function refuseNodes(snapshot: Snapshot, names: readonly string[]): void {
+export function validateNodeNames(snapshot: Snapshot, names: readonly string[]): void {
   const earlierNames = new Set<string>();
   for (const name of names) {
     if (earlierNames.has(name)) {

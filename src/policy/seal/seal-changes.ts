@@ -20,7 +20,7 @@ export type PresentNames = ReadonlyMap<
   CopyFileName & { readonly bytes?: Uint8Array | null }
 >;
 
-export interface DueSidecars {
+export interface ExpectedSidecars {
   readonly index: Uint8Array;
   /** `null` if the file should have no manifest: it had none, or has bytes after its records. */
   readonly manifest: Uint8Array | null;
@@ -37,7 +37,7 @@ export function sealChanges(
   decision: SealDecision,
   seal: Seal,
   presentFiles: PresentNames,
-  sidecarsOf: (at: number, sizeBytes: number) => DueSidecars,
+  sidecarsOf: (at: number, sizeBytes: number) => ExpectedSidecars,
 ): FileChange[] {
   const changes: FileChange[] = [];
   const write = (name: string, bytes: Uint8Array): void => {

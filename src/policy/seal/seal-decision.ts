@@ -156,7 +156,7 @@ function decideAtEnd(
   });
   const hasRot = files.slice(at).some((file) => file.classification === 'rot');
   if (droppedRecords === 0 && hasRot && !dropRot) {
-    return decisionFor('confirmed', asTheyAre(files), []);
+    return decisionFor('confirmed', withCurrentSizes(files), []);
   }
   const cut = keptFiles.map((file) => ({ file, sizeBytes: file.bytesBelowEnd }));
   return decisionFor(droppedRecords > 0 ? 'trimmed' : 'fenced', cut, laterFiles);
@@ -188,9 +188,13 @@ function isDamaged({ classification, framesBeyond }: ScannedLogFile, isLast: boo
   return classification === 'rot';
 }
 
-function misplaced(files: readonly ScannedLogFile[], at: number, dueOffset: bigint): SealDecision {
+function misplaced(
+  files: readonly ScannedLogFile[],
+  at: number,
+  expectedOffset: bigint,
+): SealDecision {
   const { name } = itemAt(files, at);
-  const reason = `${name} does not start at the expected offset ${dueOffset}`;
+  const reason = `${name} does not start at the expected offset ${expectedOffset}`;
   // A log with the wrong start offset belongs to another segment, so do not fence it.
   if (at === 0) return untouched('damaged', files, reason);
   return damaged(files, at - 1, reason);
@@ -217,13 +221,13 @@ function untouched(
     heldRecords: 0,
     droppedRecords: 0,
     keptBytes: 0,
-    keep: asTheyAre(files),
+    keep: withCurrentSizes(files),
     remove: [],
     fence: false,
     reason,
   };
 }
 
-function asTheyAre(files: readonly ScannedLogFile[]): SealDecision['keep'] {
+function withCurrentSizes(files: readonly ScannedLogFile[]): SealDecision['keep'] {
   return files.map((file) => ({ file, sizeBytes: file.sizeBytes }));
 }

@@ -185,11 +185,11 @@ function bestOf(copies: ReadonlyMap<string, CopyAtSeal>): BestCopy | null {
   return best && { replica: best[0], records: best[1].records, bytes: best[1].bytes };
 }
 
-const isWhole = ({ standing }: CopyAtSeal): number =>
+const completenessRank = ({ standing }: CopyAtSeal): number =>
   standing === 'good' ? 2 : standing === 'good_after_settle' ? 1 : 0;
 
 function isAbove(a: CopyAtSeal, b: CopyAtSeal): boolean {
-  const byState = isWhole(a) - isWhole(b);
+  const byState = completenessRank(a) - completenessRank(b);
   return byState !== 0 ? byState > 0 : a.bytes !== null && b.bytes !== null && a.bytes > b.bytes;
 }
 

@@ -48,13 +48,13 @@ export class FrameRuns {
     last = offset,
   ): void {
     const at = this.#length - 1;
-    const goesOn =
+    const extendsLastRun =
       at >= 0 &&
       this.#ends[at] === position &&
       this.#files[at] === file &&
       this.kindAt(at) === kind &&
       itemAt(this.#lasts, at) + 1n === offset;
-    if (goesOn) {
+    if (extendsLastRun) {
       this.#ends[at] = position + bytes;
       this.#lasts[at] = last;
       return;

@@ -10,7 +10,7 @@ import type { AscentPart } from './longest-ascent.js';
 export type OutOfSequenceReason = 'not_above_last' | 'not_below_next' | 'inside_damaged_record';
 
 /** The requested offsets, inclusive. `null` means unbounded. */
-export interface OffsetRange {
+export interface OffsetFilter {
   readonly from: bigint | null;
   readonly to: bigint | null;
 }
@@ -32,7 +32,7 @@ export function splitRun(
   run: FrameRun,
   keptPart: AscentPart | null,
   last: bigint | null,
-  range: OffsetRange,
+  range: OffsetFilter,
 ): RunPart[] {
   const isInside = run.kind === 'inside';
   const other = (reason: OutOfSequenceReason) => (isInside ? 'inside_damaged_record' : reason);

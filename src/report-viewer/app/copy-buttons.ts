@@ -1,4 +1,4 @@
-const SAYS_COPIED_MS = 2000;
+const FEEDBACK_MS = 2000;
 
 /** Adds a copy-to-clipboard button to each command block. */
 export function addCopyButtons(): void {
@@ -22,5 +22,5 @@ async function copy(block: HTMLElement, button: HTMLElement): Promise<void> {
     getSelection()?.selectAllChildren(block);
     button.textContent = 'Selected';
   }
-  setTimeout(() => (button.textContent = 'Copy'), SAYS_COPIED_MS);
+  setTimeout(() => (button.textContent = 'Copy'), FEEDBACK_MS);
 }

@@ -17,28 +17,28 @@ export function cellAfterKey(
   { row, column }: GridCell,
   { rows, columns, page }: GridSize,
 ): GridCell | null {
-  const within = (to: GridCell): GridCell => ({
+  const clamp = (to: GridCell): GridCell => ({
     row: Math.max(0, Math.min(rows - 1, to.row)),
     column: Math.max(0, Math.min(columns - 1, to.column)),
   });
-  const far = ctrlKey || metaKey;
+  const hasModifier = ctrlKey || metaKey;
   switch (key) {
     case 'ArrowDown':
-      return within({ row: row + 1, column });
+      return clamp({ row: row + 1, column });
     case 'ArrowUp':
-      return within({ row: row - 1, column });
+      return clamp({ row: row - 1, column });
     case 'ArrowRight':
-      return within({ row, column: column + 1 });
+      return clamp({ row, column: column + 1 });
     case 'ArrowLeft':
-      return within({ row, column: column - 1 });
+      return clamp({ row, column: column - 1 });
     case 'PageDown':
-      return within({ row: row + page, column });
+      return clamp({ row: row + page, column });
     case 'PageUp':
-      return within({ row: row - page, column });
+      return clamp({ row: row - page, column });
     case 'Home':
-      return within({ row: far ? 0 : row, column: 0 });
+      return clamp({ row: hasModifier ? 0 : row, column: 0 });
     case 'End':
-      return within({ row: far ? rows : row, column: columns });
+      return clamp({ row: hasModifier ? rows : row, column: columns });
     default:
       return null;
   }

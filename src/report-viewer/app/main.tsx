@@ -11,7 +11,7 @@ import '../style/page.css';
  * Browser entry point. Decodes the embedded data and replaces the static findings table with the
  * interactive matrix. The static page stays usable while loading, and if loading fails.
  */
-async function enliven(): Promise<void> {
+async function startViewer(): Promise<void> {
   addCopyButtons();
   const overview = await readBlock<Overview>('data-overview');
   const matrix = document.getElementById('matrix');
@@ -26,4 +26,4 @@ async function enliven(): Promise<void> {
   render(<Segments overview={overview} table={table} />, matrix);
 }
 
-void enliven();
+void startViewer();

@@ -4,7 +4,7 @@ import { itemAt } from '../../basics/lists.js';
 import type { CopyCell, Overview, SegmentRow } from '../data/model.js';
 import { SegmentLabel } from '../parts/findings.js';
 import { StateMark } from '../parts/mark.js';
-import type { Place } from './place.js';
+import type { SegmentSelection } from './place.js';
 
 /** Segment, state and records. */
 export const COLUMNS_BEFORE_NODES = 3;
@@ -17,8 +17,8 @@ interface RowProps {
   readonly row: SegmentRow;
   readonly overview: Overview;
   readonly focusedColumn: number | null;
-  readonly open: Place | null;
-  readonly onOpen: (place: Place, column: number) => void;
+  readonly open: SegmentSelection | null;
+  readonly onOpen: (place: SegmentSelection, column: number) => void;
 }
 
 export function MatrixRow(props: RowProps): JSX.Element {
@@ -82,11 +82,11 @@ interface CopyProps extends Pick<RowProps, 'row' | 'overview'> {
 function CopyInCell({ copy, row, overview }: CopyProps): JSX.Element {
   const state = itemAt(overview.copyStates, copy.state);
   const isKnown = copy.records !== null && row.length !== null;
-  const surplus = isKnown ? BigInt(copy.records) - BigInt(row.length) : 0n;
+  const overrun = isKnown ? BigInt(copy.records) - BigInt(row.length) : 0n;
   return (
     <>
       <StateMark state={state} />
-      {surplus > 0n && <span class="held"> +{number(surplus)}</span>}
+      {overrun > 0n && <span class="held"> +{number(overrun)}</span>}
     </>
   );
 }

@@ -5,7 +5,7 @@ import { itemAt } from '../../basics/lists.js';
 import type { Overview } from '../data/model.js';
 import { cellAfterKey, type GridCell } from './grid-keys.js';
 import { COLUMNS_BEFORE_NODES, MatrixRow } from './matrix-row.js';
-import type { Place } from './place.js';
+import type { SegmentSelection } from './place.js';
 import type { SegmentTable } from './segment-table.js';
 import { ROW_PIXELS, VirtualRows } from './virtual-rows.js';
 
@@ -14,10 +14,10 @@ interface MatrixProps {
   readonly table: SegmentTable;
   /** Table indexes in display order. */
   readonly rows: Uint32Array;
-  readonly open: Place | null;
+  readonly open: SegmentSelection | null;
   /** Table index of the selected segment, or -1. */
   readonly openRow: number;
-  readonly onOpen: (place: Place) => void;
+  readonly onOpen: (place: SegmentSelection) => void;
 }
 
 /** Above this many nodes, the node columns shrink to show only the status symbol. */
@@ -49,8 +49,9 @@ export function Matrix({ overview, table, rows, open, openRow, onOpen }: MatrixP
   }, [rows]);
 
   const { from, to } = virtual.window(scrolled);
-  const places = Array.from({ length: Math.max(0, to - from) }, (_, n) => from + n);
-  if (focus.row < rows.length && (focus.row < from || focus.row >= to)) places.push(focus.row);
+  const renderedRows = Array.from({ length: Math.max(0, to - from) }, (_, n) => from + n);
+  if (focus.row < rows.length && (focus.row < from || focus.row >= to))
+    renderedRows.push(focus.row);
 
   const moveTo = (cell: GridCell): void => {
     const element = scroller.current;
@@ -102,7 +103,7 @@ export function Matrix({ overview, table, rows, open, openRow, onOpen }: MatrixP
         </div>
       </div>
       <div role="rowgroup" class="grid-rows" style={{ height: `${virtual.pixels}px` }}>
-        {places.map((at) => {
+        {renderedRows.map((at) => {
           const row = table.row(itemAt(rows, at));
           return (
             <MatrixRow

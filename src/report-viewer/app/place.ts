@@ -1,15 +1,15 @@
 /** The selection in the URL fragment: `#segment` or `#segment/node`, percent-encoded. */
-export interface Place {
+export interface SegmentSelection {
   readonly segment: string;
   readonly node: string | null;
 }
 
-export function readPlace(hash: string): Place | null {
+export function parseSelection(hash: string): SegmentSelection | null {
   const [segment, node] = hash.slice(1).split('/').map(decoded);
   return segment ? { segment, node: node ?? null } : null;
 }
 
-export function placeHash({ segment, node }: Place): string {
+export function selectionHash({ segment, node }: SegmentSelection): string {
   const path = node === null ? [segment] : [segment, node];
   return `#${path.map(encodeURIComponent).join('/')}`;
 }

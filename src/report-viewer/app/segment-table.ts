@@ -4,7 +4,7 @@ import type { SegmentRow } from '../data/model.js';
 import { namesOf, readColumns } from '../data/read-columns.js';
 
 /** Capacity of the LRU cache of decoded blocks. */
-const BLOCKS_READ = 8;
+const MAX_CACHED_BLOCKS = 8;
 
 /** Provides access to segments by index, decoding column blocks on demand. */
 export class SegmentTable {
@@ -47,7 +47,7 @@ export class SegmentTable {
     this.#read.delete(number);
     this.#read.set(number, rows);
     const [oldest] = this.#read.keys();
-    if (this.#read.size > BLOCKS_READ && oldest !== undefined) this.#read.delete(oldest);
+    if (this.#read.size > MAX_CACHED_BLOCKS && oldest !== undefined) this.#read.delete(oldest);
     return rows;
   }
 }

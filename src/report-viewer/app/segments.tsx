@@ -6,11 +6,11 @@ import { readBlock } from './data-blocks.js';
 import { FilterBar, type FilterChoice } from './filter-bar.js';
 import { selectRows, type Filter } from './filter.js';
 import { Matrix } from './matrix.js';
-import { placeHash, readPlace, type Place } from './place.js';
+import { selectionHash, parseSelection, type SegmentSelection } from './place.js';
 import type { SegmentTable } from './segment-table.js';
 
 /** The topic dropdown is hidden above this many topics. */
-const MOST_TOPICS = 300;
+const MAX_TOPICS = 300;
 
 interface SegmentsProps {
   readonly overview: Overview;
@@ -19,7 +19,7 @@ interface SegmentsProps {
 
 /** The filters, the matrix, and the details panel for the segment in the URL fragment. */
 export function Segments({ overview, table }: SegmentsProps): JSX.Element {
-  const badStates = placesOf(overview.segmentStates);
+  const badStates = problemStateIndexes(overview.segmentStates);
   const hasFindings = overview.counts.some((count, at) => count > 0 && badStates.has(at));
   const [choice, setChoice] = useState<FilterChoice>({
     search: '',
@@ -28,7 +28,7 @@ export function Segments({ overview, table }: SegmentsProps): JSX.Element {
     node: '',
     order: 'worst',
   });
-  const [open, setOpen] = useState(() => readPlace(location.hash));
+  const [open, setOpen] = useState(() => parseSelection(location.hash));
   const topics = useMemo(() => [...new Set(table.groups.map(({ topic }) => topic))], [table]);
   const rows = useMemo(
     () => selectRows(table, filterOf(choice, overview), choice.order === 'worst'),
@@ -36,17 +36,17 @@ export function Segments({ overview, table }: SegmentsProps): JSX.Element {
   );
   useEffect(() => {
     const follow = (): void => {
-      const place = readPlace(location.hash);
+      const selection = parseSelection(location.hash);
       // Ignore fragments that link to other parts of the page, such as a step.
-      if (place === null || table.find(place.segment) >= 0) setOpen(place);
+      if (selection === null || table.find(selection.segment) >= 0) setOpen(selection);
     };
     addEventListener('hashchange', follow);
     return () => removeEventListener('hashchange', follow);
   }, [table]);
 
-  const show = (place: Place | null): void => {
-    setOpen(place);
-    history.replaceState(null, '', place ? placeHash(place) : '#');
+  const show = (selection: SegmentSelection | null): void => {
+    setOpen(selection);
+    history.replaceState(null, '', selection ? selectionHash(selection) : '#');
   };
   const at = useMemo(() => (open ? table.find(open.segment) : -1), [table, open]);
   const row = at < 0 ? null : table.row(at);
@@ -59,7 +59,7 @@ export function Segments({ overview, table }: SegmentsProps): JSX.Element {
     <>
       <FilterBar
         overview={overview}
-        topics={topics.length > MOST_TOPICS ? null : topics}
+        topics={topics.length > MAX_TOPICS ? null : topics}
         choice={choice}
         onChoose={setChoice}
         matches={rows.length}
@@ -91,7 +91,7 @@ export function Segments({ overview, table }: SegmentsProps): JSX.Element {
   );
 }
 
-function placesOf(states: Overview['segmentStates']): Set<number> {
+function problemStateIndexes(states: Overview['segmentStates']): Set<number> {
   return new Set(states.flatMap(({ tone }, at) => (tone === 'good' ? [] : [at])));
 }
 
@@ -100,9 +100,16 @@ function filterOf({ search, state, topic, node }: FilterChoice, overview: Overvi
   return {
     search: search.trim(),
     states:
-      state === 'all' ? null : state === 'attention' ? placesOf(overview.segmentStates) : one(),
+      state === 'all'
+        ? null
+        : state === 'attention'
+          ? problemStateIndexes(overview.segmentStates)
+          : one(),
     topic: topic === '' ? null : topic,
-    node: node === '' ? null : { number: Number(node), states: placesOf(overview.copyStates) },
+    node:
+      node === ''
+        ? null
+        : { number: Number(node), states: problemStateIndexes(overview.copyStates) },
   };
 }
 

@@ -1,9 +1,9 @@
 /** Must match `--row` in matrix.css. */
 export const ROW_PIXELS = 32;
 /** Browsers limit element height to about 16.7 million pixels. */
-const MOST_PIXELS = 15_000_000;
+const MAX_PIXELS = 15_000_000;
 /** Extra rows rendered above and below the viewport, to avoid gaps during fast scrolling. */
-const SPARE_ROWS = 6;
+const OVERSCAN_ROWS = 6;
 
 /** Scroll geometry for a virtualized list of fixed-height rows. */
 export class VirtualRows {
@@ -17,7 +17,7 @@ export class VirtualRows {
     readonly viewPixels: number,
   ) {
     const totalPixels = count * ROW_PIXELS;
-    this.pixels = Math.min(totalPixels, MOST_PIXELS);
+    this.pixels = Math.min(totalPixels, MAX_PIXELS);
     this.#ratio =
       totalPixels === this.pixels ? 1 : (totalPixels - viewPixels) / (this.pixels - viewPixels);
   }
@@ -27,8 +27,8 @@ export class VirtualRows {
     const first = Math.floor((scrollTop * this.#ratio) / ROW_PIXELS);
     const rowsInView = Math.ceil(this.viewPixels / ROW_PIXELS);
     return {
-      from: Math.max(0, first - SPARE_ROWS),
-      to: Math.min(this.count, first + rowsInView + SPARE_ROWS),
+      from: Math.max(0, first - OVERSCAN_ROWS),
+      to: Math.min(this.count, first + rowsInView + OVERSCAN_ROWS),
     };
   }
 

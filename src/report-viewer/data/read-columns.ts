@@ -17,9 +17,9 @@ export function readColumns(block: ColumnBlock, groups: readonly Group[]): Segme
     const { topic, prefix } = itemAt(groups, group);
     const difference = itemAt(block.number, at);
     const number = difference === null ? null : difference + forecast.number;
-    const start = plus(itemAt(block.start, at), forecast.start);
-    const length = plus(itemAt(block.length, at), null);
-    const bytes = plus(itemAt(block.bytes, at), null);
+    const start = decodeDelta(itemAt(block.start, at), forecast.start);
+    const length = decodeDelta(itemAt(block.length, at), null);
+    const bytes = decodeDelta(itemAt(block.bytes, at), null);
     last = expectedAfter(forecast, number, { start, length });
     return {
       name: nameOf(prefix, number),
@@ -56,8 +56,8 @@ function copiesOf(block: ColumnBlock, at: number, seal: CopySize): CopyCell[] {
     const copy = {
       node,
       state: itemAt(column.state, at),
-      records: plus(itemAt(column.records, at), previousSize.records),
-      bytes: plus(itemAt(column.bytes, at), previousSize.bytes),
+      records: decodeDelta(itemAt(column.records, at), previousSize.records),
+      bytes: decodeDelta(itemAt(column.bytes, at), previousSize.bytes),
     };
     copies.push(copy);
     previousSize = {
@@ -72,7 +72,7 @@ function nameOf(prefix: string, number: number | null): string {
   return number === null ? prefix : `${prefix}${number}`;
 }
 
-function plus(difference: Integer | null, forecast: Integer | null): bigint | null {
+function decodeDelta(difference: Integer | null, forecast: Integer | null): bigint | null {
   if (difference === null) return null;
   return forecast === null ? BigInt(difference) : BigInt(difference) + BigInt(forecast);
 }

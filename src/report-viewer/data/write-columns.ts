@@ -15,7 +15,7 @@ type Writable<T> = {
 };
 
 /** A number of at most 15 digits, without leading zeros. */
-const LAST_NUMBER = /^(.*?)(0|[1-9]\d{0,14})$/su;
+const NUMERIC_SUFFIX = /^(.*?)(0|[1-9]\d{0,14})$/su;
 
 /** Padding for rows that have fewer copies than others. */
 const NO_COPY = { node: null, state: 0, records: null, bytes: null };
@@ -32,7 +32,7 @@ export class ColumnWriter {
 
   add(row: SegmentRow): void {
     const block = this.#block;
-    const [, prefix = row.name, digits] = LAST_NUMBER.exec(row.name) ?? [];
+    const [, prefix = row.name, digits] = NUMERIC_SUFFIX.exec(row.name) ?? [];
     const group = this.#groupOf({ topic: row.topic, prefix });
     const number = digits === undefined ? null : Number(digits);
     const forecast: Expected = expectedOf(this.#expected, group);
@@ -42,9 +42,9 @@ export class ColumnWriter {
     block.number.push(number === null ? null : number - forecast.number);
     block.state.push(row.state);
     block.control.push(CONTROLS.indexOf(row.control));
-    block.start.push(less(row.start, forecast.start));
-    block.length.push(less(row.length, null));
-    block.bytes.push(less(row.bytes, null));
+    block.start.push(encodeDelta(row.start, forecast.start));
+    block.length.push(encodeDelta(row.length, null));
+    block.bytes.push(encodeDelta(row.bytes, null));
     block.details.push(row.details);
     addCopies(block.copies, block.group.length - 1, row);
   }
@@ -79,8 +79,8 @@ function addCopies(
     const copy = copies[n] ?? NO_COPY;
     column.node.push(copy.node);
     column.state.push(copy.state);
-    column.records.push(less(copy.records, previousSize.records));
-    column.bytes.push(less(copy.bytes, previousSize.bytes));
+    column.records.push(encodeDelta(copy.records, previousSize.records));
+    column.bytes.push(encodeDelta(copy.bytes, previousSize.bytes));
     previousSize = {
       records: copy.records ?? previousSize.records,
       bytes: copy.bytes ?? previousSize.bytes,
@@ -88,7 +88,7 @@ function addCopies(
   }
 }
 
-function less(value: Integer | null, forecast: Integer | null): Integer | null {
+function encodeDelta(value: Integer | null, forecast: Integer | null): Integer | null {
   if (value === null) return null;
   const difference = forecast === null ? BigInt(value) : BigInt(value) - BigInt(forecast);
   const number = Number(difference);

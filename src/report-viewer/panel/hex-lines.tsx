@@ -3,7 +3,7 @@ import type { HexView } from '../data/model.js';
 
 const LINE_BYTES = 16;
 /** Replaces a byte that may belong to a record key or value. */
-const HIDDEN = '··';
+const REDACTED = '··';
 
 /** A hex dump, highlighted from `position`, where the corruption starts. */
 export function HexLines({
@@ -18,20 +18,20 @@ export function HexLines({
     { length: Math.ceil(bytes.length / LINE_BYTES) },
     (_, n) => n * LINE_BYTES,
   );
-  const isMasked = bytes.includes(HIDDEN);
+  const isMasked = bytes.includes(REDACTED);
   return (
     <>
       <pre class="hex" tabIndex={0} role="group" aria-label="Bytes around the corruption">
         {lines.map((at) => {
           const line = bytes.slice(at, at + LINE_BYTES);
-          const sound = Math.max(0, Math.min(line.length, position - hex.start - at));
+          const intactBytes = Math.max(0, Math.min(line.length, position - hex.start - at));
           return (
             <div key={at}>
               <span class="address">{(hex.start + at).toString(16).padStart(8, '0')}</span>
               {'  '}
-              {line.slice(0, sound).join(' ')}
-              {sound > 0 && sound < line.length && ' '}
-              <mark>{line.slice(sound).join(' ')}</mark>
+              {line.slice(0, intactBytes).join(' ')}
+              {intactBytes > 0 && intactBytes < line.length && ' '}
+              <mark>{line.slice(intactBytes).join(' ')}</mark>
               {!isMasked &&
                 `${'   '.repeat(LINE_BYTES - line.length)}  ${line.map(printable).join('')}`}
             </div>

@@ -51,10 +51,10 @@ export function readAcross(
 
     const next = logFiles[at + 1];
     const lastOffset = page.records.at(-1)?.offset;
-    const isWhole = next
+    const isComplete = next
       ? (lastOffset === undefined ? fromOffset : lastOffset + 1n) >= next.baseOffset
       : page.end === 'end';
-    if (!isWhole) return { records, end: 'gap', bytes };
+    if (!isComplete) return { records, end: 'gap', bytes };
   }
   return { records, end: 'end', bytes };
 }

@@ -1,7 +1,7 @@
 import { dirname, join } from 'node:path';
-import type { Steps } from '../../basics/steps.js';
+import type { Interruptible } from '../../basics/steps.js';
 import type { Disk } from '../../disk/disk.js';
-import { isThere, makeDirectoryForOwner, cutFile } from '../../disk/durable.js';
+import { pathExists, makeDirectoryForOwner, truncateFile } from '../../disk/durable.js';
 import { withFile } from '../../disk/file-source.js';
 import { RefusedError } from '../../errors.js';
 import { LOWEST_OFFSET } from '../../format/frame/frame.js';
@@ -17,7 +17,12 @@ import { isSealed, writeMarker, writeSeal } from '../sealing.js';
 import { listSegmentFiles, segmentFiles, type SegmentFiles } from '../segment-files.js';
 import { SegmentStore, type AppendRefusal, type NewRecord } from '../segment-store.js';
 import { storeSettings } from '../settings.js';
-import { findCutSteps, removeSegment, splitAt, writeCutSidecar } from '../truncation.js';
+import {
+  findTruncationSteps,
+  removeSegment,
+  splitAt,
+  writeTruncatedSidecar,
+} from '../truncation.js';
 
 /**
  * Why an append was refused. `sealed` occurs only if the last file is sealed and empty, because the
@@ -85,14 +90,14 @@ export class Log {
    * @throws RefusedError if the directory is fenced and has no log file.
    * @throws StorageError
    */
-  static *openSteps(directory: string, options: LogOptions = {}): Steps<OpenedLog> {
+  static *openSteps(directory: string, options: LogOptions = {}): Interruptible<OpenedLog> {
     const { disk } = storeSettings(options);
     rollRule(options);
-    if (!isThere(disk, directory)) {
+    if (!pathExists(disk, directory)) {
       makeDirectoryForOwner(disk, directory);
       disk.syncDirectory(dirname(directory));
     }
-    const isFenced = isThere(disk, join(directory, FENCE_MARKER));
+    const isFenced = pathExists(disk, join(directory, FENCE_MARKER));
     const files = listSegmentFiles(disk, directory);
     const last = files.at(-1);
     if (last) {
@@ -213,12 +218,12 @@ export class Log {
     return this.#latch.run(() => {
       this.#last.sync();
       const oldEnd = this.#last.nextOffset;
-      const cut = runToEnd(findCutSteps(split.cut, endOffset, storeSettings(this.#options)));
+      const cut = runToEnd(findTruncationSteps(split.cut, endOffset, storeSettings(this.#options)));
       if (typeof cut === 'bigint') return { kind: 'short', endOffset: cut };
       this.#last.close();
-      writeCutSidecar(this.#disk, cut);
+      writeTruncatedSidecar(this.#disk, cut);
       for (const files of split.past.toReversed()) removeSegment(this.#disk, files);
-      cutFile(this.#disk, cut.files.logPath, cut.position);
+      truncateFile(this.#disk, cut.files.logPath, cut.position);
       this.#files = this.#files.slice(0, this.#files.length - split.past.length);
       this.#last = SegmentStore.recover(split.cut, this.#options).store;
       return { kind: 'truncated', droppedRecords: oldEnd - endOffset };

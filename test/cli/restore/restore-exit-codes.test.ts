@@ -3,7 +3,7 @@ import { join } from 'node:path';
 import { describe, expect, test } from 'vitest';
 import { settleExitCodes } from '../../../src/operations/settle/settle-exit.js';
 import type { SealResult } from '../../../src/operations/settle/seal-result.js';
-import type { SettleAnswer } from '../../../src/operations/settle/settle.js';
+import type { SettleResult } from '../../../src/operations/settle/settle.js';
 import { malachi } from '../../helpers/cli/cli.js';
 import { fixtures } from '../../helpers/clusters/golden.js';
 import { tempCopy } from '../../helpers/disk/temp.js';
@@ -58,7 +58,7 @@ describe('settle', () => {
     expect(malachi(['settle', ...inputs, ...nodes]).status).toBe(3);
   });
 
-  const answer = (outcome: SealResult['outcome']): SettleAnswer => ({
+  const answer = (outcome: SealResult['outcome']): SettleResult => ({
     applied: true,
     nextAfter: null,
     remaining: 0,
@@ -71,7 +71,7 @@ describe('settle', () => {
     unowned: [],
     unreached: [],
     results: [{ ...RESULT, outcome }],
-    summary: {} as SettleAnswer['summary'],
+    summary: {} as SettleResult['summary'],
   });
 
   test.each([

@@ -6,10 +6,10 @@ import type { Disk } from '../../../src/disk/disk.js';
 import { nodeDisk } from '../../../src/disk/node-disk.js';
 import { runToEnd } from '../../../src/format/scan/walk.js';
 import { resolveTargets } from '../../../src/engine/copies/file-targets.js';
-import { applyMend } from '../../../src/engine/rebuild/apply.js';
-import { prepareMendSteps } from '../../../src/engine/rebuild/prepare.js';
+import { applyRepair } from '../../../src/engine/rebuild/apply.js';
+import { prepareRepairSteps } from '../../../src/engine/rebuild/prepare.js';
 import {
-  lookAtLastFileSteps,
+  planRecoverySteps,
   recoverAsPlanned,
 } from '../../../src/operations/recover/recover-file.js';
 import { sealAtSteps } from '../../../src/operations/settle/seal-at.js';
@@ -50,8 +50,8 @@ const WRITERS: Record<string, Writer> = {
   repair: {
     prepare: () => makeBroken(tempDirectory(), broken),
     run: (disk, copy) => {
-      const prepared = runToEnd(prepareMendSteps(disk, planNow(copy, broken)));
-      applyMend(disk, prepared, { ...OPTIONS, quarantine: quarantineOf(copy) });
+      const prepared = runToEnd(prepareRepairSteps(disk, planNow(copy, broken)));
+      applyRepair(disk, prepared, { ...OPTIONS, quarantine: quarantineOf(copy) });
     },
   },
   recover: {
@@ -60,7 +60,7 @@ const WRITERS: Record<string, Writer> = {
       const target = [...resolveTargets(disk, [copy.directory], {}).files].at(-1);
       if (!target) throw new Error('the copy has no file');
       const options = { ...OPTIONS, preallocBytes: 0, discardRecoverable: false };
-      const looked = runToEnd(lookAtLastFileSteps(disk, target, options));
+      const looked = runToEnd(planRecoverySteps(disk, target, options));
       recoverAsPlanned(disk, looked, { ...options, quarantine: quarantineOf(copy) });
     },
   },

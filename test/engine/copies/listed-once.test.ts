@@ -5,7 +5,7 @@ import type { Disk } from '../../../src/disk/disk.js';
 import { nodeDisk } from '../../../src/disk/node-disk.js';
 import { isSegmentName } from '../../../src/format/layout/names.js';
 import { runToEnd } from '../../../src/format/scan/walk.js';
-import { listEarly, listCopyFiles } from '../../../src/engine/copies/copy-files.js';
+import { prefetchListing, listCopyFiles } from '../../../src/engine/copies/copy-files.js';
 import { diagnose } from '../../../src/operations/diagnose/diagnose.js';
 import { takeInventory } from '../../../src/engine/inventory/take-inventory.js';
 import { readCopiesSteps } from '../../../src/engine/reading/read-copies.js';
@@ -58,7 +58,7 @@ test('a file that comes while the job of its copy waits is read too', () => {
   const path = join(tempDirectory(), 'events-r0-s0');
   writeLog(path, 0, framesOf(0, 2));
   utimesSync(path, 1, 1);
-  const early = [listEarly(nodeDisk, path)];
+  const early = [prefetchListing(nodeDisk, path)];
   writeLog(path, 2, framesOf(2, 4));
   const { copies } = runToEnd(readCopiesSteps(nodeDisk, { paths: [path], early, endOffset: null }));
   expect(copies[0]?.files).toHaveLength(2);

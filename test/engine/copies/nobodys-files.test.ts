@@ -3,7 +3,7 @@ import { join } from 'node:path';
 import { beforeEach, describe, expect, test } from 'vitest';
 import { nodeDisk } from '../../../src/disk/node-disk.js';
 import { autoRunner } from '../../../src/jobs/auto-runner.js';
-import { judgeFormat } from '../../../src/format/layout/markers.js';
+import { parseFormatMarker } from '../../../src/format/layout/markers.js';
 import { listForChange } from '../../../src/engine/copies/copy-directory.js';
 import { listCopyFiles } from '../../../src/engine/copies/copy-files.js';
 import { resolveTargets } from '../../../src/engine/copies/file-targets.js';
@@ -122,13 +122,13 @@ describe('malachi.format', () => {
     'format=1\r\nrequires=0.12.0\r\n',
     ' format = 1 \n\nrequires = 0.12.0',
   ])('is read as a node reads it: %j', (text) => {
-    expect(judgeFormat(text)).toEqual({ kind: 'known', format: 1, requires: '0.12.0' });
+    expect(parseFormatMarker(text)).toEqual({ kind: 'known', format: 1, requires: '0.12.0' });
   });
 
   test.each(['', 'format\n', '=1\n', 'format=one\n', 'format=1\nrequires\n'])(
     '%j is no marker',
     (text) => {
-      expect(judgeFormat(text)).toEqual({ kind: 'no_marker' });
+      expect(parseFormatMarker(text)).toEqual({ kind: 'no_marker' });
     },
   );
 

@@ -13,16 +13,16 @@ const byBytes = (a: string, b: string): number => Buffer.compare(Buffer.from(a),
 
 test('sources that come one after the other, or mixed, or twice, are merged in the order of bytes', () => {
   const name = fc.string({ unit: 'binary', maxLength: 4 });
-  const source = fc.record({ front: name, rest: fc.array(name, { maxLength: 6 }) });
+  const source = fc.record({ lowerBound: name, rest: fc.array(name, { maxLength: 6 }) });
   fc.assert(
     fc.property(fc.array(source, { maxLength: 6 }), (sources) => {
-      const lists = sources.map(({ front, rest }) => ({
-        front,
-        paths: rest.map((text) => front + text).sort(byBytes),
+      const lists = sources.map(({ lowerBound, rest }) => ({
+        lowerBound,
+        paths: rest.map((text) => lowerBound + text).sort(byBytes),
       }));
       const merged = inPathOrder(
-        lists.map(({ front, paths }) => ({
-          front,
+        lists.map(({ lowerBound, paths }) => ({
+          lowerBound,
           files: paths.map((path) => ({ path })).values(),
         })),
       );

@@ -2,7 +2,7 @@ import { cpSync, readFileSync, readdirSync, renameSync, rmSync, writeFileSync } 
 import { basename, join } from 'node:path';
 import { describe, expect, test } from 'vitest';
 import { nodeDisk } from '../../../src/disk/node-disk.js';
-import { endBegunRepair } from '../../../src/engine/commit/begun-work.js';
+import { resumeInterruptedRepair } from '../../../src/engine/commit/begun-work.js';
 import { frameOf, frames, type MadeCopy } from '../../helpers/clusters/copies.js';
 import { CrashError, FaultyDisk } from '../../helpers/disk/faulty-disk.js';
 import { MEND_SCENARIOS, logsOf, makeBroken, mend } from '../../helpers/operations/mending.js';
@@ -26,7 +26,7 @@ function halfMended(): MadeCopy & { readonly entry: string; readonly quarantine:
 }
 
 const look = (copy: MadeCopy) =>
-  endBegunRepair(nodeDisk, copy, { apply: false, assumeUnused: false });
+  resumeInterruptedRepair(nodeDisk, copy, { apply: false, assumeUnused: false });
 
 test.each<[string, string | null]>([
   ['the same quarantine', 'quarantine'],

@@ -1,8 +1,8 @@
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
 import { nodeDisk } from '../../../src/disk/node-disk.js';
-import { mendTogether, type MendOutcome } from '../../../src/engine/rebuild/mend-together.js';
-import type { CopyMend, MendPiece } from '../../../src/policy/model/repair-plan.js';
+import { rebuildCopies, type RebuildOutcome } from '../../../src/engine/rebuild/mend-together.js';
+import type { CopyRepairPlan, RepairFilePart } from '../../../src/policy/model/repair-plan.js';
 import { frames, rotAt, type MadeCopy } from '../../helpers/clusters/copies.js';
 import {
   MEND_SCENARIOS,
@@ -21,7 +21,7 @@ import { tempDirectory } from '../../helpers/disk/temp.js';
 const LOG = '00000000000000000000.log';
 
 /** Two copies, each damaged where the other is whole. */
-function twoCopies(): { copies: MadeCopy[]; plans: CopyMend[] } {
+function twoCopies(): { copies: MadeCopy[]; plans: CopyRepairPlan[] } {
   const scenarios = [
     { base: 0, records: 4, tail: rotAt(4) },
     { base: 0, records: 2, tail: Buffer.concat([rotAt(2).subarray(0, -50), frames(4, 6)]) },
@@ -33,7 +33,7 @@ function twoCopies(): { copies: MadeCopy[]; plans: CopyMend[] } {
     logsOf(copies[1] as MadeCopy)
       .get(LOG)
       ?.indexOf(frames(4, 6)) ?? -1;
-  const pieces: MendPiece[] = [
+  const pieces: RepairFilePart[] = [
     range(first, 0, position, 0n, 4),
     range(second, tailAt, frames(4, 6).length, 4n, 2),
   ];
@@ -50,12 +50,12 @@ function range(
   bytes: number,
   firstOffset: bigint,
   records: number,
-): MendPiece {
+): RepairFilePart {
   return { kind: 'range', path: path ?? '', position, bytes, firstOffset, records };
 }
 
-function run(plans: readonly CopyMend[], onBytes?: () => void): Promise<MendOutcome[]> {
-  return mendTogether(withoutProcesses(nodeDisk), plans, {
+function run(plans: readonly CopyRepairPlan[], onBytes?: () => void): Promise<RebuildOutcome[]> {
+  return rebuildCopies(withoutProcesses(nodeDisk), plans, {
     quarantine: join(tempDirectory(), 'quarantine'),
     assumeUnused: false,
     onInterrupt: (cleanUp) => {
@@ -78,7 +78,7 @@ test('copies that take records from each other are all mended', async () => {
 test('a copy whose source has changed is stale, and the other is mended', async () => {
   const { copies, plans } = twoCopies();
   const before = logsOf(copies[0] as MadeCopy);
-  const [first, second] = plans as [CopyMend, CopyMend];
+  const [first, second] = plans as [CopyRepairPlan, CopyRepairPlan];
   const seen = first.seen.map((file) => ({ ...file, mtimeNs: 7n }));
   const outcomes = await run([{ ...first, seen }, second]);
   expect(outcomes.map(({ kind }) => kind)).toEqual(['stale', 'mended']);
@@ -103,7 +103,7 @@ test('pieces that are not what was planned are noticed before anything is change
 test('an interrupt while files are made ready leaves every copy as it was', async () => {
   const { copies, plans } = twoCopies();
   const before = copies.map(({ logRoot }) => readTree(logRoot));
-  const [first, second] = plans as [CopyMend, CopyMend];
+  const [first, second] = plans as [CopyRepairPlan, CopyRepairPlan];
   let looks = 0;
   await run([first, { ...second, seen: [] }], () => {
     if (looks++ > 3) return;

@@ -2,7 +2,7 @@ import { appendFileSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
 import { nodeDisk } from '../../../src/disk/node-disk.js';
-import { endBegunRepair } from '../../../src/engine/commit/begun-work.js';
+import { resumeInterruptedRepair } from '../../../src/engine/commit/begun-work.js';
 import { frameOf, type MadeCopy } from '../../helpers/clusters/copies.js';
 import { logName } from '../../helpers/clusters/log-files.js';
 import { forEachCrash } from '../../helpers/disk/crashes.js';
@@ -66,9 +66,9 @@ test.each<[string, string, (path: string) => void]>([
   const copy = killedBeforeRename();
   change(join(copy.directory, name));
   const logs = logsOf(copy);
-  expect(endBegunRepair(nodeDisk, copy, { apply: true, assumeUnused: true })?.outcome).toBe(
-    'dropped',
-  );
+  expect(
+    resumeInterruptedRepair(nodeDisk, copy, { apply: true, assumeUnused: true })?.outcome,
+  ).toBe('dropped');
   expect(logsOf(copy)).toEqual(logs);
 });
 

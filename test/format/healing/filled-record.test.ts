@@ -4,13 +4,13 @@ import fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
 import { decodePayload, encodeFrame } from '../../../src/format/frame/frame.js';
 import {
-  FILLED_FRONT_BYTES,
-  FILLED_HEADER,
-  filledFrame,
-  isFilled,
+  PLACEHOLDER_PREFIX_BYTES,
+  PLACEHOLDER_HEADER,
+  encodePlaceholder,
+  isPlaceholderFrame,
 } from '../../../src/format/healing/filled-record.js';
-import { FilledRecords } from '../../../src/format/healing/filled-records.js';
-import { isSoundRecord } from '../../../src/format/healing/sound-record.js';
+import { PlaceholderCollector } from '../../../src/format/healing/filled-records.js';
+import { isIntactRecord } from '../../../src/format/healing/sound-record.js';
 import { createKernel } from '../../../src/format/kernel/create-kernel.js';
 import { memorySource } from '../../../src/format/scan/byte-source.js';
 import { runToEnd, walkSteps } from '../../../src/format/scan/walk.js';
@@ -18,7 +18,7 @@ import { fixtures } from '../../helpers/clusters/golden.js';
 import { anyRecord } from '../../helpers/records/arbitraries.js';
 
 function filled(offset: bigint, bytes: number, timestamp = 1_700_000_000_000n): Buffer {
-  return Buffer.concat([...filledFrame({ offset, timestamp, bytes })]);
+  return Buffer.concat([...encodePlaceholder({ offset, timestamp, bytes })]);
 }
 
 describe('an empty record in the place of a lost one', () => {
@@ -28,7 +28,7 @@ describe('an empty record in the place of a lost one', () => {
       const offset = 2n ** 63n + 5n;
       const frame = filled(offset, bytes);
       expect(frame.length).toBe(bytes);
-      expect(isSoundRecord(frame, offset)).toBe(true);
+      expect(isIntactRecord(frame, offset)).toBe(true);
       const record = decodePayload(frame.subarray(10));
       expect(record?.key).toBeNull();
       // As a node that copies it writes it.
@@ -36,8 +36,8 @@ describe('an empty record in the place of a lost one', () => {
       const text = Buffer.from(record?.value ?? []).toString();
       const names = record?.headers.map(({ key }) => Buffer.from(key).toString());
       expect(text).toBe(bytes < 47 ? ' '.repeat(bytes - 39) : '');
-      expect(names).toEqual(bytes < 47 ? [] : [FILLED_HEADER.slice(0, bytes - 47)]);
-      expect(isFilled(frame.subarray(0, FILLED_FRONT_BYTES))).toBe(bytes > 39);
+      expect(names).toEqual(bytes < 47 ? [] : [PLACEHOLDER_HEADER.slice(0, bytes - 47)]);
+      expect(isPlaceholderFrame(frame.subarray(0, PLACEHOLDER_PREFIX_BYTES))).toBe(bytes > 39);
     },
   );
 
@@ -50,17 +50,19 @@ describe('an empty record in the place of a lost one', () => {
       fc.property(anyRecord, (record) => {
         const isBlank = record.key === null && Buffer.from(record.value).toString().trim() === '';
         fc.pre(!isBlank);
-        expect(isFilled(encodeFrame(record))).toBe(false);
+        expect(isPlaceholderFrame(encodeFrame(record))).toBe(false);
       }),
     );
     const plain = { offset: 1n, timestamp: 2n, key: null, value: Buffer.alloc(0) };
     const header = { key: Buffer.from('trace'), value: Buffer.from('a2f0') };
-    expect(isFilled(encodeFrame({ ...plain, headers: [] }))).toBe(false);
-    expect(isFilled(encodeFrame({ ...plain, headers: [header] }))).toBe(false);
-    const named = { key: Buffer.from(FILLED_HEADER), value: Buffer.from('  ') };
-    expect(isFilled(encodeFrame({ ...plain, headers: [named] }))).toBe(true);
-    expect(isFilled(encodeFrame({ ...plain, headers: [named, header] }))).toBe(false);
-    expect(isFilled(encodeFrame({ ...plain, key: Buffer.alloc(0), headers: [named] }))).toBe(false);
+    expect(isPlaceholderFrame(encodeFrame({ ...plain, headers: [] }))).toBe(false);
+    expect(isPlaceholderFrame(encodeFrame({ ...plain, headers: [header] }))).toBe(false);
+    const named = { key: Buffer.from(PLACEHOLDER_HEADER), value: Buffer.from('  ') };
+    expect(isPlaceholderFrame(encodeFrame({ ...plain, headers: [named] }))).toBe(true);
+    expect(isPlaceholderFrame(encodeFrame({ ...plain, headers: [named, header] }))).toBe(false);
+    expect(
+      isPlaceholderFrame(encodeFrame({ ...plain, key: Buffer.alloc(0), headers: [named] })),
+    ).toBe(false);
   });
 });
 
@@ -70,7 +72,7 @@ test('a walk finds them, also where they are larger than what it holds in memory
   const large = filled(8n, 5000);
   const file = Buffer.concat([filled(0n, 70), other, filled(6n, 41), filled(7n, 90), large, other]);
   const source = memorySource(file);
-  const found = new FilledRecords();
+  const found = new PlaceholderCollector();
   const options = { baseOffset: 0n, parse: true, filled: found };
   runToEnd(walkSteps(source, createKernel(1024), options));
   expect(found.stretches).toEqual([

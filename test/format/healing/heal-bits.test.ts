@@ -4,8 +4,8 @@ import { referenceCrc32 } from '../../../src/format/frame/crc32.js';
 import { encodeFrame } from '../../../src/format/frame/frame.js';
 import {
   healFrame,
-  type DamagedPlace,
-  type HealAnswer,
+  type CorruptRegion,
+  type HealResult,
 } from '../../../src/format/healing/heal-bits.js';
 import { memorySource } from '../../../src/format/scan/byte-source.js';
 import { anyRecord } from '../../helpers/records/arbitraries.js';
@@ -30,16 +30,16 @@ function flip(bytes: Buffer, ...bits: number[]): Buffer {
 function healBetween(
   damaged: Buffer,
   offset: bigint,
-  more: Partial<DamagedPlace> = {},
+  more: Partial<CorruptRegion> = {},
   limit = 4096,
-): HealAnswer {
+): HealResult {
   const before = frameOf(offset - 1n, 'before');
   const source = memorySource(Buffer.concat([before, damaged, frameOf(offset + 1n, 'after')]));
   const end = before.length + damaged.length;
   return healFrame(source, { position: before.length, end, offset, records: 1, ...more }, limit);
 }
 
-function heals(answer: HealAnswer, frame: Uint8Array): boolean {
+function heals(answer: HealResult, frame: Uint8Array): boolean {
   return answer.kind === 'healed' && Buffer.compare(answer.frame, frame) === 0;
 }
 

@@ -1,6 +1,6 @@
 import { describe, expect, test } from 'vitest';
 import { encodeFrame } from '../../../src/format/frame/frame.js';
-import { healStretch } from '../../../src/format/healing/heal-stretch.js';
+import { healRegion } from '../../../src/format/healing/heal-stretch.js';
 import { memorySource } from '../../../src/format/scan/byte-source.js';
 
 const frames = [0n, 1n, 2n, 3n].map((offset) =>
@@ -19,7 +19,7 @@ function kinds(
   });
   const bytes = Buffer.concat(damaged);
   const stretch = { position: 0, end: bytes.length, offset: 0n, records };
-  return Array.from(healStretch(memorySource(bytes), stretch), ({ place, answer }) => {
+  return Array.from(healRegion(memorySource(bytes), stretch), ({ place, result: answer }) => {
     const at = Number(place.offset);
     if (answer.kind === 'healed')
       expect(Buffer.compare(answer.frame, frames[at] ?? Buffer.alloc(0))).toBe(0);
@@ -56,6 +56,6 @@ describe('a stretch of damaged records', () => {
   test('never reads on past the records that are missing', () => {
     expect(kinds({ 0: [[40, 1]] }, 1)).toEqual(['0 none']);
     const stretch = { position: 0, end: 0, offset: 0n, records: 0 };
-    expect([...healStretch(memorySource(new Uint8Array(0)), stretch)]).toEqual([]);
+    expect([...healRegion(memorySource(new Uint8Array(0)), stretch)]).toEqual([]);
   });
 });

@@ -2,7 +2,7 @@ import fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
 import { referenceCrc32 } from '../../../src/format/frame/crc32.js';
 import { encodeFrame, type SegmentRecord } from '../../../src/format/frame/frame.js';
-import { spliceFrame, type SpliceAnswer } from '../../../src/format/healing/splice.js';
+import { spliceFrame, type SpliceResult } from '../../../src/format/healing/splice.js';
 import { frameWithChecksum } from '../../helpers/records/forced-checksum.js';
 import { randomBytes, randomFrom } from '../../helpers/records/random.js';
 
@@ -26,7 +26,7 @@ function inverted(frame: Buffer, ...ranges: [from: number, to: number][]): Buffe
   return copy;
 }
 
-function splice(versions: Uint8Array[], position = 0): SpliceAnswer {
+function splice(versions: Uint8Array[], position = 0): SpliceResult {
   return spliceFrame(
     versions.map((bytes) => ({ bytes, position })),
     OFFSET,
@@ -34,7 +34,7 @@ function splice(versions: Uint8Array[], position = 0): SpliceAnswer {
 }
 
 /** Puts the blocks together again from the very versions that they name. */
-function fromBlocks(answer: SpliceAnswer, versions: Uint8Array[]): Buffer {
+function fromBlocks(answer: SpliceResult, versions: Uint8Array[]): Buffer {
   if (answer.kind !== 'spliced') throw new Error(`not spliced: ${answer.kind}`);
   const pieces = answer.blocks.map(({ at, bytes, from }) => {
     const texts = from.map((version) =>

@@ -2,7 +2,7 @@ import { expect, it } from 'vitest';
 import { FRAME_HEADER_BYTES, KEY_LENGTH_AT, encodeFrame } from '../../../src/format/frame/frame.js';
 import { createPlainKernel } from '../../../src/format/kernel/plain-kernel.js';
 import { memorySource } from '../../../src/format/scan/byte-source.js';
-import { framesBehind } from '../../../src/format/scan/frames-behind.js';
+import { findFramesAfterCorruption } from '../../../src/format/scan/frames-behind.js';
 
 /** Records that are all alike but for their offsets. */
 const frames = Array.from({ length: 6 }, (_, n) =>
@@ -19,7 +19,7 @@ const frames = Array.from({ length: 6 }, (_, n) =>
 const bytesEach = frames[0]?.length ?? 0;
 
 function offsetsBehind(file: Buffer, from: number, due: bigint): bigint[] {
-  const found = framesBehind(memorySource(file), from, due, createPlainKernel());
+  const found = findFramesAfterCorruption(memorySource(file), from, due, createPlainKernel());
   return [...found].flatMap((frame) => (typeof frame === 'number' ? [] : frame.offset));
 }
 

@@ -6,8 +6,8 @@ import { createKernel } from '../../../src/format/kernel/create-kernel.js';
 import { runToEnd, walkSteps } from '../../../src/format/scan/walk.js';
 import {
   intervalOf,
-  judgeSidecar,
-  type SidecarJudgement,
+  assessSidecar,
+  type SidecarAssessment,
 } from '../../../src/format/sidecar/judge-sidecar.js';
 import { SidecarBuilder } from '../../../src/format/sidecar/sidecar.js';
 import { frames } from '../../helpers/clusters/copies.js';
@@ -22,9 +22,9 @@ function indexOf(file: Uint8Array, interval: number): SidecarBuilder {
   return sidecar;
 }
 
-function judge(sidecar: Uint8Array, file: Uint8Array): SidecarJudgement {
+function judge(sidecar: Uint8Array, file: Uint8Array): SidecarAssessment {
   const rebuilt = indexOf(file, intervalOf(sidecar));
-  return judgeSidecar(sidecar, rebuilt, memorySource(file), file.length);
+  return assessSidecar(sidecar, rebuilt, memorySource(file), file.length);
 }
 
 const file = frames(0, 20);
@@ -34,7 +34,7 @@ const positionOf = (at: number): bigint => entry(at).readBigUInt64BE(8);
 const count = right.length / 16;
 
 describe('an index of 200 bytes between entries', () => {
-  test.each<[string, Buffer, Partial<SidecarJudgement>]>([
+  test.each<[string, Buffer, Partial<SidecarAssessment>]>([
     ['as it is', right, { status: 'ok', entries: count }],
     [
       '16 zero bytes behind it',

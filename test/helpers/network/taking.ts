@@ -16,7 +16,7 @@ export function requestOf(
     access: login,
     topics: [],
     nodeName: null,
-    network: nodeNetwork({ silenceMs: 300, answerMs: 5000 }),
+    network: nodeNetwork({ idleMs: 300, totalMs: 5000 }),
     now: () => 1_790_000_000_000,
     sleep: (ms) => {
       waits.push(ms);

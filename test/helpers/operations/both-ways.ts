@@ -8,8 +8,8 @@ import type { AilingCluster, AilingSegment } from '../clusters/ailing-cluster.js
 import { writeRecords } from '../clusters/inventories.js';
 import { expect } from 'vitest';
 import type { StepKind } from '../../../src/policy/runbook/step.js';
-import { losesDamage } from '../../../src/policy/findings/segments/damage-cut-off.js';
-import { joined } from '../../../src/policy/common/offset-ranges.js';
+import { truncatesCorruption } from '../../../src/policy/findings/segments/damage-cut-off.js';
+import { mergeRanges } from '../../../src/policy/common/offset-ranges.js';
 import type {
   CopyDiagnosis,
   SegmentDiagnosis,
@@ -35,8 +35,8 @@ function adviceOf(segment: SegmentDiagnosis, { steps }: Diagnosis) {
   );
   const startLosses = steps.flatMap(({ loses = [] }) => loses);
   return {
-    copies: byNode(segment, (copy) => [copy.state, copy.need, losesDamage(copy)]),
-    lost: joined(segment.lost),
+    copies: byNode(segment, (copy) => [copy.state, copy.need, truncatesCorruption(copy)]),
+    lost: mergeRanges(segment.lost),
     atRisk: segment.atRisk,
     isInConflict: segment.conflictRecords > 0n,
     steps: [...new Set(ownSteps.map(({ kind }) => kind))],
@@ -71,7 +71,9 @@ export function expectSameBothWays(
     if (!isKnown(segment)) {
       // Incomplete evidence supports neither a healthy verdict nor additional losses.
       expect.soft(byInventory.summary.isHealthy, label).toBe(false);
-      expect.soft(joined([...truth.lost, ...segment.lost]), label).toEqual(joined(truth.lost));
+      expect
+        .soft(mergeRanges([...truth.lost, ...segment.lost]), label)
+        .toEqual(mergeRanges(truth.lost));
       continue;
     }
     expect.soft(adviceOf(segment, byInventory), label).toEqual(adviceOf(truth, byRoots));

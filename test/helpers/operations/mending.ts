@@ -4,13 +4,16 @@ import type { Disk } from '../../../src/disk/disk.js';
 import { nodeDisk } from '../../../src/disk/node-disk.js';
 import { fileStem } from '../../../src/format/layout/names.js';
 import { runToEnd } from '../../../src/format/scan/walk.js';
-import { endBegunRepair, type BegunWork } from '../../../src/engine/commit/begun-work.js';
-import { applyMend } from '../../../src/engine/rebuild/apply.js';
-import { prepareMendSteps } from '../../../src/engine/rebuild/prepare.js';
+import {
+  resumeInterruptedRepair,
+  type InterruptedChange,
+} from '../../../src/engine/commit/begun-work.js';
+import { applyRepair } from '../../../src/engine/rebuild/apply.js';
+import { prepareRepairSteps } from '../../../src/engine/rebuild/prepare.js';
 import type {
-  CopyMend,
-  MendFile,
-  MendPiece,
+  CopyRepairPlan,
+  RepairFilePlan,
+  RepairFilePart,
   SeenFile,
 } from '../../../src/policy/model/repair-plan.js';
 import {
@@ -109,7 +112,7 @@ export function donorOf(root: string): string {
 }
 
 export interface MendRun {
-  readonly begun: BegunWork | null;
+  readonly begun: InterruptedChange | null;
   readonly entry: string | null;
 }
 
@@ -122,16 +125,20 @@ export function mend(
 ): MendRun {
   const quiet = withoutProcesses(disk);
   const place = { directory: copy.directory, logRoot: copy.logRoot, segment: copy.segment };
-  const begun = endBegunRepair(quiet, place, { apply: true, assumeUnused: false, quarantine });
-  const prepared = runToEnd(prepareMendSteps(quiet, planNow(copy, scenario)));
-  return { begun, entry: applyMend(quiet, prepared, { quarantine, assumeUnused: false }) };
+  const begun = resumeInterruptedRepair(quiet, place, {
+    apply: true,
+    assumeUnused: false,
+    quarantine,
+  });
+  const prepared = runToEnd(prepareRepairSteps(quiet, planNow(copy, scenario)));
+  return { begun, entry: applyRepair(quiet, prepared, { quarantine, assumeUnused: false }) };
 }
 
 /** The plan for the copy as it stands. */
-export function planNow(copy: MadeCopy, scenario: MendScenario): CopyMend {
+export function planNow(copy: MadeCopy, scenario: MendScenario): CopyRepairPlan {
   const { directory, logRoot, segment, root } = copy;
   const { bases, end, active = false } = scenario;
-  const files = bases.map((base, at): MendFile => {
+  const files = bases.map((base, at): RepairFilePlan => {
     const to = bases[at + 1] ?? end;
     const name = `${fileStem(BigInt(base))}.log`;
     const bytes = frames(base, to);
@@ -169,13 +176,13 @@ export function planNow(copy: MadeCopy, scenario: MendScenario): CopyMend {
   };
 }
 
-function fromDonor(root: string, from: number, to: number): MendPiece {
+function fromDonor(root: string, from: number, to: number): RepairFilePart {
   const [position, bytes] = [frames(0, from).length, frames(from, to).length];
   const place = { path: donorOf(root), position, bytes };
   return { kind: 'range', ...place, firstOffset: BigInt(from), records: to - from };
 }
 
-function oneByOne(from: number, to: number): MendPiece[] {
+function oneByOne(from: number, to: number): RepairFilePart[] {
   return Array.from({ length: to - from }, (_, n) => {
     const bytes = frameOf(from + n);
     return { kind: 'bytes', bytes, firstOffset: BigInt(from + n), records: 1 };

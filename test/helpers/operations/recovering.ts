@@ -6,7 +6,7 @@ import { runToEnd } from '../../../src/format/scan/walk.js';
 import { resolveTargets } from '../../../src/engine/copies/file-targets.js';
 import { latestFirst, readManifest } from '../../../src/engine/quarantine/quarantine-manifest.js';
 import {
-  lookAtLastFileSteps,
+  planRecoverySteps,
   recoverAsPlanned,
   type RecoveredFileReport,
   type RecoverOptions,
@@ -49,7 +49,7 @@ export function recoverCopy(
     quarantine: join(root, 'quarantine'),
     ...options,
   };
-  const looked = runToEnd(lookAtLastFileSteps(quiet, target, all));
+  const looked = runToEnd(planRecoverySteps(quiet, target, all));
   return all.apply ? recoverAsPlanned(quiet, looked, all) : looked.report;
 }
 

@@ -1,6 +1,6 @@
 import type { Disk } from '../../../src/disk/disk.js';
 import { runToEnd } from '../../../src/format/scan/walk.js';
-import { clearLeftOvers } from '../../../src/engine/commit/left-overs.js';
+import { clearLeftovers } from '../../../src/engine/commit/left-overs.js';
 import { placeOf } from '../../../src/engine/copies/copy-targets.js';
 import { resolveTargets } from '../../../src/engine/copies/file-targets.js';
 import {
@@ -28,6 +28,6 @@ export function reindexCopy(
     ),
   );
   if (!report) throw errors[0];
-  if (apply) clearLeftOvers(quiet, placeOf(quiet, target), options, []);
+  if (apply) clearLeftovers(quiet, placeOf(quiet, target), options, []);
   return report;
 }

@@ -2,13 +2,13 @@ import { existsSync, mkdirSync, readFileSync, readdirSync, rmSync, writeFileSync
 import { basename, join } from 'node:path';
 import type { Disk } from '../../../src/disk/disk.js';
 import { nodeDisk } from '../../../src/disk/node-disk.js';
-import { filledFrames } from '../../../src/format/healing/filled-record.js';
+import { encodePlaceholders } from '../../../src/format/healing/filled-record.js';
 import { runToEnd } from '../../../src/format/scan/walk.js';
 import { resolveDonors } from '../../../src/engine/assess/donors.js';
-import type { JudgedSegment } from '../../../src/engine/assess/judged-segment.js';
-import { judgeSegmentSteps } from '../../../src/engine/assess/judge-segment.js';
-import type { CopyMend } from '../../../src/policy/model/repair-plan.js';
-import { NO_REMAKING } from '../../../src/policy/model/made-record.js';
+import type { SegmentRepairPlan } from '../../../src/engine/assess/judged-segment.js';
+import { readAndAssessSteps } from '../../../src/engine/assess/judge-segment.js';
+import type { CopyRepairPlan } from '../../../src/policy/model/repair-plan.js';
+import { NO_RECONSTRUCTION } from '../../../src/policy/model/made-record.js';
 import type { Seal } from '../../../src/policy/seal/seal-decision.js';
 import type { DamagedCluster } from '../clusters/damaged-cluster.js';
 import { naiveFrames } from '../records/naive-resync.js';
@@ -19,15 +19,15 @@ export function judgeCluster(
   seal: Seal | null,
   prefer: string | null = null,
   disk: Disk = nodeDisk,
-  remaking = NO_REMAKING,
-): JudgedSegment {
+  remaking = NO_RECONSTRUCTION,
+): SegmentRepairPlan {
   const { segment, roots, donors } = cluster;
   const copies = [...roots]
     .map(([node, logRoot]) => {
       const directory = join(logRoot, segment);
       const exists = existsSync(directory);
-      const place = { node, logRoot, directory, exists, early: null };
-      return { ...place, skipped: null, obstacle: null, barred: null, begun: null };
+      const place = { node, logRoot, directory, exists, cachedListing: null };
+      return { ...place, skipped: null, readError: null, writeError: null, begun: null };
     })
     .filter(({ exists }) => exists || seal !== null);
   const task = {
@@ -42,18 +42,18 @@ export function judgeCluster(
     remaking,
     out: null,
   };
-  return runToEnd(judgeSegmentSteps(disk, task));
+  return runToEnd(readAndAssessSteps(disk, task));
 }
 
 /** Writes a plan's log files as plainly as can be, all copies' bytes read before the first is changed. */
-export function carryOut(mends: readonly CopyMend[]): void {
+export function carryOut(mends: readonly CopyRepairPlan[]): void {
   const files = mends.flatMap(({ directory, files }) =>
     files.map(({ name, pieces }) => {
       const bytes = pieces.map((piece) =>
         piece.kind === 'bytes'
           ? piece.bytes
           : piece.kind === 'filled'
-            ? Buffer.concat([...filledFrames(piece)])
+            ? Buffer.concat([...encodePlaceholders(piece)])
             : readFileSync(piece.path).subarray(piece.position, piece.position + piece.bytes),
       );
       return { path: join(directory, name), bytes: Buffer.concat(bytes) };

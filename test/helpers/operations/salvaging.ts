@@ -6,7 +6,7 @@ import { framesOf, rawFrames } from '../../../src/operations/salvage/frame-span.
 import type { SalvageFindings } from '../../../src/operations/salvage/ledger.js';
 import { resolveSalvageInput } from '../../../src/operations/salvage/salvage-input.js';
 import { salvage as salvageFiles } from '../../../src/operations/salvage/salvage.js';
-import type { OffsetRange } from '../../../src/policy/sequence/split-run.js';
+import type { OffsetFilter } from '../../../src/policy/sequence/split-run.js';
 import { logName, writeLog } from '../clusters/log-files.js';
 import { tempDirectory } from '../disk/temp.js';
 
@@ -22,7 +22,7 @@ export async function salvage(
   file: Uint8Array | readonly [baseOffset: number, bytes: Uint8Array][],
   includeOutOfSequence = false,
   baseOffset: bigint | null = null,
-  range: OffsetRange = { from: null, to: null },
+  range: OffsetFilter = { from: null, to: null },
   healBits = false,
 ): Promise<Salvaged> {
   const directory = join(tempDirectory(), 'events-r0-s0');

@@ -3,7 +3,7 @@ import { dirname, join } from 'node:path';
 import type { Disk } from '../../../src/disk/disk.js';
 import { nodeDisk } from '../../../src/disk/node-disk.js';
 import type { Clock } from '../../../src/operations/scrub/clock.js';
-import type { ScrubAnswer } from '../../../src/operations/scrub/scrub-answer.js';
+import type { ScrubResult } from '../../../src/operations/scrub/scrub-answer.js';
 import { ScrubRun, type ScrubRequest } from '../../../src/operations/scrub/scrub.js';
 import { tempDirectory } from '../disk/temp.js';
 import { framesOf, logName, writeLog } from '../clusters/log-files.js';
@@ -61,12 +61,12 @@ export async function scrubbed(
   root: string,
   statePath: string,
   options: Partial<ScrubRequest> & { readonly disk?: Disk } = {},
-): Promise<ScrubAnswer> {
+): Promise<ScrubResult> {
   const { disk = nodeDisk, ...request } = options;
   const run = new ScrubRun(disk, requestFor(root, statePath, request));
   try {
     await run.work();
-    return run.answer();
+    return run.result();
   } finally {
     run.close();
   }

@@ -1,6 +1,6 @@
 import { existsSync } from 'node:fs';
 import { join } from 'node:path';
-import { framesBehind } from '../../../src/format/scan/frames-behind.js';
+import { findFramesAfterCorruption } from '../../../src/format/scan/frames-behind.js';
 import { memorySource } from '../../../src/format/scan/byte-source.js';
 import { createPlainKernel } from '../../../src/format/kernel/plain-kernel.js';
 import { readPlainCopy } from './independent.js';
@@ -28,7 +28,7 @@ export function heldIn(directory: string): Held | null {
     const rest = bytes.subarray(valid);
     if (rest.length === 0 || (rest.length >= 2 && rest.every((byte) => byte === 0))) continue;
     const due = BigInt(base) + BigInt(records);
-    const frames = framesBehind(memorySource(bytes), valid, due, createPlainKernel());
+    const frames = findFramesAfterCorruption(memorySource(bytes), valid, due, createPlainKernel());
     for (const frame of frames) {
       if (typeof frame === 'number') continue;
       add(found, frame.offset, bytes.subarray(frame.position, frame.position + frame.bytes));

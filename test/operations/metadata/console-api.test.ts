@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
 import { parse } from 'lossless-json';
-import { takeMetadata } from '../../../src/operations/metadata/take-metadata.js';
+import { fetchMetadata } from '../../../src/operations/metadata/take-metadata.js';
 import { activeJson, sealedJson, topicJson } from '../../helpers/clusters/snapshots.js';
 import { playNode, type PlayedNode } from '../../helpers/network/played-node.js';
 import { requestOf } from '../../helpers/network/taking.js';
@@ -27,7 +27,7 @@ interface Told {
 
 /** What a node told of its first topic, and what both routes tell. */
 async function takenFrom(node: PlayedNode): Promise<Told> {
-  const { topics, errors } = await takeMetadata(requestOf(node));
+  const { topics, errors } = await fetchMetadata(requestOf(node));
   expect(errors).toEqual([]);
   return parse(topics[0]?.text ?? '', null, Number) as Told;
 }
@@ -76,7 +76,7 @@ test('a topic that changes under every reading is named', async () => {
     if (path.includes('/segments')) node.topics.set('events', growing(4 + pages));
     return false;
   };
-  const { topics, errors } = await takeMetadata(requestOf(node));
+  const { topics, errors } = await fetchMetadata(requestOf(node));
   expect(topics).toEqual([]);
   expect(errors[0]?.message).toMatch(/changed during every reading/);
 });
@@ -91,7 +91,7 @@ test('a console that has not seen the control plane lists nothing that can be be
     answer.end('<html>');
     return true;
   };
-  await expect(takeMetadata(requestOf(node))).rejects.toMatchObject({ exitCode: 3 });
+  await expect(fetchMetadata(requestOf(node))).rejects.toMatchObject({ exitCode: 3 });
 });
 
 test('a page that fails where it ends at a segment of a foreign name: others end elsewhere', async () => {

@@ -4,7 +4,7 @@ import { expect, test } from 'vitest';
 import { nodeDisk } from '../../../src/disk/node-disk.js';
 import { encodeFrame } from '../../../src/format/frame/frame.js';
 import { listCopyFiles } from '../../../src/engine/copies/copy-files.js';
-import { takesBatches } from '../../../src/engine/copies/root-release.js';
+import { supportsBatches } from '../../../src/engine/copies/root-release.js';
 import { segmentFiles } from '../../../src/store/segment-files.js';
 import { SegmentReader } from '../../../src/store/segment-reader.js';
 import { runHere } from '../../helpers/cli/following.js';
@@ -106,7 +106,7 @@ test.each(CASES)('recovers every intact batch, with %s: cluster %i', async (vari
       expect((await run('inspect', '--json', copy)).stdout, repair.what).not.toContain(
         '"format": "record"',
       );
-      expect(takesBatches(nodeDisk, dirname(copy))).toBe(true);
+      expect(supportsBatches(nodeDisk, dirname(copy))).toBe(true);
     }
     if (existsSync(quarantine))
       await run(

@@ -1,8 +1,8 @@
 import { existsSync, mkdirSync, readdirSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
 import { describe, expect, it } from 'vitest';
-import type { JudgedSegment } from '../../../src/engine/assess/judged-segment.js';
-import type { CopyMend } from '../../../src/policy/model/repair-plan.js';
+import type { SegmentRepairPlan } from '../../../src/engine/assess/judged-segment.js';
+import type { CopyRepairPlan } from '../../../src/policy/model/repair-plan.js';
 import { makeDamagedCluster, type DamagedCluster } from '../../helpers/clusters/damaged-cluster.js';
 import { faultStream, misdirectWrite } from '../../helpers/ledger/faults.js';
 import { checkSeed, isUnverified, offsetsInPlace } from '../../helpers/ledger/ledger.js';
@@ -52,7 +52,7 @@ async function eachCluster(
 /** A displaced record may be reported as unverified. A record at its original position may not. */
 function excusedOffsets(
   cluster: DamagedCluster,
-  result: JudgedSegment,
+  result: SegmentRepairPlan,
 ): (offset: bigint) => boolean {
   const inPlace = offsetsInPlace(cluster, allFiles(cluster));
   return (offset) => !inPlace.has(offset) && isUnverified(result, offset);
@@ -69,7 +69,7 @@ function versionsByOffset(cluster: DamagedCluster): Map<bigint, Set<string>> {
   return versions;
 }
 
-function mendsOf({ copies }: JudgedSegment): CopyMend[] {
+function mendsOf({ copies }: SegmentRepairPlan): CopyRepairPlan[] {
   return copies.flatMap(({ judgement }) => judgement?.mend ?? []);
 }
 

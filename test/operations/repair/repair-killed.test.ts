@@ -3,10 +3,10 @@ import { join } from 'node:path';
 import { expect, it } from 'vitest';
 import type { Disk } from '../../../src/disk/disk.js';
 import { nodeDisk } from '../../../src/disk/node-disk.js';
-import type { RepairAnswer } from '../../../src/operations/repair/repair-answer.js';
+import type { RepairResult } from '../../../src/operations/repair/repair-answer.js';
 import { repair } from '../../../src/operations/repair/repair.js';
 import { restoreEntries } from '../../../src/operations/restore/restore-entries.js';
-import { NO_REMAKING } from '../../../src/policy/model/made-record.js';
+import { NO_RECONSTRUCTION } from '../../../src/policy/model/made-record.js';
 import { inProcessRunner } from '../../../src/engine/runtime/jobs.js';
 import { frames } from '../../helpers/clusters/copies.js';
 import { withoutProcesses } from '../../helpers/disk/quiet-disk.js';
@@ -27,7 +27,7 @@ function run(
   place: string,
   apply = true,
   quarantine: string | null = 'kept',
-): Promise<RepairAnswer> {
+): Promise<RepairResult> {
   const request = {
     nodes: ['n1', 'n2'].map((node) => ({ node: `malachi@${node}`, root: join(place, node) })),
     metadata: [join(place, 'topics.json')],
@@ -35,7 +35,7 @@ function run(
     donors: [],
     prefer: null,
     without: [],
-    remaking: NO_REMAKING,
+    remaking: NO_RECONSTRUCTION,
     maxMend: null,
     apply,
     quarantine: quarantine === null ? null : join(place, quarantine),

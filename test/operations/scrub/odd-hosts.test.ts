@@ -100,7 +100,7 @@ describe('a journal with a bit that flipped', () => {
     const key = run.state.table.rowBytes(0).subarray(0, 16);
     for (let n = 0; n < 4; n++) {
       const row = run.state.table.rowBytes(n);
-      run.note({
+      run.append({
         row: row.toString('base64'),
         key: row.toString('hex', 0, 16),
         node: 'malachi@n1',

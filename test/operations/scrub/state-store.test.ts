@@ -54,7 +54,7 @@ const FILES = 4;
 function work(disk: Disk, path: string, upTo: (noted: number) => void = () => undefined): void {
   const store = StateStore.open(disk, path, new TestClock());
   for (let n = store.state.table.count; n < FILES; n++) {
-    store.note(entryOf(n));
+    store.append(entryOf(n));
     upTo(n + 1);
   }
   store.save();
@@ -134,7 +134,7 @@ test('a state that is cut anywhere, damaged, or of another version is kept aside
 test('a journal whose last line is cut gives all the lines before it', () => {
   const path = join(tempDirectory(), 'state');
   const store = StateStore.open(nodeDisk, path, new TestClock());
-  for (let n = 0; n < 3; n++) store.note(entryOf(n));
+  for (let n = 0; n < 3; n++) store.append(entryOf(n));
   store.close();
   const journal = `${path}.journal`;
   truncateSync(journal, readFileSync(journal).length - 5);

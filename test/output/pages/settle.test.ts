@@ -1,7 +1,7 @@
 import { Chalk } from 'chalk';
 import { describe, expect, test } from 'vitest';
 import type { SealResult } from '../../../src/operations/settle/seal-result.js';
-import type { SettleAnswer } from '../../../src/operations/settle/settle.js';
+import type { SettleResult } from '../../../src/operations/settle/settle.js';
 import type { CommandCall } from '../../../src/policy/common/command-call.js';
 import { renderRestoration } from '../../../src/output/pages/restore.js';
 import { renderSettling } from '../../../src/output/pages/settle.js';
@@ -35,7 +35,7 @@ const trimmed: SealResult = {
   error: null,
 };
 
-function answerWith(results: SealResult[], more: Partial<SettleAnswer> = {}): SettleAnswer {
+function answerWith(results: SealResult[], more: Partial<SettleResult> = {}): SettleResult {
   const count = (outcome: string): number =>
     results.filter((result) => result.outcome === outcome).length;
   return {
@@ -192,11 +192,11 @@ describe('what settle tells a person', () => {
   });
 
   test('a dry run says what would be, and that without a quarantine it is gone for good', () => {
-    const dry = renderSettling(answerWith([trimmed]), { call, style, keepsNothing: true });
+    const dry = renderSettling(answerWith([trimmed]), { call, style, quarantineDisabled: true });
     expect(dry).toContain(
       'Dry run, nothing was changed: 1 copy: 1 would be trimmed. Nothing is kept: the\ncut is gone for good.\n',
     );
-    const asking = renderSettling(answerWith([trimmed]), { call, style, asks: true });
+    const asking = renderSettling(answerWith([trimmed]), { call, style, willPrompt: true });
     expect(asking).not.toContain('To do it');
     expect(asking).toContain('1 copy: 1 would be trimmed.\n');
     expect(asking).not.toContain('Dry run');

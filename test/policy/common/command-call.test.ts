@@ -1,8 +1,8 @@
 import { expect, test } from 'vitest';
-import { callWords, metadataCall } from '../../../src/policy/common/command-call.js';
+import { commandArgv, metadataCall } from '../../../src/policy/common/command-call.js';
 
 const typed = (...given: Parameters<typeof metadataCall>): string =>
-  callWords(metadataCall(...given)).join(' ');
+  commandArgv(metadataCall(...given)).join(' ');
 
 test('the line asks the first node whose name tells its host', () => {
   expect(typed(['lone', 'malachi@n1.example.org', 'malachi@n2'])).toBe(

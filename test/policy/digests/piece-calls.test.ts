@@ -1,12 +1,12 @@
 import { expect, test } from 'vitest';
 import {
   filesToCopy,
-  mendingCall,
-  salvagingWords,
-  type SegmentPiece,
+  remoteRepairCall,
+  salvageCommands,
+  type SegmentExport,
 } from '../../../src/policy/digests/piece-calls.js';
 
-const forN2: SegmentPiece = {
+const forN2: SegmentExport = {
   segment: 'bills-r0-s1',
   for: 'malachi@n2',
   from: 'malachi@n1',
@@ -22,7 +22,7 @@ const run = '20261217T185317.346Z';
 const FILE = '/srv/malachi-pieces/bills-r0-s1.30-49.malachi@n1.20261217T185317.346Z.log';
 
 test('what two nodes lack is got out once, beside the log root', () => {
-  expect(salvagingWords({ pieces: [forN2, { ...forN2, for: 'malachi@n3' }], run })).toEqual([
+  expect(salvageCommands({ pieces: [forN2, { ...forN2, for: 'malachi@n3' }], run })).toEqual([
     [
       'malachi',
       'salvage',
@@ -49,7 +49,7 @@ test('metadata of one name, and from a pipe, is told apart in the one directory 
   ]);
   const pieces = { pieces: [forN2], run };
   const copy = { node: 'malachi@n2', root: '/data/n2', segment: 'bills-r0-s1', ...pieces };
-  const { options = [] } = mendingCall(copy, shared);
+  const { options = [] } = remoteRepairCall(copy, shared);
   const valuesOf = (name: string): unknown[] =>
     options.flatMap(({ flag, value }) => (flag === name ? [value] : []));
   expect(valuesOf('--metadata')).toEqual([

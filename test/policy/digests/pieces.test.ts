@@ -1,14 +1,14 @@
 import { expect, test } from 'vitest';
 import { sumOf } from '../../../src/basics/lists.js';
-import { mendingByDigests } from '../../../src/policy/digests/mending-by-digests.js';
-import type { Giver } from '../../../src/policy/digests/pieces.js';
-import type { Mending } from '../../../src/policy/assess/mending.js';
-import { NO_MARKERS, aimOf } from '../../../src/policy/model/question.js';
+import { previewRepairFromDigests } from '../../../src/policy/digests/mending-by-digests.js';
+import type { ExportSource } from '../../../src/policy/digests/pieces.js';
+import type { RepairPreview } from '../../../src/policy/assess/mending.js';
+import { NO_MARKERS, segmentTargetOf } from '../../../src/policy/model/question.js';
 
 const seal = { startOffset: 0n, endOffset: 30n, byteSize: 1500n };
 
 /** A copy of one sound file, which should hold thirty records. @param parts first, last, and a digest. */
-function copy(node: string, ...parts: [number, number, string][]): Giver {
+function copy(node: string, ...parts: [number, number, string][]): ExportSource {
   const ranges = parts.map(([first, last, sha256]) => {
     const records = last - first + 1;
     return { first: BigInt(first), last: BigInt(last), records, bytes: 50 * records, sha256 };
@@ -24,7 +24,7 @@ function copy(node: string, ...parts: [number, number, string][]): Giver {
   };
 }
 
-function chainOf(records: number): Pick<Giver, 'holding' | 'scanned'> {
+function chainOf(records: number): Pick<ExportSource, 'holding' | 'scanned'> {
   const bytes = 50 * records;
   const file = { baseOffset: 0n, records };
   const sizes = {
@@ -61,7 +61,7 @@ function chainOf(records: number): Pick<Giver, 'holding' | 'scanned'> {
   };
 }
 
-function mending(...givers: Giver[]): Mending {
+function mending(...givers: ExportSource[]): RepairPreview {
   const copies = givers.map((content) => ({
     ...NO_MARKERS,
     node: content.node,
@@ -69,10 +69,10 @@ function mending(...givers: Giver[]): Mending {
     refusal: null,
     content,
   }));
-  return mendingByDigests(copies, { ...aimOf(null, [], []), seal });
+  return previewRepairFromDigests(copies, { ...segmentTargetOf(null, [], []), seal });
 }
 
-function told(...copies: Giver[]): string[] {
+function told(...copies: ExportSource[]): string[] {
   return mending(...copies).pieces.map(({ for: node, from, reason, firstOffset, lastOffset }) => {
     return `${node} ${reason} ${firstOffset}-${lastOffset} from ${from}`;
   });

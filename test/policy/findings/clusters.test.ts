@@ -2,7 +2,7 @@ import { writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { expect, test } from 'vitest';
 import type { CopyState } from '../../../src/policy/assess/copy-state.js';
-import { wordOf } from '../../../src/policy/findings/finding.js';
+import { displayName } from '../../../src/policy/findings/finding.js';
 import { COPY_FINDINGS, SEGMENT_FINDINGS } from '../../../src/policy/findings/kinds.js';
 import { findExplanation } from '../../../src/output/explanations/index.js';
 import { NODES, RECORD_BYTES, SmallCluster, recordsOf } from '../../helpers/cli/small-cluster.js';
@@ -81,11 +81,11 @@ test.each(Object.entries(OF_COPIES))(
     const { others = 'good' } = proof;
     expect(copies).toMatchObject([{ state }, { state: others }, { state: others }]);
     expect(cluster.text(`explain ${name}`, options)).toMatch(
-      new RegExp(`malachi@n1: ${kind.story('[^.]*records')}`),
+      new RegExp(`malachi@n1: ${kind.describeCopy('[^.]*records')}`),
     );
     for (const command of ['diagnose', 'report --format markdown --out -']) {
       expect(cluster.text(command, options)).toMatch(
-        new RegExp(`n1[^a-z]+(${wordOf(kind)}|${state})`),
+        new RegExp(`n1[^a-z]+(${displayName(kind)}|${state})`),
       );
     }
     expect(findExplanation(state)).toBe(kind);

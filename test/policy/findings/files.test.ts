@@ -10,7 +10,7 @@ import {
   findingsIn,
   type FileFindingKey,
 } from '../../../src/policy/findings/kinds.js';
-import { wordOf } from '../../../src/policy/findings/finding.js';
+import { displayName } from '../../../src/policy/findings/finding.js';
 import { findExplanation } from '../../../src/output/explanations/index.js';
 import { malachi } from '../../helpers/cli/cli.js';
 import { schemaFaults } from '../../helpers/cli/schema.js';
@@ -100,9 +100,9 @@ test.each(FILE_FINDING_KEYS)(
       COMMANDS.map((command) => Number(!passedBy.includes(command))),
     ]);
     const { stdout } = run('inspect c/a');
-    expect(stdout).toContain(`\n${wordOf(kind)} c/a/t-r0-s0/`);
-    expect(findExplanation(wordOf(kind))).toBe(kind);
-    const word = wordOf(kind).replaceAll(' ', '_');
+    expect(stdout).toContain(`\n${displayName(kind)} c/a/t-r0-s0/`);
+    expect(findExplanation(displayName(kind))).toBe(kind);
+    const word = displayName(kind).replaceAll(' ', '_');
     const answerOf = (line: string): unknown => {
       const answer = run(`${line} --json`).stdout;
       expect(schemaFaults(answer)).toEqual([]);

@@ -1,15 +1,15 @@
 import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { NameList } from '../../../src/policy/scrub/name-list.js';
-import { surelyDue, WaitingFiles, type WaitingFile } from '../../../src/policy/scrub/order.js';
-import { LEAST_RATE, MAX_READ_BYTES, Pace } from '../../../src/policy/scrub/pace.js';
+import { surelyDue, FileQueue, type QueuedFile } from '../../../src/policy/scrub/order.js';
+import { LEAST_RATE, MAX_READ_BYTES, RateLimiter } from '../../../src/policy/scrub/pace.js';
 
 test('in any second at most 1.05 of the rate is read, in reads of 1 MiB or less, and the rate is kept up', () => {
   const rates = fc.integer({ min: LEAST_RATE, max: 2 ** 31 });
   const gaps = fc.array(fc.double({ min: 0, max: 60, noNaN: true }), { minLength: 1 });
   fc.assert(
     fc.property(rates, gaps, (rate, lateness) => {
-      const pace = new Pace(rate);
+      const pace = new RateLimiter(rate);
       expect(pace.pieceBytes).toBeLessThanOrEqual(MAX_READ_BYTES);
       const reads: { at: number; bytes: number }[] = [];
       let now = 0;
@@ -45,8 +45,8 @@ const files = fc.array(
   { maxLength: 200 },
 );
 
-function comesFirst(a: WaitingFile, b: WaitingFile): number {
-  const order = (file: WaitingFile) => [file.suspect ? -1 : file.turn, file.tie, file.copy];
+function comesFirst(a: QueuedFile, b: QueuedFile): number {
+  const order = (file: QueuedFile) => [file.suspect ? -1 : file.turn, file.tie, file.copy];
   const difference = order(a).map((part, at) => part - (order(b)[at] ?? 0));
   return difference.find((part) => part !== 0) ?? (a.baseOffset < b.baseOffset ? -1 : 1);
 }
@@ -54,8 +54,8 @@ function comesFirst(a: WaitingFile, b: WaitingFile): number {
 test('suspect files come first, then those never checked, then the longest unchecked, whenever they are added', () => {
   fc.assert(
     fc.property(files, fc.array(fc.boolean()), (all, takes) => {
-      const waiting = new WaitingFiles();
-      const expected: WaitingFile[] = [];
+      const waiting = new FileQueue();
+      const expected: QueuedFile[] = [];
       const takeOne = (): void => {
         const first = expected.sort(comesFirst).shift();
         const found = waiting.first();

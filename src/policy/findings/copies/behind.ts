@@ -1,5 +1,5 @@
-import { hasFalseFrames } from '../../model/copy-holding.js';
-import { LARGEST_HOLE } from '../../common/offset-ranges.js';
+import { hasInvalidFrames } from '../../model/copy-holding.js';
+import { MAX_GAP_RECORDS } from '../../common/offset-ranges.js';
 import type { UnsealedCopy, CopyFinding } from '../copy-facts.js';
 
 export const behindCopy: CopyFinding = {
@@ -10,16 +10,16 @@ export const behindCopy: CopyFinding = {
   next: 'Resync the copies before starting any node. Run the repair that "malachi diagnose" prints.',
   tone: 'work',
   meaning: 'The segment is active, and another copy has more records.',
-  story: (records) => `${records}, fewer than another copy`,
-  holdsOfCopy: (facts) =>
+  describeCopy: (records) => `${records}, fewer than another copy`,
+  appliesToCopy: (facts) =>
     facts.kind === 'unsealed' && facts.copy.status !== 'bad_index' && endsBeforeAnother(facts),
 };
 
 function endsBeforeAnother({ copy, copies }: UnsealedCopy): boolean {
   return [...copies.values()].some((other) => {
     // A copy with out-of-sequence records has no reliable end offset.
-    if (other.nextOffset === null || other.files.some(hasFalseFrames)) return false;
-    if (other.gaps.some(({ first, last }) => last - first >= LARGEST_HOLE)) return false;
+    if (other.nextOffset === null || other.files.some(hasInvalidFrames)) return false;
+    if (other.gaps.some(({ first, last }) => last - first >= MAX_GAP_RECORDS)) return false;
     return copy.nextOffset === null ? other.nextOffset > 0n : other.nextOffset > copy.nextOffset;
   });
 }

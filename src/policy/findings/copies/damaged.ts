@@ -1,6 +1,6 @@
 import { isDamage } from '../../../format/scan/tail.js';
-import { hasFalseFrames } from '../../model/copy-holding.js';
-import { standingIn, type UnsealedCopy, type CopyFinding } from '../copy-facts.js';
+import { hasInvalidFrames } from '../../model/copy-holding.js';
+import { sealStatusOf, type UnsealedCopy, type CopyFinding } from '../copy-facts.js';
 import type { Legend } from '../finding.js';
 
 /** `compare` uses "damaged" in a broader sense. */
@@ -19,15 +19,15 @@ export const damagedCopy: CopyFinding = {
   next: 'Run "malachi repair" with the other replicas. If there are none, export the intact records with "malachi salvage".',
   tone: 'bad',
   meaning: 'The copy has records that are corrupt or do not match the metadata.',
-  story: (records) => `corrupt after ${records}`,
-  holdsOfCopy: (facts) =>
-    facts.kind === 'unsealed' ? isDamaged(facts) : standingIn(facts) === 'damaged',
+  describeCopy: (records) => `corrupt after ${records}`,
+  appliesToCopy: (facts) =>
+    facts.kind === 'unsealed' ? isDamaged(facts) : sealStatusOf(facts) === 'damaged',
 };
 
 function isDamaged({ copy, startOffset }: UnsealedCopy): boolean {
   const { status, unfinishedWrite, gaps, files, firstOffset } = copy;
   if (isDamage(status) && !unfinishedWrite) return true;
-  if (gaps.length > 0 || files.some(hasFalseFrames)) return true;
+  if (gaps.length > 0 || files.some(hasInvalidFrames)) return true;
   // A copy that starts late is classified as short.
   if (startOffset !== null && firstOffset !== null && firstOffset !== startOffset)
     return firstOffset < startOffset;

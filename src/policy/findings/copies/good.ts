@@ -1,4 +1,4 @@
-import { standingIn, type CopyFinding } from '../copy-facts.js';
+import { sealStatusOf, type CopyFinding } from '../copy-facts.js';
 
 export const goodCopy: CopyFinding = {
   term: 'good',
@@ -8,6 +8,6 @@ export const goodCopy: CopyFinding = {
   next: 'Nothing. Keep this copy until the other copies are good too.',
   tone: 'good',
   meaning: 'The copy has all expected records.',
-  story: (records) => `good, ${records}`,
-  holdsOfCopy: (facts) => facts.kind === 'unsealed' || standingIn(facts) === 'good',
+  describeCopy: (records) => `good, ${records}`,
+  appliesToCopy: (facts) => facts.kind === 'unsealed' || sealStatusOf(facts) === 'good',
 };

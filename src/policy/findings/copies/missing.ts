@@ -1,4 +1,4 @@
-import { standingIn, type CopyFinding } from '../copy-facts.js';
+import { sealStatusOf, type CopyFinding } from '../copy-facts.js';
 
 export const missingCopy: CopyFinding = {
   term: 'missing',
@@ -8,9 +8,9 @@ export const missingCopy: CopyFinding = {
   next: 'Check that the volume is mounted. Run "malachi diagnose" before starting the node.',
   tone: 'bad',
   meaning: 'The copy has no log file.',
-  story: () => 'missing',
-  holdsOfCopy: (facts) =>
+  describeCopy: () => 'missing',
+  appliesToCopy: (facts) =>
     facts.kind === 'unsealed'
       ? facts.copy.status === 'missing' || facts.copy.status === 'empty'
-      : standingIn(facts) === 'missing',
+      : sealStatusOf(facts) === 'missing',
 };

@@ -9,7 +9,7 @@ export const orphanedFenceCopy: CopyFinding = {
   next: 'Let the control plane seal the segment (see seal). malachi does not remove the fence.',
   tone: 'work',
   meaning: 'The primary refuses appends although the segment is active.',
-  story: (records) => `${records}, fenced although it is the active primary`,
-  holdsOfCopy: (facts) =>
+  describeCopy: (records) => `${records}, fenced although it is the active primary`,
+  appliesToCopy: (facts) =>
     facts.kind === 'unsealed' && facts.isPrimary && facts.copy.fenced === true,
 };

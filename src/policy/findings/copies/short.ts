@@ -1,7 +1,7 @@
 import { FORMATS } from '../../../format/frame-format.js';
 import { isDamage } from '../../../format/scan/tail.js';
 import { standingOfSize } from '../../seal/seal-standing.js';
-import { standingIn, type CopyFinding } from '../copy-facts.js';
+import { sealStatusOf, type CopyFinding } from '../copy-facts.js';
 import type { FileFacts } from '../file-facts.js';
 import type { SealedFinding } from '../finding.js';
 import { changesIn } from '../logs/changed.js';
@@ -20,11 +20,11 @@ export const shortCopy: CopyFinding & SealedFinding = {
     '--metadata FILE". Alternatively, let the node backfill once "malachi diagnose" reports that starting is safe.',
   tone: 'bad',
   meaning: 'The copy is shorter than the sealed length.',
-  story: (records) => `ends after ${records}`,
-  holdsOfCopy: (facts) =>
+  describeCopy: (records) => `ends after ${records}`,
+  appliesToCopy: (facts) =>
     facts.kind === 'unsealed'
       ? startsLate(facts.copy.firstOffset, facts.startOffset)
-      : standingIn(facts) === 'short',
+      : sealStatusOf(facts) === 'short',
   // A file truncated since the last check is already reported as changed.
   flaws: (facts) => (changesIn(facts).length > 0 ? [] : shortfallOf(facts)),
 };
@@ -38,7 +38,7 @@ function startsLate(firstOffset: bigint | null, startOffset: bigint | null): boo
 function shortfallOf({ file, end }: SealedFacts): Flaw[] {
   if (end?.kind !== 'seal' && end?.kind !== 'next_segment') return [];
   const { classification, validBytes, nextOffset } = file;
-  const lack = end.kind === 'seal' ? lackAtSeal(file, end) : null;
+  const lack = end.kind === 'seal' ? shortfallAgainstSeal(file, end) : null;
   if (isDamage(classification) || nextOffset >= end.endOffset) {
     return lack === null ? [] : [{ position: null, offset: null, detail: lack }];
   }
@@ -48,7 +48,7 @@ function shortfallOf({ file, end }: SealedFacts): Flaw[] {
 }
 
 /** Checks the sealed size and start offset. File sizes are not comparable in the batch format. */
-function lackAtSeal(
+function shortfallAgainstSeal(
   file: FileFacts,
   { seal, firstOffset, bytesBefore }: ExpectedEnd & { readonly kind: 'seal' },
 ): string | null {

@@ -1,4 +1,4 @@
-import { standingIn, type CopyFinding } from '../copy-facts.js';
+import { sealStatusOf, type CopyFinding } from '../copy-facts.js';
 
 export const unknownCopy: CopyFinding = {
   term: 'unknown',
@@ -10,6 +10,6 @@ export const unknownCopy: CopyFinding = {
     'Fix any read errors. If the disk is permanently lost, run diagnose with --without NODE.',
   tone: 'unknown',
   meaning: 'The copy was not supplied or could not be read.',
-  story: () => 'not supplied or unreadable',
-  holdsOfCopy: (facts) => facts.kind === 'unread' || standingIn(facts) === 'unknown',
+  describeCopy: () => 'not supplied or unreadable',
+  appliesToCopy: (facts) => facts.kind === 'unread' || sealStatusOf(facts) === 'unknown',
 };

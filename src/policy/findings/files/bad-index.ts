@@ -16,7 +16,7 @@ export const badIndex: FileFinding & CopyFinding = {
   next: 'Rebuild the index with "malachi reindex PATH --apply".',
   tone: 'work',
   meaning: 'The records are intact, but the sidecar index is corrupt.',
-  story: (records) => `${records}, with a corrupt index`,
+  describeCopy: (records) => `${records}, with a corrupt index`,
   counted: 'with a bad index',
   holds: (file) => file.index.status === 'bad' && !provesLoss(file),
   tell: ({ index }) => [`The sidecar index ${faultOf(index)}. ${ONLY_SLOWER}`],
@@ -27,8 +27,10 @@ export const badIndex: FileFinding & CopyFinding = {
     return [{ position: Number(position), offset: null, detail }];
   },
   // Settle rebuilds the index anyway.
-  holdsOfCopy: (facts) =>
-    'copy' in facts && facts.copy.status === 'bad_index' && !goodAfterSettleCopy.holdsOfCopy(facts),
+  appliesToCopy: (facts) =>
+    'copy' in facts &&
+    facts.copy.status === 'bad_index' &&
+    !goodAfterSettleCopy.appliesToCopy(facts),
 };
 
 export const ONLY_SLOWER = 'Reads are still correct, but slower.';

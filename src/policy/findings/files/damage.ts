@@ -4,7 +4,7 @@ import type { FileFacts } from '../file-facts.js';
 import type { Flaw, SealedFacts } from '../sealed-facts.js';
 
 /** Describes where the corruption starts and which intact records follow it. */
-export function tellDamage({ integrity, beyond, records }: FileFacts): string[] {
+export function describeCorruption({ integrity, beyond, records }: FileFacts): string[] {
   if (!integrity || !beyond) return [];
   const { firstOffset, lastOffset, firstPosition } = beyond;
   const damage =
@@ -20,27 +20,27 @@ export function tellDamage({ integrity, beyond, records }: FileFacts): string[] 
   ];
 }
 
-export function tellPreserved({ sealed }: FileFacts): string {
+export function describePreservedTail({ sealed }: FileFacts): string {
   return `A restart of the node keeps these bytes${sealed ? ': the file is sealed' : ' and refuses appends (damaged_tail)'}.`;
 }
 
 /** Whether needed records follow the corruption, excluding duplicates of earlier offsets. */
-export function hasRecordsBehind({ beyond, settled }: FileFacts): boolean {
+export function hasRecordsAfterCorruption({ beyond, settled }: FileFacts): boolean {
   return !settled && beyond !== null && beyond.newFrames > 0;
 }
 
 /** Describes how other server versions treat the file, if that differs. */
-export function tellOtherRules({ otherRules }: Pick<FileFacts, 'otherRules'>): string[] {
+export function describeOtherRules({ otherRules }: Pick<FileFacts, 'otherRules'>): string[] {
   if (!otherRules) return [];
   const { rules, classification, records, action } = otherRules;
   const [these, others] = rules === 'newer' ? ['before', 'since'] : ['since', 'before'];
-  const deed = {
+  const actionText = {
     none: 'change nothing',
     discard_tail: 'discard the rest',
     preserve: 'keep the rest unread',
   }[action];
   return [
-    `This result applies to Malachi ${these} 0.26. Versions ${others} 0.26 classify the file as ${classification}, accept ${count(records, 'record')} and ${deed}. Select your version with --release.`,
+    `This result applies to Malachi ${these} 0.26. Versions ${others} 0.26 classify the file as ${classification}, accept ${count(records, 'record')} and ${actionText}. Select your version with --release.`,
   ];
 }
 

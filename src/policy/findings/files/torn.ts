@@ -1,5 +1,10 @@
 import { count } from '../../../basics/counting.js';
-import { hasRecordsBehind, tellDamage, tellPreserved, damageFlaws } from './damage.js';
+import {
+  hasRecordsAfterCorruption,
+  describeCorruption,
+  describePreservedTail,
+  damageFlaws,
+} from './damage.js';
 import type { FileFacts } from '../file-facts.js';
 import type { FileFinding } from '../finding.js';
 
@@ -18,8 +23,9 @@ export const torn: FileFinding = {
     'NAME=LOG_DIR --node NAME=LOG_DIR --metadata FILE", with --heal-bits if no replica has the record. ' +
     'If there is no other copy, export the intact records with "malachi salvage" (see salvage).',
   holds: ({ classification }) => classification === 'torn',
-  tell: (file) => [...tellDamage(file), ...tellRestart(file)],
-  remedy: (file) => (hasRecordsBehind(file) || (file.sealed && !file.settled) ? 'repair' : null),
+  tell: (file) => [...describeCorruption(file), ...describeRestart(file)],
+  remedy: (file) =>
+    hasRecordsAfterCorruption(file) || (file.sealed && !file.settled) ? 'repair' : null,
   spoilsFrames: true,
   flaws: (facts) => (torn.holds(facts.file) ? damageFlaws(facts).slice(0, 1) : []),
 };
@@ -36,9 +42,9 @@ export function mayBeRecordText({ format }: Pick<FileFacts, 'format'>): string {
   );
 }
 
-function tellRestart(file: FileFacts): string[] {
+function describeRestart(file: FileFacts): string[] {
   const { beyond, sealed, mayBeRecord } = file;
-  if (sealed || !beyond) return [tellPreserved(file)];
+  if (sealed || !beyond) return [describePreservedTail(file)];
   if (beyond.newFrames > 0)
     return [
       `WARNING: a restart of the node would lose ${count(beyond.newFrames, 'intact record')}: it discards this tail.`,

@@ -56,7 +56,7 @@ export interface ScannedExtent {
 }
 
 /** Marks corrupt bytes that were not searched and may contain as many records as fit. */
-export const NOT_LOOKED_FOR = { lastOffset: null, endPosition: null };
+export const NOT_SEARCHED = { lastOffset: null, endPosition: null };
 
 export function extentOf(file: ScannedExtent): FileExtent {
   const { path, baseOffset, nextOffset } = file;
@@ -75,10 +75,10 @@ export function unreadExtent({
 function lostUpTo({ nextOffset, fileBytes, validBytes, beyond, format }: ScannedExtent): bigint {
   if (beyond === null) return nextOffset;
   const { lastOffset, endPosition } = beyond;
-  const wholeEnd = lastOffset !== null && lastOffset >= nextOffset ? lastOffset + 1n : nextOffset;
-  const from = wholeEnd === nextOffset ? validBytes : (endPosition ?? validBytes);
+  const intactEnd = lastOffset !== null && lastOffset >= nextOffset ? lastOffset + 1n : nextOffset;
+  const from = intactEnd === nextOffset ? validBytes : (endPosition ?? validBytes);
   return (
-    wholeEnd + BigInt(Math.ceil((fileBytes - from) / FORMATS[format ?? 'record'].leastRecordBytes))
+    intactEnd + BigInt(Math.ceil((fileBytes - from) / FORMATS[format ?? 'record'].leastRecordBytes))
   );
 }
 

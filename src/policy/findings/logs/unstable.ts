@@ -20,23 +20,23 @@ export interface SealedRead {
 /** Compares two reads of an unmodified file. Returns `null` if they match. */
 export function instabilityOf(first: SealedRead, second: SealedRead): ScrubFinding | null {
   if (fingerprint(first) === fingerprint(second)) return null;
-  const detail = `two reads differ: ${tell(first)}; then ${tell(second)}`;
+  const detail = `two reads differ: ${describeRead(first)}; then ${describeRead(second)}`;
   return { kind: 'unstable', position: null, offset: null, detail };
 }
 
 /** Excludes findings that depend on neighbouring files, which can change between reads. */
-export function restsOnFileAlone({ kind }: ScrubFinding): boolean {
+export function dependsOnlyOnFile({ kind }: ScrubFinding): boolean {
   return kind !== 'gaps' && kind !== 'short';
 }
 
 function fingerprint({ facts, findings }: SealedRead): string | null {
   const places = findings
-    .filter(restsOnFileAlone)
+    .filter(dependsOnlyOnFile)
     .map(({ kind, position, offset }) => [kind, position, offset]);
   return facts && [facts.digest.toString('hex'), facts.file.classification, ...places].join();
 }
 
-function tell({ facts, findings }: SealedRead): string {
+function describeRead({ facts, findings }: SealedRead): string {
   if (!facts) return 'unreadable';
   return (
     findings.map(({ kind, position }) => `${kind} at ${position ?? '?'}`).join(', ') || 'intact'

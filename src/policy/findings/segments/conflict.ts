@@ -7,9 +7,10 @@ export const conflictingRecords: SegmentFinding = {
   summary: 'replicas have different records at the same offset',
   what: 'Both versions are intact, so repair leaves the segment unchanged.',
   next: 'The majority is not necessarily right. Review both versions with the commands that "malachi repair" prints, then choose with --prefer NODE.',
-  tell: (segments) => segments.flatMap(({ conflictRecords }) => tellConflict(conflictRecords)),
+  describe: (segments) =>
+    segments.flatMap(({ conflictRecords }) => describeConflict(conflictRecords)),
 };
 
-export function tellConflict(records: bigint): string[] {
+export function describeConflict(records: bigint): string[] {
   return records > 0n ? [`Copies hold different versions of ${count(records, 'record')}.`] : [];
 }

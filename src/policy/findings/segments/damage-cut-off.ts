@@ -7,13 +7,15 @@ export const damageCutOff: SegmentFinding = {
     'Neither a seal nor another replica shows where the copy should end, so repair truncates it after the last intact record. Repair also ' +
     'removes records whose offsets do not fit the segment, and replaces versions found after corruption with those that other nodes serve.',
   next: 'Back up the copy first, as "malachi diagnose" describes. See backup and heal.',
-  tell: (segments) =>
+  describe: (segments) =>
     segments.flatMap(({ segment, copies }) =>
-      copies.filter(losesDamage).map(({ node, reason }) => `${segment} on ${node}: ${reason}.`),
+      copies
+        .filter(truncatesCorruption)
+        .map(({ node, reason }) => `${segment} on ${node}: ${reason}.`),
     ),
 };
 
 /** Whether repair will truncate corrupt bytes that may have contained records. */
-export function losesDamage({ need, reason }: CopyNeed): boolean {
+export function truncatesCorruption({ need, reason }: CopyNeed): boolean {
   return need === 'repair' && reason !== null;
 }

@@ -8,7 +8,7 @@ export const lostRecords: SegmentFinding = {
   summary: 'records that are corrupt or missing on every replica',
   what: 'No checked copy has these records intact. They may survive on another node, in a backup or in a quarantine entry.',
   next: 'Back up every copy. Pass any other source to "malachi repair --donor" (see heal). If there is none, see fill.',
-  tell: (segments) => segments.flatMap(lossesOf),
+  describe: (segments) => segments.flatMap(lossesOf),
 };
 
 function lossesOf(facts: SegmentFacts): string[] {

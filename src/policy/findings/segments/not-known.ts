@@ -1,7 +1,7 @@
 import { groupBy } from '../../../basics/lists.js';
-import { SHOWN_LOSSES, count, sentenceList } from '../../../basics/counting.js';
-import { exactWords } from '../../model/held-range.js';
-import type { SegmentStretch } from '../../common/offset-ranges.js';
+import { MAX_LISTED_RANGES, count, sentenceList } from '../../../basics/counting.js';
+import { exactArguments } from '../../model/held-range.js';
+import type { SegmentOffsetRange } from '../../common/offset-ranges.js';
 import type { SegmentFinding, NotKnown, SegmentLosses, SegmentNotKnown } from '../segment-facts.js';
 
 export const openQuestions: SegmentFinding = {
@@ -16,7 +16,7 @@ export const openQuestions: SegmentFinding = {
   next:
     'Follow the steps: repair and settle check the actual bytes, and new inventories verify the result before the nodes start. ' +
     'For an immediate answer, take all inventories with --exact SEGMENT:FIRST-LAST.',
-  tell: (segments) =>
+  describe: (segments) =>
     notKnownSentences(segments.flatMap((facts) => notKnownOf(facts.segment, facts))),
 };
 
@@ -31,24 +31,24 @@ const OPEN_QUESTIONS: Readonly<Record<NotKnown['what'], string>> = {
 };
 
 export function notKnownOf(segment: string, { notKnown }: SegmentLosses): SegmentNotKnown[] {
-  return notKnown.map((doubt) => ({ segment, ...doubt }));
+  return notKnown.map((question) => ({ segment, ...question }));
 }
 
 /** A sentence for each open question, with the command that answers it. */
-export function notKnownSentences(doubts: readonly SegmentNotKnown[] = []): string[] {
-  return [...groupBy(doubts, ({ what }) => what)].map(([what, group]) => {
+export function notKnownSentences(questions: readonly SegmentNotKnown[] = []): string[] {
+  return [...groupBy(questions, ({ what }) => what)].map(([what, group]) => {
     const names = [...new Set(group.map(({ segment }) => segment))];
     const which =
-      names.length > SHOWN_LOSSES ? count(names.length, 'segment') : sentenceList(names);
+      names.length > MAX_LISTED_RANGES ? count(names.length, 'segment') : sentenceList(names);
     const nodes = [...new Set(group.flatMap(({ node }) => node ?? []))];
     const where = nodes.length > 0 ? ` on ${sentenceList(nodes)}` : '';
-    return `Not known from inventories: whether the copies of ${which}${where} ${OPEN_QUESTIONS[what]}.${finerInventory(group)}`;
+    return `Not known from inventories: whether the copies of ${which}${where} ${OPEN_QUESTIONS[what]}.${exactInventoryHint(group)}`;
   });
 }
 
 /** The offsets that need per-record digests to answer these questions. */
-export function offsetsToDigest(doubts: readonly SegmentNotKnown[]): SegmentStretch[] {
-  return doubts.flatMap(({ segment, what, first, last }) => {
+export function offsetsToDigest(questions: readonly SegmentNotKnown[]): SegmentOffsetRange[] {
+  return questions.flatMap(({ segment, what, first, last }) => {
     if (what === 'same_records') return { segment, first, last };
     return what === 'byte_size' ? { segment, first: last, last } : [];
   });
@@ -57,8 +57,8 @@ export function offsetsToDigest(doubts: readonly SegmentNotKnown[]): SegmentStre
 /** Keeps the optional command readable when many ranges are unverified. */
 const MAX_EXACT_OPTIONS = 20;
 
-function finerInventory(doubts: readonly SegmentNotKnown[]): string {
-  const options = exactWords(offsetsToDigest(doubts)).map((word) => `--exact ${word}`);
+function exactInventoryHint(questions: readonly SegmentNotKnown[]): string {
+  const options = exactArguments(offsetsToDigest(questions)).map((word) => `--exact ${word}`);
   if (options.length === 0) return '';
   if (options.length > MAX_EXACT_OPTIONS)
     return ' To compare record by record, see malachi explain not_known. --json lists the offsets.';

@@ -9,7 +9,7 @@ export const reusedName: SegmentFinding = {
   summary: 'a copy that may belong to a deleted segment of the same name',
   what: 'A recreated topic starts again at segment 0. A node that missed the deletion still has the old files.',
   next: 'Check the records with "malachi dump". Repair with --prefer for that node to keep them, or for another node to discard them.',
-  tell: (segments) =>
+  describe: (segments) =>
     segments.flatMap(({ segment, copies }) =>
       copies
         .filter(({ reason }) => reason === REUSED_NAME_REASON)

@@ -1,6 +1,6 @@
-import { readIn, type CopyHolding } from '../../model/copy-holding.js';
-import { joined, overlapping, type Stretch } from '../../common/offset-ranges.js';
-import { stretchesText } from '../../../basics/counting.js';
+import { readableRangesOf, type CopyHolding } from '../../model/copy-holding.js';
+import { mergeRanges, intersectRanges, type OffsetRange } from '../../common/offset-ranges.js';
+import { offsetRangesText } from '../../../basics/counting.js';
 import type { SegmentFinding } from '../segment-facts.js';
 
 export const unownedRecords: SegmentFinding = {
@@ -8,19 +8,19 @@ export const unownedRecords: SegmentFinding = {
   summary: 'records whose offsets the metadata assigns to no segment',
   what: 'The records are between the sealed end of one segment and the start of the next. The metadata is probably stale or was edited.',
   next: 'Do not truncate the records. Refresh the metadata with "malachi metadata" (see refresh).',
-  tell: (segments) =>
+  describe: (segments) =>
     segments
       .filter(({ unowned }) => unowned.length > 0)
       .map(
         ({ segment, unowned }) =>
-          `The metadata assigns ${stretchesText(unowned)}, after the end of ${segment}, to no segment.`,
+          `The metadata assigns ${offsetRangesText(unowned)}, after the end of ${segment}, to no segment.`,
       ),
 };
 
 /** The parts of `offsets` that are readable in at least one copy. */
 export function recordsAmong(
-  offsets: Stretch,
+  offsets: OffsetRange,
   copies: ReadonlyMap<string, CopyHolding>,
-): Stretch[] {
-  return overlapping(joined([...copies.values()].flatMap(readIn)), offsets);
+): OffsetRange[] {
+  return intersectRanges(mergeRanges([...copies.values()].flatMap(readableRangesOf)), offsets);
 }

@@ -1,4 +1,4 @@
-import type { Stretch } from '../../common/offset-ranges.js';
+import type { OffsetRange } from '../../common/offset-ranges.js';
 import { offsetsText } from '../../../basics/counting.js';
 import type { SegmentFinding } from '../segment-facts.js';
 
@@ -7,10 +7,12 @@ export const unsureRecords: SegmentFinding = {
   summary: 'records that may be lost',
   what: "The only intact frames with these offsets may be embedded in a corrupt record's value. Inventories cannot show whether they are real records.",
   next: 'Run the repair that "malachi diagnose" prints. It checks the actual bytes.',
-  tell: (segments) =>
-    segments.flatMap(({ segment, unsure }) => unsure.map((run) => doubtSentence(segment, run))),
+  describe: (segments) =>
+    segments.flatMap(({ segment, unsure }) =>
+      unsure.map((run) => possibleLossSentence(segment, run)),
+    ),
 };
 
-export function doubtSentence(segment: string, run: Stretch): string {
+export function possibleLossSentence(segment: string, run: OffsetRange): string {
   return `${segment}: ${offsetsText(run)} may be lost. Run the repair to find out.`;
 }
