@@ -10,7 +10,7 @@ const scan = `
   import { withFile } from '${new URL('../dist/disk/file-source.js', import.meta.url).href}';
   import { nodeDisk } from '${new URL('../dist/disk/node-disk.js', import.meta.url).href}';
   import { createKernel } from '${new URL('../dist/format/kernel/create-kernel.js', import.meta.url).href}';
-  import { beyondSteps } from '${new URL('../dist/format/scan/resync.js', import.meta.url).href}';
+  import { beyondSteps } from '${new URL('../dist/format/scan/find-frames.js', import.meta.url).href}';
   import { SidecarBuilder } from '${new URL('../dist/format/sidecar/sidecar.js', import.meta.url).href}';
   import { runToEnd, walkSteps } from '${new URL('../dist/format/scan/walk.js', import.meta.url).href}';
   withFile(nodeDisk, process.argv[1], (source) => {

@@ -7,7 +7,7 @@ import { nodeDisk } from '../dist/disk/node-disk.js';
 import { createKernel } from '../dist/format/kernel/create-kernel.js';
 import { readLogFile } from '../dist/format/scan/read-log-file.js';
 import { FileContent } from '../dist/format/sidecar/file-manifest.js';
-import { beyondSteps } from '../dist/format/scan/resync.js';
+import { beyondSteps } from '../dist/format/scan/find-frames.js';
 import { SidecarBuilder } from '../dist/format/sidecar/sidecar.js';
 import { runToEnd } from '../dist/format/scan/walk.js';
 import {

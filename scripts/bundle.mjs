@@ -33,7 +33,7 @@ const TEXT = [
 /** Shared by commands that take nodes and metadata. An extra file costs as much as 10 KiB. */
 const NODES = [
   'cli/options/nodes',
-  'cli/notes',
+  'cli/warnings',
   'engine/cluster/metadata',
   'engine/inventory/take-inventory',
   'engine/quarantine/quarantine-name',
@@ -45,7 +45,7 @@ const COPIES = [
   'engine/copies/copy-directory',
   'engine/copies/copy-targets',
   'engine/quarantine/quarantine-manifest',
-  'engine/quarantine/whole-pieces',
+  'engine/quarantine/padded-backups',
   'engine/reading/scan-log-file',
 ].map(source);
 /** Shared by `compare`, `diagnose` and `report`. */

@@ -4,7 +4,7 @@
  */
 export { InvalidInputError, MalachiError, RefusedError, StorageError } from './errors.js';
 export type { DirectoryEntry, FileKind, OpenMode } from './disk/disk.js';
-export type { OwnDisk as Disk, OwnFileStat as FileStat } from './disk/own-disk.js';
+export type { OwnDisk as Disk, OwnFileStat as FileStat } from './disk/custom-disk.js';
 export { nodeDisk } from './disk/node-disk.js';
 export { FileSource, withFile } from './disk/file-source.js';
 
@@ -16,8 +16,8 @@ export type { FrameKernel } from './format/kernel/frame-kernel.js';
 export { createKernel } from './format/kernel/create-kernel.js';
 export type { SegmentId } from './format/layout/names.js';
 export { fileStem, parseLogName, parseSegmentName, segmentName } from './format/layout/names.js';
-export type { FoundFrame } from './format/scan/resync.js';
-export { findFrames } from './format/scan/resync.js';
+export type { FoundFrame } from './format/scan/find-frames.js';
+export { findFrames } from './format/scan/find-frames.js';
 export { beyondSteps, sealAtSteps } from './library/steps.js';
 export type { SidecarEntry, SidecarVerdict } from './format/sidecar/sidecar.js';
 export { decodeSidecar, SidecarBuilder, verifySidecar } from './format/sidecar/sidecar.js';
@@ -70,7 +70,7 @@ export type { InspectOptions } from './operations/inspect/inspect.js';
 export { inspect, inspectStream } from './library/inspect.js';
 export type { AnswerStream } from './engine/runtime/stream.js';
 export { readAnswer } from './engine/runtime/stream.js';
-export type { CopyToSeal } from './operations/settle/look-at-copy.js';
+export type { CopyToSeal } from './operations/settle/plan-copy.js';
 export type { SealOptions } from './operations/settle/seal-at.js';
 export type { SealResult } from './operations/settle/seal-result.js';
 
@@ -87,6 +87,6 @@ export type {
   RepairedCopy,
   RepairedSegment,
   RepairOutcome,
-} from './operations/repair/repair-answer.js';
+} from './operations/repair/repair-result.js';
 export type { Repair, RepairOptions } from './library/repair.js';
 export { repair } from './library/repair.js';

@@ -40,7 +40,7 @@ export class Context {
     for (const path of paths) {
       if (this.#bufferedPipes.has(path) || statOf(this.disk, path)?.kind !== 'other') continue;
       const { spoolPipe: keepPipe, withSpooledPipes: withKeptPipes } =
-        await import('../disk/kept-pipe.js');
+        await import('../disk/spooled-pipe.js');
       const copyPath = await keepPipe(this.disk, path, MAX_PIPED_BYTES);
       if (copyPath === null) continue;
       this.#bufferedPipes.set(path, copyPath);

@@ -1,6 +1,6 @@
 import type { Disk } from '../disk/disk.js';
 import type { JobRunner } from '../engine/runtime/jobs.js';
-import { LEAST_RATE } from '../policy/scrub/pace.js';
+import { LEAST_RATE } from '../policy/scrub/rate-limiter.js';
 import type { Context } from './context.js';
 import type { RunnerOptions } from './options/common.js';
 import { parsedOption, type TypedOption } from './options/kinds.js';
@@ -22,7 +22,7 @@ export async function readerFor(
   const { pacedDisk } = await import('../operations/scrub/paced-disk.js');
   const { systemClock } = await import('../operations/scrub/clock.js');
   const { inProcessRunner } = await import('../engine/runtime/jobs.js');
-  const { RateLimiter } = await import('../policy/scrub/pace.js');
+  const { RateLimiter } = await import('../policy/scrub/rate-limiter.js');
   const slowDisk = pacedDisk(disk, new RateLimiter(options.maxRate), systemClock);
   return { disk: slowDisk, runner: inProcessRunner(slowDisk, context.streamingProgress(options)) };
 }

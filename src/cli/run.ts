@@ -6,7 +6,7 @@
 import type { CommanderError } from 'commander';
 import { nodeDisk } from '../disk/node-disk.js';
 import { MalachiError, isStorageError, orNull } from '../errors.js';
-import { nextEventLoopTurn } from '../engine/runtime/breathe.js';
+import { nextEventLoopTurn } from '../engine/runtime/event-loop.js';
 import { Output } from '../output/output.js';
 import { Context } from './context.js';
 import { asksForBuildFacts, asksForVersion, packageVersion } from './version.js';

@@ -2,7 +2,7 @@ import { compareBigints } from '../basics/bigints.js';
 import { InvalidInputError } from '../errors.js';
 import { endOffset, type ListedSegment } from './listed-segment.js';
 import { compareUtf8 } from './utf8-order.js';
-import type { PlacedSegment } from './topic-answer.js';
+import type { PlacedSegment } from './topic-response.js';
 
 /**
  * Rejects segments of the same range with overlapping offsets, because reads would be ambiguous. An

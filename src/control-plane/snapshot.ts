@@ -7,7 +7,7 @@ import { InvalidInputError } from '../errors.js';
 import { compareSegmentIds } from './copy-key.js';
 import { refuseOverlaps, unownedOffsets } from './offset-ranges.js';
 import type { ForeignSegment, ListedSegment } from './listed-segment.js';
-import { readTopics, type PlacedSegment, type ReplicaSets } from './topic-answer.js';
+import { readTopics, type PlacedSegment, type ReplicaSets } from './topic-response.js';
 import { topicsOf } from './topic-texts.js';
 
 /** The control plane's segment metadata at one point in time. */

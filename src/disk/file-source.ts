@@ -1,7 +1,7 @@
 import { StorageError } from '../errors.js';
 import { DescriptorSource } from './descriptor-source.js';
 import type { Disk, FileStat } from './disk.js';
-import { withDiskDefaults, type OwnDisk } from './own-disk.js';
+import { withDiskDefaults, type OwnDisk } from './custom-disk.js';
 
 /** A regular file open for reading. Its size is fixed when it is opened. */
 export class FileSource extends DescriptorSource {

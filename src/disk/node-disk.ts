@@ -4,7 +4,7 @@ import { getSystemErrorMap, getSystemErrorName } from 'node:util';
 import { StorageError } from '../errors.js';
 import type { DirectoryEntry, Disk, FileKind, FileStat, OpenMode } from './disk.js';
 import { isLocalFileSystem, storageKind } from './file-systems.js';
-import { checkLeases } from './held-files.js';
+import { checkLeases } from './file-leases.js';
 import { askInterpreter, childProcess } from './interpreter.js';
 
 const { O_RDONLY, O_RDWR, O_WRONLY, O_CREAT, O_EXCL, O_NOFOLLOW, O_NONBLOCK } = fs.constants;

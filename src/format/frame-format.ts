@@ -3,7 +3,7 @@
  * which and returns a `FrameFormat`, through which callers scan, search and write either kind. Code
  * that needs individual records reads a view that presents batches as record frames.
  */
-import type { Interruptible } from '../basics/steps.js';
+import type { Interruptible } from '../basics/interruptible.js';
 import {
   BATCH_FRONT_BYTES,
   BATCH_HEADER_BYTES,
@@ -23,9 +23,9 @@ import { FRAME_HEADER_BYTES, MIN_FRAME_BYTES } from './frame/frame.js';
 import { isUnfinished, mayBeRecord } from './frame/rotted-record.js';
 import type { FrameKernel } from './kernel/frame-kernel.js';
 import { prefixSource, readBytes, readInChunks, type ByteSource } from './scan/byte-source.js';
-import { findFramesAfterCorruption } from './scan/frames-behind.js';
+import { findFramesAfterCorruption } from './scan/frames-after-corruption.js';
 import type { Halt } from './scan/halt.js';
-import { findFrames, sumFrames, type FoundFrame } from './scan/resync.js';
+import { findFrames, sumFrames, type FoundFrame } from './scan/find-frames.js';
 import { legacyDeclaredSize, readTailShape, type DeclaredSizeRule } from './scan/tail.js';
 import { TolerantSource } from './scan/tolerant-source.js';
 import { runToEnd, walkSteps, type WalkOptions, type WalkResult } from './scan/walk.js';

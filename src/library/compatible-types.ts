@@ -2,7 +2,7 @@
  * Exported types that gained required properties after their first release. Functions return the
  * exact types.
  */
-import type * as resync from '../format/scan/resync.js';
+import type * as resync from '../format/scan/find-frames.js';
 import type * as operation from '../operations/inspect/inspect.js';
 import type * as library from './inspect.js';
 

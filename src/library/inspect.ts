@@ -1,5 +1,5 @@
-import type { Interruptible } from '../basics/steps.js';
-import { withDiskDefaults, type OwnDisk } from '../disk/own-disk.js';
+import type { Interruptible } from '../basics/interruptible.js';
+import { withDiskDefaults, type OwnDisk } from '../disk/custom-disk.js';
 import {
   isNewerFault,
   toLegacyFault,

@@ -6,7 +6,7 @@ import {
   exitCodesOf,
   countRepaired,
   type RepairResult,
-} from '../operations/repair/repair-answer.js';
+} from '../operations/repair/repair-result.js';
 import type { RepairRequest } from '../operations/repair/repair.js';
 import {
   clusterOf,

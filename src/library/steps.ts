@@ -1,11 +1,11 @@
 /** Wrappers that accept the call signatures of all earlier releases. */
-import type { Interruptible } from '../basics/steps.js';
-import { withDiskDefaults, type OwnDisk } from '../disk/own-disk.js';
+import type { Interruptible } from '../basics/interruptible.js';
+import { withDiskDefaults, type OwnDisk } from '../disk/custom-disk.js';
 import type { FrameKernel } from '../format/kernel/frame-kernel.js';
 import type { ByteSource } from '../format/scan/byte-source.js';
-import type { FramesBeyond, FoundFrame } from '../format/scan/resync.js';
-import * as resync from '../format/scan/resync.js';
-import type { CopyToSeal } from '../operations/settle/look-at-copy.js';
+import type { FramesBeyond, FoundFrame } from '../format/scan/find-frames.js';
+import * as resync from '../format/scan/find-frames.js';
+import type { CopyToSeal } from '../operations/settle/plan-copy.js';
 import type { SealOptions } from '../operations/settle/seal-at.js';
 import * as settle from '../operations/settle/seal-at.js';
 import type { SealResult } from '../operations/settle/seal-result.js';

@@ -1,4 +1,4 @@
-import type { Interruptible } from '../basics/steps.js';
+import type { Interruptible } from '../basics/interruptible.js';
 import type { FrameKernel } from '../format/kernel/frame-kernel.js';
 import type { ByteSource } from '../format/scan/byte-source.js';
 import { toLegacyFault, type OlderHalt } from '../format/scan/halt.js';

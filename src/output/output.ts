@@ -1,5 +1,5 @@
 import { StorageError } from '../errors.js';
-import { nextEventLoopTurn } from '../engine/runtime/breathe.js';
+import { nextEventLoopTurn } from '../engine/runtime/event-loop.js';
 import { safeText } from './safe-text.js';
 
 /** Writes a command's result to stdout, and its notes and errors to stderr. */

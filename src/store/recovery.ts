@@ -1,4 +1,4 @@
-import type { Interruptible } from '../basics/steps.js';
+import type { Interruptible } from '../basics/interruptible.js';
 import type { Disk } from '../disk/disk.js';
 import { RefusedError } from '../errors.js';
 import { formatOf } from '../format/frame-format.js';

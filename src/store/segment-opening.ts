@@ -1,4 +1,4 @@
-import type { Interruptible } from '../basics/steps.js';
+import type { Interruptible } from '../basics/interruptible.js';
 import { DescriptorSource } from '../disk/descriptor-source.js';
 import { createFile, pathExists } from '../disk/durable.js';
 import { statRegularFile } from '../disk/file-source.js';

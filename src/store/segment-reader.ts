@@ -1,6 +1,6 @@
 import { FileSource } from '../disk/file-source.js';
 import { nodeDisk } from '../disk/node-disk.js';
-import type { OwnDisk } from '../disk/own-disk.js';
+import type { OwnDisk } from '../disk/custom-disk.js';
 import { unlessMissing } from '../errors.js';
 import { RecordView } from '../format/batch/record-view.js';
 import { formatOf } from '../format/frame-format.js';

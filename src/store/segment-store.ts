@@ -1,4 +1,4 @@
-import type { Interruptible } from '../basics/steps.js';
+import type { Interruptible } from '../basics/interruptible.js';
 import { DescriptorSource } from '../disk/descriptor-source.js';
 import type { Disk } from '../disk/disk.js';
 import { writeFully } from '../disk/durable.js';

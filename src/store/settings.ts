@@ -1,6 +1,6 @@
 import type { Disk } from '../disk/disk.js';
 import { nodeDisk } from '../disk/node-disk.js';
-import { withDiskDefaults, type OwnDisk } from '../disk/own-disk.js';
+import { withDiskDefaults, type OwnDisk } from '../disk/custom-disk.js';
 import type { FrameKernel } from '../format/kernel/frame-kernel.js';
 import { createKernel } from '../format/kernel/create-kernel.js';
 import { DEFAULT_INDEX_INTERVAL } from '../format/sidecar/sidecar.js';

@@ -1,4 +1,4 @@
-import type { Interruptible } from '../basics/steps.js';
+import type { Interruptible } from '../basics/interruptible.js';
 import type { Disk } from '../disk/disk.js';
 import { pathExists, removeIfExists, replaceFile } from '../disk/durable.js';
 import { withFileSteps } from '../disk/file-source.js';

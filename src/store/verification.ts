@@ -1,4 +1,4 @@
-import type { Interruptible } from '../basics/steps.js';
+import type { Interruptible } from '../basics/interruptible.js';
 import { replaceFile } from '../disk/durable.js';
 import { readSmallFile, withFileSteps } from '../disk/file-source.js';
 import { unlessMissing } from '../errors.js';

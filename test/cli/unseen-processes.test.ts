@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { warnOfUncheckedProcesses } from '../../src/cli/change-notes.js';
+import { warnOfUncheckedProcesses } from '../../src/cli/change-warnings.js';
 import type { Context } from '../../src/cli/context.js';
 
 /** The notes for this many processes. */

@@ -3,7 +3,7 @@ import { describe, expect, test } from 'vitest';
 import { memorySource } from '../../src/format/scan/byte-source.js';
 import { createKernel } from '../../src/format/kernel/create-kernel.js';
 import type { Halt } from '../../src/format/scan/halt.js';
-import { beyondSteps } from '../../src/format/scan/resync.js';
+import { beyondSteps } from '../../src/format/scan/find-frames.js';
 import { SidecarBuilder, verifySidecar } from '../../src/format/sidecar/sidecar.js';
 import {
   actionFor,

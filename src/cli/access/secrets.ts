@@ -1,6 +1,6 @@
 import { createInterface } from 'node:readline';
 import { Writable } from 'node:stream';
-import { readPipe } from '../../disk/kept-pipe.js';
+import { readPipe } from '../../disk/spooled-pipe.js';
 import { readSmallFile } from '../../disk/file-source.js';
 import { InvalidInputError } from '../../errors.js';
 import { withNamedFile } from '../../engine/cluster/metadata.js';

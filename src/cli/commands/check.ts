@@ -1,6 +1,6 @@
 import { availableParallelism } from 'node:os';
 import { Argument } from 'commander';
-import { printResult, reportProblems, completeResult } from '../answer.js';
+import { printResult, reportProblems, completeResult } from '../print-result.js';
 import type { CommandSpec } from '../command.js';
 import type { Context } from '../context.js';
 import { PROGRESS_OPTIONS } from '../options/common.js';

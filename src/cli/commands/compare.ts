@@ -1,8 +1,8 @@
 import { InvalidInputError } from '../../errors.js';
-import { reportProblems, printResult, streamedResult } from '../answer.js';
+import { reportProblems, printResult, streamedResult } from '../print-result.js';
 import type { CommandSpec } from '../command.js';
 import type { Context } from '../context.js';
-import { warnOfUnknownNodes, warnOfMixedClusters, warnOfEmptyLogDirs } from '../notes.js';
+import { warnOfUnknownNodes, warnOfMixedClusters, warnOfEmptyLogDirs } from '../warnings.js';
 import { IGNORE_FORMAT, RUNNER_OPTIONS, onlyFindingsOption } from '../options/common.js';
 import { flagOption, type ValuesOf } from '../options/kinds.js';
 import { CLUSTER_OPTIONS, snapshotOf } from '../options/nodes.js';

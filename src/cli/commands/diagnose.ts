@@ -1,9 +1,9 @@
 import { Argument } from 'commander';
-import { reportProblems, printResult, completeResult } from '../answer.js';
+import { reportProblems, printResult, completeResult } from '../print-result.js';
 import type { CommandSpec } from '../command.js';
 import type { Context } from '../context.js';
 import { resolveCluster } from '../named-roots.js';
-import { warnOfEmptyLogDirs } from '../notes.js';
+import { warnOfEmptyLogDirs } from '../warnings.js';
 import { IGNORE_FORMAT, RUNNER_OPTIONS } from '../options/common.js';
 import { flagOption, type ValuesOf } from '../options/kinds.js';
 import { CLUSTER_OPTIONS, DIAGNOSIS_OPTIONS } from '../options/nodes.js';

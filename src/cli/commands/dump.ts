@@ -3,7 +3,7 @@ import type { DumpEnd, dumpSteps } from '../../operations/dump/dump.js';
 import type { DumpRenderer } from '../../output/pages/dump.js';
 import { VALUE_FORMS } from '../../output/record-json.js';
 import { ResultWriter } from '../../output/result-writer.js';
-import { reportProblems } from '../answer.js';
+import { reportProblems } from '../print-result.js';
 import type { CommandSpec } from '../command.js';
 import type { Context } from '../context.js';
 import { IGNORE_FORMAT, PROGRESS_OPTIONS } from '../options/common.js';
@@ -105,7 +105,7 @@ async function writeRecords(
   writer: ResultWriter,
   output: Context['output'],
 ): Promise<DumpEnd | null> {
-  const { yieldToEventLoop: breathe } = await import('../../engine/runtime/breathe.js');
+  const { yieldToEventLoop: breathe } = await import('../../engine/runtime/event-loop.js');
   try {
     for (;;) {
       const step = steps.next();

@@ -3,7 +3,7 @@ import { InvalidInputError } from '../../errors.js';
 import { parseSegmentName } from '../../format/layout/names.js';
 import { nearest } from '../../policy/common/nearest.js';
 import { inputsOf } from '../../output/command-line.js';
-import { reportProblems, printResult, completeResult } from '../answer.js';
+import { reportProblems, printResult, completeResult } from '../print-result.js';
 import type { CommandSpec } from '../command.js';
 import type { Context } from '../context.js';
 import { RUNNER_OPTIONS } from '../options/common.js';
@@ -84,7 +84,7 @@ async function explainSegment(context: Context, options: Options, name: string):
   if (!diagnosis.summary.isHealthy) context.raise(1);
   const { diagnosisDocument } = await import('../../output/diagnosis/diagnosis-page.js');
   const { renderSegmentDetails: renderStory } =
-    await import('../../output/diagnosis/segment-story.js');
+    await import('../../output/diagnosis/segment-details.js');
   const story = completeResult(result, renderStory, () => diagnosisDocument(diagnosis));
   await printResult(context, options, story);
   reportProblems(context, diagnosis.errors);

@@ -1,6 +1,6 @@
 import { Argument } from 'commander';
 import { sumOf } from '../../basics/lists.js';
-import { printResult, completeResult } from '../answer.js';
+import { printResult, completeResult } from '../print-result.js';
 import type { CommandSpec } from '../command.js';
 import type { Context } from '../context.js';
 import { OUTPUT_OPTIONS } from '../options/common.js';

@@ -1,5 +1,5 @@
 import { Argument } from 'commander';
-import { reportProblems, printResult, streamedResult } from '../answer.js';
+import { reportProblems, printResult, streamedResult } from '../print-result.js';
 import type { CommandSpec } from '../command.js';
 import type { Context } from '../context.js';
 import {

@@ -6,13 +6,13 @@ import { atRealRoot, type NodeRoot } from '../../engine/cluster/nodes.js';
 import { compareClusters } from '../../engine/cluster/one-cluster.js';
 import type { OutputPlace } from '../../engine/output-files/output-place.js';
 import { orProblem } from '../../engine/runtime/problem.js';
-import { DEFAULT_RANGE_RULE, MAX_RANGE_RECORDS } from '../../policy/model/held-range.js';
+import { DEFAULT_RANGE_RULE, MAX_RANGE_RECORDS } from '../../policy/model/digested-range.js';
 import { jsonChunks } from '../../output/json.js';
 import { ResultWriter, writeChunks, type ResultSink } from '../../output/result-writer.js';
-import { reportProblems } from '../answer.js';
+import { reportProblems } from '../print-result.js';
 import type { CommandSpec } from '../command.js';
 import type { Context } from '../context.js';
-import { warnOfMixedClusters, warnOfEmptyLogDirs } from '../notes.js';
+import { warnOfMixedClusters, warnOfEmptyLogDirs } from '../warnings.js';
 import { IGNORE_FORMAT, RUNNER_OPTIONS } from '../options/common.js';
 import {
   flagOption,

@@ -10,7 +10,7 @@ import {
   isLoginRequired,
   ACCESS_OPTIONS,
 } from '../access/access.js';
-import { printResult, reportProblems, completeResult } from '../answer.js';
+import { printResult, reportProblems, completeResult } from '../print-result.js';
 import type { CommandSpec } from '../command.js';
 import type { Context } from '../context.js';
 import { PROGRESS_OPTIONS } from '../options/common.js';

@@ -1,9 +1,9 @@
 import type { Snapshot } from '../../control-plane/snapshot.js';
 import { InvalidInputError } from '../../errors.js';
-import { printResult, reportProblems, completeResult } from '../answer.js';
+import { printResult, reportProblems, completeResult } from '../print-result.js';
 import type { CommandSpec } from '../command.js';
 import type { Context } from '../context.js';
-import { warnOfEmptyLogDirs } from '../notes.js';
+import { warnOfEmptyLogDirs } from '../warnings.js';
 import { PROGRESS_OPTIONS } from '../options/common.js';
 import { listOption, type ValuesOf } from '../options/kinds.js';
 import { PLAN_OPTIONS } from '../options/planning.js';

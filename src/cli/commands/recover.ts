@@ -1,6 +1,6 @@
 import { Argument } from 'commander';
 import { count } from '../../output/words.js';
-import { streamedResult } from '../answer.js';
+import { streamedResult } from '../print-result.js';
 import type { CommandSpec } from '../command.js';
 import type { Context } from '../context.js';
 import { QUARANTINE_OPTIONS, applyOptions, describeBackup } from '../options/changing.js';
@@ -12,7 +12,7 @@ import {
 } from '../options/common.js';
 import { flagOption, type ValuesOf } from '../options/kinds.js';
 import { maxRateOption, readerFor } from '../paced-reader.js';
-import { confirmAndRun } from '../plan-first.js';
+import { confirmAndRun } from '../confirm-and-run.js';
 
 const OPTIONS = {
   ...applyOptions('change the files'),

@@ -1,11 +1,11 @@
 import { InvalidInputError } from '../../errors.js';
-import { countCopies, exitCodesOf, countRepaired } from '../../operations/repair/repair-answer.js';
+import { countCopies, exitCodesOf, countRepaired } from '../../operations/repair/repair-result.js';
 import { count } from '../../output/words.js';
-import { streamedResult } from '../answer.js';
-import { listenerFor } from '../change-notes.js';
+import { streamedResult } from '../print-result.js';
+import { listenerFor } from '../change-warnings.js';
 import type { CommandSpec } from '../command.js';
 import type { Context } from '../context.js';
-import { warnOfEmptyLogDirs } from '../notes.js';
+import { warnOfEmptyLogDirs } from '../warnings.js';
 import { QUARANTINE_OPTIONS, applyOptions, describeBackup } from '../options/changing.js';
 import { IGNORE_FORMAT, RUNNER_OPTIONS } from '../options/common.js';
 import {
@@ -17,7 +17,7 @@ import {
 } from '../options/kinds.js';
 import { METADATA, NODES, TRUST_METADATA } from '../options/nodes.js';
 import { integerParser, parseOffset } from '../options/parsers.js';
-import { confirmAndRun } from '../plan-first.js';
+import { confirmAndRun } from '../confirm-and-run.js';
 
 const OPTIONS = {
   ...applyOptions('change the copies'),

@@ -1,13 +1,13 @@
 import { Argument } from 'commander';
 import { count } from '../../output/words.js';
-import { completeResult } from '../answer.js';
+import { completeResult } from '../print-result.js';
 import type { CommandSpec } from '../command.js';
 import type { Context } from '../context.js';
 import { applyOptions } from '../options/changing.js';
 import { IGNORE_FORMAT, PROGRESS_OPTIONS } from '../options/common.js';
 import type { ValuesOf } from '../options/kinds.js';
 import { NODES } from '../options/nodes.js';
-import { confirmAndRun } from '../plan-first.js';
+import { confirmAndRun } from '../confirm-and-run.js';
 
 const OPTIONS = {
   nodes: NODES,

@@ -3,7 +3,7 @@ import { InvalidInputError } from '../../errors.js';
 import type { Salvage } from '../../operations/salvage/salvage.js';
 import type { SalvageInput } from '../../operations/salvage/salvage-input.js';
 import type { ResultSink } from '../../output/result-writer.js';
-import { reportProblems, printResult, completeResult } from '../answer.js';
+import { reportProblems, printResult, completeResult } from '../print-result.js';
 import type { CommandSpec } from '../command.js';
 import type { Context } from '../context.js';
 import { IGNORE_FORMAT, PROGRESS_OPTIONS } from '../options/common.js';

@@ -1,12 +1,12 @@
 import { dirname, resolve } from 'node:path';
 import { InvalidInputError, StorageError, type ExitCode } from '../../errors.js';
-import type { ScrubResult } from '../../operations/scrub/scrub-answer.js';
-import { LEAST_RATE } from '../../policy/scrub/pace.js';
+import type { ScrubResult } from '../../operations/scrub/scrub-result.js';
+import { LEAST_RATE } from '../../policy/scrub/rate-limiter.js';
 import { renderJson } from '../../output/json.js';
-import { reportProblems } from '../answer.js';
+import { reportProblems } from '../print-result.js';
 import type { CommandSpec } from '../command.js';
 import type { Context } from '../context.js';
-import { warnOfUnknownNodes, warnOfEmptyLogDirs } from '../notes.js';
+import { warnOfUnknownNodes, warnOfEmptyLogDirs } from '../warnings.js';
 import { IGNORE_FORMAT, PROGRESS_OPTIONS } from '../options/common.js';
 import {
   defaultOption,

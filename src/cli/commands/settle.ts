@@ -2,17 +2,17 @@ import { InvalidInputError } from '../../errors.js';
 import { settleExitCodes } from '../../operations/settle/settle-exit.js';
 import { inputsOf } from '../../output/command-line.js';
 import { count } from '../../output/words.js';
-import { reportProblems, completeResult } from '../answer.js';
-import { listenerFor } from '../change-notes.js';
+import { reportProblems, completeResult } from '../print-result.js';
+import { listenerFor } from '../change-warnings.js';
 import type { CommandSpec } from '../command.js';
 import type { Context } from '../context.js';
-import { warnOfEmptyLogDirs } from '../notes.js';
+import { warnOfEmptyLogDirs } from '../warnings.js';
 import { QUARANTINE_OPTIONS, applyOptions, describeBackup } from '../options/changing.js';
 import { RUNNER_OPTIONS } from '../options/common.js';
 import { flagOption, textOption, type ValuesOf } from '../options/kinds.js';
 import { TRUST_METADATA, requireNodes } from '../options/nodes.js';
 import { PLAN_OPTIONS } from '../options/planning.js';
-import { confirmAndRun } from '../plan-first.js';
+import { confirmAndRun } from '../confirm-and-run.js';
 
 /** Planning options, which conflict with a saved plan (`--plan`). */
 const PLANNING = [

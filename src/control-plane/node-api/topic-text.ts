@@ -1,7 +1,7 @@
 import { refuseOverlaps } from '../offset-ranges.js';
 import { parseJson } from '../json-node.js';
 import { decodeUtf8 } from '../document-text.js';
-import { readTopics, type PlacedSegment } from '../topic-answer.js';
+import { readTopics, type PlacedSegment } from '../topic-response.js';
 import { topicsOf } from '../topic-texts.js';
 
 /** One topic's metadata, ready to be written to a metadata file. */

@@ -7,8 +7,8 @@ import { NO_SIDECARS } from '../copies/file-targets.js';
 import { checkFormat, enclosingLogRoot } from '../copies/log-root.js';
 import { copiesBelow, problemsOf } from '../copies/root-listing.js';
 import { MANIFEST_NAME, readManifest } from '../quarantine/quarantine-manifest.js';
-import { isLogBackupName } from '../quarantine/whole-pieces.js';
-import type { FileToRead } from '../reading/read-in-step.js';
+import { isLogBackupName } from '../quarantine/padded-backups.js';
+import type { FileToRead } from '../reading/read-in-lockstep.js';
 import type { Problem } from '../runtime/problem.js';
 
 /** A read-only source of records for a repair. */

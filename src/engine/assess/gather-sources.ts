@@ -1,4 +1,4 @@
-import type { Interruptible } from '../../basics/steps.js';
+import type { Interruptible } from '../../basics/interruptible.js';
 import type { Disk } from '../../disk/disk.js';
 import { REPAIRING_MARKER } from '../../format/layout/names.js';
 import type { Source } from '../../policy/model/outline.js';
@@ -7,7 +7,7 @@ import {
   NO_MARKERS,
   type AssessmentRequest,
   type CopyMarkers,
-} from '../../policy/model/question.js';
+} from '../../policy/model/assessment-request.js';
 import type { Catalogue, CatalogueFile, Run } from '../../policy/runs/catalogue.js';
 import type { CopyToRepair } from '../../policy/repair/plan-repair.js';
 import { requireChangeable } from '../copies/copy-directory.js';
@@ -15,7 +15,11 @@ import { isOrphanedSidecar, type CopyFiles } from '../copies/copy-files.js';
 import { requireNotInterrupted } from '../copies/copy-targets.js';
 import { readSettled } from '../copies/settled-marker.js';
 import type { CopiesRead, ReadCopy } from '../reading/read-copies.js';
-import { readInLockstep, type FileReadRequest, type ReadFile } from '../reading/read-in-step.js';
+import {
+  readInLockstep,
+  type FileReadRequest,
+  type ReadFile,
+} from '../reading/read-in-lockstep.js';
 import { orProblem, type Problem } from '../runtime/problem.js';
 import type { RepairTask, TaskCopy } from './repair-task.js';
 

@@ -1,6 +1,6 @@
 import type { FormatName } from '../../format/frame-format.js';
-import type { SegmentTarget } from '../../policy/model/question.js';
-import type { ReconstructionOptions } from '../../policy/model/made-record.js';
+import type { SegmentTarget } from '../../policy/model/assessment-request.js';
+import type { ReconstructionOptions } from '../../policy/model/reconstructed-record.js';
 import type { CachedListing } from '../copies/copy-files.js';
 import type { Problem } from '../runtime/problem.js';
 import type { Donor } from './donors.js';

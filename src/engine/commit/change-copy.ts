@@ -26,8 +26,8 @@ import { allowBatches } from '../copies/root-release.js';
 import { discardEntry, quarantineCopy, type CopyToBackUp } from '../quarantine/quarantine-entry.js';
 import type { Problem } from '../runtime/problem.js';
 import { requireSpaceForLinkedFiles } from './linked-files.js';
-import { applyFileChanges, removeLeftovers } from './take-steps.js';
-import { removeIntentMarkers, writeIntentMarker, type Intent } from './work-notes.js';
+import { applyFileChanges, removeLeftovers } from './apply-file-changes.js';
+import { removeIntentMarkers, writeIntentMarker, type Intent } from './intent-markers.js';
 
 /** A copy and its file listing at the time of the assessment. */
 type ListedCopy = Pick<CopyToBackUp, 'logRoot' | 'directory' | 'presentFiles'>;

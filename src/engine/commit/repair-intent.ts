@@ -6,7 +6,7 @@ import { copyFileOf, parseCopyFileName } from '../../format/layout/names.js';
 import type { FileChange } from '../../policy/changes/copy-change.js';
 import type { PresentFile } from '../copies/copy-directory.js';
 import { hasDigest } from '../quarantine/file-pieces.js';
-import { PREPARED_SUFFIX } from './take-steps.js';
+import { PREPARED_SUFFIX } from './apply-file-changes.js';
 
 /*
  * A repair without a quarantine has no entry to resume from, so its intent marker lists the changes.

@@ -16,7 +16,7 @@ import {
   shardName,
   shardOf,
 } from '../../format/layout/names.js';
-import { yieldToEventLoop } from '../runtime/breathe.js';
+import { yieldToEventLoop } from '../runtime/event-loop.js';
 import { badName, orProblem, toProblem, type Problem } from '../runtime/problem.js';
 import { withProgress, type Progress } from '../runtime/progress.js';
 import { listCopyFiles, type CopyFiles } from './copy-files.js';

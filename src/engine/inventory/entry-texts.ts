@@ -3,7 +3,7 @@ import type { Disk } from '../../disk/disk.js';
 import { withFile } from '../../disk/file-source.js';
 import { BufferedSource } from '../../format/scan/buffered-source.js';
 import { readBytes, type ByteSource } from '../../format/scan/byte-source.js';
-import type { EntryLocation } from './entry-places.js';
+import type { EntryLocation } from './entry-index.js';
 
 /** Read-ahead per inventory: about twenty entries. */
 const AHEAD_BYTES = 16 * 1024;

@@ -1,5 +1,5 @@
 import { itemAt } from '../../basics/lists.js';
-import type { Interruptible } from '../../basics/steps.js';
+import type { Interruptible } from '../../basics/interruptible.js';
 import type { Disk } from '../../disk/disk.js';
 import type { TailClass } from '../../format/scan/tail.js';
 import {
@@ -8,7 +8,7 @@ import {
   type CopyHolding,
 } from '../../policy/model/copy-holding.js';
 import { areSameRuns } from '../../policy/digests/differ-by-records.js';
-import type { RangeRule } from '../../policy/model/held-range.js';
+import type { RangeRule } from '../../policy/model/digested-range.js';
 import { digestRuns, NO_DIGESTS, type Digests } from '../../policy/digests/digests.js';
 import { RangeStream } from '../../policy/digests/range-stream.js';
 import type { Run } from '../../policy/runs/catalogue.js';

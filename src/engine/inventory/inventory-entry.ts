@@ -14,7 +14,7 @@ import {
   type CopyHolding,
   type SegmentGap,
 } from '../../policy/model/copy-holding.js';
-import type { DigestedRange } from '../../policy/model/held-range.js';
+import type { DigestedRange } from '../../policy/model/digested-range.js';
 import type { Digests, LogTail } from '../../policy/digests/digests.js';
 import { sizeWithin } from '../../policy/digests/size-bounds.js';
 import type { OffsetRange } from '../../policy/common/offset-ranges.js';
@@ -22,7 +22,7 @@ import type { SizeBounds } from '../../policy/model/evidence.js';
 import type { ScannedLogFile, Seal } from '../../policy/seal/seal-decision.js';
 import type { CopyReading } from '../reading/copy-reading.js';
 import { oneOf } from '../runtime/json-fields.js';
-import type { EntryLocation } from './entry-places.js';
+import type { EntryLocation } from './entry-index.js';
 import type { EntryTexts } from './entry-texts.js';
 
 export interface InventoryEntry {

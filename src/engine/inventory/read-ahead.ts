@@ -2,7 +2,7 @@ import { basename } from 'node:path';
 import { itemAt } from '../../basics/lists.js';
 import type { Disk } from '../../disk/disk.js';
 import { parseSegmentName, shardOf } from '../../format/layout/names.js';
-import { ruleFor, type RangeRule } from '../../policy/model/held-range.js';
+import { ruleFor, type RangeRule } from '../../policy/model/digested-range.js';
 import { prefetchListing } from '../copies/copy-files.js';
 import type { RootListing } from '../copies/root-listing.js';
 import type { Job } from '../runtime/job-queue.js';

@@ -10,7 +10,7 @@ import type { SettledClaim } from '../../format/layout/markers.js';
 import { shardOf } from '../../format/layout/names.js';
 import { RootListing, type RootOptions } from '../copies/root-listing.js';
 import { probeFile } from '../reading/probe.js';
-import { yieldToEventLoop } from '../runtime/breathe.js';
+import { yieldToEventLoop } from '../runtime/event-loop.js';
 import {
   isOrphanedSidecar,
   unfinishedIn,

@@ -8,8 +8,8 @@ import {
   intervalOf,
   assessSidecar,
   type SidecarAssessment,
-} from '../../format/sidecar/judge-sidecar.js';
-import { indexedEndOffset } from '../../format/sidecar/named-end.js';
+} from '../../format/sidecar/assess-sidecar.js';
+import { indexedEndOffset } from '../../format/sidecar/indexed-end.js';
 import { DEFAULT_INDEX_INTERVAL, SidecarBuilder } from '../../format/sidecar/sidecar.js';
 
 /** A sidecar index's contents, its read error, or `large` if it is too big to be valid. */

@@ -1,8 +1,8 @@
-import type { Interruptible } from '../../basics/steps.js';
+import type { Interruptible } from '../../basics/interruptible.js';
 import type { FrameKernel } from '../../format/kernel/frame-kernel.js';
 import type { ByteSource } from '../../format/scan/byte-source.js';
 import { summarizeAfterCorruption } from '../../format/scan/read-log-file.js';
-import { sumFrames, type FoundFrame } from '../../format/scan/resync.js';
+import { sumFrames, type FoundFrame } from '../../format/scan/find-frames.js';
 import { integrityVerdict } from '../../format/scan/tail.js';
 import type { FileFacts } from '../../policy/findings/file-facts.js';
 import type { ScannedRuns } from '../../policy/runs/scan-runs.js';

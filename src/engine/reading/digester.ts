@@ -1,4 +1,4 @@
-import type { Interruptible } from '../../basics/steps.js';
+import type { Interruptible } from '../../basics/interruptible.js';
 import { Md5 } from '../../format/digest/md5.js';
 import { FORMATS, type FrameFormat } from '../../format/frame-format.js';
 import { isAllZero, readInChunks, type ByteSource } from '../../format/scan/byte-source.js';

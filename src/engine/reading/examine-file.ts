@@ -1,11 +1,11 @@
-import type { Interruptible } from '../../basics/steps.js';
+import type { Interruptible } from '../../basics/interruptible.js';
 import type { Disk } from '../../disk/disk.js';
 import { formatOf, hasMagic, type Rules } from '../../format/frame-format.js';
 import type { FrameKernel } from '../../format/kernel/frame-kernel.js';
 import { manifestPath, sidecarPath } from '../../format/layout/names.js';
 import type { ByteSource } from '../../format/scan/byte-source.js';
 import { readLogFile, type LogFileReading } from '../../format/scan/read-log-file.js';
-import type { Beyond } from '../../format/scan/resync.js';
+import type { Beyond } from '../../format/scan/find-frames.js';
 import { actionFor, integrityVerdict, isDamage } from '../../format/scan/tail.js';
 import type { UnreadableFrame, WalkOptions } from '../../format/scan/walk.js';
 import { FileContent } from '../../format/sidecar/file-manifest.js';

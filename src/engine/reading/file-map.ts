@@ -1,6 +1,6 @@
 import { itemAt } from '../../basics/lists.js';
 import type { ByteSource } from '../../format/scan/byte-source.js';
-import type { FoundFrame } from '../../format/scan/resync.js';
+import type { FoundFrame } from '../../format/scan/find-frames.js';
 import type { TailClass } from '../../format/scan/tail.js';
 import { writtenEnd } from '../../format/scan/written-end.js';
 

@@ -1,8 +1,8 @@
-import type { Interruptible } from '../../basics/steps.js';
+import type { Interruptible } from '../../basics/interruptible.js';
 import type { Disk } from '../../disk/disk.js';
 import { StorageError } from '../../errors.js';
 import { readLogFile } from '../../format/scan/read-log-file.js';
-import { sumFrames } from '../../format/scan/resync.js';
+import { sumFrames } from '../../format/scan/find-frames.js';
 import { isDamage } from '../../format/scan/tail.js';
 import { extentOf, unreadExtent, type FileExtent } from '../../policy/findings/logs/gap.js';
 import type { LogFile } from '../copies/copy-files.js';

@@ -1,11 +1,11 @@
 import { dirname } from 'node:path';
-import type { Interruptible } from '../../basics/steps.js';
+import type { Interruptible } from '../../basics/interruptible.js';
 import type { Disk } from '../../disk/disk.js';
 import { withFileSteps, type FileSource } from '../../disk/file-source.js';
 import { StorageError } from '../../errors.js';
 import type { Rules } from '../../format/frame-format.js';
 import { FRAME_HEADER_BYTES } from '../../format/frame/frame.js';
-import { PlaceholderCollector } from '../../format/healing/filled-records.js';
+import { PlaceholderCollector } from '../../format/healing/placeholder-collector.js';
 import type { FrameKernel } from '../../format/kernel/frame-kernel.js';
 import { withKernel } from '../../format/kernel/kernel-pool.js';
 import { mapPositions } from '../../format/scan/walk.js';

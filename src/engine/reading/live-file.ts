@@ -1,5 +1,5 @@
 import { basename, dirname } from 'node:path';
-import type { Interruptible } from '../../basics/steps.js';
+import type { Interruptible } from '../../basics/interruptible.js';
 import type { Disk } from '../../disk/disk.js';
 import { findFileHolders } from '../../disk/file-holders.js';
 import { withFileSteps } from '../../disk/file-source.js';

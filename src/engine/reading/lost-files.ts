@@ -4,11 +4,11 @@ import type { Disk } from '../../disk/disk.js';
 import { readSmallFile } from '../../disk/file-source.js';
 import { FORMATS } from '../../format/frame-format.js';
 import { parseCopyFileName } from '../../format/layout/names.js';
-import { indexedEndOffset } from '../../format/sidecar/named-end.js';
+import { indexedEndOffset } from '../../format/sidecar/indexed-end.js';
 import { isOrphanedSidecar, type CopyFiles } from '../copies/copy-files.js';
 import { orProblem } from '../runtime/problem.js';
 import { endInManifest } from './check-manifest.js';
-import type { ReadFile } from './read-in-step.js';
+import type { ReadFile } from './read-in-lockstep.js';
 
 const MAX_SIDECAR_BYTES = 64 * 1024 * 1024;
 

@@ -4,7 +4,7 @@
  * yields its runs of intact records, including those after a corruption.
  */
 import { itemAt } from '../../basics/lists.js';
-import type { Interruptible } from '../../basics/steps.js';
+import type { Interruptible } from '../../basics/interruptible.js';
 import type { Disk } from '../../disk/disk.js';
 import { StorageError } from '../../errors.js';
 import { isDamage } from '../../format/scan/tail.js';
@@ -28,7 +28,7 @@ import {
   type FileReadRequest,
   type LockstepOptions,
   type ReadFile,
-} from './read-in-step.js';
+} from './read-in-lockstep.js';
 import { TolerantSource } from '../../format/scan/tolerant-source.js';
 import type { ByteSource } from '../../format/scan/byte-source.js';
 

@@ -1,5 +1,5 @@
 import { basename } from 'node:path';
-import type { Interruptible } from '../../basics/steps.js';
+import type { Interruptible } from '../../basics/interruptible.js';
 import { StorageError } from '../../errors.js';
 import type { Md5 } from '../../format/digest/md5.js';
 import { formatOf } from '../../format/frame-format.js';

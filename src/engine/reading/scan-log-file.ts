@@ -1,4 +1,4 @@
-import type { Interruptible } from '../../basics/steps.js';
+import type { Interruptible } from '../../basics/interruptible.js';
 import type { Disk } from '../../disk/disk.js';
 import { withFileSteps, type FileSource } from '../../disk/file-source.js';
 import type { FrameKernel } from '../../format/kernel/frame-kernel.js';

@@ -9,7 +9,7 @@ import type {
   CopyStatus,
   UnreachableRange,
 } from '../../policy/model/copy-holding.js';
-import { isPossiblyEmbedded } from '../../policy/digests/doubtful.js';
+import { isPossiblyEmbedded } from '../../policy/digests/possibly-embedded.js';
 import {
   mergeRanges,
   subtractRanges,
@@ -24,7 +24,7 @@ import { orProblem } from '../runtime/problem.js';
 import { unreadable, type CopyReading } from './copy-reading.js';
 import type { FileDigests } from './digester.js';
 import type { ReadCopy } from './read-copies.js';
-import type { ReadFile } from './read-in-step.js';
+import type { ReadFile } from './read-in-lockstep.js';
 import { isBadSector } from '../runtime/bad-sectors.js';
 
 /**

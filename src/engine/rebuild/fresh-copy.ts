@@ -1,5 +1,5 @@
 import { join } from 'node:path';
-import type { Interruptible } from '../../basics/steps.js';
+import type { Interruptible } from '../../basics/interruptible.js';
 import type { Disk } from '../../disk/disk.js';
 import { createFile, makeDirectoryForOwner } from '../../disk/durable.js';
 import {

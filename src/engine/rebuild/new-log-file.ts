@@ -1,12 +1,12 @@
 import { createHash } from 'node:crypto';
 import { basename } from 'node:path';
-import type { Interruptible } from '../../basics/steps.js';
+import type { Interruptible } from '../../basics/interruptible.js';
 import type { Disk } from '../../disk/disk.js';
 import { createForOwner, writeFully } from '../../disk/durable.js';
 import { withFileSteps } from '../../disk/file-source.js';
 import { RefusedError, StorageError } from '../../errors.js';
 import { FORMATS, recordsIn, storedAs, type FormatName } from '../../format/frame-format.js';
-import { encodePlaceholders } from '../../format/healing/filled-record.js';
+import { encodePlaceholders } from '../../format/healing/placeholder.js';
 import { parseLogName } from '../../format/layout/names.js';
 import { readLogFile } from '../../format/scan/read-log-file.js';
 import { mapPositions } from '../../format/scan/walk.js';
@@ -14,7 +14,7 @@ import { FileContent } from '../../format/sidecar/file-manifest.js';
 import { DEFAULT_INDEX_INTERVAL, SidecarBuilder } from '../../format/sidecar/sidecar.js';
 import type { RepairFilePlan, RepairFilePart } from '../../policy/model/repair-plan.js';
 import type { Digested } from '../quarantine/file-pieces.js';
-import { withPaddedBackups } from '../quarantine/whole-pieces.js';
+import { withPaddedBackups } from '../quarantine/padded-backups.js';
 import { withLogFile } from '../reading/scan-log-file.js';
 
 /** The result of reading a complete log file back from disk. */

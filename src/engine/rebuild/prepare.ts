@@ -1,6 +1,6 @@
 import { dirname, join } from 'node:path';
 import { sumOf } from '../../basics/lists.js';
-import type { Interruptible } from '../../basics/steps.js';
+import type { Interruptible } from '../../basics/interruptible.js';
 import type { Disk } from '../../disk/disk.js';
 import {
   bestEffort,
@@ -22,10 +22,10 @@ import {
 import { DEFAULT_INDEX_INTERVAL, SIDECAR_ENTRY_BYTES } from '../../format/sidecar/sidecar.js';
 import type { FileChange } from '../../policy/changes/copy-change.js';
 import type { CopyRepairPlan, RepairFilePlan, SeenFile } from '../../policy/model/repair-plan.js';
-import { PREPARED_SUFFIX, removeLeftovers } from '../commit/take-steps.js';
+import { PREPARED_SUFFIX, removeLeftovers } from '../commit/apply-file-changes.js';
 import { listForChange, type PresentFile } from '../copies/copy-directory.js';
 import { digestOf, hasDigest } from '../quarantine/file-pieces.js';
-import { withPaddedBackups } from '../quarantine/whole-pieces.js';
+import { withPaddedBackups } from '../quarantine/padded-backups.js';
 import { verifyLogFileSteps, writeLogFileSteps, type VerifiedFile } from './new-log-file.js';
 
 /** A copy whose replacement files are verified and fsynced, under names that nodes ignore. */

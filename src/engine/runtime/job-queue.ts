@@ -1,4 +1,4 @@
-import { yieldToEventLoop } from './breathe.js';
+import { yieldToEventLoop } from './event-loop.js';
 import type { Progress } from './progress.js';
 
 export interface Job<Input> {

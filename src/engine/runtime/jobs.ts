@@ -3,9 +3,9 @@
  * them in this thread or in workers, reports progress, and handles signals between steps. Expected
  * errors become `Problem` values, so one bad file does not stop a run.
  */
-import type { Interruptible } from '../../basics/steps.js';
+import type { Interruptible } from '../../basics/interruptible.js';
 import type { Disk } from '../../disk/disk.js';
-import { runCooperatively } from './breathe.js';
+import { runCooperatively } from './event-loop.js';
 import { JobQueue, type Job } from './job-queue.js';
 import { toProblem, type Problem } from './problem.js';
 import { forwardOnly, type Progress } from './progress.js';

@@ -1,8 +1,8 @@
-import type { Interruptible } from '../../basics/steps.js';
+import type { Interruptible } from '../../basics/interruptible.js';
 import { PrefixChecksums } from '../frame/prefix-checksums.js';
 import type { ByteSource } from '../scan/byte-source.js';
 import { PageCache } from '../scan/page-cache.js';
-import type { FoundFrame } from '../scan/resync.js';
+import type { FoundFrame } from '../scan/find-frames.js';
 import { runToEnd } from '../scan/walk.js';
 import {
   BATCH_FRONT_BYTES,

@@ -1,4 +1,4 @@
-import type { Interruptible } from '../../basics/steps.js';
+import type { Interruptible } from '../../basics/interruptible.js';
 import { crc32OfBoth } from '../frame/crc32-combine.js';
 import type { FrameKernel } from '../kernel/frame-kernel.js';
 import { ScanState } from '../kernel/scan-state.js';

@@ -1,5 +1,5 @@
 import { itemAt } from '../../basics/lists.js';
-import type { Interruptible } from '../../basics/steps.js';
+import type { Interruptible } from '../../basics/interruptible.js';
 import type { ByteSource } from '../scan/byte-source.js';
 import { crc32OfSuffix } from './crc32-combine.js';
 import { crc32 } from './crc32.js';

@@ -8,7 +8,7 @@ import { crc32 } from '../frame/crc32.js';
 import { FRAME_HEADER_BYTES, MAGIC, MIN_FRAME_BYTES, MIN_PAYLOAD_BYTES } from '../frame/frame.js';
 import { readU32, readU16 } from '../frame/frame-header.js';
 import { readBytes, type ByteSource } from '../scan/byte-source.js';
-import { isIntactRecord } from './sound-record.js';
+import { isIntactRecord } from './intact-record.js';
 import { bitsOfSyndrome, type BitPlace } from './syndrome.js';
 
 const MAGIC_BYTES = 2;

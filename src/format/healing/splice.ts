@@ -3,15 +3,15 @@ import { crc32OfSuffix } from '../frame/crc32-combine.js';
 import { crc32 } from '../frame/crc32.js';
 import { FRAME_HEADER_BYTES, MIN_FRAME_BYTES } from '../frame/frame.js';
 import { readU32 } from '../frame/frame-header.js';
-import { isIntactRecord } from './sound-record.js';
+import { isIntactRecord } from './intact-record.js';
 import {
   finestSearchSpace,
   withMajority,
   type SpliceVersion,
   type SearchSpace,
-} from './splice-spread.js';
+} from './splice-search-space.js';
 
-export type { SpliceVersion } from './splice-spread.js';
+export type { SpliceVersion } from './splice-search-space.js';
 
 /** Each combination tried adds a 1 in 2^32 chance of a false checksum match. */
 export const SPLICE_MAX_COMBINATIONS = 256;

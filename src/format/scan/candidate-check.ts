@@ -1,4 +1,4 @@
-import type { Interruptible } from '../../basics/steps.js';
+import type { Interruptible } from '../../basics/interruptible.js';
 import type { ByteSource } from './byte-source.js';
 import { crc32 } from '../frame/crc32.js';
 import { FRAME_HEADER_BYTES, KEY_LENGTH_AT } from '../frame/frame.js';

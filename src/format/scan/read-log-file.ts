@@ -1,4 +1,4 @@
-import type { Interruptible } from '../../basics/steps.js';
+import type { Interruptible } from '../../basics/interruptible.js';
 import { readBatchHead, BATCH_MAGIC } from '../batch/batch-head.js';
 import { sliceBatch } from '../batch/pack.js';
 import { readBatch } from '../batch/record-view.js';
@@ -8,7 +8,7 @@ import type { ScanState } from '../kernel/scan-state.js';
 import { FileContent } from '../sidecar/file-manifest.js';
 import { memorySource, type ByteSource } from './byte-source.js';
 import type { Halt } from './halt.js';
-import { sumFrames, type Beyond, type FoundFrame } from './resync.js';
+import { sumFrames, type Beyond, type FoundFrame } from './find-frames.js';
 import { classifyTail, readTailShape, type TailClass, type TailShape } from './tail.js';
 import type { WalkOptions, WalkResult } from './walk.js';
 

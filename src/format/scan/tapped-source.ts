@@ -1,4 +1,4 @@
-import type { Interruptible } from '../../basics/steps.js';
+import type { Interruptible } from '../../basics/interruptible.js';
 import { readBytes, readInChunks, type ByteSource } from './byte-source.js';
 
 /** A read that skips at most this many bytes still counts as sequential. */

@@ -3,9 +3,9 @@
  * module moves the window, streams frames that are too large for it, and determines why the valid
  * frames end.
  */
-import type { Interruptible } from '../../basics/steps.js';
-import { PLACEHOLDER_PREFIX_BYTES } from '../healing/filled-record.js';
-import type { PlaceholderCollector } from '../healing/filled-records.js';
+import type { Interruptible } from '../../basics/interruptible.js';
+import { PLACEHOLDER_PREFIX_BYTES } from '../healing/placeholder.js';
+import type { PlaceholderCollector } from '../healing/placeholder-collector.js';
 import { isAllZero, readBytes, type ByteSource } from './byte-source.js';
 import { crc32 } from '../frame/crc32.js';
 import { FRAME_HEADER_BYTES } from '../frame/frame.js';

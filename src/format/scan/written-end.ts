@@ -1,4 +1,4 @@
-import type { Interruptible } from '../../basics/steps.js';
+import type { Interruptible } from '../../basics/interruptible.js';
 import { isAllZero, type ByteSource } from './byte-source.js';
 import { runToEnd } from './walk.js';
 

@@ -1,8 +1,8 @@
 import { basename } from 'node:path';
 import type { ListedSegment } from '../../control-plane/listed-segment.js';
 import type { Snapshot } from '../../control-plane/snapshot.js';
-import { ruleFor } from '../../policy/model/held-range.js';
-import { segmentTargetOf } from '../../policy/model/question.js';
+import { ruleFor } from '../../policy/model/digested-range.js';
+import { segmentTargetOf } from '../../policy/model/assessment-request.js';
 import { isUnlisted, segmentNames } from '../../engine/cluster/segment-targets.js';
 import type { CopiesToCompare } from './compare-copies.js';
 import type { ComparedNode, ListOptions, ComparedNodes } from './compared-nodes.js';

@@ -1,27 +1,28 @@
 import { join } from 'node:path';
 import { itemAt } from '../../basics/lists.js';
-import type { Interruptible } from '../../basics/steps.js';
+import type { Interruptible } from '../../basics/interruptible.js';
 import type { Disk } from '../../disk/disk.js';
 import { contentOf } from '../../policy/model/compare-verdict.js';
 import { hasInvalidFrames, isMeasured, type CopyStatus } from '../../policy/model/copy-holding.js';
 import { differByRanges } from '../../policy/digests/differ-by-ranges.js';
 import { differByRecords } from '../../policy/digests/differ-by-records.js';
 import type { DifferingRun } from '../../policy/model/differing-run.js';
-import type { RangeRule } from '../../policy/model/held-range.js';
+import type { RangeRule } from '../../policy/model/digested-range.js';
 import { digestRuns, type Digests } from '../../policy/digests/digests.js';
 import {
   previewRepairFromDigests,
   type RemoteCopy,
-} from '../../policy/digests/mending-by-digests.js';
-import type { ExportSource, ExportTarget } from '../../policy/digests/pieces.js';
-import type { RepairPreview } from '../../policy/assess/mending.js';
-import { sourceFor, whySkipped, type SegmentTarget } from '../../policy/model/question.js';
+} from '../../policy/digests/preview-from-digests.js';
+import type { ExportSource, ExportTarget } from '../../policy/digests/plan-exports.js';
+import type { RepairPreview } from '../../policy/assess/repair-preview.js';
+import {
+  sourceFor,
+  whySkipped,
+  type SegmentTarget,
+} from '../../policy/model/assessment-request.js';
 import { readEntries, type InventoryEntry } from '../../engine/inventory/inventory-entry.js';
 import type { EntryTexts } from '../../engine/inventory/entry-texts.js';
-import {
-  previewRepairSteps,
-  type RepairPreviewInput,
-} from '../../engine/assess/foresee-mending.js';
+import { previewRepairSteps, type RepairPreviewInput } from '../../engine/assess/preview-repair.js';
 import type { CopyReading } from '../../engine/reading/copy-reading.js';
 import { OpenFiles } from '../../engine/reading/open-files.js';
 import {

@@ -12,8 +12,8 @@ import { ComparisonTally, type CompareSummary } from '../../policy/model/compare
 import type { SegmentNotKnown } from '../../policy/findings/segment-facts.js';
 import { notKnownOf } from '../../policy/findings/segments/not-known.js';
 import type { ComparedSegment } from '../../policy/model/compare-verdict.js';
-import type { SegmentExport } from '../../policy/digests/piece-calls.js';
-import { EMPTY_REPAIR_PREVIEW, type RepairPreview } from '../../policy/assess/mending.js';
+import type { SegmentExport } from '../../policy/digests/export-commands.js';
+import { EMPTY_REPAIR_PREVIEW, type RepairPreview } from '../../policy/assess/repair-preview.js';
 import { unreachedSegment, type UnreachedSegment } from '../../policy/seal/seal-standing.js';
 import { prefetchListing } from '../../engine/copies/copy-files.js';
 import { emptyRoots } from '../../engine/cluster/empty-roots.js';

@@ -1,5 +1,5 @@
 import { unmeasured } from '../../policy/model/copy-holding.js';
-import type { EntryLocation } from '../../engine/inventory/entry-places.js';
+import type { EntryLocation } from '../../engine/inventory/entry-index.js';
 import { unreadable, type CopyReading } from '../../engine/reading/copy-reading.js';
 import type { Problem } from '../../engine/runtime/problem.js';
 

@@ -16,19 +16,19 @@ import {
   diagnoseSegment,
   type SegmentDiagnosis,
 } from '../../policy/assess/diagnose-segment.js';
-import type { BackupRecords } from '../../policy/runbook/keeping.js';
+import type { BackupRecords } from '../../policy/runbook/backups.js';
 import type { InterruptedRestore, StepInputs } from '../../policy/runbook/step-inputs.js';
 import { copiesWhere, type Step } from '../../policy/runbook/step.js';
 import { mayBeScannedEarlier } from '../../policy/runbook/inventory-timing.js';
 import { planSteps } from '../../policy/runbook/steps.js';
 import { countOffsets } from '../../policy/common/offset-ranges.js';
-import { EMPTY_REPAIR_PREVIEW } from '../../policy/assess/mending.js';
+import { EMPTY_REPAIR_PREVIEW } from '../../policy/assess/repair-preview.js';
 import {
   RepairCounter,
   nodesPastLimit,
   countsAgainstLimit,
-} from '../../policy/repair/mend-limit.js';
-import { entryInMarker } from '../../engine/commit/work-notes.js';
+} from '../../policy/repair/repair-limit.js';
+import { entryInMarker } from '../../engine/commit/intent-markers.js';
 import { outsideLogRoots } from '../../engine/copies/log-root.js';
 import { readMetadata } from '../../engine/cluster/metadata.js';
 import type { NodeRoot } from '../../engine/cluster/nodes.js';
@@ -41,10 +41,10 @@ import {
   type Problem,
 } from '../../engine/runtime/problem.js';
 import type { Progress } from '../../engine/runtime/progress.js';
-import { alreadyBackedUp } from './kept-already.js';
-import { findBackups } from './kept-copies.js';
+import { alreadyBackedUp } from './already-backed-up.js';
+import { findBackups } from './find-backups.js';
 import { MetadataReview, isEarlierBackup, deferIfMetadataStale } from './metadata-review.js';
-import { checkReplicationLag, recordsOnlyInBackups } from './second-look.js';
+import { checkReplicationLag, recordsOnlyInBackups } from './recheck.js';
 import { survey, type DiagnoseRequest, type Survey } from './survey.js';
 import { isBadSector } from '../../engine/runtime/bad-sectors.js';
 import type { FilelessSegment } from './observations.js';

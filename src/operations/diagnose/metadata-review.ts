@@ -1,8 +1,8 @@
 import { sumOf } from '../../basics/lists.js';
 import type { Snapshot } from '../../control-plane/snapshot.js';
 import type { Disk } from '../../disk/disk.js';
-import type { BackupRecords } from '../../policy/runbook/keeping.js';
-import type { Unlisted, StalenessReason } from '../../policy/metadata/doubt.js';
+import type { BackupRecords } from '../../policy/runbook/backups.js';
+import type { Unlisted, StalenessReason } from '../../policy/metadata/staleness.js';
 import { recordsAmong } from '../../policy/findings/segments/unowned.js';
 import { isMeasured } from '../../policy/model/copy-holding.js';
 import type { SegmentDiagnosis } from '../../policy/assess/diagnose-segment.js';
@@ -10,7 +10,7 @@ import { MetadataCheck } from '../../policy/metadata/check-metadata.js';
 import { isOfEarlierSegment } from '../../policy/runbook/earlier-backup.js';
 import { directoriesOf, type CopyToCompare } from '../compare/copy-location.js';
 import { probeCopy } from '../../engine/cluster/cluster-files.js';
-import type { LocatedSegment } from './second-look.js';
+import type { LocatedSegment } from './recheck.js';
 import type { DiagnoseRequest, Survey } from './survey.js';
 
 interface MetadataFindings {

@@ -8,8 +8,8 @@ import { passes, type ComparedSegment } from '../../policy/model/compare-verdict
 import type { ComparedFacts } from '../../policy/assess/copy-state.js';
 import { isHealthy, onlyLags } from '../../policy/assess/health.js';
 import type { SuppliedNode, StepInputs } from '../../policy/runbook/step-inputs.js';
-import { DEFAULT_RANGE_RULE } from '../../policy/model/held-range.js';
-import type { RepairPreview } from '../../policy/assess/mending.js';
+import { DEFAULT_RANGE_RULE } from '../../policy/model/digested-range.js';
+import type { RepairPreview } from '../../policy/assess/repair-preview.js';
 import { standingOfSegment } from '../../policy/seal/seal-standing.js';
 import { examineStream, type ComparisonEnd, type ExaminedSegment } from '../compare/compare.js';
 import type { ListOptions } from '../compare/compared-nodes.js';
@@ -20,7 +20,7 @@ import type { JobRunner } from '../../engine/runtime/jobs.js';
 import type { Problem } from '../../engine/runtime/problem.js';
 import type { Progress } from '../../engine/runtime/progress.js';
 import { readAnswer } from '../../engine/runtime/stream.js';
-import { runningNodes, type LocatedSegment } from './second-look.js';
+import { runningNodes, type LocatedSegment } from './recheck.js';
 import { Placement, writingNodes } from './observations.js';
 
 export interface DiagnoseRequest extends Pick<ListOptions, 'onInventories' | 'drawn'> {

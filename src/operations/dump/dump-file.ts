@@ -1,9 +1,9 @@
 import { basename } from 'node:path';
-import type { Interruptible } from '../../basics/steps.js';
+import type { Interruptible } from '../../basics/interruptible.js';
 import { formatOf, storedPosition, type FrameFormat } from '../../format/frame-format.js';
 import { offsetAt } from '../../format/frame/frame-header.js';
 import { parseLogName } from '../../format/layout/names.js';
-import { sumFrames, type Beyond } from '../../format/scan/resync.js';
+import { sumFrames, type Beyond } from '../../format/scan/find-frames.js';
 import { forwardOnly, type Progress } from '../../engine/runtime/progress.js';
 import type { Disk } from '../../disk/disk.js';
 import { withFileSteps, requireUnchanged } from '../../disk/file-source.js';

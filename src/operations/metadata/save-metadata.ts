@@ -7,7 +7,7 @@ import { checkOutputPlace } from '../../engine/output-files/output-place.js';
 import type { OnInterrupt } from '../../engine/runtime/interrupt.js';
 import type { Problem } from '../../engine/runtime/problem.js';
 import type { Progress } from '../../engine/runtime/progress.js';
-import { fetchMetadata, type MetadataRequest, type FetchedMetadata } from './take-metadata.js';
+import { fetchMetadata, type MetadataRequest, type FetchedMetadata } from './fetch-metadata.js';
 import { writeMetadata, type MetadataBackup } from './write-metadata.js';
 
 export interface MetadataResult {

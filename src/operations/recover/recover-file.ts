@@ -1,9 +1,9 @@
 import { basename, dirname, join } from 'node:path';
-import type { Interruptible } from '../../basics/steps.js';
+import type { Interruptible } from '../../basics/interruptible.js';
 import type { Disk } from '../../disk/disk.js';
 import { RefusedError } from '../../errors.js';
 import { RECOVERING_MARKER } from '../../format/layout/names.js';
-import type { Beyond } from '../../format/scan/resync.js';
+import type { Beyond } from '../../format/scan/find-frames.js';
 import type { TailAction, TailClass } from '../../format/scan/tail.js';
 import type { FileChange } from '../../policy/changes/copy-change.js';
 import {
@@ -12,7 +12,10 @@ import {
   type TailChange,
   type RecoveryOptions,
 } from '../../policy/changes/recovery-decision.js';
-import { checkInterruptedChange, type InterruptedChange } from '../../engine/commit/begun-work.js';
+import {
+  checkInterruptedChange,
+  type InterruptedChange,
+} from '../../engine/commit/interrupted-change.js';
 import {
   changeCopy,
   type ChangeOptions,

@@ -5,7 +5,7 @@
 import { dirname, resolve } from 'node:path';
 import type { Disk } from '../../disk/disk.js';
 import type { SegmentGap } from '../../policy/model/copy-holding.js';
-import { clearLeftovers } from '../../engine/commit/left-overs.js';
+import { clearLeftovers } from '../../engine/commit/leftovers.js';
 import { WritableRoots } from '../../engine/commit/writable-roots.js';
 import { placeOf } from '../../engine/copies/copy-targets.js';
 import {

@@ -1,5 +1,5 @@
 import { basename } from 'node:path';
-import type { Interruptible } from '../../basics/steps.js';
+import type { Interruptible } from '../../basics/interruptible.js';
 import type { Disk } from '../../disk/disk.js';
 import { requireUnchanged, type FileSource } from '../../disk/file-source.js';
 import { StorageError, isMissing } from '../../errors.js';
@@ -13,7 +13,7 @@ import { readLogFile } from '../../format/scan/read-log-file.js';
 import type { FileChange } from '../../policy/changes/copy-change.js';
 import type { ManifestStatus } from '../../policy/findings/file-facts.js';
 import { requireUntouched, type WriteOptions } from '../../engine/commit/change-copy.js';
-import { applyFileChanges } from '../../engine/commit/take-steps.js';
+import { applyFileChanges } from '../../engine/commit/apply-file-changes.js';
 import { sizeOf, type FileTarget } from '../../engine/copies/file-targets.js';
 import {
   findManifest,

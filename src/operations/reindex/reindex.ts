@@ -12,7 +12,7 @@ import {
   type FileTarget,
   type TargetOptions,
 } from '../../engine/copies/file-targets.js';
-import { runCooperatively } from '../../engine/runtime/breathe.js';
+import { runCooperatively } from '../../engine/runtime/event-loop.js';
 import { orProblem, toProblem, type Problem } from '../../engine/runtime/problem.js';
 import {
   totalBytes,
@@ -27,7 +27,7 @@ import {
   type ReindexedFile,
   type ReindexOptions,
 } from './reindex-file.js';
-import { clearLeftovers } from '../../engine/commit/left-overs.js';
+import { clearLeftovers } from '../../engine/commit/leftovers.js';
 import { WritableRoots } from '../../engine/commit/writable-roots.js';
 
 export interface ReindexResult {

@@ -1,12 +1,12 @@
 import type { Snapshot } from '../../control-plane/snapshot.js';
 import type { Disk } from '../../disk/disk.js';
 import { MetadataCheck } from '../../policy/metadata/check-metadata.js';
-import { refusalText } from '../../policy/metadata/doubt.js';
-import { EMPTY_SEGMENT_PLAN } from '../../engine/assess/judged-segment.js';
+import { refusalText } from '../../policy/metadata/staleness.js';
+import { EMPTY_SEGMENT_PLAN } from '../../engine/assess/segment-plan.js';
 import type { RepairTask } from '../../engine/assess/repair-task.js';
 import { clusterFiles, metadataProblem } from '../../engine/cluster/cluster-files.js';
 import type { NodeToRepair } from './plan-tasks.js';
-import { planOf, type PlannedSegment } from './segment-answer.js';
+import { planOf, type PlannedSegment } from './segment-result.js';
 
 export type MetadataGuard = (task: RepairTask, plan: PlannedSegment) => PlannedSegment;
 

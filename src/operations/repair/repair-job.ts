@@ -1,6 +1,6 @@
-import { withPaddedBackups } from '../../engine/quarantine/whole-pieces.js';
+import { withPaddedBackups } from '../../engine/quarantine/padded-backups.js';
 import type { JobKind } from '../../engine/runtime/jobs.js';
-import type { SegmentRepairPlan } from '../../engine/assess/judged-segment.js';
+import type { SegmentRepairPlan } from '../../engine/assess/segment-plan.js';
 import type { RepairTask } from '../../engine/assess/repair-task.js';
 
 /** Reads the copies and donors of one segment and assesses the repair that each copy needs. */
@@ -8,7 +8,7 @@ export const repairJob: JobKind<RepairTask, SegmentRepairPlan> = {
   name: 'repair',
   load: async () => {
     const { readAndAssessSteps: judgeSegmentSteps } =
-      await import('../../engine/assess/judge-segment.js');
+      await import('../../engine/assess/assess-segment.js');
     return (disk, task) => judgeSegmentSteps(withPaddedBackups(disk), task);
   },
 };

@@ -11,10 +11,10 @@ import {
   nodesPastLimit,
   countsAgainstLimit,
   RepairCounter,
-} from '../../policy/repair/mend-limit.js';
-import type { ReconstructionOptions } from '../../policy/model/made-record.js';
+} from '../../policy/repair/repair-limit.js';
+import type { ReconstructionOptions } from '../../policy/model/reconstructed-record.js';
 import type { ChangeOptions } from '../../engine/commit/change-copy.js';
-import { acquireNodes } from '../../engine/commit/node-gates.js';
+import { acquireNodes } from '../../engine/commit/node-access.js';
 import { sizeOf } from '../../engine/copies/file-targets.js';
 import { RootListing } from '../../engine/copies/root-listing.js';
 import { emptyRoots } from '../../engine/cluster/empty-roots.js';
@@ -30,7 +30,7 @@ import { uniqueProblems, type Problem } from '../../engine/runtime/problem.js';
 import { totalBytes, type Progress } from '../../engine/runtime/progress.js';
 import { collectStream, type AnswerStream } from '../../engine/runtime/stream.js';
 import { checkDonorFormat } from '../../engine/assess/donors.js';
-import { resumeInterruptedRepairs, applyRepairs } from './mend-copies.js';
+import { resumeInterruptedRepairs, applyRepairs } from './apply-repairs.js';
 import { metadataGuard, type MetadataGuard } from './metadata-guard.js';
 import { planTasks, type NodeToRepair } from './plan-tasks.js';
 import {
@@ -38,10 +38,10 @@ import {
   type RepairResult,
   type RepairedSegment,
   type RepairEnd,
-} from './repair-answer.js';
+} from './repair-result.js';
 import { repairJob } from './repair-job.js';
 import type { RepairTask } from '../../engine/assess/repair-task.js';
-import { planOf, type PlannedSegment } from './segment-answer.js';
+import { planOf, type PlannedSegment } from './segment-result.js';
 import { writeOut } from './write-out.js';
 
 export interface RepairRequest {

@@ -7,9 +7,9 @@ import { hasBatches } from '../../policy/model/repair-plan.js';
 import { makeNewDirectory } from '../../engine/commit/new-directory.js';
 import { allowBatches } from '../../engine/copies/root-release.js';
 import { writeFreshCopySteps } from '../../engine/rebuild/fresh-copy.js';
-import { yieldToEventLoop } from '../../engine/runtime/breathe.js';
-import type { ApplyListener } from './mend-copies.js';
-import type { PlannedSegment } from './segment-answer.js';
+import { yieldToEventLoop } from '../../engine/runtime/event-loop.js';
+import type { ApplyListener } from './apply-repairs.js';
+import type { PlannedSegment } from './segment-result.js';
 
 /** Markers to copy. The incarnation marker identifies one node and is never copied. */
 const ROOT_MARKERS = [FORMAT_MARKER, CLUSTER_MARKER];

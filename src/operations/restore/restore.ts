@@ -20,7 +20,7 @@ import {
   type Manifest,
   type ManifestFile,
 } from '../../engine/quarantine/quarantine-manifest.js';
-import { removeIntentMarkers, interruptedOperations } from '../../engine/commit/work-notes.js';
+import { removeIntentMarkers, interruptedOperations } from '../../engine/commit/intent-markers.js';
 
 /** A file that is restored, or removed because it did not exist before the change. */
 export interface RestoredFile {

@@ -1,9 +1,12 @@
-import type { Interruptible } from '../../basics/steps.js';
+import type { Interruptible } from '../../basics/interruptible.js';
 import { LOWEST_OFFSET } from '../../format/frame/frame.js';
 import { createKernel } from '../../format/kernel/create-kernel.js';
 import type { ByteSource } from '../../format/scan/byte-source.js';
-import { EmbeddedFrameFilter, type ClassifiedFrames } from '../../format/scan/damage-sieve.js';
-import type { FoundFrame } from '../../format/scan/resync.js';
+import {
+  EmbeddedFrameFilter,
+  type ClassifiedFrames,
+} from '../../format/scan/embedded-frame-filter.js';
+import type { FoundFrame } from '../../format/scan/find-frames.js';
 import { walkSteps } from '../../format/scan/walk.js';
 import { writtenEndSteps } from '../../format/scan/written-end.js';
 import { NOT_SEARCHED, type ScannedExtent } from '../../policy/findings/logs/gap.js';

@@ -3,7 +3,7 @@ import { FRAME_HEADER_BYTES } from '../../format/frame/frame.js';
 import { readU32 } from '../../format/frame/frame-header.js';
 import { readBytes, type ByteSource } from '../../format/scan/byte-source.js';
 import { loadBytes } from '../../format/scan/loaded-bytes.js';
-import type { FoundFrame } from '../../format/scan/resync.js';
+import type { FoundFrame } from '../../format/scan/find-frames.js';
 import type { FrameRun } from '../../policy/sequence/frame-runs.js';
 
 const SPAN_BYTES = 1024 * 1024;

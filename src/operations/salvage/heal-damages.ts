@@ -1,6 +1,6 @@
-import type { Interruptible } from '../../basics/steps.js';
+import type { Interruptible } from '../../basics/interruptible.js';
 import type { HealedBit } from '../../format/healing/heal-bits.js';
-import { healRegion } from '../../format/healing/heal-stretch.js';
+import { healRegion } from '../../format/healing/heal-region.js';
 import type { ByteSource } from '../../format/scan/byte-source.js';
 import type { FrameRuns } from '../../policy/sequence/frame-runs.js';
 

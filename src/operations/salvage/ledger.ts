@@ -1,6 +1,6 @@
 import { LOWEST_OFFSET } from '../../format/frame/frame.js';
 import type { HealedBit } from '../../format/healing/heal-bits.js';
-import type { FoundFrame } from '../../format/scan/resync.js';
+import type { FoundFrame } from '../../format/scan/find-frames.js';
 import type { OffsetRange } from '../../policy/common/offset-ranges.js';
 import type { OffsetFilter, OutOfSequenceReason } from '../../policy/sequence/split-run.js';
 import type { Damage } from './find-frames.js';

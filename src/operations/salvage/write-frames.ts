@@ -3,7 +3,7 @@ import type { ByteSource } from '../../format/scan/byte-source.js';
 import type { FrameRun, FrameRuns } from '../../policy/sequence/frame-runs.js';
 import type { AscentPart } from '../../policy/sequence/longest-ascent.js';
 import { splitRun, type OffsetFilter, type RunPart } from '../../policy/sequence/split-run.js';
-import { yieldToEventLoop } from '../../engine/runtime/breathe.js';
+import { yieldToEventLoop } from '../../engine/runtime/event-loop.js';
 import { framesWithin, spansOf, rawFrames, type SpanWriter } from './frame-span.js';
 import type { OutOfSequenceFrame, SalvageLedger } from './ledger.js';
 import type { SalvagedFile } from './salvaged-file.js';

@@ -1,4 +1,4 @@
-import type { Interruptible } from '../../basics/steps.js';
+import type { Interruptible } from '../../basics/interruptible.js';
 import type { Disk } from '../../disk/disk.js';
 import { StorageError, isMissing, unlessMissing } from '../../errors.js';
 import type { FrameKernel } from '../../format/kernel/frame-kernel.js';
@@ -13,11 +13,11 @@ import {
 } from '../../policy/findings/logs/unstable.js';
 import type { Baseline } from '../../policy/findings/sealed-facts.js';
 import { toProblem, type Problem } from '../../engine/runtime/problem.js';
-import { ReopeningSource, stampOfStat } from './brief-source.js';
+import { ReopeningSource, stampOfStat } from './reopening-source.js';
 import type { Clock } from './clock.js';
 import { scanSealedFile } from './scan-sealed-file.js';
 import type { SealedFile, SealedFiles } from './sealed-files.js';
-import { lastChange, waitForQuietPeriod } from './still.js';
+import { lastChange, waitForQuietPeriod } from './quiet-period.js';
 
 /** Delay before a recheck, to let an in-flight write finish. */
 const RECHECK_DELAY_MS = 20;

@@ -1,6 +1,6 @@
 import type { Disk } from '../../disk/disk.js';
 import { overlay } from '../../disk/overlay.js';
-import type { RateLimiter } from '../../policy/scrub/pace.js';
+import type { RateLimiter } from '../../policy/scrub/rate-limiter.js';
 import type { Clock } from './clock.js';
 
 /**

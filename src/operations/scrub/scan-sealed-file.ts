@@ -1,5 +1,5 @@
 import { createHash, type Hash } from 'node:crypto';
-import type { Interruptible } from '../../basics/steps.js';
+import type { Interruptible } from '../../basics/interruptible.js';
 import type { Disk } from '../../disk/disk.js';
 import { StorageError } from '../../errors.js';
 import { DamagedRecords } from '../../format/frame/damaged-record.js';
@@ -7,7 +7,7 @@ import type { FrameKernel } from '../../format/kernel/frame-kernel.js';
 import type { ByteSource } from '../../format/scan/byte-source.js';
 import { BufferedSource } from '../../format/scan/buffered-source.js';
 import type { LogFileReading } from '../../format/scan/read-log-file.js';
-import { sumFrames, type Beyond } from '../../format/scan/resync.js';
+import { sumFrames, type Beyond } from '../../format/scan/find-frames.js';
 import { zerosReachEnd } from '../../format/scan/walk.js';
 import type {
   Baseline,

@@ -11,10 +11,10 @@ import { pathExists } from '../../disk/durable.js';
 import { createKernel } from '../../format/kernel/create-kernel.js';
 import { keyOfPath } from '../../policy/scrub/file-key.js';
 import { keepOpen } from '../../policy/scrub/open-finding.js';
-import { MAX_READ_BYTES, RateLimiter } from '../../policy/scrub/pace.js';
+import { MAX_READ_BYTES, RateLimiter } from '../../policy/scrub/rate-limiter.js';
 import { countCheck, NO_COUNTERS, type NodeCounters } from '../../policy/scrub/counters.js';
 import { checkNodeRoots, type NodeRoot } from '../../engine/cluster/nodes.js';
-import { yieldToEventLoop, nextEventLoopTurn } from '../../engine/runtime/breathe.js';
+import { yieldToEventLoop, nextEventLoopTurn } from '../../engine/runtime/event-loop.js';
 import { forwardOnly, withProgress, type Progress } from '../../engine/runtime/progress.js';
 import {
   GROWING,
@@ -26,14 +26,14 @@ import {
 import type { Clock } from './clock.js';
 import { NodeTally } from './node-tally.js';
 import { checkOutputFile } from './output-file.js';
-import { IntentionalChanges } from './own-changes.js';
+import { IntentionalChanges } from './intentional-changes.js';
 import { pacedDisk } from './paced-disk.js';
 import { rowAfter } from './row-after.js';
-import { buildScrubResult, type ScrubResult, type SkippedFile } from './scrub-answer.js';
+import { buildScrubResult, type ScrubResult, type SkippedFile } from './scrub-result.js';
 import { knownRow } from './known-row.js';
 import { SealedFiles, type SealedFile } from './sealed-files.js';
 import { StateStore } from './state-store.js';
-import { ScrubScheduler, type Candidate } from './turns.js';
+import { ScrubScheduler, type Candidate } from './scheduler.js';
 
 /** Per-run budget for prioritizing files with open findings, so that other files do not starve. */
 const SUSPECT_BYTES = 1 << 30;

@@ -2,12 +2,16 @@ import type { Disk } from '../../disk/disk.js';
 import { RefusedError } from '../../errors.js';
 import { MetadataCheck } from '../../policy/metadata/check-metadata.js';
 import { checkSeal } from '../../policy/metadata/check-seal.js';
-import { STALENESS_TEXT, refusalText, type StalenessReason } from '../../policy/metadata/doubt.js';
-import type { NodeAccess } from '../../engine/commit/node-gates.js';
+import {
+  STALENESS_TEXT,
+  refusalText,
+  type StalenessReason,
+} from '../../policy/metadata/staleness.js';
+import type { NodeAccess } from '../../engine/commit/node-access.js';
 import { RootListing } from '../../engine/copies/root-listing.js';
 import { ANY_FORMAT } from '../../engine/inventory/take-inventory.js';
 import { clusterFiles, metadataProblem } from '../../engine/cluster/cluster-files.js';
-import type { CopyToSeal } from './look-at-copy.js';
+import type { CopyToSeal } from './plan-copy.js';
 import type { SettleWork } from './settle-work.js';
 
 /**

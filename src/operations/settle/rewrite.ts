@@ -3,7 +3,7 @@ import type { Disk } from '../../disk/disk.js';
 import { fillNewFile, removeIfExists, writeFully } from '../../disk/durable.js';
 import { withFile } from '../../disk/file-source.js';
 import type { FileChange } from '../../policy/changes/copy-change.js';
-import { PREPARED_SUFFIX } from '../../engine/commit/take-steps.js';
+import { PREPARED_SUFFIX } from '../../engine/commit/apply-file-changes.js';
 import { copyRange, digestPadded } from '../../engine/quarantine/file-pieces.js';
 
 /** A file that cannot be truncated in place, because the sealed end is inside a batch. */

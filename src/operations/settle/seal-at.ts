@@ -1,8 +1,8 @@
-import type { Interruptible } from '../../basics/steps.js';
+import type { Interruptible } from '../../basics/interruptible.js';
 import type { Disk } from '../../disk/disk.js';
 import { bestEffort } from '../../disk/durable.js';
 import { MalachiError, isExpected } from '../../errors.js';
-import { checkInterruptedChange } from '../../engine/commit/begun-work.js';
+import { checkInterruptedChange } from '../../engine/commit/interrupted-change.js';
 import {
   changeCopy,
   requireUntouched,
@@ -10,8 +10,8 @@ import {
   type CopyChange,
   type WriteOptions,
 } from '../../engine/commit/change-copy.js';
-import { removeLeftovers } from '../../engine/commit/take-steps.js';
-import { planSealSteps, type CopyToSeal, type SealPlan } from './look-at-copy.js';
+import { removeLeftovers } from '../../engine/commit/apply-file-changes.js';
+import { planSealSteps, type CopyToSeal, type SealPlan } from './plan-copy.js';
 import { prepareRewrite } from './rewrite.js';
 import { failedResult, resultOf, type SealResult } from './seal-result.js';
 

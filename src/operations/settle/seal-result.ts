@@ -6,8 +6,8 @@ import { isExpected, orNull } from '../../errors.js';
 import { FENCE_MARKER } from '../../format/layout/names.js';
 import type { SealOutcome } from '../../policy/seal/seal-decision.js';
 import { failureOf } from '../../engine/commit/change-copy.js';
-import type { CopyToSeal, SealPlan } from './look-at-copy.js';
-import { readSettlingMarker } from '../../engine/commit/work-notes.js';
+import type { CopyToSeal, SealPlan } from './plan-copy.js';
+import { readSettlingMarker } from '../../engine/commit/intent-markers.js';
 import type { Problem } from '../../engine/runtime/problem.js';
 
 /** The removed bytes: from `position` in `firstFile` to the end of `lastFile`. */

@@ -1,5 +1,5 @@
 import type { JobKind } from '../../engine/runtime/jobs.js';
-import type { CopyToSeal, SealPlan } from './look-at-copy.js';
+import type { CopyToSeal, SealPlan } from './plan-copy.js';
 
 export interface SettleInput {
   readonly copy: CopyToSeal;
@@ -10,7 +10,7 @@ export interface SettleInput {
 export const settleJob: JobKind<SettleInput, SealPlan> = {
   name: 'settle',
   load: async () => {
-    const { planSealSteps: lookSteps } = await import('./look-at-copy.js');
+    const { planSealSteps: lookSteps } = await import('./plan-copy.js');
     return (disk, { copy, dropRot }) => lookSteps(disk, copy, dropRot);
   },
 };

@@ -20,12 +20,12 @@ import {
 } from '../../policy/seal/seal-standing.js';
 import { sealOf } from '../../policy/seal/seal-decision.js';
 import { findUnreached } from '../../policy/seal/unreached-segments.js';
-import type { NodeAccess } from '../../engine/commit/node-gates.js';
+import type { NodeAccess } from '../../engine/commit/node-access.js';
 import { RootListing } from '../../engine/copies/root-listing.js';
 import { ANY_FORMAT } from '../../engine/inventory/take-inventory.js';
-import type { CopyToSeal } from './look-at-copy.js';
+import type { CopyToSeal } from './plan-copy.js';
 import type { SealResult } from './seal-result.js';
-import { readSettlingMarker } from '../../engine/commit/work-notes.js';
+import { readSettlingMarker } from '../../engine/commit/intent-markers.js';
 import { readMetadata, readText } from '../../engine/cluster/metadata.js';
 import {
   type PlanAnswer,

@@ -10,7 +10,7 @@ import {
   type ComparedSegment,
 } from '../../policy/model/compare-verdict.js';
 import { metadataCall, type CommandCall } from '../../policy/common/command-call.js';
-import { placeholderRangesIn, placeholderLines } from '../../policy/findings/given-up.js';
+import { placeholderRangesIn, placeholderLines } from '../../policy/findings/placeholders.js';
 import {
   inspectCommandLine,
   repairCommandLine,
@@ -26,8 +26,8 @@ import { listEntry, suggestCommand } from '../prose.js';
 import { safeText } from '../safe-text.js';
 import { BufferedTable, Table, type Column } from '../table.js';
 import { NeedsTable } from './needs-table.js';
-import { renderExportSteps } from './piece-lines.js';
-import { renderCompareSummary, compareRemarks, SegmentNotes } from './closing.js';
+import { renderExportSteps } from './export-steps.js';
+import { renderCompareSummary, compareRemarks, SegmentNotes } from './compare-summary.js';
 import type { Style } from '../style.js';
 import { number, numberOr } from '../words.js';
 import { labelOf } from '../labels.js';

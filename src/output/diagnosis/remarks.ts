@@ -5,7 +5,7 @@ import { fetchableCopies } from '../../policy/runbook/backfills.js';
 import { notKnownSentences } from '../../policy/findings/segments/not-known.js';
 import type { SegmentDiagnosis } from '../../policy/assess/diagnose-segment.js';
 import { count, offsetRangesText, MAX_LISTED_RANGES, number } from '../../basics/counting.js';
-import { placeholderLines } from '../../policy/findings/given-up.js';
+import { placeholderLines } from '../../policy/findings/placeholders.js';
 import { SEGMENT_FINDINGS } from '../../policy/findings/kinds.js';
 import { firstOf, sentenceList } from '../words.js';
 import { excludedNodeWarnings } from './step-text.js';

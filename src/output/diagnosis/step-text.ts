@@ -1,7 +1,7 @@
 import type { ShownStep } from '../../report-viewer/data/model.js';
 import { DATA_LOSS, type Step, type StepKind, type StepCause } from '../../policy/runbook/step.js';
 import { countOffsets, mergeRanges } from '../../policy/common/offset-ranges.js';
-import { STALENESS_TEXT } from '../../policy/metadata/doubt.js';
+import { STALENESS_TEXT } from '../../policy/metadata/staleness.js';
 import { groupBy } from '../../basics/lists.js';
 import { renderWords } from '../command-line.js';
 import { count, offsetsText, sentenceList, firstOf } from '../words.js';

@@ -6,13 +6,13 @@ import {
   COPY_REMARKS,
 } from '../../policy/findings/kinds.js';
 import type { Explanation } from '../../policy/findings/finding.js';
-import { metadataTerms } from './asking.js';
+import { metadataTerms } from './metadata.js';
 import { comparing } from './comparing.js';
 import { copies, skips } from './copies.js';
 import { glossary } from './glossary.js';
 import { needs } from './diagnosing.js';
 import type { ExplanationGroup } from './explanation.js';
-import { jsonValueMeanings } from './plain-words.js';
+import { jsonValueMeanings } from './json-values.js';
 import { repairing } from './repairing.js';
 import { keyMeanings } from './schema-keys.js';
 import { steps } from './steps.js';

@@ -3,7 +3,7 @@ import type { FileReport } from '../../engine/reading/inspect-file.js';
 import {
   hasRecordsAfterCorruption,
   describeOtherRules,
-} from '../../policy/findings/files/damage.js';
+} from '../../policy/findings/files/corruption.js';
 import { findingsIn } from '../../policy/findings/kinds.js';
 import { WARNING, displayName } from '../../policy/findings/finding.js';
 import type { SegmentGap } from '../../policy/model/copy-holding.js';

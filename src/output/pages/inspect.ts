@@ -4,7 +4,7 @@ import type { FileReport } from '../../engine/reading/inspect-file.js';
 import { hasFinding, type InspectionEnd } from '../../operations/inspect/inspect.js';
 import { FILE_FINDINGS, FILE_FINDING_KEYS, findingsIn } from '../../policy/findings/kinds.js';
 import { displayName } from '../../policy/findings/finding.js';
-import { placeholderLines, type PlaceholderRange } from '../../policy/findings/given-up.js';
+import { placeholderLines, type PlaceholderRange } from '../../policy/findings/placeholders.js';
 import { renderHexView } from '../hex-view.js';
 import { paragraph, breakdown } from '../prose.js';
 import { FILE_COLUMNS, type Cell, type Column } from '../table.js';

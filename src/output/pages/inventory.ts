@@ -1,7 +1,7 @@
 import { RECORDS_SCHEMA } from '../../control-plane/inventory-head.js';
 import { InventoryScan } from '../../control-plane/inventory-scan.js';
 import type { RecordsPart } from '../../engine/inventory/take-records.js';
-import type { RangeRule } from '../../policy/model/held-range.js';
+import type { RangeRule } from '../../policy/model/digested-range.js';
 import { jsonLine } from '../json.js';
 
 export interface RecordsHead extends RangeRule {

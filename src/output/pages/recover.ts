@@ -1,6 +1,6 @@
 import type { RecoveryEnd } from '../../operations/recover/recover.js';
 import type { RecoveredFileReport, BegunRecovery } from '../../operations/recover/recover-file.js';
-import { describeOtherRules } from '../../policy/findings/files/damage.js';
+import { describeOtherRules } from '../../policy/findings/files/corruption.js';
 import { mayBeRecordText } from '../../policy/findings/files/torn.js';
 import { restoreCommandLine } from '../command-line.js';
 import type { ChangeView } from '../page.js';

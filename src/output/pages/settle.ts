@@ -4,7 +4,7 @@ import type { SettleResult } from '../../operations/settle/settle.js';
 import type { SealOutcome } from '../../policy/seal/seal-decision.js';
 import type { ChangeView, RunView } from '../page.js';
 import { joinSections, paragraphs } from '../prose.js';
-import { renderSettleSummary, SETTLED_OUTCOMES } from './settle-closing.js';
+import { renderSettleSummary, SETTLED_OUTCOMES } from './settle-summary.js';
 import { safeText } from '../safe-text.js';
 import { type Style } from '../style.js';
 import { renderTable, COPY_COLUMN, type Column, type Row } from '../table.js';

@@ -6,7 +6,7 @@ import type {
   SpanFindings,
   SplicedRecord,
 } from '../../policy/repair/span-findings.js';
-import type { RepairedCopy } from '../../operations/repair/repair-answer.js';
+import type { RepairedCopy } from '../../operations/repair/repair-result.js';
 import { writtenTimes } from '../../policy/findings/segments/lost.js';
 import { countOffsets } from '../../policy/common/offset-ranges.js';
 import { renderCall } from '../command-line.js';

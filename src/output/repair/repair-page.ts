@@ -4,9 +4,9 @@ import type {
   RepairedSegment,
   RepairEnd,
   RepairOutcome,
-} from '../../operations/repair/repair-answer.js';
+} from '../../operations/repair/repair-result.js';
 import type { InterruptedRepair } from '../../engine/assess/repair-task.js';
-import { placeholderLines } from '../../policy/findings/given-up.js';
+import { placeholderLines } from '../../policy/findings/placeholders.js';
 import { nodeToPrefer } from '../../policy/assess/copy-reason.js';
 import type { ChangeView } from '../page.js';
 import { indented, joinSections, paragraphs } from '../prose.js';
@@ -14,7 +14,7 @@ import { safeText } from '../safe-text.js';
 import { type Style } from '../style.js';
 import { renderTable, COPY_COLUMN, type Column, type Row } from '../table.js';
 import { number, numberOr } from '../words.js';
-import { renderRepairSummary, type RepairTally } from './repair-closing.js';
+import { renderRepairSummary, type RepairTally } from './repair-summary.js';
 import {
   conflictText,
   healedText,

@@ -1,4 +1,4 @@
-import type { ScrubResult } from '../../operations/scrub/scrub-answer.js';
+import type { ScrubResult } from '../../operations/scrub/scrub-result.js';
 import { SCRUB_KINDS } from '../../policy/findings/in-sealed-file.js';
 import { timesFound, type NodeCounters } from '../../policy/scrub/counters.js';
 

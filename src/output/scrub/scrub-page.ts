@@ -1,5 +1,5 @@
 import { sumOf } from '../../basics/lists.js';
-import type { ScrubResult, ScrubFindingResult } from '../../operations/scrub/scrub-answer.js';
+import type { ScrubResult, ScrubFindingResult } from '../../operations/scrub/scrub-result.js';
 import { paragraph, paragraphs } from '../prose.js';
 import { safeText } from '../safe-text.js';
 import { type Style } from '../style.js';

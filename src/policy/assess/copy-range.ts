@@ -15,7 +15,7 @@ import {
   type RunOutline,
   type Source,
 } from '../model/outline.js';
-import type { CopyToAssess, AssessmentRequest } from '../model/question.js';
+import type { CopyToAssess, AssessmentRequest } from '../model/assessment-request.js';
 
 /** The offsets that a copy should contain. The end is exclusive. */
 export interface CopyRange extends CopyEnd {

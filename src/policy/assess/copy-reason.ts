@@ -3,10 +3,10 @@ import { offsetRangesText } from '../../basics/counting.js';
 import { isDamage } from '../../format/scan/tail.js';
 import { REUSED_NAME_REASON } from '../findings/segments/reused-name.js';
 import { mergeRanges, subtractRanges } from '../common/offset-ranges.js';
-import type { ReconstructionOptions } from '../model/made-record.js';
+import type { ReconstructionOptions } from '../model/reconstructed-record.js';
 import { offsetsOf, type KnownSpan, type VersionOutline } from '../model/choice.js';
 import type { CopyRange } from './copy-range.js';
-import type { CopyOutcome } from './judge-copy.js';
+import type { CopyOutcome } from './assess-copy.js';
 import {
   filesOf,
   runContains,
@@ -18,7 +18,7 @@ import {
   type Outline,
   type RunOutline,
 } from '../model/outline.js';
-import type { AssessmentRequest } from '../model/question.js';
+import type { AssessmentRequest } from '../model/assessment-request.js';
 
 export interface CopyReason {
   /** For the operator: why the copy cannot be repaired, or what its repair discards. */

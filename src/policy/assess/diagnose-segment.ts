@@ -14,7 +14,7 @@ import {
   subtractFromRange,
   type OffsetRange,
 } from '../common/offset-ranges.js';
-import type { RepairPreview, CopyRepairPreview } from './mending.js';
+import type { RepairPreview, CopyRepairPreview } from './repair-preview.js';
 import {
   COPY_STATES,
   isOrphanedFence,

@@ -1,6 +1,6 @@
 import { compareHoldings, passes, type CompareVerdict } from '../model/compare-verdict.js';
 import { isMeasured, readableRangesOf, type CopyHolding } from '../model/copy-holding.js';
-import type { RepairPreview } from './mending.js';
+import type { RepairPreview } from './repair-preview.js';
 import { hasLogFile, stateOf, type ComparedFacts } from './copy-state.js';
 import { needOfStray } from './stray-copies.js';
 

@@ -1,4 +1,4 @@
-import type { Beyond } from '../../format/scan/resync.js';
+import type { Beyond } from '../../format/scan/find-frames.js';
 import type { TailAction } from '../../format/scan/tail.js';
 
 /** The scan result for a log's last file. Sizes are in bytes. */

@@ -2,7 +2,7 @@ import { compareBigints, larger } from '../../basics/bigints.js';
 import { itemAt } from '../../basics/lists.js';
 import { minorityOf } from '../common/minority.js';
 import { DifferingRuns, type DifferingRun } from '../model/differing-run.js';
-import type { DigestedRange } from '../model/held-range.js';
+import type { DigestedRange } from '../model/digested-range.js';
 import type { OffsetRange } from '../common/offset-ranges.js';
 
 /** The digested ranges of one copy, in offset order. */

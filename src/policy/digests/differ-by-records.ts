@@ -1,6 +1,6 @@
 import { larger, smaller } from '../../basics/bigints.js';
 import { itemAt } from '../../basics/lists.js';
-import type { Interruptible } from '../../basics/steps.js';
+import type { Interruptible } from '../../basics/interruptible.js';
 import type { Span, SpanBounds } from '../model/choice.js';
 import { endOf } from '../model/outline.js';
 import { minorityOf } from '../common/minority.js';

@@ -6,7 +6,7 @@ import type { Evidence } from '../model/evidence.js';
 import { ownerOf, sourceOf, unverifiedOnly, type RunOutline } from '../model/outline.js';
 import type { Seal } from '../seal/seal-decision.js';
 import { ambiguousIn, outlineOf, possiblyEmbeddedIn, type DigestedCopy } from './digested-copy.js';
-import { compareDigests, incomparableRangesOf, type DivergentRange } from './other-versions.js';
+import { compareDigests, incomparableRangesOf, type DivergentRange } from './compare-digests.js';
 import { ANY_SIZE, sizeAtSeal } from './size-bounds.js';
 import { subtractRanges, edgesOf, containsOffset, mergeRanges } from '../common/offset-ranges.js';
 

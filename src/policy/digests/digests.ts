@@ -1,9 +1,9 @@
-import type { Interruptible } from '../../basics/steps.js';
+import type { Interruptible } from '../../basics/interruptible.js';
 import type { Run } from '../runs/catalogue.js';
 import type { FileBytes } from '../runs/run-cursor.js';
-import { possiblyEmbeddedOffsets } from './doubtful.js';
-import type { DigestedRange, RangeRule } from '../model/held-range.js';
-import { digestRanges } from './held-ranges.js';
+import { possiblyEmbeddedOffsets } from './possibly-embedded.js';
+import type { DigestedRange, RangeRule } from '../model/digested-range.js';
+import { digestRanges } from './digest-ranges.js';
 import type { OffsetRange } from '../common/offset-ranges.js';
 
 /** A summary of a copy's records, which lets another host compare them without the files. */

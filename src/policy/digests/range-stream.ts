@@ -2,7 +2,7 @@ import { createHash, hash, type Hash } from 'node:crypto';
 import { itemAt } from '../../basics/lists.js';
 import { FRAME_HEADER_BYTES } from '../../format/frame/frame.js';
 import { readU32 } from '../../format/frame/frame-header.js';
-import type { DigestedRange, RangeRule } from '../model/held-range.js';
+import type { DigestedRange, RangeRule } from '../model/digested-range.js';
 import { intersectRanges } from '../common/offset-ranges.js';
 import { TailChecksums } from './tail-checksums.js';
 

@@ -2,7 +2,7 @@ import { compareBigints, larger, smaller } from '../../basics/bigints.js';
 import { MIN_FRAME_BYTES } from '../../format/frame/frame.js';
 import type { SizeBounds } from '../model/evidence.js';
 import type { Seal } from '../seal/seal-decision.js';
-import type { DigestedRange } from '../model/held-range.js';
+import type { DigestedRange } from '../model/digested-range.js';
 import type { OffsetRange } from '../common/offset-ranges.js';
 
 /** Bounds the size of the records in `[start, end)` using one copy's ranges. */

@@ -1,5 +1,5 @@
 import { larger, smaller } from '../../basics/bigints.js';
-import type { DigestedRange } from '../model/held-range.js';
+import type { DigestedRange } from '../model/digested-range.js';
 import type { OffsetRange } from '../common/offset-ranges.js';
 
 /*

@@ -1,6 +1,6 @@
 import type { FormatName, Rules } from '../../format/frame-format.js';
 import type { Halt } from '../../format/scan/halt.js';
-import type { Beyond } from '../../format/scan/resync.js';
+import type { Beyond } from '../../format/scan/find-frames.js';
 import type { IntegrityVerdict, TailAction, TailClass, TailShape } from '../../format/scan/tail.js';
 import type { UnreadableFrame } from '../../format/scan/walk.js';
 import type { OffsetRange } from '../common/offset-ranges.js';

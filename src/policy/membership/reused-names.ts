@@ -2,7 +2,7 @@ import { itemAt } from '../../basics/lists.js';
 import type { Span, VersionOutline } from '../model/choice.js';
 import type { Evidence } from '../model/evidence.js';
 import { endOf, filesOf, sourceOf } from '../model/outline.js';
-import type { CopyToAssess, AssessmentRequest } from '../model/question.js';
+import type { CopyToAssess, AssessmentRequest } from '../model/assessment-request.js';
 import { sourcesOf } from './histories.js';
 
 /** Producers set timestamps, so only a large difference is worth a question. */

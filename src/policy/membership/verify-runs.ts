@@ -15,7 +15,7 @@
 import { groupBy, itemAt } from '../../basics/lists.js';
 import { sweepRuns } from '../model/choice.js';
 import { endOf } from '../model/outline.js';
-import type { SegmentTarget } from '../model/question.js';
+import type { SegmentTarget } from '../model/assessment-request.js';
 import type { Seal } from '../seal/seal-decision.js';
 import type { Catalogue, Run } from '../runs/catalogue.js';
 import type { FileBytes } from '../runs/run-cursor.js';

@@ -1,10 +1,7 @@
 import { compareBigints, larger, smaller } from '../../basics/bigints.js';
 import { groupBy, itemAt } from '../../basics/lists.js';
 import { partitionPoint } from '../../basics/search.js';
-import {
-  PLACEHOLDER_PREFIX_BYTES,
-  isPlaceholderFrame,
-} from '../../format/healing/filled-record.js';
+import { PLACEHOLDER_PREFIX_BYTES, isPlaceholderFrame } from '../../format/healing/placeholder.js';
 import { readBytes } from '../../format/scan/byte-source.js';
 import { endOf } from '../model/outline.js';
 import type { Catalogue, Run } from '../runs/catalogue.js';

@@ -2,7 +2,7 @@ import { compareSegmentIds } from '../../control-plane/copy-key.js';
 import type { ListedSegment, SealedSegment } from '../../control-plane/listed-segment.js';
 import type { Snapshot } from '../../control-plane/snapshot.js';
 import { parseSegmentName, type SegmentId } from '../../format/layout/names.js';
-import type { Unlisted, StalenessReason } from './doubt.js';
+import type { Unlisted, StalenessReason } from './staleness.js';
 import { sealOf } from '../seal/seal-decision.js';
 import { checkSeal, sealContextOf, type CopyProbe } from './check-seal.js';
 

@@ -3,7 +3,7 @@ import type { SealContext } from '../../control-plane/plan-document.js';
 import type { Snapshot } from '../../control-plane/snapshot.js';
 import { parseSegmentName, segmentName } from '../../format/layout/names.js';
 import type { Seal } from '../seal/seal-decision.js';
-import type { StalenessReason } from './doubt.js';
+import type { StalenessReason } from './staleness.js';
 
 /** Facts about one copy, read on demand. `null` means unknown. */
 export interface CopyProbe {

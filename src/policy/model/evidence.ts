@@ -1,5 +1,5 @@
-import type { Interruptible } from '../../basics/steps.js';
-import type { ReconstructionOptions } from './made-record.js';
+import type { Interruptible } from '../../basics/interruptible.js';
+import type { ReconstructionOptions } from './reconstructed-record.js';
 import type { ChosenSpan, KnownSpan, Span, VersionOutline } from './choice.js';
 import type { Outline } from './outline.js';
 

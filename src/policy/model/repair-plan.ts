@@ -1,5 +1,5 @@
 import type { FormatName } from '../../format/frame-format.js';
-import type { PlaceholderSequence } from '../../format/healing/filled-record.js';
+import type { PlaceholderSequence } from '../../format/healing/placeholder.js';
 
 /**
  * A self-contained plan for repairing one copy: the resulting log files, the origin of their bytes,

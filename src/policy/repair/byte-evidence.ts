@@ -3,15 +3,15 @@ import { TolerantSource } from '../../format/scan/tolerant-source.js';
 import { edgesOf } from '../common/offset-ranges.js';
 import type { Evidence } from '../model/evidence.js';
 import { endOf, runContains, ownerOf, sourceOf } from '../model/outline.js';
-import type { AssessmentRequest } from '../model/question.js';
+import type { AssessmentRequest } from '../model/assessment-request.js';
 import { bytesWrittenAfter, type Catalogue } from '../runs/catalogue.js';
 import {
   insertPlaceholders,
   replacesPlaceholders,
   dropSupersededPlaceholders,
-} from './fill-lost.js';
+} from './insert-placeholders.js';
 import { verifyRuns } from '../membership/verify-runs.js';
-import { reconstructMissing } from './remake.js';
+import { reconstructMissing } from './reconstruct.js';
 import { RunCursor, firstTimestampOf, type FileBytes } from '../runs/run-cursor.js';
 import type { Version } from '../runs/span.js';
 import { findVersions } from '../runs/versions.js';

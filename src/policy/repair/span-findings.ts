@@ -7,7 +7,7 @@ import { countOffsets, type OffsetRange } from '../common/offset-ranges.js';
 import { offsetsOf, type ChosenSpan } from '../model/choice.js';
 import { ownerOf, rangeOfRun } from '../model/outline.js';
 import type { Catalogue } from '../runs/catalogue.js';
-import { isPlaceholderSpan } from './fill-lost.js';
+import { isPlaceholderSpan } from './insert-placeholders.js';
 import type { FileBytes } from '../runs/run-cursor.js';
 import { cursorAt, timestampAt } from '../runs/span-records.js';
 import type { Version } from '../runs/span.js';

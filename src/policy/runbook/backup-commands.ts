@@ -1,5 +1,5 @@
 import { basename, dirname, join, relative } from 'node:path';
-import { BACKUP_DIRECTORY, copyAsideCommands } from './keeping.js';
+import { BACKUP_DIRECTORY, copyAsideCommands } from './backups.js';
 import { backupLocationOn, rootOf, type StepInputs } from './step-inputs.js';
 import type { TargetCopy } from './step.js';
 

@@ -1,4 +1,4 @@
-import type { BackupRecords } from './keeping.js';
+import type { BackupRecords } from './backups.js';
 import type { CopyProbe } from '../metadata/check-seal.js';
 
 /** A range must be idle for this long before it can expire completely and reuse its segment names. */

@@ -1,7 +1,7 @@
 import { join } from 'node:path';
 import { smaller } from '../../basics/bigints.js';
 import { groupBy } from '../../basics/lists.js';
-import { UNKNOWN_ROOT } from '../digests/piece-calls.js';
+import { UNKNOWN_ROOT } from '../digests/export-commands.js';
 import { rootOf, type StepInputs } from './step-inputs.js';
 import type { StepList } from './step.js';
 

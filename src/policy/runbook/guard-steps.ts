@@ -1,5 +1,5 @@
 import type { Step } from './step.js';
-import { TRUST_FLAG, type StalenessReason } from '../metadata/doubt.js';
+import { TRUST_FLAG, type StalenessReason } from '../metadata/staleness.js';
 
 type Command = readonly string[];
 

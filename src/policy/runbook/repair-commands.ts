@@ -1,8 +1,8 @@
 import { commandArgv, optionsOf, type GivenOption } from '../common/command-call.js';
 import { groupBy } from '../../basics/lists.js';
-import { remoteRepairCall, shardOptions } from '../digests/piece-calls.js';
-import { ALWAYS_ALLOWED } from '../repair/mend-limit.js';
-import { needsFullCopies, stagingDirectory, exportedRangesFor } from './carrying.js';
+import { remoteRepairCall, shardOptions } from '../digests/export-commands.js';
+import { ALWAYS_ALLOWED } from '../repair/repair-limit.js';
+import { needsFullCopies, stagingDirectory, exportedRangesFor } from './transfer-steps.js';
 import { hasLogFile } from '../assess/copy-state.js';
 import type { CopyDiagnosis, SegmentDiagnosis } from '../assess/diagnose-segment.js';
 import {

@@ -1,7 +1,7 @@
 import type { GivenOption } from '../common/command-call.js';
 import type { CopyDiagnosis, SegmentDiagnosis } from '../assess/diagnose-segment.js';
 import type { Need } from '../model/need.js';
-import type { StalenessReason } from '../metadata/doubt.js';
+import type { StalenessReason } from '../metadata/staleness.js';
 import type { StartLoss } from './start-losses.js';
 import type { SwappedVolume } from './placement.js';
 

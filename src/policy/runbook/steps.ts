@@ -7,10 +7,10 @@ import {
   diagnoseStep,
   fetchMetadataCommands,
   withFinerRule,
-} from './asking-steps.js';
+} from './input-steps.js';
 import type { CopyDiagnosis, SegmentDiagnosis } from '../assess/diagnose-segment.js';
-import { copiesToBackUp, exportRecordsCommand } from './keeping.js';
-import { addRepairSteps, convergingSegments } from './mending-steps.js';
+import { copiesToBackUp, exportRecordsCommand } from './backups.js';
+import { addRepairSteps, convergingSegments } from './repair-steps.js';
 import type { Need } from '../model/need.js';
 import { guardStep } from './guard-steps.js';
 import { startLosses } from './start-losses.js';
@@ -24,7 +24,7 @@ import {
   type Step,
   type StepKind,
 } from './step.js';
-import { addResumeSteps } from './finishing.js';
+import { addResumeSteps } from './resume-steps.js';
 import { backupCommands } from './backup-commands.js';
 import { addMoves, withExactEnds } from './evidence-steps.js';
 

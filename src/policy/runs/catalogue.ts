@@ -1,5 +1,5 @@
 import type { ByteSource } from '../../format/scan/byte-source.js';
-import type { FoundFrame } from '../../format/scan/resync.js';
+import type { FoundFrame } from '../../format/scan/find-frames.js';
 import { writtenEnd } from '../../format/scan/written-end.js';
 import type { OffsetRange } from '../common/offset-ranges.js';
 import { endOf, type FileOutline, type Outline, type RunOutline } from '../model/outline.js';

@@ -1,5 +1,5 @@
 import { sumOf, itemAt } from '../../basics/lists.js';
-import type { Interruptible } from '../../basics/steps.js';
+import type { Interruptible } from '../../basics/interruptible.js';
 import type { Span } from '../model/choice.js';
 import { rangesEqual, type RunCursor } from './run-cursor.js';
 import type { Holder, Version } from './span.js';

@@ -1,16 +1,16 @@
-import type { Interruptible } from '../../basics/steps.js';
+import type { Interruptible } from '../../basics/interruptible.js';
 import { FORMATS, storedPosition, type FrameFormat } from '../../format/frame-format.js';
 import { FRAME_HEADER_BYTES, MIN_FRAME_BYTES } from '../../format/frame/frame.js';
-import { PlaceholderCollector } from '../../format/healing/filled-records.js';
+import { PlaceholderCollector } from '../../format/healing/placeholder-collector.js';
 import type { FrameKernel } from '../../format/kernel/frame-kernel.js';
 import { readBytes, type ByteSource } from '../../format/scan/byte-source.js';
-import { findFramesAfterCorruption } from '../../format/scan/frames-behind.js';
+import { findFramesAfterCorruption } from '../../format/scan/frames-after-corruption.js';
 import {
   readLogFile,
   type LogFileReading,
   type ReadLogFileOptions,
 } from '../../format/scan/read-log-file.js';
-import { findFrames } from '../../format/scan/resync.js';
+import { findFrames } from '../../format/scan/find-frames.js';
 import { mapPositions, type UnreadableFrame } from '../../format/scan/walk.js';
 import type { OffsetRange } from '../common/offset-ranges.js';
 import { examineGap, type Boundary } from './gap-evidence.js';

@@ -1,6 +1,6 @@
-import type { PlaceholderSequence } from '../../format/healing/filled-record.js';
+import type { PlaceholderSequence } from '../../format/healing/placeholder.js';
 import type { Run } from './catalogue.js';
-import type { ReconstructedRecord } from '../model/made-record.js';
+import type { ReconstructedRecord } from '../model/reconstructed-record.js';
 
 /** A run that contains a span, and the file position of the span's first record. */
 export interface Holder {

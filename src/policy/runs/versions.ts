@@ -1,4 +1,4 @@
-import type { Interruptible } from '../../basics/steps.js';
+import type { Interruptible } from '../../basics/interruptible.js';
 import { sweepRuns, type Span } from '../model/choice.js';
 import type { Run } from './catalogue.js';
 import { compareRuns } from './compare-runs.js';

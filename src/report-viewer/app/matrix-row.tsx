@@ -4,7 +4,7 @@ import { itemAt } from '../../basics/lists.js';
 import type { CopyCell, Overview, SegmentRow } from '../data/model.js';
 import { SegmentLabel } from '../parts/findings.js';
 import { StateMark } from '../parts/mark.js';
-import type { SegmentSelection } from './place.js';
+import type { SegmentSelection } from './selection.js';
 
 /** Segment, state and records. */
 export const COLUMNS_BEFORE_NODES = 3;

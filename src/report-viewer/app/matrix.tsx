@@ -5,7 +5,7 @@ import { itemAt } from '../../basics/lists.js';
 import type { Overview } from '../data/model.js';
 import { cellAfterKey, type GridCell } from './grid-keys.js';
 import { COLUMNS_BEFORE_NODES, MatrixRow } from './matrix-row.js';
-import type { SegmentSelection } from './place.js';
+import type { SegmentSelection } from './selection.js';
 import type { SegmentTable } from './segment-table.js';
 import { ROW_PIXELS, VirtualRows } from './virtual-rows.js';
 

@@ -6,7 +6,7 @@ import { readBlock } from './data-blocks.js';
 import { FilterBar, type FilterChoice } from './filter-bar.js';
 import { selectRows, type Filter } from './filter.js';
 import { Matrix } from './matrix.js';
-import { selectionHash, parseSelection, type SegmentSelection } from './place.js';
+import { selectionHash, parseSelection, type SegmentSelection } from './selection.js';
 import type { SegmentTable } from './segment-table.js';
 
 /** The topic dropdown is hidden above this many topics. */

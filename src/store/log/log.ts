@@ -1,5 +1,5 @@
 import { dirname, join } from 'node:path';
-import type { Interruptible } from '../../basics/steps.js';
+import type { Interruptible } from '../../basics/interruptible.js';
 import type { Disk } from '../../disk/disk.js';
 import { pathExists, makeDirectoryForOwner, truncateFile } from '../../disk/durable.js';
 import { withFile } from '../../disk/file-source.js';

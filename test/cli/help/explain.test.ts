@@ -2,7 +2,7 @@ import { readFileSync, readdirSync } from 'node:fs';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { describe, expect, test } from 'vitest';
-import { REPAIR_OUTCOMES } from '../../../src/operations/repair/repair-answer.js';
+import { REPAIR_OUTCOMES } from '../../../src/operations/repair/repair-result.js';
 import { COMPARE_VERDICTS } from '../../../src/policy/model/compare-verdict.js';
 import { COPY_STATES } from '../../../src/policy/assess/copy-state.js';
 import { NEEDS } from '../../../src/policy/model/need.js';

@@ -2,7 +2,7 @@ import { cpSync, readFileSync, readdirSync, renameSync, rmSync, writeFileSync } 
 import { basename, join } from 'node:path';
 import { describe, expect, test } from 'vitest';
 import { nodeDisk } from '../../../src/disk/node-disk.js';
-import { resumeInterruptedRepair } from '../../../src/engine/commit/begun-work.js';
+import { resumeInterruptedRepair } from '../../../src/engine/commit/interrupted-change.js';
 import { frameOf, frames, type MadeCopy } from '../../helpers/clusters/copies.js';
 import { CrashError, FaultyDisk } from '../../helpers/disk/faulty-disk.js';
 import { MEND_SCENARIOS, logsOf, makeBroken, mend } from '../../helpers/operations/mending.js';

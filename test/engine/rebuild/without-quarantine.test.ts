@@ -2,7 +2,7 @@ import { appendFileSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
 import { nodeDisk } from '../../../src/disk/node-disk.js';
-import { resumeInterruptedRepair } from '../../../src/engine/commit/begun-work.js';
+import { resumeInterruptedRepair } from '../../../src/engine/commit/interrupted-change.js';
 import { frameOf, type MadeCopy } from '../../helpers/clusters/copies.js';
 import { logName } from '../../helpers/clusters/log-files.js';
 import { forEachCrash } from '../../helpers/disk/crashes.js';

@@ -6,7 +6,7 @@ import { packBatches } from '../../../src/format/batch/pack.js';
 import { RecordView } from '../../../src/format/batch/record-view.js';
 import { asZstdFrame, inflate } from '../../../src/format/batch/zstd.js';
 import { memorySource, readBytes, type ByteSource } from '../../../src/format/scan/byte-source.js';
-import { sumFrames } from '../../../src/format/scan/resync.js';
+import { sumFrames } from '../../../src/format/scan/find-frames.js';
 import { runToEnd } from '../../../src/format/scan/walk.js';
 import { frames } from '../../helpers/clusters/copies.js';
 

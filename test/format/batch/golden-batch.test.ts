@@ -4,7 +4,7 @@ import { describe, expect, test } from 'vitest';
 import { nodeDisk } from '../../../src/disk/node-disk.js';
 import { findBatches } from '../../../src/format/batch/find-batches.js';
 import { memorySource } from '../../../src/format/scan/byte-source.js';
-import { sumFrames } from '../../../src/format/scan/resync.js';
+import { sumFrames } from '../../../src/format/scan/find-frames.js';
 import { isDamage } from '../../../src/format/scan/tail.js';
 import { runToEnd } from '../../../src/format/scan/walk.js';
 import { listCopyFiles } from '../../../src/engine/copies/copy-files.js';

@@ -3,7 +3,7 @@ import { FORMATS } from '../../../src/format/frame-format.js';
 import { crc32 } from '../../../src/format/frame/crc32.js';
 import { encodeFrame } from '../../../src/format/frame/frame.js';
 import { createKernel } from '../../../src/format/kernel/create-kernel.js';
-import { sumFrames } from '../../../src/format/scan/resync.js';
+import { sumFrames } from '../../../src/format/scan/find-frames.js';
 import { runToEnd } from '../../../src/format/scan/walk.js';
 
 const MIB = 1024 * 1024;

@@ -1,7 +1,7 @@
 import { cpSync, readFileSync, writeFileSync } from 'node:fs';
 import { basename, join } from 'node:path';
 import { expect } from 'vitest';
-import { DEFAULT_RANGE_RULE } from '../../../src/policy/model/held-range.js';
+import { DEFAULT_RANGE_RULE } from '../../../src/policy/model/digested-range.js';
 import { writeMetadata, type AilingCluster } from '../clusters/ailing-cluster.js';
 import { writeRecords } from '../clusters/inventories.js';
 import type { Random } from '../records/random.js';

@@ -3,7 +3,7 @@ import { join } from 'node:path';
 import { encodeFrame } from '../../../src/format/frame/frame.js';
 import { fileStem } from '../../../src/format/layout/names.js';
 import { manifestOf } from '../records/sidecar-lies.js';
-import type { CopyToSeal } from '../../../src/operations/settle/look-at-copy.js';
+import type { CopyToSeal } from '../../../src/operations/settle/plan-copy.js';
 
 /** One log file of a made-up copy. */
 export interface FileSpec {

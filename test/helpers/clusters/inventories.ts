@@ -2,7 +2,7 @@ import { writeFileSync } from 'node:fs';
 import { nodeDisk } from '../../../src/disk/node-disk.js';
 import { takeRecords } from '../../../src/engine/inventory/take-records.js';
 import { inProcessRunner } from '../../../src/engine/runtime/jobs.js';
-import { DEFAULT_RANGE_RULE, type RangeRule } from '../../../src/policy/model/held-range.js';
+import { DEFAULT_RANGE_RULE, type RangeRule } from '../../../src/policy/model/digested-range.js';
 import { InventoryPage } from '../../../src/output/pages/inventory.js';
 
 /** Writes what `malachi inventory --records` says of log roots, by node. */

@@ -5,7 +5,7 @@ import {
   inventoryCopiesSteps,
   type InventoriedCopy,
 } from '../../../src/engine/inventory/inventory-copies.js';
-import { DEFAULT_RANGE_RULE, type RangeRule } from '../../../src/policy/model/held-range.js';
+import { DEFAULT_RANGE_RULE, type RangeRule } from '../../../src/policy/model/digested-range.js';
 
 /** One copy as an inventory of records has it, read alone. */
 export function recordAlone(

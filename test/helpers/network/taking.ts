@@ -1,5 +1,5 @@
 import type { Credentials } from '../../../src/operations/metadata/access.js';
-import type { MetadataRequest } from '../../../src/operations/metadata/take-metadata.js';
+import type { MetadataRequest } from '../../../src/operations/metadata/fetch-metadata.js';
 import { nodeNetwork } from '../../../src/network/node-network.js';
 import { PASSWORD, USER, type PlayedNode } from './played-node.js';
 

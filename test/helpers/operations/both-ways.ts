@@ -3,12 +3,12 @@ import { nodeDisk } from '../../../src/disk/node-disk.js';
 import { diagnose, type Diagnosis } from '../../../src/operations/diagnose/diagnose.js';
 import type { DiagnoseRequest } from '../../../src/operations/diagnose/survey.js';
 import { inProcessRunner } from '../../../src/engine/runtime/jobs.js';
-import { DEFAULT_RANGE_RULE, type RangeRule } from '../../../src/policy/model/held-range.js';
+import { DEFAULT_RANGE_RULE, type RangeRule } from '../../../src/policy/model/digested-range.js';
 import type { AilingCluster, AilingSegment } from '../clusters/ailing-cluster.js';
 import { writeRecords } from '../clusters/inventories.js';
 import { expect } from 'vitest';
 import type { StepKind } from '../../../src/policy/runbook/step.js';
-import { truncatesCorruption } from '../../../src/policy/findings/segments/damage-cut-off.js';
+import { truncatesCorruption } from '../../../src/policy/findings/segments/truncated-corruption.js';
 import { mergeRanges } from '../../../src/policy/common/offset-ranges.js';
 import type {
   CopyDiagnosis,

@@ -7,7 +7,7 @@ import { runToEnd } from '../../../src/format/scan/walk.js';
 import {
   resumeInterruptedRepair,
   type InterruptedChange,
-} from '../../../src/engine/commit/begun-work.js';
+} from '../../../src/engine/commit/interrupted-change.js';
 import { applyRepair } from '../../../src/engine/rebuild/apply.js';
 import { prepareRepairSteps } from '../../../src/engine/rebuild/prepare.js';
 import type {

@@ -1,6 +1,6 @@
 import type { Disk } from '../../../src/disk/disk.js';
 import { runToEnd } from '../../../src/format/scan/walk.js';
-import { clearLeftovers } from '../../../src/engine/commit/left-overs.js';
+import { clearLeftovers } from '../../../src/engine/commit/leftovers.js';
 import { placeOf } from '../../../src/engine/copies/copy-targets.js';
 import { resolveTargets } from '../../../src/engine/copies/file-targets.js';
 import {

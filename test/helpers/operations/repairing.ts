@@ -2,13 +2,13 @@ import { existsSync, mkdirSync, readFileSync, readdirSync, rmSync, writeFileSync
 import { basename, join } from 'node:path';
 import type { Disk } from '../../../src/disk/disk.js';
 import { nodeDisk } from '../../../src/disk/node-disk.js';
-import { encodePlaceholders } from '../../../src/format/healing/filled-record.js';
+import { encodePlaceholders } from '../../../src/format/healing/placeholder.js';
 import { runToEnd } from '../../../src/format/scan/walk.js';
 import { resolveDonors } from '../../../src/engine/assess/donors.js';
-import type { SegmentRepairPlan } from '../../../src/engine/assess/judged-segment.js';
-import { readAndAssessSteps } from '../../../src/engine/assess/judge-segment.js';
+import type { SegmentRepairPlan } from '../../../src/engine/assess/segment-plan.js';
+import { readAndAssessSteps } from '../../../src/engine/assess/assess-segment.js';
 import type { CopyRepairPlan } from '../../../src/policy/model/repair-plan.js';
-import { NO_RECONSTRUCTION } from '../../../src/policy/model/made-record.js';
+import { NO_RECONSTRUCTION } from '../../../src/policy/model/reconstructed-record.js';
 import type { Seal } from '../../../src/policy/seal/seal-decision.js';
 import type { DamagedCluster } from '../clusters/damaged-cluster.js';
 import { naiveFrames } from '../records/naive-resync.js';

@@ -1,7 +1,7 @@
 import { mkdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { nodeDisk } from '../../../src/disk/node-disk.js';
-import type { FoundFrame } from '../../../src/format/scan/resync.js';
+import type { FoundFrame } from '../../../src/format/scan/find-frames.js';
 import { framesOf, rawFrames } from '../../../src/operations/salvage/frame-span.js';
 import type { SalvageFindings } from '../../../src/operations/salvage/ledger.js';
 import { resolveSalvageInput } from '../../../src/operations/salvage/salvage-input.js';

@@ -3,7 +3,7 @@ import { dirname, join } from 'node:path';
 import type { Disk } from '../../../src/disk/disk.js';
 import { nodeDisk } from '../../../src/disk/node-disk.js';
 import type { Clock } from '../../../src/operations/scrub/clock.js';
-import type { ScrubResult } from '../../../src/operations/scrub/scrub-answer.js';
+import type { ScrubResult } from '../../../src/operations/scrub/scrub-result.js';
 import { ScrubRun, type ScrubRequest } from '../../../src/operations/scrub/scrub.js';
 import { tempDirectory } from '../disk/temp.js';
 import { framesOf, logName, writeLog } from '../clusters/log-files.js';

@@ -1,6 +1,6 @@
 import { existsSync } from 'node:fs';
 import { join } from 'node:path';
-import { findFramesAfterCorruption } from '../../../src/format/scan/frames-behind.js';
+import { findFramesAfterCorruption } from '../../../src/format/scan/frames-after-corruption.js';
 import { memorySource } from '../../../src/format/scan/byte-source.js';
 import { createPlainKernel } from '../../../src/format/kernel/plain-kernel.js';
 import { readPlainCopy } from './independent.js';

@@ -5,7 +5,7 @@ import { itemAt } from '../../../src/basics/lists.js';
 import { nodeDisk } from '../../../src/disk/node-disk.js';
 import { diagnose, type Diagnosis } from '../../../src/operations/diagnose/diagnose.js';
 import { inProcessRunner } from '../../../src/engine/runtime/jobs.js';
-import { DEFAULT_RANGE_RULE } from '../../../src/policy/model/held-range.js';
+import { DEFAULT_RANGE_RULE } from '../../../src/policy/model/digested-range.js';
 import { remarksOf } from '../../../src/output/diagnosis/remarks.js';
 import { kindsOf, expectSameBothWays, isKnown } from '../../helpers/operations/both-ways.js';
 import {

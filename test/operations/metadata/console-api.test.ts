@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
 import { parse } from 'lossless-json';
-import { fetchMetadata } from '../../../src/operations/metadata/take-metadata.js';
+import { fetchMetadata } from '../../../src/operations/metadata/fetch-metadata.js';
 import { activeJson, sealedJson, topicJson } from '../../helpers/clusters/snapshots.js';
 import { playNode, type PlayedNode } from '../../helpers/network/played-node.js';
 import { requestOf } from '../../helpers/network/taking.js';

@@ -1,7 +1,7 @@
 import { existsSync, mkdirSync, readdirSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
 import { describe, expect, it } from 'vitest';
-import type { SegmentRepairPlan } from '../../../src/engine/assess/judged-segment.js';
+import type { SegmentRepairPlan } from '../../../src/engine/assess/segment-plan.js';
 import type { CopyRepairPlan } from '../../../src/policy/model/repair-plan.js';
 import { makeDamagedCluster, type DamagedCluster } from '../../helpers/clusters/damaged-cluster.js';
 import { faultStream, misdirectWrite } from '../../helpers/ledger/faults.js';

@@ -5,7 +5,7 @@ import { endOffset } from '../../../src/control-plane/listed-segment.js';
 import { readSnapshot } from '../../../src/control-plane/snapshot.js';
 import { nodeDisk } from '../../../src/disk/node-disk.js';
 import { runToEnd } from '../../../src/format/scan/walk.js';
-import type { CopyToSeal } from '../../../src/operations/settle/look-at-copy.js';
+import type { CopyToSeal } from '../../../src/operations/settle/plan-copy.js';
 import { inspect } from '../../../src/operations/inspect/inspect.js';
 import { sealAtSteps } from '../../../src/operations/settle/seal-at.js';
 import { fixtures } from '../../helpers/clusters/golden.js';

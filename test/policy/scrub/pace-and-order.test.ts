@@ -2,7 +2,7 @@ import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { NameList } from '../../../src/policy/scrub/name-list.js';
 import { surelyDue, FileQueue, type QueuedFile } from '../../../src/policy/scrub/order.js';
-import { LEAST_RATE, MAX_READ_BYTES, RateLimiter } from '../../../src/policy/scrub/pace.js';
+import { LEAST_RATE, MAX_READ_BYTES, RateLimiter } from '../../../src/policy/scrub/rate-limiter.js';
 
 test('in any second at most 1.05 of the rate is read, in reads of 1 MiB or less, and the rate is kept up', () => {
   const rates = fc.integer({ min: LEAST_RATE, max: 2 ** 31 });

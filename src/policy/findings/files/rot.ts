@@ -1,4 +1,4 @@
-import { describeCorruption, describePreservedTail, damageFlaws } from './damage.js';
+import { describeCorruption, describePreservedTail, damageFlaws } from './corruption.js';
 import type { FileFinding } from '../finding.js';
 
 export const rot: FileFinding = {

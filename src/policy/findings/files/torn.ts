@@ -4,7 +4,7 @@ import {
   describeCorruption,
   describePreservedTail,
   damageFlaws,
-} from './damage.js';
+} from './corruption.js';
 import type { FileFacts } from '../file-facts.js';
 import type { FileFinding } from '../finding.js';
 

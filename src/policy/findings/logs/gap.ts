@@ -1,7 +1,7 @@
 import type { SegmentGap } from '../../model/copy-holding.js';
 import { basename } from 'node:path';
 import { FORMATS, type FormatName } from '../../../format/frame-format.js';
-import type { Beyond } from '../../../format/scan/resync.js';
+import type { Beyond } from '../../../format/scan/find-frames.js';
 import type { SealedFinding } from '../finding.js';
 
 export const gaps: SealedFinding = {

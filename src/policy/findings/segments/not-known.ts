@@ -1,6 +1,6 @@
 import { groupBy } from '../../../basics/lists.js';
 import { MAX_LISTED_RANGES, count, sentenceList } from '../../../basics/counting.js';
-import { exactArguments } from '../../model/held-range.js';
+import { exactArguments } from '../../model/digested-range.js';
 import type { SegmentOffsetRange } from '../../common/offset-ranges.js';
 import type { SegmentFinding, NotKnown, SegmentLosses, SegmentNotKnown } from '../segment-facts.js';
 

@@ -1,0 +1,100 @@
+import { RefusedError, type ExitCode } from '../errors.js';
+import { BufferedResult } from '../output/result-writer.js';
+import {
+  printResult,
+  reportProblems,
+  viewOf,
+  type Printable,
+  type WithProblems,
+} from './print-result.js';
+import { warnOfVolatileQuarantine } from './change-warnings.js';
+import { ask, canPrompt } from './confirm.js';
+import type { Context } from './context.js';
+import type { ApplyOptions, QuarantineOptions } from './options/changing.js';
+import type { OutputOptions } from './options/common.js';
+import type { ClusterOptions } from './options/nodes.js';
+
+type ConfirmOptions = OutputOptions &
+  ApplyOptions &
+  Partial<QuarantineOptions & Pick<ClusterOptions, 'nodes'>>;
+
+/** A command that modifies files and can preview its changes. */
+interface PlannedRun<End> {
+  /** Whether this run writes files. Defaults to the value of `--apply`. */
+  readonly writes?: boolean;
+  /** The logs to change, if the command does not take them from `--node`. */
+  readonly logPaths?: readonly string[];
+  readonly run: (apply: boolean) => Printable<End> | Promise<Printable<End>>;
+  /** Counts the planned changes. */
+  readonly changes: (plan: End) => number;
+  readonly question: (changes: number, plan: End) => string;
+  /** Exit codes in addition to those for errors and for a dry run with pending changes. */
+  readonly exitCodes?: (result: End) => readonly ExitCode[];
+}
+
+/**
+ * Runs a command that modifies files and prints its result. With `--apply` on a terminal, first
+ * shows a dry run and asks for confirmation, unless `--yes` is given.
+ *
+ * @returns the summary, or `null` if the reader closed the pipe during a dry run.
+ * @throws RefusedError `EDECLINED` if the user declines; `EWANTSYES` if `--no-quarantine` is used
+ *   with neither a terminal nor `--yes`.
+ */
+export async function confirmAndRun<End extends WithProblems>(
+  context: Context,
+  options: ConfirmOptions,
+  command: PlannedRun<End>,
+): Promise<End | null> {
+  const { quarantine, nodes = [] } = options;
+  const { writes = options.apply, logPaths = nodes.map(({ root }) => root) } = command;
+  if (options.apply && typeof quarantine === 'string')
+    warnOfVolatileQuarantine(context, quarantine, logPaths);
+  if (options.apply && !options.yes) await confirm(context, options, command);
+
+  // Buffer the output so that a slow or closed pipe cannot stall the changes.
+  const result = writes ? new BufferedResult() : undefined;
+  const release = writes ? warnOnInterrupt(context, options) : undefined;
+  const end = await printResult(context, options, await command.run(options.apply), result);
+  release?.();
+  await result?.writeTo(context.output);
+  if (!end) return null;
+  if (!writes && command.changes(end) > 0) context.raise(1);
+  if (command.exitCodes) for (const code of command.exitCodes(end)) context.raise(code);
+  reportProblems(context, end.errors);
+  return end;
+}
+
+/** Shows the plan and the prompt on stderr, keeping stdout clean. Skipped if nothing changes. */
+async function confirm<End>(
+  context: Context,
+  options: ConfirmOptions,
+  command: PlannedRun<End>,
+): Promise<void> {
+  if (!canPrompt()) {
+    if (options.hasQuarantine !== false) return;
+    throw new RefusedError(
+      'EWANTSYES',
+      'refused: --no-quarantine discards removed data permanently; add --yes to confirm',
+    );
+  }
+  const sink = new BufferedResult();
+  const form = { ...(await viewOf(context, options, process.stderr)), willPrompt: true };
+  const print = await command.run(false);
+  const plan = await print({ sink, form, raise: () => undefined });
+  if (plan === null || command.changes(plan) === 0) return;
+  await sink.writeTo({ result: (text) => Promise.resolve(void process.stderr.write(text)) });
+  process.stderr.write('\n');
+  if (!(await ask(command.question(command.changes(plan), plan))))
+    throw new RefusedError('EDECLINED', 'nothing was changed');
+}
+
+/** On interrupt, warns that files may have changed. Returns a function that cancels the warning. */
+function warnOnInterrupt(context: Context, { quarantine }: ConfirmOptions): () => void {
+  const remark =
+    typeof quarantine === 'string' ? `. Replaced data is backed up in ${quarantine}` : '';
+  return context.onInterrupt(() => {
+    context.output.error(
+      `interrupted; some changes may have been applied. Run the same command again to resume${remark}`,
+    );
+  });
+}

@@ -1,0 +1,108 @@
+/*
+ * Connects the disk to the pure assessment in policy/. The copies and donors of a segment are read
+ * into a catalogue of intact records, the catalogue is assessed, and each copy gets a repair plan.
+ * Nothing here writes; rebuild/ carries out the plans.
+ */
+import { sumOf } from '../../basics/lists.js';
+import type { Interruptible } from '../../basics/interruptible.js';
+import type { Disk } from '../../disk/disk.js';
+import { RefusedError } from '../../errors.js';
+import { mapPositions } from '../../format/scan/walk.js';
+import { assess, type Assessment } from '../../policy/assess/assess.js';
+import type { Outline } from '../../policy/model/outline.js';
+import { NO_MARKERS } from '../../policy/model/assessment-request.js';
+import { byteEvidence } from '../../policy/repair/byte-evidence.js';
+import { planRepair, type CopyToRepair } from '../../policy/repair/plan-repair.js';
+import type { Version } from '../../policy/runs/span.js';
+import { readCopiesSteps, type CopiesRead } from '../reading/read-copies.js';
+import type { Problem } from '../runtime/problem.js';
+import { findingsOf } from '../../policy/repair/span-findings.js';
+import { EMPTY_SEGMENT_PLAN, type SegmentRepairPlan } from './segment-plan.js';
+import { OpenFiles } from '../reading/open-files.js';
+import { gatherSourcesSteps, readablePaths } from './gather-sources.js';
+import type { RepairTask } from './repair-task.js';
+
+/**
+ * Reads a segment's copies and donors and plans each copy's repair. Yields the total bytes read.
+ */
+export function* readAndAssessSteps(
+  disk: Disk,
+  task: RepairTask,
+): Interruptible<SegmentRepairPlan> {
+  if (task.copies.every(({ skipped }) => skipped !== null)) return EMPTY_SEGMENT_PLAN;
+  const segmentRead = yield* readCopiesSteps(disk, {
+    paths: readablePaths(task),
+    early: task.copies.map(({ cachedListing: early }) => early),
+    endOffset: null,
+    tolerant: true,
+    undigested: true,
+  });
+  const files = new OpenFiles(disk);
+  try {
+    refuseChanged(segmentRead.copies.flatMap(({ failures }) => failures));
+    const { plan } = yield* assessReadCopiesSteps(disk, task, segmentRead, files);
+    refuseChanged(plan.problems);
+    return plan;
+  } finally {
+    files.close();
+  }
+}
+
+/** Aborts if a file changed during the read: ignoring the file could hide a conflict. */
+function refuseChanged(problems: readonly Problem[]): void {
+  const problem = problems.find(({ code }) => code === 'ECHANGED');
+  if (problem) throw new RefusedError(problem.code, problem.message);
+}
+
+export interface AssessedFiles {
+  readonly outline: Outline;
+  readonly judgement: Assessment<Version, CopyToRepair>;
+  readonly plan: SegmentRepairPlan;
+}
+
+/** Assesses copies that have already been read, and plans their repair. */
+export function* assessReadCopiesSteps(
+  disk: Disk,
+  task: RepairTask,
+  segmentRead: CopiesRead,
+  files: OpenFiles,
+): Interruptible<AssessedFiles> {
+  const bytesRead = sumOf(segmentRead.files.values(), ({ storedBytes }) => storedBytes);
+  const { catalogue, copies, unread, problems } = yield* mapPositions(
+    gatherSourcesSteps(disk, task, segmentRead),
+    (position) => bytesRead + position,
+  );
+  const evidence = byteEvidence(catalogue, files.of(new Map(catalogue.files.entries())), task);
+  const { segment, out, seal } = task;
+  const targets = out
+    ? [{ node: '', segment, ...out, ...NO_MARKERS, exists: false, source: null, problem: null }]
+    : copies;
+  const steps = assess(
+    evidence,
+    targets.filter(({ problem }) => !problem),
+    { ...task, unread },
+  );
+  const judgement = yield* mapPositions(steps, () => bytesRead);
+  const { bytesOf } = evidence;
+  const { sources } = judgement.outline;
+  const outline = { ...evidence.outline, sources, defaultFormat: task.defaultFormat };
+  const { bounds, absent, spans } = judgement;
+  const plan = {
+    startOffset: bounds && bounds.first,
+    endOffset: bounds && bounds.end,
+    absent,
+    ...findingsOf(outline, spans, bytesOf),
+    copies: targets.map((target) => {
+      const { node, directory, problem } = target;
+      const verdict = judgement.copies.find(({ copy }) => copy === target);
+      return {
+        replica: out ? null : node,
+        directory,
+        judgement: verdict ? planRepair(outline, verdict, seal) : null,
+        problem,
+      };
+    }),
+    problems,
+  };
+  return { outline, judgement, plan };
+}

@@ -1,0 +1,89 @@
+import { join, relative } from 'node:path';
+import type { Interruptible } from '../../basics/interruptible.js';
+import type { Disk } from '../../disk/disk.js';
+import type { GivenOption } from '../../policy/common/command-call.js';
+import { nodeToPrefer } from '../../policy/assess/copy-reason.js';
+import { repairPreviewOf, type RepairPreview } from '../../policy/assess/repair-preview.js';
+import type { SegmentTarget } from '../../policy/model/assessment-request.js';
+import { NO_RECONSTRUCTION } from '../../policy/model/reconstructed-record.js';
+import type { OpenFiles } from '../reading/open-files.js';
+import type { CopiesRead } from '../reading/read-copies.js';
+import { orProblem, type Problem } from '../runtime/problem.js';
+import { resolveDonors } from './donors.js';
+import { assessReadCopiesSteps } from './assess-segment.js';
+import type { SegmentRepairPlan } from './segment-plan.js';
+import type { RepairTask, TaskCopy } from './repair-task.js';
+
+/** The inputs of a repair preview, other than the contents of the copies. */
+export interface RepairPreviewInput extends SegmentTarget {
+  readonly segment: string;
+  readonly copies: readonly Pick<
+    TaskCopy,
+    'node' | 'logRoot' | 'directory' | 'exists' | 'skipped' | 'readError'
+  >[];
+  /** Directories with earlier backups of this segment. */
+  readonly kept: readonly string[];
+}
+
+/**
+ * Previews a repair of copies that have already been read. Also tries `--prefer`, and backups as
+ * donors, if either could save more records.
+ */
+export function* previewRepairSteps(
+  disk: Disk,
+  input: RepairPreviewInput,
+  segmentRead: CopiesRead,
+  files: OpenFiles,
+): Interruptible<{ readonly mending: RepairPreview; readonly problems: readonly Problem[] }> {
+  const copies = input.copies.map((copy) => {
+    const logRoot = orProblem(copy.logRoot, [], () => disk.realPath(copy.logRoot)) ?? copy.logRoot;
+    const place = join(logRoot, relative(copy.logRoot, copy.directory));
+    return { ...copy, logRoot, place, cachedListing: null, writeError: null, begun: null };
+  });
+  const task = {
+    ...input,
+    copies,
+    donors: [],
+    prefer: null,
+    remaking: NO_RECONSTRUCTION,
+    out: null,
+  };
+  let best = {
+    ...(yield* assessReadCopiesSteps(disk, task, segmentRead, files)),
+    options: [] as GivenOption[],
+  };
+  for (const [extras, options] of alternativeOptions(disk, best.plan, input)) {
+    const attempt = yield* assessReadCopiesSteps(disk, { ...task, ...extras }, segmentRead, files);
+    // Reject attempts that add conflicts: a backup diverges if a restarted node reused its offsets.
+    if (attempt.plan.conflictRecords <= best.plan.conflictRecords) best = { ...attempt, options };
+  }
+  const { outline, judgement, plan, options } = best;
+  const givenCopies = copies.map(({ node, place, skipped }) => {
+    const { judgement: repair, problem } =
+      plan.copies.find(({ replica }) => replica === node) ?? {};
+    const from = repair ? repair.taken.map((part) => part.from) : [];
+    return { node, directory: place, from, skipped, refusal: problem ? problem.message : null };
+  });
+  // Unlike the outline, the plan has the timestamps of the records around each loss.
+  const mending = {
+    ...repairPreviewOf(outline, judgement, givenCopies),
+    lost: plan.missing,
+    options,
+  };
+  return { mending, problems: plan.problems };
+}
+
+function* alternativeOptions(
+  disk: Disk,
+  { copies, conflictRecords, missing }: SegmentRepairPlan,
+  { segment, kept }: RepairPreviewInput,
+): Generator<[Partial<RepairTask>, GivenOption[]]> {
+  const prefer = nodeToPrefer({
+    copies: copies.flatMap(({ judgement }) => judgement ?? []),
+    conflictRecords,
+  });
+  if (prefer !== null) yield [{ prefer }, [{ flag: '--prefer', value: prefer }]];
+  if (missing.length === 0 || kept.length === 0) return;
+  const donors = kept.flatMap((path) => resolveDonors(disk, path, new Set([segment])));
+  yield [{ donors }, kept.map((value) => ({ flag: '--donor', value }))];
+}

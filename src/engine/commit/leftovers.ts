@@ -1,0 +1,44 @@
+import type { Disk, DirectoryEntry } from '../../disk/disk.js';
+import { unlessMissing } from '../../errors.js';
+import { INTENT_MARKERS } from '../../format/layout/names.js';
+import type { CopyPlace } from '../copies/copy-targets.js';
+import { listWithIntentMarkers } from '../copies/copy-directory.js';
+import { LEFT_OVER, orProblem, type Problem } from '../runtime/problem.js';
+import { requireUntouched, type WriteOptions } from './change-copy.js';
+import { isLeftoverFile, removeLeftovers } from './apply-file-changes.js';
+
+/**
+ * Removes the temporary files of an interrupted run, or reports them in a dry run. If the copy has
+ * an intent marker, the files stay because resuming needs them. The caller must hold the lock.
+ *
+ * @param problems receives the dry-run finding and any removal error.
+ */
+export function clearLeftovers(
+  disk: Disk,
+  place: CopyPlace,
+  options: WriteOptions,
+  problems: Problem[],
+): void {
+  const { directory, logRoot } = place;
+  orProblem(directory, problems, () => {
+    const entries = unlessMissing(() => disk.readDirectory(directory));
+    if (!entries) return;
+    const [first, ...others] = entries.filter(isLeftoverFile).map(({ name }) => name);
+    if (first === undefined) return;
+    const { presentFiles, notes } = listWithIntentMarkers(disk, logRoot, directory);
+    if (notes.length > 0) return;
+    if (options.apply) {
+      requireUntouched(disk, { ...place, presentFiles }, options);
+      removeLeftovers(disk, directory);
+      return;
+    }
+    const files = others.length === 0 ? `${first} was` : `${first} and ${others.length} more were`;
+    const message = `${directory}: ${files} left by an interrupted run: add --apply to clean up`;
+    problems.push({ path: directory, code: LEFT_OVER, message, exitCode: 1 });
+  });
+}
+
+/** Whether a directory entry is an intent marker or a temporary file of an interrupted run. */
+export function isFromInterruptedRun(entry: DirectoryEntry): boolean {
+  return INTENT_MARKERS.has(entry.name) || isLeftoverFile(entry);
+}

@@ -1,0 +1,248 @@
+import type { Interruptible } from '../../basics/interruptible.js';
+import type { Disk } from '../../disk/disk.js';
+import { FileSource } from '../../disk/file-source.js';
+import { StorageError, isMediaError } from '../../errors.js';
+import { withKernel } from '../../format/kernel/kernel-pool.js';
+import { TappedSource } from '../../format/scan/tapped-source.js';
+import { TolerantSource } from '../../format/scan/tolerant-source.js';
+import { mapPositions } from '../../format/scan/walk.js';
+import type { CatalogueFile } from '../../policy/runs/catalogue.js';
+import { areKnownEqual, type Deviation, type Likeness } from '../../policy/runs/likeness.js';
+import type { LogFile } from '../copies/copy-files.js';
+import { digestOf } from '../quarantine/file-pieces.js';
+import { toProblem, type Problem } from '../runtime/problem.js';
+import { findIndex, type FoundIndex } from './check-index.js';
+import { findManifest, isBadManifest, endInManifest } from './check-manifest.js';
+import { withoutPendingAppend } from './live-file.js';
+import { readCopyFile, type CopyFileReading, type CopyFileToRead } from './read-copy-file.js';
+import { badSectorsIn } from '../runtime/bad-sectors.js';
+import { sidecarPath } from '../../format/layout/names.js';
+
+export interface FileToRead extends Omit<LogFile, 'baseOffset'> {
+  /** `null` if the file name has no base offset. */
+  readonly baseOffset: bigint | null;
+}
+
+/** A file to read, with callbacks for the result. */
+export interface FileReadRequest
+  extends FileToRead, Pick<CopyFileToRead, 'number' | 'before' | 'onFrames'> {
+  readonly onRead: (file: ReadFile) => void;
+  readonly onFailed: (problem: Problem) => void;
+}
+
+/** Identical files share their runs, so `Run.file` may refer to any one of those files. */
+export interface ReadFile extends Pick<CopyFileReading, 'scanned' | 'runs' | 'digests' | 'damage'> {
+  readonly file: Omit<CatalogueFile, 'source'>;
+  /** The bad sectors in the log file. */
+  readonly unread: Problem | null;
+  /** Why the sidecar index could not be read. */
+  readonly unreadIndex: Problem | null;
+}
+
+export interface LockstepOptions {
+  /** The segment's sealed end offset, if known. */
+  readonly endOffset: bigint | null;
+  /** The node may be running: ignore concurrent appends instead of failing. */
+  readonly live?: boolean;
+  /** Skip bad sectors instead of failing. */
+  readonly tolerant?: boolean;
+  /** Build maps and hex dumps of corrupt files. */
+  readonly drawn?: boolean;
+}
+
+interface OpenedFile extends FileReadRequest {
+  readonly source: FileSource;
+  readonly index: FoundIndex | null;
+  readonly manifest: Uint8Array | null;
+  likeness: (Likeness & { readonly deviations: Deviation[] }) | null;
+}
+
+const MAX_RETRIES = 5;
+/** Stop comparing a file with the lead once more than this many chunks differ. */
+const MAX_DEVIATIONS = 16;
+const PIECE_BYTES = 256 * 1024;
+const followerBuffer = Buffer.allocUnsafe(PIECE_BYTES);
+
+/**
+ * Reads corresponding files of several copies in lockstep. One lead file is parsed and hashed, and
+ * the others are compared with it byte for byte. A file that differs is then scanned separately.
+ * Periodically yields the bytes read so far, and returns the total.
+ */
+export function* readInLockstep(
+  disk: Disk,
+  files: readonly FileReadRequest[],
+  options: LockstepOptions,
+  retries = 0,
+): Interruptible<number> {
+  const openFiles = files.flatMap((file) => open(disk, file, options) ?? []);
+  const changingFiles: FileReadRequest[] = [];
+  let doneBytes = 0;
+  try {
+    // Only the lead's index is validated, so prefer a lead that has an index.
+    let queue = openFiles.toSorted((a, b) => Number(b.indexed) - Number(a.indexed));
+    for (let lead; (lead = queue.shift());) {
+      const { size } = lead.source;
+      const others = queue.filter(mayBeSameAs(lead));
+      const group = [lead];
+      try {
+        const steps = scanLead(disk, lead, others, options);
+        group.push(
+          ...(yield* mapPositions(steps, (position) => doneBytes + position * (1 + others.length))),
+        );
+      } catch (error) {
+        const problem = toProblem(lead.path, error);
+        if (options.live === true && problem.code === 'ECHANGED' && retries < MAX_RETRIES)
+          changingFiles.push(lead);
+        else lead.onFailed(problem);
+        for (const other of others) other.likeness = null;
+      }
+      doneBytes += size * group.length;
+      queue = queue.filter((file) => !group.includes(file));
+    }
+  } finally {
+    for (const { source } of openFiles) source.close();
+  }
+  if (changingFiles.length > 0)
+    yield* mapPositions(readInLockstep(disk, changingFiles, options, retries + 1), () => doneBytes);
+  return doneBytes;
+}
+
+function open(
+  disk: Disk,
+  file: FileReadRequest,
+  { tolerant = false }: LockstepOptions,
+): OpenedFile | null {
+  try {
+    const manifest = findManifest(disk, file, tolerant);
+    const source = FileSource.open(disk, file.path);
+    const index = file.indexed ? findIndex(disk, file.path, source.size) : null;
+    return { ...file, source, index, manifest, likeness: null };
+  } catch (error) {
+    file.onFailed(toProblem(file.path, error));
+    return null;
+  }
+}
+
+function mayBeSameAs(lead: OpenedFile): (other: OpenedFile) => boolean {
+  return ({ baseOffset, source, before, index }) =>
+    baseOffset === lead.baseOffset &&
+    source.size === lead.source.size &&
+    before === lead.before &&
+    (index === null ||
+      (index instanceof Uint8Array &&
+        lead.index instanceof Uint8Array &&
+        Buffer.compare(index, lead.index) === 0));
+}
+
+/**
+ * Scans the lead file and reports the result for it and for every identical file.
+ *
+ * @returns the identical files.
+ * @throws StorageError if the lead cannot be read.
+ */
+function* scanLead(
+  disk: Disk,
+  lead: OpenedFile,
+  others: readonly OpenedFile[],
+  { endOffset, live = false, tolerant = false, drawn = false }: LockstepOptions,
+): Interruptible<OpenedFile[]> {
+  const { path, source } = lead;
+  const tolerantSource = tolerant ? new TolerantSource(source) : null;
+  // A lead that was a follower in an earlier pass has already been compared with the others.
+  const followers = lead.likeness ? [] : others.filter(({ likeness }) => !likeness);
+  for (const file of [lead, ...followers])
+    file.likeness ??= { family: lead.number, deviations: [] };
+  const inStep = new TappedSource(
+    tolerantSource ?? source,
+    followers.length > 0 ? 0 : source.size,
+    (bytes, position) => {
+      for (const follower of followers) follow(follower, bytes, position);
+    },
+  );
+  const onFrames = [lead, ...others].find((file) => file.onFrames)?.onFrames ?? null;
+  const manifested = [lead, ...others].some(({ manifest }) => manifest !== null);
+  let reading: CopyFileReading | null = yield* withKernel((kernel) =>
+    readCopyFile(kernel, inStep, { ...lead, manifested, endOffset, drawn, onFrames }),
+  );
+  yield* inStep.finish();
+  const asRead = reading;
+  if (source.changed()) reading = live ? yield* withoutPendingAppend(disk, path, reading) : null;
+  // Modification times are coarse, so a write into preallocated space may not have changed them.
+  else if (live && endOffset === null && !lead.sealed && !tolerantSource?.firstError)
+    reading = (yield* withoutPendingAppend(disk, path, reading, source)) ?? reading;
+  if (!reading)
+    throw new StorageError(
+      'ECHANGED',
+      path,
+      `${path} was written to while it was read: stop the node, or work on copies of the files`,
+    );
+  const unread = tolerantSource && tolerantSource.firstError;
+  const { scanned, readable, runs, digests, damage } = reading;
+  // In record format, run positions are file positions.
+  const isStored = scanned.format === 'record';
+  // Never trust a record that overlaps a bad sector, even if the filler passes the checksum.
+  if (unread && isStored && runs.some((run) => tolerantSource.hasHole(run.position, run.bytes)))
+    throw unread;
+  const twins = others.filter(
+    (other) =>
+      !unread &&
+      reading === asRead &&
+      areKnownEqual(lead.likeness, other.likeness, 0, source.size) &&
+      !other.source.changed(),
+  );
+  for (const { path, sealed, index, manifest, likeness, source, onRead } of [lead, ...twins]) {
+    const { size: storedBytes, mtimeNs, identity } = source.opened;
+    const file = {
+      ...readable,
+      path,
+      storedBytes,
+      mtimeNs,
+      identity,
+      sealed,
+      // Decoded batch files are only known to match if the files are identical, so each group of
+      // identical files gets its own family.
+      likeness: isStored ? likeness : { family: -1 - lead.number, deviations: [] },
+      badIndex: (index !== null && readable.badIndex) || isBadManifest(manifest, reading.manifest),
+      namedEnd:
+        endInManifest(manifest, scanned, scanned.validBytes) ??
+        (index !== null && sealed ? readable.namedEnd : null),
+    };
+    onRead({
+      file,
+      scanned,
+      runs,
+      digests,
+      damage: damage && {
+        ...damage,
+        path,
+        integrity: damage.integrity && { ...damage.integrity, sealed },
+      },
+      unread: tolerantSource && badSectorsIn(path, tolerantSource),
+      unreadIndex:
+        index instanceof StorageError && readable.badIndex
+          ? {
+              ...toProblem(sidecarPath(path), index),
+              ...(tolerant && isMediaError(index) && { exitCode: 1 }),
+            }
+          : null,
+    });
+  }
+  return twins;
+}
+
+/** Compares a follower with a chunk of the lead file and records any difference. */
+function follow(file: OpenedFile, bytes: Uint8Array, position: number): void {
+  try {
+    for (let at = 0; at < bytes.length && file.likeness; at += PIECE_BYTES) {
+      const piece = followerBuffer.subarray(0, Math.min(PIECE_BYTES, bytes.length - at));
+      file.source.readInto(piece, position + at);
+      if (piece.equals(bytes.subarray(at, at + piece.length))) continue;
+      const deviation = { position: position + at, bytes: piece.length, sha256: digestOf(piece) };
+      if (file.likeness.deviations.push(deviation) > MAX_DEVIATIONS) file.likeness = null;
+    }
+  } catch (error) {
+    // The error is reported when this file is scanned separately.
+    if (!(error instanceof StorageError)) throw error;
+    file.likeness = null;
+  }
+}

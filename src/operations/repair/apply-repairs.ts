@@ -1,0 +1,151 @@
+import { dirname } from 'node:path';
+import { sumOf } from '../../basics/lists.js';
+import type { Disk } from '../../disk/disk.js';
+import { NO_ENTRY } from '../../format/layout/markers.js';
+import type { CopyRepairPlan } from '../../policy/model/repair-plan.js';
+import {
+  resumeInterruptedRepair,
+  type InterruptedChange,
+} from '../../engine/commit/interrupted-change.js';
+import type { ChangeOptions } from '../../engine/commit/change-copy.js';
+import { clearLeftovers, isFromInterruptedRun } from '../../engine/commit/leftovers.js';
+import { prefetchListing } from '../../engine/copies/copy-files.js';
+import {
+  rebuildCopies,
+  type RebuildOptions,
+  type RebuildOutcome,
+} from '../../engine/rebuild/rebuild-copies.js';
+import type { OnInterrupt } from '../../engine/runtime/interrupt.js';
+import { orProblem, type Problem } from '../../engine/runtime/problem.js';
+import type { Progress } from '../../engine/runtime/progress.js';
+import type { RepairedCopy } from './repair-result.js';
+import type { InterruptedRepair, RepairTask, TaskCopy } from '../../engine/assess/repair-task.js';
+import type { PlannedSegment } from './segment-result.js';
+import { isBadSector } from '../../engine/runtime/bad-sectors.js';
+
+/**
+ * Detects interrupted repairs. With `apply`, completes them first, so that each copy is assessed in
+ * its repaired state.
+ *
+ * @param leftOvers collects problems with leftover files that belong to no known operation.
+ */
+export function* resumeInterruptedRepairs(
+  disk: Disk,
+  tasks: Iterable<RepairTask>,
+  options: ChangeOptions & { readonly apply: boolean },
+  leftOvers: Problem[],
+): Generator<RepairTask, void> {
+  const resumeCopy = (segment: string, copy: TaskCopy): TaskCopy => {
+    const { directory, logRoot, exists, skipped, readError: obstacle, writeError } = copy;
+    if (!exists || skipped !== null || obstacle) return copy;
+    if (copy.cachedListing?.entries.some(isFromInterruptedRun) === false) return copy;
+    const problems: Problem[] = [];
+    const interrupted = orProblem(directory, problems, () => {
+      const place = { directory, logRoot, segment };
+      const work = resumeInterruptedRepair(disk, place, {
+        ...options,
+        apply: options.apply && !writeError,
+      });
+      if (!writeError) clearLeftovers(disk, place, options, leftOvers);
+      return work;
+    });
+    const [problem] = problems;
+    if (!problem)
+      return {
+        ...copy,
+        cachedListing: prefetchListing(disk, directory),
+        begun: interrupted && describeInterruptedRepair(interrupted),
+      };
+    const remainder: InterruptedRepair = {
+      entry: null,
+      outcome: 'dropped',
+      reason: problem.message,
+    };
+    return { ...copy, cachedListing: null, begun: remainder, writeError: writeError ?? problem };
+  };
+  for (const task of tasks) {
+    yield { ...task, copies: task.copies.map((copy) => resumeCopy(task.segment, copy)) };
+  }
+}
+
+function describeInterruptedRepair(work: InterruptedChange): InterruptedRepair {
+  const { entry, outcome } = work;
+  return {
+    entry: entry === NO_ENTRY ? null : entry,
+    outcome,
+    reason: outcome === 'dropped' ? work.reason : null,
+  };
+}
+
+/** Applies every repair plan. A failure on one copy does not stop the others. */
+export async function* applyRepairs(
+  disk: Disk,
+  plans: readonly PlannedSegment[],
+  options: ChangeOptions,
+  { progress, onInterrupt }: ApplyListener,
+): AsyncGenerator<PlannedSegment, void> {
+  const bytes = sumOf(plans, ({ copyPlans: mends }) => totalBytes(mends));
+  const onBytes = (doneBytes: number): void => progress?.advance(doneBytes);
+  progress?.begin(bytes, 'bytes');
+  try {
+    for (const plan of plans) {
+      yield await applySegmentRepairs(disk, plan, { ...options, onInterrupt, onBytes });
+    }
+  } finally {
+    progress?.end();
+  }
+}
+
+export interface ApplyListener {
+  readonly onInterrupt: OnInterrupt;
+  readonly progress?: Progress | undefined;
+}
+
+function totalBytes(copyPlans: readonly (CopyRepairPlan | null)[]): number {
+  const files = copyPlans.flatMap((copyPlan) => copyPlan?.files ?? []);
+  return sumOf(files, ({ bytes }) => bytes);
+}
+
+const REPLACED_BAD_SECTORS = 'a log file had bad sectors and was replaced; check the disk';
+
+/** Repairs the copies of a segment together, because they may supply records to each other. */
+async function applySegmentRepairs(
+  disk: Disk,
+  plan: PlannedSegment,
+  options: RebuildOptions,
+): Promise<PlannedSegment> {
+  const { segment, copyPlans: mends } = plan;
+  const pendingPlans = mends.flatMap((copyPlan) => copyPlan ?? []);
+  const outcomes = (await rebuildCopies(disk, pendingPlans, options)).values();
+  let { problems } = plan;
+  const copies = segment.copies.map((copy, at) => {
+    const outcome = mends[at] ? outcomes.next().value : undefined;
+    if (outcome?.kind !== 'mended') return outcome ? withOutcome(copy, outcome) : copy;
+    // The files with bad sectors were replaced, so those errors become a note on the copy.
+    const resolved = problems.filter(
+      (problem) => isBadSector(problem) && dirname(problem.path) === copy.directory,
+    );
+    problems = problems.filter((problem) => !resolved.includes(problem));
+    const reason =
+      resolved.length > 0
+        ? [copy.reason ?? [], REPLACED_BAD_SECTORS].flat().join('; ')
+        : copy.reason;
+    return withOutcome({ ...copy, reason }, outcome);
+  });
+  return { ...plan, problems, segment: { ...segment, copies } };
+}
+
+function withOutcome(copy: RepairedCopy, outcome: RebuildOutcome): RepairedCopy {
+  if (outcome.kind === 'mended') return { ...copy, quarantine: outcome.quarantine };
+  const { kind, problem } = outcome;
+  return {
+    ...copy,
+    outcome: kind,
+    records: null,
+    bytes: null,
+    taken: [],
+    changedFiles: 0,
+    reason: problem.message,
+    error: problem,
+  };
+}

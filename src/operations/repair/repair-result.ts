@@ -1,0 +1,115 @@
+import { countsOf } from '../../basics/lists.js';
+import type { ExitCode } from '../../errors.js';
+import type { CopyReason } from '../../policy/assess/copy-reason.js';
+import type { Taken } from '../../policy/repair/layout.js';
+import type { NodeRepairCount } from '../../policy/repair/repair-limit.js';
+import type { CopyRepair } from '../../policy/repair/plan-repair.js';
+import type { SegmentRepairPlan } from '../../engine/assess/segment-plan.js';
+import type { Problem } from '../../engine/runtime/problem.js';
+import type { InterruptedRepair } from '../../engine/assess/repair-task.js';
+
+export const REPAIR_OUTCOMES = [
+  'whole',
+  'mended',
+  'healed',
+  'spliced',
+  'filled',
+  'short',
+  'incomplete',
+  'conflict',
+  'unsettled',
+  'skipped',
+  'refused',
+  'failed',
+  'stale',
+] as const satisfies readonly (CopyRepair['outcome'] | 'refused' | 'failed' | 'stale')[];
+export type RepairOutcome = (typeof REPAIR_OUTCOMES)[number];
+
+export interface RepairedCopy extends CopyReason {
+  /** The node name; `null` for a copy written to `--out`. */
+  readonly replica: string | null;
+  readonly directory: string;
+  readonly outcome: RepairOutcome;
+  /** Record count and size after the repair; `null` if the copy was not read. */
+  readonly records: bigint | null;
+  readonly bytes: bigint | null;
+  /** Records taken from other replicas or donors. */
+  readonly taken: readonly Taken[];
+  /** Number of log files written or removed (in a dry run, planned). */
+  readonly changedFiles: number;
+  readonly quarantine: string | null;
+  /** An interrupted earlier repair of this copy, and how it is resolved. */
+  readonly begun: InterruptedRepair | null;
+  readonly error: Problem | null;
+}
+
+export interface RepairedSegment extends Omit<SegmentRepairPlan, 'copies' | 'problems'> {
+  readonly segment: string;
+  /** `null` without metadata. */
+  readonly control: {
+    readonly state: 'sealed' | 'active';
+    readonly length: bigint | null;
+  } | null;
+  readonly copies: readonly RepairedCopy[];
+}
+
+/** Totals that are available after every segment has been assessed and repaired. */
+export interface RepairEnd {
+  /** Segments in the metadata whose directory name cannot be derived. */
+  readonly foreign: readonly string[];
+  /** Nodes that need more repairs than are allowed without confirmation. */
+  readonly overLimit: readonly NodeRepairCount[];
+  /** The given nodes. Once their copies are in sync, they can start in any order. */
+  readonly startOrder: readonly string[];
+  readonly summary: Readonly<Record<RepairOutcome, number>>;
+  /** Files that were partly or entirely unreadable. */
+  readonly errors: readonly Problem[];
+}
+
+export interface RepairResult extends RepairEnd {
+  /** In segment ID order. */
+  readonly segments: readonly RepairedSegment[];
+}
+
+export function emptySummary(): Record<RepairOutcome, number> {
+  return countsOf(REPAIR_OUTCOMES);
+}
+
+/** Counts the copies that were rewritten, or would be in a dry run. */
+export function countRepaired({ mended, healed, spliced, filled }: RepairEnd['summary']): number {
+  return mended + healed + spliced + filled;
+}
+
+export function countCopies(summary: RepairEnd['summary']): number {
+  return Object.values(summary).reduce((sum, copies) => sum + copies, 0);
+}
+
+const CODE_OF: Readonly<Record<RepairOutcome, ExitCode>> = {
+  whole: 0,
+  mended: 0,
+  healed: 0,
+  spliced: 0,
+  filled: 0,
+  short: 1,
+  incomplete: 1,
+  conflict: 1,
+  unsettled: 1,
+  skipped: 0,
+  refused: 4,
+  failed: 3,
+  stale: 4,
+};
+
+export function exitCodesOf(segment: RepairedSegment): ExitCode[] {
+  const codes = segment.copies.map(({ outcome, error }) => error?.exitCode ?? CODE_OF[outcome]);
+  return isInSync(segment) ? codes : [...codes, 1];
+}
+
+/**
+ * Whether the copies of an active segment have the same length. Lengths can differ if a replica was
+ * unavailable, because each copy is then repaired independently.
+ */
+function isInSync({ control, absent, copies }: RepairedSegment): boolean {
+  if (control?.state !== 'active' || absent.length === 0) return true;
+  return new Set(copies.flatMap(({ records }) => records ?? [])).size < 2;
+}

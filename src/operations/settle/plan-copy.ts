@@ -1,0 +1,226 @@
+import { join, basename } from 'node:path';
+import { sumOf, itemAt } from '../../basics/lists.js';
+import type { Interruptible } from '../../basics/interruptible.js';
+import type { Disk } from '../../disk/disk.js';
+import { readSmallFile, requireUnchanged, type FileSource } from '../../disk/file-source.js';
+import { RefusedError, unlessMissing } from '../../errors.js';
+import { FORMATS } from '../../format/frame-format.js';
+import type { FrameKernel } from '../../format/kernel/frame-kernel.js';
+import {
+  RESTORING_MARKER,
+  SETTLING_MARKER,
+  REPAIRING_MARKER,
+  manifestPath,
+} from '../../format/layout/names.js';
+import { readLogFile, type ReadLogFileOptions } from '../../format/scan/read-log-file.js';
+import { FileContent } from '../../format/sidecar/file-manifest.js';
+import { DEFAULT_INDEX_INTERVAL, SidecarBuilder } from '../../format/sidecar/sidecar.js';
+import type { FileChange } from '../../policy/changes/copy-change.js';
+import {
+  sealChanges,
+  type ExpectedSidecars,
+  type PresentNames,
+} from '../../policy/seal/seal-changes.js';
+import {
+  decideSeal,
+  type Seal,
+  type SealDecision,
+  type ScannedLogFile,
+} from '../../policy/seal/seal-decision.js';
+import {
+  isSameListing,
+  listForChange,
+  listWithIntentMarkers,
+  type PresentFile,
+} from '../../engine/copies/copy-directory.js';
+import { listCopyFiles } from '../../engine/copies/copy-files.js';
+import { requireNotInterrupted } from '../../engine/copies/copy-targets.js';
+import { probeFile } from '../../engine/reading/probe.js';
+import { readSettlingMarker, entryInMarker } from '../../engine/commit/intent-markers.js';
+import { scannedOf, withLogFile } from '../../engine/reading/scan-log-file.js';
+import type { Rewrite } from './rewrite.js';
+import { TolerantSource } from '../../format/scan/tolerant-source.js';
+
+/** A copy to compare with the seal recorded by the control plane. */
+export interface CopyToSeal {
+  readonly replica: string;
+  readonly segment: string;
+  /** The log directory, with symbolic links resolved. `directory` is inside it. */
+  readonly logRoot: string;
+  readonly directory: string;
+  readonly seal: Seal;
+  /** Size of the log files at planning time; `null` if the copy was not selected by size. */
+  readonly plannedBytes: bigint | null;
+}
+
+/** Upper bound on the size of a marker file. */
+const SMALL_FILE_BYTES = 65536;
+
+/** The state of a copy and the changes needed to settle it. */
+export interface SealPlan {
+  readonly presentFiles: readonly PresentFile[];
+  readonly storedBytes: number;
+  readonly decision: SealDecision;
+  readonly changes: readonly FileChange[];
+  /** Replaces a truncation in `changes` if the sealed end is inside a batch. */
+  readonly rewrite: Rewrite | null;
+  /** Whether an earlier run left an intent marker, valid or not. */
+  readonly noted: boolean;
+}
+
+/**
+ * Reads a copy and plans how to settle it. Read-only. Periodically yields the file position.
+ *
+ * @throws RefusedError `EOUTDATED` if the copy is missing, changed during the read, or no longer
+ *   matches the plan.
+ */
+export function* planSealSteps(
+  disk: Disk,
+  copy: CopyToSeal,
+  dropRot: boolean,
+): Interruptible<SealPlan> {
+  const { logRoot, directory, segment, seal } = copy;
+  const listing = unlessMissing(() => listWithIntentMarkers(disk, logRoot, directory));
+  if (!listing) throw new RefusedError('EOUTDATED', `${segment}: the copy no longer exists`);
+  const { presentFiles, notes } = listing;
+  // Settling would delete the prepared files that an interrupted repair needs to complete.
+  requireNotInterrupted(
+    directory,
+    notes.filter((name) => name === REPAIRING_MARKER),
+  );
+  const marker = readSettlingMarker(disk, directory);
+  const restoredFrom = entryInMarker(disk, directory, 'restore');
+  if (restoredFrom !== null) {
+    throw new RefusedError(
+      'EUNFINISHED',
+      `${directory}: refused, a restore from ${restoredFrom} was interrupted: rerun the restore first, or remove ` +
+        `${RESTORING_MARKER} if the quarantine entry no longer exists`,
+    );
+  }
+  const names = new Set(marker?.manifests);
+  for (const { name } of presentFiles) names.add(name);
+  const files: FileToSeal[] = [];
+  const isSealable = seal.endOffset >= seal.startOffset;
+  for (const { kind, name, baseOffset } of isSealable ? presentFiles : []) {
+    if (kind !== 'log') continue;
+    const content = names.has(manifestPath(name)) ? new FileContent() : undefined;
+    const options = { baseOffset, endOffset: seal.endOffset, content };
+    files.push(
+      yield* withLogFile(disk, join(directory, name), (source, kernel) =>
+        readToSeal(source, kernel, options),
+      ),
+    );
+  }
+  if (!isSameListing(presentFiles, listForChange(disk, logRoot, directory))) {
+    throw new RefusedError(
+      'EOUTDATED',
+      `${segment}: the copy changed while it was being read. Stop the node and retry`,
+    );
+  }
+  const decision = decideSeal(files, seal, dropRot);
+  const changes = sealChanges(
+    decision,
+    seal,
+    withBytes(disk, directory, presentFiles),
+    (at, sizeBytes) => expectedSidecars(itemAt(files, at), sizeBytes),
+  );
+  // Skip the size check if the copy needs no change or an interrupted settle is being resumed.
+  const isResuming =
+    marker?.endOffset === seal.endOffset && marker.startOffset === seal.startOffset;
+  if (changes.length > 0 && !isResuming) requireAsPlanned(disk, copy, files);
+  const rewrite =
+    decision.outcome === 'trimmed' ? itemAt(files, decision.keep.length - 1).rewrite : null;
+  const hasIntentMarker = notes.includes(SETTLING_MARKER);
+  return {
+    rewrite,
+    presentFiles,
+    storedBytes: storedBytesOf(presentFiles),
+    decision,
+    changes,
+    noted: hasIntentMarker,
+  };
+}
+
+interface FileToSeal extends ScannedLogFile {
+  /** Expected sidecars for all records. `sidecarsBelowEnd` stops at the sealed end. */
+  readonly sidecars: ExpectedSidecars;
+  readonly sidecarsBelowEnd: ExpectedSidecars;
+  readonly rewrite: Rewrite | null;
+}
+
+/** Reads a log file as the server's recovery does, and finds the position of the sealed end. */
+function* readToSeal(
+  source: FileSource,
+  kernel: FrameKernel,
+  options: Pick<ReadLogFileOptions, 'baseOffset' | 'content'> & Pick<Seal, 'endOffset'>,
+): Interruptible<FileToSeal> {
+  const name = basename(source.path);
+  const sidecar = new SidecarBuilder(DEFAULT_INDEX_INTERVAL);
+  const unreadable: number[] = [];
+  const tolerant = new TolerantSource(source);
+  const reading = yield* readLogFile(tolerant, kernel, {
+    ...options,
+    parse: true,
+    sidecar,
+    onUnreadable: ({ position }) => void unreadable.push(position),
+  });
+  const file = yield* scannedOf(tolerant, kernel, name, reading);
+  // A bad sector after the sealed end can be truncated. An earlier one needs a repair.
+  if (tolerant.firstError && reading.state.nextOffset < options.endOffset)
+    throw tolerant.firstError;
+  requireUnchanged(source);
+  const { bytes, lastBatch, index, manifest } = reading.belowEnd;
+  if (!index) throw new RangeError('a file was read without its index');
+  return {
+    ...file,
+    ...(unreadable[0] !== undefined && { firstUnreadablePosition: unreadable[0] }),
+    sidecars: {
+      index: sidecar.bytes(),
+      manifest: options.content?.manifest(file.validBytes) ?? null,
+    },
+    sidecarsBelowEnd: { index, manifest },
+    rewrite: lastBatch && { name, keepBytes: bytes, lastBatch },
+  };
+}
+
+/** The sidecars that the file should have after truncation to `sizeBytes`. */
+function expectedSidecars(file: FileToSeal, sizeBytes: number): ExpectedSidecars {
+  if (sizeBytes === file.bytesBelowEnd) return file.sidecarsBelowEnd;
+  return sizeBytes === file.validBytes ? file.sidecars : { ...file.sidecars, manifest: null };
+}
+
+function storedBytesOf(presentFiles: readonly PresentFile[]): number {
+  return sumOf(presentFiles, (file) => (file.kind === 'log' ? file.sizeBytes : 0));
+}
+
+/** Loads the sidecars and `SETTLED` for comparison. Other markers only need to exist. */
+function withBytes(
+  disk: Disk,
+  directory: string,
+  presentFiles: readonly PresentFile[],
+): PresentNames {
+  // An index entry is smaller than any frame, so a valid index is no larger than its log.
+  const maxBytes = storedBytesOf(presentFiles) + SMALL_FILE_BYTES;
+  return new Map(
+    presentFiles.map((file) => {
+      const isCompared = ['sidecar', 'manifest', 'settled'].includes(file.kind);
+      if (!isCompared) return [file.name, file];
+      const path = join(directory, file.name);
+      const bytes = file.sizeBytes > maxBytes ? null : readSmallFile(disk, path, maxBytes);
+      return [file.name, { ...file, bytes }];
+    }),
+  );
+}
+
+function requireAsPlanned(disk: Disk, copy: CopyToSeal, files: readonly ScannedLogFile[]): void {
+  const { segment, directory, plannedBytes } = copy;
+  if (plannedBytes === null) return;
+  const bytes = files.every(({ format }) => FORMATS[format].countsBySize)
+    ? sumOf(files, ({ sizeBytes }) => sizeBytes)
+    : sumOf(listCopyFiles(disk, directory).logFiles, (file) => probeFile(disk, file));
+  if (BigInt(bytes) === plannedBytes) return;
+  throw new RefusedError(
+    'EOUTDATED',
+    `${segment}: the copy has ${bytes} bytes but had ${plannedBytes} when the plan was made: plan again`,
+  );
+}

@@ -1,0 +1,166 @@
+import { dirname } from 'node:path';
+import {
+  REPAIR_OUTCOMES,
+  countRepaired,
+  type RepairEnd,
+  type RepairOutcome,
+} from '../../operations/repair/repair-result.js';
+import { optionsOf, type CommandCall, type GivenOption } from '../../policy/common/command-call.js';
+import { groupBy, itemAt } from '../../basics/lists.js';
+import { surplus } from '../../policy/findings/copies/surplus.js';
+import { legendOf, type Legend } from '../../policy/findings/finding.js';
+import { filledRecords } from '../../policy/findings/placeholders.js';
+import { conflictingRecords } from '../../policy/findings/segments/conflict.js';
+import { isStagedPath } from '../../policy/digests/export-commands.js';
+import { limitThatPasses } from '../../policy/repair/repair-limit.js';
+import { applyCommandLine, hasOption, valuesOf, restoreCommandLine } from '../command-line.js';
+import { staleCopy } from '../explanations/copies.js';
+import { OUTCOME_TERMS } from '../explanations/repairing.js';
+import type { ChangeView, RunView } from '../page.js';
+import { indented, paragraphs } from '../prose.js';
+import { safeText } from '../safe-text.js';
+import { count, number, sentenceList } from '../words.js';
+import {
+  beforeStartText,
+  noBackupWarning,
+  outcomesText,
+  MAX_LISTED_ENTRIES,
+} from '../pages/change-lines.js';
+import { labelOf } from '../labels.js';
+
+/** Explanations for the outcomes that need the operator's attention. */
+const LEGENDS: Partial<Record<RepairOutcome, Legend>> = {
+  ...OUTCOME_TERMS,
+  filled: filledRecords,
+  conflict: conflictingRecords,
+  unsettled: surplus,
+  stale: staleCopy,
+};
+
+/** Totals accumulated over the segments for the summary. */
+export interface RepairTally {
+  segments: number;
+  copies: number;
+  /** Whether the repaired copies are written to a separate log directory. */
+  areNew: boolean;
+  /** Whether any records conflict. Conflicts with only the metadata are reported per copy. */
+  differ: boolean;
+  /** Nodes whose copies of active segments are unavailable. */
+  readonly absent: Set<string>;
+  absentSegments: number;
+  /** The recommended --prefer node for each segment, from `nodeToPrefer`. */
+  readonly preferences: { readonly segment: string; readonly node: string }[];
+  /** Quarantine entries. */
+  readonly entries: string[];
+}
+
+export function renderRepairSummary(end: RepairEnd, tally: RepairTally, run: ChangeView): string {
+  const { summary, overLimit, foreign } = end;
+  const { applied, call, style, willPrompt, quarantineDisabled } = run;
+  const remarks = [summaryLine(end, tally, run)];
+  if (quarantineDisabled && !tally.areNew && countRepaired(summary) > 0) {
+    remarks.push(noBackupWarning('the replaced data'));
+  }
+  for (const { node, mends, segments } of overLimit) {
+    const copies = `${number(mends)} of ${count(segments, 'copy', 'copies')}`;
+    remarks.push(`${node}: ${copies} to repair. Check that the correct volume is mounted.`);
+  }
+  for (const outcome of REPAIR_OUTCOMES) {
+    const isReported = summary[outcome] > 0 && (outcome !== 'conflict' || tally.differ);
+    const legend = LEGENDS[outcome];
+    if (!isReported || !legend) continue;
+    remarks.push(legendOf(labelOf(outcome), legend));
+    if (outcome === 'healed' || outcome === 'spliced')
+      remarks.push(`For the risk of a wrong result, see malachi explain ${outcome}.`);
+  }
+  const omittedNodes = valuesOf(call, '--without');
+  if (summary.filled > 0 && omittedNodes.length > 0) {
+    remarks.push(
+      `If a copy still exists on ${sentenceList(omittedNodes)}, repair it with this copy as --donor. ` +
+        'Do not run --fill-lost there separately: the placeholders could differ in size.',
+    );
+  }
+  if (tally.absentSegments > 0) remarks.push(absentText(tally));
+  if (foreign.length > 0) {
+    const segments = count(foreign.length, 'segment');
+    remarks.push(
+      `Not checked, because the directory name cannot be derived from the segment ID: ${segments}.`,
+    );
+  }
+  if (tally.areNew) {
+    remarks.push(
+      'The repaired copies go to a separate log directory. The source copies are unchanged.',
+    );
+  }
+  const text = paragraphs(remarks, style);
+  const next = tally.areNew ? '' : nextText(run);
+  if (applied) return text + undoText(tally.entries, call) + next;
+  if (countRepaired(summary) === 0) return text + next;
+  if (willPrompt) return text;
+  const condition = overLimit.length > 0 ? ', once you have checked the volume' : '';
+  const lines = applyingLines(call, limitThatPasses(overLimit), tally);
+  return `${text}To apply${condition}:\n${indented(lines)}`;
+}
+
+/**
+ * Returns the --apply commands, including the recommended --prefer. If a preference could also
+ * resolve conflicts in other segments, --segment restricts it to the intended ones.
+ */
+function applyingLines(
+  call: CommandCall,
+  limit: readonly GivenOption[],
+  { preferences, differ }: RepairTally,
+): string[] {
+  const isGiven = hasOption(call, '--prefer');
+  const byNode = groupBy(isGiven ? [] : preferences, ({ node }) => node);
+  if (byNode.size <= 1 && !differ)
+    return [applyCommandLine(call, [...limit, ...optionsOf('--prefer', byNode.keys())])];
+  const preferring = [...byNode].map(([node, group]) => {
+    const segments = optionsOf(
+      '--segment',
+      group.map(({ segment }) => segment),
+    );
+    return applyCommandLine(call, [...limit, ...segments, ...optionsOf('--prefer', [node])]);
+  });
+  return [...preferring, applyCommandLine(call, limit)];
+}
+
+/** Warns that an unavailable copy may be the longest, so resyncing the others is not enough. */
+function absentText({ absent, absentSegments }: RepairTally): string {
+  const nodes = [...absent];
+  const segments = count(absentSegments, 'active segment');
+  const options = nodes.map((node) => `--without ${node}`).join(' ');
+  const isLost = nodes.length === 1 ? 'the node is' : 'the nodes are';
+  return (
+    `Not available: the copies of ${segments} on ${sentenceList(nodes)}. They may have additional records, ` +
+    `which would be lost when the nodes start. Include them with --node ${itemAt(nodes, 0)}=LOG_DIR. If ${isLost} permanently lost, ` +
+    `resync the other copies with ${options}.`
+  );
+}
+
+/** Suggests `diagnose`, except for transferred copies, which do not reflect their hosts' state. */
+function nextText(view: RunView): string {
+  if (valuesOf(view.call, '--node').some(isStagedPath))
+    return 'The copies on the other hosts are unchanged. Do not start any node yet.\nContinue with the recovery steps from diagnose.\n';
+  return beforeStartText(view);
+}
+
+const REPAIRED_OUTCOMES: readonly RepairOutcome[] = ['mended', 'healed', 'spliced', 'filled'];
+
+function summaryLine(
+  { summary }: RepairEnd,
+  { segments, copies }: RepairTally,
+  view: ChangeView,
+): string {
+  if (copies === 0) return 'No copy to repair was found.';
+  const head = `${count(copies, 'copy', 'copies')} of ${count(segments, 'segment')}`;
+  return `${head}${outcomesText(REPAIR_OUTCOMES, REPAIRED_OUTCOMES, summary, view)}.`;
+}
+
+function undoText(entries: readonly string[], call: CommandCall): string {
+  const [first] = entries;
+  if (first === undefined) return '';
+  const areFew = entries.length <= MAX_LISTED_ENTRIES;
+  const purpose = `To undo${areFew ? '' : ' the first repair'}`;
+  return `The replaced data is backed up in ${safeText(dirname(first))}. ${purpose}:\n  ${restoreCommandLine(areFew ? entries : [first], call)}\n`;
+}

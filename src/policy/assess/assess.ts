@@ -1,0 +1,214 @@
+import { larger, smaller } from '../../basics/bigints.js';
+import { itemAt } from '../../basics/lists.js';
+import type { Interruptible } from '../../basics/interruptible.js';
+import { NO_RECONSTRUCTION, type ReconstructionOptions } from '../model/reconstructed-record.js';
+import {
+  offsetsOf,
+  type ChosenSpan,
+  type Span,
+  type SpanBounds,
+  type VersionOutline,
+} from '../model/choice.js';
+import { countOffsets } from '../common/offset-ranges.js';
+import { chooseHistory } from '../membership/histories.js';
+import { findSuspects } from '../membership/reused-names.js';
+import { MIN_FRAME_BYTES } from '../../format/frame/frame.js';
+import { rangeOf, type CopyRange } from './copy-range.js';
+import { reasonOf, type CopyReason } from './copy-reason.js';
+import type { Evidence } from '../model/evidence.js';
+import { assessCopy, type CopyOutcome } from './assess-copy.js';
+import { ownerOf, type Outline } from '../model/outline.js';
+import type { CopyToAssess, AssessmentRequest } from '../model/assessment-request.js';
+
+export interface Assessment<V, Copy> {
+  /** Replicas that are unavailable and may have records that no other copy has. */
+  readonly absent: readonly string[];
+  /** The combined range that the copies should contain; `null` if it cannot be determined. */
+  readonly bounds: SpanBounds | null;
+  /** The chosen version of each offset and the sources that have it. */
+  readonly spans: readonly ChosenSpan<V>[];
+  readonly copies: readonly CopyAssessment<V, Copy>[];
+  /** The evidence's outline, with rejected sources marked. */
+  readonly outline: Outline;
+  /** If there is a conflict: the values of `--prefer` that resolve it. */
+  readonly resolutions: readonly Resolution[];
+}
+
+export interface Resolution {
+  readonly node: string;
+  /** Records that this history lacks. They need placeholders. */
+  readonly lostRecords: bigint;
+}
+
+export type CopyAssessment<V, Copy> = CopyOutcome<V> & CopyReason & { readonly copy: Copy };
+
+/**
+ * Assesses all copies of a segment. Both `repair` and `diagnose` build on the result, whether the
+ * evidence comes from log directories or from inventories.
+ *
+ * 1. Split the offsets into spans and find every version of each span.
+ * 2. Choose one version per span, or mark the span as missing or conflicting.
+ * 3. If allowed, reconstruct missing records or insert placeholders.
+ * 4. Compare each copy with the chosen versions.
+ */
+export function* assess<
+  V extends VersionOutline,
+  Copy extends CopyToAssess & { readonly node: string },
+>(
+  evidence: Evidence<V>,
+  copies: readonly Copy[],
+  request: AssessmentRequest,
+): Interruptible<Assessment<V, Copy>> {
+  const question = withUnread(request);
+  const reason = describeStartMismatch(evidence.outline, question);
+  if (reason !== null) {
+    const refusals = copies.map(
+      (copy) => ({ outcome: 'conflict', reason, spans: [], copy }) as const,
+    );
+    return {
+      absent: question.absent,
+      bounds: null,
+      spans: [],
+      copies: refusals,
+      outline: evidence.outline,
+      resolutions: [],
+    };
+  }
+  const versions = yield* findAllVersions(evidence, copies, question);
+  const suspects = findSuspects(evidence, versions, copies, question);
+  const choose = (prefer: string | null) => {
+    const isActive = question.activeFrom !== null;
+    const history = chooseHistory(versions, evidence.outline, { prefer, isActive, suspects });
+    const { outline } = history;
+    const ranges = copies.map((copy) => rangeOf({ ...evidence, outline }, copy, question));
+    const spans = history.spans.filter(({ first, end }) =>
+      ranges.some((range) => range && range.start <= first && range.end >= end),
+    );
+    return { outline, ranges, spans };
+  };
+  const { outline, ranges, spans: chosenSpans } = choose(question.prefer);
+  const bounds = boundsOf(ranges);
+  let spans: readonly ChosenSpan<V>[] = chosenSpans;
+  if (bounds && evidence.remake) {
+    const isOpen = ranges.some((range) => range?.damage && range.end === bounds.end);
+    const openEnd = isOpen ? bounds.end : null;
+    spans = yield* evidence.remake(
+      spans,
+      allowedReconstruction(question),
+      openEnd,
+      outline.sources,
+    );
+  }
+  const finalRanges = ranges.map(
+    (range) => range && bounds && withReconstructedTail(range, bounds, spans),
+  );
+  const nodes = spans.some(({ kind }) => kind === 'conflict')
+    ? [...copies.map(({ node }) => node), ...outline.sources.map(({ name }) => name)]
+    : [];
+  return {
+    absent: question.absent,
+    bounds: boundsOf(finalRanges),
+    spans,
+    outline,
+    resolutions: [...new Set(nodes)].flatMap((node) => {
+      const lostRecords = costOf(choose(node).spans, evidence, question);
+      return lostRecords === null ? [] : { node, lostRecords };
+    }),
+    copies: copies.map((copy, at) => {
+      const outcome = assessCopy(evidence, copy, itemAt(finalRanges, at), question.seal, spans);
+      const isSuspect = copy.source !== null && suspects.has(copy.source);
+      return { ...outcome, ...reasonOf(outline, outcome, question, isSuspect), copy };
+    }),
+  };
+}
+
+/** The number of records that a history lacks; `null` if it has a conflict or cannot fit the seal. */
+function costOf<V extends VersionOutline>(
+  spans: readonly ChosenSpan<V>[],
+  evidence: Evidence<V>,
+  { seal }: AssessmentRequest,
+): bigint | null {
+  if (spans.some(({ kind }) => kind === 'conflict')) return null;
+  const lostRecords = countOffsets(offsetsOf(spans.filter(({ kind }) => kind === 'missing')));
+  const knownSpans = spans.filter((span) => span.kind === 'known');
+  if (!seal || knownSpans.length === 0) return lostRecords;
+  const { least, most } = evidence.sizeOf(knownSpans);
+  const fits =
+    least + Number(lostRecords) * MIN_FRAME_BYTES <= seal.byteSize &&
+    (lostRecords > 0n || seal.byteSize <= most);
+  return fits ? lostRecords : null;
+}
+
+/** Treats unreadable replicas as absent, and ignores the nodes excluded with `--without`. */
+function withUnread(question: AssessmentRequest): AssessmentRequest {
+  const counts = (node: string): boolean => !question.without.includes(node);
+  const unread = question.unread.filter(({ name }) => counts(name));
+  const replicas = unread.flatMap(({ name, role }) => (role === 'replica' ? name : []));
+  return { ...question, unread, absent: [...question.absent.filter(counts), ...replicas] };
+}
+
+/**
+ * Returns an error if the copies contradict the start offset in the metadata: a replica has earlier
+ * records, and no file starts at that offset. Otherwise returns `null`.
+ */
+function describeStartMismatch(
+  outline: Outline,
+  { seal, activeFrom }: AssessmentRequest,
+): string | null {
+  const start = seal ? seal.startOffset : activeFrom;
+  if (start === null) return null;
+  if (outline.files.some(({ baseOffset }) => baseOffset === start)) return null;
+  const chains = outline.runs.filter(
+    (run) => run.chain && ownerOf(outline, run).role === 'replica',
+  );
+  const first = chains.map(({ firstOffset }) => firstOffset).reduce(smaller, start);
+  return first < start
+    ? `the records start at offset ${first}, but the metadata says ${start}: refresh the metadata`
+    : null;
+}
+
+function boundsOf(ranges: readonly (CopyRange | null)[]): SpanBounds | null {
+  const edges = ranges.flatMap((range) => (range ? [range.start, range.end] : []));
+  return edges.length > 0 ? { first: edges.reduce(smaller), end: edges.reduce(larger) } : null;
+}
+
+/** Finds the versions of every offset that any copy may have to hold, whichever history is chosen. */
+function* findAllVersions<V extends VersionOutline>(
+  evidence: Evidence<V>,
+  copies: readonly CopyToAssess[],
+  question: AssessmentRequest,
+): Interruptible<Span<V>[]> {
+  const ranges = copies.flatMap((copy) => rangeOf(evidence, copy, question) ?? []);
+  const bounds = boundsOf(ranges);
+  if (!bounds) return [];
+  return yield* evidence.versions(bounds.first, bounds.end, [
+    ...ranges.flatMap(({ start, end }) => [start, end]),
+    ...evidence.outline.files.flatMap(({ baseOffset, namedEnd }) =>
+      [baseOffset, namedEnd].filter((offset) => offset !== null),
+    ),
+  ]);
+}
+
+/** Restricts reconstruction and placeholders while an unavailable copy may have the real record. */
+function allowedReconstruction({
+  remaking,
+  unread,
+  absent,
+  seal,
+  activeFrom,
+}: AssessmentRequest): ReconstructionOptions {
+  if (unread.some(({ role }) => role !== 'donor')) return NO_RECONSTRUCTION;
+  const areAllHere = (seal !== null || activeFrom !== null) && absent.length + unread.length === 0;
+  return areAllHere ? remaking : { ...remaking, fillLost: false };
+}
+
+/** Extends an active or corrupt-tailed copy over the records reconstructed from the tail. */
+function withReconstructedTail(
+  range: CopyRange,
+  bounds: SpanBounds,
+  spans: readonly SpanBounds[],
+): CopyRange {
+  const { end } = spans.at(-1) ?? bounds;
+  const grows = range.end === bounds.end && end > range.end && (range.isActive || range.damage);
+  return grows ? { ...range, end, damage: null } : range;
+}

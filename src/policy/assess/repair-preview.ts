@@ -1,0 +1,102 @@
+import type { GivenOption } from '../common/command-call.js';
+import type { SegmentLosses } from '../findings/segment-facts.js';
+import {
+  subtractRanges,
+  countOffsets,
+  mergeRanges,
+  type OffsetRange,
+} from '../common/offset-ranges.js';
+import type { ExportedRange } from '../model/exported-range.js';
+import { offsetsOf, type VersionOutline } from '../model/choice.js';
+import type { CopyOutcome } from './assess-copy.js';
+import type { Assessment, Resolution } from './assess.js';
+import { ownerOf, rangeOfRun, type Outline, type RunOutline } from '../model/outline.js';
+
+/** The expected result of a repair: the part of an `Assessment` that a diagnosis retains. */
+export interface RepairPreview extends SegmentLosses {
+  readonly copies: ReadonlyMap<string, CopyRepairPreview>;
+  /** The values of `--prefer` that resolve a conflict. */
+  readonly resolutions: readonly Resolution[];
+  /** Extra options for a local repair: earlier backups as donors, or the node to prefer. */
+  readonly options: readonly GivenOption[];
+  /** Ranges to export from one host for the repair on another. */
+  readonly pieces: readonly ExportedRange[];
+  /** A host with only its exported ranges would reach a different assessment. */
+  readonly needsAllCopies: boolean;
+}
+
+export interface CopyRepairPreview {
+  readonly outcome: CopyOutcome<unknown>['outcome'] | 'refused';
+  /** Offsets that are intact in the copy now. The next field lists the offsets it should have. */
+  readonly intact: readonly OffsetRange[];
+  readonly expected: readonly OffsetRange[];
+  /** Offsets for which the copy has only unverified frames. */
+  readonly unverified: readonly OffsetRange[];
+  /** Sources that would supply records. */
+  readonly from: readonly string[];
+  /** The path on the copy's own host; `null` for a missing copy on another host. */
+  readonly directory: string | null;
+  /** For the operator: why the copy cannot be repaired, or what its repair discards. */
+  readonly reason: string | null;
+}
+
+/** The preview for copies that clearly need no repair or could not be assessed. */
+export const EMPTY_REPAIR_PREVIEW: RepairPreview = {
+  copies: new Map(),
+  lost: [],
+  unsure: [],
+  conflictRecords: 0n,
+  differing: [],
+  notKnown: [],
+  resolutions: [],
+  options: [],
+  pieces: [],
+  needsAllCopies: false,
+};
+
+/** A supplied copy, whether or not it was assessed. */
+interface GivenCopy extends Pick<CopyRepairPreview, 'directory' | 'from'> {
+  readonly node: string;
+  /** Why the copy serves only as a source, or `null`. */
+  readonly skipped: string | null;
+  /** Why the copy could not be assessed, or `null`. */
+  readonly refusal: string | null;
+}
+
+export function repairPreviewOf(
+  outline: Outline,
+  {
+    spans,
+    resolutions,
+    copies: assessments,
+  }: Assessment<VersionOutline, { readonly node: string }>,
+  copies: readonly GivenCopy[],
+): RepairPreview {
+  const ofCopy = ({ node, directory, from, skipped, refusal }: GivenCopy): CopyRepairPreview => {
+    const ownOffsets = (runs: readonly RunOutline[] = []): OffsetRange[] =>
+      mergeRanges(runs.filter((run) => ownerOf(outline, run).name === node).map(rangeOfRun));
+    const verified = ownOffsets(outline.runs);
+    const unverified = subtractRanges(ownOffsets(outline.unverified), verified);
+    const basis = { directory, intact: verified, unverified, expected: [], from: [] };
+    const assessment = assessments.find(({ copy }) => copy.node === node);
+    if (!assessment)
+      return {
+        ...basis,
+        outcome: skipped === null ? 'refused' : 'skipped',
+        reason: skipped ?? refusal,
+      };
+    const { outcome, reason } = assessment;
+    const suppliers = outcome === 'mended' ? [...new Set(from)] : [];
+    return { ...basis, outcome, reason, expected: offsetsOf(assessment.spans), from: suppliers };
+  };
+  const differing = offsetsOf(spans.filter(({ kind }) => kind === 'conflict'));
+  const holes = offsetsOf(spans.filter(({ kind }) => kind === 'missing'));
+  return {
+    ...EMPTY_REPAIR_PREVIEW,
+    copies: new Map(copies.map((copy) => [copy.node, ofCopy(copy)])),
+    lost: holes.map((hole) => ({ ...hole, timestampBefore: null, timestampAfter: null })),
+    conflictRecords: countOffsets(differing),
+    differing,
+    resolutions,
+  };
+}

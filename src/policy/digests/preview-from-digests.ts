@@ -1,0 +1,74 @@
+import { runToEnd } from '../../format/scan/walk.js';
+import type { NotKnown } from '../findings/segment-facts.js';
+import { offsetsOf, versionsOf } from '../model/choice.js';
+import { assess } from '../assess/assess.js';
+import { repairPreviewOf, type RepairPreview } from '../assess/repair-preview.js';
+import { sourceFor, type CopyMarkers } from '../model/assessment-request.js';
+import { predates } from '../membership/reused-names.js';
+import { NO_RECONSTRUCTION } from '../model/reconstructed-record.js';
+import { hasInvalidFrames } from '../model/copy-holding.js';
+import { digestEvidence } from './digest-evidence.js';
+import { planExports, type ExportSource, type ExportTarget } from './plan-exports.js';
+import { mergeRanges } from '../common/offset-ranges.js';
+
+/** A supplied copy of a segment that has copies on other hosts. */
+export interface RemoteCopy extends CopyMarkers {
+  readonly node: string;
+  /** Why the copy serves only as a source; `null` if it is eligible for repair. */
+  readonly skipped: string | null;
+  /** Why the copy must not be changed, or `null`. */
+  readonly refusal: string | null;
+  readonly content: ExportSource | 'missing' | 'unreadable';
+}
+
+/** Assesses copies from their digests and plans the ranges to transfer between hosts. */
+export function previewRepairFromDigests(
+  copies: readonly RemoteCopy[],
+  aim: ExportTarget,
+): RepairPreview {
+  const suppliers = copies.flatMap(({ content }) => (typeof content === 'string' ? [] : content));
+  const evidence = digestEvidence(suppliers, aim.seal);
+  const targets = copies.flatMap(({ content, ...copy }) => {
+    if (copy.skipped !== null || copy.refusal !== null || content === 'unreadable') return [];
+    const source = content === 'missing' ? null : suppliers.indexOf(content);
+    return { ...copy, source, exists: source !== null };
+  });
+  const unread = copies.filter(({ content }) => content === 'unreadable').map(sourceFor);
+  const assessment = runToEnd(
+    assess(evidence, targets, { ...aim, unread, prefer: null, remaking: NO_RECONSTRUCTION }),
+  );
+  const pieces = assessment.copies.flatMap((copy) => planExports(evidence, suppliers, copy, aim));
+  const givenCopies = copies.map(({ node, skipped, refusal, content }) => ({
+    node,
+    skipped,
+    refusal,
+    directory: typeof content === 'string' ? null : content.directory,
+    from: pieces.flatMap((piece) => (piece.for === node ? piece.from : [])),
+  }));
+  const { spans } = assessment;
+  // The total size is irrelevant while records are missing or conflicting.
+  const isComplete = spans.every(({ kind }) => kind === 'known');
+  const uncertainties = evidence.notKnown.filter(({ what }) => isComplete || what !== 'byte_size');
+  const ends = pieces.flatMap(({ reason, firstOffset: first, lastOffset: last }) =>
+    reason === 'damaged_end' ? { first, last } : [],
+  );
+  // A much older copy may be an earlier segment of this name, and must not be exported unchecked.
+  const ages = new Set(
+    suppliers.flatMap(({ firstTimestamp }) =>
+      firstTimestamp === undefined ? [] : predates(firstTimestamp, aim.openedAt),
+    ),
+  );
+  const guesses = mergeRanges(ends).map((range): NotKnown => ({ what: 'damaged_end', ...range }));
+  return {
+    ...repairPreviewOf(evidence.outline, assessment, givenCopies),
+    unsure: offsetsOf(spans.filter((span) => versionsOf(span).some(({ isSure }) => !isSure))),
+    notKnown: spans.length === 0 ? [] : [...uncertainties, ...guesses],
+    pieces,
+    // Choosing between versions, or verifying an out-of-sequence frame, requires the other copies.
+    needsAllCopies:
+      ages.size > 1 ||
+      uncertainties.some(({ what }) => what === 'true_record') ||
+      pieces.some(({ reason }) => reason === 'differs') ||
+      (!aim.seal && suppliers.some(({ holding }) => holding.files.some(hasInvalidFrames))),
+  };
+}

@@ -1,0 +1,76 @@
+import type { ListedSegment } from '../../control-plane/listed-segment.js';
+import type { ReconstructionOptions } from './reconstructed-record.js';
+import { sealOf, type Seal } from '../seal/seal-decision.js';
+import type { Source } from './outline.js';
+
+/** The target state of a segment's copies. Without metadata, each copy keeps its own bounds. */
+export interface SegmentTarget {
+  readonly seal: Seal | null;
+  /** The start offset of an active segment, whose copies must be in sync; otherwise `null`. */
+  readonly activeFrom: bigint | null;
+  /** When the segment was opened, in epoch milliseconds. */
+  readonly openedAt?: bigint | null;
+  readonly primary?: string | null;
+  /** Replicas that were not supplied. */
+  readonly absent: readonly string[];
+  /** Replicas to proceed without if they are unavailable (`--without`). */
+  readonly without: readonly string[];
+}
+
+/** @param nodes the supplied nodes. */
+export function segmentTargetOf(
+  entry: ListedSegment | null,
+  nodes: readonly string[],
+  without: readonly string[],
+): SegmentTarget {
+  return {
+    seal: entry?.state === 'sealed' ? sealOf(entry) : null,
+    activeFrom: entry?.state === 'active' ? entry.startOffset : null,
+    openedAt: entry?.openedAt ?? null,
+    primary: entry && entry.primary,
+    absent: entry ? entry.replicaSet.filter((node) => !nodes.includes(node)) : [],
+    without,
+  };
+}
+
+export interface AssessmentRequest extends SegmentTarget {
+  /** Supplied sources that could not be read. They may contain additional records. */
+  readonly unread: readonly Source[];
+  /** The source that wins conflicts; `null` for none. */
+  readonly prefer: string | null;
+  readonly remaking: ReconstructionOptions;
+}
+
+/** The markers in a copy's directory. */
+export interface CopyMarkers {
+  /** The `SEALED` marker exists. */
+  readonly fenced: boolean;
+  /** The `SETTLED` marker exists. */
+  readonly settled: boolean;
+  /** The node settled the copy and trusts its marker, so any remaining overrun stays. */
+  readonly settledByNode: boolean;
+}
+
+export const NO_MARKERS: CopyMarkers = { fenced: false, settled: false, settledByNode: false };
+
+export interface CopyToAssess extends CopyMarkers {
+  readonly exists: boolean;
+  /** Index into `Outline.sources`; `null` if the copy is missing. */
+  readonly source: number | null;
+}
+
+/** Why a copy is only used as a source; `null` if it is eligible for repair. */
+export function whySkipped(isUnlisted: boolean, isStray: boolean): string | null {
+  if (isUnlisted) return 'the metadata does not list the segment';
+  return isStray ? 'the node is not in the replica set' : null;
+}
+
+export function sourceFor({
+  node,
+  skipped,
+}: {
+  readonly node: string;
+  readonly skipped: string | null;
+}): Source {
+  return { name: node, role: skipped === null ? 'replica' : 'stray' };
+}

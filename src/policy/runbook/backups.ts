@@ -1,0 +1,100 @@
+import { join } from 'node:path';
+import { commandArgv, optionsOf } from '../common/command-call.js';
+import { groupBy } from '../../basics/lists.js';
+import { truncatesCorruption } from '../findings/segments/truncated-corruption.js';
+import type { OffsetRange } from '../common/offset-ranges.js';
+import { hasLogFile } from '../assess/copy-state.js';
+import type { SegmentDiagnosis } from '../assess/diagnose-segment.js';
+import type { StartLoss } from './start-losses.js';
+import type { TargetCopy } from './step.js';
+
+/** Backups go in `malachi-kept/RUN/NODE/SEGMENT`, where RUN identifies the diagnosis. */
+export const BACKUP_DIRECTORY = 'malachi-kept';
+
+/**
+ * Selects the copies to back up: those with unrecoverable or conflicting records, and those that
+ * would lose records when the nodes start.
+ */
+export function copiesToBackUp(
+  segments: readonly SegmentDiagnosis[],
+  losses: readonly StartLoss[],
+  convergingSegments: ReadonlySet<SegmentDiagnosis>,
+): TargetCopy[] {
+  const losers = new Set(losses.map(({ segment, node }) => `${segment} ${node}`));
+  return segments.flatMap((diagnosis) => {
+    const { segment, control, copies, notKnown } = diagnosis;
+    // Active copies that could not be compared may have diverged.
+    const isOpen =
+      convergingSegments.has(diagnosis) ||
+      (control?.state === 'active' && notKnown.length > 0) ||
+      copies.some(({ need, swept }) => need === 'decide' || (need === 'keep' && !swept));
+    return copies
+      .filter((copy) => hasLogFile(copy) && copy.status !== 'unreadable')
+      .filter(
+        (copy) =>
+          isOpen ||
+          copy.need === 'keep' ||
+          truncatesCorruption(copy) ||
+          losers.has(`${segment} ${copy.node}`),
+      )
+      .map((copy) => ({ segment, copy }));
+  });
+}
+
+/** Records in a backup that are missing or different in the cluster. */
+export interface BackupRecords {
+  readonly segment: string;
+  /** The backup's directory. */
+  readonly directory: string;
+  readonly offsets: readonly OffsetRange[];
+  /** The segment is active and was truncated before some of these records. */
+  readonly isCut: boolean;
+  /** The records directly follow the segment's current end, so repair can append them. */
+  readonly followsEnd: boolean;
+}
+
+/** Builds a `salvage` command spanning `offsets`. It prints NDJSON unless `out` is a file. */
+export function exportRecordsCommand(
+  directory: string,
+  offsets: readonly OffsetRange[],
+  out = '-',
+): string[] {
+  const options = [
+    ...offsets.slice(0, 1).map(({ first }) => ({ flag: '--from-offset', value: `${first}` })),
+    ...offsets.slice(-1).map(({ last }) => ({ flag: '--to-offset', value: `${last}` })),
+    ...optionsOf('--format', out === '-' ? ['ndjson'] : []),
+    { flag: '--out', value: out },
+  ];
+  return commandArgv({ name: 'salvage', operands: [directory], options });
+}
+
+export interface BackupLocation {
+  /** A directory outside every log directory, because nodes delete unknown entries there. */
+  readonly outside: string;
+  /** Unique to this diagnosis, so that earlier backups are never overwritten. */
+  readonly run: string;
+}
+
+/** -L copies the targets of symlinks. -n protects the backup if the command is rerun later. */
+const COPY_COMMAND = ['cp', '-a', '-L', '-n'];
+
+/** Builds the commands that back up copies. Pass `mv` as `program` to move them instead. */
+export function copyAsideCommands(
+  targets: readonly TargetCopy[],
+  { outside, run }: BackupLocation,
+  program: readonly string[] = COPY_COMMAND,
+): string[][] {
+  const places = targets.flatMap(({ copy: { node, directory } }) =>
+    directory === null ? [] : { node, directory },
+  );
+  if (places.length === 0) return [];
+  const byNode = groupBy(places, ({ node }) => node);
+  const placeOf = (node: string): string => join(outside, BACKUP_DIRECTORY, run, node);
+  return [
+    ['mkdir', '-p', ...[...byNode.keys()].map(placeOf)],
+    ...[...byNode].map(([node, copies]) => {
+      const directories = copies.map(({ directory }) => directory);
+      return [...program, ...directories, `${placeOf(node)}/`];
+    }),
+  ];
+}

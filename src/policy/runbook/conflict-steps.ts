@@ -1,0 +1,145 @@
+import { join } from 'node:path';
+import { isDamage } from '../../format/scan/tail.js';
+import { commandArgv } from '../common/command-call.js';
+import { count } from '../../basics/counting.js';
+import { mergeRanges, intersectRanges, type OffsetRange } from '../common/offset-ranges.js';
+import { stagingDirectory } from './transfer-steps.js';
+import { hasLogFile, hasAllRecords } from '../assess/copy-state.js';
+import {
+  intactOffsetsIn,
+  type CopyDiagnosis,
+  type SegmentDiagnosis,
+} from '../assess/diagnose-segment.js';
+import { exportRecordsCommand, copyAsideCommands } from './backups.js';
+import { PLACEHOLDER_OPTIONS, repairCommands, RECONSTRUCT_OPTIONS } from './repair-commands.js';
+import {
+  APPLY,
+  backupLocationOn,
+  byHost,
+  repairPreviewFor,
+  type StepInputs,
+} from './step-inputs.js';
+import { DATA_LOSS, replicasOf, copiesWhere, type Choice, type StepList } from './step.js';
+
+/**
+ * Adds a step that shows the records of divergent replicas and offers one choice per node.
+ * @param mayNeedPlaceholders whether records may also be lost, in which case repair needs placeholders.
+ */
+export function addConflictStep(
+  steps: StepList,
+  diagnosis: SegmentDiagnosis,
+  mayNeedPlaceholders: boolean,
+  plan: StepInputs,
+): void {
+  const { segment, copies, differing, notKnown } = diagnosis;
+  const replicas = replicasOf([diagnosis]);
+  const hosts = repairCommands(replicas, [diagnosis], [], plan);
+  const [first] = hosts;
+  if (!first) return;
+  // Use each copy's current records, because the conflict blocks the previewed repair.
+  const holders = copies.filter(hasLogFile).map((copy) => {
+    const copyPlan = repairPreviewFor(segment, plan).copies.get(copy.node);
+    return copyPlan ? { ...copy, readable: copyPlan.intact } : copy;
+  });
+  const parties = holders.filter((copy) => partsIn(copy, differing).length > 0);
+  const candidates = parties.length > 0 ? parties : holders;
+  const directoryOn = (host: string | null, { node, directory }: CopyDiagnosis): string =>
+    host === null || host === node
+      ? (directory ?? segment)
+      : join(stagingDirectory(host, node, plan), segment);
+
+  // Repair never changes a stray copy. Move it aside, or the conflict would persist.
+  const strays = [
+    ...byHost(
+      copiesWhere([diagnosis], ({ swept }) => swept),
+      plan,
+    ),
+  ].map(([host, group]) => {
+    return {
+      host,
+      commands: copyAsideCommands(
+        group,
+        { ...backupLocationOn(host, plan), run: `${plan.run}.stray` },
+        ['mv'],
+      ),
+    };
+  });
+
+  // Try to reconstruct a corrupt tail before truncating it.
+  const isEndDamaged =
+    diagnosis.control?.state === 'active' && copies.some(({ status }) => isDamage(status));
+  const healing = isEndDamaged ? RECONSTRUCT_OPTIONS : [];
+  // Digests cannot show what a choice loses, so with inventories every candidate is offered.
+  const { resolutions } = repairPreviewFor(segment, plan);
+  const options = plan.isRemote
+    ? eligible(copies).flatMap(({ node }) =>
+        [...candidates, ...resolutions].some((one) => one.node === node)
+          ? { node, lostRecords: null }
+          : [],
+      )
+    : copies.flatMap(({ node }) => resolutions.filter((one) => one.node === node));
+  const choices = options.flatMap(({ node, lostRecords }) => {
+    const isComplete = copies.some((copy) => copy.node === node && hasAllRecords(copy));
+    const needsFill = lostRecords === null ? mayNeedPlaceholders || !isComplete : lostRecords > 0n;
+    const lost =
+      lostRecords === null
+        ? 'any unrecoverable records'
+        : count(lostRecords, 'unrecoverable record');
+    const when = `${DATA_LOSS}to keep the records of ${node}${needsFill ? `, replace ${lost} with placeholders` : ''} and discard the other versions of ${conflictText(diagnosis, plan)}`;
+    const repairs = hosts.map(({ host, copies: targets }): Choice => {
+      const isDonor = host !== null && plan.nonReplicaNodes.includes(node);
+      const how = [
+        { flag: '--prefer', value: isDonor ? stagingDirectory(host, node, plan) : node },
+        ...(needsFill ? PLACEHOLDER_OPTIONS : healing),
+        APPLY,
+      ];
+      const commands = repairCommands(targets, [diagnosis], how, plan).flatMap(
+        (one) => one.commands,
+      );
+      return { when, host, commands };
+    });
+    return [...repairs, ...strays.map((moving) => ({ when, ...moving }))];
+  });
+  const offsets = differing.length > 0 ? differing : mergeRanges(notKnown);
+  steps.addFor('decide', replicas, {
+    host: first.host,
+    commands: [
+      ...first.commands,
+      ...candidates.map((copy) => showRecordsCommand(directoryOn(first.host, copy), copy, offsets)),
+    ],
+    choices,
+    ...(differing.length === 0 && { cause: 'not_known' }),
+  });
+}
+
+/** Inventories compare ranges of records, so their conflict count is an estimate. */
+function conflictText({ conflictRecords }: SegmentDiagnosis, { isRemote }: StepInputs): string {
+  if (conflictRecords === 0n) return 'the conflicting records that repair reported';
+  return `${isRemote ? 'an estimated ' : ''}${count(conflictRecords, 'record')}`;
+}
+
+/** Excludes copies that have every offset of the seal but not its size: no repair accepts them. */
+function eligible(copies: readonly CopyDiagnosis[]): readonly CopyDiagnosis[] {
+  return copies.filter(({ state, records }) => state !== 'damaged' || records !== null);
+}
+
+function partsIn(copy: CopyDiagnosis, offsets: readonly OffsetRange[]): OffsetRange[] {
+  const intactOffsets = intactOffsetsIn([copy]);
+  return offsets.flatMap((range) => intersectRanges(intactOffsets, range));
+}
+
+/** Prints records with `dump`, or with `salvage` if they may come after corruption. */
+function showRecordsCommand(
+  directory: string,
+  { status }: CopyDiagnosis,
+  offsets: readonly OffsetRange[],
+): string[] {
+  const [first, last] = [offsets[0]?.first, offsets.at(-1)?.last];
+  if (status !== 'ok' || first === undefined || last === undefined)
+    return exportRecordsCommand(directory, offsets);
+  const options = [
+    { flag: '--from-offset', value: `${first}` },
+    { flag: '--limit', value: `${last - first + 1n}` },
+  ];
+  return commandArgv({ name: 'dump', operands: [directory], options });
+}

@@ -1,0 +1,209 @@
+import { join } from 'node:path';
+import {
+  commandArgv,
+  hostOf,
+  metadataCall,
+  optionsOf,
+  isPipePath,
+} from '../common/command-call.js';
+import { groupBy } from '../../basics/lists.js';
+import { notKnownOf, offsetsToDigest } from '../findings/segments/not-known.js';
+import { DEFAULT_RANGE_RULE, exactArguments } from '../model/digested-range.js';
+import { UNKNOWN_ROOT, safeNodeName, stagingDirectoryOf } from '../digests/export-commands.js';
+import { mergeRanges, subtractFromRange } from '../common/offset-ranges.js';
+import type { SegmentDiagnosis } from '../assess/diagnose-segment.js';
+import { copyAsideCommands } from './backups.js';
+import { byHost, backupLocationOn, withExplicitNodes, type StepInputs } from './step-inputs.js';
+import { copiesWhere, type Step, type StepList } from './step.js';
+
+/* Steps that collect missing inputs: the metadata and the inventories of other hosts. */
+
+/** Where to save fetched metadata: the supplied file, unless it is a pipe or one of several. */
+function metadataFile({ metadata, outside }: StepInputs): string {
+  const [file, ...others] = metadata;
+  return file === undefined || others.length > 0 || isPipePath(file)
+    ? join(outside, 'metadata.json')
+    : file;
+}
+
+/** The command that fetches the metadata. Any running node can serve it. */
+export function fetchMetadataCommands(plan: StepInputs): string[][] {
+  return [commandArgv(metadataCall([...plan.running, ...plan.nodes.keys()], [metadataFile(plan)]))];
+}
+
+/** Requests fresh metadata for unlisted segments, with a choice to move deleted ones aside. */
+export function addUnlistedSegmentStep(
+  steps: StepList,
+  segments: readonly SegmentDiagnosis[],
+  isOutdated: boolean,
+  plan: StepInputs,
+): void {
+  const copies = copiesWhere(segments, ({ status }) => status !== 'missing');
+  // An expired segment does not block recovery: it is backed up, and its node deletes it.
+  const blockers = copies.filter(({ segment }) => plan.unlisted.get(segment) !== 'older');
+  const choices = [...byHost(blockers, plan)].map(([host, group]) => ({
+    when: 'Only if the segments were deleted on purpose and refreshed metadata still does not list them',
+    host,
+    commands: copyAsideCommands(
+      group,
+      { ...backupLocationOn(host, plan), run: `${plan.run}.unlisted` },
+      ['mv'],
+    ),
+  }));
+  const step = { commands: fetchMetadataCommands(plan), choices };
+  if (isOutdated) steps.addFor('retake', copies, { ...step, cause: 'outdated' });
+  else steps.addFor('metadata', copies, step);
+}
+
+/** Requests an inventory from each node that was not supplied. */
+export function addAbsentNodeSteps(
+  steps: StepList,
+  segments: readonly SegmentDiagnosis[],
+  plan: StepInputs,
+): void {
+  const byNode = groupBy(
+    copiesWhere(segments, ({ status }) => status === null),
+    ({ copy }) => copy.node,
+  );
+  for (const node of plan.absent) {
+    const roots = new Map([[node, likelyRoot(node, plan)]]);
+    const names = byNode.get(node)?.map(({ segment }) => segment) ?? [];
+    steps.add('look', {
+      ...inventoryStep(roots, inventoryFile(node, plan), plan),
+      segments: names,
+    });
+  }
+}
+
+/** The limit on new --exact ranges. The next diagnosis requests the rest. */
+const MAX_EXACT_RANGES = 100;
+
+/**
+ * Adds --exact ranges for the offsets that the inventories could not compare. Returns `null` if the
+ * repairs will verify those offsets or a finer inventory would not help.
+ */
+export function withFinerRule(
+  segments: readonly SegmentDiagnosis[],
+  plan: StepInputs,
+): StepInputs | null {
+  const { rangeRecords, exact = [] } = plan.rule;
+  // Repair never changes a stray copy, and --whole-copies means that repair was already tried.
+  const unverified = segments
+    .filter(({ copies }) => plan.wholeCopies || copies.some(({ state }) => state === 'stray'))
+    .flatMap((diagnosis) => notKnownOf(diagnosis.segment, diagnosis));
+  const questions = offsetsToDigest(unverified).filter(
+    (range) =>
+      subtractFromRange(
+        range,
+        mergeRanges(exact.filter(({ segment }) => segment === range.segment)),
+      ).length > 0,
+  );
+  if (rangeRecords === 1 || questions.length === 0) return null;
+  return {
+    ...plan,
+    rule: { ...plan.rule, exact: [...exact, ...questions.slice(0, MAX_EXACT_RANGES)] },
+  };
+}
+
+/** Adds a step to refresh each supplied inventory. */
+export function addInventories(steps: StepList, plan: StepInputs): void {
+  for (const [file, nodes] of groupBy([...plan.nodes], ([, { inventory }]) => inventory)) {
+    if (file === null) continue;
+    const roots = new Map(nodes.map(([node, { root }]) => [node, root ?? UNKNOWN_ROOT]));
+    steps.add('inventory', inventoryStep(roots, file, plan));
+  }
+}
+
+function inventoryStep(
+  roots: ReadonlyMap<string, string>,
+  to: string,
+  plan: StepInputs,
+): Partial<Step> {
+  const [[host, root] = ['', null]] = roots;
+  const { rangeRecords, exact } = plan.rule;
+  const from = join(stagingDirectoryOf(root), `${safeNodeName(host)}.json`);
+  const options = [
+    { flag: '--records' },
+    ...optionsOf(
+      '--node',
+      [...roots].map((pair) => pair.join('=')),
+    ),
+    ...optionsOf(
+      '--range-records',
+      rangeRecords === DEFAULT_RANGE_RULE.rangeRecords ? [] : [`${rangeRecords}`],
+    ),
+    ...optionsOf('--exact', exactArguments(exact)),
+    ...plan.inputs.filter(({ flag }) => flag === '--ignore-format'),
+    { flag: '--out', value: from },
+  ];
+  return {
+    host,
+    nodes: [...roots.keys()],
+    commands: [commandArgv({ name: 'inventory', options })],
+    fetch: { from, to },
+  };
+}
+
+function inventoryFile(node: string, { outside }: StepInputs): string {
+  return join(outside, `${safeNodeName(node)}.json`);
+}
+
+/** Guesses a node's log directory by substituting its name into the path of a known node. */
+function likelyRoot(node: string, { nodes }: StepInputs): string {
+  for (const [model, { root }] of nodes) {
+    const names = new Map([
+      [hostOf(model), hostOf(node)],
+      [model, node],
+    ]);
+    if (root !== null)
+      return root
+        .split('/')
+        .map((name) => names.get(name) ?? name)
+        .join('/');
+  }
+  return UNKNOWN_ROOT;
+}
+
+/** Builds the next `diagnose` command, including the inputs collected by earlier steps. */
+export function diagnoseStep(
+  steps: StepList,
+  flags: readonly string[],
+  plan: StepInputs,
+): Partial<Step> {
+  const file = metadataFile(plan);
+  // Old and new metadata together would contradict each other.
+  const isReplaced = steps.has('metadata', 'retake') && plan.metadata.join() !== file;
+  const inputs = isReplaced
+    ? [
+        ...plan.inputs.filter(({ flag }) => flag !== '--metadata'),
+        ...optionsOf('--metadata', [file]),
+      ]
+    : plan.inputs;
+  const absentNodes = steps.has('look') ? plan.absent : [];
+  const commandsWithout = (lostNodes: readonly string[]): string[][] => {
+    const files = absentNodes
+      .filter((node) => !lostNodes.includes(node))
+      .map((node) => inventoryFile(node, plan));
+    const options = [
+      ...(files.length > 0 ? withExplicitNodes(inputs) : inputs),
+      ...optionsOf('--inventory', files),
+      ...optionsOf('--without', [...plan.without, ...lostNodes]),
+      ...(plan.backfill ? [{ flag: '--backfill' }] : []),
+      ...flags.map((flag) => ({ flag })),
+    ];
+    return [commandArgv({ name: 'diagnose', options })];
+  };
+  const choices = absentNodes.map((node) => {
+    return {
+      when: `Instead, if the disk of ${node} is permanently lost`,
+      host: null,
+      commands: commandsWithout([node]),
+    };
+  });
+  // A running local node does not imply that the other nodes are running.
+  if (absentNodes.length > 0 && plan.running.length > 0 && !steps.has('stop')) {
+    const commands = commandsWithout([]).map((words) => [...words, '--running']);
+    choices.unshift({ when: 'Instead, if all nodes are running', host: null, commands });
+  }
+  return { commands: commandsWithout([]), ...(choices.length > 0 && { choices }) };
+}

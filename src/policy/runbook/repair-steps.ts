@@ -1,0 +1,222 @@
+import { commandArgv, type GivenOption } from '../common/command-call.js';
+import { groupBy } from '../../basics/lists.js';
+import { truncatesCorruption } from '../findings/segments/truncated-corruption.js';
+import { countOffsets, subtractFromRange, type OffsetRange } from '../common/offset-ranges.js';
+import { addTransferSteps, needsFullCopies } from './transfer-steps.js';
+import { hasLogFile } from '../assess/copy-state.js';
+import { addConflictStep } from './conflict-steps.js';
+import { intactOffsetsIn, type SegmentDiagnosis } from '../assess/diagnose-segment.js';
+import {
+  repairCommands,
+  PLACEHOLDER_OPTIONS,
+  RECONSTRUCT_OPTIONS,
+  type HostCommands,
+} from './repair-commands.js';
+import { APPLY, byHost, optionsOn, withExplicitNodes, type StepInputs } from './step-inputs.js';
+import { count } from '../../basics/counting.js';
+import {
+  DATA_LOSS,
+  copiesThatNeed,
+  copiesWhere,
+  fullyKnown,
+  namedSegments,
+  replicasOf,
+  type Choice,
+  type TargetCopy,
+  type StepList,
+} from './step.js';
+import { withinSeal } from '../assess/stray-copies.js';
+
+/** Segments whose replicas converge only after resolving a conflict or inserting placeholders. */
+export function convergingSegments(
+  segments: readonly SegmentDiagnosis[],
+  plan: StepInputs,
+): SegmentDiagnosis[] {
+  return fullyKnown(segments).filter(
+    (segment) =>
+      segment.control !== null &&
+      (segment.conflictRecords > 0n || mayHaveLostRecords(segment, plan)),
+  );
+}
+
+/** Exported ranges did not repair the segment. Only a repair with full copies can show why. */
+function isUnexplained(segment: SegmentDiagnosis, plan: StepInputs): boolean {
+  return plan.wholeCopies && needsFullCopies(segment, plan);
+}
+
+function mayHaveLostRecords(segment: SegmentDiagnosis, plan: StepInputs): boolean {
+  return segment.lost.length + segment.unsure.length > 0 || isUnexplained(segment, plan);
+}
+
+/** Adds the heal, repair, decide, settle and fill steps that bring the replicas in sync. */
+export function addRepairSteps(
+  steps: StepList,
+  diagnoses: readonly SegmentDiagnosis[],
+  plan: StepInputs,
+): void {
+  const knownSegments = new Set(fullyKnown(diagnoses));
+  // Do not resync an active segment while a copy is unavailable: that copy may be the longest.
+  const segments = diagnoses.filter(
+    (segment) => segment.control?.state !== 'active' || knownSegments.has(segment),
+  );
+  if (plan.isRemote) addTransferSteps(steps, segments, plan);
+
+  const damagedSegments = [...knownSegments].filter(
+    ({ control, lost, copies }) =>
+      (control !== null && lost.length > 0) || copies.some(truncatesCorruption),
+  );
+  // One dry run is enough, because every host would report the same result.
+  const samples = plan.isRemote
+    ? damagedSegments.flatMap((segment) => replicasOf([segment]).slice(0, 1))
+    : replicasOf(damagedSegments);
+  for (const { copies: group, ...step } of repairCommands(
+    samples,
+    damagedSegments,
+    RECONSTRUCT_OPTIONS,
+    plan,
+  ))
+    steps.addFor('heal', group, step);
+
+  const targets = segments.flatMap((segment) => {
+    const copiesToRepair = copiesThatNeed([segment], 'repair');
+    const isForAll =
+      isUnexplained(segment, plan) || (copiesToRepair.length > 0 && needsFullCopies(segment, plan));
+    return isForAll ? replicasOf([segment]) : copiesToRepair;
+  });
+  // Try to reconstruct a corrupt tail before truncating it.
+  const healableNames = new Set(damagedSegments.map(({ segment }) => segment));
+  for (const heals of [true, false]) {
+    const copies = targets.filter(({ segment }) => healableNames.has(segment) === heals);
+    const how = heals ? [...RECONSTRUCT_OPTIONS, APPLY] : [APPLY];
+    for (const { copies: group, ...step } of repairCommands(copies, segments, how, plan))
+      steps.addFor('repair', group, step);
+  }
+  const unions = convergingSegments(segments, plan);
+  for (const segment of unions) {
+    if (segment.conflictRecords > 0n || isUnexplained(segment, plan))
+      addConflictStep(steps, segment, mayHaveLostRecords(segment, plan), plan);
+  }
+  addSettleSteps(steps, segments, plan);
+  addPlaceholderSteps(
+    steps,
+    unions.filter(({ conflictRecords }) => conflictRecords === 0n),
+    plan,
+  );
+}
+
+function choiceOf(when: string, { host, commands }: HostCommands): Choice {
+  return { when, host, commands };
+}
+
+function addPlaceholderSteps(
+  steps: StepList,
+  segments: readonly SegmentDiagnosis[],
+  plan: StepInputs,
+): void {
+  // A segment with no files may be on unmounted volumes, so the operator must confirm the loss.
+  for (const [isGone, group] of groupBy(segments, ({ copies }) => !copies.some(hasLogFile))) {
+    for (const step of repairCommands(
+      replicasOf(group),
+      group,
+      [...PLACEHOLDER_OPTIONS, APPLY],
+      plan,
+    )) {
+      const names = new Set(step.copies.map(({ segment }) => segment));
+      const ownSegments = group.filter(({ segment }) => names.has(segment));
+      const lostRecords = countOffsets(ownSegments.flatMap(({ lost }) => lost));
+      const when = `${DATA_LOSS}only if every copy is permanently lost, to accept the loss of ${count(lostRecords, 'record')}`;
+      steps.addFor('fill', step.copies, {
+        host: step.host,
+        ...(isGone ? { choices: [choiceOf(when, step)] } : { commands: step.commands }),
+        lostRecords,
+        keptRecords: countOffsets(ownSegments.flatMap(recordsAfterLoss)),
+        ...(ownSegments.some(({ lost, unsure }) => lost.length === 0 || unsure.length > 0) && {
+          cause: 'not_known',
+        }),
+      });
+    }
+  }
+}
+
+/** Intact records that are unreadable because an earlier record is lost. */
+function recordsAfterLoss({ control, copies, lost }: SegmentDiagnosis): OffsetRange[] {
+  const [hole] = lost;
+  if (!hole) return [];
+  const offsets =
+    control?.state === 'sealed'
+      ? withinSeal(intactOffsetsIn(copies), control)
+      : intactOffsetsIn(copies);
+  return offsets.flatMap((range) =>
+    subtractFromRange(range, [{ first: 0n, last: hole.last }, ...lost.slice(1)]),
+  );
+}
+
+function addSettleSteps(
+  steps: StepList,
+  segments: readonly SegmentDiagnosis[],
+  plan: StepInputs,
+): void {
+  // Without --segment, settle could truncate records needed by a divergent or incomplete segment.
+  const listAll =
+    copiesWhere(segments, ({ need }) => ['keep', 'decide', 'retake', 'look'].includes(need))
+      .length > 0;
+  for (const [host, targets] of byHost(copiesThatNeed(segments, 'settle'), plan)) {
+    steps.addFor('settle', targets, {
+      host,
+      commands: settleCommands(host, targets, listAll, plan),
+    });
+  }
+  const overruns = copiesThatNeed(
+    segments.filter((segment) => segment.unowned.length > 0),
+    'retake',
+  );
+  for (const [host, targets] of byHost(overruns, plan)) {
+    const names = new Set(targets.map(({ segment }) => segment));
+    const records = countOffsets(
+      segments.flatMap(({ segment, unowned }) => (names.has(segment) ? unowned : [])),
+    );
+    const choice = {
+      when: `${DATA_LOSS}only if the refreshed metadata is unchanged, to discard up to ${count(records, 'record')} that it assigns to no segment`,
+      host,
+      commands: settleCommands(host, targets, true, plan),
+    };
+    steps.addFor('settle', targets, { host, cause: 'unowned', choices: [choice] });
+  }
+}
+
+function settleCommands(
+  host: string | null,
+  copies: readonly TargetCopy[],
+  listAll: boolean,
+  plan: StepInputs,
+): string[][] {
+  const isPartial = host !== null || plan.absent.length + plan.without.length > 0;
+  const rottenNames = new Set(
+    copies.flatMap(({ segment, copy }) => (copy.keepsRot ? segment : [])),
+  );
+  return [...groupBy(copies, ({ segment }) => rottenNames.has(segment))].map(
+    ([dropsRot, targets]) => {
+      const options = [
+        ...withoutNodes(optionsOn(host, plan), plan.nonReplicaNodes),
+        ...namedSegments(targets, listAll || dropsRot),
+        { flag: '--all' },
+        ...(isPartial ? [{ flag: '--partial' }] : []),
+        ...(dropsRot ? [{ flag: '--drop-rot' }] : []),
+        APPLY,
+      ];
+      return commandArgv({ name: 'settle', options });
+    },
+  );
+}
+
+/** Removes --node options. Settle rejects a node that is in no replica set as a likely typo. */
+function withoutNodes(
+  options: readonly GivenOption[],
+  nodes: readonly string[],
+): readonly GivenOption[] {
+  if (nodes.length === 0) return options;
+  return withExplicitNodes(options).filter(
+    ({ flag, value = '' }) =>
+      flag !== '--node' || !nodes.some((node) => value.startsWith(`${node}=`)),
+  );
+}

@@ -1,0 +1,146 @@
+import { basename, dirname, join } from 'node:path';
+import { groupBy } from '../../basics/lists.js';
+import { truncatesCorruption } from '../findings/segments/truncated-corruption.js';
+import {
+  safeNodeName,
+  filesToCopy,
+  stagingDirectoryOf,
+  salvageCommands,
+  type SegmentExport,
+} from '../digests/export-commands.js';
+import { hasLogFile } from '../assess/copy-state.js';
+import type { SegmentDiagnosis } from '../assess/diagnose-segment.js';
+import { rootOf, sharedOptions, repairPreviewFor, type StepInputs } from './step-inputs.js';
+import {
+  copiesThatNeed,
+  copiesWhere,
+  fullyKnown,
+  replicasOf,
+  type TargetCopy,
+  type StepList,
+} from './step.js';
+
+/*
+ * Plans transfers between hosts. Usually a host receives exported ranges with only the records it
+ * lacks. If inventories cannot predict the result of a repair, each host receives the full copies
+ * of the other replicas. Repair is deterministic, so all hosts reach the same result.
+ */
+
+/** Whether the hosts must exchange full copies of a segment. */
+export function needsFullCopies(diagnosis: SegmentDiagnosis, plan: StepInputs): boolean {
+  const { control, copies, lost, unsure, conflictRecords } = diagnosis;
+  if (!plan.isRemote || !control || fullyKnown([diagnosis]).length === 0) return false;
+  if (lost.length + unsure.length > 0 || conflictRecords > 0n || copies.some(truncatesCorruption))
+    return true;
+  if (repairPreviewFor(diagnosis.segment, plan).needsAllCopies) return true;
+  return plan.wholeCopies && copies.some(({ need }) => need === 'repair' || need === 'settle');
+}
+
+/** The exported ranges needed to repair a copy. */
+export function exportedRangesFor(
+  { segment, copy }: TargetCopy,
+  plan: StepInputs,
+): SegmentExport[] {
+  const { pieces } = repairPreviewFor(segment, plan);
+  return pieces.flatMap((piece) => (piece.for === copy.node ? { ...piece, segment } : []));
+}
+
+/** The staging log directory on `host` into which the copies from `node` are unpacked. */
+export function stagingDirectory(host: string, node: string, plan: StepInputs): string {
+  return join(
+    stagingDirectoryOf(rootOf(host, plan)),
+    `${safeNodeName(host)}.${plan.run}`,
+    safeNodeName(node),
+  );
+}
+
+/** A tar archive of a full copy, to be transferred to another node. */
+interface Archive extends Pick<SegmentExport, 'segment' | 'from' | 'for' | 'directory'> {
+  readonly name: string;
+}
+
+function archivesOf({ segment, copies }: SegmentDiagnosis, { run }: StepInputs): Archive[] {
+  return copies.filter(hasLogFile).flatMap(({ node: from, directory }) => {
+    if (directory === null) return [];
+    const name = `${segment}.${safeNodeName(from)}.${run}.tar.gz`;
+    const recipients = copies.filter(({ node, swept }) => !swept && node !== from);
+    return recipients.map(({ node }) => ({ segment, from, for: node, directory, name }));
+  });
+}
+
+/** Adds the export, copy and unpack steps that deliver each host's input files. */
+export function addTransferSteps(
+  steps: StepList,
+  segments: readonly SegmentDiagnosis[],
+  plan: StepInputs,
+): void {
+  const { run } = plan;
+  const fullCopySegments = segments.filter((segment) => needsFullCopies(segment, plan));
+  const others = segments.filter((segment) => !needsFullCopies(segment, plan));
+  const recipients = copiesThatNeed(others, 'repair');
+  const pieces = recipients.flatMap((recipient) => exportedRangesFor(recipient, plan));
+  const archives = fullCopySegments.flatMap((segment) => archivesOf(segment, plan));
+  const placeOn = (host: string, name = ''): string =>
+    join(stagingDirectoryOf(rootOf(host, plan)), name);
+
+  for (const [host, transfers] of groupBy([...pieces, ...archives], ({ from }) => from)) {
+    const directories = new Map(
+      archives.filter(({ from }) => from === host).map(({ name, directory }) => [name, directory]),
+    );
+    steps.add('salvage', {
+      host,
+      nodes: [...new Set(transfers.map((transfer) => transfer.for))],
+      segments: [...new Set(transfers.map(({ segment }) => segment))],
+      commands: [
+        ...salvageCommands({ pieces: pieces.filter(({ from }) => from === host), run }),
+        ...(directories.size > 0 ? [['mkdir', '-p', placeOn(host)]] : []),
+        ...[...directories].map(([name, copy]) => [
+          'tar',
+          '-czhf',
+          placeOn(host, name),
+          '-C',
+          dirname(copy),
+          basename(copy),
+        ]),
+      ],
+    });
+  }
+  const overruns = copiesWhere(
+    others,
+    ({ state, need }) => need === 'settle' || state === 'good_after_settle',
+  );
+  for (const [host, copies] of groupBy(
+    [...recipients, ...replicasOf(fullCopySegments), ...overruns],
+    ({ copy }) => copy.node,
+  )) {
+    const files = [
+      ...filesToCopy(
+        { pieces: pieces.filter((piece) => piece.for === host), run },
+        sharedOptions(plan),
+      ),
+      ...archives
+        .filter((archive) => archive.for === host)
+        .map(({ from, name }) => `${from}:${placeOn(from, name)}`),
+    ];
+    if (files.length > 0)
+      steps.addFor('copy', copies, { host, commands: [['mkdir', '-p', placeOn(host)]], files });
+  }
+  for (const [host, arrivals] of groupBy(archives, (archive) => archive.for)) {
+    const nodes = [...new Set(arrivals.map(({ from }) => from))];
+    steps.add('unpack', {
+      host,
+      nodes,
+      segments: [...new Set(arrivals.map(({ segment }) => segment))],
+      commands: [
+        ['mkdir', '-p', ...nodes.map((node) => stagingDirectory(host, node, plan))],
+        ...arrivals.map(({ from, name }) => [
+          'tar',
+          '-xzf',
+          placeOn(host, name),
+          '-C',
+          stagingDirectory(host, from, plan),
+        ]),
+      ],
+    });
+  }
+}

@@ -1,0 +1,128 @@
+import { join } from 'node:path';
+import { expect, test } from 'vitest';
+import { nodeDisk } from '../../../src/disk/node-disk.js';
+import { rebuildCopies, type RebuildOutcome } from '../../../src/engine/rebuild/rebuild-copies.js';
+import type { CopyRepairPlan, RepairFilePart } from '../../../src/policy/model/repair-plan.js';
+import { frames, rotAt, type MadeCopy } from '../../helpers/clusters/copies.js';
+import {
+  MEND_SCENARIOS,
+  donorOf,
+  logsOf,
+  makeBroken,
+  mend,
+  planNow,
+  type MendScenario,
+} from '../../helpers/operations/mending.js';
+import { FaultyDisk } from '../../helpers/disk/faulty-disk.js';
+import { withoutProcesses } from '../../helpers/disk/quiet-disk.js';
+import { readTree } from '../../helpers/disk/tree.js';
+import { tempDirectory } from '../../helpers/disk/temp.js';
+
+const LOG = '00000000000000000000.log';
+
+/** Two copies, each damaged where the other is whole. */
+function twoCopies(): { copies: MadeCopy[]; plans: CopyRepairPlan[] } {
+  const scenarios = [
+    { base: 0, records: 4, tail: rotAt(4) },
+    { base: 0, records: 2, tail: Buffer.concat([rotAt(2).subarray(0, -50), frames(4, 6)]) },
+  ].map((file): MendScenario => ({ spec: { end: 6, files: [file] }, end: 6, bases: [0] }));
+  const copies = scenarios.map((scenario) => makeBroken(tempDirectory(), scenario));
+  const [first, second] = copies.map(({ directory }) => join(directory, LOG));
+  const position = frames(0, 4).length;
+  const tailAt =
+    logsOf(copies[1] as MadeCopy)
+      .get(LOG)
+      ?.indexOf(frames(4, 6)) ?? -1;
+  const pieces: RepairFilePart[] = [
+    range(first, 0, position, 0n, 4),
+    range(second, tailAt, frames(4, 6).length, 4n, 2),
+  ];
+  const plans = copies.map((copy, at) => {
+    const plan = planNow(copy, scenarios[at] as MendScenario);
+    return { ...plan, files: plan.files.map((file) => ({ ...file, pieces })) };
+  });
+  return { copies, plans };
+}
+
+function range(
+  path: string | undefined,
+  position: number,
+  bytes: number,
+  firstOffset: bigint,
+  records: number,
+): RepairFilePart {
+  return { kind: 'range', path: path ?? '', position, bytes, firstOffset, records };
+}
+
+function run(plans: readonly CopyRepairPlan[], onBytes?: () => void): Promise<RebuildOutcome[]> {
+  return rebuildCopies(withoutProcesses(nodeDisk), plans, {
+    quarantine: join(tempDirectory(), 'quarantine'),
+    assumeUnused: false,
+    onInterrupt: (cleanUp) => {
+      interrupt = cleanUp;
+      return () => undefined;
+    },
+    ...(onBytes && { onBytes }),
+  });
+}
+
+let interrupt = (): void => undefined;
+
+test('copies that take records from each other are all mended', async () => {
+  const { copies, plans } = twoCopies();
+  const outcomes = await run(plans);
+  expect(outcomes.map(({ kind }) => kind)).toEqual(['mended', 'mended']);
+  for (const copy of copies) expect(logsOf(copy).get(LOG)?.equals(frames(0, 6))).toBe(true);
+});
+
+test('a copy whose source has changed is stale, and the other is mended', async () => {
+  const { copies, plans } = twoCopies();
+  const before = logsOf(copies[0] as MadeCopy);
+  const [first, second] = plans as [CopyRepairPlan, CopyRepairPlan];
+  const seen = first.seen.map((file) => ({ ...file, mtimeNs: 7n }));
+  const outcomes = await run([{ ...first, seen }, second]);
+  expect(outcomes.map(({ kind }) => kind)).toEqual(['stale', 'mended']);
+  expect(logsOf(copies[0] as MadeCopy)).toEqual(before);
+});
+
+test('pieces that are not what was planned are noticed before anything is changed', async () => {
+  const { copies, plans } = twoCopies();
+  const before = copies.map(({ logRoot }) => readTree(logRoot));
+  const wrong = plans.map((plan) => ({
+    ...plan,
+    files: plan.files.map((file) => ({
+      ...file,
+      pieces: [range(donorOf(copies[0]?.root ?? ''), 1, frames(0, 6).length - 1, 0n, 6)],
+    })),
+  }));
+  const outcomes = await run(wrong);
+  expect(outcomes.map(({ kind }) => kind)).toEqual(['stale', 'stale']);
+  expect(copies.map(({ logRoot }) => readTree(logRoot))).toEqual(before);
+});
+
+test('an interrupt while files are made ready leaves every copy as it was', async () => {
+  const { copies, plans } = twoCopies();
+  const before = copies.map(({ logRoot }) => readTree(logRoot));
+  const [first, second] = plans as [CopyRepairPlan, CopyRepairPlan];
+  let looks = 0;
+  await run([first, { ...second, seen: [] }], () => {
+    if (looks++ > 3) return;
+    interrupt();
+    expect(copies.map(({ logRoot }) => readTree(logRoot))).toEqual(before);
+    throw new Error('the process ends here');
+  }).catch((error: unknown) => expect(error).toMatchObject({ message: 'the process ends here' }));
+  expect(looks).toBe(1);
+});
+
+test('replaces an old file that cannot be read', () => {
+  const scenario = MEND_SCENARIOS['rot in the only file'] as MendScenario;
+  const copy = makeBroken(tempDirectory(), scenario);
+  const disk = new FaultyDisk().inject(
+    { kind: 'fail', code: 'EIO' },
+    ({ name, path }) => name === 'read' && path === join(copy.directory, LOG),
+  );
+  const readable = makeBroken(tempDirectory(), scenario);
+  mend(nodeDisk, readable, scenario);
+  mend(disk, copy, scenario);
+  expect(readTree(copy.logRoot)).toEqual(readTree(readable.logRoot));
+});

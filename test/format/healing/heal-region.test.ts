@@ -1,0 +1,61 @@
+import { describe, expect, test } from 'vitest';
+import { encodeFrame } from '../../../src/format/frame/frame.js';
+import { healRegion } from '../../../src/format/healing/heal-region.js';
+import { memorySource } from '../../../src/format/scan/byte-source.js';
+
+const frames = [0n, 1n, 2n, 3n].map((offset) =>
+  encodeFrame({ offset, timestamp: 9n, key: null, value: Buffer.from('value'), headers: [] }),
+);
+
+/** The frames with these bytes of theirs flipped by a mask; those that are not named stay. */
+function kinds(
+  damage: Record<number, [at: number, mask: number][]>,
+  records: number | null,
+): string[] {
+  const damaged = frames.map((frame, n) => {
+    const copy = Uint8Array.from(frame);
+    for (const [at, mask] of damage[n] ?? []) copy[at] = (copy[at] ?? 0) ^ mask;
+    return copy;
+  });
+  const bytes = Buffer.concat(damaged);
+  const stretch = { position: 0, end: bytes.length, offset: 0n, records };
+  return Array.from(healRegion(memorySource(bytes), stretch), ({ place, result: answer }) => {
+    const at = Number(place.offset);
+    if (answer.kind === 'healed')
+      expect(Buffer.compare(answer.frame, frames[at] ?? Buffer.alloc(0))).toBe(0);
+    return `${at} ${answer.kind}`;
+  });
+}
+
+describe('a stretch of damaged records', () => {
+  test.each([4, null])('heals each of them (%s records)', (records) => {
+    const damage: Record<number, [number, number][]> = {
+      0: [[0, 1]],
+      1: [[3, 64]],
+      2: [[7, 2]],
+      3: [[30, 8]],
+    };
+    expect(kinds(damage, records)).toEqual(['0 healed', '1 healed', '2 healed', '3 healed']);
+  });
+
+  test.each([4, null])('steps over one that is damaged too much (%s records)', (records) => {
+    const damage: Record<number, [number, number][]> = {
+      0: [[40, 1]],
+      1: [[40, 255]],
+      2: [[40, 1]],
+      3: [[8, 4]],
+    };
+    expect(kinds(damage, records)).toEqual(['0 healed', '1 none', '2 healed', '3 healed']);
+  });
+
+  test('ends at a hole', () => {
+    const hole = Array.from(frames[1] ?? [], (byte, at): [number, number] => [at, byte]);
+    expect(kinds({ 0: [[40, 1]], 1: hole, 2: [[40, 1]] }, 4)).toEqual(['0 healed', '1 none']);
+  });
+
+  test('never reads on past the records that are missing', () => {
+    expect(kinds({ 0: [[40, 1]] }, 1)).toEqual(['0 none']);
+    const stretch = { position: 0, end: 0, offset: 0n, records: 0 };
+    expect([...healRegion(memorySource(new Uint8Array(0)), stretch)]).toEqual([]);
+  });
+});

@@ -1,0 +1,65 @@
+import { expect, it } from 'vitest';
+import { FRAME_HEADER_BYTES, KEY_LENGTH_AT, encodeFrame } from '../../../src/format/frame/frame.js';
+import { createPlainKernel } from '../../../src/format/kernel/plain-kernel.js';
+import { memorySource } from '../../../src/format/scan/byte-source.js';
+import { findFramesAfterCorruption } from '../../../src/format/scan/frames-after-corruption.js';
+
+/** Records that are all alike but for their offsets. */
+const frames = Array.from({ length: 6 }, (_, n) =>
+  Buffer.from(
+    encodeFrame({
+      offset: BigInt(n),
+      timestamp: 1n,
+      key: null,
+      value: Buffer.from('the same'),
+      headers: [],
+    }),
+  ),
+);
+const bytesEach = frames[0]?.length ?? 0;
+
+function offsetsBehind(file: Buffer, from: number, due: bigint): bigint[] {
+  const found = findFramesAfterCorruption(memorySource(file), from, due, createPlainKernel());
+  return [...found].flatMap((frame) => (typeof frame === 'number' ? [] : frame.offset));
+}
+
+it('takes the length of the header, not a key that seems to reach to the end of a later record', () => {
+  const file = Buffer.concat(frames);
+  file.writeUInt32BE(bytesEach * 2, bytesEach + FRAME_HEADER_BYTES + KEY_LENGTH_AT);
+  expect(offsetsBehind(file, bytesEach, 1n)).toEqual([2n, 3n, 4n, 5n]);
+});
+
+it('takes a frame that ends with the file for a record, though the damaged one in front has lost bytes', () => {
+  const large = encodeFrame({
+    offset: 1n,
+    timestamp: 1n,
+    key: null,
+    headers: [],
+    value: Buffer.alloc(200, 1),
+  });
+  const rest = Buffer.from(large.subarray(0, 120));
+  const file = Buffer.concat([...frames.slice(0, 1), rest, ...frames.slice(2, 4)]);
+  expect(offsetsBehind(file, bytesEach, 1n)).toEqual([2n, 3n]);
+});
+
+it('takes a frame for a record whose offset leads from the damaged one in front to the next', () => {
+  const cut = (length: number): Buffer => {
+    const value = Buffer.alloc(200, 1);
+    const large = encodeFrame({ offset: 1n, timestamp: 1n, key: null, headers: [], value });
+    return Buffer.from(large.subarray(0, large.length - length));
+  };
+  // As many bytes of it are lost as the record behind it takes, so that it seems to end where that one does.
+  const file = Buffer.concat([...frames.slice(0, 1), cut(bytesEach), ...frames.slice(2, 5)]);
+  expect(offsetsBehind(file, bytesEach, 1n)).toEqual([2n, 3n, 4n]);
+});
+
+it('leaves out a frame in a value that carries the offset of the record behind it', () => {
+  const value = Buffer.concat([Buffer.alloc(9), ...frames.slice(2, 3)]);
+  const file = Buffer.concat([
+    ...frames.slice(0, 1),
+    encodeFrame({ offset: 1n, timestamp: 1n, key: null, headers: [], value }),
+    ...frames.slice(2, 5),
+  ]);
+  file.writeUInt8(1, bytesEach + FRAME_HEADER_BYTES + KEY_LENGTH_AT + 20);
+  expect(offsetsBehind(file, bytesEach, 1n)).toEqual([2n, 3n, 4n]);
+});

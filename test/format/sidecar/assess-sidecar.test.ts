@@ -1,0 +1,118 @@
+import { readFileSync } from 'node:fs';
+import fc from 'fast-check';
+import { describe, expect, test } from 'vitest';
+import { memorySource } from '../../../src/format/scan/byte-source.js';
+import { createKernel } from '../../../src/format/kernel/create-kernel.js';
+import { runToEnd, walkSteps } from '../../../src/format/scan/walk.js';
+import {
+  intervalOf,
+  assessSidecar,
+  type SidecarAssessment,
+} from '../../../src/format/sidecar/assess-sidecar.js';
+import { SidecarBuilder } from '../../../src/format/sidecar/sidecar.js';
+import { frames } from '../../helpers/clusters/copies.js';
+import { goldenCases } from '../../helpers/clusters/golden.js';
+
+const kernel = createKernel();
+
+/** The index that a node with this interval makes. */
+function indexOf(file: Uint8Array, interval: number): SidecarBuilder {
+  const sidecar = new SidecarBuilder(interval);
+  runToEnd(walkSteps(memorySource(file), kernel, { baseOffset: 0n, parse: true, sidecar }));
+  return sidecar;
+}
+
+function judge(sidecar: Uint8Array, file: Uint8Array): SidecarAssessment {
+  const rebuilt = indexOf(file, intervalOf(sidecar));
+  return assessSidecar(sidecar, rebuilt, memorySource(file), file.length);
+}
+
+const file = frames(0, 20);
+const right = Buffer.from(indexOf(file, 200).bytes());
+const entry = (at: number): Buffer => right.subarray(at * 16, at * 16 + 16);
+const positionOf = (at: number): bigint => entry(at).readBigUInt64BE(8);
+const count = right.length / 16;
+
+describe('an index of 200 bytes between entries', () => {
+  test.each<[string, Buffer, Partial<SidecarAssessment>]>([
+    ['as it is', right, { status: 'ok', entries: count }],
+    [
+      '16 zero bytes behind it',
+      Buffer.concat([right, Buffer.alloc(16)]),
+      { status: 'bad', detail: 'order', position: 0n, entries: count + 1 },
+    ],
+    [
+      'the last entry twice',
+      Buffer.concat([right, entry(count - 1)]),
+      { status: 'bad', detail: 'order', position: positionOf(count - 1) },
+    ],
+    [
+      'two entries in each other’s place',
+      Buffer.concat([entry(0), entry(2), entry(1), right.subarray(48)]),
+      { status: 'bad', detail: 'order', position: positionOf(1) },
+    ],
+    ['empty', Buffer.alloc(0), { status: 'stale', detail: 'first', entries: 0 }],
+    ['without its first', right.subarray(16), { status: 'stale', detail: 'first' }],
+    ['without its last', right.subarray(0, -16), { status: 'stale', detail: 'interval' }],
+    [
+      'without one between',
+      Buffer.concat([right.subarray(0, 16), right.subarray(32)]),
+      { status: 'stale', detail: 'interval' },
+    ],
+    ['with its first alone, as a large interval makes it', entry(0), { status: 'ok', entries: 1 }],
+    ['cut inside an entry', right.subarray(0, -1), { status: 'bad', detail: 'trailing_bytes' }],
+    [
+      'a wrong offset',
+      Buffer.concat([entry(0), entry(1).subarray(0, 8), entry(2).subarray(8)]),
+      { status: 'bad', detail: 'entry', position: positionOf(2) },
+    ],
+  ])('%s', (_, sidecar, expected) => {
+    expect(judge(sidecar, file)).toMatchObject(expected);
+  });
+});
+
+test('an empty index of a file without records is what a node writes', () => {
+  expect(judge(Buffer.alloc(0), Buffer.alloc(0))).toEqual({ status: 'ok', entries: 0 });
+});
+
+test('property: right entries are ok exactly where some interval makes them', () => {
+  fc.assert(
+    fc.property(fc.integer({ min: 1, max: 12 }), fc.infiniteStream(fc.boolean()), (n, keep) => {
+      const bytes = frames(0, n);
+      const all = indexOf(bytes, 1).bytes();
+      const chosen = Buffer.concat(
+        Array.from({ length: n }, (_, at) =>
+          keep.next().value ? all.subarray(at * 16, at * 16 + 16) : Buffer.alloc(0),
+        ),
+      );
+      const isMade = Array.from({ length: bytes.length + 1 }, (_, k) =>
+        chosen.equals(indexOf(bytes, k + 1).bytes()),
+      ).includes(true);
+      expect(judge(chosen, bytes).status).toBe(isMade ? 'ok' : 'stale');
+    }),
+    { numRuns: 300 },
+  );
+});
+
+test('property: what any interval makes is ok', () => {
+  fc.assert(
+    fc.property(fc.nat(60), fc.integer({ min: 1, max: 9000 }), (n, interval) => {
+      const bytes = frames(0, n);
+      expect(judge(indexOf(bytes, interval).bytes(), bytes).status).toBe('ok');
+    }),
+  );
+});
+
+test.each(
+  goldenCases
+    .filter(({ name }) => name.startsWith('index-') || name.startsWith('sealed-'))
+    .filter(({ name }) => name !== 'index-absent' && name !== 'index-and-frame-damaged'),
+)('$name: bad where the node says so, stale where it is empty', (golden) => {
+  const { name, logPath, expected } = golden;
+  const log = readFileSync(logPath);
+  const verdict = judge(readFileSync(logPath.replace(/log$/, 'idx')), log);
+  // The node reads too little of a large frame to see that this index is good.
+  const isBad = expected.verify.reason === 'bad_index' && name !== 'index-large-frame';
+  expect(verdict.status).toBe(isBad ? 'bad' : name === 'index-empty' ? 'stale' : 'ok');
+  if (isBad) expect(verdict).toMatchObject({ detail: expected.verify.detail });
+});

@@ -1,0 +1,122 @@
+import { expect, test } from 'vitest';
+import { sumOf } from '../../../src/basics/lists.js';
+import { previewRepairFromDigests } from '../../../src/policy/digests/preview-from-digests.js';
+import type { ExportSource } from '../../../src/policy/digests/plan-exports.js';
+import type { RepairPreview } from '../../../src/policy/assess/repair-preview.js';
+import { NO_MARKERS, segmentTargetOf } from '../../../src/policy/model/assessment-request.js';
+
+const seal = { startOffset: 0n, endOffset: 30n, byteSize: 1500n };
+
+/** A copy of one sound file, which should hold thirty records. @param parts first, last, and a digest. */
+function copy(node: string, ...parts: [number, number, string][]): ExportSource {
+  const ranges = parts.map(([first, last, sha256]) => {
+    const records = last - first + 1;
+    return { first: BigInt(first), last: BigInt(last), records, bytes: 50 * records, sha256 };
+  });
+  return {
+    node,
+    role: 'replica',
+    root: null,
+    directory: node,
+    doubtful: [],
+    ranges,
+    ...chainOf(sumOf(ranges, ({ records }) => records)),
+  };
+}
+
+function chainOf(records: number): Pick<ExportSource, 'holding' | 'scanned'> {
+  const bytes = 50 * records;
+  const file = { baseOffset: 0n, records };
+  const sizes = {
+    sizeBytes: bytes,
+    validBytes: bytes,
+    logicalBytes: bytes,
+    bytesBelowEnd: bytes,
+    logicalBytesBelowEnd: bytes,
+  };
+  return {
+    holding: {
+      status: 'ok',
+      fenced: true,
+      records,
+      bytes,
+      firstOffset: 0n,
+      nextOffset: BigInt(records),
+      gaps: [],
+      digest: '',
+      trailing: 0,
+      files: [{ ...file, size: bytes, valid: bytes, md5: '' }],
+    },
+    scanned: [
+      {
+        ...file,
+        ...sizes,
+        name: '0.log',
+        recordsBelowEnd: records,
+        format: 'record',
+        classification: 'clean',
+        framesBeyond: 0,
+      },
+    ],
+  };
+}
+
+function mending(...givers: ExportSource[]): RepairPreview {
+  const copies = givers.map((content) => ({
+    ...NO_MARKERS,
+    node: content.node,
+    skipped: null,
+    refusal: null,
+    content,
+  }));
+  return previewRepairFromDigests(copies, { ...segmentTargetOf(null, [], []), seal });
+}
+
+function told(...copies: ExportSource[]): string[] {
+  return mending(...copies).pieces.map(({ for: node, from, reason, firstOffset, lastOffset }) => {
+    return `${node} ${reason} ${firstOffset}-${lastOffset} from ${from}`;
+  });
+}
+
+const whole = copy('n1', [0, 9, 'a'], [10, 19, 'b'], [20, 29, 'c']);
+
+test('a short copy with another version of a record gets that too', () => {
+  expect(told(whole, copy('n2', [0, 9, 'a'], [10, 19, 'other']))).toEqual([
+    'n2 missing 20-29 from n1',
+    'n2 differs 10-19 from n1',
+  ]);
+});
+
+test('where it has fewer records than a digest is over, no other version is claimed', () => {
+  const short = copy('n2', [0, 9, 'a'], [10, 14, 'some']);
+  expect(told(whole, short)).toEqual(['n2 missing 15-29 from n1']);
+});
+
+test('two that are short in the same way are held against each other', () => {
+  const copies = [whole, copy('n2', [0, 4, 'some']), copy('n3', [0, 4, 'other'])];
+  expect(told(...copies)).toEqual([
+    'n2 missing 5-29 from n1',
+    'n3 missing 5-29 from n1',
+    'n3 differs 0-4 from n2',
+  ]);
+});
+
+test('what may be a part of a value is no other version', () => {
+  const unsure = {
+    ...copy('n2', [0, 29, 'other']),
+    ...chainOf(2),
+    doubtful: [{ first: 3n, last: 4n }],
+  };
+  expect(told(copy('n1', [0, 29, 'a']), unsure)).toEqual(['n2 missing 3-4 from n1']);
+});
+
+test('copies that differ behind the seal are in no conflict', () => {
+  const copies = ['b', 'other'].map((digest, n) => copy(`n${n}`, [0, 29, 'a'], [30, 34, digest]));
+  expect(mending(...copies)).toMatchObject({ conflictRecords: 0n, notKnown: [], pieces: [] });
+});
+
+test('a digest over both sides of the seal leaves open whether they are', () => {
+  const copies = ['b', 'other'].map((digest, n) => copy(`n${n}`, [0, 19, 'a'], [20, 34, digest]));
+  const notKnown = ['same_records', 'byte_size'].map((what) => ({ what, first: 20n, last: 29n }));
+  expect(mending(...copies)).toMatchObject({ conflictRecords: 0n, notKnown });
+});
