@@ -39,12 +39,11 @@ export class Context {
   async bufferPipes(paths: readonly string[]): Promise<void> {
     for (const path of paths) {
       if (this.#bufferedPipes.has(path) || statOf(this.disk, path)?.kind !== 'other') continue;
-      const { spoolPipe: keepPipe, withSpooledPipes: withKeptPipes } =
-        await import('../disk/spooled-pipe.js');
-      const copyPath = await keepPipe(this.disk, path, MAX_PIPED_BYTES);
+      const { spoolPipe, withSpooledPipes } = await import('../disk/spooled-pipe.js');
+      const copyPath = await spoolPipe(this.disk, path, MAX_PIPED_BYTES);
       if (copyPath === null) continue;
       this.#bufferedPipes.set(path, copyPath);
-      this.disk = withKeptPipes(this.disk, this.#bufferedPipes);
+      this.disk = withSpooledPipes(this.disk, this.#bufferedPipes);
     }
   }
 

@@ -32,8 +32,8 @@ export async function run(argv: readonly string[]): Promise<number> {
       return output.result(buildFacts(nodeDisk));
     }
     const { buildProgram } = await import('./program.js');
-    const { expandFileOptions: withEachFile } = await import('./documents.js');
-    const words = withEachFile(nodeDisk, argv);
+    const { expandFileOptions } = await import('./documents.js');
+    const words = expandFileOptions(nodeDisk, argv);
     const program = await buildProgram(context, words);
     await program.parseAsync(words, { from: 'user' });
   });

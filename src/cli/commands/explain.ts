@@ -83,9 +83,8 @@ async function explainSegment(context: Context, options: Options, name: string):
   }
   if (!diagnosis.summary.isHealthy) context.raise(1);
   const { diagnosisDocument } = await import('../../output/diagnosis/diagnosis-page.js');
-  const { renderSegmentDetails: renderStory } =
-    await import('../../output/diagnosis/segment-details.js');
-  const story = completeResult(result, renderStory, () => diagnosisDocument(diagnosis));
+  const { renderSegmentDetails } = await import('../../output/diagnosis/segment-details.js');
+  const story = completeResult(result, renderSegmentDetails, () => diagnosisDocument(diagnosis));
   await printResult(context, options, story);
   reportProblems(context, diagnosis.errors);
 }

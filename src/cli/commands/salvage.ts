@@ -79,8 +79,7 @@ async function runSalvage(context: Context, options: Options, path: string): Pro
   const { resolveSalvageInput } = await import('../../operations/salvage/salvage-input.js');
   const { hasSalvageFinding } = await import('../../operations/salvage/ledger.js');
   const { gapLine } = await import('../../output/gap-text.js');
-  const { placementWarnings: placeLines, renderSalvage } =
-    await import('../../output/pages/salvage.js');
+  const { placementWarnings, renderSalvage } = await import('../../output/pages/salvage.js');
   const { disk, output } = context;
   const { out, format } = options;
   const toStdout = out === '-';
@@ -103,7 +102,7 @@ async function runSalvage(context: Context, options: Options, path: string): Pro
   for (const gap of result.gaps) output.error(gapLine(gap));
   reportProblems(context, result.errors);
   if (toStdout || format !== 'log') return;
-  for (const line of placeLines(result, out)) output.note(line);
+  for (const line of placementWarnings(result, out)) output.note(line);
 }
 
 function checkOptions({ out, json, format, from, to }: Options): void {

@@ -37,7 +37,7 @@ export function inflate(payload: Buffer, bytes: number): Buffer | null {
 
 /**
  * Splits a payload into zstd frames. A decoder allocates whatever window a frame declares, so the
- * window is capped at the capacity of the frame's blocks and at `mostBytes`. No back-reference can
+ * window is capped at the capacity of the frame's blocks and at `maxBytes`. No back-reference can
  * reach further.
  * @throws RangeError if a frame is malformed.
  */

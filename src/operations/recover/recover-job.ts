@@ -11,7 +11,7 @@ export interface RecoverInput {
 export const recoverJob: JobKind<RecoverInput, RecoveryPlan> = {
   name: 'recover',
   load: async () => {
-    const { planRecoverySteps: lookAtLastFileSteps } = await import('./recover-file.js');
-    return (disk, { target, options }) => lookAtLastFileSteps(disk, target, options);
+    const { planRecoverySteps } = await import('./recover-file.js');
+    return (disk, { target, options }) => planRecoverySteps(disk, target, options);
   },
 };

@@ -7,8 +7,7 @@ import type { RepairTask } from '../../engine/assess/repair-task.js';
 export const repairJob: JobKind<RepairTask, SegmentRepairPlan> = {
   name: 'repair',
   load: async () => {
-    const { readAndAssessSteps: judgeSegmentSteps } =
-      await import('../../engine/assess/assess-segment.js');
-    return (disk, task) => judgeSegmentSteps(withPaddedBackups(disk), task);
+    const { readAndAssessSteps } = await import('../../engine/assess/assess-segment.js');
+    return (disk, task) => readAndAssessSteps(withPaddedBackups(disk), task);
   },
 };

@@ -10,7 +10,7 @@ export interface SettleInput {
 export const settleJob: JobKind<SettleInput, SealPlan> = {
   name: 'settle',
   load: async () => {
-    const { planSealSteps: lookSteps } = await import('./plan-copy.js');
-    return (disk, { copy, dropRot }) => lookSteps(disk, copy, dropRot);
+    const { planSealSteps } = await import('./plan-copy.js');
+    return (disk, { copy, dropRot }) => planSealSteps(disk, copy, dropRot);
   },
 };

@@ -51,7 +51,7 @@ export interface ScannedExtent {
   readonly validBytes: number;
   /** Default: records. */
   readonly format?: FormatName | null;
-  /** Frames after the corruption; `null` if intact, `NOT_LOOKED_FOR` if not searched. */
+  /** Frames after the corruption; `null` if intact, `NOT_SEARCHED` if not searched. */
   readonly beyond: Pick<Beyond, 'lastOffset' | 'endPosition'> | null;
 }
 
