@@ -1,0 +1,236 @@
+/*
+ * The commands of the server's metadata state machine. The log also contains commands that the
+ * server refused, so each handler checks the same preconditions and changes nothing if one fails.
+ * At machine version 0, the looser rules of release 0.7.8 apply.
+ */
+import { larger, smaller } from '../../basics/bigints.js';
+import { isTopicName } from '../../format/layout/names.js';
+import {
+  asUnsigned,
+  elementsOf,
+  fieldOf,
+  keyOf,
+  pairsOf,
+  textOf,
+  unsignedOf,
+  type MaybeTerm,
+} from '../../format/raft/term-access.js';
+import {
+  segmentSeq,
+  type MachineState,
+  type RangeState,
+  type SegmentState,
+  type TopicState,
+} from './machine-state.js';
+
+export interface CommandContext {
+  readonly state: MachineState;
+  readonly version: number;
+  readonly index: number;
+  readonly timestamp: bigint | null;
+}
+
+type Arguments = readonly MaybeTerm[];
+type Handler = (context: CommandContext, args: Arguments) => void;
+
+export const NEWEST_MACHINE_VERSION = 12;
+
+/** These commands never affect a segment. The most frequent one is first. */
+export const IGNORED_COMMANDS = [
+  'commit_offset',
+  'open_group',
+  'bind_topic_policy',
+  'define_policy',
+  'set_topic_policy',
+];
+
+/** By `name/argument count`: the machine version that introduced the command, and its handler. */
+export const COMMANDS: Readonly<Record<string, readonly [since: number, handler: Handler]>> = {
+  'create_topic/2': [0, createTopic],
+  'seal_topic/1': [0, sealTopic],
+  'delete_topic/1': [0, deleteTopic],
+  'set_topic_hold/2': [11, setHold],
+  'set_range_starts/2': [9, setRangeStarts],
+  'split_range/1': [0, splitRange],
+  'merge_ranges/2': [0, mergeRanges],
+  'register_segment/4': [0, registerSegment],
+  'register_segment/5': [10, registerSegment],
+  'seal_segment/4': [0, sealSegment],
+  'seal_segment/5': [10, sealSegment],
+  'delete_segment/1': [0, deleteSegment],
+  'set_segment_replicas/2': [0, setReplicas],
+  'set_segment_replicas/3': [7, setReplicas],
+  'begin_migration/1': [0, migration((state, { name }) => state.migrating.add(name))],
+  'end_migration/1': [0, migration((state, { name }) => state.migrating.delete(name))],
+  'extract_topic/1': [0, migration((state, topic) => state.removeTopic(topic))],
+  'insert_topic/1': [0, insertTopic],
+};
+
+function findTopic(state: MachineState, term: MaybeTerm): TopicState | undefined {
+  const name = textOf(term);
+  return name === null ? undefined : state.topics.get(name);
+}
+
+function writableTopic(state: MachineState, name: MaybeTerm): TopicState | null {
+  const topic = findTopic(state, name);
+  return topic && !state.migrating.has(topic.name) ? topic : null;
+}
+
+function activeRange(state: MachineState, id: MaybeTerm): RangeState | null {
+  const range = state.ranges.get(keyOf(id));
+  return range?.isActive && !state.migrating.has(range.topic.name) ? range : null;
+}
+
+function writableSegment(state: MachineState, id: MaybeTerm): SegmentState | null {
+  const segment = state.segments.get(keyOf(id));
+  return segment && !state.migrating.has(segment.range.topic.name) ? segment : null;
+}
+
+/** Checks a precondition that release 0.7.8 does not have. */
+function passesLaterRule(isMet: boolean, topic: TopicState, version: number): boolean {
+  if (!isMet && version === 0) topic.usedEarlyRules = true;
+  return isMet || version === 0;
+}
+
+function migration(change: (state: MachineState, topic: TopicState) => unknown): Handler {
+  return ({ state }, [name]) => {
+    const topic = findTopic(state, name);
+    if (topic) change(state, topic);
+  };
+}
+
+function createTopic({ state }: CommandContext, [term, bits]: Arguments): void {
+  const name = textOf(term);
+  if (name === null || !isTopicName(name) || state.topics.has(name)) return;
+  if (typeof bits === 'bigint' && bits >= 1n && bits <= 32n)
+    state.addRange(state.addTopic(name), 0n, 1n << bits, []);
+}
+
+function sealTopic({ state }: CommandContext, [name]: Arguments): void {
+  writableTopic(state, name)?.ranges.forEach((range) => (range.isActive = false));
+}
+
+function deleteTopic({ state }: CommandContext, [name]: Arguments): void {
+  const topic = writableTopic(state, name);
+  if (topic && !topic.isHeld) state.removeTopic(topic);
+}
+
+function insertTopic({ state, version, index }: CommandContext, [exported]: Arguments): void {
+  const format = fieldOf(exported, 'export_format');
+  if (format === undefined || asUnsigned(format) <= version) state.load(exported, index);
+}
+
+function setHold({ state }: CommandContext, [name, hold]: Arguments): void {
+  const topic = writableTopic(state, name);
+  const isValid = (key: string): boolean => {
+    const text = textOf(fieldOf(hold, key));
+    return (
+      text !== null &&
+      Buffer.byteLength(text) <= 1024 &&
+      /^[^\p{Cc}\p{Cf}\p{Zl}\p{Zp}]+$/u.test(text)
+    );
+  };
+  if (
+    topic &&
+    (hold === 'nil' || (pairsOf(hold)?.length === 2 && isValid('reason') && isValid('actor')))
+  )
+    topic.isHeld = hold !== 'nil';
+}
+
+function setRangeStarts({ state, index }: CommandContext, [name, starts]: Arguments): void {
+  const topic = writableTopic(state, name);
+  const pairs = pairsOf(starts);
+  if (!topic || topic.isHeld || !pairs) return;
+  const purges = pairs.flatMap(([id, start]) => {
+    const range = topic.ranges.get(keyOf(id));
+    const offset = unsignedOf(start);
+    if (!range || offset === null) return [];
+    const passesEnd =
+      range.activeSegments === 0 && range.sealedEnd !== null && offset > range.sealedEnd;
+    return passesEnd ? [] : { range, offset };
+  });
+  if (purges.length === pairs.length)
+    for (const { range, offset } of purges) range.purges.push({ offset, index });
+}
+
+function splitRange({ state, version }: CommandContext, [id]: Arguments): void {
+  const range = activeRange(state, id);
+  if (!range || range.keyEnd - range.keyStart < 2n) return;
+  const { topic, keyStart, keyEnd } = range;
+  if (!passesLaterRule(range.activeSegments === 0, topic, version)) return;
+  const middle = (keyStart + keyEnd) / 2n;
+  const parents = [...range.parents, range.key];
+  range.isActive = false;
+  state.addRange(topic, keyStart, middle, parents);
+  state.addRange(topic, middle, keyEnd, parents);
+}
+
+function mergeRanges({ state, version }: CommandContext, ids: Arguments): void {
+  const [a, b] = ids.map((id) => activeRange(state, id));
+  if (!a || !b || a.topic !== b.topic) return;
+  const size = a.keyEnd - a.keyStart;
+  if (b.keyEnd - b.keyStart !== size || (a.keyStart ^ size) !== b.keyStart) return;
+  if (!passesLaterRule(a.activeSegments + b.activeSegments === 0, a.topic, version)) return;
+  a.isActive = b.isActive = false;
+  const parents = [...new Set([...a.parents, ...b.parents, a.key, b.key])];
+  state.addRange(a.topic, smaller(a.keyStart, b.keyStart), larger(a.keyEnd, b.keyEnd), parents);
+}
+
+function registerSegment(
+  { state, version, index, timestamp }: CommandContext,
+  [rangeId, id, replicas, start, format = 'record']: Arguments,
+): void {
+  const range = activeRange(state, rangeId);
+  if (!range) {
+    // The server had a range that the replay did not create, so it followed other rules.
+    const topic = findTopic(state, elementsOf(rangeId)[0]);
+    if (topic && !topic.ranges.has(keyOf(rangeId))) topic.isDisputed = true;
+    return;
+  }
+  const key = keyOf(id);
+  if (state.segments.has(key) || (format !== 'record' && format !== 'batch')) return;
+  const startOffset = asUnsigned(start);
+  const isNext = range.activeSegments === 0 && (range.sealedEnd ?? startOffset) === startOffset;
+  if (!passesLaterRule(isNext, range.topic, version)) return;
+  state.putSegment({
+    key,
+    range,
+    seq: segmentSeq(id, range),
+    startOffset,
+    openedAt: timestamp,
+    isBatch: format === 'batch',
+    replicas: state.replicaSet(replicas),
+    seal: null,
+    changedAt: index,
+  });
+}
+
+function sealSegment({ state, version, index }: CommandContext, args: Arguments): void {
+  const [id, length, bytes] = args;
+  const segment = writableSegment(state, id);
+  if (!segment) return;
+  if (segment.seal) {
+    if (version > 0 || (segment.seal.length === length && segment.seal.byteSize === bytes)) return;
+    // Releases at machine version 0 disagree on which of two seals counts.
+    segment.range.topic.isDisputed = true;
+  }
+  const seal = {
+    length: asUnsigned(length),
+    byteSize: asUnsigned(bytes),
+    at: unsignedOf(args.at(-1)),
+  };
+  state.putSegment({ ...segment, seal, changedAt: index });
+}
+
+function deleteSegment({ state }: CommandContext, [id]: Arguments): void {
+  const segment = writableSegment(state, id);
+  if (segment?.seal && !segment.range.topic.isHeld) state.removeSegment(segment);
+}
+
+function setReplicas({ state, index }: CommandContext, [id, replicas, expected]: Arguments): void {
+  const segment = writableSegment(state, id);
+  if (!segment || (expected !== undefined && state.replicaSet(expected) !== segment.replicas))
+    return;
+  segment.replicas = state.replicaSet(replicas);
+  segment.changedAt = index;
+}

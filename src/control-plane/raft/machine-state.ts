@@ -1,0 +1,209 @@
+import { larger } from '../../basics/bigints.js';
+import {
+  asList,
+  asNode,
+  asPairs,
+  asText,
+  asUnsigned,
+  elementsOf,
+  fieldOf,
+  keyOf,
+  pairsOf,
+  unsignedOf,
+  type MaybeTerm,
+} from '../../format/raft/term-access.js';
+import { RaftFormatError } from '../../format/raft/term.js';
+
+export interface TopicState {
+  readonly name: string;
+  nextRangeSeq: bigint;
+  isHeld: boolean;
+  /** The server may have decided a command of this topic differently from the replay. */
+  isDisputed: boolean;
+  /** A command was accepted that only the earliest releases accept. */
+  usedEarlyRules: boolean;
+  readonly ranges: Map<string, RangeState>;
+}
+
+export interface RangeState {
+  readonly key: string;
+  readonly topic: TopicState;
+  readonly seq: bigint | null;
+  readonly keyStart: bigint;
+  readonly keyEnd: bigint;
+  readonly parents: readonly string[];
+  isActive: boolean;
+  /** Records below `offset` are purged. `index` is the entry that set it. */
+  purges: { readonly offset: bigint; readonly index: number }[];
+  readonly segments: Set<SegmentState>;
+  /** Maintained with `segments`, so that a command takes constant time. */
+  activeSegments: number;
+  sealedEnd: bigint | null;
+}
+
+export interface SegmentState {
+  readonly key: string;
+  readonly range: RangeState;
+  readonly seq: bigint | null;
+  readonly startOffset: bigint;
+  readonly openedAt: bigint | null;
+  readonly isBatch: boolean;
+  replicas: readonly string[];
+  seal: { readonly length: bigint; readonly byteSize: bigint; readonly at: bigint | null } | null;
+  /** The index of the last entry that changed it. */
+  changedAt: number;
+}
+
+/** The part of the server's metadata state machine that describes segments. */
+export class MachineState {
+  readonly topics = new Map<string, TopicState>();
+  readonly ranges = new Map<string, RangeState>();
+  readonly segments = new Map<string, SegmentState>();
+  readonly migrating = new Set<string>();
+  readonly #replicaSets = new Map<string, readonly string[]>();
+
+  addTopic(name: string): TopicState {
+    const topic = this.topics.get(name) ?? {
+      name,
+      nextRangeSeq: 0n,
+      isHeld: false,
+      isDisputed: false,
+      usedEarlyRules: false,
+      ranges: new Map(),
+    };
+    this.topics.set(name, topic);
+    return topic;
+  }
+
+  removeTopic({ name, ranges }: TopicState): void {
+    for (const range of ranges.values()) {
+      for (const { key } of range.segments) this.segments.delete(key);
+      this.ranges.delete(range.key);
+    }
+    this.topics.delete(name);
+    this.migrating.delete(name);
+  }
+
+  addRange(
+    topic: TopicState,
+    keyStart: bigint,
+    keyEnd: bigint,
+    parents: readonly string[],
+    id: MaybeTerm = { tuple: [{ text: topic.name }, topic.nextRangeSeq++] },
+  ): RangeState {
+    const key = keyOf(id);
+    const seq = unsignedOf(elementsOf(id)[1]);
+    const range = this.ranges.get(key) ?? {
+      key,
+      topic,
+      seq,
+      keyStart,
+      keyEnd,
+      parents,
+      isActive: true,
+      purges: [],
+      segments: new Set(),
+      activeSegments: 0,
+      sealedEnd: null,
+    };
+    this.ranges.set(key, range);
+    topic.ranges.set(key, range);
+    return range;
+  }
+
+  /** Adds a segment, or replaces the one with the same id. */
+  putSegment(segment: SegmentState): void {
+    const { key, range, seal, startOffset } = segment;
+    const previous = this.segments.get(key);
+    if (previous) this.removeSegment(previous);
+    this.segments.set(key, segment);
+    range.segments.add(segment);
+    if (seal) range.sealedEnd = larger(range.sealedEnd ?? startOffset, startOffset + seal.length);
+    else range.activeSegments++;
+  }
+
+  removeSegment(segment: SegmentState): void {
+    const { key, range, seal, startOffset } = segment;
+    this.segments.delete(key);
+    range.segments.delete(segment);
+    if (!seal) range.activeSegments--;
+    else if (startOffset + seal.length === range.sealedEnd) {
+      const ends = [...range.segments].flatMap((one) =>
+        one.seal ? one.startOffset + one.seal.length : [],
+      );
+      range.sealedEnd = ends.length > 0 ? ends.reduce(larger) : null;
+    }
+  }
+
+  /** Equal replica sets share one array. */
+  replicaSet(term: MaybeTerm): readonly string[] {
+    const nodes = asList(term).map(asNode);
+    const shared = this.#replicaSets.get(nodes.join()) ?? nodes;
+    this.#replicaSets.set(nodes.join(), shared);
+    return shared;
+  }
+
+  /** Merges a snapshot, or the export of one topic. */
+  load(state: MaybeTerm, index: number): void {
+    const valuesOf = (name: string): readonly MaybeTerm[] => {
+      const items = fieldOf(state, name);
+      return Array.isArray(items) ? items : asPairs(items).map(([, value]) => value);
+    };
+    const exported = fieldOf(state, 'topic');
+    for (const item of exported ? [exported] : valuesOf('topics')) {
+      const topic = this.addTopic(asText(fieldOf(item, 'name')));
+      topic.nextRangeSeq = asUnsigned(fieldOf(item, 'next_range_seq'));
+      topic.isHeld = pairsOf(fieldOf(item, 'legal_hold')) !== null;
+    }
+    for (const item of valuesOf('ranges')) this.#loadRange((name) => fieldOf(item, name), index);
+    for (const item of valuesOf('segments'))
+      this.#loadSegment((name) => fieldOf(item, name), index);
+    const migrating = fieldOf(state, 'migrating');
+    // An Elixir MapSet wraps its members in the field `map`.
+    if (migrating)
+      for (const [name] of asPairs(fieldOf(migrating, 'map') ?? migrating))
+        this.migrating.add(asText(name));
+  }
+
+  #loadRange(field: (name: string) => MaybeTerm, index: number): void {
+    const range = this.addRange(
+      this.addTopic(asText(field('topic'))),
+      asUnsigned(field('key_start')),
+      asUnsigned(field('key_end')),
+      asList(field('parents')).map(keyOf),
+      field('id'),
+    );
+    const offset = unsignedOf(field('logical_start'));
+    range.isActive = field('state') === 'active';
+    range.purges = offset === null ? [] : [{ offset, index }];
+  }
+
+  #loadSegment(field: (name: string) => MaybeTerm, index: number): void {
+    const range = this.ranges.get(keyOf(field('range_id')));
+    if (!range) throw new RaftFormatError('a stored segment belongs to no range');
+    this.putSegment({
+      key: keyOf(field('id')),
+      range,
+      seq: segmentSeq(field('id'), range),
+      startOffset: asUnsigned(field('start_offset')),
+      openedAt: unsignedOf(field('opened_at')),
+      isBatch: field('format') === 'batch',
+      replicas: this.replicaSet(field('replica_set')),
+      seal:
+        field('state') === 'active'
+          ? null
+          : {
+              length: asUnsigned(field('length')),
+              byteSize: asUnsigned(field('byte_size')),
+              at: unsignedOf(field('sealed_at')),
+            },
+      changedAt: index,
+    });
+  }
+}
+
+/** Returns `null` for an id that is not `{range id, number}`, because it names no directory. */
+export function segmentSeq(id: MaybeTerm, range: RangeState): bigint | null {
+  const [rangeId, seq, ...rest] = elementsOf(id);
+  return rest.length === 0 && keyOf(rangeId) === range.key ? unsignedOf(seq) : null;
+}

@@ -1,0 +1,61 @@
+import { itemAt } from '../../basics/lists.js';
+import { partitionPoint } from '../../basics/search.js';
+import type { EntrySink } from '../../format/raft/log-files.js';
+
+/** Records which indexes and terms a member has. Memory grows with elections, not with entries. */
+export class MemberLog implements EntrySink {
+  /** The index of the snapshot, or 0. */
+  readonly base: number;
+  lastIndex: number;
+  /** The first index that is missing or has an impossible term; `null` if the log is contiguous. */
+  brokenAt: number | null = null;
+  readonly #terms: { readonly index: number; readonly term: number }[];
+
+  constructor(snapshot = { index: 0, term: 0 }) {
+    this.base = this.lastIndex = snapshot.index;
+    this.#terms = [snapshot];
+  }
+
+  get lastTerm(): number {
+    return itemAt(this.#terms, this.#terms.length - 1).term;
+  }
+
+  /** An entry replaces its own index and all higher ones, as a new leader's entry does. */
+  add(index: number, term: number, _: Buffer, dropsEarlier: boolean): void {
+    if (this.brokenAt !== null && index > this.brokenAt) return;
+    const keptIndex = Math.max(this.base, index - 1);
+    if (keptIndex < this.lastIndex) {
+      this.#terms.length = this.#termsUpTo(keptIndex);
+      this.lastIndex = keptIndex;
+    }
+    this.brokenAt = null;
+    if (index <= this.base) return;
+    if (dropsEarlier && index > this.base + 1) this.brokenAt = this.base + 1;
+    else if (index !== this.lastIndex + 1 || term < this.lastTerm)
+      this.brokenAt = this.lastIndex + 1;
+    else {
+      if (term !== this.lastTerm) this.#terms.push({ index, term });
+      this.lastIndex = index;
+    }
+  }
+
+  termAt(index: number): number | null {
+    if (index < this.base || index > this.lastIndex) return null;
+    return itemAt(this.#terms, this.#termsUpTo(index) - 1).term;
+  }
+
+  /** The highest index up to which both logs are known to be identical. */
+  matchIndex(other: MemberLog): number {
+    const first = Math.max(this.base, other.base);
+    const count = Math.max(0, Math.min(this.lastIndex, other.lastIndex) - first + 1);
+    const matches = partitionPoint(
+      count,
+      (n) => this.termAt(first + n) === other.termAt(first + n),
+    );
+    return matches > 0 ? first + matches - 1 : 0;
+  }
+
+  #termsUpTo(index: number): number {
+    return partitionPoint(this.#terms.length, (at) => itemAt(this.#terms, at).index <= index);
+  }
+}

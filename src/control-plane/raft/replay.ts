@@ -1,0 +1,79 @@
+import type { EntrySink } from '../../format/raft/log-files.js';
+import { votersOf, type SnapshotHeader } from '../../format/raft/state-files.js';
+import { asUnsigned, elementsOf, fieldOf, unsignedOf } from '../../format/raft/term-access.js';
+import { RaftFormatError, TermReader, decodeTerm } from '../../format/raft/term.js';
+import { COMMANDS, IGNORED_COMMANDS, NEWEST_MACHINE_VERSION } from './commands.js';
+import { MachineState } from './machine-state.js';
+import type { MemberLog } from './member-log.js';
+
+/** Applies the entries of one member. `log`, from an earlier pass, identifies overwritten entries. */
+export class Replay implements EntrySink {
+  state = new MachineState();
+  voters: readonly string[];
+  version = 0;
+  /** The last entry that was replayed, and the last one that could have changed a topic. */
+  index: number;
+  lastChange = 0;
+  /** The time of that change, in epoch milliseconds. */
+  changedAt: bigint | null = null;
+  /** Why an entry could not be decoded. The replay stops before it. */
+  fault: string | null = null;
+  #unknownEntry: number | null = null;
+  readonly #log: MemberLog;
+
+  constructor(log: MemberLog, voters: readonly string[]) {
+    this.#log = log;
+    this.index = log.base;
+    this.voters = voters;
+  }
+
+  /** Why the server may have reached another state; `null` if all rules are known. */
+  get unknownRules(): string | null {
+    if (this.version > NEWEST_MACHINE_VERSION)
+      return `machine version ${this.version} is newer than ${NEWEST_MACHINE_VERSION}`;
+    return this.#unknownEntry === null ? null : `entry ${this.#unknownEntry} is an unknown command`;
+  }
+
+  loadSnapshot({ index, voters, machineVersion }: SnapshotHeader, state: Buffer): void {
+    this.voters = voters;
+    this.version = machineVersion;
+    this.state.load(decodeTerm(state), index);
+  }
+
+  add(index: number, term: number, bytes: Buffer): void {
+    if (index !== this.index + 1 || term !== this.#log.termAt(index)) return;
+    try {
+      if (!isIgnored(bytes)) this.#apply(index, bytes);
+      this.index = index;
+    } catch (error) {
+      if (!(error instanceof RaftFormatError)) throw error;
+      this.fault = `entry ${index} cannot be decoded: ${error.message}`;
+    }
+  }
+
+  #apply(index: number, bytes: Buffer): void {
+    const [kind, meta, body] = elementsOf(decodeTerm(bytes));
+    if (kind === 'noop') this.version = Math.max(this.version, Number(asUnsigned(body)));
+    else if (kind === '$ra_cluster_change') this.voters = votersOf(body);
+    else {
+      const [name, ...args] = elementsOf(body);
+      const command =
+        kind === '$usr' && typeof name === 'string' && COMMANDS[`${name}/${args.length}`];
+      const timestamp = unsignedOf(fieldOf(meta, 'ts'));
+      const { state, version } = this;
+      this.lastChange = index;
+      this.changedAt = timestamp;
+      if (kind === '$ra_cluster' && body === 'delete') this.state = new MachineState();
+      else if (!command) this.#unknownEntry ??= index;
+      else if (command[0] <= version) command[1]({ state, version, index, timestamp }, args);
+    }
+  }
+}
+
+/** Most entries are offset commits, so they are recognized without being decoded. */
+function isIgnored(bytes: Buffer): boolean {
+  const reader = new TermReader(bytes);
+  if (!reader.enterTuple('$usr')) return false;
+  reader.skip();
+  return IGNORED_COMMANDS.some((name) => reader.enterTuple(name));
+}

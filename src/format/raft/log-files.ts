@@ -1,0 +1,174 @@
+/* Streams the entries of the two kinds of log file that the `ra` library writes. */
+import ADLER32 from 'adler-32';
+import { crc32 } from '../frame/crc32.js';
+import type { ByteSource } from '../scan/byte-source.js';
+import { writtenEnd } from '../scan/written-end.js';
+import { MAX_TERM_BYTES, RaftFormatError } from './term.js';
+
+/** Receives the entries of one member. */
+export interface EntrySink {
+  /** `bytes` is valid only during the call. `dropsEarlier` discards all lower indexes. */
+  add(index: number, term: number, bytes: Buffer, dropsEarlier: boolean): void;
+}
+
+const WINDOW_BYTES = 1024 * 1024;
+const WAL = { magic: 'RAWA', headerBytes: 5, cut: 0x800000, known: 0x400000, fixedBytes: 24 };
+const SEGMENT_HEADER_BYTES = 8;
+
+/** A sliding buffer over a file. */
+class Window {
+  bytes: Buffer;
+  readonly #source: ByteSource;
+  #start = 0;
+  #end = 0;
+
+  constructor(source: ByteSource) {
+    this.#source = source;
+    this.bytes = Buffer.allocUnsafe(Math.min(WINDOW_BYTES, source.size));
+  }
+
+  /** Loads a range that lies within the file, and returns its position in `bytes`. */
+  load(position: number, length: number): number {
+    if (position >= this.#start && position + length <= this.#end) return position - this.#start;
+    if (length > MAX_TERM_BYTES)
+      throw new RaftFormatError(`the entry at byte ${position} is larger than 128 MiB`);
+    if (length > this.bytes.length) this.bytes = Buffer.allocUnsafe(length);
+    // Reading ahead pays only when moving forward.
+    const ahead = position >= this.#start ? WINDOW_BYTES : 0;
+    this.#start = position;
+    this.#end = Math.min(this.#source.size, position + Math.max(length, ahead));
+    this.#source.readInto(this.bytes.subarray(0, this.#end - position), position);
+    return 0;
+  }
+
+  slice(position: number, length: number): Buffer {
+    const at = this.load(position, length);
+    return this.bytes.subarray(at, at + length);
+  }
+
+  uint(position: number, length: number): number {
+    const at = this.load(position, length);
+    return this.bytes.readUIntBE(at, length);
+  }
+}
+
+function readIndex(bytes: Buffer, at: number): number {
+  return bytes.readUInt32BE(at) * 2 ** 32 + bytes.readUInt32BE(at + 4);
+}
+
+/** Checks the magic, and returns the version that follows it. */
+export function readVersion(header: Buffer, magic: string, bytes: number, newest: number): number {
+  if (header.length < 4 + bytes || header.toString('latin1', 0, 4) !== magic)
+    throw new RaftFormatError(`expected a ${magic} header`);
+  const version = header.readUIntBE(4, bytes);
+  if (version < 1 || version > newest)
+    throw new RaftFormatError(`file version ${version} is not supported`);
+  return version;
+}
+
+/**
+ * Reads a write-ahead log, which all groups of a node share. Entries of other members than those in
+ * `sinks` (by uid) never leave this function. A torn last record ends the file.
+ *
+ * @throws RaftFormatError if data follows a corrupt record.
+ */
+export function scanWal(
+  source: ByteSource,
+  sinks: ReadonlyMap<string, EntrySink>,
+  verifies: boolean,
+): void {
+  const { size } = source;
+  if (size === 0) return;
+  const window = new Window(source);
+  readVersion(window.slice(0, Math.min(size, WAL.headerBytes)), WAL.magic, 1, 1);
+  const writers = new Map<number, EntrySink | null>();
+  for (let start = WAL.headerBytes; start + 3 + WAL.fixedBytes <= size;) {
+    const flags = window.uint(start, 3);
+    const writer = flags % WAL.known;
+    let position = start + 3;
+    if ((flags & WAL.known) === 0) {
+      const uidBytes = window.uint(position, 2);
+      if (uidBytes === 0) return requireEnd(source, start, position);
+      position += 2 + uidBytes;
+      if (position + WAL.fixedBytes > size) return requireTorn(source, window, start);
+      writers.set(writer, sinks.get(window.slice(start + 5, uidBytes).toString()) ?? null);
+    }
+    const checksum = window.uint(position, 4);
+    const end = position + WAL.fixedBytes + window.uint(position + 4, 4);
+    if (end > size) return requireTorn(source, window, start);
+    const at = window.load(position + 8, end - position - 8);
+    const { bytes } = window;
+    const stop = at + end - position - 8;
+    const sink = writers.get(writer);
+    const isEmpty = stop === at + 16;
+    if (
+      sink === undefined ||
+      isEmpty ||
+      (verifies && checksum !== 0 && adler32(bytes, at, stop) !== checksum)
+    )
+      return requireEnd(source, start, end);
+    sink?.add(
+      readIndex(bytes, at),
+      readIndex(bytes, at + 8),
+      bytes.subarray(at + 16, stop),
+      flags >= WAL.cut,
+    );
+    start = end;
+  }
+}
+
+function adler32(bytes: Buffer, start: number, end: number): number {
+  return ADLER32.buf(bytes.subarray(start, end)) >>> 0;
+}
+
+function corruptRecord(position: number): RaftFormatError {
+  return new RaftFormatError(`the record at byte ${position} is corrupt, and more data follows it`);
+}
+
+function requireEnd(source: ByteSource, start: number, end: number): void {
+  if (writtenEnd(source, end) > end) throw corruptRecord(start);
+}
+
+/** A corrupt length can make a record look torn. An intact record after it shows the difference. */
+function requireTorn(source: ByteSource, window: Window, start: number): void {
+  const rest = window.slice(start, Math.min(source.size - start, 64 * 1024));
+  for (let at = 3; at + WAL.fixedBytes < rest.length; at++) {
+    const end = at + WAL.fixedBytes + rest.readUInt32BE(at + 4);
+    const startsTerm = rest[at + WAL.fixedBytes] === 131;
+    if (startsTerm && end <= rest.length && adler32(rest, at + 8, end) === rest.readUInt32BE(at))
+      throw corruptRecord(start);
+  }
+}
+
+/**
+ * Reads the entries of a `.segment` file above the index `after`, which a snapshot covers.
+ *
+ * @throws RaftFormatError if one of them is corrupt.
+ */
+export function scanSegment(
+  source: ByteSource,
+  sink: EntrySink,
+  after: number,
+  verifies: boolean,
+): void {
+  const { size } = source;
+  const window = new Window(source);
+  const header = window.slice(0, Math.min(size, SEGMENT_HEADER_BYTES));
+  const slotBytes = readVersion(header, 'RASG', 2, 2) === 1 ? 28 : 32;
+  if (size < SEGMENT_HEADER_BYTES) throw new RaftFormatError('the header is truncated');
+  const tableBytes = Math.min(size - SEGMENT_HEADER_BYTES, header.readUInt16BE(6) * slotBytes);
+  const table = Buffer.from(window.slice(SEGMENT_HEADER_BYTES, tableBytes));
+  for (let at = 0; at + slotBytes <= tableBytes; at += slotBytes) {
+    const index = readIndex(table, at);
+    const position = slotBytes === 28 ? table.readUInt32BE(at + 16) : readIndex(table, at + 16);
+    const length = table.readUInt32BE(at + slotBytes - 8);
+    const checksum = table.readUInt32BE(at + slotBytes - 4);
+    if (index === 0 && position === 0 && length === 0) return;
+    if (index <= after) continue;
+    if (position + length > size) throw new RaftFormatError(`entry ${index} is truncated`);
+    const bytes = window.slice(position, length);
+    if (verifies && checksum !== 0 && crc32(bytes) !== checksum)
+      throw new RaftFormatError(`entry ${index} has a wrong checksum`);
+    sink.add(index, readIndex(table, at + 8), bytes, false);
+  }
+}

@@ -1,0 +1,196 @@
+/*
+ * Decodes the Erlang external term format, within fixed limits.
+ *
+ * Raft files also contain password hashes, so no error from this folder quotes its input.
+ */
+import { inflateSync } from 'node:zlib';
+
+/** An atom is a string, an integer a bigint and a list an array. Floats, pids and references are `null`. */
+export type Term =
+  | string
+  | bigint
+  | null
+  | Term[]
+  | { readonly text: string }
+  | { readonly tuple: readonly Term[] }
+  | { readonly pairs: readonly (readonly [Term, Term])[] };
+
+export class RaftFormatError extends Error {}
+
+export const MAX_TERM_BYTES = 128 * 1024 * 1024;
+const MAX_DEPTH = 64;
+const MAX_ELEMENTS = 10_000_000;
+
+const VERSION = 131;
+const TAG = {
+  float: 70,
+  compressed: 80,
+  pid: 88,
+  reference: 90,
+  byte: 97,
+  integer: 98,
+  latin1Atom: 100,
+  smallTuple: 104,
+  tuple: 105,
+  nil: 106,
+  byteList: 107,
+  list: 108,
+  binary: 109,
+  bigInteger: 110,
+  smallLatin1Atom: 115,
+  map: 116,
+  atom: 118,
+  smallAtom: 119,
+} as const;
+
+/** Reads one encoded term, part by part. Every method throws `RaftFormatError` on bad input. */
+export class TermReader {
+  #bytes: Buffer;
+  #at = 0;
+  #elements = 0;
+
+  constructor(bytes: Buffer) {
+    this.#bytes = bytes;
+    if (this.#uint(1) !== VERSION) throw new RaftFormatError('not an Erlang term');
+    if (bytes[1] !== TAG.compressed) return;
+    try {
+      this.#bytes = inflateSync(bytes.subarray(6), { maxOutputLength: MAX_TERM_BYTES });
+    } catch {
+      throw new RaftFormatError('a compressed term is corrupt or larger than 128 MiB');
+    }
+    this.#at = 0;
+  }
+
+  /** If a small tuple that starts with this ASCII atom is next, moves to its second element. */
+  enterTuple(atom: string): boolean {
+    const bytes = this.#bytes;
+    const tag = bytes[this.#at + 2];
+    const isSmall = tag === TAG.smallAtom || tag === TAG.smallLatin1Atom;
+    const isLarge = (tag === TAG.atom || tag === TAG.latin1Atom) && bytes[this.#at + 3] === 0;
+    const start = this.#at + (isSmall ? 4 : 5);
+    if (bytes[this.#at] !== TAG.smallTuple || !(isSmall || isLarge)) return false;
+    if (bytes[start - 1] !== atom.length) return false;
+    for (let n = 0; n < atom.length; n++) if (bytes[start + n] !== atom.charCodeAt(n)) return false;
+    this.#at = start + atom.length;
+    return true;
+  }
+
+  read(depth = 0): Term {
+    if (depth > MAX_DEPTH)
+      throw new RaftFormatError(`a term is nested over ${MAX_DEPTH} levels deep`);
+    const next = (): Term => this.read(depth + 1);
+    const tag = this.#uint(1);
+    switch (tag) {
+      case TAG.byte:
+        return BigInt(this.#uint(1));
+      case TAG.integer:
+        return BigInt(this.#uint(4) | 0);
+      case TAG.bigInteger: {
+        const [length, sign] = [this.#uint(1), this.#uint(1)];
+        const digits = this.#bytes.subarray(this.#advance(length), this.#at);
+        const value = digits.reduceRight((sum, byte) => (sum << 8n) | BigInt(byte), 0n);
+        return sign === 0 ? value : -value;
+      }
+      case TAG.smallAtom:
+      case TAG.atom:
+        return this.#text(tag === TAG.atom ? 2 : 1, 'utf8');
+      case TAG.smallLatin1Atom:
+      case TAG.latin1Atom:
+        return this.#text(tag === TAG.latin1Atom ? 2 : 1, 'latin1');
+      case TAG.binary:
+        return { text: this.#text(4, 'utf8') };
+      case TAG.smallTuple:
+      case TAG.tuple:
+        return { tuple: this.#repeat(tag === TAG.tuple ? 4 : 1, next) };
+      case TAG.map:
+        return { pairs: this.#repeat(4, () => [next(), next()] as const) };
+      case TAG.nil:
+        return [];
+      case TAG.byteList:
+        return this.#repeat(2, () => BigInt(this.#uint(1)));
+      case TAG.list: {
+        const items = this.#repeat(4, next);
+        this.skip();
+        return items;
+      }
+      default:
+        this.#at--;
+        this.skip();
+        return null;
+    }
+  }
+
+  /** Moves past the next term without allocating or recursing. */
+  skip(): void {
+    for (let pending = 1; pending > 0; pending--) {
+      const tag = this.#uint(1);
+      if (tag === TAG.smallAtom || tag === TAG.smallLatin1Atom) this.#advance(this.#uint(1));
+      else if (tag === TAG.smallTuple) pending += this.#uint(1);
+      else if (tag === TAG.map) pending += 2 * this.#uint(4);
+      else if (tag === TAG.list) pending += this.#uint(4) + 1;
+      else if (tag === TAG.tuple) pending += this.#uint(4);
+      else this.#advance(this.#remainingBytes(tag));
+    }
+  }
+
+  #remainingBytes(tag: number): number {
+    switch (tag) {
+      case TAG.bigInteger:
+        return this.#uint(1) + 1;
+      case TAG.pid:
+      case TAG.reference: {
+        const idBytes = tag === TAG.pid ? 12 : 4 + 4 * this.#uint(2);
+        const nodeTag = this.#uint(1);
+        return this.#uint(nodeTag === TAG.atom || nodeTag === TAG.latin1Atom ? 2 : 1) + idBytes;
+      }
+      case TAG.atom:
+      case TAG.latin1Atom:
+      case TAG.byteList:
+        return this.#uint(2);
+      case TAG.binary:
+        return this.#uint(4);
+      case TAG.nil:
+        return 0;
+      case TAG.byte:
+        return 1;
+      case TAG.integer:
+        return 4;
+      case TAG.float:
+        return 8;
+      default:
+        throw new RaftFormatError('a term has an unsupported type');
+    }
+  }
+
+  #repeat<T>(countBytes: number, read: () => T): T[] {
+    const count = this.#uint(countBytes);
+    this.#elements += count;
+    if (this.#elements > MAX_ELEMENTS)
+      throw new RaftFormatError('a term has over 10 million elements');
+    const items: T[] = [];
+    while (items.length < count) items.push(read());
+    return items;
+  }
+
+  #text(lengthBytes: number, encoding: BufferEncoding): string {
+    return this.#bytes.toString(encoding, this.#advance(this.#uint(lengthBytes)), this.#at);
+  }
+
+  #uint(bytes: number): number {
+    const at = this.#advance(bytes);
+    return bytes === 1 ? (this.#bytes[at] as number) : this.#bytes.readUIntBE(at, bytes);
+  }
+
+  /** Returns the position before the move. */
+  #advance(bytes: number): number {
+    const start = this.#at;
+    if (start + bytes > this.#bytes.length) throw new RaftFormatError('a term is truncated');
+    this.#at += bytes;
+    return start;
+  }
+}
+
+/** Bytes after the term are ignored, because snapshots can be padded. */
+export function decodeTerm(bytes: Buffer): Term {
+  return new TermReader(bytes).read();
+}
