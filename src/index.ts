@@ -90,3 +90,6 @@ export type {
 } from './operations/repair/repair-result.js';
 export type { Repair, RepairOptions } from './library/repair.js';
 export { repair } from './library/repair.js';
+export type { RaftRange, RaftSegment, RaftTopic } from './control-plane/raft/topics.js';
+export type { RaftGroup, RaftMetadata } from './engine/raft/read-raft.js';
+export { readRaftMetadata } from './library/raft-metadata.js';

@@ -48,12 +48,24 @@ export function warnOfVolatileQuarantine(
   );
 }
 
+/** Printed even with --quiet. */
+export function warnOfLegalHold({ output }: Context, topic: string): void {
+  output.error(
+    `warning: topic ${topic} is under legal hold. Check that changing its files is permitted, and keep the quarantine`,
+  );
+}
+
 /** Connects repair and settle events to the CLI's warnings, progress line and signal handling. */
 export function listenerFor(
   context: Context,
   options: RunnerOptions,
 ): RepairListener & SettleListener {
+  const heldTopics = new Set<string>();
   return {
+    legalHold: (topic) => {
+      if (!heldTopics.has(topic)) warnOfLegalHold(context, topic);
+      heldTopics.add(topic);
+    },
     onInterrupt: context.onInterrupt,
     locked: context.onInterrupt,
     unseen: (processes) => warnOfUncheckedProcesses(context, processes),

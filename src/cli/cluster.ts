@@ -11,6 +11,7 @@ const FILE_OPTIONS = {
   node: { flag: '--node', textsOf: nodesOf },
   inventory: { flag: '--inventory', textsOf: ({ inventories }: ClusterFile) => inventories },
   metadata: { flag: '--metadata', textsOf: ({ metadata }: ClusterFile) => metadata },
+  raDir: { flag: '--ra-dir', textsOf: ({ raDirs }: ClusterFile) => raDirs },
   quarantine: {
     flag: '--quarantine',
     textsOf: ({ quarantine }: ClusterFile) => (quarantine === null ? [] : [quarantine]),
@@ -66,6 +67,7 @@ export async function applyCluster(context: Context, command: Command): Promise<
 
 /** `MALACHI_CLUSTER` applies to every command, but `explain` needs it only for a segment name. */
 function needsClusterFile(command: Command): boolean {
+  if (command.getOptionValue('url') !== undefined) return false;
   if (command.getOptionValueSource('cluster') !== 'env' || command.name() !== 'explain')
     return true;
   return command.args.length === 1 && parseSegmentName(itemAt(command.args, 0)) !== null;
@@ -78,15 +80,18 @@ function needsClusterFile(command: Command): boolean {
 function isOverridden(command: Command, name: FileOption): boolean {
   const isOnCommandLine = (key: string): boolean => command.getOptionValueSource(key) === 'cli';
   if (name === 'inventory' && isOnCommandLine('plan')) return true;
+  if (name === 'metadata' || name === 'raDir')
+    return ['metadata', 'raDir', 'url'].some(isOnCommandLine);
   return name === 'node' || name === 'inventory'
-    ? isOnCommandLine('node') || isOnCommandLine('inventory') || hasDirectory(command)
+    ? isOnCommandLine('node') ||
+        isOnCommandLine('inventory') ||
+        directoryOperand(command) !== undefined
     : isOnCommandLine(name);
 }
 
-/** Whether a directory argument was given (`diagnose DIR`). */
-function hasDirectory({ registeredArguments, args }: Command): boolean {
-  const at = registeredArguments.findIndex((argument) => argument.name() === 'dir');
-  return at >= 0 && args[at] !== undefined;
+/** The directory argument, as in `diagnose DIR`. */
+export function directoryOperand({ registeredArguments, args }: Command): string | undefined {
+  return args[registeredArguments.findIndex((argument) => argument.name() === 'dir')];
 }
 
 function nodesOf({ nodes }: ClusterFile): string[] {
@@ -102,6 +107,7 @@ function resolvePaths(cluster: ClusterFile, directory: string): ClusterFile {
     nodes: new Map([...nodes].map(([node, root]) => [node, resolve(root)])),
     inventories: inventories.map(resolve),
     metadata: metadata.map(resolve),
+    raDirs: cluster.raDirs.map(resolve),
     quarantine: quarantine === null ? null : resolve(quarantine),
   };
 }

@@ -16,7 +16,7 @@ import type { ClusterOptions } from './options/nodes.js';
 
 type ConfirmOptions = OutputOptions &
   ApplyOptions &
-  Partial<QuarantineOptions & Pick<ClusterOptions, 'nodes'>>;
+  Partial<QuarantineOptions & Pick<ClusterOptions, 'nodes' | 'metadata'>>;
 
 /** A command that modifies files and can preview its changes. */
 interface PlannedRun<End> {
@@ -86,6 +86,8 @@ async function confirm<End>(
   process.stderr.write('\n');
   if (!(await ask(command.question(command.changes(plan), plan))))
     throw new RefusedError('EDECLINED', 'nothing was changed');
+  const { forgetRaftMetadata } = await import('../engine/cluster/metadata.js');
+  if (options.metadata) forgetRaftMetadata(options.metadata);
 }
 
 /** On interrupt, warns that files may have changed. Returns a function that cancels the warning. */

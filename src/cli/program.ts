@@ -4,7 +4,7 @@ import { sumOf } from '../basics/lists.js';
 import { InvalidInputError } from '../errors.js';
 import { nearest } from '../policy/common/nearest.js';
 import { safeText } from '../output/safe-text.js';
-import { applyCluster } from './cluster.js';
+import { applyCluster, directoryOperand } from './cluster.js';
 import { commandGroups, commandTable, HELP_GROUP } from './command-table.js';
 import { ToolkitCommand } from './command.js';
 import { statOf, type Context } from './context.js';
@@ -15,7 +15,7 @@ import { packageVersion } from './version.js';
 
 /** Shown first, for an on-call engineer who has never used the tool. */
 const HELP_INTRO = `Start here to find problems and get recovery steps (changes nothing):
-  malachi diagnose --node NAME=LOG_DIR --node NAME=LOG_DIR --metadata FILE
+  malachi diagnose DIR    # DIR contains the volumes of the stopped nodes
 `;
 
 /** Commands that need every other command to be loaded. */
@@ -52,6 +52,9 @@ async function assemble(context: Context, names: readonly string[]): Promise<Com
       );
       boundHeap(sumOf(documents, ({ size }) => size));
       nameDocuments(context, command.opts<Partial<OutputOptions>>());
+      if (!command.getOptionValue('raDir') || !command.getOptionValue('metadata')) return;
+      const { chooseMetadataSource } = await import('./raft/metadata-source.js');
+      chooseMetadataSource(context, command, directoryOperand(command));
     });
   program.on('option:version', () => {
     // Replaces commander's version(), which would require reading package.json on every run.

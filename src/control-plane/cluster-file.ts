@@ -11,12 +11,13 @@ export interface ClusterFile {
   readonly nodes: ReadonlyMap<string, string>;
   readonly inventories: readonly string[];
   readonly metadata: readonly string[];
+  readonly raDirs: readonly string[];
   readonly quarantine: string | null;
   /** The Malachi release that the nodes run. */
   readonly release: string | null;
 }
 
-const KEYS = ['schema', 'nodes', 'inventories', 'metadata', 'quarantine', 'release'];
+const KEYS = ['schema', 'nodes', 'inventories', 'metadata', 'ra_dirs', 'quarantine', 'release'];
 
 /**
  * Parses a cluster file, which lists log directories, inventories, metadata and the quarantine.
@@ -49,6 +50,7 @@ export function readClusterFile({ name, text }: SourceText): ClusterFile {
     nodes,
     inventories: pathsOf(root, 'inventories'),
     metadata: pathsOf(root, 'metadata'),
+    raDirs: pathsOf(root, 'ra_dirs'),
     release: root.has('release') ? root.field('release').text('a release such as "0.28"') : null,
     quarantine: root.has('quarantine') ? root.field('quarantine').text('a path') : null,
   };

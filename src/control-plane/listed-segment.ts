@@ -1,6 +1,16 @@
 import type { SegmentId } from '../format/layout/names.js';
 
-interface SegmentFacts extends SegmentId {
+/** Facts that only the Raft state records. Each is absent if it does not apply. */
+export interface RaftFacts {
+  /** Why this entry may differ after a restart. No command changes such a segment. */
+  readonly uncertain?: string;
+  /** Records below this offset were purged. */
+  readonly logicalStart?: bigint;
+  readonly legalHold?: true;
+  readonly format?: 'batch';
+}
+
+interface SegmentFacts extends SegmentId, RaftFacts {
   /** The segment's directory name, `<topic>-r<range>-s<segment>`. */
   readonly name: string;
   readonly startOffset: bigint;

@@ -22,6 +22,8 @@ export interface Snapshot {
   readonly unowned?: ReturnType<typeof unownedOffsets>;
   /** Set for the output of `compare`, which lists only some segments of a topic. */
   readonly isExcerpt?: boolean;
+  /** Read directly from a majority of the Raft members, so it cannot be stale. */
+  readonly isCurrent?: boolean;
 }
 
 export interface SourceText<Text = string> {
@@ -80,14 +82,14 @@ function merge(entries: Map<string, PlacedSegment>, segment: PlacedSegment): voi
   const existing = entries.get(name);
   if (!existing) {
     entries.set(name, segment);
-  } else if (!isSame(existing.entry, segment.entry)) {
+  } else if (!isSameSegment(existing.entry, segment.entry)) {
     throw new InvalidInputError(
       `${segment.place.toString()}: expected consistent metadata for ${name}, found a conflict with ${existing.place.toString()}`,
     );
   }
 }
 
-function isSame(a: ListedSegment, b: ListedSegment): boolean {
+export function isSameSegment(a: ListedSegment, b: ListedSegment): boolean {
   if (a.startOffset !== b.startOffset || a.replicaSet.join('/') !== b.replicaSet.join('/')) {
     return false;
   }

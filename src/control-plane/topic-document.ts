@@ -29,7 +29,16 @@ export function topicDocuments(
 }
 
 function segmentDocument(entry: ListedSegment): object {
-  const { segment: seq, state, startOffset, primary, replicaSet } = entry;
+  const { segment: seq, state, startOffset, primary, replicaSet, uncertain } = entry;
   const { length, byteSize } = entry.state === 'sealed' ? entry : { length: null, byteSize: null };
-  return { seq, state, startOffset, length, byteSize, primary, replicaSet };
+  return {
+    seq,
+    state,
+    startOffset,
+    length,
+    byteSize,
+    primary,
+    replicaSet,
+    ...(uncertain && { uncertain }),
+  };
 }

@@ -2,7 +2,7 @@ import { MAX_U64 } from '../basics/bigints.js';
 import { isTopicName, segmentName } from '../format/layout/names.js';
 import { isNodeName } from './copy-key.js';
 import type { JsonNode, JsonLocation } from './json-node.js';
-import type { ActiveSegment, ForeignSegment, ListedSegment } from './listed-segment.js';
+import type { ActiveSegment, ForeignSegment, ListedSegment, RaftFacts } from './listed-segment.js';
 
 /** A segment and its location in the source document, for error messages. */
 export interface PlacedSegment {
@@ -40,8 +40,20 @@ function readTopic(node: JsonNode, parsed: ParsedTopics, replicaSets: ReplicaSet
   const labels = new Set<string>();
   for (const range of node.field('ranges').elements('an array of ranges')) {
     const rangeSeq = readSeq(range.object('a range, an object'));
+    const logicalStart = range.has('logical_start')
+      ? range.field('logical_start').nullable((start) => start.u64())
+      : null;
+    const legalHold = Boolean(node.field('legal_hold').value);
     for (const segment of range.field('segments').elements('an array of segments')) {
-      readSegment(segment, { topic, rangeSeq, seen: labels, answers: parsed, replicaSets });
+      readSegment(segment, {
+        topic,
+        rangeSeq,
+        logicalStart,
+        legalHold,
+        seen: labels,
+        answers: parsed,
+        replicaSets,
+      });
     }
   }
 }
@@ -49,6 +61,8 @@ function readTopic(node: JsonNode, parsed: ParsedTopics, replicaSets: ReplicaSet
 interface SegmentContext {
   readonly topic: string;
   readonly rangeSeq: bigint | null;
+  readonly logicalStart: bigint | null;
+  readonly legalHold: boolean;
   /** Segment names seen so far in this response. */
   readonly seen: Set<string>;
   readonly answers: ParsedTopics;
@@ -84,7 +98,21 @@ function readSegment(node: JsonNode, context: SegmentContext): void {
     primary,
     replicaSet,
   };
-  answers.segments.push({ entry: entryOf(facts, seal), place: node.placed });
+  const entry = Object.assign(entryOf(facts, seal), readRaftFacts(node, startOffset, context));
+  answers.segments.push({ entry, place: node.placed });
+}
+
+function readRaftFacts(
+  node: JsonNode,
+  startOffset: bigint,
+  { logicalStart, legalHold }: SegmentContext,
+): RaftFacts {
+  return {
+    ...(node.has('uncertain') && { uncertain: node.field('uncertain').text('a reason') }),
+    ...(logicalStart !== null && logicalStart > startOffset && { logicalStart }),
+    ...(legalHold && { legalHold }),
+    ...(node.field('format').value === 'batch' && { format: 'batch' }),
+  };
 }
 
 /** Avoids object spread, which uses 50% more memory. There may be a million segments. */

@@ -9,7 +9,7 @@ import type { Disk, FileStat, HeldAnswer } from './disk.js';
  */
 
 /** The name in the server's deployment templates, and the server's default name. */
-const RAFT_DIRECTORY_NAMES = ['ra', 'malachi_ra'];
+export const RAFT_DIRECTORY_NAMES = ['ra', 'malachi_ra'];
 const WAL_SUFFIX = '.wal';
 
 /** Lists the possible Raft directories. If `root` is a symbolic link, both of its ends count. */

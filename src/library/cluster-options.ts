@@ -13,7 +13,7 @@ export type OneOrMore = string | readonly string[];
 export interface ClusterOptions {
   /** Log directories, keyed by the node names used in the metadata. */
   readonly nodes?: Readonly<Record<string, string>>;
-  /** Files written by `malachi metadata`. Required to determine whether a copy is complete. */
+  /** Metadata files or Raft directories. Required to determine whether a copy is complete. */
   readonly metadata?: OneOrMore;
   /** Only these segments; all by default. */
   readonly segments?: OneOrMore;

@@ -23,12 +23,14 @@ import {
   type ValuesOf,
 } from '../options/kinds.js';
 import { parseSeconds } from '../options/parsers.js';
+import { RA_DIRS } from '../options/nodes.js';
 
 /** Time limit per response, generous enough for a large cluster on a slow link. */
 const RESPONSE_TIMEOUT_MS = 600_000;
 
 const OPTIONS = {
-  url: requiredOption('--url <url>', "a node's dashboard, http://HOST:4041"),
+  raDirs: RA_DIRS,
+  url: textOption('--url <url>', "a node's dashboard, http://HOST:4041"),
   ...ACCESS_OPTIONS,
   topics: listOption('--topic <name>', 'fetch only this topic', String),
   nodeName: textOption(
@@ -52,19 +54,22 @@ const OPTIONS = {
 type Options = ValuesOf<typeof OPTIONS>;
 
 export const metadataCommand: CommandSpec<typeof OPTIONS> = {
-  summary: 'fetch cluster metadata from a running node',
+  summary: 'save cluster metadata from stopped or running nodes',
   description:
-    'Fetches the control plane metadata of all topics from one running node and saves it for ' +
-    'use with --metadata. The node is not changed.',
+    'Saves the control plane metadata of all topics for use with --metadata. Reads it from the ' +
+    'Raft directories of stopped nodes (--ra-dir) or from one running node (--url). No node is changed.',
   options: OPTIONS,
   notes: [
+    'Give --ra-dir once for each node. Segments that depend on an entry that is not known to be ' +
+      'committed are marked uncertain in the file, and no command changes them.',
     'Use the dashboard URL of any running node; all nodes have the same metadata. Proxy URLs ' +
       'with https:// or a path also work. If the node requires a login and none is given, ' +
       'malachi prompts for one on a terminal. The viewer role is sufficient.',
-    'The file is replaced atomically, and only if every topic was fetched. Nodes with several ' +
+    'With --url, the file is replaced only if every topic was fetched. Nodes with several ' +
       'data shards (MALACHI_DATA_SHARDS) report only the topics of the first shard.',
   ],
   examples: [
+    '$ malachi metadata --ra-dir /mnt/n1/ra --ra-dir /mnt/n2/ra --out metadata.json',
     '$ malachi metadata --url http://n1:4041 --out metadata.json',
     '$ malachi metadata --url http://n1:4041 --user kit \\',
     '    --password-file /etc/malachi/kit.password --out metadata.json',
@@ -73,7 +78,7 @@ export const metadataCommand: CommandSpec<typeof OPTIONS> = {
   ],
   exitCodes: {
     0: 'every topic is in the file',
-    1: 'a topic could not be fetched, or there are no topics; the file is unchanged',
+    1: 'a topic could not be fetched, or there are no topics; the file is unchanged. With --ra-dir: an entry is uncertain or a member is corrupt',
     2: 'invalid input, a rejected login (not retried), or the URL is not a Malachi dashboard',
     3: 'the node is unreachable or not ready, or the file cannot be written',
     4: '--out is inside a log directory',
@@ -82,6 +87,11 @@ export const metadataCommand: CommandSpec<typeof OPTIONS> = {
 };
 
 async function runMetadata(context: Context, options: Options): Promise<void> {
+  if ((options.url === null) === (options.raDirs.length === 0))
+    throw new InvalidInputError(
+      'expected either --ra-dir DIR or --url URL (see: malachi help metadata)',
+    );
+  if (options.url === null) return readFromRaft(context, options);
   const url = checkedUrl(options.url);
   const access = await readCredentials(context, options);
   if (options.every !== null)
@@ -93,6 +103,19 @@ async function runMetadata(context: Context, options: Options): Promise<void> {
     if (login === null) throw error;
     await printSummary(context, options, await fetchAndSave(context, options, url, login));
   }
+}
+
+async function readFromRaft(context: Context, options: Options): Promise<void> {
+  if (options.every !== null) throw new InvalidInputError('--every: requires --url');
+  const { saveRaftMetadata } = await import('../../operations/metadata/save-raft-metadata.js');
+  const { renderRaftMetadata } = await import('../../output/metadata/metadata-page.js');
+  const result = await saveRaftMetadata(context.disk, {
+    ...options,
+    onInterrupt: context.onInterrupt,
+  });
+  if (result.uncertainties.length > 0) context.raise(1);
+  await printResult(context, options, completeResult(result, renderRaftMetadata));
+  reportProblems(context, result.errors);
 }
 
 /** Fetches the metadata and replaces the output file if every topic was fetched. */

@@ -15,7 +15,7 @@ import {
   listOption,
   type ValuesOf,
 } from '../options/kinds.js';
-import { METADATA, NODES, TRUST_METADATA } from '../options/nodes.js';
+import { METADATA, RA_DIRS, NODES, TRUST_METADATA } from '../options/nodes.js';
 import { integerParser, parseOffset } from '../options/parsers.js';
 import { confirmAndRun } from '../confirm-and-run.js';
 
@@ -25,6 +25,7 @@ const OPTIONS = {
   ...RUNNER_OPTIONS,
   nodes: NODES,
   metadata: METADATA,
+  raDirs: RA_DIRS,
   trustMetadata: TRUST_METADATA,
   segments: listOption('--segment <name>', 'repair only this segment', String),
   donors: listOption(

@@ -16,6 +16,12 @@ export const METADATA = listOption(
   String,
 );
 
+export const RA_DIRS = listOption(
+  '--ra-dir <dir>',
+  "read the metadata from a stopped node's Raft directory",
+  String,
+);
+
 export const TRUST_METADATA = listOption(
   '--trust-metadata <segment>',
   'change this segment even if its metadata looks stale',
@@ -31,6 +37,7 @@ export const CLUSTER_OPTIONS = {
     String,
   ),
   metadata: METADATA,
+  raDirs: RA_DIRS,
 };
 export type ClusterOptions = ValuesOf<typeof CLUSTER_OPTIONS>;
 

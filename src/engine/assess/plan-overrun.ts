@@ -22,6 +22,8 @@ import { requireOneCluster } from '../cluster/one-cluster.js';
 import type { Problem } from '../runtime/problem.js';
 import type { Progress } from '../runtime/progress.js';
 import { ANY_FORMAT, measureRoot } from '../inventory/take-inventory.js';
+import { refusalText } from '../../policy/metadata/staleness.js';
+import { metadataProblem } from '../cluster/cluster-files.js';
 
 export interface PlanInputs extends RootOptions {
   /** Paths of metadata snapshots. */
@@ -81,7 +83,11 @@ export function planMeasured(
   inputs: PlanInputs,
 ): PlanAnswer {
   const failedCopies = new Set(inputs.failed.map(renderCopyKey));
-  return { ...planOverrun(snapshot, supplied, { ...inputs, failed: failedCopies }), errors };
+  const plan = planOverrun(snapshot, supplied, { ...inputs, failed: failedCopies });
+  const refusals = plan.skipped.flatMap(({ segment, reason }) =>
+    reason === 'uncertain' ? metadataProblem(segment, refusalText(segment, reason)) : [],
+  );
+  return { ...plan, errors: [...errors, ...refusals] };
 }
 
 /** Loads the metadata and measures every copy. Throws the same errors as `planFromInputs`. */

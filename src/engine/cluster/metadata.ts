@@ -4,20 +4,52 @@ import { topicsOf } from '../../control-plane/topic-texts.js';
 import type { Disk } from '../../disk/disk.js';
 import { readSmallFile } from '../../disk/file-source.js';
 import { InvalidInputError, StorageError, isMissing } from '../../errors.js';
+import { topicJson } from '../../control-plane/raft/topic-json.js';
+import { isRaftDirectory } from '../raft/raft-sources.js';
+import { readRaft, type RaftMetadata } from '../raft/read-raft.js';
 
 const NO_TEXT_FILE = new Set(['EISDIR', 'ENOTREG', 'EFBIG']);
 
 /**
- * Reads metadata snapshots from files.
+ * Reads metadata snapshots from files and Raft directories.
  *
  * @throws InvalidInputError if a file is missing, is not valid text or is not a snapshot.
  */
 export function readMetadata(disk: Disk, paths: readonly string[]): Snapshot {
-  return readSnapshot(textsOf(disk, paths));
+  const raft = raftMetadataOf(disk, paths);
+  if (raft?.groups.length === 0) {
+    const reason = raft.faults[0]?.message ?? 'no Raft group stores topics';
+    throw new InvalidInputError(`cannot read the metadata from the Raft state: ${reason}`, 'ERAFT');
+  }
+  const snapshot = readSnapshot(textsOf(disk, paths, raft));
+  if (!raft) return snapshot;
+  return {
+    ...snapshot,
+    nodes: new Set([...snapshot.nodes, ...raft.groups.flatMap(({ voters }) => voters)]),
+    isCurrent: raft.groups.every(({ hasMajority }) => hasMajority),
+  };
+}
+
+/** One command asks several times with the same array, and a replay can take seconds. */
+const replays = new WeakMap<readonly string[], RaftMetadata>();
+
+/** Replays the Raft directories among the paths; `null` if there are none. */
+export function raftMetadataOf(disk: Disk, paths: readonly string[]): RaftMetadata | null {
+  const directories = paths.filter((path) => isRaftDirectory(disk, path));
+  if (directories.length === 0) return null;
+  const raft = replays.get(paths) ?? readRaft(disk, directories);
+  replays.set(paths, raft);
+  return raft;
+}
+
+/** Call after waiting for the operator, because a node may have run in the meantime. */
+export function forgetRaftMetadata(paths: readonly string[]): void {
+  replays.delete(paths);
 }
 
 /** Returns the earliest fetch time of any topic in Unix milliseconds; `null` if one is unknown. */
 export function metadataTakenAt(disk: Disk, path: string): bigint | null {
+  if (isRaftDirectory(disk, path)) return null;
   let oldest = Infinity;
   for (const topic of topicsOf(path, readBytes(disk, path))) {
     const time = Number(topic.field('taken_at').value);
@@ -27,8 +59,16 @@ export function metadataTakenAt(disk: Disk, path: string): bigint | null {
   return oldest === Infinity ? null : BigInt(oldest);
 }
 
-function* textsOf(disk: Disk, paths: readonly string[]): Generator<SourceText<Uint8Array>> {
-  for (const path of paths) yield { name: path, text: readBytes(disk, path) };
+function* textsOf(
+  disk: Disk,
+  paths: readonly string[],
+  raft: RaftMetadata | null,
+): Generator<SourceText<string | Uint8Array>> {
+  for (const path of paths)
+    if (!raft || !isRaftDirectory(disk, path)) yield { name: path, text: readBytes(disk, path) };
+  if (raft)
+    for (const topic of raft.topics)
+      yield { name: `Raft state of ${topic.name}`, text: topicJson(topic) };
 }
 
 /** Reads a user-supplied text file. @throws InvalidInputError if it is missing or is not text. */

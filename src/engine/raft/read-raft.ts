@@ -86,9 +86,8 @@ export function readRaft(disk: Disk, paths: readonly string[]): RaftMetadata {
         'ENOENT',
       );
     orFault(path, faults, () => {
-      const nodeDirectories = raftNodeDirectories(disk, path);
-      if (nodeDirectories.length === 0) faults.push(faultAt(path, 'contains no Raft state'));
-      for (const directory of nodeDirectories) directories.set(disk.realPath(directory), directory);
+      for (const directory of raftNodeDirectories(disk, path))
+        directories.set(disk.realPath(directory), directory);
     });
   }
   const members = [...directories.values()].flatMap(

@@ -24,6 +24,7 @@ export function metadataGuard(
   snapshot: Snapshot | null,
   nodes: readonly NodeToRepair[],
   { segments: selected, trustMetadata: trusted = [] }: GuardOptions,
+  onLegalHold?: (topic: string) => void,
 ): MetadataGuard {
   if (!snapshot) return (_, plan) => reportOutOfSync(plan);
   const listings = new Map(
@@ -38,6 +39,12 @@ export function metadataGuard(
         `${segment} is not in the metadata and was not checked. Refresh the metadata with "malachi metadata"`,
       );
     }
+    const entry = snapshot.byName.get(segment) ?? null;
+    const skip = (reason: string): PlannedSegment => {
+      const copies = task.copies.map((copy) => ({ ...copy, skipped: reason }));
+      return planOf({ ...task, copies }, entry, { ok: true, value: EMPTY_SEGMENT_PLAN });
+    };
+    if (entry && check.isLeftover(segment)) return skip('all of its records were purged');
     const isIntact =
       plan.copyPlans.every((mend) => mend === null) &&
       plan.segment.copies.every(({ outcome }) => outcome === 'whole' || outcome === 'skipped');
@@ -45,13 +52,15 @@ export function metadataGuard(
     const sizes = agree
       ? task.copies.flatMap(({ cachedListing: early }) => early?.bytes ?? [])
       : [];
-    const doubt = isIntact || trusted.includes(segment) ? null : check.stalenessOf(segment, sizes);
+    const isTrusted = trusted.includes(segment) && !entry?.uncertain;
+    const doubt = isIntact || isTrusted ? null : check.stalenessOf(segment, sizes);
     // Naming a segment and supplying its backup is an explicit request to restore it.
     const isRestore = task.donors.length > 0 && selected.includes(segment);
-    if (doubt === null || (doubt === 'expired' && isRestore)) return plan;
-    const copies = task.copies.map((copy) => ({ ...copy, skipped: 'the metadata may be stale' }));
-    const entry = snapshot.byName.get(segment) ?? null;
-    const skipped = planOf({ ...task, copies }, entry, { ok: true, value: EMPTY_SEGMENT_PLAN });
+    if (doubt === null || (doubt === 'expired' && isRestore)) {
+      if (entry?.legalHold && plan.copyPlans.some(Boolean)) onLegalHold?.(entry.topic);
+      return plan;
+    }
+    const skipped = skip('the metadata may be stale');
     const problems = [...plan.problems, ...plan.segment.copies.flatMap(({ error }) => error ?? [])];
     return withProblem({ ...skipped, problems }, refusalText(segment, doubt));
   };

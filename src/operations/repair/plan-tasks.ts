@@ -106,7 +106,10 @@ function taskOf(
     donors: donors.filter((donor) => donor.segment === segment),
     prefer,
     remaking,
-    ...(entry && remaking.fillLost && { defaultFormat: neighbourFormat(disk, entry, listings) }),
+    ...(entry &&
+      remaking.fillLost && {
+        defaultFormat: entry.format ?? neighbourFormat(disk, entry, listings),
+      }),
     out: out === null ? null : { logRoot: out, directory: join(out, segment) },
   };
 }

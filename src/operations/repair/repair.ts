@@ -74,6 +74,8 @@ export interface RepairRequest {
 
 /** Callbacks and services supplied by the caller. */
 export interface RepairListener {
+  /** Called before a topic under legal hold is changed. */
+  readonly legalHold?: (topic: string) => void;
   /** Registers cleanup to run on interruption. Returns a function that unregisters the cleanup. */
   readonly onInterrupt: OnInterrupt;
   /** Reports processes whose open files could not be inspected. */
@@ -142,7 +144,7 @@ export async function* repairStream(
           )
         : freshTasks;
     const needs = new RepairCounter(emptyRoots(disk, nodes));
-    const guard = metadataGuard(disk, snapshot, listedNodes, request);
+    const guard = metadataGuard(disk, snapshot, listedNodes, request, listener.legalHold);
     const planStream = planSegments(disk, tasks, snapshot, guard, needs, listener.runner);
     const isWritten = changes || out !== null;
     const results = isWritten

@@ -23,6 +23,7 @@ export async function guardWork(
   work: SettleWork,
   gates: Iterable<NodeAccess>,
   trusted: readonly string[] = [],
+  onLegalHold?: (topic: string) => void,
 ): Promise<SettleWork> {
   const listings = new Map<string, RootListing>();
   for (const { node, realRoot, readable } of gates) {
@@ -32,13 +33,15 @@ export async function guardWork(
   const check = work.metadata && new MetadataCheck(work.metadata, files);
   const planned = new Map(work.plannedSeals.map((context) => [context.segment, context]));
   const doubtAbout = ({ segment, seal }: CopyToSeal): StalenessReason | null => {
-    if (trusted.includes(segment)) return null;
+    if (trusted.includes(segment) && !work.metadata?.byName.get(segment)?.uncertain) return null;
     if (check) return check.stalenessOf(segment);
     const context = planned.get(segment);
     return context ? checkSeal(seal, context, files.copiesOf) : null;
   };
   const items = work.items.map((item) => {
     const doubt = item.obstacle ? null : doubtAbout(item.copy);
+    const entry = work.metadata?.byName.get(item.copy.segment);
+    if (entry?.legalHold) onLegalHold?.(entry.topic);
     if (doubt === null) return item;
     return {
       ...item,

@@ -57,6 +57,8 @@ export interface SettleResult extends PlanFindings, BatchCounts {
 
 /** Callbacks and services supplied by the caller. */
 export interface SettleListener {
+  /** Called before a topic under legal hold is changed. */
+  readonly legalHold?: (topic: string) => void;
   /** Called once the locks are acquired. Call `release` before the process exits. */
   locked(release: () => void): void;
   /** Reports processes whose open files could not be inspected. */
@@ -99,7 +101,13 @@ export async function settle(
             progress: listener.progress,
           })
         : await workFromPlan(disk, request.plan, inputs.metadata, openedGates.gates);
-    const work = await guardWork(disk, planned, openedGates.gates.values(), request.trustMetadata);
+    const work = await guardWork(
+      disk,
+      planned,
+      openedGates.gates.values(),
+      request.trustMetadata,
+      listener.legalHold,
+    );
     const results = await sealAll(disk, work, { ...request, quarantine }, listener);
 
     const errors = [...work.errors];

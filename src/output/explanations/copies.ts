@@ -133,6 +133,13 @@ export const SKIP_TERMS = {
       'Supply the other nodes with --node or --inventory, or add --partial to plan the ' +
       'available replicas.',
   },
+  uncertain: {
+    term: 'uncertain',
+    aliases: ['uncommitted', 'unknown_rules', 'ambiguous'],
+    summary: 'the Raft state does not prove the metadata of this segment',
+    what: 'Its entry is not known to be committed, or the server may have applied the log differently. No command changes such a segment.',
+    next: 'Supply the Raft directories of all nodes. If it is still uncertain, follow the steps of "malachi diagnose".',
+  },
   under_replicated: {
     term: 'under_replicated',
     summary: 'the segment has fewer replicas than it should',

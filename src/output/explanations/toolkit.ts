@@ -198,6 +198,11 @@ export const errorCodes: ExplanationGroup = {
       'Refresh it with "malachi metadata". If it is current, add --trust-metadata SEGMENT.',
     ),
     code(
+      'ERAFT',
+      'a file in a Raft directory is corrupt, unreadable or unsupported',
+      'The metadata is read from another member if one is intact. The node itself may refuse to start.',
+    ),
+    code(
       'EINSIDE',
       'the path is inside a log directory',
       'Nodes delete unknown entries there. Choose another path.',

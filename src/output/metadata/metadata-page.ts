@@ -4,10 +4,15 @@ import { commandWithOptions } from '../command-line.js';
 import type { RunView } from '../page.js';
 import { rfc3339 } from '../../basics/timestamp.js';
 import { paragraphs, suggestCommand } from '../prose.js';
-import { count, sentenceList } from '../words.js';
+import { count, firstOf, sentenceList } from '../words.js';
+import { raftWarnings } from '../../engine/raft/raft-sources.js';
+import type { RaftMetadataResult } from '../../operations/metadata/save-raft-metadata.js';
 
 /** Limit for text output. JSON output lists every name. */
 const SHOWN_NAMES = 10;
+
+const SHARDS_NOTE =
+  "With multiple data shards (MALACHI_DATA_SHARDS), nodes report only the first shard's topics.";
 
 /** Text output of `metadata`. */
 export function renderMetadata(result: MetadataResult, { call, style }: RunView): string {
@@ -15,7 +20,12 @@ export function renderMetadata(result: MetadataResult, { call, style }: RunView)
   const segments = sumOf(topics, (topic) => topic.segments);
   const total = `${count(topics.length, 'topic')} with ${count(segments, 'segment')}`;
   const lines = written
-    ? [`Written: ${out}, ${total}.`, `Fetched from ${url}${timeOf(result)}.`, ...remarks(result)]
+    ? [
+        `Written: ${out}, ${total}.`,
+        `Fetched from ${url}${timeOf(result)}.`,
+        ...remarks(result),
+        SHARDS_NOTE,
+      ]
     : [
         `Not written: ${out}. ${topics.length === 0 ? 'No topic' : `Only ${total}`} could be fetched.`,
       ];
@@ -28,7 +38,26 @@ export function renderMetadata(result: MetadataResult, { call, style }: RunView)
   );
 }
 
-function remarks({ keptAside: oldFile, processNames }: MetadataResult): string[] {
+/** Text output of `metadata --ra-dir`. */
+export function renderRaftMetadata(result: RaftMetadataResult, { style }: RunView): string {
+  const { out, written, topics, groups, uncertainSegments } = result;
+  if (!written) return paragraphs([`Not written: ${out}. No Raft member is intact.`], style);
+  const segments = sumOf(topics, (topic) => topic.segments);
+  const names = firstOf(uncertainSegments, SHOWN_NAMES, (rest) => `${rest} more`);
+  const lines = [
+    `Written: ${out}, ${count(topics.length, 'topic')} with ${count(segments, 'segment')}.`,
+    ...groups.map(
+      ({ name, replayed, lastIndex, committedIndex }) =>
+        `Group ${name}: replayed from ${replayed}, ${committedIndex} of ${lastIndex} entries known to be committed.`,
+    ),
+    ...raftWarnings(result),
+    ...(names.length > 0 ? [`No command will change these segments: ${sentenceList(names)}.`] : []),
+    ...remarks(result),
+  ];
+  return paragraphs(lines, style);
+}
+
+function remarks({ keptAside: oldFile, processNames }: Omit<MetadataResult, 'url'>): string[] {
   const lines: string[] = [];
   if (oldFile) {
     const topics = sentenceList(oldFile.topics.slice(0, SHOWN_NAMES));
@@ -43,9 +72,6 @@ function remarks({ keptAside: oldFile, processNames }: MetadataResult): string[]
       `This standalone node reports its name as ${sentenceList(processNames)}. Fetch the metadata again with --node-name NAME, using the name that you pass to --node.`,
     );
   }
-  lines.push(
-    "With multiple data shards (MALACHI_DATA_SHARDS), nodes report only the first shard's topics.",
-  );
   return lines;
 }
 

@@ -4,6 +4,8 @@ export interface GivenOption {
   readonly value?: string;
   /** The `--cluster` file that supplied the option, if it was not on the command line. */
   readonly cluster?: string;
+  /** The flag to print instead; `null` for a default that the next command will find again. */
+  readonly spelling?: string | null;
 }
 
 /** A parsed command invocation. */
@@ -18,7 +20,9 @@ export function commandArgv({ name, operands = [], options = [] }: CommandCall):
   const files = new Set(options.flatMap(({ cluster }) => cluster ?? []));
   const ownOptions = options.filter(({ cluster }) => cluster === undefined);
   const clusterOptions = [...files].map((value) => ({ flag: '--cluster', value }));
-  const words = [...clusterOptions, ...ownOptions].flatMap(({ flag, value }: GivenOption) => {
+  const words = [...clusterOptions, ...ownOptions].flatMap((option: GivenOption) => {
+    const { spelling: flag = option.flag, value } = option;
+    if (flag === null) return [];
     if (value === undefined) return [flag];
     return value.startsWith('-') ? [`${flag}=${value}`] : [flag, value];
   });

@@ -40,7 +40,7 @@ export class MetadataCheck {
       const range = rangeKey(entry);
       if (isComplete && !this.#oldest.has(range)) {
         this.#oldest.set(range, entry);
-        isPrefix = true;
+        isPrefix = snapshot.isCurrent !== true;
       }
       this.#newest.set(range, entry).set(entry.topic, entry);
       if (entry.state === 'sealed' && entry.length === 0n) continue;
@@ -65,6 +65,7 @@ export class MetadataCheck {
   stalenessOf(segment: string, agreeingSizes: readonly number[] = []): StalenessReason | null {
     const entry = this.#snapshot.byName.get(segment);
     if (!entry) return null;
+    if (entry.uncertain) return 'uncertain';
     if (entry.state === 'active')
       return this.#advanced.has(rangeKey(entry)) || this.#advanced.has(entry.topic)
         ? 'rolled'
@@ -89,6 +90,7 @@ export class MetadataCheck {
    * must be on disk: otherwise the range may have expired completely and restarted at segment 0.
    */
   isLeftover(segment: string): boolean {
+    if (isPurged(this.#snapshot.byName.get(segment))) return true;
     const id = parseSegmentName(segment);
     const oldest = id && this.#oldest.get(rangeKey(id));
     if (!oldest || id.segment >= oldest.segment) return false;
@@ -99,6 +101,12 @@ export class MetadataCheck {
     const missing = this.#files.missingOn(name).filter((node) => replicaSet.includes(node));
     return missing.length * 2 > replicaSet.length;
   }
+}
+
+/** Whether every record is below the range's purge point. The nodes delete such a segment. */
+function isPurged(entry: ListedSegment | undefined): boolean {
+  if (entry?.state !== 'sealed' || entry.uncertain || entry.legalHold) return false;
+  return entry.logicalStart !== undefined && entry.logicalStart >= entry.startOffset + entry.length;
 }
 
 function rangeKey({ topic, range }: SegmentId): string {

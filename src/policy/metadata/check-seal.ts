@@ -18,11 +18,11 @@ const CLOCK_SKEW_MS = 60_000n;
 
 export function sealContextOf(
   { name, sealedAt = null }: SealedSegment,
-  { unowned, byName }: Snapshot,
+  { unowned, byName, isCurrent }: Snapshot,
 ): SealContext {
   // An excerpt of the metadata omits segments, so only a gap before the direct successor counts.
   const gapFollows = unowned?.has(name) === true && byName.has(successorOf(name));
-  return { segment: name, sealedAt, gapFollows };
+  return { segment: name, sealedAt: isCurrent ? null : sealedAt, gapFollows };
 }
 
 /** Checks whether it is safe to truncate or rewrite the copies of a segment to fit this seal. */

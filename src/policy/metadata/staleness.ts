@@ -1,5 +1,5 @@
 /** Why the metadata entry of a segment may be stale. */
-export type StalenessReason = 'rolled' | 'expired' | 'reused' | 'unowned';
+export type StalenessReason = 'rolled' | 'expired' | 'reused' | 'unowned' | 'uncertain';
 
 export const TRUST_FLAG = '--trust-metadata';
 
@@ -10,11 +10,14 @@ export const STALENESS_TEXT: Readonly<Record<StalenessReason, string>> = {
     'may have expired since the metadata was saved (oldest in the range, and missing on most or all replicas)',
   reused:
     'may have been deleted and recreated since the metadata was saved (the first record is newer than the seal)',
+  uncertain: 'may be recorded differently after a restart (the Raft state is uncertain)',
   unowned:
     'may have a wrong sealed length (the metadata assigns the following offsets to no segment)',
 };
 
 export function refusalText(segment: string, reason: StalenessReason): string {
+  if (reason === 'uncertain')
+    return `${segment} ${STALENESS_TEXT.uncertain}, so it is not changed. Run "malachi diagnose" with the Raft directories of all nodes`;
   return (
     `${segment} ${STALENESS_TEXT[reason]}. Refresh the metadata with "malachi metadata". ` +
     `If the metadata is current, add ${TRUST_FLAG} ${segment}`

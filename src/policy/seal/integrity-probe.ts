@@ -16,6 +16,7 @@ export interface MeasuredAgainstSeal extends CopyKey {
  * Why a copy was not compared with its seal:
  *
  * - `active`: the segment has no sealed length yet
+ * - `uncertain`: the seal may not be committed
  * - `under_replicated`: the replica set is smaller than the replication factor
  * - `replica_not_supplied`: the node was not supplied
  * - `unreadable`: the copy may exist but could not be measured
@@ -24,7 +25,7 @@ export interface MeasuredAgainstSeal extends CopyKey {
  * Unless `partial` is set, an unsupplied or unreadable replica also defers the other replicas.
  */
 export type ProbeSkipReason =
-  'active' | 'under_replicated' | 'replica_not_supplied' | 'unreadable' | 'failed';
+  'active' | 'uncertain' | 'under_replicated' | 'replica_not_supplied' | 'unreadable' | 'failed';
 
 export interface ProbeSkip {
   readonly segment: ListedSegment;
@@ -68,6 +69,7 @@ export function probeIntegrity(
   const probe = new Probe(nodes, options);
   for (const segment of snapshot.segments) {
     if (segment.state === 'active') probe.skip(segment, null, 'active');
+    else if (segment.uncertain) probe.skip(segment, null, 'uncertain');
     else if (replicationFactor !== null && segment.replicaSet.length < replicationFactor)
       probe.skip(segment, null, 'under_replicated');
     else probe.measure(segment);

@@ -1,0 +1,91 @@
+/*
+ * Chooses where a command gets its metadata. Operations take one list of paths, each a metadata file
+ * or a Raft directory, so this module replaces the value of --metadata when the Raft state is used.
+ */
+import type { Command } from 'commander';
+import { larger } from '../../basics/bigints.js';
+import { sentenceList } from '../../basics/counting.js';
+import { metadataTakenAt, raftMetadataOf, readMetadata } from '../../engine/cluster/metadata.js';
+import type { NodeRoot } from '../../engine/cluster/nodes.js';
+import {
+  findRaftDirectories,
+  isRaftDirectory,
+  raftWarnings,
+} from '../../engine/raft/raft-sources.js';
+import { InvalidInputError } from '../../errors.js';
+import type { GivenOption } from '../../policy/common/command-call.js';
+import { newerSource, type NewerSource } from '../../policy/metadata/compare-age.js';
+import type { Context } from '../context.js';
+
+interface SourceOptions {
+  readonly metadata: readonly string[];
+  readonly raDir: readonly string[];
+  readonly node?: readonly NodeRoot[];
+  readonly inventory?: readonly string[];
+  readonly plan?: string;
+}
+
+const COMPARISON: Readonly<Record<Exclude<NewerSource, 'neither'>, string>> = {
+  raft: 'The Raft state on disk is newer than the metadata file.',
+  file: 'The metadata file is newer than the Raft state on disk.',
+  unknown:
+    'The metadata file and the Raft state on disk differ, and it is not known which is newer.',
+};
+
+export function chooseMetadataSource(context: Context, command: Command, directory?: string): void {
+  const { disk, output } = context;
+  const { metadata, raDir, node = [], inventory = [], plan } = command.opts<SourceOptions>();
+  const isExplicit = raDir.length > 0;
+  if (isExplicit && inventory.length > 0) {
+    throw new InvalidInputError(
+      '--ra-dir: cannot be combined with --inventory, because each host needs the metadata as a file. Save it with "malachi metadata --ra-dir DIR --out FILE"',
+    );
+  }
+  const invalid = raDir.find((path) => !isRaftDirectory(disk, path));
+  if (invalid !== undefined)
+    throw new InvalidInputError(
+      `--ra-dir ${invalid}: expected a readable Raft directory, found no Raft state`,
+    );
+  if (!isExplicit && (inventory.length > 0 || plan !== undefined)) return;
+  const paths = isExplicit ? raDir : findRaftDirectories(disk, node, directory);
+  const raft = raftMetadataOf(disk, paths);
+  if (!raft) return;
+  if (raft.groups.length === 0 && !isExplicit) {
+    for (const { message } of raft.faults) output.note(`Cannot use the Raft state: ${message}`);
+    return;
+  }
+  if (metadata.length > 0) {
+    const changes = raft.groups.flatMap(({ changedAt }) => changedAt ?? []);
+    const newer = newerSource(readMetadata(disk, metadata), readMetadata(disk, paths), {
+      file: metadataTakenAt(disk, String(metadata[0])),
+      raft: changes.length > 0 ? changes.reduce(larger) : null,
+    });
+    const usesFile = !isExplicit || newer !== 'raft';
+    const action = usesFile
+      ? ` Using the file.${newer === 'file' ? '' : ' Omit --metadata to use the Raft state.'}`
+      : '';
+    if (newer !== 'neither') output.note(COMPARISON[newer] + action);
+    if (usesFile) return;
+  }
+  output.note(`Using the metadata in the Raft state at ${sentenceList(paths)}.`);
+  for (const line of raftWarnings(raft)) output.note(line);
+  // diagnose and report list the faults in their results.
+  if (!['diagnose', 'report'].includes(command.name()))
+    for (const { message } of raft.faults) output.note(`Warning: ${message}`);
+  command.setOptionValue('metadata', paths);
+  const { options = [] } = context.call;
+  const sources: readonly GivenOption[] = isExplicit
+    ? options.filter(({ flag }) => flag === '--ra-dir')
+    : paths.map((value) => ({ flag: '--ra-dir', value }));
+  context.call = {
+    ...context.call,
+    options: [
+      ...options.filter(({ flag }) => flag !== '--metadata' && flag !== '--ra-dir'),
+      ...sources.map((option) => ({
+        ...option,
+        flag: '--metadata',
+        spelling: isExplicit ? '--ra-dir' : null,
+      })),
+    ],
+  };
+}

@@ -1,0 +1,61 @@
+import { basename, join } from 'node:path';
+import type { Disk } from '../../disk/disk.js';
+import { RAFT_DIRECTORY_NAMES } from '../../disk/raft-wal.js';
+import { isStorageError, orNull } from '../../errors.js';
+import type { NodeRoot } from '../cluster/nodes.js';
+import { directoriesIn, looksLikeLogRoot } from '../copies/roots-below.js';
+import type { Problem } from '../runtime/problem.js';
+import { raftNodeDirectories, type RaftMetadata } from './read-raft.js';
+
+/** Whether a path is a Raft directory, or the directory of one node in it. */
+export function isRaftDirectory(disk: Disk, path: string): boolean {
+  return nodeDirectoriesAt(disk, path).length > 0;
+}
+
+function nodeDirectoriesAt(disk: Disk, path: string): string[] {
+  const list = () =>
+    raftNodeDirectories(disk, path).filter((one) => disk.someNames(one, 1).length > 0);
+  return orNull(list, isStorageError) ?? [];
+}
+
+/**
+ * Finds `ra/<node>` beside each node's log directory.
+ *
+ * @param directory a log directory, a volume or a directory of volumes to search as well.
+ */
+export function findRaftDirectories(
+  disk: Disk,
+  nodes: readonly NodeRoot[],
+  directory?: string,
+): string[] {
+  const on = (volume: string): string[] =>
+    RAFT_DIRECTORY_NAMES.flatMap((name) => nodeDirectoriesAt(disk, join(volume, name)));
+  const named = nodes.flatMap(({ node, root }) =>
+    on(join(root, '..')).filter((path) => basename(path) === node),
+  );
+  if (directory === undefined) return named;
+  const volumes = looksLikeLogRoot(disk, directory)
+    ? [join(directory, '..')]
+    : [directory, ...(orNull(() => directoriesIn(disk, directory), isStorageError) ?? [])];
+  return [...named, ...volumes.flatMap(on)];
+}
+
+export function faultProblems({ faults }: RaftMetadata): Problem[] {
+  return faults.map((fault) => ({ ...fault, code: 'ERAFT', exitCode: 1 }));
+}
+
+/** Describes what limits the result, one sentence per line. */
+export function raftWarnings({
+  groups,
+  uncertainties,
+}: Pick<RaftMetadata, 'groups' | 'uncertainties'>): string[] {
+  const minority = groups.find(({ hasMajority }) => !hasMajority);
+  return [
+    ...uncertainties.map(({ group, message }) => `Uncertain in group ${group}: ${message}.`),
+    ...(minority
+      ? [
+          `Only ${minority.intact.length} of ${minority.voters.length} members of group ${minority.name} could be used, so the metadata may be out of date. Add the other nodes' Raft directories.`,
+        ]
+      : []),
+  ];
+}

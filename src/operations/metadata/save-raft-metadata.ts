@@ -1,0 +1,80 @@
+import { topicText } from '../../control-plane/node-api/topic-text.js';
+import { topicJson } from '../../control-plane/raft/topic-json.js';
+import type { RaftTopic } from '../../control-plane/raft/topics.js';
+import type { Disk } from '../../disk/disk.js';
+import { checkOutputPlace } from '../../engine/output-files/output-place.js';
+import { faultProblems } from '../../engine/raft/raft-sources.js';
+import { readRaft, type RaftMetadata } from '../../engine/raft/read-raft.js';
+import type { OnInterrupt } from '../../engine/runtime/interrupt.js';
+import { InvalidInputError } from '../../errors.js';
+import type { MetadataResult } from './save-metadata.js';
+import { writeMetadata } from './write-metadata.js';
+
+export interface RaftMetadataResult
+  extends Omit<MetadataResult, 'url'>, Pick<RaftMetadata, 'groups' | 'uncertainties'> {
+  readonly raDirs: readonly string[];
+  readonly uncertainSegments: readonly string[];
+}
+
+export interface RaftSaveRequest {
+  readonly raDirs: readonly string[];
+  /** Empty for all topics. */
+  readonly topics: readonly string[];
+  readonly out: string;
+  readonly onInterrupt?: OnInterrupt;
+}
+
+/**
+ * Reads the metadata from Raft directories, and writes it if any member can be replayed.
+ *
+ * @throws InvalidInputError if the directories contain no metadata group or lack a selected topic.
+ */
+export async function saveRaftMetadata(
+  disk: Disk,
+  { raDirs, topics: selection, out, onInterrupt }: RaftSaveRequest,
+): Promise<RaftMetadataResult> {
+  const raft = readRaft(disk, raDirs);
+  const { groups, uncertainties } = raft;
+  const logRoots = raDirs.map((path) => disk.realPath(path));
+  const place = checkOutputPlace(disk, out, { logRoots, replace: true });
+  const written = groups.length > 0;
+  const unknownName = selection.find((name) => !raft.topics.some((topic) => topic.name === name));
+  if (written && unknownName !== undefined)
+    throw new InvalidInputError(`--topic ${unknownName}: expected a topic in the Raft state`);
+  if (!written && raft.faults.length === 0)
+    throw new InvalidInputError(
+      `${raDirs.join(', ')}: expected a Raft group that stores topics, found none`,
+    );
+  const topics = raft.topics.filter(
+    ({ name }) => selection.length === 0 || selection.includes(name),
+  );
+  const takenAt = Date.now();
+  const texts = topics.map((topic) =>
+    topicText(topic.name, {
+      source: `Raft state of ${topic.name}`,
+      body: Buffer.from(topicJson(topic)),
+      takenAt,
+      nodeName: null,
+    }),
+  );
+  return {
+    raDirs,
+    out,
+    written,
+    topics: texts.map(({ name, segments }) => ({ name, segments, takenAt })),
+    groups,
+    uncertainties,
+    uncertainSegments: topics.flatMap(uncertainSegmentsOf),
+    processNames: [],
+    keptAside: written ? await writeMetadata(disk, place, texts, takenAt, onInterrupt) : null,
+    errors: faultProblems(raft),
+  };
+}
+
+function uncertainSegmentsOf({ name, ranges }: RaftTopic): string[] {
+  return ranges.flatMap((range) =>
+    range.segments.flatMap(({ seq, uncertain }) =>
+      uncertain ? `${name}-r${range.seq ?? '?'}-s${seq ?? '?'}` : [],
+    ),
+  );
+}
