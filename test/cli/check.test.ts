@@ -19,7 +19,7 @@ interface Answer {
   summary: Record<string, number>;
 }
 
-/** A directory of cases: name to the content of its case.json. */
+/** Creates a directory of cases from a map of case name to case.json content. */
 function casesOf(cases: Record<string, unknown>): string {
   const directory = tempDirectory();
   for (const [name, content] of Object.entries(cases)) {
@@ -38,7 +38,7 @@ const checkJson = (...args: string[]) => {
   return { ...run, answer: parseAnswer<Answer>(run.stdout) };
 };
 
-test("the project's own cases pass, and change nothing", () => {
+test('passes the bundled cases without modifying the fixtures', () => {
   const before = treeState(fixtures);
   const { status, stdout, stderr } = malachi(['check', join(fixtures, 'cases')]);
   expect(stdout).toMatch(/^\d+ cases: \d+ passed\.\n$/);
@@ -46,7 +46,7 @@ test("the project's own cases pass, and change nothing", () => {
   expect(treeState(fixtures)).toEqual(before);
 });
 
-test("the project's own cases are what the schema of a case describes", () => {
+test('the bundled cases match the case schema', () => {
   const names = readdirSync(join(fixtures, 'cases'), { recursive: true, encoding: 'utf8' });
   const files = names.filter((name) => name.endsWith('case.json'));
   expect(files.length).toBeGreaterThan(20);
@@ -57,14 +57,14 @@ test("the project's own cases are what the schema of a case describes", () => {
 });
 
 describe('exit codes', () => {
-  test('0: every case passed', () => {
+  test('exits 0 if every case passes', () => {
     const { status, answer } = checkJson(casesOf({ a: right, 'deep/down/b': right }));
     expect(status).toBe(0);
     expect(answer.cases.map(({ name }) => name)).toEqual(['a', 'deep/down/b']);
     expect(answer.summary).toEqual({ cases: 2, passed: 2, failed: 0, invalid: 0 });
   });
 
-  test('1: a failed case, with pointer, expected and found', () => {
+  test('exits 1 and reports the pointer, expected value and actual value of a mismatch', () => {
     const wrong = { ...right, exit: 0, json: { summary: { torn: 2, files: 1 }, none: 1 } };
     const directory = casesOf({ right, wrong });
     const { status, answer } = checkJson(directory);
@@ -88,7 +88,7 @@ describe('exit codes', () => {
     );
   });
 
-  test('1: an answer that is no JSON', () => {
+  test('exits 1 if the output is not JSON', () => {
     const text = { ...right, args: ['inspect', torn] };
     const { status, answer } = checkJson(casesOf({ text }));
     expect(status).toBe(1);
@@ -104,7 +104,7 @@ describe('exit codes', () => {
     ['a way out of the copy', { args: ['recover', '../x'], exit: 0 }, '/args/1: expected a path'],
     ['a node outside', { args: ['settle', '--node', 'a=/x'], exit: 0 }, '/args/2: expected a path'],
     ['a copy of nothing', { ...right, copy: ['x'], args: ['inspect', 'x'] }, '/copy: no such path'],
-  ])('2: %s, while the others are run', (_, invalid, message) => {
+  ])('exits 2 for a case with %s and runs the remaining cases', (_, invalid, message) => {
     const { status, stderr, answer } = checkJson(casesOf({ invalid, right }));
     expect(status).toBe(2);
     expect(stderr).toContain(message);
@@ -113,7 +113,7 @@ describe('exit codes', () => {
     expect(answer.errors[0]?.message).toContain(message);
   });
 
-  test('2: no directory, no case, no case by this filter', () => {
+  test('exits 2 if the directory is missing, empty or has no matching case', () => {
     for (const args of [
       ['/no/such'],
       [tempDirectory()],
@@ -125,7 +125,7 @@ describe('exit codes', () => {
     }
   });
 
-  test('4: a report over a file that is none', () => {
+  test('exits 4 rather than overwrite a file that is not a report', () => {
     const directory = casesOf({ right });
     const report = join(directory, 'right', 'case.json');
     const before = readFileSync(report, 'utf8');
@@ -135,7 +135,7 @@ describe('exit codes', () => {
     expect(readFileSync(report, 'utf8')).toBe(before);
   });
 
-  test('3: a case that cannot be read, while the others are run', () => {
+  test('exits 3 for an unreadable case and runs the remaining cases', () => {
     const directory = casesOf({ right });
     mkdirSync(join(directory, 'odd', 'case.json'), { recursive: true });
     const { status, answer } = checkJson(directory);
@@ -145,12 +145,12 @@ describe('exit codes', () => {
   });
 });
 
-test('a filter chooses cases by a part of their name', () => {
+test('--filter selects cases by substring', () => {
   const { answer } = checkJson(casesOf({ 'a/one': right, 'b/two': right }), '--filter', 'b/');
   expect(answer.cases.map(({ name }) => name)).toEqual(['b/two']);
 });
 
-test('integers past 2^53 are held against each other with all their digits', () => {
+test('compares integers above 2^53 exactly', () => {
   const past = join(goldenRoot, 'base-offset-past-2-53');
   const asking = (digits: string): string =>
     `{"args":["inspect","--json",${JSON.stringify(past)}],"exit":0,"json":{"files":[{"next_offset":${digits}}]}}`;
@@ -163,7 +163,7 @@ test('integers past 2^53 are held against each other with all their digits', () 
   expect(stdout).toContain('"expected": 9007199254740999,\n          "found": 9007199254740998');
 });
 
-test('a command that can write runs in a copy that is gone afterwards', () => {
+test('runs a writing command in a temporary copy and removes the copy', () => {
   const directory = casesOf({
     outer: { args: ['check', 'cases', '--junit', 'report.xml'], exit: 0, copy: ['../inner/cases'] },
     'inner/cases/right': right,
@@ -177,12 +177,12 @@ test('a command that can write runs in a copy that is gone afterwards', () => {
   expect(readdirSync(temporary)).toEqual([]);
 });
 
-test('cases that run themselves come to an end', () => {
+test('terminates when a case runs itself recursively', () => {
   const directory = casesOf({ 'a/b': { args: ['check', '.'], exit: 0 } });
   expect(malachi(['check', directory]).status).toBe(1);
 });
 
-test('a hostile case is invalid, and the others are run', () => {
+test('rejects cases with NUL bytes or excessive nesting and runs the remaining cases', () => {
   const deep = `{"args":["inspect"],"exit":2,"json":${'['.repeat(50_000)}${']'.repeat(50_000)}}`;
   const directory = casesOf({ nul: { args: ['inspect', 'a\0b'], exit: 2 }, deep, right });
   const { status, answer } = checkJson(directory);
@@ -197,7 +197,7 @@ test('a hostile case is invalid, and the others are run', () => {
 describe('the JUnit report', () => {
   const wrong = { ...right, json: { files: [{ path: '<\u0001"&\ud800>' }] } };
 
-  test('is XML that says what the answer says, and is replaced by the next run', () => {
+  test('is well-formed, matches the results and is replaced by the next run', () => {
     const directory = casesOf({ right, wrong, broken: '{' });
     const report = join(tempDirectory(), 'report.xml');
     expect(malachi(['check', directory, '--junit', report]).status).toBe(2);
@@ -218,7 +218,7 @@ describe('the JUnit report', () => {
   });
 });
 
-/** Whether every element is closed where it should be, and no bare `<` or `&` stands in the text. */
+/** Checks that tags are balanced and that the text contains no unescaped `<` or `&`. */
 function tagsBalance(xml: string): boolean {
   const open: string[] = [];
   const body = xml.replace(/^<\?xml [^?]*\?>/, '');
@@ -234,13 +234,13 @@ function tagsBalance(xml: string): boolean {
   return open.length === 0 && !rest.includes('<') && !/&(?!(amp|lt|gt|quot);)/.test(xml);
 }
 
-test('a copy of a golden case is not in the way of its original', () => {
+test('passes a case that inspects a copy of a golden fixture', () => {
   const copy = tempCopy(torn);
   expect(malachi(['check', casesOf({ a: { args: ['inspect', copy], exit: 1 } })]).status).toBe(0);
 });
 
-test.runIf(process.platform === 'linux')('3, in one line, where no process can be started', () => {
-  // Each run of Node has some files open for itself: the first limit under which it gets as far as the case.
+test.runIf(process.platform === 'linux')('exits 3 if it cannot spawn a process', () => {
+  // Node needs some descriptors itself. Try several limits to find one at which only spawn fails.
   const cases = casesOf({ a: right });
   const runs = [19, 20, 21, 22, 23, 24, 26].map((limit) => {
     const line = `ulimit -n ${limit}; exec "$@"`;

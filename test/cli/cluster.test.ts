@@ -26,7 +26,7 @@ beforeEach(() => {
   writeFileSync(join(cwd, 'etc/cluster.json'), JSON.stringify(cluster));
 });
 
-test('every command that takes what it names takes the file', async () => {
+test('every command that accepts --node also accepts --cluster', async () => {
   const context = new Context(nodeDisk, new Output(process.stdout, process.stderr));
   const { commands } = await buildFullProgram(context);
   const taking = commands.filter(({ options }) => options.some(({ long }) => long === '--cluster'));
@@ -38,7 +38,7 @@ test('every command that takes what it names takes the file', async () => {
   }
 });
 
-test('it stands for the options, and what is proposed names it again', () => {
+test('the cluster file replaces options and is repeated in suggested commands', () => {
   const named = malachi(['settle', '--cluster', 'etc/cluster.json'], { cwd });
   const line = '  malachi settle --cluster etc/cluster.json --apply\n';
   expect(named.stdout).toContain(line);
@@ -50,7 +50,7 @@ test('it stands for the options, and what is proposed names it again', () => {
   expect(malachi(['settle'], { cwd, environment: { MALACHI_CLUSTER: '' } }).status).toBe(2);
 });
 
-test('options win over it', () => {
+test('command-line options override the cluster file', () => {
   const args = ['inventory', '--cluster', 'etc/cluster.json', '--node', 'malachi@n9=n2'];
   const { stdout } = malachi(args, { cwd });
   const { nodes: found } = JSON.parse(stdout) as { nodes: { node: string }[] };
@@ -59,19 +59,19 @@ test('options win over it', () => {
   expect([diagnosed.status, diagnosed.stderr]).toEqual([1, expect.stringMatching(/^Nodes are /)]);
 });
 
-test('a variable that names no file keeps no word from being explained', () => {
+test('explains a term even if MALACHI_CLUSTER points to a missing file', () => {
   const environment = { MALACHI_CLUSTER: 'nope.json' };
   expect(malachi(['explain', 'torn'], { cwd, environment }).status).toBe(0);
   expect(malachi(['explain', 'orders-r0-s4'], { cwd, environment }).stderr).toContain('nope.json');
   expect(malachi(['explain', 'torn', '--cluster', 'nope.json'], { cwd }).status).toBe(2);
 });
 
-test('what is cut is kept where it says', () => {
+test('uses the quarantine configured in the cluster file', () => {
   const args = ['settle', '--cluster', 'etc/cluster.json', '--apply'];
   expect(malachi(args, { cwd }).stdout).toContain(`malachi restore ${cwd}/kept/`);
 });
 
-describe('what a file may say', () => {
+describe('cluster file validation', () => {
   const read = (text: string) => readClusterFile({ name: 'c.json', text });
 
   test.each([
@@ -83,17 +83,17 @@ describe('what a file may say', () => {
     ['{"nodes":{"a":""}}', 'c.json: /nodes/a: expected the path of a log root, found ""'],
     ['{"metadata":"m.json"}', 'c.json: /metadata: expected an array of paths, found "m.json"'],
     ['{"quarantine":null}', 'c.json: /quarantine: expected a path, found null'],
-  ])('%s is refused, by the schema too', (text, told) => {
+  ])('the parser and the schema both reject %s', (text, told) => {
     expect(() => read(text)).toThrow(told);
     expect(faultsBy('cluster', JSON.parse(text))).not.toEqual([]);
   });
 
-  test('a node that stands twice is refused, wherever else it is', () => {
+  test('rejects a duplicate node name', () => {
     const text = '{"nodes":{"n1":"a","n2":"b","n1":"c"}}';
     expect(() => read(text)).toThrow('c.json: expected every key once, found "n1" twice');
   });
 
-  test('the file above is right by the schema', () => {
+  test('the parser and the schema both accept a valid file', () => {
     const text = readFileSync(join(cwd, 'etc/cluster.json'), 'utf8');
     expect(faultsBy('cluster', JSON.parse(text))).toEqual([]);
     expect(read(text).quarantine).toBe('../kept');

@@ -10,7 +10,7 @@ import { threeNodes as inputs, type Diagnosis } from '../helpers/cli/diagnosing.
 
 type Answer = Diagnosis & { summary: { segments: bigint; healthy: bigint } };
 
-test('an incident: what each copy needs, and the steps', () => {
+test('reports the action each copy needs and the recovery steps', () => {
   const args = ['diagnose', '--json', ...inputs, '--metadata', 'metadata.json'];
   const { status, stdout } = malachi(args, { cwd: join(fixtures, 'incident') });
   expect(status).toBe(1);
@@ -35,7 +35,7 @@ test('an incident: what each copy needs, and the steps', () => {
   expect(summary.is_healthy).toBe(false);
 });
 
-test('nodes on other hosts, from their inventories: the same copies, and what to run on which host', () => {
+test('finds the same copy states from inventories and assigns steps to hosts', () => {
   const cwd = join(fixtures, 'incident');
   const directory = tempDirectory();
   const inventories = ['n1', 'n2', 'n3'].flatMap((node) => {
@@ -77,7 +77,7 @@ test('nodes on other hosts, from their inventories: the same copies, and what to
   ]);
 });
 
-test('a copy that the metadata does not list, and rot behind an end: each gets what it needs, and no other', () => {
+test('reports an unlisted copy and suggests --drop-rot only for rot after the sealed end', () => {
   const cwd = tempCopy(join(fixtures, 'incident'));
   cpSync(join(cwd, 'n1', 'orders-r0-s0'), join(cwd, 'n1', 'extra-r0-s0'), { recursive: true });
   const settling = (): string[] => {
@@ -86,7 +86,7 @@ test('a copy that the metadata does not list, and rot behind an end: each gets w
     expect(steps[0]).toMatchObject({ kind: 'metadata', nodes: ['malachi@n1'] });
     return steps.flatMap(({ kind, commands }) => (kind === 'settle' ? commands : []));
   };
-  // One of the copies to settle has a torn tail, and that is cut anyway.
+  // One of these copies has a torn tail, which settle truncates without --drop-rot.
   expect(settling()).toEqual([expect.not.stringContaining('--drop-rot')]);
   const log = join(cwd, 'n1', 'orders-r0-s0', '00000000000000000000.log');
   appendFileSync(log, 'no record starts like this, and it is no torn one either');
@@ -96,7 +96,7 @@ test('a copy that the metadata does not list, and rot behind an end: each gets w
   ]);
 });
 
-test('a record that no copy has: what was kept lies in no log root, and other sources come before a start', () => {
+test('backs up unrecoverable segments outside log directories and tries healing before a start', () => {
   const cwd = tempCopy(join(fixtures, 'three-nodes'));
   for (const node of ['n2', 'n3']) {
     const log = join(cwd, node, 'bills-r0-s0', '00000000000000000000.log');
@@ -129,7 +129,7 @@ test('a record that no copy has: what was kept lies in no log root, and other so
   expect(alone.stdout).toContain('21 records are whole in no copy that was given.');
 });
 
-test('filling saves what a start would cost; what was kept before one stays, and gives them back', () => {
+test('prevents loss on restart with a placeholder and offers earlier backups as donors', () => {
   const cwd = tempCopy(join(fixtures, 'three-nodes'));
   const directories = ['n1', 'n2', 'n3'].map((node) => join(cwd, node, 'bills-r0-s2'));
   for (const directory of directories) {
@@ -137,7 +137,7 @@ test('filling saves what a start would cost; what was kept before one stays, and
     for (const marker of [join(directory, 'SEALED'), `${stem}.sealed`, `${stem}.idx`])
       rmSync(marker);
     const bytes = readFileSync(`${stem}.log`);
-    // The length of record 53: whole ones stand behind it, which a node does not see.
+    // Corrupt the length of record 53, which hides the intact records after it from the node.
     bytes.writeUInt8(bytes.readUInt8(218) ^ 16, 218);
     writeFileSync(`${stem}.log`, bytes);
   }
@@ -169,7 +169,7 @@ test('filling saves what a start would cost; what was kept before one stays, and
   }
 });
 
-test('a damaged last record of a log that goes on comes from the copy that has it', () => {
+test('repairs the corrupt last record of an active segment from an intact replica', () => {
   const cwd = tempCopy(join(fixtures, 'incident'));
   const [segment, log] = ['orders-r0-s7', '00000000000000000180.log'];
   const whole = readFileSync(join(cwd, 'n1', segment, log));
@@ -201,7 +201,7 @@ test('a damaged last record of a log that goes on comes from the copy that has i
   const { steps } = parseAnswer<Answer>(malachi(args, { cwd }).stdout);
   expect(steps.map(({ kind }) => kind)).toEqual(['repair', 'settle', 'start', 'seal', 'check']);
   const commands = steps[0]?.commands ?? [];
-  // All copies are levelled, whoever has most.
+  // The resync needs no preferred node, whichever copy is longest.
   expect(commands.join()).not.toContain(' --prefer ');
   for (const line of commands) {
     malachi([...line.split(' ').slice(1), '--yes'], { cwd });
@@ -209,7 +209,7 @@ test('a damaged last record of a log that goes on comes from the copy that has i
   expect(readFileSync(join(cwd, 'n1', segment, log)).equals(whole)).toBe(true);
 });
 
-test('a copy that cannot be read is not lost: no record is made up, and no node started', () => {
+test('suggests neither a placeholder nor a start while a copy is unreadable', () => {
   const cwd = tempCopy(join(fixtures, 'three-nodes'));
   const log = '00000000000000000050.log';
   for (const node of ['n1', 'n3']) {
@@ -218,7 +218,7 @@ test('a copy that cannot be read is not lost: no record is made up, and no node 
     bytes.writeUInt8(bytes.readUInt8(256) ^ 1, 256);
     writeFileSync(path, bytes);
   }
-  // Root reads everything but this.
+  // A symlink loop is unreadable even for root.
   rmSync(join(cwd, 'n2', 'bills-r0-s2', log));
   symlinkSync(log, join(cwd, 'n2', 'bills-r0-s2', log));
   const args = ['diagnose', ...inputs, '--metadata', 'metadata.json'];
@@ -231,9 +231,9 @@ test('a copy that cannot be read is not lost: no record is made up, and no node 
   expect(stdout).not.toMatch(/lost/i);
 });
 
-test('what is to be settled is named, and nothing else is cut meanwhile', () => {
+test('restricts settle to named segments so that divergent replicas are not truncated', () => {
   const cwd = tempCopy(join(fixtures, 'incident'));
-  // n1 has another whole version of record 45, and n3 has more than the seal of the same segment.
+  // n1 has a different valid version of record 45, and n3 has an overrun in the same segment.
   const log = join(cwd, 'n1', 'orders-r0-s1', '00000000000000000040.log');
   const bytes = readFileSync(log);
   let at = 0;
@@ -263,7 +263,7 @@ test('what is to be settled is named, and nothing else is cut meanwhile', () => 
   ]);
 });
 
-test('copies that agree, and not with the metadata: nobody is asked to decide between them', () => {
+test('suggests a metadata refresh, not --prefer, if identical copies contradict the metadata', () => {
   const cwd = tempCopy(join(fixtures, 'three-nodes'));
   const text = readFileSync(join(cwd, 'metadata.json'), 'utf8');
   writeFileSync(join(cwd, 'metadata.json'), text.replace(/("byte_size": ?)1080/, '$11081'));

@@ -51,7 +51,7 @@ const kinds: readonly [string, () => string, (path: string) => string[]][] = [
   ['a spec', () => JSON.stringify(spec, null, 2), (path) => ['fixture', path, '--out', 'made']],
 ];
 
-test.each(kinds)('%s is read in every form in which it is saved', (kind, textOf, argsOf) => {
+test.each(kinds)('reads %s in every supported encoding', (kind, textOf, argsOf) => {
   const path = 'document.json';
   const text = textOf();
   const answer = (bytes: Buffer) => {
@@ -67,13 +67,13 @@ test.each(kinds)('%s is read in every form in which it is saved', (kind, textOf,
   }
 });
 
-test.each(Object.entries(encodings))('so is a case: %s', (_, encode) => {
+test.each(Object.entries(encodings))('reads a case encoded as %s', (_, encode) => {
   const path = join(cwd, 'case.json');
   writeFileSync(path, encode(JSON.stringify({ args: ['explain', 'torn'], exit: 0 }, null, 2)));
   expect(readCase(nodeDisk, path).args).toEqual(['explain', 'torn']);
 });
 
-test('a shell’s pattern stands for all of its files, and the directory behind it for itself', () => {
+test('accepts a metadata glob followed by a directory argument', () => {
   const whole = readFileSync(join(cwd, 'metadata.json'), 'utf8');
   const topics = (JSON.parse(whole) as { topics: object[] }).topics;
   mkdirSync(join(cwd, 'topics'));
@@ -88,7 +88,7 @@ test('a shell’s pattern stands for all of its files, and the directory behind 
   expect(many.stdout.replaceAll(command, '')).toBe(plain.stdout.replaceAll(command, ''));
 });
 
-describe('a document that comes through a pipe', () => {
+describe('piped documents', () => {
   const line = `malachi diagnose ${nodes.join(' ')}`;
   const proposed = '--metadata metadata-2.json';
 
@@ -96,7 +96,7 @@ describe('a document that comes through a pipe', () => {
     ['a shell’s own', `${line} --metadata <(cat metadata.json)`],
     ['stdin', `cat metadata.json | ${line} --metadata -`],
     ['stdin from a file', `${line} --metadata - <metadata.json`],
-  ])('%s is proposed again under a name that can be typed', (_, command) => {
+  ])('suggested commands use a file name in place of %s', (_, command) => {
     const { stdout, stderr } = inShell(command, cwd);
     expect(stderr).toContain('What came through a pipe is called metadata-2.json');
     expect(stdout).not.toContain('/dev/');
@@ -105,7 +105,7 @@ describe('a document that comes through a pipe', () => {
   });
 });
 
-test('several inventories in one file are told apart', () => {
+test('rejects a file that contains several inventories', () => {
   const text = malachi(['inventory', ...nodes], { cwd }).stdout;
   writeFileSync(join(cwd, 'two.json'), text + text);
   const { status, stderr } = malachi(['plan-overrun', ...metadata, '--inventory', 'two.json'], {

@@ -16,7 +16,7 @@ import { encodeFrame } from '../../src/format/frame/frame.js';
 
 const golden = (name: string): string => join(goldenRoot, name);
 
-/** A copy of one file with these bytes. */
+/** Creates a segment directory with a single log file. */
 function copyOf(bytes: Uint8Array): string {
   const directory = join(tempDirectory(), 'events-r0-s0');
   writeLog(directory, 0, bytes);
@@ -29,7 +29,7 @@ const offsetsOf = (ndjson: string): number[] =>
     .filter((line) => line !== '')
     .map((line) => parseAnswer<{ offset: number }>(line).offset);
 
-test('a table for people', () => {
+test('prints a table by default', () => {
   const { status, stdout } = malachi(['dump', golden('keys-and-headers')]);
   expect(status).toBe(0);
   expect(stdout.split('\n')).toEqual([
@@ -43,7 +43,7 @@ test('a table for people', () => {
   ]);
 });
 
-test('lines for programs, from an offset, with a limit, and in reverse', () => {
+test('applies --from-offset, --limit and --reverse to NDJSON output', () => {
   const dump = (...args: string[]) =>
     offsetsOf(malachi(['dump', golden('five-records'), '--format', 'ndjson', ...args]).stdout);
   expect(dump()).toEqual([0, 1, 2, 3, 4]);
@@ -54,7 +54,7 @@ test('lines for programs, from an offset, with a limit, and in reverse', () => {
   expect(dump('--from-offset', '18446744073709551615')).toEqual([]);
 });
 
-test('one document with --json, also of nothing', () => {
+test('prints one document with --json, even for an empty file', () => {
   const { status, stdout } = malachi(['dump', golden('five-records'), '--json']);
   expect(status).toBe(0);
   expect(parseAnswer(stdout)).toMatchObject({
@@ -76,7 +76,7 @@ describe('values in a table', () => {
     return (stdout.split('\n')[1] ?? '').slice(56);
   };
 
-  test('as text, JSON on one line, or hex', () => {
+  test('renders values as text, single-line JSON or hex', () => {
     expect(line('plain')).toBe('plain');
     expect(line('{\n  "id": 12345678901234567890,\n  "a": [1.50]\n}')).toBe(
       '{"id":12345678901234567890,"a":[1.50]}',
@@ -89,18 +89,18 @@ describe('values in a table', () => {
     expect(line(Buffer.from([0x61, 0xff]), '--value', 'utf8')).toBe('a\ufffd');
   });
 
-  test('a large one is cut, never in a character, with its length told', () => {
+  test('truncates a large value at a character boundary and shows its length', () => {
     expect(line('é'.repeat(10_000))).toBe(`${'é'.repeat(2048)}… (20,000 bytes)`);
     expect(line(`a${'é'.repeat(10_000)}`)).toBe(`a${'é'.repeat(2047)}… (20,001 bytes)`);
   });
 
-  test('a time that RFC 3339 has no year for is its number', () => {
+  test('prints a timestamp outside the RFC 3339 range as a number', () => {
     const late = encodeFrame({ ...recordAt(0), timestamp: 0xffff_ffff_ffff_ffffn });
     const { stdout } = malachi(['dump', copyOf(late)]);
     expect(stdout).toMatch(/ 0 {2}18446744073709551615 {6}-/);
   });
 
-  test('bytes of records never reach a terminal raw', () => {
+  test('escapes control characters in records', () => {
     const evil = '\u001b[2J\u001b]0;pwned\u0007\r\u009b31m\u202e';
     const headers = [{ key: Buffer.from(evil), value: Buffer.from(evil) }];
     const record = { ...recordAt(0, evil), key: Buffer.from(evil), headers };
@@ -116,7 +116,7 @@ describe('values in a table', () => {
 });
 
 describe('exit codes', () => {
-  test('1: what is readable is shown, and on stderr what is not', () => {
+  test('exits 1, prints the readable records and reports corruption on stderr', () => {
     const { status, stdout, stderr } = malachi(['dump', golden('rot-middle-frame')]);
     expect(status).toBe(1);
     expect(stdout.split('\n')).toHaveLength(4);
@@ -131,7 +131,7 @@ describe('exit codes', () => {
     expect(torn).toMatch(/ not shown\.\n {2}Next: malachi inspect \S+\.log\n$/);
   });
 
-  test('1: a damage between the records of a limit, in both directions', () => {
+  test('exits 1 for corruption within --limit, in either direction', () => {
     const damaged = framesOf(0, 3);
     damaged.fill(1, 44, 60);
     const directory = copyOf(damaged);
@@ -172,13 +172,13 @@ describe('exit codes', () => {
       /2\^64-1/,
     ],
     ['a form that is none', [golden('five-records'), '--value', 'raw'], /base64/],
-  ])('2: %s', (_, args, message) => {
+  ])('exits 2 for %s', (_, args, message) => {
     const { status, stdout, stderr } = malachi(['dump', ...args]);
     expect([status, stdout]).toEqual([2, '']);
     expect(stderr).toMatch(message);
   });
 
-  test('3: a file that cannot be read; the others are shown', () => {
+  test('exits 3 for an unreadable file and prints the other files', () => {
     const directory = copyOf(framesOf(0, 2));
     mkdirSync(join(directory, '00000000000000000002.log'));
     const { status, stdout, stderr } = malachi(['dump', directory, '--format', 'ndjson']);
@@ -187,13 +187,13 @@ describe('exit codes', () => {
     expect(stderr).toContain('is a directory');
   });
 
-  test('3: a full disk', () => {
+  test('exits 3 if the disk is full', () => {
     const { status, stderr } = shell('"$0" "$1" dump "$2" > /dev/full', golden('five-records'));
     expect(status).toBe(3);
     expect(stderr).toContain('ENOSPC');
   });
 
-  test('4: a log root in a newer format, unless that is to be ignored', () => {
+  test('exits 4 for a newer format unless --ignore-format is given', () => {
     const directory = copyOf(framesOf(0, 2));
     writeFileSync(join(directory, '..', 'malachi.format'), 'format=3\n');
     expect(malachi(['dump', directory]).status).toBe(4);
@@ -201,11 +201,11 @@ describe('exit codes', () => {
   });
 });
 
-describe('into a pipe', () => {
+describe('piped output', () => {
   const RECORDS = 30_000;
   const directoryOfMany = (): string => copyOf(framesOf(0, RECORDS, 'v'.repeat(100)));
 
-  test('a slow reader gets everything', () => {
+  test('delivers every record to a slow reader', () => {
     const directory = directoryOfMany();
     const { status, stdout } = shell(
       '"$0" "$1" dump "$2" --format ndjson | (sleep 0.3; cat)',
@@ -215,7 +215,7 @@ describe('into a pipe', () => {
     expect(offsetsOf(stdout)).toEqual(Array.from({ length: RECORDS }, (_, n) => n));
   });
 
-  test('head ends it quietly', () => {
+  test('exits quietly when the reader closes the pipe', () => {
     const script = '"$0" "$1" dump "$2" --format ndjson | head -n 2; echo "${PIPESTATUS[0]}"';
     const { stdout, stderr } = shell(script, directoryOfMany());
     const [first = '', second = '', status] = stdout.split('\n');
@@ -224,7 +224,7 @@ describe('into a pipe', () => {
   });
 });
 
-test('the tree is left as it was', () => {
+test('does not modify its input', () => {
   const root = tempCopy(goldenRoot);
   const before = snapshotTree(root);
   for (const name of ['rot-middle-frame', 'sealed-default-interval', 'index-entry-inside-frame']) {

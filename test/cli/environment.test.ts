@@ -5,7 +5,7 @@ import { createStyle } from '../../src/output/style.js';
 import { bareEnvironment, bin, malachi, parseAnswer } from '../helpers/cli/cli.js';
 import { clusterRoot, metadataPath } from '../helpers/clusters/cluster.js';
 
-test('a working directory that is gone is told in one line', () => {
+test('reports a deleted working directory in one line', () => {
   const settle = `settle --node malachi@n1=${clusterRoot}/n1 --metadata ${metadataPath} --partial`;
   const script = `d=$(mktemp -d) && cd "$d" && rmdir "$d" && "${process.execPath}" "${bin}" ${settle}`;
   const { status, stderr } = spawnSync('bash', ['--norc', '-c', script], {
@@ -21,7 +21,7 @@ test.each([
   [['compare'], 2],
   [['plan-overrun', '--node', 'a=/nowhere'], 2],
   [['explain', 'nothing-of-the-kind'], 2],
-])('%j with --json answers with a document all the same', (args, code) => {
+])('%j prints an error document with --json', (args, code) => {
   const { status, stdout, stderr } = malachi([...args, '--json']);
   expect(status).toBe(code);
   expect(schemaFaults(stdout)).toEqual([]);
@@ -30,7 +30,7 @@ test.each([
   expect(stderr).toContain(error?.message);
 });
 
-test('a terminal that says it has 0 columns is as wide as it needs to be', () => {
+test('treats a terminal that reports 0 columns as unlimited in width', () => {
   const choice = { noColorFlag: false, environment: {}, isTerminal: true };
   expect(createStyle(choice, 0).columns).toBe(Infinity);
   expect(createStyle(choice, 80).columns).toBe(80);

@@ -37,7 +37,7 @@ const LINES: [status: number, args: string[]][] = [
   [4, ['recover', 'n1', 'n3']],
 ];
 
-/** Without what is different in each run: places, times, and where lines are wrapped for these. */
+/** Removes temporary paths, times and line wrapping, which vary between runs. */
 function comparable(text: string): string {
   return text
     .replaceAll(/\/\S*malachi-test-\w+/g, '')
@@ -48,14 +48,14 @@ function comparable(text: string): string {
     .replaceAll(/ in [\d.]+ m?s\b/g, '');
 }
 
-test.each(LINES)('exit code %i in a process of its own: malachi %j', (status, args) => {
+test.each(LINES)('exits %i in a separate process: malachi %j', (status, args) => {
   const [cwd, other] = [tempCopy(join(fixtures, 'incident')), tempCopy(join(fixtures, 'incident'))];
   for (const place of [cwd, other]) {
     mkdirSync(join(place, 'unreadable', LOG), { recursive: true });
   }
   const alone = malachiAlone(args, { cwd });
   expect(alone.status, alone.stderr).toBe(status);
-  // Most tests let one process run many command lines: it makes no difference.
+  // Most tests run many commands in one process. Check that this gives the same output.
   const told = ({ status, stdout, stderr }: Ran) => [
     status,
     comparable(stdout),
@@ -64,7 +64,7 @@ test.each(LINES)('exit code %i in a process of its own: malachi %j', (status, ar
   expect(told(malachi(args, { cwd: other }))).toEqual(told(alone));
 });
 
-test('no command is left out', () => {
+test('the table covers every command', () => {
   expect(new Set(LINES.map(([, [name]]) => name))).toEqual(
     new Set([...Object.keys(commandTable), '--version', 'help', 'nonsense']),
   );

@@ -16,7 +16,7 @@ function run(spec: unknown, ...args: string[]) {
   return { ...answer, directory, names: readdirSync(directory) };
 }
 
-test('0: made, and inspect finds the damage of the spec', () => {
+test('creates a fixture with the specified corruption', () => {
   const step = { step: 'flip', at: { frame: 2, part: 'payload', plus: 30 }, bit: 0 };
   const { status, stdout, directory } = run({ copies: [{ ...five, damage: [step] }] }, '--json');
   expect(status).toBe(0);
@@ -31,7 +31,7 @@ test('0: made, and inspect finds the damage of the spec', () => {
   });
 });
 
-test('0: a table of the files for a person, into an empty directory too', () => {
+test('accepts an empty output directory and lists the created files', () => {
   const out = tempDirectory();
   const spec = join(fixtures, 'specs', 'golden', 'sealed-with-index.json');
   const { status, stdout } = malachi(['fixture', spec, '--out', out]);
@@ -61,7 +61,7 @@ const segment = (over: object): unknown =>
     ],
   });
 
-/** Specs that are wrong by themselves: the shipped schema refuses them too. */
+/** Malformed specs, which the published schema also rejects. */
 const invalid: [string, unknown, string][] = [
   ['no copies', {}, 'spec.json: expected "copies" or a "cluster"'],
   ['both', { copies: [], ...(cluster({}) as object) }, 'expected "copies" or a "cluster"'],
@@ -103,7 +103,7 @@ const invalid: [string, unknown, string][] = [
   ['no state', segment({ state: 'half' }), '/segments/0/state: expected one of active, sealed'],
 ];
 
-/** Specs that nothing can meet; each part of them is as it should be. */
+/** Well-formed specs that cannot be satisfied. */
 const impossible: [string, unknown, string][] = [
   ['a way out', { copies: [{ path: '../x' }] }, '/copies/0/path: expected a path below'],
   [
@@ -202,8 +202,8 @@ const impossible: [string, unknown, string][] = [
 describe.each([
   ['wrong', invalid],
   ['impossible', impossible],
-])('2: %s specs', (kind, specs) => {
-  test.each(specs)('%s', (_, spec, message) => {
+])('%s specs', (kind, specs) => {
+  test.each(specs)('exits 2 for %s', (_, spec, message) => {
     const { status, stdout, stderr, names } = run(spec);
     expect(stderr).toContain(message);
     expect(stderr).toMatch(/^malachi: .+\n$/);
@@ -212,24 +212,24 @@ describe.each([
   });
 });
 
-test('2: no such spec, no place for the fixture', () => {
+test('exits 2 if the spec, --out or the parent directory is missing', () => {
   expect(malachi(['fixture', '/no/such.json', '--out', join(tempDirectory(), 'x')]).status).toBe(2);
   const spec = join(fixtures, 'specs', 'golden', 'one-record.json');
   expect(malachi(['fixture', spec]).status).toBe(2);
   expect(malachi(['fixture', spec, '--out', '/no/such/place']).status).toBe(2);
 });
 
-test('3: a place where the system makes no directory', () => {
+test('exits 3 if the output directory cannot be created', () => {
   const spec = join(fixtures, 'specs', 'golden', 'one-record.json');
   const { status, stdout, stderr } = malachi(['fixture', spec, '--out', '/proc/malachi-fixture']);
   expect(stderr).toMatch(/^malachi: .+\n$/);
   expect({ status, stdout }).toEqual({ status: 3, stdout: '' });
 });
 
-describe('4: refused, and nothing is changed', () => {
+describe('refusals (exit 4)', () => {
   const spec = join(fixtures, 'specs', 'golden', 'one-record.json');
 
-  test('a directory that is not empty, a file', () => {
+  test('refuses to overwrite a file or a non-empty directory', () => {
     const out = tempDirectory();
     writeFileSync(join(out, 'kept'), 'kept');
     for (const path of [out, join(out, 'kept')]) {
@@ -241,7 +241,7 @@ describe('4: refused, and nothing is changed', () => {
     expect(readFileSync(join(out, 'kept'), 'utf8')).toBe('kept');
   });
 
-  test('inside a log root', () => {
+  test('refuses to write inside a log directory', () => {
     const root = tempDirectory();
     writeFileSync(join(root, 'malachi.format'), 'format=1\n');
     mkdirSync(join(root, 'events-r0-s0'));

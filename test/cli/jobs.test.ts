@@ -5,11 +5,11 @@ import { malachi } from '../helpers/cli/cli.js';
 import { clusterRoot } from '../helpers/clusters/cluster.js';
 import { tempCopy } from '../helpers/disk/temp.js';
 
-/** Enough for worker threads to be worth their start; a hole takes no space. */
+/** Large enough to start worker threads. The file is sparse, so it uses no disk space. */
 const BLANK_BYTES = 48 * 1024 * 1024;
 const NODES = ['n1', 'n2', 'n3'];
 
-/** The golden cluster, with so large a blank tail in one copy that the work is shared out. */
+/** Copies the golden cluster and adds a blank tail large enough to trigger parallel scanning. */
 function largeCluster(): string {
   const root = tempCopy(clusterRoot);
   truncateSync(join(root, 'n2/shard_1/Z-r0-s4/00000000000000000016.log'), BLANK_BYTES);
@@ -21,13 +21,13 @@ const nodesIn = (root: string): string[] => [
   ...['--metadata', join(root, 'metadata.json')],
 ];
 
-describe('one job and several', () => {
+describe('--jobs', () => {
   test.each([
     ['inspect', (root: string) => NODES.map((node) => join(root, node))],
     ['compare', nodesIn],
     ['recover', (root: string) => NODES.map((node) => join(root, node))],
     ['settle', (root: string) => [...nodesIn(root), '--all']],
-  ])('%s answers the same, byte for byte', (command, args) => {
+  ])('%s prints identical output with 1 and 3 jobs', (command, args) => {
     const root = largeCluster();
     const answer = (jobs: string) => {
       const { stdout, status } = malachi([command, ...args(root), '--json', '--jobs', jobs]);
@@ -38,7 +38,7 @@ describe('one job and several', () => {
     expect(answer('3')).toEqual(alone);
   });
 
-  test('settling leaves the same files behind', () => {
+  test('settle writes identical files with 1 and 3 jobs', () => {
     const left = ['1', '3'].map((jobs) => {
       const root = largeCluster();
       const place = ['--quarantine', join(root, 'quarantine'), '--yes'];

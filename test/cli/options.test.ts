@@ -8,7 +8,7 @@ import { malachi } from '../helpers/cli/cli.js';
 const context = new Context(nodeDisk, new Output(process.stdout, process.stderr));
 const program = (): ReturnType<typeof buildFullProgram> => buildFullProgram(context);
 
-test('no option of any command takes an empty value, however it is given', async () => {
+test('options reject an empty value in every syntax', async () => {
   const { commands } = await program();
   const withValue = commands.flatMap((command) =>
     command.options
@@ -26,7 +26,7 @@ test('no option of any command takes an empty value, however it is given', async
   }
 });
 
-test('an empty value, or an empty argument, is invalid input on one line', () => {
+test('exits 2 with a one-line error for an empty value or argument', () => {
   for (const [args, told] of [
     [['settle', '--quarantine', '', '--apply'], 'settle: --quarantine'],
     [['salvage', 'x.log', '--out', ''], 'salvage: --out'],
@@ -41,7 +41,7 @@ test('an empty value, or an empty argument, is invalid input on one line', () =>
   }
 });
 
-test('a dry run can be asked for wherever it is what happens, and not together with --apply', async () => {
+test('every command with --apply supports --dry-run, but not both together', async () => {
   const { commands } = await program();
   const writing = commands.filter(({ options }) => options.some(({ long }) => long === '--apply'));
   expect(writing.map((command) => command.name())).toEqual([
@@ -62,7 +62,7 @@ test('a dry run can be asked for wherever it is what happens, and not together w
   expect([status, stderr]).toEqual([2, 'malachi: /nowhere: no such file or directory\n']);
 });
 
-test('log roots without the name of their node get a word on how to give them', () => {
+test('suggests --node when log directories are passed as arguments', () => {
   const { status, stderr } = malachi(['compare', 'n1', 'n2']);
   expect(status).toBe(2);
   expect(stderr).toMatch(/^malachi: .*too many arguments.*--node NAME=LOG_ROOT.*\n$/);

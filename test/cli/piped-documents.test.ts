@@ -16,11 +16,11 @@ test.each([
   [`plan-overrun --metadata metadata.json --inventory`, `malachi inventory ${nodes}`],
   [`compare --metadata metadata.json --inventory`, `malachi inventory --records ${nodes}`],
   [`settle ${nodes} --plan`, `malachi plan-overrun --json --metadata metadata.json ${nodes}`],
-])('%s takes what a command writes as it takes a file', (line, writer) => {
+])('%s reads a pipe like a file', (line, writer) => {
   const kept = join(tempDirectory(), 'document.json');
   const piped = inShell(`malachi ${line} <(${writer})`, cwd);
   const read = inShell(`${writer} >${kept}; malachi ${line} ${kept}`, cwd);
-  // A line that is proposed names the document, and a new file by the time.
+  // Normalize the document name and the timestamps in suggested commands.
   const [note = '', name = ''] = /^What came .* is called (\S+) in .*\n/m.exec(piped.stderr) ?? [];
   expect(piped.stderr.replace(note, '')).toBe(read.stderr);
   const told = piped.stdout.replaceAll(` ${name}`, ` ${kept}`);
@@ -29,7 +29,7 @@ test.each([
   expect(read.stdout).not.toBe('');
 });
 
-test('a pipe on which nothing comes stops a case at its time limit, and no other case', () => {
+test('times out a case that blocks on a pipe', () => {
   const directory = tempDirectory();
   const pipe = join(directory, 'pipe');
   execFileSync('mkfifo', [pipe]);

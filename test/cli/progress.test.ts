@@ -20,12 +20,12 @@ import { blankFile } from '../helpers/disk/blank-file.js';
 import { tempCopy, tempDirectory } from '../helpers/disk/temp.js';
 import { onTerminal } from '../helpers/cli/terminal.js';
 
-/** Three for each core, each of which waits for its rate: more than half a second anywhere, and little work. */
+/** Three rate-limited cases per core take over half a second on any machine but use little CPU. */
 const CASES = 3 * availableParallelism();
 const BYTES = 8192;
 const RATE = '64KiB';
 
-/** A directory of cases that all pass. */
+/** Creates a directory of passing cases. */
 function manyCases(): string {
   const directory = tempDirectory();
   const one = JSON.stringify({ args: ['recover', 'copy', '--max-rate', RATE], exit: 0 });
@@ -36,12 +36,12 @@ function manyCases(): string {
   return directory;
 }
 
-// script(1) of util-linux makes the terminal.
-describe.runIf(process.platform === 'linux')('work of more than half a second', () => {
+// util-linux script(1) provides the terminal.
+describe.runIf(process.platform === 'linux')('a run longer than half a second', () => {
   const summary = `${CASES} cases: ${CASES} passed.\n`;
   const line = new RegExp(`\\d+% {2}\\d+ of ${CASES} cases {2}\\d+/s {2}\\d+ s left`);
 
-  test('shows on a terminal how far it is, and clears the line', () => {
+  test('shows progress on a terminal and then clears the line', () => {
     const cases = manyCases();
     const { status, stdout, terminal } = onTerminal(['check', cases], '', cases);
     expect([status, stdout]).toEqual([0, summary]);
@@ -49,19 +49,19 @@ describe.runIf(process.platform === 'linux')('work of more than half a second', 
     expect(terminal.endsWith('\u001b[2K')).toBe(true);
   });
 
-  test.each(['--no-progress', '--quiet'])('shows nothing with %s', (flag) => {
+  test.each(['--no-progress', '--quiet'])('shows no progress with %s', (flag) => {
     const cases = manyCases();
     const { status, stdout, terminal } = onTerminal(['check', cases, flag], '', cases);
     expect([status, stdout, terminal]).toEqual([0, summary, '']);
   });
 
-  test('shows nothing off a terminal', () => {
+  test('shows no progress without a terminal', () => {
     const { status, stdout, stderr } = malachi(['check', manyCases()]);
     expect([status, stdout, stderr]).toEqual([0, summary, '']);
   });
 });
 
-/** Hears all progress, as a terminal would; what stdout leads to can be told. */
+/** Records progress events and fakes the file type of stdout. */
 class ListeningContext extends Context {
   readonly heard: ReturnType<typeof listener>['heard'];
   readonly #progress: Progress;
@@ -95,7 +95,7 @@ const nodes = nodesOf(clusterRoot);
 const golden = join(goldenRoot, 'rot-middle-frame', '00000000000000000000.log');
 const toStdout = ['--out', '-', '--format', 'ndjson'];
 
-/** Entries of a quarantine: what a settling of the incident cut. */
+/** Settles the incident fixture and returns the resulting quarantine entries. */
 function quarantineEntries(): string[] {
   const cwd = tempCopy(join(fixtures, 'incident'));
   const node = ['n1', 'n2', 'n3'].flatMap((name) => ['--node', `malachi@${name}=${name}`]);
@@ -118,7 +118,7 @@ test.each<[string, () => string[], string[]]>([
   ['settle', () => [...nodes, ...metadata], ['copies', 'bytes']],
   ['restore', quarantineEntries, ['bytes']],
   ['check', () => [join(fixtures, 'cases'), '--filter', 'torn'], ['cases']],
-])('%s tells how far it is', async (command, args, units) => {
+])('%s reports progress', async (command, args, units) => {
   const heard = await hearing([command, ...args()]);
   expect([...new Set(heard.map(({ unit }) => unit))]).toEqual(units);
   expect(heard.every(({ ended, steps }) => ended && steps > 0)).toBe(true);
@@ -127,12 +127,12 @@ test.each<[string, () => string[], string[]]>([
 describe.each([
   ['dump', [golden]],
   ['salvage', [golden, ...toStdout]],
-])('%s writes its records as it goes', (command, args) => {
-  test('with no line among them: a pipe may lead to the same terminal', async () => {
+])('%s streaming records to stdout', (command, args) => {
+  test('shows no progress for a pipe, which may print to the same terminal', async () => {
     expect(await hearing([command, ...args], () => 'other')).toEqual([]);
   });
 
-  test('also where stdout is closed', async () => {
+  test('shows no progress if stdout is closed', async () => {
     const closed = (): never => {
       throw new StorageError('EBADF', 'stdout', 'bad file descriptor');
     };

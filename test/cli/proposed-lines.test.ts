@@ -9,10 +9,10 @@ import { asTyped, proposedLines } from '../helpers/cli/shell.js';
 import { tempDirectory } from '../helpers/disk/temp.js';
 import { readTree } from '../helpers/disk/tree.js';
 
-/** Names that a line which is not rendered with care would break on. */
+/** Includes names that break a command unless they are quoted correctly. */
 const NAMES = ['plain', '-rf', "o'neil & $(touch hit)\n\u202etxt"];
 
-describe.each(NAMES)('in a directory by the name of %j', (name) => {
+describe.each(NAMES)('in a directory named %j', (name) => {
   const inNode = (copy: string) => {
     const cwd = tempDirectory();
     cpSync(golden(copy), join(cwd, name, 'events-r0-s1'), { recursive: true });
@@ -27,7 +27,7 @@ describe.each(NAMES)('in a directory by the name of %j', (name) => {
     return lines[0] ?? '';
   };
 
-  test('recover proposes what does it, and that what undoes it', () => {
+  test('recover suggests working apply and undo commands', () => {
     const cwd = inNode('torn-payload');
     const before = readTree(join(cwd, name));
     for (const args of [
@@ -45,7 +45,7 @@ describe.each(NAMES)('in a directory by the name of %j', (name) => {
     expect(existsSync(join(cwd, 'hit'))).toBe(false);
   });
 
-  test('settle proposes what does it, what checks it and what undoes it; the plan proposes settle', () => {
+  test('plan-overrun and settle suggest working apply, verify and undo commands', () => {
     const cwd = tempDirectory();
     const bytes = framesOf(0, 5);
     writeLog(join(cwd, name, 'events-r0-s1'), 0, bytes);
@@ -70,7 +70,7 @@ describe.each(NAMES)('in a directory by the name of %j', (name) => {
     expect(readTree(join(cwd, name))).toEqual(before);
   });
 
-  test('inspect, dump and a refused recover propose a salvage that runs', () => {
+  test('inspect and dump suggest a working salvage command', () => {
     const cwd = inNode('rot-middle-frame');
     const path = join(name, 'events-r0-s1', LOG);
     for (const args of [
@@ -84,7 +84,7 @@ describe.each(NAMES)('in a directory by the name of %j', (name) => {
     }
   });
 
-  test.each(['.', 'events-r0-s1'])('what is salvaged from %s in a log root goes outside', (at) => {
+  test.each(['.', 'events-r0-s1'])('salvage from %s writes outside the log directory', (at) => {
     const place = inNode('rot-middle-frame');
     const cwd = join(place, name, at);
     const before = readTree(join(place, name));
@@ -93,7 +93,7 @@ describe.each(NAMES)('in a directory by the name of %j', (name) => {
     expect(readTree(join(place, name))).toEqual(before);
   });
 
-  test('a bad index is rebuilt by the lines that inspect and then reindex propose', () => {
+  test('the commands suggested by inspect and reindex rebuild a bad index', () => {
     const cwd = tempDirectory();
     const copy = join(name, 'events-r0-s1');
     writeLog(join(cwd, copy), 0, framesOf(0, 3));
@@ -107,7 +107,7 @@ describe.each(NAMES)('in a directory by the name of %j', (name) => {
     expect(malachi(['inspect', '--', copy], { cwd }).status).toBe(0);
   });
 
-  test('a salvaged file without its first offset in its name is moved as proposed', () => {
+  test('salvage suggests a command that renames its output to the base offset', () => {
     const cwd = tempDirectory();
     mkdirSync(join(cwd, 'in'));
     writeFileSync(join(cwd, 'in', 'x.log'), framesOf(7, 9));

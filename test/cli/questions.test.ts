@@ -11,7 +11,7 @@ const settling = [
   ...['settle', '--metadata', 'metadata.json', '--apply'],
   ...['n1', 'n2', 'n3'].flatMap((node) => ['--node', `malachi@${node}=${node}`]),
 ];
-/** Each with what its plan says of the work that the question is about. */
+/** Command name, arguments and the text expected in the plan before the prompt. */
 const commands: [string, string[], RegExp][] = [
   ['settle', settling, /would be trimmed/],
   ['repair', ['repair', ...settling.slice(1)], /would be mended/],
@@ -19,7 +19,7 @@ const commands: [string, string[], RegExp][] = [
   ['reindex', ['reindex', 'n2', '--apply'], /would be rebuilt/],
 ];
 
-/** The incident, with an index that is bad. */
+/** Copies the incident fixture and corrupts one index. */
 function incident(): string {
   const cwd = tempCopy(join(fixtures, 'incident'));
   const copy = join(cwd, 'n2', 'orders-r0-s5');
@@ -28,9 +28,9 @@ function incident(): string {
   return cwd;
 }
 
-// The questions need a terminal; script(1) of util-linux makes one.
+// Prompts need a terminal, which util-linux script(1) provides.
 describe.runIf(process.platform === 'linux').each(commands)('%s --apply', (name, args, planned) => {
-  test('on a terminal shows the plan, then asks; no changes nothing', () => {
+  test('shows the plan before prompting and changes nothing if declined', () => {
     const cwd = incident();
     const before = readTree(cwd);
     const { status, terminal, stdout } = onTerminal(args, 'n\n', cwd);
@@ -38,13 +38,13 @@ describe.runIf(process.platform === 'linux').each(commands)('%s --apply', (name,
     const [plan = '', afterwards] = terminal.split('? [y/N]');
     expect(plan.replace(/\s+/g, ' ')).toMatch(planned);
     expect(afterwards).toBeDefined();
-    // What is asked about is no dry run, and no other command is needed.
+    // The plan must not be labelled a dry run or suggest rerunning with --apply.
     expect(terminal).not.toMatch(/Dry run|To do it/);
     expect(terminal).toContain('malachi: nothing was changed\n');
     expect(readTree(cwd)).toEqual(before);
   });
 
-  test('answered with yes, stdout has the result alone', () => {
+  test('applies the plan if confirmed and prints only the result to stdout', () => {
     const cwd = incident();
     const twin = incident();
     const { terminal, stdout } = onTerminal([...args, '--json'], 'y\n', cwd);
@@ -61,7 +61,7 @@ describe.runIf(process.platform === 'linux').each(commands)('%s --apply', (name,
     expect(logs(cwd)).not.toEqual(logs(incident()));
   });
 
-  test('where nothing is to be changed, and with --yes, nothing is asked', () => {
+  test('does not prompt with --yes or if there is nothing to change', () => {
     const cwd = incident();
     const { terminal } = onTerminal([...args, '--yes'], '', cwd);
     expect(terminal).not.toMatch(/\[y\/N\]|Dry run/);
@@ -72,7 +72,7 @@ describe.runIf(process.platform === 'linux').each(commands)('%s --apply', (name,
 });
 
 test.runIf(process.platform === 'linux')(
-  'without a quarantine the plan and the question say that it is gone for good, and what',
+  '--no-quarantine warns of permanent loss in both the plan and the prompt',
   () => {
     const cwd = tempCopy(join(goldenRoot, 'rot-length-up'));
     const args = ['recover', '.', '--discard-recoverable', '--no-quarantine'];

@@ -23,7 +23,7 @@ interface Answer {
   summary: Record<string, number>;
 }
 
-/** A log root with these golden cases as copies, and a place for a quarantine beside it. */
+/** Creates the log directory n1 from golden cases. Its parent can hold the quarantine. */
 function rootWith(...names: string[]) {
   const cwd = tempDirectory();
   const root = join(cwd, 'n1');
@@ -51,7 +51,7 @@ function outcomes({ answer }: { answer: Answer }): Record<string, string> {
 }
 
 describe('exit codes', () => {
-  test('1, then 0: a dry run changes nothing, an applied one discards and keeps it', () => {
+  test('exits 1 for a dry run, and 0 after --apply quarantines the torn tail', () => {
     const { cwd, root } = rootWith('torn-payload', 'five-records');
     const before = treeState(cwd);
     const planned = recover(cwd, 'n1');
@@ -69,13 +69,13 @@ describe('exit codes', () => {
     expect(outcomes(recover(cwd, 'n1'))).toEqual(outcomes(planned));
   });
 
-  test('1: at a bounded rate the answer is the same', () => {
+  test('returns the same result with --max-rate', () => {
     const { cwd } = rootWith('torn-payload', 'rot-last-frame');
     const { status, stdout } = recover(cwd, 'n1');
     expect(recover(cwd, 'n1', '--max-rate', '64KiB')).toMatchObject({ status, stdout });
   });
 
-  test('1: damage that stays', () => {
+  test('exits 1 if corruption remains', () => {
     const { cwd } = rootWith('rot-middle-frame', 'torn-sealed');
     const run = recover(cwd, 'n1', '--apply');
     expect(run.status).toBe(1);
@@ -83,7 +83,7 @@ describe('exit codes', () => {
     expect(readdirSync(cwd)).toEqual(['n1']);
   });
 
-  test('2: a wrong path, a wrong number, no path, while other paths are answered', () => {
+  test('exits 2 for invalid arguments but still processes valid paths', () => {
     const { cwd } = rootWith('five-records');
     const run = recover(cwd, 'n1', 'no/such');
     expect(run.status).toBe(2);
@@ -92,7 +92,7 @@ describe('exit codes', () => {
     expect(malachi(['recover', 'n1', '--prealloc-bytes', '-1'], { cwd }).status).toBe(2);
   });
 
-  test('3: a log root that cannot be read, while others are recovered', () => {
+  test('exits 3 for an unreadable log directory and recovers the others', () => {
     const { cwd } = rootWith('torn-payload');
     mkdirSync(join(cwd, 'n2', 'malachi.format'), { recursive: true });
     const run = recover(cwd, 'n2', 'n1', '--apply');
@@ -101,7 +101,7 @@ describe('exit codes', () => {
     expect(outcomes(run)).toEqual({ 'torn-payload': 'discarded' });
   });
 
-  test('4: a directory in the place of a log file', () => {
+  test('exits 4 if a log file is a directory', () => {
     const { cwd, root } = rootWith('torn-payload');
     mkdirSync(join(root, 'a-r0-s0', '00000000000000000000.log'), { recursive: true });
     const run = recover(cwd, 'n1', '--apply');
@@ -110,7 +110,7 @@ describe('exit codes', () => {
     expect(outcomes(run)).toEqual({ 'torn-payload': 'discarded' });
   });
 
-  test('4: whole records behind the damage, unless that is asked for', () => {
+  test('exits 4 rather than discard intact records without --discard-recoverable', () => {
     const { cwd } = rootWith('rot-length-up', 'torn-payload');
     const run = recover(cwd, 'n1', '--apply');
     expect(run.status).toBe(4);
@@ -120,7 +120,7 @@ describe('exit codes', () => {
     expect(outcomes(meant)).toEqual({ 'rot-length-up': 'discarded', 'torn-payload': 'none' });
   });
 
-  test('4: an open file', () => {
+  test('exits 4 if the file is open', () => {
     const { cwd, root } = rootWith('torn-payload');
     const log = join(root, 'torn-payload', '00000000000000000000.log');
     const fd = openSync(log, 'r');
@@ -137,7 +137,7 @@ describe('exit codes', () => {
     }
   });
 
-  test('4: another run on the log root', () => {
+  test('exits 4 if another run has locked the log directory', () => {
     const { cwd, root } = rootWith('torn-payload');
     symlinkSync(
       JSON.stringify({ pid: 1, host: 'elsewhere' }),
@@ -148,7 +148,7 @@ describe('exit codes', () => {
     expect(run.answer.errors).toMatchObject([{ code: 'ELOCKED' }]);
   });
 
-  test('4: a quarantine inside the log root, or none without a yes', () => {
+  test('exits 4 for a quarantine in the log directory or --no-quarantine without --yes', () => {
     const { cwd, root } = rootWith('torn-payload');
     const before = treeState(root);
     for (const args of [['--quarantine', 'n1/kept'], ['--no-quarantine']]) {
@@ -162,7 +162,7 @@ describe('exit codes', () => {
     expect(readdirSync(cwd)).toEqual(['n1']);
   });
 
-  test('4: a file that is not the last of its log, a copy that is half settled', () => {
+  test('exits 4 for a file other than the last, or after an interrupted settle', () => {
     const { cwd, root } = rootWith('torn-payload');
     const copy = join(root, 'torn-payload');
     writeFileSync(join(copy, '00000000000000000004.log'), '');
@@ -175,14 +175,14 @@ describe('exit codes', () => {
   });
 });
 
-test('preallocation: a small file is extended, as the node would', () => {
+test('extends a small file to --prealloc-bytes, as the server does', () => {
   const { cwd } = rootWith('five-records', 'sealed-with-index');
   const run = recover(cwd, 'n1', '--apply', '--prealloc-bytes', '131072');
   expect(outcomes(run)).toEqual({ 'five-records': 'extended', 'sealed-with-index': 'none' });
   expect(run.answer.files[0]?.after_bytes).toBe(131072);
 });
 
-test('a person is told what goes, what is refused, and how to go on', () => {
+test('reports discarded bytes, refusals and the next command', () => {
   const cwd = tempCopy(join(fixtures, 'incident'));
   const { status, stdout } = malachi(['recover', 'n1', 'n3'], { cwd });
   expect(status).toBe(4);
@@ -192,20 +192,20 @@ test('a person is told what goes, what is refused, and how to go on', () => {
     'Next: malachi salvage n3/orders-r0-s5/00000000000000000145.log --out rescued/n3.orders-r0-s5.00000000000000000145.log',
   );
   expect(stdout.endsWith('To do it:\n  malachi recover n1 n3 --apply\n')).toBe(true);
-  // Commands are there to be pasted, and are not wrapped.
+  // Commands are not wrapped, so that they can be pasted.
   const prose = stdout.split('\n').filter((line) => !line.includes('malachi '));
   expect(Math.max(...prose.map((line) => line.length))).toBeLessThanOrEqual(80);
 });
 
-describe('whole records that go with a discarded tail', () => {
+describe('intact records in a discarded tail', () => {
   const told = (cwd: string, ...args: string[]): string => {
     const { stdout } = malachi(['recover', 'n1', '--discard-recoverable', ...args], { cwd });
     return stdout.replaceAll(/\n */g, ' ');
   };
 
-  test('are counted and named by their offsets, in a dry run and when it is done', () => {
+  test('are reported with their count and offsets, with and without --apply', () => {
     const { cwd } = rootWith('rot-length-up');
-    // Of five records the second has a length that is too large.
+    // The length field of the second of five records is too large.
     const dry = told(cwd);
     expect(dry).toContain('3 whole records (offsets 2 to 4) would go with them.');
     expect(dry).not.toContain('gone for good');
@@ -217,7 +217,7 @@ describe('whole records that go with a discarded tail', () => {
     expect(told(cwd)).toBe(dry);
   });
 
-  test('are not the old versions of records that the file holds: these are named, and no loss', () => {
+  test('do not count as lost if they are old versions of retained records', () => {
     const { cwd, root } = rootWith('torn-payload');
     const log = join(root, 'torn-payload', '00000000000000000000.log');
     const whole = readFileSync(log);
@@ -237,7 +237,7 @@ describe('whole records that go with a discarded tail', () => {
     expect(text).not.toContain('whole record');
   });
 
-  test('are none where there are none', () => {
+  test('are not mentioned if the tail contains none', () => {
     expect(told(rootWith('torn-payload').cwd)).not.toContain('whole record');
   });
 });
@@ -254,7 +254,7 @@ test('truncates a hard-linked file without changing its other name', () => {
   expect(recover(cwd, 'n1').stderr).toBe('');
 });
 
-test('a dry run says what would be, and counts in words that agree', () => {
+test('summarizes a dry run in the conditional with correct plurals', () => {
   const { cwd } = rootWith('torn-payload', 'five-records', 'one-record');
   const { stdout } = malachi(['recover', 'n1'], { cwd });
   expect(stdout.replace(/\n/g, ' ')).toContain(

@@ -23,7 +23,7 @@ interface Answer {
 
 const first = join('n1', 'orders-r0-s0', '00000000000000000000');
 
-/** The incident cluster with one index gone and one wrong. */
+/** Copies the incident fixture, deletes one index and corrupts another. */
 function incident(): string {
   const cwd = tempCopy(join(fixtures, 'incident'));
   unlinkSync(join(cwd, `${first}.idx`));
@@ -37,7 +37,7 @@ function reindex(cwd: string, ...args: string[]) {
   return { ...run, answer: parseAnswer<Answer>(run.stdout) };
 }
 
-test('1, then 0: a dry run changes nothing, an applied one writes what was lost', () => {
+test('exits 1 for a dry run, and 0 after --apply rebuilds the indexes', () => {
   const cwd = incident();
   const before = treeState(cwd);
   const planned = reindex(cwd, 'n1', 'n2', 'n3');
@@ -53,7 +53,7 @@ test('1, then 0: a dry run changes nothing, an applied one writes what was lost'
   expect(reindex(cwd, 'n1', 'n2', 'n3').status).toBe(0);
 });
 
-test('1: damaged records are named and left alone', () => {
+test('exits 1 and skips a corrupt log file', () => {
   const cwd = incident();
   writeFileSync(join(cwd, 'n2/orders-r0-s4/00000000000000000120.sealed'), '');
   const run = reindex(cwd, 'n2', '--apply');
@@ -65,17 +65,17 @@ test('1: damaged records are named and left alone', () => {
   expect(run.answer.summary).toMatchObject({ damaged: 1, rebuilt: 1 });
 });
 
-test('an interval that is asked for replaces a right index of another one', () => {
+test('--index-interval rebuilds a valid index that has a different interval', () => {
   const cwd = tempCopy(join(fixtures, 'incident'));
   const run = reindex(cwd, 'n1', '--index-interval', '64', '--apply');
   expect(run.status).toBe(0);
   expect(run.answer.summary).toMatchObject({ other: 2, rebuilt: 2 });
-  // Records of 70 to 76 bytes lie further apart than the interval: each has its entry.
+  // Records are 70 to 76 bytes, larger than the interval, so each gets an entry.
   expect(readFileSync(join(cwd, `${first}.idx`))).toHaveLength(40 * 16);
   expect(reindex(cwd, 'n1').answer.summary).toMatchObject({ other: 2, rebuilt: 0 });
 });
 
-test('2: invalid input, while other paths are answered', () => {
+test('exits 2 for invalid arguments but still processes valid paths', () => {
   const cwd = incident();
   const run = reindex(cwd, 'no/such', 'n3');
   expect(run.status).toBe(2);
@@ -83,9 +83,9 @@ test('2: invalid input, while other paths are answered', () => {
   expect(malachi(['reindex', 'n1', '--index-interval', '0'], { cwd }).status).toBe(2);
 });
 
-test('3: an index that cannot be read', () => {
+test('exits 3 if the format marker is unreadable', () => {
   const cwd = incident();
-  // What can be read and is no file of the log is a refusal; what cannot be read, a failure.
+  // Replace the marker with a directory to cause a read failure rather than a refusal.
   writeFileSync(join(cwd, 'n1/malachi.format'), 'format=1\n');
   unlinkSync(join(cwd, 'n1/malachi.format'));
   mkdirSync(join(cwd, 'n1/malachi.format'));
@@ -95,7 +95,7 @@ test('3: an index that cannot be read', () => {
   expect(run.answer.summary).toMatchObject({ files: 1 });
 });
 
-test('4: an open file, a link, another run on the log root', () => {
+test('refuses an open file, a symlink and a locked log directory', () => {
   const cwd = incident();
   const fd = openSync(join(cwd, `${first}.log`), 'r');
   try {
@@ -118,7 +118,7 @@ test('4: an open file, a link, another run on the log root', () => {
   expect(new Set(locked.answer.errors.map(({ code }) => code))).toEqual(new Set(['ELOCKED']));
 });
 
-test('a person is told which, and how to go on', () => {
+test('lists the indexes to rebuild and the next command', () => {
   const cwd = incident();
   const { status, stdout } = malachi(['reindex', 'n1', 'n2'], { cwd });
   expect(status).toBe(1);

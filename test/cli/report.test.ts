@@ -26,7 +26,7 @@ interface Answer {
   steps: { commands: string[] }[];
 }
 
-test('one file with the diagnosis of an incident, and its data as JSON', () => {
+test('writes one HTML file that matches the JSON diagnosis', () => {
   const out = join(tempDirectory(), 'report.html');
   const before = snapshotTree(incident);
   const { status, stdout } = malachi(['report', ...inputs, '--out', out, '--json'], {
@@ -70,7 +70,7 @@ test('one file with the diagnosis of an incident, and its data as JSON', () => {
   );
 });
 
-test('from inventories: the same copies, and the damage on other hosts is said not to be mapped', () => {
+test('shows inventory sources and notes that remote corruption is not mapped', () => {
   const directory = tempDirectory();
   const out = join(directory, 'report.html');
   const inventory = join(directory, 'all.json');
@@ -93,7 +93,7 @@ test('from inventories: the same copies, and the damage on other hosts is said n
   expect(short.stdout).toContain('| `orders-r0-s5` | `malachi@n3` | 13/20 | damaged | repair |');
 });
 
-test('keys and values are only in it where that is asked for', () => {
+test('includes keys and values only with --with-records', () => {
   const root = tempDirectory();
   const frames = [0, 1, 2, 3].map((offset) => {
     const key = Buffer.from(`KEY-OF-${offset}`);
@@ -119,7 +119,7 @@ test('keys and values are only in it where that is asked for', () => {
   expect(read('whole.html')).toContain(hexOf('SECRET-1'));
 });
 
-test('a file that is there stays, and none is written into a log root', () => {
+test('refuses to overwrite without --force or to write inside a log directory', () => {
   const root = tempDirectory();
   cpSync(incident, root, { recursive: true });
   const run = (...args: string[]): number | null =>
@@ -133,7 +133,7 @@ test('a file that is there stays, and none is written into a log root', () => {
   expect(existsSync(join(root, 'n1/report.html'))).toBe(false);
 });
 
-test('findings as Markdown, whatever the names are', () => {
+test('escapes special characters in Markdown output', () => {
   const root = tempDirectory();
   const name = '`a`|<b>\u202e';
   mkdirSync(join(root, 'n1'));
@@ -152,13 +152,13 @@ test.each([
   ['no place', ['--node', 'a=n1']],
   ['two documents on stdout', ['--node', 'a=n1', '--out', '-', '--json']],
   ['nothing to replace', ['--node', 'a=n1', '--format', 'markdown', '--force']],
-])('invalid input: %s', (_, args) => {
+])('exits 2 for %s', (_, args) => {
   const { status, stderr } = malachi(['report', ...args], { cwd: incident });
   expect(status).toBe(2);
   expect(stderr).toMatch(/^malachi: .*expected.*\n$/u);
 });
 
-test('it names the cluster, the hosts and the age of the metadata', () => {
+test('shows the cluster name, the hosts and the age of the metadata', () => {
   const metadata = join(tempDirectory(), 'metadata.json');
   cpSync(join(fixtures, 'three-nodes/metadata.json'), metadata);
   const reportAt = (ageMinutes: number): string => {
@@ -181,7 +181,7 @@ test('it names the cluster, the hosts and the age of the metadata', () => {
 test.each([
   ['empty', 'No copy was found, so nothing can be said'],
   ['sound', 'No damage in 1 segment; whether all records are there is not known'],
-])('a report is headed as the diagnosis is where no copy needs anything: %#', (root, headline) => {
+])('uses the diagnose headline if no copy needs attention: %#', (root, headline) => {
   const cwd = tempDirectory();
   mkdirSync(join(cwd, 'empty'));
   cpSync(join(incident, 'n1/orders-r0-s0'), join(cwd, 'sound/orders-r0-s0'), { recursive: true });

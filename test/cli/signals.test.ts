@@ -13,7 +13,7 @@ const SPARSE_BYTES = 64 * 1024 ** 3;
 test.each([
   ['SIGINT', 130],
   ['SIGTERM', 143],
-] as const)('%s in the middle of a long scan exits with %i', async (signal, code) => {
+] as const)('%s during a long scan exits %i', async (signal, code) => {
   const path = blankFile(join(tempDirectory(), '00000000000000000000.log'), SPARSE_BYTES);
   const child = spawn(process.execPath, [bin, 'inspect', path], { env: bareEnvironment });
   let told = '';
@@ -25,9 +25,9 @@ test.each([
   expect(told).toBe('');
 });
 
-test('a signal in a stretch that cannot be interrupted is heard at its end', () => {
+test('handles a signal after an uninterruptible section ends', () => {
   const preload = join(tempDirectory(), 'preload.cjs');
-  // The last thing a run does is to write its result.
+  // Writing the result is the last step of a run.
   writeFileSync(
     preload,
     `const write = process.stdout.write;
@@ -45,15 +45,15 @@ test('a signal in a stretch that cannot be interrupted is heard at its end', () 
   expect(status).toBe(143);
 });
 
-/** Runs the shell's jobs on a terminal: what they do is theirs, what the terminal shows is returned. */
+/** Runs a shell script with job control on a terminal and returns the terminal output. */
 function onJobTerminal(script: string, ...words: string[]): string {
   const line = ['bash', '--norc', '-mc', script, ...words].map((word) => `'${word}'`).join(' ');
   const env = { ...bareEnvironment, TERM: 'dumb', SHELL: '/bin/sh' };
   return spawnSync('script', ['-qec', line, '/dev/null'], { encoding: 'utf8', env }).stdout;
 }
 
-// script(1) of util-linux makes the terminal.
-test.runIf(process.platform === 'linux')('stops and goes on with a whole line', () => {
+// util-linux script(1) provides the terminal.
+test.runIf(process.platform === 'linux')('clears the progress line when suspended and then resumes', () => {
   const path = blankFile(join(tempDirectory(), '00000000000000000000.log'), SPARSE_BYTES);
   const shown = onJobTerminal(
     `"$0" "$1" inspect "$2" & sleep 2; kill -TSTP $!; sleep 0.5
@@ -62,14 +62,14 @@ test.runIf(process.platform === 'linux')('stops and goes on with a whole line', 
   );
   const [before = '', after = ''] = shown.replaceAll('\r', '').split(/^T$/m);
   expect(before).toMatch(/of 64\.0 GiB/);
-  // The shell's own words begin on an empty line.
+  // The shell's message must start on an empty line.
   expect(before).toMatch(/\u001b\[2K\n\[1\]\+ {2}Stopped/);
   expect(after).toMatch(/of 64\.0 GiB/);
   expect(after).toMatch(/\u001b\[2K.*Exit 130/);
 });
 
 test.runIf(process.platform === 'linux')(
-  'no room on stdout is no matter where nothing is written',
+  'ignores a full stdout if nothing is written to it',
   () => {
     const run = (...words: string[]) =>
       spawnSync(

@@ -8,7 +8,7 @@ import { tempDirectory } from '../helpers/disk/temp.js';
 
 const bundle = fileURLToPath(new URL('../../dist/bundle/main.js', import.meta.url));
 
-/** Runs a command line, and tells which files of the toolkit and which parts of Node it had loaded at its end. */
+/** Runs a command and returns the project files and Node built-in modules that it loaded. */
 const SCRIPT = `
   const [bundle, ...args] = process.argv.slice(1);
   require(bundle).run(args).then(() => {
@@ -40,10 +40,10 @@ test.each([
     ['inspect', damaged],
     ['main.js', 'main-run.js', 'main-text.js'],
   ],
-])('%j starts fast: it loads nothing that it has no use for', (args, files) => {
+])('%j loads only the modules it needs', (args, files) => {
   const loaded = loadedBy(...args);
   expect(loaded.files).toEqual(files);
-  // Each takes Node longer than the file takes the toolkit.
+  // Each of these built-in modules takes longer to load than a small file takes to process.
   for (const part of ['crypto', 'child_process', 'perf_hooks', 'worker_threads']) {
     expect(loaded.parts).not.toContain(part);
   }
@@ -51,7 +51,7 @@ test.each([
 
 const cluster = join(fixtures, 'three-nodes');
 
-test('a diagnosis loads few files', () => {
+test('diagnose loads few files', () => {
   const { files } = loadedBy(
     'diagnose',
     '--quiet',
@@ -62,7 +62,7 @@ test('a diagnosis loads few files', () => {
   expect(files.length).toBeLessThanOrEqual(20);
 });
 
-test('the heap is bounded where a document is large, and not for the version', () => {
+test('limits the heap for a large document but not for --version', () => {
   const metadata = join(tempDirectory(), 'metadata.json');
   writeFileSync(metadata, readFileSync(join(cluster, 'metadata.json'), 'utf8').padEnd(300_000));
   const node = `malachi@n1=${join(cluster, 'n1')}`;

@@ -2,7 +2,7 @@ import { expect, test } from 'vitest';
 import { warnOfUncheckedProcesses } from '../../src/cli/change-warnings.js';
 import type { Context } from '../../src/cli/context.js';
 
-/** The notes for this many processes. */
+/** Returns the notes printed for this number of inaccessible processes. */
 function notes(processes: number): string[] {
   const told: string[] = [];
   const output = { note: (line: string) => void told.push(line) };
@@ -11,7 +11,7 @@ function notes(processes: number): string[] {
   return told;
 }
 
-test('processes that could not be looked at take one line, however many they are', () => {
+test('reports any number of inaccessible processes in one line', () => {
   expect(notes(0)).toEqual([]);
   expect(notes(1)).toEqual(['Process 2 (kworker/0) could not be checked for open files.']);
   expect(notes(85)).toEqual([

@@ -8,7 +8,7 @@ import { NOBODY, binForAll } from '../../helpers/cli/other-user.js';
 import { tempDirectory } from '../../helpers/disk/temp.js';
 import { golden, inspectJson, LOG } from '../../helpers/operations/inspecting.js';
 
-test('a lone file of another name starts at the offset that its first record carries', () => {
+test('takes the base offset from the first record if the file name has none', () => {
   const root = tempDirectory();
   for (const [name, from] of [
     ['copy of n1.log', 'base-offset-past-2-53/00009007199254740993.log'],
@@ -34,8 +34,8 @@ test('a lone file of another name starts at the offset that its first record car
   });
 });
 
-describe('odd files', () => {
-  test('each is named, and the rest is answered', () => {
+describe('unusual files', () => {
+  test('reports each invalid entry and inspects the remaining files', () => {
     const root = tempDirectory();
     const copy = join(root, 'odd-r0-s0');
     mkdirSync(join(copy, '00000000000000000003.log'), { recursive: true });
@@ -61,7 +61,7 @@ describe('odd files', () => {
     expect(shown.stderr).toContain('00000000000000000004\\n\\u001b[31m.log');
   });
 
-  test('a file without permission is EACCES for whom permissions hold', () => {
+  test('reports EACCES to an unprivileged user', () => {
     const root = tempDirectory();
     writeFileSync(join(root, LOG), '');
     chmodSync(root, 0o755);
@@ -79,7 +79,7 @@ describe('odd files', () => {
     expect(stderr).toContain('EACCES');
   });
 
-  test('a record key with terminal escapes reaches no terminal', () => {
+  test('does not print terminal escapes from a record key', () => {
     const root = tempDirectory();
     const frame = encodeFrame({
       offset: 0n,

@@ -8,8 +8,8 @@ import { tempCopy, tempDirectory } from '../../helpers/disk/temp.js';
 import { golden, inspectJson, LOG } from '../../helpers/operations/inspecting.js';
 import { framesOf, writeLog } from '../../helpers/clusters/log-files.js';
 
-describe('the answer for a program', () => {
-  test('every golden case, as the node judges it, from one root', () => {
+describe('JSON output', () => {
+  test('classifies every golden case as the server does', () => {
     const { status, answer } = inspectJson(goldenRoot);
     expect(status).toBe(1);
     expect(answer.schema).toBe('malachi.inspect/1');
@@ -47,7 +47,7 @@ describe('the answer for a program', () => {
     expect(stdout).toContain('"next_offset": 9007199254740998');
   });
 
-  test('index states: absent, ok, bad, unchecked', () => {
+  test('reports an index as absent, ok, bad or unchecked', () => {
     const status = (name: string) => inspectJson(golden(name)).answer.files[0]?.['index'];
     expect(status('index-absent')).toMatchObject({ status: 'absent', entries: null });
     expect(status('sealed-with-index')).toMatchObject({ status: 'ok', entries: 20 });
@@ -61,7 +61,7 @@ describe('the answer for a program', () => {
     expect(status('index-large-frame')).toMatchObject({ status: 'ok' });
   });
 
-  test('a log root with shards, a lone file and a segment directory in one run', () => {
+  test('accepts a sharded log directory, a segment directory and a file together', () => {
     const root = join(fixtures, 'golden-cluster', 'n1');
     const copy = join(root, 'shard_0', 'Z-r0-s1');
     const { answer } = inspectJson(root, copy, join(golden('five-records'), LOG));
@@ -74,12 +74,12 @@ describe('the answer for a program', () => {
 });
 
 describe('exit codes', () => {
-  test('0: nothing needs attention', () => {
+  test('exits 0 if nothing needs attention', () => {
     expect(malachi(['inspect', golden('five-records'), golden('prealloc-tail')]).status).toBe(0);
   });
 
   test.each(['torn-payload', 'rot-magic', 'index-cut-mid-entry', 'offsets-jump'])(
-    '1: %s',
+    'exits 1 for %s',
     (name) => {
       expect(malachi(['inspect', golden(name)]).status).toBe(1);
     },
@@ -93,7 +93,7 @@ describe('exit codes', () => {
     [['inspect', '/no/such/path']],
     [['inspect', join(goldenRoot, 'README.md')]],
     [['unknown-command']],
-  ])('2: %j', (args) => {
+  ])('exits 2 for %j', (args) => {
     const { status, stderr, stdout } = malachi(args);
     expect(status).toBe(2);
     expect(stdout.includes('    at ')).toBe(false);
@@ -101,7 +101,7 @@ describe('exit codes', () => {
     expect(stderr.trim()).not.toBe('');
   });
 
-  test('a directory of log roots is taken as all of them would be', () => {
+  test('expands a parent directory to the log directories it contains', () => {
     const incident = join(fixtures, 'incident');
     const roots = ['n1', 'n2', 'n3'].map((node) => join(incident, node));
     const { status, answer } = inspectJson(incident);
@@ -114,7 +114,7 @@ describe('exit codes', () => {
     );
   });
 
-  test('only what needs attention is listed where that is asked for, and all is summed up', () => {
+  test('--only-findings filters the file list but not the summary', () => {
     const incident = join(fixtures, 'incident');
     const { answer: all } = inspectJson(incident);
     const { status, answer } = inspectJson(incident, '--only-findings');
@@ -124,7 +124,7 @@ describe('exit codes', () => {
     expect(answer.files.map(({ classification }) => classification)).not.toContain('blank');
   });
 
-  test('a copy that settling confirmed is left as it is', () => {
+  test('suggests no repair for a copy that settle confirmed', () => {
     const copy = join(tempDirectory(), 'events-r0-s1');
     const bytes = framesOf(0, 3);
     const path = writeLog(copy, 0, Buffer.concat([bytes, Buffer.from('garbage, no record')]));
@@ -141,14 +141,14 @@ describe('exit codes', () => {
     expect(malachi(['inspect', copy]).stdout).toContain('Repair:');
   });
 
-  test('a lone file goes by its own name where its directory is only the present one', () => {
+  test('labels a file in the working directory by its file name', () => {
     const cwd = tempDirectory();
     writeFileSync(join(cwd, 'rescued.log'), framesOf(0, 1));
     const { stdout } = malachi(['inspect', '--json', 'rescued.log'], { cwd });
     expect(parseAnswer<{ files: { segment: string }[] }>(stdout).files[0]?.segment).toBe('rescued');
   });
 
-  test('a link that leads nowhere is told in words of our own', () => {
+  test('reports a dangling symlink with its target', () => {
     const root = tempDirectory();
     symlinkSync('gone', join(root, 'events-r0-s1'));
     const { status, stderr } = malachi(['inspect', root]);
@@ -158,7 +158,7 @@ describe('exit codes', () => {
     );
   });
 
-  test('3: a file that cannot be read, beside one that can', () => {
+  test('exits 3 for an unreadable file and inspects the remaining files', () => {
     const root = tempDirectory();
     mkdirSync(join(root, 'a-r0-s0', LOG), { recursive: true });
     mkdirSync(join(root, 'b-r0-s0'));
@@ -172,7 +172,7 @@ describe('exit codes', () => {
   test.each([
     ['format=3\nwritten_by=1.0.0\nrequires=1.0.0\n', /asks for release 1\.0\.0/],
     ['nonsense', /no format marker/],
-  ])('4: a log root of an unknown format %j', (marker, message) => {
+  ])('exits 4 for the unknown format marker %j', (marker, message) => {
     const root = tempCopy(join(fixtures, 'golden-cluster', 'n3'));
     writeFileSync(join(root, 'malachi.format'), marker);
     const copy = join(root, 'shard_0', 'Z-r0-s3');
@@ -190,8 +190,8 @@ describe('exit codes', () => {
   });
 });
 
-describe('for a person', () => {
-  test('says how many whole records a restart would lose', () => {
+describe('text output', () => {
+  test('reports how many intact records a restart would lose', () => {
     for (const [name, lost] of [
       ['rot-length-up', '3 whole records'],
       ['window-ends-in-zero', '2 whole records'],
@@ -202,7 +202,7 @@ describe('for a person', () => {
     expect(malachi(['inspect', golden('rot-middle-frame')]).stdout).not.toContain('WARNING');
   });
 
-  test('colour only where asked for', () => {
+  test('uses colour in piped output only when forced', () => {
     const colour = (environment: Record<string, string>, ...flags: string[]): boolean =>
       malachi(['inspect', golden('rot-magic'), ...flags], { environment }).stdout.includes(
         '\u001b[',
@@ -214,13 +214,13 @@ describe('for a person', () => {
     expect(colour({ NO_COLOR: '1' })).toBe(false);
   });
 
-  test('the map draws every kind of byte', () => {
+  test('--map distinguishes valid, corrupt and recoverable bytes', () => {
     const { stdout } = malachi(['inspect', '--map', golden('rot-middle-frame')]);
-    // 205 bytes in 48 parts: damage from byte 82 (part 19) to 123, inside part 28.
+    // 205 bytes in 48 cells: corruption runs from byte 82 (cell 19) to 123 (inside cell 28).
     expect(stdout).toMatch(/\[#{19}!{9}\*\+{19}\]/);
   });
 
-  test('a reader that leaves early is no failure', () => {
+  test('reports no error when the reader closes the pipe', () => {
     const { status, stdout, stderr } = spawnSync(
       'bash',
       [
@@ -235,7 +235,7 @@ describe('for a person', () => {
     expect(status).toBe(1);
   });
 
-  test('a full disk under stdout is a failure', () => {
+  test('exits 3 if stdout is on a full disk', () => {
     const { status, stderr } = spawnSync(
       'bash',
       [

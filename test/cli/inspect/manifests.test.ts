@@ -12,7 +12,7 @@ interface Answer {
   summary: Record<string, number>;
 }
 
-/** A log root whose only copy is a file that a node has sealed, with its manifest as `change` makes it. */
+/** Creates a log directory with one server-sealed file and applies `change` to its manifest. */
 function sealed(change: (manifest: Buffer) => Buffer = (manifest) => manifest) {
   const root = join(tempDirectory(), 'n1');
   const copy = join(root, 'events-r0-s0');
@@ -37,7 +37,7 @@ describe.each<[string, (manifest: Buffer) => Buffer]>([
   ['that is empty', () => Buffer.alloc(0)],
   ['far larger than one can be', () => Buffer.alloc(100_000)],
 ])('a manifest %s', (_, change) => {
-  test('is a finding, which reindex mends', () => {
+  test('is reported by inspect and rebuilt by reindex', () => {
     const { root, path, right } = sealed(change);
     expect(inspected(root)).toEqual({ status: 1, manifest: 'bad', bad: 1 });
     const { stdout } = malachi(['inspect', root]);
@@ -52,7 +52,7 @@ describe.each<[string, (manifest: Buffer) => Buffer]>([
   });
 });
 
-test('without a seal it is a cache, whatever it says, and absent it is no damage', () => {
+test('accepts a missing manifest and treats the manifest of an unsealed file as a cache', () => {
   const { root, copy, path } = sealed(flipped);
   rmSync(join(copy, `${STEM}.sealed`));
   expect(inspected(root)).toEqual({ status: 0, manifest: 'cache', bad: 0 });
@@ -60,14 +60,14 @@ test('without a seal it is a cache, whatever it says, and absent it is no damage
   expect(inspected(root)).toEqual({ status: 0, manifest: 'absent', bad: 0 });
 });
 
-test('beside damaged records it is not judged', () => {
+test('does not check the manifest of a corrupt log file', () => {
   const { root, copy } = sealed();
   const log = readFileSync(join(copy, `${STEM}.log`));
   writeFileSync(join(copy, `${STEM}.log`), log.fill(0xff, 100, 101));
   expect(inspected(root)).toEqual({ status: 1, manifest: 'unchecked', bad: 0 });
 });
 
-test('compare weighs a bad one like a bad index, and repair makes it anew', () => {
+test('compare reports a bad manifest as bad_index, and repair rebuilds it', () => {
   const good = sealed();
   const bad = sealed(flipped);
   const nodes = ['--node', `malachi@n1=${good.root}`, '--node', `malachi@n2=${bad.root}`];

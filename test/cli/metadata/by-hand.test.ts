@@ -11,7 +11,7 @@ import { PASSWORD, playNode, USER } from '../../helpers/network/played-node.js';
 const page = fileURLToPath(new URL('../../../docs/metadata.md', import.meta.url));
 const orders = topicJson('orders', [activeJson(0)]);
 
-test('the lines for curl take a topic, as they stand in the manual', async () => {
+test('the curl commands in the manual fetch a topic', async () => {
   const node = await playNode([orders]);
   const [, given = ''] = /```sh\n(url=[^]*?)```/.exec(readFileSync(page, 'utf8')) ?? [];
   const script = given.replace('http://n1.example:4041', node.url);
@@ -24,7 +24,7 @@ test('the lines for curl take a topic, as they stand in the manual', async () =>
   expect(malachi(['plan-overrun', ...inputs]).status).toBeLessThan(2);
 });
 
-test('a program may know the password', async () => {
+test('reads the password from a process substitution', async () => {
   const node = await playNode([orders]);
   const login = `--user ${USER} --password-file <(echo ${PASSWORD})`;
   const line = `malachi metadata --url ${node.url} ${login} --out m.json`;
@@ -32,9 +32,9 @@ test('a program may know the password', async () => {
   expect(status, text).toBe(0);
 });
 
-// script(1) of util-linux makes a terminal.
+// util-linux script(1) provides the terminal.
 test.runIf(process.platform === 'linux')(
-  'on a terminal a person is asked for the login that the node wants, and nothing shows the password',
+  'prompts for credentials on a terminal without echoing the password',
   async () => {
     const node = await playNode([orders]);
     const line = `malachi metadata --no-progress --url ${node.url} --out m.json`;

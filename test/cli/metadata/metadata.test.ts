@@ -12,7 +12,7 @@ import { PASSWORD, playNode, USER, type PlayedNode } from '../../helpers/network
 
 const events = topicJson('events', [activeJson(0)]);
 
-/** Takes what a node tells into metadata.json, and looks that no secret is told or written. */
+/** Fetches metadata.json and asserts that no secret is printed or stored. */
 async function take(node: PlayedNode, cwd: string, ...more: string[]) {
   writeFileSync(join(cwd, 'password'), `${PASSWORD}\n`, { mode: 0o600 });
   const login = ['--user', USER, '--password-file', 'password'];
@@ -28,7 +28,7 @@ async function take(node: PlayedNode, cwd: string, ...more: string[]) {
   return ran;
 }
 
-test('diagnose takes the file, and answers as with the metadata that the node has', async () => {
+test('fetched metadata produces the same diagnosis as the original', async () => {
   const cwd = tempCopy(join(fixtures, 'incident'));
   const path = join(cwd, 'metadata.json');
   const { topics } = JSON.parse(readFileSync(path, 'utf8')) as {
@@ -50,7 +50,7 @@ test('diagnose takes the file, and answers as with the metadata that the node ha
   expect(answer()).toEqual(before);
 });
 
-test('a file is replaced only if every topic is in the new one', async () => {
+test('replaces the file only if every topic was fetched', async () => {
   const cwd = tempDirectory();
   const node = await playNode([events]);
   await take(node, cwd);
@@ -69,7 +69,7 @@ test('a file is replaced only if every topic is in the new one', async () => {
   expect(readdirSync(cwd).sort()).toEqual(['metadata.json', 'password']);
 });
 
-test('a file that knew more is kept beside the new one', async () => {
+test('backs up the old file if the new metadata lacks topics or segments', async () => {
   const cwd = tempDirectory();
   const node = await playNode([events, topicJson('orders', [activeJson(4)])]);
   await take(node, cwd);
@@ -88,7 +88,7 @@ test('a file that knew more is kept beside the new one', async () => {
   expect(readFileSync(kept.path, 'utf8')).toBe(before);
 });
 
-test('exit codes: a refused login, a place in a log root, options that do not go together', async () => {
+test('rejects a wrong password, output in a log directory and invalid options', async () => {
   const cwd = tempCopy(join(fixtures, 'incident'));
   const node = await playNode([events]);
   const url = ['--url', node.url];
@@ -116,7 +116,7 @@ test('exit codes: a refused login, a place in a log root, options that do not go
   expect(node.requests).toHaveLength(2);
 });
 
-test('a secret on the command line is refused, and not told again', async () => {
+test('rejects a secret on the command line without echoing it', async () => {
   const node = await playNode([events]);
   const url = ['--url', node.url];
   const lines = [
@@ -135,7 +135,7 @@ test('a secret on the command line is refused, and not told again', async () => 
   expect(node.requests).toEqual([]);
 });
 
-test('a password that everybody can read is noted', async () => {
+test('warns about a world-readable password file', async () => {
   const cwd = tempDirectory();
   const node = await playNode([events]);
   writeFileSync(join(cwd, 'open'), PASSWORD);
@@ -148,7 +148,7 @@ test('a password that everybody can read is noted', async () => {
   ]);
 });
 
-test('--every keeps the file fresh through what passes, and ends for what does not', async () => {
+test('--every retries after a transient error and exits on a rejected login', async () => {
   const cwd = tempDirectory();
   writeFileSync(join(cwd, 'password'), PASSWORD, { mode: 0o600 });
   const node = await playNode([events]);
@@ -159,7 +159,7 @@ test('--every keeps the file fresh through what passes, and ends for what does n
   };
   const running = start(args, { cwd });
   await until(() => existsSync(join(cwd, 'm.json')));
-  // What no node would say, once.
+  // Fail one refresh with an unexpected status.
   let isBroken = true;
   node.interfere = (path, answer) => {
     if (!isBroken || path === '/login') return false;

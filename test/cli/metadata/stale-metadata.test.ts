@@ -132,7 +132,7 @@ describe('retention', () => {
     expect(diagnose(cwd).summary.is_healthy).toBe(true);
   });
 
-  test('the library repairs other segments, and a doubtful segment only on request', async () => {
+  test('the library skips a segment with possibly stale metadata unless it is requested', async () => {
     const cwd = threeSegments();
     remove(cwd, 't-r0-s0', ['n1', 'n2']);
     remove(cwd, 't-r0-s1', ['n1']);

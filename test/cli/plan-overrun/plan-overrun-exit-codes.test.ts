@@ -16,7 +16,7 @@ import { jsonText, NODES, sealedJson, topicJson } from '../../helpers/clusters/s
 import { tempCopy, tempDirectory } from '../../helpers/disk/temp.js';
 
 describe('exit codes', () => {
-  /** A cluster of one segment of 123 bytes, on three nodes; n1 stores `bytes`. */
+  /** Creates three replicas of a segment sealed at 123 bytes. The copy on n1 has size `bytes`. */
   function smallCluster(bytes: number): { root: string; args: string[] } {
     const root = tempDirectory();
     for (const [index, size] of [bytes, 123, 123].entries()) {
@@ -30,7 +30,7 @@ describe('exit codes', () => {
     return { root, args: ['--metadata', snapshot, ...nodes] };
   }
 
-  test('0: every copy agrees with its seal', () => {
+  test('exits 0 if every copy has the sealed size', () => {
     const { status, answer } = plan(...smallCluster(123).args);
     expect(status).toBe(0);
     expect(answer).toMatchObject({ actions: [], next_after: null, unsettled: 0, skipped: [] });
@@ -39,13 +39,13 @@ describe('exit codes', () => {
   test.each([
     [124, { unsettled: 1, short: [] }],
     [122, { unsettled: 0, short: [{ stored_bytes: 122 }] }],
-  ])('1: a copy of %i bytes', (bytes, found) => {
+  ])('exits 1 for a copy of %i bytes', (bytes, found) => {
     const { status, answer } = plan(...smallCluster(bytes).args);
     expect(status).toBe(1);
     expect(answer).toMatchObject(found);
   });
 
-  test('1: one node alone measures nothing, unless the plan may be partial', () => {
+  test('exits 1 for a single node unless --partial is given', () => {
     const { args } = smallCluster(123);
     const alone = args.slice(0, 4);
     expect(plan(...alone)).toMatchObject({ status: 1, answer: { measured: 0, unsettled: 0 } });
@@ -53,7 +53,7 @@ describe('exit codes', () => {
     expect(plan(...alone, '--partial')).toMatchObject({ status: 0, answer: { measured: 1 } });
   });
 
-  test('1: metadata that lists none of the copies measures nothing', () => {
+  test('exits 1 if the metadata lists none of the copies', () => {
     const { root, args } = smallCluster(123);
     const other = jsonText(topicJson('other', [sealedJson(0)]));
     writeFileSync(join(root, 'metadata.json'), other);
@@ -120,7 +120,7 @@ describe('exit codes', () => {
       /^malachi: --after: expected SEGMENT\/NODE, .* found "events-r0"$/,
     ],
     ['a bad copy', [...all, '--failed', 'x'], /^malachi: --failed: expected SEGMENT\/NODE/],
-  ])('2: %s', (_, args, message) => {
+  ])('exits 2 for %s', (_, args, message) => {
     const { status, stdout, stderr } = malachi(['plan-overrun', ...args]);
     expect(stderr.trimEnd()).toMatch(message);
     expect(stderr.trimEnd()).not.toContain('\n');
@@ -128,7 +128,7 @@ describe('exit codes', () => {
     expect(status).toBe(2);
   });
 
-  test('2: one root under two names through a link', () => {
+  test('exits 2 if two nodes share a log directory through a symlink', () => {
     const link = join(tempDirectory(), 'link');
     symlinkSync(join(clusterRoot, 'n1'), link);
     const { status, stderr } = malachi([
@@ -140,7 +140,7 @@ describe('exit codes', () => {
     expect(stderr).toContain('to be the directory of "malachi@n1"');
   });
 
-  test('2: a node in two inventories, or in an inventory and a log root', () => {
+  test('exits 2 if a node appears in two inputs', () => {
     const path = join(tempDirectory(), 'n1.json');
     writeFileSync(path, malachi(['inventory', '--node', n1]).stdout);
     for (const more of [
@@ -158,7 +158,7 @@ describe('exit codes', () => {
     }
   });
 
-  test('2: an inventory of no node', () => {
+  test('inventory exits 2 without --node', () => {
     const { status, stderr } = malachi(['inventory']);
     expect({ status, stderr }).toEqual({
       status: 2,
@@ -166,7 +166,7 @@ describe('exit codes', () => {
     });
   });
 
-  test('2: a snapshot that is none, with the place', () => {
+  test('exits 2 for invalid metadata and reports the JSON pointer', () => {
     const { root, args } = smallCluster(123);
     const broken = sealedJson(0, { length: null });
     writeFileSync(join(root, 'metadata.json'), jsonText([topicJson('audit.log-r1-s2', [broken])]));
@@ -177,7 +177,7 @@ describe('exit codes', () => {
     );
   });
 
-  test('2: bytes that are no UTF-8', () => {
+  test('exits 2 for invalid UTF-8', () => {
     const { root, args } = smallCluster(123);
     writeFileSync(join(root, 'metadata.json'), Buffer.from([0x22, 0xff, 0x22]));
     const { status, stderr } = malachi(['plan-overrun', ...args]);
@@ -185,7 +185,7 @@ describe('exit codes', () => {
     expect(stderr).toContain('expected text in UTF-8');
   });
 
-  test('3: a closed copy is named and not measured; the rest is answered', () => {
+  test('exits 3 for an unreadable copy and plans the remaining segments', () => {
     const cluster = tempCopy(clusterRoot);
     chmodSync(join(cluster, '..'), 0o755);
     const closed = join(cluster, 'n1/shard_0/Z-r0-s1');
@@ -220,7 +220,7 @@ describe('exit codes', () => {
     expect(inventory.status).toBe(3);
     expect(inventory.stdout).toMatch(/"segment": "Z-r0-s1",\s+"shard": 0,\s+"stored_bytes": null/);
 
-    // What an inventory could not measure is not complete on another host either.
+    // A plan built from the inventory also reports the copy as unreadable.
     const path = join(tempDirectory(), 'n1.json');
     writeFileSync(path, inventory.stdout);
     const elsewhere = plan(...metadata, '--inventory', path, ...nodesOf(cluster).slice(2));
@@ -232,7 +232,7 @@ describe('exit codes', () => {
     });
   });
 
-  test('4: a log root of an unknown format, unless it is ignored', () => {
+  test('exits 4 for an unknown format unless --ignore-format is given', () => {
     const cluster = tempCopy(clusterRoot);
     writeFileSync(join(cluster, 'n2/malachi.format'), 'format=3\nrequires=1.0.0\n');
     const args = [...metadata, ...nodesOf(cluster), '--batch-size', '1000'];

@@ -8,7 +8,7 @@ import { expectGolden, metadata, nodesOf, plan } from '../../helpers/cli/plan.js
 import { jsonText, sealedJson, topicJson } from '../../helpers/clusters/snapshots.js';
 import { tempDirectory } from '../../helpers/disk/temp.js';
 
-/** Takes an inventory of each golden node, each in its own run. @returns their paths. */
+/** Takes a separate inventory of each golden node and returns the file paths. */
 function takeInventories(): string[] {
   const directory = tempDirectory();
   return Object.entries(expectedCluster.nodes).map(([node, name]) => {
@@ -25,11 +25,11 @@ function takeInventories(): string[] {
 }
 
 describe('the golden cluster', () => {
-  test('from log roots', () => {
+  test('produces the expected plan from log directories', () => {
     expectGolden(plan(...metadata, ...nodesOf(clusterRoot), '--batch-size', '1000'));
   });
 
-  test('from inventories, and from both', () => {
+  test('produces the expected plan from inventories and from mixed inputs', () => {
     const inventories = takeInventories();
     const given = inventories.flatMap((path) => ['--inventory', path]);
     expectGolden(plan(...metadata, ...given, '--batch-size', '1000'));
@@ -37,7 +37,7 @@ describe('the golden cluster', () => {
     expectGolden(plan(...metadata, ...mixed, '--batch-size', '1000'));
   });
 
-  test('in batches that take turns, each as a saved plan that settling reads back', () => {
+  test('pages through all actions in batches that parse as saved plans', () => {
     const seen: string[] = [];
     let after: string[] = [];
     for (let left = 1; left > 0; left = seen.length < expectedCluster.actions.length ? 1 : 0) {
@@ -58,7 +58,7 @@ describe('the golden cluster', () => {
     expect(seen.slice(0, every.length)).toEqual(every);
   });
 
-  test('a latched copy is left out, and a slip in its name is told', () => {
+  test('skips a --failed copy and warns about an unknown replica', () => {
     const failed = 'Z-r0-s0/malachi@n1';
     const { answer, stderr } = plan(
       ...metadata,
@@ -76,7 +76,7 @@ describe('the golden cluster', () => {
   });
 });
 
-test('which nodes must stay up while others are down', () => {
+test('lists the nodes that must stay up while others are down', () => {
   const { answer } = plan(...metadata, ...nodesOf(clusterRoot), '--down', 'malachi@n1');
   expect(answer.keep_up).toEqual(['malachi@n2', 'malachi@n3']);
   const slip = plan(...metadata, ...nodesOf(clusterRoot), '--down', 'malachi@n7');
@@ -96,7 +96,7 @@ describe('names', () => {
     topicJson('é', [sealed(0)]),
   ];
 
-  /** Both nodes hold 200 bytes of each segment, n1 in shards. */
+  /** Creates two nodes with 200 bytes per segment. n1 uses shard directories. */
   function cluster(): string[] {
     const root = tempDirectory();
     writeFileSync(join(root, 'metadata.json'), jsonText(topics));
@@ -116,7 +116,7 @@ describe('names', () => {
     ];
   }
 
-  test('order by bytes and by numbers; a topic beyond ASCII is kept apart', () => {
+  test('sorts topics bytewise and segments numerically, and skips non-ASCII topics', () => {
     const { answer } = plan(...cluster());
     expect(answer.actions.map(({ segment, replica }) => [segment, replica])).toEqual(
       ['Z-r0-s0', 'a-r0-s2', 'a-r0-s10', 'audit.log-r1-s2-r0-s0'].flatMap((segment) => [
@@ -131,7 +131,7 @@ describe('names', () => {
     ]);
   });
 
-  test('a cursor starts past its key, and a printed one can be given back', () => {
+  test('--after resumes after the printed cursor', () => {
     const args = cluster();
     const shown = malachi(['plan-overrun', ...args, '--batch-size', '3']).stdout;
     const cursor = /^ {2}malachi plan-overrun .* --after (\S+)$/m.exec(shown)?.[1] ?? '';

@@ -10,7 +10,7 @@ import { tempCopy } from '../../helpers/disk/temp.js';
 
 const LOG = 'n3/orders-r0-s1/00000000000000000040.log';
 
-/** The incident cluster, settled; with the entry of the copy of orders-r0-s1 on n3. */
+/** Settles the incident fixture. `entry` is the quarantine entry for orders-r0-s1 on n3. */
 function settled(): { cluster: string; entry: string; settle: string[] } {
   const cluster = tempCopy(join(fixtures, 'incident'));
   const nodes = ['n1', 'n2', 'n3'].flatMap((n) => ['--node', `malachi@${n}=${join(cluster, n)}`]);
@@ -23,26 +23,26 @@ function settled(): { cluster: string; entry: string; settle: string[] } {
 }
 
 describe('restore', () => {
-  test('1: a dry run with something to put back; 0: put back; 0: nothing to do', () => {
+  test('exits 1 while a restore is pending and 0 once it is applied', () => {
     const { entry } = settled();
     expect(malachi(['restore', entry]).status).toBe(1);
     expect(malachi(['restore', entry, '--apply']).status).toBe(0);
     expect(malachi(['restore', entry]).status).toBe(0);
   });
 
-  test('2: no such entry', () => {
+  test('exits 2 for a missing entry', () => {
     expect(malachi(['restore', '/no/such/entry']).status).toBe(2);
     expect(malachi(['restore']).status).toBe(2);
   });
 
-  test('3: a manifest that cannot be read', () => {
+  test('exits 3 for an unreadable manifest', () => {
     const { cluster } = settled();
     const entry = join(cluster, 'entry');
     mkdirSync(join(entry, 'manifest.json'), { recursive: true });
     expect(malachi(['restore', entry]).status).toBe(3);
   });
 
-  test('4: the copy is not as the cut left it', () => {
+  test('exits 4 if the copy changed after it was truncated', () => {
     const { cluster, entry } = settled();
     appendFileSync(join(cluster, LOG), 'more');
     expect(malachi(['restore', entry, '--apply']).status).toBe(4);
@@ -50,7 +50,7 @@ describe('restore', () => {
 });
 
 describe('settle', () => {
-  test('3: a log root whose format marker cannot be read', () => {
+  test('exits 3 for an unreadable format marker', () => {
     const cluster = tempCopy(join(fixtures, 'incident'));
     mkdirSync(join(cluster, 'odd', 'malachi.format'), { recursive: true });
     const nodes = ['--node', `malachi@n1=${join(cluster, 'odd')}`];
@@ -83,7 +83,7 @@ describe('settle', () => {
     ['failed', 3],
     ['refused', 4],
     ['stale', 4],
-  ] as const)('a copy that is %s asks for %i', (outcome, code) => {
+  ] as const)('maps the outcome %s to exit code %i', (outcome, code) => {
     expect(Math.max(...settleExitCodes(answer(outcome)))).toBe(code);
   });
 });

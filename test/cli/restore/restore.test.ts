@@ -5,7 +5,7 @@ import { fixtures } from '../../helpers/clusters/golden.js';
 import { tempCopy } from '../../helpers/disk/temp.js';
 import { readTree } from '../../helpers/disk/tree.js';
 
-/** The incident, settled into a quarantine with a blank in its name. */
+/** Settles the incident fixture, using a quarantine whose name contains spaces. */
 function settled(): string {
   const cwd = tempCopy(join(fixtures, 'incident'));
   const nodes = ['n1', 'n2', 'n3'].flatMap((node) => ['--node', `malachi@${node}=${node}`]);
@@ -14,7 +14,7 @@ function settled(): string {
   return cwd;
 }
 
-test('a whole quarantine stands for all of its entries, the latest put back first', () => {
+test('restores every entry when given the quarantine directory', () => {
   const cwd = settled();
   const golden = join(fixtures, 'incident');
   const dry = malachi(['restore', 'what was cut/'], { cwd });
@@ -27,7 +27,7 @@ test('a whole quarantine stands for all of its entries, the latest put back firs
   }
 });
 
-test('2: neither a quarantine nor an entry', () => {
+test('exits 2 for a path that is neither a quarantine nor an entry', () => {
   const cwd = settled();
   const expected = 'expected a quarantine entry, a directory with a manifest.json';
   for (const [path, found] of [

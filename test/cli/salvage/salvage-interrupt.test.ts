@@ -7,7 +7,7 @@ import { bareEnvironment, bin } from '../../helpers/cli/cli.js';
 import { framesOf, logName } from '../../helpers/clusters/log-files.js';
 import { tempDirectory } from '../../helpers/disk/temp.js';
 
-test('an interrupt leaves neither a part of the output nor its new directory', async () => {
+test('removes the partial output and its new directory on SIGINT', async () => {
   const file = join(tempDirectory(), logName(0));
   const fd = openSync(file, 'w');
   for (let n = 0; n < 20; n++)

@@ -9,8 +9,8 @@ import { tempDirectory } from '../../helpers/disk/temp.js';
 const LOG = logName(0);
 const golden = (name: string): string => join(goldenRoot, name, LOG);
 
-describe('what the new file is good for', () => {
-  test('one that is whole gets the name that inspect and a node want, by a line to be pasted', () => {
+describe('advice about the output file', () => {
+  test('suggests renaming a complete file to its base offset', () => {
     const directory = tempDirectory();
     const named = join(directory, 'all.log');
     const { stderr } = malachi(['salvage', golden('five-records'), '--out', named]);
@@ -21,7 +21,7 @@ describe('what the new file is good for', () => {
   test.each([
     ['lacks records', 'rot-middle-frame', [], 'behind the missing offsets under wrong ones'],
     ['has others', 'offsets-repeat', ['--include-out-of-sequence'], 'out of sequence under wrong'],
-  ])('one that %s is to be kept away from nodes, whatever its name', (_, name, options, why) => {
+  ])('warns against giving a node a file that %s', (_, name, options, why) => {
     for (const file of ['all.log', LOG]) {
       const out = join(tempDirectory(), file);
       const { stderr } = malachi(['salvage', golden(name), '--out', out, ...options]);
@@ -32,14 +32,14 @@ describe('what the new file is good for', () => {
   });
 });
 
-describe('a piece for another host', () => {
+describe('exporting a range', () => {
   const piece = (path: string, from: number, to: number) => {
     const out = join(tempDirectory(), 'piece.log');
     const range = ['--from-offset', String(from), '--to-offset', String(to)];
     return { out, ...malachi(['salvage', path, ...range, '--out', out, '--json']) };
   };
 
-  test('exit 0 where every record of it is whole, though others are not', () => {
+  test('exits 0 if the range is intact despite corruption elsewhere', () => {
     const { out, status, stdout, stderr } = piece(golden('rot-middle-frame'), 3, 4);
     expect([status, stderr]).toEqual([0, '']);
     expect(parseAnswer(stdout)).toMatchObject({
@@ -51,7 +51,7 @@ describe('a piece for another host', () => {
     expect(readFileSync(out)).toEqual(readFileSync(golden('rot-middle-frame')).subarray(123));
   });
 
-  test('exit 1 with the missing ones named', () => {
+  test('exits 1 and lists the missing offsets', () => {
     const { status, stdout } = piece(golden('rot-middle-frame'), 1, 6);
     expect(status).toBe(1);
     expect(parseAnswer(stdout)).toMatchObject({
@@ -66,7 +66,7 @@ describe('a piece for another host', () => {
     });
   });
 
-  test('of a copy of several files; one that cannot be read is named, the others are written', () => {
+  test('spans several files and continues after an unreadable file', () => {
     const directory = join(tempDirectory(), 'events-r0-s0');
     for (const first of [0, 3, 6]) writeLog(directory, first, framesOf(first, first + 3));
     expect(piece(directory, 2, 7)).toMatchObject({ status: 0 });
@@ -80,12 +80,12 @@ describe('a piece for another host', () => {
       errors: [{ code: 'EISDIR', exit_code: 3 }],
     });
     expect(readFileSync(out)).toEqual(Buffer.concat([framesOf(2, 3), framesOf(6, 8)]));
-    // The copy's own places are no place for it.
+    // The output must be outside the source log directory.
     const inside = join(dirname(directory), 'piece.log');
     expect(malachi(['salvage', directory, '--out', inside]).status).toBe(4);
   });
 
-  test('files that do not follow each other are named', () => {
+  test('reports gaps and overlaps between files', () => {
     const directory = join(tempDirectory(), 'events-r0-s0');
     for (const [first, end] of [
       [0, 5],
@@ -107,11 +107,11 @@ describe('a piece for another host', () => {
       ],
     });
     expect(stderr).toContain('Offsets 5 to 9 are missing');
-    // They are no fault of a piece that is whole.
+    // Gaps outside the exported range do not affect the exit code.
     expect(piece(directory, 1, 4).status).toBe(0);
   });
 
-  test('a range that ends before it starts is refused', () => {
+  test('rejects a range that ends before it starts', () => {
     const { status, stderr } = piece(golden('five-records'), 3, 2);
     expect([status, stderr]).toEqual([2, expect.stringContaining('--to-offset: expected 3')]);
   });

@@ -31,7 +31,7 @@ function inspectOne(path: string) {
   return answer.files[0];
 }
 
-describe('every whole record comes back, in a log that inspect calls clean', () => {
+describe('recovers every intact record into a clean log', () => {
   test.each([
     'rot-length-up',
     'window-ends-in-zero',
@@ -56,7 +56,7 @@ describe('every whole record comes back, in a log that inspect calls clean', () 
       out_of_sequence: { count: 0, kept: false, list: [] },
     });
     expect(inspectOne(output)).toMatchObject({ classification: 'clean', records });
-    // Each record, found by its own bytes, is one of the file that it came from.
+    // Every output frame must occur verbatim in the source file.
     const source = readFileSync(golden(name));
     const bytes = readFileSync(output);
     for (let at = 0; at < bytes.length;) {
@@ -67,7 +67,7 @@ describe('every whole record comes back, in a log that inspect calls clean', () 
   });
 });
 
-test('a whole file is copied without its blank tail, and that is no finding', () => {
+test('copies an intact file without its blank tail and exits 0', () => {
   const output = join(tempDirectory(), LOG);
   const { status, stdout, stderr } = malachi(['salvage', golden('prealloc-tail'), '--out', output]);
   expect([status, stderr]).toEqual([0, '']);
@@ -77,7 +77,7 @@ test('a whole file is copied without its blank tail, and that is no finding', ()
   expect(readFileSync(output)).toEqual(readFileSync(golden('five-records')));
 });
 
-test('what is out of sequence is named, and kept when asked for', () => {
+test('reports out-of-sequence records and includes them on request', () => {
   const directory = tempDirectory();
   const output = join(directory, LOG);
   const { status, stdout } = malachi(['salvage', golden('offsets-repeat'), '--out', output]);
@@ -95,7 +95,7 @@ test('what is out of sequence is named, and kept when asked for', () => {
   expect(readFileSync(all)).toEqual(readFileSync(golden('offsets-repeat')));
 });
 
-test('records as lines of JSON, to a file and to stdout alike', () => {
+test('writes the same NDJSON to a file and to stdout', () => {
   const output = join(tempDirectory(), 'records.ndjson');
   malachi(['salvage', golden('rot-middle-frame'), '--out', output, '--format', 'ndjson']);
   const lines = readFileSync(output, 'utf8');
@@ -120,8 +120,8 @@ test('records as lines of JSON, to a file and to stdout alike', () => {
   ).toBe(lines);
 });
 
-describe('refused', () => {
-  /** A log root with a damaged copy. */
+describe('refusals', () => {
+  /** Creates a sharded log directory with one copy. */
   function logRoot(): { root: string; file: string } {
     const root = join(tempDirectory(), 'data');
     const file = writeLog(join(root, 'shard_0', 'events-r0-s0'), 0, framesOf(0, 3));
@@ -140,7 +140,7 @@ describe('refused', () => {
     ['in a new directory', 'rescue/rescued.log'],
     ['in a directory that is there', 'other/rescued.log'],
     ['through a link', '../link/rescued.log'],
-  ])('a place %s of a log root', (_, place) => {
+  ])('refuses output inside a log directory: %s', (_, place) => {
     const { root, file } = logRoot();
     mkdirSync(join(root, 'other'));
     mkdirSync(join(root, 'events-r0-s8'));
@@ -152,26 +152,26 @@ describe('refused', () => {
     expect(snapshotTree(root)).toEqual(before);
   });
 
-  test('a copy and its root are known by its name, too', () => {
+  test('recognizes a log directory by its segment directory names', () => {
     const copy = writeLog(join(tempDirectory(), 'events-r0-s0'), 0, framesOf(0, 3));
     expect(malachi(['salvage', copy, '--out', join(dirname(copy), 'new.log')]).status).toBe(4);
     expect(malachi(['salvage', copy, '--out', join(dirname(copy), '..', 'new.log')]).status).toBe(
       4,
     );
-    // What no node would have is no log root: a file that was copied somewhere to be looked at.
+    // A log file copied elsewhere for inspection does not make its parent a log directory.
     const file = writeLog(tempDirectory(), 0, framesOf(0, 3));
     expect(malachi(['salvage', file, '--out', join(dirname(file), 'new.log')]).status).toBe(0);
   });
 
-  test('outside of log roots, a copy may be put together in a directory of its name', () => {
+  test('allows a new segment directory outside any log directory', () => {
     const { file } = logRoot();
     const rescue = join(tempDirectory(), 'events-r0-s0');
     expect(malachi(['salvage', file, '--out', join(rescue, LOG)]).status).toBe(0);
-    // Now it is a copy like any other.
+    // The directory now contains a log file, so it is protected like any other copy.
     expect(malachi(['salvage', file, '--out', join(rescue, logName(3))]).status).toBe(4);
   });
 
-  test('a file that is there is not overwritten', () => {
+  test('refuses to overwrite an existing file', () => {
     const output = join(tempDirectory(), LOG);
     writeFileSync(output, 'precious');
     const { status, stderr } = malachi(['salvage', golden('rot-middle-frame'), '--out', output]);
@@ -180,7 +180,7 @@ describe('refused', () => {
     expect(readdirSync(dirname(output))).toEqual([LOG]);
   });
 
-  test('a log root in a newer format, unless that is to be ignored', () => {
+  test('refuses a newer format unless --ignore-format is given', () => {
     const { root, file } = logRoot();
     writeFileSync(join(root, 'malachi.format'), 'format=3\n');
     const args = ['salvage', file, '--out', join(tempDirectory(), LOG)];
@@ -201,7 +201,7 @@ test.each([
     [golden('five-records'), '--out', '$/new', '--format', 'csv'],
     /ndjson/,
   ],
-])('invalid input: %s', (_, args, message) => {
+])('exits 2 for %s', (_, args, message) => {
   const directory = tempDirectory();
   const { status, stderr } = malachi([
     'salvage',
@@ -212,7 +212,7 @@ test.each([
   expect(readdirSync(directory)).toEqual([]);
 });
 
-describe('into a pipe', () => {
+describe('piped output', () => {
   const RECORDS = 30_000;
   const large = (): string => {
     const bytes = framesOf(0, RECORDS, 'v'.repeat(100));
@@ -223,7 +223,7 @@ describe('into a pipe', () => {
     return writeLog(tempDirectory(), 0, bytes);
   };
 
-  test('a slow reader gets everything', () => {
+  test('delivers every record to a slow reader', () => {
     const file = large();
     const { status, stdout } = shell(
       '"$0" "$1" salvage "$2" --out - | (sleep 0.3; cat) | wc -c',
@@ -233,7 +233,7 @@ describe('into a pipe', () => {
     expect(Number(stdout)).toBe((RECORDS - 1) * frameAt(0, 'v'.repeat(100)).length);
   });
 
-  test('head ends it quietly', () => {
+  test('exits quietly when the reader closes the pipe', () => {
     const script =
       '"$0" "$1" salvage "$2" --out - --format ndjson | head -n 1; echo "${PIPESTATUS[0]}"';
     const { stdout, stderr } = shell(script, large());
@@ -241,14 +241,14 @@ describe('into a pipe', () => {
     expect(stderr).toBe('');
   });
 
-  test('a full disk is a failure of the system', () => {
+  test('exits 3 if the disk is full', () => {
     const { status, stderr } = shell('"$0" "$1" salvage "$2" --out - > /dev/full', large());
     expect(status).toBe(3);
     expect(stderr).toContain('ENOSPC');
   });
 });
 
-test('the file and what is beside it are left as they were', () => {
+test('does not modify the source directory', () => {
   const root = tempCopy(goldenRoot);
   const before = snapshotTree(root);
   const output = join(tempDirectory(), 'out.log');

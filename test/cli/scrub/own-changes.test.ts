@@ -9,7 +9,7 @@ import { sealedRoot } from '../../helpers/operations/scrubbing.js';
 
 const FRAME = framesOf(0, 1).length;
 
-test('what a repair or a settle changed is no finding where the quarantine is known; what others do is', () => {
+test('with --quarantine, ignores changes by repair and settle but reports other changes', () => {
   const place = tempDirectory();
   const files = NODES.map((_, n) => {
     const root = join(place, `n${n + 1}`);
@@ -21,7 +21,7 @@ test('what a repair or a settle changed is no finding where the quarantine is kn
   writeFileSync(metadata, jsonText({ topics: [topicJson('events', [sealed])] }));
   const nodes = NODES.flatMap((node, n) => ['--node', `${node}=${join(place, `n${n + 1}`)}`]);
   const quarantine = join(place, 'quarantine');
-  // Without metadata: nothing tells where the last segment of its range ends.
+  // Without metadata, scrub cannot know where the last segment of a range ends.
   const scrub = (name: string, ...options: string[]): unknown[] => {
     const state = join(place, `${name}.state`);
     const { stdout } = malachi(['scrub', '--json', ...nodes, '--state', state, ...options]);
@@ -43,13 +43,13 @@ test('what a repair or a settle changed is no finding where the quarantine is kn
   };
   const [first = '', second = ''] = files[0] ?? [];
 
-  // Another history, of the same size.
+  // Make the replica diverge without changing its size.
   writeFileSync(first, framesOf(0, 5, 'other'));
   expect(scrubBoth()).toEqual([[], []]);
   work('repair', '--prefer', NODES[1] ?? '');
   const changed = [expect.objectContaining({ path: first, kind: 'changed' })];
   expect(scrubBoth()).toEqual([changed, []]);
-  // All files of the copy at once.
+  // Accepting the directory accepts every file in the copy.
   expect(scrub('bare', '--accept', dirname(first))).toEqual([]);
 
   appendFileSync(second, framesOf(10, 12));

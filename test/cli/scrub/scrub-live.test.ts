@@ -4,8 +4,8 @@ import { expect, test } from 'vitest';
 
 const bench = fileURLToPath(new URL('../../../bench/scrub.mjs', import.meta.url));
 
-// Three minutes of it: npm run bench:scrub
-test('no finding beside a writer for a while; each of 1,000 changed bytes is found in one pass', () => {
+// For a three-minute run, use npm run bench:scrub.
+test('reports no false findings during writes and detects 1,000 corrupt bytes in one pass', () => {
   const { status, stdout, stderr } = spawnSync(process.execPath, [bench, '5'], {
     encoding: 'utf8',
   });

@@ -23,7 +23,7 @@ beforeEach(() => {
   args = ['scrub', '--node', `malachi@n1=${root}`, '--state', join(place, 'n1.state')];
 });
 
-test('0: all is sound, the answer keeps its schema, nothing of the node is touched', () => {
+test('exits 0 for intact files, prints valid JSON and does not modify the log directory', () => {
   const before = snapshotTree(root);
   const { status, stdout, stderr } = malachi([...args, '--json']);
   expect([status, stderr]).toEqual([0, '']);
@@ -33,7 +33,7 @@ test('0: all is sound, the answer keeps its schema, nothing of the node is touch
   expect(readdirSync(place).sort()).toEqual(['data', 'n1.state']);
 });
 
-test('1: a finding, which stays one; no sealed file; a state that is cut', () => {
+test('exits 1 for an open finding, no sealed files or an unusable state file', () => {
   const path = files[0] ?? '';
   const bytes = readFileSync(path);
   bytes[20] = 0xff;
@@ -61,7 +61,7 @@ test('1: a finding, which stays one; no sealed file; a state that is cut', () =>
   expect(readFileSync(join(place, 'n1.state.unusable-1'), 'utf8')).toBe('malachi-scrub-state 9\n');
 });
 
-test('what was not looked at is said, with and without metadata', () => {
+test('reports unchecked files, with and without metadata', () => {
   const cluster = fileURLToPath(new URL('../../../fixtures/incident', import.meta.url));
   const metadata = ['--metadata', join(cluster, 'metadata.json')];
   const ofNode2 = ['scrub', '--node', `malachi@n2=${cluster}/n2`, '--state'];
@@ -80,7 +80,7 @@ test('what was not looked at is said, with and without metadata', () => {
   expect(misnamed.stderr).toContain('node "n9": expected a node of the metadata');
 });
 
-test('2 and 4: options that are wrong, and places in a log root', () => {
+test('exits 2 for invalid options and 4 for output inside a log directory', () => {
   for (const wrong of [
     ['--max-rate', '50'],
     ['--max-rate', '50MB'],
@@ -95,7 +95,7 @@ test('2 and 4: options that are wrong, and places in a log root', () => {
   expect(existsSync(join(root, 'state'))).toBe(false);
 });
 
-test('metrics are whole, readable for all, and leave out what is not known', () => {
+test('writes complete, world-readable metrics and omits unknown values', () => {
   const metrics = join(place, 'n1.prom');
   expect(malachi([...args, '--metrics', metrics]).status).toBe(0);
   expect(statSync(metrics).mode & 0o777).toBe(0o644);
@@ -113,9 +113,9 @@ test('metrics are whole, readable for all, and leave out what is not known', () 
   expect(unknown).toContain('malachi_scrub_known_files{node="a"} 0\n');
 });
 
-test('3: metrics that cannot be written cost nothing else, and are told with what to do', () => {
+test('finishes the scan and exits 3 with advice if metrics cannot be written', () => {
   const metrics = join(place, 'taken.prom');
-  // Whoever runs this may write anywhere, but not in the place of a directory.
+  // Even root cannot replace a directory with a file.
   mkdirSync(metrics);
   const { status, stdout, stderr } = malachi([...args, '--metrics', metrics]);
   expect(status).toBe(3);
@@ -125,7 +125,7 @@ test('3: metrics that cannot be written cost nothing else, and are told with wha
   expect(malachi(args).stdout).toContain('Checked 4 of 4');
 });
 
-test('a journal that is damaged is named, and the run goes on', () => {
+test('reports a corrupt journal and continues', () => {
   expect(malachi(args).status).toBe(0);
   const journal = join(place, 'n1.state.journal');
   writeFileSync(journal, 'no journal\n');
@@ -136,7 +136,7 @@ test('a journal that is damaged is named, and the run goes on', () => {
   expect(malachi(args).status).toBe(0);
 });
 
-test('143: SIGTERM ends a run with its state written and its answer told; a second run meanwhile is refused', async () => {
+test('refuses a concurrent run, and saves its state and prints its result on SIGTERM', async () => {
   const big = join(root, 'big-r0-s0');
   for (let n = 0; n < 20; n++)
     writeLog(big, n * 100, framesOf(n * 100, n * 100 + 100, 'v'.repeat(2000)));
@@ -163,7 +163,7 @@ test('143: SIGTERM ends a run with its state written and its answer told; a seco
   expect(parseAnswer<{ never_checked: number }>(stdout).never_checked).toBeLessThan(24);
 });
 
-test('findings fit a terminal of 80 columns, with their paths whole', () => {
+test('fits findings into 80 columns without splitting paths', () => {
   const cwd = fileURLToPath(new URL('../../..', import.meta.url));
   const line = 'stty cols 80; "$NODE" "$BIN" scrub --node n2=fixtures/incident/n2 --state "$STATE"';
   const env = {

@@ -13,20 +13,20 @@ import { tempCopy } from '../../helpers/disk/temp.js';
  * A node of which `/proc` shows nothing: the toolkit runs in a container, as another user, or where `/proc` is not mounted.
  */
 
-/** A shell that does this first, in a mount namespace of its own. */
+/** Builds a command prefix that runs `setup` in a private mount namespace. */
 const after = (first: string, ...how: string[]): string[] => [
   ...['unshare', '--mount', ...how, 'sh', '-c', `${first} && exec "$@"`, 'sh'],
 ];
 const AS_NOBODY = ['setpriv', '--reuid', 'nobody', '--regid', 'nogroup', '--clear-groups'];
 const IN_CONTAINER = ['unshare', '--pid', '--fork', '--mount-proc'];
 
-/** What to put before a command line so that it does not see the processes of this test. */
+/** Command prefixes that hide the processes of this test from the CLI. */
 const WAYS: Record<string, readonly string[]> = {
   'a container': IN_CONTAINER,
   'another user, with hidepid': [...after('mount -t proc -o hidepid=2 proc /proc'), ...AS_NOBODY],
   'no /proc': after('umount -l /proc'),
 };
-/** All processes are seen there, and nothing else of the machine. */
+/** Mounts a `/proc` that lists processes but no system information. */
 const PROCESSES_ALONE = after('mount -t proc -o subset=pid proc /proc');
 
 function run(way: readonly string[], args: readonly string[], environment = bareEnvironment) {
@@ -34,7 +34,7 @@ function run(way: readonly string[], args: readonly string[], environment = bare
   return spawnSync(program, [...before, ...args], { encoding: 'utf8', env: environment });
 }
 
-/** Earlier kernels give one `/proc` to all of a machine: its options would be everybody's. */
+/** Before Linux 5.8, `/proc` mount options are shared and would affect the entire machine. */
 const hasOwnProc = Number.parseFloat(release()) >= 5.8 || Number.parseInt(release(), 10) > 5;
 
 function requirePossible({ skip }: TestContext, way: readonly string[]): void {
@@ -51,7 +51,7 @@ interface Settled {
   }[];
 }
 
-/** The cluster of the incident, for everybody to write to, and the command line that settles all of it. */
+/** Copies the incident fixture for the user nobody and returns the arguments to settle it. */
 function prepare(): { file: string; args: string[] } {
   const cluster = tempCopy('fixtures/incident');
   for (const path of [dirname(cluster), cluster]) chmodSync(path, 0o755);
@@ -74,7 +74,7 @@ function outcomes(stdout: string): string[] {
 }
 
 describe.each(Object.entries(WAYS))('%s', (_, way) => {
-  test('a node that has a file open is not written under', async (context) => {
+  test('refuses to modify a file that a hidden node has open', async (context) => {
     requirePossible(context, way);
     const { file, args } = prepare();
     const { size } = statSync(file);
@@ -89,13 +89,13 @@ describe.each(Object.entries(WAYS))('%s', (_, way) => {
     }
   });
 
-  test('where no file is open, copies are settled without a further word', (context) => {
+  test('settles without confirmation if no file is open', (context) => {
     requirePossible(context, way);
     const { args } = prepare();
     expect(outcomes(run(way, args).stdout)).toEqual(['malachi@n3 trimmed', 'malachi@n1 fenced']);
   });
 
-  test('where the kernel cannot be asked, --yes is wanted', (context) => {
+  test('requires --yes if open files cannot be checked', (context) => {
     requirePossible(context, way);
     const { file, args } = prepare();
     const before = readFileSync(file);
@@ -112,7 +112,7 @@ describe.each(Object.entries(WAYS))('%s', (_, way) => {
   });
 });
 
-test('where /proc has processes alone, copies are settled', (context) => {
+test('settles when /proc is mounted with subset=pid', (context) => {
   requirePossible(context, PROCESSES_ALONE);
   const { args } = prepare();
   expect(outcomes(run(PROCESSES_ALONE, args).stdout)).toEqual([

@@ -25,14 +25,14 @@ function command(cluster: string): string[] {
   return ['settle', ...files, ...nodes, '--all', '--apply', '--json'];
 }
 
-/** What settling leaves when nothing disturbs it. */
+/** Returns the file tree after an uninterrupted settle. */
 function settledCluster(): Map<string, string> {
   const cluster = tempCopy(clusterRoot);
   malachi(command(cluster));
   return readTree(cluster);
 }
 
-test('killed again and again, it comes to the same end, and can all be undone', async () => {
+test('reaches the same result after repeated kills and can be rolled back', async () => {
   const cluster = tempCopy(clusterRoot);
   const before = readTree(cluster);
   const after = settledCluster();
@@ -59,7 +59,7 @@ test('killed again and again, it comes to the same end, and can all be undone', 
   expect(readTree(cluster)).toEqual(before);
 });
 
-/** Crashes the settling of a copy behind the cut and in front of the fence. @returns the copy's directory. */
+/** Crashes settle between truncating and fencing a copy. Returns the directory of the copy. */
 function halfSettled(cluster: string): string {
   const text = readText(nodeDisk, metadataPath);
   const listed = readSnapshot([{ name: metadataPath, text }]).byName.get('events-r0-s0');
@@ -87,7 +87,7 @@ function halfSettled(cluster: string): string {
   return copy.directory;
 }
 
-test('a copy that was cut but not yet fenced is above nothing any more, and is finished all the same', () => {
+test('finishes a truncated but unfenced copy although it no longer has an overrun', () => {
   const cluster = tempCopy(clusterRoot);
   halfSettled(cluster);
   const dry = malachi(command(cluster).filter((word) => word !== '--apply'));
@@ -99,7 +99,7 @@ test('a copy that was cut but not yet fenced is above nothing any more, and is f
   expect(readTree(cluster)).toEqual(settledCluster());
 });
 
-test.each([[[]], [['--records']]])('a plan from inventories has it, too (%j)', (how) => {
+test.each([[[]], [['--records']]])('plans an interrupted settle from inventories (%j)', (how) => {
   const cluster = tempCopy(clusterRoot);
   const directory = halfSettled(cluster);
   const nodes = nodesOf(cluster);
@@ -117,7 +117,7 @@ test.each([[[]], [['--records']]])('a plan from inventories has it, too (%j)', (
   expect(readdirSync(directory)).not.toContain('SETTLING');
 });
 
-test('an interrupt ends it between two copies, with exit 130 and no lock left', async () => {
+test('stops between copies on SIGINT, releases its locks and exits 130', async () => {
   const cluster = tempCopy(clusterRoot);
   const child = spawn(process.execPath, [bin, ...command(cluster)], {
     env: bareEnvironment,

@@ -29,7 +29,7 @@ function settle(...args: string[]) {
 }
 
 describe('short copies and orphaned fences, with nothing to settle', () => {
-  test('are counted in the answer, and are findings', () => {
+  test('are counted in the JSON result and cause exit 1', () => {
     const { status, answer } = settle(...inputs, ...failed);
     expect(status).toBe(1);
     expect(answer).toMatchObject({
@@ -41,7 +41,7 @@ describe('short copies and orphaned fences, with nothing to settle', () => {
     expect(short.length * fences.length).toBeGreaterThan(0);
   });
 
-  test('are told, with the command that names them', () => {
+  test('are reported with a command that lists them', () => {
     const { status, stdout } = malachi(['settle', ...inputs, ...failed]);
     expect(status).toBe(1);
     const copies = short.length === 1 ? '1 short copy' : `${short.length} short copies`;
@@ -62,7 +62,7 @@ describe('a saved plan', () => {
   const countOf = (node: string): number =>
     actions.filter(({ replica }) => replica === node).length;
 
-  test('with nothing for the given node is bad input, and names the nodes that it is for', () => {
+  test('is rejected with a list of its nodes if no --node matches', () => {
     const plan = savePlan();
     const node = `malachi@N2=${join(clusterRoot, 'n2')}`;
     const run = malachi(['settle', '--plan', plan, '--node', node], { cwd: tempDirectory() });
@@ -72,7 +72,7 @@ describe('a saved plan', () => {
     );
   });
 
-  test('tells how many of its copies are on nodes that are not given', () => {
+  test('reports how many planned copies are on other nodes', () => {
     const run = ['--plan', savePlan(), '--node', `malachi@n2=${join(clusterRoot, 'n2')}`];
     const elsewhere = ['malachi@n1', 'malachi@n3'].map((replica) => {
       return { replica, copies: countOf(replica) };
@@ -86,7 +86,7 @@ describe('a saved plan', () => {
   });
 });
 
-test('an applied run ends with the commands that check and undo it', () => {
+test('prints verify and undo commands after --apply', () => {
   const cluster = tempCopy(clusterRoot);
   const cwd = tempDirectory();
   const given = ['--metadata', metadataPath, ...nodesOf(cluster)];

@@ -49,7 +49,7 @@ function settleAll(cluster: string, ...args: string[]) {
 }
 
 describe('the golden cluster', () => {
-  test('settled as a whole, then settled again, then restored', () => {
+  test('settles idempotently and can be restored', () => {
     const cluster = tempCopy(clusterRoot);
     const before = readTree(cluster);
     const dry = settleAll(cluster);
@@ -94,7 +94,7 @@ describe('the golden cluster', () => {
     expect(malachi(['restore', ...entries, '--apply']).status).toBe(0);
   });
 
-  test('in batches, as the closing command says', () => {
+  test('settles in batches by following the suggested commands', () => {
     const cluster = tempCopy(clusterRoot);
     let words = ['settle', ...metadata, ...nodesOf(cluster), '--batch-size', '30', '--apply'];
     const cwd = tempDirectory();
@@ -105,11 +105,11 @@ describe('the golden cluster', () => {
       const next = /^ {2}malachi (settle .*)$/m.exec(stdout)?.[1];
       words = next?.split(' ').map((word) => word.replaceAll("'", '')) ?? [];
     }
-    // Then the pass wraps around, to the copies that are damaged still.
+    // After the planned copies, paging wraps around to the copies that are still corrupt.
     expect(lines.map((line) => line.split(' ')[0]).slice(0, planned.length)).toEqual(planned);
   });
 
-  test('by a saved plan, on one host, and again', () => {
+  test('applies a saved plan to one node idempotently', () => {
     const cluster = tempCopy(clusterRoot);
     const plan = join(tempDirectory(), 'plan.json');
     const planning = ['plan-overrun', ...metadata, ...nodesOf(cluster), '--json'];
@@ -136,7 +136,7 @@ function logBytes(directory: string): string {
   );
 }
 
-describe('refused, with nothing changed', () => {
+describe('refusals', () => {
   const expectRefused = (cluster: string, code: string, ...args: string[]): void => {
     const before = readTree(cluster);
     const { status, answer, stderr } = settleAll(cluster, '--apply', ...args);
@@ -145,7 +145,7 @@ describe('refused, with nothing changed', () => {
     expect(readTree(cluster)).toEqual(before);
   };
 
-  test('a file that another process has open: its pid and name are told, other nodes are settled', async () => {
+  test('skips a node with an open file, reports the process and settles the other nodes', async () => {
     const cluster = tempCopy(clusterRoot);
     const file = join(cluster, 'n2/shard_0/Z-r0-s0/00000000000000000000.log');
     const script = 'require("fs").openSync(process.argv[1]);console.log(1);setInterval(Number,1e6)';
@@ -167,7 +167,7 @@ describe('refused, with nothing changed', () => {
     expect(readTree(join(cluster, 'n2'))).toEqual(before);
   });
 
-  test('a log root that another run works on', () => {
+  test('refuses a log directory locked by another run', () => {
     const cluster = tempCopy(clusterRoot);
     const lock = lockLogRoot(nodeDisk, join(cluster, 'n1'));
     const before = readTree(join(cluster, 'n1'));
@@ -178,7 +178,7 @@ describe('refused, with nothing changed', () => {
     lock.release();
   });
 
-  test('a quarantine inside a log root, also behind a link and where it is not there yet', () => {
+  test('refuses to create a quarantine inside a log directory, even through a symlink', () => {
     const cluster = tempCopy(clusterRoot);
     const link = join(tempDirectory(), 'link');
     symlinkSync(join(cluster, 'n1'), link);
@@ -189,7 +189,7 @@ describe('refused, with nothing changed', () => {
     }
   });
 
-  test('no quarantine, unless it is meant', () => {
+  test('refuses --no-quarantine without --yes', () => {
     const cluster = tempCopy(clusterRoot);
     expectRefused(cluster, 'EWANTSYES', '--no-quarantine');
     const { status, answer } = settleAll(cluster, '--apply', '--no-quarantine', '--yes');
@@ -197,13 +197,13 @@ describe('refused, with nothing changed', () => {
     expect(answer?.results.every(({ quarantine }) => quarantine === null)).toBe(true);
   });
 
-  test('a plan that the metadata no longer bears out', () => {
+  test('refuses a plan that no longer matches the metadata', () => {
     const cluster = tempCopy(clusterRoot);
     const plan = join(tempDirectory(), 'plan.json');
     const planning = ['plan-overrun', ...metadata, ...nodesOf(cluster), '--json'];
     writeFileSync(plan, malachi(planning).stdout);
     const newer = join(tempDirectory(), 'newer.json');
-    // Every segment was sealed one byte longer than it was planned.
+    // Make every sealed size one byte larger than in the plan.
     const text = readFileSync(metadataPath, 'utf8');
     const longer = text.replaceAll(
       /("byte_size": ?)(\d+)/g,
@@ -219,7 +219,7 @@ describe('refused, with nothing changed', () => {
   });
 });
 
-test('two runs at once: one works, the other is refused or finds nothing left', async () => {
+test('concurrent runs settle the cluster and leave no locks or temporary files', async () => {
   const cluster = tempCopy(clusterRoot);
   const args = ['settle', ...metadata, ...nodesOf(cluster), '--all', '--apply', '--json'];
   const { bin, bareEnvironment } = await import('../../helpers/cli/cli.js');
@@ -243,7 +243,7 @@ test('two runs at once: one works, the other is refused or finds nothing left', 
   }
 });
 
-test('bad input is told in one line, with exit 2', () => {
+test('exits 2 with a one-line error for invalid input', () => {
   const cluster = tempCopy(clusterRoot);
   const node = `malachi@n1=${join(cluster, 'n1')}`;
   for (const args of [

@@ -5,10 +5,10 @@ import { malachi } from '../../helpers/cli/cli.js';
 import { fixtures } from '../../helpers/clusters/golden.js';
 import { tempDirectory } from '../../helpers/disk/temp.js';
 
-/** Copies past their seal: one with records, one with a torn tail. */
+/** Two copies with an overrun: one has extra records, the other a torn tail. */
 const PAST = ['n3/orders-r0-s1', 'n1/orders-r0-s3'];
 
-/** The incident, in which a node has settled both copies and left its own, empty marker. */
+/** Copies the incident fixture and adds the server's empty SETTLED marker to both copies. */
 function settledByNode(): { readonly root: string; readonly given: string[] } {
   const root = tempDirectory();
   cpSync(join(fixtures, 'incident'), root, { recursive: true });
@@ -33,8 +33,8 @@ const CONFIRMED = [
   { replica: 'malachi@n1', segment: 'orders-r0-s3' },
 ];
 
-describe("a node's own SETTLED is believed", () => {
-  test('by plans, from log roots and from inventories', () => {
+describe('a SETTLED marker written by the server', () => {
+  test('is trusted by plan-overrun, from log directories and inventories', () => {
     const { root, given } = settledByNode();
     expect(answerOf('plan-overrun', ...given)).toMatchObject({ actions: [], confirmed: CONFIRMED });
     for (const records of [[], ['--records']]) {
@@ -49,13 +49,13 @@ describe("a node's own SETTLED is believed", () => {
     }
   });
 
-  test('by repair, which calls the copy whole', () => {
+  test('makes repair treat the copy as intact', () => {
     const { given } = settledByNode();
     const [segment] = answerOf('repair', ...given, '--segment', 'orders-r0-s1').segments ?? [];
     expect(segment?.copies.map(({ outcome }) => outcome)).toEqual(['whole', 'whole', 'whole']);
   });
 
-  test('by settle, until what stands behind the end is to go', () => {
+  test('makes settle skip the copy unless told to drop the trailing bytes', () => {
     const { root, given } = settledByNode();
     const settle = ['settle', ...given, '--all', '--apply', '--quarantine', join(root, 'kept')];
     expect(answerOf(...settle).results).toEqual([]);
@@ -65,7 +65,7 @@ describe("a node's own SETTLED is believed", () => {
     expect(answerOf(...settle, '--drop-rot').results).toEqual([]);
   });
 
-  test('by diagnose, whose step for them ends', () => {
+  test('does not make diagnose repeat the settle step forever', () => {
     const { root, given } = settledByNode();
     const { stdout } = malachi(['diagnose', ...given]);
     const step = /malachi (settle .*--apply)/.exec(stdout)?.[1] ?? '';
