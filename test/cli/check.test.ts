@@ -8,7 +8,7 @@ import { faultsBy, schemaFaults } from '../helpers/cli/schema.js';
 import { tempCopy, tempDirectory } from '../helpers/disk/temp.js';
 import { treeState } from '../helpers/disk/tree-state.js';
 
-interface Answer {
+interface JsonResult {
   cases: {
     name: string;
     status: string;
@@ -35,7 +35,7 @@ const right = { args: ['inspect', '--json', torn], exit: 1, json: { summary: { t
 const checkJson = (...args: string[]) => {
   const run = malachi(['check', '--json', ...args]);
   expect(schemaFaults(run.stdout)).toEqual([]);
-  return { ...run, answer: parseAnswer<Answer>(run.stdout) };
+  return { ...run, answer: parseAnswer<JsonResult>(run.stdout) };
 };
 
 test('passes the bundled cases without modifying the fixtures', () => {
@@ -96,14 +96,26 @@ describe('exit codes', () => {
   });
 
   test.each([
-    ['no JSON', '{"args":', 'expected JSON'],
+    ['invalid JSON', '{"args":', 'expected JSON'],
     ['no command', { args: [], exit: 0 }, '/args: expected a command, found an empty array'],
-    ['an argument that is no text', { args: ['inspect', 1], exit: 0 }, '/args/1: expected a text'],
+    ['a non-string argument', { args: ['inspect', 1], exit: 0 }, '/args/1: expected a string'],
     ['no exit code', { args: ['inspect'] }, '/exit: expected a whole number from 0 to 255'],
     ['an unknown key', { ...right, exits: 1 }, '/exits: expected one of the keys'],
-    ['a way out of the copy', { args: ['recover', '../x'], exit: 0 }, '/args/1: expected a path'],
-    ['a node outside', { args: ['settle', '--node', 'a=/x'], exit: 0 }, '/args/2: expected a path'],
-    ['a copy of nothing', { ...right, copy: ['x'], args: ['inspect', 'x'] }, '/copy: no such path'],
+    [
+      'a path outside the temporary copy',
+      { args: ['recover', '../x'], exit: 0 },
+      '/args/1: expected a path',
+    ],
+    [
+      'a node outside the temporary copy',
+      { args: ['settle', '--node', 'a=/x'], exit: 0 },
+      '/args/2: expected a path',
+    ],
+    [
+      'a missing copy source',
+      { ...right, copy: ['x'], args: ['inspect', 'x'] },
+      '/copy: no such path',
+    ],
   ])('exits 2 for a case with %s and runs the remaining cases', (_, invalid, message) => {
     const { status, stderr, answer } = checkJson(casesOf({ invalid, right }));
     expect(status).toBe(2);
@@ -131,7 +143,7 @@ describe('exit codes', () => {
     const before = readFileSync(report, 'utf8');
     const { status, stderr } = malachi(['check', directory, '--junit', report]);
     expect(status).toBe(4);
-    expect(stderr).toContain('is no XML report');
+    expect(stderr).toContain('is not an XML report');
     expect(readFileSync(report, 'utf8')).toBe(before);
   });
 
@@ -152,11 +164,11 @@ test('--filter selects cases by substring', () => {
 
 test('compares integers above 2^53 exactly', () => {
   const past = join(goldenRoot, 'base-offset-past-2-53');
-  const asking = (digits: string): string =>
+  const caseExpecting = (digits: string): string =>
     `{"args":["inspect","--json",${JSON.stringify(past)}],"exit":0,"json":{"files":[{"next_offset":${digits}}]}}`;
   const directory = casesOf({
-    right: asking('9007199254740998'),
-    wrong: asking('9007199254740999'),
+    right: caseExpecting('9007199254740998'),
+    wrong: caseExpecting('9007199254740999'),
   });
   const { answer, stdout } = checkJson(directory);
   expect(answer.cases.map((one) => one.status)).toEqual(['passed', 'failed']);

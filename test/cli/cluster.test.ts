@@ -29,11 +29,13 @@ beforeEach(() => {
 test('every command that accepts --node also accepts --cluster', async () => {
   const context = new Context(nodeDisk, new Output(process.stdout, process.stderr));
   const { commands } = await buildFullProgram(context);
-  const taking = commands.filter(({ options }) => options.some(({ long }) => long === '--cluster'));
-  expect(taking.map((command) => command.name())).toEqual(
+  const accepting = commands.filter(({ options }) =>
+    options.some(({ long }) => long === '--cluster'),
+  );
+  expect(accepting.map((command) => command.name())).toEqual(
     expect.arrayContaining(['diagnose', 'compare', 'plan-overrun', 'settle', 'repair', 'scrub']),
   );
-  for (const { options } of commands.filter((command) => !taking.includes(command))) {
+  for (const { options } of commands.filter((command) => !accepting.includes(command))) {
     expect(options.map(({ long }) => long)).not.toContain('--node');
   }
 });
@@ -56,7 +58,10 @@ test('command-line options override the cluster file', () => {
   const { nodes: found } = JSON.parse(stdout) as { nodes: { node: string }[] };
   expect(found.map(({ node }) => node)).toEqual(['malachi@n9']);
   const diagnosed = malachi(['diagnose', '.', '--cluster', 'etc/cluster.json'], { cwd });
-  expect([diagnosed.status, diagnosed.stderr]).toEqual([1, expect.stringMatching(/^Nodes are /)]);
+  expect([diagnosed.status, diagnosed.stderr]).toEqual([
+    1,
+    expect.stringMatching(/^Node names inferred /),
+  ]);
 });
 
 test('explains a term even if MALACHI_CLUSTER points to a missing file', () => {
@@ -75,22 +80,25 @@ describe('cluster file validation', () => {
   const read = (text: string) => readClusterFile({ name: 'c.json', text });
 
   test.each([
-    ['[]', 'c.json: expected a description of a cluster, an object, found an empty array'],
-    ['{"node":{}}', 'c.json: /node: expected no other key than schema, nodes,'],
+    ['[]', 'c.json: expected a cluster description object, found an empty array'],
+    ['{"node":{}}', 'c.json: /node: expected one of the keys schema, nodes,'],
     ['{"schema":"malachi.cluster/2"}', 'c.json: /schema: expected "malachi.cluster/1"'],
-    ['{"nodes":["n1"]}', 'c.json: /nodes: expected log roots by the names of their nodes'],
+    [
+      '{"nodes":["n1"]}',
+      'c.json: /nodes: expected an object mapping node names to log directories',
+    ],
     ['{"nodes":{"a/b":"n1"}}', 'c.json: /nodes/a~1b: expected the name of a node'],
-    ['{"nodes":{"a":""}}', 'c.json: /nodes/a: expected the path of a log root, found ""'],
+    ['{"nodes":{"a":""}}', 'c.json: /nodes/a: expected the path of a log directory, found ""'],
     ['{"metadata":"m.json"}', 'c.json: /metadata: expected an array of paths, found "m.json"'],
     ['{"quarantine":null}', 'c.json: /quarantine: expected a path, found null'],
-  ])('the parser and the schema both reject %s', (text, told) => {
-    expect(() => read(text)).toThrow(told);
+  ])('the parser and the schema both reject %s', (text, message) => {
+    expect(() => read(text)).toThrow(message);
     expect(faultsBy('cluster', JSON.parse(text))).not.toEqual([]);
   });
 
   test('rejects a duplicate node name', () => {
     const text = '{"nodes":{"n1":"a","n2":"b","n1":"c"}}';
-    expect(() => read(text)).toThrow('c.json: expected every key once, found "n1" twice');
+    expect(() => read(text)).toThrow('c.json: expected unique keys, found a duplicate "n1"');
   });
 
   test('the parser and the schema both accept a valid file', () => {

@@ -8,13 +8,13 @@ import { fixtures } from '../helpers/clusters/golden.js';
 import { tempCopy, tempDirectory } from '../helpers/disk/temp.js';
 import { threeNodes as inputs, type Diagnosis } from '../helpers/cli/diagnosing.js';
 
-type Answer = Diagnosis & { summary: { segments: bigint; healthy: bigint } };
+type JsonResult = Diagnosis & { summary: { segments: bigint; healthy: bigint } };
 
 test('reports the action each copy needs and the recovery steps', () => {
   const args = ['diagnose', '--json', ...inputs, '--metadata', 'metadata.json'];
   const { status, stdout } = malachi(args, { cwd: join(fixtures, 'incident') });
   expect(status).toBe(1);
-  const { segments, steps, summary } = parseAnswer<Answer>(stdout);
+  const { segments, steps, summary } = parseAnswer<JsonResult>(stdout);
   const needs = segments.flatMap(({ segment, copies }) =>
     copies
       .filter(({ need }) => need !== 'nothing')
@@ -45,21 +45,21 @@ test('finds the same copy states from inventories and assigns steps to hosts', (
     return ['--inventory', path];
   });
   const metadata = ['--metadata', 'metadata.json'];
-  const run = (args: string[]): Answer & { status: number | null } => {
+  const run = (args: string[]): JsonResult & { status: number | null } => {
     const { status, stdout } = malachi(['diagnose', '--json', ...args, ...metadata], { cwd });
-    return { ...parseAnswer<Answer>(stdout), status };
+    return { ...parseAnswer<JsonResult>(stdout), status };
   };
-  const statesOf = ({ segments }: Answer): string[] =>
+  const statesOf = ({ segments }: JsonResult): string[] =>
     segments
       .flatMap(({ segment, copies }) =>
         copies.map(({ node, state }) => `${segment} ${node} ${state}`),
       )
       .sort();
-  const taking = ['n1', 'n2', 'n3'].map((node) => `inventory malachi@${node}`);
-  const there = run(inventories);
-  expect(there.status).toBe(1);
-  expect(statesOf(there)).toEqual(statesOf(run(inputs)));
-  expect(there.steps.map(({ kind, host }) => `${kind} ${host}`)).toEqual([
+  const inventorySteps = ['n1', 'n2', 'n3'].map((node) => `inventory malachi@${node}`);
+  const remote = run(inventories);
+  expect(remote.status).toBe(1);
+  expect(statesOf(remote)).toEqual(statesOf(run(inputs)));
+  expect(remote.steps.map(({ kind, host }) => `${kind} ${host}`)).toEqual([
     'salvage malachi@n1',
     'copy malachi@n2',
     'copy malachi@n3',
@@ -68,11 +68,11 @@ test('finds the same copy states from inventories and assigns steps to hosts', (
     'repair malachi@n3',
     'settle malachi@n3',
     'settle malachi@n1',
-    ...taking,
+    ...inventorySteps,
     'diagnose null',
     'start null',
     'seal null',
-    ...taking,
+    ...inventorySteps,
     'check null',
   ]);
 });
@@ -82,7 +82,7 @@ test('reports an unlisted copy and suggests --drop-rot only for rot after the se
   cpSync(join(cwd, 'n1', 'orders-r0-s0'), join(cwd, 'n1', 'extra-r0-s0'), { recursive: true });
   const settling = (): string[] => {
     const args = ['diagnose', '--json', ...inputs, '--metadata', 'metadata.json'];
-    const { steps } = parseAnswer<Answer>(malachi(args, { cwd }).stdout);
+    const { steps } = parseAnswer<JsonResult>(malachi(args, { cwd }).stdout);
     expect(steps[0]).toMatchObject({ kind: 'metadata', nodes: ['malachi@n1'] });
     return steps.flatMap(({ kind, commands }) => (kind === 'settle' ? commands : []));
   };
@@ -107,7 +107,7 @@ test('backs up unrecoverable segments outside log directories and tries healing 
   const roots = ['malachi@n1=.', 'malachi@n2=../n2', 'malachi@n3=../n3'];
   const nodes = roots.flatMap((root) => ['--node', root]);
   const args = ['diagnose', '--json', ...nodes, '--metadata', '../metadata.json'];
-  const { steps } = parseAnswer<Answer>(malachi(args, { cwd: join(cwd, 'n1') }).stdout);
+  const { steps } = parseAnswer<JsonResult>(malachi(args, { cwd: join(cwd, 'n1') }).stdout);
   expect(steps.map(({ kind }) => kind)).toEqual([
     'keep',
     'heal',
@@ -126,7 +126,7 @@ test('backs up unrecoverable segments outside log directories and tries healing 
   const alone = malachi(['diagnose', '--node', 'malachi@n1=n1', '--metadata', 'metadata.json'], {
     cwd,
   });
-  expect(alone.stdout).toContain('21 records are whole in no copy that was given.');
+  expect(alone.stdout).toContain('21 records are not intact on any replica checked.');
 });
 
 test('prevents loss on restart with a placeholder and offers earlier backups as donors', () => {
@@ -142,12 +142,12 @@ test('prevents loss on restart with a placeholder and offers earlier backups as 
     writeFileSync(`${stem}.log`, bytes);
   }
   const args = ['diagnose', ...inputs, '--metadata', 'metadata.json'];
-  const steps = (): Answer['steps'] =>
-    parseAnswer<Answer>(malachi([...args, '--json'], { cwd }).stdout).steps;
+  const steps = (): JsonResult['steps'] =>
+    parseAnswer<JsonResult>(malachi([...args, '--json'], { cwd }).stdout).steps;
   const start = steps().find(({ kind }) => kind === 'start');
   expect(start?.loses).toEqual([]);
   expect(malachi(args, { cwd }).stdout.replaceAll(/\s+/g, ' ')).toContain(
-    '1 record is lost; this keeps the 11 behind it.',
+    'DATA LOSS: after steps 1 to 3, replace 1 unrecoverable record of bills-r0-s2 with an empty placeholder so that 11 later records become readable.',
   );
 
   const keep = (): string[] => steps().find(({ kind }) => kind === 'keep')?.commands ?? [];
@@ -172,10 +172,10 @@ test('prevents loss on restart with a placeholder and offers earlier backups as 
 test('repairs the corrupt last record of an active segment from an intact replica', () => {
   const cwd = tempCopy(join(fixtures, 'incident'));
   const [segment, log] = ['orders-r0-s7', '00000000000000000180.log'];
-  const whole = readFileSync(join(cwd, 'n1', segment, log));
-  writeFileSync(join(cwd, 'n3', segment, log), whole);
+  const intact = readFileSync(join(cwd, 'n1', segment, log));
+  writeFileSync(join(cwd, 'n3', segment, log), intact);
   for (const node of ['n1', 'n2']) {
-    const bytes = Buffer.from(whole);
+    const bytes = Buffer.from(intact);
     bytes.writeUInt8(bytes.readUInt8(750) ^ 1, 750);
     writeFileSync(join(cwd, node, segment, log), bytes);
   }
@@ -184,21 +184,23 @@ test('repairs the corrupt last record of an active segment from an intact replic
     writeFileSync(join(cwd, `${node}.json`), malachi(taken, { cwd }).stdout);
     return ['--inventory', `${node}.json`];
   });
-  const there = ['diagnose', '--json', ...inventories, '--metadata', 'metadata.json'];
-  const apart = parseAnswer<Answer>(malachi(there, { cwd }).stdout).steps;
-  const piece = /orders-r0-s7\.180-189\.malachi@n3\.\w+\.\w+\.log/;
-  const salvaging = apart.filter(({ kind }) => kind === 'salvage').flatMap((step) => step.commands);
-  expect(salvaging.join()).toMatch(piece);
-  for (const { kind, commands, host } of apart) {
+  const remote = ['diagnose', '--json', ...inventories, '--metadata', 'metadata.json'];
+  const remoteSteps = parseAnswer<JsonResult>(malachi(remote, { cwd }).stdout).steps;
+  const exportedRange = /orders-r0-s7\.180-189\.malachi@n3\.\w+\.\w+\.log/;
+  const salvaging = remoteSteps
+    .filter(({ kind }) => kind === 'salvage')
+    .flatMap((step) => step.commands);
+  expect(salvaging.join()).toMatch(exportedRange);
+  for (const { kind, commands, host } of remoteSteps) {
     if (kind !== 'repair' || host === 'malachi@n3') continue;
     const line = commands.find((one) => one.includes(segment));
     expect(line).toMatch(/ --donor \S+( --without \S+){2} --apply$/);
-    expect(line).toMatch(piece);
+    expect(line).toMatch(exportedRange);
   }
-  expect(apart.find(({ kind }) => kind === 'start')?.loses).toEqual([]);
+  expect(remoteSteps.find(({ kind }) => kind === 'start')?.loses).toEqual([]);
 
   const args = ['diagnose', '--json', ...inputs, '--metadata', 'metadata.json'];
-  const { steps } = parseAnswer<Answer>(malachi(args, { cwd }).stdout);
+  const { steps } = parseAnswer<JsonResult>(malachi(args, { cwd }).stdout);
   expect(steps.map(({ kind }) => kind)).toEqual(['repair', 'settle', 'start', 'seal', 'check']);
   const commands = steps[0]?.commands ?? [];
   // The resync needs no preferred node, whichever copy is longest.
@@ -206,7 +208,7 @@ test('repairs the corrupt last record of an active segment from an intact replic
   for (const line of commands) {
     malachi([...line.split(' ').slice(1), '--yes'], { cwd });
   }
-  expect(readFileSync(join(cwd, 'n1', segment, log)).equals(whole)).toBe(true);
+  expect(readFileSync(join(cwd, 'n1', segment, log)).equals(intact)).toBe(true);
 });
 
 test('suggests neither a placeholder nor a start while a copy is unreadable', () => {
@@ -222,13 +224,15 @@ test('suggests neither a placeholder nor a start while a copy is unreadable', ()
   rmSync(join(cwd, 'n2', 'bills-r0-s2', log));
   symlinkSync(log, join(cwd, 'n2', 'bills-r0-s2', log));
   const args = ['diagnose', ...inputs, '--metadata', 'metadata.json'];
-  const { steps } = parseAnswer<Answer>(malachi([...args, '--json'], { cwd }).stdout);
+  const { steps } = parseAnswer<JsonResult>(malachi([...args, '--json'], { cwd }).stdout);
   const kinds = steps.map(({ kind }) => kind);
   expect(kinds).toEqual(['look', 'keep', 'repair', 'diagnose']);
   const { stdout } = malachi(args, { cwd });
-  expect(stdout).toContain('1 record is whole in no copy that could be read.');
-  expect(stdout).toContain('In no copy that could be read of bills-r0-s2: offset 53');
-  expect(stdout).not.toMatch(/lost/i);
+  expect(stdout).toContain('1 record is not intact on any replica that could be read.');
+  expect(stdout).toContain(
+    'bills-r0-s2: offset 53 is not intact on any replica that could be read',
+  );
+  expect(stdout).not.toMatch(/lost|data loss|unrecoverable/i);
 });
 
 test('restricts settle to named segments so that divergent replicas are not truncated', () => {
@@ -243,7 +247,7 @@ test('restricts settle to named segments so that divergent replicas are not trun
   bytes.writeUInt32BE(crc32(payload), at + 6);
   writeFileSync(log, bytes);
   const args = ['diagnose', '--json', ...inputs, '--metadata', 'metadata.json'];
-  const { steps } = parseAnswer<Answer>(malachi(args, { cwd }).stdout);
+  const { steps } = parseAnswer<JsonResult>(malachi(args, { cwd }).stdout);
   const settling = steps.find(({ kind }) => kind === 'settle')?.commands ?? [];
   expect(settling).toEqual([expect.stringMatching(/ --segment orders-r0-s3 --all --apply$/)]);
   const undecided = join(cwd, 'n3', 'orders-r0-s1', '00000000000000000040.log');
@@ -268,7 +272,7 @@ test('suggests a metadata refresh, not --prefer, if identical copies contradict 
   const text = readFileSync(join(cwd, 'metadata.json'), 'utf8');
   writeFileSync(join(cwd, 'metadata.json'), text.replace(/("byte_size": ?)1080/, '$11081'));
   const args = [...inputs, '--metadata', 'metadata.json'];
-  const answer = parseAnswer<Answer>(malachi(['diagnose', '--json', ...args], { cwd }).stdout);
+  const answer = parseAnswer<JsonResult>(malachi(['diagnose', '--json', ...args], { cwd }).stdout);
   const segment = answer.segments.find((one) => one.segment === 'bills-r0-s2');
   expect(segment?.copies.map(({ need }) => need)).toEqual(['retake', 'retake', 'retake']);
   expect(answer.steps.map(({ kind }) => kind)).toEqual(['retake', 'repair', 'start', 'check']);

@@ -74,8 +74,8 @@ test.each(Object.entries(encodings))('reads a case encoded as %s', (_, encode) =
 });
 
 test('accepts a metadata glob followed by a directory argument', () => {
-  const whole = readFileSync(join(cwd, 'metadata.json'), 'utf8');
-  const topics = (JSON.parse(whole) as { topics: object[] }).topics;
+  const original = readFileSync(join(cwd, 'metadata.json'), 'utf8');
+  const topics = (JSON.parse(original) as { topics: object[] }).topics;
   mkdirSync(join(cwd, 'topics'));
   for (const [at, topic] of topics.entries()) {
     writeFileSync(join(cwd, `topics/${at}.json`), JSON.stringify(topic));
@@ -93,12 +93,12 @@ describe('piped documents', () => {
   const proposed = '--metadata metadata-2.json';
 
   test.each([
-    ['a shell’s own', `${line} --metadata <(cat metadata.json)`],
+    ['a process substitution', `${line} --metadata <(cat metadata.json)`],
     ['stdin', `cat metadata.json | ${line} --metadata -`],
     ['stdin from a file', `${line} --metadata - <metadata.json`],
   ])('suggested commands use a file name in place of %s', (_, command) => {
     const { stdout, stderr } = inShell(command, cwd);
-    expect(stderr).toContain('What came through a pipe is called metadata-2.json');
+    expect(stderr).toContain('The commands below refer to piped input as metadata-2.json');
     expect(stdout).not.toContain('/dev/');
     const plain = inShell(`${line} --metadata metadata.json`, cwd);
     expect(stdout.replaceAll(proposed, '--metadata metadata.json')).toBe(plain.stdout);
@@ -112,7 +112,7 @@ test('rejects a file that contains several inventories', () => {
     cwd,
   });
   expect(stderr).toBe(
-    'malachi: two.json: expected one inventory in a file, found 2: give each a file and an --inventory of its own\n',
+    'malachi: two.json: expected one inventory in a file, found 2: save each to a separate file and repeat --inventory\n',
   );
   expect(status).toBe(2);
 });

@@ -121,11 +121,11 @@ describe('exit codes', () => {
     expect(status).toBe(1);
     expect(stdout.split('\n')).toHaveLength(4);
     expect(stderr).toContain(
-      'bad_crc at byte 82: 123 bytes not shown, with 2 whole records behind',
+      'bad_crc at byte 82: 123 bytes not shown, with 2 intact records after',
     );
     const path = join(golden('rot-middle-frame'), '00000000000000000000.log');
     expect(stderr).toContain(
-      ` behind the damage.\n  Next: malachi salvage ${path} --out rescued/golden.rot-middle-frame.00000000000000000000.log\n`,
+      ` after the corruption.\n  Next: malachi salvage ${path} --out rescued/golden.rot-middle-frame.00000000000000000000.log\n`,
     );
     const torn = malachi(['dump', golden('torn-payload')]).stderr;
     expect(torn).toMatch(/ not shown\.\n {2}Next: malachi inspect \S+\.log\n$/);
@@ -163,15 +163,15 @@ describe('exit codes', () => {
   });
 
   test.each([
-    ['a path that is not there', ['/none'], /no such file/],
-    ['a log root', [goldenRoot], /name one of its copies/],
-    ['a limit that is no number', [golden('five-records'), '--limit', '1e3'], /whole number/],
+    ['a missing path', ['/none'], /no such file/],
+    ['a log directory', [goldenRoot], /specify one of its segment directories/],
+    ['an invalid --limit', [golden('five-records'), '--limit', '1e3'], /whole number/],
     [
       'an offset past 64 bits',
       [golden('five-records'), '--from-offset', '18446744073709551616'],
       /2\^64-1/,
     ],
-    ['a form that is none', [golden('five-records'), '--value', 'raw'], /base64/],
+    ['an unknown --value encoding', [golden('five-records'), '--value', 'raw'], /base64/],
   ])('exits 2 for %s', (_, args, message) => {
     const { status, stdout, stderr } = malachi(['dump', ...args]);
     expect([status, stdout]).toEqual([2, '']);

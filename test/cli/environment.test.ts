@@ -13,7 +13,7 @@ test('reports a deleted working directory in one line', () => {
     env: bareEnvironment,
   });
   expect(status).toBe(3);
-  expect(stderr).toMatch(/^malachi: the system failed: ENOENT.*\n$/);
+  expect(stderr).toMatch(/^malachi: system error: ENOENT.*\n$/);
 });
 
 test.each([

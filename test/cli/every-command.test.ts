@@ -56,12 +56,12 @@ test.each(LINES)('exits %i in a separate process: malachi %j', (status, args) =>
   const alone = malachiAlone(args, { cwd });
   expect(alone.status, alone.stderr).toBe(status);
   // Most tests run many commands in one process. Check that this gives the same output.
-  const told = ({ status, stdout, stderr }: Ran) => [
+  const normalize = ({ status, stdout, stderr }: Ran) => [
     status,
     comparable(stdout),
     comparable(stderr),
   ];
-  expect(told(malachi(args, { cwd: other }))).toEqual(told(alone));
+  expect(normalize(malachi(args, { cwd: other }))).toEqual(normalize(alone));
 });
 
 test('the table covers every command', () => {

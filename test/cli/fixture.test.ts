@@ -64,7 +64,11 @@ const segment = (over: object): unknown =>
 /** Malformed specs, which the published schema also rejects. */
 const invalid: [string, unknown, string][] = [
   ['no copies', {}, 'spec.json: expected "copies" or a "cluster"'],
-  ['both', { copies: [], ...(cluster({}) as object) }, 'expected "copies" or a "cluster"'],
+  [
+    'both copies and a cluster',
+    { copies: [], ...(cluster({}) as object) },
+    'expected "copies" or a "cluster"',
+  ],
   ['an unknown key', { copies: [{ recrods: [] }] }, '/copies/0/recrods: expected one of the keys'],
   ['an offset below zero', { copies: [{ base_offset: -1 }] }, '/copies/0/base_offset: expected'],
   [
@@ -78,9 +82,9 @@ const invalid: [string, unknown, string][] = [
     '/records/0/value/hex: expected',
   ],
   [
-    'size alone',
+    'a size without fill or seed',
     { copies: [{ records: [{ value: { size: 1 } }] }] },
-    '/records/0/value: expected a "f',
+    '/records/0/value: expected either "fill" or "seed"',
   ],
   ['an unknown step', damage({ step: 'burn' }), '/damage/0/step: expected one of cut, flip, zero'],
   [
@@ -88,7 +92,11 @@ const invalid: [string, unknown, string][] = [
     damage({ step: 'flip', at: 1, by: 2 }),
     '/damage/0/by: expected one of',
   ],
-  ['a cut both ways', damage({ step: 'cut', to: 1, by: 2 }), '/damage/0: expected "to" or "by"'],
+  [
+    'a cut with both to and by',
+    damage({ step: 'cut', to: 1, by: 2 }),
+    '/damage/0: expected "to" or "by"',
+  ],
   [
     'a ninth bit',
     damage({ step: 'flip', at: 1, bit: 8 }),
@@ -100,14 +108,22 @@ const invalid: [string, unknown, string][] = [
     '/at/part: expected one',
   ],
   ['a topic with a slash', segment({ topic: 'a/b' }), "/segments/0/topic: expected a topic's name"],
-  ['no state', segment({ state: 'half' }), '/segments/0/state: expected one of active, sealed'],
+  [
+    'an unknown state',
+    segment({ state: 'half' }),
+    '/segments/0/state: expected one of active, sealed',
+  ],
 ];
 
 /** Well-formed specs that cannot be satisfied. */
 const impossible: [string, unknown, string][] = [
-  ['a way out', { copies: [{ path: '../x' }] }, '/copies/0/path: expected a path below'],
   [
-    'one directory twice',
+    'a path outside the fixture',
+    { copies: [{ path: '../x' }] },
+    '/copies/0/path: expected a path below',
+  ],
+  [
+    'nested copy directories',
     { copies: [{ path: 'a' }, { path: 'a/b' }] },
     '/copies/1: expected a dir',
   ],
@@ -122,15 +138,11 @@ const impossible: [string, unknown, string][] = [
     '/copies/0: ',
   ],
   [
-    'a cut behind the end',
+    'a cut past the end',
     damage({ step: 'cut', to: 205 }),
-    '/damage/0: expected a cut inside the 205',
+    '/damage/0: expected a truncation point inside the 205',
   ],
-  [
-    'a flip behind the end',
-    damage({ step: 'flip', at: 205 }),
-    '/at: expected inside the 205 bytes',
-  ],
+  ['a flip past the end', damage({ step: 'flip', at: 205 }), '/at: expected inside the 205 bytes'],
   [
     'a hole over the end',
     damage({ step: 'zero', at: 200, size: 6 }),
@@ -149,17 +161,17 @@ const impossible: [string, unknown, string][] = [
   [
     'no index',
     damage({ step: 'remove', of: 'index' }),
-    '/damage/0: expected a copy with this file',
+    '/damage/0: expected an existing "index" file',
   ],
   [
-    'a whole torn frame',
+    'a torn frame of full length',
     damage({ step: 'torn', record: {}, size: 39 }),
     '/size: expected fewer than',
   ],
   [
-    'a payload that grows inside',
+    'a payload that grows before the last frame',
     damage({ step: 'payload', frame: 0, plus: 30, bytes: 'xy' }),
-    '/damage/0: expected 31 bytes',
+    '/damage/0: expected a payload of at most 31 bytes',
   ],
   [
     'a marker twice',
@@ -167,7 +179,7 @@ const impossible: [string, unknown, string][] = [
     '/damage/0: expected a f',
   ],
   [
-    'a file that is not there',
+    'a missing value file',
     { copies: [{ records: [{ value: { file: 'x' } }] }] },
     '/value/file: expected a file',
   ],
@@ -176,19 +188,23 @@ const impossible: [string, unknown, string][] = [
     segment({ replica_set: ['b'] }),
     '/replica_set/0: expected one of the nodes a',
   ],
-  ['a copy of no node', segment({ copies: { b: {} } }), '/copies/b: expected one of the nodes a'],
   [
-    'more than there is',
+    'a copy on an unknown node',
+    segment({ copies: { b: {} } }),
+    '/copies/b: expected one of the nodes a',
+  ],
+  [
+    'a count above the number of records',
     segment({ copies: { a: { count: 1 } } }),
     '/copies/a/count: expected a whole',
   ],
   [
-    'too long',
+    'a sealed length above the number of records',
     segment({ state: 'sealed', length: 1 }),
     '/length: expected a whole number from 0 to 0',
   ],
   [
-    'nodes in one place',
+    'nodes that share a directory',
     cluster({
       nodes: [
         { name: 'a', path: 'x' },
@@ -200,7 +216,7 @@ const impossible: [string, unknown, string][] = [
 ];
 
 describe.each([
-  ['wrong', invalid],
+  ['malformed', invalid],
   ['impossible', impossible],
 ])('%s specs', (kind, specs) => {
   test.each(specs)('exits 2 for %s', (_, spec, message) => {
@@ -208,7 +224,7 @@ describe.each([
     expect(stderr).toContain(message);
     expect(stderr).toMatch(/^malachi: .+\n$/);
     expect({ status, stdout, names }).toEqual({ status: 2, stdout: '', names: ['spec.json'] });
-    if (kind === 'wrong') expect(faultsBy('fixture-spec', spec)).not.toEqual([]);
+    if (kind === 'malformed') expect(faultsBy('fixture-spec', spec)).not.toEqual([]);
   });
 });
 
@@ -235,7 +251,7 @@ describe('refusals (exit 4)', () => {
     for (const path of [out, join(out, 'kept')]) {
       const { status, stderr } = malachi(['fixture', spec, '--out', path]);
       expect(status).toBe(4);
-      expect(stderr).toContain('give a new name');
+      expect(stderr).toContain('choose another name');
     }
     expect(readdirSync(out)).toEqual(['kept']);
     expect(readFileSync(join(out, 'kept'), 'utf8')).toBe('kept');
@@ -248,7 +264,7 @@ describe('refusals (exit 4)', () => {
     for (const path of [join(root, 'x'), join(root, 'events-r0-s0', 'x')]) {
       const { status, stderr } = malachi(['fixture', spec, '--out', path]);
       expect(status).toBe(4);
-      expect(stderr).toContain('inside the log root');
+      expect(stderr).toContain('inside the log directory');
     }
     expect(readdirSync(root, { recursive: true }).sort()).toEqual([
       'events-r0-s0',

@@ -44,7 +44,7 @@ describe('--jobs', () => {
       const place = ['--quarantine', join(root, 'quarantine'), '--yes'];
       const batch = ['--batch-size', '12', '--apply', '--jobs', jobs];
       const { stdout } = malachi(['settle', ...nodesIn(root), ...batch, ...place]);
-      expect(stdout).toContain('trimmed');
+      expect(stdout).toContain('truncated');
       return NODES.flatMap((node) => filesBelow(join(root, node)));
     });
     expect(left[0]?.length).toBeGreaterThan(100);

@@ -17,17 +17,17 @@ test('options reject an empty value in every syntax', async () => {
   );
   expect(withValue.length).toBeGreaterThan(25);
   for (const { name, long, short } of withValue) {
-    const told = `${name}: ${long}: expected a value, found an empty one`;
+    const message = `${name}: ${long}: expected a value, found an empty one`;
     for (const given of [[long, ''], [`${long}=`], ...(short ? [[short, '']] : [])]) {
       const fresh = await program();
       const run = fresh.parseAsync([name, ...given], { from: 'user' });
-      await expect(run, given.join(' ')).rejects.toThrow(told);
+      await expect(run, given.join(' ')).rejects.toThrow(message);
     }
   }
 });
 
 test('exits 2 with a one-line error for an empty value or argument', () => {
-  for (const [args, told] of [
+  for (const [args, message] of [
     [['settle', '--quarantine', '', '--apply'], 'settle: --quarantine'],
     [['salvage', 'x.log', '--out', ''], 'salvage: --out'],
     [['restore', ''], 'restore: argument'],
@@ -36,7 +36,7 @@ test('exits 2 with a one-line error for an empty value or argument', () => {
     expect({ status, stdout, stderr }).toEqual({
       status: 2,
       stdout: '',
-      stderr: `malachi: ${told}: expected a value, found an empty one\n`,
+      stderr: `malachi: ${message}: expected a value, found an empty one\n`,
     });
   }
 });
@@ -45,11 +45,11 @@ test('every command with --apply supports --dry-run, but not both together', asy
   const { commands } = await program();
   const writing = commands.filter(({ options }) => options.some(({ long }) => long === '--apply'));
   expect(writing.map((command) => command.name())).toEqual([
-    'settle',
     'repair',
-    'restore',
+    'settle',
     'recover',
     'reindex',
+    'restore',
   ]);
   for (const command of writing) {
     for (const flag of ['-n', '--dry-run']) {
@@ -65,5 +65,5 @@ test('every command with --apply supports --dry-run, but not both together', asy
 test('suggests --node when log directories are passed as arguments', () => {
   const { status, stderr } = malachi(['compare', 'n1', 'n2']);
   expect(status).toBe(2);
-  expect(stderr).toMatch(/^malachi: .*too many arguments.*--node NAME=LOG_ROOT.*\n$/);
+  expect(stderr).toMatch(/^malachi: .*too many arguments.*--node NAME=LOG_DIR.*\n$/);
 });

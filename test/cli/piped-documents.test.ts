@@ -17,14 +17,15 @@ test.each([
   [`compare --metadata metadata.json --inventory`, `malachi inventory --records ${nodes}`],
   [`settle ${nodes} --plan`, `malachi plan-overrun --json --metadata metadata.json ${nodes}`],
 ])('%s reads a pipe like a file', (line, writer) => {
-  const kept = join(tempDirectory(), 'document.json');
+  const saved = join(tempDirectory(), 'document.json');
   const piped = inShell(`malachi ${line} <(${writer})`, cwd);
-  const read = inShell(`${writer} >${kept}; malachi ${line} ${kept}`, cwd);
+  const read = inShell(`${writer} >${saved}; malachi ${line} ${saved}`, cwd);
   // Normalize the document name and the timestamps in suggested commands.
-  const [note = '', name = ''] = /^What came .* is called (\S+) in .*\n/m.exec(piped.stderr) ?? [];
+  const [note = '', name = ''] =
+    /^The commands below refer to piped input as (\S+)\. .*\n/m.exec(piped.stderr) ?? [];
   expect(piped.stderr.replace(note, '')).toBe(read.stderr);
-  const told = piped.stdout.replaceAll(` ${name}`, ` ${kept}`);
-  expect(told.replaceAll(STAMP, 'TIME')).toBe(read.stdout.replaceAll(STAMP, 'TIME'));
+  const output = piped.stdout.replaceAll(` ${name}`, ` ${saved}`);
+  expect(output.replaceAll(STAMP, 'TIME')).toBe(read.stdout.replaceAll(STAMP, 'TIME'));
   expect(piped.status).toBe(read.status);
   expect(read.stdout).not.toBe('');
 });
@@ -39,7 +40,7 @@ test('times out a case that blocks on a pipe', () => {
     writeFileSync(join(directory, 'case.json'), JSON.stringify({ args, exit: 0 }));
     const run = malachi(['check', directory, '--timeout', '1s']);
     expect(run.status).toBe(1);
-    expect(run.stdout).toContain('stderr: it was ended after 1 s: see --timeout\n');
+    expect(run.stdout).toContain('stderr: timed out after 1 s: see --timeout\n');
     expect(run.stdout).toContain('1 case: 1 failed.\n');
   } finally {
     closeSync(writer);

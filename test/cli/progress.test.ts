@@ -62,7 +62,7 @@ describe.runIf(process.platform === 'linux')('a run longer than half a second', 
 });
 
 /** Records progress events and fakes the file type of stdout. */
-class ListeningContext extends Context {
+class RecordingContext extends Context {
   readonly heard: ReturnType<typeof listener>['heard'];
   readonly #progress: Progress;
 
@@ -81,11 +81,11 @@ class ListeningContext extends Context {
   }
 }
 
-async function hearing(
+async function recordProgress(
   argv: readonly string[],
   stdout: () => FileKind = () => 'file',
-): Promise<ListeningContext['heard']> {
-  const context = new ListeningContext(stdout);
+): Promise<RecordingContext['heard']> {
+  const context = new RecordingContext(stdout);
   const program = await buildProgram(context, argv);
   await program.parseAsync(argv, { from: 'user' });
   return context.heard;
@@ -119,7 +119,7 @@ test.each<[string, () => string[], string[]]>([
   ['restore', quarantineEntries, ['bytes']],
   ['check', () => [join(fixtures, 'cases'), '--filter', 'torn'], ['cases']],
 ])('%s reports progress', async (command, args, units) => {
-  const heard = await hearing([command, ...args()]);
+  const heard = await recordProgress([command, ...args()]);
   expect([...new Set(heard.map(({ unit }) => unit))]).toEqual(units);
   expect(heard.every(({ ended, steps }) => ended && steps > 0)).toBe(true);
 });
@@ -129,13 +129,13 @@ describe.each([
   ['salvage', [golden, ...toStdout]],
 ])('%s streaming records to stdout', (command, args) => {
   test('shows no progress for a pipe, which may print to the same terminal', async () => {
-    expect(await hearing([command, ...args], () => 'other')).toEqual([]);
+    expect(await recordProgress([command, ...args], () => 'other')).toEqual([]);
   });
 
   test('shows no progress if stdout is closed', async () => {
     const closed = (): never => {
       throw new StorageError('EBADF', 'stdout', 'bad file descriptor');
     };
-    expect(await hearing([command, ...args], closed)).toEqual([]);
+    expect(await recordProgress([command, ...args], closed)).toEqual([]);
   });
 });

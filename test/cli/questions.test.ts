@@ -13,8 +13,8 @@ const settling = [
 ];
 /** Command name, arguments and the text expected in the plan before the prompt. */
 const commands: [string, string[], RegExp][] = [
-  ['settle', settling, /would be trimmed/],
-  ['repair', ['repair', ...settling.slice(1)], /would be mended/],
+  ['settle', settling, /would be truncated/],
+  ['repair', ['repair', ...settling.slice(1)], /would be repaired/],
   ['recover', ['recover', 'n1', '--apply'], /would lose its tail/],
   ['reindex', ['reindex', 'n2', '--apply'], /would be rebuilt/],
 ];
@@ -39,7 +39,7 @@ describe.runIf(process.platform === 'linux').each(commands)('%s --apply', (name,
     expect(plan.replace(/\s+/g, ' ')).toMatch(planned);
     expect(afterwards).toBeDefined();
     // The plan must not be labelled a dry run or suggest rerunning with --apply.
-    expect(terminal).not.toMatch(/Dry run|To do it/);
+    expect(terminal).not.toMatch(/Dry run|To apply/);
     expect(terminal).toContain('malachi: nothing was changed\n');
     expect(readTree(cwd)).toEqual(before);
   });
@@ -78,7 +78,8 @@ test.runIf(process.platform === 'linux')(
     const args = ['recover', '.', '--discard-recoverable', '--no-quarantine'];
     const { terminal } = onTerminal([...args, '--apply'], 'n\n', cwd);
     const [plan = '', question = ''] = terminal.split('Recover 1 file');
-    expect(plan).toMatch(/gone\s+for\s+good/);
-    expect(question).toContain('gone for good; 3 whole records will go)? [y/N]');
+    expect(plan).toMatch(/discarded\s+data\s+cannot\s+be\s+restored/);
+    expect(plan).toContain('DATA LOSS: 3 intact records will be discarded.');
+    expect(question).toContain('NO BACKUP: removed data is lost permanently)? [y/N]');
   },
 );

@@ -16,7 +16,7 @@ import { schemaFaults } from '../helpers/cli/schema.js';
 import { tempCopy, tempDirectory } from '../helpers/disk/temp.js';
 import { treeState } from '../helpers/disk/tree-state.js';
 
-interface Answer {
+interface JsonResult {
   applied: boolean;
   files: { path: string; outcome: string; after_bytes: number; quarantine: string | null }[];
   errors: { code: string; message: string; exit_code: number }[];
@@ -41,10 +41,10 @@ function rootWith(...names: string[]) {
 function recover(cwd: string, ...args: string[]) {
   const run = malachi(['recover', '--json', ...args], { cwd });
   expect(schemaFaults(run.stdout)).toEqual([]);
-  return { ...run, answer: parseAnswer<Answer>(run.stdout) };
+  return { ...run, answer: parseAnswer<JsonResult>(run.stdout) };
 }
 
-function outcomes({ answer }: { answer: Answer }): Record<string, string> {
+function outcomes({ answer }: { answer: JsonResult }): Record<string, string> {
   const found: Record<string, string> = {};
   for (const { path, outcome } of answer.files) found[path.split('/').at(-2) ?? ''] = outcome;
   return found;
@@ -115,9 +115,9 @@ describe('exit codes', () => {
     const run = recover(cwd, 'n1', '--apply');
     expect(run.status).toBe(4);
     expect(outcomes(run)).toEqual({ 'rot-length-up': 'refused', 'torn-payload': 'discarded' });
-    const meant = recover(cwd, 'n1', '--apply', '--discard-recoverable');
-    expect(meant.status).toBe(0);
-    expect(outcomes(meant)).toEqual({ 'rot-length-up': 'discarded', 'torn-payload': 'none' });
+    const forced = recover(cwd, 'n1', '--apply', '--discard-recoverable');
+    expect(forced.status).toBe(0);
+    expect(outcomes(forced)).toEqual({ 'rot-length-up': 'discarded', 'torn-payload': 'none' });
   });
 
   test('exits 4 if the file is open', () => {
@@ -157,8 +157,8 @@ describe('exit codes', () => {
       expect(run.stderr).toMatch(/^malachi: .+\n$/);
     }
     expect(treeState(root)).toEqual(before);
-    const meant = recover(cwd, 'n1', '--apply', '--no-quarantine', '--yes');
-    expect(meant.status).toBe(0);
+    const forced = recover(cwd, 'n1', '--apply', '--no-quarantine', '--yes');
+    expect(forced.status).toBe(0);
     expect(readdirSync(cwd)).toEqual(['n1']);
   });
 
@@ -186,19 +186,19 @@ test('reports discarded bytes, refusals and the next command', () => {
   const cwd = tempCopy(join(fixtures, 'incident'));
   const { status, stdout } = malachi(['recover', 'n1', 'n3'], { cwd });
   expect(status).toBe(4);
-  expect(stdout).toContain('Would discard 31 bytes from byte 1,520 on.');
-  expect(stdout).toContain('refused: 6 whole records stand behind the damage');
+  expect(stdout).toContain('Would discard 31 bytes starting at byte 1,520.');
+  expect(stdout).toContain('refused: 6 intact records follow the corruption');
   expect(stdout).toContain(
     'Next: malachi salvage n3/orders-r0-s5/00000000000000000145.log --out rescued/n3.orders-r0-s5.00000000000000000145.log',
   );
-  expect(stdout.endsWith('To do it:\n  malachi recover n1 n3 --apply\n')).toBe(true);
+  expect(stdout.endsWith('To apply:\n  malachi recover n1 n3 --apply\n')).toBe(true);
   // Commands are not wrapped, so that they can be pasted.
   const prose = stdout.split('\n').filter((line) => !line.includes('malachi '));
   expect(Math.max(...prose.map((line) => line.length))).toBeLessThanOrEqual(80);
 });
 
 describe('intact records in a discarded tail', () => {
-  const told = (cwd: string, ...args: string[]): string => {
+  const recoverText = (cwd: string, ...args: string[]): string => {
     const { stdout } = malachi(['recover', 'n1', '--discard-recoverable', ...args], { cwd });
     return stdout.replaceAll(/\n */g, ' ');
   };
@@ -206,39 +206,41 @@ describe('intact records in a discarded tail', () => {
   test('are reported with their count and offsets, with and without --apply', () => {
     const { cwd } = rootWith('rot-length-up');
     // The length field of the second of five records is too large.
-    const dry = told(cwd);
-    expect(dry).toContain('3 whole records (offsets 2 to 4) would go with them.');
-    expect(dry).not.toContain('gone for good');
-    expect(told(cwd, '--no-quarantine')).toContain('what is cut is gone for good');
-    const applied = told(cwd, '--apply');
-    expect(applied).toContain('3 whole records (offsets 2 to 4) went with them.');
-    const undo = /To undo it: malachi (restore \S+)/.exec(applied)?.[1]?.split(' ') ?? [];
+    const dry = recoverText(cwd);
+    expect(dry).toContain('DATA LOSS: the tail contains 3 intact records (offsets 2 to 4).');
+    expect(dry).not.toContain('cannot be restored');
+    expect(recoverText(cwd, '--no-quarantine')).toContain('the discarded data cannot be restored');
+    const applied = recoverText(cwd, '--apply');
+    expect(applied).toContain('DATA LOSS: the tail contained 3 intact records (offsets 2 to 4).');
+    const undo = /To undo: malachi (restore \S+)/.exec(applied)?.[1]?.split(' ') ?? [];
     expect(malachi([...undo, '--apply'], { cwd }).status).toBe(0);
-    expect(told(cwd)).toBe(dry);
+    expect(recoverText(cwd)).toBe(dry);
   });
 
   test('do not count as lost if they are old versions of retained records', () => {
     const { cwd, root } = rootWith('torn-payload');
     const log = join(root, 'torn-payload', '00000000000000000000.log');
-    const whole = readFileSync(log);
-    const oldVersion = whole.subarray(0, 41);
-    const torn = Buffer.from(whole.subarray(164));
+    const original = readFileSync(log);
+    const oldVersion = original.subarray(0, 41);
+    const torn = Buffer.from(original.subarray(164));
     torn.writeUInt32BE(1 << 20, 2);
-    writeFileSync(log, Buffer.concat([whole.subarray(0, 164), torn, oldVersion]));
+    writeFileSync(log, Buffer.concat([original.subarray(0, 164), torn, oldVersion]));
     const run = recover(cwd, 'n1', '--apply');
     expect(run.status).toBe(0);
     expect(run.answer.files).toMatchObject([
       { outcome: 'discarded', beyond: { frames: 1, new_frames: 0 } },
     ]);
-    expect(readFileSync(log)).toEqual(whole.subarray(0, 164));
-    writeFileSync(log, Buffer.concat([whole.subarray(0, 164), torn, oldVersion]));
-    const text = told(cwd);
-    expect(text).toContain('1 old version of a record that the file holds would go with them.');
-    expect(text).not.toContain('whole record');
+    expect(readFileSync(log)).toEqual(original.subarray(0, 164));
+    writeFileSync(log, Buffer.concat([original.subarray(0, 164), torn, oldVersion]));
+    const text = recoverText(cwd);
+    expect(text).toContain(
+      'The tail contains 1 old version of a record still present in the file.',
+    );
+    expect(text).not.toContain('intact record');
   });
 
   test('are not mentioned if the tail contains none', () => {
-    expect(told(rootWith('torn-payload').cwd)).not.toContain('whole record');
+    expect(recoverText(rootWith('torn-payload').cwd)).not.toContain('intact record');
   });
 });
 
@@ -257,7 +259,5 @@ test('truncates a hard-linked file without changing its other name', () => {
 test('summarizes a dry run in the conditional with correct plurals', () => {
   const { cwd } = rootWith('torn-payload', 'five-records', 'one-record');
   const { stdout } = malachi(['recover', 'n1'], { cwd });
-  expect(stdout.replace(/\n/g, ' ')).toContain(
-    '3 last files: 2 as they are and 1 would lose its tail.',
-  );
+  expect(stdout.replace(/\n/g, ' ')).toContain('3 files: 2 unchanged and 1 would lose its tail.');
 });

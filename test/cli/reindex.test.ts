@@ -15,7 +15,7 @@ import { schemaFaults } from '../helpers/cli/schema.js';
 import { tempCopy } from '../helpers/disk/temp.js';
 import { treeState } from '../helpers/disk/tree-state.js';
 
-interface Answer {
+interface JsonResult {
   files: { path: string; state: string; rebuilt: boolean }[];
   errors: { path: string; code: string }[];
   summary: Record<string, number>;
@@ -34,7 +34,7 @@ function incident(): string {
 function reindex(cwd: string, ...args: string[]) {
   const run = malachi(['reindex', '--json', ...args], { cwd });
   expect(schemaFaults(run.stdout)).toEqual([]);
-  return { ...run, answer: parseAnswer<Answer>(run.stdout) };
+  return { ...run, answer: parseAnswer<JsonResult>(run.stdout) };
 }
 
 test('exits 1 for a dry run, and 0 after --apply rebuilds the indexes', () => {
@@ -126,5 +126,5 @@ test('lists the indexes to rebuild and the next command', () => {
   const { files } = reindex(cwd, 'n1', 'n2').answer;
   const due = files.filter(({ state }) => state !== 'ok').length;
   expect(stdout.replace(/\n/g, ' ')).toContain(` ${due} would be rebuilt. `);
-  expect(stdout.endsWith('To do it:\n  malachi reindex n1 n2 --apply\n')).toBe(true);
+  expect(stdout.endsWith('To apply:\n  malachi reindex n1 n2 --apply\n')).toBe(true);
 });

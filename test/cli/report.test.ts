@@ -15,7 +15,10 @@ const inputs = [
   ...['--metadata', 'metadata.json'],
 ];
 
-interface Answer {
+/** States whose label in the report differs from their JSON value. */
+const STATE_LABELS: Record<string, string> = { damaged: 'corrupt', good_after_settle: 'overrun' };
+
+interface JsonResult {
   segments: {
     segment: string;
     control: { length: number | null };
@@ -37,9 +40,9 @@ test('writes one HTML file that matches the JSON diagnosis', () => {
 
   const html = readFileSync(out, 'utf8');
   expect(html).toContain('7 of 8 segments need attention');
-  expect(html).toContain('with the nodes stopped until they are started here</h2>');
+  expect(html).toContain('Recovery steps (keep the nodes stopped until step 3)</h2>');
   const { overview, rows, details } = readReport(html);
-  const answer = parseAnswer<Answer>(stdout);
+  const answer = parseAnswer<JsonResult>(stdout);
   for (const { commands } of answer.steps) {
     for (const command of commands) {
       expect(overview.steps.flatMap((step) => step.commands)).toContain(command);
@@ -60,7 +63,12 @@ test('writes one HTML file that matches the JSON diagnosis', () => {
       segment,
       length: control.length,
       copies: copies.map((copy) => [
-        ...[copy.node, copy.state.replaceAll('_', ' '), copy.records, copy.bytes],
+        ...[
+          copy.node,
+          STATE_LABELS[copy.state] ?? copy.state.replaceAll('_', ' '),
+          copy.records,
+          copy.bytes,
+        ],
       ]),
     })),
   );
@@ -85,12 +93,12 @@ test('shows inventory sources and notes that remote corruption is not mapped', (
   expect(overview.nodes.map(({ source }) => source)).toEqual(
     ['n1', 'n2', 'n3'].map((node) => ({ host: hostname(), root: join(incident, node), takenAt })),
   );
-  expect(overview.remarks.join('\n')).toContain('The damage of 3 copies is not mapped');
+  expect(overview.remarks.join('\n')).toContain('No corruption map is included for 3 copies');
   expect(parseAnswer<{ unmapped: number }>(stdout).unmapped).toBe(3);
   const short = malachi(['report', '.', ...inputs.slice(-2), '--format', 'markdown'], {
     cwd: incident,
   });
-  expect(short.stdout).toContain('| `orders-r0-s5` | `malachi@n3` | 13/20 | damaged | repair |');
+  expect(short.stdout).toContain('| `orders-r0-s5` | `malachi@n3` | 13/20 | corrupt | repair |');
 });
 
 test('includes keys and values only with --with-records', () => {
@@ -143,19 +151,24 @@ test('escapes special characters in Markdown output', () => {
   expect(status).toBe(1);
   expect(stdout).toMatch(/^## 1 of 1 segment needs/u);
   expect(stdout).toContain('| `events-r0-s0` | `` `a`\\|<b>\\u202e `` | ? | missing |');
-  expect(stdout).toContain('before a node is started, diagnose again');
+  expect(stdout).toContain('diagnose again before starting any node');
   expect(stdout).not.toContain('\u202e');
 });
 
 test.each([
-  ['no node', []],
-  ['no place', ['--node', 'a=n1']],
-  ['two documents on stdout', ['--node', 'a=n1', '--out', '-', '--json']],
-  ['nothing to replace', ['--node', 'a=n1', '--format', 'markdown', '--force']],
-])('exits 2 for %s', (_, args) => {
+  ['no node', [], 'expected'],
+  ['no --out', ['--node', 'a=n1'], 'expected'],
+  ['two documents on stdout', ['--node', 'a=n1', '--out', '-', '--json'], 'expected'],
+  [
+    '--force without --out',
+    ['--node', 'a=n1', '--format', 'markdown', '--force'],
+    '--force: requires --out FILE',
+  ],
+])('exits 2 for %s', (_, args, message) => {
   const { status, stderr } = malachi(['report', ...args], { cwd: incident });
   expect(status).toBe(2);
-  expect(stderr).toMatch(/^malachi: .*expected.*\n$/u);
+  expect(stderr).toMatch(/^malachi: .*\n$/u);
+  expect(stderr).toContain(message);
 });
 
 test('shows the cluster name, the hosts and the age of the metadata', () => {
@@ -172,15 +185,15 @@ test('shows the cluster name, the hosts and the age of the metadata', () => {
   expect(html).toContain(`<dd>3 nodes, read on ${hostname()}</dd>`);
   expect(html).toContain('metadata.json was written 3 hours before this report');
   expect(reportAt(3 * 24 * 60 + 1)).toContain('3 days before this report');
-  expect(reportAt(-60)).toContain('by a clock that is ahead');
+  expect(reportAt(-60)).toContain('on a host whose clock is ahead');
   const taken = `"taken_at": ${Date.now() - 20 * 60_000}, "ranges"`;
   writeFileSync(metadata, readFileSync(metadata, 'utf8').replaceAll('"ranges"', taken));
   expect(reportAt(0)).toContain('metadata.json was taken 20 minutes before this report');
 });
 
 test.each([
-  ['empty', 'No copy was found, so nothing can be said'],
-  ['sound', 'No damage in 1 segment; whether all records are there is not known'],
+  ['empty', 'No segment copies were found, so nothing was checked'],
+  ['sound', 'No corruption in 1 segment; whether any records are missing is not known'],
 ])('uses the diagnose headline if no copy needs attention: %#', (root, headline) => {
   const cwd = tempDirectory();
   mkdirSync(join(cwd, 'empty'));

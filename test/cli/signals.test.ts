@@ -16,13 +16,13 @@ test.each([
 ] as const)('%s during a long scan exits %i', async (signal, code) => {
   const path = blankFile(join(tempDirectory(), '00000000000000000000.log'), SPARSE_BYTES);
   const child = spawn(process.execPath, [bin, 'inspect', path], { env: bareEnvironment });
-  let told = '';
-  child.stderr.on('data', (text) => (told += String(text)));
-  child.stdout.on('data', (text) => (told += String(text)));
+  let output = '';
+  child.stderr.on('data', (text) => (output += String(text)));
+  child.stdout.on('data', (text) => (output += String(text)));
   await new Promise((resolve) => setTimeout(resolve, 1000));
   child.kill(signal);
   expect(await once(child, 'exit')).toEqual([code, null]);
-  expect(told).toBe('');
+  expect(output).toBe('');
 });
 
 test('handles a signal after an uninterruptible section ends', () => {
@@ -53,20 +53,23 @@ function onJobTerminal(script: string, ...words: string[]): string {
 }
 
 // util-linux script(1) provides the terminal.
-test.runIf(process.platform === 'linux')('clears the progress line when suspended and then resumes', () => {
-  const path = blankFile(join(tempDirectory(), '00000000000000000000.log'), SPARSE_BYTES);
-  const shown = onJobTerminal(
-    `"$0" "$1" inspect "$2" & sleep 2; kill -TSTP $!; sleep 0.5
+test.runIf(process.platform === 'linux')(
+  'clears the progress line when suspended and then resumes',
+  () => {
+    const path = blankFile(join(tempDirectory(), '00000000000000000000.log'), SPARSE_BYTES);
+    const shown = onJobTerminal(
+      `"$0" "$1" inspect "$2" & sleep 2; kill -TSTP $!; sleep 0.5
     cut -d " " -f 3 /proc/$!/stat; kill -CONT $!; sleep 0.5; kill -INT $!; wait $!; echo "exit $?"`,
-    ...[process.execPath, bin, path],
-  );
-  const [before = '', after = ''] = shown.replaceAll('\r', '').split(/^T$/m);
-  expect(before).toMatch(/of 64\.0 GiB/);
-  // The shell's message must start on an empty line.
-  expect(before).toMatch(/\u001b\[2K\n\[1\]\+ {2}Stopped/);
-  expect(after).toMatch(/of 64\.0 GiB/);
-  expect(after).toMatch(/\u001b\[2K.*Exit 130/);
-});
+      ...[process.execPath, bin, path],
+    );
+    const [before = '', after = ''] = shown.replaceAll('\r', '').split(/^T$/m);
+    expect(before).toMatch(/of 64\.0 GiB/);
+    // The shell's message must start on an empty line.
+    expect(before).toMatch(/\u001b\[2K\n\[1\]\+ {2}Stopped/);
+    expect(after).toMatch(/of 64\.0 GiB/);
+    expect(after).toMatch(/\u001b\[2K.*Exit 130/);
+  },
+);
 
 test.runIf(process.platform === 'linux')(
   'ignores a full stdout if nothing is written to it',

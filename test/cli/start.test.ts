@@ -8,23 +8,23 @@ import { tempDirectory } from '../helpers/disk/temp.js';
 
 const bundle = fileURLToPath(new URL('../../dist/bundle/main.js', import.meta.url));
 
-/** Runs a command and returns the project files and Node built-in modules that it loaded. */
+/** Runs a command and prints the project files and Node built-in modules that it loaded. */
 const SCRIPT = `
   const [bundle, ...args] = process.argv.slice(1);
   require(bundle).run(args).then(() => {
     const files = Object.keys(require.cache);
-    const parts = process.moduleLoadList.filter((name) => name.startsWith('NativeModule '));
-    process.stderr.write(JSON.stringify({ files, parts }));
+    const builtins = process.moduleLoadList.filter((name) => name.startsWith('NativeModule '));
+    process.stderr.write(JSON.stringify({ files, builtins }));
   });`;
 
-function loadedBy(...args: string[]): { files: string[]; parts: string[] } {
+function loadedBy(...args: string[]): { files: string[]; builtins: string[] } {
   const { stderr } = spawnSync(process.execPath, ['-e', SCRIPT, bundle, ...args], {
     encoding: 'utf8',
   });
-  const { files, parts } = JSON.parse(stderr) as { files: string[]; parts: string[] };
+  const { files, builtins } = JSON.parse(stderr) as { files: string[]; builtins: string[] };
   return {
     files: files.map((file) => basename(file)),
-    parts: parts.map((name) => name.replace('NativeModule ', '')),
+    builtins: builtins.map((name) => name.replace('NativeModule ', '')),
   };
 }
 
@@ -38,14 +38,14 @@ test.each([
   ],
   [
     ['inspect', damaged],
-    ['main.js', 'main-run.js', 'main-text.js'],
+    ['main.js', 'main-run.js', 'main-text.js', 'cli-table3.js'],
   ],
 ])('%j loads only the modules it needs', (args, files) => {
   const loaded = loadedBy(...args);
   expect(loaded.files).toEqual(files);
   // Each of these built-in modules takes longer to load than a small file takes to process.
-  for (const part of ['crypto', 'child_process', 'perf_hooks', 'worker_threads']) {
-    expect(loaded.parts).not.toContain(part);
+  for (const builtin of ['crypto', 'child_process', 'perf_hooks', 'worker_threads']) {
+    expect(loaded.builtins).not.toContain(builtin);
   }
 });
 
@@ -66,6 +66,6 @@ test('limits the heap for a large document but not for --version', () => {
   const metadata = join(tempDirectory(), 'metadata.json');
   writeFileSync(metadata, readFileSync(join(cluster, 'metadata.json'), 'utf8').padEnd(300_000));
   const node = `malachi@n1=${join(cluster, 'n1')}`;
-  expect(loadedBy('plan-overrun', '--node', node, '--metadata', metadata).parts).toContain('v8');
-  expect(loadedBy('--version').parts).not.toContain('v8');
+  expect(loadedBy('plan-overrun', '--node', node, '--metadata', metadata).builtins).toContain('v8');
+  expect(loadedBy('--version').builtins).not.toContain('v8');
 });

@@ -4,11 +4,11 @@ import type { Context } from '../../src/cli/context.js';
 
 /** Returns the notes printed for this number of inaccessible processes. */
 function notes(processes: number): string[] {
-  const told: string[] = [];
-  const output = { note: (line: string) => void told.push(line) };
+  const lines: string[] = [];
+  const output = { note: (line: string) => void lines.push(line) };
   const names = Array.from({ length: processes }, (_, n) => ({ pid: n + 2, name: `kworker/${n}` }));
   warnOfUncheckedProcesses({ output } as unknown as Context, names);
-  return told;
+  return lines;
 }
 
 test('reports any number of inaccessible processes in one line', () => {

@@ -110,7 +110,7 @@ describe('exit codes', () => {
     const neither = malachi(['inspect', tempDirectory()]);
     expect(neither.status).toBe(2);
     expect(neither.stderr).toMatch(
-      /expected a segment directory, a log root or a directory of log roots, found none\n$/,
+      /expected a segment directory, a log directory or a parent of log directories, found none\n$/,
     );
   });
 
@@ -134,7 +134,9 @@ describe('exit codes', () => {
     writeFileSync(join(copy, 'SETTLED'), marker(3));
     const settled = malachi(['inspect', copy]);
     expect(settled.status).toBe(1);
-    expect(settled.stdout).toContain('Settled: the records in front are those of the seal');
+    expect(settled.stdout).toContain(
+      'Settled: the SETTLED marker confirms that the preceding records match',
+    );
     expect(settled.stdout).not.toContain('Repair:');
     expect(inspectJson(copy).answer.files[0]).toMatchObject({ settled: true });
     writeFileSync(join(copy, 'SETTLED'), marker(4));
@@ -154,7 +156,7 @@ describe('exit codes', () => {
     const { status, stderr } = malachi(['inspect', root]);
     expect(status).toBe(3);
     expect(stderr).toBe(
-      `malachi: ${join(root, 'events-r0-s1')}: a link to gone, which is not there\n`,
+      `malachi: ${join(root, 'events-r0-s1')}: symbolic link to gone, which does not exist\n`,
     );
   });
 
@@ -170,8 +172,8 @@ describe('exit codes', () => {
   });
 
   test.each([
-    ['format=3\nwritten_by=1.0.0\nrequires=1.0.0\n', /asks for release 1\.0\.0/],
-    ['nonsense', /no format marker/],
+    ['format=3\nwritten_by=1.0.0\nrequires=1.0.0\n', /requires release 1\.0\.0/],
+    ['nonsense', /not a valid format marker/],
   ])('exits 4 for the unknown format marker %j', (marker, message) => {
     const root = tempCopy(join(fixtures, 'golden-cluster', 'n3'));
     writeFileSync(join(root, 'malachi.format'), marker);
@@ -193,8 +195,8 @@ describe('exit codes', () => {
 describe('text output', () => {
   test('reports how many intact records a restart would lose', () => {
     for (const [name, lost] of [
-      ['rot-length-up', '3 whole records'],
-      ['window-ends-in-zero', '2 whole records'],
+      ['rot-length-up', '3 intact records'],
+      ['window-ends-in-zero', '2 intact records'],
     ] as const) {
       const { stdout } = malachi(['inspect', golden(name)]);
       expect(stdout).toContain(`WARNING: a restart of the node would lose ${lost}`);

@@ -7,7 +7,7 @@ import { tempDirectory } from '../../helpers/disk/temp.js';
 
 const STEM = '00000000000000000000';
 
-interface Answer {
+interface JsonResult {
   files: { manifest: { status: string }; rebuilt?: boolean }[];
   summary: Record<string, number>;
 }
@@ -18,36 +18,38 @@ function sealed(change: (manifest: Buffer) => Buffer = (manifest) => manifest) {
   const copy = join(root, 'events-r0-s0');
   cpSync(join(fixtures, 'sealed-records'), copy, { recursive: true });
   const path = join(copy, `${STEM}.manifest`);
-  const right = readFileSync(path);
-  writeFileSync(path, change(Buffer.from(right)));
-  return { root, copy, path, right };
+  const original = readFileSync(path);
+  writeFileSync(path, change(Buffer.from(original)));
+  return { root, copy, path, original };
 }
 
 function inspected(root: string) {
   const { stdout, status } = malachi(['inspect', root, '--json']);
-  const { files, summary } = parseAnswer<Answer>(stdout);
+  const { files, summary } = parseAnswer<JsonResult>(stdout);
   return { status, manifest: files[0]?.manifest.status, bad: summary['bad_manifest'] };
 }
 
 const flipped = (manifest: Buffer): Buffer => manifest.fill((manifest[13] ?? 0) ^ 1, 13, 14);
 
 describe.each<[string, (manifest: Buffer) => Buffer]>([
-  ['cut short', (manifest) => manifest.subarray(0, 20)],
+  ['that is truncated', (manifest) => manifest.subarray(0, 20)],
   ['with a flipped bit', flipped],
   ['that is empty', () => Buffer.alloc(0)],
-  ['far larger than one can be', () => Buffer.alloc(100_000)],
+  ['that is oversized', () => Buffer.alloc(100_000)],
 ])('a manifest %s', (_, change) => {
   test('is reported by inspect and rebuilt by reindex', () => {
-    const { root, path, right } = sealed(change);
+    const { root, path, original } = sealed(change);
     expect(inspected(root)).toEqual({ status: 1, manifest: 'bad', bad: 1 });
     const { stdout } = malachi(['inspect', root]);
     expect(stdout).toContain('bad manifest');
     expect(stdout).toContain(`malachi reindex ${join(root, 'events-r0-s0', STEM)}.log`);
     const planned = malachi(['reindex', root, '--json']);
     expect(planned.status).toBe(1);
-    expect(parseAnswer<Answer>(planned.stdout)).toMatchObject({ summary: { ok: 0, rebuilt: 1 } });
+    expect(parseAnswer<JsonResult>(planned.stdout)).toMatchObject({
+      summary: { ok: 0, rebuilt: 1 },
+    });
     expect(malachi(['reindex', root, '--apply']).status).toBe(0);
-    expect(readFileSync(path).equals(right)).toBe(true);
+    expect(readFileSync(path).equals(original)).toBe(true);
     expect(inspected(root)).toEqual({ status: 0, manifest: 'ok', bad: 0 });
   });
 });
@@ -79,7 +81,7 @@ test('compare reports a bad manifest as bad_index, and repair rebuilds it', () =
   const quarantine = join(bad.root, '..', 'kept');
   const repair = ['repair', ...nodes, '--apply', '--quarantine', quarantine];
   expect(malachi(repair).status).toBe(0);
-  expect(readFileSync(bad.path).equals(bad.right)).toBe(true);
+  expect(readFileSync(bad.path).equals(bad.original)).toBe(true);
   expect(malachi(['restore', quarantine, '--apply']).status).toBe(0);
-  expect(readFileSync(bad.path).equals(flipped(bad.right))).toBe(true);
+  expect(readFileSync(bad.path).equals(flipped(bad.original))).toBe(true);
 });

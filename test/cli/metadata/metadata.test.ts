@@ -13,7 +13,7 @@ import { PASSWORD, playNode, USER, type PlayedNode } from '../../helpers/network
 const events = topicJson('events', [activeJson(0)]);
 
 /** Fetches metadata.json and asserts that no secret is printed or stored. */
-async function take(node: PlayedNode, cwd: string, ...more: string[]) {
+async function fetchMetadata(node: PlayedNode, cwd: string, ...more: string[]) {
   writeFileSync(join(cwd, 'password'), `${PASSWORD}\n`, { mode: 0o600 });
   const login = ['--user', USER, '--password-file', 'password'];
   const args = ['metadata', '--url', node.url, ...login, '--out', 'metadata.json', ...more];
@@ -40,10 +40,10 @@ test('fetched metadata produces the same diagnosis as the original', async () =>
   };
   const before = answer();
   const node = await playNode(topics);
-  const { status, stdout, stderr } = await take(node, cwd);
+  const { status, stdout, stderr } = await fetchMetadata(node, cwd);
   expect([status, stderr]).toEqual([0, '']);
   expect(stdout).toMatch(
-    /^Written: metadata.json, 1 topic with 8 segments.\nTaken from \S+ at \d{4}-.*Z\.\n/,
+    /^Written: metadata.json, 1 topic with 8 segments.\nFetched from \S+ at \d{4}-.*Z\.\n/,
   );
   expect(stdout).toContain('data shards');
   expect(Object.keys(JSON.parse(readFileSync(path, 'utf8')) as object)).toEqual(['topics']);
@@ -53,33 +53,33 @@ test('fetched metadata produces the same diagnosis as the original', async () =>
 test('replaces the file only if every topic was fetched', async () => {
   const cwd = tempDirectory();
   const node = await playNode([events]);
-  await take(node, cwd);
-  const whole = readFileSync(join(cwd, 'metadata.json'), 'utf8');
+  await fetchMetadata(node, cwd);
+  const complete = readFileSync(join(cwd, 'metadata.json'), 'utf8');
   node.topics.set('broken', '{"name":"broken"}');
-  const part = await take(node, cwd);
+  const part = await fetchMetadata(node, cwd);
   expect(part.status).toBe(1);
   expect(part.stderr).toMatch(/^malachi: .*name=broken: \/ranges: expected an array of ranges/);
   expect(part.stdout).toMatch(/^Not written: metadata.json. Only 1 topic with 1 segment could be/);
   expect(part.stdout).toMatch(/^ {2}malachi metadata .* --topic events$/m);
   node.topics.clear();
-  const none = await take(node, cwd, '--json');
+  const none = await fetchMetadata(node, cwd, '--json');
   expect([none.status, schemaFaults(none.stdout)]).toEqual([1, []]);
   expect(none.stderr).toContain('the node lists no topic');
-  expect(readFileSync(join(cwd, 'metadata.json'), 'utf8')).toBe(whole);
+  expect(readFileSync(join(cwd, 'metadata.json'), 'utf8')).toBe(complete);
   expect(readdirSync(cwd).sort()).toEqual(['metadata.json', 'password']);
 });
 
 test('backs up the old file if the new metadata lacks topics or segments', async () => {
   const cwd = tempDirectory();
   const node = await playNode([events, topicJson('orders', [activeJson(4)])]);
-  await take(node, cwd);
-  await take(node, cwd);
+  await fetchMetadata(node, cwd);
+  await fetchMetadata(node, cwd);
   expect(readdirSync(cwd)).toHaveLength(2);
   const before = readFileSync(join(cwd, 'metadata.json'), 'utf8');
   // The control plane lost its state, or this node is far behind.
   node.topics.set('orders', topicJson('orders', [activeJson(3)]));
   node.topics.delete('events');
-  const { status, stdout } = await take(node, cwd, '--json');
+  const { status, stdout } = await fetchMetadata(node, cwd, '--json');
   expect([status, schemaFaults(stdout)]).toEqual([0, []]);
   const { kept_aside: kept } = parseAnswer<{ kept_aside: { path: string; topics: string[] } }>(
     stdout,
@@ -97,7 +97,9 @@ test('rejects a wrong password, output in a log directory and invalid options', 
     { cwd, input: 'Mandarin\n' },
   );
   expect([refused.status, refused.stdout]).toEqual([2, '']);
-  expect(refused.stderr).toMatch(/^malachi: \S+\/login: the login was refused: [^\n]*\n$/);
+  expect(refused.stderr).toMatch(
+    /^malachi: \S+\/login: the login was refused and was not retried\. [^\n]*\n$/,
+  );
   expect(refused.stderr).not.toContain('Mandarin');
   expect(node.requests).toEqual(['GET /ready', 'POST /login']);
   const wrong: [number, string[]][] = [
@@ -144,7 +146,7 @@ test('warns about a world-readable password file', async () => {
   const { status, stderr } = await malachiBeside(['metadata', ...args], { cwd });
   expect([status, stderr]).toEqual([
     0,
-    'open: everybody on this host can read it: chmod go= open\n',
+    'open: readable by all users of this host. Run: chmod go= open\n',
   ]);
 });
 
@@ -154,8 +156,8 @@ test('--every retries after a transient error and exits on a rejected login', as
   const node = await playNode([events]);
   const login = ['--user', USER, '--password-file', 'password'];
   const args = ['metadata', '--url', node.url, ...login, '--out', 'm.json', '--every', '1s'];
-  const until = async (isSo: () => boolean): Promise<void> => {
-    while (!isSo()) await new Promise((resolve) => setTimeout(resolve, 20));
+  const until = async (condition: () => boolean): Promise<void> => {
+    while (!condition()) await new Promise((resolve) => setTimeout(resolve, 20));
   };
   const running = start(args, { cwd });
   await until(() => existsSync(join(cwd, 'm.json')));

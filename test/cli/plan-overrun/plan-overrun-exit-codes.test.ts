@@ -68,7 +68,7 @@ describe('exit codes', () => {
     [
       'no metadata',
       ['--node', n1],
-      /^malachi: expected a --metadata, found none: "malachi metadata" takes it/,
+      /^malachi: expected a --metadata, found none: run "malachi metadata" to fetch it/,
     ],
     ['no copies', metadata, /^malachi: expected a --node or an --inventory, found neither$/],
     [
@@ -88,29 +88,29 @@ describe('exit codes', () => {
       /metadata\.json: \/schema: expected "malachi\.inventory\/1" or "malachi\.inventory\/2", found nothing$/,
     ],
     [
-      'no such root',
+      'a missing log directory',
       [...metadata, '--node', 'malachi@n1=/no/such'],
       /\/no\/such: no such file or directory$/,
     ],
     [
-      'a node that no segment names',
+      'a node in no replica set',
       [...all, '--node', 'malachi@n9=/'],
       /^malachi: node "malachi@n9": expected a node of the metadata's replica sets \(malachi@n1, malachi@n2, malachi@n3\), found it in none$/,
     ],
     [
-      'a node twice',
+      'a duplicate node',
       [...all, '--node', n1],
       /^malachi: --node "malachi@n1": expected each name once/,
     ],
     [
-      'a root twice',
+      'a duplicate log directory',
       [...metadata, '--node', n1, '--node', `malachi@n2=${join(clusterRoot, 'n2/../n1')}`],
-      /expected a log root of its own, found .* to be the directory of "malachi@n1"$/,
+      /expected a separate log directory, found that .* is also the directory of "malachi@n1"$/,
     ],
     [
-      'a node without a root',
+      'a node without a log directory',
       [...all, '--node', 'malachi@n1'],
-      /^malachi: --node: expected NAME=LOG_ROOT/,
+      /^malachi: --node: expected NAME=LOG_DIR/,
     ],
     ['a batch of 0', [...all, '--batch-size', '0'], /whole number from 1/],
     ['a replication factor of 0', [...all, '--replication-factor', '0'], /whole number from 1/],
@@ -137,7 +137,7 @@ describe('exit codes', () => {
       ...['--node', n1, '--node', `malachi@n2=${link}`],
     ]);
     expect(status).toBe(2);
-    expect(stderr).toContain('to be the directory of "malachi@n1"');
+    expect(stderr).toContain('is also the directory of "malachi@n1"');
   });
 
   test('exits 2 if a node appears in two inputs', () => {
@@ -162,7 +162,7 @@ describe('exit codes', () => {
     const { status, stderr } = malachi(['inventory']);
     expect({ status, stderr }).toEqual({
       status: 2,
-      stderr: 'malachi: expected a --node NAME=LOG_ROOT, found none\n',
+      stderr: 'malachi: expected a --node NAME=LOG_DIR, found none\n',
     });
   });
 
@@ -188,8 +188,8 @@ describe('exit codes', () => {
   test('exits 3 for an unreadable copy and plans the remaining segments', () => {
     const cluster = tempCopy(clusterRoot);
     chmodSync(join(cluster, '..'), 0o755);
-    const closed = join(cluster, 'n1/shard_0/Z-r0-s1');
-    chmodSync(closed, 0o000);
+    const unreadable = join(cluster, 'n1/shard_0/Z-r0-s1');
+    chmodSync(unreadable, 0o000);
     const run = (...args: string[]) => {
       const options = { encoding: 'utf8', env: bareEnvironment, ...NOBODY } as const;
       return spawnSync(process.execPath, [binForAll(), ...args], options);
@@ -203,11 +203,11 @@ describe('exit codes', () => {
     ];
     const { status, stdout, stderr } = run('plan-overrun', '--json', ...args);
     const inventory = run('inventory', '--node', `malachi@n1=${join(cluster, 'n1')}`);
-    chmodSync(closed, 0o755);
+    chmodSync(unreadable, 0o755);
     expect(status).toBe(3);
     expect(stderr).toContain('EACCES');
     const answer = parseAnswer<PlanAnswerJson>(stdout);
-    expect(answer.errors).toMatchObject([{ path: closed, code: 'EACCES' }]);
+    expect(answer.errors).toMatchObject([{ path: unreadable, code: 'EACCES' }]);
     expect(answer.skipped).toContainEqual({
       segment: 'Z-r0-s1',
       replica: 'malachi@n1',
@@ -238,7 +238,7 @@ describe('exit codes', () => {
     const args = [...metadata, ...nodesOf(cluster), '--batch-size', '1000'];
     const { status, stderr, answer } = plan(...args);
     expect(status).toBe(4);
-    expect(stderr).toContain('asks for release 1.0.0');
+    expect(stderr).toContain('requires release 1.0.0');
     expect(answer.skipped).toContainEqual({
       segment: 'Z-r0-s0',
       replica: 'malachi@n2',

@@ -79,8 +79,8 @@ describe('the golden cluster', () => {
 test('lists the nodes that must stay up while others are down', () => {
   const { answer } = plan(...metadata, ...nodesOf(clusterRoot), '--down', 'malachi@n1');
   expect(answer.keep_up).toEqual(['malachi@n2', 'malachi@n3']);
-  const slip = plan(...metadata, ...nodesOf(clusterRoot), '--down', 'malachi@n7');
-  expect([slip.status, slip.stderr]).toEqual([2, expect.stringContaining('"malachi@n7"')]);
+  const typo = plan(...metadata, ...nodesOf(clusterRoot), '--down', 'malachi@n7');
+  expect([typo.status, typo.stderr]).toEqual([2, expect.stringContaining('"malachi@n7"')]);
   expect(plan(...metadata, ...nodesOf(clusterRoot)).answer.keep_up).toBeUndefined();
 });
 

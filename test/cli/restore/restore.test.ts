@@ -9,7 +9,7 @@ import { readTree } from '../../helpers/disk/tree.js';
 function settled(): string {
   const cwd = tempCopy(join(fixtures, 'incident'));
   const nodes = ['n1', 'n2', 'n3'].flatMap((node) => ['--node', `malachi@${node}=${node}`]);
-  const kept = ['--quarantine', 'what was cut'];
+  const kept = ['--quarantine', 'saved log tails'];
   malachi(['settle', '--metadata', 'metadata.json', ...nodes, '--apply', ...kept], { cwd });
   return cwd;
 }
@@ -17,10 +17,12 @@ function settled(): string {
 test('restores every entry when given the quarantine directory', () => {
   const cwd = settled();
   const golden = join(fixtures, 'incident');
-  const dry = malachi(['restore', 'what was cut/'], { cwd });
+  const dry = malachi(['restore', 'saved log tails/'], { cwd });
   expect([dry.status, dry.stderr]).toEqual([1, '']);
-  expect(dry.stdout.endsWith("To do it:\n  malachi restore 'what was cut/' --apply\n")).toBe(true);
-  const applied = malachi(['restore', 'what was cut', '--apply'], { cwd });
+  expect(dry.stdout.endsWith("To apply:\n  malachi restore 'saved log tails/' --apply\n")).toBe(
+    true,
+  );
+  const applied = malachi(['restore', 'saved log tails', '--apply'], { cwd });
   expect([applied.status, applied.stderr]).toEqual([0, '']);
   for (const node of ['n1', 'n2', 'n3']) {
     expect(readTree(join(cwd, node))).toEqual(readTree(join(golden, node)));

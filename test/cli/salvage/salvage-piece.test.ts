@@ -14,18 +14,23 @@ describe('advice about the output file', () => {
     const directory = tempDirectory();
     const named = join(directory, 'all.log');
     const { stderr } = malachi(['salvage', golden('five-records'), '--out', named]);
-    expect(stderr).toContain(`asks for the name ${LOG}:`);
+    expect(stderr).toContain(`Rename the file to ${LOG} (its first offset)`);
     expect(stderr).toContain(`\n  Next: mv -n -- ${named} ${join(directory, LOG)}\n`);
   });
 
   test.each([
-    ['lacks records', 'rot-middle-frame', [], 'behind the missing offsets under wrong ones'],
-    ['has others', 'offsets-repeat', ['--include-out-of-sequence'], 'out of sequence under wrong'],
+    ['lacks records', 'rot-middle-frame', [], 'wrong offsets after the missing offsets'],
+    [
+      'has out-of-sequence records',
+      'offsets-repeat',
+      ['--include-out-of-sequence'],
+      'wrong offsets after the records out of sequence',
+    ],
   ])('warns against giving a node a file that %s', (_, name, options, why) => {
     for (const file of ['all.log', LOG]) {
       const out = join(tempDirectory(), file);
       const { stderr } = malachi(['salvage', golden(name), '--out', out, ...options]);
-      expect(stderr).toContain('Keep the new file out of log roots');
+      expect(stderr).toContain('Do not put the new file in a log directory');
       expect(stderr.replaceAll('\n', ' ')).toContain(why);
       expect(stderr).not.toContain('mv -n');
     }
@@ -33,14 +38,14 @@ describe('advice about the output file', () => {
 });
 
 describe('exporting a range', () => {
-  const piece = (path: string, from: number, to: number) => {
-    const out = join(tempDirectory(), 'piece.log');
+  const exportRange = (path: string, from: number, to: number) => {
+    const out = join(tempDirectory(), 'range.log');
     const range = ['--from-offset', String(from), '--to-offset', String(to)];
     return { out, ...malachi(['salvage', path, ...range, '--out', out, '--json']) };
   };
 
   test('exits 0 if the range is intact despite corruption elsewhere', () => {
-    const { out, status, stdout, stderr } = piece(golden('rot-middle-frame'), 3, 4);
+    const { out, status, stdout, stderr } = exportRange(golden('rot-middle-frame'), 3, 4);
     expect([status, stderr]).toEqual([0, '']);
     expect(parseAnswer(stdout)).toMatchObject({
       from_offset: 3,
@@ -52,7 +57,7 @@ describe('exporting a range', () => {
   });
 
   test('exits 1 and lists the missing offsets', () => {
-    const { status, stdout } = piece(golden('rot-middle-frame'), 1, 6);
+    const { status, stdout } = exportRange(golden('rot-middle-frame'), 1, 6);
     expect(status).toBe(1);
     expect(parseAnswer(stdout)).toMatchObject({
       records: 3,
@@ -69,10 +74,10 @@ describe('exporting a range', () => {
   test('spans several files and continues after an unreadable file', () => {
     const directory = join(tempDirectory(), 'events-r0-s0');
     for (const first of [0, 3, 6]) writeLog(directory, first, framesOf(first, first + 3));
-    expect(piece(directory, 2, 7)).toMatchObject({ status: 0 });
+    expect(exportRange(directory, 2, 7)).toMatchObject({ status: 0 });
     rmSync(join(directory, logName(3)));
     mkdirSync(join(directory, logName(3)));
-    const { status, stdout, stderr, out } = piece(directory, 2, 7);
+    const { status, stdout, stderr, out } = exportRange(directory, 2, 7);
     expect(status).toBe(3);
     expect(stderr).toContain(`${logName(3)} is a directory`);
     expect(parseAnswer(stdout)).toMatchObject({
@@ -81,7 +86,7 @@ describe('exporting a range', () => {
     });
     expect(readFileSync(out)).toEqual(Buffer.concat([framesOf(2, 3), framesOf(6, 8)]));
     // The output must be outside the source log directory.
-    const inside = join(dirname(directory), 'piece.log');
+    const inside = join(dirname(directory), 'range.log');
     expect(malachi(['salvage', directory, '--out', inside]).status).toBe(4);
   });
 
@@ -108,11 +113,11 @@ describe('exporting a range', () => {
     });
     expect(stderr).toContain('Offsets 5 to 9 are missing');
     // Gaps outside the exported range do not affect the exit code.
-    expect(piece(directory, 1, 4).status).toBe(0);
+    expect(exportRange(directory, 1, 4).status).toBe(0);
   });
 
   test('rejects a range that ends before it starts', () => {
-    const { status, stderr } = piece(golden('five-records'), 3, 2);
+    const { status, stderr } = exportRange(golden('five-records'), 3, 2);
     expect([status, stderr]).toEqual([2, expect.stringContaining('--to-offset: expected 3')]);
   });
 });

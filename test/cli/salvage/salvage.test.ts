@@ -82,8 +82,12 @@ test('reports out-of-sequence records and includes them on request', () => {
   const output = join(directory, LOG);
   const { status, stdout } = malachi(['salvage', golden('offsets-repeat'), '--out', output]);
   expect(status).toBe(1);
-  expect(stdout).toContain('offset 4 at byte 205: not above the last record kept; left out');
-  expect(stdout).toContain('With --include-out-of-sequence what is left out is written too.');
+  expect(stdout).toContain(
+    'offset 4 at byte 205: not above the previous salvaged offset; left out',
+  );
+  expect(stdout).toContain(
+    'Add --include-out-of-sequence to write the records that were left out.',
+  );
   const all = join(directory, 'all.log');
   const args = ['salvage', golden('offsets-repeat'), '--out', all, '--include-out-of-sequence'];
   const kept = malachi([...args, '--json']);
@@ -138,7 +142,7 @@ describe('refusals', () => {
     ['in a new directory in a copy', 'shard_0/events-r0-s0/new/rescued.log'],
     ['in a new directory in an empty copy', 'events-r0-s8/new/rescued.log'],
     ['in a new directory', 'rescue/rescued.log'],
-    ['in a directory that is there', 'other/rescued.log'],
+    ['in an existing directory', 'other/rescued.log'],
     ['through a link', '../link/rescued.log'],
   ])('refuses output inside a log directory: %s', (_, place) => {
     const { root, file } = logRoot();
@@ -148,7 +152,7 @@ describe('refusals', () => {
     const before = snapshotTree(root);
     const output = place.startsWith('..') ? join(dirname(root), place.slice(3)) : join(root, place);
     const { status, stderr } = malachi(['salvage', file, '--out', output]);
-    expect([status, stderr]).toEqual([4, expect.stringContaining('refused, it lies inside')]);
+    expect([status, stderr]).toEqual([4, expect.stringContaining('refused, it is inside')]);
     expect(snapshotTree(root)).toEqual(before);
   });
 
@@ -175,7 +179,7 @@ describe('refusals', () => {
     const output = join(tempDirectory(), LOG);
     writeFileSync(output, 'precious');
     const { status, stderr } = malachi(['salvage', golden('rot-middle-frame'), '--out', output]);
-    expect([status, stderr]).toEqual([4, expect.stringContaining('nothing is overwritten')]);
+    expect([status, stderr]).toEqual([4, expect.stringContaining('was not overwritten')]);
     expect(readFileSync(output, 'utf8')).toBe('precious');
     expect(readdirSync(dirname(output))).toEqual([LOG]);
   });
@@ -192,15 +196,15 @@ describe('refusals', () => {
 test.each([
   ['no output', [golden('five-records')], /--out/],
   ['no file', ['/none', '--out', '$/new.log'], /no such file/],
-  ['a log root', [goldenRoot, '--out', '$/new.log'], /name one of its copies/],
+  ['a log directory', [goldenRoot, '--out', '$/new.log'], /specify one of its segment directories/],
   ['a directory without files', ['$', '--out', '$/new.log'], /expected a segment directory/],
-  ['no place', [golden('five-records'), '--out', '$/a/b/new.log'], /no directory/],
-  ['two documents on stdout', [golden('five-records'), '--out', '-', '--json'], /--json/],
   [
-    'a format that is none',
-    [golden('five-records'), '--out', '$/new', '--format', 'csv'],
-    /ndjson/,
+    'a missing output directory',
+    [golden('five-records'), '--out', '$/a/b/new.log'],
+    /no directory/,
   ],
+  ['two documents on stdout', [golden('five-records'), '--out', '-', '--json'], /--json/],
+  ['an unknown format', [golden('five-records'), '--out', '$/new', '--format', 'csv'], /ndjson/],
 ])('exits 2 for %s', (_, args, message) => {
   const directory = tempDirectory();
   const { status, stderr } = malachi([

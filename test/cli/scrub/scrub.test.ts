@@ -29,7 +29,7 @@ test('exits 0 for intact files, prints valid JSON and does not modify the log di
   expect([status, stderr]).toEqual([0, '']);
   expect(schemaFaults(stdout)).toEqual([]);
   expect(snapshotTree(root)).toEqual(before);
-  expect(malachi(args).stdout).toContain('No finding is open. Checked 4 of 4 sealed files');
+  expect(malachi(args).stdout).toContain('No open findings. Checked 4 of 4 sealed files');
   expect(readdirSync(place).sort()).toEqual(['data', 'n1.state']);
 });
 
@@ -68,14 +68,16 @@ test('reports unchecked files, with and without metadata', () => {
   const bare = malachi([...ofNode2, join(place, 'bare')]);
   expect([bare.status, bare.stdout]).toEqual([
     1,
-    expect.stringContaining('NOT CHECKED: 1 of 8 files, 8.0 KiB of 19.5 KiB. Give --metadata'),
+    expect.stringContaining('NOT CHECKED: 1 of 8 files, 8.0 KiB of 19.5 KiB. Pass --metadata'),
   ]);
   expect(bare.stdout).toContain('short at byte 1,628, offset 92: ');
-  const judged = malachi([...ofNode2, join(place, 'judged'), ...metadata]);
-  expect(judged.status).toBe(1);
-  expect(judged.stdout).toContain('short at byte 1,628, offset 92: ');
-  expect(judged.stdout).toContain('Not checked: 1 of 8 files');
-  expect(judged.stdout).toContain('Not judged: 1 sealed segment of the metadata has no file here.');
+  const assessed = malachi([...ofNode2, join(place, 'assessed'), ...metadata]);
+  expect(assessed.status).toBe(1);
+  expect(assessed.stdout).toContain('short at byte 1,628, offset 92: ');
+  expect(assessed.stdout).toContain('Not checked: 1 of 8 files');
+  expect(assessed.stdout).toContain(
+    'Not assessed: 1 sealed segment in the metadata has no file here.',
+  );
   const misnamed = malachi([...args, ...metadata, '--node', `n9=${cluster}/n1`]);
   expect(misnamed.stderr).toContain('node "n9": expected a node of the metadata');
 });
@@ -119,9 +121,9 @@ test('finishes the scan and exits 3 with advice if metrics cannot be written', (
   mkdirSync(metrics);
   const { status, stdout, stderr } = malachi([...args, '--metrics', metrics]);
   expect(status).toBe(3);
-  expect(stdout).toContain('No finding is open. Checked 4 of 4 sealed files');
+  expect(stdout).toContain('No open findings. Checked 4 of 4 sealed files');
   expect(stderr).toContain(`--metrics: ${metrics}`);
-  expect(stderr).toContain(`let this user write to ${place}`);
+  expect(stderr).toContain(`Give this user write access to ${place}`);
   expect(malachi(args).stdout).toContain('Checked 4 of 4');
 });
 
@@ -132,7 +134,7 @@ test('reports a corrupt journal and continues', () => {
   const { status, stdout, stderr } = malachi([...args, '--json']);
   expect(status).toBe(1);
   expect(schemaFaults(stdout)).toEqual([]);
-  expect(stderr).toContain(`The journal was kept as ${journal}.unusable-1`);
+  expect(stderr).toContain(`The journal was backed up as ${journal}.unusable-1`);
   expect(malachi(args).status).toBe(0);
 });
 
@@ -143,7 +145,7 @@ test('refuses a concurrent run, and saves its state and prints its result on SIG
   const metrics = join(place, 'n1.prom');
   const slow = [...args, '--json', '--max-rate', '256KiB', '--metrics', metrics];
   const child = spawn(process.execPath, [bin, ...slow], { env: bareEnvironment });
-  const told = text(child.stdout);
+  const output = text(child.stdout);
   const ended = new Promise((resolve) => child.on('exit', resolve));
   const journal = join(place, 'n1.state.journal');
   while (!existsSync(journal) || statSync(journal).size < 1000) {
@@ -154,7 +156,7 @@ test('refuses a concurrent run, and saves its state and prints its result on SIG
   expect(second.stderr).toContain(`process ${child.pid}`);
   child.kill('SIGTERM');
   expect(await ended).toBe(143);
-  const answer = parseAnswer<{ complete: boolean; files_checked: number }>(await told);
+  const answer = parseAnswer<{ complete: boolean; files_checked: number }>(await output);
   expect(answer.complete).toBe(false);
   expect(answer.files_checked).toBeGreaterThan(0);
   expect(existsSync(journal)).toBe(false);

@@ -10,37 +10,41 @@ import { binForAll } from '../../helpers/cli/other-user.js';
 import { tempCopy } from '../../helpers/disk/temp.js';
 
 /*
- * A node of which `/proc` shows nothing: the toolkit runs in a container, as another user, or where `/proc` is not mounted.
+ * Covers nodes that are invisible in `/proc` because the CLI runs in a container, as another user,
+ * or without `/proc` mounted.
  */
 
 /** Builds a command prefix that runs `setup` in a private mount namespace. */
-const after = (first: string, ...how: string[]): string[] => [
-  ...['unshare', '--mount', ...how, 'sh', '-c', `${first} && exec "$@"`, 'sh'],
+const withMount = (setup: string, ...how: string[]): string[] => [
+  ...['unshare', '--mount', ...how, 'sh', '-c', `${setup} && exec "$@"`, 'sh'],
 ];
 const AS_NOBODY = ['setpriv', '--reuid', 'nobody', '--regid', 'nogroup', '--clear-groups'];
 const IN_CONTAINER = ['unshare', '--pid', '--fork', '--mount-proc'];
 
 /** Command prefixes that hide the processes of this test from the CLI. */
-const WAYS: Record<string, readonly string[]> = {
+const SANDBOXES: Record<string, readonly string[]> = {
   'a container': IN_CONTAINER,
-  'another user, with hidepid': [...after('mount -t proc -o hidepid=2 proc /proc'), ...AS_NOBODY],
-  'no /proc': after('umount -l /proc'),
+  'another user, with hidepid': [
+    ...withMount('mount -t proc -o hidepid=2 proc /proc'),
+    ...AS_NOBODY,
+  ],
+  'no /proc': withMount('umount -l /proc'),
 };
 /** Mounts a `/proc` that lists processes but no system information. */
-const PROCESSES_ALONE = after('mount -t proc -o subset=pid proc /proc');
+const PROCESSES_ALONE = withMount('mount -t proc -o subset=pid proc /proc');
 
-function run(way: readonly string[], args: readonly string[], environment = bareEnvironment) {
-  const [program = '', ...before] = [...way, process.execPath, binForAll()];
+function run(sandbox: readonly string[], args: readonly string[], environment = bareEnvironment) {
+  const [program = '', ...before] = [...sandbox, process.execPath, binForAll()];
   return spawnSync(program, [...before, ...args], { encoding: 'utf8', env: environment });
 }
 
 /** Before Linux 5.8, `/proc` mount options are shared and would affect the entire machine. */
 const hasOwnProc = Number.parseFloat(release()) >= 5.8 || Number.parseInt(release(), 10) > 5;
 
-function requirePossible({ skip }: TestContext, way: readonly string[]): void {
-  skip(!hasOwnProc, 'the kernel has one /proc for all');
-  skip(run(way, ['--version']).status !== 0, 'this user cannot hide processes');
-  skip(nodeDisk.whoHolds([bin], 'writers').kind !== 'free', 'the kernel gives no leases here');
+function requirePossible({ skip }: TestContext, sandbox: readonly string[]): void {
+  skip(!hasOwnProc, 'the kernel shares /proc mount options');
+  skip(run(sandbox, ['--version']).status !== 0, 'this user cannot hide processes');
+  skip(nodeDisk.whoHolds([bin], 'writers').kind !== 'free', 'file leases are unavailable');
 }
 
 interface Settled {
@@ -73,16 +77,16 @@ function outcomes(stdout: string): string[] {
   );
 }
 
-describe.each(Object.entries(WAYS))('%s', (_, way) => {
+describe.each(Object.entries(SANDBOXES))('%s', (_, sandbox) => {
   test('refuses to modify a file that a hidden node has open', async (context) => {
-    requirePossible(context, way);
+    requirePossible(context, sandbox);
     const { file, args } = prepare();
     const { size } = statSync(file);
     const node = spawn('sh', ['-c', 'exec 3<>"$1"; echo; exec sleep 600', 'sh', file]);
     onTestFinished(() => void node.kill('SIGKILL'));
     await once(node.stdout, 'data');
     for (const more of [[], ['--yes']]) {
-      const { status, stdout } = run(way, [...args, ...more]);
+      const { status, stdout } = run(sandbox, [...args, ...more]);
       expect(outcomes(stdout)).toContain('malachi@n3 refused EINUSE');
       expect(status).toBe(4);
       expect(statSync(file).size).toBe(size);
@@ -90,16 +94,19 @@ describe.each(Object.entries(WAYS))('%s', (_, way) => {
   });
 
   test('settles without confirmation if no file is open', (context) => {
-    requirePossible(context, way);
+    requirePossible(context, sandbox);
     const { args } = prepare();
-    expect(outcomes(run(way, args).stdout)).toEqual(['malachi@n3 trimmed', 'malachi@n1 fenced']);
+    expect(outcomes(run(sandbox, args).stdout)).toEqual([
+      'malachi@n3 trimmed',
+      'malachi@n1 fenced',
+    ]);
   });
 
   test('requires --yes if open files cannot be checked', (context) => {
-    requirePossible(context, way);
+    requirePossible(context, sandbox);
     const { file, args } = prepare();
     const before = readFileSync(file);
-    const wrapped = [...way, 'env', 'PATH=/nowhere'];
+    const wrapped = [...sandbox, 'env', 'PATH=/nowhere'];
     const refused = run(wrapped, args);
     expect(outcomes(refused.stdout)).toEqual([
       'malachi@n3 refused EUNCHECKED',

@@ -41,13 +41,13 @@ test('reaches the same result after repeated kills and can be rolled back', asyn
       env: bareEnvironment,
       stdio: ['ignore', 'ignore', 'pipe'],
     });
-    let told = '';
-    child.stderr.on('data', (text) => (told += String(text)));
+    let stderr = '';
+    child.stderr.on('data', (text) => (stderr += String(text)));
     const timer = setTimeout(() => child.kill('SIGKILL'), delayMs);
     const [code] = (await once(child, 'exit')) as [number | null];
     clearTimeout(timer);
     if (code === null) continue;
-    expect(code, told).toBe(1);
+    expect(code, stderr).toBe(1);
     break;
   }
   expect(readTree(cluster)).toEqual(after);
@@ -76,10 +76,10 @@ function halfSettled(cluster: string): string {
   const quarantine = `${cluster}-quarantine`;
   const options = { apply: true, quarantine, dropRot: false, assumeUnused: false };
   const disk = new FaultyDisk();
-  let isCut = false;
+  let isTruncated = false;
   disk.inject({ kind: 'crash', when: 'before' }, ({ name }) => {
-    isCut ||= name === 'truncate';
-    return isCut && name === 'rename';
+    isTruncated ||= name === 'truncate';
+    return isTruncated && name === 'rename';
   });
   expect(() => runToEnd(sealAtSteps(disk, copy, options))).toThrow(CrashError);
   expect(readdirSync(copy.directory)).toContain('SETTLING');
@@ -110,7 +110,9 @@ test.each([[[]], [['--records']]])('plans an interrupted settle from inventories
   const plan = `${cluster}-plan.json`;
   const inputs = ['--metadata', metadataPath, '--inventory', inventory];
   writeFileSync(plan, malachi(['plan-overrun', '--json', ...inputs]).stdout);
-  expect(malachi(['plan-overrun', ...inputs]).stdout).toContain('a settle was cut short');
+  expect(malachi(['plan-overrun', ...inputs]).stdout).toContain(
+    'settle was interrupted after truncating',
+  );
   const follow = ['settle', '--apply', '--plan', plan, '--quarantine', `${cluster}-quarantine`];
   malachi([...follow, ...nodes]);
   expect(readdirSync(directory)).toContain('SEALED');
@@ -123,14 +125,14 @@ test('stops between copies on SIGINT, releases its locks and exits 130', async (
     env: bareEnvironment,
     stdio: ['ignore', 'ignore', 'pipe'],
   });
-  const told = text(child.stderr);
+  const stderr = text(child.stderr);
   const quarantine = `${cluster}-quarantine`;
   while (!existsSync(quarantine)) await new Promise((resolve) => setTimeout(resolve, 5));
   child.kill('SIGINT');
   expect(await once(child, 'exit')).toEqual([130, null]);
-  expect(await told).toContain(
-    'malachi: interrupted, perhaps with some of it done: run the same command again to go on; ' +
-      `whatever was replaced is kept in ${quarantine}\n`,
+  expect(await stderr).toContain(
+    'malachi: interrupted; some changes may have been applied. Run the same command again to resume. ' +
+      `Replaced data is backed up in ${quarantine}\n`,
   );
   const names = [...readTree(cluster).keys()];
   expect(names.filter((name) => /lock|tmp|SETTLING/.test(name))).toEqual([]);

@@ -14,7 +14,7 @@ const failed = actions.flatMap(({ segment, replica }) => [
   `${String(segment)}/${String(replica)}`,
 ]);
 
-interface Answer {
+interface JsonResult {
   results: unknown[];
   short_copies: number | null;
   orphaned_fences: number | null;
@@ -25,7 +25,7 @@ interface Answer {
 function settle(...args: string[]) {
   const run = malachi(['settle', '--json', ...args], { cwd: tempDirectory() });
   expect(schemaFaults(run.stdout)).toEqual([]);
-  return { ...run, answer: parseAnswer<Answer>(run.stdout) };
+  return { ...run, answer: parseAnswer<JsonResult>(run.stdout) };
 }
 
 describe('short copies and orphaned fences, with nothing to settle', () => {
@@ -80,9 +80,9 @@ describe('a saved plan', () => {
     const { answer } = settle(...run);
     expect(answer.elsewhere).toEqual(elsewhere);
     expect(answer).toMatchObject({ short_copies: null, orphaned_fences: null });
-    const told = `${countOf('malachi@n1')} on malachi@n1 and ${countOf('malachi@n3')} on malachi@n3`;
+    const expected = `${countOf('malachi@n1')} on malachi@n1 and ${countOf('malachi@n3')} on malachi@n3`;
     const { stdout } = malachi(['settle', ...run], { cwd: tempDirectory() });
-    expect(stdout.replaceAll('\n', ' ')).toContain(told);
+    expect(stdout.replaceAll('\n', ' ')).toContain(expected);
   });
 });
 

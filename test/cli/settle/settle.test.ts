@@ -101,7 +101,7 @@ describe('the golden cluster', () => {
     const lines: string[] = [];
     for (let batch = 0; batch < 5 && words.length > 0; batch++) {
       const { stdout } = malachi(words, { cwd });
-      lines.push(...stdout.split('\n').filter((line) => /^[\w-]+-r\d-s\d+\//.test(line)));
+      lines.push(...stdout.split('\n').filter((line) => /^[\w-]+-r\d-s\d+\/\S+ {2}/.test(line)));
       const next = /^ {2}malachi (settle .*)$/m.exec(stdout)?.[1];
       words = next?.split(' ').map((word) => word.replaceAll("'", '')) ?? [];
     }
@@ -173,7 +173,7 @@ describe('refusals', () => {
     const before = readTree(join(cluster, 'n1'));
     const { status, stderr } = settleAll(cluster, '--apply');
     expect(status).toBe(4);
-    expect(stderr).toContain(`process ${process.pid} works on it`);
+    expect(stderr).toContain(`locked by process ${process.pid}`);
     expect(readTree(join(cluster, 'n1'))).toEqual(before);
     lock.release();
   });

@@ -6,26 +6,26 @@ import { fixtures } from '../../helpers/clusters/golden.js';
 import { tempDirectory } from '../../helpers/disk/temp.js';
 
 /** Two copies with an overrun: one has extra records, the other a torn tail. */
-const PAST = ['n3/orders-r0-s1', 'n1/orders-r0-s3'];
+const OVERRUN_COPIES = ['n3/orders-r0-s1', 'n1/orders-r0-s3'];
 
 /** Copies the incident fixture and adds the server's empty SETTLED marker to both copies. */
 function settledByNode(): { readonly root: string; readonly given: string[] } {
   const root = tempDirectory();
   cpSync(join(fixtures, 'incident'), root, { recursive: true });
-  for (const copy of PAST) writeFileSync(join(root, copy, 'SETTLED'), '');
+  for (const copy of OVERRUN_COPIES) writeFileSync(join(root, copy, 'SETTLED'), '');
   const nodes = [1, 2, 3].flatMap((n) => ['--node', `malachi@n${n}=${join(root, `n${n}`)}`]);
   return { root, given: [...nodes, '--metadata', join(root, 'metadata.json')] };
 }
 
-interface Answer {
+interface JsonResult {
   actions?: unknown[];
   confirmed?: { replica: string; segment: string }[];
   results?: { segment: string; outcome: string }[];
   segments?: { segment: string; copies: { replica: string; outcome: string }[] }[];
 }
 
-function answerOf(...args: string[]): Answer {
-  return JSON.parse(malachi([...args, '--json']).stdout) as Answer;
+function runJson(...args: string[]): JsonResult {
+  return JSON.parse(malachi([...args, '--json']).stdout) as JsonResult;
 }
 
 const CONFIRMED = [
@@ -36,7 +36,7 @@ const CONFIRMED = [
 describe('a SETTLED marker written by the server', () => {
   test('is trusted by plan-overrun, from log directories and inventories', () => {
     const { root, given } = settledByNode();
-    expect(answerOf('plan-overrun', ...given)).toMatchObject({ actions: [], confirmed: CONFIRMED });
+    expect(runJson('plan-overrun', ...given)).toMatchObject({ actions: [], confirmed: CONFIRMED });
     for (const records of [[], ['--records']]) {
       const documents = [1, 2, 3].flatMap((n) => {
         const path = join(root, `n${n}.json`);
@@ -44,25 +44,26 @@ describe('a SETTLED marker written by the server', () => {
         writeFileSync(path, malachi(['inventory', '--node', node, ...records]).stdout);
         return ['--inventory', path];
       });
-      const planned = answerOf('plan-overrun', ...documents, ...given.slice(-2));
+      const planned = runJson('plan-overrun', ...documents, ...given.slice(-2));
       expect(planned).toMatchObject({ actions: [], confirmed: CONFIRMED });
     }
   });
 
   test('makes repair treat the copy as intact', () => {
     const { given } = settledByNode();
-    const [segment] = answerOf('repair', ...given, '--segment', 'orders-r0-s1').segments ?? [];
+    const [segment] = runJson('repair', ...given, '--segment', 'orders-r0-s1').segments ?? [];
     expect(segment?.copies.map(({ outcome }) => outcome)).toEqual(['whole', 'whole', 'whole']);
   });
 
-  test('makes settle skip the copy unless told to drop the trailing bytes', () => {
+  test('makes settle skip the copy unless --drop-rot is given', () => {
     const { root, given } = settledByNode();
     const settle = ['settle', ...given, '--all', '--apply', '--quarantine', join(root, 'kept')];
-    expect(answerOf(...settle).results).toEqual([]);
-    const outcomes = answerOf(...settle, '--drop-rot').results?.map(({ outcome }) => outcome);
+    expect(runJson(...settle).results).toEqual([]);
+    const outcomes = runJson(...settle, '--drop-rot').results?.map(({ outcome }) => outcome);
     expect(outcomes).toEqual(['trimmed', 'fenced']);
-    for (const copy of PAST) expect(existsSync(join(root, copy, 'SETTLED')), copy).toBe(false);
-    expect(answerOf(...settle, '--drop-rot').results).toEqual([]);
+    for (const copy of OVERRUN_COPIES)
+      expect(existsSync(join(root, copy, 'SETTLED')), copy).toBe(false);
+    expect(runJson(...settle, '--drop-rot').results).toEqual([]);
   });
 
   test('does not make diagnose repeat the settle step forever', () => {

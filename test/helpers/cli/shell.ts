@@ -4,7 +4,7 @@ import type { Ran } from './standby.js';
 
 /** The command lines that an answer proposes, each on a line of its own. */
 export function proposedLines(text: string): string[] {
-  return [...text.matchAll(/^ +(?:Next: |To undo it: )?((?:malachi|mv) .*)$/gm)].map(
+  return [...text.matchAll(/^ +(?:Next: |To undo: )?((?:malachi|mv) .*)$/gm)].map(
     ([, line = '']) => line,
   );
 }
