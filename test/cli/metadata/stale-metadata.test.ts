@@ -64,7 +64,10 @@ function expectUnchanged(cwd: string, args: string[], status: number, message: s
   expect(contentState(cwd)).toEqual(before);
 }
 
-/** The steps start with a refresh and change nothing by default. Their choices lead to a healthy cluster. */
+/**
+ * Asserts that the steps start with a refresh and change nothing by default, and that following
+ * their choices leads to a healthy cluster.
+ */
 function expectOperatorDecides(cwd: string): void {
   const { steps } = diagnose(cwd);
   expect(steps[0]?.kind).toBe('retake');
