@@ -11,18 +11,18 @@ const pages = [root, join(root, 'docs')]
   .flatMap((directory) => readdirSync(directory).map((name) => join(directory, name)))
   .filter((path) => path.endsWith('.md') && readFileSync(path, 'utf8').includes('```console'));
 
-// After a wanted change of what a command prints: npx vitest run test/readme.test.ts --update
+// After an intended output change: npx vitest run test/readme.test.ts --update
 test.each(pages)('%s shows what the commands print', async (path) => {
-  // Where lines are broken depends on how long its path is.
+  // Line wrapping depends on the length of this path.
   const place = tempDirectory(tmpdir());
   const present = withPresentOutput(readFileSync(path, 'utf8'), place);
   await expect(present).toMatchFileSnapshot(path);
 });
 
-test('the incidents are among them', () => {
-  const incidents = readFileSync(join(root, 'docs', 'incidents.md'), 'utf8');
-  expect(incidents.match(/^\$ malachi /gm)?.length).toBeGreaterThan(8);
-  expect(pages).toContain(join(root, 'docs', 'incidents.md'));
+test('includes the examples of the recovery runbook', () => {
+  const runbook = readFileSync(join(root, 'docs', 'recovery.md'), 'utf8');
+  expect(runbook.match(/^\$ malachi /gm)?.length).toBeGreaterThan(8);
+  expect(pages).toContain(join(root, 'docs', 'recovery.md'));
 });
 
 test.each(
@@ -31,7 +31,7 @@ test.each(
       .filter((name) => name.endsWith('.md'))
       .map((name) => [name, join(directory, name)] as const),
   ),
-)('%s links to places that are there', (_, path) => {
+)('%s has no broken links', (_, path) => {
   const text = readFileSync(path, 'utf8');
   const links = [...text.matchAll(/\]\(([^)\s]+)\)|^\[\w+\]: (\S+)$/gm)]
     .map(([, inline, reference]) => inline ?? reference ?? '')
@@ -44,7 +44,7 @@ test.each(
   }
 });
 
-/** The names under which headings are linked to. */
+/** Returns the link anchors of the headings in a page. */
 function headingsOf(path: string): string[] {
   return [...readFileSync(path, 'utf8').matchAll(/^#+ (.*)$/gm)].map(([, heading = '']) =>
     heading
