@@ -109,7 +109,7 @@ test('the night of the manual: from one log root to a cluster that runs', () => 
     expect(Buffer.concat(records)).toEqual(recordsOf(10, 20));
   expect(hosts.run()).toMatch(/^Healthy: 2 segments/);
 
-  const manual = readFileSync(new URL('../../../docs/bad-night.md', import.meta.url), 'utf8');
+  const manual = readFileSync(new URL('../../../docs/recovery.md', import.meta.url), 'utf8');
   const shown = manual.match(/^n\d\$ malachi (?!metadata).*/gm) ?? [];
   expect(shown.length).toBeGreaterThan(4);
   for (const line of shown) expect(hosts.typed).toContain(line);
