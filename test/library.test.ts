@@ -98,15 +98,15 @@ test('of two repairs at once in one program, one is refused', async () => {
 });
 
 test.each<[Partial<RepairOptions>, RegExp]>([
-  [{ nodes: {} }, /^nodes: expected a log root/],
-  [{ nodes: ['n1', 'n2'] as never }, /^nodes: expected log roots by the names/],
+  [{ nodes: {} }, /^nodes: expected a log directory/],
+  [{ nodes: ['n1', 'n2'] as never }, /^nodes: expected log directories keyed by node name/],
   [{ nodes: { 'malachi@n1': '' } }, /^nodes: malachi@n1: .* an empty one/],
   [{ segments: [] }, /^segments: expected a name/],
   [{ quarantine: '' }, /^quarantine: /],
-  [{ quarantine: false }, /gone for good/],
-  [{ out: 'spare' }, /^out: expected no apply/],
+  [{ quarantine: false }, /lost permanently/],
+  [{ out: 'spare' }, /^out: cannot be combined with apply/],
   [{ jobs: 0 }, /^jobs: /],
-  [{ maxMend: 0 }, /would be mended/],
+  [{ maxMend: 0 }, /would be repaired/],
 ])('%j is refused, and nothing changes', async (options, message) => {
   const { cluster } = threeNodes();
   const before = await compare(cluster);

@@ -93,7 +93,7 @@ class Hosts {
   }
 }
 
-test('the night of the manual: from one log root to a cluster that runs', () => {
+test('the recovery runbook leads from one log directory to a healthy cluster', () => {
   const cluster = new SmallCluster();
   for (const node of NODES) cluster.write(node, 0, recordsOf(0, 10).fill(1, 220, 230));
   cluster.write('n1', 1, recordsOf(10, 18));
@@ -115,7 +115,7 @@ test('the night of the manual: from one log root to a cluster that runs', () => 
   for (const line of shown) expect(hosts.typed).toContain(line);
 });
 
-test('two histories that no inventory shows are found before a start, and never mixed', () => {
+test('detects divergence that inventories miss before any node starts', () => {
   const cluster = new SmallCluster();
   cluster.write('n1', 1, Buffer.concat([recordsOf(10, 17), recordsOf(17, 19, 'new')]));
   const hosts = new Hosts(cluster);
