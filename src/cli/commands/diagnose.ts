@@ -24,11 +24,11 @@ export const diagnoseCommand: CommandSpec<typeof OPTIONS> = {
     'commands in the order to run them. Nothing is changed.',
   argument: new Argument(
     '[dir]',
-    "this host's log directory, or a directory with one log directory per node, named after " +
-      'the node (alternative to --node)',
+    'a volume (with log/ and ra/), a log directory, or a directory that contains one of these per node',
   ),
   options: OPTIONS,
   examples: [
+    '$ malachi diagnose /mnt/volumes                       # all nodes stopped',
     "$ malachi diagnose /var/lib/malachi/data              # this host's node",
     '$ malachi diagnose --node malachi@n1=/mnt/n1 --node malachi@n2=/mnt/n2 \\',
     '    --metadata topics.json',

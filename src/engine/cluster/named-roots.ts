@@ -1,12 +1,14 @@
-import { basename } from 'node:path';
+import { basename, join } from 'node:path';
 import type { Snapshot } from '../../control-plane/snapshot.js';
 import type { Disk } from '../../disk/disk.js';
 import { InvalidInputError, isMissing } from '../../errors.js';
 import { directoriesIn, looksLikeLogRoot } from '../copies/roots-below.js';
 import type { NodeRoot } from './nodes.js';
+import { LOG_DIRECTORY, nodeOfVolume } from './volumes.js';
 
 /**
- * Infers which node owns a log directory. Matches the metadata's nodes against the directory name,
+ * Infers which node owns a log directory or volume. The volume's Raft directory names the node.
+ * Without one, matches the metadata's nodes against the directory name,
  * then against the host name, and finally accepts a single-node cluster's only node.
  *
  * @returns `null` if the path is not a log directory.
@@ -18,7 +20,11 @@ export function namedRoot(
   snapshot: Snapshot | null,
   host: string,
 ): NodeRoot | null {
-  if (!looksLikeLogRoot(disk, directory)) return null;
+  const isLogRoot = looksLikeLogRoot(disk, directory);
+  const owner = nodeOfVolume(disk, isLogRoot ? join(directory, '..') : directory);
+  if (owner !== null)
+    return { node: owner, root: isLogRoot ? directory : join(directory, LOG_DIRECTORY) };
+  if (!isLogRoot) return null;
   if (!snapshot) return { node: `malachi@${host}`, root: directory };
   const nodes = [...snapshot.nodes].sort();
   const nodesNamed = (name: string): string[] =>
@@ -37,9 +43,10 @@ function shortName(name: string): string {
 }
 
 /**
- * Treats each log directory inside `directory` as one node's. Subdirectory `n1` maps to the only
- * node in the metadata named `n1` or `*@n1`, and otherwise to the name `n1`. A node in the metadata
- * is included even if its directory is empty or unreadable, since the volume may be unmounted.
+ * Treats each volume or log directory inside `directory` as one node's. A volume's Raft directory
+ * names its node. Otherwise subdirectory `n1` maps to the only node in the metadata with that name
+ * or host. Such a node is included even if its directory is empty or unreadable, and the log
+ * directory of a replaced volume may not exist yet.
  *
  * @throws InvalidInputError if `directory` is missing or contains no log directory.
  */
@@ -48,12 +55,21 @@ export function namedRootsBelow(
   directory: string,
   snapshot: Snapshot | null,
 ): NodeRoot[] {
-  const candidates = listDirectories(disk, directory).map((root) => {
-    const name = basename(root);
-    const namesakes = [...(snapshot?.nodes ?? [])].filter((node) => {
-      return node === name || node.endsWith(`@${name}`);
-    });
-    const node = namesakes.length === 1 ? namesakes[0] : undefined;
+  const paths = listDirectories(disk, directory);
+  const areVolumes = paths.some(
+    (path) => !looksLikeLogRoot(disk, path) && looksLikeLogRoot(disk, join(path, LOG_DIRECTORY)),
+  );
+  const nodes = [...(snapshot?.nodes ?? [])];
+  const candidates = paths.map((path) => {
+    const name = basename(path);
+    const root = areVolumes && !looksLikeLogRoot(disk, path) ? join(path, LOG_DIRECTORY) : path;
+    const namesakes = [
+      nodes.filter((node) => node === name || node.endsWith(`@${name}`)),
+      // Kubernetes names a claim `data-<pod>`.
+      nodes.filter((node) => [name, name.replace(/^data-/, '')].includes(shortName(node))),
+      nodes.filter((node) => node.startsWith(`${name}@`)),
+    ];
+    const node = nodeOfVolume(disk, path) ?? namesakes.find(({ length }) => length === 1)?.[0];
     return { name, node, root, isLogRoot: looksLikeLogRoot(disk, root) };
   });
   if (candidates.some(({ isLogRoot }) => isLogRoot)) {

@@ -4,9 +4,7 @@
  */
 import { join, relative } from 'node:path';
 import type { Disk } from '../../disk/disk.js';
-import { pathExists } from '../../disk/durable.js';
 import { InvalidInputError } from '../../errors.js';
-import { RESTORING_MARKER } from '../../format/layout/names.js';
 import type { GivenOption } from '../../policy/common/command-call.js';
 import { withBackfills } from '../../policy/runbook/backfills.js';
 import type { SegmentNotKnown } from '../../policy/findings/segment-facts.js';
@@ -17,8 +15,7 @@ import {
   type SegmentDiagnosis,
 } from '../../policy/assess/diagnose-segment.js';
 import type { BackupRecords } from '../../policy/runbook/backups.js';
-import type { InterruptedRestore, StepInputs } from '../../policy/runbook/step-inputs.js';
-import { copiesWhere, type Step } from '../../policy/runbook/step.js';
+import type { Step } from '../../policy/runbook/step.js';
 import { mayBeScannedEarlier } from '../../policy/runbook/inventory-timing.js';
 import { planSteps } from '../../policy/runbook/steps.js';
 import { countOffsets } from '../../policy/common/offset-ranges.js';
@@ -28,18 +25,12 @@ import {
   nodesPastLimit,
   countsAgainstLimit,
 } from '../../policy/repair/repair-limit.js';
-import { entryInMarker } from '../../engine/commit/intent-markers.js';
 import { outsideLogRoots } from '../../engine/copies/log-root.js';
-import { readMetadata } from '../../engine/cluster/metadata.js';
+import { raftMetadataOf, readMetadata } from '../../engine/cluster/metadata.js';
 import type { NodeRoot } from '../../engine/cluster/nodes.js';
 import { stampOf } from '../../engine/quarantine/quarantine-name.js';
 import type { JobRunner } from '../../engine/runtime/jobs.js';
-import {
-  toProblem,
-  orProblem,
-  uniqueProblems,
-  type Problem,
-} from '../../engine/runtime/problem.js';
+import { orProblem, uniqueProblems, type Problem } from '../../engine/runtime/problem.js';
 import type { Progress } from '../../engine/runtime/progress.js';
 import { alreadyBackedUp } from './already-backed-up.js';
 import { findBackups } from './find-backups.js';
@@ -49,10 +40,15 @@ import { survey, type DiagnoseRequest, type Survey } from './survey.js';
 import { isBadSector } from '../../engine/runtime/bad-sectors.js';
 import type { FilelessSegment } from './observations.js';
 import { NO_START } from '../../engine/copies/boot-markers.js';
+import { nodesWithoutRaftState, volumeFixes } from '../../engine/cluster/volumes.js';
+import { faultProblems } from '../../engine/raft/raft-sources.js';
+import { withoutPurged } from '../../policy/metadata/purges.js';
+import { clusterNotices, type ClusterNotices } from './cluster-notices.js';
+import { interruptedRestores } from './interrupted-restores.js';
 
 export type { DiagnoseRequest } from './survey.js';
 
-export interface Diagnosis {
+export interface Diagnosis extends ClusterNotices {
   /** The nodes whose copies were given. */
   readonly nodes: readonly string[];
   /** Working directory for the steps that do not name a host. */
@@ -105,10 +101,15 @@ export async function diagnose(
   runner: JobRunner,
   progress?: Progress,
 ): Promise<Diagnosis> {
-  const { nodes, metadata, without = [], backfill = false } = request;
+  const { metadata, without = [], backfill = false } = request;
+  const fixes = volumeFixes(disk, request.nodes);
+  const nodes = request.nodes.filter(
+    ({ node }) => !fixes.some((fix) => fix.node === node && !fix.exists),
+  );
+  const raft = raftMetadataOf(disk, metadata);
   const snapshot = metadata.length > 0 ? readMetadata(disk, metadata) : null;
   const outside = safeWorkingDirectory(disk, nodes);
-  const problems: Problem[] = [];
+  const problems: Problem[] = raft ? faultProblems(raft) : [];
   // Steps that run on a node's own host store their backups next to its log directory.
   const places = new Set([
     outside,
@@ -116,7 +117,7 @@ export async function diagnose(
   ]);
   const backups = findBackups(disk, [...places], problems);
   const review = new MetadataReview();
-  const cluster = await survey(disk, review.observe(request), {
+  const cluster = await survey(disk, review.observe({ ...request, nodes }), {
     snapshot,
     kept: backups,
     runner,
@@ -151,8 +152,9 @@ export async function diagnose(
     const openedAt = snapshot?.byName.get(facts.segment)?.openedAt ?? null;
     const directories = backups.get(facts.segment) ?? [];
     for (const backup of await recordsOnlyInBackups(runner, facts, directories, problems)) {
+      const offsets = withoutPurged(backup.offsets, facts.segment, snapshot);
       if (isEarlierBackup(disk, backup, facts, openedAt)) earlierBackups.push(backup.directory);
-      else backupRecords.push(backup);
+      else if (offsets.length > 0) backupRecords.push({ ...backup, offsets });
     }
   }
 
@@ -177,8 +179,17 @@ export async function diagnose(
   const unverifiedEnds = notKnown.filter(
     (unverified) => unverified.what === 'same_records' || isStalledPrimary(unverified),
   );
+  const withoutRaftState = [
+    ...new Set([...nodesWithoutRaftState(disk, nodes), ...cluster.emptyNodes]),
+  ].filter(
+    (node) => !running.includes(node) && !raft?.groups.some(({ intact }) => intact.includes(node)),
+  );
   const steps = planSteps(segments, {
     ...cluster,
+    snapshot,
+    usesRaftState: raft !== null,
+    withoutRaftState,
+    volumeFixes: fixes.filter(({ node }) => !running.includes(node) && !without.includes(node)),
     inputs: request.inputs ?? inputsOf(request),
     metadata,
     without,
@@ -203,7 +214,10 @@ export async function diagnose(
   });
   const errors = uniqueProblems([...comparison.errors, ...problems, ...cluster.problems]);
   const reported = segments.map((one) =>
-    deferIfMetadataStale(one, findings.doubts.get(one.segment)),
+    deferIfMetadataStale(
+      { ...one, lost: withoutPurged(one.lost, one.segment, snapshot) },
+      findings.doubts.get(one.segment),
+    ),
   );
   const total = comparison.summary.segments;
   return {
@@ -220,6 +234,7 @@ export async function diagnose(
     kept: backupRecords,
     ...(leftovers.size > 0 && { leftovers: [...leftovers] }),
     ...(earlierBackups.length > 0 && { earlierBackups }),
+    ...clusterNotices(segments, snapshot, cluster.rangeGaps, withoutRaftState),
     steps,
     summary: {
       segments: total,
@@ -229,32 +244,6 @@ export async function diagnose(
     },
     errors,
   };
-}
-
-/** Looks up the quarantine entry of each interrupted restore. */
-function interruptedRestores(
-  disk: Disk,
-  segments: readonly SegmentDiagnosis[],
-): StepInputs['restoring'] {
-  return new Map(
-    copiesWhere(segments, ({ unfinished }) => unfinished === 'restore').flatMap(({ copy }) => {
-      const restore = copy.directory !== null && readInterruptedRestore(disk, copy.directory);
-      return restore ? [[copy, restore]] : [];
-    }),
-  );
-}
-
-function readInterruptedRestore(disk: Disk, directory: string): InterruptedRestore | null {
-  const markerPath = join(directory, RESTORING_MARKER);
-  try {
-    const entry = entryInMarker(disk, directory, 'restore');
-    if (entry === null) return null;
-    return pathExists(disk, entry)
-      ? { kind: 'there', entry }
-      : { kind: 'gone', entry, note: markerPath };
-  } catch (error) {
-    return { kind: 'unreadable', reason: toProblem(markerPath, error).message };
-  }
 }
 
 /** The working directory, or its nearest ancestor that is outside every log directory. */

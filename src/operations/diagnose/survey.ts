@@ -22,6 +22,7 @@ import type { Progress } from '../../engine/runtime/progress.js';
 import { readAnswer } from '../../engine/runtime/stream.js';
 import { runningNodes, type LocatedSegment } from './recheck.js';
 import { Placement, writingNodes } from './observations.js';
+import { RangeGaps, type RangeGap } from '../../policy/metadata/range-gaps.js';
 
 export interface DiagnoseRequest extends Pick<ListOptions, 'onInventories' | 'drawn'> {
   readonly nodes: readonly NodeRoot[];
@@ -52,6 +53,7 @@ export interface Survey extends Pick<
   'nodes' | 'absent' | 'running' | 'emptyNodes' | 'isRemote' | 'repairPreviews' | 'rule'
 > {
   readonly placement: Placement;
+  readonly rangeGaps: readonly RangeGap[];
   readonly comparison: ComparisonEnd;
   readonly inventoryHeads: readonly InventoryHead[];
   /** Nodes whose log directory contains no Malachi files. */
@@ -87,6 +89,7 @@ export async function survey(
   const heads: InventoryHead[] = [];
   const startedAt = Date.now();
   const placement = new Placement();
+  const rangeGaps = new RangeGaps();
   const presence = new Presence();
   const unhealthy: ComparedFacts[] = [];
   const lagging: LocatedSegment[] = [];
@@ -123,6 +126,7 @@ export async function survey(
       };
       const healthy = isHealthy(facts, mending);
       request.onCompared?.(examination, healthy);
+      if (!snapshot && !segments) rangeGaps.add(segment);
       presence.add(facts, healthy);
       const listed = snapshot?.byName.get(name);
       if (listed) placement.add(listed, facts, examination);
@@ -161,10 +165,11 @@ export async function survey(
     comparison,
     inventoryHeads: heads,
     placement,
+    rangeGaps: rangeGaps.gaps,
     unhealthy,
     repairPreviews: previews,
     lagging,
-    backedUp: backedUp,
+    backedUp,
     filled,
     problems,
     isRemote: inventories.length > 0,

@@ -95,6 +95,9 @@ export function clusterDocument({
   kept,
   leftovers,
   earlierBackups,
+  rangeGaps,
+  legalHolds,
+  withoutRaftState,
   steps,
 }: Diagnosis): object {
   return {
@@ -107,6 +110,9 @@ export function clusterDocument({
     kept,
     ...(leftovers && { leftovers }),
     ...(earlierBackups && { earlierBackups }),
+    ...(rangeGaps && { rangeGaps }),
+    ...(legalHolds && { legalHolds }),
+    ...(withoutRaftState && { withoutRaftState }),
     steps: steps.map(stepDocument),
   };
 }

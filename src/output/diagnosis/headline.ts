@@ -31,10 +31,15 @@ export function headlineText({ verdict, loss }: Headline): string {
 
 /** The headline when no copy needs attention. The cluster may still be unhealthy. */
 function clusterHeadline(
-  { summary, steps, kept, errors, notKnown, activeWithoutFiles }: Diagnosis,
+  { summary, steps, kept, errors, notKnown, activeWithoutFiles, rangeGaps }: Diagnosis,
   total: string,
 ): Headline {
   const inconclusive = (verdict: string): Headline => ({ tone: 'unknown', verdict });
+  if (rangeGaps)
+    return {
+      tone: 'bad',
+      verdict: `No corruption in ${total}, but records are missing between them`,
+    };
   if (kept.length > 0)
     return inconclusive(`The copies of ${total} agree, but backups contain records that they lack`);
   if (steps.some(({ layout }) => layout))

@@ -9,12 +9,14 @@ import { placeholderLines } from '../../policy/findings/placeholders.js';
 import { SEGMENT_FINDINGS } from '../../policy/findings/kinds.js';
 import { firstOf, sentenceList } from '../words.js';
 import { excludedNodeWarnings } from './step-text.js';
+import { noticeSentences } from './notices.js';
 
 const MAX_LISTED_BACKUPS = 3;
 
 /** Informational notes, shown whether or not the cluster is healthy. */
 export function remarksOf(diagnosis: Diagnosis): string[] {
   return [
+    ...noticeSentences(diagnosis),
     ...pastLossRemarks(diagnosis),
     ...leftoverRemarks(diagnosis),
     ...nodeRemarks(diagnosis),

@@ -6,6 +6,7 @@ import { groupBy } from '../../basics/lists.js';
 import { renderWords } from '../command-line.js';
 import { count, offsetsText, sentenceList, firstOf } from '../words.js';
 import { transferExamples } from './transfer-examples.js';
+import { bootAdvice } from './notices.js';
 
 /** The number of list items to show in a sentence. JSON output has the full lists. */
 const SHOWN = 3;
@@ -24,13 +25,16 @@ const DIAGNOSE_AGAIN =
 const UNREPAIRABLE =
   'No repair can fix this, and diagnose will continue to report it. A node treats a copy that is smaller ' +
   'than the sealed size as corrupt and may delete it, so keep a backup of the copies.';
-const NO_NODE = 'If no node is running, see malachi explain refresh.';
+const NO_NODE =
+  'If no node is running, read it from the disks with malachi metadata --ra-dir DIR --out FILE.';
 
 const TEXT_OF: Readonly<Record<StepKind, (words: StepPhrases, step: Step) => string>> = {
   retake: ({ segments }, { cause, doubt }) =>
-    doubt
-      ? `${REFRESH}, then run malachi diagnose again: ${segments} ${STALENESS_TEXT[doubt]}. If the result is the same, continue with the next step. ${NO_NODE}`
-      : refreshText(segments, cause),
+    doubt === 'uncertain'
+      ? `Diagnose again with the Raft directories of all nodes, or fetch the metadata from a running node: ${segments} ${STALENESS_TEXT.uncertain} and cannot be changed until then.`
+      : doubt
+        ? `${REFRESH}, then run malachi diagnose again: ${segments} ${STALENESS_TEXT[doubt]}. If the result is the same, continue with the next step. ${NO_NODE}`
+        : refreshText(segments, cause),
   metadata: ({ segments }) =>
     segments === ''
       ? `Fetch the metadata from a running node. It is required to check that the copies are complete. ${NO_NODE}`
@@ -45,10 +49,14 @@ const TEXT_OF: Readonly<Record<StepKind, (words: StepPhrases, step: Step) => str
   finish: ({ segments, at, obstacles }) =>
     `Resume the interrupted command on ${segments}${at}. The remaining steps depend on its result.` +
     (obstacles === null ? '' : ` Blocked${obstacles}.`),
-  volume: ({ nodes }, { swapped }) =>
-    swapped
-      ? swappedText(swapped)
-      : `Check that the correct volume is mounted for ${nodes}: all copies are missing, or many are corrupt. If the volume is correct, continue. Otherwise mount it and diagnose again.`,
+  volume: ({ nodes }, { swapped, layout }) =>
+    layout === 'no_log_directory'
+      ? `Check that the correct volume is mounted for ${nodes}: it has no log directory. If the disk was replaced, create the directory.`
+      : layout === 'wrong_owner'
+        ? `Give the log directory of ${nodes} to the node's user. It belongs to root, so the node could not write to it.`
+        : swapped
+          ? swappedText(swapped)
+          : `Check that the correct volume is mounted for ${nodes}: all copies are missing, or many are corrupt. If the volume is correct, continue. Otherwise mount it and diagnose again.`,
   rescue: ({ segments }) =>
     `Export the records of ${segments} that survive only in backups, so that you can replay them.`,
   keep: ({ segments }) =>
@@ -73,7 +81,9 @@ const TEXT_OF: Readonly<Record<StepKind, (words: StepPhrases, step: Step) => str
       ? ' --drop-rot also moves corrupt bytes in the overrun to the quarantine.'
       : ''),
   fill: ({ segments }, step) =>
-    `${DATA_LOSS}${placeholderText(segments, step)}. Records that can be reconstructed are restored instead.`,
+    step.purgedRecords && !step.lostRecords && !step.cause
+      ? `Replace ${count(step.purgedRecords, 'corrupt record')} of ${segments} with placeholders so that later records are readable. Only purged records are affected, so no data is lost.`
+      : `${DATA_LOSS}${placeholderText(segments, step)}. Records that can be reconstructed are restored instead.`,
   inventory: (_, step) => `Take a new inventory${fetchText(step)}.`,
   diagnose: () =>
     'Diagnose again before starting any node. It is not yet known whether starting a node would lose data.',
@@ -95,7 +105,7 @@ function refreshText(segments: string, cause: StepCause | undefined): string {
     case 'running':
       return 'Fetch the metadata now, while a node is still running.';
     case 'outdated':
-      return `${REFRESH}: it was saved before the creation of ${segments}. The diagnosis requires current metadata. ${NO_NODE}`;
+      return `${REFRESH}: it was saved before the creation of ${segments}. ${NO_NODE} Then diagnose again. Without new metadata, the steps below repair only the segments that it lists.`;
     case 'unowned':
       return `${REFRESH}: the records after the sealed length of ${segments} belong to no listed segment. ${DIAGNOSE_AGAIN}`;
     case 'not_known':
@@ -159,6 +169,7 @@ export function stepText(step: Step): string {
   const sentences = [
     ...startLossSentences(step),
     text,
+    ...bootAdvice(step.withoutRaftState),
     ...excludedNodeWarnings(step.unseen ?? []),
   ].join(' ');
   return host === null ? sentences : withPrefix(`On ${host}:`, sentences);

@@ -52,12 +52,10 @@ export const needs: ExplanationGroup = {
         '--trust-metadata.',
       next:
         `Run "${METADATA_LINE}" against a running node, and diagnose with the new file only. ` +
-        'If no node is running, use the newest file that the malachi-metadata service saved in ' +
-        '/var/lib/malachi-metadata on any host. Do not start a node until diagnose allows it, ' +
-        'with one exception: no node is running AND no saved metadata matches the files. ' +
-        'Starting can discard records, so in that case: (1) back up every log directory, (2) ' +
-        'block all producers, (3) start the nodes, (4) fetch the metadata, (5) stop the nodes, ' +
-        '(6) pass the backups to repair with --donor to restore any discarded records.',
+        'If no node is running, run "malachi metadata --ra-dir DIR --out FILE" with the Raft ' +
+        'directory of every node, or pass the volumes to diagnose. If the Raft state is not ' +
+        'available either, follow the last step of diagnose: it backs up the unverified copies ' +
+        'and starts the nodes with all producers blocked.',
     },
     {
       term: 'finish',
@@ -73,6 +71,13 @@ export const needs: ExplanationGroup = {
       summary: 'a copy outside the data shard of its topic',
       what: 'The node does not look there, so it treats the copy as missing.',
       next: 'Move the copy with the command that "malachi diagnose" prints.',
+    },
+    {
+      term: 'replaced disk',
+      aliases: ['no_log_directory', 'wrong_owner', 'lost disk'],
+      summary: 'a volume that has lost its log directory and Raft state',
+      what: "The log directory must exist and belong to the node's user before repair fills it.",
+      next: 'Follow the steps of "malachi diagnose", including the advice on starting that node.',
     },
     {
       term: 'markers',

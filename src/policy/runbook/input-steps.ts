@@ -14,14 +14,16 @@ import { mergeRanges, subtractFromRange } from '../common/offset-ranges.js';
 import type { SegmentDiagnosis } from '../assess/diagnose-segment.js';
 import { copyAsideCommands } from './backups.js';
 import { byHost, backupLocationOn, withExplicitNodes, type StepInputs } from './step-inputs.js';
-import { copiesWhere, type Step, type StepList } from './step.js';
+import { copiesWhere, type Choice, type Step, type StepList } from './step.js';
+import { hasLogFile } from '../assess/copy-state.js';
+import { backupCommands } from './backup-commands.js';
 
 /* Steps that collect missing inputs: the metadata and the inventories of other hosts. */
 
 /** Where to save fetched metadata: the supplied file, unless it is a pipe or one of several. */
-function metadataFile({ metadata, outside }: StepInputs): string {
+function metadataFile({ metadata, outside, usesRaftState }: StepInputs): string {
   const [file, ...others] = metadata;
-  return file === undefined || others.length > 0 || isPipePath(file)
+  return file === undefined || usesRaftState || others.length > 0 || isPipePath(file)
     ? join(outside, 'metadata.json')
     : file;
 }
@@ -53,6 +55,26 @@ export function addUnlistedSegmentStep(
   const step = { commands: fetchMetadataCommands(plan), choices };
   if (isOutdated) steps.addFor('retake', copies, { ...step, cause: 'outdated' });
   else steps.addFor('metadata', copies, step);
+}
+
+/**
+ * The last resort if only a running node can supply the metadata. A start can discard records only
+ * from copies that differ or are corrupt. The next diagnosis finds their backups and restores them.
+ */
+export function startForMetadataChoices(
+  segments: readonly SegmentDiagnosis[],
+  plan: StepInputs,
+): Choice[] {
+  const condition = 'If you cannot get current metadata while the nodes are stopped';
+  const backups = [...byHost(copiesWhere(segments, hasLogFile), plan)].map(([host, copies]) => ({
+    when: `${condition}, first back up the unverified copies`,
+    host,
+    commands: backupCommands(copies, host, plan),
+  }));
+  const when =
+    `${backups.length > 0 ? 'Then' : `${condition},`} block all producers, start all nodes together and fetch the metadata. ` +
+    'Stop the nodes again and run the diagnosis above before you allow producers';
+  return [...backups, { when, host: null, commands: fetchMetadataCommands(plan) }];
 }
 
 /** Requests an inventory from each node that was not supplied. */

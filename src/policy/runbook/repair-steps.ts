@@ -26,6 +26,7 @@ import {
   type StepList,
 } from './step.js';
 import { withinSeal } from '../assess/stray-copies.js';
+import { withoutPurged } from '../metadata/purges.js';
 
 /** Segments whose replicas converge only after resolving a conflict or inserting placeholders. */
 export function convergingSegments(
@@ -123,12 +124,16 @@ function addPlaceholderSteps(
     )) {
       const names = new Set(step.copies.map(({ segment }) => segment));
       const ownSegments = group.filter(({ segment }) => names.has(segment));
-      const lostRecords = countOffsets(ownSegments.flatMap(({ lost }) => lost));
+      const lostRecords = countOffsets(
+        ownSegments.flatMap(({ segment, lost }) => withoutPurged(lost, segment, plan.snapshot)),
+      );
+      const purgedRecords = countOffsets(ownSegments.flatMap(({ lost }) => lost)) - lostRecords;
       const when = `${DATA_LOSS}only if every copy is permanently lost, to accept the loss of ${count(lostRecords, 'record')}`;
       steps.addFor('fill', step.copies, {
         host: step.host,
         ...(isGone ? { choices: [choiceOf(when, step)] } : { commands: step.commands }),
         lostRecords,
+        ...(purgedRecords > 0n && { purgedRecords }),
         keptRecords: countOffsets(ownSegments.flatMap(recordsAfterLoss)),
         ...(ownSegments.some(({ lost, unsure }) => lost.length === 0 || unsure.length > 0) && {
           cause: 'not_known',

@@ -11,6 +11,8 @@ import type { BackupLocation, BackupRecords } from './backups.js';
 import type { TargetCopy } from './step.js';
 import type { SegmentOffsetRange } from '../common/offset-ranges.js';
 import type { MisplacedCopy, SwappedVolume } from './placement.js';
+import type { Snapshot } from '../../control-plane/snapshot.js';
+import type { VolumeFix } from './volume-steps.js';
 
 /** The state of the quarantine entry used by an interrupted restore. */
 export type InterruptedRestore =
@@ -32,6 +34,11 @@ export interface StepInputs extends BackupLocation {
   readonly inputs: readonly GivenOption[];
   /** Paths of the metadata files, if any. */
   readonly metadata: readonly string[];
+  /** `metadata` lists Raft directories. */
+  readonly usesRaftState: boolean;
+  readonly snapshot: Snapshot | null;
+  readonly withoutRaftState: readonly string[];
+  readonly volumeFixes: readonly VolumeFix[];
   readonly nodes: ReadonlyMap<string, SuppliedNode>;
   /** The digest ranges of the supplied inventories. New inventories use the same ranges. */
   readonly rule: RangeRule;

@@ -82,8 +82,12 @@ export interface Step {
   readonly fetch?: { readonly from: string; readonly to: string };
   readonly choices?: readonly Choice[];
   readonly cause?: StepCause;
-  /** For a `look` step that corrects the log directory: copies outside their shard, or malformed marker files. */
-  readonly layout?: 'misplaced' | 'markers';
+  /** What is wrong with a log directory, for a step that corrects it. */
+  readonly layout?: 'misplaced' | 'markers' | 'no_log_directory' | 'wrong_owner';
+  /** For `start`: nodes that may refuse to start because their disks were replaced. */
+  readonly withoutRaftState?: readonly string[];
+  /** For `fill`: placeholders that replace purged records. They are not in `lostRecords`. */
+  readonly purgedRecords?: bigint;
   /** For a `volume` step: the log directories that appear to belong to other nodes. */
   readonly swapped?: readonly SwappedVolume[];
   /** For `retake`: why the metadata of these segments may be stale. */
@@ -117,6 +121,11 @@ export class StepList {
     const lastOther = this.all.findLastIndex((earlier) => earlier.kind !== kind);
     const after = this.all
       .filter((earlier, at) => PREREQUISITES[kind]?.includes(earlier.kind) ?? at <= lastOther)
+      // These requests concern only segments that the remaining steps leave unchanged.
+      .filter(
+        ({ cause, doubt }) =>
+          kind === 'diagnose' || (cause !== 'outdated' && doubt !== 'uncertain'),
+      )
       .map(({ number }) => number);
     this.all.push({
       host: null,

@@ -6,6 +6,7 @@ import {
   addUnlistedSegmentStep,
   diagnoseStep,
   fetchMetadataCommands,
+  startForMetadataChoices,
   withFinerRule,
 } from './input-steps.js';
 import type { CopyDiagnosis, SegmentDiagnosis } from '../assess/diagnose-segment.js';
@@ -27,6 +28,7 @@ import {
 import { addResumeSteps } from './resume-steps.js';
 import { backupCommands } from './backup-commands.js';
 import { addMoves, withExactEnds } from './evidence-steps.js';
+import { addVolumeFixes } from './volume-steps.js';
 
 /**
  * Plans the recovery steps: collect missing inputs, resume interrupted commands, back up, repair,
@@ -39,11 +41,34 @@ export function planSteps(diagnoses: readonly SegmentDiagnosis[], plan: StepInpu
 
 function listSteps(diagnoses: readonly SegmentDiagnosis[], plan: StepInputs): Step[] {
   const steps = new StepList();
+  const newerSegments = diagnoses.filter(({ segment }) => plan.unlisted.get(segment) === 'newer');
+  // These segments wait for better metadata. All others can be repaired now.
+  const isDeferred = ({ segment }: SegmentDiagnosis): boolean => {
+    const [unlisted, doubt] = [plan.unlisted.get(segment), plan.doubts.get(segment)];
+    return (
+      unlisted === 'newer' ||
+      unlisted === 'topic' ||
+      doubt === 'uncertain' ||
+      (doubt === 'rolled' && newerSegments.length > 0)
+    );
+  };
   const addDiagnosis = (kind: StepKind, flags: readonly string[] = [], nextPlan = plan): Step[] => {
     const hasChanges = steps.all.some((step) => step.kind !== 'look' || step.layout);
     if (hasChanges || plan.unverifiedEnds.length > 0)
       addInventories(steps, withExactEnds(nextPlan));
-    steps.add(kind, diagnoseStep(steps, flags, plan));
+    const step = diagnoseStep(steps, flags, plan);
+    const unverified = plan.metadata.length === 0 ? diagnoses : diagnoses.filter(isDeferred);
+    const lacksMetadata = plan.metadata.length === 0 || unverified.length > 0;
+    const isLastResort =
+      lacksMetadata &&
+      steps.has('metadata', 'retake') &&
+      !steps.has('look', 'finish') &&
+      !plan.isPartial &&
+      plan.running.length === 0;
+    steps.add(
+      kind,
+      isLastResort ? { ...step, choices: startForMetadataChoices(unverified, plan) } : step,
+    );
     return steps.all;
   };
   const runningFlags =
@@ -51,12 +76,13 @@ function listSteps(diagnoses: readonly SegmentDiagnosis[], plan: StepInputs): St
   const { swapped, badMarkers } = plan;
   if (swapped.length > 0) steps.add('volume', { nodes: swapped.map(({ node }) => node), swapped });
   if (badMarkers.length > 0) steps.add('look', { layout: 'markers', obstacles: badMarkers });
-  const newerSegments = diagnoses.filter(({ segment }) => plan.unlisted.get(segment) === 'newer');
-  if (newerSegments.length > 0) {
-    addUnlistedSegmentStep(steps, newerSegments, true, plan);
+  addVolumeFixes(steps, plan.volumeFixes);
+  if (plan.volumeFixes.some(({ exists }) => !exists)) return addDiagnosis('diagnose');
+  addUnlistedSegmentStep(steps, newerSegments, true, plan);
+  // A running node can supply current metadata at once.
+  if (newerSegments.length > 0 && plan.running.length > 0)
     return addDiagnosis('diagnose', runningFlags);
-  }
-  let segments = diagnoses.filter(({ segment }) => plan.unlisted.get(segment) !== 'topic');
+  let segments = diagnoses.filter((diagnosis) => !isDeferred(diagnosis));
   if (
     requiresStop(segments, plan) ||
     plan.misplaced.some(({ node }) => plan.running.includes(node))
@@ -70,7 +96,7 @@ function listSteps(diagnoses: readonly SegmentDiagnosis[], plan: StepInputs): St
     addMoves(steps, plan);
     return addDiagnosis('diagnose');
   }
-  addInputSteps(steps, diagnoses, plan);
+  addInputSteps(steps, newerSegments.length > 0 ? segments : diagnoses, plan);
 
   const unfinishedCopies = copiesThatNeed(segments, 'finish');
   if (unfinishedCopies.length > 0) {
@@ -121,6 +147,7 @@ function listSteps(diagnoses: readonly SegmentDiagnosis[], plan: StepInputs): St
       nodes,
       loses,
       unseen: plan.without,
+      ...(plan.withoutRaftState.length > 0 && { withoutRaftState: plan.withoutRaftState }),
       ...(needsVerification && { cause: 'not_known' }),
     });
   addSealing(steps, segments, plan);

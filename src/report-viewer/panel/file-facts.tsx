@@ -19,8 +19,8 @@ export function FileEntry({ file }: { readonly file: FileDetails }): JSX.Element
 }
 
 const KINDS = {
-  '#': 'good',
-  '!': 'damaged',
+  '#': 'intact',
+  '!': 'corrupt',
   '+': 'recoverable',
   '*': 'mixed',
   '.': 'blank',
@@ -28,8 +28,8 @@ const KINDS = {
 
 function DamageMap({ damage }: { readonly damage: DamageDetails }): JSX.Element {
   const parts = [
-    ['good', damage.goodBytes],
-    ['damaged', damage.damagedBytes],
+    ['intact', damage.goodBytes],
+    ['corrupt', damage.damagedBytes],
     ['recoverable', damage.recoverableBytes],
     ['blank', damage.blankBytes],
   ] as const;

@@ -1,0 +1,30 @@
+import type { Snapshot } from '../../control-plane/snapshot.js';
+import type { SegmentDiagnosis } from '../../policy/assess/diagnose-segment.js';
+import type { RangeGap } from '../../policy/metadata/range-gaps.js';
+
+/** Findings about the cluster as a whole. Each list is absent if it is empty. */
+export interface ClusterNotices {
+  /** Only without metadata. */
+  readonly rangeGaps?: readonly RangeGap[];
+  /** Topics under legal hold that have a segment that needs attention. */
+  readonly legalHolds?: readonly string[];
+  /** Stopped nodes whose disks appear to have been replaced. */
+  readonly withoutRaftState?: readonly string[];
+}
+
+export function clusterNotices(
+  segments: readonly SegmentDiagnosis[],
+  snapshot: Snapshot | null,
+  rangeGaps: readonly RangeGap[],
+  withoutRaftState: readonly string[],
+): ClusterNotices {
+  const entries = segments.flatMap(({ segment }) => snapshot?.byName.get(segment) ?? []);
+  const legalHolds = [
+    ...new Set(entries.flatMap(({ topic, legalHold }) => (legalHold ? topic : []))),
+  ];
+  return {
+    ...(rangeGaps.length > 0 && { rangeGaps }),
+    ...(legalHolds.length > 0 && { legalHolds }),
+    ...(withoutRaftState.length > 0 && { withoutRaftState }),
+  };
+}

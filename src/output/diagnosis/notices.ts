@@ -1,0 +1,37 @@
+import type { Diagnosis } from '../../operations/diagnose/diagnose.js';
+import { firstOf, offsetsText, sentenceList } from '../words.js';
+
+const SHOWN_GAPS = 10;
+
+/** Sentences about gaps, legal holds and the nodes' Raft state. */
+export function noticeSentences(diagnosis: Diagnosis): string[] {
+  const { rangeGaps = [], legalHolds = [], withoutRaftState, summary, errors } = diagnosis;
+  const gaps = rangeGaps.map(
+    (gap) =>
+      `Gap between ${gap.after} and ${gap.before}: no supplied copy contains ${offsetsText(gap)}.`,
+  );
+  return [
+    ...firstOf(gaps, SHOWN_GAPS, (rest) => `${rest} more gaps: see --json.`),
+    ...legalHolds.map(
+      (topic) =>
+        `Topic ${topic} is under legal hold. Check that changing its files is permitted, and keep the quarantine.`,
+    ),
+    ...(errors.some(({ code }) => code === 'ERAFT') ? [CORRUPT_RAFT_STATE] : []),
+    // Otherwise the start step has this advice.
+    ...(summary.isHealthy ? bootAdvice(withoutRaftState) : []),
+  ];
+}
+
+const CORRUPT_RAFT_STATE =
+  'A Raft directory is corrupt or unreadable, and its node may refuse to start. If it is corrupt and a ' +
+  "majority of the nodes have intact Raft state, move that node's Raft directory off its volume and diagnose again.";
+
+/** How to start nodes that have segments but no Raft state. */
+export function bootAdvice(nodes: readonly string[] = []): string[] {
+  if (nodes.length === 0) return [];
+  return [
+    `The disk of ${sentenceList(nodes)} appears to have been replaced. A node with segments but no Raft state ` +
+      'refuses to start (exit 78). Only if a majority of the nodes still have their Raft state, start such a node once with ' +
+      'MALACHI_ADOPT_ORPHANED_LOG_DIR=true. If no node has its Raft state, that setting deletes every segment.',
+  ];
+}
