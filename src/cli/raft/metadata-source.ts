@@ -12,7 +12,7 @@ import {
   isRaftDirectory,
   raftWarnings,
 } from '../../engine/raft/raft-sources.js';
-import { InvalidInputError } from '../../errors.js';
+import { InvalidInputError, isExpected } from '../../errors.js';
 import type { GivenOption } from '../../policy/common/command-call.js';
 import { newerSource, type NewerSource } from '../../policy/metadata/compare-age.js';
 import type { Context } from '../context.js';
@@ -32,6 +32,26 @@ const COMPARISON: Readonly<Record<Exclude<NewerSource, 'neither'>, string>> = {
     'The metadata file and the Raft state on disk differ, and it is not known which is newer.',
 };
 
+/** Unless the Raft state is required, a failure to read it is only a note. */
+function readRaftSource(
+  { disk, output }: Context,
+  locate: () => readonly string[],
+  isRequired: boolean,
+) {
+  try {
+    const paths = locate();
+    const raft = raftMetadataOf(disk, paths);
+    if (!raft) return null;
+    if (raft.groups.length > 0 || isRequired)
+      return { paths, raft, snapshot: readMetadata(disk, paths) };
+    for (const { message } of raft.faults) output.note(`Cannot use the Raft state: ${message}`);
+  } catch (error) {
+    if (isRequired || !isExpected(error)) throw error;
+    output.note(`Cannot use the Raft state: ${error.message}`);
+  }
+  return null;
+}
+
 export function chooseMetadataSource(context: Context, command: Command, directory?: string): void {
   const { disk, output } = context;
   const { metadata, raDir, node = [], inventory = [], plan } = command.opts<SourceOptions>();
@@ -47,16 +67,13 @@ export function chooseMetadataSource(context: Context, command: Command, directo
       `--ra-dir ${invalid}: expected a readable Raft directory, found no Raft state`,
     );
   if (!isExplicit && (inventory.length > 0 || plan !== undefined)) return;
-  const paths = isExplicit ? raDir : findRaftDirectories(disk, node, directory);
-  const raft = raftMetadataOf(disk, paths);
-  if (!raft) return;
-  if (raft.groups.length === 0 && !isExplicit) {
-    for (const { message } of raft.faults) output.note(`Cannot use the Raft state: ${message}`);
-    return;
-  }
+  const locate = () => (isExplicit ? raDir : findRaftDirectories(disk, node, directory));
+  const source = readRaftSource(context, locate, isExplicit && metadata.length === 0);
+  if (!source) return;
+  const { paths, raft, snapshot } = source;
   if (metadata.length > 0) {
     const changes = raft.groups.flatMap(({ changedAt }) => changedAt ?? []);
-    const newer = newerSource(readMetadata(disk, metadata), readMetadata(disk, paths), {
+    const newer = newerSource(readMetadata(disk, metadata), snapshot, {
       file: metadataTakenAt(disk, String(metadata[0])),
       raft: changes.length > 0 ? changes.reduce(larger) : null,
     });

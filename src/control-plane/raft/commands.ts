@@ -120,7 +120,7 @@ function insertTopic({ state, version, index }: CommandContext, [exported]: Argu
   if (format === undefined || asUnsigned(format) <= version) state.load(exported, index);
 }
 
-function setHold({ state }: CommandContext, [name, hold]: Arguments): void {
+function setHold({ state, index }: CommandContext, [name, hold]: Arguments): void {
   const topic = writableTopic(state, name);
   const isValid = (key: string): boolean => {
     const text = textOf(fieldOf(hold, key));
@@ -130,6 +130,7 @@ function setHold({ state }: CommandContext, [name, hold]: Arguments): void {
       /^[^\p{Cc}\p{Cf}\p{Zl}\p{Zp}]+$/u.test(text)
     );
   };
+  if (topic?.isHeld && hold === 'nil') topic.releasedAt = index;
   if (
     topic &&
     (hold === 'nil' || (pairsOf(hold)?.length === 2 && isValid('reason') && isValid('actor')))
@@ -182,13 +183,18 @@ function registerSegment(
 ): void {
   const range = activeRange(state, rangeId);
   if (!range) {
-    // The server had a range that the replay did not create, so it followed other rules.
+    // The server had a range that the replay did not create or closed early, so it followed other rules.
     const topic = findTopic(state, elementsOf(rangeId)[0]);
-    if (topic && !topic.ranges.has(keyOf(rangeId))) topic.isDisputed = true;
+    if (topic && (topic.usedEarlyRules || !topic.ranges.has(keyOf(rangeId))))
+      topic.isDisputed = true;
     return;
   }
   const key = keyOf(id);
-  if (state.segments.has(key) || (format !== 'record' && format !== 'batch')) return;
+  const existing = state.segments.get(key);
+  // A stricter release would have refused the first registration and accepted this one.
+  if (existing && existing.startOffset !== start)
+    range.topic.isDisputed ||= range.topic.usedEarlyRules;
+  if (existing || (format !== 'record' && format !== 'batch')) return;
   const startOffset = asUnsigned(start);
   const isNext = range.activeSegments === 0 && (range.sealedEnd ?? startOffset) === startOffset;
   if (!passesLaterRule(isNext, range.topic, version)) return;

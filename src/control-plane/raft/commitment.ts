@@ -5,6 +5,8 @@ export interface MemberProgress {
   readonly log: MemberLog;
   /** A lower bound: nodes save it seconds late. */
   readonly applied: number;
+  /** The election term that was saved with `applied`; `null` if unknown. */
+  readonly term: number | null;
 }
 
 export interface Commitment {
@@ -32,21 +34,22 @@ export function commitmentOf(
   voters: readonly string[],
 ): Commitment {
   const members = [...intact, ...corrupt];
-  const matchOf = (member: MemberProgress): number =>
-    Math.max(log.base, log.matchIndex(member.log));
-  const quorumIndex = intact
+  // A member that lost entries may have acknowledged more than its log shows.
+  const complete = intact.filter((member) => member.log.lastIndex >= Math.max(1, member.applied));
+  const quorumIndex = complete
     .filter(({ node }) => voters.includes(node))
-    .map(matchOf)
+    .map((member) => log.matchIndex(member.log))
     .sort((a, b) => b - a)[Math.floor(voters.length / 2)];
   const hasMajority = quorumIndex !== undefined;
-  // A majority contains every committed entry. Without one, only a matching prefix proves anything.
-  const limitOf = (member: MemberProgress): number =>
-    hasMajority ? log.lastIndex : matchOf(member);
+  const provenBy = (member: MemberProgress): number => {
+    if (complete.includes(member)) return Math.min(member.applied, log.matchIndex(member.log));
+    // The unreadable part may have overwritten the readable part, but only under a later leader.
+    const sawNoLaterLeader = member.term !== null && member.term <= log.lastTerm;
+    return sawNoLaterLeader ? Math.min(member.applied, log.lastIndex) : log.base;
+  };
   return {
     committedIndex: Math.max(
-      ...members.map((member) =>
-        member.applied > log.lastIndex ? log.base : Math.min(member.applied, limitOf(member)),
-      ),
+      ...members.map(provenBy),
       hasMajority && log.termAt(quorumIndex) === log.lastTerm ? quorumIndex : log.base,
     ),
     isOutdated: members.some(({ applied }) => applied > log.lastIndex),

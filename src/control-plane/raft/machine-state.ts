@@ -18,6 +18,8 @@ export interface TopicState {
   readonly name: string;
   nextRangeSeq: bigint;
   isHeld: boolean;
+  /** The index of the last entry that released a legal hold, or 0. */
+  releasedAt: number;
   /** The server may have decided a command of this topic differently from the replay. */
   isDisputed: boolean;
   /** A command was accepted that only the earliest releases accept. */
@@ -67,6 +69,7 @@ export class MachineState {
       name,
       nextRangeSeq: 0n,
       isHeld: false,
+      releasedAt: 0,
       isDisputed: false,
       usedEarlyRules: false,
       ranges: new Map(),

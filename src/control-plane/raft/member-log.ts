@@ -1,6 +1,7 @@
 import { itemAt } from '../../basics/lists.js';
 import { partitionPoint } from '../../basics/search.js';
 import type { EntrySink } from '../../format/raft/log-files.js';
+import { entryTime } from '../../format/raft/term-access.js';
 
 /** Records which indexes and terms a member has. Memory grows with elections, not with entries. */
 export class MemberLog implements EntrySink {
@@ -10,6 +11,8 @@ export class MemberLog implements EntrySink {
   /** The first index that is missing or has an impossible term; `null` if the log is contiguous. */
   brokenAt: number | null = null;
   readonly #terms: { readonly index: number; readonly term: number }[];
+  /** The time of each term's first entry. */
+  readonly #electedAt = new Map<number, bigint>();
 
   constructor(snapshot = { index: 0, term: 0 }) {
     this.base = this.lastIndex = snapshot.index;
@@ -21,7 +24,7 @@ export class MemberLog implements EntrySink {
   }
 
   /** An entry replaces its own index and all higher ones, as a new leader's entry does. */
-  add(index: number, term: number, _: Buffer, dropsEarlier: boolean): void {
+  add(index: number, term: number, bytes: Buffer, dropsEarlier: boolean): void {
     if (this.brokenAt !== null && index > this.brokenAt) return;
     const keptIndex = Math.max(this.base, index - 1);
     if (keptIndex < this.lastIndex) {
@@ -34,7 +37,7 @@ export class MemberLog implements EntrySink {
     else if (index !== this.lastIndex + 1 || term < this.lastTerm)
       this.brokenAt = this.lastIndex + 1;
     else {
-      if (term !== this.lastTerm) this.#terms.push({ index, term });
+      if (term !== this.lastTerm) this.#startTerm(index, term, bytes);
       this.lastIndex = index;
     }
   }
@@ -53,6 +56,19 @@ export class MemberLog implements EntrySink {
       (n) => this.termAt(first + n) === other.termAt(first + n),
     );
     return matches > 0 ? first + matches - 1 : 0;
+  }
+
+  /** Terms restart when a group is recreated, so equal terms alone do not prove a common history. */
+  isUnrelatedTo(other: MemberLog): boolean {
+    return [...this.#electedAt].some(
+      ([term, time]) => (other.#electedAt.get(term) ?? time) !== time,
+    );
+  }
+
+  #startTerm(index: number, term: number, bytes: Buffer): void {
+    const time = entryTime(bytes);
+    if (time !== null) this.#electedAt.set(term, time);
+    this.#terms.push({ index, term });
   }
 
   #termsUpTo(index: number): number {

@@ -8,7 +8,7 @@ import type { RangeState, SegmentState, TopicState } from './machine-state.js';
  * - `uncommitted`: it depends on a log entry that is not known to be committed
  * - `unknown_rules`: the server may have applied the log differently
  * - `outdated`: the readable logs lack entries that a member has applied
- * - `ambiguous`: two member directories or two groups describe it
+ * - `ambiguous`: two member directories, unrelated logs or two groups describe it
  */
 export type Uncertainty = 'uncommitted' | 'unknown_rules' | 'outdated' | 'ambiguous';
 
@@ -39,13 +39,14 @@ export interface RaftRange {
 
 export interface RaftTopic {
   readonly name: string;
+  /** A hold counts until its release is committed. */
   readonly legalHold?: true;
   readonly ranges: readonly RaftRange[];
 }
 
 /** `uncertainty`, if given, applies to every segment. */
 export function describeTopic(
-  { name, isHeld, ranges }: TopicState,
+  { name, isHeld, releasedAt, ranges }: TopicState,
   committedIndex: number,
   uncertainty: Uncertainty | null,
 ): RaftTopic {
@@ -73,7 +74,7 @@ export function describeTopic(
   };
   return {
     name,
-    ...(isHeld && { legalHold: true }),
+    ...((isHeld || releasedAt > committedIndex) && { legalHold: true }),
     ranges: [...ranges.values()].sort(bySeq).map(describeRange),
   };
 }

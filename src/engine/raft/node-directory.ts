@@ -12,8 +12,8 @@ import {
   parseSnapshot,
   type MemberConfig,
 } from '../../format/raft/state-files.js';
-import { elementsOf, fieldOf, textOf, unsignedOf } from '../../format/raft/term-access.js';
-import { MAX_TERM_BYTES, RaftFormatError, decodeTerm } from '../../format/raft/term.js';
+import { entryTime, textOf, unsignedOf } from '../../format/raft/term-access.js';
+import { MAX_TERM_BYTES, RaftFormatError, type Term } from '../../format/raft/term.js';
 
 /** A file that is corrupt, unsupported or unreadable. The message starts with the path. */
 export interface RaftFault {
@@ -72,10 +72,10 @@ export function readMembers(disk: Disk, directory: string, faults: RaftFault[]):
     return bytes ? parseDets(bytes) : [];
   };
   const uids = new Map(table('names.dets').map(([group, uid]) => [group, textOf(uid)]));
-  const applied = new Map(table('meta.dets').map((row) => [textOf(row[0]), unsignedOf(row[3])]));
+  const progress = new Map(table('meta.dets').map((row) => [textOf(row[0]), row]));
   const candidates = disk.readDirectory(directory).flatMap(({ name, kind }) => {
     const path = join(directory, name);
-    const open = () => openMember(disk, path, Number(applied.get(name) ?? null), faults);
+    const open = () => openMember(disk, path, progress.get(name) ?? [], faults);
     return (kind === 'directory' && orFault(join(path, 'config'), faults, open)) || [];
   });
   const members = [...groupBy(candidates, ({ group }) => group)].map(([group, rivals]) => {
@@ -90,7 +90,8 @@ export function readMembers(disk: Disk, directory: string, faults: RaftFault[]):
     if (brokenAt !== null)
       member.faults.push(faultAt(member.directory, `the log has a gap at entry ${brokenAt}`));
     else if (lastIndex < member.applied)
-      faults.push(
+      // A shortened log still yields an older state. An empty log yields nothing.
+      (lastIndex === 0 ? member.faults : faults).push(
         faultAt(
           member.directory,
           `the log ends at entry ${lastIndex}, but entry ${member.applied} was applied`,
@@ -103,7 +104,7 @@ export function readMembers(disk: Disk, directory: string, faults: RaftFault[]):
 function openMember(
   disk: Disk,
   directory: string,
-  applied: number,
+  [, savedTerm, , savedIndex]: readonly Term[],
   faults: RaftFault[],
 ): Member | null {
   if (pathsIn(disk, directory).length === 0) return null;
@@ -113,11 +114,15 @@ function openMember(
   }
   const config = parseConfig(readSmallFile(disk, join(directory, 'config'), MAX_CONFIG_BYTES));
   if (!config) return null;
-  const member = { ...config, directory, faults: [], isGuess: false };
   // The names are `<term>_<index>` with fixed widths, so the newest sorts last.
   const snapshots = SNAPSHOT_DIRECTORIES.flatMap((name) => pathsIn(disk, join(directory, name)))
     .sort((a, b) => (basename(a) < basename(b) ? 1 : -1))
     .flatMap((path) => pathsIn(disk, path, 'snapshot.dat'));
+  // Even a corrupt snapshot shows, by its name, how far the member had applied the log.
+  const [, hexIndex = '0'] = /_([\dA-F]{16}).snapshot\.dat$/i.exec(snapshots[0] ?? '') ?? [];
+  const applied = Math.max(Number(unsignedOf(savedIndex)), parseInt(hexIndex, 16));
+  const term = typeof savedTerm === 'bigint' ? Number(savedTerm) : null;
+  const member = { ...config, directory, term, faults: [], isGuess: false };
   for (const snapshotPath of snapshots) {
     const header = orFault(snapshotPath, faults, () => readRaftSnapshot(disk, snapshotPath).header);
     if (header)
@@ -145,8 +150,7 @@ function lastWritten(disk: Disk, directory: string, rivals: readonly Member[]): 
   scanMembers(disk, directory, new Map(sinks), true);
   const timeOf = (member: Member): number => {
     const bytes = lastEntries.get(member);
-    const entry = bytes && orFault(directory, [], () => decodeTerm(bytes));
-    return Number(unsignedOf(fieldOf(elementsOf(entry)[1], 'ts')));
+    return Number(bytes ? entryTime(bytes) : null);
   };
   return rivals.reduce((newest, member) => (timeOf(member) > timeOf(newest) ? member : newest));
 }

@@ -64,11 +64,14 @@ export interface RaftUncertainty {
  * on a volume.
  */
 export function raftNodeDirectories(disk: Disk, path: string): string[] {
-  const names = (unlessMissing(() => disk.readDirectory(path)) ?? []).map(({ name }) => name);
+  const entries = unlessMissing(() => disk.readDirectory(path)) ?? [];
+  const names = entries.map(({ name }) => name);
   if (names.some((name) => /\.(wal|dets)$/.test(name))) return [path];
   if (names.includes('ra') && basename(path) !== 'ra')
     return raftNodeDirectories(disk, join(path, 'ra'));
-  return names.flatMap((name) => (name.includes('@') ? join(path, name) : []));
+  return entries.flatMap(({ name, kind }) =>
+    kind !== 'file' && name.includes('@') ? join(path, name) : [],
+  );
 }
 
 /**
@@ -112,6 +115,10 @@ export function readRaft(disk: Disk, paths: readonly string[]): RaftMetadata {
       uncertainties,
     ),
   );
+  for (const [group, candidates] of byGroup) {
+    const message = 'no member is intact, so the topics of this group are missing';
+    if (!candidates.some(isIntact)) uncertainties.push({ kind: 'outdated', group, message });
+  }
   const claims = groupBy(
     results.flatMap(({ topics }) => topics),
     ({ name }) => name,
@@ -183,10 +190,16 @@ function describeGroup(
     return kind;
   };
   const guess = intact.find(({ isGuess }) => isGuess);
+  const unrelated = members.find((member) => member.log.isUnrelatedTo(log));
   const [groupWide = null] = [
     unknownRules !== null && report('unknown_rules', unknownRules),
     isOutdated &&
       report('outdated', `entries after ${log.lastIndex} were applied, but no intact log has them`),
+    unrelated &&
+      report(
+        'ambiguous',
+        `the logs of ${node} and ${unrelated.node} are from different clusters, or the group was recreated`,
+      ),
     guess &&
       report(
         'ambiguous',

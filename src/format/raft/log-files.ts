@@ -88,7 +88,7 @@ export function scanWal(
     let position = start + 3;
     if ((flags & WAL.known) === 0) {
       const uidBytes = window.uint(position, 2);
-      if (uidBytes === 0) return requireEnd(source, start, position);
+      if (uidBytes === 0) return requireTorn(source, window, start, position);
       position += 2 + uidBytes;
       if (position + WAL.fixedBytes > size) return requireTorn(source, window, start);
       writers.set(writer, sinks.get(window.slice(start + 5, uidBytes).toString()) ?? null);
@@ -106,7 +106,7 @@ export function scanWal(
       isEmpty ||
       (verifies && checksum !== 0 && adler32(bytes, at, stop) !== checksum)
     )
-      return requireEnd(source, start, end);
+      return requireTorn(source, window, start, end);
     sink?.add(
       readIndex(bytes, at),
       readIndex(bytes, at + 8),
@@ -125,12 +125,14 @@ function corruptRecord(position: number): RaftFormatError {
   return new RaftFormatError(`the record at byte ${position} is corrupt, and more data follows it`);
 }
 
-function requireEnd(source: ByteSource, start: number, end: number): void {
-  if (writtenEnd(source, end) > end) throw corruptRecord(start);
-}
-
 /** A corrupt length can make a record look torn. An intact record after it shows the difference. */
-function requireTorn(source: ByteSource, window: Window, start: number): void {
+function requireTorn(
+  source: ByteSource,
+  window: Window,
+  start: number,
+  claimedEnd = source.size,
+): void {
+  if (writtenEnd(source, claimedEnd) > claimedEnd) throw corruptRecord(start);
   const rest = window.slice(start, Math.min(source.size - start, 64 * 1024));
   for (let at = 3; at + WAL.fixedBytes < rest.length; at++) {
     const end = at + WAL.fixedBytes + rest.readUInt32BE(at + 4);

@@ -1,6 +1,6 @@
 /* Typed access to decoded terms. The `as` functions throw `RaftFormatError` for another type. */
 import { MAX_U64 } from '../../basics/bigints.js';
-import { RaftFormatError, type Term } from './term.js';
+import { RaftFormatError, decodeTerm, type Term } from './term.js';
 
 export type MaybeTerm = Term | undefined;
 
@@ -24,6 +24,16 @@ export function unsignedOf(term: MaybeTerm): bigint | null {
 /** Looks up an atom key in a map. */
 export function fieldOf(term: MaybeTerm, name: string): MaybeTerm {
   return pairsOf(term)?.find(([key]) => key === name)?.[1];
+}
+
+/** When the leader appended an encoded log entry, in epoch milliseconds; `null` if unreadable. */
+export function entryTime(bytes: Buffer): bigint | null {
+  try {
+    return unsignedOf(fieldOf(elementsOf(decodeTerm(bytes))[1], 'ts'));
+  } catch (error) {
+    if (error instanceof RaftFormatError) return null;
+    throw error;
+  }
 }
 
 export const asPairs = (term: MaybeTerm) => required(pairsOf(term), 'a map');
