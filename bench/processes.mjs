@@ -47,7 +47,7 @@ export function malachiAbreast(...calls) {
   if (stderr.length > 0) throw new Error(stderr.toString());
 }
 
-function usageOfNode(args) {
+export function usageOfNode(args) {
   const lines = node([reporter, ...args]).trim();
   return JSON.parse(lines.slice(lines.lastIndexOf('\n') + 1));
 }

@@ -1,0 +1,147 @@
+// Compares `malachi metadata --ra-dir` with a loop that only reads and checksums the same entries.
+import {
+  appendFileSync,
+  mkdirSync,
+  mkdtempSync,
+  readFileSync,
+  rmSync,
+  writeFileSync,
+} from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { fileURLToPath } from 'node:url';
+import { crc32 } from 'node:zlib';
+import ADLER32 from 'adler-32';
+import { MACHINE, usageOf, usageOfNode } from './processes.mjs';
+
+const BARE = fileURLToPath(new URL('bare-raft.mjs', import.meta.url));
+const SLOTS = 4096;
+const ENTRIES_PER_WAL = 256 * SLOTS;
+const ENTRIES_PER_ROLL = 200;
+const ROUNDS = 3;
+const TIME = 1_800_000_000_000;
+
+const bytes = (...parts) => Buffer.concat(parts.map((part) => Buffer.from(part)));
+const atom = (name) => bytes([119, name.length], name);
+const binary = (text) => bytes([109, 0, 0, 0, text.length], text);
+const tuple = (...items) => bytes([104, items.length], ...items);
+const list = (...items) => bytes([108, 0, 0, 0, items.length], ...items, [106]);
+const map = (...items) => bytes([116, 0, 0, 0, items.length / 2], ...items);
+const integer = (value) =>
+  bytes([110, 6, 0], Buffer.from(value.toString(16).padStart(12, '0'), 'hex').reverse());
+
+const NODE = atom('malachi@n1');
+const CALLER = tuple(
+  bytes([88], NODE, Buffer.alloc(12)),
+  bytes([108, 0, 0, 0, 1], atom('alias'), [90, 0, 3], NODE, Buffer.alloc(16)),
+);
+const META = map(atom('ts'), integer(TIME), atom('from'), CALLER);
+const command = (name, ...args) =>
+  bytes([131], tuple(atom('$usr'), META, tuple(atom(name), ...args), atom('await_consensus')));
+const TOPIC = binary('orders');
+const RANGE = tuple(TOPIC, integer(0));
+const REPLICAS = list(
+  ...[1, 2, 3].map((n) => tuple(atom('Elixir.Malachi.LogReplication'), atom(`malachi@n${n}`))),
+);
+const COMMIT = command('commit_offset', binary('billing'), TOPIC, map(RANGE, integer(12345)));
+
+function entryAt(index) {
+  if (index === 1) return bytes([131], tuple(atom('noop'), META, integer(12)));
+  if (index === 2) return command('create_topic', TOPIC, integer(8));
+  const step = index % ENTRIES_PER_ROLL;
+  if (step !== 3 && step !== 4) return COMMIT;
+  const seq = Math.floor(index / ENTRIES_PER_ROLL);
+  const id = tuple(RANGE, integer(seq));
+  return step === 3
+    ? command('register_segment', RANGE, id, REPLICAS, integer(seq * 1000))
+    : command('seal_segment', id, integer(1000), integer(100_000), integer(TIME));
+}
+
+const fileName = (number, suffix) => `${String(Math.ceil(number)).padStart(16, '0')}.${suffix}`;
+
+function writeSegment(directory, first, entries) {
+  const table = bytes('RASG', [0, 2, SLOTS >> 8, 0], Buffer.alloc(32 * SLOTS));
+  let position = table.length;
+  entries.forEach((entry, n) => {
+    [0, first + n, 0, 1, 0, position, entry.length, crc32(entry)].forEach((word, at) =>
+      table.writeUInt32BE(word, 8 + 32 * n + 4 * at),
+    );
+    position += entry.length;
+  });
+  writeFileSync(
+    join(directory, 'UID', fileName(first / SLOTS, 'segment')),
+    Buffer.concat([table, ...entries]),
+  );
+}
+
+function appendWal(directory, first, entries) {
+  const known = Buffer.of(0x40, 0, 0);
+  const records = entries.flatMap((entry, n) => {
+    const header = Buffer.alloc(24);
+    [0, entry.length, 0, first + n, 0, 1].forEach((word, at) => header.writeUInt32BE(word, 4 * at));
+    header.writeInt32BE(ADLER32.buf(entry, ADLER32.buf(header.subarray(8))));
+    const startsFile = (first + n) % ENTRIES_PER_WAL === 1;
+    return [startsFile ? bytes('RAWA', [1, 0, 0, 0, 0, 3], 'UID') : known, header, entry];
+  });
+  appendFileSync(join(directory, fileName(first / ENTRIES_PER_WAL, 'wal')), Buffer.concat(records));
+}
+
+function writeMember(directory, count, write) {
+  mkdirSync(join(directory, 'UID'), { recursive: true });
+  writeFileSync(
+    join(directory, 'UID/config'),
+    `#{id => {log,malachi@n1}, initial_members => [{log,malachi@n1}],
+       machine => {module,'Elixir.Malachi.Cluster.MetadataMachine',#{}}}.`,
+  );
+  for (let first = 1; first <= count; first += SLOTS) {
+    const length = Math.min(SLOTS, count - first + 1);
+    write(
+      directory,
+      first,
+      Array.from({ length }, (_, n) => entryAt(first + n)),
+    );
+  }
+}
+
+function measure(count, write) {
+  const root = mkdtempSync(join(tmpdir(), 'malachi-bench-'));
+  const [ra, out] = [join(root, 'ra'), join(root, 'metadata.json')];
+  try {
+    writeMember(join(ra, 'malachi@n1'), count, write);
+    const result = { seconds: Infinity, bareSeconds: Infinity, peakMib: 0 };
+    for (let round = 0; round < ROUNDS; round++) {
+      rmSync(out, { force: true });
+      const { cpuSeconds, peakMib } = usageOf('metadata', '--ra-dir', ra, '--out', out);
+      result.seconds = Math.min(result.seconds, cpuSeconds);
+      result.peakMib = Math.max(result.peakMib, peakMib);
+      result.bareSeconds = Math.min(result.bareSeconds, usageOfNode([BARE, ra]).cpuSeconds);
+    }
+    const { segments } = JSON.parse(readFileSync(out, 'utf8')).topics[0].ranges[0];
+    const sealed = segments.filter(({ state, uncertain }) => state === 'sealed' && !uncertain);
+    if (sealed.length !== count / ENTRIES_PER_ROLL) throw new Error('the replay is incomplete');
+    return result;
+  } finally {
+    rmSync(root, { recursive: true });
+  }
+}
+
+function check(label, value, limit) {
+  console.log(
+    `  ${label}: ${value.toFixed(1)} (limit ${limit})${value > limit ? ' EXCEEDED' : ''}`,
+  );
+  if (value > limit) process.exitCode = 1;
+}
+
+console.log(MACHINE);
+for (const [layout, write] of Object.entries({ '.segment': writeSegment, '.wal': appendWal })) {
+  const [small, large] = [500_000, 5_000_000].map((count) => {
+    const { seconds, bareSeconds, peakMib } = measure(count, write);
+    console.log(
+      `${count} entries in ${layout} files: ${seconds.toFixed(2)} s of CPU, bare loop ${bareSeconds.toFixed(2)} s`,
+    );
+    check('ratio to the bare loop', seconds / bareSeconds, 5);
+    check('peak MiB', peakMib, 300);
+    return seconds;
+  });
+  check('time ratio for 10 times the entries', large / small, 12);
+}
