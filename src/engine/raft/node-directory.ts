@@ -119,8 +119,8 @@ function openMember(
     .sort((a, b) => (basename(a) < basename(b) ? 1 : -1))
     .flatMap((path) => pathsIn(disk, path, 'snapshot.dat'));
   // Even a corrupt snapshot shows, by its name, how far the member had applied the log.
-  const [, hexIndex = '0'] = /_([\dA-F]{16}).snapshot\.dat$/i.exec(snapshots[0] ?? '') ?? [];
-  const applied = Math.max(Number(unsignedOf(savedIndex)), parseInt(hexIndex, 16));
+  const hexIndex = snapshots[0]?.match(/_([\dA-F]{16}).snapshot\.dat$/i)?.[1];
+  const applied = Math.max(Number(unsignedOf(savedIndex)), hexIndex ? parseInt(hexIndex, 16) : 0);
   const term = typeof savedTerm === 'bigint' ? Number(savedTerm) : null;
   const member = { ...config, directory, term, faults: [], isGuess: false };
   for (const snapshotPath of snapshots) {
