@@ -224,11 +224,17 @@ test('does not truncate records that the metadata assigns to no segment', () => 
 });
 
 describe('files written by real nodes', () => {
-  const nodes = NODES.flatMap((node) => ['--node', `${node}@127.0.0.1=${node}`]);
-  const log = 'n1/orders-r0-s2/00000000000000000030.log';
+  const nodes = NODES.flatMap((node) => ['--node', `${node}@127.0.0.1=${node}/log`]);
+  const log = 'n1/log/orders-r0-s2/00000000000000000030.log';
+
+  function logDirectories(): string {
+    const cwd = tempCopy(join(fixtures, 'golden-control/clean'));
+    for (const node of NODES) rmSync(join(cwd, node, 'ra'), { recursive: true });
+    return cwd;
+  }
 
   test('repair exits 1 for a corrupt segment that the metadata does not list', () => {
-    const cwd = tempCopy(join(fixtures, 'stale-metadata'));
+    const cwd = logDirectories();
     writeFileSync(join(cwd, log), readFileSync(join(cwd, log)).fill(255, 100, 104));
     expectUnchanged(
       cwd,
@@ -239,7 +245,7 @@ describe('files written by real nodes', () => {
   });
 
   test('repair without metadata exits 1 for a truncated copy', () => {
-    const cwd = tempCopy(join(fixtures, 'stale-metadata'));
+    const cwd = logDirectories();
     expect(malachi(['repair', ...nodes], { cwd }).status).toBe(0);
     truncateSync(join(cwd, log));
     expectUnchanged(cwd, ['repair', ...nodes], 1, 'different lengths');
