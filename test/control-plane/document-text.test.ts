@@ -21,10 +21,13 @@ test('a character that lies across two pieces of a large text is whole', () => {
 test.each([
   [
     Buffer.from('{"a":1,\n"b":"\xe9"}', 'latin1'),
-    'expected text in UTF-8, found other bytes on line 2',
+    'expected text in UTF-8, found invalid bytes on line 2',
   ],
-  [Buffer.from([0x1f, 0x8b, 8, 0]), 'expected text, found a packed file: gunzip it first'],
-  [Buffer.from([0xff, 0xfe, 0x7b, 0, 0x22]), 'expected text in UTF-16, as its first bytes say'],
+  [Buffer.from([0x1f, 0x8b, 8, 0]), 'expected text, found a compressed file: gunzip it first'],
+  [
+    Buffer.from([0xff, 0xfe, 0x7b, 0, 0x22]),
+    'expected text in UTF-16 (detected from its first bytes)',
+  ],
 ])('%j is refused with what to do', (bytes, told) => {
   expect(() => documentText('x.json', bytes)).toThrow(InvalidInputError);
   expect(() => documentText('x.json', bytes)).toThrow(`x.json: ${told}`);

@@ -86,7 +86,7 @@ test.each<[string, string]>([
   ],
   [
     inventory({}, [{ ...copy, settled: true }]),
-    `${COPY}/settled: expected what a SETTLED marker says (an object), or null, found true`,
+    `${COPY}/settled: expected a SETTLED marker object or null, found true`,
   ],
   [
     inventory({}, [{ ...copy, settled: { end_offset: 1, records: 2 } }]),

@@ -31,20 +31,26 @@ test('of a repeated key the last counts, with either parser', () => {
 });
 
 test.each([
-  ['', 'found an empty text'],
-  ['{"a":1', 'but it ends on line 1 before all is closed: is it whole?'],
-  ['[1\n\n"', "found '\"' on line 3: write a comma in front of it"],
+  ['', 'found empty input'],
+  ['{"a":1', 'found the end of the input on line 1: check whether it is truncated'],
+  ['[1\n\n"', "found '\"' on line 3: add a comma before it"],
   ['["\u0001"]', "found '\\u0001\"]' on line 1"],
-  ['{"nodes": {\n  "n1": "a",\n}}', "found '}}' on line 3: leave out the comma in front of it"],
-  ['[\n1,\n]', "found ']' on line 3: leave out the comma in front of it"],
-  ['{nodes: {}}', "found 'nodes: {}}' on line 1: write it in double quotes"],
-  ["{\n'nodes': {}}", `found ''nodes': {}}' on line 2: write plain double quotes, "`],
-  ['{“nodes”: {}}', `found '“nodes”: {}}' on line 1: write plain double quotes, "`],
-  ['{"a" 1}', "found '1}' on line 1: write a colon in front of it"],
-  ['{"a": 1 // one\n}', "found '// one' on line 1: JSON has no comments, leave it out"],
+  ['{"nodes": {\n  "n1": "a",\n}}', "found '}}' on line 3: remove the trailing comma"],
+  ['[\n1,\n]', "found ']' on line 3: remove the trailing comma"],
+  ['{nodes: {}}', "found 'nodes: {}}' on line 1: put the key in double quotes"],
+  ["{\n'nodes': {}}", `found ''nodes': {}}' on line 2: use straight double quotes (")`],
+  ['{“nodes”: {}}', `found '“nodes”: {}}' on line 1: use straight double quotes (")`],
+  ['{"a" 1}', "found '1}' on line 1: add a colon before it"],
+  [
+    '{"a": 1 // one\n}',
+    "found '// one' on line 1: remove the comment (JSON does not allow comments)",
+  ],
   ['{"a": True}', "found 'True}' on line 1: write true"],
   ['{"n1": "D:\\data"}', `found '\\\\data"}' on line 1: write \\\\ for one backslash`],
-  ['{"a": "b,\n"c": 1}', `found '\\n' on line 1: close the text with " on its own line`],
+  [
+    '{"a": "b,\n"c": 1}',
+    `found '\\n' on line 1: close the string with " before the end of the line`,
+  ],
   ['\n<html>', "found '<html>' on line 2: this is a web page or XML"],
   [
     'HTTP/1.1 200 OK\n\n{}',
@@ -57,7 +63,7 @@ test.each([
 
 test('so it does where a key stands twice', () => {
   expect(() => requireUniqueKeys('x.json', '{"a":1,\n"a":2}')).toThrow(
-    'x.json: expected every key once, found "a" twice, on line 2 again',
+    'x.json: expected unique keys, found a duplicate "a" on line 2',
   );
 });
 

@@ -5,7 +5,7 @@ import { activeJson, jsonText, sealedJson, topicJson } from '../helpers/clusters
 
 const SEGMENT = '/topics/0/ranges/0/segments/0';
 const NO_NODE = 'expected the name of a node, without a slash, found';
-const OLD = 'none: an answer of a release too old for this; upgrade the node and ask it again';
+const OLD = 'none: this Malachi release is too old; upgrade the node and refresh the metadata';
 
 /** Without some keys. */
 function without(value: Record<string, unknown>, ...keys: string[]): Record<string, unknown> {
@@ -58,7 +58,7 @@ const badSegments: [Record<string, unknown>, string][] = [
   [sealedJson(0, { replica_set: ['a', ''] }), `/replica_set/1: ${NO_NODE} ""`],
   [
     sealedJson(0, { primary: 'malachi@n2' }),
-    '/primary: expected "malachi@n1", the first of the replica set, found "malachi@n2"',
+    '/primary: expected "malachi@n1", the first node of the replica set, found "malachi@n2"',
   ],
   [sealedJson(0, { seq: -1 }), '/seq: expected a whole number or null, found -1'],
   [without(sealedJson(0), 'seq'), `: expected a "seq", found ${OLD}`],
@@ -80,14 +80,14 @@ test('a number written with an exponent is refused as it is written', () => {
 test.each<[unknown, string]>([
   [
     null,
-    'expected a /topic answer (an object with "name" and "ranges"), an array of them, or {"topics": […]}, found null',
+    'expected a /topic response (an object with "name" and "ranges"), an array of them, or {"topics": […]}, found null',
   ],
   [
     { error: 'not_found' },
-    'expected a /topic answer (an object with "name" and "ranges"), an array of them, or {"topics": […]}, found an object',
+    'expected a /topic response (an object with "name" and "ranges"), an array of them, or {"topics": […]}, found an object',
   ],
-  [{ topics: {} }, '/topics: expected an array of /topic answers, found an object'],
-  [[7], '/0: expected a /topic answer, an object with "name" and "ranges", found 7'],
+  [{ topics: {} }, '/topics: expected an array of /topic responses, found an object'],
+  [[7], '/0: expected a /topic response, an object with "name" and "ranges", found 7'],
   [{ name: '', ranges: [] }, `/name: expected the topic's name, found ""`],
   [{ name: 'a', ranges: null }, '/ranges: expected an array of ranges, found null'],
   [{ name: 'a', ranges: [1] }, '/ranges/0: expected a range, an object, found 1'],

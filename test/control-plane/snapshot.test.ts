@@ -92,7 +92,7 @@ test('identical answers count once; differing ones are refused with both places'
   const other = topicJson('audit', [sealedJson(0, { length: 4 })]);
   expect(() => names(jsonText(audit), jsonText([events, other]))).toThrow(
     new InvalidInputError(
-      '1.json: /1/ranges/0/segments/0: expected one answer for audit-r0-s0, found another than at 0.json: /ranges/0/segments/0',
+      '1.json: /1/ranges/0/segments/0: expected consistent metadata for audit-r0-s0, found a conflict with 0.json: /ranges/0/segments/0',
     ),
   );
 });
@@ -104,7 +104,7 @@ test.each([
   { state: 'active', length: null, byte_size: null },
 ])('answers that differ in %j are refused', (changes) => {
   const other = topicJson('audit', [sealedJson(0, changes)]);
-  expect(() => names(jsonText(audit), jsonText(other))).toThrow(/expected one answer/);
+  expect(() => names(jsonText(audit), jsonText(other))).toThrow(/expected consistent metadata/);
 });
 
 test('offset ranges may touch, and an empty segment lies anywhere', () => {

@@ -45,7 +45,7 @@ test('of several answers the line tells which is meant, and where it is no JSON'
     ({ place }) => place,
   );
   expect(places).toEqual(['m.json, line 1', 'm.json, line 3: /0', 'm.json, line 4']);
-  const told = "m.json, line 2: expected JSON, found '}' on line 3: leave out the comma";
+  const told = "m.json, line 2: expected JSON, found '}' on line 3: remove the trailing comma";
   expect(() => topics('{"ranges":[]}\n{"ranges":[],\n}')).toThrow(told);
   const between = "m.json: expected JSON, found 'and' on line 2";
   expect(() => topics('{"ranges":[]}\nand\n{"ranges":[]}')).toThrow(between);

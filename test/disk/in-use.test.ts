@@ -69,7 +69,7 @@ describe('the in-use check', () => {
     });
   });
 
-  test('does not count files beside the log root, nor its own', async () => {
+  test('does not count files beside the log directory, nor its own', async () => {
     const { root, copy, file } = makeCopy();
     writeFileSync(`${root}-beside`, '');
     await holdOpen(`${root}-beside`);
@@ -98,7 +98,10 @@ describe('the in-use check', () => {
     ] as const) {
       const asked = performance.now();
       expect(() => requireUnused(nodeDisk, { root }, false)).toThrow(
-        refusal('EINUSE', `process ${reader} (node) has ${file} open: wait for its end`),
+        refusal(
+          'EINUSE',
+          `process ${reader} (node) has ${file} open: wait for the process to finish`,
+        ),
       );
       expect(performance.now() - asked).toBeGreaterThan(least);
       expect(performance.now() - asked).toBeLessThan(most);
@@ -134,14 +137,14 @@ describe('the in-use check', () => {
         name: 'vim',
       });
       expect(() => requireUnused(hiding('beam.smp', silent), { root }, false)).toThrow(
-        refusal('EUNCHECKED', `process ${pid} (beam.smp) may be a node's`),
+        refusal('EUNCHECKED', `process ${pid} (beam.smp) may be a Malachi node`),
       );
       const { unseen } = requireUnused(hiding('beam.smp', silent), { root }, true);
       expect(unseen).toContainEqual({ pid, name: 'beam.smp' });
       requireUnused(hiding('beam.smp', { kind: 'free' }), { root }, false);
       for (const name of canLease ? ['vim', 'beam.smp'] : []) {
         expect(() => requireUnused(hiding(name, null), { root }, true)).toThrow(
-          refusal('EINUSE', `not seen from here has ${file} open`),
+          refusal('EINUSE', `not visible from here has ${file} open`),
         );
       }
     });
@@ -169,7 +172,7 @@ describe('the in-use check', () => {
       [hidden, '[hidden]'],
     ] as const) {
       expect(() => requireUnused(disk, { root }, false)).toThrow(
-        refusal('EUNCHECKED', `process ${pid} (${name}) may be a node's`),
+        refusal('EUNCHECKED', `process ${pid} (${name}) may be a Malachi node`),
       );
       expect(requireUnused(disk, { root }, true).unseen).toContainEqual({ pid, name });
     }

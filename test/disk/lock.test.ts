@@ -12,7 +12,7 @@ const self = currentProcess(nodeDisk);
 /** The pid of this process, but one that started at another time: given out again since. */
 const dead = { ...self, startTime: '1' };
 
-describe('the lock on a log root', () => {
+describe('the lock on a log directory', () => {
   test('keeps a second run out, and leaves nothing when released', () => {
     const root = tempDirectory();
     const lock = lockLogRoot(nodeDisk, root);

@@ -83,8 +83,10 @@ test('nothing listens, or something that speaks no HTTP', async () => {
   onTestFinished(() => void other.close());
   await new Promise<void>((resolve) => other.listen(0, '127.0.0.1', resolve));
   const url = `http://127.0.0.1:${(other.address() as AddressInfo).port}`;
-  await expect(network.send({ ...plain, url })).rejects.toThrow(/does not speak HTTP/);
+  await expect(network.send({ ...plain, url })).rejects.toThrow(
+    /protocol error: check whether the URL should use http or https/,
+  );
   await expect(
     network.send({ ...plain, url: node.url.replace('http:', 'https:') }),
-  ).rejects.toThrow(/does not speak HTTP/);
+  ).rejects.toThrow(/protocol error: check whether the URL should use http or https/);
 });

@@ -75,8 +75,10 @@ describeInBrowser('the page of a report', () => {
     }
     malachi(['report', '.', '--metadata', 'metadata.json', '--out', 'report.html'], { cwd: home });
     const { page } = await open(pathToFileURL(join(home, 'report.html')).href);
-    expect(await page.locator('.losses').innerText()).toContain('orders-r0-s4: offset 131,');
-    await page.locator('.grid').getByText('1 in no copy').click();
+    expect(await page.locator('.losses').innerText()).toContain(
+      'orders-r0-s4: offset 131 is not intact',
+    );
+    await page.locator('.grid').getByText('1 unrecoverable').click();
     await page.waitForSelector('.track .lost');
     const parts = await page
       .locator('.bars li:first-child .track > span')
@@ -117,7 +119,7 @@ describeInBrowser('the page of a report', () => {
         .locator('.panel details[open] .map-cells')
         .first()
         .getAttribute('aria-label'),
-    ).toMatch(/300 bytes damaged/u);
+    ).toMatch(/300 bytes corrupt/u);
   });
 
   test('filters by name, state and node', async () => {
@@ -127,7 +129,7 @@ describeInBrowser('the page of a report', () => {
     expect(await shown.innerText()).toBe('60 of 60');
     await page.getByLabel('Find').fill('s1');
     expect(await shown.innerText()).toBe('11 of 60');
-    await page.getByLabel('Copy not good on').selectOption('malachi@n2');
+    await page.getByLabel('Problem on node').selectOption('malachi@n2');
     expect(await shown.innerText()).toBe('1 of 60');
     await page.getByLabel('Find').fill('nothing such');
     expect(await shown.innerText()).toBe('0 of 60');

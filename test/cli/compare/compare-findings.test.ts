@@ -35,7 +35,7 @@ test('only the segments that need attention are listed, and the sums count all',
   expect([status, answer.segments.length, answer.summary.segments]).toEqual([1, 6, 8]);
   const text = malachi([...args, '--only-findings']).stdout;
   expect(text).not.toContain('orders-r0-s0');
-  expect(text).toContain('6 of 8 segments neither identical nor benign');
+  expect(text).toContain('6 of 8 segments neither identical nor\nbenign');
 });
 
 test('the answer is the metadata that repair needs, for a node alone too', () => {
@@ -78,7 +78,7 @@ test('a link to the copy of another node is no copy', () => {
     metadata,
     '--json',
   ]);
-  expect(stderr).toContain('expected a copy of its own, found the directory of');
+  expect(stderr).toContain('expected an independent copy, found a link to the same directory as');
   expect(stdout).toContain('"code": "EDUPLICATE"');
   expect(status).toBe(3);
 });

@@ -151,10 +151,10 @@ test('equal copies whose bytes are not those of the seal do not pass', () => {
 });
 
 test.each([
-  ['no node', [], /--node NAME=LOG_ROOT/],
-  ['no pair', ['a'], /expected NAME=LOG_ROOT/],
+  ['no node', [], /--node NAME=LOG_DIR/],
+  ['no pair', ['a'], /expected NAME=LOG_DIR/],
   ['a name twice', ['a=$/a', 'a=$/b'], /each name once/],
-  ['a directory twice', ['a=$/a', 'b=$/link'], /a log root of its own/],
+  ['a directory twice', ['a=$/a', 'b=$/link'], /a separate log directory/],
   ['a root that is not there', ['a=$/none'], /no such file or directory/],
 ])('invalid input: %s', (_, nodes, message) => {
   const { root } = cluster(3);
@@ -232,10 +232,10 @@ test('a person sees who disagrees, what to do, and each copy on request', () => 
   const metadata = metadataFile(root, ['a', 'b', 'c']);
   const { stdout } = malachi(['compare', ...args, '--metadata', metadata, '--copies']);
   expect(stdout).toMatch(/events-r0-s0 +sealed at 3 +3\/2\/3 +lagging +b\n/);
-  expect(stdout).toMatch(/events-r0-s0 +b +ok +off +1 +2 /);
+  expect(stdout).toMatch(/events-r0-s0 +b +ok +differs +1 +2 /);
   expect(stdout).toMatch(/events-r0-s0 +b +2\/3 +short +repair from a\n/);
   expect(stdout).toContain(
-    '\n1 segment: 1 lagging.\nControl mismatch. Not passed: 1 of 1 segment neither identical nor benign.\n',
+    '\n1 segment: 1 lagging.\nMetadata check: mismatch. Not passed: 1 of 1 segment neither identical nor\nbenign.\n',
   );
 });
 
@@ -252,11 +252,11 @@ test('where the minority is the good copy, the others are named as not at the se
   ]);
   expect(stdout).toMatch(/events-r0-s0 +a +3\/3 +good +nothing\n/);
   expect(stdout).toMatch(/events-r0-s0 +c +1\/3 +short +repair from a\n/);
-  expect(stdout.replace(/\s+/g, ' ')).toContain('the minority may be right');
+  expect(stdout.replace(/\s+/g, ' ')).toContain('minority, which may still be correct');
   // A command line is one line, however long.
   const prose = stdout.split('\n').filter((line) => !line.startsWith('  malachi '));
   expect(Math.max(...prose.map((line) => line.length))).toBeLessThanOrEqual(80);
-  expect(stdout).toContain('To see what can be mended:\n  malachi repair --metadata ');
+  expect(stdout).toContain('To preview a repair:\n  malachi repair --metadata ');
 });
 
 test('names of nodes that no replica set has are refused; one among others is pointed out', () => {
@@ -279,13 +279,13 @@ test('why it does not pass is said once, with every reason', () => {
   const partly = shown(nodes.slice(0, 2), '--metadata', metadata);
   expect(partly.match(/c: not given/g)).toHaveLength(1);
   expect(partly).toContain('not compared: events-r0-s0, events-r0-s1.');
-  expect(partly).toContain('Control ok. Not passed: replicas not given (c).');
+  expect(partly).toContain('Metadata check: ok. Not passed: replicas not given (c).');
   expect(shown(nodes.slice(0, 1))).toContain(
-    'Control unavailable. Not passed: no metadata; nothing to compare, no two copies of a segment.',
+    'Metadata check: unavailable. Not passed: no metadata; nothing to compare, no segment has two copies.',
   );
   const moved = metadataFile(root, ['a', 'b', 'c'], { byte_size: RECORDS.length - 1 });
   expect(shown(nodes, '--metadata', moved)).toContain(
-    'Control mismatch. Not passed: 1 of 1 segment agreeing on records that are not the recorded ones.',
+    'Metadata check: mismatch. Not passed: 1 of 1 segment with copies that match each other but not the seal.',
   );
 });
 

@@ -9,9 +9,9 @@ import {
   recordsOf,
 } from '../../helpers/cli/small-cluster.js';
 
-describe.each(['log roots', 'inventories'])('from %s', (source) => {
+describe.each(['log directories', 'inventories'])('from %s', (source) => {
   const inputsOf = (cluster: SmallCluster): string[] =>
-    source === 'log roots' ? threeNodes : cluster.inventories();
+    source === 'log directories' ? threeNodes : cluster.inventories();
 
   test('a primary without a copy is the worst, and is levelled before a start in any order', () => {
     const cluster = new SmallCluster();
@@ -22,7 +22,7 @@ describe.each(['log roots', 'inventories'])('from %s', (source) => {
     expect(worst).toMatchObject({ segment: 't-r0-s1', at_risk: [{ first: 10, last: 19 }] });
     expect(worst?.copies[0]).toMatchObject({ node: 'malachi@n1', need: 'repair' });
     expect(cluster.text('diagnose', inputs)).toMatch(
-      /DO NOT START malachi@n1 .* start the nodes, in any order, and wait for none to be ready/,
+      /DO NOT START malachi@n1 .* start all nodes together. Do not wait for one node/,
     );
   });
 
@@ -47,12 +47,12 @@ describe.each(['log roots', 'inventories'])('from %s', (source) => {
     for (const node of NODES) cluster.write(node, 1, recordsOf(14, 20), 14);
     const inputs = inputsOf(cluster);
     expect(cluster.text('diagnose', inputs)).toContain(
-      '4 records are lost; this keeps the 6 behind them',
+      '4 unrecoverable records of t-r0-s1 with empty placeholders so that 6 later records',
     );
     expect(cluster.text('compare', inputs)).toContain('Not passed');
   });
 
-  test('log roots that are all empty are not healthy', () => {
+  test('log directories that are all empty are not healthy', () => {
     const cluster = new SmallCluster();
     cluster.record(null);
     for (const node of NODES) for (const segment of [0, 1]) cluster.write(node, segment, null);
@@ -136,7 +136,9 @@ test('copies are levelled without one only once that is given up', () => {
   const again = asking.steps.at(-1)?.choices?.[0]?.commands;
   cluster.type(/malachi repair .*/.exec(cluster.type(again)) ?? []);
   expect(readFileSync(cluster.log('n1', 1))).toEqual(recordsOf(10, 20));
-  expect(cluster.type(again)).toMatch(/^Healthy.*What malachi@n3 alone had is not known/s);
+  expect(cluster.type(again)).toMatch(
+    /^Healthy.*Records stored only on malachi@n3 could not be checked/s,
+  );
 });
 
 test('an empty directory needs a repair also while another copy is not at hand', () => {

@@ -10,7 +10,7 @@ test('a node that the metadata knows takes part by its directory, also where tha
   const cwd = tempCopy(join(fixtures, 'incident'));
   rmSync(join(cwd, 'n2'), { recursive: true });
   mkdirSync(join(cwd, 'n2'));
-  // None of the metadata's nodes, and no log root either.
+  // None of the metadata's nodes, and no log directory either.
   mkdirSync(join(cwd, 'lost+found'));
   const { segments, steps } = diagnose(cwd, ['.']);
   expect(segments).toEqual(diagnose(cwd).segments);

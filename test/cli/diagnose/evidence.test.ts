@@ -61,7 +61,9 @@ describe.each(['log directories', 'inventories'])('from %s', (source) => {
     expect(diagnose(cluster.cwd, inputs)).toMatchObject({
       active_without_files: [{ segment: 't-r0-s1', opened_at: 1_700_000_000_000 }],
     });
-    expect(cluster.text('diagnose', inputs)).toMatch(/^No damage.*t-r0-s1 \(opened at 2023-11-14/);
+    expect(cluster.text('diagnose', inputs)).toMatch(
+      /^No corruption.*t-r0-s1 \(opened at 2023-11-14/,
+    );
   });
 
   test('moves a copy into its shard before a start', () => {
@@ -151,6 +153,6 @@ test.each([0, 100_000])(
     expect(cluster.text('compare')).not.toMatch(/damaged|repair/);
     expect(cluster.text('diagnose', [...threeNodes, '--running'])).toMatch(/^Healthy/);
     writeSync(file, 'corrupt', 2 * RECORD_BYTES + 40);
-    expect(cluster.text('compare')).toContain('damaged');
+    expect(cluster.text('compare')).toContain('corrupt');
   },
 );

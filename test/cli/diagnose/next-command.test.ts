@@ -47,11 +47,11 @@ test('records whose offsets belong to no segment are truncated only on request, 
     'in no segment of the metadata: offsets 8 to 9, behind t-r0-s0',
   );
   expect(cluster.text('settle', [...trusting, '--apply'])).toMatch(
-    /were cut.* Before a node is started.* malachi diagnose /,
+    /DATA LOSS: no segment.* Before starting any node.* malachi diagnose /,
   );
 });
 
-test('a size that inventories leave open is not known, and the metadata is asked for as from log roots', () => {
+test('a size that inventories leave open is not known, and the metadata is asked for as from log directories', () => {
   const cluster = new SmallCluster();
   for (const node of NODES) cluster.write(node, 0, recordsOf(0, 12));
   cluster.record({ byte_size: 10 * RECORD_BYTES + 1 });
@@ -66,7 +66,7 @@ test('a segment of which no copy is left is filled by choice alone', () => {
   const fill = diagnose(cluster.cwd).steps.find(({ kind }) => kind === 'fill');
   expect(fill?.commands).toEqual([]);
   cluster.type(fill?.choices?.[0]?.commands);
-  expect(cluster.text('diagnose')).toMatch(/^Healthy.* Given up, and filled with 10 empty records/);
+  expect(cluster.text('diagnose')).toMatch(/^Healthy.* Lost and replaced with 10 placeholders/);
 });
 
 test("repair's command has the preference that its text recommends", () => {

@@ -12,7 +12,7 @@ test.each<[string, (copy: string, cwd: string) => void, string]>([
       renameSync(copy, join(cwd, 'elsewhere'));
       symlinkSync('../elsewhere', copy);
     },
-    'behind a symbolic link',
+    'reached through a symbolic link',
   ],
   [
     'the same copy in a shard',
@@ -21,7 +21,7 @@ test.each<[string, (copy: string, cwd: string) => void, string]>([
       mkdirSync(shard);
       cpSync(copy, join(shard, 'orders-r0-s4'), { recursive: true });
     },
-    'expected one copy of a segment in a log root, found another at',
+    'expected one copy of a segment in a log directory, found another at',
   ],
   [
     'a file that is none of the log',

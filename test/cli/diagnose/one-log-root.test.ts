@@ -7,7 +7,7 @@ import { diagnose } from '../../helpers/cli/diagnosing.js';
 import { fixtures } from '../../helpers/clusters/golden.js';
 import { tempCopy } from '../../helpers/disk/temp.js';
 
-test('a log root alone is that of the node whose name its directory has', () => {
+test('a log directory alone is that of the node whose name its directory has', () => {
   const cwd = tempCopy(join(fixtures, 'incident'));
   const { segments } = diagnose(cwd, ['n1']);
   expect(segments).toEqual(diagnose(cwd, ['--node', 'malachi@n1=n1']).segments);
@@ -17,7 +17,7 @@ test('without metadata it is that of this host, which the next command asks', ()
   const cwd = tempCopy(join(fixtures, 'incident'));
   const { status, stdout, stderr } = malachi(['diagnose', '.'], { cwd: join(cwd, 'n1') });
   expect(status).toBe(1);
-  expect(stderr).toContain(`log root of malachi@${hostname()};`);
+  expect(stderr).toContain(`node name malachi@${hostname()}.`);
   expect(stdout).toContain(
     `  malachi metadata --url http://${hostname()}:4041 --out ../metadata.json\n`,
   );
@@ -27,7 +27,7 @@ test('without any, the message says how to go on', () => {
   const { status, stderr } = malachi(['diagnose']);
   expect(status).toBe(2);
   expect(stderr).toMatch(
-    /^malachi: expected a log root, found none: .* malachi diagnose LOG_ROOT /,
+    /^malachi: expected a log directory, found none\. .* malachi diagnose LOG_DIR, /,
   );
 });
 
@@ -38,6 +38,6 @@ test('where nothing tells whose it is, the nodes that it could be of are named',
   const { status, stdout, stderr } = malachi(args, { cwd });
   expect([status, stdout]).toEqual([2, '']);
   expect(stderr).toMatch(
-    /--node NAME=data instead, with one of malachi@n1, malachi@n2, malachi@n3$/m,
+    /--node NAME=data instead, where NAME is one of malachi@n1, malachi@n2, malachi@n3$/m,
   );
 });

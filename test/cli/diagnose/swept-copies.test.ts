@@ -37,7 +37,7 @@ test('the last copy of some records, on a node outside of the replica set: it is
   expect(keep).toMatchObject({ kind: 'keep', segments: ['orders-r0-s5'] });
   expect(keep?.nodes).toContain('malachi@n3');
   expect(steps.find(({ kind }) => kind === 'fill')?.what).toContain(
-    '1 record is lost; this keeps the 6 behind it',
+    '1 unrecoverable record of orders-r0-s5 with an empty placeholder so that 6 later records',
   );
   expect(steps.find(({ kind }) => kind === 'start')?.loses).toEqual([]);
 });

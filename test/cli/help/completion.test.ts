@@ -61,7 +61,7 @@ describe('bash', () => {
     expect(complete(['fixture', 'x', '--out', '='], cwd)).toHaveLength(2);
   });
 
-  test('a log root behind its node', () => {
+  test('a log directory behind its node', () => {
     const cwd = tree();
     for (const before of [['--node'], ['--node', '=']]) {
       const words = ['compare', '--json', ...before, 'malachi@n1', '=', 'da'];

@@ -57,9 +57,9 @@ test('a segment: how each copy is, and what to do about it', () => {
   expect(bad.status).toBe(1);
   expect(bad.stdout.split('\n').slice(0, 6)).toEqual([
     'orders-r0-s5: sealed with 20 records, offsets 145 to 164.',
-    'malachi@n3: damaged after 13 of 20 records; the rest is on malachi@n1.',
-    '  00000000000000000145.log, byte 988: the file ends inside a record; 6 whole',
-    '    records behind it.',
+    'malachi@n3: corrupt after 13 of 20 records; the rest is on malachi@n1.',
+    '  00000000000000000145.log, byte 988: the file ends inside a record; 6 intact',
+    '    records after it.',
     'malachi@n1: good, 20 records.',
     'malachi@n2: good, 20 records.',
   ]);
@@ -67,11 +67,11 @@ test('a segment: how each copy is, and what to do about it', () => {
   // What a start does to the others, nobody has looked at.
   for (const { stdout } of [bad, malachi(['explain', 'orders-r0-s7', ...args], { cwd })]) {
     expect(stdout).not.toMatch(/\bstart malachi@/i);
-    expect(stdout).toMatch(/before a node is started.*\n.*\n +malachi diagnose --node /i);
+    expect(stdout).toMatch(/before starting any node.*\n.*\n +malachi diagnose --node /i);
   }
   const good = malachi(['explain', 'orders-r0-s0', ...args], { cwd });
   expect(good.status).toBe(0);
-  expect(good.stdout).toContain('\nNothing is to be done.\n');
+  expect(good.stdout).toContain('\nNothing to do.\n');
   expect(malachi(['explain', 'orders-r0-s6']).stderr).toContain('--cluster FILE or --node');
   const unknown = malachi(['explain', 'nobody-r0-s6', ...args], { cwd });
   expect(unknown).toMatchObject({ status: 2, stdout: '' });
@@ -82,8 +82,8 @@ test('1: a sound segment without metadata has steps, for a person as for a progr
   const args = ['explain', 'orders-r0-s0', '--node', 'malachi@n1=n1'];
   const { status, stdout } = malachi(args, { cwd });
   expect(status).toBe(1);
-  expect(stdout).toContain('1. Take the metadata from a node that runs');
-  expect(stdout).not.toContain('Nothing is to be done');
+  expect(stdout).toContain('1. Fetch the metadata from a running node');
+  expect(stdout).not.toContain('Nothing to do');
   const json = malachi([...args, '--json'], { cwd }).stdout;
   expect(parseAnswer<unknown>(json)).toMatchObject({
     schema: 'malachi.diagnose/1',
@@ -100,9 +100,9 @@ test('a command by its name: what it does, and not only what a key of that name 
 });
 
 test.each([
-  ['keep_up', /^With --down: nodes that must not be stopped too/],
-  ['path', /^Where it is\.$/],
-  ['absent', /^Nodes of its replica set .* As a value: There is no sidecar index/],
+  ['keep_up', /^With --down: nodes that must stay running/],
+  ['path', /^The path of the file or directory\.$/],
+  ['absent', /^Replicas that are unavailable .* As a value: There is no sidecar index/],
   ['format', /or batches\. Elsewhere: Whether the records are written as a log/],
 ])('a key is explained by its schema: %s', (key, meaning) => {
   const { stdout } = malachi(['explain', key, '--json']);
@@ -135,7 +135,9 @@ describe('nothing that the toolkit prints is left unexplained', () => {
   });
 
   test('what to do with a rescued file is told where salvage is', () => {
-    expect(findExplanation('salvage')?.next).toMatch(/missing, do not put it into a log root/);
+    expect(findExplanation('salvage')?.next).toMatch(
+      /missing, do not put the output in a log directory/,
+    );
     for (const word of ['rot', 'torn'])
       expect(findExplanation(word)?.next).toContain('see salvage');
   });

@@ -23,7 +23,7 @@ describe.each(commands)('%s', (command, args) => {
   };
   const stderrOf = (...given: Parameters<typeof run>): string => run(...given).stderr;
   const note = (root: string): string =>
-    `malachi@n1: no copy was found below ${root}: is this the log root, and is its volume mounted?\n`;
+    `malachi@n1: no copy was found below ${root}: is this the log directory, and is its volume mounted?\n`;
 
   test('notes a root without any copy: another level, or nothing mounted', () => {
     const cwd = tempCopy(join(fixtures, 'incident'));
@@ -48,35 +48,35 @@ describe.each(commands)('%s', (command, args) => {
     }
   });
 
-  test('refuses a directory in a log root, and one of log roots', () => {
+  test('refuses a directory in a log directory, and one of log directories', () => {
     const cwd = realpathSync(tempCopy(join(fixtures, 'incident')));
     mkdirSync(join(cwd, 'sharded', 'shard_1', 'events-r0-s1'), { recursive: true });
     for (const [root, kind, logRoot] of [
       ['n1/orders-r0-s0', 'segment', 'n1'],
       ['sharded/shard_1/events-r0-s1', 'segment', 'sharded'],
     ] as const) {
-      const reason = `is a ${kind} directory, not a log root: expected ${cwd}/${logRoot}`;
+      const reason = `is a ${kind} directory, not a log directory: expected ${cwd}/${logRoot}`;
       expect(run(cwd, join(cwd, root))).toMatchObject({
         status: 2,
         stderr: `malachi: ${cwd}/${root} ${reason}\n`,
       });
     }
-    const reason = `expected the log root of one node, found log roots in it, such as ${cwd}/n1`;
+    const reason = `expected the log directory of one node, found log directories in it, such as ${cwd}/n1`;
     expect(run(cwd, cwd)).toMatchObject({ status: 2, stderr: `malachi: ${cwd}: ${reason}\n` });
   });
 });
 
-test.each(['settle', 'repair', 'diagnose'])('%s takes no shard for a log root', (command) => {
+test.each(['settle', 'repair', 'diagnose'])('%s takes no shard for a log directory', (command) => {
   const cwd = realpathSync(tempCopy(join(fixtures, 'incident')));
   mkdirSync(join(cwd, 'sharded', 'shard_1', 'events-r0-s1'), { recursive: true });
   const root = `${cwd}/sharded/shard_1`;
   const nodes = [`malachi@n1=${root}`, 'malachi@n2=n2'].flatMap((node) => ['--node', node]);
   const { status, stderr } = malachi([command, ...metadata, ...nodes], { cwd });
-  const reason = `is a shard directory, not a log root: expected ${cwd}/sharded`;
+  const reason = `is a shard directory, not a log directory: expected ${cwd}/sharded`;
   expect({ status, stderr }).toEqual({ status: 2, stderr: `malachi: ${root} ${reason}\n` });
 });
 
-test('the log root is named as the directory in it was given, or by where a link leads', () => {
+test('the log directory is named as the directory in it was given, or by where a link leads', () => {
   const cwd = realpathSync(tempCopy(join(fixtures, 'incident')));
   symlinkSync('n1/orders-r0-s0', join(cwd, 'link'));
   const expectedFor = (from: string, root: string): string =>

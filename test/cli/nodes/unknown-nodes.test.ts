@@ -19,7 +19,7 @@ function nodes(...names: string[]): string[] {
 const SLIP =
   `malachi: node "malachi.n3": expected a node of the metadata's replica sets (malachi@n1, malachi@n2, malachi@n3), ` +
   'found it in none';
-const DONOR = '; if it left them, repair takes its log root as a --donor';
+const DONOR = '; if the node is a former replica, pass its log directory to repair with --donor';
 
 test.each([
   ['repair', DONOR],

@@ -64,7 +64,7 @@ function clusterOf(owner: readonly [number, number], files: number, directories:
 const SELF = [process.getuid?.() ?? 0, process.getgid?.() ?? 0] as const;
 const nobody = isRoot ? ([65534, 65534] as const) : SELF;
 
-describe('what is written anew in a log root has the owner and permissions of what was there', () => {
+describe('what is written anew in a log directory has the owner and permissions of what was there', () => {
   test.each([
     ['root, for a node that shares with its group', [4711, 4712], {}, 0o640, 0o750, '000'],
     ['the node’s own user, who shares with nobody', nobody, NOBODY, 0o600, 0o700, '022'],

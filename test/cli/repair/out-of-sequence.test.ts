@@ -48,7 +48,7 @@ const statesOf = ({ segments }: Diagnosis) =>
   );
 
 describe('a record twice and another gone', () => {
-  test('is damage also where all copies have it so, from log roots and from inventories', () => {
+  test('is damage also where all copies have it so, from log directories and from inventories', () => {
     const all = { n1: doubled, n2: doubled, n3: doubled };
     const { place, nodes, metadata } = clusterOf(all, true);
     const expected = NODES.map((name) => `malachi@${name} damaged keep`);

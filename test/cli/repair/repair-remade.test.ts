@@ -111,7 +111,7 @@ describe('the last record of a copy whose end no metadata tells, damaged everywh
     expect(stored.every((bytes) => bytes.equals(frames(0, 8)))).toBe(true);
     const bytes = frames(8, 9).length;
     expect(text.replace(/\s+/g, ' ')).toContain(
-      `mending cuts off ${bytes} bytes of damage behind its last whole record, from offset 8 on; --heal-bits tries`,
+      `the repair truncates ${bytes} bytes of corrupt data after the last intact record, from offset 8 onward. Add --heal-bits`,
     );
   });
 

@@ -108,7 +108,7 @@ describe('malachi repair', () => {
     expect([again.status, again.answer.summary['whole']]).toEqual([0, 3]);
     // Of what a start does, the other segments have a say.
     const { stdout } = malachi(['repair', ...args]);
-    expect(stdout).toMatch(/Before a node is started.*\n {2}malachi diagnose --node /);
+    expect(stdout).toMatch(/Before starting any node.*\n {2}malachi diagnose --node /);
     expect(stdout).not.toMatch(/start the node/i);
   });
 
@@ -162,7 +162,7 @@ describe('malachi repair', () => {
       },
     ]);
     const text = malachi(['repair', ...args]).stdout;
-    expect(text).toContain('missing: offset 4, after 2023-11-14T22:13:20.001Z');
+    expect(text).toContain('missing: offset 4, at 2023-11-14T22:13:20.001Z');
     expect(text).toContain('--donor');
   });
 
@@ -182,7 +182,7 @@ describe('malachi repair', () => {
     expect(readFileSync(donor).equals(frames(3, 6))).toBe(true);
   });
 
-  it('takes nothing from a log root whose format it does not know, unless told to', () => {
+  it('takes nothing from a log directory whose format it does not know, unless told to', () => {
     const place = tempDirectory();
     const other = join(place, 'other');
     const donor = writeLog(join(other, SEGMENT), 0, frames(0, 9));
@@ -190,7 +190,7 @@ describe('malachi repair', () => {
     writeCopy(join(place, 'n1'), [{ from: 0, to: 4 }]);
     const args = ['repair', ...nodeArgs(place, writeSealed(place, 0, 9)), '--donor', donor];
     const { status, stderr } = malachi(args);
-    expect([status, stderr]).toEqual([4, expect.stringContaining('asks for release 0.29.0')]);
+    expect([status, stderr]).toEqual([4, expect.stringContaining('requires release 0.29.0')]);
     expect(malachi([...args, '--ignore-format']).status).toBeLessThan(2);
   });
 
@@ -202,7 +202,7 @@ describe('malachi repair', () => {
     const { status, stderr } = malachi(['repair', ...args, '--donor', donor]);
     expect([status, stderr]).toEqual([
       1,
-      `malachi: --donor ${donor}: expected records, found no whole one in it\n`,
+      `malachi: --donor ${donor}: expected records, found no intact record\n`,
     ]);
   });
 
@@ -237,7 +237,7 @@ describe('malachi repair', () => {
     expect(answer.summary).toMatchObject({ whole: 1, unsettled: 1 });
   });
 
-  it('writes good copies into a log root of their own', () => {
+  it('writes good copies into a log directory of their own', () => {
     const { place, args } = damagedCluster();
     const before = treeState(join(place, 'n2'));
     const out = join(place, 'good');
@@ -249,7 +249,7 @@ describe('malachi repair', () => {
     expect(treeState(join(place, 'n2'))).toEqual(before);
     expect(malachi(['repair', ...args, '--out', out]).status).toBe(4);
     const { stdout } = malachi(['repair', ...args, '--out', join(place, 'again')]);
-    expect(stdout).toContain('in a log root of their own');
+    expect(stdout).toContain('go to a separate log directory');
     expect(stdout).not.toContain('node is started');
   });
 
@@ -257,7 +257,10 @@ describe('malachi repair', () => {
     const { args } = damagedCluster();
     const limited = [...args, '--apply', '--max-mend', '0'];
     const { status, stderr } = malachi(['repair', ...limited]);
-    expect([status, stderr]).toEqual([4, expect.stringContaining('is the right volume mounted?')]);
+    expect([status, stderr]).toEqual([
+      4,
+      expect.stringContaining('Check that the right volume is mounted.'),
+    ]);
 
     const { stdout } = malachi(['repair', ...args, '--max-mend', '0']);
     const [, proposed = ''] = /if it is:\n {2}malachi (.*)\n/.exec(stdout) ?? [];

@@ -8,7 +8,7 @@ import { tempDirectory } from '../../helpers/disk/temp.js';
 /*
  * Three hosts and a desk, each with a directory of its own. Nothing goes from one to another but the files that are
  * copied here, by their names; every command line is one that an answer printed, but for those that begin each round.
- * On a host they run in its log root: the worst place to be in.
+ * On a host they run in its log directory: the worst place to be in.
  */
 
 const NODES = ['malachi@n1', 'malachi@n2', 'malachi@n3'];
@@ -56,13 +56,13 @@ test('from damage on all three hosts to copies that agree, by what is copied bet
 
   const before = compare();
   expect(before.status).toBe(1);
-  for (const node of NODES) expect(before.answer).toContain(`To mend ${node}:`);
+  for (const node of NODES) expect(before.answer).toContain(`To repair ${node}:`);
   const copies: string[] = [];
   const salvaged: string[] = [];
   let at = '';
   let place = '';
   for (const line of before.answer.split('\n')) {
-    const [, node] = /^(?:On|To mend) ([^\s:,]+)/.exec(line) ?? [];
+    const [, node] = /^(?:On|To repair) ([^\s:,]+)/.exec(line) ?? [];
     if (node !== undefined) at = hostOf(node);
     if (!line.startsWith('  ') || at === '') continue;
     const command = line.trim();

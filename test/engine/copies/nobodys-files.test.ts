@@ -98,7 +98,7 @@ describe('the note of a restore that was cut short', () => {
     expect(kinds).toEqual(['finish', 'check']);
     expect(finish?.commands).toEqual([['rm', note]]);
     expect(finish?.obstacles).toEqual([
-      `${note} names /no/such/entry, which is not there: bring it back, or remove the note`,
+      `${note} refers to a missing quarantine entry, /no/such/entry. Put the entry back or remove this intent marker`,
     ]);
   });
 

@@ -32,7 +32,7 @@ test('sources that come one after the other, or mixed, or twice, are merged in t
   );
 });
 
-/** A log root whose names sort otherwise as paths than as names. */
+/** A log directory whose names sort otherwise as paths than as names. */
 function trickyRoot(): string {
   const root = tempDirectory();
   for (const place of ['a-r0-s1', 'a-r0-s1-r0-s0', 'a-r0-s10', 'shard_0/b-r0-s0', 'z-r0-s0']) {

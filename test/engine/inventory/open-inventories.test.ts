@@ -86,7 +86,7 @@ test('those that were not made alike are refused by name', async () => {
   expect(openInventories(nodeDisk, [a, b]).nodes.map(({ node }) => node)).toEqual(['a', 'b']);
   await write('b', { rangeRecords: 64, rangeBytes: 2 ** 22 });
   expect(() => openInventories(nodeDisk, [a, b])).toThrow(
-    `${b}: expected ranges of 4096 records, as ${a} has them, found 64`,
+    `${b}: expected ranges of 4096 records, as in ${a}, found 64`,
   );
   writeFileSync(b, sealed(readFileSync(b, 'utf8').replace('"sha256"', '"blake3"')));
   expect(() => openInventories(nodeDisk, [b])).toThrow(`${b}: /algorithm: expected "sha256"`);

@@ -11,7 +11,7 @@ import { tempDirectory } from '../../helpers/disk/temp.js';
 const LOG = '00000000000000000000.log';
 const NEXT_LOG = '00000000000000000009.log';
 
-/** A log root with these files, by path; a string is a file's content, a number its size. */
+/** A log directory with these files, by path; a string is a file's content, a number its size. */
 function logRoot(files: Record<string, string | number>): string {
   const root = tempDirectory();
   for (const [path, content] of Object.entries(files)) {
@@ -211,12 +211,12 @@ test('a node twice, a directory under two names, and a root that is none are ref
   };
   await refuse('--node "n1": expected each name once, found it again', ['n1', root], ['n1', link]);
   await refuse(
-    `--node "n2": expected a log root of its own, found ${link} to be the directory of "n1"`,
+    `--node "n2": expected a separate log directory, found that ${link} is also the directory of "n1"`,
     ['n1', root],
     ['n2', link],
   );
   const file = join(root, 'file');
-  await refuse(`${file}: expected a log root, a directory, found a file`, ['n1', file]);
+  await refuse(`${file}: expected a log directory, found a file`, ['n1', file]);
   rmSync(file);
   await refuse(`${file}: no such file or directory`, ['n1', file]);
 });

@@ -83,7 +83,7 @@ test('a file that took the name meanwhile is not replaced', () => {
   const root = tempDirectory();
   const file = new NewFile(nodeDisk, place(root));
   writeFileSync(join(root, 'new.log'), 'another');
-  expect(() => file.finish()).toThrow('taken meanwhile');
+  expect(() => file.finish()).toThrow('another process created this file');
   file.discard();
   expect(readdirSync(root)).toEqual(['new.log']);
   expect(readFileSync(join(root, 'new.log'), 'utf8')).toBe('another');

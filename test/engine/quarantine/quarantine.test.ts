@@ -40,12 +40,12 @@ describe('the place of the quarantine', () => {
         return nodeDisk.lstat(path);
       },
     };
-    const message = `${place}: cannot be used as the quarantine (EACCES): give another place with --quarantine DIR`;
+    const message = `${place}: cannot be used as the quarantine (EACCES): choose another location with --quarantine DIR`;
     const refused = expect.objectContaining({ code: 'EACCES', message }) as Error;
     expect(() => resolveQuarantine(disk, place, [])).toThrow(refused);
   });
 
-  test('is never in a log root: one that is worked on, or any that its marker shows', () => {
+  test('is never in a log directory: one that is worked on, or any that its marker shows', () => {
     const root = tempDirectory();
     const refused = expect.objectContaining({ code: 'EINSIDE', exitCode: 4 }) as Error;
     mkdirSync(join(root, 'n1/shard_0'), { recursive: true });

@@ -60,7 +60,7 @@ describe('dump names the gaps between the files that it shows', () => {
     const { status, stderr } = malachi(['dump', directory]);
     expect({ status, stderr }).toEqual({
       status: 1,
-      stderr: expect.stringContaining('missing: Offsets 5 to 9 are missing:') as string,
+      stderr: expect.stringContaining('missing: Offsets 5 to 9 are missing between') as string,
     });
     const json = malachi(['dump', directory, '--json']);
     expect(schemaFaults(json.stdout)).toEqual([]);
@@ -101,7 +101,7 @@ describe('recover names the gaps in front of a last file', () => {
     const directory = copyOf(...apart);
     const { status, stdout } = malachi(['recover', directory]);
     expect(status).toBe(1);
-    expect(stdout.replaceAll(/\n */g, ' ')).toContain('Offsets 5 to 9 are missing:');
+    expect(stdout.replaceAll(/\n */g, ' ')).toContain('Offsets 5 to 9 are missing between');
     expect(schemaFaults(malachi(['recover', directory, '--json']).stdout)).toEqual([]);
   });
 });
@@ -111,7 +111,7 @@ test('inventory names them on stderr too, and measures the copy', () => {
   const { status, stdout, stderr } = malachi(['inventory', '--records', '--node', `n1=${root}`]);
   expect({ status, stderr }).toEqual({
     status: 0,
-    stderr: expect.stringContaining('missing: Offsets 5 to 9 are missing:') as string,
+    stderr: expect.stringContaining('missing: Offsets 5 to 9 are missing between') as string,
   });
   const { nodes } = parseAnswer<{ nodes: object[] }>(stdout);
   expect(nodes).toMatchObject([{ copies: [{ log: { gaps: [{ ...gap, first: 5, last: 9 }] } }] }]);

@@ -61,15 +61,15 @@ describe('a begun repair is dropped, and nothing is done on its word, where', ()
       ({ root, quarantine }) => {
         renameSync(quarantine, join(root, 'elsewhere'));
       },
-      /is not there/,
+      /entry is missing/,
     ],
     [
-      'the note names an entry in the log root',
+      'the note names an entry in the log directory',
       ({ entry, logRoot, directory }) => {
         cpSync(entry, join(logRoot, basename(entry)), { recursive: true });
         writeFileSync(join(directory, 'REPAIRING'), join(logRoot, basename(entry)));
       },
-      /is not there/,
+      /entry is missing/,
     ],
     [
       'a piece of the entry is cut short',
@@ -84,21 +84,21 @@ describe('a begun repair is dropped, and nothing is done on its word, where', ()
       ({ entry }) => {
         editManifest(entry, 'events-r0-s1', 'events-r0-s2');
       },
-      /of another copy/,
+      /belongs to another copy/,
     ],
     [
       'the entry is of another command',
       ({ entry }) => {
         editManifest(entry, '"repair"', '"settle"');
       },
-      /of another copy/,
+      /belongs to another copy/,
     ],
     [
       'what stood ready has gone',
       (copy) => {
         rmSync(readyFile(copy));
       },
-      /does not stand ready/,
+      /prepared replacement .* is missing or has changed/,
     ],
     [
       'what stood ready is other bytes',
@@ -108,7 +108,7 @@ describe('a begun repair is dropped, and nothing is done on its word, where', ()
         bytes[bytes.length - 1] = 7;
         writeFileSync(path, bytes);
       },
-      /does not stand ready/,
+      /prepared replacement .* is missing or has changed/,
     ],
     [
       'records were appended meanwhile',
@@ -117,14 +117,14 @@ describe('a begun repair is dropped, and nothing is done on its word, where', ()
         const grown = Buffer.concat([bytes.subarray(0, frameOf(6).length), frameOf(1)]);
         writeFileSync(join(copy.directory, name), grown);
       },
-      /not as the cut left it/,
+      /was modified or removed/,
     ],
     [
       'a file has come meanwhile',
       ({ directory }) => {
         writeFileSync(join(directory, '00000000000000000009.log'), frameOf(9));
       },
-      /has come since/,
+      /was added/,
     ],
   ])('%s', (_, change, reason) => {
     const copy = halfMended();

@@ -98,7 +98,7 @@ describe.each(readdirSync(golden))('%s', (name) => {
   );
 });
 
-test('where the releases differ, the log root tells whose rules count, and the others are named', async () => {
+test('where the releases differ, the log directory tells whose rules count, and the others are named', async () => {
   const root = tempDirectory();
   cpSync(join(golden, 'record-torn-one-byte-prealloc'), join(root, 'a-r0-s0'), { recursive: true });
   const look = async () => (await inspect(nodeDisk, [join(root, 'a-r0-s0')])).files[0];
@@ -114,13 +114,13 @@ test('where the releases differ, the log root tells whose rules count, and the o
   const cluster = join(tempDirectory(), 'cluster.json');
   writeFileSync(cluster, '{"release": "0.22"}');
   const { stdout } = await runHere(['recover', root, '--cluster', cluster]);
-  expect(stdout).toContain('Judged as nodes before 0.26 do. Those since call it torn');
+  expect(stdout).toContain('before 0.26. Versions since 0.26 classify the\n  file as torn');
 });
 
 test('the store writes into no file of batches', () => {
   const directory = tempDirectory();
   cpSync(join(golden, 'torn-payload'), directory, { recursive: true });
   const before = readTree(directory);
-  expect(() => Log.open(directory)).toThrow(/it holds batches/);
+  expect(() => Log.open(directory)).toThrow(/the file contains batches/);
   expect(readTree(directory)).toEqual(before);
 });

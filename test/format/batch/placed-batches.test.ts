@@ -51,5 +51,7 @@ test('a manifest alone proves that a sealed file lost its end, and stays', async
   truncateSync(join(copy, logName(0)), 234);
   truncateSync(join(copy, logName(0, '.idx')), 16);
   expect((await runHere(['reindex', copy, '--apply'])).exitCode).toBe(1);
-  expect((await runHere(['inspect', copy])).stdout).toContain('lost at its end: offsets 3 to 7');
+  expect((await runHere(['inspect', copy])).stdout).toContain(
+    'missing at the end of the file: offsets 3 to 7',
+  );
 });

@@ -36,7 +36,7 @@ export interface Diagnosis {
   summary: { is_healthy: boolean };
 }
 
-/** The log roots n1, n2 and n3 of the working directory, by the names that the fixtures' metadata has. */
+/** The log directories n1, n2 and n3 of the working directory, by the names that the fixtures' metadata has. */
 export const threeNodes = ['n1', 'n2', 'n3'].flatMap((node) => [
   '--node',
   `malachi@${node}=${node}`,

@@ -10,7 +10,7 @@ import { follow, parseLossless } from './following.js';
 
 const MOST_ROUNDS = 3;
 
-/** Whether all log roots are at hand, or each is on a host of its own. */
+/** Whether all log directories are at hand, or each is on a host of its own. */
 export type Place = 'here' | 'apart';
 type Step = Diagnosis['steps'][number];
 

@@ -66,7 +66,7 @@ export function makeAilingCluster(random: Random, directory: string): AilingClus
   return cluster;
 }
 
-/** Plays a control plane that took copies from nodes, and whole segments, of which their log roots do not know yet. */
+/** Plays a control plane that took copies from nodes, and whole segments, of which their log directories do not know yet. */
 export function takeCopiesAway(random: Random, cluster: AilingCluster): void {
   for (const [at, segment] of cluster.segments.entries()) {
     const { replicaSet } = segment;
@@ -103,13 +103,13 @@ export function writeMetadata({ directory, segments }: AilingCluster): void {
   writeFileSync(join(directory, 'metadata.json'), topic);
 }
 
-/** The records of either history that stand whole in the log roots, or in what was kept of them. */
+/** The records of either history that stand whole in the log directories, or in what was kept of them. */
 export function heldRecords(
   { directory, roots }: AilingCluster,
   { name, start, truth, rival = [] }: AilingSegment,
   where: 'roots' | 'kept',
 ): { offset: bigint; frame: Buffer }[] {
-  // Here, or beside the log root on the node's host.
+  // Here, or beside the log directory on the node's host.
   const kept = [...roots].flatMap(([node, root]) =>
     [directory, join(root, '..')].flatMap((outside) => {
       const place = join(outside, 'malachi-kept');

@@ -71,7 +71,7 @@ export interface MadeCopy extends CopyToSeal {
 
 export const SEGMENT = 'events-r0-s1';
 
-/** Writes a copy into a log root `root/n1`. */
+/** Writes a copy into a log directory `root/n1`. */
 export function makeCopy(root: string, spec: CopySpec): MadeCopy {
   const logRoot = join(root, 'n1');
   const directory = join(logRoot, SEGMENT);

@@ -23,7 +23,7 @@ export interface DamagedCluster {
 export const SEGMENT = 'orders-r0-s4';
 export const STARTS = [0n, 120n, 2n ** 53n - 3n, 2n ** 53n + 5n, 2n ** 63n - 7n];
 
-/** @param segment its name: several clusters may share the log roots, and each is made of its own random numbers. */
+/** @param segment its name: several clusters may share the log directories, and each is made of its own random numbers. */
 export function makeDamagedCluster(
   random: Random,
   directory: string,

@@ -15,7 +15,7 @@ import { restoreEntry } from '../../../src/operations/restore/restore.js';
 import type { GoldenCase } from '../clusters/golden.js';
 import { withoutProcesses } from '../disk/quiet-disk.js';
 
-/** A golden case as a copy in a log root of its own. */
+/** A golden case as a copy in a log directory of its own. */
 export interface CopyInRoot {
   readonly root: string;
   readonly logRoot: string;
@@ -32,7 +32,7 @@ export function goldenCopy(root: string, { directory: from, name }: GoldenCase):
   return { root, logRoot, directory };
 }
 
-/** Recovers the copy's last file, with a quarantine beside its log root. */
+/** Recovers the copy's last file, with a quarantine beside its log directory. */
 export function recoverCopy(
   disk: Disk,
   { root, directory }: CopyInRoot,

@@ -34,7 +34,7 @@ export class TestClock implements Clock {
 
 export const NODE = 'malachi@n1';
 
-/** A log root of `segments` fenced copies of two files of five records each. */
+/** A log directory of `segments` fenced copies of two files of five records each. */
 export function sealedRoot(root: string, segments: number): string[] {
   return Array.from({ length: segments }, (_, n) => {
     const directory = join(root, `events-r0-s${n}`);
@@ -44,7 +44,7 @@ export function sealedRoot(root: string, segments: number): string[] {
   }).flat();
 }
 
-/** A log root in a directory of its own, and a place for a state beside it. */
+/** A log directory in a directory of its own, and a place for a state beside it. */
 export function place(segments = 2): { root: string; state: string; files: string[] } {
   const root = join(tempDirectory(), 'data');
   mkdirSync(root);

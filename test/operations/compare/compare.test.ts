@@ -123,7 +123,7 @@ describe('copies with the same gap, and as many records as the seal', () => {
       gaps: [{ kind: 'missing', first: 5n, last: 9n }],
     });
     expect(answer.summary).toMatchObject({ gaps: 2, control: 'mismatch', passed: false });
-    expect(shown(answer)).toMatch(/events-r0-s0 +a +5\/10 +damaged +keep/);
+    expect(shown(answer)).toMatch(/events-r0-s0 +a +5\/10 +corrupt +back up/);
     expect(answer.unreached).toEqual([
       {
         segment: 'events-r0-s0',
@@ -143,7 +143,7 @@ describe('copies with the same gap, and as many records as the seal', () => {
     const answer = await compare(nodeDisk, roots(), snapshot, {}, inProcessRunner(nodeDisk));
     expect(answer.segments).toMatchObject([{ verdict: 'identical' }]);
     expect(answer.summary).toMatchObject({ gaps: 2, passed: false });
-    expect(shown(answer)).toContain('events-r0-s0: Offsets 5 to 9 are missing:');
+    expect(shown(answer)).toContain('events-r0-s0: Offsets 5 to 9 are missing between');
     expect(shown(answer)).toContain('In a, b.');
     expect(shown(answer)).toContain('2 gaps between files');
   });

@@ -37,7 +37,7 @@ function judged({ segments, ...rest }: Comparison) {
   };
 }
 
-test('random damage is judged from inventories as from log roots, alone and beside them', async () => {
+test('random damage is judged from inventories as from log directories, alone and beside them', async () => {
   let different = 0;
   for (let seed = 1; seed <= CLUSTERS; seed++) {
     const directory = tempDirectory();

@@ -15,7 +15,7 @@ import { tempDirectory } from '../../helpers/disk/temp.js';
 const CLUSTERS = Number(process.env['COMPARE_CLUSTERS'] ?? 60);
 const MENDED = ['whole', 'mended', 'unsettled'];
 
-test('with the pieces a host alone can mend what could be mended with all log roots at hand', async () => {
+test('with the pieces a host alone can mend what could be mended with all log directories at hand', async () => {
   let mended = 0;
   for (let seed = 1; seed <= CLUSTERS; seed++) {
     const directory = tempDirectory();

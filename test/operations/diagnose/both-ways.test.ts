@@ -57,7 +57,7 @@ function misstateSizes(path: string, bytes: number): void {
   );
 }
 
-/** Diagnoses a random cluster from its log roots, and from an inventory of all or all but one. */
+/** Diagnoses a random cluster from its log directories, and from an inventory of all or all but one. */
 async function diagnoseBothWays(seed: number): Promise<[Diagnosis, Diagnosis]> {
   const random = randomFrom(seed);
   const cluster = makeAilingCluster(random, tempDirectory());
@@ -88,7 +88,7 @@ async function diagnoseBothWays(seed: number): Promise<[Diagnosis, Diagnosis]> {
 }
 
 test(
-  'inventories give the verdicts, needs, losses and steps that log roots give, or say what is not known',
+  'inventories give the verdicts, needs, losses and steps that log directories give, or say what is not known',
   { timeout: 5000 + 1000 * CLUSTERS },
   async () => {
     let knownSegments = 0;
@@ -107,7 +107,7 @@ test(
   },
 );
 
-test('an inventory tells of a log root that may not be mounted, also where no record is due', async () => {
+test('an inventory tells of a log directory that may not be mounted, also where no record is due', async () => {
   const diagnoses = await diagnoseBothWays(2597);
   expect(diagnoses.map(({ steps }) => steps[0]?.kind)).toEqual(['volume', 'volume']);
 });

@@ -123,7 +123,7 @@ const STORIES: Story[] = [
 ];
 
 test.each(STORIES.map((story) => [story.join('; '), story] as const))(
-  'log roots and inventories lead to one end: %s',
+  'log directories and inventories lead to one end: %s',
   (_, story) => expectOneEnd(story),
 );
 

@@ -16,7 +16,7 @@ interface Diagnosis {
 
 const RULE = { rangeRecords: 4, rangeBytes: 1 << 20 };
 
-/** What is said of a whole copy of 12 records and a short one, by who has the log roots. */
+/** What is said of a whole copy of 12 records and a short one, by who has the log directories. */
 async function diagnoseShort(short: Buffer): Promise<string[][]> {
   const directory = tempDirectory();
   const whole = framesOf(0, 12);

@@ -84,7 +84,7 @@ describe('an error of the system', () => {
     },
   );
 
-  test('a log root that cannot be listed leaves those beside it answered', async () => {
+  test('a log directory that cannot be listed leaves those beside it answered', async () => {
     const disk: Disk = {
       ...nodeDisk,
       readDirectory: (path) => {

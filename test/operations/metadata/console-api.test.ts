@@ -78,7 +78,7 @@ test('a topic that changes under every reading is named', async () => {
   };
   const { topics, errors } = await fetchMetadata(requestOf(node));
   expect(topics).toEqual([]);
-  expect(errors[0]?.message).toMatch(/changed during every reading/);
+  expect(errors[0]?.message).toMatch(/changed during every read attempt/);
 });
 
 test('a console that has not seen the control plane lists nothing that can be believed', async () => {

@@ -78,7 +78,7 @@ describe.each<Release>(['new', 'old'])('a node of a release that is %s', (releas
       return false;
     };
     const asked = fetchMetadata(requestOf(node));
-    await expect(asked).rejects.toThrow(/name one node, not a balancer/);
+    await expect(asked).rejects.toThrow(/a single node, not a load balancer/);
     expect(node.count('POST /login')).toBe(4);
   });
 
@@ -89,7 +89,9 @@ describe.each<Release>(['new', 'old'])('a node of a release that is %s', (releas
     await expect(none).rejects.toMatchObject({ code: 'ELOGIN', exitCode: 2 });
     await expect(none).rejects.toThrow(/add --user NAME$/);
     const old = requestOf(node, { access: { kind: 'token', token: 'of-yesterday' } });
-    await expect(fetchMetadata(old)).rejects.toThrow(/token was refused: it holds for an hour/);
+    await expect(fetchMetadata(old)).rejects.toThrow(
+      /token was refused: a token is valid for one hour/,
+    );
     expect(node.count('POST /login')).toBe(0);
   });
 });
@@ -111,7 +113,7 @@ test('a user without the role is told which one is needed', async () => {
   node.role = 'produce';
   const asked = fetchMetadata(requestOf(node));
   await expect(asked).rejects.toThrow(
-    /\/metrics: the user needs the role viewer, and has produce$/,
+    /\/metrics: the user needs the role viewer, but has produce$/,
   );
 });
 

@@ -64,11 +64,11 @@ test.each([false, true])('dump counts them by the record in front (reverse: %s)'
 });
 
 test.each([
-  [[3], 'It is an old version of a record that the file holds', null],
-  [[3, 4], 'They are old versions of records that the file holds', null],
-  [[3, 5], '1 of them is an old version of a record', 'would lose 1 whole record:'],
-  [[3, 4, 5, 6], '2 of them are old versions of records', 'would lose 2 whole records:'],
-  [[5, 6], null, 'would lose 2 whole records:'],
+  [[3], 'It is an old version of a record stored earlier in the file', null],
+  [[3, 4], 'They are old versions of records stored earlier in the file', null],
+  [[3, 5], '1 of them is an old version of a record', 'would lose 1 intact record:'],
+  [[3, 4, 5, 6], '2 of them are old versions of records', 'would lose 2 intact records:'],
+  [[5, 6], null, 'would lose 2 intact records:'],
 ])(
   'inspect names old versions %j and counts only new ones as a loss',
   async (offsets, named, lost) => {
@@ -79,9 +79,7 @@ test.each([
     else expect(text).toContain(named);
     if (lost === null) {
       expect(text).not.toContain('WARNING');
-      expect(text).toContain(
-        'discards this tail; no record that the file does not hold is behind it.',
-      );
+      expect(text).toContain('discards this tail, which contains no new records.');
     } else expect(text).toContain(lost);
     expect(text.includes('malachi salvage')).toBe(lost !== null);
   },

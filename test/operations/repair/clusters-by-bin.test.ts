@@ -18,7 +18,7 @@ import { tempDirectory } from '../../helpers/disk/temp.js';
 
 const CLUSTERS = Number(process.env['REPAIR_CLUSTERS'] ?? 60);
 const FIRST = Number(process.env['REPAIR_FIRST'] ?? 1);
-/** So many share their log roots, and one run of the command. */
+/** So many share their log directories, and one run of the command. */
 const BATCH = 500;
 
 interface Copy {

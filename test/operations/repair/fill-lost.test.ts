@@ -68,7 +68,7 @@ describe.each(['active', 'sealed'])('of a segment that is %s', (state) => {
     ]) {
       const { status, stdout } = malachi(words, { cwd: place });
       expect(stdout.replace(/\s+/g, ' ')).toMatch(
-        /filled with 3 empty records: offsets 3 to 4 of \S+ and offset 11 of/,
+        /replaced with 3 placeholders: offsets 3 to 4 of \S+ and offset 11 of/,
       );
       expect(status).toBe(0);
     }

@@ -39,7 +39,7 @@ function repairIn(place: string, ...options: string[]) {
   return { status, answer: parseAnswer<Answer>(stdout) };
 }
 
-/** A log root's files, each with its size and digest. */
+/** A log directory's files, each with its size and digest. */
 function stateOf(root: string): string[] {
   const names = readdirSync(root, { recursive: true, encoding: 'utf8' }).sort();
   return names.flatMap((name) => {

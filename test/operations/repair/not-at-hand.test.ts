@@ -34,8 +34,8 @@ describe('a copy that is not at hand', () => {
     ]);
     const { stdout } = malachi(['repair', ...nodes, '--metadata', join(place, 'topics.json')]);
     const text = stdout.replace(/\s+/g, ' ');
-    expect(text).toContain('Not at hand: the copies of 1 active segment on malachi@n3.');
-    expect(text).toContain('--node malachi@n3=LOG_ROOT');
+    expect(text).toContain('Not available: the copies of 1 active segment on malachi@n3.');
+    expect(text).toContain('--node malachi@n3=LOG_DIR');
     expect(text).toContain('--without malachi@n3.');
   });
 

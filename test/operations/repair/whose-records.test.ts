@@ -94,7 +94,7 @@ describe('records at other places than their offsets', () => {
     const cluster = clusterOf([{}, { damage: () => frames(20, 60) }]);
     const judged = judgeCluster(cluster, null);
     expect(judged.missing).toEqual([]);
-    expect(judged.copies[1]?.judgement?.reason).toContain('mending cuts off 40 records');
+    expect(judged.copies[1]?.judgement?.reason).toContain('the repair removes 40 records');
     expect(mended(cluster, judged)).toEqual([truth, Buffer.alloc(0)]);
   });
 });
@@ -170,9 +170,9 @@ describe('a copy that cannot be read', () => {
     const remaking = { healBits: true, splice: true };
     const judged = judgeCluster(cluster, seal, null, disk, remaking);
     expect(outcomes(judged)).toEqual(['incomplete', 'EACCES', 'incomplete']);
-    expect(judged.copies[0]?.judgement?.reason).toContain('cannot be read');
+    expect(judged.copies[0]?.judgement?.reason).toContain('an unreadable copy');
     expect(judged.healed).toEqual([]);
-    // Nor is its place known where nothing of its log root can be read.
+    // Nor is its place known where nothing of its log directory can be read.
     const nothing = new FaultyDisk().inject({ kind: 'fail', code: 'EACCES' }, ({ path }) =>
       path.startsWith(cluster.roots.get('malachi@n2') ?? ''),
     );

@@ -25,10 +25,10 @@ function settledCopy(): { root: string; entry: string } {
 const applied = { apply: true, assumeUnused: false };
 
 test.each<[string, (manifest: Record<string, unknown>) => void, string]>([
-  ['a log root elsewhere', (made) => (made['log_root'] = '/tmp'), '/log_root'],
+  ['a log directory elsewhere', (made) => (made['log_root'] = '/tmp'), '/log_root'],
   ['another segment', (made) => (made['segment'] = 'events-r0-s2'), '/directory'],
   [
-    'a way out of the log root',
+    'a way out of the log directory',
     (made) => (made['directory'] = `${String(made['log_root'])}/../n1/events-r0-s1`),
     '/directory',
   ],

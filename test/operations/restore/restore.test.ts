@@ -212,11 +212,11 @@ describe('restore', () => {
     runNode(directory, {});
     const noted = readTree(root);
     const dry = await restoreEntries(nodeDisk, [entry], { ...applied, apply: false });
-    expect(dry.errors[0]?.message).toContain('the restore that was cut short would be given up');
+    expect(dry.errors[0]?.message).toContain('the interrupted restore would be abandoned');
     expect(readTree(root)).toEqual(noted);
     const { errors } = await restoreEntries(nodeDisk, [entry], applied);
     expect(errors).toMatchObject([{ code: 'EOUTDATED', exitCode: 4 }]);
-    expect(errors[0]?.message).toContain('the restore that was cut short is given up');
+    expect(errors[0]?.message).toContain('the interrupted restore was abandoned');
     expect(existsSync(note)).toBe(false);
     const again = settle(nodeDisk, { ...copy, root, directory, plannedBytes: null });
     expect(again).toMatchObject({ outcome: 'trimmed', droppedRecords: 2, error: null });

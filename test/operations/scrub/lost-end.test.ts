@@ -69,7 +69,7 @@ describe('a sealed file that lost its end at a record, seen for the first time',
     seal(dirname(path), 5);
     const { findings } = await scrubbed(root, state);
     expect(findings).toMatchObject([{ path, kind: 'gaps', position: 3 * FRAME, offset: 8n }]);
-    expect(findings[0]?.detail).toContain(`${2 * FRAME} zeros stand at its end`);
+    expect(findings[0]?.detail).toContain(`${2 * FRAME} zero bytes; sealing removes padding`);
     writeLog(join(root, 'events-r0-s1'), 8, framesOf(8, 9));
     expect((await scrubbed(root, state)).findings).toEqual([]);
   });

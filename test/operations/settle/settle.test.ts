@@ -39,7 +39,7 @@ function run(disk: Disk, asked: SettleRequest, listener = silent) {
 }
 
 describe('a run over several nodes', () => {
-  test('leaves a log root alone that cannot be written to, and settles the others', async () => {
+  test('leaves a log directory alone that cannot be written to, and settles the others', async () => {
     const cluster = tempCopy(clusterRoot);
     const before = readTree(join(cluster, 'n1'));
     const disk = new FaultyDisk().inject(
@@ -82,7 +82,7 @@ describe('a run over several nodes', () => {
     expect(readTree(cluster)).toEqual(settled);
   });
 
-  test('refuses a log root in a format that is not known, and settles the others', async () => {
+  test('refuses a log directory in a format that is not known, and settles the others', async () => {
     const cluster = tempCopy(clusterRoot);
     writeFileSync(join(cluster, 'n1/malachi.format'), 'format=3\nrequires=9.0.0\n');
     const asked = request(cluster);

@@ -48,7 +48,7 @@ describe('every finding has a next step', () => {
     ['out of sequence', 'offsets-jump'],
   ])('%s: a good copy', async (_, name) => {
     const text = await shown(rootsOf([name]));
-    expect(text).toContain('\n  Repair: from a good copy, as told below.\n');
+    expect(text).toContain('\n  Repair: use an intact copy, as described below.\n');
     expect(text.match(REPAIR)).toHaveLength(1);
     expect(text).not.toContain('--out');
   });

@@ -67,19 +67,19 @@ test('the next cursor is one word of a shell, whatever the node is called', () =
     nextAfter,
   };
   expect(renderPlan(plan, { call, style })).toContain(
-    "This batch holds 1, and leaves 1. The next one:\n  malachi plan-overrun --node 'o'\\''neil@n1=/x' --after 'events-r0-s1/o'\\''neil@n1'\n" +
+    "This batch covers 1 of 2 copies. Next batch:\n  malachi plan-overrun --node 'o'\\''neil@n1=/x' --after 'events-r0-s1/o'\\''neil@n1'\n" +
       "To settle them, first as a dry run:\n  malachi settle --node 'o'\\''neil@n1=/x'\n",
   );
 });
 
 test('nothing to say is one line; what could not be measured is in it', () => {
   expect(renderPlan({ ...nothing, measured: 3 }, { call, style })).toBe(
-    '3 copies held against a seal.\nOnly sizes were looked at: a copy of the recorded size can be damaged. To read\n' +
+    '3 copies compared with the sealed size.\nOnly sizes were checked: a copy of the correct size can still be corrupt. To\nverify ' +
       'the records:\n  malachi inspect /x --only-findings\n',
   );
   const problem = { path: '/x', code: 'EACCES', message: 'no', exitCode: 3 } as const;
   expect(renderPlan({ ...nothing, errors: [problem] }, { call, style })).toBe(
-    '0 copies held against a seal; 1 path could not be measured.\n',
+    '0 copies compared with the sealed size; 1 path could not be measured.\n',
   );
 });
 
@@ -104,5 +104,5 @@ test('of very many rows the first are shown, and the number of the others', () =
   const text = renderPlan({ ...nothing, skipped }, { call, style });
   expect(text).toContain('a-r0-s999 ');
   expect(text).not.toContain('a-r0-s1000 ');
-  expect(text).toContain('… and 199,001 more, all of them in --json\n');
+  expect(text).toContain('… and 199,001 more: see --json\n');
 });

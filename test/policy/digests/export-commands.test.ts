@@ -21,7 +21,7 @@ const forN2: SegmentExport = {
 const run = '20261217T185317.346Z';
 const FILE = '/srv/malachi-pieces/bills-r0-s1.30-49.malachi@n1.20261217T185317.346Z.log';
 
-test('what two nodes lack is got out once, beside the log root', () => {
+test('what two nodes lack is got out once, beside the log directory', () => {
   expect(salvageCommands({ pieces: [forN2, { ...forN2, for: 'malachi@n3' }], run })).toEqual([
     [
       'malachi',

@@ -22,7 +22,7 @@ interface Proof {
   readonly damage: (cluster: SmallCluster) => void;
   /** What the other copies are then; default: good. */
   readonly others?: CopyState;
-  /** Default: the three log roots. */
+  /** Default: the three log directories. */
   readonly inputs?: (cluster: SmallCluster) => string[];
 }
 
