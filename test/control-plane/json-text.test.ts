@@ -54,7 +54,7 @@ test.each([
   ['\n<html>', "found '<html>' on line 2: this is a web page or XML"],
   [
     'HTTP/1.1 200 OK\n\n{}',
-    "found 'HTTP/1.1 200 OK' on line 1: these are the headers of an answer, leave them out (curl without -i)",
+    "found 'HTTP/1.1 200 OK' on line 1: remove the HTTP response headers (run curl without -i)",
   ],
 ])('of a text that is no JSON one line says where, and what to write: %j', (text, fault) => {
   const message = `x.json: expected JSON, ${fault}`;

@@ -123,7 +123,7 @@ test.each<[string, Record<string, unknown>[], string]>([
   [
     'active below sealed',
     [activeJson(0), sealedJson(1, { start_offset: 9 })],
-    '/1/start_offset: expected an offset below 0, from where events-r0-s0 is active, found 9',
+    '/1/start_offset: expected an offset below 0, where the active segment events-r0-s0 starts, found 9',
   ],
   [
     'active inside sealed',

@@ -77,7 +77,7 @@ test('nothing listens, or something that speaks no HTTP', async () => {
   const closed = network.send({ ...plain, url: `http://127.0.0.1:${held.localPort}/ready` });
   await expect(closed).rejects.toMatchObject({
     code: 'ECONNREFUSED',
-    message: expect.stringContaining('nothing listens there') as string,
+    message: expect.stringContaining('connection refused') as string,
   });
   const other = createServer((socket) => socket.end('220 mail.example ESMTP\r\n'));
   onTestFinished(() => void other.close());

@@ -43,13 +43,15 @@ export class NeedsTable {
 
   end(): string {
     const legend = NEEDS.filter((need) => this.#needs.has(need)).flatMap((need) => {
-      const { atSeal } = NEED_TEXT[need];
-      return atSeal === undefined ? [] : listEntry('', `${need}: ${atSeal}`, this.#style, 2);
+      const { atSeal, label } = NEED_TEXT[need];
+      return atSeal === undefined ? [] : listEntry('', `${label}: ${atSeal}`, this.#style, 2);
     });
     return this.#table.end(`${legend.join('')}\n`);
   }
 }
 
 function needText(need: Need, { good, goodAfterSettle }: SegmentStanding): string {
-  return need === 'repair' ? `repair from ${itemAt([...good, ...goodAfterSettle], 0)}` : need;
+  return need === 'repair'
+    ? `repair from ${itemAt([...good, ...goodAfterSettle], 0)}`
+    : NEED_TEXT[need].label;
 }

@@ -36,6 +36,7 @@ export const toolkit: ExplanationGroup = {
     },
     {
       term: 'intent marker',
+      jsonTerm: 'work that was cut short',
       aliases: [
         'interrupted',
         'cut short',

@@ -16,7 +16,6 @@ export interface MeasuredAgainstSeal extends CopyKey {
  * Why a copy was not compared with its seal:
  *
  * - `active`: the segment has no sealed length yet
- * - `uncertain`: the seal may not be committed
  * - `under_replicated`: the replica set is smaller than the replication factor
  * - `replica_not_supplied`: the node was not supplied
  * - `unreadable`: the copy may exist but could not be measured
@@ -25,7 +24,7 @@ export interface MeasuredAgainstSeal extends CopyKey {
  * Unless `partial` is set, an unsupplied or unreadable replica also defers the other replicas.
  */
 export type ProbeSkipReason =
-  'active' | 'uncertain' | 'under_replicated' | 'replica_not_supplied' | 'unreadable' | 'failed';
+  'active' | 'under_replicated' | 'replica_not_supplied' | 'unreadable' | 'failed';
 
 export interface ProbeSkip {
   readonly segment: ListedSegment;
@@ -58,7 +57,8 @@ export interface ProbeOptions {
 
 /**
  * Compares each copy's size with the sealed size. Like the Malachi server's healing pass, it covers
- * only sealed, fully replicated segments whose replicas are all live (here: supplied).
+ * only sealed, fully replicated segments whose replicas are all live (here: supplied). A seal that
+ * may not be committed is ignored.
  */
 export function probeIntegrity(
   snapshot: Snapshot,
@@ -69,7 +69,7 @@ export function probeIntegrity(
   const probe = new Probe(nodes, options);
   for (const segment of snapshot.segments) {
     if (segment.state === 'active') probe.skip(segment, null, 'active');
-    else if (segment.uncertain) probe.skip(segment, null, 'uncertain');
+    else if (segment.uncertain) continue;
     else if (replicationFactor !== null && segment.replicaSet.length < replicationFactor)
       probe.skip(segment, null, 'under_replicated');
     else probe.measure(segment);

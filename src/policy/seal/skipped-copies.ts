@@ -10,7 +10,8 @@ import type { ProbeSkip, ProbeSkipReason } from './integrity-probe.js';
  * - `not_in_metadata`: the metadata does not list the segment
  * - `not_a_replica`: the node is not in the segment's replica set
  */
-export type SkipReason = ProbeSkipReason | 'foreign_id' | 'not_in_metadata' | 'not_a_replica';
+export type SkipReason =
+  ProbeSkipReason | 'foreign_id' | 'not_in_metadata' | 'not_a_replica' | 'uncertain';
 
 export interface SkippedCopy {
   readonly segment: string;
@@ -36,6 +37,10 @@ export function listSkipped(
     replica,
     reason,
   }));
+  for (const segment of snapshot.segments) {
+    if (segment.state !== 'active' && segment.uncertain)
+      skips.push({ name: segment.name, id: segment, replica: null, reason: 'uncertain' });
+  }
   for (const { label } of snapshot.foreign) {
     skips.push({ name: label, id: null, replica: null, reason: 'foreign_id' });
   }

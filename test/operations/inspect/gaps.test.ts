@@ -37,7 +37,7 @@ test('files 0 (5 records) and 10 (5 records) are a finding, as JSON and in words
   const text = malachi(['inspect', logRoot]);
   expect(text.status).toBe(1);
   expect(text.stdout.replaceAll(/\n */g, ' ')).toContain(
-    `Offsets 5 to 9 are missing between ${name(0)} or ${name(10)}.`,
+    `Offsets 5 to 9 are missing between ${name(0)} and ${name(10)}.`,
   );
   expect(text.stdout).toContain('2 files, 10 records: 2 clean; 1 gap between files.');
 });

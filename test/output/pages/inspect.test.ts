@@ -29,7 +29,7 @@ function rootsOf(...cases: string[][]): string[] {
   });
 }
 
-const REPAIR = /Repair: stop the nodes, and mend the copies from what is whole in any of/g;
+const REPAIR = /Repair: stop the nodes, then rebuild the corrupt copies from intact records/g;
 
 describe('every finding has a next step', () => {
   test('records behind the damage: a good copy, or a salvage to a file of the same name', async () => {

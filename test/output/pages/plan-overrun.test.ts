@@ -38,13 +38,13 @@ test('the golden cluster fits 80 columns, offsets above 2^53 and all', () => {
   const lines = renderPlan({ ...plan, errors: [] }, { call, style }).split('\n');
   const prose = lines.filter((line) => !line.startsWith('  malachi '));
   expect(Math.max(...prose.map((line) => line.length))).toBeLessThanOrEqual(80);
-  expect(lines).toContain('Unsettled: 68 copies above the recorded size');
+  expect(lines).toContain('Overrun: 68 copies above the sealed size');
   expect(lines.find((line) => line.startsWith('events-r0-s0/malachi@n2'))).toMatch(
     / 9007199254740995 +9007199254741003 +300$/,
   );
   expect(lines.find((line) => line.startsWith('Z-r0-s6 '))).toMatch(/ active$/);
   expect(lines).toContain('Z-r1-s6/malachi@n1');
-  expect(lines.join(' ')).toMatch(/from a healthy one.*before a node is started/);
+  expect(lines.join(' ')).toMatch(/from an intact copy.*before starting any node/);
 });
 
 test('the next cursor is one word of a shell, whatever the node is called', () => {

@@ -76,14 +76,16 @@ describe('what settle tells a person', () => {
       unknown: ['n9'],
     };
     const text = renderSettling(answerWith([], { unreached: [lost, bySize] }), { call, style });
-    expect(text.split('\n').slice(0, 7)).toEqual([
-      'NO COPY REACHES THE SEAL of events-r0-s3: the best one, on malachi@n1, has 7 of',
-      '8 records.',
-      'NO COPY REACHES THE SEAL of a-r0-s0: the best one, on malachi@n1, has at most 70',
-      'of 80 bytes (not looked at: n9).',
-      'No copy alone can fill the others, so no backfill helps. Keep every copy, and do',
-      'not start the nodes: they may discard what is left. malachi diagnose tells',
-      'whether all copies together hold every record.',
+    expect(text.split('\n').slice(0, 9)).toEqual([
+      'Dry run: nothing was changed.',
+      '',
+      'NO COMPLETE COPY of events-r0-s3: the best copy, on malachi@n1, has 7 of 8',
+      'records.',
+      'NO COMPLETE COPY of a-r0-s0: the best copy, on malachi@n1, has at most 70 of 80',
+      'bytes (not checked: n9).',
+      'Backfill needs a complete copy, so it cannot fix this. Back up every copy. Do',
+      'not start the nodes: they may discard the remaining records. Run malachi',
+      'diagnose to see whether the copies together contain every record.',
     ]);
   });
 
@@ -92,13 +94,15 @@ describe('what settle tells a person', () => {
     const row = text.split('\n').find((line) => line.startsWith('events-r0-s1'));
     expect(row?.split(/ {2,}/)).toEqual([
       'events-r0-s1/malachi@n3',
-      'trimmed',
+      'would truncate',
       '4',
       '1',
       '1,041',
-      '3@123',
-      '6',
     ]);
+    expect(text).toContain(
+      'Would truncate 00000000000000000003.log at byte 123 and remove the later files\n' +
+        '  through 00000000000000000006.log',
+    );
     const pasted = '  malachi settle';
     for (const line of text.split('\n')) {
       if (!line.startsWith(pasted)) expect(line.length).toBeLessThanOrEqual(80);
@@ -107,13 +111,14 @@ describe('what settle tells a person', () => {
 
   test('a dry run ends with the command that does it; one that would do nothing does not', () => {
     expect(renderSettling(answerWith([trimmed]), { call, style })).toContain(
-      "To do it:\n  malachi settle --metadata 'my topics.json' --node malachi@n1=/mnt/n1 --apply\n",
+      "To apply:\n  malachi settle --metadata 'my topics.json' --node malachi@n1=/mnt/n1 --apply\n",
     );
     const idle = answerWith([{ ...trimmed, changedFiles: 0 }]);
-    expect(renderSettling(idle, { call, style })).not.toContain('To do it');
+    expect(renderSettling(idle, { call, style })).not.toContain('To apply');
     expect(renderSettling(answerWith([]), { call, style })).toBe(
-      'Nothing to settle.\nOf the copies only the sizes were looked at: one of the recorded size can be\n' +
-        "damaged. To read the records:\n  malachi compare --metadata 'my topics.json' --node malachi@n1=/mnt/n1\n",
+      'Dry run: nothing was changed.\n\nNothing to settle.\n' +
+        'Only sizes were checked: a copy of the correct size can still be corrupt. To\n' +
+        "verify the records:\n  malachi compare --metadata 'my topics.json' --node malachi@n1=/mnt/n1\n",
     );
   });
 
@@ -128,20 +133,20 @@ describe('what settle tells a person', () => {
     const appliedCall = { ...call, options };
     const text = renderSettling(applied, { call: appliedCall, style });
     const wanted = [
-      '1 copy: 1 trimmed; 7 copies are left for a later batch.',
+      '1 copy: 1 truncated; 7 copies are left for a later batch.',
       '2 segments wait for a replica whose node is not given: give it, or add',
       '--partial.',
-      'Of the other copies only the sizes were looked at: one of the recorded size can',
-      'be damaged. To read the records:',
+      'Only sizes were checked for the other copies: a copy of the correct size can',
+      'still be corrupt. To verify the records:',
       "  malachi compare --metadata 'my topics.json' --node malachi@n1=/mnt/n1",
-      'What was cut is kept in /q. To undo it:',
+      'The truncated data is backed up in /q. To undo:',
       `  malachi restore ${quarantine}`,
-      'To check it:',
+      'To verify:',
       "  malachi plan-overrun --metadata 'my topics.json' --node malachi@n1=/mnt/n1",
       'The next batch:',
       "  malachi settle --metadata 'my topics.json' --node malachi@n1=/mnt/n1 --apply --after events-r0-s1/malachi@n3",
     ];
-    expect(text.trimEnd().endsWith(wanted.join('\n'))).toBe(true);
+    expect(text.trimEnd().split('\n').slice(-wanted.length)).toEqual(wanted);
   });
 
   test('a saved plan is followed by another plan, not by itself', () => {
@@ -150,7 +155,7 @@ describe('what settle tells a person', () => {
     const followed = { name: 'settle', options };
     const text = renderSettling(applied, { call: followed, style });
     expect(text).toContain(
-      'To check it:\n  malachi settle --plan plan.json\n' +
+      'To verify:\n  malachi settle --plan plan.json\n' +
         'For the next batch, plan again with --after events-r0-s1/malachi@n3.\n',
     );
   });
@@ -159,7 +164,7 @@ describe('what settle tells a person', () => {
     const results = [1, 2, 3, 4].map((n) => ({ ...trimmed, quarantine: `/q/entry-${n}` }));
     const many = renderSettling(answerWith(results, { applied: true }), { call, style });
     expect(many).toContain(
-      'kept in /q, in 4 entries. To undo it, and whatever else is kept\nthere:\n  malachi restore /q\n',
+      'backed up in /q, in 4 entries. To restore every backup\nthere, including those from other runs:\n  malachi restore /q\n',
     );
     const few = renderSettling(answerWith(results.slice(1), { applied: true }), { call, style });
     expect(few).toContain('\n  malachi restore /q/entry-2 /q/entry-3 /q/entry-4\n');
@@ -178,14 +183,16 @@ describe('what settle tells a person', () => {
       { call, style },
     );
     expect(text.split('\n')).toEqual([
+      'Dry run: nothing was changed.',
+      '',
       'Nothing to settle.',
-      'Found 1,200 short copies and 1 orphaned fence, which settling does not help.',
-      'What they need:',
+      'Found 1,200 short copies and 1 orphaned fence, which settle cannot fix. For',
+      'details:',
       "  malachi plan-overrun --metadata 'my topics.json' --node malachi@n1=/mnt/n1",
-      '5 copies of the plan are on nodes that are not given: 4 on malachi@n1 and 1 on',
+      '5 planned copies are on nodes that were not given: 4 on malachi@n1 and 1 on',
       'malachi@n3. Settle them on their hosts.',
-      'Of the copies only the sizes were looked at: one of the recorded size can be',
-      'damaged. To read the records:',
+      'Only sizes were checked: a copy of the correct size can still be corrupt. To',
+      'verify the records:',
       "  malachi compare --metadata 'my topics.json' --node malachi@n1=/mnt/n1",
       '',
     ]);
@@ -194,13 +201,13 @@ describe('what settle tells a person', () => {
   test('a dry run says what would be, and that without a quarantine it is gone for good', () => {
     const dry = renderSettling(answerWith([trimmed]), { call, style, quarantineDisabled: true });
     expect(dry).toContain(
-      'Dry run, nothing was changed: 1 copy: 1 would be trimmed. Nothing is kept: the\ncut is gone for good.\n',
+      '1 copy: 1 would be truncated.\nDATA LOSS: quarantine is disabled, so the truncated data cannot be restored.\n',
     );
     const asking = renderSettling(answerWith([trimmed]), { call, style, willPrompt: true });
-    expect(asking).not.toContain('To do it');
-    expect(asking).toContain('1 copy: 1 would be trimmed.\n');
+    expect(asking).not.toContain('To apply');
+    expect(asking).toContain('1 copy: 1 would be truncated.\n');
     expect(asking).not.toContain('Dry run');
-    expect(asking).not.toContain('gone for good');
+    expect(asking).not.toContain('DATA LOSS');
   });
 
   test('names the copies that are not settled, and why, with nothing raw from outside', () => {
@@ -213,7 +220,7 @@ describe('what settle tells a person', () => {
         style,
       },
     );
-    expect(text).toContain('damaged events-r0-s1/malachi@\\u001b[2Jn\n  x.log is rot below');
+    expect(text).toContain('events-r0-s1/malachi@\\u001b[2Jn\n  corrupt: x.log is rot below');
     expect(text).not.toContain('\u001b');
   });
 });
@@ -234,14 +241,16 @@ test('restore says of each file what becomes of it', () => {
   expect(
     renderRestoration(dry, { call: { name: 'restore', operands: ['/q/e'] }, style }).split('\n'),
   ).toEqual([
-    '/q/e',
-    'of /mnt/n1/events-r0-s1',
-    'FILE                      CHANGE    BYTES THEN',
-    'SEALED                    removed',
-    '00000000000000000003.log  extended       1,164',
+    'Dry run: nothing was changed.',
     '',
-    'Dry run, nothing was changed: 1 copy, 41 bytes of log would come back.',
-    'To do it:',
+    '/q/e',
+    'backup of /mnt/n1/events-r0-s1',
+    'FILE                      CHANGE        BYTES AFTER',
+    'SEALED                    would remove',
+    '00000000000000000003.log  would extend        1,164',
+    '',
+    'Would restore 1 copy, 41 bytes of log data.',
+    'To apply:',
     '  malachi restore /q/e --apply',
     '',
   ]);
@@ -252,6 +261,6 @@ test('restore says of each file what becomes of it', () => {
     errors: [],
   };
   expect(renderRestoration(done, { call: { name: 'restore' }, style })).toContain(
-    'Restored 1 copy, 41 bytes of log.',
+    'Restored 1 copy, 41 bytes of log data.',
   );
 });

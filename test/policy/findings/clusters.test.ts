@@ -101,21 +101,24 @@ const OF_SEGMENTS: Record<
 > = {
   atRisk: {
     ...holding(['n1'], 1, recordsOf(10, 18)),
-    words: 'At risk until the copies are level: offsets 18 to 19',
+    words: 'At risk until the copies are in sync: offsets 18 to 19',
   },
   unowned: {
     segment: 0,
     damage: (cluster) => cluster.record({ length: 8, byte_size: 8 * RECORD_BYTES }),
-    words: 'In no segment of the metadata: offsets 8 to 9',
+    words: 'The metadata assigns offsets 8 to 9',
   },
-  lost: { ...holding(NODES, 0, rotten(0, 10, 4)), words: 'Lost of t-r0-s0: offset 4' },
+  lost: { ...holding(NODES, 0, rotten(0, 10, 4)), words: 't-r0-s0: offset 4 is not intact' },
   unsure: {
     ...holding(NODES, 0, rotten(0, 10, 4, 6)),
     inputs: inventories,
     beside: 'lost',
-    words: 'Perhaps lost of t-r0-s0: offset 5',
+    words: 't-r0-s0: offset 5 may be lost',
   },
-  damageCutOff: { ...holding(NODES, 1, rotten(10, 20, 9)), words: 'cuts off 56 bytes of damage' },
+  damageCutOff: {
+    ...holding(NODES, 1, rotten(10, 20, 9)),
+    words: 'truncates 56 bytes of corrupt data',
+  },
   conflict: { ...holding(['n1'], 0, recordsOf(0, 10, 'new')), words: 'different' },
   reusedName: {
     segment: 0,
