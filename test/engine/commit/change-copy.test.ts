@@ -18,8 +18,8 @@ import { tempDirectory } from '../../helpers/disk/temp.js';
 import { MEND_SCENARIOS, makeBroken, planNow } from '../../helpers/operations/mending.js';
 import { SCENARIOS } from '../../helpers/operations/settling.js';
 
-/** A disk on which something else happens once what goes from the copy is durable in the quarantine. */
-function onceKept({ root }: MadeCopy, meanwhile: () => void): Disk {
+/** A disk that calls `meanwhile` once the removed data is durable in the quarantine. */
+function afterQuarantineSync({ root }: MadeCopy, meanwhile: () => void): Disk {
   const syncDirectory = (path: string): void => {
     nodeDisk.syncDirectory(path);
     if (path === join(root, 'quarantine')) meanwhile();
@@ -71,20 +71,20 @@ function lastLog({ directory }: MadeCopy): string {
   return join(directory, name ?? '');
 }
 
-/** The bytes of the copy, by name. */
+/** The contents of the copy's files, by file name. */
 function filesOf({ directory }: MadeCopy): Record<string, string> {
   return Object.fromEntries(
     readdirSync(directory).map((name) => [name, readFileSync(join(directory, name), 'base64')]),
   );
 }
 
-describe.each(Object.keys(WRITERS))('%s, while a node starts and what goes is kept', (name) => {
+describe.each(Object.keys(WRITERS))('%s when a node starts during the backup', (name) => {
   const { prepare, run } = WRITERS[name] ?? { prepare: () => null as never, run: () => undefined };
 
-  test('leaves a copy that was appended to', () => {
+  test('does not change a copy that was appended to', () => {
     const copy = prepare();
     let then = {};
-    const disk = onceKept(copy, () => {
+    const disk = afterQuarantineSync(copy, () => {
       appendFileSync(lastLog(copy), frameOf(9));
       then = filesOf(copy);
     });
@@ -95,20 +95,20 @@ describe.each(Object.keys(WRITERS))('%s, while a node starts and what goes is ke
     expect(readdirSync(quarantineOf(copy))).toEqual([]);
   });
 
-  test('leaves a copy beside one that the node has opened', () => {
+  test('does not change a copy if the node has opened a neighbouring copy', () => {
     const copy = prepare();
     const before = filesOf(copy);
     const other = join(copy.logRoot, 'orders-r0-s0');
     mkdirSync(other);
     writeFileSync(join(other, '00000000000000000000.log'), frameOf(0));
-    const disk = onceKept(copy, () => holdOpen(join(other, '00000000000000000000.log')));
+    const disk = afterQuarantineSync(copy, () => holdOpen(join(other, '00000000000000000000.log')));
     expect(() => run(disk, copy)).toThrow(expect.objectContaining({ code: 'EINUSE' }));
     expect(filesOf(copy)).toEqual(before);
     expect(readdirSync(quarantineOf(copy))).toEqual([]);
   });
 });
 
-/** Starts a process that has the file open for writing when this returns, and until the test ends. */
+/** Starts a process that holds the file open for writing until the test ends. */
 function holdOpen(path: string): void {
   const script = 'exec 3<>"$1"; sleep 600 >/dev/null 2>&1 & echo $!';
   const { stdout } = spawnSync('sh', ['-c', script, 'sh', path], { encoding: 'utf8' });

@@ -23,8 +23,8 @@ import { sameAgain } from '../../helpers/disk/same-again.js';
 import { tempDirectory } from '../../helpers/disk/temp.js';
 
 /*
- * The toolkit is killed at any step of changing a copy; then the node is started, appends records and is stopped; then
- * the toolkit goes on. No record that the node left may be gone then.
+ * Kills a change at every step, lets the node append records, then resumes the change. Every record
+ * that the node left must survive.
  */
 
 interface Work<T extends CopyInRoot> {
@@ -32,7 +32,7 @@ interface Work<T extends CopyInRoot> {
   readonly run: (disk: Disk, copy: T) => unknown;
 }
 
-/** Puts back what can be put back, the latest entry first. */
+/** Restores every restorable entry, newest first. */
 function undoAll(disk: Disk, { root }: CopyInRoot): void {
   const quarantine = join(root, 'quarantine');
   const entries = existsSync(quarantine) ? readdirSync(quarantine) : [];
@@ -46,8 +46,8 @@ function undoAll(disk: Disk, { root }: CopyInRoot): void {
   }
 }
 
-/** @param start what comes after the crash and the node: the same again. */
-function loseNothing<T extends CopyInRoot>({ prepare, run }: Work<T>): void {
+/** Checks that no record is lost when the work is rerun after a crash and a node restart. */
+function expectNoRecordLost<T extends CopyInRoot>({ prepare, run }: Work<T>): void {
   let appended = 0;
   forEachCrash<T>({
     prepare,
@@ -83,9 +83,9 @@ describe('recover', () => {
     ['torn-prealloc-payload', 8192],
     ['rot-length-up', 0],
     ['rot-length-up', 4096],
-  ])('%s with preallocation of %i', (name, preallocBytes) => {
+  ])('loses no records in %s with preallocation of %i', (name, preallocBytes) => {
     const options = { preallocBytes, discardRecoverable: true };
-    loseNothing({
+    expectNoRecordLost({
       prepare: golden(name),
       run: (disk, copy) => recoverCopy(disk, copy, options),
     });
@@ -100,27 +100,27 @@ const scenario = (name: string) => (): MadeCopy => {
 describe.each(['trimmed over three files', 'fenced, with a blank and a torn tail', 'short'])(
   'a copy that is %s',
   (name) => {
-    test('settle', () => {
-      loseNothing({ prepare: scenario(name), run: settle });
+    test('loses no records during settle', () => {
+      expectNoRecordLost({ prepare: scenario(name), run: settle });
     });
 
-    test('restore', () => {
+    test('loses no records during restore', () => {
       const prepare = sameAgain(() => {
         const copy = scenario(name)();
         expect(settle(nodeDisk, copy).error).toBeNull();
         return copy;
       });
-      loseNothing({ prepare, run: undoAll });
+      expectNoRecordLost({ prepare, run: undoAll });
     });
   },
 );
 
-test('reindex', () => {
+test('loses no records during reindex', () => {
   const spoilIndex = ({ directory }: CopyInRoot): void => {
     const log = readdirSync(directory).find((name) => name.endsWith('.log')) ?? '';
     writeFileSync(join(directory, log.replace('.log', '.idx')), 'no index at all!');
   };
-  loseNothing({
+  expectNoRecordLost({
     prepare: golden('five-records', spoilIndex),
     run: (disk, copy) => reindexCopy(disk, copy, null),
   });

@@ -54,7 +54,7 @@ test.each<[string, (disk: Disk) => Promise<unknown>]>([
   expect([copies.length, new Set(copies).size]).toEqual([8, 8]);
 });
 
-test('a file that comes while the job of its copy waits is read too', () => {
+test('reads a file that is created while the job for its copy is queued', () => {
   const path = join(tempDirectory(), 'events-r0-s0');
   writeLog(path, 0, framesOf(0, 2));
   utimesSync(path, 1, 1);

@@ -5,7 +5,7 @@ import { nodeDisk } from '../../../src/disk/node-disk.js';
 import { checkFormat } from '../../../src/engine/copies/log-root.js';
 import { tempDirectory } from '../../helpers/disk/temp.js';
 
-test('a format marker that is a link to nothing is no missing one: what it says is not known', () => {
+test('treats a dangling format marker symlink as unreadable, not missing', () => {
   const root = tempDirectory();
   expect(() => {
     checkFormat(nodeDisk, root);

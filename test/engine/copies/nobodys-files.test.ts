@@ -33,7 +33,7 @@ function diagnoseWith(disk: FaultyDisk): Promise<Diagnosis> {
 
 const isDenied = (path: string) => (call: { path: string }) => call.path === path;
 
-test('what macOS, editors and a node that was cut short leave beside log files counts for nothing', async () => {
+test('ignores stray files left by macOS, editors and interrupted nodes', async () => {
   const copy = join(root, SEGMENT);
   const inventory = () => takeInventory(nodeDisk, [{ node: 'n1', root }], {});
   const before = [listCopyFiles(nodeDisk, copy), listForChange(nodeDisk, root, copy)];
@@ -45,12 +45,12 @@ test('what macOS, editors and a node that was cut short leave beside log files c
   }
   expect([listCopyFiles(nodeDisk, copy), listForChange(nodeDisk, root, copy)]).toEqual(before);
   expect(await inventory()).toEqual([measured]);
-  // A node takes this one for a file of the log.
+  // A node treats this file as a log file.
   writeFileSync(join(copy, 'copy of.log'), '');
   expect(listCopyFiles(nodeDisk, copy).problems).toHaveLength(1);
 });
 
-test('a directory that no node lists need not be readable, one that may be a copy does', () => {
+test('requires a directory to be readable only if it may be a copy', () => {
   const problemsBelow = (name: string, directory = root) => {
     mkdirSync(join(directory, name), { recursive: true });
     const disk = new FaultyDisk();
@@ -65,7 +65,7 @@ test('a directory that no node lists need not be readable, one that may be a cop
   expect(problemsBelow('n2', home)).toEqual([true, [join(home, 'n2')]]);
 });
 
-test('an empty directory that the metadata does not list is nothing to look at', async () => {
+test('ignores an empty directory that is not in the metadata', async () => {
   const before = await diagnoseWith(new FaultyDisk());
   mkdirSync(join(root, 'old-r0-s0'));
   const { segments, summary, errors } = await diagnoseWith(new FaultyDisk());
@@ -76,7 +76,7 @@ test('an empty directory that the metadata does not list is nothing to look at',
   });
 });
 
-describe('the note of a restore that was cut short', () => {
+describe('the intent marker of an interrupted restore', () => {
   const stepsWith = async (entry: string, code?: string) => {
     const note = join(root, SEGMENT, 'RESTORING');
     writeFileSync(note, entry);
@@ -87,13 +87,13 @@ describe('the note of a restore that was cut short', () => {
     return { note, count: segments.length, kinds: steps.map(({ kind }) => kind), finish };
   };
 
-  test('names an entry that is there: the restore goes on', async () => {
+  test('resumes the restore if its quarantine entry exists', async () => {
     const { finish } = await stepsWith(home);
     expect(finish?.commands).toEqual([['malachi', 'restore', home, '--apply']]);
     expect(finish?.obstacles).toBeUndefined();
   });
 
-  test('names one that is gone: it is told, and the note can go', async () => {
+  test('is reported as removable if its quarantine entry is missing', async () => {
     const { note, finish, kinds } = await stepsWith('/no/such/entry');
     expect(kinds).toEqual(['finish', 'check']);
     expect(finish?.commands).toEqual([['rm', note]]);
@@ -102,12 +102,12 @@ describe('the note of a restore that was cut short', () => {
     ]);
   });
 
-  test('cannot be read: all other segments have their steps', async () => {
+  test('does not block steps for other segments if it is unreadable', async () => {
     const { note, finish, kinds, count } = await stepsWith('', 'EACCES');
     expect(count).toBe(8);
     expect(finish).toMatchObject({ kind: 'finish', segments: [SEGMENT], commands: [] });
     expect(finish?.obstacles).toEqual([expect.stringContaining(note)]);
-    // What a start does to that segment is not known: none is proposed, nor the seal that would follow it.
+    // The effect of a start on this segment is unknown, so no start or seal is proposed.
     expect(kinds).toEqual(['finish', 'repair', 'settle', 'diagnose']);
   });
 });
@@ -121,12 +121,12 @@ describe('malachi.format', () => {
     'format=1\nrequires=0.12.0\n',
     'format=1\r\nrequires=0.12.0\r\n',
     ' format = 1 \n\nrequires = 0.12.0',
-  ])('is read as a node reads it: %j', (text) => {
+  ])('is parsed as a node parses it: %j', (text) => {
     expect(parseFormatMarker(text)).toEqual({ kind: 'known', format: 1, requires: '0.12.0' });
   });
 
   test.each(['', 'format\n', '=1\n', 'format=one\n', 'format=1\nrequires\n'])(
-    '%j is no marker',
+    'rejects the invalid marker %j',
     (text) => {
       expect(parseFormatMarker(text)).toEqual({ kind: 'no_marker' });
     },
@@ -135,7 +135,7 @@ describe('malachi.format', () => {
   test.each([
     ['format=1\n', 'a line requires=<release>, found none'],
     ['\ufeffformat=1\nrequires=0.12.0\n', 'plain text, found a byte-order mark'],
-  ])('with which no node starts is a finding: %j', async (text, fault) => {
+  ])('is reported if it prevents a node from starting: %j', async (text, fault) => {
     marker(text);
     expect(() => {
       checkFormat(nodeDisk, root);

@@ -11,7 +11,7 @@ import { tempDirectory } from '../../helpers/disk/temp.js';
 
 const byBytes = (a: string, b: string): number => Buffer.compare(Buffer.from(a), Buffer.from(b));
 
-test('sources that come one after the other, or mixed, or twice, are merged in the order of bytes', () => {
+test('merges consecutive, interleaved and duplicate sources in byte order', () => {
   const name = fc.string({ unit: 'binary', maxLength: 4 });
   const source = fc.record({ lowerBound: name, rest: fc.array(name, { maxLength: 6 }) });
   fc.assert(
@@ -32,7 +32,7 @@ test('sources that come one after the other, or mixed, or twice, are merged in t
   );
 });
 
-/** A log directory whose names sort otherwise as paths than as names. */
+/** A log directory whose entries sort differently by path and by name. */
 function trickyRoot(): string {
   const root = tempDirectory();
   for (const place of ['a-r0-s1', 'a-r0-s1-r0-s0', 'a-r0-s10', 'shard_0/b-r0-s0', 'z-r0-s0']) {
@@ -46,7 +46,7 @@ function trickyRoot(): string {
 const pathsOf = (paths: readonly string[], disk: Disk = nodeDisk): string[] =>
   [...resolveTargets(disk, paths, {}).files].map(({ path }) => path);
 
-test('files come in the order of their paths, each once, however they are named', () => {
+test('yields each file once, in path order, however it was specified', () => {
   const root = trickyRoot();
   const all = pathsOf([root]);
   expect(all).toHaveLength(10);
@@ -59,7 +59,7 @@ test('files come in the order of their paths, each once, however they are named'
   expect(shown).toEqual([...shown].sort(byBytes));
 });
 
-test('a directory is listed when its turn comes, and once', () => {
+test('lists each directory lazily and only once', () => {
   const listed: string[] = [];
   const disk: Disk = {
     ...nodeDisk,

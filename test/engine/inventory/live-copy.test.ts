@@ -12,7 +12,7 @@ const HELD = 5;
 const frames = framesOf(0, HELD);
 const next = framesOf(HELD, HELD + 1);
 
-/** Records a copy whose node appends a record in two writes, in front of reads of the given numbers. */
+/** Inventories a copy while a record is appended in two writes, before the given reads. */
 function recordWhileWritten(preallocated: number, begun: number, ended: number): InventoriedCopy {
   const path = join(tempDirectory(), 'events-r0-s1');
   writeLog(path, 0, frames);
@@ -36,23 +36,26 @@ function recordWhileWritten(preallocated: number, begun: number, ended: number):
   return recordAlone(path, disk);
 }
 
-test.each([0, 4096])('a record on its way is no damage, preallocated: %i bytes', (preallocated) => {
-  for (let begun = 0; begun < 12; begun++) {
-    for (let ended = begun; ended < begun + 4; ended++) {
-      const { log, errors } = recordWhileWritten(preallocated, begun, ended);
-      expect({ errors, ...log }, `${begun} ${ended}`).toMatchObject({
-        errors: [],
-        status: 'ok',
-        trailing: 0,
-        missing: [],
-        doubtful: [],
-        ranges: [{ first: 0n, records: log.records }],
-      });
-      expect([HELD, HELD + 1]).toContain(log.records);
+test.each([0, 4096])(
+  'does not report an in-flight write as corruption (%i bytes preallocated)',
+  (preallocated) => {
+    for (let begun = 0; begun < 12; begun++) {
+      for (let ended = begun; ended < begun + 4; ended++) {
+        const { log, errors } = recordWhileWritten(preallocated, begun, ended);
+        expect({ errors, ...log }, `${begun} ${ended}`).toMatchObject({
+          errors: [],
+          status: 'ok',
+          trailing: 0,
+          missing: [],
+          doubtful: [],
+          ranges: [{ first: 0n, records: log.records }],
+        });
+        expect([HELD, HELD + 1]).toContain(log.records);
+      }
     }
-  }
-});
+  },
+);
 
-test('a record that stays half written is damage', () => {
+test('reports a record that stays half written as corruption', () => {
   expect(recordWhileWritten(4096, 0, Infinity).log.status).toBe('torn');
 });

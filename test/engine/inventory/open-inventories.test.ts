@@ -15,7 +15,7 @@ import { tempDirectory } from '../../helpers/disk/temp.js';
 
 const SEGMENT = 'events-r0-s1';
 
-/** Two nodes' copies of one segment, in an inventory each. */
+/** Creates one inventory for each of two replicas of a segment. */
 async function inventories() {
   const directory = tempDirectory();
   for (const node of ['a', 'b']) writeLog(join(directory, node, SEGMENT), 0, framesOf(0, 9));
@@ -25,15 +25,15 @@ async function inventories() {
   return { directory, write, a: await write('a'), b: await write('b') };
 }
 
-/** The document with its last key made anew, as if it had been written so. */
-function sealed(text: string): string {
+/** Recomputes the document's last key so that an edited document is valid. */
+function withFreshChecksum(text: string): string {
   const front = text.slice(0, text.lastIndexOf(',"sha256"'));
   const scan = new InventoryScan();
   scan.push(Buffer.from(front));
   return `${front},"sha256":"${scan.digest()}"}`;
 }
 
-test('one that is cut short or changed at any byte is refused by name', async () => {
+test('rejects an inventory that is truncated or modified at any byte', async () => {
   const { a, directory } = await inventories();
   const whole = readFileSync(a);
   const path = join(directory, 'damaged.json');
@@ -42,17 +42,17 @@ test('one that is cut short or changed at any byte is refused by name', async ()
     expect(() => openInventories(nodeDisk, [path]), what).toThrow(InvalidInputError);
     expect(() => openInventories(nodeDisk, [path]), what).toThrow(path);
   };
-  // Without its last line break it still says everything.
+  // The final newline is optional.
   for (let end = 0; end < whole.length - 1; end++) refuses(whole.subarray(0, end), `cut at ${end}`);
   for (let at = 0; at < whole.length - 1; at++) {
     const changed = Buffer.from(whole);
     changed[at] = (changed[at] ?? 0) ^ 1;
-    // A line break that became another white space says the same.
+    // Replacing a newline with other whitespace does not change the content.
     if (whole[at] !== 0x0a) refuses(changed, `changed at ${at}`);
   }
 });
 
-test('white space between values may change on the way', async () => {
+test('accepts changed whitespace between values', async () => {
   const { a } = await inventories();
   const read = () => {
     const { nodes, rule } = openInventories(nodeDisk, [a]);
@@ -66,7 +66,7 @@ test('white space between values may change on the way', async () => {
   expect(read()).toEqual(before);
 });
 
-test('each of many copies is found, in whatever order they are asked for', async () => {
+test('finds every copy regardless of lookup order', async () => {
   const directory = tempDirectory();
   const lengths = Array.from({ length: 60 }, (_, n) => n + 1);
   for (const n of lengths) writeLog(join(directory, 'a', `events-r0-s${n}`), 0, framesOf(0, n));
@@ -81,18 +81,18 @@ test('each of many copies is found, in whatever order they are asked for', async
   expect(lengths.toReversed().map(lengthOf)).toEqual(lengths.toReversed());
 });
 
-test('those that were not made alike are refused by name', async () => {
+test('rejects incompatible inventories and names them', async () => {
   const { a, b, write } = await inventories();
   expect(openInventories(nodeDisk, [a, b]).nodes.map(({ node }) => node)).toEqual(['a', 'b']);
   await write('b', { rangeRecords: 64, rangeBytes: 2 ** 22 });
   expect(() => openInventories(nodeDisk, [a, b])).toThrow(
     `${b}: expected ranges of 4096 records, as in ${a}, found 64`,
   );
-  writeFileSync(b, sealed(readFileSync(b, 'utf8').replace('"sha256"', '"blake3"')));
+  writeFileSync(b, withFreshChecksum(readFileSync(b, 'utf8').replace('"sha256"', '"blake3"')));
   expect(() => openInventories(nodeDisk, [b])).toThrow(`${b}: /algorithm: expected "sha256"`);
 });
 
-test('one without records serves plans, not comparisons; and a node is given once', async () => {
+test('accepts an inventory without records for plans only, and rejects duplicate nodes', async () => {
   const { a, directory } = await inventories();
   const sizes = join(directory, 'sizes.json');
   const node = `b=${join(directory, 'b')}`;

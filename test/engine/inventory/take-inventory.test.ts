@@ -11,7 +11,7 @@ import { tempDirectory } from '../../helpers/disk/temp.js';
 const LOG = '00000000000000000000.log';
 const NEXT_LOG = '00000000000000000009.log';
 
-/** A log directory with these files, by path; a string is a file's content, a number its size. */
+/** Creates a log directory. Each value is a file's content (string) or size (number). */
 function logRoot(files: Record<string, string | number>): string {
   const root = tempDirectory();
   for (const [path, content] of Object.entries(files)) {
@@ -28,8 +28,11 @@ async function measure(root: string, disk: Disk = nodeDisk) {
   return inventory;
 }
 
-/** The real disk, but for one call that the system refuses at paths that `isRefused` picks. */
-function refusing(call: 'stat' | 'readDirectory' | 'open', isRefused: (path: string) => boolean) {
+/** The real disk, except that `call` fails on paths that match `isRefused`. */
+function diskFailingAt(
+  call: 'stat' | 'readDirectory' | 'open',
+  isRefused: (path: string) => boolean,
+) {
   const refused = (path: string, ...rest: never[]): unknown => {
     if (isRefused(path)) throw new StorageError('EACCES', path, `EACCES: ${path}`);
     return (nodeDisk[call] as (path: string, ...rest: never[]) => unknown)(path, ...rest);
@@ -37,7 +40,7 @@ function refusing(call: 'stat' | 'readDirectory' | 'open', isRefused: (path: str
   return { ...nodeDisk, [call]: refused };
 }
 
-test('the golden cluster’s copies, in shards and beside them', async () => {
+test('measures the sharded and unsharded copies of the golden cluster', async () => {
   const roots = Object.entries(expectedCluster.nodes).map(([node, directory]) => ({
     node,
     root: join(clusterRoot, directory),
@@ -60,7 +63,7 @@ test('the golden cluster’s copies, in shards and beside them', async () => {
   ]);
 });
 
-test('all *.log files count, preallocated tails included; markers and sidecars never do', async () => {
+test('counts all *.log files with their preallocated tails, but no markers or indexes', async () => {
   const root = logRoot({
     [`a-r0-s0/${LOG}`]: 67_108_864,
     [`a-r0-s0/${NEXT_LOG}`]: 41,
@@ -79,7 +82,7 @@ test('all *.log files count, preallocated tails included; markers and sidecars n
   ]);
 });
 
-test('a SETTLED marker is read, and one that says something else vouches for nothing', async () => {
+test('reads a SETTLED marker and distrusts an invalid one', async () => {
   const root = logRoot({
     'a-r0-s0/SETTLED': 'end_offset=9007199254740993\nrecords=3\nbyte_size=123\n',
     'b-r0-s0/SETTLED': 'records=3\n',
@@ -93,7 +96,7 @@ test('a SETTLED marker is read, and one that says something else vouches for not
   ]);
 });
 
-test('foreign directories are listed, and those of something else are not', async () => {
+test('lists foreign segment directories and ignores unrelated directories', async () => {
   const foreign = Buffer.from([131, 104, 2, 97]).toString('base64url');
   const root = logRoot({
     [`${foreign}/${LOG}`]: 5,
@@ -104,7 +107,7 @@ test('foreign directories are listed, and those of something else are not', asyn
   expect((await measure(root)).copies.map(({ segment }) => segment)).toEqual([foreign]);
 });
 
-test('only markers are opened', async () => {
+test('opens only marker files', async () => {
   const opened: string[] = [];
   const disk: Disk = {
     ...nodeDisk,
@@ -132,11 +135,11 @@ const unmeasured = { shard: null, storedBytes: null, fenced: null, settled: null
 test.each<[string, Disk]>([
   [
     'a directory that cannot be listed',
-    refusing('readDirectory', (path) => path.endsWith('b-r0-s0')),
+    diskFailingAt('readDirectory', (path) => path.endsWith('b-r0-s0')),
   ],
-  ['a file without a size', refusing('stat', (path) => path.includes('b-r0-s0'))],
-  ['a marker that cannot be read', refusing('open', (path) => path.endsWith('SETTLED'))],
-])('%s: that copy has no numbers, and the others have', async (_, disk) => {
+  ['a file without a size', diskFailingAt('stat', (path) => path.includes('b-r0-s0'))],
+  ['a marker that cannot be read', diskFailingAt('open', (path) => path.endsWith('SETTLED'))],
+])('%s: leaves only the affected copy unmeasured', async (_, disk) => {
   const root = logRoot({ [`a-r0-s0/${LOG}`]: 5, [`b-r0-s0/${LOG}`]: 6, 'b-r0-s0/SETTLED': '' });
   const { copies, errors, complete } = await measure(root, disk);
   expect(complete).toBe(true);
@@ -145,35 +148,35 @@ test.each<[string, Disk]>([
   expect(errors).toMatchObject([{ path: join(root, 'b-r0-s0'), code: 'EACCES', exitCode: 3 }]);
 });
 
-test('a shard or a root that cannot be listed makes the inventory incomplete', async () => {
+test('marks the inventory incomplete if a shard or log directory cannot be listed', async () => {
   const root = logRoot({ [`shard_0/a-r0-s0/${LOG}`]: 5, [`shard_1/b-r0-s0/${LOG}`]: 6 });
   const shard = await measure(
     root,
-    refusing('readDirectory', (path) => path.endsWith('shard_1')),
+    diskFailingAt('readDirectory', (path) => path.endsWith('shard_1')),
   );
   expect(shard).toMatchObject({ complete: false, errors: [{ code: 'EACCES' }] });
   expect(shard.copies.map(({ segment }) => segment)).toEqual(['a-r0-s0']);
   const nothing = await measure(
     root,
-    refusing('readDirectory', (path) => path === root),
+    diskFailingAt('readDirectory', (path) => path === root),
   );
   expect(nothing).toMatchObject({ complete: false, copies: [], errors: [{ code: 'EACCES' }] });
 });
 
-test('lost+found and the like may be closed to us', async () => {
+test('tolerates unreadable directories such as lost+found', async () => {
   const root = logRoot({ 'lost+found/x': 1 });
-  const disk = refusing('readDirectory', (path) => path.endsWith('lost+found'));
+  const disk = diskFailingAt('readDirectory', (path) => path.endsWith('lost+found'));
   expect(await measure(root, disk)).toMatchObject({ complete: true, errors: [] });
 });
 
-test('a copy in two places is not measured: which one the node uses cannot be told', async () => {
+test('does not measure a copy that exists in two locations', async () => {
   const root = logRoot({ [`a-r0-s0/${LOG}`]: 5, [`shard_2/a-r0-s0/${LOG}`]: 6 });
   const { copies, errors } = await measure(root);
   expect(copies).toEqual([{ segment: 'a-r0-s0', ...unmeasured, shard: 2n }]);
   expect(errors).toMatchObject([{ path: join(root, 'shard_2/a-r0-s0'), code: 'EDUPLICATE' }]);
 });
 
-test('a log file that is none, and a dangling copy, are named', async () => {
+test('reports a log that is not a regular file, and a dangling copy symlink', async () => {
   const root = logRoot({});
   mkdirSync(join(root, 'a-r0-s0', LOG), { recursive: true });
   symlinkSync('nowhere', join(root, 'b-r0-s0'));
@@ -185,7 +188,7 @@ test('a log file that is none, and a dangling copy, are named', async () => {
   expect(errors.map(({ code }) => code).sort()).toEqual(['ENOENT', 'ENOTREG']);
 });
 
-test('a root of an unknown format is refused, and the other node is measured', async () => {
+test('rejects a log directory of unknown format and measures the other node', async () => {
   const newer = logRoot({ 'malachi.format': 'format=3\nrequires=9.0.0\n', [`a-r0-s0/${LOG}`]: 5 });
   const nodes = [
     { node: 'n1', root: newer },
@@ -198,7 +201,7 @@ test('a root of an unknown format is refused, and the other node is measured', a
   expect(ignored?.copies).toHaveLength(1);
 });
 
-test('a node twice, a directory under two names, and a root that is none are refused', async () => {
+test('rejects duplicate nodes, aliased directories and invalid log directories', async () => {
   const root = logRoot({ file: '' });
   const link = join(tempDirectory(), 'link');
   symlinkSync(root, link);

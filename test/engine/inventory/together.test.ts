@@ -12,7 +12,7 @@ import { recordAlone } from '../../helpers/clusters/recorded.js';
 import { tempDirectory } from '../../helpers/disk/temp.js';
 import { randomFrom } from '../../helpers/records/random.js';
 
-test('copies that are read together are recorded as each alone', () => {
+test('records the same data whether copies are read together or separately', () => {
   const directory = tempDirectory();
   for (let seed = 1; seed <= 60; seed++) {
     const place = join(directory, `${seed}`);
@@ -21,7 +21,7 @@ test('copies that are read together are recorded as each alone', () => {
     const paths = [...roots.values()].map((root) => join(root, segment)).filter(existsSync);
     const [path] = paths;
     if (path === undefined) continue;
-    // One more that is the same as the first, so that some are.
+    // Duplicate the first copy so that at least two are identical.
     const same = join(place, 'same', segment);
     cpSync(path, same, { recursive: true });
     const together = { paths: [...paths, same], rule: DEFAULT_RANGE_RULE };
@@ -30,11 +30,11 @@ test('copies that are read together are recorded as each alone', () => {
   }
 });
 
-test('an inventory of several nodes has of each what one of it alone has, in the same order', () => {
+test('a multi-node inventory matches the single-node inventories, in order', () => {
   const place = tempDirectory();
   const nodes = ['n1', 'n2', 'n3'].map((name) => `${name}=${join(place, name)}`);
   for (const [n, name] of ['n1', 'n2', 'n3'].entries()) {
-    // The first is held, the second too small for it, the third another one on each node.
+    // The first segment is cached, the second is too small to cache, the third differs per node.
     for (const [segment, records] of [30_000, 5, 30_000 + n].entries()) {
       const path = join(place, name, `orders-r0-s${segment}`);
       writeLog(path, 0, framesOf(0, records));

@@ -14,7 +14,7 @@ const place = (root: string, makesDirectory = false) => ({
   replaces: false,
 });
 
-/** A disk whose operation of this name fails. */
+/** A disk on which the named operation fails. */
 function failing(name: 'write' | 'sync' | 'rename' | 'syncDirectory' | 'open', code: string): Disk {
   return {
     ...nodeDisk,
@@ -38,7 +38,7 @@ function create(disk: Disk, root: string, makesDirectory = false): void {
   }
 }
 
-test('the file appears whole, in a directory that is made for it', () => {
+test('creates the complete file and its directory', () => {
   const root = tempDirectory();
   create(nodeDisk, root, true);
   const text = readFileSync(join(root, 'made/new.log'), 'latin1');
@@ -46,7 +46,7 @@ test('the file appears whole, in a directory that is made for it', () => {
   expect(readdirSync(join(root, 'made'))).toEqual(['new.log']);
 });
 
-test('a file that is to be replaced stays as it was until the new one is whole', () => {
+test('keeps the old file until its replacement is complete', () => {
   const root = tempDirectory();
   const replaced = { ...place(root), replaces: true };
   writeFileSync(replaced.path, 'old');
@@ -63,8 +63,8 @@ test('a file that is to be replaced stays as it was until the new one is whole',
   expect(readdirSync(root)).toEqual(['new.log']);
 });
 
-describe('whatever fails, nothing is left behind', () => {
-  test.each(['write', 'sync', 'rename'] as const)('%s', (name) => {
+describe('cleanup after a failure', () => {
+  test.each(['write', 'sync', 'rename'] as const)('leaves nothing behind if %s fails', (name) => {
     for (const makesDirectory of [false, true]) {
       const root = tempDirectory();
       expect(() => create(failing(name, 'ENOSPC'), root, makesDirectory)).toThrow('ENOSPC');
@@ -72,14 +72,14 @@ describe('whatever fails, nothing is left behind', () => {
     }
   });
 
-  test('opening', () => {
+  test('leaves nothing behind if open fails', () => {
     const root = tempDirectory();
     expect(() => create(failing('open', 'EACCES'), root, true)).toThrow('EACCES');
     expect(readdirSync(root)).toEqual([]);
   });
 });
 
-test('a file that took the name meanwhile is not replaced', () => {
+test('does not replace a file that was created concurrently', () => {
   const root = tempDirectory();
   const file = new NewFile(nodeDisk, place(root));
   writeFileSync(join(root, 'new.log'), 'another');
@@ -89,7 +89,7 @@ test('a file that took the name meanwhile is not replaced', () => {
   expect(readFileSync(join(root, 'new.log'), 'utf8')).toBe('another');
 });
 
-test('what a killed run has left is removed, what another one writes is not', () => {
+test('removes the temporary files of killed runs but not of live runs', () => {
   const root = tempDirectory();
   const { pid: dead } = spawnSync('true');
   writeFileSync(join(root, `new.log.malachi-part.${dead}`), 'half');
@@ -98,7 +98,7 @@ test('what a killed run has left is removed, what another one writes is not', ()
   expect(readdirSync(root)).toEqual(['new.log', `new.log.malachi-part.${process.ppid}`]);
 });
 
-test('a made directory that others use stays', () => {
+test('keeps a directory that it created if others use it', () => {
   const root = tempDirectory();
   const file = new NewFile(nodeDisk, place(root, true));
   mkdirSync(join(root, 'made/other'));

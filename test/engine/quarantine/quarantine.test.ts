@@ -18,8 +18,8 @@ import { tempDirectory } from '../../helpers/disk/temp.js';
 
 const now = new Date('2026-01-02T03:04:05.678Z');
 
-describe('the place of the quarantine', () => {
-  test('is resolved without making anything, then made with its parents', () => {
+describe('the quarantine directory', () => {
+  test('is resolved without side effects, then created with its parents', () => {
     const root = tempDirectory();
     symlinkSync(root, join(root, 'link'));
     const place = resolveQuarantine(nodeDisk, join(root, 'link/a/b'), []);
@@ -30,7 +30,7 @@ describe('the place of the quarantine', () => {
     expect(readdirSync(join(root, 'a'))).toEqual(['b']);
   });
 
-  test('is named, with the way out, where it cannot be looked into', () => {
+  test('is reported with a remedy if it is inaccessible', () => {
     const place = join(tempDirectory(), 'kept');
     mkdirSync(place);
     const disk: Disk = {
@@ -45,7 +45,7 @@ describe('the place of the quarantine', () => {
     expect(() => resolveQuarantine(disk, place, [])).toThrow(refused);
   });
 
-  test('is never in a log directory: one that is worked on, or any that its marker shows', () => {
+  test('must not be inside a target log directory or any with a format marker', () => {
     const root = tempDirectory();
     const refused = expect.objectContaining({ code: 'EINSIDE', exitCode: 4 }) as Error;
     mkdirSync(join(root, 'n1/shard_0'), { recursive: true });
@@ -59,7 +59,7 @@ describe('the place of the quarantine', () => {
     );
   });
 
-  test('is no file', () => {
+  test('must not be a regular file', () => {
     const root = tempDirectory();
     writeFileSync(join(root, 'file'), '');
     symlinkSync(join(root, 'nothing'), join(root, 'dangling'));
@@ -71,7 +71,7 @@ describe('the place of the quarantine', () => {
   });
 });
 
-describe('an entry', () => {
+describe('a quarantine entry', () => {
   const one = { node: 'malachi@n1', segment: 'events-r0-s1', fromByte: 123, toByte: 164, now };
 
   test('is named by node, segment, byte range and time', () => {
@@ -79,7 +79,7 @@ describe('an entry', () => {
     expect(entryName({ ...one, node: null })).toBe('events-r0-s1.123-164.20260102T030405.678Z');
   });
 
-  test('has a name that every file system takes, and that tells long or odd ones apart', () => {
+  test('has a portable name that stays unique for long or unusual inputs', () => {
     const names = ['../../etc', 'a\u001b[2J', 'a b', 'x'.repeat(255), `${'x'.repeat(254)}y`, '.'];
     const made = names.map((node) => entryName({ ...one, node, segment: 's'.repeat(250) }));
     expect(new Set(made).size).toBe(names.length);
@@ -89,7 +89,7 @@ describe('an entry', () => {
     }
   });
 
-  test('is never written over, also in the same moment', () => {
+  test('is never overwritten, even by an entry with the same timestamp', () => {
     const copy = makeCopy(tempDirectory(), { end: 1, files: [{ base: 0, records: 2 }] });
     const presentFiles = listForChange(nodeDisk, copy.logRoot, copy.directory);
     const name = '00000000000000000000.log';

@@ -36,7 +36,7 @@ function copyOf(...files: FileSpec[]): string {
   return makeCopy(tempDirectory(), { files, end: 1 }).directory;
 }
 
-describe('dump names the gaps between the files that it shows', () => {
+describe('dump reports gaps between the files that it prints', () => {
   const gapsOf = (directory: string, options = {}) => {
     const files = [...resolveTargets(nodeDisk, [directory], {}).files];
     const all = { fromOffset: 0n, limit: Infinity, reverse: false, ...options };
@@ -46,16 +46,16 @@ describe('dump names the gaps between the files that it shows', () => {
   test.each<[string, object, object[]]>([
     ['all', {}, [gap]],
     ['in reverse', { reverse: true }, [gap]],
-    ['with a limit behind it', { limit: 6 }, [gap]],
-    ['with a limit in front of it', { limit: 4 }, []],
-    ['in reverse with a limit behind it', { reverse: true, limit: 6 }, [gap]],
-    ['in reverse with a limit in front of it', { reverse: true, limit: 4 }, []],
-    ['from an offset behind it', { fromOffset: 12n }, []],
+    ['with a limit after the gap', { limit: 6 }, [gap]],
+    ['with a limit before the gap', { limit: 4 }, []],
+    ['in reverse with a limit after the gap', { reverse: true, limit: 6 }, [gap]],
+    ['in reverse with a limit before the gap', { reverse: true, limit: 4 }, []],
+    ['from an offset after the gap', { fromOffset: 12n }, []],
   ])('%s', (_, options, gaps) => {
     expect(gapsOf(copyOf(...apart), options)).toMatchObject(gaps);
   });
 
-  test('the real command: exit 1, one line, and JSON by its schema', () => {
+  test('exits 1, prints one line and emits schema-valid JSON', () => {
     const directory = copyOf(...apart);
     const { status, stderr } = malachi(['dump', directory]);
     expect({ status, stderr }).toEqual({
@@ -72,7 +72,7 @@ describe('dump names the gaps between the files that it shows', () => {
   });
 });
 
-describe('recover names the gaps in front of a last file', () => {
+describe('recover reports gaps before the last file', () => {
   const request = {
     apply: false,
     preallocBytes: 0,
@@ -88,7 +88,7 @@ describe('recover names the gaps in front of a last file', () => {
     });
     return { outcomes, ...end };
   };
-  test('as inspect does', async () => {
+  test('reports the same gaps as inspect', async () => {
     const directory = copyOf(...apart);
     const answer = await recovered(directory);
     expect(answer.gaps).toEqual((await inspect(nodeDisk, [directory])).gaps);
@@ -97,7 +97,7 @@ describe('recover names the gaps in front of a last file', () => {
     expect(alone.gaps).toEqual([]);
   });
 
-  test('the real command: exit 1, a paragraph, and JSON by its schema', () => {
+  test('exits 1, prints a paragraph and emits schema-valid JSON', () => {
     const directory = copyOf(...apart);
     const { status, stdout } = malachi(['recover', directory]);
     expect(status).toBe(1);
@@ -106,7 +106,7 @@ describe('recover names the gaps in front of a last file', () => {
   });
 });
 
-test('inventory names them on stderr too, and measures the copy', () => {
+test('inventory reports gaps on stderr and still measures the copy', () => {
   const root = dirname(copyOf(...apart));
   const { status, stdout, stderr } = malachi(['inventory', '--records', '--node', `n1=${root}`]);
   expect({ status, stderr }).toEqual({
@@ -123,7 +123,7 @@ test.each<[string, FileSpec]>([
   ['torn', { base: 0, records: 4, tail: tornAt(4) }],
   ['rot', { base: 0, records: 3, tail: rotAt(3) }],
   ['blank', { base: 0, records: 3, tail: Buffer.alloc(99) }],
-])('the end of a file alone tells of the same gap as all of it: %s', async (_, file) => {
+])('finds the same gap from the tail of a file as from a full read: %s', async (_, file) => {
   const directory = copyOf(file, { base: 30, records: 1 });
   const { gaps } = await inspect(nodeDisk, [directory]);
   expect(gaps).toHaveLength(1);
@@ -132,7 +132,7 @@ test.each<[string, FileSpec]>([
   expect(extent.lostUpTo).toBe(gaps[0]?.first);
 });
 
-test('with an index only the end of a file is read', () => {
+test('reads only the tail of an indexed file', () => {
   const directory = join(tempDirectory(), SEGMENT);
   const bytes = framesOf(0, 20_000, 'x'.repeat(60));
   const path = writeLog(directory, 0, bytes);
@@ -154,10 +154,10 @@ test('with an index only the end of a file is read', () => {
   expect(read).toBeLessThan(bytes.length / 2);
 });
 
-test('what a damaged batch may have held is no gap, to any command', () => {
+test('no command reports a gap for offsets that a corrupt batch may contain', () => {
   const directory = copyOf({ base: 0, records: 0 });
   const batch = (from: number, to: number) => Buffer.concat([...packBatches([frames(from, to)])]);
-  // Compressed, 500 records can take as few bytes as these.
+  // 500 compressed records can fit in this many bytes.
   writeFileSync(
     join(directory, logName(0)),
     Buffer.concat([batch(0, 5), batch(5, 15).fill(7, 70, 80)]),

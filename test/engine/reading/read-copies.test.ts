@@ -28,8 +28,8 @@ const readTogether = (paths: readonly string[], disk: Disk = nodeDisk): readonly
 
 const facts = (directory: string): CopyHolding => read(directory).holding;
 
-/** What a copy's files say without the code under test. */
-function expectPlain(directory: string): void {
+/** Checks the result against an independent reading of the copy's files. */
+function expectMatchesReference(directory: string): void {
   const files = readPlainCopy(directory) ?? [];
   expect(facts(directory)).toMatchObject({
     records: files.reduce((sum, { records }) => sum + records, 0),
@@ -42,24 +42,24 @@ function expectPlain(directory: string): void {
 }
 
 describe.each(goldenCases)('$name', ({ directory, expected: { recover, verify } }) => {
-  test('as verification has it', () => {
+  test('matches the verification result of the server', () => {
     const isDamaged = recover.classification === 'torn' || recover.classification === 'rot';
     const { status } = facts(directory);
     if (verify.ok) {
-      // Also where recovery finds a payload that does not parse: verification does not look.
+      // Verification does not parse payloads, so it passes even those that recovery rejects.
       expect(status).toBe('ok');
     } else if (verify.reason === 'bad_index') {
-      // The node does not read all of a large frame that an index points at; here it is read.
+      // The node reads only part of a large indexed frame, whereas this reader reads all of it.
       expect(status).toBe(directory.endsWith('index-large-frame') ? 'ok' : 'bad_index');
     } else {
       expect(isDamaged).toBe(true);
       expect(status).toBe(recover.classification);
     }
-    expectPlain(directory);
+    expectMatchesReference(directory);
   });
 });
 
-test('the digest is of the records, wherever the files are cut', () => {
+test('computes the same digest regardless of file boundaries', () => {
   const directory = tempDirectory();
   const records = [...framesOf(0, 5), ...frameAt(5, 'v'.repeat(6 << 20)), ...framesOf(6, 8)];
   const whole = join(directory, 'whole');
@@ -71,17 +71,17 @@ test('the digest is of the records, wherever the files are cut', () => {
   expect(facts(cut).digest).toBe(md5(Buffer.from(records)));
   expect(facts(whole).digest).toBe(facts(cut).digest);
   expect(facts(whole)).toMatchObject({ status: 'ok', records: 8, trailing: 0 });
-  expectPlain(cut);
+  expectMatchesReference(cut);
 });
 
-test('damage in any file is the copy’s, and its bytes are counted', () => {
+test('marks a copy corrupt if any file is corrupt, and counts its bytes', () => {
   const directory = tempDirectory();
   writeLog(directory, 0, Buffer.concat([framesOf(0, 2), Buffer.from([0, 7, 0, 8])]));
   writeLog(directory, 2, framesOf(2, 4));
   expect(facts(directory)).toMatchObject({ status: 'torn', records: 4, trailing: 2 });
 });
 
-test('damage in a later file outweighs a bad index', () => {
+test('ranks corruption in a later file above a bad index', () => {
   const directory = tempDirectory();
   writeLog(directory, 0, framesOf(0, 2));
   writeFileSync(join(directory, logName(0).replace('.log', '.idx')), 'no entry');
@@ -90,31 +90,31 @@ test('damage in a later file outweighs a bad index', () => {
   expect(facts(directory).status).toBe('torn');
 });
 
-test('any files', () => {
+test('matches an independent reading for random files', () => {
   const root = tempDirectory();
   let copies = 0;
   fc.assert(
     fc.property(fc.array(damagedFile, { maxLength: 3 }), (files) => {
       const directory = join(root, String(copies++));
       files.forEach((bytes, n) => writeLog(directory, n, bytes));
-      if (files.length > 0) expectPlain(directory);
+      if (files.length > 0) expectMatchesReference(directory);
     }),
     { numRuns: 60 },
   );
 });
 
-test('copies that are read in step answer as each does alone', () => {
+test('returns the same results for copies read in lockstep and separately', () => {
   for (let seed = 1; seed <= 150; seed++) {
     const cluster = makeDamagedCluster(randomFrom(seed), tempDirectory());
     const directories = [...cluster.roots.values()].map((root) => join(root, SEGMENT));
-    // Each copy twice: so that some always are the same.
+    // List each copy twice so that some are always identical.
     const paths = [...directories, ...directories].filter((path) => existsSync(path));
     const alone = paths.map((path) => read(path));
     expect(readTogether(paths)).toEqual(alone);
   }
 });
 
-describe('a copy that cannot be read as a whole is unreadable, and why is told', () => {
+describe('a copy that cannot be read completely', () => {
   const copy = (): string => {
     const directory = tempDirectory();
     writeLog(directory, 0, framesOf(0, 2));
@@ -125,7 +125,7 @@ describe('a copy that cannot be read as a whole is unreadable, and why is told',
     problems: [{ code, exitCode: 3 }],
   });
 
-  test('a read that fails', () => {
+  test('is unreadable if a read fails', () => {
     const disk: Disk = {
       ...nodeDisk,
       read: () => {
@@ -135,7 +135,7 @@ describe('a copy that cannot be read as a whole is unreadable, and why is told',
     expect(read(copy(), disk)).toMatchObject(unreadable('EIO'));
   });
 
-  test('a file that is written to meanwhile', () => {
+  test('is unreadable if a file is written to during the read', () => {
     const directory = copy();
     const disk: Disk = {
       ...nodeDisk,
@@ -147,7 +147,7 @@ describe('a copy that cannot be read as a whole is unreadable, and why is told',
     expect(read(directory, disk)).toMatchObject(unreadable('ECHANGED'));
   });
 
-  test('a log file of no known name', () => {
+  test('is unreadable if a log file has an unrecognized name', () => {
     const directory = copy();
     writeFileSync(join(directory, 'events.log'), framesOf(2, 3));
     expect(read(directory)).toMatchObject(unreadable('EBADNAME'));

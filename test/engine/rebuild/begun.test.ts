@@ -12,8 +12,8 @@ const scenario = MEND_SCENARIOS['a file missing, the last one torn'];
 if (!scenario) throw new Error('the scenario is gone');
 const { end } = scenario;
 
-/** A copy whose mending was killed between its first and its second rename. */
-function halfMended(): MadeCopy & { readonly entry: string; readonly quarantine: string } {
+/** A copy whose repair was killed between the first and second rename. */
+function halfRepaired(): MadeCopy & { readonly entry: string; readonly quarantine: string } {
   const copy = makeBroken(tempDirectory(), scenario as NonNullable<typeof scenario>);
   const disk = new FaultyDisk().inject(
     { kind: 'crash', when: 'after' },
@@ -30,10 +30,10 @@ const look = (copy: MadeCopy) =>
 
 test.each<[string, string | null]>([
   ['the same quarantine', 'quarantine'],
-  ['another one', 'other'],
+  ['another quarantine', 'other'],
   ['none', null],
-])('a begun repair is finished where all is as it left it, by a run with %s', (_, quarantine) => {
-  const copy = halfMended();
+])('resumes an interrupted repair of an unchanged copy in a run with %s', (_, quarantine) => {
+  const copy = halfRepaired();
   expect(look(copy)).toMatchObject({ outcome: 'finished', entry: copy.entry });
   const kept = quarantine === null ? null : join(copy.root, quarantine);
   const { begun, entry } = mend(nodeDisk, copy, scenario, kept);
@@ -43,7 +43,7 @@ test.each<[string, string | null]>([
 
 const firstPiece = ({ entry }: { readonly entry: string }): string =>
   join(entry, readdirSync(entry).find((name) => name.includes('.log.')) ?? '');
-const readyFile = ({ directory }: MadeCopy): string =>
+const preparedFile = ({ directory }: MadeCopy): string =>
   join(directory, readdirSync(directory).find((name) => name.endsWith('.malachi-new')) ?? '');
 const editManifest = (entry: string, from: string, to: string): void => {
   const path = join(entry, 'manifest.json');
@@ -52,19 +52,19 @@ const editManifest = (entry: string, from: string, to: string): void => {
   writeFileSync(path, text.replaceAll(from, to));
 };
 
-type Half = ReturnType<typeof halfMended>;
+type Half = ReturnType<typeof halfRepaired>;
 
-describe('a begun repair is dropped, and nothing is done on its word, where', () => {
+describe('abandons an interrupted repair without applying it if', () => {
   test.each<[string, (copy: Half) => void, RegExp]>([
     [
-      'its entry has gone',
+      'its quarantine entry is missing',
       ({ root, quarantine }) => {
         renameSync(quarantine, join(root, 'elsewhere'));
       },
       /entry is missing/,
     ],
     [
-      'the note names an entry in the log directory',
+      'the intent marker points into the log directory',
       ({ entry, logRoot, directory }) => {
         cpSync(entry, join(logRoot, basename(entry)), { recursive: true });
         writeFileSync(join(directory, 'REPAIRING'), join(logRoot, basename(entry)));
@@ -72,7 +72,7 @@ describe('a begun repair is dropped, and nothing is done on its word, where', ()
       /entry is missing/,
     ],
     [
-      'a piece of the entry is cut short',
+      'a file of the entry is truncated',
       (copy) => {
         const piece = firstPiece(copy);
         writeFileSync(piece, readFileSync(piece).subarray(1));
@@ -80,30 +80,30 @@ describe('a begun repair is dropped, and nothing is done on its word, where', ()
       /SHA-256/,
     ],
     [
-      'the entry is of another copy',
+      'the entry belongs to another copy',
       ({ entry }) => {
         editManifest(entry, 'events-r0-s1', 'events-r0-s2');
       },
       /belongs to another copy/,
     ],
     [
-      'the entry is of another command',
+      'the entry belongs to another command',
       ({ entry }) => {
         editManifest(entry, '"repair"', '"settle"');
       },
       /belongs to another copy/,
     ],
     [
-      'what stood ready has gone',
+      'a prepared file is missing',
       (copy) => {
-        rmSync(readyFile(copy));
+        rmSync(preparedFile(copy));
       },
       /prepared replacement .* is missing or has changed/,
     ],
     [
-      'what stood ready is other bytes',
+      'a prepared file was modified',
       (copy) => {
-        const path = readyFile(copy);
+        const path = preparedFile(copy);
         const bytes = readFileSync(path);
         bytes[bytes.length - 1] = 7;
         writeFileSync(path, bytes);
@@ -120,14 +120,14 @@ describe('a begun repair is dropped, and nothing is done on its word, where', ()
       /was modified or removed/,
     ],
     [
-      'a file has come meanwhile',
+      'a file was added',
       ({ directory }) => {
         writeFileSync(join(directory, '00000000000000000009.log'), frameOf(9));
       },
       /was added/,
     ],
   ])('%s', (_, change, reason) => {
-    const copy = halfMended();
+    const copy = halfRepaired();
     change(copy);
     const before = logsOf(copy);
     const begun = look(copy);

@@ -12,7 +12,7 @@ import { expectNoNewLies, givenCopy } from '../../helpers/records/sidecar-lies.j
 import { readTree } from '../../helpers/disk/tree.js';
 import { tempDirectory } from '../../helpers/disk/temp.js';
 
-/** A directory that a run made before it had an entry cannot be told from a node's: no restore takes it away. */
+/** Restore keeps a directory created before the quarantine entry: it could belong to a node. */
 function restorable({ root, logRoot, segment }: MadeCopy, files: Map<string, string>) {
   const hasEntry = [...readTree(root).keys()].some((name) => name.endsWith('manifest.json'));
   const directory = readTree(logRoot).get(segment);
@@ -22,7 +22,7 @@ function restorable({ root, logRoot, segment }: MadeCopy, files: Map<string, str
 describe.each(Object.entries(MEND_SCENARIOS))('%s', (_, scenario) => {
   const prepare = (): MadeCopy => makeBroken(tempDirectory(), scenario);
   const filesOf = ({ logRoot }: MadeCopy): Map<string, string> => readTree(logRoot);
-  /** The copy before and after, whole and by its log files. */
+  /** Snapshots of all files and of the log files, before and after the repair. */
   const states = () => {
     const [broken, mended] = [prepare(), prepare()];
     const { entry } = mend(nodeDisk, mended, scenario);
@@ -36,7 +36,7 @@ describe.each(Object.entries(MEND_SCENARIOS))('%s', (_, scenario) => {
     };
   };
 
-  test('the mended copy holds the records and nothing else', () => {
+  test('leaves exactly the expected records in the repaired copy', () => {
     const { mended, entry, after, fresh } = states();
     expect(entry).toMatch(/quarantine/);
     expect(Buffer.concat([...fresh.values()]).equals(frames(0, scenario.end))).toBe(true);
@@ -54,7 +54,7 @@ describe.each(Object.entries(MEND_SCENARIOS))('%s', (_, scenario) => {
     expect(filesOf(copy)).toEqual(after);
   });
 
-  test('restore gives the old copy back to the last byte', () => {
+  test('restores the original copy byte for byte', () => {
     const { before } = states();
     const copy = prepare();
     mend(nodeDisk, copy, scenario);
@@ -62,7 +62,7 @@ describe.each(Object.entries(MEND_SCENARIOS))('%s', (_, scenario) => {
     expect(filesOf(copy)).toEqual(before);
   });
 
-  test('after a crash at any step every log file is the old or the new one, and one more run finishes', () => {
+  test('replaces each log file atomically and finishes on a rerun after any crash', () => {
     const { before, after, old, fresh } = states();
     const given = [givenCopy(prepare().directory)];
     const looks = forEachCrash<MadeCopy>({
@@ -86,7 +86,7 @@ describe.each(Object.entries(MEND_SCENARIOS))('%s', (_, scenario) => {
     expect(looks).toBeGreaterThan(100);
   });
 
-  test('a crash at any step can be undone at once', () => {
+  test('can be rolled back immediately after a crash at any step', () => {
     const { before } = states();
     forEachCrash<MadeCopy>({
       prepare,
@@ -96,7 +96,7 @@ describe.each(Object.entries(MEND_SCENARIOS))('%s', (_, scenario) => {
       check: (copy, where) => {
         restoreAll(nodeDisk, copy);
         const left = filesOf(copy);
-        // What a run had made ready when it was killed, before anything was kept, is no file of the log.
+        // Ignore temporary files from a run that was killed before the backup.
         for (const name of left.keys()) if (/\.malachi-(new|tmp)$/.test(name)) left.delete(name);
         if (scenario.spec === null) left.delete(copy.segment);
         const wanted = new Map(before);
@@ -105,7 +105,7 @@ describe.each(Object.entries(MEND_SCENARIOS))('%s', (_, scenario) => {
     });
   });
 
-  test.each(['EIO', 'ENOSPC'])('%s at any operation is mended by one more run', (code) => {
+  test.each(['EIO', 'ENOSPC'])('finishes on a rerun after %s at any operation', (code) => {
     const { before, after } = states();
     const whole = new FaultyDisk();
     mend(whole, prepare(), scenario);
@@ -129,7 +129,7 @@ describe.each(Object.entries(MEND_SCENARIOS))('%s', (_, scenario) => {
     expect(whole.changes).toBeGreaterThan(10);
   });
 
-  test('a full disk while the new files or the quarantine are written changes nothing', () => {
+  test('changes nothing if the disk fills while writing new files or the quarantine', () => {
     const { before } = states();
     for (const place of ['.malachi-new', 'quarantine', 'REPAIRING']) {
       const copy = prepare();
@@ -145,7 +145,7 @@ describe.each(Object.entries(MEND_SCENARIOS))('%s', (_, scenario) => {
   });
 });
 
-test('a directory that was there, empty, is still there after a restore, however that is killed', () => {
+test('preserves a pre-existing empty directory wherever restore is killed', () => {
   const scenario = { spec: null, end: 5, bases: [0] };
   forEachCrash<MadeCopy>({
     prepare: () => {

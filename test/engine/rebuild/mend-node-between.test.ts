@@ -8,7 +8,7 @@ import { forEachCrash } from '../../helpers/disk/crashes.js';
 import { MEND_SCENARIOS, logsOf, makeBroken, mend } from '../../helpers/operations/mending.js';
 import { tempDirectory } from '../../helpers/disk/temp.js';
 
-/** The node starts on what a killed run left, fetches what it lacks as a backfill does, and is stopped. */
+/** Simulates a node that starts after a killed run, backfills missing records and stops. */
 function runNode({ directory }: MadeCopy, end: number, more: number): void {
   if (existsSync(join(directory, 'SEALED')) && logsOf({ directory }).size === 0) return;
   const { log } = Log.open(directory, { startOffset: 0n, disk: nodeDisk });
@@ -27,7 +27,7 @@ function runNode({ directory }: MadeCopy, end: number, more: number): void {
 
 describe.each(Object.entries(MEND_SCENARIOS))('%s', (_, scenario) => {
   test.each([1, 100])(
-    'killed anywhere, then the node runs and fetches up to %i records: one more run ends it',
+    'finishes on a rerun after any crash and a backfill of up to %i records',
     (more) => {
       let begunBefore = 0;
       forEachCrash<MadeCopy>({

@@ -20,7 +20,7 @@ import { tempDirectory } from '../../helpers/disk/temp.js';
 
 const LOG = '00000000000000000000.log';
 
-/** Two copies, each damaged where the other is whole. */
+/** Two copies, each corrupt where the other is intact. */
 function twoCopies(): { copies: MadeCopy[]; plans: CopyRepairPlan[] } {
   const scenarios = [
     { base: 0, records: 4, tail: rotAt(4) },
@@ -68,14 +68,14 @@ function run(plans: readonly CopyRepairPlan[], onBytes?: () => void): Promise<Re
 
 let interrupt = (): void => undefined;
 
-test('copies that take records from each other are all mended', async () => {
+test('repairs copies that need records from each other', async () => {
   const { copies, plans } = twoCopies();
   const outcomes = await run(plans);
   expect(outcomes.map(({ kind }) => kind)).toEqual(['mended', 'mended']);
   for (const copy of copies) expect(logsOf(copy).get(LOG)?.equals(frames(0, 6))).toBe(true);
 });
 
-test('a copy whose source has changed is stale, and the other is mended', async () => {
+test('marks a copy stale if its source changed, and repairs the other', async () => {
   const { copies, plans } = twoCopies();
   const before = logsOf(copies[0] as MadeCopy);
   const [first, second] = plans as [CopyRepairPlan, CopyRepairPlan];
@@ -85,7 +85,7 @@ test('a copy whose source has changed is stale, and the other is mended', async 
   expect(logsOf(copies[0] as MadeCopy)).toEqual(before);
 });
 
-test('pieces that are not what was planned are noticed before anything is changed', async () => {
+test('detects source data that differs from the plan before changing anything', async () => {
   const { copies, plans } = twoCopies();
   const before = copies.map(({ logRoot }) => readTree(logRoot));
   const wrong = plans.map((plan) => ({
@@ -100,7 +100,7 @@ test('pieces that are not what was planned are noticed before anything is change
   expect(copies.map(({ logRoot }) => readTree(logRoot))).toEqual(before);
 });
 
-test('an interrupt while files are made ready leaves every copy as it was', async () => {
+test('changes no copy if interrupted while preparing files', async () => {
   const { copies, plans } = twoCopies();
   const before = copies.map(({ logRoot }) => readTree(logRoot));
   const [first, second] = plans as [CopyRepairPlan, CopyRepairPlan];

@@ -62,13 +62,13 @@ const reindexing: Work = (path, progress) =>
     onLock: () => undefined,
   });
 
-describe('work tells how much there is, and comes to that', () => {
+describe('progress reaches the announced total', () => {
   test.each<[string, string, Work]>([
     ['inspect', goldenRoot, inspecting],
     ['dump', damagedLog, dumping(false)],
     ['dump --reverse', damagedLog, dumping(true)],
     ['salvage', damagedLog, salvaging],
-  ])('%s, by bytes', async (_, path, work) => {
+  ])('%s counts bytes', async (_, path, work) => {
     const files = path.endsWith('.log') ? [path] : logFiles(path);
     const bytes = files.reduce((sum, file) => sum + statSync(file).size, 0);
     const { progress, heard } = listener();
@@ -77,7 +77,7 @@ describe('work tells how much there is, and comes to that', () => {
     expect(heard).toMatchObject([{ total: bytes, unit: 'bytes', done: bytes, ended: true }]);
   });
 
-  /** Records, a damage at half of it, and bytes in which a next one is looked for. */
+  /** A file with corruption halfway, followed by bytes to search for the next record. */
   function largeFile(): string {
     const directory = join(tempDirectory(), 'events-r0-s0');
     mkdirSync(directory);
@@ -92,7 +92,7 @@ describe('work tells how much there is, and comes to that', () => {
     ['dump', dumping(false)],
     ['dump --reverse', dumping(true)],
     ['salvage', salvaging],
-  ])('%s, on the way through one file, also where it searches', async (_, work) => {
+  ])('%s advances within a file, including during a search', async (_, work) => {
     const { progress, heard } = listener();
     await work(largeFile(), progress);
     const [one] = heard;
@@ -101,10 +101,10 @@ describe('work tells how much there is, and comes to that', () => {
     expect(one?.largest).toBeLessThanOrEqual(2 * MIB);
   });
 
-  test('reindex, on the way through one file', async () => {
+  test('reindex advances within a file', async () => {
     const { progress, heard } = listener();
     await reindexing(largeFile(), progress);
-    // It does not look behind the damage.
+    // Reindex stops at the corruption.
     const [one] = heard;
     expect(one?.steps).toBeGreaterThan(4);
     expect(one?.done).toBe(one?.total);
@@ -113,7 +113,7 @@ describe('work tells how much there is, and comes to that', () => {
   test.each([
     ['with a limit', { limit: 2 }],
     ['from an offset', { fromOffset: 100n }],
-  ])('a dump %s does not know how much it will read', (_, some) => {
+  ])('a dump %s reports an unknown total', (_, some) => {
     const { progress, heard } = listener();
     const { files } = resolveCopy(nodeDisk, largeFile(), {});
     const options = { fromOffset: 0n, limit: Infinity, reverse: false, progress, ...some };
@@ -124,7 +124,7 @@ describe('work tells how much there is, and comes to that', () => {
   test.each([
     ['a dump', false],
     ['a dump in reverse', true],
-  ])('%s passes over what is not wanted in steps, so that it can be interrupted', (_, reverse) => {
+  ])('%s skips unwanted data in interruptible steps', (_, reverse) => {
     const { files } = resolveCopy(nodeDisk, largeFile(), {});
     const reads = [0];
     const disk: Disk = {
@@ -142,7 +142,7 @@ describe('work tells how much there is, and comes to that', () => {
     expect(Math.max(...reads)).toBeLessThanOrEqual(2 * MIB);
   });
 
-  test('a dump that its reader ends, or that cannot open a file, ends its progress', () => {
+  test('dump ends its progress if the reader stops or a file cannot be opened', () => {
     const { progress, heard } = listener();
     const { files } = resolveCopy(nodeDisk, damagedLog, {});
     const options = { fromOffset: 0n, limit: Infinity, reverse: false, progress };
@@ -154,7 +154,7 @@ describe('work tells how much there is, and comes to that', () => {
     expect(heard.map(({ ended }) => ended)).toEqual([true, true]);
   });
 
-  test('reindex, by the bytes of the files that are due an index', async () => {
+  test('reindex counts the bytes of files that need an index', async () => {
     const isDue = (path: string): boolean =>
       ['.sealed', '.idx'].some((suffix) => existsSync(path.replace(/\.log$/, suffix)));
     const due = logFiles(goldenRoot).filter(isDue);
@@ -168,7 +168,7 @@ describe('work tells how much there is, and comes to that', () => {
   test.each<[string, (progress: Progress) => Promise<unknown>]>([
     ['inventory', (progress) => takeInventory(nodeDisk, nodes, {}, progress)],
     ['plan-overrun', (progress) => planFromInputs(nodeDisk, inputs, progress)],
-  ])('%s, by copies that are measured as they are listed', async (_, work) => {
+  ])('%s counts copies as they are listed', async (_, work) => {
     const { progress, heard } = listener();
     await work(progress);
     const inventories = await takeInventory(nodeDisk, nodes, {});
@@ -179,7 +179,7 @@ describe('work tells how much there is, and comes to that', () => {
     );
   });
 
-  test('compare, which lists with the same line', async () => {
+  test('compare uses the same progress line for listing', async () => {
     const { progress, heard } = listener();
     await compare(nodeDisk, nodes, null, { progress }, inProcessRunner(nodeDisk, progress));
     expect(heard.map(({ unit, ended }) => [unit, ended])).toEqual([
@@ -191,7 +191,7 @@ describe('work tells how much there is, and comes to that', () => {
   });
 });
 
-test('positions that go back, or past the end, are no progress', () => {
+test('ignores positions that move backwards or past the end', () => {
   fc.assert(
     fc.property(fc.nat(1000), fc.array(fc.nat(2000)), (size, positions) => {
       const steps: number[] = [];
@@ -204,7 +204,7 @@ test('positions that go back, or past the end, are no progress', () => {
   );
 });
 
-test('work that fails ends its progress too', async () => {
+test('ends progress when the operation fails', async () => {
   const { progress, heard } = listener();
   const failing = (): never => {
     throw new Error('failed');

@@ -4,7 +4,7 @@ import { bareEnvironment, bin } from '../cli/cli.js';
 import { requireOwnServer } from '../cli/own-server.js';
 import type { Ran } from '../cli/standby.js';
 
-/** A command line that runs while this process goes on, so that a server of the test can answer it. */
+/** A CLI process that runs asynchronously, so that a server in the test can respond to it. */
 export interface Running {
   readonly ended: Promise<Ran>;
   stop(signal: NodeJS.Signals): void;
@@ -30,10 +30,10 @@ export function start(args: readonly string[], { cwd, input = '' }: BesideOption
   return { ended, stop: (signal) => void child.kill(signal) };
 }
 
-/** A part of what a program tells, and what is then typed. */
+/** A prompt to wait for and the input to type in response. */
 export type Reply = readonly [told: string, typed: string];
 
-/** Runs a script in which `malachi` is the toolkit, and answers what it asks. @returns all that it told. */
+/** Runs a script with `malachi` available, answers its prompts and returns its output. */
 export async function scriptBeside(
   script: string,
   cwd: string,

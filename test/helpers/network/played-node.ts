@@ -5,22 +5,22 @@ import { jsonText } from '../clusters/snapshots.js';
 
 type Json = Record<string, unknown>;
 
-/** What differs between releases: up to 0.20 refusals have another form, and there are no roles. */
+/** Releases up to 0.20 use a different error format and have no roles. */
 export type Release = 'new' | 'old';
 
 export const USER = 'kit';
 export const PASSWORD = 'Zebra-crossing-93';
 
-/** Takes the place of an answer. @returns whether it did. */
+/** Intercepts a request. Returns whether it replaced the normal response. */
 export type Interference = (
   path: string,
   answer: ServerResponse,
   request: IncomingMessage,
 ) => boolean;
 
-/** A server of a test's own that answers as the ports of a running node do; it listens on 127.0.0.1 alone. */
+/** A mock of a running node's HTTP endpoints. Listens only on 127.0.0.1. */
 export class PlayedNode {
-  /** The `/topic` answers by name, or their text. */
+  /** The `/topic` responses by topic name, as JSON or raw text. */
   readonly topics = new Map<string, Json | string>();
   /** Every request, such as `GET /topic?name=events`, in order. */
   readonly requests: string[] = [];
@@ -30,10 +30,10 @@ export class PlayedNode {
   role = 'viewer';
   isReady = true;
   hasDashboard = true;
-  /** Most that a page of the console has. */
+  /** Maximum page size of the console API. */
   pageSize = 1000;
   interfere: Interference = () => false;
-  /** When the console looked at the control plane; a text that may change from page to page. */
+  /** When the console sampled the control plane. May change between pages. */
   sampledAt: () => string | null = () => '2026-12-01T08:00:00.000Z';
   #given = 0;
   readonly #server: Server;
@@ -47,7 +47,7 @@ export class PlayedNode {
     return `http://127.0.0.1:${(this.#server.address() as AddressInfo).port}`;
   }
 
-  /** How often a path was asked for. */
+  /** Counts the requests that start with the given prefix. */
   count(start: string): number {
     return this.requests.filter((request) => request.startsWith(start)).length;
   }
@@ -57,7 +57,7 @@ export class PlayedNode {
     this.requests.push(`${method} ${url}`);
     let body = '';
     for await (const piece of request) body += String(piece);
-    // The connection ends with the answer, and no header says so.
+    // Close the connection after the response without announcing it in a header.
     answer.shouldKeepAlive = false;
     answer.removeHeader('connection');
     answer.on('finish', () => request.socket.end());
@@ -83,7 +83,7 @@ export class PlayedNode {
     return send(answer, 200, topic);
   }
 
-  /** A refusal as the release has it. */
+  /** Sends an error in the format of the configured release. */
   refuse(answer: ServerResponse, status: number, type: string, more: Json = {}): void {
     const body =
       this.release === 'old'
@@ -157,7 +157,7 @@ export function send(answer: ServerResponse, status: number, body: Json | string
   answer.end(typeof body === 'string' ? body : jsonText(body));
 }
 
-/** A node that runs until the test is done, with these topics. */
+/** Starts a mock node that serves these topics until the test ends. */
 export async function playNode(topics: readonly Json[] = []): Promise<PlayedNode> {
   const server = createServer();
   const node = new PlayedNode(server);

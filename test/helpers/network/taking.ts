@@ -5,7 +5,7 @@ import { PASSWORD, USER, type PlayedNode } from './played-node.js';
 
 export const login: Credentials = { kind: 'login', user: USER, password: PASSWORD };
 
-/** Asks a played node for all topics; what would be waited for is noted instead. */
+/** Builds a request for all topics of a mock node. Delays are recorded instead of awaited. */
 export function requestOf(
   node: PlayedNode,
   changes: Partial<MetadataRequest> = {},

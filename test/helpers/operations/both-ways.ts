@@ -18,8 +18,8 @@ import { MISHAPS, MISHAP_SEGMENT, soundCluster, type MishapName } from '../clust
 import { withoutProcesses } from '../disk/quiet-disk.js';
 import { tempDirectory } from '../disk/temp.js';
 
-/** Steps that only bring files from host to host, or look again. */
-const ERRANDS: readonly StepKind[] = ['salvage', 'copy', 'unpack', 'inventory', 'diagnose'];
+/** Steps that only transfer files between hosts or repeat a check. */
+const AUXILIARY_STEPS: readonly StepKind[] = ['salvage', 'copy', 'unpack', 'inventory', 'diagnose'];
 
 const byNode = <T>({ copies }: SegmentDiagnosis, pick: (copy: CopyDiagnosis) => T) =>
   Object.fromEntries(copies.map((copy) => [copy.node, pick(copy)]));
@@ -31,7 +31,7 @@ const verdictOf = (segment: SegmentDiagnosis) => [
 
 function adviceOf(segment: SegmentDiagnosis, { steps }: Diagnosis) {
   const ownSteps = steps.filter(
-    ({ kind, segments }) => !ERRANDS.includes(kind) && segments.includes(segment.segment),
+    ({ kind, segments }) => !AUXILIARY_STEPS.includes(kind) && segments.includes(segment.segment),
   );
   const startLosses = steps.flatMap(({ loses = [] }) => loses);
   return {
@@ -47,9 +47,12 @@ function adviceOf(segment: SegmentDiagnosis, { steps }: Diagnosis) {
 export const isKnown = ({ notKnown, unsure, copies }: SegmentDiagnosis): boolean =>
   notKnown.length + unsure.length === 0 && copies.every(({ status }) => status !== 'unreadable');
 export const kindsOf = ({ steps }: Diagnosis) =>
-  [...new Set(steps.map(({ kind }) => kind))].filter((kind) => !ERRANDS.includes(kind));
+  [...new Set(steps.map(({ kind }) => kind))].filter((kind) => !AUXILIARY_STEPS.includes(kind));
 
-/** Holds two diagnoses of the same bytes against each other. @returns of how many segments the inventories leave nothing open. */
+/**
+ * Compares two diagnoses of the same data. Returns the number of segments for which the inventories
+ * are conclusive.
+ */
 export function expectSameBothWays(
   byRoots: Diagnosis,
   byInventory: Diagnosis,
@@ -83,7 +86,7 @@ export function expectSameBothWays(
   return byInventory.segments.filter(isKnown).length;
 }
 
-/** The state of a segment, and what befalls it on which nodes. */
+/** A segment state, followed by the faults to inject and the nodes that they affect. */
 export type Story = readonly [AilingSegment['state'], ...(readonly [MishapName, string])[]];
 
 export function clusterAfter([state, ...events]: Story): AilingCluster {

@@ -7,7 +7,7 @@ import type { JobRunner } from '../../../src/engine/runtime/jobs.js';
 import { readAnswer } from '../../../src/engine/runtime/stream.js';
 import type { ComparedSegment } from '../../../src/policy/model/compare-verdict.js';
 
-/** Compares copies as `malachi compare` does, and answers once all segments are there. */
+/** Compares copies as `malachi compare` does and collects the results of all segments. */
 export async function compare(
   disk: Disk,
   roots: readonly NodeRoot[],

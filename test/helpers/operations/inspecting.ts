@@ -14,13 +14,13 @@ export interface InspectAnswer {
 
 export const LOG = '00000000000000000000.log';
 
-/** An inspection as its page shows it. */
+/** Renders an inspection as text. */
 export function renderInspection({ files, ...end }: Inspection, style: Style): string {
   const page = new InspectionPage(style, () => 'rescued');
   return files.map((file) => page.item(file)).join('') + page.end(end);
 }
 
-/** Path of something in the golden fixtures. */
+/** Resolves a path in the golden fixtures. */
 export const golden = (name: string): string => join(goldenRoot, name);
 
 /** Runs `inspect --json`. */

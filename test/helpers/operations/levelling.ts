@@ -6,9 +6,7 @@ import { frames } from '../clusters/copies.js';
 import { SEGMENT, writeActive, writeCopy, type LogSpec } from '../clusters/repair-files.js';
 import { tempDirectory } from '../disk/temp.js';
 
-/*
- * Three copies of an active segment that starts at 0, made by hand, and repaired by the real command line.
- */
+/* Builds three copies of an active segment that starts at 0 and repairs them with the CLI. */
 
 interface Answer {
   segments: {
@@ -22,7 +20,7 @@ interface Answer {
 
 export const FIRST = '00000000000000000000';
 export const blank = (bytes: Buffer): Buffer => Buffer.concat([bytes, Buffer.alloc(4096)]);
-/** The front of a record that was being written. */
+/** A partially written record. */
 export const torn =
   (next: number, keep = 30) =>
   (bytes: Buffer): Buffer =>

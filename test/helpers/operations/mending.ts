@@ -28,12 +28,12 @@ import {
 } from '../clusters/copies.js';
 import { withoutProcesses } from '../disk/quiet-disk.js';
 
-/** How a copy is, and how its files are to be afterwards. */
+/** The initial state of a copy and its expected files after repair. */
 export interface MendScenario {
   /** `null` for a copy that is missing. */
   readonly spec: CopySpec | null;
   readonly end: number;
-  /** First offsets of the files that it is to have. */
+  /** Base offsets of the expected files. */
   readonly bases: readonly number[];
   /** The segment is active: the last file stays open, and the copy is not fenced. */
   readonly active?: boolean;
@@ -97,7 +97,7 @@ export const MEND_SCENARIOS: Record<string, MendScenario> = {
   },
 };
 
-/** A copy as the scenario has it, and beside it a donor that holds every record. */
+/** Creates the scenario's copy and a donor that contains every record. */
 export function makeBroken(root: string, { spec, end }: MendScenario): MadeCopy {
   const donor = donorOf(root);
   mkdirSync(dirname(donor), { recursive: true });
@@ -116,7 +116,7 @@ export interface MendRun {
   readonly entry: string | null;
 }
 
-/** What `malachi repair --apply` does to one copy: what was begun is ended, then it is judged and mended. */
+/** Repairs one copy as `malachi repair --apply` does, resuming any interrupted repair first. */
 export function mend(
   disk: Disk,
   copy: MadeCopy,
@@ -134,7 +134,7 @@ export function mend(
   return { begun, entry: applyRepair(quiet, prepared, { quarantine, assumeUnused: false }) };
 }
 
-/** The plan for the copy as it stands. */
+/** Plans a repair for the current state of the copy. */
 export function planNow(copy: MadeCopy, scenario: MendScenario): CopyRepairPlan {
   const { directory, logRoot, segment, root } = copy;
   const { bases, end, active = false } = scenario;

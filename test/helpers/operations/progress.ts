@@ -1,17 +1,17 @@
 import type { Progress, ProgressUnit } from '../../../src/engine/runtime/progress.js';
 
-/** One stretch of work, as it told of itself. */
+/** The progress reported by one task. */
 export interface HeardWork {
   total: number | null;
   readonly unit: ProgressUnit;
-  /** Sum of what it advanced by, how often it did, and the most at once. */
+  /** Total progress, followed by the number of advances and the largest advance. */
   done: number;
   steps: number;
   largest: number;
   ended: boolean;
 }
 
-/** Listens to work; an advance backwards, or outside any work, is an error. */
+/** Records progress. A negative advance or an advance outside a task is an error. */
 export function listener(): { readonly progress: Progress; readonly heard: HeardWork[] } {
   const heard: HeardWork[] = [];
   const open: HeardWork[] = [];
@@ -32,7 +32,7 @@ export function listener(): { readonly progress: Progress; readonly heard: Heard
     advance: (done) => {
       if (done < 0) throw new Error(`progress went back by ${-done}`);
       current();
-      // Work inside other work counts towards that too.
+      // A nested task also advances its parents.
       for (const work of open) {
         work.done += done;
         work.steps++;

@@ -15,7 +15,7 @@ import { restoreEntry } from '../../../src/operations/restore/restore.js';
 import type { GoldenCase } from '../clusters/golden.js';
 import { withoutProcesses } from '../disk/quiet-disk.js';
 
-/** A golden case as a copy in a log directory of its own. */
+/** A golden case installed as a copy in its own log directory. */
 export interface CopyInRoot {
   readonly root: string;
   readonly logRoot: string;
@@ -32,7 +32,7 @@ export function goldenCopy(root: string, { directory: from, name }: GoldenCase):
   return { root, logRoot, directory };
 }
 
-/** Recovers the copy's last file, with a quarantine beside its log directory. */
+/** Recovers the copy's last file, with a quarantine next to its log directory. */
 export function recoverCopy(
   disk: Disk,
   { root, directory }: CopyInRoot,
@@ -53,7 +53,7 @@ export function recoverCopy(
   return all.apply ? recoverAsPlanned(quiet, looked, all) : looked.report;
 }
 
-/** Puts back every whole entry of the quarantine, the latest first. */
+/** Restores every complete quarantine entry, newest first. */
 export function restoreAll(disk: Disk, { root }: CopyInRoot): void {
   const quarantine = join(root, 'quarantine');
   const entries = readdirSync(quarantine).map((name) => join(quarantine, name));

@@ -13,7 +13,7 @@ import type { Seal } from '../../../src/policy/seal/seal-decision.js';
 import type { DamagedCluster } from '../clusters/damaged-cluster.js';
 import { naiveFrames } from '../records/naive-resync.js';
 
-/** Judges the one segment of a cluster. */
+/** Assesses the only segment of a cluster. */
 export function judgeCluster(
   cluster: DamagedCluster,
   seal: Seal | null,
@@ -45,7 +45,7 @@ export function judgeCluster(
   return runToEnd(readAndAssessSteps(disk, task));
 }
 
-/** Writes a plan's log files as plainly as can be, all copies' bytes read before the first is changed. */
+/** Applies repair plans naively, reading all source bytes before changing any copy. */
 export function carryOut(mends: readonly CopyRepairPlan[]): void {
   const files = mends.flatMap(({ directory, files }) =>
     files.map(({ name, pieces }) => {
@@ -69,15 +69,15 @@ export function carryOut(mends: readonly CopyRepairPlan[]): void {
   for (const { path, bytes } of files) writeFileSync(path, bytes);
 }
 
-/** The log files of a copy, one behind the other. */
+/** The concatenated log files of a copy. */
 export function storedBytes(directory: string): Buffer {
   const names = readdirSync(directory).filter((name) => name.endsWith('.log'));
   return Buffer.concat(names.sort().map((name) => readFileSync(join(directory, name))));
 }
 
 /**
- * The whole frames of a file and the offsets that they count by, from the description alone: in the chain by
- * their place, behind it by what they carry.
+ * Reference parser that returns a file's intact frames. Offsets are positional in the valid prefix
+ * and come from the frames themselves after it.
  */
 export function wholeFrames(path: string): { offset: bigint; bytes: Buffer; chain: boolean }[] {
   const file = readFileSync(path);

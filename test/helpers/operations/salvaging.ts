@@ -17,7 +17,7 @@ export interface Salvaged {
   readonly findings: SalvageFindings;
 }
 
-/** Salvages files of one log: from a file whose name tells no offset if there is one, and no base offset. */
+/** Salvages the files of one log. A single file without a base offset gets a non-numeric name. */
 export async function salvage(
   file: Uint8Array | readonly [baseOffset: number, bytes: Uint8Array][],
   includeOutOfSequence = false,

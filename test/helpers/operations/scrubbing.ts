@@ -8,7 +8,7 @@ import { ScrubRun, type ScrubRequest } from '../../../src/operations/scrub/scrub
 import { tempDirectory } from '../disk/temp.js';
 import { framesOf, logName, writeLog } from '../clusters/log-files.js';
 
-/** A clock that goes forward only by sleeping, and a little with each look. */
+/** A clock that advances on sleep, and slightly on every read. */
 export class TestClock implements Clock {
   #nowMs = 0;
   readonly #startMs = Date.now();
@@ -34,7 +34,7 @@ export class TestClock implements Clock {
 
 export const NODE = 'malachi@n1';
 
-/** A log directory of `segments` fenced copies of two files of five records each. */
+/** Creates `segments` fenced copies, each with two files of five records. */
 export function sealedRoot(root: string, segments: number): string[] {
   return Array.from({ length: segments }, (_, n) => {
     const directory = join(root, `events-r0-s${n}`);
@@ -44,7 +44,7 @@ export function sealedRoot(root: string, segments: number): string[] {
   }).flat();
 }
 
-/** A log directory in a directory of its own, and a place for a state beside it. */
+/** Creates a temporary log directory and a path for the state file next to it. */
 export function place(segments = 2): { root: string; state: string; files: string[] } {
   const root = join(tempDirectory(), 'data');
   mkdirSync(root);
@@ -56,7 +56,7 @@ export function seal(directory: string, base: number): void {
   writeFileSync(join(directory, logName(base, '.sealed')), '');
 }
 
-/** Runs a scrub to its end. */
+/** Runs a scrub to completion. */
 export async function scrubbed(
   root: string,
   statePath: string,

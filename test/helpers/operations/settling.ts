@@ -17,7 +17,7 @@ import { withoutProcesses } from '../disk/quiet-disk.js';
 
 const zeros = Buffer.alloc(100);
 
-/** Copies that each settle in another way, and the records that every one of them keeps. */
+/** One copy for each way of settling, with the number of records that it retains. */
 export const SCENARIOS: Record<string, { spec: CopySpec; outcome: string; kept: number }> = {
   'trimmed over three files': {
     spec: {
@@ -82,7 +82,7 @@ export function settle(
   return runToEnd(sealAtSteps(withoutProcesses(disk), copy, { ...options, quarantine }));
 }
 
-/** Puts back every whole entry, the latest first. */
+/** Restores every complete quarantine entry, newest first. */
 export function restoreAll(disk: Disk, { root }: MadeCopy): void {
   const quarantine = join(root, 'quarantine');
   const names = existsSync(quarantine) ? readdirSync(quarantine) : [];
@@ -98,7 +98,7 @@ export function restoreAll(disk: Disk, { root }: MadeCopy): void {
   }
 }
 
-/** Reads the copy as a log, and finds the records below the end whole and in place. */
+/** Checks that the records below the sealed end are intact and correctly positioned. */
 export function expectReadable({ directory, seal }: MadeCopy, kept: number, where: string): void {
   const start = Number(seal.startOffset);
   let reached = seal.startOffset;

@@ -26,7 +26,7 @@ import { tempDirectory } from '../../helpers/disk/temp.js';
 
 const ALL: DumpOptions = { fromOffset: 0n, limit: Infinity, reverse: false };
 
-/** Dumps a path. @returns the frames' bytes, in the order in which they came, and the end. */
+/** Dumps a path. Returns the frames in output order and the final summary. */
 function dump(path: string, options: Partial<DumpOptions> = {}, disk: Disk = nodeDisk) {
   const { files } = resolveCopy(disk, path, {});
   const steps = dumpSteps(disk, files, { ...ALL, ...options });
@@ -45,7 +45,7 @@ function dump(path: string, options: Partial<DumpOptions> = {}, disk: Disk = nod
 }
 
 describe.each(goldenCases)('$name', ({ logPath, directory, expected: { recover, beyond } }) => {
-  test('its valid records, and its damage', () => {
+  test('yields the valid records and reports corruption', () => {
     const { frames, end } = dump(directory);
     expect(Buffer.concat(frames)).toEqual(readFileSync(logPath).subarray(0, recover.valid_bytes));
     expect(end.records).toBe(recover.records);
@@ -63,14 +63,14 @@ describe.each(goldenCases)('$name', ({ logPath, directory, expected: { recover, 
     );
   });
 
-  test('the same in reverse', () => {
+  test('yields the same records in reverse', () => {
     const forwards = dump(logPath);
     const backwards = dump(logPath, { reverse: true });
     expect(backwards.frames).toEqual(forwards.frames.toReversed());
     expect(backwards.end).toEqual(forwards.end);
   });
 
-  test('from any offset, whatever its index says', () => {
+  test('starts at any offset regardless of the index contents', () => {
     const { offsets } = dump(logPath);
     for (const from of offsets) {
       const due = offsets.filter((offset) => offset >= from);
@@ -92,7 +92,7 @@ describe('a copy of several files', () => {
   };
   const numbers = (offsets: readonly bigint[]) => offsets.map(Number);
 
-  test('is one log', () => {
+  test('is dumped as one log', () => {
     const directory = copyOf(framesOf(0, 3));
     expect(numbers(dump(directory).offsets)).toEqual([0, 1, 2, 3, 4, 5, 6, 7]);
     expect(numbers(dump(directory, { fromOffset: 2n, limit: 3 }).offsets)).toEqual([2, 3, 4]);
@@ -100,7 +100,7 @@ describe('a copy of several files', () => {
     expect(numbers(dump(directory, { fromOffset: 9n }).offsets)).toEqual([]);
   });
 
-  test('a damage ends its file, and no other', () => {
+  test('continues with the next file after corruption', () => {
     const damaged = framesOf(0, 3);
     damaged.fill(1, 44, 60);
     const { offsets, end } = dump(copyOf(damaged));
@@ -110,7 +110,7 @@ describe('a copy of several files', () => {
     ]);
   });
 
-  test('what cannot be read ends its file, and no other', () => {
+  test('continues with the next file after a read error', () => {
     const directory = copyOf(framesOf(0, 3));
     const broken: Disk = {
       ...nodeDisk,
@@ -122,19 +122,19 @@ describe('a copy of several files', () => {
   });
 });
 
-test('a single file may have any name', () => {
+test('accepts a single file with any name', () => {
   const path = join(tempDirectory(), 'rescued.bin');
   writeFileSync(path, framesOf(7, 9));
   expect(dump(path).offsets).toEqual([7n, 8n]);
   expect(dump(path, { fromOffset: 8n }).offsets).toEqual([8n]);
 });
 
-describe('of a sealed file of 64 MiB, little is read', () => {
+describe('partial reads of a sealed 64 MiB file', () => {
   const RECORDS = 65_536;
   const value = Buffer.alloc(1024 - frameAt(0, '').length, 'v');
-  /** What every such file begins with: made once, for it takes a second. */
+  /** The common prefix of these files, cached because it takes a second to build. */
   let front: Buffer | undefined;
-  /** Writes it with an index of every eighth frame. @param jump offsets left out, from 60,000 on. */
+  /** Writes the file, indexing every eighth frame and skipping `jump` offsets at 60,000. */
   function largeFile(jump = 0): string {
     const directory = join(tempDirectory(), 'events-r0-s0');
     const path = writeLog(directory, 0, new Uint8Array());
@@ -161,7 +161,7 @@ describe('of a sealed file of 64 MiB, little is read', () => {
     return disk;
   }
 
-  test('from an offset, at the front, and at the end', () => {
+  test('reads little when dumping from an offset, the start or the end', () => {
     const directory = largeFile();
     const cases: [Partial<DumpOptions>, number, number][] = [
       [{ fromOffset: 60_001n, limit: 10 }, 60_001, 1 << 20],
@@ -180,26 +180,26 @@ describe('of a sealed file of 64 MiB, little is read', () => {
     expect(reversed).toMatchObject({ records: RECORDS - 1, damages: [] });
   });
 
-  test('of records that are larger than what is read at once', () => {
+  test('bounds reads when records are larger than the read buffer', () => {
     const directory = join(tempDirectory(), 'events-r0-s0');
     const path = writeLog(directory, 0, new Uint8Array());
     const recordBytes = 100_000;
     writeFileSync(path, framesOf(0, 40, 'x'.repeat(recordBytes)));
     const disk = counting();
     expect(dump(directory, { limit: 2 }, disk).offsets).toEqual([0n, 1n]);
-    // Each is looked at, checked and shown.
+    // Each record is read three times: to locate, verify and print it.
     expect(disk.bytes).toBeLessThanOrEqual(2 * 3 * recordBytes);
     expect(dump(directory).offsets).toHaveLength(40);
   });
 
-  /** Damages the payload of the record at a place. */
+  /** Corrupts the payload of the record at the given position. */
   function damage(directory: string, place: number): void {
     const fd = openSync(join(directory, logName(0)), 'r+');
     writeSync(fd, Buffer.alloc(4), 0, 4, place * 1024 + 600);
     closeSync(fd);
   }
 
-  test('a damage that the last records lie in front of is named, and one that was not reached is not', () => {
+  test('reports corruption after the last records, but not corruption it never reached', () => {
     const directory = largeFile();
     damage(directory, 65_500);
     const { offsets, end } = dump(directory, { reverse: true, limit: 36 });
@@ -213,7 +213,7 @@ describe('of a sealed file of 64 MiB, little is read', () => {
     });
   });
 
-  test('a damage between the records that are shown is named, with what lies between', () => {
+  test('reports corruption between the printed records and its extent', () => {
     const directory = largeFile(5000);
     damage(directory, 59_980);
     const { offsets, end } = dump(directory, { reverse: true, limit: 1000 });
@@ -231,11 +231,11 @@ describe('of a sealed file of 64 MiB, little is read', () => {
         beyond: { frames: 11, lastOffset: 59_991n },
       },
     ]);
-    // A limit that ends in front of it does not get to know of it.
+    // The limit ends the dump before it reaches the corruption.
     expect(dump(directory, { reverse: true, limit: 200 }).end.damages).toEqual([]);
   });
 
-  test('behind a damage no more is read than a limit is worth', () => {
+  test('reads no more after corruption than the limit requires', () => {
     const directory = largeFile();
     damage(directory, 2);
     writeLog(directory, RECORDS, framesOf(RECORDS, RECORDS + 9));

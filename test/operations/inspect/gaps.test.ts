@@ -23,7 +23,7 @@ const apart = [
   { base: 10, records: 5 },
 ];
 
-test('files 0 (5 records) and 10 (5 records) are a finding, as JSON and in words', () => {
+test('reports a gap between 5-record files at offsets 0 and 10, in JSON and text', () => {
   const { logRoot, path } = copyOf(...apart);
   const { status, stdout } = malachi(['inspect', '--json', logRoot]);
   expect(status).toBe(1);
@@ -42,7 +42,7 @@ test('files 0 (5 records) and 10 (5 records) are a finding, as JSON and in words
   expect(text.stdout).toContain('2 files, 10 records: 2 clean; 1 gap between files.');
 });
 
-test('files that overlap', async () => {
+test('reports overlapping files', async () => {
   const { directory } = copyOf({ base: 0, records: 5 }, { base: 3, records: 4 });
   const answer = await inspect(nodeDisk, [directory]);
   expect(answer.gaps).toMatchObject([{ kind: 'overlap', first: 3n, last: 4n }]);
@@ -52,7 +52,7 @@ test('files that overlap', async () => {
   );
 });
 
-test('a file named alone has no neighbours, unless its directory is named too', async () => {
+test('checks the neighbours of a file only if its directory is also given', async () => {
   const { directory, path } = copyOf(...apart);
   expect((await inspect(nodeDisk, [path(10)])).gaps).toEqual([]);
   expect((await inspect(nodeDisk, [path(0), path(10)])).gaps).toEqual([]);
@@ -64,26 +64,26 @@ test('a file named alone has no neighbours, unless its directory is named too', 
   }
 });
 
-test('copies of two nodes are not taken for each other', async () => {
+test('does not mix up the copies of two nodes', async () => {
   const one = copyOf({ base: 0, records: 5 });
   const other = copyOf({ base: 10, records: 5 });
   expect((await inspect(nodeDisk, [one.logRoot, other.logRoot])).gaps).toEqual([]);
 });
 
 test.each<[string, FileSpec, number, [bigint, bigint] | null]>([
-  ['rot with the rest behind it', { base: 0, records: 3, tail: rotAt(3) }, 5, null],
+  ['rot followed by the remaining records', { base: 0, records: 3, tail: rotAt(3) }, 5, null],
   ['a torn last record', { base: 0, records: 4, tail: tornAt(4) }, 5, null],
   ['rot, and a file that is missing', { base: 0, records: 3, tail: rotAt(3) }, 9, [5n, 8n]],
   ['a torn end, and a file that is missing', { base: 0, records: 4, tail: tornAt(4) }, 9, [5n, 8n]],
   ['zeros in the place of records', { base: 0, records: 3, tail: Buffer.alloc(90) }, 5, [3n, 4n]],
-])('%s: a damaged file’s own records are not counted twice', async (_, first, next, missing) => {
+])('%s: does not count the records of a corrupt file twice', async (_, first, next, missing) => {
   const { directory } = copyOf(first, { base: next, records: 2 });
   const { gaps } = await inspect(nodeDisk, [directory]);
   const expected = missing && { kind: 'missing', first: missing[0], last: missing[1] };
   expect(gaps).toMatchObject(expected ? [expected] : []);
 });
 
-test('no gap is claimed beside a file that could not be read', async () => {
+test('reports no gap next to an unreadable file', async () => {
   const { directory, path } = copyOf(
     { base: 0, records: 5 },
     { base: 5, records: 5 },

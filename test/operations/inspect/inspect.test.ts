@@ -22,7 +22,7 @@ const incident = fileURLToPath(new URL('../../../fixtures/incident', import.meta
 const LOG = '00000000000000000000.log';
 const look = (disk: Disk, ...paths: string[]) => inspect(disk, paths, { preallocBytes: 0 });
 
-/** A disk on which `happens` happens once, in front of the read with this number. */
+/** A disk that calls `happens` once, before the nth read. */
 function beforeRead(nth: number, happens: () => void): Disk {
   let reads = 0;
   return {
@@ -35,7 +35,7 @@ function beforeRead(nth: number, happens: () => void): Disk {
 }
 
 describe('a file that changes while it is read', () => {
-  test('growing clean: the answer is for the size seen at opening', async () => {
+  test('is inspected at its initial size if it grows cleanly', async () => {
     const path = join(tempCopy(join(goldenRoot, 'five-records')), LOG);
     const disk = beforeRead(1, () => appendFileSync(path, 'more'));
     const { files, errors } = await look(disk, path);
@@ -43,7 +43,7 @@ describe('a file that changes while it is read', () => {
     expect(files).toMatchObject([{ fileBytes: 205, classification: 'clean', records: 5 }]);
   });
 
-  test('growing torn: an error says so, and nothing is called damaged', async () => {
+  test('yields an error, not corruption, if it grows with a torn tail', async () => {
     const path = join(tempCopy(join(goldenRoot, 'torn-payload')), LOG);
     const disk = beforeRead(1, () => appendFileSync(path, 'more'));
     const { files, errors } = await look(disk, path);
@@ -51,7 +51,7 @@ describe('a file that changes while it is read', () => {
     expect(errors).toMatchObject([{ path, code: 'ECHANGED', exitCode: 3 }]);
   });
 
-  test('shrinking: an error says so', async () => {
+  test('yields an error if it shrinks', async () => {
     const path = join(tempCopy(join(goldenRoot, 'five-records')), LOG);
     const disk = beforeRead(1, () => truncateSync(path, 50));
     const { files, errors } = await look(disk, path);
@@ -59,7 +59,7 @@ describe('a file that changes while it is read', () => {
     expect(errors).toMatchObject([{ path, code: 'ECHANGED' }]);
   });
 
-  test('written in place: an error says so', async () => {
+  test('yields an error if it is overwritten in place', async () => {
     const path = join(tempCopy(join(goldenRoot, 'rot-middle-frame')), LOG);
     const disk = beforeRead(2, () => {
       writeFileSync(path, readFileSync(path));
@@ -69,9 +69,9 @@ describe('a file that changes while it is read', () => {
   });
 });
 
-describe('an error of the system', () => {
+describe('I/O errors', () => {
   test.each([1, 2, 3, 4])(
-    'EIO at read %i is an error that names the file, never damage',
+    'reports EIO at read %i as an error with the path, never as corruption',
     async (nth) => {
       const copy = tempCopy(join(goldenRoot, 'rot-middle-frame'));
       const disk = beforeRead(nth, () => {
@@ -84,7 +84,7 @@ describe('an error of the system', () => {
     },
   );
 
-  test('a log directory that cannot be listed leaves those beside it answered', async () => {
+  test('inspects the other log directories if one cannot be listed', async () => {
     const disk: Disk = {
       ...nodeDisk,
       readDirectory: (path) => {
@@ -98,7 +98,7 @@ describe('an error of the system', () => {
     expect(errors).toMatchObject([{ path: join(incident, 'n2'), code: 'EACCES' }]);
   });
 
-  test('a sidecar that cannot be read leaves the frames answered', async () => {
+  test('still inspects the frames if the index is unreadable', async () => {
     const copy = tempCopy(join(goldenRoot, 'sealed-with-index'));
     const disk: Disk = {
       ...nodeDisk,
@@ -112,7 +112,7 @@ describe('an error of the system', () => {
     expect(errors).toMatchObject([{ code: 'EACCES' }]);
   });
 
-  test('short reads are completed', async () => {
+  test('completes short reads', async () => {
     const short: Disk = {
       ...nodeDisk,
       read: (fd, target, position) =>
@@ -123,7 +123,7 @@ describe('an error of the system', () => {
   });
 });
 
-test('random damage never throws, never opens for writing, never changes the file', async () => {
+test('never throws, opens for writing or changes a randomly corrupted file', async () => {
   const path = join(tempDirectory(), LOG);
   const readOnly: Disk = {
     ...nodeDisk,
@@ -154,7 +154,7 @@ test('random damage never throws, never opens for writing, never changes the fil
   );
 });
 
-test('inspections that run at the same time do not disturb each other', async () => {
+test('keeps concurrent inspections independent', async () => {
   const alone = await look(nodeDisk, goldenRoot);
   const together = await Promise.all([look(nodeDisk, goldenRoot), look(nodeDisk, goldenRoot)]);
   expect(together).toEqual([alone, alone]);

@@ -5,7 +5,7 @@ import { activeJson, sealedJson, topicJson } from '../../helpers/clusters/snapsh
 import { playNode, type PlayedNode } from '../../helpers/network/played-node.js';
 import { requestOf } from '../../helpers/network/taking.js';
 
-/** Sealed segments of three records each, and the one behind them that is written to. */
+/** Sealed segments of three records each, followed by the active segment. */
 function growing(sealed: number) {
   const segments = Array.from({ length: sealed }, (_, seq) =>
     sealedJson(seq, { start_offset: seq * 3 }),
@@ -13,7 +13,7 @@ function growing(sealed: number) {
   return topicJson('events', [...segments, activeJson(sealed, { start_offset: sealed * 3 })]);
 }
 
-/** A node that tells of its topics by its console alone, two segments a page. */
+/** A mock node that serves topics only through the console API, two segments per page. */
 async function playConsole(): Promise<PlayedNode> {
   const node = await playNode([growing(4)]);
   node.hasDashboard = false;
@@ -25,7 +25,7 @@ interface Told {
   ranges: { seq: unknown; segments: Record<string, unknown>[] }[];
 }
 
-/** What a node told of its first topic, and what both routes tell. */
+/** Fetches the first topic of a node. */
 async function takenFrom(node: PlayedNode): Promise<Told> {
   const { topics, errors } = await fetchMetadata(requestOf(node));
   expect(errors).toEqual([]);
@@ -40,7 +40,7 @@ function shared({ ranges }: Told) {
   ]);
 }
 
-test('without a dashboard the console tells the same, page by page', async () => {
+test('fetches the same metadata from the paged console API if there is no dashboard', async () => {
   const node = await playConsole();
   const paged = await takenFrom(node);
   expect(paged.ranges[0]?.segments).toHaveLength(5);
@@ -48,19 +48,19 @@ test('without a dashboard the console tells the same, page by page', async () =>
   expect(shared(paged)).toEqual(shared(await takenFrom(node)));
 });
 
-test('pages between which a segment rolled are read anew', async () => {
+test('rereads the pages if a segment rolls between them', async () => {
   const node = await playConsole();
   let pages = 0;
   node.sampledAt = () => `2026-12-01T08:00:0${pages}.000Z`;
   node.interfere = (path) => {
     if (!path.includes('/segments')) return false;
     pages++;
-    // The active one, of the third page, stands sealed on the next reading; so does its successor once more.
+    // The active segment on page 3 is sealed by the next read, and then so is its successor.
     if (pages === 3 || pages === 4) node.topics.set('events', growing(4 + pages - 2));
     return false;
   };
   expect((await takenFrom(node)).ranges[0]?.segments).toHaveLength(7);
-  // Two readings that tell the same; one would do if it was of one moment.
+  // Two passes must agree unless all pages come from the same sample.
   expect(pages).toBeGreaterThan(7);
   node.sampledAt = () => '2026-12-01T08:01:00.000Z';
   pages = 10;
@@ -68,7 +68,7 @@ test('pages between which a segment rolled are read anew', async () => {
   expect(pages).toBe(14);
 });
 
-test('a topic that changes under every reading is named', async () => {
+test('reports a topic that changes during every pass', async () => {
   const node = await playConsole();
   let pages = 0;
   node.sampledAt = () => new Date(++pages * 1000).toISOString();
@@ -81,11 +81,11 @@ test('a topic that changes under every reading is named', async () => {
   expect(errors[0]?.message).toMatch(/changed during every read attempt/);
 });
 
-test('a console that has not seen the control plane lists nothing that can be believed', async () => {
+test('distrusts a console that has not sampled the control plane', async () => {
   const node = await playConsole();
   node.sampledAt = () => null;
   node.topics.clear();
-  // Nothing but the console answers here.
+  // Only the console responds.
   node.interfere = (path, answer) => {
     if (path !== '/ready') return false;
     answer.end('<html>');
@@ -94,7 +94,7 @@ test('a console that has not seen the control plane lists nothing that can be be
   await expect(fetchMetadata(requestOf(node))).rejects.toMatchObject({ exitCode: 3 });
 });
 
-test('a page that fails where it ends at a segment of a foreign name: others end elsewhere', async () => {
+test('changes page boundaries if a page fails on a segment with a foreign name', async () => {
   const node = await playConsole();
   node.pageSize = 1000;
   node.interfere = (path, answer) => {

@@ -21,7 +21,7 @@ function segmentsIn({ topics }: FetchedMetadata): string[] {
 }
 const ALL = ['bills-r0-s0 sealed', 'bills-r0-s1 active', 'events-r0-s0 active'];
 
-/** Answers the first requests of a path with a refusal. */
+/** Rejects the first requests for a path. */
 function refuseFirst(
   node: PlayedNode,
   start: string,
@@ -36,8 +36,8 @@ function refuseFirst(
   };
 }
 
-describe.each<Release>(['new', 'old'])('a node of a release that is %s', (release) => {
-  test('every topic is taken with one login, which is given back', async () => {
+describe.each<Release>(['new', 'old'])('a node whose release is %s', (release) => {
+  test('fetches every topic with one login, then logs out', async () => {
     const node = await playNode([bills, events]);
     node.release = release;
     const taken = await fetchMetadata(requestOf(node));
@@ -47,7 +47,7 @@ describe.each<Release>(['new', 'old'])('a node of a release that is %s', (releas
     expect(taken.topics[0]?.text).toContain('{"taken_at":1790000000000,"name":"bills"');
   });
 
-  test('a refused login is never repeated', async () => {
+  test('never retries a rejected login', async () => {
     const node = await playNode([bills]);
     node.release = release;
     const access = { kind: 'login', user: 'kit', password: 'Tangerine-wrong' } as const;
@@ -59,7 +59,7 @@ describe.each<Release>(['new', 'old'])('a node of a release that is %s', (releas
     expect(node.count('POST /login')).toBe(1);
   });
 
-  test('a token that ran out, or went with a restart of the node, is replaced once', async () => {
+  test('renews a token once after expiry or a node restart', async () => {
     const node = await playNode([bills, events]);
     node.release = release;
     let isGone = false;
@@ -72,7 +72,7 @@ describe.each<Release>(['new', 'old'])('a node of a release that is %s', (releas
     };
     expect(segmentsIn(await fetchMetadata(requestOf(node)))).toEqual(ALL);
     expect(node.count('POST /login')).toBe(2);
-    // Behind a balancer each request could reach another node, on which the token never holds.
+    // Behind a load balancer, every request may reach a node that rejects the token.
     node.interfere = () => {
       node.tokens.clear();
       return false;
@@ -82,7 +82,7 @@ describe.each<Release>(['new', 'old'])('a node of a release that is %s', (releas
     expect(node.count('POST /login')).toBe(4);
   });
 
-  test('without a login it says so, and a token that does not hold is named as such', async () => {
+  test('reports a missing login and an invalid token', async () => {
     const node = await playNode([bills]);
     node.release = release;
     const none = fetchMetadata(requestOf(node, { access: { kind: 'none' } }));
@@ -96,19 +96,19 @@ describe.each<Release>(['new', 'old'])('a node of a release that is %s', (releas
   });
 });
 
-test('a node that wants no login, and one that a token is given for', async () => {
+test('works without authentication or with a supplied token', async () => {
   const node = await playNode([bills, events]);
   node.tokens.add('given');
   const token = { kind: 'token', token: 'given' } as const;
   expect(segmentsIn(await fetchMetadata(requestOf(node, { access: token })))).toEqual(ALL);
-  // It is its owner's to give back.
+  // A supplied token belongs to the caller and must not be revoked.
   expect(node.count('GET /logout')).toBe(0);
   node.wantsLogin = false;
   const none = requestOf(node, { access: { kind: 'none' } });
   expect(segmentsIn(await fetchMetadata(none))).toEqual(ALL);
 });
 
-test('a user without the role is told which one is needed', async () => {
+test('reports the required role to a user who lacks it', async () => {
   const node = await playNode([bills]);
   node.role = 'produce';
   const asked = fetchMetadata(requestOf(node));
@@ -119,9 +119,9 @@ test('a user without the role is told which one is needed', async () => {
 
 test.each<[string, [number, string, Record<string, unknown>?], number[]]>([
   ['429', [429, 'http.rate_limited', { retry_after_ms: 230 }], [230, 230]],
-  ['429 of a release that tells no time', [429, 'http.rate_limited'], [6000, 6000]],
+  ['429 without a retry delay', [429, 'http.rate_limited'], [6000, 6000]],
   ['503', [503, 'http.unavailable'], [500, 1000]],
-])('%s: it is asked again once that may help', async (_, refusal, waited) => {
+])('%s: retries after a suitable delay', async (_, refusal, waited) => {
   for (const path of ['/login', '/metrics', '/topic?name=bills']) {
     const node = await playNode([bills, events]);
     refuseFirst(node, path, 2, refusal);
@@ -131,7 +131,7 @@ test.each<[string, [number, string, Record<string, unknown>?], number[]]>([
   }
 });
 
-test('a node that is not ready may not know all topics: nothing is taken from it', async () => {
+test('fetches nothing from a node that is not ready', async () => {
   const node = await playNode([bills]);
   node.isReady = false;
   const asked = fetchMetadata(requestOf(node));
@@ -140,7 +140,7 @@ test('a node that is not ready may not know all topics: nothing is taken from it
   expect(node.count('GET /metrics')).toBe(0);
 });
 
-test('an answer that is lost, cut off or never comes is asked for again', async () => {
+test('retries a dropped, truncated or timed-out response', async () => {
   for (const spoil of ['lose', 'cut', 'silence']) {
     const node = await playNode([bills, events]);
     let isSpoilt = false;
@@ -155,7 +155,7 @@ test('an answer that is lost, cut off or never comes is asked for again', async 
   }
 });
 
-test('topics that are made and deleted meanwhile', async () => {
+test('handles topics that are created and deleted during the fetch', async () => {
   const node = await playNode([bills, events]);
   node.interfere = (path) => {
     if (path.includes('bills')) {
@@ -168,13 +168,13 @@ test('topics that are made and deleted meanwhile', async () => {
   expect([topics.map(({ name }) => name), errors]).toEqual([['events', 'later'], []]);
 });
 
-test('a topic that is listed and cannot be read is named; the others are taken', async () => {
+test('reports an unreadable topic and fetches the others', async () => {
   const node = await playNode([bills, events]);
   refuseFirst(node, '/topic?name=bills', Infinity, [404, 'http.not_found']);
   const { topics, errors } = await fetchMetadata(requestOf(node));
   expect(topics.map(({ name }) => name)).toEqual(['events']);
   expect(errors).toMatchObject([{ path: 'bills', code: 'ENOTOPIC', exitCode: 1 }]);
-  // Of a release too old for the kit, too.
+  // The same applies to a topic from an unsupported old release.
   node.interfere = () => false;
   node.topics.set('bills', topicJson('bills', [{ seq: 0, state: 'active', start_offset: 0 }]));
   const old = await fetchMetadata(requestOf(node));
@@ -183,7 +183,7 @@ test('a topic that is listed and cannot be read is named; the others are taken',
   );
 });
 
-test('only the topics that are wanted; one that is misspelt is named', async () => {
+test('fetches only the requested topics and reports unknown names', async () => {
   const node = await playNode([bills, events]);
   const { topics } = await fetchMetadata(requestOf(node, { topics: ['events', 'events'] }));
   expect(topics.map(({ name }) => name)).toEqual(['events']);
@@ -191,7 +191,7 @@ test('only the topics that are wanted; one that is misspelt is named', async () 
   await expect(wrong).rejects.toThrow(/found "event": did you mean events\?$/);
 });
 
-test('numbers of 64 bits keep every digit, by both routes', async () => {
+test('preserves 64-bit integers through both APIs', async () => {
   const byte_size = 18_446_744_073_709_551_615n;
   const node = await playNode([topicJson('big', [sealedJson(0, { byte_size })])]);
   for (const hasDashboard of [true, false]) {
@@ -201,7 +201,7 @@ test('numbers of 64 bits keep every digit, by both routes', async () => {
   }
 });
 
-test('a node that runs alone names its copies by a process: a name that is given takes its place', async () => {
+test('replaces the process ID of a standalone node with the given node name', async () => {
   const lone = { primary: '#PID<0.807.0>', replica_set: ['#PID<0.807.0>'] };
   const node = await playNode([topicJson('bills', [sealedJson(0, lone)])]);
   const [as] = (await fetchMetadata(requestOf(node))).topics;
@@ -211,7 +211,7 @@ test('a node that runs alone names its copies by a process: a name that is given
   expect(named?.text).toContain('"replica_set":["malachi@n1"]');
 });
 
-test('what is no dashboard is named, and gets the password once', async () => {
+test('reports a server that is not a dashboard and sends the password only once', async () => {
   const node = await playNode();
   node.interfere = (_, answer) => {
     answer.end('<html>Welcome</html>');
@@ -222,11 +222,11 @@ test('what is no dashboard is named, and gets the password once', async () => {
   expect(node.count('POST /login')).toBe(1);
 });
 
-test('whatever request is the last that is answered, it ends with an error, never with a part', async () => {
+test('fails without a partial result whenever the node stops responding', async () => {
   const node = await playNode([bills, events]);
   const whole = requestOf(node);
   await fetchMetadata(whole);
-  // Without the logout, which nothing rests on.
+  // Exclude the logout, which does not affect the result.
   const requests = node.requests.length - 1;
   for (let answered = 0; answered < requests; answered++) {
     let left = answered;

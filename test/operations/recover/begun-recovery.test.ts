@@ -17,7 +17,7 @@ function tornCopy(): MadeCopy {
   return makeCopy(tempDirectory(), { end: 9, files: [{ base: 0, records: 3, tail: tornAt(3) }] });
 }
 
-/** Recovers a copy with a preallocation, and is killed in front of the nth truncation of it. */
+/** Recovers a copy with preallocation and kills the run before the nth truncation. */
 function killAtTruncation(copy: MadeCopy, nth: number): void {
   let seen = 0;
   const disk = new FaultyDisk().inject(
@@ -27,8 +27,8 @@ function killAtTruncation(copy: MadeCopy, nth: number): void {
   expect(() => recoverCopy(disk, copy, { preallocBytes: 4096 })).toThrow(CrashError);
 }
 
-/** The dry run, and then what it announced. */
-function goOn(copy: MadeCopy, preallocBytes = 4096): RecoveredFileReport {
+/** Performs a dry run, then applies it. */
+function resume(copy: MadeCopy, preallocBytes = 4096): RecoveredFileReport {
   const before = readTree(copy.root);
   const planned = recoverCopy(nodeDisk, copy, { preallocBytes, apply: false });
   expect(readTree(copy.root)).toEqual(before);
@@ -39,16 +39,16 @@ function goOn(copy: MadeCopy, preallocBytes = 4096): RecoveredFileReport {
 }
 
 test.each([
-  ['as before the cut', 1, kept.length + tornAt(3).length],
-  ['part of the way', 2, kept.length],
-])('a file that is %s is brought to its end with the entry it has', (_, nth, bytes) => {
+  ['not yet truncated', 1, kept.length + tornAt(3).length],
+  ['partially recovered', 2, kept.length],
+])('resumes with the existing quarantine entry for a file that is %s', (_, nth, bytes) => {
   const copy = tornCopy();
   const path = join(copy.directory, log);
   const before = readFileSync(path).length;
   killAtTruncation(copy, nth);
   expect(readFileSync(path)).toHaveLength(bytes);
   const entry = readFileSync(join(copy.directory, 'RECOVERING'), 'utf8');
-  expect(goOn(copy)).toMatchObject({
+  expect(resume(copy)).toMatchObject({
     outcome: 'discarded',
     quarantine: entry,
     begun: { entry, outcome: 'finished' },
@@ -60,18 +60,18 @@ test.each([
   expect(readFileSync(path)).toEqual(Buffer.concat([kept, Buffer.alloc(4096 - kept.length)]));
 });
 
-test('where the node discarded the tail and wrote on, nothing of that is cut', () => {
+test('preserves records that the node appended after discarding the tail', () => {
   const copy = tornCopy();
   killAtTruncation(copy, 1);
   runNode(copy.directory, {});
   const records = wholeRecords(copy.directory);
   const written = readFileSync(join(copy.directory, log));
   expect(records).toHaveLength(5);
-  expect(goOn(copy, 0)).toMatchObject({ outcome: 'none', begun: { outcome: 'dropped' } });
+  expect(resume(copy, 0)).toMatchObject({ outcome: 'none', begun: { outcome: 'dropped' } });
   expect(readFileSync(join(copy.directory, log))).toEqual(written);
 });
 
-test('a note by anybody, with an entry that says to cut an intact, sealed and fenced file, cuts nothing', () => {
+test('does not truncate an intact, sealed, fenced file for a forged intent marker', () => {
   const copy = makeCopy(tempDirectory(), {
     end: 3,
     files: [{ base: 0, records: 3, sealed: true }],
@@ -99,18 +99,18 @@ test('a note by anybody, with an entry that says to cut an intact, sealed and fe
   );
   for (const noted of [entry, '/nowhere', '../made', 'no path\n\u0000', '']) {
     writeFileSync(join(copy.directory, 'RECOVERING'), noted);
-    expect(goOn(copy)).toMatchObject({ outcome: 'none', begun: { outcome: 'dropped' } });
+    expect(resume(copy)).toMatchObject({ outcome: 'none', begun: { outcome: 'dropped' } });
     expect(readTree(copy.directory)).toEqual(before);
   }
 });
 
-test('an entry whose piece was lost is not gone on with: what is cut is kept anew', () => {
+test('backs up the tail again if the quarantine entry has lost its data', () => {
   const copy = tornCopy();
   killAtTruncation(copy, 1);
   const entry = readFileSync(join(copy.directory, 'RECOVERING'), 'utf8');
   const piece = readdirSync(entry).find((name) => name.startsWith(log)) ?? '';
   writeFileSync(join(entry, piece), 'other bytes');
-  const { quarantine, begun } = goOn(copy);
+  const { quarantine, begun } = resume(copy);
   expect(begun).toEqual({ entry, outcome: 'dropped' });
   expect(quarantine).not.toBe(entry);
   expect(readFileSync(join(quarantine ?? '', piece))).toEqual(tornAt(3));

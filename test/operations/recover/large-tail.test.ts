@@ -19,7 +19,7 @@ import { recoverCopy, restoreAll, type CopyInRoot } from '../../helpers/operatio
 const WRITTEN_BYTES = 150_000;
 const records = frames(0, 5);
 
-/** A copy whose last record claims more than the file holds, and was written for longer than a node looks. */
+/** A copy whose torn last record is longer than the window that a node checks. */
 function tornCopy(fileBytes: number): CopyInRoot & { readonly path: string } {
   const root = tempDirectory();
   const logRoot = join(root, 'n1');
@@ -36,7 +36,7 @@ function tornCopy(fileBytes: number): CopyInRoot & { readonly path: string } {
   return { root, logRoot, directory, path };
 }
 
-test('a node that preallocates finds nothing of a long torn tail any more', () => {
+test('leaves no trace of a long torn tail for a preallocating node', () => {
   const options = { preallocBytes: 200_000 };
   const copy = tornCopy(180_000);
   expect(recoverCopy(nodeDisk, copy, options)).toMatchObject({ outcome: 'discarded' });
@@ -46,7 +46,7 @@ test('a node that preallocates finds nothing of a long torn tail any more', () =
   expect(again).toMatchObject({ classification: 'blank', outcome: 'none' });
 });
 
-test('killed at any step it leaves every record, and one more run finishes', () => {
+test('preserves every record and finishes on a rerun after a crash at any step', () => {
   const options = { preallocBytes: 200_000 };
   const prepare = () => tornCopy(180_000);
   const [before, recovered] = [readTree(prepare().directory), prepare()];
@@ -67,7 +67,7 @@ test('killed at any step it leaves every record, and one more run finishes', () 
   });
 });
 
-test('a file of more than 2 GiB is recovered as its dry run says', { timeout: 120_000 }, () => {
+test('recovers a file over 2 GiB as the dry run predicts', { timeout: 120_000 }, () => {
   const fileBytes = 2 ** 31 + 4096;
   const copy = tornCopy(fileBytes);
   const report = recoverCopy(nodeDisk, copy, { preallocBytes: 2 ** 26 });

@@ -16,7 +16,7 @@ import { tempDirectory } from '../../helpers/disk/temp.js';
 const plainStyle = { chalk: new Chalk({ level: 0 }), columns: 80 };
 const LOG = '00000000000000000000.log';
 
-/** A frame that claims more than the file holds, with whole ones behind it. */
+/** A frame whose length exceeds the file, followed by intact frames. */
 function tornBefore(offsets: readonly number[]): Buffer {
   const torn = Buffer.from(frameOf(5).subarray(0, 26));
   torn.writeUInt32BE(1 << 20, 2);
@@ -32,7 +32,7 @@ function copyWith(offsets: readonly number[]) {
   return { ...made, log: join(made.directory, LOG) };
 }
 
-test('property: recover refuses for the frames whose offset is the next one or above, and no others', async () => {
+test('recover refuses only for frames at or above the next offset', async () => {
   await fc.assert(
     fc.asyncProperty(fc.array(fc.nat(9), { minLength: 1, maxLength: 6 }), async (offsets) => {
       const copy = copyWith(offsets);
@@ -54,14 +54,17 @@ test('property: recover refuses for the frames whose offset is the next one or a
   );
 });
 
-test.each([false, true])('dump counts them by the record in front (reverse: %s)', (reverse) => {
-  const { directory } = copyWith([1, 5, 2]);
-  const files = [...resolveTargets(nodeDisk, [directory], {}).files];
-  const { damages } = runToEnd(
-    dumpSteps(nodeDisk, files, { fromOffset: 0n, limit: Infinity, reverse }),
-  );
-  expect(damages).toMatchObject([{ position: frames(0, 5).length, beyond: { newFrames: 1 } }]);
-});
+test.each([false, true])(
+  'dump identifies old versions by the preceding record (reverse: %s)',
+  (reverse) => {
+    const { directory } = copyWith([1, 5, 2]);
+    const files = [...resolveTargets(nodeDisk, [directory], {}).files];
+    const { damages } = runToEnd(
+      dumpSteps(nodeDisk, files, { fromOffset: 0n, limit: Infinity, reverse }),
+    );
+    expect(damages).toMatchObject([{ position: frames(0, 5).length, beyond: { newFrames: 1 } }]);
+  },
+);
 
 test.each([
   [[3], 'It is an old version of a record stored earlier in the file', null],
@@ -70,7 +73,7 @@ test.each([
   [[3, 4, 5, 6], '2 of them are old versions of records', 'would lose 2 intact records:'],
   [[5, 6], null, 'would lose 2 intact records:'],
 ])(
-  'inspect names old versions %j and counts only new ones as a loss',
+  'inspect reports old versions %j and counts only new records as lost',
   async (offsets, named, lost) => {
     const { directory } = copyWith(offsets);
     const answer = await inspect(nodeDisk, [directory]);

@@ -30,7 +30,7 @@ describe.each(SCENARIOS)(
     const golden = goldenCases.find((one) => one.name === name);
     if (!golden) throw new Error(`no golden case ${name}`);
     const options = { preallocBytes, discardRecoverable: true };
-    // What a node of today may leave beside a file that is not sealed: it says what the file held once.
+    // Current nodes can leave a stale manifest next to an unsealed file.
     const prepare = (): CopyInRoot => {
       const copy = goldenCopy(tempDirectory(), golden);
       const log = readFileSync(golden.logPath);
@@ -42,7 +42,7 @@ describe.each(SCENARIOS)(
     };
     const records = readFileSync(golden.logPath).subarray(0, golden.expected.recover.valid_bytes);
 
-    /** What the copy is afterwards, whatever became of the toolkit's lock. */
+    /** The files of the copy, which exclude the lock file. */
     const filesOf = ({ directory }: CopyInRoot): Map<string, string> => readTree(directory);
     const expectRecords = ({ directory }: CopyInRoot, where: string): void => {
       const log = readdirSync(directory).find((file) => file.endsWith('.log')) ?? '';
@@ -50,7 +50,7 @@ describe.each(SCENARIOS)(
       expect(found.equals(records), where).toBe(true);
     };
 
-    test('a crash at any step keeps every record, and one more run finishes', () => {
+    test('preserves every record and finishes on a rerun after a crash at any step', () => {
       const recovered = prepare();
       recoverCopy(nodeDisk, recovered, options);
       const after = filesOf(recovered);
@@ -73,7 +73,7 @@ describe.each(SCENARIOS)(
       expect(crashes).toBeGreaterThan(50);
     });
 
-    test('a crash at any step can be undone at once', () => {
+    test('can be rolled back immediately after a crash at any step', () => {
       const before = filesOf(prepare());
       forEachCrash<CopyInRoot>({
         prepare,
@@ -89,7 +89,7 @@ describe.each(SCENARIOS)(
       });
     });
 
-    test('whichever operation fails, every record is kept, and one more run finishes', () => {
+    test('preserves every record and finishes on a rerun after any failed operation', () => {
       const recovered = prepare();
       const whole = new FaultyDisk();
       recoverCopy(whole, recovered, options);
@@ -105,7 +105,7 @@ describe.each(SCENARIOS)(
       expect(whole.changes).toBeGreaterThan(5);
     });
 
-    test('a full disk while the quarantine is written leaves the copy as it was', () => {
+    test('leaves the copy unchanged if the disk fills while writing the quarantine', () => {
       const untouched = prepare();
       const before = filesOf(untouched);
       const disk = new FaultyDisk().inject(

@@ -19,8 +19,8 @@ const variants = (['recover', 'recover_preallocated'] as const).map((key) => ({
 }));
 
 /**
- * A node that preallocates blanks one window of a torn tail, and calls what it left behind that rot when it starts again:
- * there the kit blanks all of it.
+ * A preallocating node zeroes only one window of a torn tail and classifies the rest as rot on its
+ * next start. `recover` zeroes the entire tail instead.
  */
 function leavesRot({ action, prealloc_bytes: bytes }: ExpectedRecovery, golden: GoldenCase) {
   return bytes > 0 && action === 'discard_tail' && golden.name === 'window-ends-in-zero';
@@ -28,7 +28,7 @@ function leavesRot({ action, prealloc_bytes: bytes }: ExpectedRecovery, golden: 
 
 describe.each(variants)('$name', ({ expectedOf }) => {
   test.each(goldenCases.map((golden) => [golden.name, golden] as const))(
-    '%s: the file is as a restart of the node leaves it, and comes back',
+    '%s: produces the same file as a node restart and can be rolled back',
     (_, golden) => {
       const expected = expectedOf(golden);
       const copy = goldenCopy(tempDirectory(), golden);
@@ -63,7 +63,7 @@ describe.each(variants)('$name', ({ expectedOf }) => {
     goldenCases
       .filter(({ expected }) => expected.beyond.frames === 0)
       .map((golden) => [golden.name, golden] as const),
-  )('%s: with nothing whole behind the damage, no word is needed for that', (_, golden) => {
+  )('%s: needs no confirmation if no intact record follows the corruption', (_, golden) => {
     const expected = expectedOf(golden);
     const copy = goldenCopy(tempDirectory(), golden);
     const report = recoverCopy(nodeDisk, copy, { preallocBytes: expected.prealloc_bytes });
@@ -74,7 +74,7 @@ describe.each(variants)('$name', ({ expectedOf }) => {
     goldenCases
       .filter(({ expected }) => expected.beyond.frames > 0)
       .map((golden) => [golden.name, golden] as const),
-  )('%s: whole records behind the damage are not discarded', (_, golden) => {
+  )('%s: does not discard intact records after the corruption', (_, golden) => {
     const { prealloc_bytes: preallocBytes, action } = expectedOf(golden);
     const copy = goldenCopy(tempDirectory(), golden);
     const before = readTree(copy.root);
@@ -84,7 +84,7 @@ describe.each(variants)('$name', ({ expectedOf }) => {
   });
 });
 
-test('the cases hold records behind a tail that a restart discards', () => {
+test('the golden cases include records after a tail that a restart discards', () => {
   const lost = goldenCases.filter(
     ({ expected }) => expected.beyond.frames > 0 && expected.recover.action === 'discard_tail',
   );

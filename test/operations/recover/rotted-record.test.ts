@@ -6,7 +6,7 @@ import { fixtures } from '../../helpers/clusters/golden.js';
 import { tempDirectory } from '../../helpers/disk/temp.js';
 
 /** Ten records of 76 bytes each. */
-const WHOLE = readFileSync(
+const INTACT = readFileSync(
   join(fixtures, 'incident', 'n1', 'orders-r0-s7', '00000000000000000180.log'),
 );
 
@@ -33,12 +33,12 @@ async function look(bytes: Buffer) {
 }
 
 test.each([0, 5000])(
-  'a last record that rotted, and %i zeros behind it: discarded as a node does, and named',
+  'discards and reports a corrupt last record followed by %i zeros',
   async (zeros) => {
-    const rotted = Buffer.concat([WHOLE, Buffer.alloc(zeros)]);
+    const rotted = Buffer.concat([INTACT, Buffer.alloc(zeros)]);
     rotted.writeUInt8(rotted.readUInt8(750) ^ 1, 750);
     const { file, recover, stored } = await look(rotted);
-    // The node's own verdict stays what it is.
+    // The node's own classification is unchanged.
     expect(file).toMatchObject({
       classification: 'torn',
       action: 'discard_tail',
@@ -53,13 +53,13 @@ test.each([0, 5000])(
 );
 
 test.each([
-  ['the file ends inside it', WHOLE.subarray(0, 755)],
+  ['the file ends inside it', INTACT.subarray(0, 755)],
   [
     'only its magic was written, in preallocated space',
-    Buffer.concat([WHOLE.subarray(0, 688), Buffer.alloc(4000)]),
+    Buffer.concat([INTACT.subarray(0, 688), Buffer.alloc(4000)]),
   ],
-  ['it gives out into zeros', Buffer.concat([WHOLE.subarray(0, 735), Buffer.alloc(4000)])],
-])('a write that did not finish, %s: discarded', async (_, torn) => {
+  ['the frame ends in zeros', Buffer.concat([INTACT.subarray(0, 735), Buffer.alloc(4000)])],
+])('discards a torn write: %s', async (_, torn) => {
   const { file, recover, stored } = await look(torn);
   expect(file).toMatchObject({ classification: 'torn', may_be_record: false });
   expect(await recover()).toMatchObject({

@@ -16,7 +16,7 @@ function sidecarOf({ directory }: CopyInRoot): string | null {
 }
 
 test.each(goldenCases.map((golden) => [golden.name, golden] as const))(
-  '%s: the sidecar of intact records is as the system rebuilds it, damaged ones are left alone',
+  '%s: rebuilds the index as the server does and skips corrupt files',
   (_, golden) => {
     const { expected } = golden;
     const copy = goldenCopy(tempDirectory(), golden);
@@ -44,7 +44,7 @@ const named = (name: string) => {
   return golden;
 };
 
-// What verification says of these sidecars stands in the golden data; an empty one lacks every record.
+// The golden data has the verification results. An empty index lacks every record.
 test.each([
   ['index-absent', 'missing', true],
   ['index-empty', 'partial', true],
@@ -57,18 +57,18 @@ test.each([
   ['sealed-default-interval', 'ok', false],
   ['sealed-empty', 'ok', false],
   ['index-and-frame-damaged', 'damaged', false],
-])('%s is %s without a wish for an interval', (name, state, rebuilt) => {
+])('classifies %s as %s when no interval is requested', (name, state, rebuilt) => {
   const copy = goldenCopy(tempDirectory(), named(name));
   expect(reindexCopy(nodeDisk, copy, null)).toMatchObject({ state, rebuilt });
 });
 
 test.each<[string, string, (index: Buffer) => Buffer]>([
-  ['16 zero bytes behind it', 'bad', (index) => Buffer.concat([index, Buffer.alloc(16)])],
-  ['the last entry twice', 'bad', (index) => Buffer.concat([index, index.subarray(-16)])],
+  ['with 16 trailing zero bytes', 'bad', (index) => Buffer.concat([index, Buffer.alloc(16)])],
+  ['with a duplicate last entry', 'bad', (index) => Buffer.concat([index, index.subarray(-16)])],
   ['without the last entry', 'stale', (index) => index.subarray(0, -16)],
   ['without the first entry', 'partial', (index) => index.subarray(16)],
-  ['more than any index of the file', 'bad', () => Buffer.alloc(1 << 20)],
-])('an index %s is %s, and is rebuilt', (_, state, change) => {
+  ['that is too large for the file', 'bad', () => Buffer.alloc(1 << 20)],
+])('classifies an index %s as %s and rebuilds it', (_, state, change) => {
   const golden = named('sealed-default-interval');
   const copy = goldenCopy(tempDirectory(), golden);
   const path = golden.logPath.replace(golden.directory, copy.directory).replace(/log$/, 'idx');
@@ -79,31 +79,34 @@ test.each<[string, string, (index: Buffer) => Buffer]>([
 });
 
 describe('a crash at any step of a rebuild', () => {
-  test.each(['index-absent', 'index-cut-mid-entry'])('%s: the old sidecar or the new', (name) => {
-    const golden = named(name);
-    // With a manifest that says something else.
-    const prepare = (): CopyInRoot => {
-      const copy = goldenCopy(tempDirectory(), golden);
-      const path = join(copy.directory, basename(golden.logPath));
-      writeFileSync(path.replace('.log', '.manifest'), 'MLMF');
-      return copy;
-    };
-    const old = sidecarOf(prepare());
-    const given = [givenCopy(prepare().directory)];
-    const crashes = forEachCrash<CopyInRoot>({
-      prepare,
-      root: ({ root }) => root,
-      work: (disk, copy) => reindexCopy(disk, copy, 1),
-      check: (copy, where) => {
-        expect([old, golden.expected.rebuilt_index_hex], where).toContain(sidecarOf(copy));
-        expectNoNewLies(copy.directory, given, where);
-        reindexCopy(nodeDisk, copy, 1);
-        expect(sidecarOf(copy), where).toBe(golden.expected.rebuilt_index_hex);
-        expectNoNewLies(copy.directory, [], `after one more run: ${where}`);
-        const names = readdirSync(copy.directory).filter((name) => !name.endsWith('.manifest'));
-        expect(names, where).toHaveLength(3);
-      },
-    });
-    expect(crashes).toBeGreaterThan(20);
-  });
+  test.each(['index-absent', 'index-cut-mid-entry'])(
+    '%s: leaves either the old or the new index',
+    (name) => {
+      const golden = named(name);
+      // Include a manifest that does not match.
+      const prepare = (): CopyInRoot => {
+        const copy = goldenCopy(tempDirectory(), golden);
+        const path = join(copy.directory, basename(golden.logPath));
+        writeFileSync(path.replace('.log', '.manifest'), 'MLMF');
+        return copy;
+      };
+      const old = sidecarOf(prepare());
+      const given = [givenCopy(prepare().directory)];
+      const crashes = forEachCrash<CopyInRoot>({
+        prepare,
+        root: ({ root }) => root,
+        work: (disk, copy) => reindexCopy(disk, copy, 1),
+        check: (copy, where) => {
+          expect([old, golden.expected.rebuilt_index_hex], where).toContain(sidecarOf(copy));
+          expectNoNewLies(copy.directory, given, where);
+          reindexCopy(nodeDisk, copy, 1);
+          expect(sidecarOf(copy), where).toBe(golden.expected.rebuilt_index_hex);
+          expectNoNewLies(copy.directory, [], `after one more run: ${where}`);
+          const names = readdirSync(copy.directory).filter((name) => !name.endsWith('.manifest'));
+          expect(names, where).toHaveLength(3);
+        },
+      });
+      expect(crashes).toBeGreaterThan(20);
+    },
+  );
 });

@@ -12,13 +12,13 @@ import { contentState } from '../../helpers/disk/tree-state.js';
 import { tempDirectory } from '../../helpers/disk/temp.js';
 
 /*
- * Clusters damaged at random, repaired by the real command line, and then held against an independent reading of what was
- * there before. REPAIR_CLUSTERS and REPAIR_FIRST choose how many, and from which seed on.
+ * Repairs randomly corrupted clusters with the CLI and compares the result with an independent
+ * reading of the input. REPAIR_CLUSTERS sets the count and REPAIR_FIRST the first seed.
  */
 
 const CLUSTERS = Number(process.env['REPAIR_CLUSTERS'] ?? 60);
 const FIRST = Number(process.env['REPAIR_FIRST'] ?? 1);
-/** So many share their log directories, and one run of the command. */
+/** Number of clusters that share log directories and one run of the command. */
 const BATCH = 500;
 
 interface Copy {
@@ -38,7 +38,7 @@ interface Segment extends Unverified {
 interface Made extends DamagedCluster {
   readonly seed: number;
   readonly sealed: boolean;
-  /** What was whole in any copy or donor, by its offset. */
+  /** The frames that were intact in any copy or donor, by offset. */
   readonly whole: ReadonlyMap<bigint, ReadonlySet<string>>;
   readonly inPlace: ReadonlySet<bigint>;
 }
@@ -85,7 +85,7 @@ function check(cluster: Made, result: Segment): void {
     whole.get(start + BigInt(n))?.has(truth[n]?.toString('hex') ?? '') === true;
   const isExcused = (offset: bigint): boolean =>
     !inPlace.has(offset) && isUnverified(result, offset);
-  // Completeness: nothing that is whole somewhere is called missing.
+  // Completeness: no record that is intact somewhere is reported as missing.
   for (const { first, last } of missing) {
     for (let offset = BigInt(first); offset <= BigInt(last); offset++) {
       expect(
@@ -94,7 +94,7 @@ function check(cluster: Made, result: Segment): void {
       ).toBe(false);
     }
   }
-  // One history has no rival versions. The only valid question is about a lone fenced follower.
+  // Replicas never diverge here. The only valid question is about a lone fenced follower.
   const fencedFollowers = [...roots]
     .slice(1)
     .flatMap(([node, root]) => (!sealed && existsSync(join(root, segment, 'SEALED')) ? node : []));
@@ -125,8 +125,8 @@ function check(cluster: Made, result: Segment): void {
   }
 }
 
-/** What was guessed has to be what was written once. @returns the copy's outcome. */
-function checkRemade(cluster: Made, { replica, outcome }: Copy): string {
+/** Checks that reconstructed records match the originals. Returns the copy's outcome. */
+function checkReconstructed(cluster: Made, { replica, outcome }: Copy): string {
   const { seed, start, truth, roots, segment, sealed } = cluster;
   if (outcome !== 'healed' && outcome !== 'spliced') return outcome;
   const what = `seed ${seed}, ${replica}: ${outcome}`;
@@ -151,7 +151,7 @@ function repair(args: readonly string[]): { status: number | null; segments: Seg
 }
 
 it(
-  `${CLUSTERS} clusters are repaired from what is whole, of nothing else, once, and given back`,
+  `repairs ${CLUSTERS} clusters from intact records only, idempotently and reversibly`,
   { timeout: 60_000 + CLUSTERS * 1000 },
   () => {
     const seen = new Map<string, number>();
@@ -197,7 +197,7 @@ it(
       const guessing = [...args, '--heal-bits', '--splice', '--apply'];
       for (const { segment, copies } of repair(guessing).segments) {
         const cluster = clusters.find((one) => one.segment === segment);
-        for (const copy of copies) if (cluster) tally(seen, checkRemade(cluster, copy));
+        for (const copy of copies) if (cluster) tally(seen, checkReconstructed(cluster, copy));
       }
       rmSync(place, { recursive: true });
     }

@@ -17,7 +17,7 @@ const lacking = (...offsets: number[]): LogSpec[] => [
 const FILL = ['--fill-lost', '--apply'];
 const NAMES = ['n1', 'n2', 'n3'];
 
-describe.each(['active', 'sealed'])('of a segment that is %s', (state) => {
+describe.each(['active', 'sealed'])('placeholders in a segment that is %s', (state) => {
   const cluster = () => {
     const made = activeCluster(lacking(3, 4, 11), lacking(2, 3, 4, 11), lacking(3, 4, 11, 12));
     if (state === 'sealed') writeSealed(made.place, 0, 20);
@@ -32,7 +32,7 @@ describe.each(['active', 'sealed'])('of a segment that is %s', (state) => {
     return ['--donor', path];
   };
 
-  test('lost records cost nothing but themselves, and are named for good', () => {
+  test('replace only the lost records and continue to be reported', () => {
     const { place, run, logs } = cluster();
     expect(run(['--apply']).outcomes).toEqual(['incomplete', 'incomplete', 'incomplete']);
     expect(run(FILL, ['n1', 'n2']).segment?.copies[0]?.reason).toContain('--without malachi@n3');
@@ -74,7 +74,7 @@ describe.each(['active', 'sealed'])('of a segment that is %s', (state) => {
     }
   });
 
-  test('each host makes the same bytes alone', () => {
+  test('are identical when each host writes them independently', () => {
     const [together, apart] = [cluster(), cluster()];
     together.run(FILL);
     const donors = [...piece(apart.place, 2, 3), ...piece(apart.place, 12, 13)];
@@ -87,7 +87,7 @@ describe.each(['active', 'sealed'])('of a segment that is %s', (state) => {
     expect(apart.logs()).toEqual(together.logs());
   });
 
-  test('real records take their places back, one by one', () => {
+  test('are replaced individually when the real records are found', () => {
     const { place, run, logs } = cluster();
     run(FILL);
     for (const offset of [3, 11, 4])
@@ -96,7 +96,7 @@ describe.each(['active', 'sealed'])('of a segment that is %s', (state) => {
   });
 });
 
-test('a sealed segment that lost its end everywhere keeps its recorded size', () => {
+test('preserves the sealed size of a segment whose tail is lost on every replica', () => {
   const { place, run, directory } = activeCluster([{ from: 0, to: 9 }], [{ from: 0, to: 7 }], []);
   writeSealed(place, 0, 20);
   expect(run(FILL)).toMatchObject({ status: 0, segment: { filled_records: 11 } });

@@ -8,8 +8,8 @@ import { tempDirectory } from '../../helpers/disk/temp.js';
 import { schemaFaults } from '../../helpers/cli/schema.js';
 
 /*
- * States of an active segment's copies as stopped nodes can leave them, and what the system took without a complaint, with
- * nothing lost: fixtures/golden-level/README.md.
+ * States in which stopped nodes can leave an active segment, and the repaired states that the
+ * server accepted without errors or loss. See fixtures/golden-level/README.md.
  */
 
 const golden = join(fixtures, 'golden-level');
@@ -39,7 +39,7 @@ function repairIn(place: string, ...options: string[]) {
   return { status, answer: parseAnswer<Answer>(stdout) };
 }
 
-/** A log directory's files, each with its size and digest. */
+/** Lists the files of a log directory with their sizes and digests. */
 function stateOf(root: string): string[] {
   const names = readdirSync(root, { recursive: true, encoding: 'utf8' }).sort();
   return names.flatMap((name) => {
@@ -60,7 +60,7 @@ const cases = readdirSync(golden, { withFileTypes: true })
   });
 
 describe('copies of an active segment', () => {
-  test.each(cases)('$name: end as the system takes them', ({ name, expected }) => {
+  test.each(cases)('$name: reach the state that the server accepts', ({ name, expected }) => {
     const place = tempDirectory();
     cpSync(join(golden, name, 'before'), place, { recursive: true });
     const before = statesIn(place);

@@ -17,13 +17,14 @@ import { FIRST, activeCluster, blank, torn } from '../../helpers/operations/leve
 import { storedBytes } from '../../helpers/operations/repairing.js';
 
 /*
- * What levelling has to leave on disk, so that any node can start first, rule by rule. The segment starts at 0.
+ * The on-disk state that a resync must produce so that any node can start first. The segment starts
+ * at offset 0.
  */
 
 const whole = frames(0, 9);
 
-describe('the copies of an active segment', () => {
-  test('are held against each other over every offset, not only at their ends', () => {
+describe('resyncing an active segment', () => {
+  test('compares copies at every offset, not only at their ends', () => {
     const { place, run } = activeCluster(
       [{ from: 0, to: 9, damage: otherIn(0, 4) }],
       [{ from: 0, to: 9 }],
@@ -35,7 +36,7 @@ describe('the copies of an active segment', () => {
     expect(contentState(place)).toEqual(before);
   });
 
-  test('are a conflict also where one has its other records behind a damage: nodes are not counted', () => {
+  test('reports a conflict for divergent records after corruption, regardless of majority', () => {
     const damage = (bytes: Buffer): Buffer => rotIn(0, 2)(otherIn(0, 7)(bytes));
     const { run } = activeCluster(
       [{ from: 0, to: 9, damage }],
@@ -45,7 +46,7 @@ describe('the copies of an active segment', () => {
     expect(run([]).outcomes).toEqual(['conflict', 'conflict', 'conflict']);
   });
 
-  test('end where the longest does, though most are shorter', () => {
+  test('extends all copies to the longest, even if most are shorter', () => {
     const { run, directory } = activeCluster(
       [{ from: 0, to: 7 }],
       [{ from: 0, to: 9 }],
@@ -58,7 +59,7 @@ describe('the copies of an active segment', () => {
     expect(run([]).outcomes).toEqual(['whole', 'whole', 'whole']);
   });
 
-  test('take no record that stands at another place than its offset has', () => {
+  test('ignores a record whose position does not match its offset', () => {
     const skipping = (): Buffer => Buffer.concat([frames(0, 6), frames(7, 9)]);
     const { run, directory } = activeCluster(
       [{ from: 0, to: 9, damage: skipping }],
@@ -70,7 +71,7 @@ describe('the copies of an active segment', () => {
       expect(storedBytes(directory(node)).equals(whole)).toBe(true);
   });
 
-  test('get records at the end of the last whole one, without blank room or half a record between', () => {
+  test('appends directly after the last intact record', () => {
     const { run, directory } = activeCluster(
       [{ from: 0, to: 7, damage: (bytes) => blank(torn(7)(bytes)) }],
       [{ from: 0, to: 9, damage: blank }],
@@ -82,7 +83,7 @@ describe('the copies of an active segment', () => {
     expect(storedBytes(directory('n3')).equals(whole)).toBe(true);
   });
 
-  test('keep blank room in their last file alone', () => {
+  test('keeps preallocated space only in the last file', () => {
     const { run, directory } = activeCluster(
       [
         { from: 0, to: 5, damage: blank },
@@ -95,7 +96,7 @@ describe('the copies of an active segment', () => {
     expect(readFileSync(join(directory('n1'), `${FIRST}.log`)).equals(frames(0, 5))).toBe(true);
   });
 
-  test('go on in a new file behind one that is sealed, which stays with all that belongs to it', () => {
+  test('starts a new file after a sealed file and leaves the sealed file unchanged', () => {
     const { run, directory } = activeCluster(
       [{ from: 0, to: 7 }],
       [{ from: 0, to: 9 }],
@@ -117,7 +118,7 @@ describe('the copies of an active segment', () => {
     expect(storedBytes(sealed).equals(whole)).toBe(true);
   });
 
-  test('lose the seal of a last file that is damaged: nodes write on in it', () => {
+  test('unseals a corrupt last file so that nodes can append to it', () => {
     const { run, directory } = activeCluster(
       [{ from: 0, to: 9, damage: rotIn(0, 3) }],
       [{ from: 0, to: 9 }],
@@ -128,7 +129,7 @@ describe('the copies of an active segment', () => {
     expect(readdirSync(directory('n1'))).toEqual([`${FIRST}.log`]);
   });
 
-  test('lose the index of a last file without a seal that is written to', () => {
+  test('removes the index of an unsealed last file that it writes to', () => {
     const { run, directory } = activeCluster(
       [{ from: 0, to: 7 }],
       [{ from: 0, to: 9 }],
@@ -139,7 +140,7 @@ describe('the copies of an active segment', () => {
     expect(readdirSync(directory('n1'))).toEqual([`${FIRST}.log`]);
   });
 
-  test('are made where one is missing, on the primary too, of nothing but its records', () => {
+  test('creates a missing copy with records only, even on the primary', () => {
     const { run, directory } = activeCluster(
       [{ from: 0, to: 9 }],
       [{ from: 0, to: 9 }],
@@ -151,7 +152,7 @@ describe('the copies of an active segment', () => {
     expect(storedBytes(directory('n1')).equals(whole)).toBe(true);
   });
 
-  test('keep SEALED, and lose SETTLED, also where nothing else is to be done', () => {
+  test('keeps SEALED and removes SETTLED, even if nothing else changes', () => {
     const { run, directory } = activeCluster(
       [{ from: 0, to: 7 }],
       [{ from: 0, to: 9 }],
@@ -168,7 +169,7 @@ describe('the copies of an active segment', () => {
     expect(run([]).outcomes).toEqual(['whole', 'whole', 'whole']);
   });
 
-  test('keep what is not of the log: rewrites that were cut short, and unknown names', () => {
+  test('preserves interrupted rewrites and unknown files', () => {
     const { run, directory } = activeCluster(
       [{ from: 0, to: 7 }],
       [{ from: 0, to: 9 }],
@@ -180,7 +181,7 @@ describe('the copies of an active segment', () => {
     expect(readdirSync(directory('n1')).sort()).toEqual([`${FIRST}.log`, ...others].sort());
   });
 
-  test('have files of their owner, with the permissions of the others', () => {
+  test('gives new files the owner and permissions of the existing files', () => {
     const { run, directory } = activeCluster(
       [{ from: 0, to: 7 }],
       [{ from: 0, to: 9 }],
@@ -195,8 +196,8 @@ describe('the copies of an active segment', () => {
   });
 });
 
-describe('a write that did not finish', () => {
-  test('is neither damage nor a loss at the end of the longest copy', () => {
+describe('a torn write', () => {
+  test('is neither corruption nor loss at the end of the longest copy', () => {
     const { place, run } = activeCluster(
       [{ from: 0, to: 9, damage: torn(9) }],
       [{ from: 0, to: 9, damage: (bytes) => blank(torn(9)(bytes)) }],
@@ -209,7 +210,7 @@ describe('a write that did not finish', () => {
     expect(contentState(place)).toEqual(before);
   });
 
-  test('is cut off where a node that preallocates would leave a part of it', () => {
+  test('is truncated if a preallocating node would leave part of it', () => {
     const start = Buffer.from(frames(9, 10).subarray(0, 35));
     start.writeUInt32BE(200_000, 2);
     const large = (bytes: Buffer) => Buffer.concat([bytes, start, Buffer.alloc(70_000, 'x')]);
@@ -225,7 +226,7 @@ describe('a write that did not finish', () => {
     expect(storedBytes(directory('n2')).equals(whole)).toBe(true);
   });
 
-  test('is something else than a record that was written to its end, and has rotted since', () => {
+  test('is distinguished from a complete record that was corrupted later', () => {
     const copies = [0, 1, 2].map(() => [{ from: 0, to: 9, damage: rotIn(0, 8) }]);
     const { run } = activeCluster(...copies);
     const { segment, outcomes } = run([]);
@@ -234,7 +235,7 @@ describe('a write that did not finish', () => {
   });
 });
 
-test('copies that all begin behind the start of the segment lack records', () => {
+test('reports missing records if all copies begin after the start of the segment', () => {
   const copies = [0, 1, 2].map(() => [{ from: 4, to: 9 }]);
   const { run } = activeCluster(...copies);
   const { status, segment, outcomes } = run([]);
@@ -242,7 +243,7 @@ test('copies that all begin behind the start of the segment lack records', () =>
   expect(segment?.missing).toMatchObject([{ first: 0, last: 3 }]);
 });
 
-test('a copy that lacks its first file gets it from another', () => {
+test('restores a missing first file from another copy', () => {
   const { run, directory } = activeCluster(
     [{ from: 4, to: 9 }],
     [{ from: 0, to: 9 }],
@@ -252,7 +253,7 @@ test('a copy that lacks its first file gets it from another', () => {
   expect(storedBytes(directory('n1')).equals(whole)).toBe(true);
 });
 
-test('an active segment without a record needs nothing', () => {
+test('leaves an empty active segment unchanged', () => {
   const { run, directory } = activeCluster(
     [{ from: 0, to: 0 }],
     [{ from: 0, to: 0 }],

@@ -10,11 +10,11 @@ import { storedBytes } from '../../helpers/operations/repairing.js';
 
 const whole = frames(0, 9);
 
-describe('a copy that is not at hand', () => {
+describe('an unavailable copy', () => {
   const ends = () =>
     activeCluster([{ from: 0, to: 7 }], [{ from: 0, to: 9 }], [{ from: 0, to: 9 }]);
 
-  test('may be the longest: the others are levelled only where it is given up', () => {
+  test('blocks a resync until it is excluded, because it may be the longest', () => {
     const { place, directory, run } = ends();
     const before = contentState(place);
     const left = run(['--apply'], ['n1', 'n2']);
@@ -26,7 +26,7 @@ describe('a copy that is not at hand', () => {
     expect(storedBytes(directory('n1')).equals(whole)).toBe(true);
   });
 
-  test('is named with the way to bring it in, and the one for a node that is lost', () => {
+  test('is reported with instructions for supplying or excluding it', () => {
     const { place } = ends();
     const nodes = ['n1', 'n2'].flatMap((name) => [
       '--node',
@@ -39,7 +39,7 @@ describe('a copy that is not at hand', () => {
     expect(text).toContain('--without malachi@n3.');
   });
 
-  test('leaves work where damage was mended and copies still end apart', () => {
+  test('leaves the repair incomplete if the repaired copies are still out of sync', () => {
     const { run, directory } = activeCluster(
       [{ from: 0, to: 7, damage: rotIn(0, 3) }],
       [{ from: 0, to: 9 }],
@@ -50,14 +50,14 @@ describe('a copy that is not at hand', () => {
     expect(storedBytes(directory('n1')).equals(frames(0, 7))).toBe(true);
   });
 
-  test('that is missing on a given node is made only then, too', () => {
+  test('blocks the creation of a missing copy until it is excluded', () => {
     const { run, directory } = ends();
     rmSync(directory('n1'), { recursive: true });
     expect(run([], ['n1', 'n2']).outcomes).toEqual(['short', 'whole']);
     expect(run(['--without', 'malachi@n3'], ['n1', 'n2']).outcomes).toEqual(['mended', 'whole']);
   });
 
-  test('is made up for by donors that go on where a copy ends', () => {
+  test('can be replaced by donors that continue from the end of a copy', () => {
     const { place, run, directory } = ends();
     const donor = join(place, 'piece.log');
     writeFileSync(donor, frames(6, 9));
@@ -66,7 +66,7 @@ describe('a copy that is not at hand', () => {
     expect(storedBytes(directory('n1')).equals(whole)).toBe(true);
   });
 
-  test('has to be a node of a replica set', () => {
+  test('can be excluded only if its node is in a replica set', () => {
     const { place } = ends();
     const nodes = ['n1', 'n2'].flatMap((name) => [
       '--node',

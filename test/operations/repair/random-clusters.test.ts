@@ -58,7 +58,7 @@ function excusedOffsets(
   return (offset) => !inPlace.has(offset) && isUnverified(result, offset);
 }
 
-/** Which frames an independent reading finds, by their offsets. */
+/** The frames found by an independent reading, by offset. */
 function versionsByOffset(cluster: DamagedCluster): Map<bigint, Set<string>> {
   const versions = new Map<bigint, Set<string>>();
   for (const path of allFiles(cluster)) {
@@ -69,12 +69,12 @@ function versionsByOffset(cluster: DamagedCluster): Map<bigint, Set<string>> {
   return versions;
 }
 
-function mendsOf({ copies }: SegmentRepairPlan): CopyRepairPlan[] {
+function repairPlansOf({ copies }: SegmentRepairPlan): CopyRepairPlan[] {
   return copies.flatMap(({ judgement }) => judgement?.mend ?? []);
 }
 
 describe.each(VARIANTS)('random clusters of a sealed segment, with $title', (variant) => {
-  it('are put together of all that is whole, of nothing else, and once', OPTIONS, async () => {
+  it('are rebuilt idempotently from exactly the intact records', OPTIONS, async () => {
     const seen = new Map<string, number>();
     await eachCluster(variant, (cluster, seed) => {
       const { start, truth } = cluster;
@@ -108,20 +108,20 @@ describe.each(VARIANTS)('random clusters of a sealed segment, with $title', (var
         answer.conflicts.map(({ offset }) => offset),
         'conflicts in a single history',
       ).toEqual([]);
-      const mends = mendsOf(answer);
+      const mends = repairPlansOf(answer);
       carryOut(mends);
       for (const { directory } of mends) {
         expect(storedBytes(directory).equals(whole), `seed ${seed}, ${directory}`).toBe(true);
       }
       const second = judgeCluster(cluster, seal);
-      expect(mendsOf(second), `seed ${seed}, again`).toEqual([]);
+      expect(repairPlansOf(second), `seed ${seed}, again`).toEqual([]);
     });
     expect([...seen.keys()]).toEqual(expect.arrayContaining(['incomplete', 'mended', 'whole']));
   });
 });
 
-describe.each(VARIANTS)('random clusters of a log that goes on, with $title', (variant) => {
-  it('have their holes filled, and nothing added behind their ends', OPTIONS, async () => {
+describe.each(VARIANTS)('random clusters of an active segment, with $title', (variant) => {
+  it('have their holes repaired and nothing appended', OPTIONS, async () => {
     const seen = new Map<string, number>();
     await eachCluster(variant, (cluster, seed) => {
       const { start, truth, segment, roots } = cluster;
@@ -149,7 +149,7 @@ describe.each(VARIANTS)('random clusters of a log that goes on, with $title', (v
         expect(BigInt(wanted.length), `${what}: extended to ${mend.endOffset}`).toBe(
           mend.endOffset - mend.startOffset,
         );
-        // Every whole record of the copy that is one of the log's is among them.
+        // Every intact record of the copy that belongs to the log is preserved.
         for (const { offset, bytes } of own) {
           if (truth[Number(offset - start)]?.equals(bytes) !== true || isExcused(offset)) continue;
           expect(
@@ -165,7 +165,7 @@ describe.each(VARIANTS)('random clusters of a log that goes on, with $title', (v
           ).toBe(true);
         }
       }
-      const mends = mendsOf(answer);
+      const mends = repairPlansOf(answer);
       carryOut(mends);
       for (const { directory, startOffset, endOffset } of mends) {
         const wanted = truth.slice(Number(startOffset - start), Number(endOffset - start));
@@ -173,7 +173,7 @@ describe.each(VARIANTS)('random clusters of a log that goes on, with $title', (v
         const isTrue = storedBytes(directory).equals(Buffer.concat(wanted));
         expect(isTrue, what).toBe(true);
       }
-      expect(mendsOf(judgeCluster(cluster, null)), `seed ${seed}, again`).toEqual([]);
+      expect(repairPlansOf(judgeCluster(cluster, null)), `seed ${seed}, again`).toEqual([]);
     });
     expect([...seen.keys()]).toEqual(expect.arrayContaining(['incomplete', 'mended', 'whole']));
   });

@@ -36,7 +36,7 @@ function cluster(nodes: number, bytes = whole) {
   return { directory, segment: SEGMENT, start: 0n, truth: frames, roots, donors: [] as string[] };
 }
 
-/** The numbers of the records that touch a block. */
+/** The numbers of the records that overlap a block. */
 function recordsIn(block: number): number[] {
   let end = 0;
   return frames.flatMap((frame, n) => {
@@ -46,8 +46,8 @@ function recordsIn(block: number): number[] {
   });
 }
 
-describe('a block that cannot be read', () => {
-  it('costs the records in it alone, wherever it is', () => {
+describe('an unreadable block', () => {
+  it('loses only the records that it contains, at any position', () => {
     const made = cluster(1);
     for (let block = 0; block * BLOCK < whole.length; block++) {
       const disk = new FaultyDisk().inject(
@@ -68,7 +68,7 @@ describe('a block that cannot be read', () => {
     }
   });
 
-  it('is filled from a copy that has it', () => {
+  it('is repaired from another copy', () => {
     const made = cluster(2);
     const disk = new FaultyDisk().inject(
       { kind: 'fail', code: 'EIO' },
@@ -91,7 +91,7 @@ describe('a block that cannot be read', () => {
 });
 
 describe('a donor', () => {
-  it('that is one of the copies counts once, by whatever name', () => {
+  it('counts once if it is also one of the copies, under any path', () => {
     const made = cluster(1);
     const path = join(made.roots.get('n1') ?? '', SEGMENT, `${fileStem(0n)}.log`);
     const [linked, symbolic] = [join(made.directory, 'a.log'), join(made.directory, 'b.log')];
@@ -102,13 +102,13 @@ describe('a donor', () => {
     expect(statSync(linked).ino).toBe(statSync(path).ino);
   });
 
-  it('of which a piece of a quarantine entry counts by what its records carry', () => {
+  it('from a quarantine entry is identified by the offsets in its records', () => {
     const damaged = Buffer.from(whole);
     damaged.fill(0xee, 0, 300);
     const made = cluster(1, damaged);
     const entry = join(made.directory, 'entry');
     mkdirSync(entry);
-    // What its manifest says of its bytes is wrong; the bytes are what counts.
+    // The manifest is deliberately wrong: only the data matters.
     writeFileSync(join(entry, 'manifest.json'), '{"schema":"malachi.quarantine/1","segment":"x"}');
     writeFileSync(join(entry, `${fileStem(7n)}.log.123-456`), Buffer.concat(frames.slice(0, 2)));
     const { copies } = judgeCluster({ ...made, donors: [entry] }, seal, null, nodeDisk);

@@ -51,7 +51,7 @@ function run(
 }
 
 /** Two copies that need each other's records. */
-function damagedPair(): string {
+function corruptPair(): string {
   const place = tempDirectory();
   writeCopy(join(place, 'n1'), [
     { from: 0, to: 4, damage: rotIn(0, 2) },
@@ -62,8 +62,8 @@ function damagedPair(): string {
   return place;
 }
 
-/** Copies of an active segment that end apart: one behind a sealed file, the other in the middle of a write. */
-function unevenPair(): string {
+/** Out-of-sync copies of an active segment: one ends at a sealed file, the other mid-write. */
+function outOfSyncPair(): string {
   const place = tempDirectory();
   const first = writeCopy(join(place, 'n1'), [{ from: 0, to: 4 }], { fenced: true });
   writeFileSync(join(first, `${'0'.repeat(20)}.sealed`), '');
@@ -75,10 +75,10 @@ function unevenPair(): string {
 }
 
 it.each([
-  { what: 'mended', make: damagedPair },
-  { what: 'levelled', make: unevenPair },
+  { what: 'mended', make: corruptPair },
+  { what: 'levelled', make: outOfSyncPair },
 ])(
-  'killed at any operation and run again, both copies are $what',
+  'leaves both copies $what after a crash at any operation and a rerun',
   { timeout: 120_000 },
   async ({ make }) => {
     const original = make();
@@ -97,7 +97,7 @@ it.each([
       const disk = new FaultyDisk();
       disk.injectAtChange({ kind: 'crash', when: nth % 2 ? 'after' : 'before' }, nth);
       await expect(run(disk, place)).rejects.toThrow(CrashError);
-      // The locks name this very process, which lives on.
+      // The locks belong to this process, which is still alive.
       for (const root of ['n1', 'n2'].map((node) => join(place, node))) {
         for (const name of readdirSync(root)) if (name.includes('lock')) rmSync(join(root, name));
       }
@@ -115,7 +115,7 @@ it.each([
   },
 );
 
-/** Two files of one copy overlap, and a record is whole in the one alone that is to end before it. */
+/** Two overlapping files. One record is intact only in the file that must end before it. */
 function overlappingFiles(): string {
   const place = tempDirectory();
   writeCopy(join(place, 'n1'), [
@@ -129,11 +129,11 @@ function overlappingFiles(): string {
 
 it.each<[string, string | null]>([
   ['with the same quarantine', 'kept'],
-  ['with another one', 'other'],
-  ['without one', null],
+  ['with another quarantine', 'other'],
+  ['without a quarantine', null],
   ['after restoring', 'restore'],
 ])(
-  'files that overlap: killed at any operation and run again %s, no record is lost',
+  'loses no record of overlapping files after any crash and a rerun %s',
   { timeout: 120_000 },
   async (_, next) => {
     const original = overlappingFiles();

@@ -14,8 +14,8 @@ import { tempDirectory } from '../../helpers/disk/temp.js';
 import { carryOut, judgeCluster, storedBytes } from '../../helpers/operations/repairing.js';
 
 /*
- * A repair writes records into copies. It must never write one to an offset that it does not carry, nor over another
- * version of it, nor one that was made up while the true one may be somewhere.
+ * Repair must never write a record at the wrong offset, overwrite another version of it, or
+ * reconstruct it while the original may still exist elsewhere.
  */
 
 const START = 120;
@@ -28,7 +28,7 @@ const seal = {
 };
 const rot = (offset: number) => ({ damage: rotIn(START, offset) });
 
-/** A node for each copy, of one file that has the records 120 to 144 and its damage. */
+/** Creates one node per copy, each with one file of records 120 to 144 and the given faults. */
 function clusterOf(copies: readonly Partial<LogSpec>[], donor?: Buffer) {
   const place = tempDirectory();
   const roots = new Map<string, string>();
@@ -45,17 +45,20 @@ function clusterOf(copies: readonly Partial<LogSpec>[], donor?: Buffer) {
 const outcomes = ({ copies }: ReturnType<typeof judgeCluster>) =>
   copies.map(({ judgement, problem }) => judgement?.outcome ?? problem?.code);
 
-/** Carries the judgement out. @returns what each copy holds then. */
-function mended(cluster: ReturnType<typeof clusterOf>, judged: ReturnType<typeof judgeCluster>) {
+/** Applies the assessment and returns the resulting contents of each copy. */
+function applyAndRead(
+  cluster: ReturnType<typeof clusterOf>,
+  judged: ReturnType<typeof judgeCluster>,
+) {
   carryOut(judged.copies.flatMap(({ judgement }) => judgement?.mend ?? []));
   return [...cluster.roots.values()].map((root) => storedBytes(join(root, SEGMENT)));
 }
 
-describe('records at other places than their offsets', () => {
-  /** As `salvage` leaves them: record 131 is gone, and those behind it stand one place too early. */
+describe('records whose position does not match their offset', () => {
+  /** Like `salvage` output: record 131 is missing, so later records are one position early. */
   const without131 = () => Buffer.concat([frames(START, 131), frames(132, END)]);
 
-  it('are taken for no other record', () => {
+  it('are not mistaken for other records', () => {
     const cluster = clusterOf([rot(131), rot(131), { damage: without131 }]);
     const judged = judgeCluster(cluster, seal);
     expect(outcomes(judged)).toEqual(['incomplete', 'incomplete', 'incomplete']);
@@ -67,35 +70,35 @@ describe('records at other places than their offsets', () => {
     ]);
   });
 
-  it('are put right where the missing one is known', () => {
+  it('are repositioned if the missing record is available', () => {
     const cluster = clusterOf([{}, { damage: without131 }]);
     const judged = judgeCluster(cluster, seal);
     expect(outcomes(judged)).toEqual(['whole', 'mended']);
-    expect(mended(cluster, judged)).toEqual([truth, truth]);
+    expect(applyAndRead(cluster, judged)).toEqual([truth, truth]);
   });
 
-  it('of another segment are not written over whole ones', () => {
+  it('never overwrite intact records if they come from another segment', () => {
     const cluster = clusterOf([{ damage: () => frames(20, 45) }, rot(START), rot(START)]);
     const judged = judgeCluster(cluster, seal);
     expect(outcomes(judged)).toEqual(['incomplete', 'incomplete', 'incomplete']);
     expect(judged.missing).toMatchObject([{ first: 120n, last: 120n }]);
   });
 
-  it('that are there twice stay, unless the metadata or another copy tells that one is too many', () => {
+  it('are kept as duplicates unless the metadata or another copy shows an excess', () => {
     const twice = () => Buffer.concat([frames(START, 132), frames(131, END)]);
     expect(outcomes(judgeCluster(clusterOf([{ damage: twice }]), null))).toEqual(['incomplete']);
     const sealed = clusterOf([{ damage: twice }]);
-    expect(mended(sealed, judgeCluster(sealed, seal))).toEqual([truth]);
+    expect(applyAndRead(sealed, judgeCluster(sealed, seal))).toEqual([truth]);
     const active = clusterOf([{ damage: twice }, {}]);
-    expect(mended(active, judgeCluster(active, null))).toEqual([truth, truth]);
+    expect(applyAndRead(active, judgeCluster(active, null))).toEqual([truth, truth]);
   });
 
-  it('of another segment make no record of a log that goes on', () => {
+  it('are not added to an active segment if they come from another segment', () => {
     const cluster = clusterOf([{}, { damage: () => frames(20, 60) }]);
     const judged = judgeCluster(cluster, null);
     expect(judged.missing).toEqual([]);
     expect(judged.copies[1]?.judgement?.reason).toContain('the repair removes 40 records');
-    expect(mended(cluster, judged)).toEqual([truth, Buffer.alloc(0)]);
+    expect(applyAndRead(cluster, judged)).toEqual([truth, Buffer.alloc(0)]);
   });
 });
 
@@ -103,7 +106,7 @@ describe('another version of a record', () => {
   const other = otherIn(START, 140);
   const rotted = rotIn(START, 130);
 
-  it('is a conflict where more nodes have it whole, though behind a damage', () => {
+  it('is a conflict if more nodes have it intact, even after corruption', () => {
     const cluster = clusterOf([{ damage: other }, rot(130), rot(131)]);
     const judged = judgeCluster(cluster, seal);
     expect(outcomes(judged)).toEqual(['conflict', 'conflict', 'conflict']);
@@ -112,19 +115,19 @@ describe('another version of a record', () => {
     ]);
     const preferred = judgeCluster(cluster, seal, 'malachi@n2');
     expect(outcomes(preferred)).toEqual(['mended', 'mended', 'mended']);
-    expect(mended(cluster, preferred)).toEqual([truth, truth, truth]);
+    expect(applyAndRead(cluster, preferred)).toEqual([truth, truth, truth]);
   });
 
-  it('is a conflict of one against one, and replaced where more nodes have the one in their chain', () => {
+  it('is a conflict in a tie, and is replaced if a majority has a readable version', () => {
     const two = clusterOf([{ damage: other }, rot(130)]);
     expect(outcomes(judgeCluster(two, seal))).toEqual(['conflict', 'conflict']);
     const preferred = judgeCluster(two, seal, 'malachi@n2');
-    expect(mended(two, preferred)).toEqual([truth, truth]);
+    expect(applyAndRead(two, preferred)).toEqual([truth, truth]);
     const three = clusterOf([{}, { damage: (bytes) => rotted(other(bytes)) }, {}]);
-    expect(mended(three, judgeCluster(three, seal))).toEqual([truth, truth, truth]);
+    expect(applyAndRead(three, judgeCluster(three, seal))).toEqual([truth, truth, truth]);
   });
 
-  it('of a donor alone never outweighs what nodes have', () => {
+  it('never overrides the nodes if only a donor has it', () => {
     const cluster = clusterOf([rot(START), rot(START)], other(Buffer.from(truth)));
     const judged = judgeCluster(cluster, seal);
     expect(outcomes(judged)).toEqual(['conflict', 'conflict']);
@@ -132,8 +135,8 @@ describe('another version of a record', () => {
   });
 });
 
-describe('a damaged last record of a log that goes on', () => {
-  it('is taken from another copy where that is preferred, and else said to be there', () => {
+describe('a corrupt last record of an active segment', () => {
+  it('is repaired from a preferred copy, and otherwise reported as available', () => {
     const cluster = clusterOf([
       rot(144),
       {},
@@ -144,7 +147,7 @@ describe('a damaged last record of a log that goes on', () => {
     const reasons = judged.copies.map(({ judgement }) => judgement?.reason);
     expect(reasons[0]).toContain('--prefer malachi@n2');
     expect(reasons[2]).toContain('--prefer malachi@n2');
-    // Blank bytes behind it are no damage.
+    // Trailing zeros are not corruption.
     const blank = (bytes: Buffer) => Buffer.concat([rotIn(START, 144)(bytes), Buffer.alloc(4096)]);
     const allocated = judgeCluster(clusterOf([{ damage: blank }, {}]), null, 'malachi@n2');
     expect(allocated.copies[0]?.judgement).toMatchObject({ outcome: 'mended', reason: null });
@@ -155,12 +158,12 @@ describe('a damaged last record of a log that goes on', () => {
       null,
       null,
     ]);
-    expect(mended(cluster, preferred)).toEqual([truth, truth, truth, frames(START, 140)]);
+    expect(applyAndRead(cluster, preferred)).toEqual([truth, truth, truth, frames(START, 140)]);
   });
 });
 
-describe('a copy that cannot be read', () => {
-  it('may have what is damaged elsewhere: nothing is made up', () => {
+describe('an unreadable copy', () => {
+  it('prevents reconstruction because it may contain the original record', () => {
     const cluster = clusterOf([rot(131), {}, rot(131)]);
     const unreadable = join(cluster.roots.get('malachi@n2') ?? '', SEGMENT);
     const disk = new FaultyDisk().inject(
@@ -172,7 +175,7 @@ describe('a copy that cannot be read', () => {
     expect(outcomes(judged)).toEqual(['incomplete', 'EACCES', 'incomplete']);
     expect(judged.copies[0]?.judgement?.reason).toContain('an unreadable copy');
     expect(judged.healed).toEqual([]);
-    // Nor is its place known where nothing of its log directory can be read.
+    // If the entire log directory is unreadable, the location of the copy is unknown too.
     const nothing = new FaultyDisk().inject({ kind: 'fail', code: 'EACCES' }, ({ path }) =>
       path.startsWith(cluster.roots.get('malachi@n2') ?? ''),
     );

@@ -9,7 +9,7 @@ import { settle } from '../../helpers/operations/settling.js';
 import { readTree } from '../../helpers/disk/tree.js';
 import { tempDirectory } from '../../helpers/disk/temp.js';
 
-/* An entry that somebody made up, or changed: it leads nowhere but to the copy that it was made of. */
+/* A forged or modified quarantine entry must not affect anything outside its original copy. */
 
 function settledCopy(): { root: string; entry: string } {
   const { root, ...copy } = makeCopy(tempDirectory(), {
@@ -28,12 +28,12 @@ test.each<[string, (manifest: Record<string, unknown>) => void, string]>([
   ['a log directory elsewhere', (made) => (made['log_root'] = '/tmp'), '/log_root'],
   ['another segment', (made) => (made['segment'] = 'events-r0-s2'), '/directory'],
   [
-    'a way out of the log directory',
+    'a path that escapes the log directory',
     (made) => (made['directory'] = `${String(made['log_root'])}/../n1/events-r0-s1`),
     '/directory',
   ],
   [
-    'a size that its pieces do not make',
+    'a size that does not match its data',
     (made) => {
       const [, file] = made['files'] as { before: { bytes: number } }[];
       if (file) file.before.bytes = 1e12;
@@ -49,7 +49,7 @@ test.each<[string, (manifest: Record<string, unknown>) => void, string]>([
     },
     '/files',
   ],
-])('takes a manifest with %s for bad input', async (_, change, pointer) => {
+])('rejects a manifest with %s as invalid input', async (_, change, pointer) => {
   const { root, entry } = settledCopy();
   const path = join(entry, 'manifest.json');
   const manifest = JSON.parse(readFileSync(path, 'utf8')) as Record<string, unknown>;
@@ -63,7 +63,7 @@ test.each<[string, (manifest: Record<string, unknown>) => void, string]>([
   expect(readTree(root)).toEqual(before);
 });
 
-test('a made-up entry brings nothing into a directory that is no copy, nor takes a lock there', async () => {
+test('neither writes to nor locks a directory that is not a copy for a forged entry', async () => {
   const root = tempDirectory();
   const directory = join(root, 'home', 'events-r0-s1');
   mkdirSync(directory, { recursive: true });
@@ -97,7 +97,7 @@ test('a made-up entry brings nothing into a directory that is no copy, nor takes
   expect(readTree(root)).toEqual(before);
 });
 
-test('what takes more room than there is does not come back', async () => {
+test('refuses to restore more data than fits on the disk', async () => {
   const { root, entry } = settledCopy();
   const before = readTree(root);
   const full = { ...nodeDisk, freeBytes: () => 10 };

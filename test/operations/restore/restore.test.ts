@@ -43,8 +43,8 @@ const applied = { apply: true, assumeUnused: false };
 describe('restore', () => {
   test.each([
     ['removed', null],
-    ['written anew', 'by a node'],
-  ])('a manifest that the cut left alone, and that was %s since, stays so', (_, text) => {
+    ['rewritten', 'by a node'],
+  ])('leaves alone a manifest that truncation did not touch and that was %s later', (_, text) => {
     const copy = makeCopy(tempDirectory(), {
       end: 4,
       files: [
@@ -61,7 +61,7 @@ describe('restore', () => {
     expect(readFileSync(join(copy.directory, cutFile))).toEqual(frames(3, 5));
   });
 
-  test('an entry that a run was killed in front of is named, and stops nothing', async () => {
+  test('reports an incomplete entry from a killed run and continues', async () => {
     const { root, entry, logRoot, before } = settledCopy();
     const half = join(root, 'quarantine', 'malachi@n1.events-r0-s1.1-2.20261130T010203.004Z');
     mkdirSync(half);
@@ -72,7 +72,7 @@ describe('restore', () => {
     expect(alone).toMatchObject({ unfinished: [], errors: [{ code: 'EUNKEPT', exitCode: 2 }] });
   });
 
-  test('tells what would come back, and changes nothing before it is applied', async () => {
+  test('reports what it would restore and changes nothing in a dry run', async () => {
     const { root, entry, logRoot, before } = settledCopy();
     const settled = readTree(root);
     const dry = await restoreEntries(nodeDisk, [entry], { ...applied, apply: false });
@@ -97,7 +97,7 @@ describe('restore', () => {
     expect(readTree(logRoot)).toEqual(before);
   });
 
-  test('undoes two cuts of one copy, whatever the order they are given in', async () => {
+  test('rolls back two truncations of one copy given in any order', async () => {
     const copy = makeCopy(tempDirectory(), {
       end: 2,
       files: [{ base: 0, records: 2, tail: rotAt(2) }],
@@ -115,7 +115,7 @@ describe('restore', () => {
     expect(readTree(copy.logRoot)).toEqual(before);
   });
 
-  test('undoes three cuts of one copy over several files, and a dry run reads what is not back yet', async () => {
+  test('previews and rolls back three dependent truncations across several files', async () => {
     const blank = Buffer.alloc(5000);
     const files = [
       { base: 0, records: 3, tail: blank },
@@ -138,7 +138,7 @@ describe('restore', () => {
     expect(readTree(copy.logRoot)).toEqual(before);
   });
 
-  test('of two entries of the same cut, a dry run counts one as coming back', async () => {
+  test('counts only one of two entries for the same truncation in a dry run', async () => {
     const { entry, logRoot, ...copy } = settledCopy();
     await restoreEntries(nodeDisk, [entry], applied);
     const second = settle(nodeDisk, { ...copy, logRoot }).quarantine ?? '';
@@ -157,7 +157,7 @@ describe('restore', () => {
       'EOUTDATED',
     ],
     [
-      'has other bytes',
+      'was modified',
       ({ directory }) => writeFileSync(join(directory, cutFile), frames(4, 5)),
       'EOUTDATED',
     ],
@@ -172,9 +172,9 @@ describe('restore', () => {
       'EOUTDATED',
     ],
     ['is gone', ({ directory }) => rmSync(directory, { recursive: true }), 'EOUTDATED'],
-    ['is worked on', ({ logRoot }) => void lockLogRoot(nodeDisk, logRoot), 'ELOCKED'],
+    ['is locked', ({ logRoot }) => void lockLogRoot(nodeDisk, logRoot), 'ELOCKED'],
     [
-      'has a format that is not known',
+      'has an unknown format',
       ({ logRoot }) => writeFileSync(join(logRoot, 'malachi.format'), 'format=3\n'),
       'EFORMAT',
     ],
@@ -188,7 +188,7 @@ describe('restore', () => {
     expect(readTree(root)).toEqual(changed);
   });
 
-  test('refuses an entry that is damaged, and answers for the others', async () => {
+  test('refuses a corrupt entry and processes the others', async () => {
     const [damaged, whole] = [settledCopy(), settledCopy()];
     const piece = readdirSync(damaged.entry).find((name) => name !== 'manifest.json') ?? '';
     const path = join(damaged.entry, piece);
@@ -203,7 +203,7 @@ describe('restore', () => {
     expect(readTree(whole.logRoot)).toEqual(whole.before);
   });
 
-  test('a restore that was cut short is given up where the node wrote since, and bars nobody then', async () => {
+  test('abandons an interrupted restore and unblocks the copy if the node has written since', async () => {
     const { root, entry, directory, ...copy } = settledCopy();
     const note = join(directory, 'RESTORING');
     writeFileSync(note, entry);
@@ -222,7 +222,7 @@ describe('restore', () => {
     expect(again).toMatchObject({ outcome: 'trimmed', droppedRecords: 2, error: null });
   });
 
-  test('a record that the node wrote anew over the damage is not written over again', () => {
+  test('does not overwrite a record that the node wrote over the corruption', () => {
     const copy = makeCopy(tempDirectory(), { end: 9, files: [{ base: 0, records: 2 }] });
     const damaged = Buffer.from(frames(2, 4));
     damaged[2] = 0x80;
@@ -240,7 +240,7 @@ describe('restore', () => {
     expect(readFileSync(path)).toEqual(written);
   });
 
-  test('takes what is no entry for bad input', async () => {
+  test('rejects a path that is not a quarantine entry as invalid input', async () => {
     const { root, entry } = settledCopy();
     const { errors } = await restoreEntries(nodeDisk, [root, join(root, 'nothing')], applied);
     expect(errors.map(({ exitCode }) => exitCode)).toEqual([2, 2]);

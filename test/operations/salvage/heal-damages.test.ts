@@ -13,7 +13,7 @@ function damaged(...bits: readonly (readonly [byte: number, bit: number])[]): Bu
   return bytes;
 }
 
-test('records with one flipped bit are written as they were, in their places, and named', async () => {
+test('corrects and reports records with one flipped bit', async () => {
   const bits = [
     [startOf(0) + 20, 3],
     [startOf(3) + 1, 7],
@@ -31,7 +31,7 @@ test('records with one flipped bit are written as they were, in their places, an
   });
 });
 
-test('one with two flipped bits stays damaged', async () => {
+test('does not correct a record with two flipped bits', async () => {
   const file = damaged([startOf(2) + 20, 3], [startOf(2) + 25, 1], [startOf(6) + 20, 1]);
   const { offsets, findings } = await salvage(file, false, 0n, anyRange, true);
   expect(offsets).toEqual([0, 1, 3, 4, 5, 6, 7, 8]);

@@ -10,30 +10,33 @@ import { goldenCases } from '../../helpers/clusters/golden.js';
 import { frameAt, framesOf, recordAt } from '../../helpers/clusters/log-files.js';
 import { leftOut, salvage } from '../../helpers/operations/salvaging.js';
 
-/** Flips one bit of a copy. */
+/** Returns a copy of the bytes with one bit flipped. */
 function flip(bytes: Uint8Array, at: number, mask = 1): Buffer {
   const flipped = Buffer.from(bytes);
   flipped.writeUInt8(flipped.readUInt8(at) ^ mask, at);
   return flipped;
 }
 
-test.each(goldenCases)('$name: what is valid in front of and behind the damage', async (golden) => {
-  const { logPath, expected } = golden;
-  const { recover, beyond } = expected;
-  const { log, findings } = await salvage(readFileSync(logPath), true);
-  expect(findings.records).toBe(recover.records + beyond.frames);
-  expect(log.length).toBe(recover.valid_bytes + beyond.bytes);
-  if (beyond.frames > 0) expect(findings.lastOffset).toBe(beyond.last_offset);
-  const { damaged, blankTailBytes } = findings;
-  expect(damaged.bytes + blankTailBytes).toBe(recover.trailing_bytes - beyond.bytes);
-  expect(damaged.count > 0).toBe(recover.integrity !== null);
-});
+test.each(goldenCases)(
+  '$name: salvages the valid records before and after the corruption',
+  async (golden) => {
+    const { logPath, expected } = golden;
+    const { recover, beyond } = expected;
+    const { log, findings } = await salvage(readFileSync(logPath), true);
+    expect(findings.records).toBe(recover.records + beyond.frames);
+    expect(log.length).toBe(recover.valid_bytes + beyond.bytes);
+    if (beyond.frames > 0) expect(findings.lastOffset).toBe(beyond.last_offset);
+    const { damaged, blankTailBytes } = findings;
+    expect(damaged.bytes + blankTailBytes).toBe(recover.trailing_bytes - beyond.bytes);
+    expect(damaged.count > 0).toBe(recover.integrity !== null);
+  },
+);
 
-describe('several damages', () => {
+describe('several corrupt regions', () => {
   const frames = Array.from({ length: 9 }, (_, n) => frameAt(n));
   const whole = (at: number): Uint8Array => frames[at] ?? new Uint8Array();
 
-  test('keep what is between them', async () => {
+  test('keeps the records between the regions', async () => {
     const file = Buffer.concat([
       ...frames.slice(0, 2),
       flip(whole(2), 40),
@@ -55,17 +58,17 @@ describe('several damages', () => {
     });
   });
 
-  test('records that are missing in front are known by the first offset that is due', async () => {
+  test('detects missing leading records from the expected first offset', async () => {
     const file = Buffer.concat([flip(whole(0), 12), flip(whole(1), 12), whole(2)]);
     expect((await salvage(file, false, 0n)).findings.missing.list).toEqual([
       { first: 0n, last: 1n },
     ]);
     expect((await salvage(file)).findings.missing.list).toEqual([]);
-    // A file under a later name keeps its records all the same.
+    // The records are kept even if the file name has a higher offset.
     expect((await salvage(file, false, 9n)).offsets).toEqual([2]);
   });
 
-  test('a blank tail is no damage', async () => {
+  test('does not treat a blank tail as corruption', async () => {
     const file = Buffer.concat([flip(whole(0), 12), whole(1), Buffer.alloc(500)]);
     const { offsets, findings } = await salvage(file);
     expect(offsets).toEqual([1]);
@@ -74,7 +77,7 @@ describe('several damages', () => {
 });
 
 describe('stale frames', () => {
-  test('an offset that is not above the last one kept', async () => {
+  test('drops a frame whose offset is not above the last salvaged offset', async () => {
     const file = Buffer.concat([framesOf(0, 3), framesOf(1, 4)]);
     const salvaged = await salvage(file);
     expect(salvaged.offsets).toEqual([0, 1, 2, 3]);
@@ -100,7 +103,7 @@ describe('stale frames', () => {
     ['its length, downwards', flip(host, 5, 0x10)],
     ['the length of its value', flip(host, 10 + 17 + 4 + 3, 0x20)],
     ['the length of its key', flip(host, 10 + 17, 0x20)],
-  ])('a frame in the value of a record that rotted in %s', async (_, damaged) => {
+  ])('drops a frame embedded in a record with corruption in %s', async (_, damaged) => {
     const salvaged = await salvage(withHost(damaged));
     expect(salvaged.offsets).toEqual([0, 2, 3, 4]);
     expect(leftOut(salvaged)).toEqual([
@@ -110,7 +113,7 @@ describe('stale frames', () => {
     expect((await salvage(withHost(damaged), true)).offsets).toEqual([0, 7, 8, 2, 3, 4]);
   });
 
-  test('a frame in the value of a record whose lengths agree, in front of a magic that rotted', async () => {
+  test('drops a frame embedded in a record with consistent lengths before a corrupt magic', async () => {
     const file = Buffer.concat([
       framesOf(0, 1),
       flip(host, host.length - 6),
@@ -121,13 +124,13 @@ describe('stale frames', () => {
     expect(leftOut(await salvage(file)).map(([offset]) => offset)).toEqual([7, 8]);
   });
 
-  test('a frame in the value of a record that rotted in its length and its value', async () => {
+  test('drops a frame embedded in a record with a corrupt length and value', async () => {
     const salvaged = await salvage(withHost(flip(flip(host, 5, 0x40), host.length - 6)));
     expect(salvaged.offsets).toEqual([0, 2, 3, 4]);
     expect(leftOut(salvaged).map(([offset]) => offset)).toEqual([7, 8]);
   });
 
-  test('a frame in the value of a record of which only the length rotted, in front of a magic that did', async () => {
+  test('drops a frame embedded in a record with a corrupt length before a corrupt magic', async () => {
     const file = Buffer.concat([
       framesOf(0, 1),
       flip(host, 5, 0x40),
@@ -138,20 +141,20 @@ describe('stale frames', () => {
     expect(leftOut(await salvage(file)).map(([offset]) => offset)).toEqual([7, 8]);
   });
 
-  test('a frame in the value of a record that is whole is no frame', async () => {
+  test('ignores a frame embedded in an intact record', async () => {
     const salvaged = await salvage(withHost(host));
     expect(salvaged.offsets).toEqual([0, 1, 2, 3, 4]);
     expect(leftOut(salvaged)).toEqual([]);
   });
 
-  test('a frame in the value of a torn record', async () => {
+  test('drops a frame embedded in a torn record', async () => {
     const file = Buffer.concat([framesOf(0, 1), host.subarray(0, host.length - 6)]);
     const salvaged = await salvage(file);
     expect(salvaged.offsets).toEqual([0]);
     expect(leftOut(salvaged).map(([offset]) => offset)).toEqual([7, 8]);
   });
 
-  test('a frame in the second of two damaged records', async () => {
+  test('drops a frame embedded in the second of two corrupt records', async () => {
     const file = Buffer.concat([
       framesOf(0, 1),
       flip(frameAt(1), 20),
@@ -163,12 +166,12 @@ describe('stale frames', () => {
     expect(leftOut(salvaged).map(([offset]) => offset)).toEqual([7, 8]);
   });
 
-  test('a frame in a damaged value that reaches over the next record does not hide it', async () => {
+  test('keeps a record that is overlapped by a frame embedded in a corrupt value', async () => {
     const next = framesOf(2, 3);
     const tail = Buffer.from('tail');
     const reaching = frameAt(9, Buffer.concat([tail, Buffer.alloc(4), next]));
     const start = reaching.subarray(0, reaching.length - 4 - next.length - 4);
-    // The record ends inside what looks like a frame from its value on.
+    // An apparent frame starts in the value and extends past the end of the record.
     const record = encodeFrame(recordAt(1, start));
     const file = Buffer.concat([
       framesOf(0, 1),
@@ -182,12 +185,12 @@ describe('stale frames', () => {
     expect(salvaged.offsets).toEqual([0, 2, 3]);
   });
 
-  test('the record behind one that has lost bytes, and so claims to reach into it, is kept', async () => {
+  test('keeps a record that is overlapped by a shortened predecessor', async () => {
     const cut = Buffer.concat([host.subarray(0, 40), host.subarray(56)]);
     expect((await salvage(withHost(cut))).offsets).toEqual([0, 2, 3, 4]);
   });
 
-  test('equal records, one of whose lengths rotted to the end of a later one, are all kept', async () => {
+  test('keeps equal-sized records that a corrupt length spans exactly', async () => {
     // 64 bytes each: a flipped bit makes the length reach exactly to the end of the next frame.
     const frame = (offset: number): Uint8Array => frameAt(offset, 'v'.repeat(25));
     expect(frame(0)).toHaveLength(64);
@@ -196,7 +199,7 @@ describe('stale frames', () => {
   });
 });
 
-test('what is salvaged is a clean log of frames of the file, with offsets that ascend', async () => {
+test('outputs a clean log of input frames with ascending offsets', async () => {
   const kernel = createPlainKernel(4096);
   await fc.assert(
     fc.asyncProperty(damagedFile, async (file) => {
@@ -213,7 +216,7 @@ test('what is salvaged is a clean log of frames of the file, with offsets that a
   );
 });
 
-test('every valid frame in front of the first damage is kept or named', async () => {
+test('keeps or reports every valid frame before the first corruption', async () => {
   const kernel = createPlainKernel(4096);
   await fc.assert(
     fc.asyncProperty(damagedFile, async (file) => {
@@ -226,13 +229,13 @@ test('every valid frame in front of the first damage is kept or named', async ()
   );
 });
 
-describe('a file of so many good frames that they are walked over', () => {
+describe('a file large enough for bulk scanning', () => {
   const value = 'v'.repeat(1000 - frameAt(0, '').length);
   const all = Array.from({ length: 1200 }, (_, n) => n);
   const file = (offsets: readonly number[]): Buffer =>
     Buffer.concat(offsets.map((offset) => frameAt(offset, value)));
 
-  test('damages, old versions and a stray offset are told as in a small one', async () => {
+  test('reports corruption, old versions and stray offsets as for a small file', async () => {
     const stray = [...all.slice(0, 700), 90_000, ...all.slice(701)];
     const { offsets, findings } = await salvage(file(stray), false, 0n);
     expect(offsets).toEqual(all.filter((offset) => offset !== 700));
@@ -249,7 +252,7 @@ describe('a file of so many good frames that they are walked over', () => {
     });
   });
 
-  test('a piece of it is cut where its records are', async () => {
+  test('exports a range at record boundaries', async () => {
     const range = { from: 300n, to: 1150n };
     const { offsets, log } = await salvage(file(all), false, 0n, range);
     expect(offsets).toEqual(all.slice(300, 1151));

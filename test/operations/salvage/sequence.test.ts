@@ -8,16 +8,16 @@ const log = (...offsets: number[]): Buffer =>
   Buffer.concat(offsets.map((offset) => frameAt(offset)));
 const zeroed = Buffer.alloc(30);
 
-describe('the longest run of records in order is kept', () => {
+describe('keeps the longest ascending run of records', () => {
   test.each<[string, number[], number[], [number, string][]]>([
     ['one offset that is too high', [0, 99, 1, 2], [0, 1, 2], [[99, 'not_below_next']]],
     [
-      'of equals the one that leaves the fewest offsets missing',
+      'a tie, resolved by the fewest missing offsets',
       [0, 5000, 5001, 5002, 2, 3, 4],
       [0, 2, 3, 4],
       [5000, 5001, 5002].map((offset) => [offset, 'not_below_next']),
     ],
-    ['an old version behind', [0, 1, 2, 1, 3], [0, 1, 2, 3], [[1, 'not_above_last']]],
+    ['an old version later in the file', [0, 1, 2, 1, 3], [0, 1, 2, 3], [[1, 'not_above_last']]],
   ])('%s', async (_, offsets, expected, others) => {
     for (const base of [0n, null]) {
       const salvaged = await salvage(log(...offsets), false, base);
@@ -27,7 +27,7 @@ describe('the longest run of records in order is kept', () => {
     }
   });
 
-  test('also where a value holds frames and the head of its own record is zeroed', async () => {
+  test('when a record with a zeroed header embeds frames', async () => {
     const host = Buffer.from(encodeFrame(recordAt(1, framesOf(70, 73))));
     host.fill(0, 0, 30);
     const salvaged = await salvage(Buffer.concat([framesOf(0, 1), host, framesOf(2, 9)]));
@@ -37,7 +37,7 @@ describe('the longest run of records in order is kept', () => {
   });
 
   test.each([10, 30])(
-    'and where those frames carry the very offsets of the records behind it: %i bytes zeroed',
+    'when embedded frames have the offsets of the following records (%i bytes zeroed)',
     async (zeros) => {
       const mirrored = Buffer.concat(
         [2, 3, 4].map((offset) => frameAt(offset, Buffer.from('old'))),
@@ -52,7 +52,7 @@ describe('the longest run of records in order is kept', () => {
     },
   );
 
-  test('what a walk reads is never given up for what is only found behind a damage', async () => {
+  test('prefers the valid prefix to frames found after corruption', async () => {
     const old = Buffer.from('an older version');
     const stale = Buffer.concat([1, 2, 3, 4, 5, 6].map((offset) => frameAt(offset, old)));
     const file = Buffer.concat([framesOf(0, 3), zeroed, stale]);
@@ -61,7 +61,7 @@ describe('the longest run of records in order is kept', () => {
     expect(written.subarray(0, framesOf(0, 3).length)).toEqual(framesOf(0, 3));
   });
 
-  test('nor, in a copy of several files, for a longer run of too high offsets in one before', async () => {
+  test('prefers the valid prefix to a longer run of too-high offsets in an earlier file', async () => {
     const salvaged = await salvage([
       [0, Buffer.concat([framesOf(0, 3), zeroed, framesOf(500, 530)])],
       [10, framesOf(10, 14)],
@@ -71,7 +71,7 @@ describe('the longest run of records in order is kept', () => {
     expect(salvaged.findings.missing.list).toEqual([{ first: 3n, last: 9n }]);
   });
 
-  test('what is found behind a damage fills the place before the next file', async () => {
+  test('uses frames found after corruption to fill the gap before the next file', async () => {
     const salvaged = await salvage([
       [0, Buffer.concat([framesOf(0, 3), zeroed, framesOf(5, 12)])],
       [10, framesOf(10, 14)],
@@ -87,14 +87,14 @@ describe('the longest run of records in order is kept', () => {
   });
 });
 
-describe('a piece, both ends included', () => {
+describe('an exported range with inclusive bounds', () => {
   const damaged = Buffer.concat([framesOf(0, 5), zeroed, framesOf(6, 10)]);
   const missing = async (from: bigint | null, to: bigint | null, base: bigint | null = 0n) => {
     const { offsets, findings } = await salvage(damaged, false, base, { from, to });
     return [offsets, findings.missing.list.map(({ first, last }) => [Number(first), Number(last)])];
   };
 
-  test('holds what is asked for, and what is not there is missing', async () => {
+  test('contains the requested records and reports absent ones as missing', async () => {
     expect(await missing(1n, 3n)).toEqual([[1, 2, 3], []]);
     expect(await missing(3n, 7n)).toEqual([[3, 4, 6, 7], [[5, 5]]]);
     expect(await missing(9n, 12n)).toEqual([[9], [[10, 12]]]);
@@ -104,7 +104,7 @@ describe('a piece, both ends included', () => {
     expect(await missing(null, 1n)).toEqual([[0, 1], []]);
   });
 
-  test('of a copy of several files', async () => {
+  test('can span several files', async () => {
     const { offsets, log: written } = await salvage(
       [
         [0, framesOf(0, 5)],
@@ -119,7 +119,7 @@ describe('a piece, both ends included', () => {
     expect(written).toEqual(framesOf(3, 10));
   });
 
-  test('frames of other offsets are not named', async () => {
+  test('does not report frames outside the range', async () => {
     const salvaged = await salvage(log(0, 99, 1, 2), false, 0n, { from: 1n, to: 2n });
     expect(leftOut(salvaged)).toEqual([]);
     expect((await salvage(log(0, 99, 1, 2), true, 0n, { from: 1n, to: 2n })).offsets).toEqual([
@@ -128,7 +128,7 @@ describe('a piece, both ends included', () => {
   });
 });
 
-test('whatever the order, every frame is kept or named, and those kept ascend', async () => {
+test('keeps or reports every frame and outputs ascending offsets for any input order', async () => {
   const offsets = fc.array(fc.integer({ min: 0, max: 12 }), { minLength: 1, maxLength: 12 });
   await fc.assert(
     fc.asyncProperty(offsets, fc.constantFrom(0n, null), async (order, base) => {
@@ -136,7 +136,7 @@ test('whatever the order, every frame is kept or named, and those kept ascend', 
       expect(salvaged.offsets).toEqual([...new Set(salvaged.offsets)].sort((a, b) => a - b));
       const all = [...salvaged.offsets, ...leftOut(salvaged).map(([offset]) => offset)];
       expect(all.sort((a, b) => a - b)).toEqual(order.toSorted((a, b) => a - b));
-      // The chain that a walk reads under its own offsets is always among them.
+      // The prefix whose offsets match their positions is always kept.
       const chain = order.findIndex((offset, at) => offset !== at);
       const certain = base === null ? 0 : chain === -1 ? order.length : chain;
       expect(salvaged.offsets.slice(0, certain)).toEqual(order.slice(0, certain));
@@ -144,7 +144,7 @@ test('whatever the order, every frame is kept or named, and those kept ascend', 
   );
 });
 
-test('the highest offset there is may be anywhere', async () => {
+test('handles the maximum offset at any position', async () => {
   const max = encodeFrame({ ...recordAt(0, 'last'), offset: 2n ** 64n - 1n });
   const front = await salvage(Buffer.concat([max, framesOf(0, 3)]), false, 0n);
   expect(front.offsets).toEqual([0, 1, 2]);
@@ -157,7 +157,7 @@ test('the highest offset there is may be anywhere', async () => {
   expect(alone.findings).toMatchObject({ records: 1, missing: { offsets: 0n } });
 });
 
-test('10,000 frames in hostile order are salvaged fast', async () => {
+test('salvages 10,000 frames in worst-case order quickly', async () => {
   const order = Array.from(
     { length: 10_000 },
     (_, n) => (n % 100) * 1000 + 100 - Math.floor(n / 100),

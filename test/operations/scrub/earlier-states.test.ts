@@ -9,14 +9,15 @@ import { framesOf } from '../../helpers/clusters/log-files.js';
 import { NODE, place, scrubbed, TestClock } from '../../helpers/operations/scrubbing.js';
 
 /*
- * Written by released builds over the very files that `place` makes: all were found sound, then a byte of the second one
- * was changed and found. Version 1 had two kinds of keys, one after the other. The first two come with the journal of a run that
- * was killed; over the third both builds have run, and told the finding twice.
+ * State files written by released builds for the files that `place` creates. All files were first
+ * verified, then a changed byte in the second file was detected. Version 1 used two successive key
+ * formats. The first two states include the journal of a killed run. Both builds ran on the third,
+ * so it records the finding twice.
  */
 const states = fileURLToPath(new URL('states/', import.meta.url));
 const DAMAGED_AT = 20;
 
-/** The copies' directories were there when those builds looked at them. */
+/** Backdates the copy directories to before those builds ran. */
 const longAgo: Disk = new Proxy(nodeDisk, {
   get: (target, key: keyof Disk) =>
     key === 'stat'
@@ -24,14 +25,14 @@ const longAgo: Disk = new Proxy(nodeDisk, {
       : (Reflect.get(target, key)?.bind(target) as unknown),
 });
 
-function takeState(name: string, path: string): void {
+function installState(name: string, path: string): void {
   copyFileSync(join(states, name), path);
   const journal = `${join(states, name)}.journal`;
   if (existsSync(journal)) copyFileSync(journal, `${path}.journal`);
 }
 
 test.each(['keys-of-files.state', 'keys-of-copies.state', 'both-keys.state'])(
-  '%s: all that it held is known',
+  '%s: loads all recorded state',
   async (name) => {
     const { root, state, files } = place(2);
     const path = files[1] ?? '';
@@ -39,9 +40,9 @@ test.each(['keys-of-files.state', 'keys-of-copies.state', 'both-keys.state'])(
     const bad = Buffer.from(good);
     bad[DAMAGED_AT] = 0xff;
     writeFileSync(path, bad);
-    // Sound, and not what was seen.
+    // Valid frames that differ from the recorded contents.
     writeFileSync(files[2] ?? '', framesOf(0, 5, 'other'));
-    takeState(name, state);
+    installState(name, state);
     const answer = await scrubbed(root, state, { disk: longAgo });
     expect(answer.state.keptAside).toBeNull();
     expect(answer.findings).toMatchObject([
@@ -63,14 +64,14 @@ test.each(['keys-of-files.state', 'keys-of-copies.state', 'both-keys.state'])(
   },
 );
 
-test('a file that was never checked comes first, then the longest unchecked, as before', async () => {
+test('checks new files first, then the least recently checked', async () => {
   const { root, state, files } = place(3);
-  takeState('keys-of-copies.state', state);
+  installState('keys-of-copies.state', state);
   const { findings, filesChecked } = await scrubbed(root, state, {
     disk: longAgo,
     maxTimeMs: 1e-6,
   });
-  // The finding that was open comes before both.
+  // The file with an open finding takes priority over both.
   expect([findings, filesChecked]).toEqual([[], 1]);
   const second = await scrubbed(root, state, { disk: longAgo, maxTimeMs: 1e-6 });
   expect(second.neverChecked).toBe(1);

@@ -13,12 +13,12 @@ import { NODE, place, scrubbed, seal } from '../../helpers/operations/scrubbing.
 
 const FRAME = framesOf(0, 1).length;
 
-describe('what is sealed, without metadata', () => {
-  test('a segment that has a later one beside it; what is left out is counted', async () => {
+describe('detecting sealed files without metadata', () => {
+  test('treats a segment with a successor as sealed and counts skipped files', async () => {
     const { root, state } = place(1);
     writeLog(join(root, 'events-r0-s1'), 10, framesOf(10, 15));
     writeLog(join(root, 'shard_1', 'events-r0-s3'), 20, framesOf(20, 21));
-    // Another range, which says nothing of that one.
+    // A segment of another range is not a successor.
     writeLog(join(root, 'events-r1-s0'), 0, framesOf(0, 1));
     const bare = await scrubbed(root, state);
     expect(bare).toMatchObject({ filesKnown: 3, findings: [] });
@@ -30,7 +30,7 @@ describe('what is sealed, without metadata', () => {
     });
   });
 
-  test('a file that the metadata called sealed once', async () => {
+  test('remembers that earlier metadata marked a file as sealed', async () => {
     const { root, state, files } = place(1);
     const path = files[1] ?? '';
     rmSync(join(dirname(path), 'SEALED'));
@@ -44,8 +44,8 @@ describe('what is sealed, without metadata', () => {
   });
 });
 
-describe('a sealed file that lost its end at a record, seen for the first time', () => {
-  test('by where the next segment begins, until it is filled', async () => {
+describe('a sealed file truncated at a record boundary before its first scrub', () => {
+  test('is detected from the start of the next segment until it is backfilled', async () => {
     const { root, state, files } = place(1);
     const path = files[1] ?? '';
     writeLog(join(root, 'events-r0-s1'), 10, framesOf(10, 11));
@@ -59,12 +59,12 @@ describe('a sealed file that lost its end at a record, seen for the first time',
     expect((await scrubbed(root, state)).findings).toEqual([]);
   });
 
-  test('by zeros, which sealing cuts off, unless its records are known to be all there', async () => {
+  test('is detected from trailing zeros unless all records are known to be present', async () => {
     const { root, state, files } = place(1);
     const path = files[1] ?? '';
     const bytes = readFileSync(path).fill(0, 3 * FRAME);
     writeFileSync(path, bytes);
-    // Without a marker of its own it is room that was made for appends.
+    // Without a seal marker, the zeros are preallocated space.
     expect((await scrubbed(root, state)).findings).toEqual([]);
     seal(dirname(path), 5);
     const { findings } = await scrubbed(root, state);
@@ -74,7 +74,7 @@ describe('a sealed file that lost its end at a record, seen for the first time',
     expect((await scrubbed(root, state)).findings).toEqual([]);
   });
 
-  test('by its index, which is the proof and not called bad', async () => {
+  test('is detected from its index, which is not reported as bad', async () => {
     const { root, state, files } = place(1);
     const path = files[1] ?? '';
     const entries = [0, 4].map((n) => ({ offset: BigInt(5 + n), position: BigInt(n * FRAME) }));
@@ -86,7 +86,7 @@ describe('a sealed file that lost its end at a record, seen for the first time',
     const { findings } = await scrubbed(root, `${state}-2`);
     expect(findings).toMatchObject([{ path, kind: 'gaps', position: 3 * FRAME, offset: 8n }]);
     expect(findings[0]?.detail).toContain('offsets 8 to 9 or more are missing at its end');
-    // Once it is known where it has to end, that is told, and only once.
+    // Once the expected end is known, it is reported in a single finding.
     writeLog(join(root, 'events-r0-s1'), 10, framesOf(10, 11));
     const known = await scrubbed(root, `${state}-2`);
     expect(known.findings).toMatchObject([{ path, kind: 'short', offset: 8n }]);

@@ -31,7 +31,7 @@ function readBy(disk: FaultyDisk): string[] {
 }
 
 describe('a clock that was ahead', () => {
-  test('every file has its turn, whatever clock each run has', async () => {
+  test('does not prevent any file from being checked', async () => {
     const { root, state, files } = place(3);
     await scrubbed(root, state, { clock: new SkewedClock(10 * YEAR_MS) });
     for (const skews of [[0], [0, 20 * YEAR_MS, -20 * YEAR_MS]]) {
@@ -46,7 +46,7 @@ describe('a clock that was ahead', () => {
     }
   });
 
-  test('the oldest check is of a time that can be right, and goes on only with the checks', async () => {
+  test('yields a plausible oldest check time that advances only with checks', async () => {
     const { root, state } = place(2);
     const ahead = await scrubbed(root, state, { clock: new SkewedClock(10 * YEAR_MS) });
     expect(Date.parse(ahead.oldestCheck ?? '')).toBeGreaterThan(Date.now() + YEAR_MS);
@@ -61,7 +61,7 @@ describe('a clock that was ahead', () => {
     expect(ages[4]).toBeGreaterThan(ages[0] ?? 0);
   });
 
-  test('a success in the future is none', async () => {
+  test('does not report a success with a future timestamp', async () => {
     const { root, state } = place(1);
     const answer = await scrubbed(root, state);
     const counters = { checkedBytes: 1, checkedFiles: 1, findings: {}, lastSuccessMs: 2000 };
@@ -72,7 +72,7 @@ describe('a clock that was ahead', () => {
   });
 });
 
-test('what was seen is known after a reboot that gave the devices other numbers', async () => {
+test('keeps its state when device numbers change after a reboot', async () => {
   const { root, state, files } = place(1);
   await scrubbed(root, state);
   writeFileSync(files[0] ?? '', framesOf(0, 5, 'other'));
@@ -90,11 +90,11 @@ test('what was seen is known after a reboot that gave the devices other numbers'
   expect((await scrubbed(root, state, { disk: rebooted })).summary['changed']).toBe(1);
 });
 
-describe('a journal with a bit that flipped', () => {
-  test('costs the entries that it is in, is named, and kept', async () => {
+describe('a journal with a flipped bit', () => {
+  test('loses only the affected entries, and is reported and preserved', async () => {
     const { root, state, files } = place(3);
     await scrubbed(root, state);
-    // Killed before it could save: the state is that of the run before.
+    // Simulate a kill before saving: the state is from the previous run.
     const before = readFileSync(state);
     const run = StateStore.open(nodeDisk, state, new TestClock());
     const key = run.state.table.rowBytes(0).subarray(0, 16);
@@ -113,8 +113,8 @@ describe('a journal with a bit that flipped', () => {
     expect(readFileSync(state)).toEqual(before);
     const journal = readFileSync(`${state}.journal`);
     const lastBreak = journal.lastIndexOf('\n', -2);
-    // A line break is in both entries that it parts.
-    const lastWhole = (at: number) => {
+    // A corrupt newline affects both adjacent entries.
+    const lastIntact = (at: number) => {
       if (at === lastBreak) return 101;
       return at < lastBreak ? 103 : 102;
     };
@@ -127,19 +127,19 @@ describe('a journal with a bit that flipped', () => {
         const store = StateStore.open(nodeDisk, state, new TestClock());
         store.close();
         expect(store.state.table.count).toBe(files.length);
-        // A line that lost its end looks like one that was not written to its end.
+        // A line without its newline looks like a torn write.
         if (at === journal.length - 1) return;
         expect(store.keptAside).toMatchObject({ part: 'journal' });
         expect(readFileSync(store.keptAside?.path ?? '')).toEqual(damaged);
         const { checkedFiles = 0 } = store.state.counters.get('malachi@n1') ?? {};
-        expect(checkedFiles).toBe(lastWhole(at));
+        expect(checkedFiles).toBe(lastIntact(at));
       }),
       { numRuns: 100, examples: [[lastBreak, 0]] },
     );
   });
 });
 
-test('no file of the node is open while a read waits for the rate', async () => {
+test('holds no node file open while waiting for the rate limit', async () => {
   const { root, state } = place(2);
   const disk = new FaultyDisk();
   let most = 0;
@@ -154,7 +154,7 @@ test('no file of the node is open while a read waits for the rate', async () => 
   expect([most, sleeps > 3]).toEqual([0, true]);
 });
 
-test('a file that is replaced while it is read is left to the next run', async () => {
+test('defers a file that is replaced during the read to the next run', async () => {
   const { root, state, files } = place(1);
   const path = files[0] ?? '';
   let opened = 0;
@@ -162,7 +162,7 @@ test('a file that is replaced while it is read is left to the next run', async (
     get: (target, key: keyof Disk) =>
       key === 'open'
         ? (asked: string, ...how: [OpenMode]) => {
-            // Once to look at it, once to read.
+            // The file is opened once to examine it and once to read it.
             if (asked === path && ++opened === 2) {
               writeFileSync(`${path}.new`, framesOf(0, 5, 'other'));
               target.rename(`${path}.new`, path);

@@ -24,7 +24,7 @@ function flip(path: string, at: number): void {
   writeFileSync(path, bytes);
 }
 
-test('sound files are no finding, and the node is left alone', async () => {
+test('reports nothing for intact files and does not modify the node', async () => {
   const { root, state } = place();
   const before = snapshotTree(root);
   const answer = await scrubbed(root, state);
@@ -41,7 +41,7 @@ test('sound files are no finding, and the node is left alone', async () => {
   expect(snapshotTree(root)).toEqual(before);
 });
 
-test('only what is sealed is checked', async () => {
+test('checks only sealed files', async () => {
   const root = join(tempDirectory(), 'data');
   const copy = join(root, 'events-r0-s0');
   for (const base of [0, 5, 10]) writeLog(copy, base, framesOf(base, base + 5));
@@ -51,7 +51,7 @@ test('only what is sealed is checked', async () => {
   expect(await scrubbed(root, state)).toMatchObject({ filesKnown: 3, filesChecked: 3 });
 });
 
-test('rot is told with its byte, its offset and when the file was last good, until it is mended', async () => {
+test('reports rot with its position, offset and last good time until it is repaired', async () => {
   const { root, state, files } = place();
   const path = files[1] ?? '';
   const good = readFileSync(path);
@@ -70,7 +70,7 @@ test('rot is told with its byte, its offset and when the file was last good, unt
   expect((await scrubbed(root, state)).findings).toEqual([]);
 });
 
-test('each damaged record of a file is a finding', async () => {
+test('reports each corrupt record of a file', async () => {
   const { root, state, files } = place(1);
   const path = files[0] ?? '';
   for (const record of [0, 1, 3]) flip(path, record * FRAME + 15);
@@ -83,21 +83,21 @@ test('each damaged record of a file is a finding', async () => {
 });
 
 describe('changed', () => {
-  test('frames that hold and are not those that were there', async () => {
+  test('is reported for valid frames that differ from the recorded ones', async () => {
     const { root, state, files } = place(1);
     await scrubbed(root, state);
     writeFileSync(files[0] ?? '', framesOf(0, 5, 'other'));
     const { findings, summary } = await scrubbed(root, state);
     expect(findings).toMatchObject([{ path: files[0], kind: 'changed' }]);
     expect(summary).toMatchObject({ changed: 1, open: 1 });
-    // It stays open: what was seen when all was well is not forgotten.
+    // The finding stays open because the last good state is retained.
     expect((await scrubbed(root, state)).summary['changed']).toBe(1);
     const accept = [files[0] ?? ''];
     expect((await scrubbed(root, state, { accept })).summary.open).toBe(0);
     expect((await scrubbed(root, state)).summary.open).toBe(0);
   });
 
-  test('records that are not there any more', async () => {
+  test('is reported for records that have disappeared', async () => {
     const { root, state, files } = place(1);
     await scrubbed(root, state);
     truncateSync(files[1] ?? '', 3 * FRAME);
@@ -106,7 +106,7 @@ describe('changed', () => {
     ]);
   });
 
-  test('not by a cut to the seal, which the next segment of the range tells', async () => {
+  test('is not reported for truncation to the seal implied by the next segment', async () => {
     const { root, state, files } = place(1);
     await scrubbed(root, state);
     truncateSync(files[1] ?? '', 3 * FRAME);
@@ -117,7 +117,7 @@ describe('changed', () => {
     expect((await scrubbed(root, state)).summary.open).toBe(0);
   });
 
-  test('not by a backfill, nor by a copy that was deleted and made again', async () => {
+  test('is not reported for a backfill or a recreated copy', async () => {
     const { root, state, files } = place(2);
     await scrubbed(root, state);
     appendFileSync(files[1] ?? '', framesOf(10, 14));
@@ -127,13 +127,13 @@ describe('changed', () => {
     writeFileSync(join(other, 'SEALED'), '');
     const answer = await scrubbed(root, state);
     expect(answer).toMatchObject({ filesChecked: 4, findings: [] });
-    // What was appended is part of what must not change from now on.
+    // The appended records are now part of the baseline.
     truncateSync(files[1] ?? '', 5 * FRAME);
     expect((await scrubbed(root, state)).summary['changed']).toBe(1);
   });
 });
 
-test('offsets that are missing between two files are gaps', async () => {
+test('reports missing offsets between two files as gaps', async () => {
   const { root, state, files } = place(1);
   renameSync(files[1] ?? '', join(dirname(files[1] ?? ''), logName(7)));
   const { findings } = await scrubbed(root, state);
@@ -144,7 +144,7 @@ test('offsets that are missing between two files are gaps', async () => {
   expect(findings[0]).toMatchObject({ offset: 5n, position: 5 * FRAME });
 });
 
-test('an index that leads astray is bad_index', async () => {
+test('reports an incorrect index as bad_index', async () => {
   const { root, state, files } = place(1);
   const sidecar = (files[0] ?? '').replace('.log', '.idx');
   writeFileSync(sidecar, Buffer.alloc(16));
@@ -155,7 +155,7 @@ test('an index that leads astray is bad_index', async () => {
   ]);
 });
 
-test('a file that goes away closes its finding; one that is only not sealed any more does not', async () => {
+test('closes a finding when its file is deleted, but not when it is unsealed', async () => {
   const { root, state, files } = place(2);
   flip(files[0] ?? '', 20);
   flip(files[3] ?? '', 20);
@@ -165,7 +165,7 @@ test('a file that goes away closes its finding; one that is only not sealed any 
   expect((await scrubbed(root, state)).findings).toMatchObject([{ path: files[3] }]);
 });
 
-test('a copy that is deleted while it is listed is no error, also where it is made again at once', async () => {
+test('tolerates a copy that is deleted or recreated during listing', async () => {
   const { root, state, files } = place();
   const gone = dirname(files[0] ?? '');
   const disk = new FaultyDisk().inject(
@@ -176,7 +176,7 @@ test('a copy that is deleted while it is listed is no error, also where it is ma
   expect(await scrubbed(root, state, { disk })).toMatchObject({ filesKnown: 2, errors: [] });
 });
 
-test('what is left of a copy is an error once its removal had time to end', async () => {
+test('reports a partially deleted copy after a grace period', async () => {
   const { root, state, files } = place();
   const [log = ''] = files;
   const marker = log.replace(/log$/, 'sealed');
@@ -188,7 +188,7 @@ test('what is left of a copy is an error once its removal had time to end', asyn
   expect(await scrubbed(root, state)).toMatchObject({ errors: [{ path: marker, code: 'ENOLOG' }] });
 });
 
-test('a root without a sealed file forgets nothing', async () => {
+test('keeps its state for a log directory without sealed files', async () => {
   const { root, state, files } = place(1);
   flip(files[0] ?? '', 20);
   await scrubbed(root, state);
@@ -201,8 +201,8 @@ test('a root without a sealed file forgets nothing', async () => {
   expect(findings).toMatchObject([{ path: files[0], kind: 'rot' }]);
 });
 
-describe('a medium at fault', () => {
-  test('twice EIO is unreadable, with the file named among the errors', async () => {
+describe('faulty storage', () => {
+  test('reports repeated EIO as unreadable and lists the file in the errors', async () => {
     const { root, state, files } = place(1);
     const disk = new FaultyDisk();
     disk.inject(
@@ -216,7 +216,7 @@ describe('a medium at fault', () => {
     expect(disk.openDescriptors).toBe(0);
   });
 
-  test('EIO that does not come again is unstable', async () => {
+  test('reports a transient EIO as unstable', async () => {
     const { root, state, files } = place(1);
     const disk = new FaultyDisk().inject(
       { kind: 'fail', code: 'EIO' },
@@ -228,7 +228,7 @@ describe('a medium at fault', () => {
     ]);
   });
 
-  test('what the system does not permit is an error, and no finding', async () => {
+  test('reports denied access as an error, not a finding', async () => {
     const { root, state, files } = place(1);
     const disk = new FaultyDisk().inject(
       { kind: 'fail', code: 'EACCES' },
@@ -240,7 +240,7 @@ describe('a medium at fault', () => {
   });
 });
 
-test('--max-time ends a run, and the next goes on with what was never checked', async () => {
+test('stops at --max-time and resumes with unchecked files', async () => {
   const { root, state, files } = place(4);
   const seen = new Set<string>();
   for (let run = 0; run < files.length; run++) {
@@ -254,7 +254,7 @@ test('--max-time ends a run, and the next goes on with what was never checked', 
   expect(statSync(state).size).toBeGreaterThan(8 * 96);
 });
 
-test('a root that takes long to list is checked meanwhile, and none of its files is left out', async () => {
+test('checks files during a slow listing and skips none', async () => {
   const { root, state, files } = place(8);
   const disk = new FaultyDisk();
   const clock = new TestClock();

@@ -7,12 +7,12 @@ import { NODE, place, scrubbed, TestClock } from '../../helpers/operations/scrub
 
 const FRAME = framesOf(0, 1).length;
 
-describe('short, by the metadata, at the first check', () => {
+describe('detecting short copies from the metadata on the first scrub', () => {
   const [length, byteSize] = [10, 10 * FRAME];
   const sealed = sealedJson(0, { length, byte_size: byteSize, replica_set: [NODE] });
   const snapshot = snapshotOf(topicJson('events', [sealed]));
 
-  test('a copy that was cut between two records', async () => {
+  test('reports a copy truncated at a record boundary', async () => {
     const { root, state, files } = place(1);
     expect((await scrubbed(root, state, { snapshot })).findings).toEqual([]);
     truncateSync(files[1] ?? '', 3 * FRAME);
@@ -22,12 +22,12 @@ describe('short, by the metadata, at the first check', () => {
     ]);
     expect(findings[0]?.detail).toContain(`offsets 8 to 9 are missing at its end`);
     expect(summary).toMatchObject({ short: 1, open: 1 });
-    // Filled again, it is over, and what was appended may not change from then on.
+    // A backfill closes the finding, and the appended records join the baseline.
     appendFileSync(files[1] ?? '', framesOf(8, 10));
     expect((await scrubbed(root, `${state}-2`, { snapshot })).findings).toEqual([]);
   });
 
-  test('a copy without its first file, and none that has more than its seal', async () => {
+  test('reports a copy without its first file, but not an overrun', async () => {
     const { root, state, files } = place(1);
     appendFileSync(files[1] ?? '', framesOf(10, 12));
     expect((await scrubbed(root, state, { snapshot })).findings).toEqual([]);
@@ -41,18 +41,18 @@ describe('short, by the metadata, at the first check', () => {
   test.each([
     ['filled', 'growing', (path: string) => appendFileSync(path, framesOf(8, 9))],
     ['deleted', 'gone', (path: string) => rmSync(dirname(path), { recursive: true })],
-  ])('not while it is %s', async (_, reason, change) => {
+  ])('does not report a copy while it is %s', async (_, reason, change) => {
     const { root, state, files } = place(1);
     const path = files[1] ?? '';
     truncateSync(path, 3 * FRAME);
     let sleeps = 0;
-    // Two seconds after the first look.
+    // Two seconds after the first check.
     const clock = new TestClock(() => ++sleeps === 20 && change(path));
     const answer = await scrubbed(root, state, { snapshot, clock });
     expect(answer).toMatchObject({ findings: [], skipped: [{ path, reason }] });
   });
 
-  test('a copy that is not there is counted, and no finding; so are files that are not sealed', async () => {
+  test('counts missing copies and unsealed files without reporting findings', async () => {
     const { root, state, files } = place(2);
     rmSync(dirname(files[0] ?? ''), { recursive: true });
     writeLog(join(root, 'events-r0-s2'), 10, framesOf(10, 11));

@@ -50,8 +50,12 @@ function entryOf(n: number): JournalEntry {
 
 const FILES = 4;
 
-/** Notes files one by one, as a run does. */
-function work(disk: Disk, path: string, upTo: (noted: number) => void = () => undefined): void {
+/** Records files one at a time, as a scrub does. */
+function recordFiles(
+  disk: Disk,
+  path: string,
+  upTo: (noted: number) => void = () => undefined,
+): void {
   const store = StateStore.open(disk, path, new TestClock());
   for (let n = store.state.table.count; n < FILES; n++) {
     store.append(entryOf(n));
@@ -61,17 +65,17 @@ function work(disk: Disk, path: string, upTo: (noted: number) => void = () => un
   store.close();
 }
 
-test('a crash at any operation loses at most the file that was noted last, and never the state', () => {
+test('loses at most the last recorded file after a crash at any operation', () => {
   const looks = forEachCrash({
     prepare: () => {
       const root = tempDirectory();
       return { root, path: join(root, 'state'), noted: 0 };
     },
     root: ({ root }) => root,
-    work: (disk, run) => work(disk, run.path, (count) => (run.noted = count)),
+    work: (disk, run) => recordFiles(disk, run.path, (count) => (run.noted = count)),
     losses: ['process killed'],
     check: ({ root, path, noted }, where) => {
-      // The lock is of this process, which is not dead.
+      // The lock belongs to this process, which is still alive.
       for (const name of readdirSync(root).filter((one) => one.includes('.lock.'))) {
         nodeDisk.unlink(join(root, name));
       }
@@ -80,7 +84,7 @@ test('a crash at any operation loses at most the file that was noted last, and n
       expect(store.state.table.count, where).toBeGreaterThanOrEqual(noted);
       expect(store.state.findings.size, where).toBe(store.state.table.count);
       store.close();
-      work(nodeDisk, path);
+      recordFiles(nodeDisk, path);
       const decoded = decodeState(readFileSync(path));
       expect(decoded.kind === 'state' && decoded.state.table.count, where).toBe(FILES);
     },
@@ -88,14 +92,14 @@ test('a crash at any operation loses at most the file that was noted last, and n
   expect(looks).toBeGreaterThan(30);
 });
 
-test('after a loss of power the state is one that was saved', () => {
+test('loads a previously saved state after a power loss', () => {
   const looks = forEachCrash({
     prepare: () => {
       const root = tempDirectory();
       return { root, path: join(root, 'state') };
     },
     root: ({ root }) => root,
-    work: (disk, { path }) => work(disk, path),
+    work: (disk, { path }) => recordFiles(disk, path),
     check: ({ root, path }, where) => {
       for (const name of readdirSync(root).filter((one) => one.includes('.lock.'))) {
         nodeDisk.unlink(join(root, name));
@@ -108,9 +112,9 @@ test('after a loss of power the state is one that was saved', () => {
   expect(looks).toBeGreaterThan(100);
 });
 
-test('a state that is cut anywhere, damaged, or of another version is kept aside and named', () => {
+test('backs up and reports a truncated, corrupt or unsupported state file', () => {
   const path = join(tempDirectory(), 'state');
-  work(nodeDisk, path);
+  recordFiles(nodeDisk, path);
   const good = readFileSync(path);
   const bad = [
     ...Array.from({ length: 25 }, (_, n) => good.subarray(0, Math.floor((n * good.length) / 25))),
@@ -131,7 +135,7 @@ test('a state that is cut anywhere, damaged, or of another version is kept aside
   });
 });
 
-test('a journal whose last line is cut gives all the lines before it', () => {
+test('reads all journal lines before a truncated last line', () => {
   const path = join(tempDirectory(), 'state');
   const store = StateStore.open(nodeDisk, path, new TestClock());
   for (let n = 0; n < 3; n++) store.append(entryOf(n));
@@ -148,13 +152,13 @@ test('a journal whose last line is cut gives all the lines before it', () => {
   next.close();
 });
 
-test('a million files: a state under 150 MB, read in under 3 s', () => {
+test('stores a million files in under 150 MB and loads them in under 3 s', () => {
   const one = new FileTable();
   const rows = Buffer.alloc(1_000_000 * ROW_BYTES, one.rowBytes(one.set(keyOf(0), rowOf(0))));
   for (let n = 0; n < 1_000_000; n++) writeKey(rows, n * ROW_BYTES, n);
   const bytes = Buffer.concat(encodeState({ ...emptyState(), table: new FileTable(rows) }));
   expect(bytes.length).toBeLessThan(150e6);
-  // Of this process, whatever others do meanwhile.
+  // Measure CPU time so that other processes do not affect the result.
   const before = process.cpuUsage();
   const decoded = decodeState(bytes);
   const { user, system } = process.cpuUsage(before);

@@ -30,7 +30,7 @@ function prepare(): MadeCopy {
   return { ...copy, plannedBytes: BigInt(frames(0, 9).length) };
 }
 
-test('a seal inside a batch leaves a batch of the same codec, whenever the work is killed, and can be undone', () => {
+test('splits a batch at the seal with the same codec, crash-safely and reversibly', () => {
   const copy = prepare();
   const before = readTree(copy.logRoot);
   expect(settle(nodeDisk, copy)).toMatchObject({
@@ -61,7 +61,7 @@ test.each([
   { end: 4n, keeps: true },
   { end: 6n, keeps: false },
 ])(
-  'a cut file gets its manifest anew whenever the work is killed: end $end, quarantine $keeps',
+  'rewrites the manifest of a truncated file after any crash: end $end, quarantine $keeps',
   ({ end, keeps }) => {
     const manifestOf = ({ directory }: MadeCopy): string =>
       join(directory, logName(0, '.manifest'));
@@ -96,7 +96,7 @@ test.each([
   },
 );
 
-test('tombstones stay what they are', () => {
+test('preserves tombstones', () => {
   const file = readFileSync(join(fixtures, 'golden-batch/tombstone-and-empty', logName(0)));
   const entriesIn = (frame: Buffer): Buffer =>
     readBatch(memorySource(frame), 0, 0n)?.entries.bytes ?? Buffer.alloc(0);

@@ -34,9 +34,9 @@ const surplus: CopySpec = {
   ],
 };
 
-describe('a copy that is settled', () => {
+describe('settling a copy', () => {
   test.each(['trimmed over three files', 'fenced, with a blank and a torn tail'])(
-    '%s: is one that the store opens as sealed and reads to its end',
+    '%s: produces a sealed copy that the store can read to the end',
     async (name) => {
       const { spec, kept } = SCENARIOS[name] ?? { spec: surplus, kept: 0 };
       const copy = makeCopy(tempDirectory(), spec);
@@ -62,7 +62,7 @@ describe('a copy that is settled', () => {
     expect(readFileSync(join(copy.directory, 'notes'), 'utf8')).toBe('mine');
   });
 
-  test('loses its rot only if that is asked for', () => {
+  test('drops rot only on request', () => {
     const copy = makeCopy(tempDirectory(), {
       end: 2,
       files: [{ base: 0, records: 2, tail: rotAt(2) }],
@@ -84,7 +84,7 @@ describe('a copy that is settled', () => {
     expect(readFileSync(join(copy.directory, '00000000000000000000.log'))).toEqual(frames(0, 2));
   });
 
-  test('keeps in the quarantine what went, and says so', () => {
+  test('quarantines and reports the removed data', () => {
     const copy = makeCopy(tempDirectory(), surplus);
     const { quarantine, cut } = settle(nodeDisk, copy);
     const from = frames(3, 4).length;
@@ -103,7 +103,7 @@ describe('a copy that is settled', () => {
     );
   });
 
-  test('is not copied where it is blank, however long that is', () => {
+  test('does not back up a blank tail of any length', () => {
     const tail = Buffer.concat([tornAt(2), Buffer.alloc(3_000_000)]);
     const copy = makeCopy(tempDirectory(), { end: 2, files: [{ base: 0, records: 2, tail }] });
     const { quarantine } = settle(nodeDisk, copy);
@@ -113,14 +113,14 @@ describe('a copy that is settled', () => {
   });
 });
 
-describe('a copy that is not to be touched', () => {
+describe('copies that must not be modified', () => {
   const expectUntouched = (copy: MadeCopy, result: object): void => {
     const before = readTree(copy.root);
     expect(settle(nodeDisk, copy)).toMatchObject(result);
     expect(readTree(copy.root)).toEqual(before);
   };
 
-  test('a link in the place of its directory', () => {
+  test('refuses a directory that is a symlink', () => {
     const copy = makeCopy(tempDirectory(), surplus);
     renameSync(copy.directory, join(copy.root, 'elsewhere'));
     symlinkSync(join(copy.root, 'elsewhere'), copy.directory);
@@ -134,7 +134,7 @@ describe('a copy that is not to be touched', () => {
     'SEALED',
     'SETTLED',
     'SETTLING',
-  ])('a link in the place of %s', (name) => {
+  ])('refuses a symlink in place of %s', (name) => {
     const copy = makeCopy(tempDirectory(), surplus);
     const outside = join(copy.root, 'outside');
     writeFileSync(outside, 'precious');
@@ -143,12 +143,12 @@ describe('a copy that is not to be touched', () => {
     expectUntouched(copy, { outcome: 'refused', error: { code: 'ELINK' } });
   });
 
-  test('a log file of another name', () => {
+  test('refuses a log file with an unrecognized name', () => {
     const copy = makeCopy(tempDirectory(), { ...surplus, others: { '3.log': 'x' } });
     expectUntouched(copy, { outcome: 'refused', error: { code: 'EBADNAME' } });
   });
 
-  test('one that has gone, or has changed since it was planned', () => {
+  test('skips a copy that was deleted or changed after planning', () => {
     const gone = makeCopy(tempDirectory(), surplus);
     rmSync(gone.directory, { recursive: true });
     expectUntouched(gone, { outcome: 'stale', heldRecords: null, error: { code: 'EOUTDATED' } });
@@ -158,17 +158,17 @@ describe('a copy that is not to be touched', () => {
     expectUntouched({ ...empty, plannedBytes: null }, { outcome: 'stale', fenced: false });
   });
 
-  test('one whose records are not the seal`s by their size', () => {
+  test('refuses a copy whose records do not match the sealed size', () => {
     const copy = makeCopy(tempDirectory(), { ...surplus, byteSize: 1 });
     expectUntouched(copy, { outcome: 'damaged', fenced: false, error: null });
   });
 
-  test('one that would end before it starts', () => {
+  test('refuses a copy that would end before it starts', () => {
     const copy = makeCopy(tempDirectory(), { ...surplus, start: 5 });
     expectUntouched(copy, { outcome: 'refused' });
   });
 
-  test('a directory with a name of a log file', () => {
+  test('refuses a directory that is named like a log file', () => {
     const copy = makeCopy(tempDirectory(), surplus);
     mkdirSync(join(copy.directory, '00000000000000000009.log'));
     expectUntouched(copy, { outcome: 'refused', error: { code: 'ELINK' } });

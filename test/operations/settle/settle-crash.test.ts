@@ -26,7 +26,7 @@ describe.each(Object.entries(SCENARIOS))('%s', (_, { spec, outcome, kept }) => {
 
   const made = () => [givenCopy(prepare().directory)];
 
-  test('a crash at any step of settling leaves a log, and one more run finishes', () => {
+  test('leaves a readable log and finishes on a rerun after any crash during settle', () => {
     const [before, after] = [untouched(), settled()];
     const given = made();
     const crashes = forEachCrash<MadeCopy>({
@@ -46,7 +46,7 @@ describe.each(Object.entries(SCENARIOS))('%s', (_, { spec, outcome, kept }) => {
     expect(crashes).toBeGreaterThan(200);
   });
 
-  test('a repair that was cut short is left what finishes it', () => {
+  test('preserves the files needed to resume an interrupted repair', () => {
     const copy = prepare();
     writeFileSync(join(copy.directory, 'REPAIRING'), '/quarantine/entry');
     writeFileSync(join(copy.directory, '00000000000000000000.log.malachi-new'), 'ready');
@@ -58,7 +58,7 @@ describe.each(Object.entries(SCENARIOS))('%s', (_, { spec, outcome, kept }) => {
     expect(readTree(copy.logRoot)).toEqual(before);
   });
 
-  test('a settling that was cut short can be undone instead', () => {
+  test('can roll back an interrupted settle', () => {
     const before = untouched();
     forEachCrash<MadeCopy>({
       prepare,
@@ -71,7 +71,7 @@ describe.each(Object.entries(SCENARIOS))('%s', (_, { spec, outcome, kept }) => {
     });
   });
 
-  test('a crash at any step of restoring leaves a log, and one more run finishes', () => {
+  test('leaves a readable log and finishes on a rerun after any crash during restore', () => {
     const [before, after] = [untouched(), settled()];
     const given = made();
     const crashes = forEachCrash<MadeCopy>({

@@ -19,10 +19,8 @@ import { sameAgain } from '../../helpers/disk/same-again.js';
 import { tempDirectory } from '../../helpers/disk/temp.js';
 
 /**
- * Every operation that the work asks for fails once, each in a run of its own.
- *
- * @param check what the work told of its failure.
- * @param goOn what stands on disk then, and what can be done next: once, where several failures leave the same.
+ * Fails each disk operation once, in a separate run. `check` verifies the reported failure.
+ * `checkRecovery` verifies the files and the next steps, once per distinct on-disk state.
  */
 function forEachFailure(
   code: string,
@@ -30,7 +28,7 @@ function forEachFailure(
   prepare: () => MadeCopy,
   work: (disk: Disk, copy: MadeCopy) => void,
   check: (where: string, failed: DiskCall, copy: MadeCopy) => void,
-  goOn: (copy: MadeCopy, where: string, isInQuarantine: boolean) => void,
+  checkRecovery: (copy: MadeCopy, where: string, isInQuarantine: boolean) => void,
 ): number {
   const met = new SeenBefore();
   for (let nth = 1; ; nth++) {
@@ -49,7 +47,7 @@ function forEachFailure(
     expect(disk.openDescriptors, where).toBe(unclosed);
     check(where, failed, copy);
     const isInQuarantine = failed.path.startsWith(join(copy.root, 'quarantine'));
-    if (met.count(copy.root, isInQuarantine) === 0) goOn(copy, where, isInQuarantine);
+    if (met.count(copy.root, isInQuarantine) === 0) checkRecovery(copy, where, isInQuarantine);
   }
 }
 
@@ -68,7 +66,7 @@ describe.each(Object.entries(SCENARIOS))('%s', (_, { spec, kept }) => {
     return copy;
   };
 
-  test.each(FAULTS)('%s at any operation of settling loses nothing', (code, isMeant) => {
+  test.each(FAULTS)('loses nothing after %s at any operation of settle', (code, isMeant) => {
     const [before, after] = [untouched(), readTree(settledCopy().logRoot)];
     const given = [givenCopy(prepare().directory)];
     let result: ReturnType<typeof settle> | null = null;
@@ -87,7 +85,7 @@ describe.each(Object.entries(SCENARIOS))('%s', (_, { spec, kept }) => {
         expectReadable(copy, kept, where);
         if (isInQuarantine) expect(readTree(copy.logRoot), where).toEqual(before);
         expect(settle(nodeDisk, copy).error, where).toBeNull();
-        // A manifest goes before its file changes; one that is absent is no damage.
+        // A manifest is removed before its file changes. A missing manifest is not corruption.
         expect(readTree(copy.logRoot), where).toEqual(after);
         expectNoNewLies(copy.directory, given, where);
         restoreAll(nodeDisk, copy);
@@ -97,7 +95,7 @@ describe.each(Object.entries(SCENARIOS))('%s', (_, { spec, kept }) => {
     expect(failures).toBeGreaterThan(20);
   });
 
-  test.each(FAULTS)('%s at any operation of restoring loses nothing', (code, isMeant) => {
+  test.each(FAULTS)('loses nothing after %s at any operation of restore', (code, isMeant) => {
     const before = untouched();
     let error: unknown = null;
     const failures = forEachFailure(
@@ -125,7 +123,7 @@ describe.each(Object.entries(SCENARIOS))('%s', (_, { spec, kept }) => {
     expect(failures).toBeGreaterThan(2);
   });
 
-  test('writes and reads that fall short change nothing about the end', () => {
+  test('produces the same result with short reads and writes', () => {
     const copy = prepare();
     const before = readTree(copy.logRoot);
     const disk = new FaultyDisk()
@@ -138,7 +136,7 @@ describe.each(Object.entries(SCENARIOS))('%s', (_, { spec, kept }) => {
   });
 });
 
-test('a quarantine without room for what goes is found out first', () => {
+test('detects insufficient quarantine space before changing anything', () => {
   const copy = makeCopy(tempDirectory(), { end: 1, files: [{ base: 0, records: 3 }] });
   const before = readTree(copy.logRoot);
   const disk = new FaultyDisk();
@@ -153,8 +151,8 @@ test('a quarantine without room for what goes is found out first', () => {
 
 test.each([
   ['is garbage', 200_000, 'trimmed'],
-  ['has a size that reading to its end takes days', 5 * 2 ** 40, 'failed'],
-] as const)('a sidecar that %s', (_, bytes, outcome) => {
+  ['is too large to read', 5 * 2 ** 40, 'failed'],
+] as const)('handles an index that %s', (_, bytes, outcome) => {
   const { spec } = SCENARIOS['trimmed over three files'] ?? { spec: { files: [], end: 0 } };
   const copy = makeCopy(tempDirectory(), spec);
   const before = readdirSync(copy.directory);

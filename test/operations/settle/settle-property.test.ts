@@ -29,7 +29,7 @@ const tails = fc.oneof(
 
 const file = fc.record({
   records: fc.integer({ min: 0, max: 4 }),
-  /** Offsets that are missing in front of it. */
+  /** Number of missing offsets before the file. */
   gap: fc.constantFrom(0, 0, 0, 0, 1),
   tail: fc.oneof(
     { weight: 3, arbitrary: fc.constant(Buffer.alloc(0)) },
@@ -55,7 +55,7 @@ const spec: fc.Arbitrary<CopySpec> = fc
       base += records;
       return one;
     });
-    // Two files cannot have one name: an empty one is followed by nothing.
+    // A file after an empty file could have the same name, so drop duplicates.
     const distinct = made.filter(
       ({ base: own }, at) => made.findLastIndex((other) => other.base === own) === at,
     );
@@ -65,8 +65,8 @@ const spec: fc.Arbitrary<CopySpec> = fc
     return { start, end, byteSize, files: distinct, others };
   });
 
-/** The records from the start on that the copy's files hold whole, one after the other. */
-function heldFrom(copy: MadeCopy): Buffer {
+/** The contiguous intact records from the start of the copy. */
+function intactPrefix(copy: MadeCopy): Buffer {
   const start = Number(copy.seal.startOffset);
   const end = Number(copy.seal.endOffset);
   let held = start;
@@ -88,14 +88,14 @@ function heldFrom(copy: MadeCopy): Buffer {
   return bytes;
 }
 
-test('whatever a copy holds: its records below the end stay, a second run does nothing, and all can be undone', () => {
+test('preserves records below the seal and is idempotent and reversible for any copy', () => {
   const root = tempDirectory();
   fc.assert(
     fc.property(spec, (made) => {
       rmSync(root, { recursive: true, force: true });
       const copy = makeCopy(root, made);
       const before = readTree(copy.logRoot);
-      const held = heldFrom(copy);
+      const held = intactPrefix(copy);
       const options = { apply: false, quarantine: join(root, 'quarantine'), dropRot: false };
       const dry = runToEnd(
         sealAtSteps(withoutProcesses(nodeDisk), copy, { ...options, assumeUnused: false }),
@@ -105,7 +105,7 @@ test('whatever a copy holds: its records below the end stay, a second run does n
       expect({ ...result, quarantine: null }).toEqual(dry);
       expect(result.error).toBeNull();
 
-      const left = heldFrom(copy);
+      const left = intactPrefix(copy);
       expect(left.equals(held)).toBe(true);
       const files = readdirSync(copy.directory).filter((name) => name.endsWith('.log'));
       const leftBytes = files.reduce(

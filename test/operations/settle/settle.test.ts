@@ -39,7 +39,7 @@ function run(disk: Disk, asked: SettleRequest, listener = silent) {
 }
 
 describe('a run over several nodes', () => {
-  test('leaves a log directory alone that cannot be written to, and settles the others', async () => {
+  test('skips an unwritable log directory and settles the others', async () => {
     const cluster = tempCopy(clusterRoot);
     const before = readTree(join(cluster, 'n1'));
     const disk = new FaultyDisk().inject(
@@ -59,7 +59,7 @@ describe('a run over several nodes', () => {
     ['a FIFO', (note) => void execFileSync('mkfifo', [note]), 'ELINK'],
     ['a directory', (note) => mkdirSync(note), 'ELINK'],
     ['too large', (note) => writeFileSync(note, Buffer.alloc(70_000)), 'EFBIG'],
-  ])('names a copy whose note is %s, and settles the others', async (_, spoil, code) => {
+  ])('reports a copy whose intent marker is %s, and settles the others', async (_, spoil, code) => {
     const cluster = tempCopy(clusterRoot);
     const { dir } = expectedCluster.copies['events-r0-s1/malachi@n3'] ?? { dir: '' };
     spoil(join(cluster, dir, 'SETTLING'));
@@ -71,7 +71,7 @@ describe('a run over several nodes', () => {
     expect(results.length).toBeGreaterThan(3);
   });
 
-  test('a note that says nothing is no reason to leave a copy, and goes', async () => {
+  test('removes an invalid intent marker and settles the copy', async () => {
     const cluster = tempCopy(clusterRoot);
     await run(nodeDisk, request(cluster));
     const { dir } = expectedCluster.copies['events-r0-s1/malachi@n3'] ?? { dir: '' };
@@ -82,7 +82,7 @@ describe('a run over several nodes', () => {
     expect(readTree(cluster)).toEqual(settled);
   });
 
-  test('refuses a log directory in a format that is not known, and settles the others', async () => {
+  test('refuses a log directory of unknown format and settles the others', async () => {
     const cluster = tempCopy(clusterRoot);
     writeFileSync(join(cluster, 'n1/malachi.format'), 'format=3\nrequires=9.0.0\n');
     const asked = request(cluster);
@@ -96,7 +96,7 @@ describe('a run over several nodes', () => {
     expect(all.results.some(({ replica }) => replica === 'malachi@n1')).toBe(true);
   });
 
-  test('refuses a segment that a node has two copies of', async () => {
+  test('refuses a segment with two copies on one node', async () => {
     const cluster = tempCopy(clusterRoot);
     const asked = request(cluster, { apply: false });
     const { results } = await run(nodeDisk, asked);
@@ -116,7 +116,7 @@ describe('a run over several nodes', () => {
     expect(results.length).toBeGreaterThan(1);
   });
 
-  test('with --drop-rot takes up copies again that were confirmed', async () => {
+  test('revisits confirmed copies with --drop-rot', async () => {
     const cluster = tempCopy(clusterRoot);
     const first = await run(nodeDisk, request(cluster));
     const confirmed = first.results.filter(({ outcome }) => outcome === 'confirmed');
