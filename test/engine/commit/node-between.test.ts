@@ -116,12 +116,12 @@ describe.each(['trimmed over three files', 'fenced, with a blank and a torn tail
 );
 
 test('loses no records during reindex', () => {
-  const spoilIndex = ({ directory }: CopyInRoot): void => {
+  const corruptIndex = ({ directory }: CopyInRoot): void => {
     const log = readdirSync(directory).find((name) => name.endsWith('.log')) ?? '';
     writeFileSync(join(directory, log.replace('.log', '.idx')), 'no index at all!');
   };
   expectNoRecordLost({
-    prepare: golden('five-records', spoilIndex),
+    prepare: golden('five-records', corruptIndex),
     run: (disk, copy) => reindexCopy(disk, copy, null),
   });
 });

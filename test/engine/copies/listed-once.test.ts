@@ -30,8 +30,15 @@ const cluster = {
 };
 
 function dryRepair(disk: Disk) {
-  const remaking = { healBits: false, splice: false };
-  const choices = { segments: [], donors: [], without: [], prefer: null, maxMend: null, remaking };
+  const reconstructing = { healBits: false, splice: false };
+  const choices = {
+    segments: [],
+    donors: [],
+    without: [],
+    prefer: null,
+    maxMend: null,
+    remaking: reconstructing,
+  };
   return repair(
     disk,
     { ...cluster, ...choices, apply: false, yes: false, quarantine: null, out: null },

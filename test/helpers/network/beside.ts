@@ -19,13 +19,13 @@ export function start(args: readonly string[], { cwd, input = '' }: BesideOption
   requireOwnServer(args);
   const child = spawn(process.execPath, [bin, ...args], { cwd, env: bareEnvironment });
   onTestFinished(() => void child.kill('SIGKILL'));
-  const told = { stdout: '', stderr: '' };
+  const reported = { stdout: '', stderr: '' };
   for (const name of ['stdout', 'stderr'] as const) {
-    child[name].setEncoding('utf8').on('data', (text: string) => (told[name] += text));
+    child[name].setEncoding('utf8').on('data', (text: string) => (reported[name] += text));
   }
   child.stdin.end(input);
   const ended = new Promise<Ran>((resolve) => {
-    child.once('close', (status) => resolve({ status: status ?? -1, ...told }));
+    child.once('close', (status) => resolve({ status: status ?? -1, ...reported }));
   });
   return { ended, stop: (signal) => void child.kill(signal) };
 }
@@ -47,12 +47,12 @@ export async function scriptBeside(
   onTestFinished(() => void child.kill('SIGKILL'));
   let text = '';
   const due = [...replies];
-  const hear = (piece: Buffer): void => {
+  const recordProgress = (piece: Buffer): void => {
     text += String(piece);
     if (due[0] && text.endsWith(due[0][0])) child.stdin.write(due.shift()?.[1]);
   };
-  child.stdout.on('data', hear);
-  child.stderr.on('data', hear);
+  child.stdout.on('data', recordProgress);
+  child.stderr.on('data', recordProgress);
   for (const [, typed] of due[0]?.[0] === '' ? due.splice(0) : []) child.stdin.write(typed);
   if (due.length === 0) child.stdin.end();
   const status = await new Promise<number | null>((resolve) => child.once('close', resolve));

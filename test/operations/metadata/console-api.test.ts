@@ -14,25 +14,25 @@ function growing(sealed: number) {
 }
 
 /** A mock node that serves topics only through the console API, two segments per page. */
-async function playConsole(): Promise<PlayedNode> {
+async function startConsoleNode(): Promise<PlayedNode> {
   const node = await playNode([growing(4)]);
   node.hasDashboard = false;
   node.pageSize = 2;
   return node;
 }
 
-interface Told {
+interface FetchedTopic {
   ranges: { seq: unknown; segments: Record<string, unknown>[] }[];
 }
 
 /** Fetches the first topic of a node. */
-async function takenFrom(node: PlayedNode): Promise<Told> {
+async function fetchFirstTopic(node: PlayedNode): Promise<FetchedTopic> {
   const { topics, errors } = await fetchMetadata(requestOf(node));
   expect(errors).toEqual([]);
-  return parse(topics[0]?.text ?? '', null, Number) as Told;
+  return parse(topics[0]?.text ?? '', null, Number) as FetchedTopic;
 }
 
-function shared({ ranges }: Told) {
+function shared({ ranges }: FetchedTopic) {
   const keys = ['seq', 'state', 'start_offset', 'length', 'byte_size', 'primary', 'replica_set'];
   return ranges.map(({ seq, segments }) => [
     seq,
@@ -41,15 +41,15 @@ function shared({ ranges }: Told) {
 }
 
 test('fetches the same metadata from the paged console API if there is no dashboard', async () => {
-  const node = await playConsole();
-  const paged = await takenFrom(node);
+  const node = await startConsoleNode();
+  const paged = await fetchFirstTopic(node);
   expect(paged.ranges[0]?.segments).toHaveLength(5);
   node.hasDashboard = true;
-  expect(shared(paged)).toEqual(shared(await takenFrom(node)));
+  expect(shared(paged)).toEqual(shared(await fetchFirstTopic(node)));
 });
 
 test('rereads the pages if a segment rolls between them', async () => {
-  const node = await playConsole();
+  const node = await startConsoleNode();
   let pages = 0;
   node.sampledAt = () => `2026-12-01T08:00:0${pages}.000Z`;
   node.interfere = (path) => {
@@ -59,17 +59,17 @@ test('rereads the pages if a segment rolls between them', async () => {
     if (pages === 3 || pages === 4) node.topics.set('events', growing(4 + pages - 2));
     return false;
   };
-  expect((await takenFrom(node)).ranges[0]?.segments).toHaveLength(7);
+  expect((await fetchFirstTopic(node)).ranges[0]?.segments).toHaveLength(7);
   // Two passes must agree unless all pages come from the same sample.
   expect(pages).toBeGreaterThan(7);
   node.sampledAt = () => '2026-12-01T08:01:00.000Z';
   pages = 10;
-  await takenFrom(node);
+  await fetchFirstTopic(node);
   expect(pages).toBe(14);
 });
 
 test('reports a topic that changes during every pass', async () => {
-  const node = await playConsole();
+  const node = await startConsoleNode();
   let pages = 0;
   node.sampledAt = () => new Date(++pages * 1000).toISOString();
   node.interfere = (path) => {
@@ -82,7 +82,7 @@ test('reports a topic that changes during every pass', async () => {
 });
 
 test('distrusts a console that has not sampled the control plane', async () => {
-  const node = await playConsole();
+  const node = await startConsoleNode();
   node.sampledAt = () => null;
   node.topics.clear();
   // Only the console responds.
@@ -95,12 +95,12 @@ test('distrusts a console that has not sampled the control plane', async () => {
 });
 
 test('changes page boundaries if a page fails on a segment with a foreign name', async () => {
-  const node = await playConsole();
+  const node = await startConsoleNode();
   node.pageSize = 1000;
   node.interfere = (path, answer) => {
     if (!path.includes('/segments?page_size=1000')) return false;
     node.refuse(answer, 500, 'internal');
     return true;
   };
-  expect((await takenFrom(node)).ranges[0]?.segments).toHaveLength(5);
+  expect((await fetchFirstTopic(node)).ranges[0]?.segments).toHaveLength(5);
 });

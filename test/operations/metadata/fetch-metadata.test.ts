@@ -141,17 +141,17 @@ test('fetches nothing from a node that is not ready', async () => {
 });
 
 test('retries a dropped, truncated or timed-out response', async () => {
-  for (const spoil of ['lose', 'cut', 'silence']) {
+  for (const corrupt of ['lose', 'cut', 'silence']) {
     const node = await playNode([bills, events]);
-    let isSpoilt = false;
+    let isCorrupted = false;
     node.interfere = (path, answer) => {
-      if (isSpoilt || !path.includes('bills')) return false;
-      isSpoilt = true;
-      if (spoil === 'lose') answer.socket?.destroy();
-      if (spoil === 'cut') answer.end('{"name":"bills","ranges":[{"seq":0,"segm');
+      if (isCorrupted || !path.includes('bills')) return false;
+      isCorrupted = true;
+      if (corrupt === 'lose') answer.socket?.destroy();
+      if (corrupt === 'cut') answer.end('{"name":"bills","ranges":[{"seq":0,"segm');
       return true;
     };
-    expect(segmentsIn(await fetchMetadata(requestOf(node))), spoil).toEqual(ALL);
+    expect(segmentsIn(await fetchMetadata(requestOf(node))), corrupt).toEqual(ALL);
   }
 });
 

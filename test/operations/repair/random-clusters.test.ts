@@ -108,9 +108,9 @@ describe.each(VARIANTS)('random clusters of a sealed segment, with $title', (var
         answer.conflicts.map(({ offset }) => offset),
         'conflicts in a single history',
       ).toEqual([]);
-      const mends = repairPlansOf(answer);
-      carryOut(mends);
-      for (const { directory } of mends) {
+      const repairPlans = repairPlansOf(answer);
+      carryOut(repairPlans);
+      for (const { directory } of repairPlans) {
         expect(storedBytes(directory).equals(whole), `seed ${seed}, ${directory}`).toBe(true);
       }
       const second = judgeCluster(cluster, seal);
@@ -165,9 +165,9 @@ describe.each(VARIANTS)('random clusters of an active segment, with $title', (va
           ).toBe(true);
         }
       }
-      const mends = repairPlansOf(answer);
-      carryOut(mends);
-      for (const { directory, startOffset, endOffset } of mends) {
+      const repairPlans = repairPlansOf(answer);
+      carryOut(repairPlans);
+      for (const { directory, startOffset, endOffset } of repairPlans) {
         const wanted = truth.slice(Number(startOffset - start), Number(endOffset - start));
         const what = `seed ${seed}, ${directory}`;
         const isTrue = storedBytes(directory).equals(Buffer.concat(wanted));

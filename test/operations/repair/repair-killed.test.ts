@@ -101,10 +101,10 @@ it.each([
       for (const root of ['n1', 'n2'].map((node) => join(place, node))) {
         for (const name of readdirSync(root)) if (name.includes('lock')) rmSync(join(root, name));
       }
-      const isBegun = ['n1', 'n2'].some((node) =>
+      const hasStarted = ['n1', 'n2'].some((node) =>
         existsSync(join(place, node, SEGMENT, 'REPAIRING')),
       );
-      const announced = isBegun ? await run(nodeDisk, place, false) : null;
+      const announced = hasStarted ? await run(nodeDisk, place, false) : null;
       const { summary } = await run(nodeDisk, place);
       if (announced) expect([summary, nth]).toEqual([announced.summary, nth]);
       expect([summary.mended + summary.whole, nth]).toEqual([2, nth]);

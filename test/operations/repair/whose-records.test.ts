@@ -48,9 +48,9 @@ const outcomes = ({ copies }: ReturnType<typeof judgeCluster>) =>
 /** Applies the assessment and returns the resulting contents of each copy. */
 function applyAndRead(
   cluster: ReturnType<typeof clusterOf>,
-  judged: ReturnType<typeof judgeCluster>,
+  assessment: ReturnType<typeof judgeCluster>,
 ) {
-  carryOut(judged.copies.flatMap(({ judgement }) => judgement?.mend ?? []));
+  carryOut(assessment.copies.flatMap(({ judgement }) => judgement?.mend ?? []));
   return [...cluster.roots.values()].map((root) => storedBytes(join(root, SEGMENT)));
 }
 
@@ -60,9 +60,9 @@ describe('records whose position does not match their offset', () => {
 
   it('are not mistaken for other records', () => {
     const cluster = clusterOf([rot(131), rot(131), { damage: without131 }]);
-    const judged = judgeCluster(cluster, seal);
-    expect(outcomes(judged)).toEqual(['incomplete', 'incomplete', 'incomplete']);
-    expect(judged.missing).toMatchObject([{ first: 131n, last: 131n }]);
+    const assessment = judgeCluster(cluster, seal);
+    expect(outcomes(assessment)).toEqual(['incomplete', 'incomplete', 'incomplete']);
+    expect(assessment.missing).toMatchObject([{ first: 131n, last: 131n }]);
     expect(outcomes(judgeCluster(cluster, null))).toEqual([
       'incomplete',
       'incomplete',
@@ -72,16 +72,16 @@ describe('records whose position does not match their offset', () => {
 
   it('are repositioned if the missing record is available', () => {
     const cluster = clusterOf([{}, { damage: without131 }]);
-    const judged = judgeCluster(cluster, seal);
-    expect(outcomes(judged)).toEqual(['whole', 'mended']);
-    expect(applyAndRead(cluster, judged)).toEqual([truth, truth]);
+    const assessment = judgeCluster(cluster, seal);
+    expect(outcomes(assessment)).toEqual(['whole', 'mended']);
+    expect(applyAndRead(cluster, assessment)).toEqual([truth, truth]);
   });
 
   it('never overwrite intact records if they come from another segment', () => {
     const cluster = clusterOf([{ damage: () => frames(20, 45) }, rot(START), rot(START)]);
-    const judged = judgeCluster(cluster, seal);
-    expect(outcomes(judged)).toEqual(['incomplete', 'incomplete', 'incomplete']);
-    expect(judged.missing).toMatchObject([{ first: 120n, last: 120n }]);
+    const assessment = judgeCluster(cluster, seal);
+    expect(outcomes(assessment)).toEqual(['incomplete', 'incomplete', 'incomplete']);
+    expect(assessment.missing).toMatchObject([{ first: 120n, last: 120n }]);
   });
 
   it('are kept as duplicates unless the metadata or another copy shows an excess', () => {
@@ -95,10 +95,10 @@ describe('records whose position does not match their offset', () => {
 
   it('are not added to an active segment if they come from another segment', () => {
     const cluster = clusterOf([{}, { damage: () => frames(20, 60) }]);
-    const judged = judgeCluster(cluster, null);
-    expect(judged.missing).toEqual([]);
-    expect(judged.copies[1]?.judgement?.reason).toContain('the repair removes 40 records');
-    expect(applyAndRead(cluster, judged)).toEqual([truth, Buffer.alloc(0)]);
+    const assessment = judgeCluster(cluster, null);
+    expect(assessment.missing).toEqual([]);
+    expect(assessment.copies[1]?.judgement?.reason).toContain('the repair removes 40 records');
+    expect(applyAndRead(cluster, assessment)).toEqual([truth, Buffer.alloc(0)]);
   });
 });
 
@@ -108,9 +108,9 @@ describe('another version of a record', () => {
 
   it('is a conflict if more nodes have it intact, even after corruption', () => {
     const cluster = clusterOf([{ damage: other }, rot(130), rot(131)]);
-    const judged = judgeCluster(cluster, seal);
-    expect(outcomes(judged)).toEqual(['conflict', 'conflict', 'conflict']);
-    expect(judged.conflicts).toMatchObject([
+    const assessment = judgeCluster(cluster, seal);
+    expect(outcomes(assessment)).toEqual(['conflict', 'conflict', 'conflict']);
+    expect(assessment.conflicts).toMatchObject([
       { offset: 140n, versions: [{ in: ['malachi@n1'] }, { in: ['malachi@n2', 'malachi@n3'] }] },
     ]);
     const preferred = judgeCluster(cluster, seal, 'malachi@n2');
@@ -129,9 +129,9 @@ describe('another version of a record', () => {
 
   it('never overrides the nodes if only a donor has it', () => {
     const cluster = clusterOf([rot(START), rot(START)], other(Buffer.from(truth)));
-    const judged = judgeCluster(cluster, seal);
-    expect(outcomes(judged)).toEqual(['conflict', 'conflict']);
-    expect(judged.conflicts).toMatchObject([{ offset: 140n }]);
+    const assessment = judgeCluster(cluster, seal);
+    expect(outcomes(assessment)).toEqual(['conflict', 'conflict']);
+    expect(assessment.conflicts).toMatchObject([{ offset: 140n }]);
   });
 });
 
@@ -143,8 +143,8 @@ describe('a corrupt last record of an active segment', () => {
       { damage: (bytes) => bytes.subarray(0, -5) },
       { to: 140 },
     ]);
-    const judged = judgeCluster(cluster, null);
-    const reasons = judged.copies.map(({ judgement }) => judgement?.reason);
+    const assessment = judgeCluster(cluster, null);
+    const reasons = assessment.copies.map(({ judgement }) => judgement?.reason);
     expect(reasons[0]).toContain('--prefer malachi@n2');
     expect(reasons[2]).toContain('--prefer malachi@n2');
     // Trailing zeros are not corruption.
@@ -170,16 +170,16 @@ describe('an unreadable copy', () => {
       { kind: 'fail', code: 'EACCES' },
       ({ name, path }) => name === 'open' && path.startsWith(unreadable),
     );
-    const remaking = { healBits: true, splice: true };
-    const judged = judgeCluster(cluster, seal, null, disk, remaking);
-    expect(outcomes(judged)).toEqual(['incomplete', 'EACCES', 'incomplete']);
-    expect(judged.copies[0]?.judgement?.reason).toContain('an unreadable copy');
-    expect(judged.healed).toEqual([]);
+    const reconstructing = { healBits: true, splice: true };
+    const assessment = judgeCluster(cluster, seal, null, disk, reconstructing);
+    expect(outcomes(assessment)).toEqual(['incomplete', 'EACCES', 'incomplete']);
+    expect(assessment.copies[0]?.judgement?.reason).toContain('an unreadable copy');
+    expect(assessment.healed).toEqual([]);
     // If the entire log directory is unreadable, the location of the copy is unknown too.
     const nothing = new FaultyDisk().inject({ kind: 'fail', code: 'EACCES' }, ({ path }) =>
       path.startsWith(cluster.roots.get('malachi@n2') ?? ''),
     );
-    const without = judgeCluster(cluster, seal, null, nothing, remaking);
+    const without = judgeCluster(cluster, seal, null, nothing, reconstructing);
     expect(outcomes(without)).toEqual(['incomplete', 'EACCES', 'incomplete']);
     expect(readFileSync(join(unreadable, `${'120'.padStart(20, '0')}.log`))).toEqual(truth);
   });

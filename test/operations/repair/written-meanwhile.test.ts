@@ -24,7 +24,7 @@ it('plans nothing for a segment while one of its copies is written to', () => {
   };
   const roots = new Map(Object.entries({ n1, n2 }));
   const cluster = { directory, segment: SEGMENT, start: 0n, truth: [], roots, donors: [] };
-  const judge = (): unknown => judgeCluster(cluster, null, null, disk);
-  expect(judge).toThrow(RefusedError);
-  expect(judge).not.toThrow();
+  const assess = (): unknown => judgeCluster(cluster, null, null, disk);
+  expect(assess).toThrow(RefusedError);
+  expect(assess).not.toThrow();
 });

@@ -90,9 +90,9 @@ describe('stale frames', () => {
 
   const inner = framesOf(7, 9);
   const host = frameAt(1, Buffer.concat([Buffer.from('front'), inner, Buffer.from('back')]));
-  const behind = framesOf(2, 5);
+  const following = framesOf(2, 5);
   const withHost = (damaged: Uint8Array): Buffer =>
-    Buffer.concat([framesOf(0, 1), damaged, behind]);
+    Buffer.concat([framesOf(0, 1), damaged, following]);
 
   test.each([
     ['its payload', flip(host, host.length - 6)],

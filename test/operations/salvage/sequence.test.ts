@@ -148,8 +148,8 @@ test('handles the maximum offset at any position', async () => {
   const max = encodeFrame({ ...recordAt(0, 'last'), offset: 2n ** 64n - 1n });
   const front = await salvage(Buffer.concat([max, framesOf(0, 3)]), false, 0n);
   expect(front.offsets).toEqual([0, 1, 2]);
-  const behind = await salvage(Buffer.concat([framesOf(0, 3), max]), false, 0n);
-  expect(behind.findings).toMatchObject({ records: 4, missing: { offsets: 2n ** 64n - 4n } });
+  const following = await salvage(Buffer.concat([framesOf(0, 3), max]), false, 0n);
+  expect(following.findings).toMatchObject({ records: 4, missing: { offsets: 2n ** 64n - 4n } });
   const alone = await salvage([[0, max]], false, null, {
     from: 2n ** 64n - 1n,
     to: 2n ** 64n - 1n,

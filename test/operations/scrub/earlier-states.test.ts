@@ -18,7 +18,7 @@ const states = fileURLToPath(new URL('states/', import.meta.url));
 const DAMAGED_AT = 20;
 
 /** Backdates the copy directories to before those builds ran. */
-const longAgo: Disk = new Proxy(nodeDisk, {
+const backdatedDisk: Disk = new Proxy(nodeDisk, {
   get: (target, key: keyof Disk) =>
     key === 'stat'
       ? (path: string) => ({ ...target.stat(path), birthNs: 1_000_000_000n })
@@ -43,7 +43,7 @@ test.each(['keys-of-files.state', 'keys-of-copies.state', 'both-keys.state'])(
     // Valid frames that differ from the recorded contents.
     writeFileSync(files[2] ?? '', framesOf(0, 5, 'other'));
     installState(name, state);
-    const answer = await scrubbed(root, state, { disk: longAgo });
+    const answer = await scrubbed(root, state, { disk: backdatedDisk });
     expect(answer.state.keptAside).toBeNull();
     expect(answer.findings).toMatchObject([
       { path, kind: 'rot', position: 0, offset: 5n },
@@ -55,7 +55,7 @@ test.each(['keys-of-files.state', 'keys-of-copies.state', 'both-keys.state'])(
     expect(readFileSync(state, 'latin1').split('\n')[0]).toBe('malachi-scrub-state 2');
 
     writeFileSync(path, good);
-    const next = await scrubbed(root, state, { disk: longAgo });
+    const next = await scrubbed(root, state, { disk: backdatedDisk });
     expect(next.summary).toMatchObject({ open: 1, changed: 1 });
     const store = StateStore.open(nodeDisk, state, new TestClock());
     expect(store.state.table.count).toBe(files.length);
@@ -68,12 +68,12 @@ test('checks new files first, then the least recently checked', async () => {
   const { root, state, files } = place(3);
   installState('keys-of-copies.state', state);
   const { findings, filesChecked } = await scrubbed(root, state, {
-    disk: longAgo,
+    disk: backdatedDisk,
     maxTimeMs: 1e-6,
   });
   // The file with an open finding takes priority over both.
   expect([findings, filesChecked]).toEqual([[], 1]);
-  const second = await scrubbed(root, state, { disk: longAgo, maxTimeMs: 1e-6 });
+  const second = await scrubbed(root, state, { disk: backdatedDisk, maxTimeMs: 1e-6 });
   expect(second.neverChecked).toBe(1);
   expect(files).toHaveLength(6);
 });

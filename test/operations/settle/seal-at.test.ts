@@ -26,7 +26,7 @@ import { SCENARIOS, settle } from '../../helpers/operations/settling.js';
 import { readTree } from '../../helpers/disk/tree.js';
 import { tempDirectory } from '../../helpers/disk/temp.js';
 
-const surplus: CopySpec = {
+const overrun: CopySpec = {
   end: 4,
   files: [
     { base: 0, records: 3, sealed: true },
@@ -38,7 +38,7 @@ describe('settling a copy', () => {
   test.each(['trimmed over three files', 'fenced, with a blank and a torn tail'])(
     '%s: produces a sealed copy that the store can read to the end',
     async (name) => {
-      const { spec, kept } = SCENARIOS[name] ?? { spec: surplus, kept: 0 };
+      const { spec, kept } = SCENARIOS[name] ?? { spec: overrun, kept: 0 };
       const copy = makeCopy(tempDirectory(), spec);
       settle(nodeDisk, copy);
       const { summary, errors } = await inspect(nodeDisk, [copy.directory], { preallocBytes: 0 });
@@ -57,7 +57,7 @@ describe('settling a copy', () => {
   );
 
   test('leaves other files of the directory alone', () => {
-    const copy = makeCopy(tempDirectory(), { ...surplus, others: { notes: 'mine' } });
+    const copy = makeCopy(tempDirectory(), { ...overrun, others: { notes: 'mine' } });
     settle(nodeDisk, copy);
     expect(readFileSync(join(copy.directory, 'notes'), 'utf8')).toBe('mine');
   });
@@ -85,7 +85,7 @@ describe('settling a copy', () => {
   });
 
   test('quarantines and reports the removed data', () => {
-    const copy = makeCopy(tempDirectory(), surplus);
+    const copy = makeCopy(tempDirectory(), overrun);
     const { quarantine, cut } = settle(nodeDisk, copy);
     const from = frames(3, 4).length;
     expect(cut).toEqual({
@@ -121,7 +121,7 @@ describe('copies that must not be modified', () => {
   };
 
   test('refuses a directory that is a symlink', () => {
-    const copy = makeCopy(tempDirectory(), surplus);
+    const copy = makeCopy(tempDirectory(), overrun);
     renameSync(copy.directory, join(copy.root, 'elsewhere'));
     symlinkSync(join(copy.root, 'elsewhere'), copy.directory);
     expectUntouched(copy, { outcome: 'refused', error: { code: 'ELINK' } });
@@ -135,7 +135,7 @@ describe('copies that must not be modified', () => {
     'SETTLED',
     'SETTLING',
   ])('refuses a symlink in place of %s', (name) => {
-    const copy = makeCopy(tempDirectory(), surplus);
+    const copy = makeCopy(tempDirectory(), overrun);
     const outside = join(copy.root, 'outside');
     writeFileSync(outside, 'precious');
     rmSync(join(copy.directory, name), { force: true });
@@ -144,32 +144,32 @@ describe('copies that must not be modified', () => {
   });
 
   test('refuses a log file with an unrecognized name', () => {
-    const copy = makeCopy(tempDirectory(), { ...surplus, others: { '3.log': 'x' } });
+    const copy = makeCopy(tempDirectory(), { ...overrun, others: { '3.log': 'x' } });
     expectUntouched(copy, { outcome: 'refused', error: { code: 'EBADNAME' } });
   });
 
   test('skips a copy that was deleted or changed after planning', () => {
-    const gone = makeCopy(tempDirectory(), surplus);
+    const gone = makeCopy(tempDirectory(), overrun);
     rmSync(gone.directory, { recursive: true });
     expectUntouched(gone, { outcome: 'stale', heldRecords: null, error: { code: 'EOUTDATED' } });
-    const grown = makeCopy(tempDirectory(), surplus);
+    const grown = makeCopy(tempDirectory(), overrun);
     expectUntouched({ ...grown, plannedBytes: 1n }, { outcome: 'stale' });
     const empty = makeCopy(tempDirectory(), { end: 4, files: [] });
     expectUntouched({ ...empty, plannedBytes: null }, { outcome: 'stale', fenced: false });
   });
 
   test('refuses a copy whose records do not match the sealed size', () => {
-    const copy = makeCopy(tempDirectory(), { ...surplus, byteSize: 1 });
+    const copy = makeCopy(tempDirectory(), { ...overrun, byteSize: 1 });
     expectUntouched(copy, { outcome: 'damaged', fenced: false, error: null });
   });
 
   test('refuses a copy that would end before it starts', () => {
-    const copy = makeCopy(tempDirectory(), { ...surplus, start: 5 });
+    const copy = makeCopy(tempDirectory(), { ...overrun, start: 5 });
     expectUntouched(copy, { outcome: 'refused' });
   });
 
   test('refuses a directory that is named like a log file', () => {
-    const copy = makeCopy(tempDirectory(), surplus);
+    const copy = makeCopy(tempDirectory(), overrun);
     mkdirSync(join(copy.directory, '00000000000000000009.log'));
     expectUntouched(copy, { outcome: 'refused', error: { code: 'ELINK' } });
   });
