@@ -75,8 +75,8 @@ function outOfSyncPair(): string {
 }
 
 it.each([
-  { what: 'mended', make: corruptPair },
-  { what: 'levelled', make: outOfSyncPair },
+  { what: 'repaired', make: corruptPair },
+  { what: 'in sync', make: outOfSyncPair },
 ])(
   'leaves both copies $what after a crash at any operation and a rerun',
   { timeout: 120_000 },
