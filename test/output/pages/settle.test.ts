@@ -134,8 +134,8 @@ describe('what settle tells a person', () => {
     const text = renderSettling(applied, { call: appliedCall, style });
     const wanted = [
       '1 copy: 1 truncated; 7 copies are left for a later batch.',
-      '2 segments wait for a replica whose node is not given: give it, or add',
-      '--partial.',
+      'Skipped 2 segments with a replica whose node was not given. Add it with --node,',
+      'or use --partial.',
       'Only sizes were checked for the other copies: a copy of the correct size can',
       'still be corrupt. To verify the records:',
       "  malachi compare --metadata 'my topics.json' --node malachi@n1=/mnt/n1",
@@ -143,7 +143,7 @@ describe('what settle tells a person', () => {
       `  malachi restore ${quarantine}`,
       'To verify:',
       "  malachi plan-overrun --metadata 'my topics.json' --node malachi@n1=/mnt/n1",
-      'The next batch:',
+      'Next batch:',
       "  malachi settle --metadata 'my topics.json' --node malachi@n1=/mnt/n1 --apply --after events-r0-s1/malachi@n3",
     ];
     expect(text.trimEnd().split('\n').slice(-wanted.length)).toEqual(wanted);
