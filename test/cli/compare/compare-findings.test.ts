@@ -6,12 +6,12 @@ import { malachi, parseAnswer } from '../../helpers/cli/cli.js';
 import { jsonText, sealedJson, topicJson } from '../../helpers/clusters/snapshots.js';
 import { tempDirectory } from '../../helpers/disk/temp.js';
 
-interface Answer {
+interface Result {
   segments: { segment: string; verdict: string }[];
   summary: { segments: number };
 }
 
-/** The cluster of the documents, in which all but two segments need something. */
+/** Copies the example cluster of the manual, in which all but two segments need attention. */
 function incident() {
   const cluster = tempDirectory();
   cpSync(fileURLToPath(new URL('../../../fixtures/incident', import.meta.url)), cluster, {
@@ -24,21 +24,21 @@ function incident() {
   return { cluster, nodes, metadata: join(cluster, 'metadata.json') };
 }
 
-test('only the segments that need attention are listed, and the sums count all', () => {
+test('omits healthy segments with --only-findings, but counts them in the summary', () => {
   const { nodes, metadata } = incident();
   const args = ['compare', ...nodes, '--metadata', metadata];
-  const all = parseAnswer<Answer>(malachi([...args, '--json']).stdout);
+  const all = parseAnswer<Result>(malachi([...args, '--json']).stdout);
   const { status, stdout } = malachi([...args, '--json', '--only-findings']);
-  const answer = parseAnswer<Answer>(stdout);
+  const result = parseAnswer<Result>(stdout);
   const isFinding = ({ verdict }: { verdict: string }) => !/identical|benign/.test(verdict);
-  expect(answer).toEqual({ ...all, segments: all.segments.filter(isFinding) });
-  expect([status, answer.segments.length, answer.summary.segments]).toEqual([1, 6, 8]);
+  expect(result).toEqual({ ...all, segments: all.segments.filter(isFinding) });
+  expect([status, result.segments.length, result.summary.segments]).toEqual([1, 6, 8]);
   const text = malachi([...args, '--only-findings']).stdout;
   expect(text).not.toContain('orders-r0-s0');
   expect(text).toContain('6 of 8 segments neither identical nor\nbenign');
 });
 
-test('the answer is the metadata that repair needs, for a node alone too', () => {
+test('produces JSON that repair accepts as metadata, even for a single node', () => {
   const { cluster, nodes, metadata } = incident();
   const found = join(cluster, 'compared.json');
   writeFileSync(found, malachi(['compare', ...nodes, '--metadata', metadata, '--json']).stdout);
@@ -54,7 +54,7 @@ test('the answer is the metadata that repair needs, for a node alone too', () =>
   expect(alone.stdout).toContain('"outcome": "incomplete"');
 });
 
-test('the answer as metadata knows nodes of which no copy needs anything', () => {
+test('keeps healthy nodes known to repair when the JSON is used as metadata', () => {
   const { cluster, nodes, metadata } = incident();
   const sound = sealedJson(0, { length: 40, byte_size: 2940 });
   const replicas = { primary: 'malachi@n1', replica_set: ['malachi@n1', 'malachi@n2'] };
@@ -67,7 +67,7 @@ test('the answer as metadata knows nodes of which no copy needs anything', () =>
   expect(malachi(['repair', ...nodes, '--metadata', found]).status).toBe(1);
 });
 
-test('a link to the copy of another node is no copy', () => {
+test('rejects a symbolic link to the copy of another node', () => {
   const { cluster, nodes, metadata } = incident();
   rmSync(join(cluster, 'n3/orders-r0-s1'), { recursive: true });
   symlinkSync('../n1/orders-r0-s1', join(cluster, 'n3/orders-r0-s1'));

@@ -20,7 +20,7 @@ interface Topic {
   name: string;
   ranges: { seq: number; segments: Listed[] }[];
 }
-interface Answer {
+interface Result {
   schema: string;
   segments: {
     segment: string;
@@ -51,7 +51,7 @@ function copyOf(node: string, segment: string): PlainFile[] | null {
 const recordsIn = (files: PlainFile[] | null): number =>
   (files ?? []).reduce((sum, { records }) => sum + records, 0);
 
-/** The verdict by the rules as they are written down, the first that holds. */
+/** Computes the verdict independently, using the first documented rule that applies. */
 function verdictFromBytes(segment: string): string {
   const control = listed.get(segment);
   const nodes = control?.replica_set ?? ['malachi@n1', 'malachi@n2', 'malachi@n3'];
@@ -73,7 +73,7 @@ function verdictFromBytes(segment: string): string {
   return new Set(files).size > 1 ? 'benign' : 'identical';
 }
 
-test('the golden cluster, segment by segment, as worked out from its bytes', () => {
+test('matches independently computed results for every segment of the golden cluster', () => {
   const nodes = ['n1', 'n2', 'n3'].flatMap((n) => [
     '--node',
     `malachi@${n}=${join(clusterRoot, n)}`,
@@ -87,13 +87,13 @@ test('the golden cluster, segment by segment, as worked out from its bytes', () 
   ]);
   expect(stderr).toBe('');
   expect(status).toBe(1);
-  const answer = parseAnswer<Answer>(stdout);
-  expect(answer.schema).toBe('malachi.compare/1');
+  const result = parseAnswer<Result>(stdout);
+  expect(result.schema).toBe('malachi.compare/1');
 
-  expect(answer.segments.map(({ segment }) => segment).sort()).toEqual(
+  expect(result.segments.map(({ segment }) => segment).sort()).toEqual(
     [...listed.keys(), 'gone-r0-s0'].sort(),
   );
-  for (const { segment, control, verdict, copies } of answer.segments) {
+  for (const { segment, control, verdict, copies } of result.segments) {
     expect([segment, verdict]).toEqual([segment, verdictFromBytes(segment)]);
     const { state, length } = listed.get(segment) ?? {};
     expect(control && { state: control.state, length: control.length }).toEqual(
@@ -123,7 +123,7 @@ test('the golden cluster, segment by segment, as worked out from its bytes', () 
       });
     }
   }
-  expect(answer.summary).toMatchObject({
+  expect(result.summary).toMatchObject({
     segments: listed.size + 1,
     whole_file: 'differs',
     content: 'differs',

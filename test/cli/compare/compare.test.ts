@@ -9,7 +9,7 @@ import { tempCopy, tempDirectory } from '../../helpers/disk/temp.js';
 const SEGMENT = 'events-r0-s0';
 const RECORDS = framesOf(0, 3);
 
-interface Answer {
+interface Result {
   segments: {
     segment: string;
     verdict: string;
@@ -22,7 +22,7 @@ interface Answer {
   summary: Record<string, unknown>;
 }
 
-/** Metadata of sealed segments: one, and one for each further change of it. */
+/** Writes metadata for one sealed segment, plus one for each set of overrides in `more`. */
 function metadataFile(
   directory: string,
   replicas: string[],
@@ -47,7 +47,7 @@ function metadataFile(
   return path;
 }
 
-/** Three nodes a, b and c, the first `holders` of which have a copy; and their command line. */
+/** Creates nodes a, b and c and their --node values. The first `holders` nodes get a copy. */
 function cluster(holders: number) {
   const root = tempDirectory();
   const nodes = ['a', 'b', 'c'].map((node, n) => {
@@ -62,37 +62,37 @@ function cluster(holders: number) {
 function compare(nodes: readonly string[], ...args: string[]) {
   const options = nodes.flatMap((node) => ['--node', node]);
   const { status, stdout, stderr } = malachi(['compare', '--json', ...options, ...args]);
-  return { status, stderr, answer: status === 2 ? null : parseAnswer<Answer>(stdout) };
+  return { status, stderr, result: status === 2 ? null : parseAnswer<Result>(stdout) };
 }
 
-test('copies that hold the sealed records pass, whatever their files are', () => {
+test('passes copies that have the sealed records, regardless of file layout', () => {
   const { root, nodes } = cluster(3);
   const metadata = metadataFile(root, ['a', 'b', 'c']);
   expect(compare(nodes, '--metadata', metadata)).toMatchObject({
     status: 0,
-    answer: { summary: { whole_file: 'same', content: 'same', control: 'ok', passed: true } },
+    result: { summary: { whole_file: 'same', content: 'same', control: 'ok', passed: true } },
   });
   writeLog(join(root, 'b', SEGMENT), 0, framesOf(0, 1));
   writeLog(join(root, 'b', SEGMENT), 1, Buffer.concat([framesOf(1, 3), Buffer.alloc(100)]));
   expect(compare(nodes, '--metadata', metadata)).toMatchObject({
     status: 0,
-    answer: {
+    result: {
       segments: [{ verdict: 'benign', nodes: ['b'] }],
       summary: { whole_file: 'differs', content: 'same', control: 'ok' },
     },
   });
 });
 
-test('without metadata, without copies and without a replica nothing passes', () => {
+test('fails when the metadata, a copy or a replica is missing', () => {
   const { root, nodes } = cluster(3);
   expect(compare(nodes)).toMatchObject({
     status: 1,
-    answer: { segments: [{ verdict: 'identical' }], summary: { control: 'unavailable' } },
+    result: { segments: [{ verdict: 'identical' }], summary: { control: 'unavailable' } },
   });
   const metadata = metadataFile(root, ['a', 'b', 'c']);
   expect(compare(nodes.slice(0, 2), '--metadata', metadata)).toMatchObject({
     status: 1,
-    answer: { segments: [{ verdict: 'identical', not_supplied: ['c'] }] },
+    result: { segments: [{ verdict: 'identical', not_supplied: ['c'] }] },
   });
   const other = metadataFile(
     root,
@@ -102,7 +102,7 @@ test('without metadata, without copies and without a replica nothing passes', ()
   );
   expect(compare([`d=${tempDirectory()}`], '--metadata', other)).toMatchObject({
     status: 1,
-    answer: {
+    result: {
       segments: [{ segment: 'events-r0-s1', verdict: 'missing' }],
       skipped: [{ segment: SEGMENT, reason: 'replica_not_supplied' }],
       summary: { segments: 1, whole_file: null, content: null },
@@ -110,14 +110,14 @@ test('without metadata, without copies and without a replica nothing passes', ()
   });
 });
 
-test('a segment that no node holds is missing; with no record due it is benign', () => {
+test('reports a segment without copies as missing, or as benign if no record is expected', () => {
   const { root, nodes } = cluster(0);
   const sealed = metadataFile(root, ['a', 'b', 'c']);
   expect(compare(nodes, '--metadata', sealed)).toMatchObject({
     status: 1,
-    answer: { segments: [{ verdict: 'missing', nodes: ['a', 'b', 'c'] }] },
+    result: { segments: [{ verdict: 'missing', nodes: ['a', 'b', 'c'] }] },
   });
-  // A node has run on it: it is no volume that is not mounted.
+  // The marker shows that a node has used the directory, so the volume is mounted.
   writeFileSync(
     join(root, 'a', 'malachi.format'),
     'format=1\nwritten_by=0.25.0\nrequires=0.12.0\n',
@@ -125,25 +125,25 @@ test('a segment that no node holds is missing; with no record due it is benign',
   const active = { state: 'active', length: null, byte_size: null, sealed_at: null };
   expect(compare(nodes, '--metadata', metadataFile(root, ['a', 'b', 'c'], active))).toMatchObject({
     status: 0,
-    answer: { segments: [{ verdict: 'benign' }], summary: { content: 'same' } },
+    result: { segments: [{ verdict: 'benign' }], summary: { content: 'same' } },
   });
 });
 
-test('a copy outside the replica set is listed as stray and not compared', () => {
+test('lists a copy outside the replica set as stray and does not compare it', () => {
   const { root, nodes } = cluster(3);
   writeLog(join(root, 'c', SEGMENT), 0, framesOf(0, 1));
   expect(compare(nodes, '--metadata', metadataFile(root, ['b', 'a']))).toMatchObject({
     status: 0,
-    answer: { segments: [{ verdict: 'identical', stray: ['c'] }] },
+    result: { segments: [{ verdict: 'identical', stray: ['c'] }] },
   });
 });
 
-test('equal copies whose bytes are not those of the seal do not pass', () => {
+test('fails identical copies that do not have the sealed size', () => {
   const { root, nodes } = cluster(3);
   const metadata = metadataFile(root, ['a', 'b', 'c'], { byte_size: RECORDS.length - 1 });
   expect(compare(nodes, '--metadata', metadata)).toMatchObject({
     status: 1,
-    answer: {
+    result: {
       segments: [{ verdict: 'identical', off_seal: ['a', 'b', 'c'] }],
       summary: { control: 'mismatch' },
     },
@@ -156,7 +156,7 @@ test.each([
   ['a name twice', ['a=$/a', 'a=$/b'], /each name once/],
   ['a directory twice', ['a=$/a', 'b=$/link'], /a separate log directory/],
   ['a root that is not there', ['a=$/none'], /no such file or directory/],
-])('invalid input: %s', (_, nodes, message) => {
+])('rejects invalid input: %s', (_, nodes, message) => {
   const { root } = cluster(3);
   symlinkSync(join(root, 'a'), join(root, 'link'));
   const { status, stderr } = compare(nodes.map((node) => node.replace('$', root)));
@@ -164,16 +164,16 @@ test.each([
   expect(stderr).toMatch(message);
 });
 
-test('a copy that cannot be read is damaged, the others are answered, and the system failed', () => {
+test('reports an unreadable copy as damaged, compares the rest and exits 3', () => {
   const { root, nodes } = cluster(2);
   mkdirSync(join(root, 'c', SEGMENT, '00000000000000000000.log'), { recursive: true });
   writeLog(join(root, 'a', 'events-r0-s1'), 3, framesOf(3, 4));
   writeLog(join(root, 'b', 'events-r0-s1'), 3, framesOf(3, 5));
   writeLog(join(root, 'c', 'events-r0-s1'), 3, framesOf(3, 5));
-  const { status, stderr, answer } = compare(nodes);
+  const { status, stderr, result } = compare(nodes);
   expect(status).toBe(3);
   expect(stderr).toContain('is a directory');
-  expect(answer).toMatchObject({
+  expect(result).toMatchObject({
     segments: [
       { verdict: 'damaged', nodes: ['c'] },
       { verdict: 'lagging', nodes: ['a'] },
@@ -182,40 +182,40 @@ test('a copy that cannot be read is damaged, the others are answered, and the sy
   });
 });
 
-test('two directories for one copy are an error of their own', () => {
+test('reports EDUPLICATE when a node has two directories for one segment', () => {
   const { root, nodes } = cluster(3);
   writeLog(join(root, 'b', 'shard_1', SEGMENT), 0, RECORDS);
   expect(compare(nodes, '--metadata', metadataFile(root, ['a', 'b', 'c']))).toMatchObject({
     status: 3,
-    answer: { segments: [{ verdict: 'damaged', nodes: ['b'] }], errors: [{ code: 'EDUPLICATE' }] },
+    result: { segments: [{ verdict: 'damaged', nodes: ['b'] }], errors: [{ code: 'EDUPLICATE' }] },
   });
 });
 
-test('a segment whose directories cannot be named is said to be left out', () => {
+test('reports a segment as skipped when its directory name cannot be derived', () => {
   const { root, nodes } = cluster(0);
   const foreign = Buffer.from([131, 104, 2, 97, 1, 97, 2]).toString('base64url');
   for (const node of ['a', 'b']) writeLog(join(root, node, foreign), 0, RECORDS);
   const listed = metadataFile(root, ['a', 'b', 'c'], { seq: null });
   expect(compare(nodes, '--metadata', listed)).toMatchObject({
     status: 1,
-    answer: {
+    result: {
       segments: [{ segment: foreign, verdict: 'identical', unlisted: false }],
       skipped: [{ segment: 'events-r0-s?', reason: 'foreign_id' }],
     },
   });
-  // Where the metadata lists no such id, it is known not to list this one.
+  // If the metadata has no foreign IDs at all, this segment is certainly unlisted.
   const unlisted = compare(nodes, '--metadata', metadataFile(root, ['a', 'b', 'c']));
-  expect(unlisted.answer?.segments).toMatchObject([
+  expect(unlisted.result?.segments).toMatchObject([
     { segment: SEGMENT, verdict: 'missing' },
     { segment: foreign, verdict: 'missing', nodes: ['c'], unlisted: true },
   ]);
   writeLog(join(root, 'c', foreign), 0, RECORDS);
   expect(
-    compare(nodes, '--metadata', metadataFile(root, ['a', 'b', 'c'])).answer?.segments[1],
+    compare(nodes, '--metadata', metadataFile(root, ['a', 'b', 'c'])).result?.segments[1],
   ).toMatchObject({ verdict: 'extra', nodes: ['a', 'b', 'c'] });
 });
 
-test('a root in a newer format is refused, unless that is to be ignored', () => {
+test('refuses a log directory in a newer format unless --ignore-format is given', () => {
   const { root, nodes } = cluster(3);
   writeFileSync(join(root, 'b', 'malachi.format'), 'format=3\nrequires=0.30.0\n');
   const metadata = metadataFile(root, ['a', 'b', 'c']);
@@ -225,7 +225,7 @@ test('a root in a newer format is refused, unless that is to be ignored', () => 
   expect(compare(nodes, '--metadata', metadata, '--ignore-format').status).toBe(0);
 });
 
-test('a person sees who disagrees, what to do, and each copy on request', () => {
+test('prints the disagreeing nodes, the required action and, with --copies, every copy', () => {
   const { root, nodes } = cluster(3);
   writeLog(join(root, 'b', SEGMENT), 0, framesOf(0, 2));
   const args = nodes.flatMap((node) => ['--node', node]);
@@ -239,11 +239,11 @@ test('a person sees who disagrees, what to do, and each copy on request', () => 
   );
 });
 
-test('where the minority is the good copy, the others are named as not at the seal', () => {
+test('reports the majority as short when only the minority matches the seal', () => {
   const { root, nodes } = cluster(1);
   for (const node of ['b', 'c']) writeLog(join(root, node, SEGMENT), 0, framesOf(0, 1));
   const metadata = metadataFile(root, ['a', 'b', 'c']);
-  expect(compare(nodes, '--metadata', metadata).answer?.segments).toMatchObject([
+  expect(compare(nodes, '--metadata', metadata).result?.segments).toMatchObject([
     { verdict: 'lagging', nodes: ['a'], off_seal: ['b', 'c'] },
   ]);
   const { stdout } = malachi([
@@ -253,13 +253,13 @@ test('where the minority is the good copy, the others are named as not at the se
   expect(stdout).toMatch(/events-r0-s0 +a +3\/3 +good +nothing\n/);
   expect(stdout).toMatch(/events-r0-s0 +c +1\/3 +short +repair from a\n/);
   expect(stdout.replace(/\s+/g, ' ')).toContain('minority, which may still be correct');
-  // A command line is one line, however long.
+  // Commands are never wrapped.
   const prose = stdout.split('\n').filter((line) => !line.startsWith('  malachi '));
   expect(Math.max(...prose.map((line) => line.length))).toBeLessThanOrEqual(80);
   expect(stdout).toContain('To preview a repair:\n  malachi repair --metadata ');
 });
 
-test('names of nodes that no replica set has are refused; one among others is pointed out', () => {
+test('warns about one unknown node name and exits 2 if all names are unknown', () => {
   const { root, nodes } = cluster(3);
   const metadata = metadataFile(root, ['x@a', 'x@b', 'x@c']);
   const unknown = `node "a": expected a node of the metadata's replica sets (x@a, x@b, x@c), found it in none\n`;
@@ -269,7 +269,7 @@ test('names of nodes that no replica set has are refused; one among others is po
   expect(mixed).toMatchObject({ status: 1, stderr: unknown });
 });
 
-test('why it does not pass is said once, with every reason', () => {
+test('prints every reason for not passing exactly once', () => {
   const { root, nodes } = cluster(3);
   const shown = (given: readonly string[], ...args: string[]): string => {
     const options = given.flatMap((node) => ['--node', node]);
@@ -289,7 +289,7 @@ test('why it does not pass is said once, with every reason', () => {
   );
 });
 
-test('the tree is left as it was', () => {
+test('changes no files', () => {
   const root = tempCopy(clusterRoot);
   const before = snapshotTree(root);
   compare([`malachi@n1=${root}/n1`, `malachi@n2=${root}/n2`], '--metadata', metadataPath);

@@ -13,7 +13,7 @@ describe.each(['log directories', 'inventories'])('from %s', (source) => {
   const inputsOf = (cluster: SmallCluster): string[] =>
     source === 'log directories' ? threeNodes : cluster.inventories();
 
-  test('a primary without a copy is the worst, and is levelled before a start in any order', () => {
+  test('ranks a primary without a copy as most severe and warns not to start it yet', () => {
     const cluster = new SmallCluster();
     cluster.write('n1', 1, null);
     for (const node of NODES) cluster.write(node, 0, recordsOf(0, 9));
@@ -26,7 +26,7 @@ describe.each(['log directories', 'inventories'])('from %s', (source) => {
     );
   });
 
-  test('a write that did not finish is nothing to do', () => {
+  test('needs no action for a torn write', () => {
     const cluster = new SmallCluster();
     appendFileSync(cluster.log('n1', 1), recordsOf(20, 21).subarray(0, 25));
     expect(diagnose(cluster.cwd, inputsOf(cluster))).toMatchObject({
@@ -35,14 +35,14 @@ describe.each(['log directories', 'inventories'])('from %s', (source) => {
     });
   });
 
-  test('a last record that has rotted in every copy is looked for', () => {
+  test('proposes healing a last record that is corrupt on every replica', () => {
     const cluster = new SmallCluster();
     for (const node of NODES)
       appendFileSync(cluster.log(node, 1), recordsOf(20, 21).fill(1, 40, 41));
     expect(kindsOf(diagnose(cluster.cwd, inputsOf(cluster)))).toContain('heal');
   });
 
-  test('copies that all begin behind the start have lost what was before', () => {
+  test('reports data loss when every copy lacks the first records', () => {
     const cluster = new SmallCluster();
     for (const node of NODES) cluster.write(node, 1, recordsOf(14, 20), 14);
     const inputs = inputsOf(cluster);
@@ -52,7 +52,7 @@ describe.each(['log directories', 'inventories'])('from %s', (source) => {
     expect(cluster.text('compare', inputs)).toContain('Not passed');
   });
 
-  test('log directories that are all empty are not healthy', () => {
+  test('does not report healthy when all log directories are empty', () => {
     const cluster = new SmallCluster();
     cluster.record(null);
     for (const node of NODES) for (const segment of [0, 1]) cluster.write(node, segment, null);
@@ -66,7 +66,7 @@ describe.each(['log directories', 'inventories'])('from %s', (source) => {
     expect(cluster.text('compare', inputs)).toContain('Not passed');
   });
 
-  test('while nodes run, a follower may lag, and may not hold other records', () => {
+  test('accepts a lagging follower on running nodes, but not a divergent one', () => {
     const cluster = new SmallCluster();
     cluster.write('n2', 1, recordsOf(10, 18));
     const running = () => diagnose(cluster.cwd, [...inputsOf(cluster), '--running']);
@@ -76,7 +76,7 @@ describe.each(['log directories', 'inventories'])('from %s', (source) => {
   });
 });
 
-test('nodes are seen to run; a primary that stays behind is a finding all the same', () => {
+test('detects running nodes and reports a primary that does not catch up', () => {
   const cluster = new SmallCluster();
   cluster.write('n2', 1, recordsOf(10, 18));
   const files = NODES.map((node) => openSync(cluster.log(node, 1), 'a'));
@@ -94,14 +94,14 @@ test('nodes are seen to run; a primary that stays behind is a finding all the sa
 test.each([
   ['n1', 'new'],
   ['n2', 'old'],
-])('two histories are kept and shown, and that of %s can be chosen', (node, word) => {
+])('backs up and shows divergent replicas, and lets the operator choose %s', (node, word) => {
   const cluster = new SmallCluster();
   const historyOf = (text: string): Buffer =>
     Buffer.concat([recordsOf(10, 18), recordsOf(18, 20, text)]);
   cluster.write('n1', 1, historyOf('new'));
-  const answer = diagnose(cluster.cwd);
-  expect(kindsOf(answer)).toEqual(['keep', 'decide', 'diagnose', 'start', 'check']);
-  const [keep, decide] = answer.steps;
+  const result = diagnose(cluster.cwd);
+  expect(kindsOf(result)).toEqual(['keep', 'decide', 'diagnose', 'start', 'check']);
+  const [keep, decide] = result.steps;
   cluster.type(keep?.commands);
   expect(cluster.type(decide?.commands)).toMatch(/new 18.*new 19.*old 18.*old 19/s);
   cluster.type(decide?.choices?.find(({ when }) => when.endsWith(node))?.commands);
@@ -112,9 +112,9 @@ test.each([
 });
 
 test.each([
-  ['put back', 0, 22],
-  ['given up', 1, 20],
-])('records that only a kept copy has are told of until they are %s', (_, choice, end) => {
+  ['restored', 0, 22],
+  ['discarded', 1, 20],
+])('reports records that exist only in a backup until they are %s', (_, choice, end) => {
   const cluster = new SmallCluster();
   cluster.write('malachi-kept/earlier/malachi@n2', 1, recordsOf(10, 22));
   const {
@@ -128,7 +128,7 @@ test.each([
   expect(readFileSync(cluster.log('n1', 1))).toEqual(recordsOf(10, end));
 });
 
-test('copies are levelled without one only once that is given up', () => {
+test('resyncs without an unavailable replica only after the operator excludes it', () => {
   const cluster = new SmallCluster();
   cluster.write('n1', 1, recordsOf(10, 18));
   const asking = diagnose(cluster.cwd, threeNodes.slice(0, 4));
@@ -141,7 +141,7 @@ test('copies are levelled without one only once that is given up', () => {
   );
 });
 
-test('an empty directory needs a repair also while another copy is not at hand', () => {
+test('reports that an empty copy needs repair while another replica is unavailable', () => {
   const cluster = new SmallCluster();
   rmSync(cluster.log('n1', 1));
   const twoNodes = threeNodes.toSpliced(
@@ -156,7 +156,7 @@ test('an empty directory needs a repair also while another copy is not at hand',
   ]);
 });
 
-test('a sealed file that ends in a doubled record is levelled by one repair', () => {
+test('fixes a sealed file that ends in a duplicate record with a single repair', () => {
   const cluster = new SmallCluster();
   cluster.write('n2', 1, Buffer.concat([recordsOf(10, 14), recordsOf(13, 14)]));
   appendFileSync(cluster.log('n2', 1).replace(/log$/, 'sealed'), '');

@@ -6,11 +6,11 @@ import { diagnose, threeNodes } from '../../helpers/cli/diagnosing.js';
 import { fixtures } from '../../helpers/clusters/golden.js';
 import { tempCopy } from '../../helpers/disk/temp.js';
 
-test('a node that the metadata knows takes part by its directory, also where that is empty', () => {
+test('includes an empty subdirectory that is named after a node in the metadata', () => {
   const cwd = tempCopy(join(fixtures, 'incident'));
   rmSync(join(cwd, 'n2'), { recursive: true });
   mkdirSync(join(cwd, 'n2'));
-  // None of the metadata's nodes, and no log directory either.
+  // Neither a node in the metadata nor a log directory.
   mkdirSync(join(cwd, 'lost+found'));
   const { segments, steps } = diagnose(cwd, ['.']);
   expect(segments).toEqual(diagnose(cwd).segments);
@@ -21,7 +21,7 @@ test('a node that the metadata knows takes part by its directory, also where tha
   }
 });
 
-test('a node whose directory leads nowhere is named, and no start is proposed, in both forms', () => {
+test('rejects a log directory that is a dangling link, with and without --node', () => {
   const cwd = tempCopy(join(fixtures, 'incident'));
   rmSync(join(cwd, 'n2'), { recursive: true });
   symlinkSync('volume-that-is-not-there', join(cwd, 'n2'));

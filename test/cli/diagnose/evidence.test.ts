@@ -150,7 +150,7 @@ test.each([0, 100_000])(
     const file = openSync(cluster.log('n1', 1), 'r+');
     onTestFinished(() => closeSync(file));
     writeSync(file, recordsOf(21, 22), 0, 25, 11 * RECORD_BYTES);
-    expect(cluster.text('compare')).not.toMatch(/damaged|repair/);
+    expect(cluster.text('compare')).not.toMatch(/damaged|corrupt|repair/);
     expect(cluster.text('diagnose', [...threeNodes, '--running'])).toMatch(/^Healthy/);
     writeSync(file, 'corrupt', 2 * RECORD_BYTES + 40);
     expect(cluster.text('compare')).toContain('corrupt');

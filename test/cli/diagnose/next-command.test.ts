@@ -13,19 +13,19 @@ import {
   recordsOf,
 } from '../../helpers/cli/small-cluster.js';
 
-test('metadata that is older than the files is taken anew in the place of the old, and nothing else is said', () => {
+test('proposes only a refresh when the metadata is older than the files', () => {
   const cluster = new SmallCluster();
   for (const node of NODES) cluster.write(node, 2, recordsOf(20, 22));
   cluster.write('n2', 0, null);
   cluster.type(['cp metadata.json more.json']);
-  const answer = diagnose(cluster.cwd, [...threeNodes, '--metadata', 'more.json']);
-  expect(kindsOf(answer)).toEqual(['retake', 'diagnose']);
-  expect(answer.steps[1]?.commands).toEqual([
+  const result = diagnose(cluster.cwd, [...threeNodes, '--metadata', 'more.json']);
+  expect(kindsOf(result)).toEqual(['retake', 'diagnose']);
+  expect(result.steps[1]?.commands).toEqual([
     `malachi diagnose ${threeNodes.join(' ')} --metadata metadata.json`,
   ]);
 });
 
-test('an empty directory that is left over is nothing, and a deleted topic can be moved away', () => {
+test('ignores an empty leftover directory and offers to move a deleted topic away', () => {
   const cluster = new SmallCluster();
   cluster.type(['mkdir n2/old-r0-s0', 'cp -r n1/t-r0-s0 n1/gone-r0-s0']);
   const [step] = diagnose(cluster.cwd).steps;
@@ -34,7 +34,7 @@ test('an empty directory that is left over is nothing, and a deleted topic can b
   expect(cluster.text('diagnose')).toMatch(/^Healthy/);
 });
 
-test('records whose offsets belong to no segment are truncated only on request, with a warning', () => {
+test('truncates records that belong to no segment only on request, with a warning', () => {
   const cluster = new SmallCluster();
   cluster.record({ length: 8, byte_size: 8 * RECORD_BYTES });
   for (const inputs of [threeNodes, cluster.inventories()]) {
@@ -51,7 +51,7 @@ test('records whose offsets belong to no segment are truncated only on request, 
   );
 });
 
-test('a size that inventories leave open is not known, and the metadata is asked for as from log directories', () => {
+test('proposes a metadata refresh when inventories cannot verify the sealed size', () => {
   const cluster = new SmallCluster();
   for (const node of NODES) cluster.write(node, 0, recordsOf(0, 12));
   cluster.record({ byte_size: 10 * RECORD_BYTES + 1 });
@@ -60,7 +60,7 @@ test('a size that inventories leave open is not known, and the metadata is asked
   expect([steps[0]?.kind, diagnose(cluster.cwd).steps[0]?.kind]).toEqual(['retake', 'retake']);
 });
 
-test('a segment of which no copy is left is filled by choice alone', () => {
+test('offers placeholders only as an explicit choice when every copy is missing', () => {
   const cluster = new SmallCluster();
   for (const node of NODES) cluster.write(node, 0, null);
   const fill = diagnose(cluster.cwd).steps.find(({ kind }) => kind === 'fill');
@@ -69,23 +69,23 @@ test('a segment of which no copy is left is filled by choice alone', () => {
   expect(cluster.text('diagnose')).toMatch(/^Healthy.* Lost and replaced with 10 placeholders/);
 });
 
-test("repair's command has the preference that its text recommends", () => {
+test('includes the recommended --prefer in the command that repair suggests', () => {
   const cluster = new SmallCluster();
   cluster.write('n1', 1, recordsOf(10, 20).fill(1, 580, 582));
-  const told = cluster.type([`malachi repair ${threeNodes.join(' ')}`]);
-  cluster.type(/malachi repair .* --prefer malachi@n2 --apply/.exec(told) ?? []);
+  const output = cluster.type([`malachi repair ${threeNodes.join(' ')}`]);
+  cluster.type(/malachi repair .* --prefer malachi@n2 --apply/.exec(output) ?? []);
   expect(readFileSync(cluster.log('n1', 1))).toEqual(recordsOf(10, 20));
 });
 
-test.each(['metadata.json', 'n1/n1.json'])('an inventory is not written to %s', (out) => {
+test.each(['metadata.json', 'n1/n1.json'])('refuses to write an inventory to %s', (out) => {
   const { cwd } = new SmallCluster();
   expect(malachi(['inventory', '--node', 'malachi@n1=n1', '--out', out], { cwd }).status).toBe(4);
 });
 
-test('times that run backwards say nothing of when a lost record was written', () => {
+test('omits the time of a lost record when the adjacent timestamps decrease', () => {
   expect(writtenTimes({ timestampBefore: 1_700_000_000_000n, timestampAfter: 0n })).toEqual([]);
 });
 
-test('every step is explained', () => {
+test('has an explanation for every kind of step', () => {
   expect(STEP_KINDS.filter((kind) => !findExplanation(kind)?.next)).toEqual([]);
 });

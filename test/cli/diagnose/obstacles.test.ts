@@ -24,22 +24,22 @@ test.each<[string, (copy: string, cwd: string) => void, string]>([
     'expected one copy of a segment in a log directory, found another at',
   ],
   [
-    'a file that is none of the log',
+    'a log file with an invalid name',
     (copy) => {
       writeFileSync(join(copy, 'old.log'), '');
     },
     'old.log: refused, expected a name like <20 digits>.log',
   ],
-])('the step names what is in the way of a copy: %s', (_, hinder, obstacle) => {
+])('reports the error that blocks a copy: %s', (_, block, obstacle) => {
   const cwd = tempCopy(join(fixtures, 'incident'));
-  hinder(join(cwd, 'n2', 'orders-r0-s4'), cwd);
+  block(join(cwd, 'n2', 'orders-r0-s4'), cwd);
   const [look] = diagnose(cwd).steps;
   expect(look).toMatchObject({ kind: 'look', nodes: ['malachi@n2'], segments: ['orders-r0-s4'] });
   expect(look?.what).toContain(obstacle);
-  expect(look?.what).not.toContain('Give the copies');
+  expect(look?.what).not.toContain('Take an inventory');
 });
 
-test('copies that were not given are asked for, and nothing is said to be in their way', () => {
+test('requests an inventory of a node that was not supplied, without reporting an error', () => {
   const { steps } = diagnose(join(fixtures, 'incident'), threeNodes.slice(0, 4));
   expect(steps[0]).toMatchObject({
     kind: 'look',
@@ -54,16 +54,18 @@ test('copies that were not given are asked for, and nothing is said to be in the
   expect(steps.map(({ kind }) => kind)).not.toContain('start');
 });
 
-test('work that was cut short comes first, and is ended by the same command', () => {
+test('resumes interrupted commands before any other step', () => {
   const cwd = tempCopy(join(fixtures, 'incident'));
   const entry = tempDirectory();
-  const notes = { SETTLING: 'n1', RESTORING: 'n2', RECOVERING: 'n3', REPAIRING: 'n1' };
-  for (const [at, [note, node]] of Object.entries(notes).entries()) {
-    writeFileSync(join(cwd, node, `orders-r0-s${at}`, note), note === 'RESTORING' ? entry : '');
+  const markers = { SETTLING: 'n1', RESTORING: 'n2', RECOVERING: 'n3', REPAIRING: 'n1' };
+  for (const [at, [marker, node]] of Object.entries(markers).entries()) {
+    writeFileSync(join(cwd, node, `orders-r0-s${at}`, marker), marker === 'RESTORING' ? entry : '');
   }
   const { steps, segments } = diagnose(cwd);
-  const begun = segments.flatMap(({ copies }) => copies.filter(({ need }) => need === 'finish'));
-  expect(begun).toHaveLength(4);
+  const interrupted = segments.flatMap(({ copies }) =>
+    copies.filter(({ need }) => need === 'finish'),
+  );
+  expect(interrupted).toHaveLength(4);
   expect(steps.map(({ kind }) => kind)).toEqual(['finish', 'check']);
   expect(steps[0]?.commands.map((line) => line.replace(/ --node.* metadata.json/, ''))).toEqual([
     'malachi repair --segment orders-r0-s3 --apply',

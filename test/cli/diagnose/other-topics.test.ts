@@ -15,7 +15,7 @@ import { follow } from '../../helpers/cli/following.js';
 import { fixtures } from '../../helpers/clusters/golden.js';
 import { tempCopy } from '../../helpers/disk/temp.js';
 
-test('metadata of one topic: nothing is claimed of another, and no node started before it is told of that too', () => {
+test('requests the metadata of an unlisted topic before starting any node', () => {
   const cwd = tempCopy(join(fixtures, 'three-nodes'));
   const orders = join(fixtures, 'incident/n1/orders-r0-s0');
   for (const node of ['n1', 'n2']) {
@@ -26,7 +26,7 @@ test('metadata of one topic: nothing is claimed of another, and no node started 
   expect(steps[0]?.segments).toEqual(['orders-r0-s0']);
 });
 
-test('metadata of another cluster: all segments are asked for, and none is touched', () => {
+test('requests metadata for every segment when given the metadata of another cluster', () => {
   const cwd = tempCopy(join(fixtures, 'incident'));
   copyFileSync(join(fixtures, 'three-nodes', 'metadata.json'), join(cwd, 'metadata.json'));
   const { steps } = diagnose(cwd);
@@ -36,14 +36,14 @@ test('metadata of another cluster: all segments are asked for, and none is touch
   expect(steps.map(({ kind }) => kind)).not.toContain('settle');
 });
 
-test('a copy that is kept is there byte for byte, also where a link stands for it', async () => {
+test('backs up the target of a symbolic link instead of the link', async () => {
   const cwd = tempCopy(join(fixtures, 'three-nodes'));
   const unlisted = join(cwd, 'n2', 'bills-r0-s9');
   mkdirSync(join(cwd, 'volume'));
   cpSync(join(cwd, 'n2', 'bills-r0-s1'), unlisted, { recursive: true });
   renameSync(unlisted, join(cwd, 'volume', 'bills-r0-s9'));
   symlinkSync('../volume/bills-r0-s9', unlisted);
-  // It has expired: the metadata has a later one.
+  // The metadata lists a later segment, so the unlisted one counts as expired.
   const metadata = join(cwd, 'metadata.json');
   writeFileSync(metadata, readFileSync(metadata, 'utf8').replace(/("seq": ?)2/, '$110'));
   for (const node of ['n1', 'n2', 'n3'])

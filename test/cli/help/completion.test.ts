@@ -9,7 +9,7 @@ import { tempDirectory } from '../../helpers/disk/temp.js';
 const scriptFor = (shell: string): string => malachi(['completion', shell]).stdout;
 const bashScript = scriptFor('bash');
 
-/** What bash offers for the last of these words; they are split as bash splits a line, at `=` too. */
+/** Returns bash's completions for the last word. Split `words` at `=` too, as bash does. */
 function complete(words: readonly string[], cwd = tempDirectory()): string[] {
   const list = words.map((word) => `'${word}'`).join(' ');
   const program = `COMP_WORDS=(malachi ${list}); COMP_CWORD=${words.length}; _malachi
@@ -20,7 +20,7 @@ function complete(words: readonly string[], cwd = tempDirectory()): string[] {
     cwd,
     encoding: 'utf8',
   });
-  // compopt works in an interactive completion only, which it says.
+  // compopt prints an error outside an interactive completion, which must not reach stderr.
   expect({ status, stderr }).toEqual({ status: 0, stderr: '' });
   return stdout
     .split('\n')
@@ -37,13 +37,13 @@ function tree(): string {
 }
 
 describe('bash', () => {
-  test('commands, every one that there is', () => {
+  test('completes every command', () => {
     for (const name of Object.keys(commandTable)) expect(complete([''])).toContain(name);
     expect(complete(['insp'])).toEqual(['inspect']);
     expect(complete(['help', 'insp'])).toEqual(['inspect']);
   });
 
-  test('flags, those that the help of the command has', () => {
+  test('completes exactly the flags in the help of each command', () => {
     for (const name of Object.keys(commandTable)) {
       const help = malachi([name, '--help']).stdout.split('\nExamples:')[0] ?? '';
       const flags = [...help.matchAll(/^ {2}(?:-\w, )?(--[a-z-]+)/gm)].map(([, flag]) => flag);
@@ -52,7 +52,7 @@ describe('bash', () => {
     expect(complete(['inspect', 'x', '--pre'])).toEqual(['--prealloc-bytes']);
   });
 
-  test('paths with blanks, as arguments and as values', () => {
+  test('completes paths with spaces as arguments and as option values', () => {
     const cwd = tree();
     expect(complete(['inspect', 'da'], cwd)).toEqual(['data one', 'data two', 'data.json']);
     expect(complete(['check', 'da'], cwd)).toEqual(['data one', 'data two']);
@@ -61,7 +61,7 @@ describe('bash', () => {
     expect(complete(['fixture', 'x', '--out', '='], cwd)).toHaveLength(2);
   });
 
-  test('a log directory behind its node', () => {
+  test('completes a log directory after --node NAME=', () => {
     const cwd = tree();
     for (const before of [['--node'], ['--node', '=']]) {
       const words = ['compare', '--json', ...before, 'malachi@n1', '=', 'da'];
@@ -69,7 +69,7 @@ describe('bash', () => {
     }
   });
 
-  test('words where there is a choice, and nothing for a number', () => {
+  test('completes fixed choices and offers nothing for a number', () => {
     expect(complete(['completion', ''])).toEqual(['bash', 'fish', 'zsh']);
     expect(complete(['explain', 'orphan'])).toContain('orphaned_fence');
     expect(complete(['inspect', '--prealloc-bytes', ''], tree())).toEqual([]);
@@ -79,32 +79,32 @@ describe('bash', () => {
 describe.each(['bash', 'zsh', 'fish'])('%s', (shell) => {
   const script = scriptFor(shell);
 
-  test('has every command with its flags', () => {
+  test('includes every command and its flags', () => {
     for (const name of Object.keys(commandTable)) expect(script).toContain(name);
     for (const flag of ['prealloc-bytes', 'metadata', 'junit']) expect(script).toContain(flag);
   });
 
-  test('can be read by the shell, where that is installed', ({ annotate }) => {
+  test('passes the syntax check of the shell, if installed', ({ annotate }) => {
     const path = join(tempDirectory(), 'script');
     writeFileSync(path, script);
     const { status, stderr, error } = spawnSync(shell, ['-n', path], { encoding: 'utf8' });
     if (error && 'code' in error && error.code === 'ENOENT') {
       expect(shell).not.toBe('bash');
-      return annotate(`${shell} is not installed: its completions were not read by it`);
+      return annotate(`${shell} is not installed: the syntax of its script was not checked`);
     }
     expect({ status, stderr }).toEqual({ status: 0, stderr: '' });
     return undefined;
   });
 });
 
-test('exit codes: 0 printed, 2 an unknown shell', () => {
+test('exits 0 for a supported shell and 2 for an unknown shell', () => {
   expect(malachi(['completion', 'bash']).status).toBe(0);
   const { status, stdout, stderr } = malachi(['completion', 'csh']);
   expect({ status, stdout }).toEqual({ status: 2, stdout: '' });
   expect(stderr).toMatch(/^malachi: .*bash, zsh, fish.*\n$/);
 });
 
-test('the flags that every command has are taken, and change nothing of a script', () => {
+test('accepts global flags without changing the script', () => {
   for (const flag of ['--quiet', '-q', '--no-color']) {
     const { status, stdout } = malachi(['completion', 'bash', flag]);
     expect(status).toBe(0);

@@ -18,7 +18,7 @@ import { schemaFaults } from '../../helpers/cli/schema.js';
 const terms = explanations.flatMap((group) => group.terms);
 const root = fileURLToPath(new URL('../../../', import.meta.url));
 
-test('0: every term is listed, and every one is explained, within 80 columns', () => {
+test('lists and explains terms within 80 columns', () => {
   const listed = malachi(['explain']);
   expect(listed.status).toBe(0);
   for (const { term } of terms) {
@@ -34,13 +34,13 @@ test('0: every term is listed, and every one is explained, within 80 columns', (
   expect(Math.max(...listed.stdout.split('\n').map((line) => line.length))).toBeLessThanOrEqual(80);
 });
 
-test('0: a term of several words, in any case, or by another word for it', () => {
+test('finds a term by several words, in any case, or by an alias', () => {
   for (const args of [['orphaned', 'fence'], ['ORPHANED_FENCES'], ['orphan']]) {
     expect(malachi(['explain', ...args]).stdout).toMatch(/^orphaned fence: /);
   }
 });
 
-test('2: an unknown term, with the nearest one if there is one', () => {
+test('exits 2 for an unknown term and suggests a close match', () => {
   const near = malachi(['explain', 'quarantin']);
   expect(near).toMatchObject({ status: 2, stdout: '' });
   expect(near.stderr).toBe("malachi: unknown term 'quarantin' (did you mean quarantine?)\n");
@@ -49,7 +49,7 @@ test('2: an unknown term, with the nearest one if there is one', () => {
   expect(far.stderr).toBe("malachi: unknown term 'xylophone' (malachi explain lists the terms)\n");
 });
 
-test('a segment: how each copy is, and what to do about it', () => {
+test('shows the state of each copy of a segment and the recovery steps', () => {
   const cwd = join(root, 'fixtures/incident');
   const inputs = ['n1', 'n2', 'n3'].flatMap((node) => ['--node', `malachi@${node}=${node}`]);
   const args = [...inputs, '--metadata', 'metadata.json'];
@@ -64,9 +64,9 @@ test('a segment: how each copy is, and what to do about it', () => {
     'malachi@n2: good, 20 records.',
   ]);
   expect(bad.stdout).toContain('--segment orders-r0-s5 --apply\n');
-  // What a start does to the others, nobody has looked at.
+  // The other segments were not checked, so the steps must not start a node.
   for (const { stdout } of [bad, malachi(['explain', 'orders-r0-s7', ...args], { cwd })]) {
-    expect(stdout).not.toMatch(/\bstart malachi@/i);
+    expect(stdout).not.toMatch(/\bstart (malachi@|all nodes)/i);
     expect(stdout).toMatch(/before starting any node.*\n.*\n +malachi diagnose --node /i);
   }
   const good = malachi(['explain', 'orders-r0-s0', ...args], { cwd });
@@ -77,7 +77,7 @@ test('a segment: how each copy is, and what to do about it', () => {
   expect(unknown).toMatchObject({ status: 2, stdout: '' });
 });
 
-test('1: a sound segment without metadata has steps, for a person as for a program', () => {
+test('exits 1 and requests metadata for an intact segment that has none', () => {
   const cwd = join(root, 'fixtures/incident');
   const args = ['explain', 'orders-r0-s0', '--node', 'malachi@n1=n1'];
   const { status, stdout } = malachi(args, { cwd });
@@ -92,7 +92,7 @@ test('1: a sound segment without metadata has steps, for a person as for a progr
   expect(schemaFaults(json)).toEqual([]);
 });
 
-test('a command by its name: what it does, and not only what a key of that name is', () => {
+test('prefers the explanation of a command to that of a JSON key with the same name', () => {
   expect(malachi(['explain', 'seal']).stdout).toMatch(/^seal: the control plane /);
   for (const command of ['settle', 'seal_at']) {
     expect(malachi(['explain', command]).stdout).toMatch(/^seal_at: /);
@@ -104,12 +104,12 @@ test.each([
   ['path', /^The path of the file or directory\.$/],
   ['absent', /^Replicas that are unavailable .* As a value: There is no sidecar index/],
   ['format', /or batches\. Elsewhere: Whether the records are written as a log/],
-])('a key is explained by its schema: %s', (key, meaning) => {
+])('explains the JSON key %s from its schema', (key, meaning) => {
   const { stdout } = malachi(['explain', key, '--json']);
   expect(parseAnswer<{ terms: { what: string }[] }>(stdout).terms[0]?.what).toMatch(meaning);
 });
 
-test('the answer for a program', () => {
+test('prints JSON that matches the schema', () => {
   const all = malachi(['explain', '--json']);
   expect(schemaFaults(all.stdout)).toEqual([]);
   expect(JSON.parse(all.stdout)).toMatchObject({ terms: terms.map(({ term }) => ({ term })) });
@@ -117,24 +117,24 @@ test('the answer for a program', () => {
   expect(JSON.parse(one.stdout)).toMatchObject({ terms: [{ term: 'torn' }] });
 });
 
-describe('nothing that the toolkit prints is left unexplained', () => {
-  test('every word leads to one term', () => {
+describe('coverage of the terms in the output', () => {
+  test('maps every word to exactly one term', () => {
     const words = explainedWords();
     expect(new Set(words.map((word) => word.toLowerCase())).size).toBe(words.length - sharedCase);
     for (const word of words) expect(findExplanation(word)).not.toBeNull();
   });
 
-  /** `SEALED` is a marker of a fence and `sealed` a state: each leads to where it belongs. */
+  /** `SEALED` (the fence marker) and `sealed` (the state) differ only in case. */
   const sharedCase = 1;
 
   test.each([
     ...['met', 'off', 'not at the seal', 'control mismatch', 'backfill', 'short copy', 'seal_at'],
     ...['latched', 'held', 'salvage', 'rescued file'],
-  ])('the words of the reports: %s', (word) => {
+  ])('explains "%s"', (word) => {
     expect(findExplanation(word)).not.toBeNull();
   });
 
-  test('what to do with a rescued file is told where salvage is', () => {
+  test('explains under salvage how to use a salvaged file', () => {
     expect(findExplanation('salvage')?.next).toMatch(
       /missing, do not put the output in a log directory/,
     );
@@ -142,21 +142,21 @@ describe('nothing that the toolkit prints is left unexplained', () => {
       expect(findExplanation(word)?.next).toContain('see salvage');
   });
 
-  test('every key and every word of the JSON schemas', () => {
+  test('explains every key and enum value of the JSON schemas', () => {
     const words = new Set<string>();
     const collect = (value: unknown): void => {
       if (typeof value !== 'object' || value === null) return;
       if ('enum' in value && Array.isArray(value.enum)) {
         for (const word of value.enum) if (typeof word === 'string') words.add(word);
       }
-      // A property that is itself called so describes no keys.
+      // Skip the schema of a property that is itself named "properties".
       const { properties } = value as { properties?: Readonly<Record<string, unknown>> };
       if (properties && !('type' in properties && typeof properties['type'] === 'string')) {
         for (const key of Object.keys(properties)) words.add(key);
       }
       for (const held of Object.values(value)) collect(held);
     };
-    // Not answers, but what is given to the toolkit.
+    // These schemas describe input, not output.
     const given = ['case', 'cluster', 'fixture-spec'].map((name) => `${name}.schema.json`);
     const names = readdirSync(join(root, 'schemas')).filter((name) => !given.includes(name));
     for (const name of names) {
@@ -166,7 +166,7 @@ describe('nothing that the toolkit prints is left unexplained', () => {
     expect([...words].filter((word) => !findExplanation(word))).toEqual([]);
   });
 
-  test('every state, need and kind of step of diagnose', () => {
+  test('explains every state, need, step kind, verdict and repair outcome', () => {
     const words = [
       ...COPY_STATES,
       ...NEEDS,
@@ -177,7 +177,7 @@ describe('nothing that the toolkit prints is left unexplained', () => {
     expect(words.filter((word) => !findExplanation(word))).toEqual([]);
   });
 
-  test('the error codes of the source', () => {
+  test('explains every error code in the source', () => {
     const source = join(root, 'src');
     const files = readdirSync(source, { recursive: true, encoding: 'utf8' });
     const codes = new Set<string>();
@@ -185,7 +185,7 @@ describe('nothing that the toolkit prints is left unexplained', () => {
       const text = readFileSync(join(source, file), 'utf8');
       for (const [, code = ''] of text.matchAll(/'(E[A-Z]{3,})'/g)) codes.add(code);
     }
-    // These never reach an answer (a reader that has gone, processes that have ended, what a file system lacks), or are headings.
+    // These are headings, or codes that are handled internally and never printed.
     const inner = [
       'EPIPE',
       'ESRCH',

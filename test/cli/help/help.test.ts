@@ -7,13 +7,13 @@ const names = Object.keys(commandTable);
 describe.each(names)('help %s', (name) => {
   const { status, stdout, stderr } = malachi(['help', name]);
 
-  test('is the help of the command, with examples and exit codes', () => {
+  test('matches --help and includes examples and exit codes', () => {
     expect({ status, stderr }).toEqual({ status: 0, stderr: '' });
     expect(stdout).toBe(malachi([name, '--help']).stdout);
     expect(stdout).toMatch(new RegExp(`^Usage: malachi ${name} `));
     expect(stdout).toMatch(new RegExp(`\\nExamples:\\n  \\$ .*malachi ${name}`));
     expect(stdout).toMatch(/\nExit codes:\n {2}0 /);
-    // Commands are not broken: they are there to be pasted.
+    // Commands are not wrapped, so that they can be pasted.
     const prose = stdout.split('\n').filter((line) => !line.startsWith('  $ '));
     expect(prose.filter((line) => line.length > 80)).toEqual([]);
   });
@@ -33,7 +33,7 @@ test.each([
   [['inspect', '--prealloc-bytes', '1e3', 'x'], 'see: malachi help inspect'],
   [['nonsense'], 'see: malachi help'],
   [['help', 'nonsense'], 'one of diagnose'],
-])('2: %j, and one line says the next step', (args, next) => {
+])('exits 2 with a one-line hint for %j', (args, next) => {
   const { status, stdout, stderr } = malachi(args);
   expect({ status, stdout }).toEqual({ status: 2, stdout: '' });
   expect(stderr).toContain(next);

@@ -7,7 +7,7 @@ import { manualProgram } from '../../../src/cli/man/program.js';
 const program = await manualProgram();
 const pages = manualPages(program, new Date(0));
 
-/** What a page's source shows, without its markup. */
+/** Decodes the roff escapes of a manual page and collapses whitespace. */
 function shown(page: string): string {
   return page
     .replaceAll('\\-', '-')
@@ -20,7 +20,7 @@ function shown(page: string): string {
     .replaceAll(/\s+/g, ' ');
 }
 
-test('there is a page for the program and for every command', () => {
+test('generates a page for the program and for every command', () => {
   const names = [...Object.keys(commandTable), 'help'].map((name) => `malachi-${name}.1`);
   expect([...pages.keys()].sort()).toEqual(['malachi.1', ...names].sort());
   expect(pages.get('malachi.1')).toMatch(/^\.Dd January 1, 1970\n\.Dt MALACHI 1\n/);
@@ -36,7 +36,7 @@ describe.each(commands.map((command) => [command.name(), command] as const))(
   (name, command) => {
     const page = pages.get(`malachi-${name}.1`) ?? '';
 
-    test('has every option, with what the help says of it', () => {
+    test('has every option with its help text', () => {
       const options = command.createHelp().visibleOptions(command);
       expect(options.length).toBeGreaterThan(0);
       for (const { long, description } of options) {

@@ -4,13 +4,13 @@ import { malachi } from '../../helpers/cli/cli.js';
 
 const { version } = JSON.parse(readFileSync('package.json', 'utf8')) as { version: string };
 
-test.each([[['--version']], [['-V']]])('%j is the version alone', (args) => {
+test.each([[['--version']], [['-V']]])('%j prints only the version', (args) => {
   const { status, stdout, stderr } = malachi(args);
   expect({ status, stdout, stderr }).toEqual({ status: 0, stdout: `${version}\n`, stderr: '' });
 });
 
 test.each([[['--version', '--verbose']], [['--verbose', '-V']]])(
-  '%j tells the build, the runtime and the checksum code too',
+  '%j also prints the build, the runtime and the checksum implementation',
   (args) => {
     const { status, stdout, stderr } = malachi(args);
     expect({ status, stderr }).toEqual({ status: 0, stderr: '' });
@@ -25,7 +25,7 @@ test.each([[['--version', '--verbose']], [['--verbose', '-V']]])(
   },
 );
 
-test('--verbose is of the version alone', () => {
+test('rejects --verbose without --version', () => {
   expect(malachi(['--verbose']).status).toBe(2);
   expect(malachi(['inspect', '--verbose', 'package.json']).status).toBe(2);
 });

@@ -52,7 +52,7 @@ test.each([
   expect(readTree(volume)).toEqual(before);
 });
 
-test('diagnose sees an idle node just as a node with an open log', () => {
+test('diagnose treats an idle node like a node with an open log file', () => {
   const diagnose = (openFile: string | null): string => {
     const { volume, run } = prepare();
     if (openFile !== null) openWal(volume, 'a', openFile);

@@ -35,18 +35,18 @@ test.each([
   ['plan-overrun', ...METADATA],
   ['diagnose', ...METADATA],
   ['scrub', '--state', 'state'],
-])('%s takes no log directories of different clusters', (...command) => {
+])('%s refuses log directories of different clusters', (...command) => {
   const before = snapshotTree(cwd);
   expect(run(...command, ...N1, ...N2, ...N3)).toEqual(refusal('n2'));
   expect(snapshotTree(cwd)).toEqual(before);
 });
 
-test('a log directory that does not tell its cluster is of any', () => {
+test('accepts a log directory without a cluster marker', () => {
   rmSync(join(cwd, 'n2/malachi.cluster'));
   expect(run('compare', ...N1, ...N2, ...N3, ...METADATA).status).toBe(1);
 });
 
-test('inventories tell the cluster that they were taken of', () => {
+test('refuses an inventory of another cluster', () => {
   for (const [name, ...options] of [['sizes.json'], ['records.json', '--records']] as const) {
     writeFileSync(join(cwd, name), run('inventory', ...N2, ...options).stdout);
   }
@@ -56,7 +56,7 @@ test('inventories tell the cluster that they were taken of', () => {
   expect(run(...compare, ...N1)).toEqual(refusal('records.json'));
 });
 
-test('a donor in the log directory of another cluster is refused', () => {
+test('refuses a donor in the log directory of another cluster', () => {
   const donor = 'n2/orders-r0-s0';
   for (const path of [donor, `${donor}/00000000000000000000.log`]) {
     const repair = ['repair', ...N1, '--segment', 'orders-r0-s0', '--donor', path];

@@ -16,28 +16,29 @@ function nodes(...names: string[]): string[] {
   return names.flatMap((name) => ['--node', `${name}=${name.slice(-2)}`]);
 }
 
-const SLIP =
+const UNKNOWN_NODE_ERROR =
   `malachi: node "malachi.n3": expected a node of the metadata's replica sets (malachi@n1, malachi@n2, malachi@n3), ` +
   'found it in none';
-const DONOR = '; if the node is a former replica, pass its log directory to repair with --donor';
+const DONOR_HINT =
+  '; if the node is a former replica, pass its log directory to repair with --donor';
 
 test.each([
-  ['repair', DONOR],
-  ['diagnose', DONOR],
-  ['report', DONOR, '--out', 'report.html'],
+  ['repair', DONOR_HINT],
+  ['diagnose', DONOR_HINT],
+  ['report', DONOR_HINT, '--out', 'report.html'],
   ['settle', ''],
   ['plan-overrun', ''],
-] as const)('%s takes no node that no replica set has', (command, hint, ...args) => {
+] as const)('%s rejects a node that is in no replica set', (command, hint, ...args) => {
   const given = [...args, ...nodes('malachi@n1', 'malachi@n2', 'malachi.n3')];
   expect(malachi([command, ...given, '--metadata', 'metadata.json'], { cwd })).toMatchObject({
     status: 2,
     stdout: '',
-    stderr: `${SLIP}${hint}\n`,
+    stderr: `${UNKNOWN_NODE_ERROR}${hint}\n`,
   });
 });
 
 test.each(['repair', 'diagnose'])(
-  '%s takes a node of no replica set beside all that are in one: it may have copies of other topics',
+  '%s accepts an extra node, which may store other topics, if all replicas are given',
   (command) => {
     cpSync(join(cwd, 'n1'), join(cwd, 'n4'), { recursive: true });
     const given = nodes('malachi@n1', 'malachi@n2', 'malachi@n3', 'malachi@n4');
@@ -46,7 +47,7 @@ test.each(['repair', 'diagnose'])(
   },
 );
 
-test('a node that left the replica sets gives its copies as a donor', () => {
+test('uses a former replica as a donor', () => {
   const replicas = ['malachi@n2', 'malachi@n3'];
   const seal = { start_offset: 165, length: 15, byte_size: 1140 };
   const segment = sealedJson(6, { ...seal, primary: replicas[0], replica_set: replicas });

@@ -54,7 +54,7 @@ describe.each([
   { name: 'record', format: {}, perFrame: 1, truncate: 'settle' },
   { name: 'batch', format: { batches: { records: 10 } }, perFrame: 10, truncate: 'repair' },
 ])('a bad sector in a $name file', ({ format, perFrame, truncate }) => {
-  test.each([0, 8192])('at byte %i costs dump and salvage no other record', (position) => {
+  test.each([0, 8192])('at byte %i stops dump and is skipped by salvage', (position) => {
     const { run, read } = clusterWithBadSector(position, format);
     const frameBytes = (read().length * perFrame) / 300;
     const before = range(0, Math.floor(position / frameBytes) * perFrame);

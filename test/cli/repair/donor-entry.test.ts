@@ -9,7 +9,7 @@ import { tempDirectory } from '../../helpers/disk/temp.js';
 const SEGMENT = 'orders-r0-s4';
 const LOG = '00000000000000000000.log';
 
-/** Without headers: the frame ends in four zeros at least. */
+/** Encodes a frame without headers, which always ends in at least four zero bytes. */
 function frameOf(offset: number, zeros: number): Uint8Array {
   const value = Buffer.concat([Buffer.from(`value ${offset}`), Buffer.alloc(zeros)]);
   const timestamp = 1_700_000_000_001n;
@@ -23,7 +23,7 @@ function writeMetadata(place: string, frames: readonly Uint8Array[]): string {
   return path;
 }
 
-/** A copy of five records that was settled at three: the others are in the quarantine alone. */
+/** Settles a copy of five records at three, so the last two exist only in the quarantine. */
 function settledTooEarly(zeros: number) {
   const place = tempDirectory();
   const copy = join(place, 'n1', SEGMENT);
@@ -41,11 +41,11 @@ function settledTooEarly(zeros: number) {
 }
 
 describe.each([
-  ['that end in no more than they must', 0],
-  ['whose values end in a thousand zeros', 1000],
-  ['whose values end in more zeros than a window has', 200_000],
-])('a quarantine entry has all its records, %s', (_, zeros) => {
-  test('for repair', () => {
+  ['no zeros', 0],
+  ['1,000 zeros', 1000],
+  ['more zeros than fit in a read window', 200_000],
+])('a quarantine entry whose values end in %s', (_, zeros) => {
+  test('supplies all its records to repair', () => {
     const { copy, frames, entry, args } = settledTooEarly(zeros);
     const apply = ['--apply', '--quarantine', join(entry, '..', '..', 'other'), '--json'];
     const { stdout, status } = malachi(['repair', ...args, '--donor', entry, ...apply]);
@@ -54,7 +54,7 @@ describe.each([
     expect(readFileSync(join(copy, LOG)).equals(Buffer.concat(frames))).toBe(true);
   });
 
-  test('for salvage and dump', () => {
+  test('supplies all its records to salvage and dump', () => {
     const { copy, frames, entry } = settledTooEarly(zeros);
     const piece = join(entry, readdirSync(entry).find((name) => name.startsWith(LOG)) ?? '');
     const out = join(copy, '..', '..', 'piece.log');
@@ -65,12 +65,12 @@ describe.each([
   });
 });
 
-test('a piece whose entry has lost its manifest still ends in a whole record', () => {
+test('recovers the last record from a quarantine entry that has no manifest', () => {
   const { entry, args } = settledTooEarly(0);
   rmSync(join(entry, 'manifest.json'));
   const donor = ['--donor', entry, '--segment', SEGMENT];
-  const { answer } = {
-    answer: parseAnswer(malachi(['repair', ...args, ...donor, '--json']).stdout),
+  const { result } = {
+    result: parseAnswer(malachi(['repair', ...args, ...donor, '--json']).stdout),
   };
-  expect(answer).toMatchObject({ summary: { mended: 1, incomplete: 0 } });
+  expect(result).toMatchObject({ summary: { mended: 1, incomplete: 0 } });
 });

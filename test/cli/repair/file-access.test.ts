@@ -23,14 +23,14 @@ const METADATA = ['--metadata', 'metadata.json'];
 const COPY = join('n1', 'orders-r0-s0');
 const FIRST = join(COPY, '00000000000000000000');
 
-function below(directory: string): string[] {
+function listTree(directory: string): string[] {
   const names = readdirSync(directory, { recursive: true, encoding: 'utf8' });
   return [directory, ...names.map((name) => join(directory, name))];
 }
 
-/** Every kind of owner and permissions that there is below these directories. */
-function accesses(cwd: string, ...directories: string[]): string[] {
-  const found = directories.flatMap((name) => below(join(cwd, name)));
+/** Lists the distinct combinations of file type, mode and owner in the directories. */
+function ownersAndModes(cwd: string, ...directories: string[]): string[] {
+  const found = directories.flatMap((name) => listTree(join(cwd, name)));
   const kinds = found.map((path) => {
     const stat = lstatSync(path);
     const mode = (stat.mode & 0o7777).toString(8);
@@ -39,10 +39,10 @@ function accesses(cwd: string, ...directories: string[]): string[] {
   return [...new Set(kinds)].sort();
 }
 
-/** The incident cluster, and runs of the toolkit on it by a user with this mask. */
+/** Copies the incident cluster. `run` executes malachi on it with a given umask and user. */
 function clusterOf(owner: readonly [number, number], files: number, directories: number) {
   const cwd = tempCopy(join(fixtures, 'incident'));
-  for (const path of [join(cwd, '..'), ...below(cwd)]) {
+  for (const path of [join(cwd, '..'), ...listTree(cwd)]) {
     chmodSync(path, lstatSync(path).isDirectory() ? directories : files);
     if (isRoot) chownSync(path, ...owner);
   }
@@ -64,11 +64,11 @@ function clusterOf(owner: readonly [number, number], files: number, directories:
 const SELF = [process.getuid?.() ?? 0, process.getgid?.() ?? 0] as const;
 const nobody = isRoot ? ([65534, 65534] as const) : SELF;
 
-describe('what is written anew in a log directory has the owner and permissions of what was there', () => {
+describe('preserves the owner and permissions of files in a log directory', () => {
   test.each([
-    ['root, for a node that shares with its group', [4711, 4712], {}, 0o640, 0o750, '000'],
-    ['the node’s own user, who shares with nobody', nobody, NOBODY, 0o600, 0o700, '022'],
-    ['the node’s own user, with a mask of his own', nobody, NOBODY, 0o664, 0o775, '077'],
+    ['as root, with group-readable files', [4711, 4712], {}, 0o640, 0o750, '000'],
+    ['as the owner, with private files', nobody, NOBODY, 0o600, 0o700, '022'],
+    ['as the owner, with a stricter umask', nobody, NOBODY, 0o664, 0o775, '077'],
   ] as const)('%s', (_, wanted, user, files, directories, mask) => {
     const owner = isRoot ? wanted : SELF;
     const { cwd, run } = clusterOf(owner, files, directories);
@@ -82,30 +82,30 @@ describe('what is written anew in a log directory has the owner and permissions 
     const roots = ['n1', 'n2', 'n3'];
     const bytes = readFileSync(join(cwd, `${FIRST}.log`));
 
-    // One copy is gone, and one has a record that is to be mended.
+    // Delete one copy and corrupt a record in another.
     rmSync(join(cwd, 'n2', 'orders-r0-s0'), { recursive: true });
     bytes[40] = (bytes[40] ?? 0) ^ 1;
     writeFileSync(join(cwd, `${FIRST}.log`), bytes);
     run(mask, user, 'repair', ...NODES, ...METADATA, '--out', 'mended');
-    expect(accesses(cwd, 'mended')).toEqual(access);
+    expect(ownersAndModes(cwd, 'mended')).toEqual(access);
     run(mask, user, 'repair', ...NODES, ...METADATA, '--apply');
     expect(existsSync(join(cwd, 'n2', 'orders-r0-s0'))).toBe(true);
-    expect(accesses(cwd, ...roots)).toEqual(access);
+    expect(ownersAndModes(cwd, ...roots)).toEqual(access);
 
     run(mask, user, 'settle', ...NODES, ...METADATA, '--all', '--apply');
-    expect(accesses(cwd, ...roots)).toEqual(access);
-    expect(accesses(cwd, 'malachi-quarantine')).toEqual(kept);
+    expect(ownersAndModes(cwd, ...roots)).toEqual(access);
+    expect(ownersAndModes(cwd, 'malachi-quarantine')).toEqual(kept);
     run(mask, user, 'restore', 'malachi-quarantine', '--apply');
     const index = join(cwd, 'n3', 'orders-r0-s0', '00000000000000000000.idx');
     unlinkSync(index);
     run(mask, user, 'reindex', 'n3', '--apply');
     expect(existsSync(index)).toBe(true);
     run(mask, user, 'recover', 'n1', '--apply', '--discard-recoverable', '--yes');
-    expect(accesses(cwd, ...roots)).toEqual(access);
+    expect(ownersAndModes(cwd, ...roots)).toEqual(access);
   });
 });
 
-test('records that are taken out are for those who may read the log; what is replaced keeps its permissions', () => {
+test('restricts access to exported records and keeps the mode of overwritten files', () => {
   const { cwd, run } = clusterOf(SELF, 0o640, 0o755);
   const modeOf = (name: string): string => (lstatSync(join(cwd, name)).mode & 0o777).toString(8);
   run('022', {}, 'salvage', `${FIRST}.log`, '--out', 'rescued/a.log');

@@ -13,7 +13,8 @@ import { storedBytes } from '../../helpers/operations/repairing.js';
 import { tempDirectory } from '../../helpers/disk/temp.js';
 
 /*
- * Nodes count records by their place. Where these carry other offsets, sizes and counts can be right and a record gone.
+ * Nodes count records by position. If frames carry the wrong offsets, a record can be missing
+ * although the size and count are correct.
  */
 
 interface Diagnosis {
@@ -23,7 +24,7 @@ interface Diagnosis {
 
 const NODES = ['n1', 'n2', 'n3'];
 
-/** Record 13 twice, and none of 19. */
+/** Record 13 is duplicated and record 19 is missing. */
 const doubled = () => Buffer.concat([frames(0, 14), frames(13, 19)]);
 
 function clusterOf(damage: Record<string, () => Buffer>, sealed: boolean) {
@@ -47,8 +48,8 @@ const statesOf = ({ segments }: Diagnosis) =>
     copies.map(({ node, state, need }) => `${node} ${state} ${need}`),
   );
 
-describe('a record twice and another gone', () => {
-  test('is damage also where all copies have it so, from log directories and from inventories', () => {
+describe('a copy with a duplicate record', () => {
+  test('is corrupt even if all replicas match, from log directories and from inventories', () => {
     const all = { n1: doubled, n2: doubled, n3: doubled };
     const { place, nodes, metadata } = clusterOf(all, true);
     const expected = NODES.map((name) => `malachi@${name} damaged keep`);
@@ -58,7 +59,7 @@ describe('a record twice and another gone', () => {
     expect(statesOf(diagnose(['--inventory', inventory, ...metadata]))).toEqual(expected);
   });
 
-  test('is not settled by cutting the last record off, and mended from a copy that is right', () => {
+  test('is not truncated by settle, and is repaired from an intact copy', () => {
     const longer = () => Buffer.concat([frames(0, 14), frames(13, 20)]);
     const { place, nodes, metadata } = clusterOf({ n2: longer }, true);
     const apply = ['--apply', '--quarantine', join(place, 'kept')];
@@ -72,7 +73,7 @@ describe('a record twice and another gone', () => {
   });
 });
 
-test('a copy of a log that goes on with the records of another segment leads nobody', () => {
+test('does not resync from an active copy that has the records of another segment', () => {
   const { nodes, metadata } = clusterOf({ n3: () => frames(100, 140) }, false);
   const found = diagnose([...nodes, ...metadata]);
   expect(statesOf(found)).toEqual([

@@ -10,7 +10,7 @@ import { tempDirectory } from '../../helpers/disk/temp.js';
 import { treeState } from '../../helpers/disk/tree-state.js';
 import { storedBytes } from '../../helpers/operations/repairing.js';
 
-interface Answer {
+interface Result {
   segments: {
     conflicts: { offset: number; versions: { in: string[] }[] }[];
     healed: unknown[];
@@ -18,7 +18,7 @@ interface Answer {
   }[];
 }
 
-/** Three copies of the records 0 to 8, of which the second is damaged at 4. */
+/** Creates three copies of records 0 to 8. The copy on n2 is corrupt at offset 4. */
 function cluster(first?: (bytes: Buffer) => Buffer): { place: string; args: string[] } {
   const place = tempDirectory();
   writeCopy(join(place, 'n1'), [{ from: 0, to: 9, ...(first && { damage: first }) }]);
@@ -28,8 +28,8 @@ function cluster(first?: (bytes: Buffer) => Buffer): { place: string; args: stri
   return { place, args: [...nodes, '--metadata', writeSealed(place, 0, 9)] };
 }
 
-/** This process has a node's log open, as the node itself would. */
-function hold(place: string, node: string): void {
+/** Keeps a log file open until the test ends, as a running node would. */
+function holdOpen(place: string, node: string): void {
   const fd = openSync(join(place, node, SEGMENT, '00000000000000000000.log'), 'r');
   onTestFinished(() => {
     closeSync(fd);
@@ -38,20 +38,20 @@ function hold(place: string, node: string): void {
 
 function repair(args: readonly string[]): {
   status: number | null;
-  segment: Answer['segments'][0];
+  segment: Result['segments'][0];
 } {
   const { stdout, stderr, status } = malachi(['repair', ...args, '--json']);
   if (stdout === '') throw new Error(stderr);
   expect(schemaFaults(stdout)).toEqual([]);
-  const [segment] = parseAnswer<Answer>(stdout).segments;
+  const [segment] = parseAnswer<Result>(stdout).segments;
   if (!segment) throw new Error('no segment');
   return { status, segment };
 }
 
-it('takes records from copies whose nodes run, as the dry run says, and guesses none', () => {
+it('copies records from running nodes instead of healing them, as the dry run predicts', () => {
   const { place, args } = cluster();
-  hold(place, 'n1');
-  hold(place, 'n3');
+  holdOpen(place, 'n1');
+  holdOpen(place, 'n3');
   const dry = repair([...args, '--heal-bits']);
   const { status, segment } = repair([
     ...args,
@@ -60,8 +60,8 @@ it('takes records from copies whose nodes run, as the dry run says, and guesses 
     '--quarantine',
     join(place, 'kept'),
   ]);
-  const unkept = segment.copies.map((copy) => ({ ...copy, quarantine: null }));
-  expect({ ...segment, copies: unkept }).toEqual(dry.segment);
+  const withoutQuarantine = segment.copies.map((copy) => ({ ...copy, quarantine: null }));
+  expect({ ...segment, copies: withoutQuarantine }).toEqual(dry.segment);
   expect(segment.healed).toEqual([]);
   expect(segment.copies).toMatchObject([
     { outcome: 'whole' },
@@ -72,12 +72,12 @@ it('takes records from copies whose nodes run, as the dry run says, and guesses 
   expect(storedBytes(join(place, 'n2', SEGMENT)).equals(frames(0, 9))).toBe(true);
 });
 
-it('sees a conflict with a copy whose node runs, and picks no version', () => {
+it('detects a conflict with the copy of a running node and chooses neither version', () => {
   const value = Buffer.from('other4');
   const frame = encodeFrame({ offset: 4n, timestamp: 1n, key: null, value, headers: [] });
   const other = Buffer.concat([frames(0, 4), frame, frames(5, 9)]);
   const { place, args } = cluster(() => other);
-  hold(place, 'n1');
+  holdOpen(place, 'n1');
   const before = treeState(join(place, 'n2'));
   const { segment } = repair([...args, '--apply', '--quarantine', join(place, 'kept')]);
   expect(segment.conflicts).toMatchObject([
@@ -86,9 +86,9 @@ it('sees a conflict with a copy whose node runs, and picks no version', () => {
   expect(treeState(join(place, 'n2'))).toEqual(before);
 });
 
-it('leaves a damaged copy alone while its node runs, and mends the others with it', () => {
+it('refuses to change the copy of a running node, but repairs the other copies', () => {
   const { place, args } = cluster(rotIn(0, 7));
-  hold(place, 'n1');
+  holdOpen(place, 'n1');
   const before = treeState(join(place, 'n1'));
   const { status, segment } = repair([...args, '--apply', '--quarantine', join(place, 'kept')]);
   expect(segment.copies.map(({ outcome }) => outcome)).toEqual(['refused', 'mended', 'whole']);

@@ -16,7 +16,7 @@ import { schemaFaults } from '../../helpers/cli/schema.js';
 import { tempDirectory } from '../../helpers/disk/temp.js';
 import { treeState } from '../../helpers/disk/tree-state.js';
 
-interface Answer {
+interface Result {
   applied: boolean;
   segments: {
     missing: { first: number; last: number }[];
@@ -34,7 +34,7 @@ interface Answer {
   summary: Record<string, number>;
 }
 
-/** Three copies of the records 120 to 144, the second damaged at 131, the third at 140. */
+/** Creates three copies of records 120 to 144, corrupt at 131 on n2 and at 140 on n3. */
 function damagedCluster(): { place: string; args: string[] } {
   const place = tempDirectory();
   writeCopy(join(place, 'n1'), [{ from: 120, to: 145 }]);
@@ -54,25 +54,25 @@ function nodeArgs(place: string, metadata: string): string[] {
   ];
 }
 
-function repairJson(args: readonly string[]): { status: number | null; answer: Answer } {
+function repairJson(args: readonly string[]): { status: number | null; result: Result } {
   const { stdout, stderr, status } = malachi(['repair', ...args, '--json']);
   if (stdout === '') throw new Error(stderr);
   expect(schemaFaults(stdout)).toEqual([]);
-  return { status, answer: parseAnswer<Answer>(stdout) };
+  return { status, result: parseAnswer<Result>(stdout) };
 }
 
-function mendJson(place: string, args: readonly string[]) {
+function applyRepair(place: string, args: readonly string[]) {
   return repairJson([...args, '--apply', '--quarantine', join(place, 'kept')]);
 }
 
 describe('malachi repair', () => {
-  it('tells what it would do, and changes nothing', () => {
+  it('reports the plan and changes nothing in a dry run', () => {
     const { place, args } = damagedCluster();
     const before = treeState(place);
-    const { status, answer } = repairJson(args);
+    const { status, result } = repairJson(args);
     expect(status).toBe(1);
-    expect(answer.summary).toMatchObject({ whole: 1, mended: 2 });
-    expect(answer.segments[0]?.copies).toMatchObject([
+    expect(result.summary).toMatchObject({ whole: 1, mended: 2 });
+    expect(result.segments[0]?.copies).toMatchObject([
       { replica: 'malachi@n1', outcome: 'whole', records: 25, taken: [] },
       {
         replica: 'malachi@n2',
@@ -86,13 +86,13 @@ describe('malachi repair', () => {
     expect(treeState(place)).toEqual(before);
   });
 
-  it('mends, keeps boundaries and what it replaced, and has nothing to do again', () => {
+  it('repairs corrupt copies, preserves file boundaries and is idempotent', () => {
     const { place, args } = damagedCluster();
-    const sound = join(place, 'n2', SEGMENT, '00000000000000000120.log');
-    const soundBefore = statSync(sound, { bigint: true });
+    const intact = join(place, 'n2', SEGMENT, '00000000000000000120.log');
+    const intactBefore = statSync(intact, { bigint: true });
     const apply = [...args, '--apply', '--quarantine', join(place, 'kept')];
-    const { status, answer } = repairJson(apply);
-    expect([status, answer.summary['mended']]).toEqual([0, 2]);
+    const { status, result } = repairJson(apply);
+    expect([status, result.summary['mended']]).toEqual([0, 2]);
     for (const name of ['n1', 'n2', 'n3']) {
       expect(storedBytes(join(place, name, SEGMENT)).equals(frames(120, 145))).toBe(true);
     }
@@ -102,30 +102,30 @@ describe('malachi repair', () => {
       ...['00000000000000000130.idx', '00000000000000000130.log', '00000000000000000130.sealed'],
       'SEALED',
     ]);
-    expect(statSync(sound, { bigint: true }).ino).toBe(soundBefore.ino);
+    expect(statSync(intact, { bigint: true }).ino).toBe(intactBefore.ino);
     expect(malachi(['compare', ...args]).status).toBe(0);
     const again = repairJson(apply);
-    expect([again.status, again.answer.summary['whole']]).toEqual([0, 3]);
-    // Of what a start does, the other segments have a say.
+    expect([again.status, again.result.summary['whole']]).toEqual([0, 3]);
+    // Whether a node can start safely also depends on the other segments.
     const { stdout } = malachi(['repair', ...args]);
     expect(stdout).toMatch(/Before starting any node.*\n {2}malachi diagnose --node /);
-    expect(stdout).not.toMatch(/start the node/i);
+    expect(stdout).not.toMatch(/start (the|all) node/i);
   });
 
-  it('puts copies together that are damaged at different places, each from the others', () => {
+  it('repairs copies from each other when they are corrupt at different offsets', () => {
     const place = tempDirectory();
     writeCopy(join(place, 'n1'), [{ from: 0, to: 9, damage: rotIn(0, 2) }]);
     writeCopy(join(place, 'n2'), [{ from: 0, to: 9, damage: rotIn(0, 5) }]);
     const args = nodeArgs(place, writeSealed(place, 0, 9));
     const quarantine = join(place, 'kept');
-    const { status, answer } = repairJson([...args, '--apply', '--quarantine', quarantine]);
-    expect([status, answer.summary['mended']]).toEqual([0, 2]);
+    const { status, result } = repairJson([...args, '--apply', '--quarantine', quarantine]);
+    expect([status, result.summary['mended']]).toEqual([0, 2]);
     for (const name of ['n1', 'n2']) {
       expect(storedBytes(join(place, name, SEGMENT)).equals(frames(0, 9))).toBe(true);
     }
   });
 
-  it('makes a missing copy of a sealed segment, and restore takes it away again', () => {
+  it('recreates a missing copy of a sealed segment, which restore can undo', () => {
     const place = tempDirectory();
     writeCopy(join(place, 'n1'), [
       { from: 0, to: 5 },
@@ -134,26 +134,26 @@ describe('malachi repair', () => {
     writeCopy(join(place, 'n2'), [], { segment: 'other-r0-s0' });
     const args = [...nodeArgs(place, writeSealed(place, 0, 9)), '--segment', SEGMENT];
     const before = treeState(join(place, 'n2'));
-    const { status, answer } = mendJson(place, args);
+    const { status, result } = applyRepair(place, args);
     expect(status).toBe(0);
     const made = join(place, 'n2', SEGMENT);
     expect(readdirSync(made).filter((name) => name.endsWith('.log'))).toEqual([
       '00000000000000000000.log',
       '00000000000000000005.log',
     ]);
-    const entry = answer.segments[0]?.copies[1]?.quarantine ?? '';
+    const entry = result.segments[0]?.copies[1]?.quarantine ?? '';
     expect(malachi(['restore', entry, '--apply', '--yes']).status).toBe(0);
     expect(treeState(join(place, 'n2'))).toEqual(before);
   });
 
-  it('names what is whole nowhere, with times, and leaves the copies alone', () => {
+  it('reports unrecoverable records with timestamps and skips their copies', () => {
     const place = tempDirectory();
     writeCopy(join(place, 'n1'), [{ from: 0, to: 9, damage: rotIn(0, 4) }]);
     writeCopy(join(place, 'n2'), [{ from: 0, to: 9, damage: rotIn(0, 4) }]);
     const args = nodeArgs(place, writeSealed(place, 0, 9));
-    const { status, answer } = mendJson(place, args);
-    expect([status, answer.summary['incomplete']]).toEqual([1, 2]);
-    expect(answer.segments[0]?.missing).toEqual([
+    const { status, result } = applyRepair(place, args);
+    expect([status, result.summary['incomplete']]).toEqual([1, 2]);
+    expect(result.segments[0]?.missing).toEqual([
       {
         first: 4,
         last: 4,
@@ -166,23 +166,23 @@ describe('malachi repair', () => {
     expect(text).toContain('--donor');
   });
 
-  it('fills it from a donor, which it leaves alone', () => {
+  it('copies a missing record from a donor without changing the donor', () => {
     const place = tempDirectory();
     const damage = rotIn(0, 4);
     writeCopy(join(place, 'n1'), [{ from: 0, to: 9, damage }]);
     const donor = join(place, 'piece.log');
     writeFileSync(donor, frames(3, 6));
     const args = [...nodeArgs(place, writeSealed(place, 0, 9)), '--donor', donor];
-    const { status, answer } = mendJson(place, args);
+    const { status, result } = applyRepair(place, args);
     expect(status).toBe(0);
-    expect(answer.segments[0]?.copies[0]?.taken).toEqual([
+    expect(result.segments[0]?.copies[0]?.taken).toEqual([
       { from: donor, first: 4, last: 4, records: 1 },
     ]);
     expect(storedBytes(join(place, 'n1', SEGMENT)).equals(frames(0, 9))).toBe(true);
     expect(readFileSync(donor).equals(frames(3, 6))).toBe(true);
   });
 
-  it('takes nothing from a log directory whose format it does not know, unless told to', () => {
+  it('refuses a donor in an unknown format unless --ignore-format is given', () => {
     const place = tempDirectory();
     const other = join(place, 'other');
     const donor = writeLog(join(other, SEGMENT), 0, frames(0, 9));
@@ -194,7 +194,7 @@ describe('malachi repair', () => {
     expect(malachi([...args, '--ignore-format']).status).toBeLessThan(2);
   });
 
-  it('tells of a donor that has no record, such as a document', () => {
+  it('reports a donor that contains no records', () => {
     const place = tempDirectory();
     writeCopy(join(place, 'n1'), [{ from: 0, to: 9 }]);
     const args = nodeArgs(place, writeSealed(place, 0, 9));
@@ -206,15 +206,15 @@ describe('malachi repair', () => {
     ]);
   });
 
-  it('lets no count of copies decide between two versions, but the preferred node', () => {
+  it('resolves a conflict only by --prefer, never by majority', () => {
     const place = tempDirectory();
     writeCopy(join(place, 'n1'), [{ from: 0, to: 9 }]);
     writeCopy(join(place, 'n2'), [{ from: 0, to: 9 }]);
     writeCopy(join(place, 'n3'), [{ from: 0, to: 9, damage: otherIn(0, 4) }]);
     const args = nodeArgs(place, writeSealed(place, 0, 9));
-    const { status, answer } = mendJson(place, args);
-    expect([status, answer.summary['conflict']]).toEqual([1, 3]);
-    expect(answer.segments[0]?.conflicts).toMatchObject([
+    const { status, result } = applyRepair(place, args);
+    expect([status, result.summary['conflict']]).toEqual([1, 3]);
+    expect(result.segments[0]?.conflicts).toMatchObject([
       { offset: 4, versions: [{ in: ['malachi@n1', 'malachi@n2'] }, { in: ['malachi@n3'] }] },
     ]);
     const { stdout } = malachi(['repair', ...args]);
@@ -225,35 +225,35 @@ describe('malachi repair', () => {
     });
     expect(times).toEqual([1_700_000_000_001, 1_700_000_000_999]);
     const preferred = repairJson([...args, '--prefer', 'malachi@n1']);
-    expect(preferred.answer.summary).toMatchObject({ whole: 2, mended: 1, conflict: 0 });
+    expect(preferred.result.summary).toMatchObject({ whole: 2, mended: 1, conflict: 0 });
   });
 
-  it('leaves what is past the recorded end to settle', () => {
+  it('leaves an overrun for settle to truncate', () => {
     const place = tempDirectory();
     writeCopy(join(place, 'n1'), [{ from: 0, to: 9 }]);
     writeCopy(join(place, 'n2'), [{ from: 0, to: 11 }]);
-    const { status, answer } = repairJson(nodeArgs(place, writeSealed(place, 0, 9)));
+    const { status, result } = repairJson(nodeArgs(place, writeSealed(place, 0, 9)));
     expect(status).toBe(1);
-    expect(answer.summary).toMatchObject({ whole: 1, unsettled: 1 });
+    expect(result.summary).toMatchObject({ whole: 1, unsettled: 1 });
   });
 
-  it('writes good copies into a log directory of their own', () => {
+  it('writes repaired copies to a separate log directory with --out', () => {
     const { place, args } = damagedCluster();
     const before = treeState(join(place, 'n2'));
     const out = join(place, 'good');
-    const { status, answer } = repairJson([...args, '--out', out]);
-    expect([status, answer.applied]).toEqual([0, true]);
-    expect(answer.segments[0]?.copies).toMatchObject([{ replica: null, outcome: 'mended' }]);
+    const { status, result } = repairJson([...args, '--out', out]);
+    expect([status, result.applied]).toEqual([0, true]);
+    expect(result.segments[0]?.copies).toMatchObject([{ replica: null, outcome: 'mended' }]);
     expect(storedBytes(join(out, SEGMENT)).equals(frames(120, 145))).toBe(true);
     expect(readFileSync(join(out, 'malachi.format'), 'utf8')).toContain('format=1\n');
     expect(treeState(join(place, 'n2'))).toEqual(before);
     expect(malachi(['repair', ...args, '--out', out]).status).toBe(4);
     const { stdout } = malachi(['repair', ...args, '--out', join(place, 'again')]);
     expect(stdout).toContain('go to a separate log directory');
-    expect(stdout).not.toContain('node is started');
+    expect(stdout).not.toContain('starting any node');
   });
 
-  it('asks whether the right volume is mounted where very much is to be mended', () => {
+  it('refuses to exceed --max-mend and suggests checking the volume', () => {
     const { args } = damagedCluster();
     const limited = [...args, '--apply', '--max-mend', '0'];
     const { status, stderr } = malachi(['repair', ...limited]);
@@ -267,7 +267,7 @@ describe('malachi repair', () => {
     expect(malachi(proposed.split(' ')).status).toBe(0);
   });
 
-  it('refuses what makes no sense', () => {
+  it('rejects invalid arguments', () => {
     const { place, args } = damagedCluster();
     const status = (...more: string[]): number | null => malachi(['repair', ...more]).status;
     expect(status('--node', `malachi@n1=${join(place, 'n1')}`)).toBe(2);

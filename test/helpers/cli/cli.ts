@@ -6,7 +6,7 @@ import { requireOwnServer } from './own-server.js';
 
 export const bin = fileURLToPath(new URL('../../../bin/malachi.js', import.meta.url));
 
-/** An environment with nothing in it but where programs are. */
+/** An environment that contains only PATH. */
 export const bareEnvironment = { PATH: process.env['PATH'] ?? '' };
 
 export interface CliOptions {
@@ -17,8 +17,8 @@ export interface CliOptions {
 let standby: Standby | null = null;
 
 /**
- * Runs a command line as built, in a bare environment: in a process that stands by for those of a test file, because to
- * start one for each would take most of the time.
+ * Runs the built CLI in a bare environment. Calls in one test file share a child process to avoid
+ * the startup cost, unless they set `options.environment`.
  */
 export function malachi(args: readonly string[], options: CliOptions = {}): Ran {
   requireOwnServer(args);
@@ -27,7 +27,7 @@ export function malachi(args: readonly string[], options: CliOptions = {}): Ran 
   return standby.run(args, options.cwd ?? process.cwd());
 }
 
-/** Runs the real command line in a process of its own. */
+/** Runs the built CLI in a new process. */
 export function malachiAlone(
   args: readonly string[],
   options: CliOptions = {},
@@ -42,7 +42,7 @@ export function malachiAlone(
   return { ...ran, status: ran.status ?? -1 };
 }
 
-/** Parses an answer losslessly: integers that a double cannot hold become bigints. */
+/** Parses JSON losslessly: integers outside the safe range become bigints. */
 export function parseAnswer<T>(json: string): T {
   return parse(json, null, (digits) => {
     const value = Number(digits);

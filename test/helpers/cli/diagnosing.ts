@@ -5,7 +5,7 @@ interface Offsets {
   last: bigint | number;
 }
 
-/** What tests look at of an answer of `diagnose`. */
+/** The fields of `diagnose --json` that tests use. */
 export interface Diagnosis {
   segments: {
     segment: string;
@@ -36,13 +36,13 @@ export interface Diagnosis {
   summary: { is_healthy: boolean };
 }
 
-/** The log directories n1, n2 and n3 of the working directory, by the names that the fixtures' metadata has. */
+/** The --node options for n1, n2 and n3 in the working directory, named as in the fixtures. */
 export const threeNodes = ['n1', 'n2', 'n3'].flatMap((node) => [
   '--node',
   `malachi@${node}=${node}`,
 ]);
 
-/** Diagnoses three nodes, or what the options name instead. */
+/** Runs `diagnose --json` with metadata.json, on the three nodes by default. */
 export function diagnose(cwd: string, options: readonly string[] = threeNodes): Diagnosis {
   const args = ['diagnose', '--json', ...options, '--metadata', 'metadata.json'];
   const { stdout, stderr } = malachi(args, { cwd });

@@ -9,14 +9,13 @@ import { Output } from '../../../src/output/output.js';
 import { withoutProcesses } from '../disk/quiet-disk.js';
 import { asksNode, requireOwnServer } from './own-server.js';
 
-/** What a command line came to. */
 export interface Ran {
   readonly exitCode: number;
   readonly stdout: string;
   readonly stderr: string;
 }
 
-/** Runs a command line of the toolkit in this process, a thousand times faster than by starting one. */
+/** Runs the CLI in the test process, which is much faster than spawning it. */
 export async function runHere(argv: readonly string[]): Promise<Ran> {
   const out = new Collected();
   const err = new Collected();
@@ -40,11 +39,11 @@ export async function runHere(argv: readonly string[]): Promise<Ran> {
 }
 
 /**
- * Runs a command line as a shell would: those of the toolkit here, others in their own process. No node is asked for
- * metadata: what is there is what one would answer.
+ * Runs malachi commands in this process and other commands in a shell. Skips `malachi metadata`:
+ * the existing file stands in for the node's response.
  */
 export async function follow(line: string, cwd: string): Promise<Ran> {
-  // Lines of these tests have no word that a shell would change.
+  // Commands in these tests need no shell quoting or expansion.
   const [program = '', ...words] = line.split(' ');
   if (program === 'malachi') {
     return asksNode(words) ? { exitCode: 0, stdout: '', stderr: '' } : runHere(words);

@@ -8,13 +8,13 @@ import type { Random } from '../records/random.js';
 import type { Diagnosis } from './diagnosing.js';
 import { follow, parseLossless } from './following.js';
 
-const MOST_ROUNDS = 3;
+const MAX_ROUNDS = 3;
 
-/** Whether all log directories are at hand, or each is on a host of its own. */
+/** Whether all log directories are local (`here`) or each is on a separate host (`apart`). */
 export type Place = 'here' | 'apart';
 type Step = Diagnosis['steps'][number];
 
-/** Somebody who types the steps as they stand, and takes a choice at random. */
+/** Simulates an operator who runs the steps verbatim and picks among choices at random. */
 export class Operator {
   readonly answers: Diagnosis[] = [];
   /** Segments for which one node's records were chosen. */
@@ -23,7 +23,7 @@ export class Operator {
   readonly #random: Random;
   readonly #fills: string[][] = [];
   readonly #tried = new Set<string>();
-  #told = '';
+  #transcript = '';
   #place: Place = 'here';
   /** The refreshed metadata differs, and the steps say to start over in that case. */
   #restart = false;
@@ -33,9 +33,9 @@ export class Operator {
     this.#random = random;
   }
 
-  /** All that was typed and printed. */
+  /** All commands run so far, with their output. */
   get transcript(): string {
-    return this.#told.replaceAll(`${this.#cluster.directory}/`, '');
+    return this.#transcript.replaceAll(`${this.#cluster.directory}/`, '');
   }
 
   /** Whether a command with --fill-lost covered the segment. */
@@ -59,13 +59,13 @@ export class Operator {
     return this.#diagnose(`malachi diagnose --cluster ${file}`);
   }
 
-  /** Follows steps, and those of the diagnoses among them, until the nodes may be started. */
+  /** Follows the steps, including those of later diagnoses, until the nodes may be started. */
   async untilStart({ steps }: Diagnosis, round = 1): Promise<void> {
     for (const step of steps) {
       if (step.kind === 'start') return;
       if (step.kind === 'diagnose') {
         expect(round, `the steps do not terminate\n${this.transcript}`).toBeLessThanOrEqual(
-          MOST_ROUNDS,
+          MAX_ROUNDS,
         );
         return this.untilStart(await this.#diagnose(step.commands.join()), round + 1);
       }
@@ -103,7 +103,7 @@ export class Operator {
       );
       this.decided.add(segments.join());
     }
-    // Where a step comes again, the choice that was taken has not helped.
+    // If a step repeats, the earlier choice did not help. Try another.
     const untried = valid.filter(({ when }) => !this.#tried.has(`${segments.join()} ${when}`));
     const open = untried.length > 0 ? untried : valid;
     const chosen = open[this.#random(open.length)]?.when;
@@ -121,23 +121,23 @@ export class Operator {
   }
 
   async #type(lines: readonly string[]): Promise<string> {
-    const before = this.#told.length;
+    const before = this.#transcript.length;
     for (const line of lines) {
       if (line.includes('--fill-lost')) this.#fills.push(line.split(' '));
       const { exitCode, stdout, stderr } = await follow(line, this.#cluster.directory);
-      this.#told += `$ ${line}\n${stdout}${stderr}`;
+      this.#transcript += `$ ${line}\n${stdout}${stderr}`;
       if (exitCode > 1) expect.fail(`exit ${exitCode}: ${stderr}\n${this.transcript}`);
     }
-    return this.#told.slice(before);
+    return this.#transcript.slice(before);
   }
 
   async #diagnose(line: string): Promise<Diagnosis> {
     const { stdout, stderr } = await follow(`${line} --json`, this.#cluster.directory);
     expect(stdout, stderr).not.toBe('');
-    const answer = parseLossless<Diagnosis>(stdout);
-    this.#told += `$ ${line}\n${needsIn(answer).join('\n')}\n`;
-    this.answers.push(answer);
-    return answer;
+    const diagnosis = parseLossless<Diagnosis>(stdout);
+    this.#transcript += `$ ${line}\n${needsIn(diagnosis).join('\n')}\n`;
+    this.answers.push(diagnosis);
+    return diagnosis;
   }
 }
 

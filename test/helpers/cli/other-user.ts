@@ -5,10 +5,10 @@ import { join } from 'node:path';
 import { tempDirectory } from '../disk/temp.js';
 import { bin } from './cli.js';
 
-/** Options of `spawn` for a user whom permissions bind. */
+/** `spawn` options that drop root privileges, so that file permissions apply. */
 export const NOBODY = process.getuid?.() === 0 ? { uid: 65534, gid: 65534 } : {};
 
-/** The built program where every user can read it, until the test ends: the clone may be its owner's alone. */
+/** Copies the built CLI to a world-readable temporary directory. The checkout may be private. */
 export function binForAll(): string {
   const place = tempDirectory(tmpdir());
   for (const path of ['bin', 'dist/bundle', 'package.json'])

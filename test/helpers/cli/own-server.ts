@@ -1,7 +1,7 @@
 /**
- * Lines that tests follow may ask a node for its metadata. There is none: a test asks nobody but a server of its own.
+ * Prevents tests from contacting other hosts when they run a suggested `malachi metadata` command.
  *
- * @throws Error for another address.
+ * @throws Error if a URL is not a loopback address with a port.
  */
 export function requireOwnServer(args: readonly string[]): void {
   if (!asksNode(args)) return;
@@ -12,7 +12,7 @@ export function requireOwnServer(args: readonly string[]): void {
   if (others.length > 0) throw new Error(`no server of this test: ${others.join(', ')}`);
 }
 
-/** Whether a command line of the toolkit asks a node. */
+/** Whether the command may contact a node. */
 export function asksNode([name]: readonly string[]): boolean {
   return name === 'metadata';
 }

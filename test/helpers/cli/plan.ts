@@ -38,11 +38,11 @@ export function plan(...args: string[]) {
   return { status, stderr, stdout, answer: parseAnswer<PlanAnswerJson>(stdout) };
 }
 
-/** Holds a whole plan of the golden cluster against the system's own. */
+/** Asserts that a complete plan for the golden cluster matches the Malachi server's plan. */
 export function expectGolden({ status, answer }: ReturnType<typeof plan>): void {
   expect(status).toBe(1);
   expect(answer.schema).toBe('malachi.plan-overrun/1');
-  // Every integer as a bigint, as the expected ones are.
+  // Convert integers to bigints to match the expected values.
   const exact = (value: unknown) =>
     Object.entries(value as object).map(([key, held]: [string, unknown]) => [
       key,

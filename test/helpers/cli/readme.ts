@@ -5,18 +5,18 @@ import { bareEnvironment, bin } from './cli.js';
 import { fixtures } from '../clusters/golden.js';
 
 const CONSOLE_BLOCK = /^```console\n(.*?)^```$/gms;
-/** The time in the names that a run makes. */
+/** Matches the timestamp in generated file names. */
 export const STAMP = /\d{8}T\d{6}\.\d{3}Z/g;
-/** Another program than the built one, if it is to be tried, and the directory that it takes for its root. */
+/** Optional overrides: another executable to test, and the directory it sees as `/`. */
 const { MALACHI_PROGRAM: program = bin, MALACHI_ROOT: rootOfProgram = '' } = process.env;
-/** Notes about the machine that it runs on. */
+/** Matches warnings about unrelated processes on the test machine. */
 const MACHINE_NOTE = /^Process \d+ .*\n/gm;
 
 /**
- * Runs the commands of the console blocks, one after the other in one place that holds the fixtures
- * `incident` and `three-nodes`, and answers the text with what they print now.
+ * Runs the commands of all console blocks in order and returns the text with their current output.
+ * The commands share a directory that contains the fixtures `incident` and `three-nodes`.
  *
- * @param directory an empty one.
+ * @param directory an empty scratch directory.
  */
 export function withPresentOutput(text: string, directory: string): string {
   const programs = join(directory, 'programs');
@@ -26,7 +26,7 @@ export function withPresentOutput(text: string, directory: string): string {
     cpSync(join(fixtures, name), join(workplace, name), { recursive: true });
   }
   mkdirSync(join(workplace, 'rescued'));
-  // As they are called in this repository.
+  // Make the repository's `fixtures/...` paths work too.
   symlinkSync('.', join(workplace, 'fixtures'));
   const shim = `#!/bin/sh\nexec "${program}" "$@"\n`;
   writeFileSync(join(programs, 'malachi'), shim, { mode: 0o755 });

@@ -11,11 +11,11 @@ export interface ReadReport {
   readonly overview: Overview;
   readonly rows: readonly SegmentRow[];
   readonly details: readonly SegmentDetails[];
-  /** Everything in the file that can be read, its data inflated. */
+  /** The HTML followed by its decompressed data blocks. */
   readonly text: string;
 }
 
-/** Reads the data of a report's page back, as its script does. */
+/** Decodes the data embedded in an HTML report, as the viewer does. */
 export function readReport(html: string): ReadReport {
   const blocks = [...html.matchAll(/id="data-([a-z]+)(?:-\d+)?">([^<]*)</g)].map((match) => {
     const [, kind = '', base64 = ''] = match;

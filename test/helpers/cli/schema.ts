@@ -12,18 +12,17 @@ export function schemaPath(command: string): string {
 }
 
 /**
- * What is wrong with an answer by the shipped schema of its command: one line a fault, none if it is right.
- * Keys that the schema does not describe are faults here, though not for a user, so that a schema cannot
- * fall behind its command.
+ * Validates output against the published schema of its command and returns one line per violation.
+ * Unlike the published schema, this rejects undocumented keys, so that schemas stay complete.
  *
- * @param text the whole output of a `--json` run.
+ * @param text the complete output of a `--json` run.
  */
 export function schemaFaults(text: string): string[] {
-  const answer = parse(text, undefined, readNumber) as { schema?: unknown };
-  const name = typeof answer.schema === 'string' ? answer.schema : '';
+  const result = parse(text, undefined, readNumber) as { schema?: unknown };
+  const name = typeof result.schema === 'string' ? result.schema : '';
   const [, command = '', version = ''] = /^malachi\.([a-z-]+)\/([12])$/.exec(name) ?? [];
   const file = version === '1' ? command : `${command}-${version}`;
-  if (existsSync(schemaPath(file))) return faultsBy(file, answer);
+  if (existsSync(schemaPath(file))) return faultsBy(file, result);
   return [`schema: expected that of a command, found ${JSON.stringify(name)}`];
 }
 
@@ -37,7 +36,7 @@ function compile(command: string): ValidateFunction {
   return validate;
 }
 
-/** The same for a document of any origin, by the schema of this name. */
+/** Validates a parsed document against the named schema, like `schemaFaults`. */
 export function faultsBy(command: string, document: unknown): string[] {
   const validate = validators.get(command) ?? compile(command);
   if (validate(document)) return [];
@@ -48,8 +47,8 @@ export function faultsBy(command: string, document: unknown): string[] {
 }
 
 /**
- * Numbers of an answer are integers with all their digits: no exponent or fraction stands for one. They
- * become doubles here, which the validator knows: a rounded integer is an integer still.
+ * Rejects exponents and fractions: the output must spell out every integer. Converting to a double
+ * for the validator is safe because a rounded integer is still an integer.
  */
 function readNumber(digits: string): number {
   if (!/^-?(0|[1-9]\d*)$/.test(digits)) {
@@ -58,12 +57,12 @@ function readNumber(digits: string): number {
   return Number(digits);
 }
 
-/** The schema with every object closed to keys that it does not name. */
+/** Adds `additionalProperties: false` to every object schema that does not set it. */
 function closed(schema: Json): Json {
   if (Array.isArray(schema)) return schema.map(closed);
   if (typeof schema !== 'object' || schema === null) return schema;
   const inner = Object.fromEntries(
-    Object.entries(schema).map(([key, held]) => [key, closed(held)]),
+    Object.entries(schema).map(([key, value]) => [key, closed(value)]),
   );
   const isOpenObject = inner['type'] === 'object' && !('additionalProperties' in inner);
   return isOpenObject ? { ...inner, additionalProperties: false } : inner;

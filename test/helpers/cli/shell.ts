@@ -2,17 +2,17 @@ import { spawnSync, type SpawnSyncReturns } from 'node:child_process';
 import { bareEnvironment, bin, malachi } from './cli.js';
 import type { Ran } from './standby.js';
 
-/** The command lines that an answer proposes, each on a line of its own. */
+/** Extracts the suggested commands from the output, where each has its own line. */
 export function proposedLines(text: string): string[] {
   return [...text.matchAll(/^ +(?:Next: |To undo: )?((?:malachi|mv) .*)$/gm)].map(
     ([, line = '']) => line,
   );
 }
 
-/** A note about the machine that it runs on. */
+/** Matches warnings about unrelated processes on the test machine. */
 const MACHINE_NOTE = /^Process \d+ .*\n/gm;
 
-/** Runs a command line as a real shell reads it. */
+/** Runs a command line in bash. */
 export function inShell(line: string, cwd: string): SpawnSyncReturns<string> {
   const script = `malachi() { '${process.execPath}' '${bin}' "$@"; }\n${line}\n`;
   const options = { cwd, encoding: 'utf8', env: bareEnvironment } as const;
@@ -21,8 +21,8 @@ export function inShell(line: string, cwd: string): SpawnSyncReturns<string> {
 }
 
 /**
- * Runs a command line of the toolkit, or another, with the words that a real shell makes of it. What the line itself
- * does with the answer, such as `>`, is not done.
+ * Lets bash parse a command line, then runs malachi with the resulting arguments. Redirections and
+ * pipes do not apply to malachi's output. Other programs run directly in bash.
  */
 export function asTyped(line: string, cwd: string): Ran {
   const script = `malachi() { printf '%s\\0' "$@" >&3; }\n${line}\n`;
@@ -38,7 +38,7 @@ export function asTyped(line: string, cwd: string): Ran {
   return { ...ran, stderr: ran.stderr.replace(MACHINE_NOTE, '') };
 }
 
-/** Runs a script in which `"$0" "$1"` is the toolkit, and `$2` and so on are these words. A part of a pipe that fails counts. */
+/** Runs a bash script with pipefail. `"$0" "$1"` invokes malachi, and `args` start at `$2`. */
 export function shell(script: string, ...args: string[]) {
   return spawnSync(
     'bash',

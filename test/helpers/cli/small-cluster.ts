@@ -11,7 +11,7 @@ import { threeNodes, type Diagnosis } from './diagnosing.js';
 export const NODES = ['n1', 'n2', 'n3'];
 export const RECORD_BYTES = 60;
 
-/** Frames of one size, from an offset up to another. */
+/** Encodes frames of RECORD_BYTES each, from offset `first` up to but excluding `end`. */
 export function recordsOf(first: number, end: number, word = 'old'): Buffer {
   return Buffer.concat(
     Array.from({ length: end - first }, (_, n) => {
@@ -27,7 +27,10 @@ export function recordsOf(first: number, end: number, word = 'old'): Buffer {
   );
 }
 
-/** Three nodes with offsets 0 to 9 sealed in t-r0-s0, and 10 to 19 in the active t-r0-s1, which n1 leads. */
+/**
+ * Three nodes with offsets 0 to 9 in the sealed t-r0-s0 and 10 to 19 in the active t-r0-s1. The
+ * primary is n1.
+ */
 export class SmallCluster {
   readonly cwd = tempDirectory();
 
@@ -52,7 +55,10 @@ export class SmallCluster {
     writeFileSync(path, bytes);
   }
 
-  /** Writes the metadata. @param sealed what it is to say otherwise of the first segment; `null` leaves that out. */
+  /**
+   * Writes the metadata.
+   * @param sealed overrides for the sealed segment, or `null` to omit that segment.
+   */
   record(sealed: object | null = {}): void {
     const replicas = { primary: 'malachi@n1', replica_set: NODES.map((node) => `malachi@${node}`) };
     const first = {
@@ -79,7 +85,7 @@ export class SmallCluster {
     );
   }
 
-  /** Takes an inventory of each node. @returns the options that name them. */
+  /** Takes an inventory of each node and returns the matching --inventory options. */
   inventories(): string[] {
     this.type(
       NODES.map(
@@ -89,14 +95,14 @@ export class SmallCluster {
     return NODES.flatMap((node) => ['--inventory', `${node}.json`]);
   }
 
-  /** What a command prints of the cluster, in one line. */
+  /** Runs a command on the cluster and returns its output with whitespace collapsed. */
   text(command: string, options: readonly string[] = threeNodes): string {
     return this.type([
       ['malachi', command, ...options, '--metadata metadata.json'].join(' '),
     ]).replaceAll(/\s+/g, ' ');
   }
 
-  /** Runs command lines, none of which may fail. @returns what they print. */
+  /** Runs commands and returns their output. Fails the test if malachi exits 2 or higher. */
   type(lines: readonly string[] = [], cwd = this.cwd): string {
     return lines
       .map((line) => {

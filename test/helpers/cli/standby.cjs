@@ -1,11 +1,12 @@
 'use strict';
-// Runs one command line after the other, each as `bin/malachi.js` does in a process of its own, whose start would take
-// most of the time. Reads a request a line from the first pipe, and writes an answer a line to the second.
+// Runs CLI commands sequentially, as `bin/malachi.js` would, without the cost of starting a process
+// for each. Reads JSON requests from the first pipe and writes JSON responses to the second, one
+// per line.
 const { closeSync, openSync, readSync, writeSync } = require('node:fs');
 const { Writable } = require('node:stream');
 
 const requests = openSync(process.argv[2], 'r');
-const answers = openSync(process.argv[3], 'w');
+const responses = openSync(process.argv[3], 'w');
 const bin = require.resolve('../../../bin/malachi.js');
 const { run } = require('../../../dist/bundle/main.js');
 const SIGNALS = ['SIGHUP', 'SIGINT', 'SIGTERM'];
@@ -23,14 +24,14 @@ class Collected extends Writable {
   }
 }
 
-/** Lets the program write to these in place of its own streams. */
+/** Replaces process.stdout or process.stderr with a stream that captures the output. */
 function collect(name) {
   const stream = new Collected();
   Object.defineProperty(process, name, { value: stream, configurable: true });
   return stream;
 }
 
-async function answer({ args, cwd }) {
+async function handle({ args, cwd }) {
   process.chdir(cwd);
   process.argv = [process.execPath, bin, ...args];
   const [stdout, stderr] = [collect('stdout'), collect('stderr')];
@@ -39,7 +40,7 @@ async function answer({ args, cwd }) {
   return { status, stdout: stdout.text, stderr: stderr.text };
 }
 
-/** The next line, or null at the end. */
+/** Returns the next request, or null when the pipe is closed. */
 function nextRequest() {
   const chunks = [];
   const buffer = Buffer.alloc(1 << 16);
@@ -53,10 +54,10 @@ function nextRequest() {
 
 async function serve() {
   for (let request = nextRequest(); request !== null; request = nextRequest()) {
-    const line = Buffer.from(`${JSON.stringify(await answer(request))}\n`);
-    for (let at = 0; at < line.length;) at += writeSync(answers, line, at);
+    const line = Buffer.from(`${JSON.stringify(await handle(request))}\n`);
+    for (let at = 0; at < line.length;) at += writeSync(responses, line, at);
   }
-  closeSync(answers);
+  closeSync(responses);
 }
 
 void serve();

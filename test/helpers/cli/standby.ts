@@ -6,30 +6,29 @@ import { fileURLToPath } from 'node:url';
 
 const program = fileURLToPath(new URL('standby.cjs', import.meta.url));
 
-/** What a command line came to. */
 export interface Ran {
   readonly status: number;
   readonly stdout: string;
   readonly stderr: string;
 }
 
-/** A process that stands by for command lines; it ends with the one that started it. */
+/** A reusable child process that runs CLI commands. It exits when its parent does. */
 export class Standby {
   readonly #requests: number;
-  readonly #answers: number;
+  readonly #responses: number;
 
   constructor(env: Record<string, string>) {
     const place = mkdtempSync(join(tmpdir(), 'malachi-standby-'));
-    const pipes = ['requests', 'answers'].map((name) => join(place, name));
+    const pipes = ['requests', 'responses'].map((name) => join(place, name));
     execFileSync('mkfifo', pipes);
     const child = spawn(process.execPath, [program, ...pipes], {
       env,
       stdio: ['ignore', 'pipe', 'inherit'],
     });
     child.unref();
-    // Each waits until the other end is open.
+    // Opening a FIFO blocks until the child opens the other end.
     this.#requests = openSync(pipes[0] ?? '', 'w');
-    this.#answers = openSync(pipes[1] ?? '', 'r');
+    this.#responses = openSync(pipes[1] ?? '', 'r');
     rmSync(place, { recursive: true });
   }
 
@@ -38,8 +37,8 @@ export class Standby {
     const chunks: Buffer[] = [];
     const buffer = Buffer.allocUnsafe(1 << 16);
     do {
-      const bytes = readSync(this.#answers, buffer);
-      if (bytes === 0) throw new Error(`malachi ${args.join(' ')}: ended without an answer`);
+      const bytes = readSync(this.#responses, buffer);
+      if (bytes === 0) throw new Error(`malachi ${args.join(' ')}: ended without a response`);
       chunks.push(Buffer.from(buffer.subarray(0, bytes)));
     } while (chunks.at(-1)?.at(-1) !== 10);
     return JSON.parse(Buffer.concat(chunks).toString()) as Ran;

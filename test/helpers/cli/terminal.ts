@@ -10,9 +10,9 @@ function quote(word: string): string {
 }
 
 /**
- * Runs the real command line with a terminal for questions, and its result in a file.
+ * Runs the CLI with a pseudo-terminal for prompts and captures stdout separately.
  *
- * @param typed what is typed in.
+ * @param typed the keyboard input.
  */
 export function onTerminal(
   args: readonly string[],

@@ -12,8 +12,8 @@ import { ComparisonPage } from '../../../src/output/compare/compare-page.js';
 import { framesOf, writeLog } from '../../helpers/clusters/log-files.js';
 import { tempDirectory } from '../../helpers/disk/temp.js';
 
-/** A disk on which the directories with this name cannot be listed. */
-function without(name: string): Disk {
+/** Returns a disk that fails to list directories whose path ends in `name`. */
+function diskFailingAt(name: string): Disk {
   return {
     ...nodeDisk,
     readDirectory: (path) => {
@@ -23,7 +23,7 @@ function without(name: string): Disk {
   };
 }
 
-/** Nodes a and b, with a copy each in a shard of its own, seen through a disk. */
+/** Compares nodes a and b, whose copies are in different shards. */
 async function compareTwo(disk: Disk) {
   const root = tempDirectory();
   for (const node of ['a', 'b']) {
@@ -35,22 +35,22 @@ async function compareTwo(disk: Disk) {
 }
 
 test.each(['shard_1', '/b', 'shard_1/events-r0-s0'])(
-  'a copy that %s may hold is unreadable, and not missing, if that cannot be listed',
+  'reports a copy as unreadable, not missing, when %s cannot be listed',
   async (name) => {
-    const { segments, errors } = await compareTwo(without(name));
+    const { segments, errors } = await compareTwo(diskFailingAt(name));
     expect(segments).toMatchObject([{ verdict: 'damaged', nodes: ['b'] }]);
     expect(segments[0]?.copies.get('b')?.status).toBe('unreadable');
     expect(errors).toMatchObject([{ code: 'EIO', exitCode: 3 }]);
   },
 );
 
-test('a directory that no copy can be in is nobody’s business', async () => {
-  const { segments, errors } = await compareTwo(without('lost+found'));
+test('ignores an unreadable directory that cannot contain a copy', async () => {
+  const { segments, errors } = await compareTwo(diskFailingAt('lost+found'));
   expect(segments).toMatchObject([{ verdict: 'identical' }]);
   expect(errors).toEqual([]);
 });
 
-describe('copies with the same gap, and as many records as the seal', () => {
+describe('copies that have the sealed record count but the same gap', () => {
   const name = 'events-r0-s0';
   const roots = () => {
     const root = tempDirectory();
@@ -93,38 +93,38 @@ describe('copies with the same gap, and as many records as the seal', () => {
       },
     ]);
   const style = { chalk: new Chalk({ level: 0 }), columns: 80 };
-  const shown = (answer: Awaited<ReturnType<typeof compare>>): string => {
+  const shown = (result: Awaited<ReturnType<typeof compare>>): string => {
     const options = {
       copies: true,
-      hasMetadata: answer.summary.control !== 'unavailable',
+      hasMetadata: result.summary.control !== 'unavailable',
       run: 'now',
     };
     const page = new ComparisonPage(options, { name: 'compare' }, style);
-    const text = answer.segments.map((segment) => page.item(segment)).join('') + page.end(answer);
+    const text = result.segments.map((segment) => page.item(segment)).join('') + page.end(result);
     return text.replaceAll(/\n */g, ' ');
   };
 
-  test('are not at the seal', async () => {
+  test('do not match the seal', async () => {
     const sealed = { state: 'sealed', length: 10, byte_size: bytes, sealed_at: 1 };
-    const answer = await compare(
+    const result = await compare(
       nodeDisk,
       roots(),
       snapshotOf(sealed),
       {},
       inProcessRunner(nodeDisk),
     );
-    expect(answer.segments).toMatchObject([
+    expect(result.segments).toMatchObject([
       { verdict: 'length_mismatch', nodes: ['a', 'b'], offSeal: ['a', 'b'] },
     ]);
-    expect(answer.segments[0]?.copies.get('b')).toMatchObject({
+    expect(result.segments[0]?.copies.get('b')).toMatchObject({
       records: 10,
       firstOffset: 0n,
       nextOffset: 15n,
       gaps: [{ kind: 'missing', first: 5n, last: 9n }],
     });
-    expect(answer.summary).toMatchObject({ gaps: 2, control: 'mismatch', passed: false });
-    expect(shown(answer)).toMatch(/events-r0-s0 +a +5\/10 +corrupt +back up/);
-    expect(answer.unreached).toEqual([
+    expect(result.summary).toMatchObject({ gaps: 2, control: 'mismatch', passed: false });
+    expect(shown(result)).toMatch(/events-r0-s0 +a +5\/10 +corrupt +back up/);
+    expect(result.unreached).toEqual([
       {
         segment: 'events-r0-s0',
         length: 10n,
@@ -138,13 +138,13 @@ describe('copies with the same gap, and as many records as the seal', () => {
   test.each([
     ['without metadata', null],
     ['of an active segment', { state: 'active' }],
-  ])('%s are as identical as they are, and the text names the gap', async (_, state) => {
+  ])('%s are identical, and the output reports the gap', async (_, state) => {
     const snapshot = state && snapshotOf(state);
-    const answer = await compare(nodeDisk, roots(), snapshot, {}, inProcessRunner(nodeDisk));
-    expect(answer.segments).toMatchObject([{ verdict: 'identical' }]);
-    expect(answer.summary).toMatchObject({ gaps: 2, passed: false });
-    expect(shown(answer)).toContain('events-r0-s0: Offsets 5 to 9 are missing between');
-    expect(shown(answer)).toContain('In a, b.');
-    expect(shown(answer)).toContain('2 gaps between files');
+    const result = await compare(nodeDisk, roots(), snapshot, {}, inProcessRunner(nodeDisk));
+    expect(result.segments).toMatchObject([{ verdict: 'identical' }]);
+    expect(result.summary).toMatchObject({ gaps: 2, passed: false });
+    expect(shown(result)).toContain('events-r0-s0: Offsets 5 to 9 are missing between');
+    expect(shown(result)).toContain('In a, b.');
+    expect(shown(result)).toContain('2 gaps between files');
   });
 });

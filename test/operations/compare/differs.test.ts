@@ -15,7 +15,7 @@ async function differs(roots: ReadonlyMap<string, string>) {
   return segments[0]?.differs ?? [];
 }
 
-test('copies of any damage differ at the very offsets', async () => {
+test('reports the exact offsets at which randomly corrupted copies differ', async () => {
   let different = 0;
   for (let seed = 1; seed <= 400; seed++) {
     const { roots } = makeDamagedCluster(randomFrom(seed), tempDirectory());
@@ -26,7 +26,7 @@ test('copies of any damage differ at the very offsets', async () => {
   expect(different).toBeGreaterThan(100);
 });
 
-test('roll points and blank tails are no difference', async () => {
+test('ignores file boundaries and blank tails', async () => {
   const directory = tempDirectory();
   const roots = new Map(['a', 'b', 'c'].map((node) => [node, join(directory, node)]));
   const path = (node: string) => join(directory, node, 'events-r0-s1');
@@ -38,7 +38,7 @@ test('roll points and blank tails are no difference', async () => {
   expect(await differs(roots)).toEqual([]);
 });
 
-test('a record of its own, records that are missing in front and behind, and a tie', async () => {
+test('reports missing leading and trailing records, and lists all nodes on a tie', async () => {
   const directory = tempDirectory();
   const roots = new Map(['a', 'b', 'c'].map((node) => [node, join(directory, node)]));
   const path = (node: string) => join(directory, node, 'events-r0-s1');

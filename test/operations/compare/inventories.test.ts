@@ -16,7 +16,7 @@ import { tempDirectory } from '../../helpers/disk/temp.js';
 
 const CLUSTERS = Number(process.env['COMPARE_CLUSTERS'] ?? 60);
 
-/** Metadata of the cluster's segment as it was sealed, now and then at another place than its end. */
+/** Builds the segment's metadata. Depending on the seed, it is active or sealed early. */
 function metadataOf({ start, truth, roots }: DamagedCluster, seed: number) {
   const replicas = { start_offset: start, replica_set: [...roots.keys()] };
   if (seed % 5 === 0) return snapshotOf(topicJson('orders', [activeJson(4, replicas)]));
@@ -26,8 +26,8 @@ function metadataOf({ start, truth, roots }: DamagedCluster, seed: number) {
   return snapshotOf(topicJson('orders', [sealedJson(4, seal)]));
 }
 
-/** The answer without what only one of the ways has, and without how exactly copies differ. */
-function judged({ segments, ...rest }: Comparison) {
+/** Clears the fields that may differ between log directories and inventories. */
+function comparable({ segments, ...rest }: Comparison) {
   return {
     ...rest,
     takenAt: null,
@@ -37,7 +37,7 @@ function judged({ segments, ...rest }: Comparison) {
   };
 }
 
-test('random damage is judged from inventories as from log directories, alone and beside them', async () => {
+test('assesses random corruption identically from inventories, log directories and a mix', async () => {
   let different = 0;
   for (let seed = 1; seed <= CLUSTERS; seed++) {
     const directory = tempDirectory();
@@ -55,15 +55,15 @@ test('random damage is judged from inventories as from log directories, alone an
     const alone = await compare(nodeDisk, [], snapshot, { inventories }, runner);
     const mixed = { inventories: inventories.slice(1) };
     const beside = await compare(nodeDisk, nodes.slice(0, 1), snapshot, mixed, runner);
-    expect(judged(alone), `seed ${seed}`).toEqual(judged(fromRoots));
-    expect(judged(beside), `seed ${seed}`).toEqual(judged(fromRoots));
+    expect(comparable(alone), `seed ${seed}`).toEqual(comparable(fromRoots));
+    expect(comparable(beside), `seed ${seed}`).toEqual(comparable(fromRoots));
     expect(beside.segments, `seed ${seed}`).toEqual(alone.segments);
     const [exact] = fromRoots.segments;
     const [covering] = alone.segments;
     expect(exact?.segment ?? SEGMENT).toBe(SEGMENT);
     for (const { first, last } of exact?.differs ?? []) {
       const covers = covering?.differs.some((run) => run.first <= first && run.last >= last);
-      // One run may go over several, where other nodes disagree in the next range.
+      // A differing range may be split if other nodes disagree in the next digest range.
       const at = covering?.differs.some((run) => run.first <= first && run.last >= first);
       expect(covers === true || at === true, `seed ${seed}`).toBe(true);
     }

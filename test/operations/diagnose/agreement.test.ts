@@ -17,20 +17,20 @@ interface Copy {
 
 const GOOD: Copy = { state: 'good', need: 'nothing', orphaned_fence: false };
 
-/** What diagnose may call a copy of which another command says this. */
+/** Maps the result of another command to the states that diagnose may report for the copy. */
 const STATES: Readonly<Record<string, readonly string[]>> = {
-  // of compare
+  // Results of compare.
   good: ['good', 'bad_index', 'good_after_settle'],
   good_after_settle: ['good_after_settle'],
   short: ['short'],
   damaged: ['damaged'],
   missing: ['missing'],
-  // of settle
+  // Results of settle.
   trimmed: ['good_after_settle'],
   fenced: ['good', 'bad_index', 'good_after_settle'],
   confirmed: ['good_after_settle'],
 };
-/** What it may say that a copy needs of which repair says this. */
+/** Maps a repair outcome to the needs that diagnose may report for the copy. */
 const NEEDS: Readonly<Record<string, readonly string[]>> = {
   mended: ['repair'],
   incomplete: ['keep'],
@@ -39,18 +39,18 @@ const NEEDS: Readonly<Record<string, readonly string[]>> = {
   whole: ['nothing', 'settle', 'seal', 'backfill', 'repair'],
 };
 
-test('it says of each copy what compare, plan-overrun, settle and repair say', async () => {
+test('agrees with compare, plan-overrun, settle and repair about every copy', async () => {
   const directory = tempDirectory();
   for (let seed = FIRST; seed < FIRST + CLUSTERS; seed++) {
     const own = join(directory, `${seed}`);
     mkdirSync(own);
     makeAilingCluster(randomFrom(seed), own);
-    const ask = async <T>(command: string, ...options: string[]): Promise<T> => {
+    const runJson = async <T>(command: string, ...options: string[]): Promise<T> => {
       const file = join(own, 'cluster.json');
       const { stdout } = await runHere([command, '--json', '--cluster', file, ...options]);
       return parseLossless<T>(stdout);
     };
-    const { segments } = await ask<{
+    const { segments } = await runJson<{
       segments: { segment: string; copies: (Copy & { node: string })[] }[];
     }>('diagnose');
     const diagnosed = new Map(
@@ -58,10 +58,10 @@ test('it says of each copy what compare, plan-overrun, settle and repair say', a
         copies.map((copy) => [`${segment}/${copy.node}`, copy] as const),
       ),
     );
-    const said = (segment: string, node: string): Copy =>
+    const diagnosisOf = (segment: string, node: string): Copy =>
       diagnosed.get(`${segment}/${node}`) ?? GOOD;
 
-    const compared = await ask<{
+    const compared = await runJson<{
       segments: {
         segment: string;
         seal: { copies: Record<string, { standing: string }> } | null;
@@ -70,39 +70,39 @@ test('it says of each copy what compare, plan-overrun, settle and repair say', a
     for (const { segment, seal } of compared.segments) {
       for (const [node, { standing }] of Object.entries(seal?.copies ?? {})) {
         const what = `seed ${seed}: compare calls ${segment}/${node} ${standing}`;
-        expect(STATES[standing], what).toContain(said(segment, node).state);
+        expect(STATES[standing], what).toContain(diagnosisOf(segment, node).state);
       }
     }
 
-    const settled = await ask<{
+    const settled = await runJson<{
       results: { replica: string; segment: string; outcome: string }[];
     }>('settle', '--all');
     for (const { replica, segment, outcome } of settled.results) {
       const what = `seed ${seed}: settle calls ${segment}/${replica} ${outcome}`;
-      expect(STATES[outcome], what).toContain(said(segment, replica).state);
+      expect(STATES[outcome], what).toContain(diagnosisOf(segment, replica).state);
     }
 
-    const plan = await ask<{
+    const plan = await runJson<{
       actions: { replica: string; segment: string }[];
       short: { replica: string; segment: string }[];
       orphaned_fences: { replica: string; segment: string }[];
     }>('plan-overrun');
     for (const { replica, segment } of [...plan.actions, ...plan.short]) {
       const what = `seed ${seed}: plan-overrun names ${segment}/${replica}`;
-      expect(said(segment, replica).state, what).not.toBe('good');
+      expect(diagnosisOf(segment, replica).state, what).not.toBe('good');
     }
     const orphans = plan.orphaned_fences.map(({ replica, segment }) => `${segment}/${replica}`);
     const fenced = [...diagnosed].flatMap(([copy, { orphaned_fence: is }]) => (is ? copy : []));
     expect(orphans.sort(), `seed ${seed}`).toEqual(fenced.sort());
 
-    const repaired = await ask<{
+    const repaired = await runJson<{
       segments: { segment: string; copies: { replica: string; outcome: string }[] }[];
     }>('repair');
     for (const { segment, copies } of repaired.segments) {
       for (const { replica, outcome } of copies) {
         const what = `seed ${seed}: repair calls ${segment}/${replica} ${outcome}`;
         if (outcome !== 'skipped')
-          expect(NEEDS[outcome], what).toContain(said(segment, replica).need);
+          expect(NEEDS[outcome], what).toContain(diagnosisOf(segment, replica).need);
       }
     }
   }

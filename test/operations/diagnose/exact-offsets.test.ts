@@ -28,7 +28,7 @@ async function takeInventory({ directory }: AilingCluster, node: string, ...opti
   return path;
 }
 
-test('only the ranges of the named offsets are digested record by record', async () => {
+test('computes per-record digests only for the ranges selected by --exact', async () => {
   const cluster = soundCluster(tempDirectory(), 'active');
   const path = await takeInventory(
     cluster,
@@ -52,28 +52,28 @@ test('only the ranges of the named offsets are digested record by record', async
   expect([exitCode, stderr]).toEqual([2, expect.stringContaining('--exact')]);
 });
 
-async function needsOnTheWay(
+async function needsPerRound(
   cluster: AilingCluster,
   change: Partial<AilingSegment>,
 ): Promise<string[]> {
   writeMetadata({ ...cluster, segments: cluster.segments.map((one) => ({ ...one, ...change })) });
   const operator = new Operator(cluster, () => 1);
   await operator.untilStart(await operator.begin('apart'));
-  return operator.answers.map((answer) => needsIn(answer).join());
+  return operator.answers.map((result) => needsIn(result).join());
 }
 
-test('another history in a stray copy is found before a start', async () => {
+test('detects a divergent stray copy before any node starts', async () => {
   const cluster = soundCluster(tempDirectory(), 'active');
   MISHAPS['another, shorter history'](join(cluster.directory, 'n3/data', MISHAP_SEGMENT));
-  const needs = await needsOnTheWay(cluster, { replicaSet: ['malachi@n1', 'malachi@n2'] });
+  const needs = await needsPerRound(cluster, { replicaSet: ['malachi@n1', 'malachi@n2'] });
   expect(needs.map((text) => text.includes('decide'))).toEqual([false, true, false]);
 });
 
-test('a wrong recorded size that digests cannot show ends the steps', async () => {
+test('terminates when the sealed size is wrong and digests cannot show it', async () => {
   const cluster = soundCluster(tempDirectory(), 'sealed');
   MISHAPS['more records'](join(cluster.directory, 'n1/data', MISHAP_SEGMENT));
   MISHAPS['a short copy'](join(cluster.directory, 'n2/data', MISHAP_SEGMENT));
-  const needs = await needsOnTheWay(cluster, {
+  const needs = await needsPerRound(cluster, {
     truth: Array.from({ length: 12 }, () => Buffer.alloc(54)),
   });
   expect(needs.at(-1)?.match(/retake/g)).toHaveLength(3);

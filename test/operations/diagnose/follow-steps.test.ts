@@ -37,7 +37,10 @@ function hasStrayToKeep(answers: readonly Diagnosis[], name: string): boolean {
   return copies.some(({ state, need }) => state === 'stray' && need === 'keep');
 }
 
-/** Follows the steps for a random cluster, runs its nodes, and accounts for every record that was whole in some copy. */
+/**
+ * Follows the steps for a random cluster, simulates its nodes, and accounts for every record that
+ * was intact in any copy.
+ */
 async function followToTheEnd(
   seed: number,
   place: Place,
@@ -77,7 +80,7 @@ async function checkInvariants(
   const before = new Map(
     cluster.segments.map((segment) => [segment, heldRecords(cluster, segment, 'roots')]),
   );
-  // What is kept, and got out for a choice, goes below the working directory.
+  // Backups and exported ranges are written under the working directory.
   const home = process.cwd();
   process.chdir(cluster.directory);
   onTestFinished(() => process.chdir(home));
@@ -114,24 +117,28 @@ async function checkInvariants(
       ).toBe(false);
       const result = preview.segments?.find((one) => one.segment === name);
       if (isUnverified(result, offset) && isQuarantined(directory, frame)) continue;
-      const isNamed =
+      const isReported =
         replicaSet.length === 0 ||
         decided.has(name) ||
-        // Of another history outside of the replica set, inventories tell no offsets: the copy is named, and kept.
+        // Inventories give no offsets for a divergent stray copy. The entire copy is reported and
+        // backed up instead.
         (place === 'apart' &&
           segment.rival !== undefined &&
           hasStrayToKeep(operator.answers, name)) ||
         [...losses, ...last.filled].some(
           (loss) => loss.segment === name && loss.first <= offset && offset <= loss.last,
         );
-      expect(isNamed, `${offset} of ${name} went unnamed\n${transcript}`).toBe(true);
+      expect(
+        isReported,
+        `${offset} of ${name} was lost without being reported\n${transcript}`,
+      ).toBe(true);
       expect(
         kept.some((record) => record.frame === frame),
-        `${offset} of ${name} was not kept\n${transcript}`,
+        `${offset} of ${name} was not backed up\n${transcript}`,
       ).toBe(true);
     }
   }
-  // The seals that the model played are not in the metadata.
+  // The metadata does not include the seals that the model simulated.
   const left = last.segments.filter(({ copies }) => copies[0]?.need !== 'seal');
   expect(needsIn({ ...last, segments: left }), `not healthy\n${transcript}`).toEqual([]);
   const files = () => [...roots.values()].map((root) => readTree(root));
@@ -143,7 +150,7 @@ async function checkInvariants(
 }
 
 test.each(Array.from({ length: CLUSTERS }, (_, n) => FIRST + n))(
-  'after the steps, a start, writes and a seal, every whole record is read or named: cluster %i',
+  'leaves every intact record readable or reported after recovery, writes and a seal: cluster %i',
   async (seed) => {
     await followToTheEnd(seed, seed % 2 === 0 ? 'here' : 'apart', seed % 3 === 0);
   },
@@ -162,9 +169,9 @@ test.each([2198, 2444, 416, 457, 9100071, 9100147])(
 test.each([
   ['a primary that is behind', [2, 4, 3], null, ['01ab', '0123', '012b']],
   ['a primary without a copy', [0, 4, 4], null, ['ab', '01', '01']],
-  ['a longer primary that comes late', [4, 2, 3], 'n0', ['012', '012', '012']],
-  ['level copies', [3, 3, 3], null, ['012ab', '012ab', '012ab']],
-])('the model does as nodes do with %s', (_, ends, late, expected) => {
+  ['a longer primary that starts late', [4, 2, 3], 'n0', ['012', '012', '012']],
+  ['copies that are in sync', [3, 3, 3], null, ['012ab', '012ab', '012ab']],
+])('the model behaves like real nodes with %s', (_, ends, late, expected) => {
   const copies = ends.map((length, n) => {
     return {
       node: `n${n}`,
@@ -177,34 +184,34 @@ test.each([
 });
 
 test.each<[string, number, Place]>([
-  ['records behind damage', 2016, 'apart'],
+  ['records after corruption', 2016, 'apart'],
   ['the only copy, without its first record', 9100011, 'apart'],
-  ['another history', 204, 'here'],
+  ['a divergent copy', 204, 'here'],
   ['a name that no replica set has', 423, 'apart'],
 ])(
-  'no record goes unnamed where a node outside of the replica set has %s',
+  'accounts for every record when a node outside the replica set has %s',
   async (_, seed, place) => {
     await followToTheEnd(seed, place, true);
   },
 );
 
 test.each<[string, number, Place]>([
-  ['damage behind a file with a bad index, the same on all nodes', 1133, 'apart'],
-  ['a frame in a value of the first node that has the offset of a record', 10138, 'here'],
-  ['such a frame, on hosts of their own', 10138, 'apart'],
+  ['identical corruption on all nodes after a file with a bad index', 1133, 'apart'],
+  ['an embedded frame on the first node that has the offset of a real record', 10138, 'here'],
+  ['the same embedded frame, on separate hosts', 10138, 'apart'],
   ['two versions of a record in one copy', 86, 'here'],
-  ['two segments to decide on', 898, 'here'],
-  ['a record behind a damaged one that has lost bytes', 10046, 'apart'],
-  ['a frame in a value that could be salvaged in the place of a record', 3015, 'apart'],
-  ['a damaged end whose records may be parts of a value elsewhere', 20013, 'apart'],
-  ['a node that has lost all its copies, of which others have the records', 20190, 'apart'],
-  ['a damaged end that has room for fewer records than their usual size tells', 20333, 'apart'],
-  ['a frame in a value with an offset behind the last record', 30280, 'apart'],
-])('no record goes unnamed with %s', async (_, seed, place) => {
+  ['two segments with conflicts', 898, 'here'],
+  ['a record after a corrupt record that has lost bytes', 10046, 'apart'],
+  ['an embedded frame that could be salvaged instead of the real record', 3015, 'apart'],
+  ['a corrupt tail whose records may be embedded frames in another copy', 20013, 'apart'],
+  ['a node that has lost all its copies while other replicas have the records', 20190, 'apart'],
+  ['a corrupt tail that fits fewer records than their typical size suggests', 20333, 'apart'],
+  ['an embedded frame with an offset after the last record', 30280, 'apart'],
+])('accounts for every record with %s', async (_, seed, place) => {
   await followToTheEnd(seed, place);
 });
 
-test('a second round runs as it stands beside what the first has left', async () => {
+test('completes a second round despite files left over from the first', async () => {
   const cluster = makeAilingCluster(randomFrom(3015), tempDirectory());
   const operator = new Operator(cluster, randomFrom(1));
   const { steps } = await operator.begin('apart');

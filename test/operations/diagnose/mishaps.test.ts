@@ -34,11 +34,11 @@ const ALL = 'n1 n2 n3';
 const EXACT = { exact: [{ segment: MISHAP_SEGMENT, first: 100n, last: 107n }] };
 const STATES = ['sealed', 'active'] as const;
 
-/** Follows the steps until nothing is left to do. @returns the offsets that were given up, or `null` where a person chose. */
+/** Follows all steps. Returns the placeholder offsets, or `null` if a conflict was resolved. */
 async function follow(story: Story, place: Place): Promise<unknown> {
   const cluster = clusterAfter(story);
   const segment = itemAt(cluster.segments, 0);
-  // A misplaced frame gives way to the record that its own copy has in that place.
+  // A misplaced frame is dropped in favor of the record that its copy has at that offset.
   const end = story.join().includes('history') ? ROLL : END;
   const records = heldRecords(cluster, segment, 'roots').filter(({ offset }) => offset < end);
   const home = process.cwd();
@@ -60,7 +60,7 @@ async function follow(story: Story, place: Place): Promise<unknown> {
   return hasDecided ? null : filled;
 }
 
-async function expectOneEnd(story: Story): Promise<void> {
+async function expectSameOutcome(story: Story): Promise<void> {
   const cluster = clusterAfter(story);
   expectSameBothWays(...(await diagnoseBothWays(cluster, {}, EXACT)), 'by single records');
   const [byRoots, byInventory] = await diagnoseBothWays(cluster);
@@ -76,7 +76,7 @@ async function expectOneEnd(story: Story): Promise<void> {
       ...(await diagnoseBothWays(twoNodes, { without }, EXACT)),
       `two nodes, without [${without.join()}]`,
     );
-  // No command mends a link, a name or the metadata.
+  // No command can fix a link, a file name or the metadata.
   if (byRoots.steps.some(({ kind }) => kind === 'look' || kind === 'retake')) {
     expect([byRoots.summary.isHealthy, byInventory.summary.isHealthy]).toEqual([false, false]);
     const intact = () =>
@@ -123,8 +123,8 @@ const STORIES: Story[] = [
 ];
 
 test.each(STORIES.map((story) => [story.join('; '), story] as const))(
-  'log directories and inventories lead to one end: %s',
-  (_, story) => expectOneEnd(story),
+  'reaches the same result from log directories and inventories: %s',
+  (_, story) => expectSameOutcome(story),
 );
 
 test.each<[MishapName, string]>([
@@ -132,7 +132,7 @@ test.each<[MishapName, string]>([
   ['records in front', 'offsets 98 to 99: whole, but with no place'],
   ['a foreign record at the end', 'unverified frames (offset 900)'],
   ['rot in the last two records', 'from offset 110 on'],
-])('what a repair cuts off is named and kept first: %s', async (mishap, words) => {
+])('reports and backs up data before a repair truncates it: %s', async (mishap, words) => {
   for (const { segments, steps } of await diagnoseBothWays(
     clusterAfter(['active', [mishap, ALL]]),
   )) {
@@ -141,16 +141,22 @@ test.each<[MishapName, string]>([
   }
 });
 
-test.each(STATES)('no record goes for a start that no file bears out: %s', async (state) => {
-  const cluster = clusterAfter([state]);
-  writeMetadata({ ...cluster, segments: cluster.segments.map((one) => ({ ...one, start: 102n })) });
-  for (const diagnosis of await diagnoseBothWays(cluster)) {
-    expect(diagnosis.summary.lostRecords).toBe(0n);
-    expect(kindsOf(diagnosis)).toEqual(['retake', 'start', 'check']);
-  }
-});
+test.each(STATES)(
+  'discards no records for a start offset that no file confirms: %s',
+  async (state) => {
+    const cluster = clusterAfter([state]);
+    writeMetadata({
+      ...cluster,
+      segments: cluster.segments.map((one) => ({ ...one, start: 102n })),
+    });
+    for (const diagnosis of await diagnoseBothWays(cluster)) {
+      expect(diagnosis.summary.lostRecords).toBe(0n);
+      expect(kindsOf(diagnosis)).toEqual(['retake', 'start', 'check']);
+    }
+  },
+);
 
-test('other versions behind a damage are named and kept before they give way', async () => {
+test('reports and backs up divergent records after corruption before replacing them', async () => {
   const cluster = clusterAfter([
     'sealed',
     ['another history', 'n3'],
@@ -179,13 +185,13 @@ test('offers the same history from files and inventories, and heals a corrupt ta
   }
 });
 
-test('a fenced follower that is behind does not just lag', async () => {
+test('does not treat a short, fenced follower as replication lag', async () => {
   const cluster = clusterAfter(['active', ['a short copy', 'n2'], ['a fence', 'n2']]);
   for (const { summary } of await diagnoseBothWays(cluster, { running: true }))
     expect(summary.isHealthy).toBe(false);
 });
 
-test('an empty file with a far name hides no damage in front of it', async () => {
+test('reports corruption before an empty file with an implausible base offset', async () => {
   const cluster = clusterAfter([
     'active',
     ['rot in the last record', ALL],
@@ -195,7 +201,7 @@ test('an empty file with a far name hides no damage in front of it', async () =>
     expect(lossSentences(segments)[0]).toContain('from offset 111 on');
 });
 
-test('no batch goes for the far name of its file', async () => {
+test('keeps the batches of a file with an implausible base offset', async () => {
   const { directory, roots } = clusterAfter(['active', ['a lost directory', ALL]]);
   for (const root of roots.values()) {
     writeLog(join(root, MISHAP_SEGMENT), 100, Buffer.concat([...packBatches([frames(100, ROLL)])]));
@@ -217,7 +223,7 @@ test('no batch goes for the far name of its file', async () => {
   });
 });
 
-test('a name that no segment reaches tells of no loss', async () => {
+test('infers no data loss from an implausible base offset', async () => {
   const cluster = clusterAfter(['active', ['an empty file far past the end', 'n1']]);
   for (const { segments } of await diagnoseBothWays(cluster))
     expect(segments).toMatchObject([
@@ -225,7 +231,7 @@ test('a name that no segment reaches tells of no loss', async () => {
     ]);
 });
 
-test('no record is given up that a file with a bad name may have', async () => {
+test('inserts no placeholder for a record that a misnamed file may contain', async () => {
   const { directory } = clusterAfter([
     'sealed',
     ['a lost first file', ALL],
@@ -241,7 +247,7 @@ test('no record is given up that a file with a bad name may have', async () => {
   expect(stdout).toContain('a copy that cannot be read now may have what is missing');
 });
 
-test.each(STATES)('pieces never join two histories: %s', async (state) => {
+test.each(STATES)('never merges divergent replicas through exported ranges: %s', async (state) => {
   const cluster = clusterAfter([state, ['another, shorter history', 'n1']]);
   const files = snapshotTree(join(cluster.directory, 'n1/data'));
   const operator = new Operator(cluster, () => 1);
@@ -250,7 +256,7 @@ test.each(STATES)('pieces never join two histories: %s', async (state) => {
   expect(snapshotTree(join(cluster.directory, 'n1/data'))).toEqual(files);
 });
 
-test('a doubled last frame is mended in the first round on hosts of their own', async () => {
+test('repairs a duplicate last frame in one round on separate hosts', async () => {
   const operator = new Operator(
     clusterAfter(['active', ['a doubled last frame', 'n1']]),
     randomFrom(1),
@@ -259,7 +265,7 @@ test('a doubled last frame is mended in the first round on hosts of their own', 
   expect(operator.answers.map(({ summary }) => summary.is_healthy)).toEqual([false, true]);
 });
 
-test('what inventories of running nodes leave open is told, and finer ones find it out', async () => {
+test('reports ranges that inventories of running nodes can only verify with --exact', async () => {
   const cluster = clusterAfter(['active', ['another, shorter history', 'n2']]);
   const [, coarse] = await diagnoseBothWays(cluster, { running: true });
   expect(coarse.notKnown).toEqual([
@@ -282,7 +288,7 @@ test('what inventories of running nodes leave open is told, and finer ones find 
     expect(segments).toMatchObject([{ differing: [{ first: 107n, last: 107n }] }]);
 });
 
-test('a running primary that is behind is not called healthy from inventories', async () => {
+test('does not report a lagging primary as healthy from inventories', async () => {
   const cluster = clusterAfter(['active', ['a short copy', 'n1']]);
   const [, { notKnown, summary }] = await diagnoseBothWays(cluster, { running: true }, EXACT);
   expect(summary.isHealthy).toBe(false);

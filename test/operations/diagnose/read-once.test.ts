@@ -38,7 +38,7 @@ async function countReads(place: string, metadata: string) {
   return { isHealthy: summary.isHealthy, mostOpenings: Math.max(...openings.values()), bytes };
 }
 
-test('no file is opened more than twice', async () => {
+test('opens no file more than twice', async () => {
   const place = join(fixtures, 'three-nodes');
   expect(await countReads(place, join(place, 'metadata.json'))).toMatchObject({
     isHealthy: false,
@@ -46,14 +46,14 @@ test('no file is opened more than twice', async () => {
   });
 });
 
-test('copies that agree are read once, and of three with one damage no more than one again', async () => {
+test('reads matching copies once, and rereads at most one of three if one is corrupt', async () => {
   const place = tempDirectory();
   const log = framesOf(0, 8192, Buffer.alloc(4000, 'value'));
   for (const node of ['n1', 'n2', 'n3']) writeLog(writeCopy(join(place, node), []), 0, log);
   const metadata = writeActive(place);
-  const whole = await countReads(place, metadata);
-  expect(whole).toMatchObject({ isHealthy: true, mostOpenings: 1 });
-  expect(whole.bytes / log.length).toBeLessThan(3.02);
+  const intact = await countReads(place, metadata);
+  expect(intact).toMatchObject({ isHealthy: true, mostOpenings: 1 });
+  expect(intact.bytes / log.length).toBeLessThan(3.02);
   writeLog(join(place, 'n1', SEGMENT), 0, log.fill(1, 9_000_000, 9_000_001));
   const damaged = await countReads(place, metadata);
   expect(damaged.isHealthy).toBe(false);

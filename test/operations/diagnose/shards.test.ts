@@ -7,7 +7,7 @@ import { MISHAP_SEGMENT, soundCluster } from '../../helpers/clusters/mishaps.js'
 import { tempDirectory } from '../../helpers/disk/temp.js';
 import { randomFrom } from '../../helpers/records/random.js';
 
-/** The segment lies in the second of two shards, and n1 has lost some directories. */
+/** Stores the segment in the second of two shards, then deletes `losses` on n1. */
 function shardedCluster(losses: readonly string[]) {
   const cluster = soundCluster(tempDirectory(), 'active');
   for (const root of cluster.roots.values()) {
@@ -30,14 +30,14 @@ test.each(
     [losses, 'here'],
     [losses, 'apart'],
   ]),
-)('a missing copy comes back into its shard: %j lost, %s', async (losses, place) => {
+)('recreates a missing copy in its shard: %j lost, %s', async (losses, place) => {
   const { cluster, copies } = shardedCluster(losses);
   const operator = new Operator(cluster, randomFrom(1));
   await operator.untilStart(await operator.begin(place));
   expect(copies()).toEqual([COPY]);
 });
 
-test('no shard is guessed, and a repair into a named one can be undone', async () => {
+test('requires --shard instead of guessing, and restore undoes the repair', async () => {
   const {
     cluster: { directory },
     root,

@@ -5,22 +5,25 @@ import { malachi, parseAnswer } from '../../helpers/cli/cli.js';
 import { SEGMENT, writeCopy, writeSealed } from '../../helpers/clusters/repair-files.js';
 import { tempDirectory } from '../../helpers/disk/temp.js';
 
-/** Two whole copies, and beside the first what a killed repair had written: its node has filled the copy since. */
-function filledSince() {
+/**
+ * Creates two intact copies. The first has a temporary file from an interrupted repair, as if the
+ * node had backfilled the copy afterwards.
+ */
+function clusterWithLeftover() {
   const place = tempDirectory();
   for (const node of ['n1', 'n2']) writeCopy(join(place, node), [{ from: 0, to: 5 }]);
-  const left = join(place, 'n1', SEGMENT, '00000000000000000000.log.malachi-new');
-  writeFileSync(left, 'half a file');
+  const leftover = join(place, 'n1', SEGMENT, '00000000000000000000.log.malachi-new');
+  writeFileSync(leftover, 'half a file');
   mkdirSync(join(place, 'kept'));
   const nodes = ['n1', 'n2'].flatMap((node) => ['--node', `malachi@${node}=${join(place, node)}`]);
   const metadata = ['--metadata', writeSealed(place, 0, 5)];
-  return { place, left, cluster: [...nodes, ...metadata] };
+  return { place, leftover, cluster: [...nodes, ...metadata] };
 }
 
 test.each([['repair'], ['recover'], ['reindex']])(
-  'malachi %s tells what a killed run has left, and removes it',
+  'malachi %s reports and removes the temporary file of an interrupted run',
   (command) => {
-    const { place, left, cluster } = filledSince();
+    const { place, leftover, cluster } = clusterWithLeftover();
     const quarantine = ['--quarantine', join(place, 'kept')];
     const args = {
       repair: [...cluster, ...quarantine],
@@ -32,9 +35,9 @@ test.each([['repair'], ['recover'], ['reindex']])(
     expect(planned.status).toBe(1);
     expect(parseAnswer(planned.stdout)).toMatchObject({ errors: [{ code: 'ELEFTOVER' }] });
     expect(run().stdout).not.toContain('could not be');
-    expect(existsSync(left)).toBe(true);
+    expect(existsSync(leftover)).toBe(true);
     expect(run('--apply').status).toBe(0);
-    expect(existsSync(left)).toBe(false);
+    expect(existsSync(leftover)).toBe(false);
     expect(run()).toMatchObject({ status: 0, stderr: '' });
   },
 );

@@ -7,23 +7,23 @@ import { frames } from '../../helpers/clusters/copies.js';
 import { encodeIndex, logName } from '../../helpers/clusters/log-files.js';
 import { activeCluster } from '../../helpers/operations/levelling.js';
 
-const GIVEN = ['diagnose', '.', '--metadata', 'topics.json', '--json'];
+const DIAGNOSE_ARGS = ['diagnose', '.', '--metadata', 'topics.json', '--json'];
 
-/** Types the steps up to the start. @returns the first answer, and how a diagnosis ends afterwards. */
-function followIn(cwd: string) {
-  const answer = parseAnswer<{ segments: object[]; steps: { kind: string; commands: string[] }[] }>(
-    malachi(GIVEN, { cwd }).stdout,
+/** Runs every step. Returns the first diagnosis and the exit code of the final check. */
+function followSteps(cwd: string) {
+  const result = parseAnswer<{ segments: object[]; steps: { kind: string; commands: string[] }[] }>(
+    malachi(DIAGNOSE_ARGS, { cwd }).stdout,
   );
-  const lines = answer.steps.flatMap(({ commands }) => commands);
+  const lines = result.steps.flatMap(({ commands }) => commands);
   const { status } = spawnSync(
     'sh',
     ['-c', [`malachi() { "$0" "${bin}" "$@"; }`, ...lines].join('\n'), process.execPath],
     { cwd },
   );
-  return { answer, status };
+  return { result, status };
 }
 
-test('records of a last file that is gone are named lost by its index, and the steps come to an end', () => {
+test('uses the sidecar index to report the records of a missing last file as lost', () => {
   const { place, directory } = activeCluster(...[1, 2, 3].map(() => [{ from: 0, to: 6 }]));
   writeFileSync(
     join(directory('n1'), logName(6, '.idx')),
@@ -32,14 +32,14 @@ test('records of a last file that is gone are named lost by its index, and the s
       { offset: 9n, position: 170n },
     ]),
   );
-  expect(followIn(place)).toMatchObject({
-    answer: { segments: [{ lost: [{ first: 6, last: 9 }] }] },
+  expect(followSteps(place)).toMatchObject({
+    result: { segments: [{ lost: [{ first: 6, last: 9 }] }] },
     status: 0,
   });
 });
 
 test.each([[[6]], [[5, 6]]])(
-  'last records with one flipped bit each are healed by the steps, not cut off: %j',
+  'heals last records with one flipped bit each instead of truncating them: %j',
   (ends) => {
     const damage = (bytes: Buffer): Buffer => {
       for (const at of ends.map((end) => frames(0, end).length - 1))
@@ -51,7 +51,7 @@ test.each([[[6]], [[5, 6]]])(
       [{ from: 0, to: 6 - ends.length }],
       [{ from: 0, to: 6 - ends.length }],
     );
-    expect(followIn(place).status).toBe(0);
+    expect(followSteps(place).status).toBe(0);
     expect(readFileSync(join(directory('n3'), logName(0)))).toEqual(frames(0, 6));
   },
 );

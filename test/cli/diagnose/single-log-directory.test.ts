@@ -7,13 +7,13 @@ import { diagnose } from '../../helpers/cli/diagnosing.js';
 import { fixtures } from '../../helpers/clusters/golden.js';
 import { tempCopy } from '../../helpers/disk/temp.js';
 
-test('a log directory alone is that of the node whose name its directory has', () => {
+test('infers the node name from the name of the log directory', () => {
   const cwd = tempCopy(join(fixtures, 'incident'));
   const { segments } = diagnose(cwd, ['n1']);
   expect(segments).toEqual(diagnose(cwd, ['--node', 'malachi@n1=n1']).segments);
 });
 
-test('without metadata it is that of this host, which the next command asks', () => {
+test('assumes the local host without metadata, and suggests fetching the metadata from it', () => {
   const cwd = tempCopy(join(fixtures, 'incident'));
   const { status, stdout, stderr } = malachi(['diagnose', '.'], { cwd: join(cwd, 'n1') });
   expect(status).toBe(1);
@@ -23,7 +23,7 @@ test('without metadata it is that of this host, which the next command asks', ()
   );
 });
 
-test('without any, the message says how to go on', () => {
+test('shows the usage when no log directory is given', () => {
   const { status, stderr } = malachi(['diagnose']);
   expect(status).toBe(2);
   expect(stderr).toMatch(
@@ -31,7 +31,7 @@ test('without any, the message says how to go on', () => {
   );
 });
 
-test('where nothing tells whose it is, the nodes that it could be of are named', () => {
+test('lists the candidate nodes when the node name cannot be inferred', () => {
   const cwd = tempCopy(join(fixtures, 'incident'));
   renameSync(join(cwd, 'n1'), join(cwd, 'data'));
   const args = ['diagnose', 'data', '--metadata', 'metadata.json'];

@@ -16,38 +16,41 @@ interface Diagnosis {
 
 const RULE = { rangeRecords: 4, rangeBytes: 1 << 20 };
 
-/** What is said of a whole copy of 12 records and a short one, by who has the log directories. */
+/**
+ * Diagnoses a complete copy of 12 records and a short copy. Returns their needs, first from log
+ * directories and then from an inventory.
+ */
 async function diagnoseShort(short: Buffer): Promise<string[][]> {
   const directory = tempDirectory();
-  const whole = framesOf(0, 12);
+  const complete = framesOf(0, 12);
   const roots = new Map([
     ['malachi@n1', join(directory, 'n1')],
     ['malachi@n2', join(directory, 'n2')],
   ]);
   for (const [node, root] of roots) {
-    writeLog(join(root, 'orders-r0-s0'), 0, node === 'malachi@n1' ? whole : short);
+    writeLog(join(root, 'orders-r0-s0'), 0, node === 'malachi@n1' ? complete : short);
   }
-  const seal = { length: 12, byte_size: whole.length, replica_set: [...roots.keys()] };
+  const seal = { length: 12, byte_size: complete.length, replica_set: [...roots.keys()] };
   const metadata = join(directory, 'metadata.json');
   writeFileSync(metadata, jsonText(topicJson('orders', [sealedJson(0, seal)])));
   const inventory = await writeRecords(join(directory, 'all.json'), roots, RULE);
   const given = [...roots].flatMap(([node, root]) => ['--node', `${node}=${root}`]);
-  const answers = [given, ['--inventory', inventory]].map(async (inputs) => {
+  const results = [given, ['--inventory', inventory]].map(async (inputs) => {
     const { stdout } = await runHere(['diagnose', '--json', '--metadata', metadata, ...inputs]);
     const { segments } = parseLossless<Diagnosis>(stdout);
     return segments.flatMap(({ copies }) => copies.map(({ node, need }) => `${node} ${need}`));
   });
-  return Promise.all(answers);
+  return Promise.all(results);
 }
 
-test('a short copy with another version of a record is a conflict, also from inventories', async () => {
+test('detects a conflicting record in a short copy, including from inventories', async () => {
   const short = Buffer.concat([framesOf(0, 5), framesOf(5, 6, 'other'), framesOf(6, 10)]);
   const [here, apart] = await diagnoseShort(short);
   expect(here).toEqual(['malachi@n2 decide', 'malachi@n1 decide']);
   expect(apart).toEqual(here);
 });
 
-test('where digests cannot tell, an inventory claims none', async () => {
+test('reports no conflict from an inventory whose digests cannot prove one', async () => {
   const short = Buffer.concat([framesOf(0, 9), framesOf(9, 10, 'other')]);
   const [here, apart] = await diagnoseShort(short);
   expect(here).toEqual(['malachi@n2 decide', 'malachi@n1 decide']);

@@ -25,7 +25,7 @@ describe.each(commands)('%s', (command, args) => {
   const note = (root: string): string =>
     `malachi@n1: no copy was found below ${root}: is this the log directory, and is its volume mounted?\n`;
 
-  test('notes a root without any copy: another level, or nothing mounted', () => {
+  test('warns about a log directory that contains no copies', () => {
     const cwd = tempCopy(join(fixtures, 'incident'));
     for (const name of ['empty/shard_0', 'above/data', 'odd\u001b']) {
       mkdirSync(join(cwd, name), { recursive: true });
@@ -38,7 +38,7 @@ describe.each(commands)('%s', (command, args) => {
     expect(stderrOf(cwd, 'odd\u001b')).toContain(note('odd\\u001b'));
   });
 
-  test('does not where there is a copy, below a shard too, or where a node has been', () => {
+  test('does not warn if there is a copy, a sharded copy or a format marker', () => {
     const cwd = tempCopy(join(fixtures, 'incident'));
     mkdirSync(join(cwd, 'sharded', 'shard_1', 'events-r0-s1'), { recursive: true });
     mkdirSync(join(cwd, 'fresh'));
@@ -48,7 +48,7 @@ describe.each(commands)('%s', (command, args) => {
     }
   });
 
-  test('refuses a directory in a log directory, and one of log directories', () => {
+  test('rejects a segment directory and a parent of log directories', () => {
     const cwd = realpathSync(tempCopy(join(fixtures, 'incident')));
     mkdirSync(join(cwd, 'sharded', 'shard_1', 'events-r0-s1'), { recursive: true });
     for (const [root, kind, logRoot] of [
@@ -66,7 +66,7 @@ describe.each(commands)('%s', (command, args) => {
   });
 });
 
-test.each(['settle', 'repair', 'diagnose'])('%s takes no shard for a log directory', (command) => {
+test.each(['settle', 'repair', 'diagnose'])('%s rejects a shard directory', (command) => {
   const cwd = realpathSync(tempCopy(join(fixtures, 'incident')));
   mkdirSync(join(cwd, 'sharded', 'shard_1', 'events-r0-s1'), { recursive: true });
   const root = `${cwd}/sharded/shard_1`;
@@ -76,7 +76,7 @@ test.each(['settle', 'repair', 'diagnose'])('%s takes no shard for a log directo
   expect({ status, stderr }).toEqual({ status: 2, stderr: `malachi: ${root} ${reason}\n` });
 });
 
-test('the log directory is named as the directory in it was given, or by where a link leads', () => {
+test('suggests the log directory using the given path, or the resolved path if necessary', () => {
   const cwd = realpathSync(tempCopy(join(fixtures, 'incident')));
   symlinkSync('n1/orders-r0-s0', join(cwd, 'link'));
   const expectedFor = (from: string, root: string): string =>

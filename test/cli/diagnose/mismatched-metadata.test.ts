@@ -5,7 +5,7 @@ import { diagnose } from '../../helpers/cli/diagnosing.js';
 import { fixtures } from '../../helpers/clusters/golden.js';
 import { tempCopy } from '../../helpers/disk/temp.js';
 
-test('metadata that all copies of a segment deny is taken anew before anything rests on it', () => {
+test('refreshes metadata that contradicts every copy before changing any file', () => {
   const cwd = tempCopy(join(fixtures, 'incident'));
   const metadata = join(cwd, 'metadata.json');
   const text = readFileSync(metadata, 'utf8');

@@ -13,10 +13,10 @@ import { sealedJson, snapshotOf, topicJson } from '../../helpers/clusters/snapsh
 import { tempDirectory } from '../../helpers/disk/temp.js';
 
 const CLUSTERS = Number(process.env['COMPARE_CLUSTERS'] ?? 60);
-const MENDED = ['whole', 'mended', 'unsettled'];
+const COMPLETE_OUTCOMES = ['whole', 'mended', 'unsettled'];
 
-test('with the pieces a host alone can mend what could be mended with all log directories at hand', async () => {
-  let mended = 0;
+test('exported ranges let a single host repair as much as access to all log directories would', async () => {
+  let repaired = 0;
   for (let seed = 1; seed <= CLUSTERS; seed++) {
     const directory = tempDirectory();
     const cluster = { ...makeDamagedCluster(randomFrom(seed), directory), donors: [] };
@@ -28,7 +28,7 @@ test('with the pieces a host alone can mend what could be mended with all log di
     const facts = { start_offset: start, length: truth.length, byte_size: byteSize };
     const replicas = { replica_set: [...roots.keys()] };
     const snapshot = snapshotOf(topicJson('orders', [sealedJson(4, { ...facts, ...replicas })]));
-    const answer = await compare(
+    const result = await compare(
       nodeDisk,
       [],
       snapshot,
@@ -38,7 +38,7 @@ test('with the pieces a host alone can mend what could be mended with all log di
     const together = judgeCluster(cluster, seal);
     for (const { replica, judgement } of together.copies) {
       if (replica === null) throw new Error('a copy of no node');
-      const pieces = answer.pieces.filter((piece) => piece.for === replica);
+      const pieces = result.pieces.filter((piece) => piece.for === replica);
       const donors = pieces.map(({ from, firstOffset, lastOffset, records }, n) => {
         const held = heldIn(join(roots.get(from) ?? '', SEGMENT));
         const frames = Array.from({ length: records }, (_, at) => {
@@ -54,10 +54,10 @@ test('with the pieces a host alone can mend what could be mended with all log di
       });
       const own = new Map([[replica, roots.get(replica) ?? '']]);
       const alone = judgeCluster({ ...cluster, roots: own, donors }, seal).copies[0]?.judgement;
-      if (!MENDED.includes(judgement?.outcome ?? '')) continue;
-      expect(MENDED, `seed ${seed}, ${replica}`).toContain(alone?.outcome);
-      if (judgement?.outcome === 'mended' && pieces.length > 0) mended++;
+      if (!COMPLETE_OUTCOMES.includes(judgement?.outcome ?? '')) continue;
+      expect(COMPLETE_OUTCOMES, `seed ${seed}, ${replica}`).toContain(alone?.outcome);
+      if (judgement?.outcome === 'mended' && pieces.length > 0) repaired++;
     }
   }
-  expect(mended).toBeGreaterThan(CLUSTERS / 5);
+  expect(repaired).toBeGreaterThan(CLUSTERS / 5);
 });

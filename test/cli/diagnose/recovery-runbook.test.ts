@@ -8,9 +8,9 @@ import { NODES, SmallCluster, recordsOf } from '../../helpers/cli/small-cluster.
 import { runNode, wholeRecords } from '../../helpers/clusters/node-run.js';
 import { tempDirectory } from '../../helpers/disk/temp.js';
 
-/** Three hosts that have their disks at the same path: only that of the host which is worked on is there. */
+/** Simulates three hosts that use the same path by moving one host's disk there at a time. */
 class Hosts {
-  /** As the manual writes it: `n1$ malachi …`. */
+  /** The commands run so far, in the notation of the manual: `n1$ malachi …`. */
   readonly typed: string[] = [];
   readonly #cluster: SmallCluster;
   readonly #disks = tempDirectory();
@@ -25,14 +25,14 @@ class Hosts {
     renameSync(join(cluster.cwd, 'metadata.json'), join(this.#disks, 'n1', 'metadata.json'));
   }
 
-  /** Diagnoses on n1, and follows the steps and those of later diagnoses. @returns the last one. */
+  /** Runs diagnose on n1 and follows the steps of every round. Returns the last diagnosis. */
   follow(
     line = `malachi diagnose --node malachi@n1=${this.#home}/data --metadata metadata.json`,
     round = 1,
   ): Diagnosis {
     expect(round).toBeLessThan(5);
-    const answer = parseAnswer<Diagnosis>(this.#type(null, [`${line} --json`]));
-    for (const { kind, host, commands, files = [], fetch, choices = [] } of answer.steps) {
+    const result = parseAnswer<Diagnosis>(this.#type(null, [`${line} --json`]));
+    for (const { kind, host, commands, files = [], fetch, choices = [] } of result.steps) {
       if (kind === 'diagnose') return this.follow(commands.join(), round + 1);
       expect(kind).not.toBe('start');
       this.#type(host, commands);
@@ -44,15 +44,15 @@ class Hosts {
       for (const choice of choices)
         if (choice.when.includes('malachi@n2')) this.#type(choice.host, choice.commands);
     }
-    return answer;
+    return result;
   }
 
-  /** The records that each host's node reads in a copy. */
+  /** Returns the records that each node can read from its copy of the segment. */
   read(segment: string): Buffer[][] {
     return NODES.map((host) => wholeRecords(join(this.#disks, host, 'data', segment)));
   }
 
-  /** Has the nodes start and take a record, which the last has not got yet. @returns what diagnose says then. */
+  /** Starts the nodes, appends a record on all but n3, and returns the output of diagnose. */
   run(): string {
     for (const host of NODES) {
       const copy = join(this.#disks, host, 'data', 't-r0-s1');

@@ -6,7 +6,7 @@ import { diagnose } from '../../helpers/cli/diagnosing.js';
 import { fixtures } from '../../helpers/clusters/golden.js';
 import { tempCopy } from '../../helpers/disk/temp.js';
 
-test('a copy is kept once, and again only when it has changed', () => {
+test('backs up a copy again only if it has changed', () => {
   const cwd = tempCopy(join(fixtures, 'three-nodes'));
   const logs = ['n1', 'n2', 'n3'].map((node) =>
     join(cwd, node, 'bills-r0-s2', '00000000000000000050.log'),
@@ -16,11 +16,11 @@ test('a copy is kept once, and again only when it has changed', () => {
     bytes.write('XX', 400);
     writeFileSync(log, bytes);
   }
-  const keeping = () => diagnose(cwd).steps.find(({ kind }) => kind === 'keep');
-  const first = keeping();
+  const backupStep = () => diagnose(cwd).steps.find(({ kind }) => kind === 'keep');
+  const first = backupStep();
   expect(first?.nodes).toHaveLength(3);
   for (const line of first?.commands ?? []) execFileSync('sh', ['-c', line], { cwd });
-  expect(keeping()).toBeUndefined();
+  expect(backupStep()).toBeUndefined();
   appendFileSync(logs[1] ?? '', 'more');
-  expect(keeping()?.nodes).toEqual(['malachi@n2']);
+  expect(backupStep()?.nodes).toEqual(['malachi@n2']);
 });

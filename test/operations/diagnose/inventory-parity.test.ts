@@ -27,7 +27,10 @@ import { randomFrom, type Random } from '../../helpers/records/random.js';
 const CLUSTERS = Number(process.env['DIAGNOSE_CLUSTERS'] ?? 60);
 const FIRST = Number(process.env['DIAGNOSE_FIRST'] ?? 1);
 
-/** With clusters in which a frame in a value carries an offset of another file, and one of its own chain; and with strays. */
+/**
+ * The fixed seeds cover stray copies, and embedded frames whose offsets belong to another file or
+ * to their own chain.
+ */
 const SEEDS = [
   501622,
   501678,
@@ -57,7 +60,10 @@ function misstateSizes(path: string, bytes: number): void {
   );
 }
 
-/** Diagnoses a random cluster from its log directories, and from an inventory of all or all but one. */
+/**
+ * Diagnoses a random cluster twice: from its log directories, and from an inventory of all nodes or
+ * all but one.
+ */
 async function diagnoseBothWays(seed: number): Promise<[Diagnosis, Diagnosis]> {
   const random = randomFrom(seed);
   const cluster = makeAilingCluster(random, tempDirectory());
@@ -88,7 +94,7 @@ async function diagnoseBothWays(seed: number): Promise<[Diagnosis, Diagnosis]> {
 }
 
 test(
-  'inventories give the verdicts, needs, losses and steps that log directories give, or say what is not known',
+  'gives the same diagnosis from inventories as from log directories, or reports what is unknown',
   { timeout: 5000 + 1000 * CLUSTERS },
   async () => {
     let knownSegments = 0;
@@ -96,7 +102,7 @@ test(
       const [byRoots, byInventory] = await diagnoseBothWays(seed);
       knownSegments += expectSameBothWays(byRoots, byInventory, `seed ${seed}`);
       if (!byInventory.segments.every(isKnown)) {
-        // What is open is looked at again before any node starts.
+        // Unknown ranges must be diagnosed again before any node starts.
         const lastLook = byInventory.steps.find(
           ({ kind }) => kind === 'diagnose' || kind === 'start',
         );
@@ -107,12 +113,12 @@ test(
   },
 );
 
-test('an inventory tells of a log directory that may not be mounted, also where no record is due', async () => {
+test('detects a possibly unmounted volume from an inventory, even if no record is expected', async () => {
   const diagnoses = await diagnoseBothWays(2597);
   expect(diagnoses.map(({ steps }) => steps[0]?.kind)).toEqual(['volume', 'volume']);
 });
 
-test('a frame in a damaged value hides no conflict at the offset that it carries', async () => {
+test('reports a conflict at the offset of a frame embedded in a corrupt value', async () => {
   const diagnoses = await diagnoseBothWays(6299);
   const conflicts = diagnoses.map(
     ({ segments }) => segments.find(({ segment }) => segment === 'orders-r0-s0')?.conflictRecords,
@@ -120,7 +126,7 @@ test('a frame in a damaged value hides no conflict at the offset that it carries
   expect(conflicts).toEqual([1n, 1n]);
 });
 
-test('the size that one copy shows to be wrong is wrong for all', async () => {
+test('rejects the sealed size for every copy once one copy disproves it', async () => {
   for (const { segments } of await diagnoseBothWays(21852)) {
     const copy = { state: 'damaged', need: 'retake' };
     expect(segments).toMatchObject([{ notKnown: [], copies: [copy, copy] }]);
@@ -128,7 +134,7 @@ test('the size that one copy shows to be wrong is wrong for all', async () => {
 });
 
 test.each(['repair', 'backfill'])(
-  'a lost disk needs a %s both ways, as was asked for',
+  'proposes the requested %s for a lost disk, from log directories and inventories',
   async (need) => {
     const directory = tempDirectory();
     const roots = new Map(['n1', 'n2'].map((node) => [node, join(directory, node)]));

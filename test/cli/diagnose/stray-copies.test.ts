@@ -9,8 +9,8 @@ interface Topics {
   topics: { ranges: { segments: { seq: number; primary: string; replica_set: string[] }[] }[] }[];
 }
 
-/** Has the metadata give a segment to n2 and n1 alone. */
-function takeFromThird(cwd: string, wanted: number): void {
+/** Removes n3 from the segment's replica set in the metadata. */
+function removeThirdReplica(cwd: string, wanted: number): void {
   const metadata = join(cwd, 'metadata.json');
   const recorded = JSON.parse(readFileSync(metadata, 'utf8')) as Topics;
   const segment = recorded.topics[0]?.ranges[0]?.segments.find(({ seq }) => seq === wanted);
@@ -21,13 +21,13 @@ function takeFromThird(cwd: string, wanted: number): void {
   writeFileSync(metadata, JSON.stringify(recorded));
 }
 
-test('the last copy of some records, on a node outside of the replica set: it is kept, and filling takes them from it', () => {
+test('backs up and uses a stray copy that has the only intact version of some records', () => {
   const cwd = tempCopy(join(fixtures, 'incident'));
-  // What is behind the damage of n3 is whole nowhere else.
+  // Only n3 still has the records after its corrupt one.
   for (const node of ['n1', 'n2']) {
     truncateSync(join(cwd, node, 'orders-r0-s5', '00000000000000000145.log'), 988);
   }
-  takeFromThird(cwd, 5);
+  removeThirdReplica(cwd, 5);
   const { segments, steps } = diagnose(cwd);
   const copies = segments.find((one) => one.segment === 'orders-r0-s5')?.copies;
   expect(copies).toContainEqual(
@@ -42,12 +42,12 @@ test('the last copy of some records, on a node outside of the replica set: it is
   expect(steps.find(({ kind }) => kind === 'start')?.loses).toEqual([]);
 });
 
-test('of a log that goes on, such a copy gives what the others have lost at their end', () => {
+test('recovers the lost tail of an active segment from a stray copy', () => {
   const cwd = tempCopy(join(fixtures, 'incident'));
   for (const node of ['n1', 'n2']) {
     truncateSync(join(cwd, node, 'orders-r0-s7', '00000000000000000180.log'), 700);
   }
-  takeFromThird(cwd, 7);
+  removeThirdReplica(cwd, 7);
   const { steps } = diagnose(cwd);
   const repairs = steps.find(({ kind }) => kind === 'repair')?.commands.join('\n');
   expect(repairs).toContain(' --segment orders-r0-s7 ');
