@@ -44,7 +44,7 @@ test('truncates records that belong to no segment only on request, with a warnin
   }
   const trusting = [...threeNodes, '--trust-metadata', 't-r0-s0'];
   expect(cluster.text('settle', [...trusting, '--segment', 't-r0-s0'])).toContain(
-    'in no segment of the metadata: offsets 8 to 9, behind t-r0-s0',
+    'no segment in the metadata covers offsets 8 to 9, after t-r0-s0',
   );
   expect(cluster.text('settle', [...trusting, '--apply'])).toMatch(
     /DATA LOSS: no segment.* Before starting any node.* malachi diagnose /,

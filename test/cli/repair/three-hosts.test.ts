@@ -59,7 +59,7 @@ test('repairs corruption on three separate hosts by transferring exported ranges
 
   const before = compare();
   expect(before.status).toBe(1);
-  for (const node of NODES) expect(before.result).toContain(`To repair ${node}:`);
+  for (const node of NODES) expect(before.result).toContain(`To repair ${node}, copy `);
   const copies: string[] = [];
   const salvaged: string[] = [];
   let at = '';

@@ -160,7 +160,7 @@ test.each(['repair', 'backfill'])(
       );
       expect(kindsOf(diagnosis)).toEqual(['volume', ...(backfill ? [] : [need]), 'start', 'check']);
       expect(diagnosis.steps.at(-1)?.commands[0]?.includes('--backfill')).toBe(backfill);
-      expect(remarksOf(diagnosis).join().includes('add --backfill')).toBe(!backfill);
+      expect(remarksOf(diagnosis).join().includes('Add --backfill')).toBe(!backfill);
     }
   },
 );

@@ -51,7 +51,7 @@ async function follow(story: Story, place: Place): Promise<unknown> {
   expect(needs, `${place}\n${operator.transcript}`).toEqual([]);
   const hasDecided = operator.decided.size > 0;
   const survivors =
-    hasDecided || operator.transcript.includes('no place')
+    hasDecided || operator.transcript.includes('outside this segment')
       ? heldRecords(cluster, segment, 'kept')
       : [];
   expect([...heldRecords(cluster, segment, 'roots'), ...survivors], operator.transcript).toEqual(
@@ -129,7 +129,7 @@ test.each(STORIES.map((story) => [story.join('; '), story] as const))(
 
 test.each<[MishapName, string]>([
   ['a sealed last file cut short', 'from offset 111 on'],
-  ['records in front', 'offsets 98 to 99: whole, but with no place'],
+  ['records in front', 'offsets 98 to 99: intact, but outside this segment'],
   ['a foreign record at the end', 'unverified frames (offset 900)'],
   ['rot in the last two records', 'from offset 110 on'],
 ])('reports and backs up data before a repair truncates it: %s', async (mishap, words) => {
@@ -167,7 +167,9 @@ test('reports and backs up divergent records after corruption before replacing t
   const copy = join(cluster.directory, 'n3/data', MISHAP_SEGMENT);
   writeLog(copy, ROLL, Buffer.concat([rotAt(ROLL), framesOf(ROLL + 2, END, 'other')]));
   for (const { segments, steps } of await diagnoseBothWays(cluster, {}, EXACT)) {
-    expect(lossSentences(segments)[0]).toContain('replaces other versions of offsets 108 to 111');
+    expect(lossSentences(segments)[0]).toContain(
+      'replaces conflicting versions of offsets 108 to 111',
+    );
     expect(steps[0]?.kind).toBe('keep');
   }
 });
@@ -244,7 +246,7 @@ test('inserts no placeholder for a record that a misnamed file may contain', asy
     '--fill-lost',
     '--json',
   ]);
-  expect(stdout).toContain('a copy that cannot be read now may have what is missing');
+  expect(stdout).toContain('an unreadable copy may have the missing records');
 });
 
 test.each(STATES)('never merges divergent replicas through exported ranges: %s', async (state) => {
