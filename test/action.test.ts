@@ -24,20 +24,20 @@ interface Action {
 const root = fileURLToPath(new URL('..', import.meta.url));
 const action = parse(readFileSync(join(root, 'action.yml'), 'utf8')) as Action;
 
-/** The first block of this language in the documents for programs and CI. */
+/** Returns the first code block of this language in docs/programs.md. */
 function documented(language: string): string {
   const text = readFileSync(join(root, 'docs', 'programs.md'), 'utf8');
   return new RegExp(`^\`\`\`${language}\n(.*?)^\`\`\`$`, 'ms').exec(text)?.[1] ?? '';
 }
 
-/** What the workflow there hands to the action. */
+/** The inputs that the documented workflow passes to the action. */
 function documentedInputs(): Readonly<Record<string, string>> {
   const { jobs } = parse(documented('yaml')) as { jobs: { segments: { steps: Step[] } } };
   const step = jobs.segments.steps.find(({ uses }) => uses?.includes('malachi-kit') === true);
   return step?.with ?? {};
 }
 
-/** Runs the action's steps as a runner does, up to the first that fails. @returns its exit code, or 0. */
+/** Runs the action's steps like a CI runner. Returns the first nonzero exit code, or 0. */
 function runAction(inputs: Readonly<Record<string, string>>, project: string): number | null {
   const values: Record<string, string> = { 'github.action_path': root };
   for (const [name, input] of Object.entries(action.inputs)) {
@@ -57,7 +57,7 @@ function runAction(inputs: Readonly<Record<string, string>>, project: string): n
   return 0;
 }
 
-test('the workflow of the documents runs the cases of a project, and fails where one does', () => {
+test("the documented workflow runs a project's cases and fails if a case fails", () => {
   const inputs = documentedInputs();
   expect(Object.keys(action.inputs)).toEqual(Object.keys(inputs));
   const project = tempDirectory();

@@ -12,7 +12,7 @@ import {
 import { fixtures } from './helpers/clusters/golden.js';
 import { tempDirectory } from './helpers/disk/temp.js';
 
-test('a segment written through the library reads back, and inspect calls it clean', async () => {
+test('a segment written through the library is readable and passes inspect', async () => {
   const files = segmentFiles(tempDirectory(), 7n);
   const store = SegmentStore.open(files);
   const value = Buffer.from('v');
@@ -27,7 +27,7 @@ test('a segment written through the library reads back, and inspect calls it cle
   expect(reports).toMatchObject([{ classification: 'clean', records: 3, nextOffset: 10n }]);
 });
 
-test('SealedOverrun.plan answers with the control plane’s end, in batches', () => {
+test('SealedOverrun.plan returns batches with the sealed end offsets', () => {
   const name = join(fixtures, 'golden-cluster', 'metadata.json');
   const snapshot = readSnapshot([{ name, text: readFileSync(name, 'utf8') }]);
   const unsettled = ['malachi@n3', 'malachi@n1'].map((replica) => ({

@@ -2,7 +2,7 @@ import { readdirSync, statSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
 
-/** Files that a newcomer can take in at a glance. */
+/** Keeps directories small enough to skim. */
 const MOST_FILES = 20;
 
 const rooms = ['src', 'test'].flatMap((root) =>
@@ -11,17 +11,17 @@ const rooms = ['src', 'test'].flatMap((root) =>
     .filter((path) => statSync(path).isDirectory()),
 );
 
-test('the source and its tests have rooms', () => {
+test('finds the source and test directories', () => {
   expect(rooms).toContain('src/operations/settle');
   expect(rooms).toContain('test/operations/settle');
 });
 
-test.each(rooms)('%s is not crowded', (room) => {
+test.each(rooms)('%s stays within the file limit', (room) => {
   const files = readdirSync(room, { withFileTypes: true }).filter((entry) => entry.isFile());
   expect(files.length).toBeLessThanOrEqual(MOST_FILES);
 });
 
-test('no file stands between the rooms of operations', () => {
+test('src/operations contains only directories', () => {
   const entries = readdirSync('src/operations', { withFileTypes: true });
   expect(entries.filter((entry) => !entry.isDirectory())).toEqual([]);
 });

@@ -21,7 +21,7 @@ function threeNodes() {
   return { home, flags, cluster };
 }
 
-test('the example of the manual compiles against the built package, and prints what it says', () => {
+test("the manual's example compiles against the package and prints the documented output", () => {
   const manual = readFileSync(join(fixtures, '../docs/programs.md'), 'utf8');
   const [, example = ''] = /```ts\n(.*?)```/s.exec(manual) ?? [];
   const { problems, emitted } = compile({ 'example.ts': example });
@@ -31,7 +31,7 @@ test('the example of the manual compiles against the built package, and prints w
   expect(runProgram(emitted['example.ts'] ?? '')).toBe(lines.join(''));
 });
 
-test('the built package shares its work among threads', async () => {
+test('the built package uses worker threads', async () => {
   const { home, cluster } = threeNodes();
   truncateSync(join(home, 'n1/bills-r0-s0', `${'0'.repeat(20)}.log`), 33 * 1024 * 1024);
   const printed = runProgram(`
@@ -43,7 +43,7 @@ test('the built package shares its work among threads', async () => {
   expect(printed).toBe(`a thread\n${segments.map(({ verdict }) => verdict).join()}\n`);
 });
 
-test('diagnose has the steps of the command, and a repair changes nothing until it is applied', async () => {
+test('diagnose returns the same steps as the CLI, and repair writes only with apply', async () => {
   const { home, flags, cluster } = threeNodes();
   const before = snapshotTree(home);
   const { stdout } = malachi(['diagnose', ...flags, '--metadata', cluster.metadata, '--json']);
@@ -64,7 +64,7 @@ test('diagnose has the steps of the command, and a repair changes nothing until 
   expect((await compare({ inventories, metadata: cluster.metadata })).summary.passed).toBe(true);
 });
 
-test('a record that is whole nowhere is given up only when asked, and a report names it from then on', async () => {
+test('replaces an unrecoverable record only with fillLost, and keeps reporting the loss', async () => {
   const { home, flags, cluster } = threeNodes();
   for (const node of ['n2', 'n3']) {
     rmSync(join(home, node, 'bills-r0-s0'), { recursive: true });
@@ -90,7 +90,7 @@ test('a record that is whole nowhere is given up only when asked, and a report n
   expect(remarks).toContain('Running: malachi@n1, malachi@n2 and malachi@n3.');
 });
 
-test('of two repairs at once in one program, one is refused', async () => {
+test('refuses one of two concurrent repairs in the same process', async () => {
   const options = { ...threeNodes().cluster, apply: true };
   const answers = await Promise.all([repair(options), repair(options)]);
   expect(answers.map(({ summary }) => summary.refused > 0).sort()).toEqual([false, true]);
@@ -107,14 +107,14 @@ test.each<[Partial<RepairOptions>, RegExp]>([
   [{ out: 'spare' }, /^out: cannot be combined with apply/],
   [{ jobs: 0 }, /^jobs: /],
   [{ maxMend: 0 }, /would be repaired/],
-])('%j is refused, and nothing changes', async (options, message) => {
+])('rejects %j without changing anything', async (options, message) => {
   const { cluster } = threeNodes();
   const before = await compare(cluster);
   await expect(repair({ ...cluster, apply: true, ...options })).rejects.toThrow(message);
   expect(await compare(cluster)).toEqual(before);
 });
 
-test('repair refuses an option that it does not know', async () => {
+test('repair rejects an unknown option', async () => {
   const options = { nodes: { a: tempDirectory() }, segment: 'events-r0-s0', apply: true };
   await expect(repair(options)).rejects.toThrow(/^segment: expected one of the options/);
 });

@@ -1,4 +1,4 @@
-// Run for every test file. What it imports runs once for all that share a process.
+// Runs before every test file. Its imports are evaluated once per process.
 import fc from 'fast-check';
 import './helpers/records/equal-bytes.js';
 

@@ -20,12 +20,12 @@ const keysInOrder = [
   'events-r0-s18446744073709551615/n1',
 ];
 
-test('keys order topics and nodes by bytes, and numbers as numbers', () => {
+test('sorts topics and nodes bytewise, and ranges and segments numerically', () => {
   const keys = keysInOrder.map((text) => parseCopyKey(text, '--after'));
   expect(keys.toReversed().sort(compareCopyKeys).map(renderCopyKey)).toEqual(keysInOrder);
 });
 
-test('a topic may hold a suffix like a segment’s own', () => {
+test('parses a topic name that ends like a segment name', () => {
   expect(parseCopyKey('audit.log-r1-s2-r3-s10/a@b.c', '--after')).toEqual({
     segment: { topic: 'audit.log-r1-s2', range: 3n, segment: 10n },
     replica: 'a@b.c',
@@ -40,12 +40,12 @@ test.each([
   '/malachi@n1',
   'events/malachi@n1',
   'events-r0-s3/a/b',
-])('a cursor that is none is refused: %j', (text) => {
+])('rejects the invalid cursor %j', (text) => {
   const message = `--after: expected SEGMENT/NODE, such as events-r0-s3/malachi@n1, found ${JSON.stringify(text)}`;
   expect(() => parseCopyKey(text, '--after')).toThrow(new InvalidInputError(message));
 });
 
-test('foreign names come after every parsed id, by their bytes', () => {
+test('sorts unparsable names bytewise after all segment IDs', () => {
   const inOrder = ['Z-r0-s0', 'z-r0-s2', 'z-r0-s10', 'g2gCaAJtAAAA', 'g2wAAAAB', 'büro-r0-s1'];
   const named = inOrder.map((name) => ({ name, id: parseSegmentName(name) }));
   expect(

@@ -6,14 +6,14 @@ import { encodings } from '../helpers/clusters/encodings.js';
 
 const text = '{"topic":"käse","value":"𝄞"}';
 
-test.each(Object.entries(encodings))('%s is read by what its first bytes say', (_, encode) => {
+test.each(Object.entries(encodings))('detects and decodes %s', (_, encode) => {
   expect(documentText('x.json', encode(text)).trimEnd()).toBe(text);
   const source = textSource('x.json', memorySource(encode(text)));
   const read = Buffer.from(readBytes(source, 0, source.size)).toString('utf8');
   expect(read.replace(/[\0\s]+$/, '')).toBe(text);
 });
 
-test('a character that lies across two pieces of a large text is whole', () => {
+test('decodes a character that spans two chunks', () => {
   const long = `[${'"𝄞",'.repeat(400_000)}0]`;
   expect(documentText('x.json', encodings['UTF-16, as PowerShell writes it'](long))).toBe(long);
 });
@@ -28,7 +28,7 @@ test.each([
     Buffer.from([0xff, 0xfe, 0x7b, 0, 0x22]),
     'expected text in UTF-16 (detected from its first bytes)',
   ],
-])('%j is refused with what to do', (bytes, told) => {
+])('rejects %j with an explanation', (bytes, told) => {
   expect(() => documentText('x.json', bytes)).toThrow(InvalidInputError);
   expect(() => documentText('x.json', bytes)).toThrow(`x.json: ${told}`);
 });

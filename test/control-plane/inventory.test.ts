@@ -27,7 +27,7 @@ function inventory(changes: Json = {}, copies: unknown[] = [copy]): string {
   });
 }
 
-test('a host’s copies are read, with every digit of their numbers', () => {
+test("parses a host's copies without losing integer precision", () => {
   const unmeasured = { ...copy, segment: 'a', stored_bytes: null, fenced: null, settled: null };
   const text = inventory({ complete: false }, [copy, unmeasured]);
   expect(read(text)).toEqual({
@@ -96,11 +96,11 @@ test.each<[string, string]>([
     inventory({ errors: [{ path: 'x', code: 'EIO' }] }),
     '/nodes/0/errors/0/message: expected a message, found nothing',
   ],
-])('an inventory that cannot be (case %#)', (text, message) => {
+])('rejects an invalid inventory (case %#)', (text, message) => {
   expect(() => read(text)).toThrow(new InvalidInputError(`n1.json: ${message}`));
 });
 
-test('a node twice in one inventory is refused', () => {
+test('rejects an inventory with a duplicate node', () => {
   const node = { node: 'n1', complete: true, copies: [], errors: [] };
   const text = jsonText({ schema: 'malachi.inventory/1', taken_at: 0, nodes: [node, node] });
   expect(() => read(text)).toThrow(

@@ -4,7 +4,7 @@ import { expect, test } from 'vitest';
 import { parseJsonText, requireUniqueKeys } from '../../src/control-plane/json-text.js';
 import { InvalidInputError } from '../../src/errors.js';
 
-test('integers of 64 bits are exact, wherever they stand', () => {
+test('parses 64-bit integers exactly, regardless of whitespace', () => {
   const u64 = fc.bigInt({ min: 0n, max: 2n ** 64n - 1n });
   const space = fc.constantFrom('', ' ', '\n\t');
   fc.assert(
@@ -17,13 +17,13 @@ test('integers of 64 bits are exact, wherever they stand', () => {
 });
 
 test.each(['1.0', '1e3', '1E3', '-0', '123456789012345678901', '-1.5e-7'])(
-  'a number that is no plain integer keeps its spelling: %s',
+  'preserves the source text of the number %s',
   (digits) => {
     expect(parseJsonText('x.json', `[ ${digits} ]`)).toEqual([new LosslessNumber(digits)]);
   },
 );
 
-test('of a repeated key the last counts, with either parser', () => {
+test('uses the last value of a duplicate key in both parsers', () => {
   expect(parseJsonText('x.json', '{"a":1,"a":2}')).toEqual({ a: 2 });
   expect(parseJsonText('x.json', '{"a":1,"a":9007199254740993}')).toEqual({
     a: 9007199254740993n,
@@ -56,18 +56,18 @@ test.each([
     'HTTP/1.1 200 OK\n\n{}',
     "found 'HTTP/1.1 200 OK' on line 1: remove the HTTP response headers (run curl without -i)",
   ],
-])('of a text that is no JSON one line says where, and what to write: %j', (text, fault) => {
+])('reports the location and cause of the syntax error in %j', (text, fault) => {
   const message = `x.json: expected JSON, ${fault}`;
   expect(() => parseJsonText('x.json', text)).toThrow(new InvalidInputError(message));
 });
 
-test('so it does where a key stands twice', () => {
+test('reports the line of a duplicate key', () => {
   expect(() => requireUniqueKeys('x.json', '{"a":1,\n"a":2}')).toThrow(
     'x.json: expected unique keys, found a duplicate "a" on line 2',
   );
 });
 
-test('values nested beyond the stack are refused in one line', () => {
+test('rejects nesting that would overflow the stack', () => {
   const text = '[9007199254740993,' + '['.repeat(1_000_000);
   const refusal = new InvalidInputError('x.json: expected JSON, found values nested too deeply');
   expect(() => parseJsonText('x.json', text)).toThrow(refusal);

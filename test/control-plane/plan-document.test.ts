@@ -29,7 +29,7 @@ function plan(changes: Json = {}): string {
   });
 }
 
-test('a saved plan is read back with every digit', () => {
+test('parses a saved plan without losing integer precision', () => {
   expect(parsePlan({ name: 'plan.json', text: plan() })).toEqual({
     batchSize: 64n,
     after: null,
@@ -50,7 +50,7 @@ test('a saved plan is read back with every digit', () => {
   });
 });
 
-test('an action that ends below its start is left for settling to refuse', () => {
+test('accepts an action that ends before its start, leaving settle to refuse it', () => {
   const text = plan({ actions: [{ ...action, start_offset: 9, end_offset: 8 }] });
   const [read] = parsePlan({ name: 'plan.json', text }).actions;
   expect(read).toMatchObject({ startOffset: 9n, endOffset: 8n });
@@ -69,17 +69,21 @@ test.each<[string, Json, string]>([
     { schema: 'malachi.settle/1' },
     '/schema: expected "malachi.plan-overrun/1", found "malachi.settle/1"',
   ],
-  ['no batch', { batch_size: 0 }, '/batch_size: expected a whole number of 1 or more, found 0'],
+  [
+    'a batch size of 0',
+    { batch_size: 0 },
+    '/batch_size: expected a whole number of 1 or more, found 0',
+  ],
   ['a bad cursor', { after: 'events' }, `/after: ${KEY} "events"`],
   ['a bad next cursor', { next_after: 'x/y' }, `/next_after: ${KEY} "x/y"`],
-  ['no list', { actions: null }, '/actions: expected an array of actions, found null'],
+  ['no action list', { actions: null }, '/actions: expected an array of actions, found null'],
   [
-    'a copy twice',
+    'a duplicate copy',
     { actions: [action, action] },
     '/actions/1: expected each copy once, found events-r0-s1/malachi@n3 again',
   ],
   [
-    'a foreign segment',
+    'an invalid segment name',
     { actions: [{ ...action, segment: '../etc' }] },
     '/actions/0/segment: expected a segment such as events-r0-s3, found "../etc"',
   ],
@@ -89,12 +93,12 @@ test.each<[string, Json, string]>([
     '/actions/0/replica: expected a name without a slash, found "a/b"',
   ],
   [
-    'less than the seal',
+    'a stored size below the sealed size',
     { actions: [{ ...action, stored_bytes: 122 }] },
     '/actions/0/stored_bytes: expected 123 or more, found 122',
   ],
   [
-    'a wrong surplus',
+    'an inconsistent overrun size',
     { actions: [{ ...action, surplus_bytes: 40 }] },
     '/actions/0/surplus_bytes: expected 41, found 40',
   ],
@@ -103,7 +107,7 @@ test.each<[string, Json, string]>([
     { actions: [{ ...action, end_offset: 1.5 }] },
     '/actions/0/end_offset: expected a whole number of 0 or more, found 1.5',
   ],
-])('a plan with %s is refused', (_, changes, message) => {
+])('rejects a plan with %s', (_, changes, message) => {
   expect(() => parsePlan({ name: 'plan.json', text: plan(changes) })).toThrow(
     new InvalidInputError(`plan.json: ${message}`),
   );

@@ -7,7 +7,6 @@ const SEGMENT = '/topics/0/ranges/0/segments/0';
 const NO_NODE = 'expected the name of a node, without a slash, found';
 const OLD = 'none: this Malachi release is too old; upgrade the node and refresh the metadata';
 
-/** Without some keys. */
 function without(value: Record<string, unknown>, ...keys: string[]): Record<string, unknown> {
   return Object.fromEntries(Object.entries(value).filter(([key]) => !keys.includes(key)));
 }
@@ -66,13 +65,13 @@ const badSegments: [Record<string, unknown>, string][] = [
 ];
 
 test.each(badSegments.map(([segment, message]) => ({ segment, message })))(
-  'a segment that cannot be: $message',
+  'rejects an invalid segment: $message',
   ({ segment, message }) => {
     refuse(jsonText({ topics: [topicJson('events', [segment])] }), `${SEGMENT}${message}`);
   },
 );
 
-test('a number written with an exponent is refused as it is written', () => {
+test('rejects a number with an exponent and quotes it verbatim', () => {
   const text = jsonText(topicJson('events', [sealedJson(0)])).replace('"length":3', '"length":1e3');
   refuse(text, `/ranges/0/segments/0/length: ${sealedNumber} 1e3`);
 });
@@ -100,11 +99,11 @@ test.each<[unknown, string]>([
     { name: 'a', ranges: [{ seq: 0, segments: [null] }] },
     '/ranges/0/segments/0: expected a segment, an object, found null',
   ],
-])('a document of another shape: %j', (value, message) => {
+])('rejects the malformed document %j', (value, message) => {
   refuse(jsonText(value), message);
 });
 
-test('a segment twice in one answer is refused, even if it says the same', () => {
+test('rejects a duplicate segment in one response, even if identical', () => {
   const text = jsonText(topicJson('events', [sealedJson(0), sealedJson(0)]));
   refuse(text, '/ranges/0/segments/1: expected each segment once, found "events-r0-s0" again');
 });
@@ -116,7 +115,7 @@ test.each<[string, Record<string, unknown>[], string]>([
     '/1/start_offset: expected an offset of at least 3, where events-r0-s0 ends, found 2',
   ],
   [
-    'listed the other way',
+    'listed in reverse order',
     [sealedJson(1, { start_offset: 2 }), sealedJson(0)],
     '/0/start_offset: expected an offset of at least 3, where events-r0-s0 ends, found 2',
   ],
@@ -130,6 +129,6 @@ test.each<[string, Record<string, unknown>[], string]>([
     [sealedJson(0), activeJson(1, { start_offset: 1 })],
     '/1/start_offset: expected an offset of at least 3, where events-r0-s0 ends, found 1',
   ],
-])('offset ranges that overlap are refused: %s', (_, segments, message) => {
+])('rejects overlapping offset ranges: %s', (_, segments, message) => {
   refuse(jsonText(topicJson('events', segments)), `/ranges/0/segments${message}`);
 });

@@ -19,7 +19,7 @@ function names(...texts: string[]): string[] {
 const events = topicJson('events', [sealedJson(0), activeJson(1, { start_offset: 3 })]);
 const audit = topicJson('audit', [sealedJson(0)]);
 
-test('an answer, an array of answers and an object of topics say the same', () => {
+test('accepts a single response, an array of responses or an object with topics', () => {
   expect(names(jsonText(events))).toEqual(['events-r0-s0', 'events-r0-s1']);
   const both = ['audit-r0-s0', 'events-r0-s0', 'events-r0-s1'];
   expect(names(jsonText([events, audit]))).toEqual(both);
@@ -28,7 +28,7 @@ test('an answer, an array of answers and an object of topics say the same', () =
   expect(names(jsonText([]))).toEqual([]);
 });
 
-test('every field is kept, integers exact, and unknown keys are ignored', () => {
+test('parses all fields with exact integers and ignores unknown keys', () => {
   const text = `{"name":"__proto__","future":{"x":1.5},"ranges":[{"seq":18446744073709551615,"segments":[
     {"seq":10,"state":"sealed","start_offset":9007199254740993,"length":2,"byte_size":18446744073709551615,
      "primary":"a@h.org","replica_set":["a@h.org","b"],"new":null}]}]}`;
@@ -53,7 +53,7 @@ test('every field is kept, integers exact, and unknown keys are ignored', () => 
   expect([...nodes]).toEqual(['a@h.org', 'b']);
 });
 
-test('segments come in the order of their ids: topics by bytes, numbers as numbers', () => {
+test('sorts segments bytewise by topic, then numerically', () => {
   const gap = (seq: number) => sealedJson(seq, { start_offset: seq * 10 });
   expect(names(jsonText([topicJson('a', [gap(10), gap(2)]), topicJson('Z', [gap(0)])]))).toEqual([
     'Z-r0-s0',
@@ -62,7 +62,7 @@ test('segments come in the order of their ids: topics by bytes, numbers as numbe
   ]);
 });
 
-test('the golden cluster’s snapshot is read whole', () => {
+test('parses every segment of the golden cluster', () => {
   const text = readFileSync(metadataPath, 'utf8');
   const { segments, foreign, nodes } = readSnapshot([{ name: 'metadata.json', text }]);
   expect(segments.filter(({ state }) => state === 'active')).toHaveLength(5);
@@ -71,7 +71,7 @@ test('the golden cluster’s snapshot is read whole', () => {
   expect([...nodes].sort()).toEqual(['malachi@n1', 'malachi@n2', 'malachi@n3']);
 });
 
-test('a segment whose directory cannot be named is kept apart', () => {
+test('lists a segment as foreign if its directory name cannot be derived', () => {
   const snapshot = snapshotOf(
     topicJson('büro', [sealedJson(4)]),
     topicJson('..', [sealedJson(5)]),
@@ -87,7 +87,7 @@ test('a segment whose directory cannot be named is kept apart', () => {
   ]);
 });
 
-test('identical answers count once; differing ones are refused with both places', () => {
+test('deduplicates identical responses and reports both locations of a conflict', () => {
   expect(names(jsonText(audit), jsonText([events, audit]))).toHaveLength(3);
   const other = topicJson('audit', [sealedJson(0, { length: 4 })]);
   expect(() => names(jsonText(audit), jsonText([events, other]))).toThrow(
@@ -102,12 +102,12 @@ test.each([
   { byte_size: 124 },
   { replica_set: ['malachi@n1', 'malachi@n3', 'malachi@n2'] },
   { state: 'active', length: null, byte_size: null },
-])('answers that differ in %j are refused', (changes) => {
+])('rejects responses that differ in %j', (changes) => {
   const other = topicJson('audit', [sealedJson(0, changes)]);
   expect(() => names(jsonText(audit), jsonText(other))).toThrow(/expected consistent metadata/);
 });
 
-test('offset ranges may touch, and an empty segment lies anywhere', () => {
+test('accepts adjacent offset ranges and empty segments at any offset', () => {
   const segments = [
     sealedJson(0, { start_offset: 0, length: 5 }),
     sealedJson(1, { start_offset: 5, length: 0, byte_size: 0 }),

@@ -9,10 +9,10 @@ const topics = (text: string): { value: unknown; place: string }[] =>
 const value = fc.dictionary(fc.string(), fc.jsonValue({ maxDepth: 3 }));
 const indent = fc.constantFrom(undefined, 2, '\t');
 
-test('a list that is read one by one has the values and places that it has as a whole', () => {
+test('incremental and full parsing yield the same values and locations', () => {
   fc.assert(
     fc.property(fc.array(value, { minLength: 1 }), indent, (list, space) => {
-      // A further key makes it one that is read as a whole.
+      // An extra key disables incremental parsing.
       const whole = topics(JSON.stringify({ topics: list, schema: 1 }));
       expect(topics(JSON.stringify({ topics: list }, null, space))).toEqual(whole);
       const values = whole.map((topic, at) => ({ ...(topic as object), place: `m.json: /${at}` }));
@@ -21,7 +21,7 @@ test('a list that is read one by one has the values and places that it has as a 
   );
 });
 
-test('answers that stand one behind the other are read as if each were a file of its own', () => {
+test('parses concatenated responses like separate files', () => {
   const gap = fc.constantFrom('', '\n', '\r\n', ' \n\n', '\ufeff', '\0\n');
   const answer = fc.record({ ranges: fc.array(fc.string(), { maxLength: 3 }) });
   const few = fc.array(answer, { maxLength: 3 });
@@ -40,7 +40,7 @@ test('answers that stand one behind the other are read as if each were a file of
   );
 });
 
-test('of several answers the line tells which is meant, and where it is no JSON', () => {
+test('locates concatenated responses and their syntax errors by line', () => {
   const places = topics('{"ranges":[]}\n\n[{"ranges":[]}]\n{"ranges":[]}').map(
     ({ place }) => place,
   );
@@ -63,7 +63,7 @@ test.each([
   '[{"a":"]}]',
   '[{}\u0001]',
   '{"topics":[{}]}}',
-])('%j is no list', (text) => {
+])('rejects the malformed list %j', (text) => {
   expect(() => topics(text)).toThrow(InvalidInputError);
   expect(() => topics(text)).toThrow(/^m\.json(, line 1)?: expected JSON/);
 });

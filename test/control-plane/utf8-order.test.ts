@@ -2,7 +2,7 @@ import fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { compareUtf8 } from '../../src/control-plane/utf8-order.js';
 
-test('strings are ordered as their UTF-8 bytes are', () => {
+test('sorts strings by their UTF-8 bytes', () => {
   const text = fc.string({ unit: 'binary' });
   fc.assert(
     fc.property(text, text, (a, b) => {
@@ -12,7 +12,7 @@ test('strings are ordered as their UTF-8 bytes are', () => {
   );
 });
 
-test('a code point above U+FFFF comes after U+FFFD, though its UTF-16 units are smaller', () => {
+test('sorts code points above U+FFFF after U+FFFD, unlike UTF-16 order', () => {
   expect(compareUtf8('\u{1f600}', '\ufffd')).toBeGreaterThan(0);
   expect('\u{1f600}' < '\ufffd').toBe(true);
 });

@@ -15,10 +15,10 @@ const listOf = (path: string): string =>
 describe.each([
   ['perl', printed('command -v perl')],
   ['python3', printed('python3 -c "import sys; print(sys.executable)"')],
-])('on a host with %s alone, a file that is written anew', (name, program) => {
+])('on a host with only %s, a rewritten file', (name, program) => {
   test.skipIf(program === '' || printed('command -v setfacl') === '').each([
     ['keeps its access control list', 'u::rw,u:4242:r,g::-,o::-'],
-    ["gets none of its directory's default where it had none", 'u::rw,g::r,o::-'],
+    ["does not inherit the directory's default ACL if it had no ACL", 'u::rw,g::r,o::-'],
   ])('%s', (_, list) => {
     const place = tempDirectory();
     const [copy, PATH] = [join(place, 'n1/events-r0-s0'), join(place, 'bin')];

@@ -8,7 +8,7 @@ import { tempDirectory } from '../helpers/disk/temp.js';
 
 const isRoot = process.getuid?.() === 0;
 
-test('a new file belongs to the owner of its directory, so that a node can go on with it', () => {
+test('assigns a new file to the owner of its directory', () => {
   const directory = join(tempDirectory(), 'copy');
   mkdirSync(directory);
   const owner = isRoot ? 4711 : statSync(directory).uid;
@@ -17,7 +17,7 @@ test('a new file belongs to the owner of its directory, so that a node can go on
   expect(statSync(join(directory, 'SEALED')).uid).toBe(owner);
 });
 
-test('where nothing tells whom a node lets read its records, its owner alone may', () => {
+test('creates owner-only files unless an existing file provides the permissions', () => {
   const root = tempDirectory();
   chmodSync(root, 0o755);
   const copy = join(root, 'bills-r0-s0');
@@ -34,7 +34,7 @@ test('where nothing tells whom a node lets read its records, its owner alone may
   expect(modes()).toEqual(['755', '640']);
 });
 
-test('a user who may not give files away keeps them, and lets no other group read them', () => {
+test('drops group access if the original owner cannot be restored', () => {
   const path = join(tempDirectory(), 'SEALED');
   writeFileSync(path, '');
   chmodSync(path, 0o640);
@@ -48,7 +48,7 @@ test('a user who may not give files away keeps them, and lets no other group rea
   expect([size, mode & 0o777]).toEqual([1, isRoot ? 0o600 : 0o640]);
 });
 
-test('an error about an open file names it', () => {
+test('includes the path in an error on a file descriptor', () => {
   const path = join(tempDirectory(), 'full');
   writeFileSync(path, '');
   const fd = nodeDisk.open(path, 'read');

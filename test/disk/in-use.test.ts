@@ -34,11 +34,11 @@ function makeCopy(): { root: string; copy: string; file: string } {
   return { root, copy, file };
 }
 
-/** Whether the kernel can be asked about the files of these tests. */
+/** Whether file leases are available to detect open files. */
 const canLease = nodeDisk.whoHolds([import.meta.filename], 'writers').kind !== 'unknown';
 
 describe('the in-use check', () => {
-  test('names the process that has a file open', async () => {
+  test('reports the process that has a file open', async () => {
     const { root, copy, file } = makeCopy();
     expect(findFileHolders(nodeDisk, { root })).toMatchObject({ holders: [] });
     const pid = await holdOpen(file);
@@ -52,7 +52,7 @@ describe('the in-use check', () => {
     }
   });
 
-  test('finds a file of the copy that is open under another name, and one that was deleted', async () => {
+  test('detects an open hard link and an open deleted file', async () => {
     const { root, copy, file } = makeCopy();
     const elsewhere = tempDirectory();
     linkSync(file, join(elsewhere, 'hard'));
@@ -69,7 +69,7 @@ describe('the in-use check', () => {
     });
   });
 
-  test('does not count files beside the log directory, nor its own', async () => {
+  test('ignores files outside the log directory and its own descriptors', async () => {
     const { root, copy, file } = makeCopy();
     writeFileSync(`${root}-beside`, '');
     await holdOpen(`${root}-beside`);
@@ -79,7 +79,7 @@ describe('the in-use check', () => {
     requireUnused(nodeDisk, { root, directory: copy }, false);
   });
 
-  test('waits for who reads, never for a command of this toolkit', async () => {
+  test('waits for readers, except other malachi commands', async () => {
     const { root, file } = makeCopy();
     const scrub = await holdOpen(file, 'O_RDONLY | O_NONBLOCK');
     const began = performance.now();
@@ -108,7 +108,7 @@ describe('the in-use check', () => {
     }
   });
 
-  test('a node counts, however it has a file open', async () => {
+  test('refuses if a node has a file open, even read-only', async () => {
     const { root, file } = makeCopy();
     const pid = await holdOpen(file, 'O_RDONLY | O_NONBLOCK');
     const disk = new NamingDisk({ [`/proc/${pid}/comm`]: 'beam.smp' });
@@ -117,40 +117,43 @@ describe('the in-use check', () => {
     );
   });
 
-  describe.each(['EACCES', 'EIO', 'ENOTCONN'])('of a process that answers %s', (code) => {
-    test('the kernel tells, and else --yes is wanted where it may be a node', async () => {
-      const { root, file } = makeCopy();
-      const pid = await holdOpen(file);
-      const { uid } = userInfo();
-      const status = `PPid:\t1\nUid:\t${uid}\t${uid}\t${uid}\t${uid}\n`;
-      const hiding = (name: string, answer: HeldAnswer | null): FaultyDisk => {
-        const texts = { [`/proc/${pid}/comm`]: name, [`/proc/${pid}/status`]: status };
-        return new NamingDisk(texts, answer).inject(
-          { kind: 'fail', code },
-          ({ path }) => path === `/proc/${pid}/fd`,
+  describe.each(['EACCES', 'EIO', 'ENOTCONN'])(
+    'when inspecting a process fails with %s',
+    (code) => {
+      test('falls back to leases, then requires --yes if the process may be a node', async () => {
+        const { root, file } = makeCopy();
+        const pid = await holdOpen(file);
+        const { uid } = userInfo();
+        const status = `PPid:\t1\nUid:\t${uid}\t${uid}\t${uid}\t${uid}\n`;
+        const hiding = (name: string, answer: HeldAnswer | null): FaultyDisk => {
+          const texts = { [`/proc/${pid}/comm`]: name, [`/proc/${pid}/status`]: status };
+          return new NamingDisk(texts, answer).inject(
+            { kind: 'fail', code },
+            ({ path }) => path === `/proc/${pid}/fd`,
+          );
+        };
+        const silent: HeldAnswer = { kind: 'unknown', reason: 'it is silent' };
+        expect(findFileHolders(hiding('vim', silent), { root })).toMatchObject({ holders: [] });
+        expect(requireUnused(hiding('vim', silent), { root }, false).unseen).toContainEqual({
+          pid,
+          name: 'vim',
+        });
+        expect(() => requireUnused(hiding('beam.smp', silent), { root }, false)).toThrow(
+          refusal('EUNCHECKED', `process ${pid} (beam.smp) may be a Malachi node`),
         );
-      };
-      const silent: HeldAnswer = { kind: 'unknown', reason: 'it is silent' };
-      expect(findFileHolders(hiding('vim', silent), { root })).toMatchObject({ holders: [] });
-      expect(requireUnused(hiding('vim', silent), { root }, false).unseen).toContainEqual({
-        pid,
-        name: 'vim',
+        const { unseen } = requireUnused(hiding('beam.smp', silent), { root }, true);
+        expect(unseen).toContainEqual({ pid, name: 'beam.smp' });
+        requireUnused(hiding('beam.smp', { kind: 'free' }), { root }, false);
+        for (const name of canLease ? ['vim', 'beam.smp'] : []) {
+          expect(() => requireUnused(hiding(name, null), { root }, true)).toThrow(
+            refusal('EINUSE', `not visible from here has ${file} open`),
+          );
+        }
       });
-      expect(() => requireUnused(hiding('beam.smp', silent), { root }, false)).toThrow(
-        refusal('EUNCHECKED', `process ${pid} (beam.smp) may be a Malachi node`),
-      );
-      const { unseen } = requireUnused(hiding('beam.smp', silent), { root }, true);
-      expect(unseen).toContainEqual({ pid, name: 'beam.smp' });
-      requireUnused(hiding('beam.smp', { kind: 'free' }), { root }, false);
-      for (const name of canLease ? ['vim', 'beam.smp'] : []) {
-        expect(() => requireUnused(hiding(name, null), { root }, true)).toThrow(
-          refusal('EINUSE', `not visible from here has ${file} open`),
-        );
-      }
-    });
-  });
+    },
+  );
 
-  test('a node counts by its name, whoever runs it, and so does a process that hides its name', async () => {
+  test("treats another user's process as a possible node if its name is beam.smp or hidden", async () => {
     const { root, file } = makeCopy();
     const pid = await holdOpen(file);
     const silent: HeldAnswer = { kind: 'unknown', reason: 'it is silent' };
@@ -184,14 +187,14 @@ function refusal(code: string, part: string): Error {
   return expect.objectContaining({ code, exitCode: 4, message }) as Error;
 }
 
-/** Lets small files read as something else. */
+/** Overrides the contents of small files, such as those in /proc. */
 class NamingDisk extends FaultyDisk {
   readonly #texts: Readonly<Record<string, string>>;
   readonly #opened = new Map<number, string>();
 
   readonly #answer: HeldAnswer | null;
 
-  /** @param answer what the kernel says of open files; `null` to ask it. */
+  /** @param answer the result of `whoHolds`, or `null` to query the kernel. */
   constructor(texts: Readonly<Record<string, string>>, answer: HeldAnswer | null = null) {
     super();
     this.#texts = texts;
@@ -206,7 +209,7 @@ class NamingDisk extends FaultyDisk {
     return fd;
   }
 
-  /** As on a host, wherever the tests run. */
+  /** Reports the host PID namespace, even if the tests run in a container. */
   override readLink(path: string): string {
     return path === '/proc/self/ns/pid' ? 'pid:[4026531836]' : super.readLink(path);
   }

@@ -9,11 +9,11 @@ import { CrashError, FaultyDisk } from '../helpers/disk/faulty-disk.js';
 import { tempDirectory } from '../helpers/disk/temp.js';
 
 const self = currentProcess(nodeDisk);
-/** The pid of this process, but one that started at another time: given out again since. */
+/** A dead process whose PID was reused by this process. */
 const dead = { ...self, startTime: '1' };
 
 describe('the lock on a log directory', () => {
-  test('keeps a second run out, and leaves nothing when released', () => {
+  test('excludes a second run and leaves no files after release', () => {
     const root = tempDirectory();
     const lock = lockLogRoot(nodeDisk, root);
     expect(() => lockLogRoot(nodeDisk, root)).toThrow(
@@ -26,7 +26,7 @@ describe('the lock on a log directory', () => {
     lockLogRoot(nodeDisk, root).release();
   });
 
-  test('of a process that has ended is taken over', () => {
+  test('is taken over from a dead process', () => {
     const pid = Number(execFileSync(process.execPath, ['-p', 'process.pid'], { encoding: 'utf8' }));
     for (const holder of [
       { ...self, pid },
@@ -44,7 +44,7 @@ describe('the lock on a log directory', () => {
     }
   });
 
-  test('of another host or container is never taken over', () => {
+  test('is never taken over from another host or container', () => {
     for (const holder of [
       { ...dead, host: 'elsewhere' },
       { ...dead, pidNamespace: 'pid:[1]' },
@@ -55,7 +55,7 @@ describe('the lock on a log directory', () => {
     }
   });
 
-  test('of an earlier start is taken over where no other machine can work on the files, and nowhere else', () => {
+  test('is taken over from an earlier boot only on a local file system', () => {
     const holder = { ...self, bootId: 'another start, or another machine of the same name' };
     const root = tempDirectory();
     const { path } = lockLogRoot(nodeDisk, root, holder);
@@ -65,7 +65,7 @@ describe('the lock on a log directory', () => {
     expect(readdirSync(root)).toEqual([]);
   });
 
-  test.each(['ENOENT', 'EACCES'])('of a process that the system hides (%s) is left', (code) => {
+  test.each(['ENOENT', 'EACCES'])('is not taken over from a hidden process (%s)', (code) => {
     const root = tempDirectory();
     const holder = { ...self, pid: process.ppid, startTime: startTimeOf(process.ppid) };
     const { path } = lockLogRoot(nodeDisk, root, holder);
@@ -76,7 +76,7 @@ describe('the lock on a log directory', () => {
     expect(() => lockLogRoot(disk, root)).toThrow(`remove ${path}`);
   });
 
-  test('can be taken without /proc, keeps a second run out, and goes when its process has ended', () => {
+  test('provides exclusion and stale lock takeover without /proc', () => {
     const root = tempDirectory();
     const disk = new FaultyDisk().inject({ kind: 'fail', code: 'ENOENT' }, ({ path }) =>
       path.startsWith('/proc'),
@@ -90,7 +90,7 @@ describe('the lock on a log directory', () => {
     expect(readdirSync(root)).toEqual([]);
   });
 
-  test('that says nothing is left alone', () => {
+  test('is not taken over if it identifies no holder', () => {
     const root = tempDirectory();
     const lock = lockLogRoot(nodeDisk, root, dead);
     nodeDisk.unlink(lock.path);
@@ -100,7 +100,7 @@ describe('the lock on a log directory', () => {
     expect(readdirSync(root)).toHaveLength(1);
   });
 
-  test('goes to one of two that take over the same dead lock, whenever the other comes in', () => {
+  test('has exactly one winner in every race for a stale lock', () => {
     const rival = { ...self, pid: process.ppid, startTime: startTimeOf(process.ppid) };
     let moments = 0;
     for (let moment = 1; ; moment++) {
@@ -124,7 +124,7 @@ describe('the lock on a log directory', () => {
     expect(moments).toBeGreaterThan(8);
   });
 
-  test('is free again after a crash at any step of taking it', () => {
+  test('can be acquired after a crash at any step of acquisition', () => {
     for (const when of ['before', 'after'] as const) {
       for (let nth = 1; nth <= 3; nth++) {
         const root = tempDirectory();
@@ -139,7 +139,7 @@ describe('the lock on a log directory', () => {
     }
   });
 
-  test('cannot be taken on a root that cannot be written to', () => {
+  test('cannot be acquired on a read-only file system', () => {
     const disk = new FaultyDisk().inject({ kind: 'fail', code: 'EROFS' }, ({ changes }) => changes);
     expect(() => lockLogRoot(disk, tempDirectory())).toThrow(
       expect.objectContaining({ code: 'EROFS', exitCode: 3 }),

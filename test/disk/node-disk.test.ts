@@ -11,14 +11,14 @@ vi.mock('node:fs', async (load) => {
   return { ...real, readdirSync: vi.fn(real.readdirSync) };
 });
 
-/** What Node throws where an entry went away before it could ask what it is. */
+/** The error that Node throws if an entry disappears between readdir and lstat. */
 const GONE = Object.assign(new Error('ENOENT: no such file or directory'), {
   code: 'ENOENT',
   errno: -2,
   syscall: 'lstat',
 });
 
-test('an entry that goes away while a directory is listed costs that entry alone', () => {
+test('lists the remaining entries if one disappears during the listing', () => {
   const directory = tempDirectory();
   writeFileSync(join(directory, 'file'), '');
   mkdirSync(join(directory, 'directory'));
@@ -35,6 +35,6 @@ test('an entry that goes away while a directory is listed costs that entry alone
   expect(nodeDisk.readDirectory(directory)).toEqual(listed);
 });
 
-test('a directory that is not there is no empty one', () => {
+test('throws when listing a missing directory', () => {
   expect(() => nodeDisk.readDirectory(join(tempDirectory(), 'none'))).toThrow(StorageError);
 });

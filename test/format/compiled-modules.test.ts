@@ -3,10 +3,10 @@ import { compileModule } from '../../scripts/compile-modules.mjs';
 import { MD5_WASM } from '../../src/format/digest/md5-wasm.js';
 import { FRAME_KERNEL_WASM } from '../../src/format/kernel/frame-kernel-wasm.js';
 
-// In one file, for to load the compiler takes as long as it works.
+// Both modules share a test file because loading the compiler takes as long as compiling.
 test.each([
   ['MD5_WASM', MD5_WASM],
   ['FRAME_KERNEL_WASM', FRAME_KERNEL_WASM],
-] as const)('%s is what its source compiles to', async (name, module) => {
+] as const)('%s matches its compiled source', async (name, module) => {
   expect(module).toBe(Buffer.from(await compileModule(name)).toString('base64'));
 });

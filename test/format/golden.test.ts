@@ -14,7 +14,7 @@ import {
 import { runToEnd, walkSteps } from '../../src/format/scan/walk.js';
 import { goldenCases, type ExpectedRecovery } from '../helpers/clusters/golden.js';
 
-test('all 71 golden cases are here', () => {
+test('loads all 71 golden cases', () => {
   expect(goldenCases).toHaveLength(71);
 });
 
@@ -60,12 +60,12 @@ describe.each(goldenCases)('$name', ({ logPath, baseOffset, sealed, expected }) 
     return scan;
   };
 
-  test('walk, shape, class, action and verdict are the node’s', () => {
+  test("matches the server's scan, tail shape, classification, action and verdict", () => {
     expect(recovered(false)).toEqual(scanned(expected.recover));
     expect(recovered(true)).toEqual(scanned(expected.recover_preallocated));
   });
 
-  test('beyond finds the valid frames behind the damage', () => {
+  test('finds the valid frames after the corruption', () => {
     const { validBytes } = walk(true);
     const beyond = expected.recover.integrity
       ? runToEnd(beyondSteps(source, validBytes + 1, expected.recover.next_offset))
@@ -84,18 +84,18 @@ describe.each(goldenCases)('$name', ({ logPath, baseOffset, sealed, expected }) 
       first_offset: beyond.firstOffset,
       last_offset: beyond.lastOffset,
     }).toEqual(expected.beyond);
-    // No case has old versions behind its damage.
+    // No case repeats earlier offsets after the corruption.
     expect(beyond.newFrames).toBe(beyond.frames);
   });
 
-  test('the rebuilt sidecar is the node’s, byte for byte', () => {
+  test("rebuilds the server's sidecar index byte for byte", () => {
     const builder = new SidecarBuilder(expected.index_interval);
     walk(true, builder);
     expect(Buffer.from(builder.bytes()).toString('hex')).toBe(expected.rebuilt_index_hex);
     expect(builder.entries).toBe(expected.recover.index_entries);
   });
 
-  test('verification answers as the node does', () => {
+  test("matches the server's verification result", () => {
     const { validBytes, state, halt } = walk(false);
     const verdict = integrityVerdict(halt, readTailShape(source, validBytes), sealed, false);
     const sidecarPath = logPath.replace(/\.log$/, '.idx');
@@ -117,7 +117,7 @@ describe.each(goldenCases)('$name', ({ logPath, baseOffset, sealed, expected }) 
         detail: sidecar.detail,
       });
     } else if (logPath.includes('/index-large-frame/')) {
-      // The one wanted difference: the node reads too little to see that this index is good.
+      // Intentional difference: the server reads too few bytes to validate this index.
       expect(expected.verify.reason).toBe('bad_index');
       expect(sidecar?.status).toBe('ok');
     } else {

@@ -17,7 +17,7 @@ function blankFiles(count: number): string[] {
   );
 }
 
-/** Runs `inspect` with some script in the process before it. */
+/** Runs `inspect` with a preloaded script. */
 function inspectAfter(script: string, args: readonly string[], launcher = bin) {
   const preload = join(tempDirectory(), 'preload.cjs');
   writeFileSync(preload, script);
@@ -29,7 +29,7 @@ function inspectAfter(script: string, args: readonly string[], launcher = bin) {
   return { status, stderr, answer: stdout.trimEnd().split('\n').at(-1) };
 }
 
-/** Tells of each thread that is started. */
+/** A preload script that logs each worker start. */
 const TELLING = `
   const threads = require('node:worker_threads');
   threads.Worker = class extends threads.Worker {
@@ -40,7 +40,7 @@ const TELLING = `
   };`;
 
 describe('worker threads', () => {
-  test('are as many as were asked for, this one among them', () => {
+  test('match --jobs, counting the main thread', () => {
     expect(inspectAfter(TELLING, [...blankFiles(4), '--jobs', '3'])).toEqual({
       status: 0,
       stderr: 'started\nstarted\n',
@@ -48,13 +48,13 @@ describe('worker threads', () => {
     });
   });
 
-  test('do not start for one file, nor for one job', () => {
+  test('are not started for a single file or --jobs=1', () => {
     expect(inspectAfter(TELLING, blankFiles(1)).stderr).toBe('');
     expect(inspectAfter(TELLING, [...blankFiles(4), '--jobs=1']).stderr).toBe('');
   });
 });
 
-test('where the system has no threads, the work is done without', () => {
+test('falls back to the main thread if workers cannot start', () => {
   const refusing = `
     require('node:worker_threads').Worker = class {
       constructor() { throw new Error('ERR_WORKER_INIT_FAILED: EAGAIN'); }
@@ -66,7 +66,7 @@ test('where the system has no threads, the work is done without', () => {
   });
 });
 
-test('a thread that fails is told if it was needed', () => {
+test('reports a worker failure only if the worker was needed', () => {
   const toolkit = tempDirectory();
   const root = join(dirname(bin), '..');
   for (const part of ['bin', 'dist']) {

@@ -7,7 +7,7 @@ const network = nodeNetwork({ idleMs: 5000, totalMs: 10_000 });
 const impatient = nodeNetwork({ idleMs: 150, totalMs: 400 });
 const plain = { headers: {}, maxBytes: 1000 };
 
-test('each request has a connection of its own, for the node closes it without a word', async () => {
+test('opens a new connection per request, because nodes close them without notice', async () => {
   const node = await playNode();
   for (let n = 0; n < 3; n++) {
     const { status, address } = await network.send({ ...plain, url: `${node.url}/ready` });
@@ -15,21 +15,21 @@ test('each request has a connection of its own, for the node closes it without a
   }
 });
 
-test('a redirect is an answer, and is not followed', async () => {
+test('returns a redirect without following it', async () => {
   const node = await playNode();
   const { status, headers } = await network.send({ ...plain, url: `${node.url}/logout` });
   expect([status, headers['location'], node.requests]).toEqual([302, '/login', ['GET /logout']]);
 });
 
-test('a name leads where it led before', async () => {
+test('connects to a pinned address without a DNS lookup', async () => {
   const node = await playNode();
-  // No name of this domain is ever known: to look it up would fail.
+  // Names under .invalid never resolve, so a lookup would fail.
   const url = node.url.replace('127.0.0.1', 'n1.invalid');
   const { status } = await network.send({ ...plain, url: `${url}/ready`, address: '127.0.0.1' });
   expect(status).toBe(200);
 });
 
-test('a node that takes the request and stays silent, or drips for ever, is given up', async () => {
+test('times out on a silent node and on an endless response', async () => {
   const node = await playNode();
   node.interfere = () => true;
   const asked = impatient.send({ ...plain, url: node.url });
@@ -44,7 +44,7 @@ test('a node that takes the request and stays silent, or drips for ever, is give
   });
 });
 
-test('of an answer that is too large nothing is taken', async () => {
+test('rejects an oversized response', async () => {
   const node = await playNode();
   node.interfere = (_, answer) => {
     send(answer, 200, 'x'.repeat(1001));
@@ -53,7 +53,7 @@ test('of an answer that is too large nothing is taken', async () => {
   await expect(network.send({ ...plain, url: node.url })).rejects.toMatchObject({ code: 'EFBIG' });
 });
 
-test('a connection that is closed without an answer, or within one', async () => {
+test('reports a connection closed before or during the response', async () => {
   const node = await playNode();
   for (const start of [null, 'HTTP/1.1 200 OK\r\nContent-Length: 100\r\n\r\n{"topics"']) {
     node.interfere = (_, answer) => {
@@ -67,10 +67,10 @@ test('a connection that is closed without an answer, or within one', async () =>
   }
 });
 
-test('nothing listens, or something that speaks no HTTP', async () => {
+test('explains refused connections and protocol mismatches', async () => {
   const node = await playNode();
   const { hostname, port } = new URL(node.url);
-  // A port that this test holds, and on which nobody can listen.
+  // Reserve a port with a client socket so that nothing can listen on it.
   const held = connect(Number(port), hostname);
   onTestFinished(() => void held.destroy());
   await new Promise((resolve) => held.once('connect', resolve));

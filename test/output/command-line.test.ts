@@ -10,7 +10,7 @@ import {
   settleCommandLine,
 } from '../../src/output/command-line.js';
 
-/** What a real shell makes of a line's words. */
+/** Returns the arguments that bash parses from a command line. */
 function shellWords(line: string): string[] {
   const script = `malachi() { printf '%s\\0' "$@"; }\n${line}\n`;
   const { stdout, status } = spawnSync('bash', ['-c', script], { encoding: 'utf8' });
@@ -22,7 +22,7 @@ const word = fc
   .string({ unit: 'binary', minLength: 1, maxLength: 12 })
   .filter((text) => !text.includes('\0'));
 
-test('whatever its words hold, a call is one printable line that a shell reads as it was meant', () => {
+test('quotes arbitrary arguments into one printable line that bash parses back', () => {
   fc.assert(
     fc.property(fc.array(word, { maxLength: 4 }), word, (operands, value) => {
       const options = [{ flag: '--partial' }, { flag: '--quarantine', value }];
@@ -42,7 +42,7 @@ test('whatever its words hold, a call is one printable line that a shell reads a
   );
 });
 
-test('a plain call is told plainly', () => {
+test('quotes arguments only when necessary', () => {
   expect(restoreCommandLine(['/q/malachi@n3.events-r0-s1.1-2.T'])).toBe(
     'malachi restore /q/malachi@n3.events-r0-s1.1-2.T',
   );
@@ -59,7 +59,7 @@ const options = [
   { flag: '--partial' },
 ];
 
-test('the next command line differs in nothing but what it must', () => {
+test('follow-up commands change only the necessary flags', () => {
   const call = { name: 'settle', options: [...options, { flag: '--dry-run' }] };
   expect(applyCommandLine(call)).toBe(
     'malachi settle --all --node a=/x --metadata m --after a --partial --apply',
@@ -69,7 +69,7 @@ test('the next command line differs in nothing but what it must', () => {
   );
 });
 
-test('what settled is checked by the inputs that it was planned from; what is planned is settled by them', () => {
+test('settle and its verification command reuse the planning inputs', () => {
   const applied = [...options, { flag: '--apply' }, { flag: '--yes' }];
   expect(verifySettleCommandLine({ name: 'settle', options: applied })).toBe(
     'malachi plan-overrun --node a=/x --metadata m --partial',

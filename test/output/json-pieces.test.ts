@@ -2,7 +2,7 @@ import fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { jsonChunks, renderJson } from '../../src/output/json.js';
 
-test('an answer in pieces is the answer as a whole', () => {
+test('chunked JSON output matches renderJson', () => {
   const property = fc.property(fc.array(fc.jsonValue()), (someItems) => {
     const answer = { takenAt: 1n, absent: undefined, nodes: [{ someItems, errors: [] }] };
     expect([...jsonChunks('inventory', answer)].join('')).toBe(renderJson('inventory', answer));

@@ -4,7 +4,7 @@ import { progressText } from '../../src/output/progress-text.js';
 const MIB = 1024 * 1024;
 const some = { done: 25 * MIB, total: 100 * MIB, unit: 'bytes', elapsedMs: 1000 } as const;
 
-/** A bar of 24 places, so many of them filled. */
+/** A 24-cell bar with `filled` cells complete. */
 const bar = (filled: number): string => `[${'#'.repeat(filled)}${'.'.repeat(24 - filled)}]`;
 
 test.each([
@@ -14,7 +14,7 @@ test.each([
   [40, '25%  3 s left'],
   [10, '25%'],
   [3, '25'],
-])('in %i columns', (width, text) => {
+])('fits progress into %i columns', (width, text) => {
   expect(progressText(some, width)).toBe(text);
 });
 
@@ -22,7 +22,7 @@ test.each([
   ['nothing done yet', { ...some, done: 0 }, `${bar(0)} 0%  0 B of 100.0 MiB  0 B/s`],
   ['all done', { ...some, done: 100 * MIB }, '100%  100.0 MiB of 100.0 MiB  100.0 MiB/s  0 s left'],
   [
-    'more than all',
+    'more than the total',
     { ...some, done: 200 * MIB },
     '100%  100.0 MiB of 100.0 MiB  200.0 MiB/s  0 s left',
   ],
@@ -39,6 +39,6 @@ test.each([
     '2,000 copies  2,000/s',
   ],
   ['no time yet', { ...some, elapsedMs: 0 }, `${bar(6)} 25%  25.0 MiB of 100.0 MiB  0 B/s`],
-] as const)('%s', (_, state, text) => {
+] as const)('renders progress: %s', (_, state, text) => {
   expect(progressText(state, 74)).toBe(text);
 });

@@ -5,7 +5,7 @@ import { ProgressLine } from '../../src/output/progress.js';
 
 const MIB = 1024 * 1024;
 
-/** A progress line on a terminal of 80 columns, and what is written to that. */
+/** Creates a progress line on a fake 80-column terminal and captures its output. */
 function onTerminal(): { line: ProgressLine; written: () => string } {
   let text = '';
   const stream = Object.assign(new PassThrough(), { isTTY: true, columns: 80, rows: 24 });
@@ -14,14 +14,14 @@ function onTerminal(): { line: ProgressLine; written: () => string } {
   return { line, written: () => text };
 }
 
-/** Moves to the start of the line, where each drawing begins. */
+/** The cursor movement that starts each redraw. */
 const LINE_START = '\u001b[1G';
 
-/** What stands on the line by now. */
+/** The text currently visible on the line. */
 const shown = (text: string): string =>
   stripVTControlCharacters(text.slice(text.lastIndexOf(LINE_START))).trim();
 
-/** Lets time go by, and the bar be loaded. */
+/** Advances the fake clock and waits for the progress bar module to load. */
 async function pass(milliseconds: number): Promise<void> {
   await vi.advanceTimersByTimeAsync(milliseconds);
   await vi.dynamicImportSettled();
@@ -34,7 +34,7 @@ afterEach(() => {
   vi.useRealTimers();
 });
 
-test('half a second goes by before anything is shown', async () => {
+test('shows nothing for the first 500 ms', async () => {
   const { line, written } = onTerminal();
   line.begin(100 * MIB, 'bytes');
   line.advance(10 * MIB);
@@ -44,7 +44,7 @@ test('half a second goes by before anything is shown', async () => {
   expect(written()).toBe('');
 });
 
-test('bytes done of all, rate and time left', async () => {
+test('shows completed and total bytes, rate and remaining time', async () => {
   const { line, written } = onTerminal();
   line.begin(100 * MIB, 'bytes');
   await pass(1000);
@@ -56,7 +56,7 @@ test('bytes done of all, rate and time left', async () => {
   line.end();
 });
 
-test('copies, and work of which nobody knows how much it is', async () => {
+test('counts copies with and without a known total', async () => {
   const { line, written } = onTerminal();
   line.begin(null, 'copies');
   await pass(1000);
@@ -72,7 +72,7 @@ test('copies, and work of which nobody knows how much it is', async () => {
   line.end();
 });
 
-test('parts of work add up: the second one need not take half a second again', async () => {
+test('accumulates the initial delay across phases', async () => {
   const { line, written } = onTerminal();
   line.begin(10, 'cases');
   await pass(400);
@@ -86,7 +86,7 @@ test('parts of work add up: the second one need not take half a second again', a
   line.end();
 });
 
-test('a part behind half a second of others shows at once, without a delay below 0', async () => {
+test('shows a later phase immediately, without a negative timeout', async () => {
   const delays = vi.spyOn(globalThis, 'setTimeout');
   const { line, written } = onTerminal();
   line.begin(10, 'cases');
@@ -97,11 +97,11 @@ test('a part behind half a second of others shows at once, without a delay below
   await pass(10);
   expect(shown(written().slice(before))).toMatch(/0 of 10 cases/);
   line.end();
-  // Node warns of those on stderr.
+  // Node prints a warning for negative timeouts.
   expect(delays.mock.calls.filter(([, delay = 0]) => delay < 0)).toEqual([]);
 });
 
-test('never shows more than all there is', async () => {
+test('caps progress at the total', async () => {
   const { line, written } = onTerminal();
   line.begin(1000, 'bytes');
   await pass(1000);
@@ -111,7 +111,7 @@ test('never shows more than all there is', async () => {
   line.end();
 });
 
-test('work inside other work goes on with its line', async () => {
+test('adds nested progress to the outer line', async () => {
   const { line, written } = onTerminal();
   line.begin(100 * MIB, 'bytes');
   line.begin(1 * MIB, 'bytes');
@@ -123,7 +123,7 @@ test('work inside other work goes on with its line', async () => {
   line.end();
 });
 
-test('at the end the line is cleared, and the terminal is as it was', async () => {
+test('clears the line at the end and leaves terminal modes unchanged', async () => {
   const { line, written } = onTerminal();
   line.begin(MIB, 'bytes');
   await pass(1000);
@@ -132,13 +132,13 @@ test('at the end the line is cleared, and the terminal is as it was', async () =
 
   expect(drawn).toContain('0 B of 1.0 MiB');
   expect(shown(drawn)).toBe('');
-  // Neither the cursor nor the margin was taken away, so that nothing has to be given back.
+  // Cursor visibility and line wrapping are never changed, so they need no restoring.
   expect(drawn).not.toMatch(/\[\?\d+[hl]/);
   await pass(5000);
   expect(written()).toBe(drawn);
 });
 
-test('a stopped process leaves no line, and draws it again when it goes on', async () => {
+test('clears the line on suspend and redraws it on resume', async () => {
   const { line, written } = onTerminal();
   const stoppedWith: string[] = [];
   const heard = process.listenerCount('SIGTSTP');
@@ -156,7 +156,7 @@ test('a stopped process leaves no line, and draws it again when it goes on', asy
     process.emit('SIGTSTP');
     expect(kill).toHaveBeenCalledTimes(times);
     expect(kill).toHaveBeenLastCalledWith(process.pid, 'SIGTSTP');
-    // An hour of standing still is no time of work.
+    // The hour spent suspended must not affect the estimate.
     expect(shown(written())).toMatch(/25% .* \d s left$/);
   }
   expect(stoppedWith).toEqual(['', '']);

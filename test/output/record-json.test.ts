@@ -33,7 +33,7 @@ function render(record: SegmentRecord, form: ValueForm = 'auto'): string {
 
 const read = (json: string): RecordJson => parse(json, null, BigInt) as RecordJson;
 
-/** As a consumer decodes a field: by the encoding that it names. */
+/** Decodes a field using its declared encoding, as a consumer would. */
 function decode({ encoding, data, bytes }: FieldJson): Uint8Array {
   if (encoding === 'none' || data === undefined) throw new Error('there is no data');
   const decoded = Buffer.from(data, encoding);
@@ -41,7 +41,7 @@ function decode({ encoding, data, bytes }: FieldJson): Uint8Array {
   return new Uint8Array(decoded);
 }
 
-test('a record can be had back to the byte from its line', () => {
+test('round-trips a record through one JSON line', () => {
   fc.assert(
     fc.property(anyRecord, fc.constantFrom('auto', 'hex', 'base64'), (record, form) => {
       const json = render(record, form);
@@ -61,14 +61,14 @@ test('a record can be had back to the byte from its line', () => {
   );
 });
 
-test('nothing that acts on a terminal is in a line', () => {
+test('escapes terminal control characters', () => {
   const text = '\u001b[31mred\u001b]0;title\u0007 \u202e \u009b \ufeff\u2028';
   const json = render({ ...recordAt(1, text), key: Buffer.from(text) });
   expect(json).toMatch(/^[\u0020-\u007e]*$/);
   expect(read(json).value).toMatchObject({ encoding: 'utf8', data: text });
 });
 
-test('a value larger than a piece, with characters across the pieces', () => {
+test('encodes a large value with characters that span chunks', () => {
   const text = 'aé€😀'.repeat(40_000);
   const { value } = read(render(recordAt(1, text)));
   expect(value).toEqual({ encoding: 'utf8', bytes: BigInt(Buffer.byteLength(text)), data: text });
@@ -92,11 +92,11 @@ test.each<[ValueForm, string | Uint8Array, object]>([
   ['hex', 'text', { encoding: 'hex', bytes: 4n, data: '74657874' }],
   ['base64', 'text', { encoding: 'base64', bytes: 4n, data: 'dGV4dA==' }],
   ['none', 'text', { encoding: 'none', bytes: 4n }],
-])('the form %s names how a value is encoded', (form, value, expected) => {
+])("declares the value's encoding in %s mode", (form, value, expected) => {
   expect(read(render(recordAt(1, value), form)).value).toEqual(expected);
 });
 
-test('every form leaves keys and headers as they can be had back', () => {
+test('encodes keys and headers losslessly in every mode', () => {
   const field = Buffer.from([0, 255]);
   for (const form of VALUE_FORMS) {
     const record = { ...recordAt(1), key: field, headers: [{ key: field, value: field }] };
@@ -112,7 +112,7 @@ test.each([
   [253_402_300_799_999n, '9999-12-31T23:59:59.999Z'],
   [253_402_300_800_000n, null],
   [0xffff_ffff_ffff_ffffn, null],
-])('the timestamp %s as RFC 3339', (timestamp, time) => {
+])('formats timestamp %s as RFC 3339, or null if out of range', (timestamp, time) => {
   const json = render({ ...recordAt(0xffff_ffff_ffff_ffffn), timestamp });
   expect(read(json)).toMatchObject({ offset: 0xffff_ffff_ffff_ffffn, timestamp, time });
 });

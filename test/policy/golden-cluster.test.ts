@@ -16,7 +16,7 @@ function planCluster(batchSize: number): OverrunPlan {
   });
 }
 
-test('the whole plan is the one that the system makes', () => {
+test('produces the same plan as the server', () => {
   const { actions, unsettled, remaining } = planCluster(1000);
   const inSnakeCase = actions.map((action) => ({
     replica: action.replica,
@@ -32,7 +32,7 @@ test('the whole plan is the one that the system makes', () => {
   expect(remaining).toBe(0);
 });
 
-test('short copies and orphaned fences are those that the system reports', () => {
+test('reports the same short copies and orphaned fences as the server', () => {
   const { short, orphanedFences } = planCluster(1000);
   const byReplica = short
     .map((copy) => [copy.replica, copy.segment, copy.recordedBytes, copy.storedBytes])
@@ -43,7 +43,7 @@ test('short copies and orphaned fences are those that the system reports', () =>
   );
 });
 
-test('a copy of a topic that the metadata does not list is named, and each active segment', () => {
+test('lists active segments and unknown topics as skipped', () => {
   const { skipped } = planCluster(1000);
   expect(skipped).toEqual([
     { segment: 'Z-r0-s6', replica: null, reason: 'active' },

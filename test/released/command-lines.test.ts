@@ -8,7 +8,7 @@ import { malachi } from '../helpers/cli/cli.js';
 interface Recorded {
   /** The flags of every command. */
   readonly options: Readonly<Record<string, readonly string[]>>;
-  /** What `explain` knew. */
+  /** The terms that `explain` accepted. */
   readonly terms: readonly string[];
   readonly lines: readonly Answered[];
 }
@@ -18,41 +18,38 @@ const read = (...path: string[]): string => readFileSync(join(released, ...path)
 const recorded = (commit: string): Recorded => JSON.parse(read(commit, 'lines.json')) as Recorded;
 const run = (words: string[], cwd: string) => malachi(words, { cwd });
 
-/** Exit codes that were wrong, with the reason. */
+/** Exit codes corrected since a release, with the reason. */
 const CORRECTED: Readonly<Record<string, { readonly exit: number; readonly why: string }>> = {
   'compare --json --copies --node a=n1/orders-r0-s0 --node b=n2': {
     exit: 2,
-    why: 'every copy was missing in a segment directory that was taken for a log root',
+    why: 'a segment directory was mistaken for a log directory, so every copy was reported missing',
   },
   'restore kept': { exit: 0, why: 'a quarantine stands for its entries' },
 };
 
 const COMMITS = ['a24dc02', '00fbef0', '0b24f10'];
 
-test.each(COMMITS)('every command and flag of %s is there', (commit) => {
+test.each(COMMITS)('supports every command and flag of %s', (commit) => {
   const today = optionsOf(run);
   for (const [command, flags] of Object.entries(recorded(commit).options)) {
     expect(today[command], command).toEqual(expect.arrayContaining([...flags]));
   }
 });
 
-test.each(COMMITS)('explain knows every term of %s', (commit) => {
+test.each(COMMITS)('explains every term of %s', (commit) => {
   const { stdout } = malachi(['explain', '--json']);
   const { terms } = JSON.parse(stdout) as { terms: { term: string }[] };
   const today = new Set(terms.map(({ term }) => term));
   expect(recorded(commit).terms.filter((term) => !today.has(term))).toEqual([]);
 });
 
-test.each(COMMITS)(
-  'command lines of %s end as they did, and answer with the same keys',
-  (commit) => {
-    const today = runLines(read(commit, 'lines.txt'), run);
-    const { lines } = recorded(commit);
-    expect(today.map(({ line }) => line)).toEqual(lines.map(({ line }) => line));
-    const broken = lines.flatMap((then, n) => breaksOf(then, today[n] ?? then));
-    expect(broken).toEqual([]);
-  },
-);
+test.each(COMMITS)('preserves the exit codes and JSON keys of %s', (commit) => {
+  const today = runLines(read(commit, 'lines.txt'), run);
+  const { lines } = recorded(commit);
+  expect(today.map(({ line }) => line)).toEqual(lines.map(({ line }) => line));
+  const broken = lines.flatMap((then, n) => breaksOf(then, today[n] ?? then));
+  expect(broken).toEqual([]);
+});
 
 function breaksOf(then: Answered, now: Answered): string[] {
   const corrected = CORRECTED[then.line];
@@ -70,7 +67,7 @@ function breaksOf(then: Answered, now: Answered): string[] {
   return breaks.map((what) => `${then.line}: ${what}`);
 }
 
-/** Whether a program that knew these kinds of values can take those; what is not known may be null. */
+/** Whether the current value types are a subset of the released types. Null is always allowed. */
 function fits(found: string, expected: string): boolean {
   const known = new Set([...expected.split(' '), 'null']);
   return expected === 'null' || found.split(' ').every((kind) => known.has(kind));

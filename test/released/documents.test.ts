@@ -5,7 +5,7 @@ import { malachi } from '../helpers/cli/cli.js';
 import { fixtures } from '../helpers/clusters/golden.js';
 import { tempCopy } from '../helpers/disk/temp.js';
 
-// The first commits that wrote them, and the released ones.
+// For each format: the commit that introduced it, followed by the releases.
 const SIZES = ['3aad730', 'a24dc02', '00fbef0', '0b24f10'];
 const RECORDS = ['964bf3d', '00fbef0', '0b24f10'];
 const STATES = [
@@ -17,7 +17,7 @@ const STATES = [
 const nodes = ['n1', 'n2', 'n3'].flatMap((name) => ['--node', `malachi@${name}=${name}`]);
 const metadata = ['--metadata', 'metadata.json'];
 
-/** The cluster of which they tell, with the documents beside it. */
+/** Copies the saved documents and the cluster they describe to a temporary directory. */
 function place(): string {
   const cwd = tempCopy(join(fixtures, 'incident'));
   cpSync(join(fixtures, 'released', 'documents'), cwd, { recursive: true });
@@ -34,13 +34,13 @@ function answer<T>(cwd: string, ...args: string[]): T {
   return JSON.parse(stdout) as T;
 }
 
-test.each(SIZES)('an inventory of %s plans what the log roots do', (commit) => {
+test.each(SIZES)('plans the same from an inventory of %s as from the log directories', (commit) => {
   const cwd = place();
   const plan = (...given: string[]) => answer<object>(cwd, 'plan-overrun', ...metadata, ...given);
   expect(plan('--inventory', `${commit}-inventory.json`)).toEqual(plan(...nodes));
 });
 
-test.each(SIZES)('a plan of %s is carried out', (commit) => {
+test.each(SIZES)('applies a plan saved by %s', (commit) => {
   const cwd = place();
   const args = ['settle', '--plan', `${commit}-plan.json`, ...nodes, '--apply', '--yes'];
   const { results } = answer<{ results: { segment: string; outcome: string }[] }>(cwd, ...args);
@@ -50,7 +50,7 @@ test.each(SIZES)('a plan of %s is carried out', (commit) => {
   ]);
 });
 
-test.each(RECORDS)('an inventory of records of %s is compared as the log roots are', (commit) => {
+test.each(RECORDS)('compares a record inventory of %s like the log directories', (commit) => {
   const cwd = place();
   const verdicts = (...given: string[]) =>
     answer<Segments>(cwd, 'compare', ...metadata, ...given).segments.map((one) => one.verdict);
@@ -59,7 +59,7 @@ test.each(RECORDS)('an inventory of records of %s is compared as the log roots a
   expect(found).toEqual(verdicts(...nodes));
 });
 
-test.each(STATES)('a scrub goes on with the state of %s', (commit, writtenAt) => {
+test.each(STATES)('resumes a scrub from a state file of %s', (commit, writtenAt) => {
   const cwd = place();
   const args = [
     'scrub',

@@ -12,7 +12,7 @@ const cluster = ['--metadata', 'metadata.json', ...nodes];
 const apply = ['--apply', '--yes'];
 const kept = ['--quarantine', 'kept'];
 
-/** What goes on with the work that a note is of. */
+/** The command that resumes the operation for each intent marker. */
 const GO_ON: Readonly<Record<string, readonly string[]>> = {
   SETTLING: ['settle', ...apply, ...kept, ...cluster, '--segment', 'orders-r0-s1'],
   RECOVERING: ['recover', ...apply, ...kept, 'n1'],
@@ -28,7 +28,7 @@ function left(name: string): string {
   return cwd;
 }
 
-/** Every file, with a digest of what is in it. */
+/** Lists every file with a digest of its contents. */
 function filesBelow(directory: string): string[] {
   return readdirSync(directory, { recursive: true, withFileTypes: true })
     .filter((entry) => entry.isFile())
@@ -45,7 +45,7 @@ function run(cwd: string, args: readonly string[]): void {
   expect(status, `${stdout}${stderr}`).toBe(0);
 }
 
-test.each(all)('work that was cut short is undone: %s', (name) => {
+test.each(all)('rolls back an interrupted operation: %s', (name) => {
   const cwd = left(name);
   const entries = readdirSync(join(cwd, 'kept')).map((entry) => join('kept', entry));
   run(cwd, ['restore', ...apply, ...entries]);
@@ -55,7 +55,7 @@ test.each(all)('work that was cut short is undone: %s', (name) => {
 });
 
 test.each(all.filter((name) => !name.endsWith('RESTORING')))(
-  'work that was cut short is finished, as if it had not been: %s',
+  'resumes an interrupted operation with the same result as a fresh run: %s',
   (name) => {
     const args = GO_ON[name.split('-')[1] ?? ''] ?? [];
     const [begun, fresh] = [left(name), tempCopy(incident)];

@@ -10,20 +10,20 @@ const root = fileURLToPath(new URL('../..', import.meta.url));
 const released = join(root, 'fixtures', 'released');
 const commits = readdirSync(released).filter((name) => existsSync(join(released, name, 'uses.ts')));
 
-/** Exports that cannot be what each release had, with the reason. */
+/** Exports whose types cannot match every release, with the reason. */
 const APART: Readonly<Record<string, Readonly<Record<string, string>>>> = {
   a24dc02: {
-    inspect: 'its last argument: no release had anything that a program could give there',
+    inspect: 'no release exported a value that callers could pass as the last argument',
   },
   '00fbef0': {
-    walkSteps: 'a walk without a limit was typed to end without one; before, it was not',
+    walkSteps: 'only this release excluded the limit halt from the type of an unlimited walk',
   },
 };
 
 const read = (...path: string[]): string => readFileSync(join(released, ...path), 'utf8');
 const today = declarationsOf(join(root, 'dist'), 'today');
 
-/** Today's exports in the place of those of a release. */
+/** Sources that type-check the current exports against those of a release. */
 function surfaceOf(commit: string): Readonly<Record<string, string>> {
   const declarations = read(commit, 'declarations.d.ts');
   return {
@@ -33,7 +33,7 @@ function surfaceOf(commit: string): Readonly<Record<string, string>> {
   };
 }
 
-test.each(commits)('what %s exported can be used as it could be there', (commit) => {
+test.each(commits)('keeps the exports of %s type-compatible', (commit) => {
   const { problems } = compile(surfaceOf(commit));
   expect(problems['released.d.ts']).toEqual([]);
   const apart = Object.keys(APART[commit] ?? {});
@@ -89,7 +89,7 @@ const { problems, emitted } = compile(
   Object.fromEntries(programs.map((name) => [name, read(name)])),
 );
 
-test.each(programs)('%s compiles, and prints what it printed', (name) => {
+test.each(programs)('%s compiles and prints its recorded output', (name) => {
   expect(problems[name]).toEqual([]);
   expect(runProgram(emitted[name] ?? '')).toBe(read(name.replace(/ts$/, 'txt')));
 });

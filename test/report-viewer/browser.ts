@@ -5,7 +5,7 @@ import { describe } from 'vitest';
 
 const NAMES = ['chromium', 'chromium-browser', 'google-chrome'];
 
-/** Such a browser asks nothing of the network on its own. */
+/** Disables the browser's background network traffic. */
 const FLAGS = [
   '--disable-gpu',
   '--disable-quic',
@@ -15,23 +15,22 @@ const FLAGS = [
   '--disable-sync',
 ];
 
-/** What `CHROMIUM` names, or a browser that is installed. */
+/** The path in `CHROMIUM`, or a browser found on `PATH`. */
 const BROWSER = process.env['CHROMIUM'] ?? installed();
 
-/** In CI a browser that is missing fails the tests that need it; elsewhere they are left out. */
+/** A missing browser fails the tests in CI and skips them elsewhere. */
 const IS_LEFT_OUT = BROWSER === undefined && process.env['EXPECT_BROWSER'] === undefined;
 
-/** Describes tests that need a browser, and says so where there is none. */
+/** Defines a suite that needs a browser, and warns if the suite is skipped. */
 export function describeInBrowser(what: string, tests: () => void): void {
-  const why = 'left out: no browser; install chromium, or name one in CHROMIUM';
+  const why = 'skipped: no browser; install chromium or set CHROMIUM';
   describe.skipIf(IS_LEFT_OUT)(IS_LEFT_OUT ? `${what} (${why})` : what, tests);
   if (IS_LEFT_OUT) console.warn(`${what}: ${why}`);
 }
 
-/** Starts the browser. */
 export function startBrowser(): Promise<Browser> {
   if (BROWSER === undefined) {
-    throw new Error('expected a browser: install chromium, or name one in CHROMIUM');
+    throw new Error('expected a browser: install chromium or set CHROMIUM');
   }
   return chromium.launch({ executablePath: BROWSER, args: FLAGS });
 }

@@ -29,7 +29,7 @@ const row: fc.Arbitrary<SegmentRow> = fc.record({
   ),
 });
 
-test('segments read back as they were written, whatever they are and however they are cut into blocks', () => {
+test('round-trips arbitrary rows at any block size', () => {
   fc.assert(
     fc.property(fc.array(row, { maxLength: 30 }), fc.integer({ min: 1, max: 30 }), (rows, size) => {
       const writer = new ColumnWriter();
@@ -52,7 +52,7 @@ test('segments read back as they were written, whatever they are and however the
   );
 });
 
-test('what follows from the row before takes no digits', () => {
+test('encodes predictable values as 0', () => {
   const writer = new ColumnWriter();
   const copy = { state: 0, records: 5n, bytes: 500n };
   const sealed = { topic: 'a', state: 0, control: 'sealed', length: 5n, bytes: 500n } as const;

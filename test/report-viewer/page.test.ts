@@ -32,7 +32,7 @@ const small = (): string => write(makeReport(SMALL));
 
 interface OpenPage {
   readonly page: Page;
-  /** Whatever the page complained of, and whatever it asked for beside itself. */
+  /** Console messages, errors, dialogs and requests for other resources. */
   readonly complaints: string[];
 }
 
@@ -51,13 +51,13 @@ async function open(url: string, options: BrowserContextOptions = {}): Promise<O
   return { page, complaints };
 }
 
-describeInBrowser('the page of a report', () => {
+describeInBrowser('the HTML report', () => {
   beforeAll(async () => {
     browser = await startBrowser();
   });
   afterAll(() => browser.close());
 
-  test('shows what is wrong, worst first, and asks for nothing', async () => {
+  test('lists findings by severity and makes no network requests', async () => {
     const { page, complaints } = await open(small());
     expect(await page.locator('h1').innerText()).toContain('6 of 60 segments need attention');
     const names = page.locator('.grid [role=rowheader]');
@@ -67,7 +67,7 @@ describeInBrowser('the page of a report', () => {
     expect(complaints).toEqual([]);
   });
 
-  test('shows one lost record as one, with the whole ones behind it', async () => {
+  test('distinguishes one lost record from the intact records after it', async () => {
     const home = tempDirectory();
     cpSync(join(fixtures, 'incident'), home, { recursive: true });
     for (const node of ['n1', 'n3']) {
@@ -86,7 +86,7 @@ describeInBrowser('the page of a report', () => {
     expect(parts).toEqual(['seal 100%', 'readable 44%', 'behind 52%', 'lost 4%']);
   });
 
-  test('stands without script and style', async () => {
+  test('shows findings and steps without JavaScript', async () => {
     const { page, complaints } = await open(small(), { javaScriptEnabled: false });
     expect(await page.locator('.findings tbody tr').count()).toBe(6);
     expect(await page.locator('.findings tbody tr').first().innerText()).toMatch(
@@ -98,7 +98,7 @@ describeInBrowser('the page of a report', () => {
     expect(complaints).toEqual([]);
   });
 
-  test('is used with the keyboard alone, and an address leads to a copy', async () => {
+  test('supports keyboard navigation and deep links to a copy', async () => {
     const { page } = await open(small());
     await page.locator('.grid [tabindex="0"]').focus();
     for (const key of ['ArrowDown', 'ArrowDown', 'End', 'ArrowLeft', 'Enter']) {
@@ -135,7 +135,7 @@ describeInBrowser('the page of a report', () => {
     expect(await shown.innerText()).toBe('0 of 60');
   });
 
-  test('names do no harm, whatever is in them', async () => {
+  test('escapes markup and control characters in names', async () => {
     const hostile = '</script><img src=x onerror=alert(1)><style>*{}</style>\u202e"\'&\u0007';
     const made = makeReport({ ...SMALL, odd: hostile });
     const { page, complaints } = await open(write(made));
@@ -145,8 +145,8 @@ describeInBrowser('the page of a report', () => {
     expect(complaints).toEqual([]);
   });
 
-  test.each(['light', 'dark'] as const)('axe finds nothing serious, %s', async (colorScheme) => {
-    // The page's own policy keeps foreign scripts out.
+  test.each(['light', 'dark'] as const)('has no axe violations in %s mode', async (colorScheme) => {
+    // The page's content security policy would block the axe script.
     const { page } = await open(`${small()}#orders-r0-s7/malachi%40n2`, {
       colorScheme,
       bypassCSP: true,
@@ -160,7 +160,7 @@ describeInBrowser('the page of a report', () => {
     expect(found).toEqual([]);
   });
 
-  test('100,000 segments of three copies are small, in the file and in the document', async () => {
+  test('keeps the file and the DOM small with 100,000 segments', async () => {
     const url = write(makeReport({ segments: 100_000, nodes: 3, findingEvery: 100 }));
     expect(readFileSync(new URL(url)).length).toBeLessThan(3_000_000);
     const { page } = await open(url);

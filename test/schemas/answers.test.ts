@@ -25,22 +25,25 @@ function answerOf(cwd: string, ...args: string[]): string {
 }
 
 describe.each(clusters)('%s', (_, directory) => {
-  test.each(['diagnose', 'report', 'compare', 'plan-overrun', 'settle'])('%s', (command) => {
-    answerOf(directory, command, '--json', ...inputs);
-  });
+  test.each(['diagnose', 'report', 'compare', 'plan-overrun', 'settle'])(
+    '%s output matches its schema',
+    (command) => {
+      answerOf(directory, command, '--json', ...inputs);
+    },
+  );
 
-  test('inventory', () => {
+  test('inventory output matches its schemas', () => {
     answerOf(directory, 'inventory', ...inputs.slice(2));
     answerOf(directory, 'inventory', '--records', ...inputs.slice(2));
   });
 
-  test('inspect, recover and reindex', () => {
+  test('inspect, recover and reindex output matches the schemas', () => {
     answerOf(directory, 'inspect', '--json', '--map', '--hex', 'n1', 'n2', 'n3');
     answerOf(directory, 'recover', '--json', '--discard-recoverable', 'n1', 'n2', 'n3');
     answerOf(directory, 'reindex', '--json', 'n1', 'n2', 'n3');
   });
 
-  test('settle and restore, applied', () => {
+  test('settle and restore output matches the schemas with --apply', () => {
     const cwd = tempCopy(directory);
     answerOf(cwd, 'settle', '--json', '--batch-size', '8', '--apply', ...inputs);
     const entries = readdirSync(join(cwd, 'malachi-quarantine'));
@@ -54,7 +57,7 @@ describe.each(clusters)('%s', (_, directory) => {
   });
 });
 
-test('dump and salvage', () => {
+test('dump and salvage output matches the schemas', () => {
   const out = tempDirectory();
   const golden = (name: string): string =>
     join(fixtures, 'golden', name, '00000000000000000000.log');
@@ -68,7 +71,7 @@ test('dump and salvage', () => {
   }
 });
 
-test('every command that answers in JSON has its schema', () => {
+test('every command with JSON output has a schema', () => {
   const names = Object.keys(commandTable).filter((name) => name !== 'completion');
   expect(names.filter((name) => !existsSync(schemaPath(name)))).toEqual([]);
 });

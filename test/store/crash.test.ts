@@ -17,7 +17,7 @@ interface Run {
   acknowledged: number;
 }
 
-/** Looking at what is left needs no real fsync. */
+/** Checks after a crash do not need a real fsync. */
 const fast = { disk: new FaultyDisk(), kernel: smallKernel };
 
 const start = (from?: string, held: string[] = []): Run => ({
@@ -36,7 +36,7 @@ function sync(run: Run, store: SegmentStore): void {
   run.acknowledged = run.appended.length;
 }
 
-/** Every acknowledged record is there, then perhaps some of the others, in order and unchanged. */
+/** Asserts that recovery yields a prefix of the appended records, including all acknowledged. */
 function expectRecords(run: Run, where: string, preallocBytes: number): void {
   const files = segmentFiles(run.directory, 0n);
   if (run.acknowledged === 0 && !existsSync(files.logPath)) return;
@@ -77,7 +77,7 @@ test.each([0, 256])(
 );
 
 test.each([0, 256])(
-  'a crash at any moment of seal leaves an open file, or a whole sealed one (preallocation %i)',
+  'a crash during seal leaves the file unsealed or fully sealed (preallocation %i)',
   (preallocBytes) => {
     forEachCrash<Run>({
       prepare: () => start(),

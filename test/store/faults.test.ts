@@ -13,7 +13,7 @@ const newFiles = () => segmentFiles(tempDirectory(), 0n);
 const named = (name: DiskCall['name']) => (call: DiskCall) => call.name === name;
 const fail = (code: string) => ({ kind: 'fail', code }) as const;
 
-/** Recovers a file whose handle failed, and answers the values of its records. */
+/** Recovers the file and returns its record values. */
 function recovered(files: ReturnType<typeof newFiles>): string[] {
   const { store } = SegmentStore.recover(files, { kernel: smallKernel });
   const found = values(store.read(0n).records);
@@ -21,7 +21,7 @@ function recovered(files: ReturnType<typeof newFiles>): string[] {
   return found;
 }
 
-describe('a read error during recovery is a storage failure, never damage, and changes nothing', () => {
+describe('recovery reports a read error as a storage failure and changes nothing', () => {
   const damaged = goldenCases.filter(({ expected }) => expected.recover.integrity !== null);
 
   test.each(damaged)('$name', ({ directory, logPath }) => {
@@ -46,11 +46,11 @@ describe('a read error during recovery is a storage failure, never damage, and c
   });
 });
 
-describe('a failure comes back with its code, and the handle is refused from then on', () => {
+describe('I/O failures', () => {
   test.each([
     { operation: 'write', code: 'ENOSPC' },
     { operation: 'sync', code: 'EIO' },
-  ] as const)('$operation fails with $code', ({ operation, code }) => {
+  ] as const)('invalidates the handle after $operation fails with $code', ({ operation, code }) => {
     const disk = new FaultyDisk();
     const store = SegmentStore.open(newFiles(), { disk });
     store.append(newRecord('safe'));
@@ -73,7 +73,7 @@ describe('a failure comes back with its code, and the handle is refused from the
     expect(recovered(store.files)[0]).toBe('safe');
   });
 
-  test('an append that flushes by itself fails as the flush does', () => {
+  test('append propagates an error from an automatic flush', () => {
     const disk = new FaultyDisk();
     const store = SegmentStore.open(newFiles(), { disk, flushCount: 1 });
     disk.inject(fail('ENOSPC'), named('write'));
@@ -82,7 +82,7 @@ describe('a failure comes back with its code, and the handle is refused from the
     expect(recovered(store.files)).toEqual([]);
   });
 
-  test('a write that ran out of space half way leaves a torn record, which recovery discards', () => {
+  test('recovery discards a record torn by a full disk', () => {
     const disk = new FaultyDisk();
     const store = SegmentStore.open(newFiles(), { disk });
     store.append(newRecord('safe'));
@@ -95,7 +95,7 @@ describe('a failure comes back with its code, and the handle is refused from the
     expect(recovered(store.files)).toEqual(['safe']);
   });
 
-  test('short reads and writes are completed', () => {
+  test('completes short reads and writes', () => {
     const disk = new FaultyDisk();
     disk.inject({ kind: 'short', bytes: 7 }, ({ name }) => name === 'read' || name === 'write');
     const store = SegmentStore.open(newFiles(), { disk, preallocBytes: 100 });
@@ -108,7 +108,7 @@ describe('a failure comes back with its code, and the handle is refused from the
   });
 
   test.each(['open', 'fstat', 'lstat'] as const)(
-    'recovery lets no descriptor go when %s fails',
+    'recovery leaks no descriptor when %s fails',
     (name) => {
       const files = segmentFilesOf(join(goldenRoot, 'five-records', '0'.repeat(20) + '.log'));
       const disk = new FaultyDisk().inject(fail('EACCES'), named(name));
@@ -117,7 +117,7 @@ describe('a failure comes back with its code, and the handle is refused from the
     },
   );
 
-  test('recovery that its caller stops half way closes the file', () => {
+  test('cancelled recovery closes the file', () => {
     const files = segmentFilesOf(join(goldenRoot, 'large-record', '0'.repeat(20) + '.log'));
     const disk = new FaultyDisk();
     const steps = SegmentStore.recoverSteps(files, { disk, kernel: smallKernel });
@@ -128,10 +128,10 @@ describe('a failure comes back with its code, and the handle is refused from the
   });
 });
 
-describe('preallocation', () => {
+describe('failed preallocation', () => {
   const preallocBytes = 4096;
 
-  test('that fails leaves a file that grows, at opening', () => {
+  test('falls back to a growing file on open', () => {
     const disk = new FaultyDisk().inject({ kind: 'short', bytes: 1000 }, named('write'), 1);
     disk.inject(fail('ENOSPC'), named('write'), 1);
     const store = SegmentStore.open(newFiles(), { disk, preallocBytes });
@@ -141,7 +141,7 @@ describe('preallocation', () => {
     expect(recovered(store.files)).toEqual(['a']);
   });
 
-  test('that fails leaves the file at its size, at recovery', () => {
+  test('leaves the file unchanged on recovery', () => {
     const directory = tempCopy(join(goldenRoot, 'five-records'));
     const files = segmentFilesOf(join(directory, '0'.repeat(20) + '.log'));
     const before = readFileSync(files.logPath);
@@ -154,7 +154,7 @@ describe('preallocation', () => {
     expect(recovered(files)).toHaveLength(6);
   });
 
-  test('that fails and cannot be undone refuses the handle', () => {
+  test('fails the open if it cannot be rolled back', () => {
     const disk = new FaultyDisk().inject(fail('ENOSPC'), named('write'));
     disk.inject(fail('EIO'), named('truncate'));
     const open = () => SegmentStore.open(newFiles(), { disk, preallocBytes });

@@ -15,7 +15,7 @@ describe.each(goldenCases)('$name', ({ name, directory, logPath, expected }) => 
   const options = { indexInterval: expected.index_interval, kernel: smallKernel };
 
   test.each([expected.recover, expected.recover_preallocated])(
-    'recovery with preallocation $prealloc_bytes leaves the very bytes that the node leaves',
+    'recovery with preallocation $prealloc_bytes leaves the same bytes as the server',
     (answer) => {
       const files = copy();
       const preallocBytes = answer.prealloc_bytes;
@@ -38,7 +38,7 @@ describe.each(goldenCases)('$name', ({ name, directory, logPath, expected }) => 
     },
   );
 
-  test('verification answers as the node does', () => {
+  test("matches the server's verification result", () => {
     const result = SegmentStore.verify(copy(), options);
     if (name === WANTED_DIFFERENCE) {
       expect(expected.verify.reason).toBe('bad_index');
@@ -48,7 +48,7 @@ describe.each(goldenCases)('$name', ({ name, directory, logPath, expected }) => 
     }
   });
 
-  test('the rebuilt sidecar is the node’s, byte for byte', () => {
+  test("rebuilds the server's sidecar index byte for byte", () => {
     const files = copy();
     SegmentStore.rebuildIndex(files, options);
     expect(readFileSync(files.sidecarPath).toString('hex')).toBe(expected.rebuilt_index_hex);

@@ -12,7 +12,7 @@ const bytes = fc.uint8Array({ maxLength: 40 });
 const record: fc.Arbitrary<NewRecord> = fc.record({
   timestamp: fc.bigInt({ min: 0n, max: 2n ** 64n - 1n }),
   key: fc.option(bytes),
-  // A value that ends in zeros looks most like a torn one.
+  // Values that end in zeros are the hardest to distinguish from torn writes.
   value: fc.oneof(
     bytes,
     fc.nat(60).map((length) => new Uint8Array(length)),
@@ -23,7 +23,7 @@ const record: fc.Arbitrary<NewRecord> = fc.record({
 type Step =
   | { readonly kind: 'append'; readonly record: NewRecord }
   | { readonly kind: 'sync' | 'reopen' | 'seal' }
-  /** The process dies; of the bytes behind the last sync, this part in a thousand is there, the rest gone. */
+  /** A crash in which only the first `permille` thousandths of the unsynced bytes survive. */
   | { readonly kind: 'crash'; readonly unsynced: readonly NewRecord[]; readonly permille: number };
 
 const step: fc.Arbitrary<Step> = fc.oneof(
@@ -51,7 +51,7 @@ const plain = ({ offset, timestamp, key, value, headers }: SegmentRecord) => ({
   ),
 });
 
-test('what was appended, synced and recovered is what was appended, whatever was cut after the last sync', () => {
+test('preserves synced records through any sequence of appends, seals and crashes', () => {
   fc.assert(
     fc.property(
       fc.array(step, { maxLength: 25 }),
@@ -103,7 +103,7 @@ test('what was appended, synced and recovered is what was appended, whatever was
               const cut = from + Math.floor(((to - from) * now.permille) / 1000);
               abandon(files.logPath, cut, preallocBytes > 0);
               recover();
-              // One byte of a magic in a preallocated file is no magic: the system's rule calls it rot.
+              // The server classifies a lone magic byte in a preallocated file as rot.
               const validBytes = store.frameBytes;
               expect(store.holdsDamage).toBe(preallocBytes > 0 && cut === validBytes + 1);
               const kept = Number(store.nextOffset - baseOffset);
@@ -127,7 +127,7 @@ test('what was appended, synced and recovered is what was appended, whatever was
   );
 });
 
-/** Cuts a file, or with preallocation blanks it, from a position on, as if the rest had never been written. */
+/** Simulates lost writes by truncating at `from`, or zeroing the rest of a preallocated file. */
 function abandon(path: string, from: number, blanks: boolean): void {
   const fd = openSync(path, 'r+');
   const { size } = statSync(path);

@@ -34,7 +34,7 @@ const position = fc.oneof(
   fc.nat(file.length + 50).map(BigInt),
   anyU64,
 );
-/** Lying, empty, unsorted and cut sidecars. */
+/** Incorrect, empty, unsorted and truncated indexes. */
 const sidecar = fc
   .tuple(fc.array(fc.tuple(offset, position).map(encodeEntry), { maxLength: 12 }), fc.nat(20))
   .map(([entries, cut]) => {
@@ -42,7 +42,7 @@ const sidecar = fc
     return bytes.subarray(0, Math.max(0, bytes.length - cut));
   });
 
-test('a read is right whatever the sidecar says', () => {
+test('returns the correct records for any index contents', () => {
   fc.assert(
     fc.property(
       sidecar,
@@ -61,7 +61,7 @@ test('a read is right whatever the sidecar says', () => {
   );
 });
 
-test('a true index is used: the frames in front of the entry are not read', () => {
+test('uses a valid index to skip earlier frames', () => {
   const index = Buffer.concat(
     positions.map((at, n) => encodeEntry([BASE + BigInt(n), BigInt(at)])),
   );
@@ -71,14 +71,14 @@ test('a true index is used: the frames in front of the entry are not read', () =
   expect(offsets(page)).toEqual([35n, 36n, 37n, 38n, 39n].map((n) => BASE + n));
 });
 
-test('a first record past the asked offset means: read again from the start', () => {
+test('rescans from the start if the first record found is past the requested offset', () => {
   const jumping = [0n, 7n, 1n, 2n, 9n].map((n) => encodeFrame({ ...newRecord(''), offset: n }));
   const source = memorySource(Buffer.concat(jumping));
   const index = encodeEntry([1n, 2n * 39n]);
   expect(offsets(readPage(source, memorySource(index), 3n))).toEqual([7n, 9n]);
 });
 
-test('an entry that points at a frame inside a value is found out where the value ends', () => {
+test('detects an index entry that points to an embedded frame', () => {
   const inner = encodeFrame({ ...newRecord('false'), offset: 5n });
   const outer = encodeFrame({ ...newRecord(Buffer.concat([inner, Buffer.from('…')])), offset: 0n });
   const rest = [1n, 2n, 3n, 4n, 5n].map((n) => encodeFrame({ ...newRecord('true'), offset: n }));
@@ -88,7 +88,7 @@ test('an entry that points at a frame inside a value is found out where the valu
   expect(values(records)).toEqual(['true']);
 });
 
-test('the last entry at or below an offset is found', () => {
+test('finds the last entry at or below an offset', () => {
   fc.assert(
     fc.property(fc.uniqueArray(anyU64, { maxLength: 40 }), anyU64, (raw, wanted) => {
       const sorted = raw.sort((a, b) => (a < b ? -1 : 1));
@@ -102,7 +102,7 @@ test('the last entry at or below an offset is found', () => {
 });
 
 describe.each(goldenCases)('$name', ({ directory, logPath, expected }) => {
-  test('reading gives the records that recovery counts, with the sidecar and without', () => {
+  test('reads the records that recovery counts, with or without an index', () => {
     const files = segmentFilesOf(join(tempCopy(directory), basename(logPath)));
     const readAll = () => {
       const reader = SegmentStore.openRead(files);

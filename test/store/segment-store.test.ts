@@ -18,7 +18,7 @@ const golden = (name: string) =>
   segmentFilesOf(join(tempCopy(join(goldenRoot, name)), '0'.repeat(20) + '.log'));
 
 describe('append, sync and read', () => {
-  test('a record is on disk and readable once it is synced, not before', () => {
+  test('makes a record durable and readable only after sync', () => {
     const store = SegmentStore.open(newFiles(100n));
     expect(store.append(newRecord(''))).toEqual({ kind: 'appended', offset: 100n });
     expect(store.append(newRecord('b'))).toEqual({ kind: 'appended', offset: 101n });
@@ -35,7 +35,7 @@ describe('append, sync and read', () => {
   test.each([
     { options: { flushCount: 2 }, name: 'count' },
     { options: { flushBytes: 2 * EMPTY_FRAME_BYTES }, name: 'bytes' },
-  ])('a full buffer is synced by itself: $name', ({ options }) => {
+  ])('syncs automatically at the buffer limit: $name', ({ options }) => {
     const store = SegmentStore.open(newFiles(), options);
     store.append(newRecord(''));
     expect(store.safeEndOffset).toBe(0n);
@@ -58,7 +58,7 @@ describe('append, sync and read', () => {
     store.close();
   });
 
-  test('a reader sees the file as it was opened, and says so when it has become shorter', () => {
+  test('a reader ignores later appends and detects truncation', () => {
     const store = SegmentStore.open(newFiles());
     for (let n = 0; n < 2; n++) store.append(newRecord(''));
     store.sync();
@@ -74,7 +74,7 @@ describe('append, sync and read', () => {
     store.close();
   });
 
-  test('a page keeps to its limits, and the first record comes whatever its size', () => {
+  test('respects page limits but always returns the first record', () => {
     const store = SegmentStore.open(newFiles(), { indexInterval: 1 });
     for (let n = 0; n < 10; n++) store.append(newRecord('x'.repeat(n)));
     store.sync();
@@ -90,14 +90,14 @@ describe('append, sync and read', () => {
     store.close();
   });
 
-  test('a record that fits in no frame is refused and the handle goes on', () => {
+  test('rejects an unencodable record and remains usable', () => {
     const store = SegmentStore.open(newFiles());
     expect(() => store.append(newRecord('', -1n))).toThrow(RangeError);
     expect(store.append(newRecord(''))).toEqual({ kind: 'appended', offset: 0n });
     store.close();
   });
 
-  test('a file that is there is not opened anew, and keeps its marker', () => {
+  test('refuses to recreate an existing file and preserves its marker', () => {
     const files = golden('rot-sealed');
     const before = readFileSync(files.logPath);
     expect(storageCode(() => SegmentStore.open(files))).toBe('EEXIST');
@@ -105,7 +105,7 @@ describe('append, sync and read', () => {
     expect(existsSync(files.sealedPath)).toBe(true);
   });
 
-  test('a marker and a sidecar without their file do not count for a new one', () => {
+  test('removes an orphaned marker and index when creating a file', () => {
     const files = newFiles();
     writeFileSync(files.sealedPath, '');
     writeFileSync(files.sidecarPath, 'stale');
@@ -113,7 +113,7 @@ describe('append, sync and read', () => {
     expect(existsSync(files.sealedPath) || existsSync(files.sidecarPath)).toBe(false);
   });
 
-  test('a closed handle refuses, and may be closed again', () => {
+  test('rejects operations after close, but allows closing again', () => {
     const store = SegmentStore.open(newFiles());
     store.close();
     store.close();
@@ -121,7 +121,7 @@ describe('append, sync and read', () => {
     expect(storageCode(() => store.read(0n))).toBe('EHANDLE');
   });
 
-  test('an offset past the last one is a wrong argument', () => {
+  test('rejects an append past the maximum offset', () => {
     const store = SegmentStore.open(newFiles(2n ** 64n - 1n));
     expect(store.append(newRecord(''))).toEqual({ kind: 'appended', offset: 2n ** 64n - 1n });
     expect(() => store.append(newRecord(''))).toThrow(RangeError);
@@ -132,7 +132,7 @@ describe('append, sync and read', () => {
 describe('preallocation', () => {
   const options = { preallocBytes: 4096, kernel: smallKernel };
 
-  test('a new file is sized at once, and cut to its frames when it is closed', () => {
+  test('preallocates a new file and truncates unused space on close', () => {
     const store = SegmentStore.open(newFiles(), options);
     expect(readFileSync(store.files.logPath)).toEqual(Buffer.alloc(4096));
     store.append(newRecord(''));
@@ -142,7 +142,7 @@ describe('preallocation', () => {
     expect(size(store.files)).toBe(EMPTY_FRAME_BYTES);
   });
 
-  test('a file grows past its preallocation where the records need it', () => {
+  test('grows a file beyond its preallocated size', () => {
     const store = SegmentStore.open(newFiles(), options);
     store.append(newRecord('x'.repeat(5000)));
     store.sync();
@@ -151,13 +151,13 @@ describe('preallocation', () => {
     expect(values(SegmentStore.openRead(store.files).read(0n).records)[0]).toHaveLength(5000);
   });
 
-  test('a blank tail of another store is left at closing by one that does not preallocate', () => {
+  test('leaves an existing blank tail on close if preallocation is disabled', () => {
     const { store } = SegmentStore.recover(golden('prealloc-tail'));
     store.close();
     expect(size(store.files)).toBe(131072);
   });
 
-  test('a preserved tail is neither extended nor cut, and appends are refused', () => {
+  test('leaves a preserved tail unchanged and refuses appends', () => {
     const files = golden('rot-middle-frame');
     const before = readFileSync(files.logPath);
     const { store, report } = SegmentStore.recover(files, options);
@@ -168,7 +168,7 @@ describe('preallocation', () => {
     expect(readFileSync(files.logPath)).toEqual(before);
   });
 
-  test('data behind the blanked window is neither cut nor overwritten', () => {
+  test('preserves data after the zeroed window', () => {
     const { store, report } = SegmentStore.recover(golden('window-ends-in-zero'), options);
     expect(report).toMatchObject({ action: 'discard_tail', discardLeavesData: true });
     expect(store.append(newRecord(''))).toEqual({ kind: 'refused', reason: 'damaged_tail' });
@@ -197,7 +197,7 @@ describe('preallocation', () => {
 });
 
 describe('seal', () => {
-  test('syncs, cuts the blank tail, and leaves the sidecar and the marker', () => {
+  test('syncs, truncates the blank tail and writes the index and marker', () => {
     const store = SegmentStore.open(newFiles(), { preallocBytes: 4096, indexInterval: 1 });
     for (const value of ['', '']) store.append(newRecord(value));
     store.seal();
@@ -215,7 +215,7 @@ describe('seal', () => {
     expect(SegmentStore.verify(store.files, options)).toEqual(verdict);
   });
 
-  test('leaves a preserved tail where it is', () => {
+  test('leaves a preserved tail unchanged', () => {
     const files = golden('rot-middle-frame');
     const before = readFileSync(files.logPath);
     const { store } = SegmentStore.recover(files);

@@ -10,7 +10,7 @@ import { sumFrames } from '../../../src/format/scan/find-frames.js';
 import { runToEnd } from '../../../src/format/scan/walk.js';
 import { frames } from '../../helpers/clusters/copies.js';
 
-/** A zstd frame that claims a window, of blocks that each repeat one byte 128 KiB times. */
+/** A zstd frame with the given window descriptor. Each RLE block expands to 128 KiB. */
 function bomb(window: number, blocks: number): Buffer {
   const block = (isLast: boolean) => [2 | Number(isLast), 0, 0x10, 7];
   return Buffer.from([
@@ -24,7 +24,7 @@ function bomb(window: number, blocks: number): Buffer {
   ]);
 }
 
-test('no memory is taken for what a payload only claims, or has beyond what its batch says', () => {
+test('bounds allocation by both the actual and the declared payload size', () => {
   const before = process.memoryUsage().arrayBuffers;
   const gibibyte = 20 << 3;
   expect(inflate(bomb(gibibyte, 1), 131_072)).toEqual(Buffer.alloc(131_072, 7));
@@ -37,7 +37,7 @@ test('no memory is taken for what a payload only claims, or has beyond what its 
 });
 
 test.each(CODECS)(
-  'whichever byte of a body lies under a good checksum, no other record is shown: %s',
+  'exposes no records from a corrupt %s batch with a valid outer checksum',
   (codec) => {
     const records = frames(0, 3);
     const whole = Buffer.concat([...packBatches([records], { codec, batchRecords: 3 })]);
@@ -56,7 +56,7 @@ test.each(CODECS)(
   },
 );
 
-test('a file of nothing but fronts that claim all the rest is read a few times, not once for each', () => {
+test('reads a file of overlapping batch headers in a bounded number of passes', () => {
   const whole = Buffer.concat([...packBatches([frames(0, 1)])]);
   const file = Buffer.concat([Buffer.alloc(62 * 16_000, whole.subarray(0, 62)), whole]);
   for (let at = 0; at < 62 * 16_000; at += 62) {

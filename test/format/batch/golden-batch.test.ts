@@ -19,7 +19,7 @@ import { fixtures } from '../../helpers/clusters/golden.js';
 import { tempDirectory } from '../../helpers/disk/temp.js';
 import { readTree } from '../../helpers/disk/tree.js';
 
-/** What the system's own store answered. */
+/** Results recorded from the Malachi server's store. */
 interface Expected extends Record<string, unknown> {
   readonly beyond: { records: bigint; bytes: bigint } | null;
   readonly unreadable_batches?: bigint[];
@@ -51,7 +51,7 @@ describe.each(readdirSync(golden))('%s', (name) => {
   const some = (keys: string[]) => Object.fromEntries(keys.map((key) => [key, expected[key]]));
   const { beyond, unreadable_batches: unreadable = [] } = expected;
 
-  test('is judged and probed as by the system', async () => {
+  test("matches the server's classification and size probe", async () => {
     const { stdout } = await runHere(['inspect', '--json', '--release', '0.28', directory]);
     expect(schemaFaults(stdout)).toEqual([]);
     const [file] = parseLossless<{ files: Expected[] }>(stdout).files;
@@ -73,7 +73,7 @@ describe.each(readdirSync(golden))('%s', (name) => {
   });
 
   test.runIf(expected['format'] === 'batch' && unreadable.length === 0)(
-    'gives its records to dump, salvage and a reader',
+    'is readable by dump, salvage and SegmentReader',
     async () => {
       const isDamaged = isDamage(String(expected['classification']));
       const dump = await runHere(['dump', '--format', 'ndjson', directory]);
@@ -89,7 +89,7 @@ describe.each(readdirSync(golden))('%s', (name) => {
       const out = join(tempDirectory(), 'piece.log');
       await runHere(['salvage', directory, '--out', out]);
       const { records } = runToEnd(sumFrames(findBatches(memorySource(readFileSync(out)), 0), 0n));
-      // Its neighbours tell the offset of the batch whose own has rotted.
+      // The corrupt base offset is inferred from the adjacent batches.
       const placed = name === 'rot-base-offset' ? 1n : 0n;
       expect(BigInt(records)).toBe(
         (expected['records'] as bigint) + (beyond?.records ?? 0n) + placed,
@@ -98,7 +98,7 @@ describe.each(readdirSync(golden))('%s', (name) => {
   );
 });
 
-test('where the releases differ, the log directory tells whose rules count, and the others are named', async () => {
+test('infers the recovery rules from the log directory and reports the alternative', async () => {
   const root = tempDirectory();
   cpSync(join(golden, 'record-torn-one-byte-prealloc'), join(root, 'a-r0-s0'), { recursive: true });
   const look = async () => (await inspect(nodeDisk, [join(root, 'a-r0-s0')])).files[0];
@@ -117,7 +117,7 @@ test('where the releases differ, the log directory tells whose rules count, and 
   expect(stdout).toContain('before 0.26. Versions since 0.26 classify the\n  file as torn');
 });
 
-test('the store writes into no file of batches', () => {
+test('the store refuses to write to a batch file', () => {
   const directory = tempDirectory();
   cpSync(join(golden, 'torn-payload'), directory, { recursive: true });
   const before = readTree(directory);

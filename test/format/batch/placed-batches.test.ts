@@ -18,26 +18,30 @@ const flip =
   (batch) =>
     batch.fill(batch.readUInt8(byte) ^ mask, byte, byte + 1);
 const [lowOffset, highOffset, count, payload] = [flip(9), flip(3), flip(25), flip(70)];
-/** A batch at 16 whose one value is a batch that would go on from there. */
+/** A batch at offset 16 whose only value embeds a batch that starts at offset 17. */
 const nesting = (): Buffer => packed(frameAt(16, packed(frames(17, 21))));
 
 test.each<[string, Record<number, Change>, number[]]>([
-  ['a rotted offset between two that agree', { 8: lowOffset }, [0, 4, 8, 12, 16]],
-  ['one written in the place of another', { 8: () => packed(frames(0, 4)) }, [0, 4, 12, 16]],
-  ['a last offset that is far off by one bit', { 16: highOffset }, [0, 4, 8, 12, 16]],
+  ['a corrupt offset between consistent batches', { 8: lowOffset }, [0, 4, 8, 12, 16]],
+  ['a misplaced batch', { 8: () => packed(frames(0, 4)) }, [0, 4, 12, 16]],
+  ['a flipped high bit in the last offset', { 16: highOffset }, [0, 4, 8, 12, 16]],
   ['a last offset that a skipped batch would explain', { 16: lowOffset }, [0, 4, 8, 12]],
-  ['an offset that the damaged batch in front denies', { 12: payload, 16: lowOffset }, [0, 4, 8]],
-  ['one that its rotted count only seems to deny', { 12: flip(25, 1) }, [0, 4, 8, 16]],
-  ['one for which the damage has no room', { 12: count, 16: highOffset }, [0, 4, 8]],
   [
-    'one that the next but one bears out',
+    'an offset that contradicts the preceding corrupt batch',
+    { 12: payload, 16: lowOffset },
+    [0, 4, 8],
+  ],
+  ['a corrupt count in the preceding batch', { 12: flip(25, 1) }, [0, 4, 8, 16]],
+  ['an offset gap too large for the corrupt region', { 12: count, 16: highOffset }, [0, 4, 8]],
+  [
+    'an offset confirmed two batches later',
     { 4: (batch) => batch.fill(0), 12: lowOffset },
     [0, 8, 12, 16],
   ],
-  ['a batch in a value behind a rotted magic', { 16: () => flip(1)(nesting()) }, [0, 4, 8, 12]],
-  ['behind a rotted length', { 16: () => flip(16)(nesting()) }, [0, 4, 8, 12]],
-  ['in a write that did not finish', { 16: () => nesting().subarray(0, -5) }, [0, 4, 8, 12]],
-])('of five batches with %s, none is believed at a wrong offset', (_, changes, believed) => {
+  ['an embedded batch after a corrupt magic', { 16: () => flip(1)(nesting()) }, [0, 4, 8, 12]],
+  ['an embedded batch after a corrupt length', { 16: () => flip(16)(nesting()) }, [0, 4, 8, 12]],
+  ['an embedded batch in a torn write', { 16: () => nesting().subarray(0, -5) }, [0, 4, 8, 12]],
+])('assigns no wrong offsets given %s', (_, changes, believed) => {
   const file = [0, 4, 8, 12, 16].map((first) =>
     (changes[first] ?? ((batch) => batch))(packed(frames(first, first + 4))),
   );
@@ -45,7 +49,7 @@ test.each<[string, Record<number, Change>, number[]]>([
   expect(batches.map(({ offset }) => Number(offset))).toEqual(believed);
 });
 
-test('a manifest alone proves that a sealed file lost its end, and stays', async () => {
+test('preserves a manifest that is the only evidence of truncation', async () => {
   const copy = join(tempDirectory(), 'events-r0-s0');
   cpSync(join(fixtures, 'golden-batch/sealed-with-manifest'), copy, { recursive: true });
   truncateSync(join(copy, logName(0)), 234);

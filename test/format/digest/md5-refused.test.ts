@@ -17,7 +17,7 @@ vi.mock('node:crypto', async (importActual) => {
   };
 });
 
-test('where OpenSSL refuses MD5, as under FIPS rules, a digest is the same, alone and beside others', () => {
+test('computes single and parallel digests when OpenSSL disables MD5 (FIPS)', () => {
   expect(() => crypto.createHash('md5')).toThrow('unsupported');
   const bytes = randomBytes(randomFrom(7), 3_000_000);
   const lengths = [0, 1, 55, 56, 64, 1000, 65_536, 3_000_000];

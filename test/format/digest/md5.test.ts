@@ -11,11 +11,11 @@ function reference(bytes: Uint8Array): string {
   return createHash('md5').update(bytes).digest('hex');
 }
 
-test('the module starts: else all are digested alone', () => {
+test('instantiates the parallel MD5 module', () => {
   expect(Md5Lanes.create()).not.toBeNull();
 });
 
-test('the digests of RFC 1321, A.5, alone', () => {
+test('matches the test vectors of RFC 1321, A.5', () => {
   const digestOf = (text: string): string => {
     const md5 = new Md5();
     md5.update(Buffer.from(text));
@@ -29,7 +29,7 @@ test('the digests of RFC 1321, A.5, alone', () => {
   ]);
 });
 
-test('every length around a block, side by side', () => {
+test('hashes all lengths around block boundaries in parallel', () => {
   const bytes = randomBytes(randomFrom(3), 400);
   const digests = Array.from({ length: 400 }, () => new Md5());
   for (const [n, digest] of digests.entries()) {
@@ -41,7 +41,7 @@ test('every length around a block, side by side', () => {
   expect(digests.map((digest) => digest.digest())).toEqual(expected);
 });
 
-test('any number of sequences, of any lengths and pieces, taken in turn, copied and given up', () => {
+test('hashes interleaved, copied and abandoned streams with arbitrary chunk sizes', () => {
   const bytes = randomBytes(randomFrom(4), 4 * MIB);
   const sequence = fc.record({
     length: fc.oneof(fc.nat({ max: 300 }), fc.nat({ max: bytes.length })),

@@ -7,7 +7,7 @@ import { anyRecord } from '../../helpers/records/arbitraries.js';
 const plain = { offset: 0n, timestamp: 0n, key: null, value: new Uint8Array(0), headers: [] };
 
 describe('frames', () => {
-  test('what is decoded is what was encoded', () => {
+  test('round-trips any record', () => {
     fc.assert(
       fc.property(anyRecord, (record) => {
         const decoded = decodePayload(encodeFrame(record).subarray(FRAME_HEADER_BYTES));
@@ -21,13 +21,13 @@ describe('frames', () => {
   });
 
   test.each([{ offset: -1n }, { offset: 1n << 64n }, { timestamp: 1n << 64n }])(
-    'refuses what 64 bits cannot hold: %o',
+    'rejects a field outside the unsigned 64-bit range: %o',
     (field) => {
       expect(() => encodeFrame({ ...plain, ...field })).toThrow(RangeError);
     },
   );
 
-  test('a payload cut anywhere before its end is a bad payload', () => {
+  test('rejects a payload truncated at any byte', () => {
     fc.assert(
       fc.property(anyRecord, fc.nat(), (record, cut) => {
         const payload = encodeFrame(record).subarray(FRAME_HEADER_BYTES);
@@ -38,8 +38,8 @@ describe('frames', () => {
   });
 });
 
-describe('following the inner lengths', () => {
-  test('says the same in pieces of any size as decoding does', () => {
+describe('PayloadParser', () => {
+  test('agrees with decodePayload at any chunk size', () => {
     const damaged = fc
       .tuple(anyRecord, fc.nat(), fc.nat(255), fc.nat(3))
       .map(([record, at, value, extra]) => {

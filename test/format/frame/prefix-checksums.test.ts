@@ -10,7 +10,7 @@ import { randomBytes, randomFrom } from '../../helpers/records/random.js';
 
 const bytes = randomBytes(randomFrom(1), 70_001);
 
-test('a suffix’s checksum follows from those of the whole and of what is in front', () => {
+test('derives a suffix checksum from the total and prefix checksums', () => {
   fc.assert(
     fc.property(fc.nat(70_001), fc.nat(70_001), (a, b) => {
       const [cut, end] = a < b ? [a, b] : [b, a];
@@ -22,7 +22,7 @@ test('a suffix’s checksum follows from those of the whole and of what is in fr
   );
 });
 
-test('a suffix may have millions of bytes', () => {
+test('derives the checksum of a 20 MB suffix', () => {
   const zeros = new Uint8Array(20_000_003);
   const front = Buffer.from('123456789');
   const whole = referenceCrc32(zeros, referenceCrc32(front));
@@ -35,7 +35,7 @@ test.each([
   [PAGE_BYTES, 3],
   [100_000, 1],
 ])(
-  'the table gives the checksum of any range, made in pieces of %i bytes, with at most %s entries',
+  'computes any range checksum with %i-byte chunks and at most %s table entries',
   (pieceBytes, maxEntries) => {
     const source = memorySource(bytes);
     const pages = new PageCache(source);
@@ -53,7 +53,7 @@ test.each([
   },
 );
 
-test('a field is read wherever it lies, across pages and up to the file’s end', () => {
+test('reads a field across page boundaries and at the end of the file', () => {
   const pages = new PageCache(memorySource(bytes));
   const random = randomFrom(9);
   const places = [0, PAGE_BYTES - 3, PAGE_BYTES - 1, PAGE_BYTES, bytes.length - 4];
@@ -61,7 +61,7 @@ test('a field is read wherever it lies, across pages and up to the file’s end'
   for (const place of places) expect(pages.u32(place)).toBe(bytes.readUInt32BE(place));
 });
 
-test('a page whose read failed is read again', () => {
+test('retries a page after a failed read', () => {
   const source = memorySource(bytes);
   let fails = true;
   const pages = new PageCache({

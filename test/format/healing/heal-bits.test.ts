@@ -26,7 +26,7 @@ function flip(bytes: Buffer, ...bits: number[]): Buffer {
   return copy;
 }
 
-/** Heals a frame that stands between two others. */
+/** Heals a frame placed between two intact frames. */
 function healBetween(
   damaged: Buffer,
   offset: bigint,
@@ -58,7 +58,7 @@ describe('one flipped bit', () => {
   test.each([
     ['a record past 2^53', whole],
     ['a record whose checksum is 0', zeroChecksum],
-  ])('is found wherever it is: %s', (_, frame) => {
+  ])('is corrected at every position in %s', (_, frame) => {
     for (let bit = 0; bit < frame.length * 8; bit++) {
       expect(healBetween(flip(frame, bit), HUGE)).toEqual({
         kind: 'healed',
@@ -71,8 +71,8 @@ describe('one flipped bit', () => {
   test.each([
     ['at the end of the file', Buffer.alloc(0)],
     ['before a blank tail', Buffer.alloc(5000)],
-    ['before a record whose magic rotted too', flip(frameOf(HUGE + 1n, 'next'), 12)],
-  ])('is found where nothing tells how many records there were: %s', (_, behind) => {
+    ['before a record with a corrupt magic', flip(frameOf(HUGE + 1n, 'next'), 12)],
+  ])('is corrected when the record count is unknown: %s', (_, behind) => {
     for (let bit = 0; bit < whole.length * 8; bit++) {
       const bytes = Buffer.concat([flip(whole, bit), behind]);
       const place = { position: 0, end: bytes.length, offset: HUGE, records: null };
@@ -80,7 +80,7 @@ describe('one flipped bit', () => {
     }
   });
 
-  test('is found in any record, of 4096 bytes of payload too', () => {
+  test('is corrected in any payload of up to 4096 bytes', () => {
     const offset = fc.bigInt({ min: 1n, max: 2n ** 64n - 2n });
     const value = fc.uint8Array({ maxLength: 4064, size: 'max' });
     fc.assert(
@@ -97,15 +97,15 @@ describe('one flipped bit', () => {
   });
 });
 
-describe('what is not believed', () => {
+describe('bit correction', () => {
   const whole = frameOf(7n, 'a value');
   const damaged = flip(whole, 200);
 
-  test('a frame that carries another offset', () => {
+  test('rejects a frame with an unexpected offset', () => {
     expect(healBetween(damaged, 8n)).toEqual({ kind: 'none', reason: 'not_one_bit' });
   });
 
-  test('a frame that ends in front of the next one, or past it', () => {
+  test('rejects a frame that does not end where the next one starts', () => {
     for (const shift of [-1, 1]) {
       const end = frameOf(6n, 'before').length + damaged.length + shift;
       expect(healBetween(damaged, 7n, { end }).kind).toBe('none');
@@ -113,32 +113,32 @@ describe('what is not believed', () => {
     }
   });
 
-  test('a frame with something behind it that follows no frame', () => {
+  test('rejects a frame followed by garbage', () => {
     const bytes = Buffer.concat([damaged, Buffer.from('text')]);
     const place = { position: 0, end: bytes.length, offset: 7n, records: null };
     expect(healFrame(memorySource(bytes), place).kind).toBe('none');
   });
 
-  test('a frame that leaves no room for the others', () => {
+  test('rejects a frame that leaves too few bytes for the remaining records', () => {
     const two = Buffer.concat([damaged, flip(frameOf(8n, ''), 100)]);
     expect(healBetween(two, 7n, { records: 2 }).kind).toBe('healed');
     expect(healBetween(two, 7n, { records: 3 }).kind).toBe('none');
   });
 
-  test('a frame that does not parse', () => {
+  test('rejects a frame that does not parse', () => {
     const frame = Buffer.from(whole);
     frame.writeUInt32BE(1000, 27);
     frame.writeUInt32BE(referenceCrc32(frame.subarray(10)), 6);
     expect(healBetween(flip(frame, 200), 7n)).toEqual({ kind: 'none', reason: 'not_one_bit' });
   });
 
-  test('a hole of zeros, a place too small for a frame, a sound frame', () => {
+  test('skips zeroed regions, undersized regions and intact frames', () => {
     expect(healBetween(Buffer.alloc(whole.length), 7n).kind).toBe('none');
     expect(healBetween(whole.subarray(0, 38), 7n)).toEqual({ kind: 'none', reason: 'not_one_bit' });
     expect(healBetween(whole, 7n)).toEqual({ kind: 'none', reason: 'sound' });
   });
 
-  test('a payload over the limit, which the answer tells', () => {
+  test('reports a payload over the size limit', () => {
     const large = flip(frameOf(7n, Buffer.alloc(4065)), 4000);
     expect(healBetween(large, 7n)).toEqual({ kind: 'none', reason: 'too_large' });
     expect(healBetween(large, 7n, { records: null })).toEqual({
@@ -148,9 +148,8 @@ describe('what is not believed', () => {
     expect(healBetween(large, 7n, {}, 4097).kind).toBe('healed');
   });
 
-  test('either of two flips that would both do', () => {
-    // Read with the length that it claims, one bit of the payload is wrong; cut by one bit of the
-    // length, the checksum holds as it is.
+  test('reports two valid corrections as ambiguous', () => {
+    // The checksum matches after flipping either one payload bit or one length bit.
     const short = frameOf(7n, 'v');
     const filler = Buffer.alloc(256);
     const long = Buffer.concat([short, filler]);
@@ -167,14 +166,15 @@ describe('what is not believed', () => {
         { field: 'payload', position: expect.any(Number) as number, bit: 0 },
       ],
     });
-    // Where the next frame tells the end, only one is left.
+    // A known frame end rules out the length correction.
     expect(healBetween(bytes, 7n)).toMatchObject({ kind: 'healed', flip: { field: 'payload' } });
   });
 });
 
 describe('two flipped bits', () => {
   test('in payload and checksum never look like one, up to the default limit', () => {
-    // They would if some x^i + x^j + x^k were a multiple of the polynomial: by shifting, 1 + x^j = x^k.
+    // That would require x^i + x^j + x^k to be a multiple of the CRC polynomial. After shifting,
+    // the condition is 1 + x^j = x^k.
     const powers = new Set<number>();
     let power = 0x8000_0000;
     for (let n = 0; n < 32 + 4096 * 8; n++) {
@@ -185,7 +185,7 @@ describe('two flipped bits', () => {
     expect([...powers].filter((one) => powers.has((one ^ 0x8000_0000) >>> 0))).toEqual([]);
   });
 
-  test('are never healed where the next frame is known: all pairs of a small frame', () => {
+  test('are never corrected in a small frame with a known end', () => {
     const frame = frameOf(5n, '');
     const kinds = new Set<string>();
     for (let one = 0; one < frame.length * 8; one++) {
@@ -198,7 +198,7 @@ describe('two flipped bits', () => {
     expect([...kinds]).toEqual(['none']);
   });
 
-  test('and more never give a wrong record in these samples', () => {
+  test('or more never yield a wrong record in 5,000 samples', () => {
     const random = randomFrom(2);
     for (let n = 0; n < 5_000; n++) {
       const frame = frameOf(5n, randomBytes(random, random(100)));

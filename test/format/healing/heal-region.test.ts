@@ -7,7 +7,7 @@ const frames = [0n, 1n, 2n, 3n].map((offset) =>
   encodeFrame({ offset, timestamp: 9n, key: null, value: Buffer.from('value'), headers: [] }),
 );
 
-/** The frames with these bytes of theirs flipped by a mask; those that are not named stay. */
+/** XORs the given bytes of each frame, heals the region and returns the outcome per offset. */
 function kinds(
   damage: Record<number, [at: number, mask: number][]>,
   records: number | null,
@@ -27,8 +27,8 @@ function kinds(
   });
 }
 
-describe('a stretch of damaged records', () => {
-  test.each([4, null])('heals each of them (%s records)', (records) => {
+describe('healRegion', () => {
+  test.each([4, null])('heals consecutive corrupt records (record count %s)', (records) => {
     const damage: Record<number, [number, number][]> = {
       0: [[0, 1]],
       1: [[3, 64]],
@@ -38,7 +38,7 @@ describe('a stretch of damaged records', () => {
     expect(kinds(damage, records)).toEqual(['0 healed', '1 healed', '2 healed', '3 healed']);
   });
 
-  test.each([4, null])('steps over one that is damaged too much (%s records)', (records) => {
+  test.each([4, null])('skips an unrecoverable record (record count %s)', (records) => {
     const damage: Record<number, [number, number][]> = {
       0: [[40, 1]],
       1: [[40, 255]],
@@ -48,12 +48,12 @@ describe('a stretch of damaged records', () => {
     expect(kinds(damage, records)).toEqual(['0 healed', '1 none', '2 healed', '3 healed']);
   });
 
-  test('ends at a hole', () => {
+  test('stops at a zeroed frame', () => {
     const hole = Array.from(frames[1] ?? [], (byte, at): [number, number] => [at, byte]);
     expect(kinds({ 0: [[40, 1]], 1: hole, 2: [[40, 1]] }, 4)).toEqual(['0 healed', '1 none']);
   });
 
-  test('never reads on past the records that are missing', () => {
+  test('stops after the expected number of records', () => {
     expect(kinds({ 0: [[40, 1]] }, 1)).toEqual(['0 none']);
     const stretch = { position: 0, end: 0, offset: 0n, records: 0 };
     expect([...healRegion(memorySource(new Uint8Array(0)), stretch)]).toEqual([]);

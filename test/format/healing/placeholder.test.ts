@@ -21,9 +21,9 @@ function filled(offset: bigint, bytes: number, timestamp = 1_700_000_000_000n): 
   return Buffer.concat([...encodePlaceholder({ offset, timestamp, bytes })]);
 }
 
-describe('an empty record in the place of a lost one', () => {
+describe('a placeholder', () => {
   test.each([39, 40, 46, 47, 48, 60, 61, 62, 88, 65_536 + 61, 200_000])(
-    'has %i bytes, all of them in its fields',
+    'fills exactly %i bytes without trailing padding',
     (bytes) => {
       const offset = 2n ** 63n + 5n;
       const frame = filled(offset, bytes);
@@ -31,7 +31,7 @@ describe('an empty record in the place of a lost one', () => {
       expect(isIntactRecord(frame, offset)).toBe(true);
       const record = decodePayload(frame.subarray(10));
       expect(record?.key).toBeNull();
-      // As a node that copies it writes it.
+      // A node re-encodes records during replication, which must preserve the bytes.
       if (record) expect(frame.equals(encodeFrame(record))).toBe(true);
       const text = Buffer.from(record?.value ?? []).toString();
       const names = record?.headers.map(({ key }) => Buffer.from(key).toString());
@@ -41,11 +41,11 @@ describe('an empty record in the place of a lost one', () => {
     },
   );
 
-  test('has no fewer than 39 bytes', () => {
+  test('requires at least 39 bytes', () => {
     expect(() => filled(0n, 38)).toThrow(RangeError);
   });
 
-  test('is told from every other record', () => {
+  test('is distinguishable from ordinary records', () => {
     fc.assert(
       fc.property(anyRecord, (record) => {
         const isBlank = record.key === null && Buffer.from(record.value).toString().trim() === '';
@@ -66,7 +66,7 @@ describe('an empty record in the place of a lost one', () => {
   });
 });
 
-test('a walk finds them, also where they are larger than what it holds in memory', () => {
+test('a scan finds placeholders, including those larger than its window', () => {
   const golden = join(fixtures, 'golden', 'five-records');
   const other = readFileSync(join(golden, '00000000000000000000.log'));
   const large = filled(8n, 5000);

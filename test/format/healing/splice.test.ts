@@ -17,7 +17,7 @@ function frameOf(valueBytes: number, seed?: number): Buffer {
   return Buffer.from(encodeFrame(recordOf(valueBytes, seed)));
 }
 
-/** The frame with ranges of it, from and to, inverted: not one byte of theirs is right. */
+/** Returns a copy of the frame with every byte in the given ranges inverted. */
 function inverted(frame: Buffer, ...ranges: [from: number, to: number][]): Buffer {
   const copy = Buffer.from(frame);
   for (const [from, to] of ranges) {
@@ -33,7 +33,7 @@ function splice(versions: Uint8Array[], position = 0): SpliceResult {
   );
 }
 
-/** Puts the blocks together again from the very versions that they name. */
+/** Reassembles the frame from the source versions that each block reports. */
 function fromBlocks(answer: SpliceResult, versions: Uint8Array[]): Buffer {
   if (answer.kind !== 'spliced') throw new Error(`not spliced: ${answer.kind}`);
   const pieces = answer.blocks.map(({ at, bytes, from }) => {
@@ -46,10 +46,10 @@ function fromBlocks(answer: SpliceResult, versions: Uint8Array[]): Buffer {
   return Buffer.concat(pieces);
 }
 
-describe('a record damaged at different bytes', () => {
+describe('splicing copies that are corrupt at different bytes', () => {
   const whole = frameOf(3000);
 
-  test('of two copies: each part from the other one, and the answer says which', () => {
+  test('combines two copies and reports the source of each block', () => {
     const a = inverted(whole, [1000, 1200]);
     const b = inverted(whole, [20, 30], [2000, 2100]);
     expect(splice([a, b])).toMatchObject({
@@ -63,24 +63,24 @@ describe('a record damaged at different bytes', () => {
     });
   });
 
-  test('in its header too', () => {
+  test('recovers a corrupt header', () => {
     const versions = [inverted(whole, [0, 5], [300, 400]), inverted(whole, [5, 10], [500, 600])];
     expect(fromBlocks(splice(versions), versions)).toEqual(whole);
   });
 
-  test('smaller than a sector', () => {
+  test('recovers a record smaller than a sector', () => {
     const small = frameOf(60);
     const versions = [inverted(small, [40, 50]), inverted(small, [70, 80])];
     expect(fromBlocks(splice(versions), versions)).toEqual(small);
   });
 
-  test('in sectors beside each other, wherever they stand in the files', () => {
+  test('separates adjacent corrupt sectors using the file position', () => {
     const versions = [inverted(whole, [412, 924]), inverted(whole, [924, 1436])];
     expect(fromBlocks(splice(versions, 100), versions)).toEqual(whole);
     expect(splice(versions, 0).kind).toBe('none');
   });
 
-  test('of three copies: by what two agree on, however many damages there are', () => {
+  test('resolves hundreds of corrupt regions by majority of three copies', () => {
     const damages = Array.from({ length: 300 }, (_, n): [number, number] => [
       10 * n + 10,
       10 * n + 12,
@@ -91,7 +91,7 @@ describe('a record damaged at different bytes', () => {
     expect(fromBlocks(splice(versions), versions)).toEqual(whole);
   });
 
-  test('of three copies, two of which lost the same bytes alike', () => {
+  test('recovers when two of three copies have identical corruption', () => {
     const versions = [
       inverted(whole, [100, 600], [900, 1000]),
       inverted(whole, [100, 600]),
@@ -100,7 +100,7 @@ describe('a record damaged at different bytes', () => {
     expect(fromBlocks(splice(versions), versions)).toEqual(whole);
   });
 
-  test('by noise, some bytes of which are right by chance, over megabytes', () => {
+  test('recovers a 3 MB record from noise that matches some bytes by chance', () => {
     const large = frameOf(3_000_000);
     const noise = randomBytes(randomFrom(3), 500_000);
     const [a, b] = [Buffer.from(large), Buffer.from(large)];
@@ -110,13 +110,13 @@ describe('a record damaged at different bytes', () => {
     expect(fromBlocks(splice(versions), versions).equals(large)).toBe(true);
   });
 
-  test('whose checksum is 0', () => {
+  test('recovers a record whose checksum is 0', () => {
     const zero = frameWithChecksum(recordOf(100), 0);
     const versions = [inverted(zero, [7, 9]), inverted(zero, [50, 60])];
     expect(fromBlocks(splice(versions), versions)).toEqual(zero);
   });
 
-  test('any damages: right or nothing, and right where most agree on every byte', () => {
+  test('never returns a wrong frame, and succeeds if every byte has an intact majority', () => {
     const damage = fc.array(fc.tuple(fc.nat(), fc.integer({ min: 1, max: 600 })), { maxLength: 3 });
     const damages = fc.array(damage, { minLength: 2, maxLength: 4 });
     fc.assert(
@@ -144,7 +144,7 @@ describe('a record damaged at different bytes', () => {
             frame,
             (byte, at) => versions.filter((v) => v[at] === byte).length,
           );
-          // A byte that is right nowhere cannot come back.
+          // A byte that is corrupt in every copy is unrecoverable.
           if (Math.min(...right) === 0) expect(answer.kind).toBe('none');
           if (Math.min(...right) > versions.length / 2) expect(answer.kind).toBe('spliced');
         },
@@ -153,29 +153,29 @@ describe('a record damaged at different bytes', () => {
   });
 });
 
-describe('nothing unique', () => {
+describe('splicing without a unique solution', () => {
   const whole = frameOf(200);
 
-  test('bytes damaged in every copy', () => {
+  test('fails if the same bytes are corrupt in every copy', () => {
     expect(splice([inverted(whole, [50, 60]), inverted(whole, [55, 65])]).kind).toBe('none');
     expect(splice([inverted(whole, [50, 60]), inverted(whole, [50, 60])]).kind).toBe('none');
   });
 
-  test('another offset', () => {
+  test('rejects a frame with an unexpected offset', () => {
     const versions = [inverted(whole, [50, 60]), inverted(whole, [100, 110])];
     expect(splice(versions).kind).toBe('spliced');
     const placed = versions.map((bytes) => ({ bytes, position: 0 }));
     expect(spliceFrame(placed, OFFSET + 1n).kind).toBe('none');
   });
 
-  test('a combination that does not parse', () => {
+  test('rejects a combination that does not parse', () => {
     const broken = Buffer.from(whole);
     broken.writeUInt32BE(5000, 27);
     broken.writeUInt32BE(referenceCrc32(broken.subarray(10)), 6);
     expect(splice([inverted(broken, [50, 60]), inverted(broken, [100, 110])]).kind).toBe('none');
   });
 
-  test('two records whose parts fit either way', () => {
+  test('reports two valid combinations as ambiguous', () => {
     const record = recordOf(200);
     const value = Buffer.concat([Buffer.from('another'), record.value.subarray(7)]);
     const one = frameWithChecksum(record, 77);
@@ -188,7 +188,7 @@ describe('nothing unique', () => {
     expect(splice(mixed)).toMatchObject({ kind: 'ambiguous', frames: 2 });
   });
 
-  test('too many damages, one copy, no copy, less than a frame', () => {
+  test('fails with too many corrupt regions, too few copies or too few bytes', () => {
     const many = Array.from({ length: 9 }, (_, n): [number, number] => [
       600 * n + 40,
       600 * n + 42,
@@ -201,7 +201,7 @@ describe('nothing unique', () => {
     expect(splice([whole.subarray(0, 38), whole.subarray(0, 38)]).kind).toBe('none');
   });
 
-  test('versions of different lengths are refused', () => {
+  test('rejects versions of different lengths', () => {
     expect(() => splice([whole, whole.subarray(1)])).toThrow(RangeError);
   });
 });

@@ -10,7 +10,7 @@ afterEach(() => {
   vi.doUnmock('node:module');
 });
 
-/** Loads the modules anew, as a process does that starts on a lesser platform. */
+/** Reloads the modules so that they detect the mocked platform, then scans the golden files. */
 async function scans() {
   vi.resetModules();
   const { memorySource } = await import('../../../src/format/scan/byte-source.js');
@@ -45,7 +45,7 @@ test.each([
   { wasm: false, zlib: true },
   { wasm: true, zlib: false },
   { wasm: false, zlib: false },
-])('answers with %o are the node’s', async ({ wasm, zlib }) => {
+])("matches the server's results with %o", async ({ wasm, zlib }) => {
   if (!wasm) vi.stubGlobal('WebAssembly', undefined);
   if (!zlib) vi.doMock('node:zlib', () => ({ crc32: undefined }));
   expect(await scans()).toEqual({
@@ -56,11 +56,11 @@ test.each([
   });
 });
 
-describe('the addon for long pieces', () => {
+describe('the native CRC addon', () => {
   const digits = Buffer.from('123456789');
   const long = Buffer.alloc(5000, digits);
 
-  /** Loads the checksum where this, or an error, is what the addon's package has. */
+  /** Loads the CRC module with a mock addon. `null` simulates a missing package. */
   async function withAddon(found: object | null) {
     vi.resetModules();
     const { createRequire } = await vi.importActual<typeof nodeModule>('node:module');
@@ -76,16 +76,16 @@ describe('the addon for long pieces', () => {
 
   test.each([
     ['is not installed', null],
-    ['has nothing of the kind', {}],
-    ['answers wrongly', { crc32: () => 1 }],
-    ['forgets what came before', { crc32: (bytes: Buffer) => zlibCrc32(bytes) }],
-  ])('that %s is not used', async (_, found) => {
+    ['does not export crc32', {}],
+    ['returns wrong checksums', { crc32: () => 1 }],
+    ['ignores the seed', { crc32: (bytes: Buffer) => zlibCrc32(bytes) }],
+  ])('is not used if it %s', async (_, found) => {
     const { addonCrc32, crc32 } = await withAddon(found);
     expect(addonCrc32()).toBeNull();
     expect([crc32(digits), crc32(long, 7)]).toEqual([0xcbf43926, zlibCrc32(long, 7)]);
   });
 
-  test('is used where it is right, and only for long pieces', async () => {
+  test('is used only for large buffers', async () => {
     const addon = vi.fn((bytes: Uint8Array, seed: number) => zlibCrc32(bytes, seed));
     const { crc32 } = await withAddon({ crc32: addon });
     expect(crc32(long, 7)).toBe(zlibCrc32(long, 7));

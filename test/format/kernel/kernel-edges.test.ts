@@ -17,7 +17,7 @@ function frame(value: string): Buffer {
   return Buffer.from(encodeFrame(record));
 }
 
-/** A frame of 41 bytes with an inner length changed and the checksum made good again. */
+/** A 41-byte frame with a modified length field and a recomputed checksum. */
 function changed(at: number, field: number): Buffer {
   const bytes = Buffer.concat([frame(''), Buffer.from([0, 0])]);
   bytes.writeUInt32BE(31, 2);
@@ -32,7 +32,7 @@ describe.each(kernels.map((kernel, n) => ({ kernel, n })))('kernel $n', ({ kerne
     return runToEnd(walkSteps(memorySource(file), kernel, { baseOffset: 0n, parse }));
   };
 
-  test('takes inner lengths up to the payload’s end, and bytes that are left over', () => {
+  test('accepts fields that fill the payload or leave trailing bytes', () => {
     for (const file of [changed(KEY_LENGTH_AT, 0), changed(VALUE_LENGTH_AT, 2)]) {
       expect(walk(file)).toMatchObject({ halt: 'eof', validBytes: 41, state: { records: 1 } });
     }
@@ -42,14 +42,14 @@ describe.each(kernels.map((kernel, n) => ({ kernel, n })))('kernel $n', ({ kerne
     ['key', KEY_LENGTH_AT, [3, 5, 2 ** 31, 2 ** 32 - 4, 2 ** 32 - 1]],
     ['value', VALUE_LENGTH_AT, [3, 7, 2 ** 31, 2 ** 32 - 4, 2 ** 32 - 1]],
     ['header list', HEADER_COUNT_AT, [1, 2 ** 31, 2 ** 31 + 1, 2 ** 32 - 1]],
-  ])('refuses a %s that runs past the payload, but only where it parses', (_, at, fields) => {
+  ])('rejects a %s that exceeds the payload only when parsing is enabled', (_, at, fields) => {
     for (const field of fields) {
       expect([field, walk(changed(at, field))]).toMatchObject([field, { halt: 'bad_payload' }]);
       expect(walk(changed(at, field), false)).toMatchObject({ halt: 'eof', validBytes: 41 });
     }
   });
 
-  test('takes no payload below 29 bytes for a frame, whatever its checksum', () => {
+  test('rejects a payload under 29 bytes despite a valid checksum', () => {
     const file = frame('').subarray(0, 38);
     file.writeUInt32BE(28, 2);
     file.writeUInt32BE(crc32(file.subarray(10)), 6);
@@ -58,7 +58,7 @@ describe.each(kernels.map((kernel, n) => ({ kernel, n })))('kernel $n', ({ kerne
 });
 
 describe.each(kernels.slice(0, 2).map((kernel, n) => ({ kernel, n })))(
-  'the search of kernel $n',
+  'findCandidate in kernel $n',
   ({ kernel }) => {
     const search = (bytes: Buffer, end = bytes.length, room = end) => {
       if (!kernel) throw new Error('WebAssembly does not start here');
@@ -66,7 +66,7 @@ describe.each(kernels.slice(0, 2).map((kernel, n) => ({ kernel, n })))(
       return kernel.findCandidate(0, end, room);
     };
 
-    test('finds a key that takes the whole payload, and passes one that is a byte longer', () => {
+    test('accepts a key that fills the payload and skips a longer key', () => {
       const file = Buffer.concat([Buffer.from('?'), frame('xy')]);
       file.writeUInt32BE(2, 1 + KEY_LENGTH_AT);
       expect(search(file)).toBe(1);
@@ -74,7 +74,7 @@ describe.each(kernels.slice(0, 2).map((kernel, n) => ({ kernel, n })))(
       expect(search(file)).toBe(file.length - 9);
     });
 
-    test('finds a payload that ends with the file, and passes one that is a byte longer', () => {
+    test('accepts a payload that ends with the file and skips a longer payload', () => {
       const file = Buffer.concat([Buffer.from('?'), frame('xy')]);
       expect(search(file, 20, file.length)).toBe(1);
       expect(search(file, 20, file.length - 1)).toBe(11);

@@ -43,7 +43,7 @@ function walk(file: Buffer, kernel: FrameKernel, recordLimit: number) {
   return { ...runToEnd(steps), index: crc32(sidecar.bytes()), content, unreadable, shown };
 }
 
-test('the kernel takes ordinary batches', () => {
+test('the WebAssembly kernel accepts uncompressed batches', () => {
   const kernel = createKernel(4096);
   for (let seed = 1; seed <= 50; seed++) {
     const file = Buffer.concat(batchesOf(randomFrom(seed), 8));
@@ -52,7 +52,7 @@ test('the kernel takes ordinary batches', () => {
   }
 });
 
-test('with it, damaged batches and those that lie under good checksums are judged as without it', () => {
+test('both kernels agree on corrupt batches, including those with valid checksums', () => {
   const reference = createPlainKernel(4096);
   const kernels = [createKernel(300), createKernel(4096)];
   let lies = 0;

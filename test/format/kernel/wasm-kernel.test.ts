@@ -12,7 +12,7 @@ import { createWasmKernel } from '../../../src/format/kernel/wasm-kernel.js';
 import { goldenCases } from '../../helpers/clusters/golden.js';
 import { damage, randomBytes, randomFrom, randomSegment } from '../../helpers/records/random.js';
 
-// 150 bytes hold a frame or two: the next one straddles the window's end.
+// A 150-byte window fits one or two frames, so the next frame straddles its end.
 const READ_SIZES = [1, 7, 150, 4096, 4 * 1024 * 1024];
 const MAX_U64 = 2n ** 64n - 1n;
 
@@ -28,7 +28,7 @@ function walk(file: Uint8Array, kernel: FrameKernel, options: WalkOptions, inter
   return { ...result, sidecar: Buffer.from(sidecar.bytes()).toString('hex') };
 }
 
-test('the known checksum of nine digits', () => {
+test('computes the standard CRC-32 check value', () => {
   const digits = Buffer.from('123456789');
   const kernel = wasmKernel(64);
   kernel.window.set(digits);
@@ -37,7 +37,7 @@ test('the known checksum of nine digits', () => {
   );
 });
 
-test('checksums of 0 to 5000 bytes at every alignment are the reference’s', () => {
+test('matches the reference CRC for 0 to 5000 bytes at every alignment', () => {
   const kernel = wasmKernel(8192);
   const bytes = randomBytes(randomFrom(5), 5000);
   const expected = Array.from({ length: 5001 }, (_, n) => referenceCrc32(bytes.subarray(0, n)));
@@ -49,7 +49,7 @@ test('checksums of 0 to 5000 bytes at every alignment are the reference’s', ()
   }
 });
 
-test('checksums of texts that are folded are the reference’s', () => {
+test('matches the reference CRC for inputs long enough to be folded', () => {
   const kernel = wasmKernel(300_000);
   const random = randomFrom(300);
   kernel.window.set(randomBytes(random, 300_000));
@@ -64,7 +64,7 @@ test('checksums of texts that are folded are the reference’s', () => {
   }
 });
 
-test('frames that are checked together stay as they are, and the same fault in two hides neither', () => {
+test('group verification preserves the window and detects identical errors in two frames', () => {
   const value = Buffer.alloc(61, 7);
   const frames = Array.from({ length: 5000 }, (_, n) =>
     encodeFrame({ offset: BigInt(n), timestamp: 1n, key: null, value, headers: [] }),
@@ -79,7 +79,7 @@ test('frames that are checked together stay as they are, and the same fault in t
   }
 });
 
-test('frames of every payload length hold', () => {
+test('accepts frames with values of up to 5000 bytes', () => {
   const frames: Uint8Array[] = [];
   for (let length = 0; length < 5000; length += length < 60 ? 1 : 13) {
     const value = randomBytes(randomFrom(length), length);
@@ -91,7 +91,7 @@ test('frames of every payload length hold', () => {
   expect([halt, state.records, state.outOfSequence]).toEqual(['eof', frames.length, 0]);
 });
 
-test('of frames that are checked together, a wrong bit is found where it is', () => {
+test('group verification locates the frame with a flipped bit', () => {
   const random = randomFrom(16);
   const kernel = wasmKernel(64 * 1024);
   for (const [least, most] of [
@@ -124,7 +124,7 @@ test('of frames that are checked together, a wrong bit is found where it is', ()
   }
 });
 
-test('both kernels agree on 10,000 damaged files at every read size', () => {
+test('both kernels agree on 10,000 corrupt files at every read size', () => {
   const reference = createPlainKernel(8192);
   const kernels = READ_SIZES.map(wasmKernel);
   const halts = new Map<string, number>();
@@ -147,7 +147,7 @@ test('both kernels agree on 10,000 damaged files at every read size', () => {
       }
     }
   }
-  // The files are worth the comparison only if they end in every way.
+  // The generated files must cover every halt reason.
   expect([...halts.keys()].sort()).toEqual(
     ['bad_crc', 'bad_magic', 'bad_payload', 'blank', 'eof', 'limit'].sort(),
   );
@@ -179,7 +179,7 @@ test('both kernels agree on every golden file at every read size', () => {
   }
 });
 
-test('more sidecar entries than the module has room for', () => {
+test("collects more index entries than fit in the module's buffer", () => {
   const frames = Array.from({ length: 5000 }, (_, n) =>
     encodeFrame({
       offset: BigInt(n),
@@ -196,7 +196,7 @@ test('more sidecar entries than the module has room for', () => {
   expect(plain(found)).toEqual(plain(walk(file, createPlainKernel(), options, 0)));
 });
 
-test('a candidate is found where a header may be, and the search ends where none is whole', () => {
+test('both kernels find the same header candidates and stop at the same byte', () => {
   const plainKernel = createPlainKernel(512);
   const kernel = wasmKernel(512);
   const candidate = Buffer.from('4d5100000028'.padEnd(62, '0'), 'hex');

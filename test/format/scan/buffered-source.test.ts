@@ -4,7 +4,7 @@ import { BufferedSource } from '../../../src/format/scan/buffered-source.js';
 const FILE = Buffer.from(Array.from({ length: 1 << 20 }, (_, at) => (at * 31) >>> 3));
 const STEP = 64;
 
-/** Reads the file in steps in the given order. @returns how many bytes and reads that took. */
+/** Reads `STEP` bytes at each position. Returns the I/O done on the underlying source. */
 function readAll(positions: readonly number[]): { bytes: number; reads: number } {
   const cost = { bytes: 0, reads: 0 };
   const source = new BufferedSource({
@@ -25,11 +25,11 @@ function readAll(positions: readonly number[]): { bytes: number; reads: number }
 
 const forward = Array.from({ length: FILE.length / STEP }, (_, n) => n * STEP);
 
-test('forward, a block at a time is read, each byte once', () => {
+test('reads each block once during sequential access', () => {
   expect(readAll(forward)).toEqual({ bytes: FILE.length, reads: 16 });
 });
 
-test('backward and at random, no read takes more than a page', () => {
+test('reads at most one page per backward or random access', () => {
   const scattered = forward.map((_, n) => ((n * 7919) % forward.length) * STEP);
   for (const positions of [forward.toReversed(), scattered]) {
     expect(readAll(positions).bytes).toBeLessThanOrEqual(positions.length * 4096 + 65536);

@@ -17,7 +17,7 @@ function found(source: ByteSource, from = 0, kernel = createPlainKernel(64)) {
   return [...findFrames(source, from, kernel)].filter((step) => typeof step !== 'number');
 }
 
-/** A source that counts what is read of it. */
+/** A source that counts the bytes read. */
 function counted(bytes: Uint8Array): ByteSource & { bytesRead: number } {
   const source = memorySource(bytes);
   const counting = {
@@ -40,7 +40,7 @@ function candidate(length: number, headerCount = 0): Buffer {
   return bytes;
 }
 
-/** Gives the candidate at the front of these bytes the checksum of the `length` bytes behind its header. */
+/** Writes a valid checksum into the candidate frame at the start of `bytes`. */
 function forge(bytes: Buffer): Buffer {
   bytes.writeUInt32BE(crc32(bytes.subarray(10, 10 + bytes.readUInt32BE(2))), 6);
   return bytes;
@@ -51,8 +51,8 @@ function frame(offset: bigint, valueBytes: number): Uint8Array {
   return encodeFrame({ offset, timestamp: 0n, key: null, value, headers: [] });
 }
 
-describe('resynchronising', () => {
-  test('finds what its definition says in damaged files', () => {
+describe('findFrames', () => {
+  test('matches a naive search on corrupt files', () => {
     fc.assert(
       fc.property(damagedFile, fc.nat(50), (file, from) => {
         const frames = found(memorySource(file), from).map(({ position, bytes }) => ({
@@ -65,7 +65,7 @@ describe('resynchronising', () => {
     );
   });
 
-  test('finds what its definition says among overlapping candidates', () => {
+  test('matches a naive search on overlapping candidates', () => {
     let frames = 0;
     for (let seed = 1; seed <= 2000; seed++) {
       const random = randomFrom(seed);
@@ -76,7 +76,7 @@ describe('resynchronising', () => {
         if (random(2)) pieces.push(damage(random, randomSegment(random, 0n)));
       }
       const file = Buffer.concat(pieces);
-      // Some of the candidates get a good checksum, from the last one to the first.
+      // Give some candidates a valid checksum. Go backward because they overlap.
       for (let at = file.length - 39; at >= 0; at--) {
         const rest = file.subarray(at);
         if (rest.readUInt16BE(0) !== 0x4d51 || rest.readUInt32BE(2) + 10 > rest.length) continue;
@@ -91,7 +91,7 @@ describe('resynchronising', () => {
     expect(frames).toBeGreaterThan(1000);
   });
 
-  test('sums up frames, bytes, and what the first and the last one carry', () => {
+  test('reports frame and byte totals and the first and last offsets', () => {
     const file = Buffer.concat([Buffer.from('MQ?'), frame(7n, 5), Buffer.alloc(9), frame(3n, 1)]);
     expect(runToEnd(beyondSteps(memorySource(file), 1, 4n))).toEqual({
       frames: 2,
@@ -114,11 +114,11 @@ describe('resynchronising', () => {
   });
 });
 
-describe('hostile bytes cost no more than a few passes, and hide nothing', () => {
+describe('findFrames on pathological input', () => {
   // Payloads of 1 MiB every 39 bytes: reading each would take 50,000 passes.
   const overlapping = Buffer.alloc(39 * 54_000, candidate(MIB));
 
-  test('overlapping candidates that all parse', () => {
+  test('searches overlapping parsable candidates in a few passes', () => {
     const large = forge(Buffer.concat([candidate(MIB), overlapping.subarray(0, MIB - 29)]));
     const file = Buffer.concat([overlapping, large, frame(1n, 100), overlapping, frame(2n, 0)]);
     const source = counted(file);
@@ -130,7 +130,7 @@ describe('hostile bytes cost no more than a few passes, and hide nothing', () =>
     expect(source.bytesRead).toBeLessThan(12 * file.length);
   });
 
-  test('candidates with long lists of headers', () => {
+  test('searches candidates with long header lists in a few passes', () => {
     const hostile = Buffer.alloc(39 * 27_000, candidate(MIB, 100_000));
     const file = Buffer.concat([hostile, Buffer.alloc(MIB), frame(4n, 10)]);
     const source = counted(file);
@@ -138,7 +138,7 @@ describe('hostile bytes cost no more than a few passes, and hide nothing', () =>
     expect(source.bytesRead).toBeLessThan(12 * file.length);
   });
 
-  test('a long list of headers that holds, and one that runs past the payload', () => {
+  test('accepts a long header list unless it exceeds the payload', () => {
     const list = forge(Buffer.concat([candidate(29 + 80_000, 10_000), Buffer.alloc(80_000)]));
     expect(found(memorySource(list))).toMatchObject([{ position: 0, bytes: list.length }]);
     list.writeUInt32BE(1, list.length - 4);
@@ -149,7 +149,7 @@ describe('hostile bytes cost no more than a few passes, and hide nothing', () =>
   });
 
   test.each([[[0x4d, 0x51, 0, 0xff, 0xff, 0xff]], [[0x4d, 0x51]]])(
-    '%j again and again',
+    'searches repetitions of %j in under two passes',
     (bytes) => {
       const file = Buffer.concat([Buffer.alloc(4 * MIB, Buffer.from(bytes)), frame(9n, 3)]);
       const source = counted(file);

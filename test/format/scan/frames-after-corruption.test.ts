@@ -4,7 +4,7 @@ import { createPlainKernel } from '../../../src/format/kernel/plain-kernel.js';
 import { memorySource } from '../../../src/format/scan/byte-source.js';
 import { findFramesAfterCorruption } from '../../../src/format/scan/frames-after-corruption.js';
 
-/** Records that are all alike but for their offsets. */
+/** Records that differ only in their offsets. */
 const frames = Array.from({ length: 6 }, (_, n) =>
   Buffer.from(
     encodeFrame({
@@ -23,13 +23,13 @@ function offsetsBehind(file: Buffer, from: number, due: bigint): bigint[] {
   return [...found].flatMap((frame) => (typeof frame === 'number' ? [] : frame.offset));
 }
 
-it('takes the length of the header, not a key that seems to reach to the end of a later record', () => {
+it('prefers the frame length to a corrupt key length that spans later records', () => {
   const file = Buffer.concat(frames);
   file.writeUInt32BE(bytesEach * 2, bytesEach + FRAME_HEADER_BYTES + KEY_LENGTH_AT);
   expect(offsetsBehind(file, bytesEach, 1n)).toEqual([2n, 3n, 4n, 5n]);
 });
 
-it('takes a frame that ends with the file for a record, though the damaged one in front has lost bytes', () => {
+it('accepts frames that reach the end of the file after a truncated frame', () => {
   const large = encodeFrame({
     offset: 1n,
     timestamp: 1n,
@@ -42,18 +42,18 @@ it('takes a frame that ends with the file for a record, though the damaged one i
   expect(offsetsBehind(file, bytesEach, 1n)).toEqual([2n, 3n]);
 });
 
-it('takes a frame for a record whose offset leads from the damaged one in front to the next', () => {
+it('accepts a frame whose offset connects the corrupt frame to the next one', () => {
   const cut = (length: number): Buffer => {
     const value = Buffer.alloc(200, 1);
     const large = encodeFrame({ offset: 1n, timestamp: 1n, key: null, headers: [], value });
     return Buffer.from(large.subarray(0, large.length - length));
   };
-  // As many bytes of it are lost as the record behind it takes, so that it seems to end where that one does.
+  // The corrupt frame loses exactly one record's length, so it appears to embed the next record.
   const file = Buffer.concat([...frames.slice(0, 1), cut(bytesEach), ...frames.slice(2, 5)]);
   expect(offsetsBehind(file, bytesEach, 1n)).toEqual([2n, 3n, 4n]);
 });
 
-it('leaves out a frame in a value that carries the offset of the record behind it', () => {
+it('ignores an embedded frame with the same offset as the next record', () => {
   const value = Buffer.concat([Buffer.alloc(9), ...frames.slice(2, 3)]);
   const file = Buffer.concat([
     ...frames.slice(0, 1),

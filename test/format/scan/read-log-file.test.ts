@@ -10,7 +10,7 @@ import { damagedFile } from '../../helpers/records/arbitraries.js';
 
 const KERNELS = [64, 4096].map((bytes) => createKernel(bytes));
 
-test('one reading tells what a walk to the recorded end and one to the last good frame tell', () => {
+test('one pass matches separate scans to the sealed end and to the last valid frame', () => {
   const anyEnd = fc.option(fc.bigInt({ min: -2n, max: 12n }));
   fc.assert(
     fc.property(damagedFile, anyEnd, fc.constantFrom(...KERNELS), (file, end, kernel) => {

@@ -31,7 +31,7 @@ describe.each([FORMATS.record, FORMATS.batch])('a file of $name frames', (format
     [600_000, 1],
     [MIB, 1],
     [17 * MIB, 2],
-  ])('with values of %i bytes is checked and shown in %i readings', (valueBytes, readings) => {
+  ])('with %i-byte values is verified and streamed in %i pass(es)', (valueBytes, readings) => {
     const { bytes, source, records } = fileOf(valueBytes);
     let shown = 0;
     const onValidBytes = (piece: Uint8Array) => (shown = crc32(piece, shown));
@@ -42,7 +42,7 @@ describe.each([FORMATS.record, FORMATS.batch])('a file of $name frames', (format
     expect(source.readBytes / source.size).toBeCloseTo(readings, 2);
   });
 
-  test.each([4000, 600_000, MIB])('with values of %i bytes is searched in one', (valueBytes) => {
+  test.each([4000, 600_000, MIB])('with %i-byte values is searched in one pass', (valueBytes) => {
     const { source, records } = fileOf(valueBytes);
     expect(runToEnd(sumFrames(format.find(source, 0, kernel), 0n)).records).toBe(records);
     expect(source.readBytes / source.size).toBeLessThan(1.02);

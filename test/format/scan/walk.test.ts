@@ -22,8 +22,8 @@ function walk(file: Uint8Array, kernel = KERNELS[3], recordLimit = Infinity) {
   return runToEnd(walkSteps(memorySource(file), kernel, options));
 }
 
-describe('a walk', () => {
-  test('answers the same whatever is read at once', () => {
+describe('walkSteps', () => {
+  test('returns the same result at every read size', () => {
     fc.assert(
       fc.property(damagedFile, (file) => {
         const [first, ...others] = KERNELS.map((kernel) => walk(file, kernel));
@@ -33,7 +33,7 @@ describe('a walk', () => {
     );
   });
 
-  test('ends in front of the record that the limit names', () => {
+  test('stops at the record limit', () => {
     const frame = encodeFrame({
       offset: 0n,
       timestamp: 0n,
@@ -49,7 +49,7 @@ describe('a walk', () => {
     }
   });
 
-  test('shows the bytes of the good frames and no others', () => {
+  test('passes exactly the valid frames to onValidBytes', () => {
     fc.assert(
       fc.property(damagedFile, fc.constantFrom(...KERNELS), (file, kernel) => {
         const seen: Buffer[] = [];
@@ -62,7 +62,7 @@ describe('a walk', () => {
   });
 });
 
-test('one flipped bit in a clean file is a finding, or changes no record', () => {
+test('detects every flipped bit that changes a record', () => {
   const clean = goldenCases.filter(
     ({ expected }) => expected.recover.classification === 'clean' && expected.recover.records > 0,
   );

@@ -15,7 +15,7 @@ import { goldenCases } from '../../helpers/clusters/golden.js';
 
 const kernel = createKernel();
 
-/** The index that a node with this interval makes. */
+/** Builds the index that a node would write with this interval. */
 function indexOf(file: Uint8Array, interval: number): SidecarBuilder {
   const sidecar = new SidecarBuilder(interval);
   runToEnd(walkSteps(memorySource(file), kernel, { baseOffset: 0n, parse: true, sidecar }));
@@ -33,36 +33,48 @@ const entry = (at: number): Buffer => right.subarray(at * 16, at * 16 + 16);
 const positionOf = (at: number): bigint => entry(at).readBigUInt64BE(8);
 const count = right.length / 16;
 
-describe('an index of 200 bytes between entries', () => {
+describe('an index with a 200-byte interval', () => {
   test.each<[string, Buffer, Partial<SidecarAssessment>]>([
-    ['as it is', right, { status: 'ok', entries: count }],
+    ['is ok when unmodified', right, { status: 'ok', entries: count }],
     [
-      '16 zero bytes behind it',
+      'is bad with 16 trailing zero bytes',
       Buffer.concat([right, Buffer.alloc(16)]),
       { status: 'bad', detail: 'order', position: 0n, entries: count + 1 },
     ],
     [
-      'the last entry twice',
+      'is bad with a duplicate last entry',
       Buffer.concat([right, entry(count - 1)]),
       { status: 'bad', detail: 'order', position: positionOf(count - 1) },
     ],
     [
-      'two entries in each other’s place',
+      'is bad with two swapped entries',
       Buffer.concat([entry(0), entry(2), entry(1), right.subarray(48)]),
       { status: 'bad', detail: 'order', position: positionOf(1) },
     ],
-    ['empty', Buffer.alloc(0), { status: 'stale', detail: 'first', entries: 0 }],
-    ['without its first', right.subarray(16), { status: 'stale', detail: 'first' }],
-    ['without its last', right.subarray(0, -16), { status: 'stale', detail: 'interval' }],
+    ['is stale when empty', Buffer.alloc(0), { status: 'stale', detail: 'first', entries: 0 }],
+    ['is stale without its first entry', right.subarray(16), { status: 'stale', detail: 'first' }],
     [
-      'without one between',
+      'is stale without its last entry',
+      right.subarray(0, -16),
+      { status: 'stale', detail: 'interval' },
+    ],
+    [
+      'is stale without a middle entry',
       Buffer.concat([right.subarray(0, 16), right.subarray(32)]),
       { status: 'stale', detail: 'interval' },
     ],
-    ['with its first alone, as a large interval makes it', entry(0), { status: 'ok', entries: 1 }],
-    ['cut inside an entry', right.subarray(0, -1), { status: 'bad', detail: 'trailing_bytes' }],
     [
-      'a wrong offset',
+      'is ok with only its first entry, as for a large interval',
+      entry(0),
+      { status: 'ok', entries: 1 },
+    ],
+    [
+      'is bad when truncated inside an entry',
+      right.subarray(0, -1),
+      { status: 'bad', detail: 'trailing_bytes' },
+    ],
+    [
+      'is bad with a wrong offset',
       Buffer.concat([entry(0), entry(1).subarray(0, 8), entry(2).subarray(8)]),
       { status: 'bad', detail: 'entry', position: positionOf(2) },
     ],
@@ -71,11 +83,11 @@ describe('an index of 200 bytes between entries', () => {
   });
 });
 
-test('an empty index of a file without records is what a node writes', () => {
+test('accepts an empty index for an empty file', () => {
   expect(judge(Buffer.alloc(0), Buffer.alloc(0))).toEqual({ status: 'ok', entries: 0 });
 });
 
-test('property: right entries are ok exactly where some interval makes them', () => {
+test('accepts a subset of valid entries only if some interval produces it', () => {
   fc.assert(
     fc.property(fc.integer({ min: 1, max: 12 }), fc.infiniteStream(fc.boolean()), (n, keep) => {
       const bytes = frames(0, n);
@@ -94,7 +106,7 @@ test('property: right entries are ok exactly where some interval makes them', ()
   );
 });
 
-test('property: what any interval makes is ok', () => {
+test('accepts an index built with any interval', () => {
   fc.assert(
     fc.property(fc.nat(60), fc.integer({ min: 1, max: 9000 }), (n, interval) => {
       const bytes = frames(0, n);
@@ -107,11 +119,11 @@ test.each(
   goldenCases
     .filter(({ name }) => name.startsWith('index-') || name.startsWith('sealed-'))
     .filter(({ name }) => name !== 'index-absent' && name !== 'index-and-frame-damaged'),
-)('$name: bad where the node says so, stale where it is empty', (golden) => {
+)("$name: matches the server's verdict, but reports an empty index as stale", (golden) => {
   const { name, logPath, expected } = golden;
   const log = readFileSync(logPath);
   const verdict = judge(readFileSync(logPath.replace(/log$/, 'idx')), log);
-  // The node reads too little of a large frame to see that this index is good.
+  // The server reads too little of a large frame to validate this index.
   const isBad = expected.verify.reason === 'bad_index' && name !== 'index-large-frame';
   expect(verdict.status).toBe(isBad ? 'bad' : name === 'index-empty' ? 'stale' : 'ok');
   if (isBad) expect(verdict).toMatchObject({ detail: expected.verify.detail });

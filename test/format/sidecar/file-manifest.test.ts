@@ -10,7 +10,7 @@ import { FileContent } from '../../../src/format/sidecar/file-manifest.js';
 import { fixtures } from '../../helpers/clusters/golden.js';
 import { manifestOf } from '../../helpers/records/sidecar-lies.js';
 
-/** What a walk with a small window puts together, so that some frames are larger. */
+/** Builds a manifest with a scan window that is smaller than some frames. */
 function manifestBy(bytes: Uint8Array): Uint8Array {
   const content = new FileContent();
   const options = { baseOffset: 0n, parse: true, content };
@@ -18,13 +18,13 @@ function manifestBy(bytes: Uint8Array): Uint8Array {
   return content.manifest(bytes.length);
 }
 
-test("a sealed file's manifest is the node's own, byte for byte", () => {
+test("rebuilds the server's manifest byte for byte", () => {
   const stem = join(fixtures, 'sealed-records', '00000000000000000000');
   const due = manifestBy(readFileSync(`${stem}.log`));
   expect(Buffer.from(due).toString('hex')).toBe(readFileSync(`${stem}.manifest`, 'hex'));
 });
 
-test('the checksums of the frames come to that of all payloads in a row', () => {
+test('combines frame checksums into the checksum of the concatenated payloads', () => {
   const values = fc.array(fc.uint8Array({ maxLength: 700 }), { maxLength: 12 });
   const check = fc.property(values, (bytes) => {
     const frames = bytes.map((value, offset) => {

@@ -11,10 +11,7 @@ import {
 
 const BASE = 100;
 
-/**
- * A file with many small records, some large ones, and one whose value is a log of its own that goes on
- * with offsets like those of the file.
- */
+/** Raw log data stored as one record's value. Its offsets overlap those of the enclosing file. */
 const EMBEDDED = framesOf(1400, 3000, 'embedded');
 const frames = Array.from({ length: 2000 }, (_, n) => {
   if (n === 1200) return frameAt(BASE + n, EMBEDDED);
@@ -45,7 +42,7 @@ function counting(source: ByteSource): ByteSource & { bytes: number } {
 const seek = (entries: readonly FrameIndexEntry[], target: number): number =>
   seekByIndex(memorySource(file), memorySource(encodeIndex(entries)), BigInt(BASE), BigInt(target));
 
-test('an honest index leads near the record, with little reading', () => {
+test('seeks close to the record with little I/O given a valid index', () => {
   for (const target of [1290, 1400, 1777, 2099]) {
     const source = counting(memorySource(file));
     const sidecar = counting(memorySource(encodeIndex(honest)));
@@ -57,7 +54,7 @@ test('an honest index leads near the record, with little reading', () => {
   }
 });
 
-test('near the start, and for an offset before the first, nothing is gained', () => {
+test('starts at byte 0 for early offsets or an empty index', () => {
   expect(seek(honest, 110)).toBe(0);
   expect(seek(honest, 0)).toBe(0);
   expect(seek([], 2000)).toBe(0);
@@ -69,25 +66,28 @@ const embeddedAt = file.indexOf(EMBEDDED, hostPosition);
 test.each<[string, FrameIndexEntry[]]>([
   ['a wrong offset', honest.map((entry) => ({ ...entry, offset: entry.offset - 1n }))],
   [
-    'a place inside a frame',
+    'a position inside a frame',
     honest.map(({ offset, position }) => ({ offset, position: position + 3n })),
   ],
-  ['a place past the end', honest.map(({ offset }) => ({ offset, position: BigInt(file.length) }))],
-  ['a place past every file', honest.map(({ offset }) => ({ offset, position: 2n ** 63n }))],
-  ['a single entry at a frame of the value', [{ offset: 1400n, position: BigInt(embeddedAt) }]],
   [
-    'entries that agree with each other, all at frames of the value',
+    'a position past the end',
+    honest.map(({ offset }) => ({ offset, position: BigInt(file.length) })),
+  ],
+  ['a position of 2^63', honest.map(({ offset }) => ({ offset, position: 2n ** 63n }))],
+  ['a single entry for an embedded frame', [{ offset: 1400n, position: BigInt(embeddedAt) }]],
+  [
+    'consistent entries that all point to embedded frames',
     Array.from({ length: 1600 }, (_, n) => ({
       offset: BigInt(1400 + n),
       position: BigInt(embeddedAt + n * frameAt(0, 'embedded').length),
     })),
   ],
-])('an index that lies is not believed: %s', (_, entries) => {
+])('ignores an index with %s', (_, entries) => {
   expect(seek(entries, 1400)).toBe(0);
   expect(seek(entries, 2000)).toBe(0);
 });
 
-test('whatever an index says, reading starts at a frame of the file that is not past the record', () => {
+test('seeks to a real frame at or before the record for any index', () => {
   const anyPosition = fc.oneof(
     fc.nat(file.length + 100),
     fc.constantFrom(...positions.keys()),
@@ -119,7 +119,7 @@ test('whatever an index says, reading starts at a frame of the file that is not 
   );
 });
 
-test('past many frames, the entries in front of it vouch for an entry', () => {
+test('validates a distant entry against the preceding entries', () => {
   const small = framesOf(0, 40_000, 'small');
   const frameBytes = frameAt(0, 'small').length;
   const entries = Array.from({ length: 400 }, (_, n) => {

@@ -3,16 +3,16 @@ import { join } from 'node:path';
 import { STARTS, makeRecords, writeCopy } from './damaged-cluster.js';
 import type { Random } from '../records/random.js';
 
-/** A segment of a cluster, and the records that were written to it once. */
+/** A generated segment and the records originally written to it. */
 export interface AilingSegment {
   readonly name: string;
   readonly start: bigint;
-  /** The frames of its records; those past a seal are nobody's. */
+  /** The expected frames, excluding any overrun. */
   truth: readonly Buffer[];
-  /** Another history, from the same start. */
+  /** The frames of a divergent replica, from the same start offset. */
   rival?: readonly Buffer[];
   state: 'sealed' | 'active';
-  /** The first is the primary; none if the metadata does not list the segment. */
+  /** The primary comes first. Empty if the metadata does not list the segment. */
   replicaSet: readonly string[];
   /** Records produced after the sealed length. */
   overrun?: readonly Buffer[];
@@ -27,14 +27,14 @@ export interface AilingSegment {
 
 export interface AilingCluster {
   readonly directory: string;
-  /** Log roots by node. */
+  /** Log directories by node. */
   readonly roots: ReadonlyMap<string, string>;
   readonly segments: readonly AilingSegment[];
   /** The saved metadata may be older than `segments`. */
   readonly mayBeStale?: boolean;
 }
 
-/** Several nodes and segments with every kind of damage, and a file for `--cluster`. */
+/** Writes a cluster with random corruption, its metadata and a `--cluster` file. */
 export function makeAilingCluster(random: Random, directory: string): AilingCluster {
   const roots = new Map<string, string>();
   for (let n = 1; n <= 2 + random(2); n++) {
@@ -47,7 +47,7 @@ export function makeAilingCluster(random: Random, directory: string): AilingClus
     const written = makeRecords(random, start, 1 + random(30));
     const state = random(3) === 0 ? 'active' : 'sealed';
     const surplus = state === 'sealed' && random(3) === 0 ? random(written.length) : 0;
-    // Each in a range of its own, so that each has offsets of its own.
+    // One range per segment keeps their offsets independent.
     const name = `orders-r${n}-s0`;
     const nodes = [...roots.keys()];
     const first = random(nodes.length);
@@ -66,11 +66,11 @@ export function makeAilingCluster(random: Random, directory: string): AilingClus
   return cluster;
 }
 
-/** Plays a control plane that took copies from nodes, and whole segments, of which their log directories do not know yet. */
+/** Removes random replicas and segments from the metadata, leaving their files on disk. */
 export function takeCopiesAway(random: Random, cluster: AilingCluster): void {
   for (const [at, segment] of cluster.segments.entries()) {
     const { replicaSet } = segment;
-    // Some segment is left, or there would be nothing to call healthy.
+    // Keep the first segment: an empty cluster is never reported as healthy.
     const left = at > 0 && random(6) === 0 ? 0 : 1 + random(replicaSet.length);
     segment.replicaSet = replicaSet.slice(0, left);
   }
@@ -103,13 +103,13 @@ export function writeMetadata({ directory, segments }: AilingCluster): void {
   writeFileSync(join(directory, 'metadata.json'), topic);
 }
 
-/** The records of either history that stand whole in the log directories, or in what was kept of them. */
+/** Lists the original and divergent records that are intact in the log directories or backups. */
 export function heldRecords(
   { directory, roots }: AilingCluster,
   { name, start, truth, rival = [] }: AilingSegment,
   where: 'roots' | 'kept',
 ): { offset: bigint; frame: Buffer }[] {
-  // Here, or beside the log directory on the node's host.
+  // Backups are in the working directory or next to the node's log directory.
   const kept = [...roots].flatMap(([node, root]) =>
     [directory, join(root, '..')].flatMap((outside) => {
       const place = join(outside, 'malachi-kept');
@@ -131,7 +131,7 @@ function filesIn(directory: string): Buffer[] {
     .map((name) => readFileSync(join(directory, name)));
 }
 
-/** Gives one replica of some active segments other records from an offset on, as a start on uneven copies does. */
+/** Makes the primary of some active segments diverge, as if it had started out of sync. */
 export function splitHistories(random: Random, { roots, segments }: AilingCluster): void {
   for (const segment of segments) {
     const { name, state, start, truth, replicaSet } = segment;

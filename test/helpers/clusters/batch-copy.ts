@@ -5,7 +5,10 @@ import { logName, writeLog } from './log-files.js';
 import { frames } from './copies.js';
 import type { Random } from '../records/random.js';
 
-/** Writes a copy in batches and files of its own bounds; a file in two has one batch damaged. @returns the offsets left whole. */
+/**
+ * Writes a copy with random batch and file boundaries. About half of the files get one corrupt
+ * batch. Returns the intact offsets.
+ */
 export function writeBatches(random: Random, directory: string, records: number): number[] {
   const whole: number[] = [];
   mkdirSync(directory);

@@ -8,10 +8,10 @@ import { fixtures } from './golden.js';
 export const clusterRoot = join(fixtures, 'golden-cluster');
 export const metadataPath = join(clusterRoot, 'metadata.json');
 
-/** What settling one copy must answer. Every integer is a bigint. */
+/** The expected result of settling one copy. Every integer is a bigint. */
 export interface ExpectedCopy {
   kind: string;
-  /** Its directory, from the cluster's. */
+  /** The copy's directory, relative to the cluster. */
   dir: string;
   outcome: string;
   held: bigint;
@@ -21,7 +21,7 @@ export interface ExpectedCopy {
   good_hex: string;
 }
 
-/** What the system answered for the cluster's copies; every integer is a bigint. */
+/** Results recorded from the Malachi server. Every integer is a bigint. */
 interface ExpectedCluster {
   nodes: Record<string, string>;
   actions: Record<string, unknown>[];
@@ -29,7 +29,7 @@ interface ExpectedCluster {
   short: [string, string, bigint, bigint][];
   /** Replica, segment. */
   orphaned_fences: [string, string][];
-  /** By `SEGMENT/NODE`: what settling the copy must answer, and leave in its log files. */
+  /** Expected settle results and log contents, keyed by `SEGMENT/NODE`. */
   copies: Record<string, ExpectedCopy>;
 }
 
@@ -39,7 +39,7 @@ export const expectedCluster = parse(
   (digits) => BigInt(digits),
 ) as ExpectedCluster;
 
-/** The copies of the golden cluster, measured by the test itself. */
+/** Measures the golden cluster's copies independently of the code under test. */
 export function clusterCopies(): NodeCopies[] {
   return Object.entries(expectedCluster.nodes).map(([node, directory]) => {
     const copies = new Map<string, MeasuredCopy | null>();
@@ -63,7 +63,7 @@ function measure(directory: string): MeasuredCopy {
   return { storedBytes, fenced: existsSync(join(directory, 'SEALED')), settled: null };
 }
 
-/** What a plan over the golden cluster, or a copy of it, is made from. */
+/** Plan inputs for the golden cluster, or a copy of it, at `root`. */
 export function clusterInputs(root: string): PlanInputs {
   return {
     metadata: [metadataPath],

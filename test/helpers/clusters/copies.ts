@@ -5,25 +5,25 @@ import { fileStem } from '../../../src/format/layout/names.js';
 import { manifestOf } from '../records/sidecar-lies.js';
 import type { CopyToSeal } from '../../../src/operations/settle/plan-copy.js';
 
-/** One log file of a made-up copy. */
+/** One log file of a synthetic copy. */
 export interface FileSpec {
   readonly base: number;
   readonly records: number;
-  /** What follows the records. */
+  /** Bytes appended after the records. */
   readonly tail?: Uint8Array;
   readonly sealed?: boolean;
-  /** What its sidecar holds, if it has one. */
+  /** Contents of the sidecar index, if any. */
   readonly sidecar?: Uint8Array;
-  /** A manifest stands beside it that says what it held before anything happened to its tail. */
+  /** Also writes a manifest for the records that precede the tail. */
   readonly manifested?: true;
 }
 
 export interface CopySpec {
   readonly files: readonly FileSpec[];
-  /** End and start that the control plane recorded; the start is that of the first file by default. */
+  /** Sealed end and start offsets. The start defaults to the first file's base offset. */
   readonly end: number;
   readonly start?: number;
-  /** Recorded size; by default that of the records from start to end. */
+  /** Sealed size. Defaults to the size of the records from `start` to `end`. */
   readonly byteSize?: number;
   /** Other files in the copy's directory, by name. */
   readonly others?: Readonly<Record<string, string>>;
@@ -31,7 +31,7 @@ export interface CopySpec {
 
 const known = new Map<number, Uint8Array>();
 
-/** Every record has a length of its own, so that two of them are never taken for each other. */
+/** Returns a deterministic frame. Adjacent offsets differ in length to expose mix-ups. */
 export function frameOf(offset: number): Uint8Array {
   const frame = known.get(offset) ?? makeFrame(offset);
   known.set(offset, frame);
@@ -48,19 +48,19 @@ function makeFrame(offset: number): Uint8Array {
   });
 }
 
-/** The frames of the records from one offset up to another. */
+/** Concatenated frames for the offsets in [from, to). */
 export function frames(from: number, to: number): Buffer {
   return Buffer.concat(Array.from({ length: to - from }, (_, n) => frameOf(from + n)));
 }
 
-/** A frame that is there and is wrong, with a whole one behind it. */
+/** A corrupt frame followed by an intact frame. */
 export function rotAt(offset: number): Buffer {
   const bytes = Buffer.concat([frameOf(offset), frameOf(offset + 1)]);
   bytes[20] = (bytes[20] ?? 0) ^ 0xff;
   return bytes;
 }
 
-/** The front of a frame, up to a byte that is not zero: a write that did not finish. */
+/** A torn write: a frame prefix that ends in a nonzero byte. */
 export function tornAt(offset: number): Buffer {
   return Buffer.from(frameOf(offset).subarray(0, 26));
 }

@@ -6,16 +6,16 @@ import { fileStem } from '../../../src/format/layout/names.js';
 import { randomBytes, type Random } from '../records/random.js';
 
 /*
- * Clusters made at random: every node had the same records once, in files of its own boundaries, and then each
- * copy took damage of its own. What was there before is kept beside it, so that a test knows the truth.
+ * Random clusters. Every node starts with the same records and its own file boundaries, then each
+ * copy is corrupted independently. The original records are returned for comparison.
  */
 
 export interface DamagedCluster {
   readonly segment: string;
   readonly start: bigint;
-  /** The frames of the records from `start` on, as they were written once. */
+  /** The original frames, beginning at offset `start`. */
   readonly truth: readonly Buffer[];
-  /** Log roots by node; a copy may be missing. */
+  /** Log directories by node. A node may have no copy. */
   readonly roots: ReadonlyMap<string, string>;
   readonly donors: readonly string[];
 }
@@ -23,7 +23,7 @@ export interface DamagedCluster {
 export const SEGMENT = 'orders-r0-s4';
 export const STARTS = [0n, 120n, 2n ** 53n - 3n, 2n ** 53n + 5n, 2n ** 63n - 7n];
 
-/** @param segment its name: several clusters may share the log directories, and each is made of its own random numbers. */
+/** @param segment the segment name. Vary it to add segments to the same log directories. */
 export function makeDamagedCluster(
   random: Random,
   directory: string,
@@ -70,7 +70,7 @@ export function makeRecords(random: Random, start: bigint, count: number): Buffe
   });
 }
 
-/** Now and then a value looks like records: of these offsets, and not those that the log has. */
+/** Returns a random value. Some values embed decoy frames with offsets from this segment. */
 function valueOf(random: Random, start: bigint, count: number): Buffer {
   if (random(8) > 0) return randomBytes(random, random(80));
   const lures = Array.from({ length: 1 + random(2) }, (_, n) =>
@@ -85,7 +85,7 @@ function valueOf(random: Random, start: bigint, count: number): Buffer {
   return Buffer.concat([randomBytes(random, random(20)), ...lures, randomBytes(random, random(9))]);
 }
 
-/** Adds the four bytes behind the last header that make the checksum 0. */
+/** Appends four payload bytes that make the checksum 0. */
 function withZeroChecksum(frame: Uint8Array): Buffer {
   const payload = Buffer.concat([frame.subarray(10), Buffer.alloc(4)]);
   const end = payload.length - 4;
@@ -121,7 +121,7 @@ export function writeCopy(
   if (random(3) === 0) writeFileSync(join(directory, 'SEALED'), '');
 }
 
-/** Damage to a place, of every kind that disks and torn writes do. */
+/** Applies one random fault typical of a failing disk or a torn write. */
 function damage(random: Random, bytes: Buffer): Buffer<ArrayBufferLike> {
   const at = random(bytes.length + 1);
   const end = Math.min(bytes.length, at + random(60));

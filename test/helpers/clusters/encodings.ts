@@ -1,7 +1,7 @@
 const swapped = (bytes: Buffer): Buffer => bytes.swap16();
 const utf16 = (text: string): Buffer => Buffer.from(text, 'utf16le');
 
-/** How people, Windows and other tools save a text. */
+/** Text encodings produced by common editors and shells. */
 export const encodings = {
   'UTF-8 with a mark': (text: string) => Buffer.from(`\ufeff${text}`),
   'UTF-16, as PowerShell writes it': (text: string) => utf16(`\ufeff${text}`),

@@ -7,7 +7,7 @@ import { parseLogName } from '../../../src/format/layout/names.js';
 export const fixtures = fileURLToPath(new URL('../../../fixtures/', import.meta.url));
 export const goldenRoot = join(fixtures, 'golden');
 
-/** What the system's recovery answered for a case, with the field names of its own report. */
+/** The Malachi server's recovery result, with its original field names. */
 export interface ExpectedRecovery {
   prealloc_bytes: number;
   records: number;
@@ -70,7 +70,7 @@ export interface GoldenCase {
 
 const OFFSETS = new Set(['base_offset', 'next_offset', 'first_offset', 'last_offset']);
 
-/** Parses with every integer as a bigint where it names an offset, and as a number elsewhere. */
+/** Parses offsets as bigints and other integers as numbers. */
 function parseExpected(text: string): Expected {
   return parse(
     text,

@@ -5,7 +5,7 @@ import { inProcessRunner } from '../../../src/engine/runtime/jobs.js';
 import { DEFAULT_RANGE_RULE, type RangeRule } from '../../../src/policy/model/digested-range.js';
 import { InventoryPage } from '../../../src/output/pages/inventory.js';
 
-/** Writes what `malachi inventory --records` says of log directories, by node. */
+/** Writes the output of `malachi inventory --records` for [node, log directory] pairs. */
 export async function writeRecords(
   path: string,
   roots: Iterable<readonly [string, string]>,

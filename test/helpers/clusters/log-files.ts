@@ -21,7 +21,7 @@ export function frameAt(offset: bigint | number, value: string | Uint8Array = 'v
   return encodeFrame(recordAt(offset, value));
 }
 
-/** Frames of the offsets from `first` up to `end`. */
+/** Concatenated frames for the offsets in [first, end). */
 export function framesOf(first: number, end: number, value?: string | Uint8Array): Buffer {
   const offsets = Array.from({ length: end - first }, (_, n) => first + n);
   return Buffer.concat(offsets.map((offset) => frameAt(offset, value)));
@@ -31,7 +31,7 @@ export function logName(baseOffset: bigint | number, suffix = '.log'): string {
   return baseOffset.toString().padStart(20, '0') + suffix;
 }
 
-/** Writes a file of a log, and makes the directories above it. @returns its path. */
+/** Writes a log file, creating parent directories. Returns its path. */
 export function writeLog(directory: string, baseOffset: number, bytes: Uint8Array): string {
   mkdirSync(directory, { recursive: true });
   const path = join(directory, logName(baseOffset));
@@ -53,7 +53,7 @@ export function encodeIndex(entries: readonly FrameIndexEntry[]): Buffer {
   return bytes;
 }
 
-/** Everything in a tree: bytes, sizes and times, to show that it was left alone. */
+/** Captures contents, sizes and timestamps, for asserting that a tree was not modified. */
 export function snapshotTree(root: string): string[] {
   return readdirSync(root, { recursive: true, encoding: 'utf8' })
     .sort()

@@ -16,7 +16,7 @@ import { encodeIndex, framesOf, logName, writeLog } from './log-files.js';
 export const [START, ROLL, END] = [100, 106, 112];
 export const MISHAP_SEGMENT = 'orders-r0-s0';
 
-/** Three nodes with sound copies of one segment, in two files each. */
+/** Writes three intact replicas of one segment, with two files each. */
 export function soundCluster(directory: string, state: AilingSegment['state']): AilingCluster {
   const roots = new Map([1, 2, 3].map((n) => [`malachi@n${n}`, join(directory, `n${n}`, 'data')]));
   for (const root of roots.values()) {
@@ -45,7 +45,7 @@ export function soundCluster(directory: string, state: AilingSegment['state']): 
   return cluster;
 }
 
-/** Happens to a copy's directory, whatever has happened to it before. */
+/** Modifies a copy's directory. Must tolerate the effects of any earlier fault. */
 type Mishap = (copy: string) => void;
 
 const put =
@@ -83,7 +83,7 @@ function linkAway(path: string, place: string): void {
   symlinkSync(place, path);
 }
 
-/** What befalls files, names and markers, by a disk, a node or a hand. */
+/** Faults in files, names and markers that a disk, a node or an operator can cause. */
 export const MISHAPS = {
   'a short copy': put(logName(ROLL), frames(ROLL, END - 3)),
   'more records': append(ROLL, frames(END, END + 2)),
@@ -134,7 +134,7 @@ export const MISHAPS = {
 
 export type MishapName = keyof typeof MISHAPS;
 
-/** No recorded size tells it from the true record. */
+/** A different record of the same length, which size checks cannot detect. */
 function otherOfSameSize(offset: number): Buffer {
   const room = frameOf(offset).length - framesOf(offset, offset + 1, '').length;
   return framesOf(offset, offset + 1, 'x'.repeat(room));

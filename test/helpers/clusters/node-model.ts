@@ -6,22 +6,23 @@ import type { AilingCluster, AilingSegment } from './ailing-cluster.js';
 import { runNode, wholeRecords } from './node-run.js';
 
 /*
- * A model of the nodes. The first of a replica set leads, whoever starts first and whoever holds most. A longer follower
- * acknowledges new records without storing them. A segment is sealed at its primary's end, or, where the followers are up
- * without it, at the highest of theirs. Healing cuts longer copies to the seal, and fills shorter ones.
+ * A model of Malachi replication. The first replica is the primary, regardless of start order or
+ * log length. A longer follower acknowledges new records without storing them. A segment is sealed
+ * at the primary's end or, after failover, at the longest follower's end. Self-healing truncates
+ * longer copies to the sealed length and backfills shorter ones.
  */
 
-/** A copy as its node has opened it. */
+/** A copy after startup recovery. */
 export interface ModelCopy {
   readonly node: string;
-  /** What it reads, from the segment's start up to the first damage or hole. */
+  /** The readable records, up to the first corruption or gap. */
   readonly records: readonly Buffer[];
   readonly takesWrites: boolean;
 }
 
-/** What became of a segment. */
+/** The final state of a segment. */
 export interface ModelEnd {
-  /** What readers get of each replica. */
+  /** The records that each replica serves. */
   readonly reads: readonly (readonly Buffer[])[];
   readonly acknowledged: readonly Buffer[];
 }
@@ -29,8 +30,8 @@ export interface ModelEnd {
 /**
  * Starts the nodes of an active segment, writes to it, and seals it.
  *
- * @param copies the primary's first.
- * @param late a node that comes up only after the others have given it up.
+ * @param copies the replicas, primary first.
+ * @param late a node that starts only after the others have declared it dead.
  */
 export function runActive(
   copies: readonly ModelCopy[],
@@ -53,8 +54,8 @@ export function runActive(
 }
 
 /**
- * Starts the nodes of a cluster in a random order. On disk they drop torn ends, delete what is not listed, and fetch sealed
- * copies that are missing; writes and seals are played on what they then read.
+ * Simulates starting the nodes in random order. On disk, they truncate torn tails, delete unlisted
+ * copies and fetch missing sealed copies. Writes and seals are simulated in memory.
  */
 export function runNodes(
   random: Random,

@@ -8,10 +8,10 @@ import { parseLogName } from '../../../src/format/layout/names.js';
 import { Log } from '../../../src/store/log/log.js';
 import { newRecord, smallKernel } from './store.js';
 
-/** How a node runs between two runs of the toolkit. */
+/** Simulated node activity between two `malachi` commands. */
 export interface NodeRun {
   readonly preallocBytes?: number;
-  /** Goes on in a new file after the first record. */
+  /** Rolls to a new file after the first record. */
   readonly rolls?: boolean;
   /** Writes nothing if false. */
   readonly appends?: boolean;
@@ -22,8 +22,8 @@ export const NODE_RUNS: readonly NodeRun[] = [{}, { rolls: true }, { preallocByt
 let runs = 0;
 
 /**
- * Plays a node on a copy: it starts, which recovers the last file, appends two records that are like no others, and
- * stops. What it refuses, a real one refuses too.
+ * Simulates a node: recovers the last file, appends two unique records and stops. Refuses only what
+ * a real node would also refuse.
  */
 export function runNode(directory: string, run: NodeRun): void {
   const { preallocBytes = 0, rolls = false, appends = true } = run;
@@ -36,7 +36,7 @@ export function runNode(directory: string, run: NodeRun): void {
   log.close();
 }
 
-/** What is done on a copy after a node ran may be refused; nothing else may come of it. */
+/** Returns `null` if the operation is refused (exit code 4). Rethrows other errors. */
 export function orRefused<T>(use: () => T): T | null {
   try {
     return use();
@@ -66,13 +66,13 @@ export function wholeRecords(directory: string, names = readdirSync(directory)):
   return records;
 }
 
-/** Every record still stands in the copy, or is kept in the quarantine. */
+/** Asserts that every record is still in the copy or in the quarantine. */
 export function expectNoneLost(
   records: readonly Buffer[],
   { directory, root }: { directory: string; root: string },
   where: string,
 ): void {
-  // Zeros at the end of what was cut, such as those of a record without headers, are counted and not copied.
+  // The quarantine stores trailing zeros as a count. A record without headers ends in four.
   const zeros = Buffer.alloc(4);
   const kept = [
     ...filesIn(directory),

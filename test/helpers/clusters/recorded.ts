@@ -7,7 +7,7 @@ import {
 } from '../../../src/engine/inventory/inventory-copies.js';
 import { DEFAULT_RANGE_RULE, type RangeRule } from '../../../src/policy/model/digested-range.js';
 
-/** One copy as an inventory of records has it, read alone. */
+/** Takes a record inventory of a single copy. */
 export function recordAlone(
   path: string,
   disk: Disk = nodeDisk,

@@ -5,13 +5,11 @@ import { fileStem } from '../../../src/format/layout/names.js';
 import { frames } from './copies.js';
 import { NODES, activeJson, jsonText, sealedJson, topicJson } from './snapshots.js';
 
-/*
- * Small clusters made by hand: records as `frameOf` makes them, each file with the damage that a test gives it.
- */
+/* Builders for small clusters of `frameOf` records with test-specific corruption. */
 
 export const SEGMENT = 'orders-r0-s4';
 
-/** A log file: which records it holds, and what happened to its bytes. */
+/** A log file's offset range and optional corruption. */
 export interface LogSpec {
   readonly from: number;
   readonly to: number;
@@ -45,7 +43,7 @@ export function rotIn(from: number, offset: number): (bytes: Buffer) => Buffer {
   };
 }
 
-/** Gives a record another timestamp, and the checksum for it. */
+/** Changes a record's timestamp and recomputes its checksum. */
 export function otherIn(from: number, offset: number): (bytes: Buffer) => Buffer {
   return (bytes) => {
     const at = frames(from, offset).length;
@@ -56,7 +54,7 @@ export function otherIn(from: number, offset: number): (bytes: Buffer) => Buffer
   };
 }
 
-/** The metadata of one sealed segment, as a file. @returns its path. */
+/** Writes metadata for one sealed segment. Returns the file's path. */
 export function writeSealed(directory: string, start: number, end: number): string {
   const seal = {
     start_offset: start,

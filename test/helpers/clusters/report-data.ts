@@ -41,13 +41,13 @@ export interface MadeReport {
 export interface MadeReportSpec {
   readonly segments: number;
   readonly nodes: number;
-  /** Every so many segments one is damaged, lost or unsettled. */
+  /** Every nth segment is corrupt, lost or unsettled. */
   readonly findingEvery: number;
-  /** Name of the first segment that something is wrong with. */
+  /** Overrides the name of the first segment with a finding. */
   readonly odd?: string;
 }
 
-/** A report of a made-up cluster: the same for the same numbers. */
+/** Builds a deterministic report for a synthetic cluster. */
 export function makeReport({ segments, nodes, findingEvery, odd }: MadeReportSpec): MadeReport {
   const random = randomFrom(1);
   const names = Array.from({ length: nodes }, (_, at) => `malachi@n${at + 1}`);

@@ -5,7 +5,7 @@ export const NODES = ['malachi@n1', 'malachi@n2', 'malachi@n3'];
 
 type Json = Record<string, unknown>;
 
-/** A sealed segment as the dashboard answers it; `changes` replaces keys. */
+/** A sealed segment in the dashboard's format. `changes` overrides keys. */
 export function sealedJson(seq: number | bigint | null, changes: Json = {}): Json {
   return {
     seq,
@@ -25,12 +25,12 @@ export function activeJson(seq: number, changes: Json = {}): Json {
   return { ...sealedJson(seq), ...active, ...changes };
 }
 
-/** A `/topic` answer with one range, number 0. */
+/** A `/topic` response containing only range 0. */
 export function topicJson(name: string, segments: Json[], range: Json = {}): Json {
   return { name, ranges: [{ seq: 0, key_start: 0, key_end: 256, segments, ...range }] };
 }
 
-/** Text of a document; bigints keep all their digits. */
+/** Serializes JSON without losing bigint precision. */
 export function jsonText(value: unknown): string {
   return stringify(value) ?? '';
 }

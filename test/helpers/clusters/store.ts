@@ -5,7 +5,7 @@ import type { SegmentRecord } from '../../../src/format/frame/frame.js';
 import type { RecordPage } from '../../../src/store/page.js';
 import type { NewRecord } from '../../../src/store/segment-store.js';
 
-/** A small one, so that thousands of scans do not each take 4 MiB. */
+/** A shared 64 KiB kernel, to avoid allocating 4 MiB for each of thousands of scans. */
 export const smallKernel = createPlainKernel(65536);
 
 export function newRecord(value: string | Uint8Array, timestamp = 1n): NewRecord {

@@ -1,7 +1,7 @@
 import { mkdirSync, truncateSync, writeFileSync } from 'node:fs';
 import { dirname } from 'node:path';
 
-/** Makes a file of so many zeros, and its directory; a hole takes no space. @returns its path. */
+/** Creates a sparse file of zeros and its parent directories. Returns its path. */
 export function blankFile(path: string, bytes: number): string {
   mkdirSync(dirname(path), { recursive: true });
   writeFileSync(path, '');

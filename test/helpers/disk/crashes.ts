@@ -4,7 +4,7 @@ import type { PowerLoss, Tree } from './durable-image.js';
 import { CrashError, FaultyDisk, type CrashMoment, type DiskCall } from './faulty-disk.js';
 import { SeenBefore } from './seen-before.js';
 
-/** What is left of changes that no fsync followed. */
+/** Loss models: which unsynced changes survive a crash. */
 const LOSSES = {
   'process killed': null,
   'unsynced lost': { names: 'synced', keep: () => false },
@@ -19,34 +19,35 @@ const MOMENTS: readonly CrashMoment[] = ['before'];
 const WRITE_MOMENTS: readonly CrashMoment[] = ['before', 'halfway'];
 
 export interface CrashScenario<T> {
-  /** Makes a fresh starting point; called once a crash. */
+  /** Creates the initial state. Called once per crash. */
   readonly prepare: () => T;
-  /** The directory whose changes an fsync makes durable; its own name counts as durable. */
+  /** The directory to track for durability. Its own directory entry is assumed durable. */
   readonly root: (state: T) => string;
-  /** The work that crashes somewhere; must not catch `CrashError`. */
+  /** The operation to crash. Must not catch `CrashError`. */
   readonly work: (disk: Disk, state: T) => void;
   /**
-   * Looks at what the crash left, which must depend on nothing but that and the state. `where` describes the crash,
-   * for messages; `look` counts from 0 how often the same was left before.
+   * Checks the files after a crash. Must depend only on the files and `state`. `where` describes
+   * the crash for assertion messages. `look` counts earlier identical outcomes.
    */
   readonly check: (state: T, where: string, look: number) => void;
-  /** How often to look at what several crashes leave alike; default: once. */
+  /** Maximum number of checks per distinct outcome. Defaults to 1. */
   readonly looks?: number;
-  /** Kinds of loss to try; all by default. */
+  /** Loss models to apply. Defaults to all. */
   readonly losses?: readonly Loss[];
 }
 
-/** The same, with a check that knows by itself what it has looked at often enough. */
+/** A scenario whose `check` already skips duplicate outcomes. */
 type Looking<T> = Omit<CrashScenario<T>, 'check'> & {
   readonly check: (state: T, where: string) => void;
 };
 
 /**
- * Runs `work` whole, then with a crash before each operation that can change the disk and halfway through each write,
- * and lets `check` look at what each kind of loss leaves: once, where several leave the same. A crash after an
- * operation leaves what one before the next does, when `work` may have promised more.
+ * Runs `work` to completion, then crashes it before each mutating operation and halfway through
+ * each write. Calls `check` on each distinct outcome of each loss model. A crash after an operation
+ * needs no separate run: crashing before the next one leaves the same files, with at least as much
+ * acknowledged.
  *
- * @returns how many crashes that stands for: before, halfway and after each operation, with each kind of loss.
+ * @returns the number of crash points covered, multiplied by the number of loss models.
  */
 export function forEachCrash<T>(asked: CrashScenario<T>): number {
   const seen = new SeenBefore();
@@ -80,14 +81,14 @@ function crash<T>(scenario: Looking<T>, when: CrashMoment, nth: number, call: Di
   lookAtLosses(scenario, state, disk, `crash ${when} change ${nth} (${call.name} ${call.path})`);
 }
 
-/** @returns how many kinds of loss there are. */
+/** @returns the number of loss models. */
 function lookAtLosses<T>(
   { check, losses = Object.keys(LOSSES) as Loss[] }: Looking<T>,
   state: T,
   disk: FaultyDisk,
   where: string,
 ): number {
-  // What a check notes in it is of no concern to the next one.
+  // Clone the state because a check may mutate it.
   const states = losses.map(() => structuredClone(state));
   const seen: Tree[] = [];
   for (const [index, name] of losses.entries()) {
@@ -109,7 +110,7 @@ function expectCrash(work: () => void): void {
   throw new Error('the work swallowed its crash');
 }
 
-/** The code of the `StorageError` that `work` throws; anything else is thrown on. */
+/** Returns the code of the `StorageError` thrown by `work`, if any. Rethrows other errors. */
 export function storageCode(work: () => unknown): string | null {
   try {
     work();

@@ -2,8 +2,8 @@ import * as fs from 'node:fs';
 import { basename, dirname, join, relative, resolve, sep } from 'node:path';
 
 /*
- * What of a directory tree would be left after the power failed: of a file the bytes of its last fsync, and
- * of a directory the names of its last fsync. A file system may keep more of it, and in any order.
+ * Models a directory tree after power loss. File contents and directory entries are durable as of
+ * their last fsync. Any subset of later changes may also survive.
  */
 interface FileNode {
   readonly kind: 'file';
@@ -19,22 +19,22 @@ interface DirectoryNode {
 
 type Node = FileNode | DirectoryNode;
 
-/** A change to a file's bytes that no fsync followed. */
+/** A file change that has not been fsynced. */
 export type PendingChange =
   | { readonly kind: 'write'; readonly position: number; readonly bytes: Buffer }
   | { readonly kind: 'truncate'; readonly size: number };
 
 export interface PowerLoss {
-  /** `synced`: only names made durable are left; `all`: every name is. */
+  /** Which directory entries survive: only the fsynced ones, or all. */
   readonly names: 'synced' | 'all';
-  /** Which of the changes without an fsync reached the medium all the same. */
+  /** Selects the unsynced changes that survive. */
   readonly keep: (change: PendingChange) => boolean;
 }
 
-/** A directory's names, with the bytes of files. */
+/** Directory entries, mapped to file contents or subtrees. */
 export type Tree = Map<string, Buffer | Tree>;
 
-/** Follows the changes below `root`; everything there at the start counts as durable. */
+/** Tracks changes under `root`. The initial contents are considered durable. */
 export class DurableImage {
   readonly #root: string;
   readonly #tree: DirectoryNode;
@@ -67,7 +67,7 @@ export class DurableImage {
     if (node?.kind === 'directory') node.durable = new Map(node.live);
   }
 
-  /** What stands at `path` now; `undefined` outside the root. */
+  /** Returns the current entry at `path`, or `undefined` if missing or outside the root. */
   node(path: string): Node | undefined {
     const way = relative(this.#root, resolve(path));
     if (way === '') return this.#tree;
@@ -78,12 +78,12 @@ export class DurableImage {
     return node;
   }
 
-  /** What the power loss would leave. */
+  /** Computes the tree that survives the power loss. */
   leftBy(loss: PowerLoss): Tree {
     return treeLeftBy(loss, this.#tree);
   }
 
-  /** Puts that on disk. */
+  /** Replaces the root's contents on disk with the given tree. */
   restore(left: Tree): void {
     for (const name of fs.readdirSync(this.#root)) {
       fs.rmSync(join(this.#root, name), { recursive: true });

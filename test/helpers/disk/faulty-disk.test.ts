@@ -9,7 +9,7 @@ import { tempDirectory } from './temp.js';
 
 const abcd = Buffer.from('abcd');
 
-test('a fault hits what it matches, as often as asked', () => {
+test('injects a fault into matching calls the requested number of times', () => {
   const path = join(tempDirectory(), 'a');
   const disk = new FaultyDisk();
   const fd = disk.open(path, 'create');
@@ -23,7 +23,7 @@ test('a fault hits what it matches, as often as asked', () => {
   expect(disk.openDescriptors).toBe(0);
 });
 
-test('a crash halfway leaves half a write, and nothing works after it', () => {
+test('a mid-write crash writes half the bytes and fails all later calls', () => {
   const path = join(tempDirectory(), 'a');
   const disk = new FaultyDisk().injectAtChange({ kind: 'crash', when: 'halfway' }, 2);
   const fd = disk.open(path, 'create');
@@ -32,7 +32,7 @@ test('a crash halfway leaves half a write, and nothing works after it', () => {
   expect(readFileSync(path, 'utf8')).toBe('ab');
 });
 
-test('losing power leaves the bytes of the last fsync, and the names of the last one', () => {
+test('power loss reverts contents and directory entries to the last fsync', () => {
   const root = tempDirectory();
   writeFileSync(join(root, 'old'), 'old');
   const disk = new FaultyDisk(root);

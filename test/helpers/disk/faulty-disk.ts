@@ -11,23 +11,23 @@ import { nodeDisk } from '../../../src/disk/node-disk.js';
 import { StorageError } from '../../../src/errors.js';
 import { changed, DurableImage, synced, type PowerLoss, type Tree } from './durable-image.js';
 
-/** One operation asked of the disk. */
+/** A recorded disk operation. */
 export interface DiskCall {
   readonly name: keyof Disk;
-  /** The path, also for an operation on a descriptor; of a rename the old one. */
+  /** The file's path, even for descriptor operations. For a rename, the source path. */
   readonly path: string;
-  /** Bytes asked for by a read or a write; else 0. */
+  /** Bytes requested by a read or write, otherwise 0. */
   readonly bytes: number;
   readonly position: number;
-  /** Whether it can change what is on disk. */
+  /** Whether the operation can modify the disk. */
   readonly changes: boolean;
 }
 
 /**
- * - `fail`: the system says no with this errno, and nothing happens
- * - `short`: a read or a write moves at most this many bytes
- * - `crash`: throws `CrashError` before the operation, halfway (a write of half the bytes) or after it, and
- *   refuses everything from then on
+ * - `fail`: the operation fails with this errno and has no effect
+ * - `short`: a read or write transfers at most this many bytes
+ * - `crash`: throws `CrashError` before, halfway through or after the operation, and on every later
+ *   call
  */
 export type Fault =
   | { readonly kind: 'fail'; readonly code: string }
@@ -36,19 +36,18 @@ export type Fault =
 
 export type CrashMoment = 'before' | 'halfway' | 'after';
 
-/** So few bytes reach the disk together or not at all, for a sector is written whole. */
+/** Writes up to this size are treated as atomic, because sector writes are atomic. */
 const WHOLE_BYTES = 2;
 
-/** The process is dead: no code under test may catch this and go on. */
+/** Simulates process death. Code under test must not recover from this error. */
 export class CrashError extends Error {}
 
 /**
- * The real file system with faults. With a `root`, it also follows what an fsync has made durable below it,
- * so that `losePower` can take the rest away after a crash. An fsync is only noted: the real one would take
- * a test's time and prove nothing.
+ * Wraps the real file system with fault injection. Given a `root`, it tracks fsynced state so that
+ * `losePower` can discard the rest. Fsync calls are only recorded, to keep tests fast.
  */
 export class FaultyDisk implements Disk {
-  /** Every operation asked for so far, in order. */
+  /** All operations so far, in order. */
   readonly calls: DiskCall[] = [];
   readonly #faults: { matches: (call: DiskCall) => boolean; fault: Fault; left: number }[] = [];
   readonly #open = new Map<number, { path: string; node: ReturnType<DurableImage['node']> }>();
@@ -59,19 +58,19 @@ export class FaultyDisk implements Disk {
     this.#image = root === undefined ? null : new DurableImage(root);
   }
 
-  /** Lets the next `times` operations that match have this fault; default: all of them. */
+  /** Injects the fault into the next `times` matching operations (default: all). */
   inject(fault: Fault, matches: (call: DiskCall) => boolean, times = Infinity): this {
     this.#faults.push({ matches, fault, left: times });
     return this;
   }
 
-  /** Lets the `nth` operation from now (the first is 1) that can change the disk have this fault. */
+  /** Injects the fault into the `nth` mutating operation from now, counting from 1. */
   injectAtChange(fault: Fault, nth: number): this {
     let seen = 0;
     return this.inject(fault, (call) => call.changes && ++seen === nth, 1);
   }
 
-  /** How many operations were asked for that can change what is on disk. */
+  /** The number of mutating operations so far. */
   get changes(): number {
     return this.calls.filter((call) => call.changes).length;
   }
@@ -82,10 +81,10 @@ export class FaultyDisk implements Disk {
   }
 
   /**
-   * After a crash: leaves on disk what the loss of power would. Needs a `root`.
+   * Rewrites the files as a power loss would leave them. Requires a `root`.
    *
-   * @param seen what is the same as one of these is not put on disk.
-   * @returns what is left; `null` if it was seen before.
+   * @param seen outcomes to skip without writing them.
+   * @returns the surviving tree, or `null` if it is in `seen`.
    */
   losePower(loss: PowerLoss, seen: readonly Tree[] = []): Tree | null {
     if (!this.#image) throw new Error('losePower needs a root');
@@ -245,7 +244,7 @@ export class FaultyDisk implements Disk {
     return this.#open.get(fd)?.path ?? `file descriptor ${fd}`;
   }
 
-  /** @param perform does the operation, on at most `limit` bytes. */
+  /** @param perform runs the operation on at most `limit` bytes. */
   #run<T>(
     asked: Pick<DiskCall, 'name' | 'path'> & Partial<DiskCall>,
     perform: (limit: number) => T,
@@ -271,7 +270,7 @@ export class FaultyDisk implements Disk {
           }
         } finally {
           this.#die();
-          // Also where the operation itself fails: nobody is left to hear of it.
+          // The crash takes precedence over an error from the operation itself.
           throw new CrashError(`crash ${fault.when} ${call.name} of ${call.path}`);
         }
     }

@@ -1,6 +1,6 @@
 import type { Disk } from '../../../src/disk/disk.js';
 
-/** A disk on which no process is seen, for tests that look for open files thousands of times. */
+/** Hides all processes, to speed up tests that run the in-use check thousands of times. */
 export function withoutProcesses(disk: Disk): Disk {
   return new Proxy(disk, {
     get: (target, key: keyof Disk) => {

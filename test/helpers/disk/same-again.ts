@@ -1,9 +1,6 @@
 import { DurableImage } from './durable-image.js';
 
-/**
- * Makes a state that takes work to reach only once: each call puts the same files in the same place again, whatever was
- * done there meanwhile.
- */
+/** Builds an expensive fixture once. The returned function resets its files in place. */
 export function sameAgain<T extends { readonly root: string }>(make: () => T): () => T {
   const made = make();
   const image = new DurableImage(made.root);

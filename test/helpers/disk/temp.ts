@@ -3,7 +3,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { onTestFinished } from 'vitest';
 
-/** Where an fsync takes no time, if there is room: the toolkit makes a dozen for each copy that it changes. */
+/** Prefer tmpfs if it has enough space: modifying a copy takes about a dozen fsync calls. */
 const IN_MEMORY = '/dev/shm';
 const ROOM_BYTES = 2 ** 30;
 
@@ -15,14 +15,14 @@ function hasRoom(path: string): boolean {
 
 const QUICK = hasRoom(IN_MEMORY) ? IN_MEMORY : tmpdir();
 
-/** A directory that is gone when the test is. */
+/** Creates a directory that is removed when the test finishes. */
 export function tempDirectory(parent = QUICK): string {
   const path = mkdtempSync(join(parent, 'malachi-test-'));
   onTestFinished(() => rmSync(path, { recursive: true, force: true }));
   return path;
 }
 
-/** A copy of a file or a tree that a test may change. */
+/** Makes a temporary copy of a file or tree. */
 export function tempCopy(of: string): string {
   const path = join(tempDirectory(), 'copy');
   cpSync(of, path, { recursive: true });

@@ -16,7 +16,7 @@ export function treeState(directory: string): Map<string, string> {
   return state;
 }
 
-/** Every file below a directory, with its bytes: what a change that was taken back leaves as it was. */
+/** Maps each file to its contents. Ignores timestamps, which a rollback does not restore. */
 export function contentState(directory: string): Map<string, string> {
   const entries = readdirSync(directory, { recursive: true, withFileTypes: true });
   const files = entries.filter((entry) => entry.isFile());

@@ -1,7 +1,7 @@
 import { lstatSync, readFileSync, readdirSync, readlinkSync } from 'node:fs';
 import { join } from 'node:path';
 
-/** Every name below a directory, with a file's bytes (as hexadecimal digits, if not asked otherwise) or a link's target. */
+/** Maps each relative path to its contents (hex by default) or link target. */
 export function readTree(
   directory: string,
   encoding: 'hex' | 'latin1' = 'hex',

@@ -7,7 +7,7 @@ const bytes = fc.oneof(
   { weight: 1, arbitrary: fc.constantFrom(new Uint8Array(300), Buffer.from('MQMQMQMQMQMQ')) },
 );
 
-/** Any record; its offset too is any. */
+/** An arbitrary record with an arbitrary offset. */
 export const anyRecord: fc.Arbitrary<SegmentRecord> = fc.record({
   offset: fc.bigInt({ min: 0n, max: MAX_U64 }),
   timestamp: fc.bigInt({ min: 0n, max: MAX_U64 }),
@@ -23,7 +23,7 @@ export const anyFrames: fc.Arbitrary<Buffer> = fc
     Buffer.concat(records.map((record, n) => encodeFrame({ ...record, offset: BigInt(n) }))),
   );
 
-/** A damage: it changes the bytes in place or gives others back. */
+/** Corrupts a file, either in place or by returning a new buffer. */
 type Damage = (file: Buffer) => Buffer;
 const anyDamage: fc.Arbitrary<Damage> = fc.oneof<fc.Arbitrary<Damage>[]>(
   fc.nat().map((at) => (file: Buffer) => file.subarray(0, at % (file.length + 1))),
@@ -41,7 +41,7 @@ const anyDamage: fc.Arbitrary<Damage> = fc.oneof<fc.Arbitrary<Damage>[]>(
   anyFrames.map((frames) => (file: Buffer) => Buffer.concat([file, frames])),
 );
 
-/** A segment file with up to four damages. */
+/** A segment file with up to four faults. */
 export const damagedFile: fc.Arbitrary<Buffer> = fc
   .tuple(anyFrames, fc.array(anyDamage, { maxLength: 4 }))
   .map(([frames, damages]) =>

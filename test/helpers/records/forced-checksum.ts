@@ -3,7 +3,7 @@ import { encodeFrame, type SegmentRecord } from '../../../src/format/frame/frame
 
 const POLYNOMIAL = 0xedb88320;
 
-/** Sets the last four bytes so that these bytes have this CRC-32: its register is run backwards over them. */
+/** Sets the last four bytes to produce the given CRC-32, by running the register backward. */
 export function forceChecksum(bytes: Uint8Array, checksum: number): void {
   let register = ~checksum;
   for (let bit = 0; bit < 32; bit++) {
@@ -14,7 +14,7 @@ export function forceChecksum(bytes: Uint8Array, checksum: number): void {
   view.setInt32(tail, register ^ ~referenceCrc32(bytes.subarray(0, tail)), true);
 }
 
-/** A frame with this checksum: four bytes behind its last header, which mean nothing, see to it. */
+/** Encodes a frame with the given checksum by appending four padding bytes to its payload. */
 export function frameWithChecksum(record: SegmentRecord, checksum: number): Buffer {
   const frame = Buffer.concat([encodeFrame(record), Buffer.alloc(4)]);
   frame.writeUInt32BE(frame.length - 10, 2);

@@ -6,11 +6,11 @@ import { createPlainKernel } from '../../../src/format/kernel/plain-kernel.js';
 import { readPlainCopy } from './independent.js';
 
 /*
- * What copies hold and where they differ, offset by offset and frame by frame: a second answer, from files that are
- * read whole.
+ * A reference implementation of replica comparison. Loads entire files and compares them frame by
+ * frame.
  */
 
-/** Frames by offset, in hex; `null` for a copy without a directory. */
+/** Hex-encoded frames by offset. */
 export type Held = ReadonlyMap<bigint, ReadonlySet<string>>;
 
 export function heldIn(directory: string): Held | null {

@@ -4,8 +4,8 @@ import { join } from 'node:path';
 import { crc32 } from 'node:zlib';
 
 /*
- * A second reading of segment files, from the description of the format alone, so that a test does not
- * take its expectations from what it tests. It reads files whole.
+ * A reference segment reader based only on the format specification, so that expectations are
+ * independent of the code under test. Loads entire files.
  */
 
 export interface PlainFile {

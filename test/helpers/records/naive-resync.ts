@@ -1,7 +1,7 @@
 import { referenceCrc32 } from '../../../src/format/frame/crc32.js';
 import { decodePayload } from '../../../src/format/frame/frame.js';
 
-/** What resynchronising finds, by the letter of its definition and without a thought for time. */
+/** A slow reference implementation of `findFrames` that tries every byte position. */
 export function naiveFrames(file: Buffer, from: number): { position: number; bytes: number }[] {
   const found = [];
   for (let at = from; at + 10 <= file.length;) {

@@ -3,19 +3,19 @@ import { basename } from 'node:path';
 import { crc32 } from 'node:zlib';
 
 /*
- * What is whole in a log file, read from the description of the format alone: no code of the kit is used, so that an
- * answer of the kit can be held against it. Files are small and read whole.
+ * A reference search for intact records, based only on the format specification. Uses no production
+ * code and loads entire files.
  */
 
 export interface PlainRecord {
-  /** By its place in the chain of frames; behind damage, the one that it carries. */
+  /** Derived from the record's ordinal in the file or, after corruption, read from the frame. */
   readonly offset: bigint;
   readonly position: number;
   readonly bytes: Buffer;
   readonly chain: boolean;
 }
 
-/** The records that a walk reads, then those that stand whole behind its end, each searched for at every byte. */
+/** Returns the valid prefix's records, then the intact records found after the corruption. */
 export function plainRecords(path: string): PlainRecord[] {
   const file = readFileSync(path);
   const base = /^(\d{20})\.log$/.exec(basename(path))?.[1];
@@ -36,7 +36,7 @@ export function plainRecords(path: string): PlainRecord[] {
   return records;
 }
 
-/** Every whole frame, also those inside values of others. */
+/** Returns every intact frame, including frames embedded in values. */
 export function framesAnywhere(path: string): Set<string> {
   const file = readFileSync(path);
   const frames = new Set<string>();

@@ -1,7 +1,7 @@
 import { referenceCrc32 } from '../../../src/format/frame/crc32.js';
 import { encodeFrame } from '../../../src/format/frame/frame.js';
 
-/** Numbers without a pattern, from 0 to `below` - 1; the same ones for the same seed. */
+/** A seeded pseudorandom generator of integers in [0, below). */
 export type Random = (below: number) => number;
 
 export function randomFrom(seed: number): Random {
@@ -20,7 +20,7 @@ export function randomBytes(random: Random, length: number): Buffer {
   return bytes;
 }
 
-/** Up to five small frames from `baseOffset` on; an offset is out of sequence now and then. */
+/** Up to five small frames starting at `baseOffset`. Some offsets are out of sequence. */
 export function randomSegment(random: Random, baseOffset: bigint): Buffer {
   const frames: Uint8Array[] = [];
   for (let n = random(6); n > 0; n--) {
@@ -38,7 +38,7 @@ export function randomSegment(random: Random, baseOffset: bigint): Buffer {
   return Buffer.concat(frames);
 }
 
-/** Changes bytes, cuts, or appends; sometimes nothing. */
+/** Randomly overwrites, truncates or extends the file, or leaves it unchanged. */
 export function damage(random: Random, file: Buffer): Buffer {
   const at = random(file.length + 1);
   switch (random(7)) {
@@ -60,7 +60,7 @@ export function damage(random: Random, file: Buffer): Buffer {
   }
 }
 
-/** Changes a byte of the first payload and its checksum with it, so that only parsing can tell. */
+/** Corrupts the first payload and recomputes its checksum, so only parsing can detect it. */
 function refit(random: Random, file: Buffer): Buffer {
   const length = file.length > 39 ? file.readUInt32BE(2) : 0;
   if (length < 29 || 10 + length > file.length) return file;

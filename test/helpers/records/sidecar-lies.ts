@@ -5,11 +5,11 @@ import { crc32 } from 'node:zlib';
 import { plainRecords, type PlainRecord } from './plain-records.js';
 
 /*
- * Whether what stands beside the log files of a copy says what these hold, told from the description of the format alone:
- * no code of the kit is used.
+ * Checks sidecars and markers against their log files. Based only on the format specification,
+ * without production code.
  */
 
-/** The manifest that a node writes for a file of so many bytes with these records. */
+/** Builds the manifest that a node writes for these records and this file size. */
 export function manifestOf(records: readonly Buffer[], storedBytes: number): Buffer {
   const bytes = Buffer.alloc(38);
   bytes.write('MLMF');
@@ -22,7 +22,7 @@ export function manifestOf(records: readonly Buffer[], storedBytes: number): Buf
   return bytes;
 }
 
-/** What each sidecar and marker of a copy says wrongly, by its name. */
+/** Maps each inconsistent sidecar or marker to a description of the mismatch. */
 function liesIn(directory: string): Map<string, string> {
   const lies = new Map<string, string>();
   const names = existsSync(directory) ? readdirSync(directory) : [];
@@ -35,7 +35,8 @@ function liesIn(directory: string): Map<string, string> {
   }
   const logs = names.filter((name) => name.endsWith('.log')).sort();
   const open = logs.find((name) => !names.includes(name.replace('.log', '.sealed')));
-  // While work is noted the fence stands before its last file is sealed: nobody appends to either.
+  // While an intent marker exists, the fence may precede the last file's seal. The fence already
+  // prevents appends.
   const isDone = !names.some((name) => /^(SETT|RESTOR|RECOVER|REPAIR)ING$/.test(name));
   if (isDone && names.includes('SEALED') && open !== undefined)
     lies.set('SEALED', `${open} is not sealed`);
@@ -58,7 +59,7 @@ function lieOf(kind: string, bytes: Buffer, log: string): string | null {
   const records = chainOf(log);
   if (kind === 'manifest') {
     const { length } = readFileSync(log);
-    // A mere cache, which nobody believes of a file of another size.
+    // An unsealed file's manifest is only a cache, and is ignored if the size differs.
     const isCache = !existsSync(log.replace('.log', '.sealed'));
     if (isCache && (bytes.length !== 38 || bytes.readBigUInt64BE(26) !== BigInt(length)))
       return null;
@@ -78,7 +79,7 @@ function lieOf(kind: string, bytes: Buffer, log: string): string | null {
   return null;
 }
 
-/** The files of a copy by name, in a state that somebody else left it in. */
+/** A baseline snapshot of a copy's files, by name. */
 export type GivenCopy = ReadonlyMap<string, Buffer>;
 
 export function givenCopy(directory: string): GivenCopy {
@@ -87,8 +88,8 @@ export function givenCopy(directory: string): GivenCopy {
 }
 
 /**
- * Finds nothing beside the log files that says anything else than they do, but for what did so in a given state, with the
- * same log files.
+ * Asserts that sidecars and markers match the log files. A mismatch is allowed only if a baseline
+ * in `given` has the same sidecar and log contents.
  */
 export function expectNoNewLies(
   directory: string,

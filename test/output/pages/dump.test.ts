@@ -23,14 +23,14 @@ function shown(records: readonly (readonly [key: string, value: string])[]): str
   });
 }
 
-test('a short key leaves its columns to the value', () => {
+test('gives unused key columns to the value', () => {
   expect(shown([['order-128', '{"order":128,"state":"paid"}']])).toEqual([
     '    OFFSET  TIMESTAMP                 KEY        VALUE',
     '       128  2023-11-14T22:13:20.000Z  order-128  {"order":128,"state":"paid"}',
   ]);
 });
 
-test('a longer key shifts its value, and no line is wider than the terminal', () => {
+test('shifts the value after a long key without exceeding the terminal width', () => {
   const value = 'v'.repeat(100);
   const lines = shown([
     ['k', value],

@@ -17,7 +17,7 @@ async function shown(paths: readonly string[], options = {}, columns = 80): Prom
   return renderInspection(answer, { ...style, columns });
 }
 
-/** Log roots n1, n2… each with these golden cases. */
+/** Creates log directories n1, n2, ... containing the given golden cases. */
 function rootsOf(...cases: string[][]): string[] {
   const parent = tempDirectory();
   return cases.map((names, at) => {
@@ -32,7 +32,7 @@ function rootsOf(...cases: string[][]): string[] {
 const REPAIR = /Repair: stop the nodes, then rebuild the corrupt copies from intact records/g;
 
 describe('every finding has a next step', () => {
-  test('records behind the damage: a good copy, or a salvage to a file of the same name', async () => {
+  test('suggests repair or salvage for records after the corruption', async () => {
     const [root = ''] = rootsOf(['rot-middle-frame']);
     const path = join(root, 'rot-middle-frame', '00000000000000000000.log');
     const text = await shown([root]);
@@ -43,10 +43,10 @@ describe('every finding has a next step', () => {
   });
 
   test.each([
-    ['rot with nothing behind it', 'garbage-10-bytes'],
+    ['rot with no later records', 'garbage-10-bytes'],
     ['torn and sealed', 'torn-sealed'],
     ['out of sequence', 'offsets-jump'],
-  ])('%s: a good copy', async (_, name) => {
+  ])('suggests repair from an intact copy: %s', async (_, name) => {
     const text = await shown(rootsOf([name]));
     expect(text).toContain('\n  Repair: use an intact copy, as described below.\n');
     expect(text.match(REPAIR)).toHaveLength(1);
@@ -56,9 +56,9 @@ describe('every finding has a next step', () => {
   test.each([
     ['bad', 'index-cut-mid-entry'],
     ['stale', 'sealed-with-index'],
-  ])('a %s index: reindex', async (state, name) => {
+  ])('suggests reindex for a %s index', async (state, name) => {
     const [root = ''] = rootsOf([name]);
-    // Without its last entries it is still true.
+    // Dropping the last entries leaves the index valid but stale.
     const index = join(root, name, '00000000000000000000.idx');
     if (state === 'stale') truncateSync(index, 5 * SIDECAR_ENTRY_BYTES);
     const text = await shown([root]);
@@ -68,14 +68,14 @@ describe('every finding has a next step', () => {
     expect(text).not.toContain('Repair');
   });
 
-  test('what a node puts right by itself needs none, and what is told once is told once', async () => {
+  test('prints repair advice once, and omits it if the node recovers by itself', async () => {
     expect(await shown(rootsOf(['torn-payload', 'five-records']))).not.toContain('Repair');
     const many = await shown(rootsOf(['rot-magic', 'torn-sealed', 'rot-middle-frame']));
     expect(many.match(REPAIR)).toHaveLength(1);
   });
 });
 
-test('findings that leave a file clean stand in its row, and are among the clean ones', async () => {
+test('notes index and sequence findings in the row and counts the file as clean', async () => {
   const roots = rootsOf(['index-entry-past-end', 'offsets-jump', 'five-records']);
   const text = await shown(roots, {}, 100);
   expect(text).toMatch(/^SEGMENT +BASE OFFSET +STATE +NOTE /m);
@@ -86,7 +86,7 @@ test('findings that leave a file clean stand in its row, and are among the clean
   );
 });
 
-test('prose is 80 columns wide off a terminal too; commands and rows are never wrapped', async () => {
+test('wraps prose at 80 columns without a terminal, but never commands or rows', async () => {
   const text = await shown([goldenRoot], { hex: true }, Infinity);
   const long = text.split('\n').filter((line) => line.length > 80);
   expect(
@@ -100,7 +100,7 @@ describe('the map', () => {
   const mapNames = (text: string): string[] =>
     [...text.matchAll(MAP_NAME)].map(([, name = '']) => name);
 
-  test('names the root of each file where there are several', async () => {
+  test('includes the log directory in labels if there are several', async () => {
     const roots = rootsOf(['five-records'], ['five-records', 'base-offset-100']);
     expect(mapNames(await shown(roots, { map: true }))).toEqual([
       'n1/five-records @0',
@@ -110,20 +110,20 @@ describe('the map', () => {
     expect(mapNames(await shown(roots.slice(0, 1), { map: true }))).toEqual(['five-records @0']);
   });
 
-  test('does not shorten names until they are the same', async () => {
+  test('keeps abbreviated names distinct', async () => {
     const names = ['rot-last-frame-nul-value-growing', 'rot-last-frame-nul-value-prealloc'];
     const text = await shown(rootsOf(names), { map: true }, 60);
     expect(new Set(mapNames(text)).size).toBe(2);
   });
 });
 
-test('the bytes stand apart, and the first damaged one is marked without colour', async () => {
+test('separates the hex dump and marks the first corrupt byte without colour', async () => {
   const text = await shown(rootsOf(['rot-middle-frame']), { hex: true });
   const lines = text.split('\n');
   const at = lines.findIndex((line) => line.startsWith('>'));
   const caret = lines[at + 1] ?? '';
   expect(caret.trim()).toBe('^^');
-  // Byte 82 is the third of its line, where a record is to start: 4d 51.
+  // The corrupt frame's magic (4d 51) is at byte 82, the third byte of its line.
   expect(lines[at]?.slice(caret.indexOf('^'), caret.indexOf('^') + 5)).toBe('4d 51');
   expect(lines[at - 3]).toBe('');
   expect(Math.max(...lines.slice(at - 2, at + 8).map((line) => line.length))).toBeLessThanOrEqual(

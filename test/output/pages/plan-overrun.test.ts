@@ -27,7 +27,7 @@ const nothing: PlanAnswer = {
   errors: [],
 };
 
-test('the golden cluster fits 80 columns, offsets above 2^53 and all', () => {
+test('fits the golden cluster in 80 columns, including offsets above 2^53', () => {
   const text = readFileSync(metadataPath, 'utf8');
   const options = { replicationFactor: null, partial: false, failed: new Set<string>() };
   const plan = planOverrun(readSnapshot([{ name: 'm', text }]), clusterCopies(), {
@@ -47,7 +47,7 @@ test('the golden cluster fits 80 columns, offsets above 2^53 and all', () => {
   expect(lines.join(' ')).toMatch(/from an intact copy.*before starting any node/);
 });
 
-test('the next cursor is one word of a shell, whatever the node is called', () => {
+test('shell-quotes the next cursor', () => {
   const action = {
     replica: "o'neil@n1",
     segment: 'events-r0-s1',
@@ -72,7 +72,7 @@ test('the next cursor is one word of a shell, whatever the node is called', () =
   );
 });
 
-test('nothing to say is one line; what could not be measured is in it', () => {
+test('summarizes an empty plan, including paths that could not be measured', () => {
   expect(renderPlan({ ...nothing, measured: 3 }, { call, style })).toBe(
     '3 copies compared with the sealed size.\nOnly sizes were checked: a copy of the correct size can still be corrupt. To\nverify ' +
       'the records:\n  malachi inspect /x --only-findings\n',
@@ -83,7 +83,7 @@ test('nothing to say is one line; what could not be measured is in it', () => {
   );
 });
 
-test('each reason to skip is explained once', () => {
+test('explains each skip reason once', () => {
   const skipped = (['active', 'failed', 'active'] as const).map((reason, at) => ({
     segment: `a-r0-s${at}`,
     replica: reason === 'failed' ? 'n1' : null,
@@ -95,7 +95,7 @@ test('each reason to skip is explained once', () => {
   expect(text.match(/^failed: /gm)).toHaveLength(1);
 });
 
-test('of very many rows the first are shown, and the number of the others', () => {
+test('prints the first 1,000 rows and counts the rest', () => {
   const skipped = Array.from({ length: 200_001 }, (_, at) => ({
     segment: `a-r0-s${at}`,
     replica: null,

@@ -65,8 +65,8 @@ function answerWith(results: SealResult[], more: Partial<SettleResult> = {}): Se
   };
 }
 
-describe('what settle tells a person', () => {
-  test('a seal that no copy reaches is told loudly, and what not to do', () => {
+describe('settle output', () => {
+  test('warns prominently if no copy reaches the sealed length', () => {
     const best = { replica: 'malachi@n1', records: 7n, bytes: 70n };
     const lost = { segment: 'events-r0-s3', length: 8n, byteSize: 80n, best, unknown: [] };
     const bySize = {
@@ -89,7 +89,7 @@ describe('what settle tells a person', () => {
     ]);
   });
 
-  test('says of each copy how much goes, and from which file to which, in 80 columns', () => {
+  test('shows the size and location of each truncation within 80 columns', () => {
     const text = renderSettling(answerWith([trimmed]), { call, style });
     const row = text.split('\n').find((line) => line.startsWith('events-r0-s1'));
     expect(row?.split(/ {2,}/)).toEqual([
@@ -109,7 +109,7 @@ describe('what settle tells a person', () => {
     }
   });
 
-  test('a dry run ends with the command that does it; one that would do nothing does not', () => {
+  test('suggests --apply only if the dry run found changes', () => {
     expect(renderSettling(answerWith([trimmed]), { call, style })).toContain(
       "To apply:\n  malachi settle --metadata 'my topics.json' --node malachi@n1=/mnt/n1 --apply\n",
     );
@@ -122,7 +122,7 @@ describe('what settle tells a person', () => {
     );
   });
 
-  test('a batch ends with what remains, where the rest is kept, and the command to go on', () => {
+  test('ends a batch with the remaining work, the quarantine and the next command', () => {
     const quarantine = '/q/malachi@n3.events-r0-s1.123-1164.20260101T000000.000Z';
     const applied = answerWith([{ ...trimmed, quarantine }], {
       applied: true,
@@ -149,7 +149,7 @@ describe('what settle tells a person', () => {
     expect(text.trimEnd().split('\n').slice(-wanted.length)).toEqual(wanted);
   });
 
-  test('a saved plan is followed by another plan, not by itself', () => {
+  test('suggests planning again after applying a saved plan', () => {
     const applied = answerWith([trimmed], { applied: true, remaining: 7, measured: null });
     const options = [{ flag: '--plan', value: 'plan.json' }, { flag: '--apply' }];
     const followed = { name: 'settle', options };
@@ -160,7 +160,7 @@ describe('what settle tells a person', () => {
     );
   });
 
-  test('the undo of many entries is one line for the whole quarantine', () => {
+  test('suggests restoring the entire quarantine if there are many entries', () => {
     const results = [1, 2, 3, 4].map((n) => ({ ...trimmed, quarantine: `/q/entry-${n}` }));
     const many = renderSettling(answerWith(results, { applied: true }), { call, style });
     expect(many).toContain(
@@ -170,7 +170,7 @@ describe('what settle tells a person', () => {
     expect(few).toContain('\n  malachi restore /q/entry-2 /q/entry-3 /q/entry-4\n');
   });
 
-  test('short copies, orphaned fences and copies elsewhere are told, with the next step', () => {
+  test('reports short copies, orphaned fences and remote copies with next steps', () => {
     const text = renderSettling(
       answerWith([], {
         shortCopies: 1200,
@@ -198,7 +198,7 @@ describe('what settle tells a person', () => {
     ]);
   });
 
-  test('a dry run says what would be, and that without a quarantine it is gone for good', () => {
+  test('warns of permanent loss in a dry run without a quarantine', () => {
     const dry = renderSettling(answerWith([trimmed]), { call, style, quarantineDisabled: true });
     expect(dry).toContain(
       '1 copy: 1 would be truncated.\nDATA LOSS: quarantine is disabled, so the truncated data cannot be restored.\n',
@@ -210,7 +210,7 @@ describe('what settle tells a person', () => {
     expect(asking).not.toContain('DATA LOSS');
   });
 
-  test('names the copies that are not settled, and why, with nothing raw from outside', () => {
+  test('explains unsettled copies and escapes control characters', () => {
     const replica = 'malachi@\u001b[2Jn';
     const reason = 'x.log is rot below the recorded end';
     const text = renderSettling(
@@ -225,7 +225,7 @@ describe('what settle tells a person', () => {
   });
 });
 
-test('restore says of each file what becomes of it', () => {
+test('restore lists the change to each file', () => {
   const copy = {
     entry: '/q/e',
     node: null,

@@ -4,7 +4,7 @@ import { commandArgv, metadataCall } from '../../../src/policy/common/command-ca
 const typed = (...given: Parameters<typeof metadataCall>): string =>
   commandArgv(metadataCall(...given)).join(' ');
 
-test('the line asks the first node whose name tells its host', () => {
+test('builds the URL from the first node name that contains a host', () => {
   expect(typed(['lone', 'malachi@n1.example.org', 'malachi@n2'])).toBe(
     'malachi metadata --url http://n1.example.org:4041 --out metadata.json',
   );
@@ -13,7 +13,7 @@ test('the line asks the first node whose name tells its host', () => {
   }
 });
 
-test('a file that is there is written anew, what a pipe gave is not', () => {
+test('reuses a single metadata path for --out, unless it is a pipe', () => {
   const out = (given: readonly string[]) => typed([], given).replace(/.* --out /, '');
   expect(out(['/srv/topics.json'])).toBe('/srv/topics.json');
   expect(out(['/dev/fd/63'])).toBe('metadata.json');

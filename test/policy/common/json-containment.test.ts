@@ -9,30 +9,30 @@ const pointers = (expected: string, found: string): string[] =>
   );
 
 test.each([
-  ['an object may have more keys', '{"a":1}', '{"b":2,"a":1}'],
-  ['also deep inside arrays', '[{"a":{}}]', '[{"a":{"b":1}}]'],
-  ['an integer is its digits', '9007199254740993', '9007199254740993'],
-  ['null is a value', '{"a":null}', '{"a":null}'],
+  ['allows extra keys', '{"a":1}', '{"b":2,"a":1}'],
+  ['allows extra keys inside arrays', '[{"a":{}}]', '[{"a":{"b":1}}]'],
+  ['matches integers above 2^53', '9007199254740993', '9007199254740993'],
+  ['matches null values', '{"a":null}', '{"a":null}'],
 ])('%s', (_, expected, found) => {
   expect(pointers(expected, found)).toEqual([]);
 });
 
 test.each([
-  ['a value', '{"a":{"b":1}}', '{"a":{"b":2}}', ['/a/b']],
-  ['a key that is not there', '{"a":null}', '{}', ['/a']],
-  ['every place that differs', '{"a":1,"b":2,"c":3}', '{"a":0,"b":2}', ['/a', '/c']],
-  ['an array with another length', '{"a":[1]}', '{"a":[1,2]}', ['/a']],
-  ['an element', '[1,2,3]', '[1,0,3]', ['/1']],
-  ['the order of elements', '[1,2]', '[2,1]', ['/0', '/1']],
-  ['a type', '{"a":1}', '{"a":"1"}', ['/a']],
-  ['an object for an array', '{"a":{}}', '{"a":[]}', ['/a']],
-  ['a neighbour past 2^53', '9007199254740993', '9007199254740992', ['']],
+  ['a different value', '{"a":{"b":1}}', '{"a":{"b":2}}', ['/a/b']],
+  ['a missing key', '{"a":null}', '{}', ['/a']],
+  ['every difference', '{"a":1,"b":2,"c":3}', '{"a":0,"b":2}', ['/a', '/c']],
+  ['a different array length', '{"a":[1]}', '{"a":[1,2]}', ['/a']],
+  ['a different element', '[1,2,3]', '[1,0,3]', ['/1']],
+  ['reordered elements', '[1,2]', '[2,1]', ['/0', '/1']],
+  ['a different type', '{"a":1}', '{"a":"1"}', ['/a']],
+  ['an array in place of an object', '{"a":{}}', '{"a":[]}', ['/a']],
+  ['an off-by-one integer above 2^53', '9007199254740993', '9007199254740992', ['']],
   ['keys with slashes and tildes', '{"a/b":{"c~d":1}}', '{"a/b":{}}', ['/a~1b/c~0d']],
 ])('finds %s', (_, expected, found, where) => {
   expect(pointers(expected, found)).toEqual(where);
 });
 
-test('a document contains itself, and still does with more keys and another neighbour', () => {
+test('matches any document with itself, ignoring extra keys but not changed elements', () => {
   fc.assert(
     fc.property(fc.jsonValue(), fc.jsonValue(), (value, other) => {
       const text = JSON.stringify(value);

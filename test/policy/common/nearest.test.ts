@@ -11,14 +11,14 @@ test.each([
   ['chekc', 'check'],
   ['rott', 'rot'],
   ['setle', 'settle'],
-])('%s was meant to be %s', (word, meant) => {
+])('corrects %s to %s', (word, meant) => {
   expect(nearest(word, words)).toBe(meant);
 });
 
-test.each(['xylophone', '', 'co', 'dump'])('nothing is near %j', (word) => {
+test.each(['xylophone', '', 'co', 'dump'])('suggests nothing for %j', (word) => {
   expect(nearest(word, words)).toBeNull();
 });
 
-test('of several that are as near, the first', () => {
+test('picks the first candidate on a tie', () => {
   expect(nearest('cat', ['bat', 'hat'])).toBe('bat');
 });

@@ -10,7 +10,7 @@ import { frameAt, writeLog } from '../../helpers/clusters/log-files.js';
 import { recordAlone } from '../../helpers/clusters/recorded.js';
 import { tempDirectory } from '../../helpers/disk/temp.js';
 
-/** What the rule says, from records that are all in memory. */
+/** An in-memory reference implementation of the range rule. */
 function expectedRanges(frames: readonly Buffer[], start: number, rule: RangeRule) {
   const within = (from: number, end: number) => {
     const first = Math.max(from, start);
@@ -40,7 +40,7 @@ function rangesOf(directory: string, rule: RangeRule) {
   return recordAlone(directory, nodeDisk, rule).log.ranges;
 }
 
-test('ranges end where offsets and bytes say, wherever files begin', () => {
+test('splits ranges by offset and size, regardless of file boundaries', () => {
   const directory = tempDirectory();
   let copies = 0;
   fc.assert(
@@ -65,7 +65,7 @@ test('ranges end where offsets and bytes say, wherever files begin', () => {
   );
 });
 
-test('large records are ranges of their own', () => {
+test('puts each large record in its own range', () => {
   const path = join(tempDirectory(), 'events-r0-s1');
   const frames = [3, 1, 5, 0, 1].map((mib, n) =>
     Buffer.from(frameAt(4094 + n, 'v'.repeat(mib * 2 ** 20))),
@@ -82,7 +82,7 @@ test('large records are ranges of their own', () => {
   ]);
 });
 
-/** A copy of two files, read through `read`. */
+/** Takes an inventory of a two-file copy, calling `read` before each disk read. */
 function recorded(read: (position: number, bytes: number) => void) {
   const path = join(tempDirectory(), 'events-r0-s1');
   const sizes = [0, 5000].map((base) => {
@@ -100,14 +100,14 @@ function recorded(read: (position: number, bytes: number) => void) {
   return { bytes, ...recordAlone(path, disk) };
 }
 
-test('the files of a sound copy are read once', () => {
+test('reads an intact copy only once', () => {
   let read = 0;
   const { bytes, log } = recorded((_, length) => (read += length));
   expect(log.ranges).toHaveLength(3);
   expect(read).toBeLessThan(1.1 * bytes);
 });
 
-test('of a copy that cannot be read to its end nothing is said', () => {
+test('reports no ranges if reading a copy fails partway', () => {
   let files = 0;
   const { log } = recorded((position) => {
     if (position === 0 && ++files === 2) throw new StorageError('ESTALE', 'x.log', 'stale handle');
@@ -115,7 +115,7 @@ test('of a copy that cannot be read to its end nothing is said', () => {
   expect(log).toMatchObject({ status: 'unreadable', ranges: [], missing: [] });
 });
 
-test('records behind a damage get the ranges of the rule, wherever reads end in their headers', () => {
+test('computes ranges after corruption when a read boundary splits a header', () => {
   for (let shift = 0; shift < 12; shift++) {
     const path = join(tempDirectory(), 'events-r0-s1');
     const frames = [2 ** 20 - frameAt(0, '').length - shift, 5, 300, 7].map((size, n) =>
@@ -127,7 +127,7 @@ test('records behind a damage get the ranges of the rule, wherever reads end in 
   }
 });
 
-test('an empty file that is named within another one ends no range', () => {
+test('does not split a range at an empty file that overlaps another file', () => {
   const path = join(tempDirectory(), 'events-r0-s1');
   const frames = [0, 1, 2, 3].map((offset) => Buffer.from(frameAt(offset, 'v')));
   writeLog(path, 0, Buffer.concat(frames.slice(0, 3)));

@@ -21,7 +21,7 @@ const forN2: SegmentExport = {
 const run = '20261217T185317.346Z';
 const FILE = '/srv/malachi-pieces/bills-r0-s1.30-49.malachi@n1.20261217T185317.346Z.log';
 
-test('what two nodes lack is got out once, beside the log directory', () => {
+test('exports a range needed by two nodes once, next to the log directory', () => {
   expect(salvageCommands({ pieces: [forN2, { ...forN2, for: 'malachi@n3' }], run })).toEqual([
     [
       'malachi',
@@ -37,7 +37,7 @@ test('what two nodes lack is got out once, beside the log directory', () => {
   ]);
 });
 
-test('metadata of one name, and from a pipe, is told apart in the one directory for all', () => {
+test('gives same-named and piped metadata unique names in the transfer directory', () => {
   const shared = ['a/bills.json', 'b/bills.json', '/dev/fd/63'].map((value) => {
     return { flag: '--metadata', value };
   });

@@ -7,7 +7,7 @@ import { NO_MARKERS, segmentTargetOf } from '../../../src/policy/model/assessmen
 
 const seal = { startOffset: 0n, endOffset: 30n, byteSize: 1500n };
 
-/** A copy of one sound file, which should hold thirty records. @param parts first, last, and a digest. */
+/** A copy with one intact file. Each part is [first offset, last offset, digest]. */
 function copy(node: string, ...parts: [number, number, string][]): ExportSource {
   const ranges = parts.map(([first, last, sha256]) => {
     const records = last - first + 1;
@@ -80,19 +80,19 @@ function told(...copies: ExportSource[]): string[] {
 
 const whole = copy('n1', [0, 9, 'a'], [10, 19, 'b'], [20, 29, 'c']);
 
-test('a short copy with another version of a record gets that too', () => {
+test('exports both missing and divergent ranges for a short copy', () => {
   expect(told(whole, copy('n2', [0, 9, 'a'], [10, 19, 'other']))).toEqual([
     'n2 missing 20-29 from n1',
     'n2 differs 10-19 from n1',
   ]);
 });
 
-test('where it has fewer records than a digest is over, no other version is claimed', () => {
+test('does not infer divergence from a partial digest range', () => {
   const short = copy('n2', [0, 9, 'a'], [10, 14, 'some']);
   expect(told(whole, short)).toEqual(['n2 missing 15-29 from n1']);
 });
 
-test('two that are short in the same way are held against each other', () => {
+test('compares the digests of two equally short copies', () => {
   const copies = [whole, copy('n2', [0, 4, 'some']), copy('n3', [0, 4, 'other'])];
   expect(told(...copies)).toEqual([
     'n2 missing 5-29 from n1',
@@ -101,7 +101,7 @@ test('two that are short in the same way are held against each other', () => {
   ]);
 });
 
-test('what may be a part of a value is no other version', () => {
+test('does not infer divergence from possibly embedded frames', () => {
   const unsure = {
     ...copy('n2', [0, 29, 'other']),
     ...chainOf(2),
@@ -110,12 +110,12 @@ test('what may be a part of a value is no other version', () => {
   expect(told(copy('n1', [0, 29, 'a']), unsure)).toEqual(['n2 missing 3-4 from n1']);
 });
 
-test('copies that differ behind the seal are in no conflict', () => {
+test('reports no conflict for differences past the sealed length', () => {
   const copies = ['b', 'other'].map((digest, n) => copy(`n${n}`, [0, 29, 'a'], [30, 34, digest]));
   expect(mending(...copies)).toMatchObject({ conflictRecords: 0n, notKnown: [], pieces: [] });
 });
 
-test('a digest over both sides of the seal leaves open whether they are', () => {
+test('reports unknown if differing digests span the sealed end', () => {
   const copies = ['b', 'other'].map((digest, n) => copy(`n${n}`, [0, 19, 'a'], [20, 34, digest]));
   const notKnown = ['same_records', 'byte_size'].map((what) => ({ what, first: 20n, last: 29n }));
   expect(mending(...copies)).toMatchObject({ conflictRecords: 0n, notKnown });

@@ -9,7 +9,7 @@ import { NODES, RECORD_BYTES, SmallCluster, recordsOf } from '../../helpers/cli/
 import { diagnose, threeNodes } from '../../helpers/cli/diagnosing.js';
 import { logName } from '../../helpers/clusters/log-files.js';
 
-/** Records of which those at some places have a wrong byte. */
+/** Builds records and corrupts one byte in the record at each given index. */
 function rotten(first: number, end: number, ...places: number[]): Buffer {
   const bytes = recordsOf(first, end);
   for (const at of places) bytes.writeUInt8(1, at * RECORD_BYTES + 40);
@@ -17,10 +17,10 @@ function rotten(first: number, end: number, ...places: number[]): Buffer {
 }
 
 interface Proof {
-  /** The sealed one, or the active one. */
+  /** Segment 0 is sealed and segment 1 is active. */
   readonly segment: 0 | 1;
   readonly damage: (cluster: SmallCluster) => void;
-  /** What the other copies are then; default: good. */
+  /** The expected state of the other copies. Defaults to `good`. */
   readonly others?: CopyState;
   /** Default: the three log directories. */
   readonly inputs?: (cluster: SmallCluster) => string[];
@@ -48,7 +48,7 @@ function damaged({ segment, damage, inputs }: Proof) {
   return { cluster, options, name: `t-r0-s${segment}` };
 }
 
-/** Each is done to the copy of n1; the others prove `good`. */
+/** Each scenario affects n1's copy. The other copies cover the `good` state. */
 const OF_COPIES: Record<Exclude<CopyState, 'good'>, Proof> = {
   damaged: holding(['n1'], 0, rotten(0, 10, 4)),
   missing: holding(['n1'], 0, null),
@@ -60,7 +60,7 @@ const OF_COPIES: Record<Exclude<CopyState, 'good'>, Proof> = {
     others: 'short',
     segment: 0,
     damage: (cluster) => {
-      // It has a row only where it is to be kept.
+      // A stray copy is listed only if it needs a backup.
       cluster.write('n1', 0, recordsOf(0, 9));
       cluster.write('n2', 0, recordsOf(0, 8));
       cluster.write('n3', 0, recordsOf(0, 8));
@@ -72,7 +72,7 @@ const OF_COPIES: Record<Exclude<CopyState, 'good'>, Proof> = {
 };
 
 test.each(Object.entries(OF_COPIES))(
-  'a copy is %s in diagnose, explain and report',
+  'diagnose, explain and report show the copy state %s',
   (state, proof) => {
     const kind = COPY_FINDINGS[state as CopyState];
     const { cluster, options, name } = damaged(proof);
@@ -137,7 +137,7 @@ const OF_SEGMENTS: Record<
 };
 
 test.each(Object.entries(OF_SEGMENTS))(
-  '%s is told by diagnose, explain and report',
+  'diagnose, explain and report show the segment finding %s',
   (key, proof) => {
     const { cluster, options, name } = damaged(proof);
     for (const command of ['diagnose', `explain ${name}`, 'report --format markdown --out -']) {

@@ -18,11 +18,11 @@ import { logName } from '../../helpers/clusters/log-files.js';
 import { tempDirectory } from '../../helpers/disk/temp.js';
 
 interface Proof {
-  /** The one file that is changed, and how. Each of the six frames of a log is as large as the others. */
+  /** Selects the file to modify. The log has six frames of equal size. */
   readonly suffix: string;
   readonly change: (bytes: Buffer, frameBytes: number) => Buffer;
   readonly hasBatches?: boolean;
-  /** The commands that pass it, because reads stay right and no node objects. */
+  /** Commands that still exit 0, because the finding affects neither reads nor nodes. */
   readonly passedBy?: readonly string[];
 }
 
@@ -52,73 +52,70 @@ const PROOFS: Record<FileFindingKey, Proof> = {
   },
 };
 
-test.each(FILE_FINDING_KEYS)(
-  '%s is found alone, in its words, and its remedy ends it',
-  async (key) => {
-    const { suffix, change, hasBatches = false, passedBy = [] } = PROOFS[key];
-    const kind = FILE_FINDINGS[key];
-    const cwd = tempDirectory();
-    const form = {
-      fenced: true,
-      index_interval: 60,
-      ...(hasBatches && { batches: { records: 1 } }),
-    };
-    const segment = {
-      topic: 't',
-      range: 0,
-      segment: 0,
-      state: 'sealed',
-      length: 6,
-      replica_set: ['a', 'b'],
-      records: [{ count: 6, value: 'v{offset}' }],
-      copies: { a: form, b: form },
-    };
-    const nodes = ['a', 'b'].map((name) => ({ name, path: name }));
-    writeFileSync(
-      join(cwd, 'spec.json'),
-      JSON.stringify({ cluster: { name: 'c', nodes, segments: [segment] } }),
-    );
-    const run = (line: string) => malachi(line.split(' '), { cwd });
-    run('fixture spec.json --out c');
-    const given = '--node a=c/a --node b=c/b --metadata c/metadata.json';
-    const findings = async () =>
-      (await inspect(nodeDisk, [join(cwd, 'c/a')])).files.flatMap(findingsIn);
-    const statuses = () =>
-      COMMANDS.map((command) => {
-        rmSync(join(cwd, 'state'), { force: true });
-        return run(`${command} ${given}${command === 'scrub' ? ' --state state' : ''}`).status;
-      });
-    expect([await findings(), statuses()]).toEqual([[], [0, 0, 0, 0]]);
-
-    const path = join(cwd, 'c/a/t-r0-s0', logName(0, suffix));
-    const sound = readFileSync(path);
-    writeFileSync(path, change(Buffer.from(sound), sound.length / 6));
-    // A scrub waits for a copy that has just changed.
-    for (const place of [path, dirname(path)]) utimesSync(place, 1, 1);
-    expect([await findings(), statuses()]).toEqual([
-      [kind],
-      COMMANDS.map((command) => Number(!passedBy.includes(command))),
-    ]);
-    const { stdout } = run('inspect c/a');
-    expect(stdout).toContain(`\n${displayName(kind)} c/a/t-r0-s0/`);
-    expect(findExplanation(displayName(kind))).toBe(kind);
-    const word = displayName(kind).replaceAll(' ', '_');
-    const answerOf = (line: string): unknown => {
-      const answer = run(`${line} --json`).stdout;
-      expect(schemaFaults(answer)).toEqual([]);
-      return JSON.parse(answer);
-    };
-    expect(answerOf('inspect c/a')).toMatchObject({ summary: { [word]: 1 } });
-    expect(answerOf(`explain ${word}`)).toMatchObject({ terms: [{ next: kind.next }] });
-    expect(answerOf('scrub --state first --node a=c/a')).toMatchObject({
-      findings: passedBy.includes('scrub') ? [] : [{ kind: kind.scrubbedAs ?? word }],
+test.each(FILE_FINDING_KEYS)('reports only %s, and the suggested fix clears it', async (key) => {
+  const { suffix, change, hasBatches = false, passedBy = [] } = PROOFS[key];
+  const kind = FILE_FINDINGS[key];
+  const cwd = tempDirectory();
+  const form = {
+    fenced: true,
+    index_interval: 60,
+    ...(hasBatches && { batches: { records: 1 } }),
+  };
+  const segment = {
+    topic: 't',
+    range: 0,
+    segment: 0,
+    state: 'sealed',
+    length: 6,
+    replica_set: ['a', 'b'],
+    records: [{ count: 6, value: 'v{offset}' }],
+    copies: { a: form, b: form },
+  };
+  const nodes = ['a', 'b'].map((name) => ({ name, path: name }));
+  writeFileSync(
+    join(cwd, 'spec.json'),
+    JSON.stringify({ cluster: { name: 'c', nodes, segments: [segment] } }),
+  );
+  const run = (line: string) => malachi(line.split(' '), { cwd });
+  run('fixture spec.json --out c');
+  const given = '--node a=c/a --node b=c/b --metadata c/metadata.json';
+  const findings = async () =>
+    (await inspect(nodeDisk, [join(cwd, 'c/a')])).files.flatMap(findingsIn);
+  const statuses = () =>
+    COMMANDS.map((command) => {
+      rmSync(join(cwd, 'state'), { force: true });
+      return run(`${command} ${given}${command === 'scrub' ? ' --state state' : ''}`).status;
     });
+  expect([await findings(), statuses()]).toEqual([[], [0, 0, 0, 0]]);
 
-    run('reindex c/a --apply');
-    if (!stdout.includes('Next: malachi reindex')) {
-      expect(await findings()).toEqual([kind]);
-      run(`repair ${given} --apply`);
-    }
-    expect([await findings(), statuses()]).toEqual([[], [0, 0, 0, 0]]);
-  },
-);
+  const path = join(cwd, 'c/a/t-r0-s0', logName(0, suffix));
+  const sound = readFileSync(path);
+  writeFileSync(path, change(Buffer.from(sound), sound.length / 6));
+  // Backdate the copy because scrub defers recently modified copies.
+  for (const place of [path, dirname(path)]) utimesSync(place, 1, 1);
+  expect([await findings(), statuses()]).toEqual([
+    [kind],
+    COMMANDS.map((command) => Number(!passedBy.includes(command))),
+  ]);
+  const { stdout } = run('inspect c/a');
+  expect(stdout).toContain(`\n${displayName(kind)} c/a/t-r0-s0/`);
+  expect(findExplanation(displayName(kind))).toBe(kind);
+  const word = displayName(kind).replaceAll(' ', '_');
+  const answerOf = (line: string): unknown => {
+    const answer = run(`${line} --json`).stdout;
+    expect(schemaFaults(answer)).toEqual([]);
+    return JSON.parse(answer);
+  };
+  expect(answerOf('inspect c/a')).toMatchObject({ summary: { [word]: 1 } });
+  expect(answerOf(`explain ${word}`)).toMatchObject({ terms: [{ next: kind.next }] });
+  expect(answerOf('scrub --state first --node a=c/a')).toMatchObject({
+    findings: passedBy.includes('scrub') ? [] : [{ kind: kind.scrubbedAs ?? word }],
+  });
+
+  run('reindex c/a --apply');
+  if (!stdout.includes('Next: malachi reindex')) {
+    expect(await findings()).toEqual([kind]);
+    run(`repair ${given} --apply`);
+  }
+  expect([await findings(), statuses()]).toEqual([[], [0, 0, 0, 0]]);
+});

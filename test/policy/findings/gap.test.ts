@@ -13,13 +13,13 @@ function gapsOf(files: readonly FileExtent[]): SegmentGap[] {
   return files.flatMap((file) => finder.next(file) ?? []);
 }
 
-/** A whole file of records. */
+/** The extent of an intact file. */
 function file(base: number, records: number): FileExtent {
   const nextOffset = BigInt(base + records);
   return { path: `${base}.log`, baseOffset: BigInt(base), nextOffset, lostUpTo: nextOffset };
 }
 
-test('a file that is missing in the middle', () => {
+test('reports a gap for a missing middle file', () => {
   expect(gapsOf([file(0, 5), file(10, 5)])).toEqual([
     {
       segment: 'events-r0-s3',
@@ -32,32 +32,32 @@ test('a file that is missing in the middle', () => {
   ]);
 });
 
-test('files that share offsets', () => {
+test('reports overlapping files', () => {
   const overlap = { kind: 'overlap', after: '0.log', before: '3.log' };
   expect(gapsOf([file(0, 5), file(3, 4)])).toMatchObject([{ ...overlap, first: 3n, last: 4n }]);
-  // What lies behind a file inside another one is held by the other.
+  // The enclosing file covers the offsets after the nested file.
   expect(gapsOf([file(0, 9), file(3, 2), file(9, 1)])).toMatchObject([
     { ...overlap, first: 3n, last: 4n },
   ]);
-  // An empty file claims what will be written to it.
+  // An empty file overlaps too, because appends would reuse those offsets.
   expect(gapsOf([file(0, 5), file(3, 0)])).toMatchObject([{ ...overlap, first: 3n, last: 4n }]);
 });
 
-test('one file, and files that follow each other', () => {
+test('reports no gap for a single file or contiguous files', () => {
   expect(gapsOf([file(7, 3)])).toEqual([]);
   expect(
     gapsOf([file(0, 5), file(5, 0), file(5, 2), file(7, 1)].filter((_, n) => n !== 1)),
   ).toEqual([]);
 });
 
-test('a file that could not be read hides what it may hold, and starts where it starts', () => {
+test('checks only the base offset of an unreadable file', () => {
   const unread = { ...file(5, 0), nextOffset: null };
   expect(gapsOf([file(0, 5), unread, file(20, 1)])).toEqual([]);
   expect(gapsOf([file(0, 4), unread])).toMatchObject([{ kind: 'missing', first: 4n, last: 4n }]);
   expect(gapsOf([file(0, 7), unread, file(20, 1)])).toMatchObject([{ kind: 'overlap', first: 5n }]);
 });
 
-describe('a damaged file accounts for as many records as its damage has room for', () => {
+describe('attributes as many offsets to a corrupt region as could fit in it', () => {
   const scanned = (fields: Partial<ScannedExtent>): FileExtent =>
     extentOf({
       path: '0.log',
@@ -71,21 +71,21 @@ describe('a damaged file accounts for as many records as its damage has room for
   const nothing = { lastOffset: null, endPosition: null };
 
   test.each<[string, Partial<ScannedExtent>, bigint]>([
-    ['no damage', {}, 2n],
-    ['a part of one record', { fileBytes: 101, beyond: nothing }, 3n],
-    ['room for three', { fileBytes: 100 + 3 * 39, beyond: nothing }, 5n],
-    ['room for three and a part', { fileBytes: 101 + 3 * 39, beyond: nothing }, 6n],
+    ['no corruption', {}, 2n],
+    ['a partial record', { fileBytes: 101, beyond: nothing }, 3n],
+    ['space for three records', { fileBytes: 100 + 3 * 39, beyond: nothing }, 5n],
+    ['space for three records and a partial one', { fileBytes: 101 + 3 * 39, beyond: nothing }, 6n],
     [
       'frames found up to the end of the file',
       { fileBytes: 9000, beyond: { lastOffset: 8n, endPosition: 9000 } },
       9n,
     ],
     [
-      'frames found, and a part of one behind',
+      'intact frames followed by a partial frame',
       { fileBytes: 9000, beyond: { lastOffset: 8n, endPosition: 8990 } },
       10n,
     ],
-    ['old versions alone', { fileBytes: 139, beyond: { lastOffset: 1n, endPosition: 139 } }, 3n],
+    ['only repeated offsets', { fileBytes: 139, beyond: { lastOffset: 1n, endPosition: 139 } }, 3n],
   ])('%s', (_, fields, upTo) => {
     const extent = scanned(fields);
     expect(extent.lostUpTo).toBe(upTo);
@@ -96,7 +96,7 @@ describe('a damaged file accounts for as many records as its damage has room for
   });
 });
 
-test('property: what is missing is in no file, what overlaps in two, and neither else', () => {
+test('reports exactly the offsets in no file as missing and in several as overlapping', () => {
   const layout = fc.uniqueArray(fc.tuple(fc.nat(30), fc.integer({ min: 1, max: 12 })), {
     selector: ([base]) => base,
     minLength: 1,

@@ -20,9 +20,9 @@ const snapshot = snapshotOf(
 );
 
 interface Proof {
-  /** Is done to the last of two files of five records, or to the disk that it is read from. */
+  /** Injects the fault. `path` is the second of two five-record files. */
   readonly damage: (path: string, disk: FaultyDisk) => unknown;
-  /** It shows only against an earlier check. */
+  /** The finding is detectable only by comparison with an earlier scrub. */
   readonly needsPast?: true;
 }
 
@@ -43,7 +43,7 @@ const PROOFS: Record<keyof typeof LOG_FINDINGS, Proof> = {
   unreadable: { damage: failReads(2) },
 };
 
-test.each(Object.entries(LOG_FINDINGS))('%s is found alone, and explained', async (key, kind) => {
+test.each(Object.entries(LOG_FINDINGS))('reports only %s and explains it', async (key, kind) => {
   const { damage, needsPast } = PROOFS[key as keyof typeof PROOFS];
   const { root, state, files } = place(1);
   expect((await scrubbed(root, state, { snapshot })).findings).toEqual([]);
@@ -58,7 +58,7 @@ test.each(Object.entries(LOG_FINDINGS))('%s is found alone, and explained', asyn
   expect(findExplanation(key)).toBe(kind);
 });
 
-test('the words that states and alerts have stay', () => {
+test('keeps the finding names used in state files and alerts', () => {
   const words = ['torn', 'rot', 'bad_index', 'changed', 'short', 'gaps', 'unstable', 'unreadable'];
   expect(SCRUB_KINDS).toEqual(expect.arrayContaining(words));
 });
@@ -91,9 +91,9 @@ describe('a sealed copy of batches', () => {
   });
 
   test.each([
-    ['an empty index is no finding', ['.idx'], 0, 0],
+    ['an empty index is not a finding', ['.idx'], 0, 0],
     ['a bad index does not hide a bad manifest', ['.idx', '.manifest'], 7, 2],
-  ])('%s, for scrub as for inspect', async (_, suffixes, size, cases) => {
+  ])('%s in either scrub or inspect', async (_, suffixes, size, cases) => {
     const { root, first, findings } = batchCopy();
     for (const suffix of suffixes) truncateSync(first(suffix), size);
     expect((await inspect(nodeDisk, [root])).files.flatMap(findingsIn)).toHaveLength(cases);

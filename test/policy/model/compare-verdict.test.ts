@@ -76,13 +76,13 @@ const gap: SegmentGap = {
   after: '0.log',
   before: '8.log',
 };
-/** Three records, the first and two behind a gap. */
+/** Three records, with a gap after the first. */
 const apart = copyWith(3, { nextOffset: 10n, gaps: [gap] });
-/** As many as they should be, the gap made up for by files that overlap. */
+/** The record count is correct because an overlap cancels out the gap. */
 const madeUp = copyWith(3, { gaps: [gap, { ...gap, kind: 'overlap' }] });
 const elsewhere = copyWith(3, { firstOffset: 5n, nextOffset: 8n });
 
-describe('one verdict a segment, the first that holds', () => {
+describe('segment verdicts in order of precedence', () => {
   const other = copyWith(3, { digest: 'other records' });
   const garbage = copyWith(3, { trailing: 1 });
   test.each<[string, string, ControlFacts | null, CopyHolding[]]>([
@@ -108,29 +108,29 @@ describe('one verdict a segment, the first that holds', () => {
     ['identical', '', sealed(3), [copyWith(3), copyWith(3)]],
     ['identical', '', active, [copyWith(3), copyWith(3)]],
     ['identical', '', sealed(0), [copyWith(0), copyWith(0)]],
-  ])('%s on %s', (verdict, nodes, control, copies) => {
+  ])('reports %s for nodes %j', (verdict, nodes, control, copies) => {
     expect(judge(control, copies)).toEqual([verdict, nodes]);
   });
 
   test.each([active, sealed(0), null])(
-    'missing is benign where no record is, or is due',
+    'treats a missing copy as benign if no records exist or are expected',
     (control) => {
       expect(judge(control, [copyWith(0), missing, empty])).toEqual(['benign', 'b']);
     },
   );
 
-  test('missing is not benign where the seal has a record, or a copy does', () => {
+  test('reports a missing copy if the seal or another copy has records', () => {
     expect(judge(sealed(1), [copyWith(0), missing])).toEqual(['missing', 'b']);
     expect(judge(active, [copyWith(1), missing])).toEqual(['missing', 'b']);
   });
 
-  test('a segment that the metadata does not list is extra, once every node has it', () => {
+  test('reports an unlisted segment as extra only if every node has it', () => {
     expect(judge(null, [copyWith(1), copyWith(2)], true)).toEqual(['extra', 'ab']);
     expect(judge(null, [copyWith(1), missing], true)).toEqual(['missing', 'b']);
   });
 });
 
-test('the minority is named: whatever is outside the one largest group', () => {
+test('lists the nodes outside the largest group, or all nodes on a tie', () => {
   const counts = fc.array(fc.nat(3), { minLength: 2, maxLength: 6 });
   fc.assert(
     fc.property(counts, (records) => {
@@ -150,12 +150,12 @@ test('the minority is named: whatever is outside the one largest group', () => {
   );
 });
 
-test('records are off the seal by their offsets', () => {
+test('flags copies whose offsets do not match the seal', () => {
   const copies = [copyWith(3), apart, elsewhere, madeUp];
   expect(nodesOffSeal(segment(sealed(3), copies))).toEqual(['b', 'c', 'd']);
 });
 
-test('records that carry other offsets than their places have are not the recorded ones, sealed or not', () => {
+test('flags out-of-sequence records in sealed and active segments', () => {
   const [file] = copyWith(3).files;
   const misplaced = copyWith(3, { files: [{ ...file!, firstOutOfSequencePosition: BYTES }] });
   for (const control of [sealed(3), active]) {
@@ -164,7 +164,7 @@ test('records that carry other offsets than their places have are not the record
   expect(nodesOffSeal(segment(null, [misplaced]))).toEqual([]);
 });
 
-test('records are off the seal by number or by bytes; what could not be read is not', () => {
+test('flags count and size mismatches with the seal, skipping unreadable copies', () => {
   const larger = copyWith(3, { bytes: 3 * BYTES + 1 });
   const copies = [copyWith(3), copyWith(2), larger, missing, unreadable];
   expect(nodesOffSeal(segment(sealed(3), copies))).toEqual(['b', 'c', 'd']);
@@ -186,7 +186,7 @@ describe('the summary', () => {
   };
   const good = segment(sealed(3), [copyWith(3), copyWith(3)]);
 
-  test('all the same passes', () => {
+  test('passes for identical copies', () => {
     expect(summarise([good])).toMatchObject({
       segments: 1,
       wholeFile: 'same',
@@ -196,7 +196,7 @@ describe('the summary', () => {
     });
   });
 
-  test('the same records in other files pass, and so does nothing in fewer files', () => {
+  test('passes if the files differ but the records match', () => {
     const benign = segment(sealed(3), [copyWith(3), otherFiles(3)]);
     const none = segment(active, [copyWith(0), missing]);
     for (const one of [benign, none]) {
@@ -208,7 +208,7 @@ describe('the summary', () => {
     }
   });
 
-  test('the same gap in every copy never passes', () => {
+  test('fails if every copy has the same gap', () => {
     for (const control of [sealed(3), active]) {
       expect(summarise([segment(control, [apart, apart])])).toMatchObject({
         gaps: 2,
@@ -217,14 +217,14 @@ describe('the summary', () => {
     }
   });
 
-  test('nothing to compare never passes', () => {
+  test('fails if there is nothing to compare', () => {
     expect(summarise([])).toMatchObject({ wholeFile: null, content: null, passed: false });
     const single = segment(sealed(3), [copyWith(3)]);
     expect(summarise([single])).toMatchObject({ content: null, control: 'ok', passed: false });
     expect(summarise([single, good]).passed).toBe(true);
   });
 
-  test('without metadata the control is unavailable, and that never passes', () => {
+  test('fails without metadata', () => {
     const blind = segment(null, [copyWith(3), copyWith(3)]);
     expect(summarise([blind], { metadata: false })).toMatchObject({
       content: 'same',
@@ -233,12 +233,12 @@ describe('the summary', () => {
     });
   });
 
-  test('what was left out never passes', () => {
+  test('fails if the input is incomplete', () => {
     expect(summarise([good], { complete: false }).passed).toBe(false);
     expect(summarise([good], { notSupplied: ['malachi@n3'] }).passed).toBe(false);
   });
 
-  test('equal copies whose bytes are not those of the seal are a mismatch', () => {
+  test('reports a mismatch for identical copies that differ from the sealed size', () => {
     const larger = copyWith(3, { bytes: 3 * BYTES + 1 });
     expect(summarise([segment(sealed(3), [larger, larger])])).toMatchObject({
       content: 'same',
@@ -247,7 +247,7 @@ describe('the summary', () => {
     });
   });
 
-  test('a copy that could not be read equals none, not even another one', () => {
+  test('never treats unreadable copies as equal', () => {
     const blind = segment(active, [unreadable, unreadable]);
     expect(summarise([blind])).toMatchObject({
       wholeFile: 'differs',
@@ -256,7 +256,7 @@ describe('the summary', () => {
     });
   });
 
-  test('every verdict is counted', () => {
+  test('counts every verdict', () => {
     const { verdicts } = summarise([good, segment(sealed(2), [copyWith(3), copyWith(3)])]);
     expect(Object.keys(verdicts)).toEqual([...COMPARE_VERDICTS]);
     expect(verdicts).toMatchObject({ identical: 1, length_mismatch: 1, damaged: 0 });

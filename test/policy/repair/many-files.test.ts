@@ -6,7 +6,7 @@ import type { Version } from '../../../src/policy/runs/span.js';
 
 const FRAME_BYTES = 45;
 
-/** Looks that laying out a copy takes at the files of it and of a second one, with a record in each. */
+/** Counts the file list accesses of `layOutCopy` for two copies of `count` one-record files. */
 function looksFor(count: number): number {
   const offsets = Array.from({ length: count }, (_, at) => BigInt(at));
   const files = [0, 1].flatMap((source) =>
@@ -61,6 +61,6 @@ function looksFor(count: number): number {
   return looks;
 }
 
-test('a copy of twice as many files takes twice as many looks at them', () => {
+test('plans a copy layout in time linear in the number of files', () => {
   expect(looksFor(400)).toBeLessThan(2.2 * looksFor(200));
 });

@@ -5,7 +5,7 @@ import { activeJson, sealedJson, snapshotOf, topicJson } from '../../helpers/clu
 
 const on = (...nodes: string[]) => ({ primary: nodes[0], replica_set: nodes });
 
-test('those that share a segment with a node that is down, sealed, active or of a foreign id', () => {
+test('lists nodes that share a sealed, active or foreign segment with a stopped node', () => {
   const snapshot = snapshotOf(
     topicJson('events', [
       sealedJson(0, on('a', 'b')),
@@ -19,7 +19,7 @@ test('those that share a segment with a node that is down, sealed, active or of 
   expect(nodesToKeepUp(snapshot, new Set())).toEqual([]);
 });
 
-test('no segment loses a second replica with any other node', () => {
+test('lists exactly the nodes whose shutdown would take a second replica offline', () => {
   const names = ['a', 'b', 'c', 'd', 'e', 'f'];
   const replicaSets = fc.array(fc.subarray(names, { minLength: 1, maxLength: 3 }), {
     minLength: 1,

@@ -4,7 +4,7 @@ import { NameList } from '../../../src/policy/scrub/name-list.js';
 import { surelyDue, FileQueue, type QueuedFile } from '../../../src/policy/scrub/order.js';
 import { LEAST_RATE, MAX_READ_BYTES, RateLimiter } from '../../../src/policy/scrub/rate-limiter.js';
 
-test('in any second at most 1.05 of the rate is read, in reads of 1 MiB or less, and the rate is kept up', () => {
+test('stays within 5% of the rate limit, with reads of at most 1 MiB', () => {
   const rates = fc.integer({ min: LEAST_RATE, max: 2 ** 31 });
   const gaps = fc.array(fc.double({ min: 0, max: 60, noNaN: true }), { minLength: 1 });
   fc.assert(
@@ -14,7 +14,7 @@ test('in any second at most 1.05 of the rate is read, in reads of 1 MiB or less,
       const reads: { at: number; bytes: number }[] = [];
       let now = 0;
       for (let n = 0; n < 400; n++) {
-        // A timer wakes late, and a read takes its time.
+        // Simulate timer delay and read latency.
         now += pace.waitMs(now) + (lateness[n % lateness.length] ?? 0);
         pace.take(pace.pieceBytes, now);
         reads.push({ at: now, bytes: pace.pieceBytes });
@@ -51,7 +51,7 @@ function comesFirst(a: QueuedFile, b: QueuedFile): number {
   return difference.find((part) => part !== 0) ?? (a.baseOffset < b.baseOffset ? -1 : 1);
 }
 
-test('suspect files come first, then those never checked, then the longest unchecked, whenever they are added', () => {
+test('orders files as suspect, never checked, then least recently checked', () => {
   fc.assert(
     fc.property(files, fc.array(fc.boolean()), (all, takes) => {
       const waiting = new FileQueue();
@@ -74,7 +74,7 @@ test('suspect files come first, then those never checked, then the longest unche
   );
 });
 
-test('what is surely due early comes among the first, whatever else there is', () => {
+test('surelyDue includes every file at the front of the queue', () => {
   fc.assert(
     fc.property(files, fc.integer({ min: 1, max: 20 }), (all, count) => {
       const isDue = surelyDue(
@@ -86,7 +86,7 @@ test('what is surely due early comes among the first, whatever else there is', (
   );
 });
 
-test('names are had back by their numbers', () => {
+test('NameList returns each name by its ID', () => {
   fc.assert(
     fc.property(fc.array(fc.string({ unit: 'binary', maxLength: 300 })), (names) => {
       const list = new NameList();

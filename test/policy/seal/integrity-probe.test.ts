@@ -16,7 +16,7 @@ import {
 
 type Stored = number | MeasuredCopy | null;
 
-/** A node that holds copies of `events-r0-s0` and so on; a number is a copy's stored bytes. */
+/** Builds a node's copies, keyed by suffix (`s0`). A numeric value is the stored size. */
 function node(name: string, copies: Record<string, Stored>, complete = true): NodeCopies {
   const measured = Object.entries(copies).map(([segment, stored]) => {
     const copy =
@@ -53,7 +53,7 @@ function probe(nodes: NodeCopies[], options: Partial<ProbeOptions> = {}, known =
 const [n1 = '', n2 = '', n3 = ''] = NODES;
 const nothing = { unsettled: [], short: [], confirmed: [], skipped: [] };
 
-test('above the recorded size is unsettled, below is short, absent is 0, equal is nothing', () => {
+test('reports oversized copies as unsettled, and undersized or missing copies as short', () => {
   expect(probe([node(n1, { s0: 124 }), node(n2, { s0: 123 }), node(n3, {})])).toEqual({
     ...nothing,
     unsettled: ['events-r0-s0 malachi@n1 124'],
@@ -61,7 +61,7 @@ test('above the recorded size is unsettled, below is short, absent is 0, equal i
   });
 });
 
-test('a segment of no bytes has no short copy', () => {
+test('never reports a copy of an empty segment as short', () => {
   const empty = snapshotOf(topicJson('events', [sealedJson(0, { length: 0, byte_size: 0 })]));
   const answer = probe([node(n1, {}), node(n2, { s0: 0 }), node(n3, { s0: 1 })], {}, empty);
   expect(answer).toEqual({ ...nothing, unsettled: ['events-r0-s0 malachi@n3 1'] });
@@ -70,10 +70,10 @@ test('a segment of no bytes has no short copy', () => {
 const settled: SettledMarker = { endOffset: 13n, records: 3n, byteSize: 123n };
 
 test.each<[string, Partial<SettledMarker>, boolean]>([
-  ['of this seal', {}, true],
-  ['of another end', { endOffset: 14n }, false],
-  ['of other records', { records: 2n }, false],
-  ['of another size', { byteSize: 124n }, false],
+  ['confirms a copy if it matches the seal', {}, true],
+  ['is ignored if the end offset differs', { endOffset: 14n }, false],
+  ['is ignored if the record count differs', { records: 2n }, false],
+  ['is ignored if the size differs', { byteSize: 124n }, false],
 ])('a SETTLED marker %s', (_, changes, confirms) => {
   const copy = { storedBytes: 200n, fenced: true, settled: { ...settled, ...changes } };
   const { unsettled, confirmed } = probe([
@@ -87,19 +87,19 @@ test.each<[string, Partial<SettledMarker>, boolean]>([
   );
 });
 
-test("a node's own marker vouches for a copy, whatever became of it since", () => {
+test('trusts a SETTLED marker written by the node for an oversized copy', () => {
   const copy = { storedBytes: 200n, fenced: true, settled: null, settledByNode: true };
   const nodes = [node(n1, { s0: copy }), node(n2, { s0: 123 }), node(n3, { s0: 123 })];
   expect(probe(nodes)).toEqual({ ...nothing, confirmed: ['events-r0-s0 malachi@n1 200'] });
 });
 
-test('a marker does not vouch for a copy that is short', () => {
+test('reports a short copy despite a SETTLED marker', () => {
   const copy = { storedBytes: 122n, fenced: true, settled };
   const { short } = probe([node(n1, { s0: copy }), node(n2, { s0: 123 }), node(n3, { s0: 123 })]);
   expect(short).toEqual(['events-r0-s0 malachi@n1 122']);
 });
 
-test('a copy that was left half settled is due, though it is no larger than its seal', () => {
+test('reports an interrupted settle even if the copy has the sealed size', () => {
   const copy = { storedBytes: 123n, fenced: false, settled: null, unfinished: 'settle' };
   const { unsettled } = probe([
     node(n1, { s0: copy }),
@@ -109,7 +109,7 @@ test('a copy that was left half settled is due, though it is no larger than its 
   expect(unsettled).toEqual(['events-r0-s0 malachi@n1 123']);
 });
 
-test('an active segment has no size to hold a copy against', () => {
+test('skips active segments', () => {
   const active = snapshotOf(topicJson('events', [activeJson(0)]));
   const nodes = [node(n1, { s0: 999 }), node(n2, {}), node(n3, {})];
   expect(probe(nodes, {}, active)).toEqual({
@@ -118,7 +118,7 @@ test('an active segment has no size to hold a copy against', () => {
   });
 });
 
-test('a replica set below the replication factor is left to the repair', () => {
+test('skips under-replicated segments', () => {
   const nodes = [node(n1, { s0: 999 }), node(n2, {}), node(n3, {})];
   expect(probe(nodes, { replicationFactor: 4, partial: true })).toEqual({
     ...nothing,
@@ -127,7 +127,7 @@ test('a replica set below the replication factor is left to the repair', () => {
   expect(probe(nodes, { replicationFactor: 3 }).unsettled).toHaveLength(1);
 });
 
-test('without a replica’s node the whole segment waits, unless partial', () => {
+test("skips a segment if a replica's node is not supplied, unless partial is set", () => {
   const nodes = [node(n1, { s0: 124 }), node(n3, { s0: 1 })];
   const skipped = ['events-r0-s0 malachi@n2 replica_not_supplied'];
   expect(probe(nodes)).toEqual({ ...nothing, skipped });
@@ -139,7 +139,7 @@ test('without a replica’s node the whole segment waits, unless partial', () =>
   });
 });
 
-test('a copy that could not be measured is no copy of 0 bytes', () => {
+test('does not treat an unreadable copy as empty', () => {
   const nodes = [node(n1, { s0: null }), node(n2, { s0: 124 }), node(n3, {}, false)];
   const skipped = ['events-r0-s0 malachi@n1 unreadable', 'events-r0-s0 malachi@n3 unreadable'];
   expect(probe(nodes)).toEqual({ ...nothing, skipped });
@@ -150,7 +150,7 @@ test('a copy that could not be measured is no copy of 0 bytes', () => {
   });
 });
 
-test('a copy latched as failed is left out, and its siblings are not', () => {
+test('skips a failed copy but checks the other replicas', () => {
   const nodes = [node(n1, { s0: 124 }), node(n2, { s0: 125 }), node(n3, {})];
   expect(probe(nodes, { failed: new Set(['events-r0-s0/malachi@n1']) })).toEqual({
     ...nothing,

@@ -33,7 +33,7 @@ const snapshot = snapshotOf(
   topicJson('büro', [sealedJson(0)]),
 );
 
-test('one batch with its sizes, its cursor, and what it leaves', () => {
+test('returns a batch with sizes, the next cursor and the remaining count', () => {
   const nodes = [
     node(n1, { 'events-r0-s2': 200n, 'events-r0-s10': 201n }),
     node(n2, { 'events-r0-s2': 123n, 'events-r0-s10': 123n }),
@@ -75,12 +75,12 @@ test('one batch with its sizes, its cursor, and what it leaves', () => {
   });
 });
 
-test('a plan of nothing has no next cursor', () => {
+test('returns no cursor for an empty plan', () => {
   const { nextAfter, actions } = planOverrun(snapshot, [node(n1, {})], options);
   expect({ nextAfter, actions }).toEqual({ nextAfter: null, actions: [] });
 });
 
-test('copies that the metadata does not give a node are named, in the order of their keys', () => {
+test('lists unassigned copies as skipped, in key order', () => {
   const known = snapshotOf(
     topicJson('events', [
       sealedJson(2, { replica_set: [n1], byte_size: 1 }),
@@ -99,7 +99,7 @@ test('copies that the metadata does not give a node are named, in the order of t
   ]);
 });
 
-test('a fence is orphaned on the primary of an active segment, and nowhere else', () => {
+test('reports an orphaned fence only on the primary of an active segment', () => {
   const known = snapshotOf(
     topicJson('events', [sealedJson(10), activeJson(2, { start_offset: 3 })]),
     topicJson('audit', [activeJson(0)]),
@@ -118,7 +118,7 @@ test('a fence is orphaned on the primary of an active segment, and nowhere else'
   expect(fencedOn(n2)).toEqual([]);
 });
 
-test('a node that no replica set names is refused, and a node given twice', () => {
+test('rejects unknown and duplicate nodes', () => {
   const nodes = (...names: string[]) => names.map((name) => node(name, {}));
   expect(() => planOverrun(snapshot, nodes(n1, 'malachi@n9'), options)).toThrow(
     new InvalidInputError(

@@ -7,7 +7,7 @@ import {
 
 const RECORD_BYTES = 41;
 
-/** A file whose records all take 41 bytes, scanned against an end of 10. */
+/** A file of 41-byte records, scanned with a sealed end offset of 10. */
 function file(base: number, records: number, more: Partial<ScannedLogFile> = {}): ScannedLogFile {
   const recordsBelowEnd = Math.max(0, Math.min(records, 10 - base));
   const validBytes = records * RECORD_BYTES;
@@ -36,22 +36,22 @@ const torn = { classification: 'torn' } as const;
 const tornBeforeFrames = { classification: 'torn', framesBeyond: 2 } as const;
 const rot = { classification: 'rot' } as const;
 
-describe('the outcome of seal_at', () => {
+describe('decideSeal', () => {
   test.each<[string, ScannedLogFile[], string, number, number]>([
-    // what, files, outcome, held, dropped
+    // description, files, outcome, stored records, dropped records
     ['more records', [file(0, 12)], 'trimmed', 12, 2],
     ['more records and rot', [file(0, 12, rot)], 'trimmed', 12, 2],
     ['more records in another file', [file(0, 10), file(10, 1)], 'trimmed', 11, 1],
-    ['rot at the end, and records behind it', [file(0, 10, rot), file(10, 1)], 'trimmed', 11, 1],
+    ['rot at the end, followed by records', [file(0, 10, rot), file(10, 1)], 'trimmed', 11, 1],
     ['a torn file past the end', [file(0, 11), file(11, 2, torn)], 'trimmed', 13, 3],
     ['a gap past the end', [file(0, 11), file(20, 2)], 'trimmed', 13, 3],
     ['exactly the records', [file(0, 10)], 'fenced', 10, 0],
     ['a blank tail', [file(0, 10, blank)], 'fenced', 10, 0],
     ['a torn tail', [file(0, 10, torn)], 'fenced', 10, 0],
-    ['a torn tail with frames behind it', [file(0, 10, tornBeforeFrames)], 'fenced', 10, 0],
+    ['a torn tail followed by frames', [file(0, 10, tornBeforeFrames)], 'fenced', 10, 0],
     ['a blank tail before the last file', [file(0, 4, blank), file(4, 6)], 'fenced', 10, 0],
     ['an empty file at the end', [file(0, 10), file(10, 0)], 'fenced', 10, 0],
-    ['rot behind the records', [file(0, 10, rot)], 'confirmed', 10, 0],
+    ['rot after the records', [file(0, 10, rot)], 'confirmed', 10, 0],
     ['rot in a file past the records', [file(0, 10), file(10, 0, rot)], 'confirmed', 10, 0],
     ['fewer records', [file(0, 9)], 'short', 9, 0],
     ['fewer records, blank', [file(0, 9, blank)], 'short', 9, 0],
@@ -59,7 +59,7 @@ describe('the outcome of seal_at', () => {
     ['fewer records in two files', [file(0, 4), file(4, 1)], 'short', 5, 0],
     ['nothing but zeros', [file(0, 0, blank)], 'short', 0, 0],
     ['rot below the end', [file(0, 9, rot)], 'damaged', 9, 0],
-    ['torn below the end, frames behind it', [file(0, 9, tornBeforeFrames)], 'damaged', 9, 0],
+    ['torn below the end, followed by frames', [file(0, 9, tornBeforeFrames)], 'damaged', 9, 0],
     ['torn before the last file', [file(0, 4, torn), file(4, 6)], 'damaged', 4, 0],
     ['rot before the last file', [file(0, 4, rot), file(5, 6)], 'damaged', 4, 0],
     ['a gap before the last file', [file(0, 4), file(5, 6)], 'damaged', 4, 0],
@@ -67,17 +67,17 @@ describe('the outcome of seal_at', () => {
     ['a blank file in the middle', [file(0, 4), file(4, 0, blank), file(5, 6)], 'damaged', 4, 0],
     ['two files with the same records', [file(0, 10), file(5, 5)], 'damaged', 10, 0],
     ['a start past the segment', [file(1, 9)], 'damaged', 0, 0],
-  ])('%s', (_, files, outcome, heldRecords, droppedRecords) => {
+  ])('decides the outcome for: %s', (_, files, outcome, heldRecords, droppedRecords) => {
     expect(decideSeal(files, seal, false)).toMatchObject({ outcome, heldRecords, droppedRecords });
   });
 
-  test('rot behind the records goes only if it is asked for', () => {
+  test('discards corruption after the sealed records on request', () => {
     const decision = decideSeal([file(0, 10, rot)], seal, true);
     expect(decision).toMatchObject({ outcome: 'fenced', droppedRecords: 0, fence: true });
     expect(decision.keep.map(({ sizeBytes }) => sizeBytes)).toEqual([410]);
   });
 
-  test('records that do not take the recorded bytes are not the seal`s: nothing is touched', () => {
+  test('changes nothing if the records do not match the sealed size', () => {
     for (const files of [[file(0, 12)], [file(0, 10)], [file(0, 10, rot)]]) {
       const decision = decideSeal(files, { ...seal, byteSize: 409n }, true);
       expect(decision).toMatchObject({ outcome: 'damaged', fence: false, remove: [] });
@@ -101,7 +101,7 @@ describe('the outcome of seal_at', () => {
     expect(decideSeal([file(11, 0)], empty, false).outcome).toBe('damaged');
   });
 
-  test('an end below the start is refused, and a copy without files is no copy', () => {
+  test('refuses an end before the start, and reports a copy without files as stale', () => {
     expect(decideSeal([file(0, 1)], { ...seal, startOffset: 11n }, false).outcome).toBe('refused');
     expect(decideSeal([], seal, false)).toMatchObject({ outcome: 'stale', fence: false });
   });

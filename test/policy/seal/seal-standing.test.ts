@@ -40,10 +40,10 @@ function needsOf({ copies, reached }: SegmentStanding): string[] {
   return [...copies.values()].map(({ standing }) => needAtSeal(standing, reached));
 }
 
-describe('how a copy that was read stands to the seal', () => {
+describe('standingOfRead', () => {
   test.each([
-    ['exactly its records', [file(8)], null, 'good', 8n],
-    ['records past it', [file(9)], null, 'good_after_settle', 8n],
+    ['exactly the sealed records', [file(8)], null, 'good', 8n],
+    ['an overrun', [file(9)], null, 'good_after_settle', 8n],
     [
       'a blank tail',
       [file(8, { classification: 'blank', sizeBytes: 200 })],
@@ -51,8 +51,8 @@ describe('how a copy that was read stands to the seal', () => {
       'good_after_settle',
       8n,
     ],
-    ['garbage behind it', [file(8, rot)], null, 'good_after_settle', 8n],
-    ['garbage that settling vouches for', [file(8, rot)], settled, 'good', 8n],
+    ['trailing garbage', [file(8, rot)], null, 'good_after_settle', 8n],
+    ['trailing garbage and a SETTLED marker', [file(8, rot)], settled, 'good', 8n],
     [
       'a marker of another seal',
       [file(8, rot)],
@@ -60,11 +60,11 @@ describe('how a copy that was read stands to the seal', () => {
       'good_after_settle',
       8n,
     ],
-    ['one record less', [file(7)], null, 'short', 7n],
+    ['one missing record', [file(7)], null, 'short', 7n],
     ['rot below the end', [file(5, rot)], null, 'damaged', 5n],
-    ['other bytes', [file(8, { bytesBelowEnd: 81 })], null, 'damaged', null],
+    ['a size mismatch', [file(8, { bytesBelowEnd: 81 })], null, 'damaged', null],
     ['no file', [], null, 'unknown', null],
-  ] as const)('%s', (_, files, marker, standing, records) => {
+  ] as const)('classifies a copy with %s', (_, files, marker, standing, records) => {
     expect(standingOfRead(files, seal, { settled: marker })).toMatchObject({
       standing,
       records,
@@ -73,7 +73,7 @@ describe('how a copy that was read stands to the seal', () => {
   });
 });
 
-test("a node's own marker is believed of all that is sound up to the recorded end", () => {
+test("trusts a node's SETTLED marker only if the sealed records are intact", () => {
   const byNode = { settled: null, settledByNode: true };
   const standings = [[file(8, rot)], [file(9)], [file(7)], [file(5, rot)]].map(
     (files) => standingOfRead(files, seal, byNode).standing,
@@ -82,7 +82,7 @@ test("a node's own marker is believed of all that is sound up to the recorded en
   expect(standingOfSize(95n, seal, byNode).standing).toBe('good');
 });
 
-test('by its size alone a copy is never worse than it can be', () => {
+test('assumes the best case when only the size is known', () => {
   const at = (bytes: bigint | null): string => standingOfSize(bytes, seal, null).standing;
   expect([at(80n), at(81n), at(79n), at(0n), at(null)]).toEqual([
     ...['good', 'good_after_settle', 'short', 'missing', 'unknown'],
@@ -93,7 +93,7 @@ test('by its size alone a copy is never worse than it can be', () => {
   );
 });
 
-describe('what the copies of a segment need', () => {
+describe('standingOfSegment', () => {
   const segment = (...copies: CopyAtSeal[]) =>
     standingOfSegment(new Map(copies.map((copy, at) => [`n${at + 1}`, copy])));
   const short = standingOfRead([file(7)], seal, null);
@@ -101,7 +101,7 @@ describe('what the copies of a segment need', () => {
   const broken = standingOfRead([file(5, rot)], seal, null);
   const missing = standingOfSize(0n, seal, null);
 
-  test('the only complete copy is the good one, whatever stands behind its records', () => {
+  test('selects the only complete copy despite its trailing garbage', () => {
     const found = segment(past, short, broken, missing);
     expect(found).toMatchObject({ good: [], goodAfterSettle: ['n1'], reached: true });
     expect(found.best).toMatchObject({ replica: 'n1', records: 8n });
@@ -109,7 +109,7 @@ describe('what the copies of a segment need', () => {
     expect(unreachedSegment('s', seal, found)).toBeNull();
   });
 
-  test('where none reaches the seal every copy is kept, and the best one is named', () => {
+  test('preserves all copies and reports the best if none reaches the sealed length', () => {
     const found = segment(broken, short, missing, UNKNOWN_COPY);
     expect(unreachedSegment('s', seal, found)).toEqual({
       segment: 's',
@@ -121,7 +121,7 @@ describe('what the copies of a segment need', () => {
     expect(needsOf(found)).toEqual([...['keep', 'keep', 'keep', 'look']]);
   });
 
-  test('nothing is said of a segment of which no copy was looked at', () => {
+  test('reports nothing if no copy was checked', () => {
     expect(unreachedSegment('s', seal, segment(UNKNOWN_COPY, UNKNOWN_COPY))).toBeNull();
     expect(unreachedSegment('s', seal, segment(missing, missing))?.best).toBeNull();
   });

@@ -33,7 +33,7 @@ function render(actions: readonly CopyKey[]): string[] {
   return actions.map(renderCopyKey);
 }
 
-describe('one plan', () => {
+describe('a plan', () => {
   const everything = [
     key('events', 10n),
     key('events', 2n, 'malachi@n2'),
@@ -42,7 +42,7 @@ describe('one plan', () => {
     key('events', 2n),
   ];
 
-  test('is sorted, without duplicates, and ends where the control plane says', () => {
+  test('is sorted and deduplicated, and uses the sealed end offsets', () => {
     const actions = plan(snapshot, everything, 64);
     expect(render(actions)).toEqual([
       'Z-r0-s0/malachi@n1',
@@ -61,7 +61,7 @@ describe('one plan', () => {
     expect(action).toMatchObject({ startOffset: 6n, endOffset: 6n });
   });
 
-  test('skips what is not sealed or not listed, and gives its place to the next', () => {
+  test('skips active and unlisted segments without counting them toward the batch', () => {
     const unsettled = [key('events', 11n), key('A', 0n), ...everything];
     expect(render(plan(snapshot, unsettled, 2))).toEqual([
       'Z-r0-s0/malachi@n1',
@@ -83,20 +83,23 @@ describe('one plan', () => {
       ['events-r0-s10/malachi@n1', 'Z-r0-s0/malachi@n1', 'events-r0-s2/malachi@n1'],
     ],
     [key('zzz', 0n), ['Z-r0-s0/malachi@n1', 'events-r0-s2/malachi@n1', 'events-r0-s2/malachi@n2']],
-  ])('starts past a key, there or not, and wraps around (case %#)', (after, expected) => {
-    expect(render(plan(snapshot, everything, 3, after))).toEqual(expected);
-  });
+  ])(
+    'starts after the cursor, even an unknown one, and wraps around (case %#)',
+    (after, expected) => {
+      expect(render(plan(snapshot, everything, 3, after))).toEqual(expected);
+    },
+  );
 
-  test('takes no copy twice when it wraps', () => {
+  test('includes no copy twice when it wraps around', () => {
     expect(plan(snapshot, everything, 64, key('events', 2n))).toHaveLength(4);
   });
 
-  test.each([0, -1, 1.5, NaN, Infinity])('refuses a batch of %s', (batchSize) => {
+  test.each([0, -1, 1.5, NaN, Infinity])('rejects a batch size of %s', (batchSize) => {
     expect(() => plan(snapshot, everything, batchSize)).toThrow(InvalidInputError);
   });
 });
 
-describe('over any metadata', () => {
+describe('with arbitrary metadata', () => {
   const segments = fc.uniqueArray(
     fc.record({ seq: fc.nat(30), length: fc.nat(5), active: fc.boolean() }),
     { selector: ({ seq }) => seq, maxLength: 12 },
@@ -117,7 +120,7 @@ describe('over any metadata', () => {
   const unsettled = fc.array(copy, { maxLength: 60 });
   const batch = fc.integer({ min: 1, max: 9 });
 
-  test('the batch bounds, orders and justifies every action', () => {
+  test('returns a bounded, sorted batch of sealed segments', () => {
     fc.assert(
       fc.property(metadata, unsettled, batch, (known, copies, batchSize) => {
         const actions = plan(known, copies, batchSize);
@@ -131,7 +134,7 @@ describe('over any metadata', () => {
     );
   });
 
-  test('the order and the repetition of the input do not matter', () => {
+  test('ignores input order and duplicates', () => {
     const shuffled = unsettled.chain((copies) =>
       fc.tuple(
         fc.constant(copies),
@@ -147,7 +150,7 @@ describe('over any metadata', () => {
     );
   });
 
-  test('passes that feed the last key back visit every copy before any twice', () => {
+  test('paging visits every copy before repeating any', () => {
     fc.assert(
       fc.property(metadata, unsettled, batch, copy, (known, copies, batchSize, first) => {
         const due = dueKeys(known, copies);
@@ -170,7 +173,7 @@ interface GeneratedTopic {
   segments: { seq: number; length: number; active: boolean }[];
 }
 
-/** Gives each segment the offsets behind those of the one before; only the last may be active. */
+/** Assigns consecutive offset ranges. Only the last segment may be active. */
 function toTopic({ name, segments }: GeneratedTopic): Record<string, unknown> {
   let next = 0;
   return topicJson(

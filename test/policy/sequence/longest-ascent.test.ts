@@ -19,17 +19,17 @@ const kept = (runs: readonly Run[], floor: number | null = null): number[] =>
 
 const single = (...numbers: number[]): Run[] => numbers.map((number) => [number, 1]);
 
-describe('the longest one', () => {
+describe('longestAscent', () => {
   test.each<[string, Run[], number[]]>([
-    ['of none', [], []],
-    ['passes over a number that is too high', single(0, 99, 1, 2), [0, 1, 2]],
+    ['returns nothing for empty input', [], []],
+    ['skips a high outlier', single(0, 99, 1, 2), [0, 1, 2]],
     [
-      'passes over the fewest numbers, of equals',
+      'breaks ties by the fewest missing numbers',
       single(0, 5000, 5001, 5002, 2, 3, 4),
       [0, 2, 3, 4],
     ],
     [
-      'takes a part of a run',
+      'uses part of an overlapping run',
       [
         [0, 5],
         [3, 5],
@@ -37,7 +37,7 @@ describe('the longest one', () => {
       [0, 1, 2, 3, 4, 5, 6, 7],
     ],
     [
-      'goes through a run and past it',
+      'continues past a nested run',
       [
         [0, 11],
         [3, 3],
@@ -45,18 +45,18 @@ describe('the longest one', () => {
       ],
       numbersOf([[0, 21]]),
     ],
-    ['of many that go down is one', single(9, 8, 7, 6), [6]],
+    ['keeps one number of a descending sequence', single(9, 8, 7, 6), [6]],
   ])('%s', (_, runs, expected) => {
     expect(kept(runs, 0)).toEqual(expected);
   });
 
-  test('without a floor only what lies between its numbers is passed over', () => {
+  test('counts only interior gaps when there is no floor', () => {
     expect(kept(single(100, 101, 5, 9))).toEqual([100, 101]);
     expect(kept(single(100, 101, 5, 9), 0)).toEqual([5, 9]);
     expect(kept(single(0, 50, 40, 41))).toEqual([0, 40, 41]);
   });
 
-  test('of versions of one number the first is taken', () => {
+  test('keeps the first occurrence of a duplicate', () => {
     expect(
       ascent([
         [0, 3],
@@ -79,7 +79,7 @@ describe('the longest one', () => {
   });
 });
 
-test('of all 64 bits every one counts', () => {
+test('compares with full 64-bit precision', () => {
   const max = 2n ** 64n - 1n;
   const numbers = [max, 2n ** 53n, 2n ** 53n + 1n, 2n ** 32n, max - 1n, max];
   const runs = BigUint64Array.from(numbers);
@@ -91,11 +91,11 @@ test('of all 64 bits every one counts', () => {
   ]);
 });
 
-/** Length of the longest ascending sequence and the fewest numbers it passes over, by trying every pair. */
+/** Quadratic reference: the longest ascending length and its fewest missing numbers. */
 function naive(runs: readonly Run[], floor: number | null): [length: number, missing: number] {
   const numbers = numbersOf(runs);
   const cost = (start: number): number => (floor === null ? start : Math.min(start, floor));
-  /** By number: the best sequences that end with it, longest and then with the highest start. */
+  /** The best sequence ending at each index: longest first, then highest start. */
   const best: { length: number; start: number }[] = [];
   let answer: [number, number] = [0, 0];
   numbers.forEach((number, at) => {
@@ -124,7 +124,7 @@ test.each([
   ['crowded', runOf(12, 6)],
   ['scattered', runOf(60, 4)],
   ['single', runOf(15, 1)],
-])('%s runs give as long a sequence as every number looked at alone', (_, run) => {
+])('matches the naive algorithm on %s runs', (_, run) => {
   fc.assert(
     fc.property(
       fc.array(run, { maxLength: 14 }),
@@ -148,9 +148,9 @@ test.each([
   );
 });
 
-test('a hundred thousand runs in hostile order take no time to speak of', () => {
+test('handles 100,000 runs in worst-case orders', () => {
   const RUNS = 100_000;
-  // Blocks that go up, in an order that goes down; then up and down by turns.
+  // Descending, ascending blocks in descending order, and alternating.
   const hostile: number[][] = [
     Array.from({ length: RUNS }, (_, n) => RUNS - n),
     Array.from({ length: RUNS }, (_, n) => (n % 316) * 1000 + 316 - Math.floor(n / 316)),

@@ -14,7 +14,7 @@ interface Run {
   readonly directory: string;
   /** Records that a sync has acknowledged: the values `0`, `1`, and so on. */
   acknowledged: number;
-  /** Where a cut that returned has put the end. */
+  /** The end offset of a completed truncation. */
   cutTo?: number;
 }
 
@@ -25,7 +25,7 @@ const options: LogOptions = {
   indexInterval: 1,
   kernel: smallKernel,
 };
-/** Looking at what is left needs no real fsync. */
+/** Checks after a crash do not need a real fsync. */
 const fast = { ...options, disk: new FaultyDisk() };
 
 function appendUpTo(run: Run, disk: Disk, end: number): Log {
@@ -42,7 +42,7 @@ function withRecords(end: number): Run {
   return run;
 }
 
-/** The log reads from 0 to its end in one piece, and verifies; answers the records it holds. */
+/** Asserts that the log is contiguous and valid. Returns its record count. */
 function heldRecords(run: Run, where: string): number {
   const { log } = Log.open(run.directory, fast);
   const { records, end } = log.read(0n);
@@ -84,7 +84,7 @@ test('a crash at any moment of a roll loses no acknowledged record', () => {
   });
 });
 
-test('a crash at any moment of sealing a log leaves it whole, and sealing it again finishes', () => {
+test('a crash during seal leaves the log intact, and a retry completes', () => {
   forEachCrash<Run>({
     prepare: () => withRecords(3),
     root: ({ directory }) => directory,
@@ -105,7 +105,7 @@ test('a crash at any moment of sealing a log leaves it whole, and sealing it aga
 });
 
 test.each([7, 4, 1])(
-  'a crash at any moment of a cut to %i leaves a log that holds every record below it, and the cut can be made again',
+  'a crash during truncation to %i preserves earlier records, and a retry completes',
   (end) => {
     forEachCrash<Run>({
       prepare: () => withRecords(7),

@@ -19,7 +19,7 @@ import { fixtures } from '../../helpers/clusters/golden.js';
 import { newRecord, smallKernel, values } from '../../helpers/clusters/store.js';
 import { tempCopy, tempDirectory } from '../../helpers/disk/temp.js';
 
-/** Records of 40 bytes each: a value of one byte behind 39 bytes of frame. Three fill a file. */
+/** Each record takes 40 bytes (39 of overhead, 1 of value). Three fill a file. */
 const options: LogOptions = { segmentBytes: 120, kernel: smallKernel };
 
 function open(directory: string, more: LogOptions = {}): Log {
@@ -40,7 +40,7 @@ const names = (directory: string) =>
   readdirSync(directory).map((name) => name.replace(/^0+(\d)/, '$1'));
 
 describe('roll', () => {
-  test('by size: the full file is sealed and the next one starts where it ends', () => {
+  test('seals a full file and starts the next at its end offset', () => {
     const log = tenRecords();
     expect(names(log.directory)).toEqual([
       '0.idx',
@@ -61,7 +61,7 @@ describe('roll', () => {
     log.close();
   });
 
-  test('by age: an old file that holds a record is followed by another', () => {
+  test('starts a new file when a nonempty file reaches the age limit', () => {
     let now = 0;
     const log = open(tempDirectory(), { segmentAgeMs: 1000, clock: () => now });
     now = 1000;
@@ -78,7 +78,7 @@ describe('roll', () => {
     log.close();
   });
 
-  test('of a file that was found sealed', () => {
+  test('starts a new file if the last file is already sealed', () => {
     const log = tenRecords();
     const files = log.files.at(-1);
     log.close();
@@ -89,7 +89,7 @@ describe('roll', () => {
     again.close();
   });
 
-  test('never goes past damage, though the damaged file is sealed', () => {
+  test('refuses to roll past a corrupt tail, even in a sealed file', () => {
     const log = tenRecords();
     log.close();
     const last = log.files.at(-1);
@@ -102,14 +102,14 @@ describe('roll', () => {
 });
 
 describe('open', () => {
-  test('creates the directory and starts at the offset asked for', () => {
+  test('creates the directory and starts at the requested offset', () => {
     const log = open(join(tempDirectory(), 'new'), { startOffset: 7n });
     expect(log.append(newRecord('a'))).toEqual({ kind: 'appended', offset: 7n });
     expect(log.startOffset).toBe(7n);
     log.close();
   });
 
-  test('recovers the last file alone', () => {
+  test('recovers only the last file', () => {
     const log = tenRecords();
     log.close();
     const [first] = log.files;
@@ -124,14 +124,14 @@ describe('open', () => {
     again.close();
   });
 
-  test('refuses a fenced directory without a file, and leaves it alone', () => {
+  test('refuses a fenced directory without log files and changes nothing', () => {
     const directory = tempDirectory();
     writeFileSync(join(directory, 'SEALED'), '');
     expect(() => Log.open(directory)).toThrow(RefusedError);
     expect(readdirSync(directory)).toEqual(['SEALED']);
   });
 
-  test('reads the copies of a node', () => {
+  test('reads copies written by the server', () => {
     const root = tempCopy(join(fixtures, 'golden-cluster', 'n1'));
     const copies = readdirSync(root, { recursive: true, encoding: 'utf8' })
       .filter((path) => path.endsWith('.log'))
@@ -148,7 +148,7 @@ describe('open', () => {
 });
 
 describe('read', () => {
-  test('goes across files, and keeps to its limits', () => {
+  test('crosses file boundaries and respects limits', () => {
     const log = tenRecords();
     const page = (from: bigint, limits = {}) => {
       const { records, end, bytes } = log.read(from, limits);
@@ -165,7 +165,7 @@ describe('read', () => {
     log.close();
   });
 
-  test('stops where records are missing before the next file', () => {
+  test('stops at a gap between files', () => {
     const log = tenRecords();
     truncateSync(log.files[1]?.logPath ?? '', 60);
     expect(log.read(1n)).toMatchObject({ end: 'gap', bytes: 120 });
@@ -180,7 +180,7 @@ describe('read', () => {
 });
 
 describe('seal', () => {
-  test('seals every file, then fences the log; appends are refused, also later', () => {
+  test('seals every file, fences the log and refuses appends, even after reopening', () => {
     const log = tenRecords();
     rmSync(log.files[1]?.sealedPath ?? '');
     rmSync(log.files[1]?.sidecarPath ?? '');
@@ -208,7 +208,7 @@ describe('truncate', () => {
     { end: 6n, left: [0n, 3n], dropped: 4n },
     { end: 1n, left: [0n], dropped: 9n },
     { end: 0n, left: [0n], dropped: 10n },
-  ])('to $end', ({ end, left, dropped }) => {
+  ])('drops the records from offset $end onward', ({ end, left, dropped }) => {
     const log = tenRecords({ preallocBytes: 100 });
     expect(log.truncate(end)).toEqual({ kind: 'truncated', droppedRecords: dropped });
     expect(bases(log)).toEqual(left);
@@ -224,7 +224,7 @@ describe('truncate', () => {
     log.close();
   });
 
-  test('a fenced log stays fenced', () => {
+  test('preserves the fence', () => {
     const log = tenRecords();
     log.seal();
     expect(log.truncate(4n).kind).toBe('truncated');
@@ -233,7 +233,7 @@ describe('truncate', () => {
     log.close();
   });
 
-  test('to an offset that the records do not reach changes nothing', () => {
+  test('changes nothing if the offset is past the end', () => {
     const log = tenRecords();
     const before = names(log.directory);
     expect(log.truncate(12n)).toEqual({ kind: 'short', endOffset: 10n });
@@ -242,14 +242,14 @@ describe('truncate', () => {
     log.close();
   });
 
-  test('below the start is a wrong argument', () => {
+  test('rejects an offset before the start', () => {
     const log = open(tempDirectory(), { startOffset: 5n });
     expect(() => log.truncate(4n)).toThrow(RangeError);
     log.close();
   });
 });
 
-test('a failure comes back with its code, and the log is refused from then on', () => {
+test('propagates a storage error and invalidates the log', () => {
   const disk = new FaultyDisk();
   const log = tenRecords({ disk });
   disk.inject({ kind: 'fail', code: 'EIO' }, ({ name }) => name === 'rename');
