@@ -28,7 +28,7 @@ test.each([
     Buffer.from([0xff, 0xfe, 0x7b, 0, 0x22]),
     'expected text in UTF-16 (detected from its first bytes)',
   ],
-])('rejects %j with an explanation', (bytes, told) => {
+])('rejects %j with an explanation', (bytes, message) => {
   expect(() => documentText('x.json', bytes)).toThrow(InvalidInputError);
-  expect(() => documentText('x.json', bytes)).toThrow(`x.json: ${told}`);
+  expect(() => documentText('x.json', bytes)).toThrow(`x.json: ${message}`);
 });

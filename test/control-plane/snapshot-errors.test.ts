@@ -11,7 +11,7 @@ function without(value: Record<string, unknown>, ...keys: string[]): Record<stri
   return Object.fromEntries(Object.entries(value).filter(([key]) => !keys.includes(key)));
 }
 
-function refuse(text: string, message: string): void {
+function expectRejected(text: string, message: string): void {
   expect(() => readSnapshot([{ name: 'metadata.json', text }])).toThrow(
     new InvalidInputError(`metadata.json: ${message}`),
   );
@@ -67,13 +67,13 @@ const badSegments: [Record<string, unknown>, string][] = [
 test.each(badSegments.map(([segment, message]) => ({ segment, message })))(
   'rejects an invalid segment: $message',
   ({ segment, message }) => {
-    refuse(jsonText({ topics: [topicJson('events', [segment])] }), `${SEGMENT}${message}`);
+    expectRejected(jsonText({ topics: [topicJson('events', [segment])] }), `${SEGMENT}${message}`);
   },
 );
 
 test('rejects a number with an exponent and quotes it verbatim', () => {
   const text = jsonText(topicJson('events', [sealedJson(0)])).replace('"length":3', '"length":1e3');
-  refuse(text, `/ranges/0/segments/0/length: ${sealedNumber} 1e3`);
+  expectRejected(text, `/ranges/0/segments/0/length: ${sealedNumber} 1e3`);
 });
 
 test.each<[unknown, string]>([
@@ -100,12 +100,15 @@ test.each<[unknown, string]>([
     '/ranges/0/segments/0: expected a segment, an object, found null',
   ],
 ])('rejects the malformed document %j', (value, message) => {
-  refuse(jsonText(value), message);
+  expectRejected(jsonText(value), message);
 });
 
 test('rejects a duplicate segment in one response, even if identical', () => {
   const text = jsonText(topicJson('events', [sealedJson(0), sealedJson(0)]));
-  refuse(text, '/ranges/0/segments/1: expected each segment once, found "events-r0-s0" again');
+  expectRejected(
+    text,
+    '/ranges/0/segments/1: expected each segment once, found "events-r0-s0" again',
+  );
 });
 
 test.each<[string, Record<string, unknown>[], string]>([
@@ -130,5 +133,5 @@ test.each<[string, Record<string, unknown>[], string]>([
     '/1/start_offset: expected an offset of at least 3, where events-r0-s0 ends, found 1',
   ],
 ])('rejects overlapping offset ranges: %s', (_, segments, message) => {
-  refuse(jsonText(topicJson('events', segments)), `/ranges/0/segments${message}`);
+  expectRejected(jsonText(topicJson('events', segments)), `/ranges/0/segments${message}`);
 });

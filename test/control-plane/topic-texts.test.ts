@@ -23,9 +23,9 @@ test('incremental and full parsing yield the same values and locations', () => {
 
 test('parses concatenated responses like separate files', () => {
   const gap = fc.constantFrom('', '\n', '\r\n', ' \n\n', '\ufeff', '\0\n');
-  const answer = fc.record({ ranges: fc.array(fc.string(), { maxLength: 3 }) });
-  const few = fc.array(answer, { maxLength: 3 });
-  const document = fc.oneof(answer, few, fc.record({ topics: few }));
+  const response = fc.record({ ranges: fc.array(fc.string(), { maxLength: 3 }) });
+  const few = fc.array(response, { maxLength: 3 });
+  const document = fc.oneof(response, few, fc.record({ topics: few }));
   fc.assert(
     fc.property(
       fc.array(document, { minLength: 1, maxLength: 4 }),
@@ -33,8 +33,8 @@ test('parses concatenated responses like separate files', () => {
       indent,
       (list, between, space) => {
         const texts = list.map((one) => JSON.stringify(one, null, space));
-        const apart = texts.flatMap((text) => topics(text).map((topic) => topic.value));
-        expect(topics(texts.join(between)).map((topic) => topic.value)).toEqual(apart);
+        const separately = texts.flatMap((text) => topics(text).map((topic) => topic.value));
+        expect(topics(texts.join(between)).map((topic) => topic.value)).toEqual(separately);
       },
     ),
   );
@@ -45,8 +45,8 @@ test('locates concatenated responses and their syntax errors by line', () => {
     ({ place }) => place,
   );
   expect(places).toEqual(['m.json, line 1', 'm.json, line 3: /0', 'm.json, line 4']);
-  const told = "m.json, line 2: expected JSON, found '}' on line 3: remove the trailing comma";
-  expect(() => topics('{"ranges":[]}\n{"ranges":[],\n}')).toThrow(told);
+  const message = "m.json, line 2: expected JSON, found '}' on line 3: remove the trailing comma";
+  expect(() => topics('{"ranges":[]}\n{"ranges":[],\n}')).toThrow(message);
   const between = "m.json: expected JSON, found 'and' on line 2";
   expect(() => topics('{"ranges":[]}\nand\n{"ranges":[]}')).toThrow(between);
 });

@@ -7,16 +7,16 @@ import { goldenRoot } from '../helpers/clusters/golden.js';
 import { logName } from '../helpers/clusters/log-files.js';
 import { tempDirectory } from '../helpers/disk/temp.js';
 
-const printed = (line: string): string =>
+const shellOutput = (line: string): string =>
   spawnSync('sh', ['-c', line], { encoding: 'utf8' }).stdout.trim();
-const listOf = (path: string): string =>
+const aclOf = (path: string): string =>
   execFileSync('getfacl', ['-cnp', path], { encoding: 'utf8' });
 
 describe.each([
-  ['perl', printed('command -v perl')],
-  ['python3', printed('python3 -c "import sys; print(sys.executable)"')],
+  ['perl', shellOutput('command -v perl')],
+  ['python3', shellOutput('python3 -c "import sys; print(sys.executable)"')],
 ])('on a host with only %s, a rewritten file', (name, program) => {
-  test.skipIf(program === '' || printed('command -v setfacl') === '').each([
+  test.skipIf(program === '' || shellOutput('command -v setfacl') === '').each([
     ['keeps its access control list', 'u::rw,u:4242:r,g::-,o::-'],
     ["does not inherit the directory's default ACL if it had no ACL", 'u::rw,g::r,o::-'],
   ])('%s', (_, list) => {
@@ -24,16 +24,16 @@ describe.each([
     const [copy, PATH] = [join(place, 'n1/events-r0-s0'), join(place, 'bin')];
     mkdirSync(PATH);
     symlinkSync(program, join(PATH, name));
-    symlinkSync(printed('command -v mkfifo'), join(PATH, 'mkfifo'));
+    symlinkSync(shellOutput('command -v mkfifo'), join(PATH, 'mkfifo'));
     cpSync(join(goldenRoot, 'sealed-with-index'), copy, { recursive: true });
     const index = join(copy, logName(0, '.idx'));
     writeFileSync(index, 'cut');
     execFileSync('setfacl', ['--set', list, index]);
     execFileSync('setfacl', ['-dm', 'u:4343:r', copy]);
-    const before = listOf(index);
+    const before = aclOf(index);
     expect(malachiAlone(['reindex', copy, '--apply'], { environment: { PATH } }).stdout).toContain(
       'Rebuilt 1.',
     );
-    expect(listOf(index)).toBe(before);
+    expect(aclOf(index)).toBe(before);
   });
 });

@@ -111,7 +111,7 @@ describe('the in-use check', () => {
   test('refuses if a node has a file open, even read-only', async () => {
     const { root, file } = makeCopy();
     const pid = await holdOpen(file, 'O_RDONLY | O_NONBLOCK');
-    const disk = new NamingDisk({ [`/proc/${pid}/comm`]: 'beam.smp' });
+    const disk = new FakeProcDisk({ [`/proc/${pid}/comm`]: 'beam.smp' });
     expect(() => requireUnused(disk, { root }, true)).toThrow(
       refusal('EINUSE', `process ${pid} (beam.smp) has ${file} open: stop the node first`),
     );
@@ -127,7 +127,7 @@ describe('the in-use check', () => {
         const status = `PPid:\t1\nUid:\t${uid}\t${uid}\t${uid}\t${uid}\n`;
         const hiding = (name: string, answer: HeldAnswer | null): FaultyDisk => {
           const texts = { [`/proc/${pid}/comm`]: name, [`/proc/${pid}/status`]: status };
-          return new NamingDisk(texts, answer).inject(
+          return new FakeProcDisk(texts, answer).inject(
             { kind: 'fail', code },
             ({ path }) => path === `/proc/${pid}/fd`,
           );
@@ -157,21 +157,21 @@ describe('the in-use check', () => {
     const { root, file } = makeCopy();
     const pid = await holdOpen(file);
     const silent: HeldAnswer = { kind: 'unknown', reason: 'it is silent' };
-    const ofAnother = (name: string): NamingDisk => {
+    const otherUsersProcess = (name: string): FakeProcDisk => {
       const status = `Name:\t${name}\nUid:\t4242\t4242\t4242\t4242\n`;
       const texts = { [`/proc/${pid}/comm`]: name, [`/proc/${pid}/status`]: status };
-      const disk = new NamingDisk(texts, silent);
+      const disk = new FakeProcDisk(texts, silent);
       disk.inject({ kind: 'fail', code: 'EACCES' }, ({ path }) => path === `/proc/${pid}/fd`);
       return disk;
     };
-    const { unseen } = requireUnused(ofAnother('vim'), { root }, false);
+    const { unseen } = requireUnused(otherUsersProcess('vim'), { root }, false);
     expect(unseen.map((one) => one.pid)).not.toContain(pid);
-    const hidden = ofAnother('vim').inject(
+    const hidden = otherUsersProcess('vim').inject(
       { kind: 'fail', code: 'EACCES' },
       ({ path }) => path.startsWith(`/proc/${pid}/`) && !path.endsWith('/status'),
     );
     for (const [disk, name] of [
-      [ofAnother('beam.smp'), 'beam.smp'],
+      [otherUsersProcess('beam.smp'), 'beam.smp'],
       [hidden, '[hidden]'],
     ] as const) {
       expect(() => requireUnused(disk, { root }, false)).toThrow(
@@ -188,7 +188,7 @@ function refusal(code: string, part: string): Error {
 }
 
 /** Overrides the contents of small files, such as those in /proc. */
-class NamingDisk extends FaultyDisk {
+class FakeProcDisk extends FaultyDisk {
   readonly #texts: Readonly<Record<string, string>>;
   readonly #opened = new Map<number, string>();
 

@@ -30,7 +30,7 @@ function inspectAfter(script: string, args: readonly string[], launcher = bin) {
 }
 
 /** A preload script that logs each worker start. */
-const TELLING = `
+const LOG_WORKER_STARTS = `
   const threads = require('node:worker_threads');
   threads.Worker = class extends threads.Worker {
     constructor(...args) {
@@ -41,7 +41,7 @@ const TELLING = `
 
 describe('worker threads', () => {
   test('match --jobs, counting the main thread', () => {
-    expect(inspectAfter(TELLING, [...blankFiles(4), '--jobs', '3'])).toEqual({
+    expect(inspectAfter(LOG_WORKER_STARTS, [...blankFiles(4), '--jobs', '3'])).toEqual({
       status: 0,
       stderr: 'started\nstarted\n',
       answer: '4 files, 0 records: 4 blank.',
@@ -49,8 +49,8 @@ describe('worker threads', () => {
   });
 
   test('are not started for a single file or --jobs=1', () => {
-    expect(inspectAfter(TELLING, blankFiles(1)).stderr).toBe('');
-    expect(inspectAfter(TELLING, [...blankFiles(4), '--jobs=1']).stderr).toBe('');
+    expect(inspectAfter(LOG_WORKER_STARTS, blankFiles(1)).stderr).toBe('');
+    expect(inspectAfter(LOG_WORKER_STARTS, [...blankFiles(4), '--jobs=1']).stderr).toBe('');
   });
 });
 

@@ -34,9 +34,9 @@ test('times out on a silent node and on an endless response', async () => {
   node.interfere = () => true;
   const asked = impatient.send({ ...plain, url: node.url });
   await expect(asked).rejects.toMatchObject({ code: 'ESILENT', exitCode: 3 });
-  node.interfere = (_, answer) => {
-    const dripping = setInterval(() => answer.write(' '), 50);
-    answer.on('close', () => clearInterval(dripping));
+  node.interfere = (_, response) => {
+    const dripping = setInterval(() => response.write(' '), 50);
+    response.on('close', () => clearInterval(dripping));
     return true;
   };
   await expect(impatient.send({ ...plain, url: node.url })).rejects.toMatchObject({
@@ -46,8 +46,8 @@ test('times out on a silent node and on an endless response', async () => {
 
 test('rejects an oversized response', async () => {
   const node = await playNode();
-  node.interfere = (_, answer) => {
-    send(answer, 200, 'x'.repeat(1001));
+  node.interfere = (_, response) => {
+    send(response, 200, 'x'.repeat(1001));
     return true;
   };
   await expect(network.send({ ...plain, url: node.url })).rejects.toMatchObject({ code: 'EFBIG' });
@@ -56,9 +56,9 @@ test('rejects an oversized response', async () => {
 test('reports a connection closed before or during the response', async () => {
   const node = await playNode();
   for (const start of [null, 'HTTP/1.1 200 OK\r\nContent-Length: 100\r\n\r\n{"topics"']) {
-    node.interfere = (_, answer) => {
-      if (start === null) answer.socket?.destroy();
-      else answer.socket?.end(start);
+    node.interfere = (_, response) => {
+      if (start === null) response.socket?.destroy();
+      else response.socket?.end(start);
       return true;
     };
     await expect(network.send({ ...plain, url: node.url })).rejects.toMatchObject({

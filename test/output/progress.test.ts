@@ -22,7 +22,7 @@ const shown = (text: string): string =>
   stripVTControlCharacters(text.slice(text.lastIndexOf(LINE_START))).trim();
 
 /** Advances the fake clock and waits for the progress bar module to load. */
-async function pass(milliseconds: number): Promise<void> {
+async function advanceTime(milliseconds: number): Promise<void> {
   await vi.advanceTimersByTimeAsync(milliseconds);
   await vi.dynamicImportSettled();
 }
@@ -38,18 +38,18 @@ test('shows nothing for the first 500 ms', async () => {
   const { line, written } = onTerminal();
   line.begin(100 * MIB, 'bytes');
   line.advance(10 * MIB);
-  await pass(499);
+  await advanceTime(499);
   line.end();
-  await pass(5000);
+  await advanceTime(5000);
   expect(written()).toBe('');
 });
 
 test('shows completed and total bytes, rate and remaining time', async () => {
   const { line, written } = onTerminal();
   line.begin(100 * MIB, 'bytes');
-  await pass(1000);
+  await advanceTime(1000);
   line.advance(25 * MIB);
-  await pass(200);
+  await advanceTime(200);
   expect(shown(written())).toMatch(
     /^\[#{6}\.{18}\] 25% {2}25\.0 MiB of 100\.0 MiB {2}2\d\.\d MiB\/s {2}[34] s left$/,
   );
@@ -59,15 +59,15 @@ test('shows completed and total bytes, rate and remaining time', async () => {
 test('counts copies with and without a known total', async () => {
   const { line, written } = onTerminal();
   line.begin(null, 'copies');
-  await pass(1000);
+  await advanceTime(1000);
   line.advance(2000);
-  await pass(200);
+  await advanceTime(200);
   expect(shown(written())).toMatch(/^2,000 copies {2}[\d,]+\/s$/);
   line.end();
   line.begin(4000, 'copies');
-  await pass(500);
+  await advanceTime(500);
   line.advance(2000);
-  await pass(200);
+  await advanceTime(200);
   expect(shown(written())).toMatch(/50% {2}2,000 of 4,000 copies {2}[\d,]+\/s {2}\d s left$/);
   line.end();
 });
@@ -75,13 +75,13 @@ test('counts copies with and without a known total', async () => {
 test('accumulates the initial delay across phases', async () => {
   const { line, written } = onTerminal();
   line.begin(10, 'cases');
-  await pass(400);
+  await advanceTime(400);
   line.end();
-  await pass(60_000);
+  await advanceTime(60_000);
   line.begin(10, 'cases');
-  await pass(99);
+  await advanceTime(99);
   expect(written()).toBe('');
-  await pass(200);
+  await advanceTime(200);
   expect(shown(written())).toMatch(/0 of 10 cases/);
   line.end();
 });
@@ -90,11 +90,11 @@ test('shows a later phase immediately, without a negative timeout', async () => 
   const delays = vi.spyOn(globalThis, 'setTimeout');
   const { line, written } = onTerminal();
   line.begin(10, 'cases');
-  await pass(3000);
+  await advanceTime(3000);
   line.end();
   const before = written().length;
   line.begin(10, 'cases');
-  await pass(10);
+  await advanceTime(10);
   expect(shown(written().slice(before))).toMatch(/0 of 10 cases/);
   line.end();
   // Node prints a warning for negative timeouts.
@@ -104,9 +104,9 @@ test('shows a later phase immediately, without a negative timeout', async () => 
 test('caps progress at the total', async () => {
   const { line, written } = onTerminal();
   line.begin(1000, 'bytes');
-  await pass(1000);
+  await advanceTime(1000);
   line.advance(5000);
-  await pass(200);
+  await advanceTime(200);
   expect(shown(written())).toMatch(/100% {2}1000 B of 1000 B .* 0 s left$/);
   line.end();
 });
@@ -115,10 +115,10 @@ test('adds nested progress to the outer line', async () => {
   const { line, written } = onTerminal();
   line.begin(100 * MIB, 'bytes');
   line.begin(1 * MIB, 'bytes');
-  await pass(1000);
+  await advanceTime(1000);
   line.advance(MIB);
   line.end();
-  await pass(200);
+  await advanceTime(200);
   expect(shown(written())).toContain('1.0 MiB of 100.0 MiB');
   line.end();
 });
@@ -126,7 +126,7 @@ test('adds nested progress to the outer line', async () => {
 test('clears the line at the end and leaves terminal modes unchanged', async () => {
   const { line, written } = onTerminal();
   line.begin(MIB, 'bytes');
-  await pass(1000);
+  await advanceTime(1000);
   line.end();
   const drawn = written();
 
@@ -134,25 +134,25 @@ test('clears the line at the end and leaves terminal modes unchanged', async () 
   expect(shown(drawn)).toBe('');
   // Cursor visibility and line wrapping are never changed, so they need no restoring.
   expect(drawn).not.toMatch(/\[\?\d+[hl]/);
-  await pass(5000);
+  await advanceTime(5000);
   expect(written()).toBe(drawn);
 });
 
 test('clears the line on suspend and redraws it on resume', async () => {
   const { line, written } = onTerminal();
   const stoppedWith: string[] = [];
-  const heard = process.listenerCount('SIGTSTP');
+  const listeners = process.listenerCount('SIGTSTP');
   const kill = vi.spyOn(process, 'kill').mockImplementation(() => {
     stoppedWith.push(shown(written()));
-    expect(process.listenerCount('SIGTSTP')).toBe(heard);
+    expect(process.listenerCount('SIGTSTP')).toBe(listeners);
     vi.advanceTimersByTime(3_600_000);
     return true;
   });
   line.begin(100 * MIB, 'bytes');
-  await pass(1000);
+  await advanceTime(1000);
   line.advance(25 * MIB);
   for (let times = 1; times <= 2; times++) {
-    await pass(200);
+    await advanceTime(200);
     process.emit('SIGTSTP');
     expect(kill).toHaveBeenCalledTimes(times);
     expect(kill).toHaveBeenLastCalledWith(process.pid, 'SIGTSTP');
@@ -162,6 +162,6 @@ test('clears the line on suspend and redraws it on resume', async () => {
   expect(stoppedWith).toEqual(['', '']);
   line.end();
   expect(shown(written())).toBe('');
-  expect(process.listenerCount('SIGTSTP')).toBe(heard);
+  expect(process.listenerCount('SIGTSTP')).toBe(listeners);
   kill.mockRestore();
 });

@@ -18,7 +18,7 @@ const nodes = ['n1', 'n2', 'n3'].flatMap((name) => ['--node', `malachi@${name}=$
 const metadata = ['--metadata', 'metadata.json'];
 
 /** Copies the saved documents and the cluster they describe to a temporary directory. */
-function place(): string {
+function prepareCluster(): string {
   const cwd = tempCopy(join(fixtures, 'incident'));
   cpSync(join(fixtures, 'released', 'documents'), cwd, { recursive: true });
   return cwd;
@@ -28,22 +28,22 @@ interface Segments {
   readonly segments: readonly { readonly segment: string; readonly verdict: string }[];
 }
 
-function answer<T>(cwd: string, ...args: string[]): T {
+function runJson<T>(cwd: string, ...args: string[]): T {
   const { stdout, stderr } = malachi([...args, '--json'], { cwd });
   expect(stdout, stderr).not.toBe('');
   return JSON.parse(stdout) as T;
 }
 
 test.each(SIZES)('plans the same from an inventory of %s as from the log directories', (commit) => {
-  const cwd = place();
-  const plan = (...given: string[]) => answer<object>(cwd, 'plan-overrun', ...metadata, ...given);
+  const cwd = prepareCluster();
+  const plan = (...given: string[]) => runJson<object>(cwd, 'plan-overrun', ...metadata, ...given);
   expect(plan('--inventory', `${commit}-inventory.json`)).toEqual(plan(...nodes));
 });
 
 test.each(SIZES)('applies a plan saved by %s', (commit) => {
-  const cwd = place();
+  const cwd = prepareCluster();
   const args = ['settle', '--plan', `${commit}-plan.json`, ...nodes, '--apply', '--yes'];
-  const { results } = answer<{ results: { segment: string; outcome: string }[] }>(cwd, ...args);
+  const { results } = runJson<{ results: { segment: string; outcome: string }[] }>(cwd, ...args);
   expect(results.map(({ segment, outcome }) => [segment, outcome])).toEqual([
     ['orders-r0-s1', 'trimmed'],
     ['orders-r0-s3', 'fenced'],
@@ -51,16 +51,16 @@ test.each(SIZES)('applies a plan saved by %s', (commit) => {
 });
 
 test.each(RECORDS)('compares a record inventory of %s like the log directories', (commit) => {
-  const cwd = place();
+  const cwd = prepareCluster();
   const verdicts = (...given: string[]) =>
-    answer<Segments>(cwd, 'compare', ...metadata, ...given).segments.map((one) => one.verdict);
+    runJson<Segments>(cwd, 'compare', ...metadata, ...given).segments.map((one) => one.verdict);
   const found = verdicts('--inventory', `${commit}-records.json`);
   expect(found).toHaveLength(8);
   expect(found).toEqual(verdicts(...nodes));
 });
 
 test.each(STATES)('resumes a scrub from a state file of %s', (commit, writtenAt) => {
-  const cwd = place();
+  const cwd = prepareCluster();
   const args = [
     'scrub',
     '--node',
@@ -69,15 +69,15 @@ test.each(STATES)('resumes a scrub from a state file of %s', (commit, writtenAt)
     '--state',
     `${commit}-scrub.state`,
   ];
-  const { findings } = answer<{ findings: { kind: string; first_seen: string }[] }>(cwd, ...args);
+  const { findings } = runJson<{ findings: { kind: string; first_seen: string }[] }>(cwd, ...args);
   const rot = findings.find(({ kind }) => kind === 'rot');
   expect(rot?.first_seen).toContain(writtenAt);
 });
 
 test('reads a metadata file saved by 0b24f10', () => {
-  const cwd = place();
+  const cwd = prepareCluster();
   const compare = (file: string) =>
-    answer<Segments>(cwd, 'compare', '--metadata', file, ...nodes).segments;
+    runJson<Segments>(cwd, 'compare', '--metadata', file, ...nodes).segments;
   const segments = compare('0b24f10-metadata.json');
   expect(segments).toHaveLength(8);
   expect(segments).toEqual(compare('metadata.json'));

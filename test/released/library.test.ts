@@ -11,7 +11,7 @@ const released = join(root, 'fixtures', 'released');
 const commits = readdirSync(released).filter((name) => existsSync(join(released, name, 'uses.ts')));
 
 /** Exports whose types cannot match every release, with the reason. */
-const APART: Readonly<Record<string, Readonly<Record<string, string>>>> = {
+const KNOWN_INCOMPATIBLE: Readonly<Record<string, Readonly<Record<string, string>>>> = {
   a24dc02: {
     inspect: 'no release exported a value that callers could pass as the last argument',
   },
@@ -36,12 +36,12 @@ function surfaceOf(commit: string): Readonly<Record<string, string>> {
 test.each(commits)('keeps the exports of %s type-compatible', (commit) => {
   const { problems } = compile(surfaceOf(commit));
   expect(problems['released.d.ts']).toEqual([]);
-  const apart = Object.keys(APART[commit] ?? {});
+  const incompatible = Object.keys(KNOWN_INCOMPATIBLE[commit] ?? {});
   const isKnown = (problem: string): boolean =>
-    apart.some((name) => problem.includes(`typeof released.${name} `));
+    incompatible.some((name) => problem.includes(`typeof released.${name} `));
   const uses = problems['uses.ts'] ?? [];
   expect(uses.filter((problem) => !isKnown(problem))).toEqual([]);
-  expect(uses.filter(isKnown)).toHaveLength(apart.length);
+  expect(uses.filter(isKnown)).toHaveLength(incompatible.length);
 });
 
 /** Types whose releases contradict each other, as the closest type that still compiles. */

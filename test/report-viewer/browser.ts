@@ -19,13 +19,13 @@ const FLAGS = [
 const BROWSER = process.env['CHROMIUM'] ?? installed();
 
 /** A missing browser fails the tests in CI and skips them elsewhere. */
-const IS_LEFT_OUT = BROWSER === undefined && process.env['EXPECT_BROWSER'] === undefined;
+const IS_SKIPPED = BROWSER === undefined && process.env['EXPECT_BROWSER'] === undefined;
 
 /** Defines a suite that needs a browser, and warns if the suite is skipped. */
 export function describeInBrowser(what: string, tests: () => void): void {
   const why = 'skipped: no browser; install chromium or set CHROMIUM';
-  describe.skipIf(IS_LEFT_OUT)(IS_LEFT_OUT ? `${what} (${why})` : what, tests);
-  if (IS_LEFT_OUT) console.warn(`${what}: ${why}`);
+  describe.skipIf(IS_SKIPPED)(IS_SKIPPED ? `${what} (${why})` : what, tests);
+  if (IS_SKIPPED) console.warn(`${what}: ${why}`);
 }
 
 export function startBrowser(): Promise<Browser> {

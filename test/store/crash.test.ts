@@ -55,7 +55,7 @@ function expectRecords(run: Run, where: string, preallocBytes: number): void {
 test.each([0, 256])(
   'a crash at any moment of append and sync loses no acknowledged record (preallocation %i)',
   (preallocBytes) => {
-    const looks = forEachCrash<Run>({
+    const crashes = forEachCrash<Run>({
       prepare: start,
       root: ({ directory }) => directory,
       work: (disk, run) => {
@@ -72,7 +72,7 @@ test.each([0, 256])(
         expectRecords(run, where, preallocBytes);
       },
     });
-    expect(looks).toBeGreaterThanOrEqual(6 * 2 * 5);
+    expect(crashes).toBeGreaterThanOrEqual(6 * 2 * 5);
   },
 );
 

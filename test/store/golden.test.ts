@@ -8,7 +8,7 @@ import { goldenCases } from '../helpers/clusters/golden.js';
 import { sha256, smallKernel } from '../helpers/clusters/store.js';
 import { tempCopy } from '../helpers/disk/temp.js';
 
-const WANTED_DIFFERENCE = 'index-large-frame';
+const INTENTIONAL_DIFFERENCE = 'index-large-frame';
 
 describe.each(goldenCases)('$name', ({ name, directory, logPath, expected }) => {
   const copy = () => segmentFilesOf(join(tempCopy(directory), basename(logPath)));
@@ -40,7 +40,7 @@ describe.each(goldenCases)('$name', ({ name, directory, logPath, expected }) => 
 
   test("matches the server's verification result", () => {
     const result = SegmentStore.verify(copy(), options);
-    if (name === WANTED_DIFFERENCE) {
+    if (name === INTENTIONAL_DIFFERENCE) {
       expect(expected.verify.reason).toBe('bad_index');
       expect(result.kind).toBe('ok');
     } else {

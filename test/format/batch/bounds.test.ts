@@ -40,25 +40,25 @@ test.each(CODECS)(
   'exposes no records from a corrupt %s batch with a valid outer checksum',
   (codec) => {
     const records = frames(0, 3);
-    const whole = Buffer.concat([...packBatches([records], { codec, batchRecords: 3 })]);
+    const intact = Buffer.concat([...packBatches([records], { codec, batchRecords: 3 })]);
     const shown = (file: Buffer): Buffer => {
       const view = new RecordView(memorySource(file), 0n);
       return Buffer.from(readBytes(view, 0, view.size));
     };
-    expect(shown(whole)).toEqual(records);
-    for (let at = 18; at < whole.length; at++) {
-      const file = Buffer.from(whole);
+    expect(shown(intact)).toEqual(records);
+    for (let at = 18; at < intact.length; at++) {
+      const file = Buffer.from(intact);
       file.writeUInt8(file.readUInt8(at) ^ 0x0f, at);
       file.writeUInt32BE(crc32(file.subarray(18)), 10);
       expect(shown(file).includes('MQ'), `byte ${at}`).toBe(false);
-      expect(shown(file).length).toBeLessThan(4 * whole.length);
+      expect(shown(file).length).toBeLessThan(4 * intact.length);
     }
   },
 );
 
 test('reads a file of overlapping batch headers in a bounded number of passes', () => {
-  const whole = Buffer.concat([...packBatches([frames(0, 1)])]);
-  const file = Buffer.concat([Buffer.alloc(62 * 16_000, whole.subarray(0, 62)), whole]);
+  const intact = Buffer.concat([...packBatches([frames(0, 1)])]);
+  const file = Buffer.concat([Buffer.alloc(62 * 16_000, intact.subarray(0, 62)), intact]);
   for (let at = 0; at < 62 * 16_000; at += 62) {
     file.writeUInt32BE(file.length - at - 18, at + 14);
     file.writeUInt32BE(file.length - at - 62, at + 58);

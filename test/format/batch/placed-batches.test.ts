@@ -41,12 +41,12 @@ test.each<[string, Record<number, Change>, number[]]>([
   ['an embedded batch after a corrupt magic', { 16: () => flip(1)(nesting()) }, [0, 4, 8, 12]],
   ['an embedded batch after a corrupt length', { 16: () => flip(16)(nesting()) }, [0, 4, 8, 12]],
   ['an embedded batch in a torn write', { 16: () => nesting().subarray(0, -5) }, [0, 4, 8, 12]],
-])('assigns no wrong offsets given %s', (_, changes, believed) => {
+])('assigns no wrong offsets given %s', (_, changes, expectedOffsets) => {
   const file = [0, 4, 8, 12, 16].map((first) =>
     (changes[first] ?? ((batch) => batch))(packed(frames(first, first + 4))),
   );
   const batches = [...placedBatches(memorySource(Buffer.concat(file)), 0n)];
-  expect(batches.map(({ offset }) => Number(offset))).toEqual(believed);
+  expect(batches.map(({ offset }) => Number(offset))).toEqual(expectedOffsets);
 });
 
 test('preserves a manifest that is the only evidence of truncation', async () => {

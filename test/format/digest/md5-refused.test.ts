@@ -23,15 +23,15 @@ test('computes single and parallel digests when OpenSSL disables MD5 (FIPS)', ()
   const lengths = [0, 1, 55, 56, 64, 1000, 65_536, 3_000_000];
   const reference = (length: number): string =>
     createHash('md5').update(bytes.subarray(0, length)).digest('hex');
-  const begun = (length: number): Md5 => {
+  const startDigest = (length: number): Md5 => {
     const md5 = new Md5();
     md5.update(bytes.subarray(0, length));
     return md5;
   };
   for (const length of lengths) {
-    const md5 = begun(length);
+    const md5 = startDigest(length);
     expect([md5.copy().digest(), md5.digest()]).toEqual([reference(length), reference(length)]);
   }
-  const together = lengths.map(begun);
+  const together = lengths.map(startDigest);
   expect(together.map((md5) => md5.digest())).toEqual(lengths.map(reference));
 });

@@ -47,7 +47,7 @@ test('hashes interleaved, copied and abandoned streams with arbitrary chunk size
     length: fc.oneof(fc.nat({ max: 300 }), fc.nat({ max: bytes.length })),
     piece: fc.integer({ min: 1000, max: 2 * MIB }),
     copyAt: fc.nat({ max: 4 }),
-    isGivenUp: fc.boolean(),
+    isAbandoned: fc.boolean(),
   });
   fc.assert(
     fc.property(fc.array(sequence, { minLength: 1, maxLength: 20 }), (wanted) => {
@@ -59,7 +59,7 @@ test('hashes interleaved, copied and abandoned streams with arbitrary chunk size
           if (one.turns++ === one.copyAt) {
             const copy = one.md5.copy();
             copies.push([copy.copy().digest(), reference(bytes.subarray(0, one.at))]);
-            if (one.isGivenUp) one.md5 = copy;
+            if (one.isAbandoned) one.md5 = copy;
           }
           const next = Math.min(one.at + one.piece, one.length);
           one.md5.update(bytes.subarray(one.at, next));

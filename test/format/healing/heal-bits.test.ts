@@ -39,8 +39,8 @@ function healBetween(
   return healFrame(source, { position: before.length, end, offset, records: 1, ...more }, limit);
 }
 
-function heals(answer: HealResult, frame: Uint8Array): boolean {
-  return answer.kind === 'healed' && Buffer.compare(answer.frame, frame) === 0;
+function heals(result: HealResult, frame: Uint8Array): boolean {
+  return result.kind === 'healed' && Buffer.compare(result.frame, frame) === 0;
 }
 
 function fieldOfBit(bit: number): string {
@@ -50,13 +50,13 @@ function fieldOfBit(bit: number): string {
 }
 
 describe('one flipped bit', () => {
-  const whole = frameOf(HUGE, 'a value with a few bytes');
+  const intact = frameOf(HUGE, 'a value with a few bytes');
   const value = Buffer.from('a value');
   const zeroChecksum = frameWithChecksum({ ...FIELDS, offset: HUGE, value }, 0);
   const before = frameOf(HUGE - 1n, 'before').length;
 
   test.each([
-    ['a record past 2^53', whole],
+    ['a record past 2^53', intact],
     ['a record whose checksum is 0', zeroChecksum],
   ])('is corrected at every position in %s', (_, frame) => {
     for (let bit = 0; bit < frame.length * 8; bit++) {
@@ -72,11 +72,11 @@ describe('one flipped bit', () => {
     ['at the end of the file', Buffer.alloc(0)],
     ['before a blank tail', Buffer.alloc(5000)],
     ['before a record with a corrupt magic', flip(frameOf(HUGE + 1n, 'next'), 12)],
-  ])('is corrected when the record count is unknown: %s', (_, behind) => {
-    for (let bit = 0; bit < whole.length * 8; bit++) {
-      const bytes = Buffer.concat([flip(whole, bit), behind]);
-      const place = { position: 0, end: bytes.length, offset: HUGE, records: null };
-      expect(heals(healFrame(memorySource(bytes), place), whole)).toBe(true);
+  ])('is corrected when the record count is unknown: %s', (_, suffix) => {
+    for (let bit = 0; bit < intact.length * 8; bit++) {
+      const bytes = Buffer.concat([flip(intact, bit), suffix]);
+      const region = { position: 0, end: bytes.length, offset: HUGE, records: null };
+      expect(heals(healFrame(memorySource(bytes), region), intact)).toBe(true);
     }
   });
 
@@ -88,8 +88,8 @@ describe('one flipped bit', () => {
         const frame = Buffer.from(
           encodeFrame({ ...record, offset, value, key: null, headers: [] }),
         );
-        const answer = healBetween(flip(frame, n % (frame.length * 8)), offset);
-        expect(heals(answer, frame)).toBe(true);
+        const result = healBetween(flip(frame, n % (frame.length * 8)), offset);
+        expect(heals(result, frame)).toBe(true);
       }),
     );
     expect(frameOf(1n, Buffer.alloc(4064)).length).toBe(10 + 4096);
@@ -98,8 +98,8 @@ describe('one flipped bit', () => {
 });
 
 describe('bit correction', () => {
-  const whole = frameOf(7n, 'a value');
-  const damaged = flip(whole, 200);
+  const intact = frameOf(7n, 'a value');
+  const damaged = flip(intact, 200);
 
   test('rejects a frame with an unexpected offset', () => {
     expect(healBetween(damaged, 8n)).toEqual({ kind: 'none', reason: 'not_one_bit' });
@@ -115,8 +115,8 @@ describe('bit correction', () => {
 
   test('rejects a frame followed by garbage', () => {
     const bytes = Buffer.concat([damaged, Buffer.from('text')]);
-    const place = { position: 0, end: bytes.length, offset: 7n, records: null };
-    expect(healFrame(memorySource(bytes), place).kind).toBe('none');
+    const region = { position: 0, end: bytes.length, offset: 7n, records: null };
+    expect(healFrame(memorySource(bytes), region).kind).toBe('none');
   });
 
   test('rejects a frame that leaves too few bytes for the remaining records', () => {
@@ -126,16 +126,19 @@ describe('bit correction', () => {
   });
 
   test('rejects a frame that does not parse', () => {
-    const frame = Buffer.from(whole);
+    const frame = Buffer.from(intact);
     frame.writeUInt32BE(1000, 27);
     frame.writeUInt32BE(referenceCrc32(frame.subarray(10)), 6);
     expect(healBetween(flip(frame, 200), 7n)).toEqual({ kind: 'none', reason: 'not_one_bit' });
   });
 
   test('skips zeroed regions, undersized regions and intact frames', () => {
-    expect(healBetween(Buffer.alloc(whole.length), 7n).kind).toBe('none');
-    expect(healBetween(whole.subarray(0, 38), 7n)).toEqual({ kind: 'none', reason: 'not_one_bit' });
-    expect(healBetween(whole, 7n)).toEqual({ kind: 'none', reason: 'sound' });
+    expect(healBetween(Buffer.alloc(intact.length), 7n).kind).toBe('none');
+    expect(healBetween(intact.subarray(0, 38), 7n)).toEqual({
+      kind: 'none',
+      reason: 'not_one_bit',
+    });
+    expect(healBetween(intact, 7n)).toEqual({ kind: 'none', reason: 'sound' });
   });
 
   test('reports a payload over the size limit', () => {
@@ -191,8 +194,8 @@ describe('two flipped bits', () => {
     for (let one = 0; one < frame.length * 8; one++) {
       for (let other = 0; other < one; other++) {
         const source = memorySource(flip(frame, one, other));
-        const place = { position: 0, end: frame.length, offset: 5n, records: 1 };
-        kinds.add(healFrame(source, place).kind);
+        const region = { position: 0, end: frame.length, offset: 5n, records: 1 };
+        kinds.add(healFrame(source, region).kind);
       }
     }
     expect([...kinds]).toEqual(['none']);
@@ -203,9 +206,9 @@ describe('two flipped bits', () => {
     for (let n = 0; n < 5_000; n++) {
       const frame = frameOf(5n, randomBytes(random, random(100)));
       const bits = Array.from({ length: 2 + random(3) }, () => random(frame.length * 8));
-      const answer = healBetween(flip(frame, ...bits), 5n, { records: random(2) ? 1 : null });
-      if (answer.kind === 'healed') expect(Buffer.compare(answer.frame, frame)).toBe(0);
-      if (new Set(bits).size === bits.length) expect(answer.kind).toBe('none');
+      const result = healBetween(flip(frame, ...bits), 5n, { records: random(2) ? 1 : null });
+      if (result.kind === 'healed') expect(Buffer.compare(result.frame, frame)).toBe(0);
+      if (new Set(bits).size === bits.length) expect(result.kind).toBe('none');
     }
   });
 });

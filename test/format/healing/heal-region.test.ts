@@ -18,8 +18,8 @@ function kinds(
     return copy;
   });
   const bytes = Buffer.concat(damaged);
-  const stretch = { position: 0, end: bytes.length, offset: 0n, records };
-  return Array.from(healRegion(memorySource(bytes), stretch), ({ place, result: answer }) => {
+  const region = { position: 0, end: bytes.length, offset: 0n, records };
+  return Array.from(healRegion(memorySource(bytes), region), ({ place, result: answer }) => {
     const at = Number(place.offset);
     if (answer.kind === 'healed')
       expect(Buffer.compare(answer.frame, frames[at] ?? Buffer.alloc(0))).toBe(0);
@@ -55,7 +55,7 @@ describe('healRegion', () => {
 
   test('stops after the expected number of records', () => {
     expect(kinds({ 0: [[40, 1]] }, 1)).toEqual(['0 none']);
-    const stretch = { position: 0, end: 0, offset: 0n, records: 0 };
-    expect([...healRegion(memorySource(new Uint8Array(0)), stretch)]).toEqual([]);
+    const region = { position: 0, end: 0, offset: 0n, records: 0 };
+    expect([...healRegion(memorySource(new Uint8Array(0)), region)]).toEqual([]);
   });
 });

@@ -34,9 +34,9 @@ function splice(versions: Uint8Array[], position = 0): SpliceResult {
 }
 
 /** Reassembles the frame from the source versions that each block reports. */
-function fromBlocks(answer: SpliceResult, versions: Uint8Array[]): Buffer {
-  if (answer.kind !== 'spliced') throw new Error(`not spliced: ${answer.kind}`);
-  const pieces = answer.blocks.map(({ at, bytes, from }) => {
+function fromBlocks(result: SpliceResult, versions: Uint8Array[]): Buffer {
+  if (result.kind !== 'spliced') throw new Error(`not spliced: ${result.kind}`);
+  const pieces = result.blocks.map(({ at, bytes, from }) => {
     const texts = from.map((version) =>
       Buffer.from(versions[version]?.subarray(at, at + bytes) ?? []),
     );
@@ -47,14 +47,14 @@ function fromBlocks(answer: SpliceResult, versions: Uint8Array[]): Buffer {
 }
 
 describe('splicing copies that are corrupt at different bytes', () => {
-  const whole = frameOf(3000);
+  const intact = frameOf(3000);
 
   test('combines two copies and reports the source of each block', () => {
-    const a = inverted(whole, [1000, 1200]);
-    const b = inverted(whole, [20, 30], [2000, 2100]);
+    const a = inverted(intact, [1000, 1200]);
+    const b = inverted(intact, [20, 30], [2000, 2100]);
     expect(splice([a, b])).toMatchObject({
       kind: 'spliced',
-      frame: new Uint8Array(whole),
+      frame: new Uint8Array(intact),
       blocks: [
         { at: 0, bytes: 1000, from: [0] },
         { at: 1000, bytes: 1000, from: [1] },
@@ -64,8 +64,8 @@ describe('splicing copies that are corrupt at different bytes', () => {
   });
 
   test('recovers a corrupt header', () => {
-    const versions = [inverted(whole, [0, 5], [300, 400]), inverted(whole, [5, 10], [500, 600])];
-    expect(fromBlocks(splice(versions), versions)).toEqual(whole);
+    const versions = [inverted(intact, [0, 5], [300, 400]), inverted(intact, [5, 10], [500, 600])];
+    expect(fromBlocks(splice(versions), versions)).toEqual(intact);
   });
 
   test('recovers a record smaller than a sector', () => {
@@ -75,8 +75,8 @@ describe('splicing copies that are corrupt at different bytes', () => {
   });
 
   test('separates adjacent corrupt sectors using the file position', () => {
-    const versions = [inverted(whole, [412, 924]), inverted(whole, [924, 1436])];
-    expect(fromBlocks(splice(versions, 100), versions)).toEqual(whole);
+    const versions = [inverted(intact, [412, 924]), inverted(intact, [924, 1436])];
+    expect(fromBlocks(splice(versions, 100), versions)).toEqual(intact);
     expect(splice(versions, 0).kind).toBe('none');
   });
 
@@ -86,18 +86,18 @@ describe('splicing copies that are corrupt at different bytes', () => {
       10 * n + 12,
     ]);
     const versions = [0, 1, 2].map((copy) =>
-      inverted(whole, ...damages.filter((_, n) => n % 3 === copy)),
+      inverted(intact, ...damages.filter((_, n) => n % 3 === copy)),
     );
-    expect(fromBlocks(splice(versions), versions)).toEqual(whole);
+    expect(fromBlocks(splice(versions), versions)).toEqual(intact);
   });
 
   test('recovers when two of three copies have identical corruption', () => {
     const versions = [
-      inverted(whole, [100, 600], [900, 1000]),
-      inverted(whole, [100, 600]),
-      inverted(whole, [2000, 2100]),
+      inverted(intact, [100, 600], [900, 1000]),
+      inverted(intact, [100, 600]),
+      inverted(intact, [2000, 2100]),
     ];
-    expect(fromBlocks(splice(versions), versions)).toEqual(whole);
+    expect(fromBlocks(splice(versions), versions)).toEqual(intact);
   });
 
   test('recovers a 3 MB record from noise that matches some bytes by chance', () => {
@@ -136,17 +136,17 @@ describe('splicing copies that are corrupt at different bytes', () => {
               }),
             ),
           );
-          const answer = splice(versions, position);
-          expect(answer.combinations).toBeLessThanOrEqual(256);
-          expect(answer.kind).not.toBe('ambiguous');
-          if (answer.kind === 'spliced') expect(fromBlocks(answer, versions)).toEqual(frame);
+          const result = splice(versions, position);
+          expect(result.combinations).toBeLessThanOrEqual(256);
+          expect(result.kind).not.toBe('ambiguous');
+          if (result.kind === 'spliced') expect(fromBlocks(result, versions)).toEqual(frame);
           const right = Array.from(
             frame,
             (byte, at) => versions.filter((v) => v[at] === byte).length,
           );
           // A byte that is corrupt in every copy is unrecoverable.
-          if (Math.min(...right) === 0) expect(answer.kind).toBe('none');
-          if (Math.min(...right) > versions.length / 2) expect(answer.kind).toBe('spliced');
+          if (Math.min(...right) === 0) expect(result.kind).toBe('none');
+          if (Math.min(...right) > versions.length / 2) expect(result.kind).toBe('spliced');
         },
       ),
     );
@@ -154,22 +154,22 @@ describe('splicing copies that are corrupt at different bytes', () => {
 });
 
 describe('splicing without a unique solution', () => {
-  const whole = frameOf(200);
+  const intact = frameOf(200);
 
   test('fails if the same bytes are corrupt in every copy', () => {
-    expect(splice([inverted(whole, [50, 60]), inverted(whole, [55, 65])]).kind).toBe('none');
-    expect(splice([inverted(whole, [50, 60]), inverted(whole, [50, 60])]).kind).toBe('none');
+    expect(splice([inverted(intact, [50, 60]), inverted(intact, [55, 65])]).kind).toBe('none');
+    expect(splice([inverted(intact, [50, 60]), inverted(intact, [50, 60])]).kind).toBe('none');
   });
 
   test('rejects a frame with an unexpected offset', () => {
-    const versions = [inverted(whole, [50, 60]), inverted(whole, [100, 110])];
+    const versions = [inverted(intact, [50, 60]), inverted(intact, [100, 110])];
     expect(splice(versions).kind).toBe('spliced');
     const placed = versions.map((bytes) => ({ bytes, position: 0 }));
     expect(spliceFrame(placed, OFFSET + 1n).kind).toBe('none');
   });
 
   test('rejects a combination that does not parse', () => {
-    const broken = Buffer.from(whole);
+    const broken = Buffer.from(intact);
     broken.writeUInt32BE(5000, 27);
     broken.writeUInt32BE(referenceCrc32(broken.subarray(10)), 6);
     expect(splice([inverted(broken, [50, 60]), inverted(broken, [100, 110])]).kind).toBe('none');
@@ -196,12 +196,12 @@ describe('splicing without a unique solution', () => {
     const large = frameOf(6000);
     const two = [0, 1].map((copy) => inverted(large, ...many.filter((_, n) => n % 2 === copy)));
     expect(splice(two).kind).toBe('none');
-    expect(splice([whole])).toEqual({ kind: 'none', combinations: 0 });
+    expect(splice([intact])).toEqual({ kind: 'none', combinations: 0 });
     expect(splice([])).toEqual({ kind: 'none', combinations: 0 });
-    expect(splice([whole.subarray(0, 38), whole.subarray(0, 38)]).kind).toBe('none');
+    expect(splice([intact.subarray(0, 38), intact.subarray(0, 38)]).kind).toBe('none');
   });
 
   test('rejects versions of different lengths', () => {
-    expect(() => splice([whole, whole.subarray(1)])).toThrow(RangeError);
+    expect(() => splice([intact, intact.subarray(1)])).toThrow(RangeError);
   });
 });

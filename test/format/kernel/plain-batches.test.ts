@@ -55,7 +55,7 @@ test('the WebAssembly kernel accepts uncompressed batches', () => {
 test('both kernels agree on corrupt batches, including those with valid checksums', () => {
   const reference = createPlainKernel(4096);
   const kernels = [createKernel(300), createKernel(4096)];
-  let lies = 0;
+  let unreadableBatches = 0;
   for (let seed = 1; seed <= 3000; seed++) {
     const random = randomFrom(seed);
     const batches = batchesOf(random, 7);
@@ -67,9 +67,9 @@ test('both kernels agree on corrupt batches, including those with valid checksum
     const file = Buffer.concat(batches);
     const limit = random(4) > 0 ? Infinity : random(12);
     const expected = walk(file, reference, limit);
-    lies += expected.unreadable.length;
+    unreadableBatches += expected.unreadable.length;
     for (const kernel of kernels)
       expect(walk(file, kernel, limit), `seed ${seed}`).toEqual(expected);
   }
-  expect(lies).toBeGreaterThan(500);
+  expect(unreadableBatches).toBeGreaterThan(500);
 });

@@ -18,15 +18,20 @@ const frames = Array.from({ length: 6 }, (_, n) =>
 );
 const bytesEach = frames[0]?.length ?? 0;
 
-function offsetsBehind(file: Buffer, from: number, due: bigint): bigint[] {
-  const found = findFramesAfterCorruption(memorySource(file), from, due, createPlainKernel());
+function offsetsAfterCorruption(file: Buffer, from: number, expectedOffset: bigint): bigint[] {
+  const found = findFramesAfterCorruption(
+    memorySource(file),
+    from,
+    expectedOffset,
+    createPlainKernel(),
+  );
   return [...found].flatMap((frame) => (typeof frame === 'number' ? [] : frame.offset));
 }
 
 it('prefers the frame length to a corrupt key length that spans later records', () => {
   const file = Buffer.concat(frames);
   file.writeUInt32BE(bytesEach * 2, bytesEach + FRAME_HEADER_BYTES + KEY_LENGTH_AT);
-  expect(offsetsBehind(file, bytesEach, 1n)).toEqual([2n, 3n, 4n, 5n]);
+  expect(offsetsAfterCorruption(file, bytesEach, 1n)).toEqual([2n, 3n, 4n, 5n]);
 });
 
 it('accepts frames that reach the end of the file after a truncated frame', () => {
@@ -39,7 +44,7 @@ it('accepts frames that reach the end of the file after a truncated frame', () =
   });
   const rest = Buffer.from(large.subarray(0, 120));
   const file = Buffer.concat([...frames.slice(0, 1), rest, ...frames.slice(2, 4)]);
-  expect(offsetsBehind(file, bytesEach, 1n)).toEqual([2n, 3n]);
+  expect(offsetsAfterCorruption(file, bytesEach, 1n)).toEqual([2n, 3n]);
 });
 
 it('accepts a frame whose offset connects the corrupt frame to the next one', () => {
@@ -50,7 +55,7 @@ it('accepts a frame whose offset connects the corrupt frame to the next one', ()
   };
   // The corrupt frame loses exactly one record's length, so it appears to embed the next record.
   const file = Buffer.concat([...frames.slice(0, 1), cut(bytesEach), ...frames.slice(2, 5)]);
-  expect(offsetsBehind(file, bytesEach, 1n)).toEqual([2n, 3n, 4n]);
+  expect(offsetsAfterCorruption(file, bytesEach, 1n)).toEqual([2n, 3n, 4n]);
 });
 
 it('ignores an embedded frame with the same offset as the next record', () => {
@@ -61,5 +66,5 @@ it('ignores an embedded frame with the same offset as the next record', () => {
     ...frames.slice(2, 5),
   ]);
   file.writeUInt8(1, bytesEach + FRAME_HEADER_BYTES + KEY_LENGTH_AT + 20);
-  expect(offsetsBehind(file, bytesEach, 1n)).toEqual([2n, 3n, 4n]);
+  expect(offsetsAfterCorruption(file, bytesEach, 1n)).toEqual([2n, 3n, 4n]);
 });

@@ -22,45 +22,49 @@ function indexOf(file: Uint8Array, interval: number): SidecarBuilder {
   return sidecar;
 }
 
-function judge(sidecar: Uint8Array, file: Uint8Array): SidecarAssessment {
+function assess(sidecar: Uint8Array, file: Uint8Array): SidecarAssessment {
   const rebuilt = indexOf(file, intervalOf(sidecar));
   return assessSidecar(sidecar, rebuilt, memorySource(file), file.length);
 }
 
 const file = frames(0, 20);
-const right = Buffer.from(indexOf(file, 200).bytes());
-const entry = (at: number): Buffer => right.subarray(at * 16, at * 16 + 16);
+const validIndex = Buffer.from(indexOf(file, 200).bytes());
+const entry = (at: number): Buffer => validIndex.subarray(at * 16, at * 16 + 16);
 const positionOf = (at: number): bigint => entry(at).readBigUInt64BE(8);
-const count = right.length / 16;
+const count = validIndex.length / 16;
 
 describe('an index with a 200-byte interval', () => {
   test.each<[string, Buffer, Partial<SidecarAssessment>]>([
-    ['is ok when unmodified', right, { status: 'ok', entries: count }],
+    ['is ok when unmodified', validIndex, { status: 'ok', entries: count }],
     [
       'is bad with 16 trailing zero bytes',
-      Buffer.concat([right, Buffer.alloc(16)]),
+      Buffer.concat([validIndex, Buffer.alloc(16)]),
       { status: 'bad', detail: 'order', position: 0n, entries: count + 1 },
     ],
     [
       'is bad with a duplicate last entry',
-      Buffer.concat([right, entry(count - 1)]),
+      Buffer.concat([validIndex, entry(count - 1)]),
       { status: 'bad', detail: 'order', position: positionOf(count - 1) },
     ],
     [
       'is bad with two swapped entries',
-      Buffer.concat([entry(0), entry(2), entry(1), right.subarray(48)]),
+      Buffer.concat([entry(0), entry(2), entry(1), validIndex.subarray(48)]),
       { status: 'bad', detail: 'order', position: positionOf(1) },
     ],
     ['is stale when empty', Buffer.alloc(0), { status: 'stale', detail: 'first', entries: 0 }],
-    ['is stale without its first entry', right.subarray(16), { status: 'stale', detail: 'first' }],
+    [
+      'is stale without its first entry',
+      validIndex.subarray(16),
+      { status: 'stale', detail: 'first' },
+    ],
     [
       'is stale without its last entry',
-      right.subarray(0, -16),
+      validIndex.subarray(0, -16),
       { status: 'stale', detail: 'interval' },
     ],
     [
       'is stale without a middle entry',
-      Buffer.concat([right.subarray(0, 16), right.subarray(32)]),
+      Buffer.concat([validIndex.subarray(0, 16), validIndex.subarray(32)]),
       { status: 'stale', detail: 'interval' },
     ],
     [
@@ -70,7 +74,7 @@ describe('an index with a 200-byte interval', () => {
     ],
     [
       'is bad when truncated inside an entry',
-      right.subarray(0, -1),
+      validIndex.subarray(0, -1),
       { status: 'bad', detail: 'trailing_bytes' },
     ],
     [
@@ -79,12 +83,12 @@ describe('an index with a 200-byte interval', () => {
       { status: 'bad', detail: 'entry', position: positionOf(2) },
     ],
   ])('%s', (_, sidecar, expected) => {
-    expect(judge(sidecar, file)).toMatchObject(expected);
+    expect(assess(sidecar, file)).toMatchObject(expected);
   });
 });
 
 test('accepts an empty index for an empty file', () => {
-  expect(judge(Buffer.alloc(0), Buffer.alloc(0))).toEqual({ status: 'ok', entries: 0 });
+  expect(assess(Buffer.alloc(0), Buffer.alloc(0))).toEqual({ status: 'ok', entries: 0 });
 });
 
 test('accepts a subset of valid entries only if some interval produces it', () => {
@@ -100,7 +104,7 @@ test('accepts a subset of valid entries only if some interval produces it', () =
       const isMade = Array.from({ length: bytes.length + 1 }, (_, k) =>
         chosen.equals(indexOf(bytes, k + 1).bytes()),
       ).includes(true);
-      expect(judge(chosen, bytes).status).toBe(isMade ? 'ok' : 'stale');
+      expect(assess(chosen, bytes).status).toBe(isMade ? 'ok' : 'stale');
     }),
     { numRuns: 300 },
   );
@@ -110,7 +114,7 @@ test('accepts an index built with any interval', () => {
   fc.assert(
     fc.property(fc.nat(60), fc.integer({ min: 1, max: 9000 }), (n, interval) => {
       const bytes = frames(0, n);
-      expect(judge(indexOf(bytes, interval).bytes(), bytes).status).toBe('ok');
+      expect(assess(indexOf(bytes, interval).bytes(), bytes).status).toBe('ok');
     }),
   );
 });
@@ -122,7 +126,7 @@ test.each(
 )("$name: matches the server's verdict, but reports an empty index as stale", (golden) => {
   const { name, logPath, expected } = golden;
   const log = readFileSync(logPath);
-  const verdict = judge(readFileSync(logPath.replace(/log$/, 'idx')), log);
+  const verdict = assess(readFileSync(logPath.replace(/log$/, 'idx')), log);
   // The server reads too little of a large frame to validate this index.
   const isBad = expected.verify.reason === 'bad_index' && name !== 'index-large-frame';
   expect(verdict.status).toBe(isBad ? 'bad' : name === 'index-empty' ? 'stale' : 'ok');

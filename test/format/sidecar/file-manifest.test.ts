@@ -11,7 +11,7 @@ import { fixtures } from '../../helpers/clusters/golden.js';
 import { manifestOf } from '../../helpers/records/sidecar-lies.js';
 
 /** Builds a manifest with a scan window that is smaller than some frames. */
-function manifestBy(bytes: Uint8Array): Uint8Array {
+function buildManifest(bytes: Uint8Array): Uint8Array {
   const content = new FileContent();
   const options = { baseOffset: 0n, parse: true, content };
   runToEnd(walkSteps(memorySource(bytes), createPlainKernel(256), options));
@@ -20,8 +20,8 @@ function manifestBy(bytes: Uint8Array): Uint8Array {
 
 test("rebuilds the server's manifest byte for byte", () => {
   const stem = join(fixtures, 'sealed-records', '00000000000000000000');
-  const due = manifestBy(readFileSync(`${stem}.log`));
-  expect(Buffer.from(due).toString('hex')).toBe(readFileSync(`${stem}.manifest`, 'hex'));
+  const rebuilt = buildManifest(readFileSync(`${stem}.log`));
+  expect(Buffer.from(rebuilt).toString('hex')).toBe(readFileSync(`${stem}.manifest`, 'hex'));
 });
 
 test('combines frame checksums into the checksum of the concatenated payloads', () => {
@@ -32,7 +32,7 @@ test('combines frame checksums into the checksum of the concatenated payloads', 
       return Buffer.from(encodeFrame(record));
     });
     const file = Buffer.concat(frames);
-    expect(Buffer.from(manifestBy(file)).equals(manifestOf(frames, file.length))).toBe(true);
+    expect(Buffer.from(buildManifest(file)).equals(manifestOf(frames, file.length))).toBe(true);
   });
   fc.assert(check, { seed: 26, numRuns: 100 });
 });

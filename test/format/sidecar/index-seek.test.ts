@@ -23,7 +23,7 @@ frames.reduce((position, { length }, n) => {
   positions.set(position, BASE + n);
   return position + length;
 }, 0);
-const honest: FrameIndexEntry[] = [...positions]
+const validEntries: FrameIndexEntry[] = [...positions]
   .filter((_, n) => n % 8 === 0)
   .map(([position, offset]) => ({ offset: BigInt(offset), position: BigInt(position) }));
 
@@ -45,7 +45,7 @@ const seek = (entries: readonly FrameIndexEntry[], target: number): number =>
 test('seeks close to the record with little I/O given a valid index', () => {
   for (const target of [1290, 1400, 1777, 2099]) {
     const source = counting(memorySource(file));
-    const sidecar = counting(memorySource(encodeIndex(honest)));
+    const sidecar = counting(memorySource(encodeIndex(validEntries)));
     const position = seekByIndex(source, sidecar, BigInt(BASE), BigInt(target));
     const offset = positions.get(position) ?? -1;
     expect(offset).toBeLessThanOrEqual(target);
@@ -55,8 +55,8 @@ test('seeks close to the record with little I/O given a valid index', () => {
 });
 
 test('starts at byte 0 for early offsets or an empty index', () => {
-  expect(seek(honest, 110)).toBe(0);
-  expect(seek(honest, 0)).toBe(0);
+  expect(seek(validEntries, 110)).toBe(0);
+  expect(seek(validEntries, 0)).toBe(0);
   expect(seek([], 2000)).toBe(0);
 });
 
@@ -64,16 +64,16 @@ const hostPosition = frames.slice(0, 1200).reduce((sum, { length }) => sum + len
 const embeddedAt = file.indexOf(EMBEDDED, hostPosition);
 
 test.each<[string, FrameIndexEntry[]]>([
-  ['a wrong offset', honest.map((entry) => ({ ...entry, offset: entry.offset - 1n }))],
+  ['a wrong offset', validEntries.map((entry) => ({ ...entry, offset: entry.offset - 1n }))],
   [
     'a position inside a frame',
-    honest.map(({ offset, position }) => ({ offset, position: position + 3n })),
+    validEntries.map(({ offset, position }) => ({ offset, position: position + 3n })),
   ],
   [
     'a position past the end',
-    honest.map(({ offset }) => ({ offset, position: BigInt(file.length) })),
+    validEntries.map(({ offset }) => ({ offset, position: BigInt(file.length) })),
   ],
-  ['a position of 2^63', honest.map(({ offset }) => ({ offset, position: 2n ** 63n }))],
+  ['a position of 2^63', validEntries.map(({ offset }) => ({ offset, position: 2n ** 63n }))],
   ['a single entry for an embedded frame', [{ offset: 1400n, position: BigInt(embeddedAt) }]],
   [
     'consistent entries that all point to embedded frames',
@@ -94,7 +94,7 @@ test('seeks to a real frame at or before the record for any index', () => {
     fc.nat(1599).map((n) => embeddedAt + n * frameAt(0, 'embedded').length),
   );
   const anyEntry = fc.oneof(
-    fc.constantFrom(...honest),
+    fc.constantFrom(...validEntries),
     fc.record({
       offset: fc.integer({ min: 0, max: 3100 }).map(BigInt),
       position: anyPosition.map(BigInt),
@@ -107,7 +107,9 @@ test('seeks to a real frame at or before the record for any index', () => {
       .map((entries) =>
         entries.sort((a, b) => Number(a.offset - b.offset || a.position - b.position)),
       ),
-    fc.tuple(fc.nat(honest.length - 1), anyEntry).map(([at, lie]) => honest.with(at, lie)),
+    fc
+      .tuple(fc.nat(validEntries.length - 1), anyEntry)
+      .map(([at, badEntry]) => validEntries.with(at, badEntry)),
   );
   fc.assert(
     fc.property(anyIndex, fc.integer({ min: 0, max: 3100 }), (entries, target) => {

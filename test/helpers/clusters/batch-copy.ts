@@ -10,7 +10,7 @@ import type { Random } from '../records/random.js';
  * batch. Returns the intact offsets.
  */
 export function writeBatches(random: Random, directory: string, records: number): number[] {
-  const whole: number[] = [];
+  const intact: number[] = [];
   mkdirSync(directory);
   for (let at = 0; at < records;) {
     const [base, end] = [at, Math.min(records, at + 1 + random(30))];
@@ -25,11 +25,11 @@ export function writeBatches(random: Random, directory: string, records: number)
       const byte = random(random(3) ? 62 : batch.length);
       if (isHit) batch.writeUInt8(batch.readUInt8(byte) ^ (1 << random(8)), byte);
       file.push(isHit && random(6) === 0 ? batch.subarray(0, 1 + byte) : batch);
-      for (; at < next; at++) if (!isHit) whole.push(at);
+      for (; at < next; at++) if (!isHit) intact.push(at);
     }
     if (end < records) writeFileSync(join(directory, logName(base, '.sealed')), '');
     else file.push(Buffer.alloc(random(2) * 300));
     writeLog(directory, base, Buffer.concat(file));
   }
-  return whole;
+  return intact;
 }

@@ -73,7 +73,7 @@ export function makeRecords(random: Random, start: bigint, count: number): Buffe
 /** Returns a random value. Some values embed decoy frames with offsets from this segment. */
 function valueOf(random: Random, start: bigint, count: number): Buffer {
   if (random(8) > 0) return randomBytes(random, random(80));
-  const lures = Array.from({ length: 1 + random(2) }, (_, n) =>
+  const decoys = Array.from({ length: 1 + random(2) }, (_, n) =>
     encodeFrame({
       offset: start + BigInt(random(count + 2) + n),
       timestamp: 666n,
@@ -82,7 +82,11 @@ function valueOf(random: Random, start: bigint, count: number): Buffer {
       headers: [],
     }),
   );
-  return Buffer.concat([randomBytes(random, random(20)), ...lures, randomBytes(random, random(9))]);
+  return Buffer.concat([
+    randomBytes(random, random(20)),
+    ...decoys,
+    randomBytes(random, random(9)),
+  ]);
 }
 
 /** Appends four payload bytes that make the checksum 0. */

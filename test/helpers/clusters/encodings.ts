@@ -3,12 +3,11 @@ const utf16 = (text: string): Buffer => Buffer.from(text, 'utf16le');
 
 /** Text encodings produced by common editors and shells. */
 export const encodings = {
-  'UTF-8 with a mark': (text: string) => Buffer.from(`\ufeff${text}`),
+  'UTF-8 with a BOM': (text: string) => Buffer.from(`\ufeff${text}`),
   'UTF-16, as PowerShell writes it': (text: string) => utf16(`\ufeff${text}`),
-  'UTF-16 the other way round': (text: string) => swapped(utf16(`\ufeff${text}`)),
-  'UTF-16 without a mark': utf16,
-  'UTF-16 the other way round without a mark': (text: string) => swapped(utf16(text)),
-  'lines that end as on Windows': (text: string) =>
-    Buffer.from(`${text.replaceAll('\n', '\r\n')}\r\n`),
-  'zeros behind it': (text: string) => Buffer.from(`${text}\n\0\0\0`),
+  'UTF-16BE': (text: string) => swapped(utf16(`\ufeff${text}`)),
+  'UTF-16 without a BOM': utf16,
+  'UTF-16BE without a BOM': (text: string) => swapped(utf16(text)),
+  'CRLF line endings': (text: string) => Buffer.from(`${text.replaceAll('\n', '\r\n')}\r\n`),
+  'trailing NUL bytes': (text: string) => Buffer.from(`${text}\n\0\0\0`),
 } as const;

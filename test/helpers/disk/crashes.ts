@@ -37,7 +37,7 @@ export interface CrashScenario<T> {
 }
 
 /** A scenario whose `check` already skips duplicate outcomes. */
-type Looking<T> = Omit<CrashScenario<T>, 'check'> & {
+type DeduplicatedScenario<T> = Omit<CrashScenario<T>, 'check'> & {
   readonly check: (state: T, where: string) => void;
 };
 
@@ -55,12 +55,12 @@ export function forEachCrash<T>(asked: CrashScenario<T>): number {
     const look = seen.count(asked.root(state), state);
     if (look < (asked.looks ?? 1)) asked.check(state, where, look);
   };
-  const scenario: Looking<T> = { ...asked, check };
+  const scenario: DeduplicatedScenario<T> = { ...asked, check };
   const state = scenario.prepare();
   const disk = new FaultyDisk(scenario.root(state));
   scenario.work(disk, state);
   const changes = disk.calls.filter((call) => call.changes);
-  const losses = lookAtLosses(scenario, state, disk, 'after the work');
+  const losses = checkLossModels(scenario, state, disk, 'after the work');
 
   const writes = changes.filter(({ name }) => name === 'write').length;
   for (const [index, call] of changes.entries()) {
@@ -71,19 +71,24 @@ export function forEachCrash<T>(asked: CrashScenario<T>): number {
   return losses * (1 + 2 * changes.length + writes);
 }
 
-function crash<T>(scenario: Looking<T>, when: CrashMoment, nth: number, call: DiskCall): void {
+function crash<T>(
+  scenario: DeduplicatedScenario<T>,
+  when: CrashMoment,
+  nth: number,
+  call: DiskCall,
+): void {
   const state = scenario.prepare();
   const disk = new FaultyDisk(scenario.root(state));
   disk.injectAtChange({ kind: 'crash', when }, nth);
   expectCrash(() => {
     scenario.work(disk, state);
   });
-  lookAtLosses(scenario, state, disk, `crash ${when} change ${nth} (${call.name} ${call.path})`);
+  checkLossModels(scenario, state, disk, `crash ${when} change ${nth} (${call.name} ${call.path})`);
 }
 
 /** @returns the number of loss models. */
-function lookAtLosses<T>(
-  { check, losses = Object.keys(LOSSES) as Loss[] }: Looking<T>,
+function checkLossModels<T>(
+  { check, losses = Object.keys(LOSSES) as Loss[] }: DeduplicatedScenario<T>,
   state: T,
   disk: FaultyDisk,
   where: string,

@@ -37,7 +37,7 @@ export type Fault =
 export type CrashMoment = 'before' | 'halfway' | 'after';
 
 /** Writes up to this size are treated as atomic, because sector writes are atomic. */
-const WHOLE_BYTES = 2;
+const ATOMIC_WRITE_BYTES = 2;
 
 /** Simulates process death. Code under test must not recover from this error. */
 export class CrashError extends Error {}
@@ -265,7 +265,7 @@ export class FaultyDisk implements Disk {
       case 'crash':
         try {
           if (fault.when === 'after') perform(call.bytes);
-          if (fault.when === 'halfway' && call.bytes > WHOLE_BYTES) {
+          if (fault.when === 'halfway' && call.bytes > ATOMIC_WRITE_BYTES) {
             perform(Math.floor(call.bytes / 2));
           }
         } finally {

@@ -5,18 +5,18 @@ import { onTestFinished } from 'vitest';
 
 /** Prefer tmpfs if it has enough space: modifying a copy takes about a dozen fsync calls. */
 const IN_MEMORY = '/dev/shm';
-const ROOM_BYTES = 2 ** 30;
+const MIN_FREE_BYTES = 2 ** 30;
 
-function hasRoom(path: string): boolean {
+function hasFreeSpace(path: string): boolean {
   if (!existsSync(path)) return false;
   const { bavail, bsize } = statfsSync(path);
-  return bavail * bsize >= ROOM_BYTES;
+  return bavail * bsize >= MIN_FREE_BYTES;
 }
 
-const QUICK = hasRoom(IN_MEMORY) ? IN_MEMORY : tmpdir();
+const DEFAULT_PARENT = hasFreeSpace(IN_MEMORY) ? IN_MEMORY : tmpdir();
 
 /** Creates a directory that is removed when the test finishes. */
-export function tempDirectory(parent = QUICK): string {
+export function tempDirectory(parent = DEFAULT_PARENT): string {
   const path = mkdtempSync(join(parent, 'malachi-test-'));
   onTestFinished(() => rmSync(path, { recursive: true, force: true }));
   return path;

@@ -31,7 +31,7 @@ export function readPlainFile(path: string): PlainFile {
     base: stem.slice(-20),
     records: starts.length,
     valid: at,
-    damaged: (rest.length > 0 && !blank) || !indexHolds(`${stem}.idx`, bytes, starts),
+    damaged: (rest.length > 0 && !blank) || !isIndexValid(`${stem}.idx`, bytes, starts),
     bytes,
   };
 }
@@ -43,7 +43,7 @@ function isFrame(bytes: Buffer, at: number): boolean {
   return crc32(bytes.subarray(at + 10, at + 10 + length)) === bytes.readUInt32BE(at + 6);
 }
 
-function indexHolds(path: string, log: Buffer, starts: readonly number[]): boolean {
+function isIndexValid(path: string, log: Buffer, starts: readonly number[]): boolean {
   if (!existsSync(path)) return true;
   const index = readFileSync(path);
   if (index.length % 16 !== 0) return false;

@@ -23,15 +23,17 @@ export function manifestOf(records: readonly Buffer[], storedBytes: number): Buf
 }
 
 /** Maps each inconsistent sidecar or marker to a description of the mismatch. */
-function liesIn(directory: string): Map<string, string> {
-  const lies = new Map<string, string>();
+function findMismatches(directory: string): Map<string, string> {
+  const mismatches = new Map<string, string>();
   const names = existsSync(directory) ? readdirSync(directory) : [];
   for (const name of names) {
     const [, stem = '', kind = ''] = /^(\d{20})\.(idx|sealed|manifest)$/.exec(name) ?? [];
     if (kind === '') continue;
     const log = join(directory, `${stem}.log`);
-    const lie = existsSync(log) ? lieOf(kind, readFileSync(join(directory, name)), log) : 'no file';
-    if (lie !== null) lies.set(name, lie);
+    const mismatch = existsSync(log)
+      ? describeMismatch(kind, readFileSync(join(directory, name)), log)
+      : 'no file';
+    if (mismatch !== null) mismatches.set(name, mismatch);
   }
   const logs = names.filter((name) => name.endsWith('.log')).sort();
   const open = logs.find((name) => !names.includes(name.replace('.log', '.sealed')));
@@ -39,23 +41,24 @@ function liesIn(directory: string): Map<string, string> {
   // prevents appends.
   const isDone = !names.some((name) => /^(SETT|RESTOR|RECOVER|REPAIR)ING$/.test(name));
   if (isDone && names.includes('SEALED') && open !== undefined)
-    lies.set('SEALED', `${open} is not sealed`);
+    mismatches.set('SEALED', `${open} is not sealed`);
   const settled = names.includes('SETTLED') ? readFileSync(join(directory, 'SETTLED'), 'utf8') : '';
   if (settled !== '') {
     const held = logs.flatMap((name) => chainOf(join(directory, name)));
     const [end = -1, records = -1, bytes = -1] = (settled.match(/\d+/g) ?? []).map(Number);
     const below = held.filter(({ offset }) => offset < end);
     const size = Buffer.concat(below.map((record) => record.bytes)).length;
-    if (below.length !== records || size !== bytes) lies.set('SETTLED', `${below.length}, ${size}`);
+    if (below.length !== records || size !== bytes)
+      mismatches.set('SETTLED', `${below.length}, ${size}`);
   }
-  return lies;
+  return mismatches;
 }
 
 function chainOf(log: string): PlainRecord[] {
   return plainRecords(log).filter(({ chain }) => chain);
 }
 
-function lieOf(kind: string, bytes: Buffer, log: string): string | null {
+function describeMismatch(kind: string, bytes: Buffer, log: string): string | null {
   const records = chainOf(log);
   if (kind === 'manifest') {
     const { length } = readFileSync(log);
@@ -63,11 +66,11 @@ function lieOf(kind: string, bytes: Buffer, log: string): string | null {
     const isCache = !existsSync(log.replace('.log', '.sealed'));
     if (isCache && (bytes.length !== 38 || bytes.readBigUInt64BE(26) !== BigInt(length)))
       return null;
-    const due = manifestOf(
+    const expected = manifestOf(
       records.map((record) => record.bytes),
       length,
     );
-    return due.equals(bytes) ? null : 'other records';
+    return expected.equals(bytes) ? null : 'other records';
   }
   if (kind === 'sealed') return null;
   const places = new Map(records.map(({ offset, position }) => [BigInt(position), offset]));
@@ -99,13 +102,13 @@ export function expectNoNewLies(
   const now = givenCopy(directory);
   const isSame = (then: GivenCopy, name: string): boolean =>
     then.get(name)?.toString('hex') === now.get(name)?.toString('hex');
-  const lies = [...liesIn(directory)].filter(([name]) => {
+  const mismatches = [...findMismatches(directory)].filter(([name]) => {
     const isOfFile = /^\d{20}\./.test(name);
     return !given.some((then) => {
       const logs = [...then.keys(), ...now.keys()].filter((one) => one.endsWith('.log'));
-      const told = isOfFile ? [`${name.slice(0, 20)}.log`] : logs;
-      return [name, ...told].every((one) => isSame(then, one));
+      const relatedLogs = isOfFile ? [`${name.slice(0, 20)}.log`] : logs;
+      return [name, ...relatedLogs].every((one) => isSame(then, one));
     });
   });
-  expect(lies, `what stands beside the log, ${where}`).toEqual([]);
+  expect(mismatches, `inconsistent sidecars, ${where}`).toEqual([]);
 }

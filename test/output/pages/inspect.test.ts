@@ -12,9 +12,9 @@ import { tempDirectory } from '../../helpers/disk/temp.js';
 
 const style = { chalk: new Chalk({ level: 0 }), columns: 80 };
 
-async function shown(paths: readonly string[], options = {}, columns = 80): Promise<string> {
-  const answer = await inspect(nodeDisk, paths, { preallocBytes: 0, ...options });
-  return renderInspection(answer, { ...style, columns });
+async function render(paths: readonly string[], options = {}, columns = 80): Promise<string> {
+  const result = await inspect(nodeDisk, paths, { preallocBytes: 0, ...options });
+  return renderInspection(result, { ...style, columns });
 }
 
 /** Creates log directories n1, n2, ... containing the given golden cases. */
@@ -35,7 +35,7 @@ describe('every finding has a next step', () => {
   test('suggests repair or salvage for records after the corruption', async () => {
     const [root = ''] = rootsOf(['rot-middle-frame']);
     const path = join(root, 'rot-middle-frame', '00000000000000000000.log');
-    const text = await shown([root]);
+    const text = await render([root]);
     expect(text).toContain(
       `  Next: malachi salvage ${path} --out rescued/n1.rot-middle-frame.00000000000000000000.log\n`,
     );
@@ -47,7 +47,7 @@ describe('every finding has a next step', () => {
     ['torn and sealed', 'torn-sealed'],
     ['out of sequence', 'offsets-jump'],
   ])('suggests repair from an intact copy: %s', async (_, name) => {
-    const text = await shown(rootsOf([name]));
+    const text = await render(rootsOf([name]));
     expect(text).toContain('\n  Repair: use an intact copy, as described below.\n');
     expect(text.match(REPAIR)).toHaveLength(1);
     expect(text).not.toContain('--out');
@@ -61,7 +61,7 @@ describe('every finding has a next step', () => {
     // Dropping the last entries leaves the index valid but stale.
     const index = join(root, name, '00000000000000000000.idx');
     if (state === 'stale') truncateSync(index, 5 * SIDECAR_ENTRY_BYTES);
-    const text = await shown([root]);
+    const text = await render([root]);
     expect(text).toContain(`${state} index ${join(root, name)}`);
     expect(text).toContain(`among them 1 with a ${state} index.`);
     expect(text).toContain(`  Next: malachi reindex ${join(root, name)}`);
@@ -69,15 +69,15 @@ describe('every finding has a next step', () => {
   });
 
   test('prints repair advice once, and omits it if the node recovers by itself', async () => {
-    expect(await shown(rootsOf(['torn-payload', 'five-records']))).not.toContain('Repair');
-    const many = await shown(rootsOf(['rot-magic', 'torn-sealed', 'rot-middle-frame']));
+    expect(await render(rootsOf(['torn-payload', 'five-records']))).not.toContain('Repair');
+    const many = await render(rootsOf(['rot-magic', 'torn-sealed', 'rot-middle-frame']));
     expect(many.match(REPAIR)).toHaveLength(1);
   });
 });
 
 test('notes index and sequence findings in the row and counts the file as clean', async () => {
   const roots = rootsOf(['index-entry-past-end', 'offsets-jump', 'five-records']);
-  const text = await shown(roots, {}, 100);
+  const text = await render(roots, {}, 100);
   expect(text).toMatch(/^SEGMENT +BASE OFFSET +STATE +NOTE /m);
   expect(text).toMatch(/^index-entry-past-end +0 +clean +sealed, bad index +5 /m);
   expect(text).toMatch(/^offsets-jump +0 +clean +out of sequence +6 /m);
@@ -87,7 +87,7 @@ test('notes index and sequence findings in the row and counts the file as clean'
 });
 
 test('wraps prose at 80 columns without a terminal, but never commands or rows', async () => {
-  const text = await shown([goldenRoot], { hex: true }, Infinity);
+  const text = await render([goldenRoot], { hex: true }, Infinity);
   const long = text.split('\n').filter((line) => line.length > 80);
   expect(
     long.filter((line) => !/^ {2}Next: malachi |^\S+ {2,}\d+ |^SEGMENT|\.log$/.test(line)),
@@ -102,23 +102,23 @@ describe('the map', () => {
 
   test('includes the log directory in labels if there are several', async () => {
     const roots = rootsOf(['five-records'], ['five-records', 'base-offset-100']);
-    expect(mapNames(await shown(roots, { map: true }))).toEqual([
+    expect(mapNames(await render(roots, { map: true }))).toEqual([
       'n1/five-records @0',
       'n2/base-offset-100 @100',
       'n2/five-records @0',
     ]);
-    expect(mapNames(await shown(roots.slice(0, 1), { map: true }))).toEqual(['five-records @0']);
+    expect(mapNames(await render(roots.slice(0, 1), { map: true }))).toEqual(['five-records @0']);
   });
 
   test('keeps abbreviated names distinct', async () => {
     const names = ['rot-last-frame-nul-value-growing', 'rot-last-frame-nul-value-prealloc'];
-    const text = await shown(rootsOf(names), { map: true }, 60);
+    const text = await render(rootsOf(names), { map: true }, 60);
     expect(new Set(mapNames(text)).size).toBe(2);
   });
 });
 
 test('separates the hex dump and marks the first corrupt byte without colour', async () => {
-  const text = await shown(rootsOf(['rot-middle-frame']), { hex: true });
+  const text = await render(rootsOf(['rot-middle-frame']), { hex: true });
   const lines = text.split('\n');
   const at = lines.findIndex((line) => line.startsWith('>'));
   const caret = lines[at + 1] ?? '';

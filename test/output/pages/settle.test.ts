@@ -35,7 +35,7 @@ const trimmed: SealResult = {
   error: null,
 };
 
-function answerWith(results: SealResult[], more: Partial<SettleResult> = {}): SettleResult {
+function resultWith(results: SealResult[], more: Partial<SettleResult> = {}): SettleResult {
   const count = (outcome: string): number =>
     results.filter((result) => result.outcome === outcome).length;
   return {
@@ -75,7 +75,7 @@ describe('settle output', () => {
       best: { ...best, records: null },
       unknown: ['n9'],
     };
-    const text = renderSettling(answerWith([], { unreached: [lost, bySize] }), { call, style });
+    const text = renderSettling(resultWith([], { unreached: [lost, bySize] }), { call, style });
     expect(text.split('\n').slice(0, 9)).toEqual([
       'Dry run: nothing was changed.',
       '',
@@ -90,7 +90,7 @@ describe('settle output', () => {
   });
 
   test('shows the size and location of each truncation within 80 columns', () => {
-    const text = renderSettling(answerWith([trimmed]), { call, style });
+    const text = renderSettling(resultWith([trimmed]), { call, style });
     const row = text.split('\n').find((line) => line.startsWith('events-r0-s1'));
     expect(row?.split(/ {2,}/)).toEqual([
       'events-r0-s1/malachi@n3',
@@ -110,12 +110,12 @@ describe('settle output', () => {
   });
 
   test('suggests --apply only if the dry run found changes', () => {
-    expect(renderSettling(answerWith([trimmed]), { call, style })).toContain(
+    expect(renderSettling(resultWith([trimmed]), { call, style })).toContain(
       "To apply:\n  malachi settle --metadata 'my topics.json' --node malachi@n1=/mnt/n1 --apply\n",
     );
-    const idle = answerWith([{ ...trimmed, changedFiles: 0 }]);
+    const idle = resultWith([{ ...trimmed, changedFiles: 0 }]);
     expect(renderSettling(idle, { call, style })).not.toContain('To apply');
-    expect(renderSettling(answerWith([]), { call, style })).toBe(
+    expect(renderSettling(resultWith([]), { call, style })).toBe(
       'Dry run: nothing was changed.\n\nNothing to settle.\n' +
         'Only sizes were checked: a copy of the correct size can still be corrupt. To\n' +
         "verify the records:\n  malachi compare --metadata 'my topics.json' --node malachi@n1=/mnt/n1\n",
@@ -124,7 +124,7 @@ describe('settle output', () => {
 
   test('ends a batch with the remaining work, the quarantine and the next command', () => {
     const quarantine = '/q/malachi@n3.events-r0-s1.123-1164.20260101T000000.000Z';
-    const applied = answerWith([{ ...trimmed, quarantine }], {
+    const applied = resultWith([{ ...trimmed, quarantine }], {
       applied: true,
       remaining: 7,
       waiting: 2,
@@ -150,7 +150,7 @@ describe('settle output', () => {
   });
 
   test('suggests planning again after applying a saved plan', () => {
-    const applied = answerWith([trimmed], { applied: true, remaining: 7, measured: null });
+    const applied = resultWith([trimmed], { applied: true, remaining: 7, measured: null });
     const options = [{ flag: '--plan', value: 'plan.json' }, { flag: '--apply' }];
     const followed = { name: 'settle', options };
     const text = renderSettling(applied, { call: followed, style });
@@ -162,17 +162,17 @@ describe('settle output', () => {
 
   test('suggests restoring the entire quarantine if there are many entries', () => {
     const results = [1, 2, 3, 4].map((n) => ({ ...trimmed, quarantine: `/q/entry-${n}` }));
-    const many = renderSettling(answerWith(results, { applied: true }), { call, style });
+    const many = renderSettling(resultWith(results, { applied: true }), { call, style });
     expect(many).toContain(
       'backed up in /q, in 4 entries. To restore every backup\nthere, including those from other runs:\n  malachi restore /q\n',
     );
-    const few = renderSettling(answerWith(results.slice(1), { applied: true }), { call, style });
+    const few = renderSettling(resultWith(results.slice(1), { applied: true }), { call, style });
     expect(few).toContain('\n  malachi restore /q/entry-2 /q/entry-3 /q/entry-4\n');
   });
 
   test('reports short copies, orphaned fences and remote copies with next steps', () => {
     const text = renderSettling(
-      answerWith([], {
+      resultWith([], {
         shortCopies: 1200,
         orphanedFences: 1,
         elsewhere: [
@@ -199,11 +199,11 @@ describe('settle output', () => {
   });
 
   test('warns of permanent loss in a dry run without a quarantine', () => {
-    const dry = renderSettling(answerWith([trimmed]), { call, style, quarantineDisabled: true });
+    const dry = renderSettling(resultWith([trimmed]), { call, style, quarantineDisabled: true });
     expect(dry).toContain(
       '1 copy: 1 would be truncated.\nDATA LOSS: quarantine is disabled, so the truncated data cannot be restored.\n',
     );
-    const asking = renderSettling(answerWith([trimmed]), { call, style, willPrompt: true });
+    const asking = renderSettling(resultWith([trimmed]), { call, style, willPrompt: true });
     expect(asking).not.toContain('To apply');
     expect(asking).toContain('1 copy: 1 would be truncated.\n');
     expect(asking).not.toContain('Dry run');
@@ -214,7 +214,7 @@ describe('settle output', () => {
     const replica = 'malachi@\u001b[2Jn';
     const reason = 'x.log is rot below the recorded end';
     const text = renderSettling(
-      answerWith([{ ...trimmed, replica, outcome: 'damaged', cut: null, reason }]),
+      resultWith([{ ...trimmed, replica, outcome: 'damaged', cut: null, reason }]),
       {
         call: { ...call, options: [...inputs, { flag: '--node', value: `${replica}=/mnt` }] },
         style,

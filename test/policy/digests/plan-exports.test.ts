@@ -61,8 +61,8 @@ function chainOf(records: number): Pick<ExportSource, 'holding' | 'scanned'> {
   };
 }
 
-function mending(...givers: ExportSource[]): RepairPreview {
-  const copies = givers.map((content) => ({
+function preview(...sources: ExportSource[]): RepairPreview {
+  const copies = sources.map((content) => ({
     ...NO_MARKERS,
     node: content.node,
     skipped: null,
@@ -72,16 +72,16 @@ function mending(...givers: ExportSource[]): RepairPreview {
   return previewRepairFromDigests(copies, { ...segmentTargetOf(null, [], []), seal });
 }
 
-function told(...copies: ExportSource[]): string[] {
-  return mending(...copies).pieces.map(({ for: node, from, reason, firstOffset, lastOffset }) => {
+function describeExports(...copies: ExportSource[]): string[] {
+  return preview(...copies).pieces.map(({ for: node, from, reason, firstOffset, lastOffset }) => {
     return `${node} ${reason} ${firstOffset}-${lastOffset} from ${from}`;
   });
 }
 
-const whole = copy('n1', [0, 9, 'a'], [10, 19, 'b'], [20, 29, 'c']);
+const complete = copy('n1', [0, 9, 'a'], [10, 19, 'b'], [20, 29, 'c']);
 
 test('exports both missing and divergent ranges for a short copy', () => {
-  expect(told(whole, copy('n2', [0, 9, 'a'], [10, 19, 'other']))).toEqual([
+  expect(describeExports(complete, copy('n2', [0, 9, 'a'], [10, 19, 'other']))).toEqual([
     'n2 missing 20-29 from n1',
     'n2 differs 10-19 from n1',
   ]);
@@ -89,12 +89,12 @@ test('exports both missing and divergent ranges for a short copy', () => {
 
 test('does not infer divergence from a partial digest range', () => {
   const short = copy('n2', [0, 9, 'a'], [10, 14, 'some']);
-  expect(told(whole, short)).toEqual(['n2 missing 15-29 from n1']);
+  expect(describeExports(complete, short)).toEqual(['n2 missing 15-29 from n1']);
 });
 
 test('compares the digests of two equally short copies', () => {
-  const copies = [whole, copy('n2', [0, 4, 'some']), copy('n3', [0, 4, 'other'])];
-  expect(told(...copies)).toEqual([
+  const copies = [complete, copy('n2', [0, 4, 'some']), copy('n3', [0, 4, 'other'])];
+  expect(describeExports(...copies)).toEqual([
     'n2 missing 5-29 from n1',
     'n3 missing 5-29 from n1',
     'n3 differs 0-4 from n2',
@@ -107,16 +107,16 @@ test('does not infer divergence from possibly embedded frames', () => {
     ...chainOf(2),
     doubtful: [{ first: 3n, last: 4n }],
   };
-  expect(told(copy('n1', [0, 29, 'a']), unsure)).toEqual(['n2 missing 3-4 from n1']);
+  expect(describeExports(copy('n1', [0, 29, 'a']), unsure)).toEqual(['n2 missing 3-4 from n1']);
 });
 
 test('reports no conflict for differences past the sealed length', () => {
   const copies = ['b', 'other'].map((digest, n) => copy(`n${n}`, [0, 29, 'a'], [30, 34, digest]));
-  expect(mending(...copies)).toMatchObject({ conflictRecords: 0n, notKnown: [], pieces: [] });
+  expect(preview(...copies)).toMatchObject({ conflictRecords: 0n, notKnown: [], pieces: [] });
 });
 
 test('reports unknown if differing digests span the sealed end', () => {
   const copies = ['b', 'other'].map((digest, n) => copy(`n${n}`, [0, 19, 'a'], [20, 34, digest]));
   const notKnown = ['same_records', 'byte_size'].map((what) => ({ what, first: 20n, last: 29n }));
-  expect(mending(...copies)).toMatchObject({ conflictRecords: 0n, notKnown });
+  expect(preview(...copies)).toMatchObject({ conflictRecords: 0n, notKnown });
 });

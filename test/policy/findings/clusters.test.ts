@@ -10,13 +10,13 @@ import { diagnose, threeNodes } from '../../helpers/cli/diagnosing.js';
 import { logName } from '../../helpers/clusters/log-files.js';
 
 /** Builds records and corrupts one byte in the record at each given index. */
-function rotten(first: number, end: number, ...places: number[]): Buffer {
+function corruptRecords(first: number, end: number, ...places: number[]): Buffer {
   const bytes = recordsOf(first, end);
   for (const at of places) bytes.writeUInt8(1, at * RECORD_BYTES + 40);
   return bytes;
 }
 
-interface Proof {
+interface Scenario {
   /** Segment 0 is sealed and segment 1 is active. */
   readonly segment: 0 | 1;
   readonly damage: (cluster: SmallCluster) => void;
@@ -26,21 +26,21 @@ interface Proof {
   readonly inputs?: (cluster: SmallCluster) => string[];
 }
 
-function holding(nodes: readonly string[], segment: 0 | 1, bytes: Buffer | null): Proof {
+function holding(nodes: readonly string[], segment: 0 | 1, bytes: Buffer | null): Scenario {
   return {
     segment,
     damage: (cluster) => nodes.forEach((node) => cluster.write(node, segment, bytes)),
   };
 }
 
-function beside(segment: 0 | 1, name: string, text: string): Proof {
+function beside(segment: 0 | 1, name: string, text: string): Scenario {
   return {
     segment,
     damage: (cluster) => writeFileSync(join(dirname(cluster.log('n1', segment)), name), text),
   };
 }
 
-function damaged({ segment, damage, inputs }: Proof) {
+function damaged({ segment, damage, inputs }: Scenario) {
   const cluster = new SmallCluster();
   expect(cluster.text('diagnose')).toMatch(/^Healthy/);
   damage(cluster);
@@ -49,8 +49,8 @@ function damaged({ segment, damage, inputs }: Proof) {
 }
 
 /** Each scenario affects n1's copy. The other copies cover the `good` state. */
-const OF_COPIES: Record<Exclude<CopyState, 'good'>, Proof> = {
-  damaged: holding(['n1'], 0, rotten(0, 10, 4)),
+const COPY_SCENARIOS: Record<Exclude<CopyState, 'good'>, Scenario> = {
+  damaged: holding(['n1'], 0, corruptRecords(0, 10, 4)),
   missing: holding(['n1'], 0, null),
   short: holding(['n1'], 0, recordsOf(0, 8)),
   orphaned_fence: beside(1, 'SEALED', ''),
@@ -71,14 +71,14 @@ const OF_COPIES: Record<Exclude<CopyState, 'good'>, Proof> = {
   good_after_settle: holding(['n1'], 0, recordsOf(0, 12)),
 };
 
-test.each(Object.entries(OF_COPIES))(
+test.each(Object.entries(COPY_SCENARIOS))(
   'diagnose, explain and report show the copy state %s',
-  (state, proof) => {
+  (state, scenario) => {
     const kind = COPY_FINDINGS[state as CopyState];
-    const { cluster, options, name } = damaged(proof);
+    const { cluster, options, name } = damaged(scenario);
     const segment = diagnose(cluster.cwd, options).segments.find(({ segment }) => segment === name);
     const copies = segment?.copies.toSorted((a, b) => a.node.localeCompare(b.node));
-    const { others = 'good' } = proof;
+    const { others = 'good' } = scenario;
     expect(copies).toMatchObject([{ state }, { state: others }, { state: others }]);
     expect(cluster.text(`explain ${name}`, options)).toMatch(
       new RegExp(`malachi@n1: ${kind.describeCopy('[^.]*records')}`),
@@ -95,9 +95,9 @@ test.each(Object.entries(OF_COPIES))(
 type SegmentKind = keyof typeof SEGMENT_FINDINGS;
 const inventories = (cluster: SmallCluster) => cluster.inventories();
 
-const OF_SEGMENTS: Record<
+const SEGMENT_SCENARIOS: Record<
   SegmentKind,
-  Proof & { readonly words: string; readonly beside?: SegmentKind }
+  Scenario & { readonly words: string; readonly beside?: SegmentKind }
 > = {
   atRisk: {
     ...holding(['n1'], 1, recordsOf(10, 18)),
@@ -108,15 +108,18 @@ const OF_SEGMENTS: Record<
     damage: (cluster) => cluster.record({ length: 8, byte_size: 8 * RECORD_BYTES }),
     words: 'The metadata assigns offsets 8 to 9',
   },
-  lost: { ...holding(NODES, 0, rotten(0, 10, 4)), words: 't-r0-s0: offset 4 is not intact' },
+  lost: {
+    ...holding(NODES, 0, corruptRecords(0, 10, 4)),
+    words: 't-r0-s0: offset 4 is not intact',
+  },
   unsure: {
-    ...holding(NODES, 0, rotten(0, 10, 4, 6)),
+    ...holding(NODES, 0, corruptRecords(0, 10, 4, 6)),
     inputs: inventories,
     beside: 'lost',
     words: 't-r0-s0: offset 5 may be lost',
   },
   damageCutOff: {
-    ...holding(NODES, 1, rotten(10, 20, 9)),
+    ...holding(NODES, 1, corruptRecords(10, 20, 9)),
     words: 'truncates 56 bytes of corrupt data',
   },
   conflict: { ...holding(['n1'], 0, recordsOf(0, 10, 'new')), words: 'different' },
@@ -136,16 +139,16 @@ const OF_SEGMENTS: Record<
   },
 };
 
-test.each(Object.entries(OF_SEGMENTS))(
+test.each(Object.entries(SEGMENT_SCENARIOS))(
   'diagnose, explain and report show the segment finding %s',
-  (key, proof) => {
-    const { cluster, options, name } = damaged(proof);
+  (key, scenario) => {
+    const { cluster, options, name } = damaged(scenario);
     for (const command of ['diagnose', `explain ${name}`, 'report --format markdown --out -']) {
       const text = cluster.text(command, options);
-      const kinds = Object.entries(OF_SEGMENTS).flatMap(([other, { words }]) =>
+      const kinds = Object.entries(SEGMENT_SCENARIOS).flatMap(([other, { words }]) =>
         text.includes(words) ? other : [],
       );
-      expect(kinds, text).toEqual(proof.beside ? [proof.beside, key] : [key]);
+      expect(kinds, text).toEqual(scenario.beside ? [scenario.beside, key] : [key]);
     }
     const kind = SEGMENT_FINDINGS[key as SegmentKind];
     expect(findExplanation(kind.term)).toBe(kind);

@@ -17,7 +17,7 @@ import { schemaFaults } from '../../helpers/cli/schema.js';
 import { logName } from '../../helpers/clusters/log-files.js';
 import { tempDirectory } from '../../helpers/disk/temp.js';
 
-interface Proof {
+interface Scenario {
   /** Selects the file to modify. The log has six frames of equal size. */
   readonly suffix: string;
   readonly change: (bytes: Buffer, frameBytes: number) => Buffer;
@@ -33,7 +33,7 @@ const withChecksum = (bytes: Buffer, at: number, from: number, to: number): Buff
 
 const COMMANDS = ['compare', 'diagnose', 'repair', 'scrub'];
 
-const PROOFS: Record<FileFindingKey, Proof> = {
+const SCENARIOS: Record<FileFindingKey, Scenario> = {
   torn: { suffix: '.log', change: (bytes) => bytes.subarray(0, -9) },
   rot: { suffix: '.log', change: (bytes) => bytes.fill(1, 36, 37) },
   unreadableFrame: {
@@ -53,7 +53,7 @@ const PROOFS: Record<FileFindingKey, Proof> = {
 };
 
 test.each(FILE_FINDING_KEYS)('reports only %s, and the suggested fix clears it', async (key) => {
-  const { suffix, change, hasBatches = false, passedBy = [] } = PROOFS[key];
+  const { suffix, change, hasBatches = false, passedBy = [] } = SCENARIOS[key];
   const kind = FILE_FINDINGS[key];
   const cwd = tempDirectory();
   const form = {
@@ -89,8 +89,8 @@ test.each(FILE_FINDING_KEYS)('reports only %s, and the suggested fix clears it',
   expect([await findings(), statuses()]).toEqual([[], [0, 0, 0, 0]]);
 
   const path = join(cwd, 'c/a/t-r0-s0', logName(0, suffix));
-  const sound = readFileSync(path);
-  writeFileSync(path, change(Buffer.from(sound), sound.length / 6));
+  const intact = readFileSync(path);
+  writeFileSync(path, change(Buffer.from(intact), intact.length / 6));
   // Backdate the copy because scrub defers recently modified copies.
   for (const place of [path, dirname(path)]) utimesSync(place, 1, 1);
   expect([await findings(), statuses()]).toEqual([
@@ -101,14 +101,14 @@ test.each(FILE_FINDING_KEYS)('reports only %s, and the suggested fix clears it',
   expect(stdout).toContain(`\n${displayName(kind)} c/a/t-r0-s0/`);
   expect(findExplanation(displayName(kind))).toBe(kind);
   const word = displayName(kind).replaceAll(' ', '_');
-  const answerOf = (line: string): unknown => {
+  const runJson = (line: string): unknown => {
     const answer = run(`${line} --json`).stdout;
     expect(schemaFaults(answer)).toEqual([]);
     return JSON.parse(answer);
   };
-  expect(answerOf('inspect c/a')).toMatchObject({ summary: { [word]: 1 } });
-  expect(answerOf(`explain ${word}`)).toMatchObject({ terms: [{ next: kind.next }] });
-  expect(answerOf('scrub --state first --node a=c/a')).toMatchObject({
+  expect(runJson('inspect c/a')).toMatchObject({ summary: { [word]: 1 } });
+  expect(runJson(`explain ${word}`)).toMatchObject({ terms: [{ next: kind.next }] });
+  expect(runJson('scrub --state first --node a=c/a')).toMatchObject({
     findings: passedBy.includes('scrub') ? [] : [{ kind: kind.scrubbedAs ?? word }],
   });
 

@@ -19,7 +19,7 @@ const snapshot = snapshotOf(
   topicJson('events', [sealedJson(0, { length: 10, byte_size: 10 * FRAME, replica_set: [NODE] })]),
 );
 
-interface Proof {
+interface Scenario {
   /** Injects the fault. `path` is the second of two five-record files. */
   readonly damage: (path: string, disk: FaultyDisk) => unknown;
   /** The finding is detectable only by comparison with an earlier scrub. */
@@ -27,7 +27,7 @@ interface Proof {
 }
 
 const failReads =
-  (times: number): Proof['damage'] =>
+  (times: number): Scenario['damage'] =>
   (path, disk) =>
     disk.inject(
       { kind: 'fail', code: 'EIO' },
@@ -35,7 +35,7 @@ const failReads =
       times,
     );
 
-const PROOFS: Record<keyof typeof LOG_FINDINGS, Proof> = {
+const SCENARIOS: Record<keyof typeof LOG_FINDINGS, Scenario> = {
   changed: { needsPast: true, damage: (path) => writeFileSync(path, framesOf(5, 10, 'other')) },
   short: { damage: (path) => truncateSync(path, 3 * FRAME) },
   gaps: { damage: (path) => writeLog(dirname(path), 0, framesOf(0, 6)) },
@@ -44,7 +44,7 @@ const PROOFS: Record<keyof typeof LOG_FINDINGS, Proof> = {
 };
 
 test.each(Object.entries(LOG_FINDINGS))('reports only %s and explains it', async (key, kind) => {
-  const { damage, needsPast } = PROOFS[key as keyof typeof PROOFS];
+  const { damage, needsPast } = SCENARIOS[key as keyof typeof SCENARIOS];
   const { root, state, files } = place(1);
   expect((await scrubbed(root, state, { snapshot })).findings).toEqual([]);
   if (!needsPast) rmSync(state);

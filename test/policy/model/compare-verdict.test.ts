@@ -58,7 +58,7 @@ function segment(
   return { control, unlisted, copies: new Map(named) };
 }
 
-const judge = (...of: Parameters<typeof segment>): [string, string] => {
+const verdictOf = (...of: Parameters<typeof segment>): [string, string] => {
   const { verdict, nodes } = compareHoldings(segment(...of));
   return [verdict, nodes.join('')];
 };
@@ -77,10 +77,10 @@ const gap: SegmentGap = {
   before: '8.log',
 };
 /** Three records, with a gap after the first. */
-const apart = copyWith(3, { nextOffset: 10n, gaps: [gap] });
+const withGap = copyWith(3, { nextOffset: 10n, gaps: [gap] });
 /** The record count is correct because an overlap cancels out the gap. */
-const madeUp = copyWith(3, { gaps: [gap, { ...gap, kind: 'overlap' }] });
-const elsewhere = copyWith(3, { firstOffset: 5n, nextOffset: 8n });
+const withGapAndOverlap = copyWith(3, { gaps: [gap, { ...gap, kind: 'overlap' }] });
+const shifted = copyWith(3, { firstOffset: 5n, nextOffset: 8n });
 
 describe('segment verdicts in order of precedence', () => {
   const other = copyWith(3, { digest: 'other records' });
@@ -97,11 +97,11 @@ describe('segment verdicts in order of precedence', () => {
     ['lagging', 'c', sealed(2), [copyWith(3), copyWith(3), copyWith(2)]],
     ['lagging', 'ab', active, [copyWith(3), copyWith(2)]],
     ['length_mismatch', 'ab', sealed(2), [copyWith(3), other]],
-    ['length_mismatch', 'ab', sealed(3), [apart, apart]],
-    ['length_mismatch', 'b', sealed(3), [copyWith(3), elsewhere]],
-    ['length_mismatch', 'a', sealed(3), [madeUp, copyWith(3)]],
-    ['content', 'ab', active, [copyWith(3), elsewhere]],
-    ['content', 'b', null, [copyWith(3), apart, copyWith(3)]],
+    ['length_mismatch', 'ab', sealed(3), [withGap, withGap]],
+    ['length_mismatch', 'b', sealed(3), [copyWith(3), shifted]],
+    ['length_mismatch', 'a', sealed(3), [withGapAndOverlap, copyWith(3)]],
+    ['content', 'ab', active, [copyWith(3), shifted]],
+    ['content', 'b', null, [copyWith(3), withGap, copyWith(3)]],
     ['content', 'b', sealed(3), [copyWith(3), other, copyWith(3)]],
     ['content', 'ab', null, [copyWith(3), other]],
     ['benign', 'c', sealed(3), [copyWith(3), copyWith(3), otherFiles(3)]],
@@ -109,24 +109,24 @@ describe('segment verdicts in order of precedence', () => {
     ['identical', '', active, [copyWith(3), copyWith(3)]],
     ['identical', '', sealed(0), [copyWith(0), copyWith(0)]],
   ])('reports %s for nodes %j', (verdict, nodes, control, copies) => {
-    expect(judge(control, copies)).toEqual([verdict, nodes]);
+    expect(verdictOf(control, copies)).toEqual([verdict, nodes]);
   });
 
   test.each([active, sealed(0), null])(
     'treats a missing copy as benign if no records exist or are expected',
     (control) => {
-      expect(judge(control, [copyWith(0), missing, empty])).toEqual(['benign', 'b']);
+      expect(verdictOf(control, [copyWith(0), missing, empty])).toEqual(['benign', 'b']);
     },
   );
 
   test('reports a missing copy if the seal or another copy has records', () => {
-    expect(judge(sealed(1), [copyWith(0), missing])).toEqual(['missing', 'b']);
-    expect(judge(active, [copyWith(1), missing])).toEqual(['missing', 'b']);
+    expect(verdictOf(sealed(1), [copyWith(0), missing])).toEqual(['missing', 'b']);
+    expect(verdictOf(active, [copyWith(1), missing])).toEqual(['missing', 'b']);
   });
 
   test('reports an unlisted segment as extra only if every node has it', () => {
-    expect(judge(null, [copyWith(1), copyWith(2)], true)).toEqual(['extra', 'ab']);
-    expect(judge(null, [copyWith(1), missing], true)).toEqual(['missing', 'b']);
+    expect(verdictOf(null, [copyWith(1), copyWith(2)], true)).toEqual(['extra', 'ab']);
+    expect(verdictOf(null, [copyWith(1), missing], true)).toEqual(['missing', 'b']);
   });
 });
 
@@ -134,7 +134,7 @@ test('lists the nodes outside the largest group, or all nodes on a tie', () => {
   const counts = fc.array(fc.nat(3), { minLength: 2, maxLength: 6 });
   fc.assert(
     fc.property(counts, (records) => {
-      const [verdict, nodes] = judge(
+      const [verdict, nodes] = verdictOf(
         active,
         records.map((count) => copyWith(count)),
       );
@@ -151,7 +151,7 @@ test('lists the nodes outside the largest group, or all nodes on a tie', () => {
 });
 
 test('flags copies whose offsets do not match the seal', () => {
-  const copies = [copyWith(3), apart, elsewhere, madeUp];
+  const copies = [copyWith(3), withGap, shifted, withGapAndOverlap];
   expect(nodesOffSeal(segment(sealed(3), copies))).toEqual(['b', 'c', 'd']);
 });
 
@@ -210,7 +210,7 @@ describe('the summary', () => {
 
   test('fails if every copy has the same gap', () => {
     for (const control of [sealed(3), active]) {
-      expect(summarise([segment(control, [apart, apart])])).toMatchObject({
+      expect(summarise([segment(control, [withGap, withGap])])).toMatchObject({
         gaps: 2,
         passed: false,
       });

@@ -7,7 +7,7 @@ import type { Version } from '../../../src/policy/runs/span.js';
 const FRAME_BYTES = 45;
 
 /** Counts the file list accesses of `layOutCopy` for two copies of `count` one-record files. */
-function looksFor(count: number): number {
+function countAccesses(count: number): number {
   const offsets = Array.from({ length: count }, (_, at) => BigInt(at));
   const files = [0, 1].flatMap((source) =>
     offsets.map((baseOffset): CatalogueFile => {
@@ -28,10 +28,10 @@ function looksFor(count: number): number {
       return { path, source, baseOffset, ...sizes, ...facts, ...seen };
     }),
   );
-  let looks = 0;
+  let accesses = 0;
   const counted = new Proxy(files, {
     get: (target, key): unknown => {
-      looks++;
+      accesses++;
       return Reflect.get(target, key);
     },
   });
@@ -58,9 +58,9 @@ function looksFor(count: number): number {
   expect(planned.filter(({ kept }) => !kept).map(({ baseOffset }) => baseOffset)).toEqual([
     BigInt(count - 1),
   ]);
-  return looks;
+  return accesses;
 }
 
 test('plans a copy layout in time linear in the number of files', () => {
-  expect(looksFor(400)).toBeLessThan(2.2 * looksFor(200));
+  expect(countAccesses(400)).toBeLessThan(2.2 * countAccesses(200));
 });

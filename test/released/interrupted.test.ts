@@ -13,7 +13,7 @@ const apply = ['--apply', '--yes'];
 const kept = ['--quarantine', 'kept'];
 
 /** The command that resumes the operation for each intent marker. */
-const GO_ON: Readonly<Record<string, readonly string[]>> = {
+const RESUME_COMMANDS: Readonly<Record<string, readonly string[]>> = {
   SETTLING: ['settle', ...apply, ...kept, ...cluster, '--segment', 'orders-r0-s1'],
   RECOVERING: ['recover', ...apply, ...kept, 'n1'],
   REPAIRING: ['repair', ...apply, ...kept, ...cluster, '--segment', 'orders-r0-s4'],
@@ -22,7 +22,7 @@ const GO_ON: Readonly<Record<string, readonly string[]>> = {
 const incident = join(fixtures, 'incident');
 const all = readdirSync(join(fixtures, 'released', 'left'));
 
-function left(name: string): string {
+function interruptedCluster(name: string): string {
   const cwd = tempCopy(incident);
   putLeft(name, cwd);
   return cwd;
@@ -46,7 +46,7 @@ function run(cwd: string, args: readonly string[]): void {
 }
 
 test.each(all)('rolls back an interrupted operation: %s', (name) => {
-  const cwd = left(name);
+  const cwd = interruptedCluster(name);
   const entries = readdirSync(join(cwd, 'kept')).map((entry) => join('kept', entry));
   run(cwd, ['restore', ...apply, ...entries]);
   for (const node of ['n1', 'n2', 'n3']) {
@@ -57,11 +57,11 @@ test.each(all)('rolls back an interrupted operation: %s', (name) => {
 test.each(all.filter((name) => !name.endsWith('RESTORING')))(
   'resumes an interrupted operation with the same result as a fresh run: %s',
   (name) => {
-    const args = GO_ON[name.split('-')[1] ?? ''] ?? [];
-    const [begun, fresh] = [left(name), tempCopy(incident)];
-    for (const cwd of [begun, fresh]) run(cwd, args);
+    const args = RESUME_COMMANDS[name.split('-')[1] ?? ''] ?? [];
+    const [interrupted, fresh] = [interruptedCluster(name), tempCopy(incident)];
+    for (const cwd of [interrupted, fresh]) run(cwd, args);
     for (const node of ['n1', 'n2', 'n3']) {
-      expect(filesBelow(join(begun, node))).toEqual(filesBelow(join(fresh, node)));
+      expect(filesBelow(join(interrupted, node))).toEqual(filesBelow(join(fresh, node)));
     }
   },
 );

@@ -17,7 +17,7 @@ const inputs = [
   ...['n1', 'n2', 'n3'].flatMap((node) => ['--node', `malachi@${node}=${node}`]),
 ];
 
-function answerOf(cwd: string, ...args: string[]): string {
+function runAndValidate(cwd: string, ...args: string[]): string {
   const { status, stdout, stderr } = malachi(args, { cwd });
   expect([0, 1], stderr).toContain(status);
   expect(schemaFaults(stdout)).toEqual([]);
@@ -28,30 +28,30 @@ describe.each(clusters)('%s', (_, directory) => {
   test.each(['diagnose', 'report', 'compare', 'plan-overrun', 'settle'])(
     '%s output matches its schema',
     (command) => {
-      answerOf(directory, command, '--json', ...inputs);
+      runAndValidate(directory, command, '--json', ...inputs);
     },
   );
 
   test('inventory output matches its schemas', () => {
-    answerOf(directory, 'inventory', ...inputs.slice(2));
-    answerOf(directory, 'inventory', '--records', ...inputs.slice(2));
+    runAndValidate(directory, 'inventory', ...inputs.slice(2));
+    runAndValidate(directory, 'inventory', '--records', ...inputs.slice(2));
   });
 
   test('inspect, recover and reindex output matches the schemas', () => {
-    answerOf(directory, 'inspect', '--json', '--map', '--hex', 'n1', 'n2', 'n3');
-    answerOf(directory, 'recover', '--json', '--discard-recoverable', 'n1', 'n2', 'n3');
-    answerOf(directory, 'reindex', '--json', 'n1', 'n2', 'n3');
+    runAndValidate(directory, 'inspect', '--json', '--map', '--hex', 'n1', 'n2', 'n3');
+    runAndValidate(directory, 'recover', '--json', '--discard-recoverable', 'n1', 'n2', 'n3');
+    runAndValidate(directory, 'reindex', '--json', 'n1', 'n2', 'n3');
   });
 
   test('settle and restore output matches the schemas with --apply', () => {
     const cwd = tempCopy(directory);
-    answerOf(cwd, 'settle', '--json', '--batch-size', '8', '--apply', ...inputs);
+    runAndValidate(cwd, 'settle', '--json', '--batch-size', '8', '--apply', ...inputs);
     const entries = readdirSync(join(cwd, 'malachi-quarantine'));
     expect(entries.length).toBeGreaterThan(1);
     const paths = entries.map((entry) => join('malachi-quarantine', entry));
-    answerOf(cwd, 'restore', '--json', ...paths);
+    runAndValidate(cwd, 'restore', '--json', ...paths);
     const { results } = parseAnswer<{ results: { files: unknown[] }[] }>(
-      answerOf(cwd, 'restore', '--json', '--apply', ...paths),
+      runAndValidate(cwd, 'restore', '--json', '--apply', ...paths),
     );
     expect(results.some(({ files }) => files.length > 0)).toBe(true);
   });
@@ -62,12 +62,12 @@ test('dump and salvage output matches the schemas', () => {
   const golden = (name: string): string =>
     join(fixtures, 'golden', name, '00000000000000000000.log');
   const dumped = ['keys-and-headers', 'rot-middle-frame', 'prealloc-empty'];
-  for (const name of dumped) answerOf(out, 'dump', '--json', golden(name));
+  for (const name of dumped) runAndValidate(out, 'dump', '--json', golden(name));
   for (const value of ['hex', 'base64', 'none', 'utf8']) {
-    answerOf(out, 'dump', '--json', '--value', value, golden('rot-last-frame'));
+    runAndValidate(out, 'dump', '--json', '--value', value, golden('rot-last-frame'));
   }
   for (const name of ['rot-middle-frame', 'zero-hole-then-tail', 'offsets-repeat']) {
-    answerOf(out, 'salvage', '--json', golden(name), '--out', join(out, `${name}.log`));
+    runAndValidate(out, 'salvage', '--json', golden(name), '--out', join(out, `${name}.log`));
   }
 });
 
