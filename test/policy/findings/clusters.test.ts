@@ -122,7 +122,7 @@ const SEGMENT_SCENARIOS: Record<
     ...holding(NODES, 1, corruptRecords(10, 20, 9)),
     words: 'truncates 56 bytes of corrupt data',
   },
-  conflict: { ...holding(['n1'], 0, recordsOf(0, 10, 'new')), words: 'different' },
+  conflict: { ...holding(['n1'], 0, recordsOf(0, 10, 'new')), words: 'diverge' },
   reusedName: {
     segment: 0,
     damage: (cluster) => {
@@ -135,7 +135,7 @@ const SEGMENT_SCENARIOS: Record<
   notKnown: {
     ...holding(NODES, 0, recordsOf(0, 12)),
     inputs: inventories,
-    words: 'whether the copies of t-r0-s0 have the recorded size',
+    words: 'whether the copies of t-r0-s0 match the sealed size',
   },
 };
 
