@@ -1,4 +1,5 @@
 import { hostname } from 'node:os';
+import { join } from 'node:path';
 import { InvalidInputError } from '../errors.js';
 import type { NodeRoot } from '../engine/cluster/nodes.js';
 import type { GivenOption } from '../policy/common/command-call.js';
@@ -33,21 +34,28 @@ export async function resolveCluster(
   return { nodes, inputs: [...roots, ...inputsOf(context.call)] };
 }
 
-/** Infers node names for a log directory, or a directory of them, and prints the assumption. */
+/** Infers node names for a log directory, or a directory of them, and prints their source. */
 async function inferNodes(
   { disk, output }: Context,
   directory: string,
   { metadata }: ClusterOptions,
 ): Promise<NodeRoot[]> {
   const { namedRoot, namedRootsBelow } = await import('../engine/cluster/named-roots.js');
+  const { nodeOfVolume } = await import('../engine/cluster/volumes.js');
   const snapshot = await snapshotOf(disk, metadata);
   const ownRoot = namedRoot(disk, directory, snapshot, hostname());
-  if (ownRoot) {
-    output.note(`Assuming node name ${ownRoot.node}. Override with --node NAME=LOG_DIR.`);
-    return [ownRoot];
-  }
-  const roots = namedRootsBelow(disk, directory, snapshot);
-  const names = roots.map(({ node, root }) => `${node} is ${root}`).join(', ');
-  output.note(`Node names inferred from directory names: ${names}.`);
+  const roots = ownRoot ? [ownRoot] : namedRootsBelow(disk, directory, snapshot);
+  const recorded = roots.filter(({ node, root }) => nodeOfVolume(disk, join(root, '..')) === node);
+  const inferred = roots.filter((root) => !recorded.includes(root));
+  const list = (nodes: readonly NodeRoot[]) =>
+    nodes.map(({ node, root }) => `${node} is ${root}`).join(', ');
+  if (recorded.length > 0)
+    output.note(`Node names read from the Raft directories: ${list(recorded)}.`);
+  if (inferred.length > 0)
+    output.note(
+      ownRoot
+        ? `Assuming node name ${ownRoot.node}. Override with --node NAME=LOG_DIR.`
+        : `Node names inferred from directory names: ${list(inferred)}.`,
+    );
   return roots;
 }

@@ -22,7 +22,10 @@ export interface Snapshot {
   readonly unowned?: ReturnType<typeof unownedOffsets>;
   /** Set for the output of `compare`, which lists only some segments of a topic. */
   readonly isExcerpt?: boolean;
-  /** Read directly from a majority of the Raft members, so it cannot be stale. */
+  /**
+   * Set only for Raft state. `true`: complete and committed on a majority, so it cannot be stale.
+   * `false`: an unlisted segment may still exist in the control plane.
+   */
   readonly isCurrent?: boolean;
 }
 

@@ -1,53 +1,24 @@
-import { cpSync, existsSync, readFileSync, renameSync, rmSync, writeFileSync } from 'node:fs';
-import { join } from 'node:path';
+import { cpSync, existsSync, renameSync, rmSync, writeFileSync } from 'node:fs';
 import { stringify } from 'lossless-json';
 import { describe, expect, test } from 'vitest';
-import { malachi } from '../helpers/cli/cli.js';
 import { readReport } from '../helpers/cli/report-file.js';
 import { schemaFaults } from '../helpers/cli/schema.js';
-import { tempCopy } from '../helpers/disk/temp.js';
-import { contentState } from '../helpers/disk/tree-state.js';
-import { command, map, noop, numbered, walFile } from '../helpers/raft/encoder.js';
+import { cluster } from '../helpers/raft/cluster.js';
+import { command, map, numbered, walFile } from '../helpers/raft/encoder.js';
 import {
-  CREATE,
   HOLD,
   VOLUMES,
   findFile,
   flip,
-  goldenCase,
   nodeName,
   range,
   register,
   seal,
-  writeMember,
 } from '../helpers/raft/volumes.js';
 
 const NODES = VOLUMES.map((volume) => `--node ${nodeName(volume)}=${volume}/log`).join(' ');
 const RA_DIRS = VOLUMES.map((volume) => `--ra-dir ${volume}/ra`).join(' ');
 const FIRST_LOG = 'n1/log/orders-r0-s0/00000000000000000000.log';
-
-function cluster(name: string) {
-  const cwd = tempCopy(goldenCase(name));
-  const at = (path: string) => join(cwd, path);
-  return {
-    at,
-    run: (line: string) => malachi(line.split(' '), { cwd }),
-    text: (path: string) => readFileSync(at(path), 'latin1'),
-    contents: () => VOLUMES.map((volume) => contentState(at(volume))),
-    corrupt: (volumes = VOLUMES) =>
-      volumes.forEach((volume) => flip(findFile(at(volume), '.wal'), 500)),
-    /** Replaces the Raft log of every node. */
-    setLog: (...commands: Buffer[]) => {
-      for (const volume of VOLUMES) {
-        const directory = at(`${volume}/ra/${nodeName(volume)}`);
-        rmSync(directory, { recursive: true });
-        cpSync(writeMember(volume, numbered([noop(12), CREATE, ...commands])), directory, {
-          recursive: true,
-        });
-      }
-    },
-  };
-}
 
 describe('metadata --ra-dir', () => {
   test.each([

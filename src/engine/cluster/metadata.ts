@@ -26,7 +26,10 @@ export function readMetadata(disk: Disk, paths: readonly string[]): Snapshot {
   return {
     ...snapshot,
     nodes: new Set([...snapshot.nodes, ...raft.groups.flatMap(({ voters }) => voters)]),
-    isCurrent: raft.groups.every(({ hasMajority }) => hasMajority),
+    // A fault can hide an entire group, and an uncertain deletion leaves no segment to mark.
+    isCurrent:
+      raft.faults.length + raft.uncertainties.length === 0 &&
+      raft.groups.every(({ hasMajority }) => hasMajority),
   };
 }
 

@@ -91,6 +91,7 @@ export class MetadataCheck {
    */
   isLeftover(segment: string): boolean {
     if (isPurged(this.#snapshot.byName.get(segment))) return true;
+    if (this.#snapshot.isCurrent === false) return false;
     const id = parseSegmentName(segment);
     const oldest = id && this.#oldest.get(rangeKey(id));
     if (!oldest || id.segment >= oldest.segment) return false;

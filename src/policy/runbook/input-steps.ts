@@ -43,7 +43,12 @@ export function addUnlistedSegmentStep(
   const copies = copiesWhere(segments, ({ status }) => status !== 'missing');
   // An expired segment does not block recovery: it is backed up, and its node deletes it.
   const blockers = copies.filter(({ segment }) => plan.unlisted.get(segment) !== 'older');
-  const choices = [...byHost(blockers, plan)].map(([host, group]) => ({
+  // Incomplete Raft state is no evidence of a deletion, even after it was saved to a file.
+  const { snapshot } = plan;
+  const isIncomplete =
+    snapshot?.isCurrent === false || snapshot?.segments.some(({ uncertain }) => uncertain);
+  const movable = isIncomplete ? [] : blockers;
+  const choices = [...byHost(movable, plan)].map(([host, group]) => ({
     when: 'Only if the segments were deleted on purpose and refreshed metadata still does not list them',
     host,
     commands: copyAsideCommands(
@@ -73,7 +78,10 @@ export function startForMetadataChoices(
   }));
   const when =
     `${backups.length > 0 ? 'Then' : `${condition},`} block all producers, start all nodes together and fetch the metadata. ` +
-    'Stop the nodes again and run the diagnosis above before you allow producers';
+    'Stop the nodes again and run the diagnosis above before you allow producers' +
+    (plan.metadata.length === 0
+      ? '. If every node has lost its Raft state, back up all log directories first: a start can delete every segment'
+      : '');
   return [...backups, { when, host: null, commands: fetchMetadataCommands(plan) }];
 }
 

@@ -1,0 +1,247 @@
+import { execSync } from 'node:child_process';
+import {
+  appendFileSync,
+  chownSync,
+  cpSync,
+  mkdirSync,
+  renameSync,
+  rmSync,
+  statSync,
+  writeFileSync,
+} from 'node:fs';
+import { describe, expect, test } from 'vitest';
+import { schemaFaults } from '../helpers/cli/schema.js';
+import { cluster } from '../helpers/raft/cluster.js';
+import { command, map, noop, numbered, walFile } from '../helpers/raft/encoder.js';
+import {
+  CREATE,
+  HOLD,
+  VOLUMES,
+  findFile,
+  flip,
+  nodeName,
+  range,
+  register,
+  seal,
+  segment,
+  writeMember,
+} from '../helpers/raft/volumes.js';
+
+interface Diagnosis {
+  readonly steps: readonly {
+    readonly kind: string;
+    readonly commands: readonly string[];
+    readonly choices?: readonly { readonly when: string; readonly commands: readonly string[] }[];
+  }[];
+}
+
+const TWO_SEGMENTS = [register(0, 0), seal(0, 15, 1099), register(1, 15)];
+const firstLog = (volume: string) => `${volume}/log/orders-r0-s0/00000000000000000000.log`;
+const kinds = ({ steps }: Diagnosis) => steps.map(({ kind }) => kind);
+const lastChoices = ({ steps }: Diagnosis) => steps.at(-1)?.choices ?? [];
+
+function volumes(name: string) {
+  const base = cluster(name);
+  const { at, run } = base;
+  const diagnose = (args = '.'): Diagnosis => {
+    const { stdout } = run(`diagnose ${args} --json`);
+    expect(schemaFaults(stdout)).toEqual([]);
+    return JSON.parse(stdout) as Diagnosis;
+  };
+  return {
+    ...base,
+    diagnose,
+    page: () => run('diagnose .').stdout.replace(/\s+/g, ' '),
+    remove: (path: string, from = VOLUMES) =>
+      from.forEach((volume) => rmSync(at(`${volume}/${path}`), { recursive: true })),
+    /** Runs the commands that change files. Never contacts a node. */
+    follow: (steps: readonly { readonly commands: readonly string[] }[]) => {
+      for (const line of steps.flatMap(({ commands }) => commands)) {
+        if (/^(mkdir|chown|cp) /.test(line)) execSync(line, { cwd: at('.') });
+        else if (/^malachi (repair|settle) /.test(line))
+          expect(run(line.replace('malachi ', '')).status, line).toBeLessThan(2);
+      }
+    },
+  };
+}
+
+describe('volumes', () => {
+  test.each(['.', 'disk', 'disk/log'])('diagnose %s reads the node name from ra/', (path) => {
+    const { at, run } = volumes('tail');
+    renameSync(at('n1'), at('disk'));
+    const { stderr } = run(`diagnose ${path}`);
+    expect(stderr).toContain('read from the Raft directories: n1@127.0.0.1 is disk/log');
+    expect(stderr).not.toMatch(/inferred|Assuming/);
+  });
+
+  test('the steps rebuild an empty volume and explain its first start', () => {
+    const { run, text, diagnose, follow, page, remove } = volumes('killed');
+    for (const path of ['log', 'ra']) remove(path, ['n3']);
+    expect(run('diagnose .').stderr).toContain('directory names: n3@127.0.0.1 is n3/log.');
+    const first = diagnose();
+    expect(first.steps).toMatchObject([{ layout: 'no_log_directory' }, { kind: 'diagnose' }]);
+    follow(first.steps);
+    follow(diagnose().steps);
+    expect(text(firstLog('n3'))).toBe(text(firstLog('n1')));
+    expect(page()).toMatch(/^Healthy.*n3.*Only if a majority.*MALACHI_ADOPT_ORPHANED_LOG_DIR/);
+  });
+
+  test.runIf(process.getuid?.() === 0).each(['no_log_directory', 'wrong_owner'])(
+    "rebuilt files belong to the volume's owner after %s",
+    (layout) => {
+      const { at, diagnose, follow, remove } = volumes('clean');
+      for (const path of ['log', 'ra']) remove(path, ['n3']);
+      chownSync(at('n3'), 1000, 1001);
+      if (layout === 'wrong_owner') mkdirSync(at('n3/log'));
+      const { steps } = diagnose();
+      expect(steps[0]).toMatchObject({ layout });
+      follow(steps);
+      follow(diagnose().steps);
+      expect(statSync(at(firstLog('n3')))).toMatchObject({ uid: 1000, gid: 1001 });
+    },
+  );
+
+  test('reports a corrupt Raft member and repairs from the others', () => {
+    const { corrupt, diagnose } = volumes('lagging');
+    corrupt(['n3']);
+    const result = diagnose();
+    expect(result).toMatchObject({ errors: [{ code: 'ERAFT' }] });
+    expect(kinds(result)).toEqual(['repair', 'start', 'check']);
+  });
+});
+
+describe('without current metadata', () => {
+  test.each(['stale', 'none'])('repairs corruption and ends with a safe start: %s', (metadata) => {
+    const { at, text, diagnose, follow, remove } = volumes('killed');
+    remove('ra');
+    flip(at(firstLog('n1')), 100);
+    const result = diagnose(metadata === 'stale' ? '. --metadata metadata-old.json' : '.');
+    expect(kinds(result)).not.toContain('start');
+    expect(
+      lastChoices(result)
+        .map(({ when }) => when)
+        .join(),
+    ).toMatch(/back up.*block all producers/);
+    follow(result.steps);
+    expect(text(firstLog('n1'))).toBe(text(firstLog('n2')));
+  });
+
+  test('reports a gap between segments', () => {
+    const { diagnose, page, remove } = volumes('killed');
+    remove('ra');
+    remove('log/orders-r0-s1');
+    expect(diagnose()).toMatchObject({
+      range_gaps: [{ after: 'orders-r0-s0', before: 'orders-r0-s2', first: 15, last: 28 }],
+    });
+    expect(page()).toMatch(/Gap between .* offsets 15 to 28.*back up all log directories/);
+  });
+
+  test('does not infer a sealed length from the next segment', () => {
+    const { at, text, diagnose, follow, remove } = volumes('killed');
+    remove('ra');
+    appendFileSync(
+      at(firstLog('n1')),
+      text('n1/log/orders-r0-s1/00000000000000000015.log'),
+      'latin1',
+    );
+    const before = text(firstLog('n1'));
+    follow(diagnose().steps);
+    expect(text(firstLog('n1'))).toBe(before);
+  });
+
+  test('plans no truncation to an uncommitted seal', () => {
+    const { at, setLog, diagnose } = volumes('tail');
+    setLog(...TWO_SEGMENTS);
+    writeFileSync(
+      findFile(at('n1'), '.wal'),
+      walFile('UID', numbered([noop(12), CREATE, ...TWO_SEGMENTS, seal(1, 15, 1135)])),
+    );
+    const result = diagnose();
+    expect(result.steps).toMatchObject([{ doubt: 'uncertain' }, { kind: 'diagnose' }]);
+    expect(lastChoices(result)[1]?.when).toContain('block all producers');
+  });
+
+  test('backs up an uncertain segment, and repairs it once metadata is fetched', () => {
+    const { corrupt, contents, diagnose, follow } = volumes('overwritten');
+    corrupt(['n2', 'n3']);
+    const before = contents();
+    const result = diagnose();
+    expect(JSON.stringify(result.steps)).not.toMatch(/--apply|"mv |"start"/);
+    expect(lastChoices(result)[0]?.commands.join()).toMatch(/cp .*n2\/log\/orders-r0-s1/);
+    follow(lastChoices(result));
+    expect(contents()).toEqual(before);
+    expect(kinds(diagnose('. --metadata expected.json'))).toEqual(['repair', 'start', 'check']);
+  });
+});
+
+describe('unlisted segments', () => {
+  test('stay in place if a saved file has uncertain segments', () => {
+    const { run, diagnose } = volumes('overwritten');
+    run('metadata --ra-dir n1/ra --out saved.json');
+    const result = diagnose('. --metadata saved.json');
+    expect(kinds(result)).toEqual(['retake', 'diagnose']);
+    expect(JSON.stringify(result)).not.toContain('"mv ');
+  });
+
+  test.each([
+    ['segment', command('delete_segment', segment(0)), '"leftovers"'],
+    ['topic', command('delete_topic', 'orders'), '"mv '],
+  ])('are disposable only once the deletion of the %s is committed', (_, deletion, advice) => {
+    const { at, setLog, diagnose } = volumes('tail');
+    setLog(...TWO_SEGMENTS, deletion);
+    expect(JSON.stringify(diagnose())).toContain(advice);
+    setLog(...TWO_SEGMENTS);
+    writeFileSync(
+      findFile(at('n1'), '.wal'),
+      walFile('UID', numbered([noop(12), CREATE, ...TWO_SEGMENTS, deletion])),
+    );
+    const result = JSON.stringify(diagnose());
+    expect(result).not.toMatch(/"leftovers"|"mv /);
+    expect(result).toMatch(/"cp [^"]*orders-r0-s0/);
+  });
+
+  test.each(['OTHER/config', 'OTHER/0000000000000001.segment'])(
+    'stay in place if %s of another group is corrupt',
+    (file) => {
+      const { at, setLog, diagnose } = volumes('tail');
+      setLog(...TWO_SEGMENTS);
+      for (const volume of VOLUMES) {
+        const raft = at(`${volume}/ra/${nodeName(volume)}`);
+        cpSync(`${writeMember(volume, [], { group: 'other' })}/UID`, `${raft}/OTHER`, {
+          recursive: true,
+        });
+        writeFileSync(`${raft}/${file}`, 'corrupt contents');
+        cpSync(at(`${volume}/log/orders-r0-s0`), at(`${volume}/log/audit-r0-s0`), {
+          recursive: true,
+        });
+      }
+      const result = diagnose();
+      expect(kinds(result)).toEqual(['metadata', 'diagnose']);
+      expect(JSON.stringify(result)).not.toContain('"mv ');
+    },
+  );
+});
+
+test.each([
+  [1, 1],
+  [2, 0],
+  [15, 0],
+])('after a purge below offset %i, corrupt offset 1 counts as %i lost', (offset, lost) => {
+  const { at, setLog, diagnose, follow, page } = volumes('tail');
+  setLog(...TWO_SEGMENTS, command('set_range_starts', 'orders', map([range(), offset])));
+  for (const volume of VOLUMES) flip(at(firstLog(volume)), 100);
+  const result = diagnose();
+  expect(result).toMatchObject({ summary: { lost_records: lost } });
+  expect(page().includes('DATA LOSS')).toBe(lost > 0);
+  follow(result.steps);
+  expect(page()).toMatch(/^Healthy/);
+});
+
+test('warns about a legal hold before the steps that change the topic', () => {
+  const { at, setLog, diagnose, page } = volumes('tail');
+  setLog(...TWO_SEGMENTS, HOLD);
+  expect(diagnose()).not.toHaveProperty('legal_holds');
+  flip(at(firstLog('n1')), 100);
+  expect(diagnose()).toMatchObject({ legal_holds: ['orders'] });
+  expect(page()).toMatch(/orders is under legal hold.*Recovery steps/);
+});
