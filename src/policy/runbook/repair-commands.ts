@@ -90,10 +90,12 @@ function localRepairOptions(
 /** Adds --max-mend, which repair requires for many copies or an empty log directory. */
 function limitFor(
   targets: readonly TargetCopy[],
-  { overLimit, emptyNodes }: StepInputs,
+  { overLimit, emptyNodes, unlisted }: StepInputs,
 ): GivenOption[] {
+  // An earlier step offers to move unlisted segments aside, which can empty a log directory.
+  const mayBeEmptied = unlisted.size > 0 && targets.some(({ copy }) => copy.status === 'missing');
   const counts = [...groupBy(targets, ({ copy }) => copy.node)].flatMap(([node, { length }]) =>
-    length > ALWAYS_ALLOWED || emptyNodes.includes(node) ? length : [],
+    length > ALWAYS_ALLOWED || emptyNodes.includes(node) || mayBeEmptied ? length : [],
   );
   if (counts.length + overLimit.length === 0) return [];
   const segments = new Set(targets.map(({ segment }) => segment)).size;
