@@ -104,7 +104,7 @@ test.each([
   const [keep, decide] = result.steps;
   cluster.type(keep?.commands);
   expect(cluster.type(decide?.commands)).toMatch(/new 18.*new 19.*old 18.*old 19/s);
-  cluster.type(decide?.choices?.find(({ when }) => when.endsWith(node))?.commands);
+  cluster.type(decide?.choices?.find(({ when }) => when.includes(`malachi@${node}`))?.commands);
   for (const replica of NODES)
     expect(readFileSync(cluster.log(replica, 1))).toEqual(historyOf(word));
   const { summary, kept } = diagnose(cluster.cwd);

@@ -13,14 +13,15 @@ import {
   recordsOf,
 } from '../../helpers/cli/small-cluster.js';
 
-test('proposes only a refresh when the metadata is older than the files', () => {
+test('refreshes outdated metadata first and repairs only the segments that it lists', () => {
   const cluster = new SmallCluster();
   for (const node of NODES) cluster.write(node, 2, recordsOf(20, 22));
   cluster.write('n2', 0, null);
   cluster.type(['cp metadata.json more.json']);
   const result = diagnose(cluster.cwd, [...threeNodes, '--metadata', 'more.json']);
-  expect(kindsOf(result)).toEqual(['retake', 'diagnose']);
-  expect(result.steps[1]?.commands).toEqual([
+  expect(kindsOf(result)).toEqual(['retake', 'repair', 'diagnose']);
+  expect(result.steps[1]?.segments).toEqual(['t-r0-s0']);
+  expect(result.steps[2]?.commands).toEqual([
     `malachi diagnose ${threeNodes.join(' ')} --metadata metadata.json`,
   ]);
 });

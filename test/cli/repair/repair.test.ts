@@ -263,7 +263,8 @@ describe('malachi repair', () => {
     ]);
 
     const { stdout } = malachi(['repair', ...args, '--max-mend', '0']);
-    const [, proposed = ''] = /if it is:\n {2}malachi (.*)\n/.exec(stdout) ?? [];
+    const [, proposed = ''] =
+      /once you have checked the volume:\n {2}malachi (.*)\n/.exec(stdout) ?? [];
     expect(malachi(proposed.split(' ')).status).toBe(0);
   });
 
