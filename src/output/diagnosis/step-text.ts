@@ -59,8 +59,10 @@ const TEXT_OF: Readonly<Record<StepKind, (words: StepPhrases, step: Step) => str
           : `Check that the correct volume is mounted for ${nodes}: all copies are missing, or many are corrupt. If the volume is correct, continue. Otherwise mount it and diagnose again.`,
   rescue: ({ segments }) =>
     `Export the records of ${segments} that survive only in backups, so that you can replay them.`,
-  keep: ({ segments }) =>
-    `Back up ${segments}. These files may contain the only surviving copy of some records.`,
+  keep: ({ segments }, { cause }) =>
+    cause === 'not_known'
+      ? `If the repairs succeeded, move the stray copies of ${segments} to a backup. The replicas now have every record that could be verified.`
+      : `Back up ${segments}. These files may contain the only surviving copy of some records.`,
   salvage: ({ nodes }) => `Export the records needed on ${nodes}.`,
   copy: ({ files }) => `Create this directory and copy ${files} into it.`,
   unpack: ({ nodes }) => `Unpack the copies from ${nodes} so that repair can read every replica.`,

@@ -122,7 +122,7 @@ function compareEvidence(a: Candidate, b: Candidate): number {
   );
 }
 
-/** A single frame before zeros does not count: a value is followed by zeros too. */
+/** Whether the run ends the file's data. A lone frame before zeros could be part of a value. */
 function endsData({ run, ending }: Candidate): boolean {
   return ending === 'eof' || (ending === 'blank' && run.records > 1);
 }

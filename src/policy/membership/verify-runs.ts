@@ -20,6 +20,7 @@ import type { Seal } from '../seal/seal-decision.js';
 import type { Catalogue, Run } from '../runs/catalogue.js';
 import type { FileBytes } from '../runs/run-cursor.js';
 import { placeRuns } from './placement.js';
+import { unrelatedSources } from './unrelated-sources.js';
 import { Witnesses } from './witnesses.js';
 
 export interface VerifiedRuns {
@@ -32,19 +33,26 @@ export interface VerifiedRuns {
 export function verifyRuns(
   { files, runs }: Pick<Catalogue, 'files' | 'runs'>,
   bytesOf: FileBytes,
-  { seal, activeFrom }: Pick<SegmentTarget, 'seal' | 'activeFrom'>,
+  { seal, activeFrom, openedAt = null }: Pick<SegmentTarget, 'seal' | 'activeFrom' | 'openedAt'>,
 ): VerifiedRuns {
   const verified = new Set(runs.filter(({ chain }) => chain));
   if (verified.size === runs.length) return { runs, unverified: [] };
   const candidates = new Witnesses(runs, bytesOf).dropEmbedded(runs, files);
   const byFile = groupBy(candidates, ({ file }) => file);
+  const isUnrelated = unrelatedSources({ files, runs }, bytesOf, openedAt);
   // Runs with strong evidence go first in every file, so that they can disprove weak ones.
   for (const acceptsIslands of [false, true]) {
-    const witnesses = new Witnesses([...verified], bytesOf);
+    const known = [...verified];
+    const bySource = new Map<number, Witnesses>();
     const sourceEnds = new Map<number, bigint>();
     for (const [number, fileRuns] of byFile) {
       const file = itemAt(files, number);
       const next = files[number + 1];
+      const isWitness = (run: Run): boolean =>
+        !isUnrelated(file.source, itemAt(files, run.file).source);
+      const witnesses =
+        bySource.get(file.source) ?? new Witnesses(known.filter(isWitness), bytesOf);
+      bySource.set(file.source, witnesses);
       const placedRuns = placeRuns(fileRuns, {
         file,
         bytes: () => bytesOf(number),

@@ -28,7 +28,7 @@ export interface ByteEvidence extends Evidence<Version> {
 export function byteEvidence(
   sources: Catalogue,
   bytesOf: FileBytes,
-  question: Pick<AssessmentRequest, 'seal' | 'activeFrom' | 'prefer'>,
+  question: Pick<AssessmentRequest, 'seal' | 'activeFrom' | 'prefer' | 'openedAt'>,
 ): ByteEvidence {
   const { seal, prefer } = question;
   const damagedBytesOf = toleratingReadErrors(bytesOf);

@@ -11,7 +11,12 @@ import {
   type SegmentDiagnosis,
 } from '../assess/diagnose-segment.js';
 import { exportRecordsCommand, copyAsideCommands } from './backups.js';
-import { PLACEHOLDER_OPTIONS, repairCommands, RECONSTRUCT_OPTIONS } from './repair-commands.js';
+import {
+  PLACEHOLDER_OPTIONS,
+  repairCommands,
+  RECONSTRUCT_OPTIONS,
+  type HostCommands,
+} from './repair-commands.js';
 import {
   APPLY,
   backupLocationOn,
@@ -48,22 +53,8 @@ export function addConflictStep(
       ? (directory ?? segment)
       : join(stagingDirectory(host, node, plan), segment);
 
-  // Repair never changes a stray copy. Move it aside, or the conflict would persist.
-  const strays = [
-    ...byHost(
-      copiesWhere([diagnosis], ({ swept }) => swept),
-      plan,
-    ),
-  ].map(([host, group]) => {
-    return {
-      host,
-      commands: copyAsideCommands(
-        group,
-        { ...backupLocationOn(host, plan), run: `${plan.run}.stray` },
-        ['mv'],
-      ),
-    };
-  });
+  // Without a known conflict, a later step moves the stray copies whatever the choice.
+  const strays = diagnosis.conflictRecords > 0n ? moveStrayCopies([diagnosis], plan) : [];
 
   // Try to reconstruct a corrupt tail before truncating it.
   const isEndDamaged =
@@ -98,7 +89,7 @@ export function addConflictStep(
       );
       return { when, host, commands };
     });
-    return [...repairs, ...strays.map((moving) => ({ when, ...moving }))];
+    return [...repairs, ...strays.map(({ host, commands }) => ({ when, host, commands }))];
   });
   const offsets = differing.length > 0 ? differing : mergeRanges(notKnown);
   steps.addFor('decide', replicas, {
@@ -109,6 +100,18 @@ export function addConflictStep(
     ],
     choices,
     ...(differing.length === 0 && { cause: 'not_known' }),
+  });
+}
+
+/** Repair never changes a stray copy, so frames that it rejects are reported until the copy moves. */
+export function moveStrayCopies(
+  segments: readonly SegmentDiagnosis[],
+  plan: StepInputs,
+): HostCommands[] {
+  const strays = copiesWhere(segments, ({ swept }) => swept);
+  return [...byHost(strays, plan)].map(([host, copies]) => {
+    const location = { ...backupLocationOn(host, plan), run: `${plan.run}.stray` };
+    return { host, copies, commands: copyAsideCommands(copies, location, ['mv']) };
   });
 }
 

@@ -4,7 +4,7 @@ import { truncatesCorruption } from '../findings/segments/truncated-corruption.j
 import { countOffsets, subtractFromRange, type OffsetRange } from '../common/offset-ranges.js';
 import { addTransferSteps, needsFullCopies } from './transfer-steps.js';
 import { hasLogFile } from '../assess/copy-state.js';
-import { addConflictStep } from './conflict-steps.js';
+import { addConflictStep, moveStrayCopies } from './conflict-steps.js';
 import { intactOffsetsIn, type SegmentDiagnosis } from '../assess/diagnose-segment.js';
 import {
   repairCommands,
@@ -98,11 +98,11 @@ export function addRepairSteps(
       addConflictStep(steps, segment, mayHaveLostRecords(segment, plan), plan);
   }
   addSettleSteps(steps, segments, plan);
-  addPlaceholderSteps(
-    steps,
-    unions.filter(({ conflictRecords }) => conflictRecords === 0n),
-    plan,
-  );
+  const undisputed = unions.filter(({ conflictRecords }) => conflictRecords === 0n);
+  addPlaceholderSteps(steps, undisputed, plan);
+  const unexplained = undisputed.filter((segment) => isUnexplained(segment, plan));
+  for (const { copies, ...step } of moveStrayCopies(unexplained, plan))
+    steps.addFor('keep', copies, { ...step, cause: 'not_known' });
 }
 
 function choiceOf(when: string, { host, commands }: HostCommands): Choice {

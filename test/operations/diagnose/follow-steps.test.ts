@@ -161,6 +161,16 @@ test.each(Array.from({ length: CLUSTERS }, (_, n) => FIRST + n))(
   (seed) => followToTheEnd(seed, seed % 2 === 0 ? 'here' : 'apart', seed % 3 === 0, true),
 );
 
+test.each<[string, number]>([
+  ['an earlier segment of the same name does not disprove records', 60157],
+  ['the same, when the valid prefixes do not overlap', 60293],
+  ['the same, with local copies', 60692],
+  ['the steps terminate when a stray copy has an unverified record', 60111],
+  ['the steps terminate when a stray copy has only embedded frames', 60885],
+])('%s', (_, seed) =>
+  followToTheEnd(seed, seed % 2 === 0 ? 'here' : 'apart', seed % 3 === 0, true),
+);
+
 test.each([2198, 2444, 416, 457, 9100071, 9100147])(
   'terminates when a lost record embeds a frame: seed %i',
   (seed) => followToTheEnd(seed, seed % 2 === 0 ? 'here' : 'apart', seed % 3 === 0),
