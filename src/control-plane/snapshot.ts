@@ -48,11 +48,13 @@ export function readSnapshot(sources: Iterable<SourceText<string | Uint8Array>>)
   const foreign = new Map<string, ForeignSegment>();
   const nodes = new Set<string>();
   let isExcerpt = false;
+  let isIncomplete = false;
   for (const { name, text } of sources) {
     const parsed = readTopics(
       topicsOf(name, typeof text === 'string' ? Buffer.from(text) : text),
       replicaSets,
     );
+    isIncomplete ||= parsed.isIncomplete === true;
     isExcerpt ||= parsed.nodes.length > 0;
     for (const node of parsed.nodes) nodes.add(node);
     for (const segment of parsed.foreign) {
@@ -75,6 +77,7 @@ export function readSnapshot(sources: Iterable<SourceText<string | Uint8Array>>)
     byName,
     foreign: [...foreign.values()],
     nodes,
+    ...(isIncomplete && { isCurrent: false }),
     ...(isExcerpt && { isExcerpt }),
     ...(gaps.size > 0 && { unowned: gaps }),
   };

@@ -15,6 +15,8 @@ export interface ParsedTopics {
   readonly foreign: ForeignSegment[];
   /** Nodes from `known_nodes`, which the output of `compare` lists in addition to replica sets. */
   readonly nodes: string[];
+  /** The Raft state that the topics were saved from may have omitted segments. */
+  isIncomplete?: true;
 }
 
 /** Interned replica sets, keyed by their node names. Many segments share a few sets. */
@@ -32,6 +34,7 @@ function readTopic(node: JsonNode, parsed: ParsedTopics, replicaSets: ReplicaSet
     .object('a /topic response, an object with "name" and "ranges"')
     .field('name')
     .text("the topic's name");
+  if (node.field('incomplete').value === true) parsed.isIncomplete = true;
   if (node.has('known_nodes')) {
     for (const element of node.field('known_nodes').elements('an array of node names')) {
       parsed.nodes.push(element.text('the name of a node'));

@@ -187,7 +187,7 @@ describe('unlisted segments', () => {
     ['segment', command('delete_segment', segment(0)), '"leftovers"'],
     ['topic', command('delete_topic', 'orders'), '"mv '],
   ])('are disposable only once the deletion of the %s is committed', (_, deletion, advice) => {
-    const { at, setLog, diagnose } = volumes('tail');
+    const { run, at, setLog, diagnose } = volumes('tail');
     setLog(...TWO_SEGMENTS, deletion);
     expect(JSON.stringify(diagnose())).toContain(advice);
     setLog(...TWO_SEGMENTS);
@@ -198,6 +198,8 @@ describe('unlisted segments', () => {
     const result = JSON.stringify(diagnose());
     expect(result).not.toMatch(/"leftovers"|"mv /);
     expect(result).toMatch(/"cp [^"]*orders-r0-s0/);
+    run('metadata --ra-dir n1/ra --ra-dir n2/ra --ra-dir n3/ra --out saved.json');
+    expect(JSON.stringify(diagnose('. --metadata saved.json'))).not.toMatch(/"leftovers"|"mv /);
   });
 
   test.each(['OTHER/config', 'OTHER/0000000000000001.segment'])(

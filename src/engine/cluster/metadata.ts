@@ -6,7 +6,7 @@ import { readSmallFile } from '../../disk/file-source.js';
 import { InvalidInputError, StorageError, isMissing } from '../../errors.js';
 import { topicJson } from '../../control-plane/raft/topic-json.js';
 import { isRaftDirectory } from '../raft/raft-sources.js';
-import { readRaft, type RaftMetadata } from '../raft/read-raft.js';
+import { isComplete, readRaft, type RaftMetadata } from '../raft/read-raft.js';
 
 const NO_TEXT_FILE = new Set(['EISDIR', 'ENOTREG', 'EFBIG']);
 
@@ -26,10 +26,7 @@ export function readMetadata(disk: Disk, paths: readonly string[]): Snapshot {
   return {
     ...snapshot,
     nodes: new Set([...snapshot.nodes, ...raft.groups.flatMap(({ voters }) => voters)]),
-    // A fault can hide an entire group, and an uncertain deletion leaves no segment to mark.
-    isCurrent:
-      raft.faults.length + raft.uncertainties.length === 0 &&
-      raft.groups.every(({ hasMajority }) => hasMajority),
+    isCurrent: isComplete(raft),
   };
 }
 

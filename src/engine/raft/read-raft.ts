@@ -255,3 +255,13 @@ function resolveTopic(claims: readonly TopicClaim[], uncertainties: RaftUncertai
   uncertainties.push({ kind: 'ambiguous', group: claim.group, message });
   return claim.describe('ambiguous');
 }
+
+/**
+ * Whether a segment that the metadata omits is known not to exist. A fault can hide an entire
+ * group, and an uncertain deletion leaves no segment to mark.
+ */
+export function isComplete({ faults, uncertainties, groups }: RaftMetadata): boolean {
+  return (
+    faults.length + uncertainties.length === 0 && groups.every(({ hasMajority }) => hasMajority)
+  );
+}

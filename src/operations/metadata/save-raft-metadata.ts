@@ -4,7 +4,7 @@ import type { RaftTopic } from '../../control-plane/raft/topics.js';
 import type { Disk } from '../../disk/disk.js';
 import { checkOutputPlace } from '../../engine/output-files/output-place.js';
 import { faultProblems } from '../../engine/raft/raft-sources.js';
-import { readRaft, type RaftMetadata } from '../../engine/raft/read-raft.js';
+import { isComplete, readRaft, type RaftMetadata } from '../../engine/raft/read-raft.js';
 import type { OnInterrupt } from '../../engine/runtime/interrupt.js';
 import { InvalidInputError } from '../../errors.js';
 import type { MetadataResult } from './save-metadata.js';
@@ -52,7 +52,7 @@ export async function saveRaftMetadata(
   const texts = topics.map((topic) =>
     topicText(topic.name, {
       source: `Raft state of ${topic.name}`,
-      body: Buffer.from(topicJson(topic)),
+      body: Buffer.from(topicJson(isComplete(raft) ? topic : { ...topic, incomplete: true })),
       takenAt,
       nodeName: null,
     }),

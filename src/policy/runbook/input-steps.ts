@@ -43,10 +43,10 @@ export function addUnlistedSegmentStep(
   const copies = copiesWhere(segments, ({ status }) => status !== 'missing');
   // An expired segment does not block recovery: it is backed up, and its node deletes it.
   const blockers = copies.filter(({ segment }) => plan.unlisted.get(segment) !== 'older');
-  // Incomplete Raft state is no evidence of a deletion, even after it was saved to a file.
+  // Incomplete Raft state is no evidence of a deletion, even after it was saved to a file. A file
+  // without topics cannot record that it is incomplete.
   const { snapshot } = plan;
-  const isIncomplete =
-    snapshot?.isCurrent === false || snapshot?.segments.some(({ uncertain }) => uncertain);
+  const isIncomplete = snapshot && !(snapshot.isCurrent ?? snapshot.segments.length > 0);
   const movable = isIncomplete ? [] : blockers;
   const choices = [...byHost(movable, plan)].map(([host, group]) => ({
     when: 'Only if the segments were deleted on purpose and refreshed metadata still does not list them',
