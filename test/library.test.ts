@@ -4,7 +4,7 @@ import { expect, test } from 'vitest';
 import { compile } from '../scripts/released/compile.mjs';
 import { runProgram } from '../scripts/released/run-program.mjs';
 import { compare, diagnose, repair, type RepairOptions } from '../src/index.js';
-import { malachi, parseAnswer } from './helpers/cli/cli.js';
+import { malachi, parseResult } from './helpers/cli/cli.js';
 import { readReport } from './helpers/cli/report-file.js';
 import { fixtures } from './helpers/clusters/golden.js';
 import { snapshotTree } from './helpers/clusters/log-files.js';
@@ -47,7 +47,7 @@ test('diagnose returns the same steps as the CLI, and repair writes only with ap
   const { home, flags, cluster } = threeNodes();
   const before = snapshotTree(home);
   const { stdout } = malachi(['diagnose', ...flags, '--metadata', cluster.metadata, '--json']);
-  const { steps } = parseAnswer<{ steps: { what: string }[] }>(stdout);
+  const { steps } = parseResult<{ steps: { what: string }[] }>(stdout);
   expect((await diagnose(cluster)).steps).toMatchObject(steps.map(({ what }) => ({ what })));
   expect(await repair(cluster)).toMatchObject({ applied: false, isDone: false });
   expect(snapshotTree(home)).toEqual(before);

@@ -3,7 +3,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { expect, test } from 'vitest';
-import { withPresentOutput } from './helpers/cli/readme.js';
+import { withCurrentOutput } from './helpers/cli/readme.js';
 import { tempDirectory } from './helpers/disk/temp.js';
 
 const root = fileURLToPath(new URL('..', import.meta.url));
@@ -15,7 +15,7 @@ const pages = [root, join(root, 'docs')]
 test.each(pages)('%s shows what the commands print', async (path) => {
   // Line wrapping depends on the length of this path.
   const place = tempDirectory(tmpdir());
-  const present = withPresentOutput(readFileSync(path, 'utf8'), place);
+  const present = withCurrentOutput(readFileSync(path, 'utf8'), place);
   await expect(present).toMatchFileSnapshot(path);
 });
 

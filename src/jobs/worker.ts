@@ -1,6 +1,5 @@
 import { parentPort } from 'node:worker_threads';
-import type { LimitFunction } from 'p-limit';
-import pLimit from 'p-limit';
+import pLimit, { type LimitFunction } from 'p-limit';
 import { nodeDisk } from '../disk/node-disk.js';
 import { runToOutcome } from '../engine/runtime/jobs.js';
 import { monotonicMs } from '../engine/runtime/monotonic.js';

@@ -2,9 +2,9 @@ import { spawnSync } from 'node:child_process';
 import { existsSync, mkdirSync, readFileSync, readdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { describe, expect, test } from 'vitest';
-import { bareEnvironment, bin, malachi, parseAnswer } from '../helpers/cli/cli.js';
+import { bareEnvironment, bin, malachi, parseResult } from '../helpers/cli/cli.js';
 import { fixtures, goldenRoot } from '../helpers/clusters/golden.js';
-import { faultsBy, schemaFaults } from '../helpers/cli/schema.js';
+import { validateDocument, schemaViolations } from '../helpers/cli/schema.js';
 import { tempCopy, tempDirectory } from '../helpers/disk/temp.js';
 import { treeState } from '../helpers/disk/tree-state.js';
 
@@ -34,8 +34,8 @@ const torn = join(goldenRoot, 'torn-payload');
 const right = { args: ['inspect', '--json', torn], exit: 1, json: { summary: { torn: 1 } } };
 const checkJson = (...args: string[]) => {
   const run = malachi(['check', '--json', ...args]);
-  expect(schemaFaults(run.stdout)).toEqual([]);
-  return { ...run, answer: parseAnswer<JsonResult>(run.stdout) };
+  expect(schemaViolations(run.stdout)).toEqual([]);
+  return { ...run, answer: parseResult<JsonResult>(run.stdout) };
 };
 
 test('passes the bundled cases without modifying the fixtures', () => {
@@ -52,7 +52,7 @@ test('the bundled cases match the case schema', () => {
   expect(files.length).toBeGreaterThan(20);
   for (const name of files) {
     const document: unknown = JSON.parse(readFileSync(join(fixtures, 'cases', name), 'utf8'));
-    expect(faultsBy('case', document)).toEqual([]);
+    expect(validateDocument('case', document)).toEqual([]);
   }
 });
 

@@ -8,7 +8,7 @@ import { nodeDisk } from '../../src/disk/node-disk.js';
 import { Output } from '../../src/output/output.js';
 import { malachi } from '../helpers/cli/cli.js';
 import { fixtures } from '../helpers/clusters/golden.js';
-import { faultsBy } from '../helpers/cli/schema.js';
+import { validateDocument } from '../helpers/cli/schema.js';
 import { tempCopy } from '../helpers/disk/temp.js';
 
 const nodes = { 'malachi@n1': '../n1', 'malachi@n2': '../n2', 'malachi@n3': '../n3' };
@@ -93,7 +93,7 @@ describe('cluster file validation', () => {
     ['{"quarantine":null}', 'c.json: /quarantine: expected a path, found null'],
   ])('the parser and the schema both reject %s', (text, message) => {
     expect(() => read(text)).toThrow(message);
-    expect(faultsBy('cluster', JSON.parse(text))).not.toEqual([]);
+    expect(validateDocument('cluster', JSON.parse(text))).not.toEqual([]);
   });
 
   test('rejects a duplicate node name', () => {
@@ -103,7 +103,7 @@ describe('cluster file validation', () => {
 
   test('the parser and the schema both accept a valid file', () => {
     const text = readFileSync(join(cwd, 'etc/cluster.json'), 'utf8');
-    expect(faultsBy('cluster', JSON.parse(text))).toEqual([]);
+    expect(validateDocument('cluster', JSON.parse(text))).toEqual([]);
     expect(read(text).quarantine).toBe('../kept');
   });
 });

@@ -3,7 +3,7 @@ import { appendFileSync, cpSync, readFileSync, rmSync, symlinkSync, writeFileSyn
 import { join } from 'node:path';
 import { crc32 } from 'node:zlib';
 import { expect, test } from 'vitest';
-import { malachi, parseAnswer } from '../helpers/cli/cli.js';
+import { malachi, parseResult } from '../helpers/cli/cli.js';
 import { fixtures } from '../helpers/clusters/golden.js';
 import { tempCopy, tempDirectory } from '../helpers/disk/temp.js';
 import { threeNodes as inputs, type Diagnosis } from '../helpers/cli/diagnosing.js';
@@ -14,7 +14,7 @@ test('reports the action each copy needs and the recovery steps', () => {
   const args = ['diagnose', '--json', ...inputs, '--metadata', 'metadata.json'];
   const { status, stdout } = malachi(args, { cwd: join(fixtures, 'incident') });
   expect(status).toBe(1);
-  const { segments, steps, summary } = parseAnswer<JsonResult>(stdout);
+  const { segments, steps, summary } = parseResult<JsonResult>(stdout);
   const needs = segments.flatMap(({ segment, copies }) =>
     copies
       .filter(({ need }) => need !== 'nothing')
@@ -47,7 +47,7 @@ test('finds the same copy states from inventories and assigns steps to hosts', (
   const metadata = ['--metadata', 'metadata.json'];
   const run = (args: string[]): JsonResult & { status: number | null } => {
     const { status, stdout } = malachi(['diagnose', '--json', ...args, ...metadata], { cwd });
-    return { ...parseAnswer<JsonResult>(stdout), status };
+    return { ...parseResult<JsonResult>(stdout), status };
   };
   const statesOf = ({ segments }: JsonResult): string[] =>
     segments
@@ -82,7 +82,7 @@ test('reports an unlisted copy and suggests --drop-rot only for rot after the se
   cpSync(join(cwd, 'n1', 'orders-r0-s0'), join(cwd, 'n1', 'extra-r0-s0'), { recursive: true });
   const settling = (): string[] => {
     const args = ['diagnose', '--json', ...inputs, '--metadata', 'metadata.json'];
-    const { steps } = parseAnswer<JsonResult>(malachi(args, { cwd }).stdout);
+    const { steps } = parseResult<JsonResult>(malachi(args, { cwd }).stdout);
     expect(steps[0]).toMatchObject({ kind: 'metadata', nodes: ['malachi@n1'] });
     return steps.flatMap(({ kind, commands }) => (kind === 'settle' ? commands : []));
   };
@@ -107,7 +107,7 @@ test('backs up unrecoverable segments outside log directories and tries healing 
   const roots = ['malachi@n1=.', 'malachi@n2=../n2', 'malachi@n3=../n3'];
   const nodes = roots.flatMap((root) => ['--node', root]);
   const args = ['diagnose', '--json', ...nodes, '--metadata', '../metadata.json'];
-  const { steps } = parseAnswer<JsonResult>(malachi(args, { cwd: join(cwd, 'n1') }).stdout);
+  const { steps } = parseResult<JsonResult>(malachi(args, { cwd: join(cwd, 'n1') }).stdout);
   expect(steps.map(({ kind }) => kind)).toEqual([
     'keep',
     'heal',
@@ -143,7 +143,7 @@ test('prevents loss on restart with a placeholder and offers earlier backups as 
   }
   const args = ['diagnose', ...inputs, '--metadata', 'metadata.json'];
   const steps = (): JsonResult['steps'] =>
-    parseAnswer<JsonResult>(malachi([...args, '--json'], { cwd }).stdout).steps;
+    parseResult<JsonResult>(malachi([...args, '--json'], { cwd }).stdout).steps;
   const start = steps().find(({ kind }) => kind === 'start');
   expect(start?.loses).toEqual([]);
   expect(malachi(args, { cwd }).stdout.replaceAll(/\s+/g, ' ')).toContain(
@@ -185,7 +185,7 @@ test('repairs the corrupt last record of an active segment from an intact replic
     return ['--inventory', `${node}.json`];
   });
   const remote = ['diagnose', '--json', ...inventories, '--metadata', 'metadata.json'];
-  const remoteSteps = parseAnswer<JsonResult>(malachi(remote, { cwd }).stdout).steps;
+  const remoteSteps = parseResult<JsonResult>(malachi(remote, { cwd }).stdout).steps;
   const exportedRange = /orders-r0-s7\.180-189\.malachi@n3\.\w+\.\w+\.log/;
   const salvaging = remoteSteps
     .filter(({ kind }) => kind === 'salvage')
@@ -200,7 +200,7 @@ test('repairs the corrupt last record of an active segment from an intact replic
   expect(remoteSteps.find(({ kind }) => kind === 'start')?.loses).toEqual([]);
 
   const args = ['diagnose', '--json', ...inputs, '--metadata', 'metadata.json'];
-  const { steps } = parseAnswer<JsonResult>(malachi(args, { cwd }).stdout);
+  const { steps } = parseResult<JsonResult>(malachi(args, { cwd }).stdout);
   expect(steps.map(({ kind }) => kind)).toEqual(['repair', 'settle', 'start', 'seal', 'check']);
   const commands = steps[0]?.commands ?? [];
   // The resync needs no preferred node, whichever copy is longest.
@@ -224,7 +224,7 @@ test('suggests neither a placeholder nor a start while a copy is unreadable', ()
   rmSync(join(cwd, 'n2', 'bills-r0-s2', log));
   symlinkSync(log, join(cwd, 'n2', 'bills-r0-s2', log));
   const args = ['diagnose', ...inputs, '--metadata', 'metadata.json'];
-  const { steps } = parseAnswer<JsonResult>(malachi([...args, '--json'], { cwd }).stdout);
+  const { steps } = parseResult<JsonResult>(malachi([...args, '--json'], { cwd }).stdout);
   const kinds = steps.map(({ kind }) => kind);
   expect(kinds).toEqual(['look', 'keep', 'repair', 'diagnose']);
   const { stdout } = malachi(args, { cwd });
@@ -247,7 +247,7 @@ test('restricts settle to named segments so that divergent replicas are not trun
   bytes.writeUInt32BE(crc32(payload), at + 6);
   writeFileSync(log, bytes);
   const args = ['diagnose', '--json', ...inputs, '--metadata', 'metadata.json'];
-  const { steps } = parseAnswer<JsonResult>(malachi(args, { cwd }).stdout);
+  const { steps } = parseResult<JsonResult>(malachi(args, { cwd }).stdout);
   const settling = steps.find(({ kind }) => kind === 'settle')?.commands ?? [];
   expect(settling).toEqual([expect.stringMatching(/ --segment orders-r0-s3 --all --apply$/)]);
   const undecided = join(cwd, 'n3', 'orders-r0-s1', '00000000000000000040.log');
@@ -272,7 +272,7 @@ test('suggests a metadata refresh, not --prefer, if identical copies contradict 
   const text = readFileSync(join(cwd, 'metadata.json'), 'utf8');
   writeFileSync(join(cwd, 'metadata.json'), text.replace(/("byte_size": ?)1080/, '$11081'));
   const args = [...inputs, '--metadata', 'metadata.json'];
-  const answer = parseAnswer<JsonResult>(malachi(['diagnose', '--json', ...args], { cwd }).stdout);
+  const answer = parseResult<JsonResult>(malachi(['diagnose', '--json', ...args], { cwd }).stdout);
   const segment = answer.segments.find((one) => one.segment === 'bills-r0-s2');
   expect(segment?.copies.map(({ need }) => need)).toEqual(['retake', 'retake', 'retake']);
   expect(answer.steps.map(({ kind }) => kind)).toEqual(['retake', 'repair', 'start', 'check']);

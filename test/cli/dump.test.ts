@@ -1,7 +1,7 @@
 import { mkdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { describe, expect, test } from 'vitest';
-import { malachi, parseAnswer } from '../helpers/cli/cli.js';
+import { malachi, parseResult } from '../helpers/cli/cli.js';
 import { shell } from '../helpers/cli/shell.js';
 import { goldenRoot } from '../helpers/clusters/golden.js';
 import {
@@ -27,7 +27,7 @@ const offsetsOf = (ndjson: string): number[] =>
   ndjson
     .split('\n')
     .filter((line) => line !== '')
-    .map((line) => parseAnswer<{ offset: number }>(line).offset);
+    .map((line) => parseResult<{ offset: number }>(line).offset);
 
 test('prints a table by default', () => {
   const { status, stdout } = malachi(['dump', golden('keys-and-headers')]);
@@ -57,7 +57,7 @@ test('applies --from-offset, --limit and --reverse to NDJSON output', () => {
 test('prints one document with --json, even for an empty file', () => {
   const { status, stdout } = malachi(['dump', golden('five-records'), '--json']);
   expect(status).toBe(0);
-  expect(parseAnswer(stdout)).toMatchObject({
+  expect(parseResult(stdout)).toMatchObject({
     schema: 'malachi.dump/1',
     records: [{ offset: 0 }, { offset: 1 }, { offset: 2 }, { offset: 3 }, { offset: 4 }],
     damages: [],
@@ -65,7 +65,7 @@ test('prints one document with --json, even for an empty file', () => {
     summary: { records: 5, damages: 0 },
   });
   const nothing = malachi(['dump', golden('empty-file'), '--json']);
-  expect(parseAnswer(nothing.stdout)).toMatchObject({ records: [], summary: { records: 0 } });
+  expect(parseResult(nothing.stdout)).toMatchObject({ records: [], summary: { records: 0 } });
   const large = malachi(['dump', golden('base-offset-past-2-53'), '--json']);
   expect(large.stdout).toContain('"offset":9007199254740993,');
 });

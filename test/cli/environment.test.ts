@@ -1,8 +1,8 @@
 import { spawnSync } from 'node:child_process';
 import { expect, test } from 'vitest';
-import { schemaFaults } from '../helpers/cli/schema.js';
+import { schemaViolations } from '../helpers/cli/schema.js';
 import { createStyle } from '../../src/output/style.js';
-import { bareEnvironment, bin, malachi, parseAnswer } from '../helpers/cli/cli.js';
+import { bareEnvironment, bin, malachi, parseResult } from '../helpers/cli/cli.js';
 import { clusterRoot, metadataPath } from '../helpers/clusters/cluster.js';
 
 test('reports a deleted working directory in one line', () => {
@@ -24,9 +24,9 @@ test.each([
 ])('%j prints an error document with --json', (args, code) => {
   const { status, stdout, stderr } = malachi([...args, '--json']);
   expect(status).toBe(code);
-  expect(schemaFaults(stdout)).toEqual([]);
+  expect(schemaViolations(stdout)).toEqual([]);
   expect(stderr).toMatch(/^malachi: .*\n$/);
-  const [error] = parseAnswer<{ errors: { message: string }[] }>(stdout).errors;
+  const [error] = parseResult<{ errors: { message: string }[] }>(stdout).errors;
   expect(stderr).toContain(error?.message);
 });
 

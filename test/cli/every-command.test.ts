@@ -2,8 +2,8 @@ import { mkdirSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
 import { commandTable } from '../../src/cli/command-table.js';
-import { malachi, malachiAlone } from '../helpers/cli/cli.js';
-import type { Ran } from '../helpers/cli/standby.js';
+import { malachi, malachiInNewProcess } from '../helpers/cli/cli.js';
+import type { CliResult } from '../helpers/cli/standby.js';
 import { fixtures } from '../helpers/clusters/golden.js';
 import { LOG } from '../helpers/operations/inspecting.js';
 import { tempCopy } from '../helpers/disk/temp.js';
@@ -53,10 +53,10 @@ test.each(LINES)('exits %i in a separate process: malachi %j', (status, args) =>
   for (const place of [cwd, other]) {
     mkdirSync(join(place, 'unreadable', LOG), { recursive: true });
   }
-  const alone = malachiAlone(args, { cwd });
+  const alone = malachiInNewProcess(args, { cwd });
   expect(alone.status, alone.stderr).toBe(status);
   // Most tests run many commands in one process. Check that this gives the same output.
-  const normalize = ({ status, stdout, stderr }: Ran) => [
+  const normalize = ({ status, stdout, stderr }: CliResult) => [
     status,
     comparable(stdout),
     comparable(stderr),

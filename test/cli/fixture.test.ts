@@ -1,9 +1,9 @@
 import { mkdirSync, readFileSync, readdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { describe, expect, test } from 'vitest';
-import { malachi, parseAnswer } from '../helpers/cli/cli.js';
+import { malachi, parseResult } from '../helpers/cli/cli.js';
 import { fixtures } from '../helpers/clusters/golden.js';
-import { faultsBy, schemaFaults } from '../helpers/cli/schema.js';
+import { validateDocument, schemaViolations } from '../helpers/cli/schema.js';
 import { tempDirectory } from '../helpers/disk/temp.js';
 
 const five = { records: [{ count: 5, value: 'v{n}' }] };
@@ -20,13 +20,13 @@ test('creates a fixture with the specified corruption', () => {
   const step = { step: 'flip', at: { frame: 2, part: 'payload', plus: 30 }, bit: 0 };
   const { status, stdout, directory } = run({ copies: [{ ...five, damage: [step] }] }, '--json');
   expect(status).toBe(0);
-  expect(schemaFaults(stdout)).toEqual([]);
-  expect(parseAnswer(stdout)).toMatchObject({
+  expect(schemaViolations(stdout)).toEqual([]);
+  expect(parseResult(stdout)).toMatchObject({
     files: [{ path: '00000000000000000000.log', bytes: 205 }],
     summary: { copies: 1, files: 1, bytes: 205 },
   });
   const inspected = malachi(['inspect', '--json', join(directory, 'out')]);
-  expect(parseAnswer(inspected.stdout)).toMatchObject({
+  expect(parseResult(inspected.stdout)).toMatchObject({
     files: [{ classification: 'rot', valid_bytes: 82, beyond: { frames: 2 } }],
   });
 });
@@ -224,7 +224,7 @@ describe.each([
     expect(stderr).toContain(message);
     expect(stderr).toMatch(/^malachi: .+\n$/);
     expect({ status, stdout, names }).toEqual({ status: 2, stdout: '', names: ['spec.json'] });
-    if (kind === 'malformed') expect(faultsBy('fixture-spec', spec)).not.toEqual([]);
+    if (kind === 'malformed') expect(validateDocument('fixture-spec', spec)).not.toEqual([]);
   });
 });
 

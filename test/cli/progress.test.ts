@@ -14,7 +14,7 @@ import { malachi } from '../helpers/cli/cli.js';
 import { clusterRoot } from '../helpers/clusters/cluster.js';
 import { fixtures, goldenRoot } from '../helpers/clusters/golden.js';
 import { metadata, nodesOf } from '../helpers/cli/plan.js';
-import { listener } from '../helpers/operations/progress.js';
+import { progressRecorder } from '../helpers/operations/progress.js';
 import { LOG } from '../helpers/operations/inspecting.js';
 import { blankFile } from '../helpers/disk/blank-file.js';
 import { tempCopy, tempDirectory } from '../helpers/disk/temp.js';
@@ -63,7 +63,7 @@ describe.runIf(process.platform === 'linux')('a run longer than half a second', 
 
 /** Records progress events and fakes the file type of stdout. */
 class RecordingContext extends Context {
-  readonly heard: ReturnType<typeof listener>['heard'];
+  readonly heard: ReturnType<typeof progressRecorder>['heard'];
   readonly #progress: Progress;
 
   constructor(stdout: () => FileKind) {
@@ -73,7 +73,7 @@ class RecordingContext extends Context {
       ...(fd === 1 && { kind: stdout() }),
     });
     super({ ...nodeDisk, fstat }, new Output(stream(), stream()));
-    ({ progress: this.#progress, heard: this.heard } = listener());
+    ({ progress: this.#progress, heard: this.heard } = progressRecorder());
   }
 
   override progress(): Progress {

@@ -1,7 +1,7 @@
 import { readdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { describe, expect, test } from 'vitest';
-import { malachi, parseAnswer } from '../helpers/cli/cli.js';
+import { malachi, parseResult } from '../helpers/cli/cli.js';
 import { fixtures, goldenRoot } from '../helpers/clusters/golden.js';
 import { tempCopy } from '../helpers/disk/temp.js';
 import { onTerminal } from '../helpers/cli/terminal.js';
@@ -50,7 +50,7 @@ describe.runIf(process.platform === 'linux').each(commands)('%s --apply', (name,
     const { terminal, stdout } = onTerminal([...args, '--json'], 'y\n', cwd);
     expect(terminal.split('? [y/N]')[0]?.replace(/\s+/g, ' ')).toMatch(planned);
     expect(terminal).not.toContain('Dry run');
-    expect(parseAnswer<unknown>(stdout)).toMatchObject({
+    expect(parseResult<unknown>(stdout)).toMatchObject({
       schema: `malachi.${name}/1`,
       applied: true,
     });

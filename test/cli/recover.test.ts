@@ -10,9 +10,9 @@ import {
 } from 'node:fs';
 import { join } from 'node:path';
 import { describe, expect, test } from 'vitest';
-import { malachi, parseAnswer } from '../helpers/cli/cli.js';
+import { malachi, parseResult } from '../helpers/cli/cli.js';
 import { fixtures, goldenRoot } from '../helpers/clusters/golden.js';
-import { schemaFaults } from '../helpers/cli/schema.js';
+import { schemaViolations } from '../helpers/cli/schema.js';
 import { tempCopy, tempDirectory } from '../helpers/disk/temp.js';
 import { treeState } from '../helpers/disk/tree-state.js';
 
@@ -40,8 +40,8 @@ function rootWith(...names: string[]) {
 
 function recover(cwd: string, ...args: string[]) {
   const run = malachi(['recover', '--json', ...args], { cwd });
-  expect(schemaFaults(run.stdout)).toEqual([]);
-  return { ...run, answer: parseAnswer<JsonResult>(run.stdout) };
+  expect(schemaViolations(run.stdout)).toEqual([]);
+  return { ...run, answer: parseResult<JsonResult>(run.stdout) };
 }
 
 function outcomes({ answer }: { answer: JsonResult }): Record<string, string> {

@@ -9,9 +9,9 @@ import {
 } from 'node:fs';
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
-import { malachi, parseAnswer } from '../helpers/cli/cli.js';
+import { malachi, parseResult } from '../helpers/cli/cli.js';
 import { fixtures } from '../helpers/clusters/golden.js';
-import { schemaFaults } from '../helpers/cli/schema.js';
+import { schemaViolations } from '../helpers/cli/schema.js';
 import { tempCopy } from '../helpers/disk/temp.js';
 import { treeState } from '../helpers/disk/tree-state.js';
 
@@ -33,8 +33,8 @@ function incident(): string {
 
 function reindex(cwd: string, ...args: string[]) {
   const run = malachi(['reindex', '--json', ...args], { cwd });
-  expect(schemaFaults(run.stdout)).toEqual([]);
-  return { ...run, answer: parseAnswer<JsonResult>(run.stdout) };
+  expect(schemaViolations(run.stdout)).toEqual([]);
+  return { ...run, answer: parseResult<JsonResult>(run.stdout) };
 }
 
 test('exits 1 for a dry run, and 0 after --apply rebuilds the indexes', () => {

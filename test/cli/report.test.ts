@@ -3,7 +3,7 @@ import { hostname } from 'node:os';
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
 import { encodeFrame } from '../../src/format/frame/frame.js';
-import { malachi, parseAnswer } from '../helpers/cli/cli.js';
+import { malachi, parseResult } from '../helpers/cli/cli.js';
 import { fixtures } from '../helpers/clusters/golden.js';
 import { recordAt, snapshotTree, writeLog } from '../helpers/clusters/log-files.js';
 import { readReport } from '../helpers/cli/report-file.js';
@@ -42,7 +42,7 @@ test('writes one HTML file that matches the JSON diagnosis', () => {
   expect(html).toContain('7 of 8 segments need attention');
   expect(html).toContain('Recovery steps (keep the nodes stopped until step 3)</h2>');
   const { overview, rows, details } = readReport(html);
-  const answer = parseAnswer<JsonResult>(stdout);
+  const answer = parseResult<JsonResult>(stdout);
   for (const { commands } of answer.steps) {
     for (const command of commands) {
       expect(overview.steps.flatMap((step) => step.commands)).toContain(command);
@@ -89,12 +89,12 @@ test('shows inventory sources and notes that remote corruption is not mapped', (
   const { status, stdout } = malachi(args, { cwd: incident });
   expect(status).toBe(1);
   const { overview } = readReport(readFileSync(out, 'utf8'));
-  const takenAt = parseAnswer<{ taken_at: number }>(readFileSync(inventory, 'utf8')).taken_at;
+  const takenAt = parseResult<{ taken_at: number }>(readFileSync(inventory, 'utf8')).taken_at;
   expect(overview.nodes.map(({ source }) => source)).toEqual(
     ['n1', 'n2', 'n3'].map((node) => ({ host: hostname(), root: join(incident, node), takenAt })),
   );
   expect(overview.remarks.join('\n')).toContain('No corruption map is included for 3 copies');
-  expect(parseAnswer<{ unmapped: number }>(stdout).unmapped).toBe(3);
+  expect(parseResult<{ unmapped: number }>(stdout).unmapped).toBe(3);
   const short = malachi(['report', '.', ...inputs.slice(-2), '--format', 'markdown'], {
     cwd: incident,
   });

@@ -5,7 +5,7 @@ import { malachi } from '../helpers/cli/cli.js';
 import { encodeIndex, framesOf, writeLog } from '../helpers/clusters/log-files.js';
 import { golden, LOG } from '../helpers/operations/inspecting.js';
 import { jsonText, sealedJson, topicJson } from '../helpers/clusters/snapshots.js';
-import { asTyped, proposedLines } from '../helpers/cli/shell.js';
+import { runCommandLine, suggestedCommands } from '../helpers/cli/shell.js';
 import { tempDirectory } from '../helpers/disk/temp.js';
 import { readTree } from '../helpers/disk/tree.js';
 
@@ -20,7 +20,7 @@ describe.each(NAMES)('in a directory named %j', (name) => {
   };
   const run = (cwd: string, args: readonly string[]): string[] => {
     const { stdout, stderr } = malachi(args, { cwd });
-    return proposedLines(stdout + stderr);
+    return suggestedCommands(stdout + stderr);
   };
   const only = (lines: readonly string[]): string => {
     expect(lines).toHaveLength(1);
@@ -34,12 +34,12 @@ describe.each(NAMES)('in a directory named %j', (name) => {
       ['recover', '--quarantine', `${name}-kept`, '--', name],
       ['recover', `--quarantine=${name}-kept`, '-n', `./${name}`],
     ]) {
-      const applied = asTyped(only(run(cwd, args)), cwd);
+      const applied = runCommandLine(only(run(cwd, args)), cwd);
       expect([applied.status, applied.stderr]).toEqual([0, '']);
       expect(readTree(join(cwd, name))).not.toEqual(before);
-      const undo = only(proposedLines(applied.stdout));
-      const apply = only(proposedLines(asTyped(undo, cwd).stdout));
-      expect(asTyped(apply, cwd).status).toBe(0);
+      const undo = only(suggestedCommands(applied.stdout));
+      const apply = only(suggestedCommands(runCommandLine(undo, cwd).stdout));
+      expect(runCommandLine(apply, cwd).status).toBe(0);
       expect(readTree(join(cwd, name))).toEqual(before);
     }
     expect(existsSync(join(cwd, 'hit'))).toBe(false);
@@ -59,14 +59,19 @@ describe.each(NAMES)('in a directory named %j', (name) => {
     writeFileSync(join(cwd, `${name}.json`), metadata);
     const inputs = ['--metadata', `${name}.json`, '--node', `n1=${name}`];
     const [settling = '', reading = ''] = run(cwd, ['plan-overrun', ...inputs]);
-    expect([asTyped(reading, cwd).status, asTyped(reading, cwd).stderr]).toEqual([1, '']);
-    const planned = asTyped(settling, cwd);
+    expect([runCommandLine(reading, cwd).status, runCommandLine(reading, cwd).stderr]).toEqual([
+      1,
+      '',
+    ]);
+    const planned = runCommandLine(settling, cwd);
     expect([planned.status, planned.stderr]).toEqual([1, '']);
-    const applied = asTyped(only(proposedLines(planned.stdout)), cwd);
+    const applied = runCommandLine(only(suggestedCommands(planned.stdout)), cwd);
     expect([applied.status, applied.stderr]).toEqual([0, '']);
-    const [undo = '', check = ''] = proposedLines(applied.stdout);
-    expect(asTyped(check, cwd).status).toBe(0);
-    expect(asTyped(only(proposedLines(asTyped(undo, cwd).stdout)), cwd).status).toBe(0);
+    const [undo = '', check = ''] = suggestedCommands(applied.stdout);
+    expect(runCommandLine(check, cwd).status).toBe(0);
+    expect(
+      runCommandLine(only(suggestedCommands(runCommandLine(undo, cwd).stdout)), cwd).status,
+    ).toBe(0);
     expect(readTree(join(cwd, name))).toEqual(before);
   });
 
@@ -77,7 +82,7 @@ describe.each(NAMES)('in a directory named %j', (name) => {
       ['inspect', '--', path],
       ['dump', '--', path],
     ]) {
-      const salvaged = asTyped(only(run(cwd, args)), cwd);
+      const salvaged = runCommandLine(only(run(cwd, args)), cwd);
       expect(salvaged.stderr).not.toMatch(/unknown|expected/);
       expect(salvaged.status).toBe(1);
       renameSync(join(cwd, 'rescued'), join(cwd, `rescued by ${args[0] ?? ''}`));
@@ -88,7 +93,7 @@ describe.each(NAMES)('in a directory named %j', (name) => {
     const place = inNode('rot-middle-frame');
     const cwd = join(place, name, at);
     const before = readTree(join(place, name));
-    expect(asTyped(only(run(cwd, ['inspect', '.'])), cwd).status).toBe(1);
+    expect(runCommandLine(only(run(cwd, ['inspect', '.'])), cwd).status).toBe(1);
     expect(readdirSync(join(place, 'rescued'))).toHaveLength(1);
     expect(readTree(join(place, name))).toEqual(before);
   });
@@ -101,8 +106,8 @@ describe.each(NAMES)('in a directory named %j', (name) => {
       join(cwd, copy, LOG.replace('.log', '.idx')),
       encodeIndex([{ offset: 7n, position: 1n }]),
     );
-    const dry = asTyped(only(run(cwd, ['inspect', '--', join(copy, LOG)])), cwd);
-    const applied = asTyped(only(proposedLines(dry.stdout)), cwd);
+    const dry = runCommandLine(only(run(cwd, ['inspect', '--', join(copy, LOG)])), cwd);
+    const applied = runCommandLine(only(suggestedCommands(dry.stdout)), cwd);
     expect([applied.status, applied.stderr]).toEqual([0, '']);
     expect(malachi(['inspect', '--', copy], { cwd }).status).toBe(0);
   });
@@ -112,7 +117,7 @@ describe.each(NAMES)('in a directory named %j', (name) => {
     mkdirSync(join(cwd, 'in'));
     writeFileSync(join(cwd, 'in', 'x.log'), framesOf(7, 9));
     const line = only(run(cwd, ['salvage', 'in/x.log', `--out=${name}`]));
-    expect(asTyped(line, cwd).status).toBe(0);
+    expect(runCommandLine(line, cwd).status).toBe(0);
     expect(existsSync(join(cwd, '00000000000000000007.log'))).toBe(true);
   });
 });

@@ -2,7 +2,7 @@ import { execFileSync, spawnSync } from 'node:child_process';
 import { cpSync, mkdirSync, symlinkSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { describe, expect, test } from 'vitest';
-import { malachiAlone } from '../helpers/cli/cli.js';
+import { malachiInNewProcess } from '../helpers/cli/cli.js';
 import { goldenRoot } from '../helpers/clusters/golden.js';
 import { logName } from '../helpers/clusters/log-files.js';
 import { tempDirectory } from '../helpers/disk/temp.js';
@@ -31,9 +31,9 @@ describe.each([
     execFileSync('setfacl', ['--set', list, index]);
     execFileSync('setfacl', ['-dm', 'u:4343:r', copy]);
     const before = aclOf(index);
-    expect(malachiAlone(['reindex', copy, '--apply'], { environment: { PATH } }).stdout).toContain(
-      'Rebuilt 1.',
-    );
+    expect(
+      malachiInNewProcess(['reindex', copy, '--apply'], { environment: { PATH } }).stdout,
+    ).toContain('Rebuilt 1.');
     expect(aclOf(index)).toBe(before);
   });
 });

@@ -1,14 +1,14 @@
 import { connect, createServer, type AddressInfo } from 'node:net';
 import { expect, onTestFinished, test } from 'vitest';
 import { nodeNetwork } from '../../src/network/node-network.js';
-import { playNode, send } from '../helpers/network/played-node.js';
+import { startFakeNode, send } from '../helpers/network/played-node.js';
 
 const network = nodeNetwork({ idleMs: 5000, totalMs: 10_000 });
 const impatient = nodeNetwork({ idleMs: 150, totalMs: 400 });
 const plain = { headers: {}, maxBytes: 1000 };
 
 test('opens a new connection per request, because nodes close them without notice', async () => {
-  const node = await playNode();
+  const node = await startFakeNode();
   for (let n = 0; n < 3; n++) {
     const { status, address } = await network.send({ ...plain, url: `${node.url}/ready` });
     expect([status, address]).toEqual([200, '127.0.0.1']);
@@ -16,13 +16,13 @@ test('opens a new connection per request, because nodes close them without notic
 });
 
 test('returns a redirect without following it', async () => {
-  const node = await playNode();
+  const node = await startFakeNode();
   const { status, headers } = await network.send({ ...plain, url: `${node.url}/logout` });
   expect([status, headers['location'], node.requests]).toEqual([302, '/login', ['GET /logout']]);
 });
 
 test('connects to a pinned address without a DNS lookup', async () => {
-  const node = await playNode();
+  const node = await startFakeNode();
   // Names under .invalid never resolve, so a lookup would fail.
   const url = node.url.replace('127.0.0.1', 'n1.invalid');
   const { status } = await network.send({ ...plain, url: `${url}/ready`, address: '127.0.0.1' });
@@ -30,7 +30,7 @@ test('connects to a pinned address without a DNS lookup', async () => {
 });
 
 test('times out on a silent node and on an endless response', async () => {
-  const node = await playNode();
+  const node = await startFakeNode();
   node.interfere = () => true;
   const asked = impatient.send({ ...plain, url: node.url });
   await expect(asked).rejects.toMatchObject({ code: 'ESILENT', exitCode: 3 });
@@ -45,7 +45,7 @@ test('times out on a silent node and on an endless response', async () => {
 });
 
 test('rejects an oversized response', async () => {
-  const node = await playNode();
+  const node = await startFakeNode();
   node.interfere = (_, response) => {
     send(response, 200, 'x'.repeat(1001));
     return true;
@@ -54,7 +54,7 @@ test('rejects an oversized response', async () => {
 });
 
 test('reports a connection closed before or during the response', async () => {
-  const node = await playNode();
+  const node = await startFakeNode();
   for (const start of [null, 'HTTP/1.1 200 OK\r\nContent-Length: 100\r\n\r\n{"topics"']) {
     node.interfere = (_, response) => {
       if (start === null) response.socket?.destroy();
@@ -68,7 +68,7 @@ test('reports a connection closed before or during the response', async () => {
 });
 
 test('explains refused connections and protocol mismatches', async () => {
-  const node = await playNode();
+  const node = await startFakeNode();
   const { hostname, port } = new URL(node.url);
   // Reserve a port with a client socket so that nothing can listen on it.
   const held = connect(Number(port), hostname);

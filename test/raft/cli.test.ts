@@ -2,7 +2,7 @@ import { cpSync, existsSync, renameSync, rmSync, writeFileSync } from 'node:fs';
 import { stringify } from 'lossless-json';
 import { describe, expect, test } from 'vitest';
 import { readReport } from '../helpers/cli/report-file.js';
-import { schemaFaults } from '../helpers/cli/schema.js';
+import { schemaViolations } from '../helpers/cli/schema.js';
 import { cluster } from '../helpers/raft/cluster.js';
 import { command, map, numbered, walFile } from '../helpers/raft/encoder.js';
 import {
@@ -34,7 +34,7 @@ describe('metadata --ra-dir', () => {
       const before = contents();
       const result = run(`metadata ${RA_DIRS} --out saved.json --json`);
       expect(result.status).toBe(status);
-      expect(schemaFaults(result.stdout)).toEqual([]);
+      expect(schemaViolations(result.stdout)).toEqual([]);
       expect(JSON.parse(result.stdout)).toMatchObject({
         written,
         uncertain_segments: uncertain,

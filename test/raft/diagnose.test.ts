@@ -10,7 +10,7 @@ import {
   writeFileSync,
 } from 'node:fs';
 import { describe, expect, test } from 'vitest';
-import { schemaFaults } from '../helpers/cli/schema.js';
+import { schemaViolations } from '../helpers/cli/schema.js';
 import { cluster } from '../helpers/raft/cluster.js';
 import { command, map, noop, numbered, walFile } from '../helpers/raft/encoder.js';
 import {
@@ -45,7 +45,7 @@ function volumes(name: string) {
   const { at, run } = base;
   const diagnose = (args = '.'): Diagnosis => {
     const { stdout } = run(`diagnose ${args} --json`);
-    expect(schemaFaults(stdout)).toEqual([]);
+    expect(schemaViolations(stdout)).toEqual([]);
     return JSON.parse(stdout) as Diagnosis;
   };
   return {

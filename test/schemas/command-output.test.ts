@@ -2,10 +2,10 @@ import { existsSync, readdirSync } from 'node:fs';
 import { join } from 'node:path';
 import { describe, expect, test } from 'vitest';
 import { commandTable } from '../../src/cli/command-table.js';
-import { malachi, parseAnswer } from '../helpers/cli/cli.js';
+import { malachi, parseResult } from '../helpers/cli/cli.js';
 import { clusterRoot } from '../helpers/clusters/cluster.js';
 import { fixtures } from '../helpers/clusters/golden.js';
-import { schemaFaults, schemaPath } from '../helpers/cli/schema.js';
+import { schemaViolations, schemaPath } from '../helpers/cli/schema.js';
 import { tempCopy, tempDirectory } from '../helpers/disk/temp.js';
 
 const clusters = [
@@ -20,7 +20,7 @@ const inputs = [
 function runAndValidate(cwd: string, ...args: string[]): string {
   const { status, stdout, stderr } = malachi(args, { cwd });
   expect([0, 1], stderr).toContain(status);
-  expect(schemaFaults(stdout)).toEqual([]);
+  expect(schemaViolations(stdout)).toEqual([]);
   return stdout;
 }
 
@@ -50,7 +50,7 @@ describe.each(clusters)('%s', (_, directory) => {
     expect(entries.length).toBeGreaterThan(1);
     const paths = entries.map((entry) => join('malachi-quarantine', entry));
     runAndValidate(cwd, 'restore', '--json', ...paths);
-    const { results } = parseAnswer<{ results: { files: unknown[] }[] }>(
+    const { results } = parseResult<{ results: { files: unknown[] }[] }>(
       runAndValidate(cwd, 'restore', '--json', '--apply', ...paths),
     );
     expect(results.some(({ files }) => files.length > 0)).toBe(true);

@@ -1,7 +1,7 @@
 import { describe, expect, test } from 'vitest';
 import { malachi } from '../helpers/cli/cli.js';
 import { goldenRoot } from '../helpers/clusters/golden.js';
-import { schemaFaults } from '../helpers/cli/schema.js';
+import { schemaViolations } from '../helpers/cli/schema.js';
 
 const inspected = malachi(['inspect', '--json', '--map', '--hex', goldenRoot, '/no/such/path']);
 
@@ -9,12 +9,12 @@ describe('schemaFaults', () => {
   const change = (from: string | RegExp, to: string): string[] => {
     const changed = inspected.stdout.replace(from, to);
     expect(changed).not.toBe(inspected.stdout);
-    return schemaFaults(changed);
+    return schemaViolations(changed);
   };
 
   test('accepts valid output with integers above 2^53', () => {
     expect(inspected.stdout).toContain('9007199254740993');
-    expect(schemaFaults(inspected.stdout)).toEqual([]);
+    expect(schemaViolations(inspected.stdout)).toEqual([]);
   });
 
   test('rejects missing keys, unknown keys and invalid values', () => {
@@ -32,7 +32,7 @@ describe('schemaFaults', () => {
   });
 
   test('rejects an unknown or missing schema name', () => {
-    expect(schemaFaults('{"schema":"malachi.inspect/2"}')).not.toEqual([]);
-    expect(schemaFaults('{}')).not.toEqual([]);
+    expect(schemaViolations('{"schema":"malachi.inspect/2"}')).not.toEqual([]);
+    expect(schemaViolations('{}')).not.toEqual([]);
   });
 });

@@ -43,9 +43,9 @@ const TOKEN_TEXTS: Readonly<Record<Credentials['kind'], string>> = {
 
 /** The server responded, but is not a Malachi dashboard. */
 export function notNodeError(url: string, status: number | null = null): InvalidInputError {
-  const found = status === null ? 'an unrecognized response' : `status ${status}`;
+  const response = status === null ? 'an unrecognized response' : `status ${status}`;
   return new InvalidInputError(
-    `${url}: expected a node's dashboard, found ${found}: its port is 4041 by default`,
+    `${url}: expected a node's dashboard, found ${response}: its port is 4041 by default`,
     'ENOTNODE',
   );
 }

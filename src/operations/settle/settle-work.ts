@@ -6,11 +6,10 @@ import {
   type PlannedAction,
   type SealContext,
 } from '../../control-plane/plan-document.js';
-import { endOffset } from '../../control-plane/listed-segment.js';
 import type { Snapshot } from '../../control-plane/snapshot.js';
 import { compareUtf8 } from '../../control-plane/utf8-order.js';
 import type { Disk } from '../../disk/disk.js';
-import { InvalidInputError, RefusedError, isExpected, orNull } from '../../errors.js';
+import { InvalidInputError, isExpected, orNull } from '../../errors.js';
 import type { OffsetRange } from '../../policy/common/offset-ranges.js';
 import type { CopyName } from '../../policy/seal/orphaned-fence.js';
 import {
@@ -23,6 +22,7 @@ import { findUnreached } from '../../policy/seal/unreached-segments.js';
 import type { NodeAccess } from '../../engine/commit/node-access.js';
 import { RootListing } from '../../engine/copies/root-listing.js';
 import { ANY_FORMAT } from '../../engine/inventory/take-inventory.js';
+import { metadataConflict } from './outdated-plan.js';
 import type { CopyToSeal } from './plan-copy.js';
 import type { SealResult } from './seal-result.js';
 import { readSettlingMarker } from '../../engine/commit/intent-markers.js';
@@ -282,29 +282,4 @@ async function locate(
 function isUnfinished(disk: Disk, { directory, seal }: CopyToSeal): boolean {
   const note = orNull(() => readSettlingMarker(disk, directory), isExpected);
   return note === null || note.endOffset === seal.endOffset;
-}
-
-/** Returns an error if newer metadata contradicts a planned action. */
-function metadataConflict(
-  { segment, replica, seal }: PendingCopy,
-  snapshot: Snapshot,
-): RefusedError | null {
-  const listing = snapshot.byName.get(segment);
-  const difference = !listing
-    ? 'does not list the segment'
-    : listing.state === 'active'
-      ? 'lists it as active'
-      : listing.startOffset !== seal.startOffset || endOffset(listing) !== seal.endOffset
-        ? `has it sealed from ${listing.startOffset} to ${endOffset(listing)}`
-        : listing.byteSize !== seal.byteSize
-          ? `records ${listing.byteSize} bytes`
-          : !listing.replicaSet.includes(replica)
-            ? `does not list ${replica} in its replica set`
-            : null;
-  if (difference === null) return null;
-  return new RefusedError(
-    'EOUTDATED',
-    `${segment}: refused, planned as sealed from ${seal.startOffset} to ${seal.endOffset} with ` +
-      `${seal.byteSize} bytes, but the metadata ${difference}: plan again`,
-  );
 }

@@ -42,7 +42,7 @@ export function verifyRuns(
   const isUnrelated = unrelatedSources({ files, runs }, bytesOf, openedAt);
   // Runs with strong evidence go first in every file, so that they can disprove weak ones.
   for (const acceptsIslands of [false, true]) {
-    const known = [...verified];
+    const witnessRuns = [...verified];
     const bySource = new Map<number, Witnesses>();
     const sourceEnds = new Map<number, bigint>();
     for (const [number, fileRuns] of byFile) {
@@ -51,7 +51,7 @@ export function verifyRuns(
       const isWitness = (run: Run): boolean =>
         !isUnrelated(file.source, itemAt(files, run.file).source);
       const witnesses =
-        bySource.get(file.source) ?? new Witnesses(known.filter(isWitness), bytesOf);
+        bySource.get(file.source) ?? new Witnesses(witnessRuns.filter(isWitness), bytesOf);
       bySource.set(file.source, witnesses);
       const placedRuns = placeRuns(fileRuns, {
         file,

@@ -2,7 +2,7 @@ import { cpSync, readFileSync, rmSync, symlinkSync, writeFileSync } from 'node:f
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { expect, test } from 'vitest';
-import { malachi, parseAnswer } from '../../helpers/cli/cli.js';
+import { malachi, parseResult } from '../../helpers/cli/cli.js';
 import { jsonText, sealedJson, topicJson } from '../../helpers/clusters/snapshots.js';
 import { tempDirectory } from '../../helpers/disk/temp.js';
 
@@ -27,9 +27,9 @@ function incident() {
 test('omits healthy segments with --only-findings, but counts them in the summary', () => {
   const { nodes, metadata } = incident();
   const args = ['compare', ...nodes, '--metadata', metadata];
-  const all = parseAnswer<Result>(malachi([...args, '--json']).stdout);
+  const all = parseResult<Result>(malachi([...args, '--json']).stdout);
   const { status, stdout } = malachi([...args, '--json', '--only-findings']);
-  const result = parseAnswer<Result>(stdout);
+  const result = parseResult<Result>(stdout);
   const isFinding = ({ verdict }: { verdict: string }) => !/identical|benign/.test(verdict);
   expect(result).toEqual({ ...all, segments: all.segments.filter(isFinding) });
   expect([status, result.segments.length, result.summary.segments]).toEqual([1, 6, 8]);
@@ -62,7 +62,7 @@ test('keeps healthy nodes known to repair when the JSON is used as metadata', ()
   writeFileSync(metadata, jsonText(topicJson('orders', [sound, lacking])));
   const found = join(cluster, 'compared.json');
   writeFileSync(found, malachi(['compare', ...nodes, '--metadata', metadata, '--json']).stdout);
-  const { topics } = parseAnswer<{ topics: object[] }>(readFileSync(found, 'utf8'));
+  const { topics } = parseResult<{ topics: object[] }>(readFileSync(found, 'utf8'));
   expect(topics).toMatchObject([{ ranges: [{ segments: [{ seq: 1 }] }] }]);
   expect(malachi(['repair', ...nodes, '--metadata', found]).status).toBe(1);
 });

@@ -1,14 +1,14 @@
 import { existsSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
-import { malachi, parseAnswer } from '../../helpers/cli/cli.js';
+import { malachi, parseResult } from '../../helpers/cli/cli.js';
 import { clusterRoot, metadataPath } from '../../helpers/clusters/cluster.js';
 import {
   md5,
   readPlainCopy,
   recordDigest,
   type PlainFile,
-} from '../../helpers/records/independent.js';
+} from '../../helpers/records/reference-reader.js';
 
 interface Listed {
   seq: number;
@@ -32,7 +32,7 @@ interface Result {
   summary: Record<string, unknown>;
 }
 
-const { topics } = parseAnswer<{ topics: Topic[] }>(readFileSync(metadataPath, 'utf8'));
+const { topics } = parseResult<{ topics: Topic[] }>(readFileSync(metadataPath, 'utf8'));
 const listed = new Map<string, Listed>();
 for (const { name, ranges } of topics) {
   for (const range of ranges) {
@@ -87,7 +87,7 @@ test('matches independently computed results for every segment of the golden clu
   ]);
   expect(stderr).toBe('');
   expect(status).toBe(1);
-  const result = parseAnswer<Result>(stdout);
+  const result = parseResult<Result>(stdout);
   expect(result.schema).toBe('malachi.compare/1');
 
   expect(result.segments.map(({ segment }) => segment).sort()).toEqual(

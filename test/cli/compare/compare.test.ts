@@ -1,7 +1,7 @@
 import { mkdirSync, symlinkSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
-import { malachi, parseAnswer } from '../../helpers/cli/cli.js';
+import { malachi, parseResult } from '../../helpers/cli/cli.js';
 import { clusterRoot, metadataPath } from '../../helpers/clusters/cluster.js';
 import { framesOf, snapshotTree, writeLog } from '../../helpers/clusters/log-files.js';
 import { tempCopy, tempDirectory } from '../../helpers/disk/temp.js';
@@ -62,7 +62,7 @@ function cluster(holders: number) {
 function compare(nodes: readonly string[], ...args: string[]) {
   const options = nodes.flatMap((node) => ['--node', node]);
   const { status, stdout, stderr } = malachi(['compare', '--json', ...options, ...args]);
-  return { status, stderr, result: status === 2 ? null : parseAnswer<Result>(stdout) };
+  return { status, stderr, result: status === 2 ? null : parseResult<Result>(stdout) };
 }
 
 test('passes copies that have the sealed records, regardless of file layout', () => {

@@ -54,7 +54,7 @@ describe.each(['log directories', 'inventories'])('from %s', (source) => {
 
   test('does not report healthy when all log directories are empty', () => {
     const cluster = new SmallCluster();
-    cluster.record(null);
+    cluster.writeMetadata(null);
     for (const node of NODES) for (const segment of [0, 1]) cluster.write(node, segment, null);
     const inputs = inputsOf(cluster);
     const { steps, summary } = diagnose(cluster.cwd, inputs);
@@ -102,9 +102,9 @@ test.each([
   const result = diagnose(cluster.cwd);
   expect(kindsOf(result)).toEqual(['keep', 'decide', 'diagnose', 'start', 'check']);
   const [keep, decide] = result.steps;
-  cluster.type(keep?.commands);
-  expect(cluster.type(decide?.commands)).toMatch(/new 18.*new 19.*old 18.*old 19/s);
-  cluster.type(decide?.choices?.find(({ when }) => when.includes(`malachi@${node}`))?.commands);
+  cluster.run(keep?.commands);
+  expect(cluster.run(decide?.commands)).toMatch(/new 18.*new 19.*old 18.*old 19/s);
+  cluster.run(decide?.choices?.find(({ when }) => when.includes(`malachi@${node}`))?.commands);
   for (const replica of NODES)
     expect(readFileSync(cluster.log(replica, 1))).toEqual(historyOf(word));
   const { summary, kept } = diagnose(cluster.cwd);
@@ -122,8 +122,8 @@ test.each([
     summary,
   } = diagnose(cluster.cwd);
   expect([rescue?.kind, summary.is_healthy]).toEqual(['rescue', false]);
-  expect(cluster.type(rescue?.commands)).toMatch(/old 20.*old 21/s);
-  cluster.type(rescue?.choices?.[choice]?.commands);
+  expect(cluster.run(rescue?.commands)).toMatch(/old 20.*old 21/s);
+  cluster.run(rescue?.choices?.[choice]?.commands);
   expect(cluster.text('diagnose')).toMatch(/^Healthy/);
   expect(readFileSync(cluster.log('n1', 1))).toEqual(recordsOf(10, end));
 });
@@ -134,9 +134,9 @@ test('resyncs without an unavailable replica only after the operator excludes it
   const asking = diagnose(cluster.cwd, threeNodes.slice(0, 4));
   expect(kindsOf(asking)).not.toContain('repair');
   const again = asking.steps.at(-1)?.choices?.[0]?.commands;
-  cluster.type(/malachi repair .*/.exec(cluster.type(again)) ?? []);
+  cluster.run(/malachi repair .*/.exec(cluster.run(again)) ?? []);
   expect(readFileSync(cluster.log('n1', 1))).toEqual(recordsOf(10, 20));
-  expect(cluster.type(again)).toMatch(
+  expect(cluster.run(again)).toMatch(
     /^Healthy.*Records stored only on malachi@n3 could not be checked/s,
   );
 });

@@ -74,7 +74,7 @@ describe.each(['log directories', 'inventories'])('from %s', (source) => {
     const result = diagnose(cluster.cwd, inputsOf(cluster));
     expect(result.summary.is_healthy).toBe(false);
     expect(kindsOf(result)).not.toContain('start');
-    cluster.type(result.steps[0]?.commands);
+    cluster.run(result.steps[0]?.commands);
     expect(existsSync(join(root, 'shard_1/t-r0-s1'))).toBe(true);
     expect(diagnose(cluster.cwd, inputsOf(cluster)).summary.is_healthy).toBe(true);
   });
@@ -108,7 +108,7 @@ describe('inventories of running nodes', () => {
   function follow(cluster: SmallCluster, { steps }: Diagnosis): Diagnosis {
     const inputs = steps.flatMap(({ commands, fetch }) => {
       if (!fetch) return [];
-      cluster.type(commands);
+      cluster.run(commands);
       return ['--inventory', fetch.from];
     });
     return diagnose(cluster.cwd, [...inputs, '--running']);

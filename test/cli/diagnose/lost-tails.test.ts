@@ -2,7 +2,7 @@ import { spawnSync } from 'node:child_process';
 import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
-import { bin, malachi, parseAnswer } from '../../helpers/cli/cli.js';
+import { bin, malachi, parseResult } from '../../helpers/cli/cli.js';
 import { frames } from '../../helpers/clusters/copies.js';
 import { encodeIndex, logName } from '../../helpers/clusters/log-files.js';
 import { activeCluster } from '../../helpers/operations/levelling.js';
@@ -11,7 +11,7 @@ const DIAGNOSE_ARGS = ['diagnose', '.', '--metadata', 'topics.json', '--json'];
 
 /** Runs every step. Returns the first diagnosis and the exit code of the final check. */
 function followSteps(cwd: string) {
-  const result = parseAnswer<{ segments: object[]; steps: { kind: string; commands: string[] }[] }>(
+  const result = parseResult<{ segments: object[]; steps: { kind: string; commands: string[] }[] }>(
     malachi(DIAGNOSE_ARGS, { cwd }).stdout,
   );
   const lines = result.steps.flatMap(({ commands }) => commands);

@@ -17,7 +17,7 @@ test('refreshes outdated metadata first and repairs only the segments that it li
   const cluster = new SmallCluster();
   for (const node of NODES) cluster.write(node, 2, recordsOf(20, 22));
   cluster.write('n2', 0, null);
-  cluster.type(['cp metadata.json more.json']);
+  cluster.run(['cp metadata.json more.json']);
   const result = diagnose(cluster.cwd, [...threeNodes, '--metadata', 'more.json']);
   expect(kindsOf(result)).toEqual(['retake', 'repair', 'diagnose']);
   expect(result.steps[1]?.segments).toEqual(['t-r0-s0']);
@@ -28,16 +28,16 @@ test('refreshes outdated metadata first and repairs only the segments that it li
 
 test('ignores an empty leftover directory and offers to move a deleted topic away', () => {
   const cluster = new SmallCluster();
-  cluster.type(['mkdir n2/old-r0-s0', 'cp -r n1/t-r0-s0 n1/gone-r0-s0']);
+  cluster.run(['mkdir n2/old-r0-s0', 'cp -r n1/t-r0-s0 n1/gone-r0-s0']);
   const [step] = diagnose(cluster.cwd).steps;
   expect(step?.segments).toEqual(['gone-r0-s0']);
-  cluster.type(step?.choices?.[0]?.commands);
+  cluster.run(step?.choices?.[0]?.commands);
   expect(cluster.text('diagnose')).toMatch(/^Healthy/);
 });
 
 test('truncates records that belong to no segment only on request, with a warning', () => {
   const cluster = new SmallCluster();
-  cluster.record({ length: 8, byte_size: 8 * RECORD_BYTES });
+  cluster.writeMetadata({ length: 8, byte_size: 8 * RECORD_BYTES });
   for (const inputs of [threeNodes, cluster.inventories()]) {
     const { steps } = diagnose(cluster.cwd, inputs);
     expect(steps[0]).toMatchObject({ kind: 'retake', cause: 'unowned' });
@@ -55,7 +55,7 @@ test('truncates records that belong to no segment only on request, with a warnin
 test('proposes a metadata refresh when inventories cannot verify the sealed size', () => {
   const cluster = new SmallCluster();
   for (const node of NODES) cluster.write(node, 0, recordsOf(0, 12));
-  cluster.record({ byte_size: 10 * RECORD_BYTES + 1 });
+  cluster.writeMetadata({ byte_size: 10 * RECORD_BYTES + 1 });
   const { segments, steps } = diagnose(cluster.cwd, cluster.inventories());
   expect(segments[0]?.not_known).toEqual([{ what: 'byte_size', first: 0, last: 9 }]);
   expect([steps[0]?.kind, diagnose(cluster.cwd).steps[0]?.kind]).toEqual(['retake', 'retake']);
@@ -66,15 +66,15 @@ test('offers placeholders only as an explicit choice when every copy is missing'
   for (const node of NODES) cluster.write(node, 0, null);
   const fill = diagnose(cluster.cwd).steps.find(({ kind }) => kind === 'fill');
   expect(fill?.commands).toEqual([]);
-  cluster.type(fill?.choices?.[0]?.commands);
+  cluster.run(fill?.choices?.[0]?.commands);
   expect(cluster.text('diagnose')).toMatch(/^Healthy.* Lost and replaced with 10 placeholders/);
 });
 
 test('includes the recommended --prefer in the command that repair suggests', () => {
   const cluster = new SmallCluster();
   cluster.write('n1', 1, recordsOf(10, 20).fill(1, 580, 582));
-  const output = cluster.type([`malachi repair ${threeNodes.join(' ')}`]);
-  cluster.type(/malachi repair .* --prefer malachi@n2 --apply/.exec(output) ?? []);
+  const output = cluster.run([`malachi repair ${threeNodes.join(' ')}`]);
+  cluster.run(/malachi repair .* --prefer malachi@n2 --apply/.exec(output) ?? []);
   expect(readFileSync(cluster.log('n1', 1))).toEqual(recordsOf(10, 20));
 });
 

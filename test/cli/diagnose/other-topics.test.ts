@@ -11,7 +11,7 @@ import {
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
 import { diagnose } from '../../helpers/cli/diagnosing.js';
-import { follow } from '../../helpers/cli/following.js';
+import { follow } from '../../helpers/cli/in-process.js';
 import { fixtures } from '../../helpers/clusters/golden.js';
 import { tempCopy } from '../../helpers/disk/temp.js';
 

@@ -2,10 +2,10 @@ import { appendFileSync, mkdirSync, readFileSync, renameSync, writeFileSync } fr
 import { basename, join, resolve } from 'node:path';
 import { expect, test } from 'vitest';
 import { fileStem } from '../../../src/format/layout/names.js';
-import { parseAnswer } from '../../helpers/cli/cli.js';
+import { parseResult } from '../../helpers/cli/cli.js';
 import type { Diagnosis } from '../../helpers/cli/diagnosing.js';
 import { NODES, SmallCluster, recordsOf } from '../../helpers/cli/small-cluster.js';
-import { runNode, wholeRecords } from '../../helpers/clusters/node-run.js';
+import { runNode, readableRecords } from '../../helpers/clusters/node-run.js';
 import { tempDirectory } from '../../helpers/disk/temp.js';
 
 /** Simulates three hosts that use the same path by moving one host's disk there at a time. */
@@ -31,7 +31,7 @@ class Hosts {
     round = 1,
   ): Diagnosis {
     expect(round).toBeLessThan(5);
-    const result = parseAnswer<Diagnosis>(this.#type(null, [`${line} --json`]));
+    const result = parseResult<Diagnosis>(this.#type(null, [`${line} --json`]));
     for (const { kind, host, commands, files = [], fetch, choices = [] } of result.steps) {
       if (kind === 'diagnose') return this.follow(commands.join(), round + 1);
       expect(kind).not.toBe('start');
@@ -49,7 +49,7 @@ class Hosts {
 
   /** Returns the records that each node can read from its copy of the segment. */
   read(segment: string): Buffer[][] {
-    return NODES.map((host) => wholeRecords(join(this.#disks, host, 'data', segment)));
+    return NODES.map((host) => readableRecords(join(this.#disks, host, 'data', segment)));
   }
 
   /** Starts the nodes, appends a record on all but n3, and returns the output of diagnose. */
@@ -74,7 +74,7 @@ class Hosts {
       const shown = line.replaceAll(this.#home, '/var/lib/malachi').replace(' --json', '');
       this.typed.push(`${node?.slice(-2) ?? 'n1'}$ ${shown}`);
     }
-    return this.#on(node, () => this.#cluster.type(lines, this.#home));
+    return this.#on(node, () => this.#cluster.run(lines, this.#home));
   }
 
   #copy(from: string | null, source: string, to: string | null, target: string): void {

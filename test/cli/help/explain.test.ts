@@ -12,8 +12,8 @@ import {
   explanations,
   findExplanation,
 } from '../../../src/output/explanations/index.js';
-import { malachi, parseAnswer } from '../../helpers/cli/cli.js';
-import { schemaFaults } from '../../helpers/cli/schema.js';
+import { malachi, parseResult } from '../../helpers/cli/cli.js';
+import { schemaViolations } from '../../helpers/cli/schema.js';
 
 const terms = explanations.flatMap((group) => group.terms);
 const root = fileURLToPath(new URL('../../../', import.meta.url));
@@ -85,11 +85,11 @@ test('exits 1 and requests metadata for an intact segment that has none', () => 
   expect(stdout).toContain('1. Fetch the metadata from a running node');
   expect(stdout).not.toContain('Nothing to do');
   const json = malachi([...args, '--json'], { cwd }).stdout;
-  expect(parseAnswer<unknown>(json)).toMatchObject({
+  expect(parseResult<unknown>(json)).toMatchObject({
     schema: 'malachi.diagnose/1',
     summary: { is_healthy: false },
   });
-  expect(schemaFaults(json)).toEqual([]);
+  expect(schemaViolations(json)).toEqual([]);
 });
 
 test('prefers the explanation of a command to that of a JSON key with the same name', () => {
@@ -106,12 +106,12 @@ test.each([
   ['format', /or batches\. Elsewhere: Whether the records are written as a log/],
 ])('explains the JSON key %s from its schema', (key, meaning) => {
   const { stdout } = malachi(['explain', key, '--json']);
-  expect(parseAnswer<{ terms: { what: string }[] }>(stdout).terms[0]?.what).toMatch(meaning);
+  expect(parseResult<{ terms: { what: string }[] }>(stdout).terms[0]?.what).toMatch(meaning);
 });
 
 test('prints JSON that matches the schema', () => {
   const all = malachi(['explain', '--json']);
-  expect(schemaFaults(all.stdout)).toEqual([]);
+  expect(schemaViolations(all.stdout)).toEqual([]);
   expect(JSON.parse(all.stdout)).toMatchObject({ terms: terms.map(({ term }) => ({ term })) });
   const one = malachi(['explain', 'torn', '--json']);
   expect(JSON.parse(one.stdout)).toMatchObject({ terms: [{ term: 'torn' }] });

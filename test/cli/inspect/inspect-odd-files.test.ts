@@ -4,7 +4,7 @@ import { join } from 'node:path';
 import { describe, expect, test } from 'vitest';
 import { encodeFrame } from '../../../src/format/frame/frame.js';
 import { bareEnvironment, malachi } from '../../helpers/cli/cli.js';
-import { NOBODY, binForAll } from '../../helpers/cli/other-user.js';
+import { NOBODY, worldReadableBin } from '../../helpers/cli/other-user.js';
 import { tempDirectory } from '../../helpers/disk/temp.js';
 import { golden, inspectJson, LOG } from '../../helpers/operations/inspecting.js';
 
@@ -68,7 +68,7 @@ describe('unusual files', () => {
     chmodSync(join(root, LOG), 0o000);
     const { status, stderr } = spawnSync(
       process.execPath,
-      [binForAll(), 'inspect', join(root, LOG)],
+      [worldReadableBin(), 'inspect', join(root, LOG)],
       {
         encoding: 'utf8',
         env: bareEnvironment,

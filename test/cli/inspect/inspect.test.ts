@@ -2,7 +2,7 @@ import { mkdirSync, symlinkSync, writeFileSync } from 'node:fs';
 import { spawnSync } from 'node:child_process';
 import { join } from 'node:path';
 import { describe, expect, test } from 'vitest';
-import { bareEnvironment, bin, malachi, parseAnswer } from '../../helpers/cli/cli.js';
+import { bareEnvironment, bin, malachi, parseResult } from '../../helpers/cli/cli.js';
 import { fixtures, goldenCases, goldenRoot } from '../../helpers/clusters/golden.js';
 import { tempCopy, tempDirectory } from '../../helpers/disk/temp.js';
 import { golden, inspectJson, LOG } from '../../helpers/operations/inspecting.js';
@@ -147,7 +147,7 @@ describe('exit codes', () => {
     const cwd = tempDirectory();
     writeFileSync(join(cwd, 'rescued.log'), framesOf(0, 1));
     const { stdout } = malachi(['inspect', '--json', 'rescued.log'], { cwd });
-    expect(parseAnswer<{ files: { segment: string }[] }>(stdout).files[0]?.segment).toBe('rescued');
+    expect(parseResult<{ files: { segment: string }[] }>(stdout).files[0]?.segment).toBe('rescued');
   });
 
   test('reports a dangling symlink with its target', () => {

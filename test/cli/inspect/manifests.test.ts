@@ -1,7 +1,7 @@
 import { cpSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { describe, expect, test } from 'vitest';
-import { malachi, parseAnswer } from '../../helpers/cli/cli.js';
+import { malachi, parseResult } from '../../helpers/cli/cli.js';
 import { fixtures } from '../../helpers/clusters/golden.js';
 import { tempDirectory } from '../../helpers/disk/temp.js';
 
@@ -25,7 +25,7 @@ function sealed(change: (manifest: Buffer) => Buffer = (manifest) => manifest) {
 
 function inspected(root: string) {
   const { stdout, status } = malachi(['inspect', root, '--json']);
-  const { files, summary } = parseAnswer<JsonResult>(stdout);
+  const { files, summary } = parseResult<JsonResult>(stdout);
   return { status, manifest: files[0]?.manifest.status, bad: summary['bad_manifest'] };
 }
 
@@ -45,7 +45,7 @@ describe.each<[string, (manifest: Buffer) => Buffer]>([
     expect(stdout).toContain(`malachi reindex ${join(root, 'events-r0-s0', STEM)}.log`);
     const planned = malachi(['reindex', root, '--json']);
     expect(planned.status).toBe(1);
-    expect(parseAnswer<JsonResult>(planned.stdout)).toMatchObject({
+    expect(parseResult<JsonResult>(planned.stdout)).toMatchObject({
       summary: { ok: 0, rebuilt: 1 },
     });
     expect(malachi(['reindex', root, '--apply']).status).toBe(0);
@@ -73,7 +73,7 @@ test('compare reports a bad manifest as bad_index, and repair rebuilds it', () =
   const good = sealed();
   const bad = sealed(flipped);
   const nodes = ['--node', `malachi@n1=${good.root}`, '--node', `malachi@n2=${bad.root}`];
-  const compared = parseAnswer<{ segments: { copies: Record<string, { status: string }> }[] }>(
+  const compared = parseResult<{ segments: { copies: Record<string, { status: string }> }[] }>(
     malachi(['compare', ...nodes, '--json']).stdout,
   );
   const statuses = Object.values(compared.segments[0]?.copies ?? {}).map(({ status }) => status);

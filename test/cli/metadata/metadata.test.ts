@@ -1,23 +1,23 @@
 import { chmodSync, existsSync, readdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
-import { malachi, parseAnswer } from '../../helpers/cli/cli.js';
+import { malachi, parseResult } from '../../helpers/cli/cli.js';
 import { threeNodes } from '../../helpers/cli/diagnosing.js';
-import { schemaFaults } from '../../helpers/cli/schema.js';
+import { schemaViolations } from '../../helpers/cli/schema.js';
 import { fixtures } from '../../helpers/clusters/golden.js';
 import { activeJson, topicJson } from '../../helpers/clusters/snapshots.js';
 import { tempCopy, tempDirectory } from '../../helpers/disk/temp.js';
-import { malachiBeside, start } from '../../helpers/network/beside.js';
-import { PASSWORD, playNode, USER, type PlayedNode } from '../../helpers/network/played-node.js';
+import { malachiAsync, start } from '../../helpers/network/beside.js';
+import { PASSWORD, startFakeNode, USER, type FakeNode } from '../../helpers/network/played-node.js';
 
 const events = topicJson('events', [activeJson(0)]);
 
 /** Fetches metadata.json and asserts that no secret is printed or stored. */
-async function fetchMetadata(node: PlayedNode, cwd: string, ...more: string[]) {
+async function fetchMetadata(node: FakeNode, cwd: string, ...more: string[]) {
   writeFileSync(join(cwd, 'password'), `${PASSWORD}\n`, { mode: 0o600 });
   const login = ['--user', USER, '--password-file', 'password'];
   const args = ['metadata', '--url', node.url, ...login, '--out', 'metadata.json', ...more];
-  const ran = await malachiBeside(args, { cwd });
+  const ran = await malachiAsync(args, { cwd });
   const written = readdirSync(cwd)
     .filter((name) => name.startsWith('metadata.json'))
     .map((name) => readFileSync(join(cwd, name), 'utf8'));
@@ -36,10 +36,10 @@ test('fetched metadata produces the same diagnosis as the original', async () =>
   };
   const answer = (): unknown => {
     const args = ['diagnose', '--json', ...threeNodes, '--metadata', 'metadata.json'];
-    return { ...parseAnswer<object>(malachi(args, { cwd }).stdout), taken_at: 0 };
+    return { ...parseResult<object>(malachi(args, { cwd }).stdout), taken_at: 0 };
   };
   const before = answer();
-  const node = await playNode(topics);
+  const node = await startFakeNode(topics);
   const { status, stdout, stderr } = await fetchMetadata(node, cwd);
   expect([status, stderr]).toEqual([0, '']);
   expect(stdout).toMatch(
@@ -52,7 +52,7 @@ test('fetched metadata produces the same diagnosis as the original', async () =>
 
 test('replaces the file only if every topic was fetched', async () => {
   const cwd = tempDirectory();
-  const node = await playNode([events]);
+  const node = await startFakeNode([events]);
   await fetchMetadata(node, cwd);
   const complete = readFileSync(join(cwd, 'metadata.json'), 'utf8');
   node.topics.set('broken', '{"name":"broken"}');
@@ -63,7 +63,7 @@ test('replaces the file only if every topic was fetched', async () => {
   expect(part.stdout).toMatch(/^ {2}malachi metadata .* --topic events$/m);
   node.topics.clear();
   const none = await fetchMetadata(node, cwd, '--json');
-  expect([none.status, schemaFaults(none.stdout)]).toEqual([1, []]);
+  expect([none.status, schemaViolations(none.stdout)]).toEqual([1, []]);
   expect(none.stderr).toContain('the node lists no topic');
   expect(readFileSync(join(cwd, 'metadata.json'), 'utf8')).toBe(complete);
   expect(readdirSync(cwd).sort()).toEqual(['metadata.json', 'password']);
@@ -71,7 +71,7 @@ test('replaces the file only if every topic was fetched', async () => {
 
 test('backs up the old file if the new metadata lacks topics or segments', async () => {
   const cwd = tempDirectory();
-  const node = await playNode([events, topicJson('orders', [activeJson(4)])]);
+  const node = await startFakeNode([events, topicJson('orders', [activeJson(4)])]);
   await fetchMetadata(node, cwd);
   await fetchMetadata(node, cwd);
   expect(readdirSync(cwd)).toHaveLength(2);
@@ -80,8 +80,8 @@ test('backs up the old file if the new metadata lacks topics or segments', async
   node.topics.set('orders', topicJson('orders', [activeJson(3)]));
   node.topics.delete('events');
   const { status, stdout } = await fetchMetadata(node, cwd, '--json');
-  expect([status, schemaFaults(stdout)]).toEqual([0, []]);
-  const { kept_aside: kept } = parseAnswer<{ kept_aside: { path: string; topics: string[] } }>(
+  expect([status, schemaViolations(stdout)]).toEqual([0, []]);
+  const { kept_aside: kept } = parseResult<{ kept_aside: { path: string; topics: string[] } }>(
     stdout,
   );
   expect(kept.topics).toEqual(['events', 'orders']);
@@ -90,9 +90,9 @@ test('backs up the old file if the new metadata lacks topics or segments', async
 
 test('rejects a wrong password, output in a log directory and invalid options', async () => {
   const cwd = tempCopy(join(fixtures, 'incident'));
-  const node = await playNode([events]);
+  const node = await startFakeNode([events]);
   const url = ['--url', node.url];
-  const refused = await malachiBeside(
+  const refused = await malachiAsync(
     ['metadata', ...url, '--user', USER, '--password-file', '-', '--out', 'm.json'],
     { cwd, input: 'Mandarin\n' },
   );
@@ -111,7 +111,7 @@ test('rejects a wrong password, output in a log directory and invalid options', 
     [2, ['--out', 'm.json', '--every', 'often']],
   ];
   for (const [status, args] of wrong) {
-    const ran = await malachiBeside(['metadata', ...url, ...args], { cwd });
+    const ran = await malachiAsync(['metadata', ...url, ...args], { cwd });
     expect([ran.status, ran.stdout], args.join(' ')).toEqual([status, '']);
     expect(ran.stderr.split('\n'), ran.stderr).toHaveLength(2);
   }
@@ -119,7 +119,7 @@ test('rejects a wrong password, output in a log directory and invalid options', 
 });
 
 test('rejects a secret on the command line without echoing it', async () => {
-  const node = await playNode([events]);
+  const node = await startFakeNode([events]);
   const url = ['--url', node.url];
   const lines = [
     ['--url', node.url.replace('//', '//kit:Clementine@')],
@@ -130,7 +130,7 @@ test('rejects a secret on the command line without echoing it', async () => {
   ];
   for (const line of lines) {
     const args = ['metadata', '--out', 'm.json', ...line];
-    const { status, stderr } = await malachiBeside(args, { cwd: tempDirectory() });
+    const { status, stderr } = await malachiAsync(args, { cwd: tempDirectory() });
     expect([status, stderr.split('\n').length], stderr).toEqual([2, 2]);
     expect(stderr).not.toContain('Clementine');
   }
@@ -139,11 +139,11 @@ test('rejects a secret on the command line without echoing it', async () => {
 
 test('warns about a world-readable password file', async () => {
   const cwd = tempDirectory();
-  const node = await playNode([events]);
+  const node = await startFakeNode([events]);
   writeFileSync(join(cwd, 'open'), PASSWORD);
   chmodSync(join(cwd, 'open'), 0o644);
   const args = ['--url', node.url, '--user', USER, '--password-file', 'open', '--out', 'm.json'];
-  const { status, stderr } = await malachiBeside(['metadata', ...args], { cwd });
+  const { status, stderr } = await malachiAsync(['metadata', ...args], { cwd });
   expect([status, stderr]).toEqual([
     0,
     'open: readable by all users of this host. Run: chmod go= open\n',
@@ -153,7 +153,7 @@ test('warns about a world-readable password file', async () => {
 test('--every retries after a transient error and exits on a rejected login', async () => {
   const cwd = tempDirectory();
   writeFileSync(join(cwd, 'password'), PASSWORD, { mode: 0o600 });
-  const node = await playNode([events]);
+  const node = await startFakeNode([events]);
   const login = ['--user', USER, '--password-file', 'password'];
   const args = ['metadata', '--url', node.url, ...login, '--out', 'm.json', '--every', '1s'];
   const until = async (condition: () => boolean): Promise<void> => {
@@ -183,6 +183,6 @@ test('--every retries after a transient error and exits on a rejected login', as
     return true;
   };
   const logins = node.count('POST /login');
-  expect((await malachiBeside(args, { cwd })).status).toBe(2);
+  expect((await malachiAsync(args, { cwd })).status).toBe(2);
   expect(node.count('POST /login')).toBe(logins + 1);
 });

@@ -1,7 +1,7 @@
 import { cpSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { beforeEach, expect, test } from 'vitest';
-import { malachi, parseAnswer } from '../../helpers/cli/cli.js';
+import { malachi, parseResult } from '../../helpers/cli/cli.js';
 import { fixtures } from '../../helpers/clusters/golden.js';
 import { jsonText, sealedJson, topicJson } from '../../helpers/clusters/snapshots.js';
 import { tempCopy } from '../../helpers/disk/temp.js';
@@ -62,5 +62,5 @@ test('uses a former replica as a donor', () => {
     `\n  malachi repair --donor n1 ${args.slice(0, -2).join(' ')}\n`,
   );
   const mended = { outcome: 'mended', taken: [{ from: 'n1', first: 165, last: 179, records: 15 }] };
-  expect(parseAnswer(stdout)).toMatchObject({ segments: [{ copies: [mended, mended] }] });
+  expect(parseResult(stdout)).toMatchObject({ segments: [{ copies: [mended, mended] }] });
 });

@@ -2,15 +2,15 @@ import { spawnSync } from 'node:child_process';
 import { chmodSync, mkdirSync, symlinkSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { describe, expect, test } from 'vitest';
-import { bareEnvironment, malachi, parseAnswer } from '../../helpers/cli/cli.js';
-import { NOBODY, binForAll } from '../../helpers/cli/other-user.js';
+import { bareEnvironment, malachi, parseResult } from '../../helpers/cli/cli.js';
+import { NOBODY, worldReadableBin } from '../../helpers/cli/other-user.js';
 import { clusterRoot, expectedCluster, metadataPath } from '../../helpers/clusters/cluster.js';
 import {
   expectGolden,
   metadata,
   nodesOf,
   plan,
-  type PlanAnswerJson,
+  type PlanResultJson,
 } from '../../helpers/cli/plan.js';
 import { jsonText, NODES, sealedJson, topicJson } from '../../helpers/clusters/snapshots.js';
 import { tempCopy, tempDirectory } from '../../helpers/disk/temp.js';
@@ -192,7 +192,7 @@ describe('exit codes', () => {
     chmodSync(unreadable, 0o000);
     const run = (...args: string[]) => {
       const options = { encoding: 'utf8', env: bareEnvironment, ...NOBODY } as const;
-      return spawnSync(process.execPath, [binForAll(), ...args], options);
+      return spawnSync(process.execPath, [worldReadableBin(), ...args], options);
     };
     const args = [
       '--metadata',
@@ -206,7 +206,7 @@ describe('exit codes', () => {
     chmodSync(unreadable, 0o755);
     expect(status).toBe(3);
     expect(stderr).toContain('EACCES');
-    const answer = parseAnswer<PlanAnswerJson>(stdout);
+    const answer = parseResult<PlanResultJson>(stdout);
     expect(answer.errors).toMatchObject([{ path: unreadable, code: 'EACCES' }]);
     expect(answer.skipped).toContainEqual({
       segment: 'Z-r0-s1',

@@ -2,8 +2,8 @@ import { readFileSync, statSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { describe, expect, test } from 'vitest';
-import { malachi, parseAnswer } from '../../helpers/cli/cli.js';
-import { schemaFaults } from '../../helpers/cli/schema.js';
+import { malachi, parseResult } from '../../helpers/cli/cli.js';
+import { schemaViolations } from '../../helpers/cli/schema.js';
 import { tempDirectory } from '../../helpers/disk/temp.js';
 
 const PRELOAD = fileURLToPath(new URL('../../helpers/disk/bad-sector.cjs', import.meta.url));
@@ -46,7 +46,7 @@ const offsetsIn = (ndjson: string): number[] =>
   ndjson
     .split('\n')
     .filter(Boolean)
-    .map((line) => parseAnswer<{ offset: number }>(line).offset);
+    .map((line) => parseResult<{ offset: number }>(line).offset);
 const range = (first: number, end: number): number[] =>
   Array.from({ length: end - first }, (_, n) => first + n);
 
@@ -74,7 +74,7 @@ describe.each([
     expect(run(0, 'repair', ...CLUSTER, ...APPLY).stdout).toContain('bad sectors');
     expect(read()).toEqual(original);
     const { stdout } = run(0, 'restore', 'malachi-quarantine', '--json', ...APPLY);
-    expect(schemaFaults(stdout)).toEqual([]);
+    expect(schemaViolations(stdout)).toEqual([]);
     expect(stdout).toMatch(/"unreadable_bytes": ?4096/);
     expect(read()).toEqual(original.fill(0xa5, position, position + 4096));
   });

@@ -2,7 +2,7 @@ import { mkdirSync, readFileSync, readdirSync, rmSync, writeFileSync } from 'nod
 import { join } from 'node:path';
 import { describe, expect, test } from 'vitest';
 import { encodeFrame } from '../../../src/format/frame/frame.js';
-import { malachi, parseAnswer } from '../../helpers/cli/cli.js';
+import { malachi, parseResult } from '../../helpers/cli/cli.js';
 import { jsonText, sealedJson, topicJson } from '../../helpers/clusters/snapshots.js';
 import { tempDirectory } from '../../helpers/disk/temp.js';
 
@@ -49,7 +49,7 @@ describe.each([
     const { copy, frames, entry, args } = settledTooEarly(zeros);
     const apply = ['--apply', '--quarantine', join(entry, '..', '..', 'other'), '--json'];
     const { stdout, status } = malachi(['repair', ...args, '--donor', entry, ...apply]);
-    expect(parseAnswer(stdout)).toMatchObject({ summary: { mended: 1 }, errors: [] });
+    expect(parseResult(stdout)).toMatchObject({ summary: { mended: 1 }, errors: [] });
     expect(status).toBe(0);
     expect(readFileSync(join(copy, LOG)).equals(Buffer.concat(frames))).toBe(true);
   });
@@ -70,7 +70,7 @@ test('recovers the last record from a quarantine entry that has no manifest', ()
   rmSync(join(entry, 'manifest.json'));
   const donor = ['--donor', entry, '--segment', SEGMENT];
   const { result } = {
-    result: parseAnswer(malachi(['repair', ...args, ...donor, '--json']).stdout),
+    result: parseResult(malachi(['repair', ...args, ...donor, '--json']).stdout),
   };
   expect(result).toMatchObject({ summary: { mended: 1, incomplete: 0 } });
 });

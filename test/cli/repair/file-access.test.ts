@@ -13,7 +13,7 @@ import {
 import { join } from 'node:path';
 import { describe, expect, test } from 'vitest';
 import { bareEnvironment } from '../../helpers/cli/cli.js';
-import { NOBODY, binForAll } from '../../helpers/cli/other-user.js';
+import { NOBODY, worldReadableBin } from '../../helpers/cli/other-user.js';
 import { fixtures } from '../../helpers/clusters/golden.js';
 import { tempCopy } from '../../helpers/disk/temp.js';
 
@@ -46,7 +46,7 @@ function clusterOf(owner: readonly [number, number], files: number, directories:
     chmodSync(path, lstatSync(path).isDirectory() ? directories : files);
     if (isRoot) chownSync(path, ...owner);
   }
-  const bin = binForAll();
+  const bin = worldReadableBin();
   const run = (mask: string, user: object, ...args: string[]): void => {
     const script = `umask ${mask}; exec "$@"`;
     const ran = spawnSync('sh', ['-c', script, 'sh', process.execPath, bin, ...args], {

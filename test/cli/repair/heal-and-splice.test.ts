@@ -1,10 +1,10 @@
 import { join } from 'node:path';
 import { describe, expect, it } from 'vitest';
-import { malachi, parseAnswer } from '../../helpers/cli/cli.js';
+import { malachi, parseResult } from '../../helpers/cli/cli.js';
 import { frames } from '../../helpers/clusters/copies.js';
 import { SEGMENT, writeCopy, writeSealed } from '../../helpers/clusters/repair-files.js';
 import { storedBytes } from '../../helpers/operations/repairing.js';
-import { schemaFaults } from '../../helpers/cli/schema.js';
+import { schemaViolations } from '../../helpers/cli/schema.js';
 import { tempDirectory } from '../../helpers/disk/temp.js';
 
 interface Result {
@@ -45,8 +45,8 @@ function runRepairWith(damages: readonly Damage[], optionsIn: (place: string) =>
   const keep = ['--quarantine', join(place, 'kept')];
   const text = malachi(['repair', ...args]).stdout;
   const { status, stdout } = malachi(['repair', ...args, '--apply', ...keep, '--json']);
-  expect(schemaFaults(stdout)).toEqual([]);
-  const result = parseAnswer<Result>(stdout);
+  expect(schemaViolations(stdout)).toEqual([]);
+  const result = parseResult<Result>(stdout);
   const stored = roots.map((root) => storedBytes(join(root, SEGMENT)));
   return { status, result, stored, text, roots };
 }

@@ -1,7 +1,7 @@
 import { existsSync, mkdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
-import { malachi, parseAnswer } from '../../helpers/cli/cli.js';
+import { malachi, parseResult } from '../../helpers/cli/cli.js';
 import { SEGMENT, writeCopy, writeSealed } from '../../helpers/clusters/repair-files.js';
 import { tempDirectory } from '../../helpers/disk/temp.js';
 
@@ -33,7 +33,7 @@ test.each([['repair'], ['recover'], ['reindex']])(
     const run = (...more: string[]) => malachi([command, ...(args ?? []), ...more]);
     const planned = run('--json');
     expect(planned.status).toBe(1);
-    expect(parseAnswer(planned.stdout)).toMatchObject({ errors: [{ code: 'ELEFTOVER' }] });
+    expect(parseResult(planned.stdout)).toMatchObject({ errors: [{ code: 'ELEFTOVER' }] });
     expect(run().stdout).not.toContain('could not be');
     expect(existsSync(leftover)).toBe(true);
     expect(run('--apply').status).toBe(0);

@@ -1,7 +1,7 @@
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { describe, expect, test } from 'vitest';
-import { malachi, parseAnswer } from '../../helpers/cli/cli.js';
+import { malachi, parseResult } from '../../helpers/cli/cli.js';
 import { frames } from '../../helpers/clusters/copies.js';
 import {
   SEGMENT,
@@ -40,7 +40,7 @@ function clusterOf(damage: Record<string, () => Buffer>, sealed: boolean) {
 
 function diagnose(args: readonly string[]): Diagnosis & { status: number | null } {
   const { status, stdout } = malachi(['diagnose', '--json', ...args]);
-  return { ...parseAnswer<Diagnosis>(stdout), status };
+  return { ...parseResult<Diagnosis>(stdout), status };
 }
 
 const statesOf = ({ segments }: Diagnosis) =>
@@ -64,7 +64,7 @@ describe('a copy with a duplicate record', () => {
     const { place, nodes, metadata } = clusterOf({ n2: longer }, true);
     const apply = ['--apply', '--quarantine', join(place, 'kept')];
     const { stdout } = malachi(['settle', '--json', ...nodes, ...metadata, ...apply]);
-    expect(parseAnswer<{ results: object[] }>(stdout).results).toMatchObject([
+    expect(parseResult<{ results: object[] }>(stdout).results).toMatchObject([
       { replica: 'malachi@n2', outcome: 'damaged', dropped_bytes: 0 },
     ]);
     expect(storedBytes(join(place, 'n2', SEGMENT)).equals(longer())).toBe(true);

@@ -2,8 +2,8 @@ import { closeSync, openSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, it, onTestFinished } from 'vitest';
 import { encodeFrame } from '../../../src/format/frame/frame.js';
-import { malachi, parseAnswer } from '../../helpers/cli/cli.js';
-import { schemaFaults } from '../../helpers/cli/schema.js';
+import { malachi, parseResult } from '../../helpers/cli/cli.js';
+import { schemaViolations } from '../../helpers/cli/schema.js';
 import { frames } from '../../helpers/clusters/copies.js';
 import { SEGMENT, rotIn, writeCopy, writeSealed } from '../../helpers/clusters/repair-files.js';
 import { tempDirectory } from '../../helpers/disk/temp.js';
@@ -42,8 +42,8 @@ function repair(args: readonly string[]): {
 } {
   const { stdout, stderr, status } = malachi(['repair', ...args, '--json']);
   if (stdout === '') throw new Error(stderr);
-  expect(schemaFaults(stdout)).toEqual([]);
-  const [segment] = parseAnswer<Result>(stdout).segments;
+  expect(schemaViolations(stdout)).toEqual([]);
+  const [segment] = parseResult<Result>(stdout).segments;
   if (!segment) throw new Error('no segment');
   return { status, segment };
 }

@@ -1,18 +1,18 @@
 import { existsSync, readFileSync, readdirSync, statSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { describe, expect, it } from 'vitest';
-import { malachi, parseAnswer } from '../../helpers/cli/cli.js';
+import { malachi, parseResult } from '../../helpers/cli/cli.js';
 import { frames } from '../../helpers/clusters/copies.js';
 import { writeLog } from '../../helpers/clusters/log-files.js';
 import {
   SEGMENT,
-  otherIn,
+  divergeAt,
   rotIn,
   writeCopy,
   writeSealed,
 } from '../../helpers/clusters/repair-files.js';
 import { storedBytes } from '../../helpers/operations/repairing.js';
-import { schemaFaults } from '../../helpers/cli/schema.js';
+import { schemaViolations } from '../../helpers/cli/schema.js';
 import { tempDirectory } from '../../helpers/disk/temp.js';
 import { treeState } from '../../helpers/disk/tree-state.js';
 
@@ -57,8 +57,8 @@ function nodeArgs(place: string, metadata: string): string[] {
 function repairJson(args: readonly string[]): { status: number | null; result: Result } {
   const { stdout, stderr, status } = malachi(['repair', ...args, '--json']);
   if (stdout === '') throw new Error(stderr);
-  expect(schemaFaults(stdout)).toEqual([]);
-  return { status, result: parseAnswer<Result>(stdout) };
+  expect(schemaViolations(stdout)).toEqual([]);
+  return { status, result: parseResult<Result>(stdout) };
 }
 
 function applyRepair(place: string, args: readonly string[]) {
@@ -210,7 +210,7 @@ describe('malachi repair', () => {
     const place = tempDirectory();
     writeCopy(join(place, 'n1'), [{ from: 0, to: 9 }]);
     writeCopy(join(place, 'n2'), [{ from: 0, to: 9 }]);
-    writeCopy(join(place, 'n3'), [{ from: 0, to: 9, damage: otherIn(0, 4) }]);
+    writeCopy(join(place, 'n3'), [{ from: 0, to: 9, damage: divergeAt(0, 4) }]);
     const args = nodeArgs(place, writeSealed(place, 0, 9));
     const { status, result } = applyRepair(place, args);
     expect([status, result.summary['conflict']]).toEqual([1, 3]);
@@ -221,7 +221,7 @@ describe('malachi repair', () => {
     const shown = stdout.split('\n').filter((line) => line.includes('malachi salvage'));
     const times = shown.map((line) => {
       const { stdout: record } = malachi(line.trim().split(' ').slice(1));
-      return parseAnswer<{ timestamp: number }>(record).timestamp;
+      return parseResult<{ timestamp: number }>(record).timestamp;
     });
     expect(times).toEqual([1_700_000_000_001, 1_700_000_000_999]);
     const preferred = repairJson([...args, '--prefer', 'malachi@n1']);

@@ -2,7 +2,7 @@ import { copyFileSync, cpSync, readFileSync, writeFileSync } from 'node:fs';
 import { basename, join } from 'node:path';
 import { expect, test } from 'vitest';
 import { fixtures } from '../../helpers/clusters/golden.js';
-import { asTyped, inShell } from '../../helpers/cli/shell.js';
+import { runCommandLine, inShell } from '../../helpers/cli/shell.js';
 import { tempDirectory } from '../../helpers/disk/temp.js';
 
 /*
@@ -50,7 +50,7 @@ test('repairs corruption on three separate hosts by transferring exported ranges
     }
     const given = NODES.map((node) => `--inventory ${node}.json`).join(' ');
     run(`malachi plan-overrun --metadata metadata.json ${given} --json > plan.json`, workstation);
-    const { status, stdout } = asTyped(
+    const { status, stdout } = runCommandLine(
       `malachi compare --metadata metadata.json ${given}`,
       workstation,
     );
@@ -81,7 +81,7 @@ test('repairs corruption on three separate hosts by transferring exported ranges
     if (command.startsWith('mkdir')) place = command.split(' ').at(-1) ?? '';
     if (command.startsWith('malachi salvage')) salvaged.push(command);
     const isRepair = command.startsWith('malachi repair');
-    const ran = asTyped(isRepair ? `${command} --apply` : command, join(at, 'data'));
+    const ran = runCommandLine(isRepair ? `${command} --apply` : command, join(at, 'data'));
     expect([command, ran.status, ran.stderr]).toEqual([command, 0, expect.any(String)]);
   }
   expect(salvaged.length).toBeGreaterThan(3);

@@ -14,7 +14,7 @@ function changeAndCopy(command = SETTLE) {
   const cluster = new SmallCluster();
   cluster.write('n2', 0, recordsOf(0, 13).subarray(0, -5));
   const original = readTree(join(cluster.cwd, 'n2'));
-  cluster.type([`malachi ${command} --apply`]);
+  cluster.run([`malachi ${command} --apply`]);
   const cwd = tempCopy(cluster.cwd);
   expect(readTree(join(cwd, 'n2'))).not.toEqual(original);
   writeFileSync(join(cwd, 'cluster.json'), JSON.stringify({ nodes: { 'malachi@n2': 'n2' } }));
@@ -63,7 +63,7 @@ test.each(['settle', 'repair'])(
     cluster.write('n2', 0, recordsOf(0, command === 'settle' ? 13 : 5));
     const file = { nodes: { 'malachi@n2': 'production' }, metadata: ['metadata.json'] };
     writeFileSync(join(cluster.cwd, 'cluster.json'), JSON.stringify(file));
-    const output = cluster.type([
+    const output = cluster.run([
       `malachi ${command} --cluster cluster.json ${threeNodes.join(' ')} --apply`,
     ]);
     expect(output).toMatch(/malachi restore .*--node malachi@n2=n2/);

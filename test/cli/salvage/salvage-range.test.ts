@@ -1,7 +1,7 @@
 import { mkdirSync, readFileSync, rmSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { describe, expect, test } from 'vitest';
-import { malachi, parseAnswer } from '../../helpers/cli/cli.js';
+import { malachi, parseResult } from '../../helpers/cli/cli.js';
 import { goldenRoot } from '../../helpers/clusters/golden.js';
 import { framesOf, logName, writeLog } from '../../helpers/clusters/log-files.js';
 import { tempDirectory } from '../../helpers/disk/temp.js';
@@ -47,7 +47,7 @@ describe('exporting a range', () => {
   test('exits 0 if the range is intact despite corruption elsewhere', () => {
     const { out, status, stdout, stderr } = exportRange(golden('rot-middle-frame'), 3, 4);
     expect([status, stderr]).toEqual([0, '']);
-    expect(parseAnswer(stdout)).toMatchObject({
+    expect(parseResult(stdout)).toMatchObject({
       from_offset: 3,
       to_offset: 4,
       records: 2,
@@ -59,7 +59,7 @@ describe('exporting a range', () => {
   test('exits 1 and lists the missing offsets', () => {
     const { status, stdout } = exportRange(golden('rot-middle-frame'), 1, 6);
     expect(status).toBe(1);
-    expect(parseAnswer(stdout)).toMatchObject({
+    expect(parseResult(stdout)).toMatchObject({
       records: 3,
       missing: {
         offsets: 3,
@@ -80,7 +80,7 @@ describe('exporting a range', () => {
     const { status, stdout, stderr, out } = exportRange(directory, 2, 7);
     expect(status).toBe(3);
     expect(stderr).toContain(`${logName(3)} is a directory`);
-    expect(parseAnswer(stdout)).toMatchObject({
+    expect(parseResult(stdout)).toMatchObject({
       missing: { list: [{ first: 3, last: 5 }] },
       errors: [{ code: 'EISDIR', exit_code: 3 }],
     });
@@ -102,7 +102,7 @@ describe('exporting a range', () => {
     const args = ['salvage', directory, '--out', join(tempDirectory(), 'all.log'), '--json'];
     const { status, stdout, stderr } = malachi(args);
     expect(status).toBe(1);
-    expect(parseAnswer(stdout)).toMatchObject({
+    expect(parseResult(stdout)).toMatchObject({
       records: 11,
       missing: { list: [{ first: 5, last: 9 }] },
       out_of_sequence: { list: [{ offset: 14, reason: 'not_above_last' }] },

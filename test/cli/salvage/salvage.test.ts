@@ -8,7 +8,7 @@ import {
 } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { describe, expect, test } from 'vitest';
-import { malachi, parseAnswer } from '../../helpers/cli/cli.js';
+import { malachi, parseResult } from '../../helpers/cli/cli.js';
 import { shell } from '../../helpers/cli/shell.js';
 import { goldenCases, goldenRoot } from '../../helpers/clusters/golden.js';
 import {
@@ -25,7 +25,7 @@ const golden = (name: string): string => join(goldenRoot, name, LOG);
 
 function inspectOne(path: string) {
   const { stdout } = malachi(['inspect', '--json', path]);
-  const answer = parseAnswer<{
+  const answer = parseResult<{
     files: { classification: string; records: number; offsets: { out_of_sequence: number } }[];
   }>(stdout);
   return answer.files[0];
@@ -47,7 +47,7 @@ describe('recovers every intact record into a clean log', () => {
     const output = join(tempDirectory(), LOG);
     const { status, stdout } = malachi(['salvage', golden(name), '--out', output, '--json']);
     expect(status).toBe(1);
-    expect(parseAnswer(stdout)).toMatchObject({
+    expect(parseResult(stdout)).toMatchObject({
       schema: 'malachi.salvage/1',
       records,
       out: output,
@@ -91,7 +91,7 @@ test('reports out-of-sequence records and includes them on request', () => {
   const all = join(directory, 'all.log');
   const args = ['salvage', golden('offsets-repeat'), '--out', all, '--include-out-of-sequence'];
   const kept = malachi([...args, '--json']);
-  expect(parseAnswer(kept.stdout)).toMatchObject({
+  expect(parseResult(kept.stdout)).toMatchObject({
     records: 6,
     log_name: LOG,
     out_of_sequence: { count: 1, kept: true, list: [{ position: 205, reason: 'not_above_last' }] },
@@ -106,7 +106,7 @@ test('writes the same NDJSON to a file and to stdout', () => {
   const offsets = lines
     .trimEnd()
     .split('\n')
-    .map((line) => parseAnswer<{ offset: number }>(line).offset);
+    .map((line) => parseResult<{ offset: number }>(line).offset);
   expect(offsets).toEqual([0, 1, 3, 4]);
   const piped = malachi([
     'salvage',

@@ -1,7 +1,7 @@
 import { appendFileSync, mkdirSync, writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { expect, test } from 'vitest';
-import { malachi, parseAnswer } from '../../helpers/cli/cli.js';
+import { malachi, parseResult } from '../../helpers/cli/cli.js';
 import { framesOf } from '../../helpers/clusters/log-files.js';
 import { jsonText, NODES, sealedJson, topicJson } from '../../helpers/clusters/snapshots.js';
 import { tempDirectory } from '../../helpers/disk/temp.js';
@@ -25,7 +25,7 @@ test('with --quarantine, ignores changes by repair and settle but reports other 
   const scrub = (name: string, ...options: string[]): unknown[] => {
     const state = join(place, `${name}.state`);
     const { stdout } = malachi(['scrub', '--json', ...nodes, '--state', state, ...options]);
-    return parseAnswer<{ findings: { path: string; kind: string }[] }>(stdout).findings;
+    return parseResult<{ findings: { path: string; kind: string }[] }>(stdout).findings;
   };
   const scrubBoth = (): unknown[][] => [
     scrub('bare'),

@@ -4,9 +4,9 @@ import { existsSync, mkdirSync, readFileSync, readdirSync, statSync, writeFileSy
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { beforeEach, expect, test } from 'vitest';
-import { bareEnvironment, bin, malachi, parseAnswer } from '../../helpers/cli/cli.js';
+import { bareEnvironment, bin, malachi, parseResult } from '../../helpers/cli/cli.js';
 import { framesOf, snapshotTree, writeLog } from '../../helpers/clusters/log-files.js';
-import { schemaFaults } from '../../helpers/cli/schema.js';
+import { schemaViolations } from '../../helpers/cli/schema.js';
 import { sealedRoot } from '../../helpers/operations/scrubbing.js';
 import { tempDirectory } from '../../helpers/disk/temp.js';
 
@@ -27,7 +27,7 @@ test('exits 0 for intact files, prints valid JSON and does not modify the log di
   const before = snapshotTree(root);
   const { status, stdout, stderr } = malachi([...args, '--json']);
   expect([status, stderr]).toEqual([0, '']);
-  expect(schemaFaults(stdout)).toEqual([]);
+  expect(schemaViolations(stdout)).toEqual([]);
   expect(snapshotTree(root)).toEqual(before);
   expect(malachi(args).stdout).toContain('No open findings. Checked 4 of 4 sealed files');
   expect(readdirSync(place).sort()).toEqual(['data', 'n1.state']);
@@ -41,8 +41,8 @@ test('exits 1 for an open finding, no sealed files or an unusable state file', (
   for (let run = 0; run < 2; run++) {
     const { status, stdout } = malachi([...args, '--json']);
     expect(status).toBe(1);
-    expect(schemaFaults(stdout)).toEqual([]);
-    expect(parseAnswer<{ findings: object[] }>(stdout).findings).toMatchObject([
+    expect(schemaViolations(stdout)).toEqual([]);
+    expect(parseResult<{ findings: object[] }>(stdout).findings).toMatchObject([
       { path, kind: 'rot', position: 0, offset: 0 },
     ]);
   }
@@ -133,7 +133,7 @@ test('reports a corrupt journal and continues', () => {
   writeFileSync(journal, 'no journal\n');
   const { status, stdout, stderr } = malachi([...args, '--json']);
   expect(status).toBe(1);
-  expect(schemaFaults(stdout)).toEqual([]);
+  expect(schemaViolations(stdout)).toEqual([]);
   expect(stderr).toContain(`The journal was backed up as ${journal}.unusable-1`);
   expect(malachi(args).status).toBe(0);
 });
@@ -156,13 +156,13 @@ test('refuses a concurrent run, and saves its state and prints its result on SIG
   expect(second.stderr).toContain(`process ${child.pid}`);
   child.kill('SIGTERM');
   expect(await ended).toBe(143);
-  const answer = parseAnswer<{ complete: boolean; files_checked: number }>(await output);
+  const answer = parseResult<{ complete: boolean; files_checked: number }>(await output);
   expect(answer.complete).toBe(false);
   expect(answer.files_checked).toBeGreaterThan(0);
   expect(existsSync(journal)).toBe(false);
   expect(readFileSync(metrics, 'utf8')).toContain('last_run_exit_code{node="malachi@n1"} 143\n');
   const { stdout } = malachi([...args, '--json', '--max-time', '1s', '--max-rate', '256KiB']);
-  expect(parseAnswer<{ never_checked: number }>(stdout).never_checked).toBeLessThan(24);
+  expect(parseResult<{ never_checked: number }>(stdout).never_checked).toBeLessThan(24);
 });
 
 test('fits findings into 80 columns without splitting paths', () => {

@@ -5,8 +5,8 @@ import { release } from 'node:os';
 import { dirname, join } from 'node:path';
 import { describe, expect, onTestFinished, test, type TestContext } from 'vitest';
 import { nodeDisk } from '../../../src/disk/node-disk.js';
-import { bareEnvironment, bin, parseAnswer } from '../../helpers/cli/cli.js';
-import { binForAll } from '../../helpers/cli/other-user.js';
+import { bareEnvironment, bin, parseResult } from '../../helpers/cli/cli.js';
+import { worldReadableBin } from '../../helpers/cli/other-user.js';
 import { tempCopy } from '../../helpers/disk/temp.js';
 
 /*
@@ -34,7 +34,7 @@ const SANDBOXES: Record<string, readonly string[]> = {
 const PROCESSES_ALONE = withMount('mount -t proc -o subset=pid proc /proc');
 
 function run(sandbox: readonly string[], args: readonly string[], environment = bareEnvironment) {
-  const [program = '', ...before] = [...sandbox, process.execPath, binForAll()];
+  const [program = '', ...before] = [...sandbox, process.execPath, worldReadableBin()];
   return spawnSync(program, [...before, ...args], { encoding: 'utf8', env: environment });
 }
 
@@ -71,7 +71,7 @@ function prepare(): { file: string; args: string[] } {
 }
 
 function outcomes(stdout: string): string[] {
-  const { results } = parseAnswer<Settled>(stdout);
+  const { results } = parseResult<Settled>(stdout);
   return results.map(({ replica, outcome, error }) =>
     [replica, outcome, error?.code ?? ''].join(' ').trim(),
   );

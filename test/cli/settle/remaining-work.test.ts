@@ -1,10 +1,10 @@
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { describe, expect, test } from 'vitest';
-import { malachi, parseAnswer } from '../../helpers/cli/cli.js';
+import { malachi, parseResult } from '../../helpers/cli/cli.js';
 import { clusterRoot, expectedCluster, metadataPath } from '../../helpers/clusters/cluster.js';
 import { nodesOf } from '../../helpers/cli/plan.js';
-import { schemaFaults } from '../../helpers/cli/schema.js';
+import { schemaViolations } from '../../helpers/cli/schema.js';
 import { tempCopy, tempDirectory } from '../../helpers/disk/temp.js';
 
 const { actions, short, orphaned_fences: fences } = expectedCluster;
@@ -24,8 +24,8 @@ interface JsonResult {
 
 function settle(...args: string[]) {
   const run = malachi(['settle', '--json', ...args], { cwd: tempDirectory() });
-  expect(schemaFaults(run.stdout)).toEqual([]);
-  return { ...run, answer: parseAnswer<JsonResult>(run.stdout) };
+  expect(schemaViolations(run.stdout)).toEqual([]);
+  return { ...run, answer: parseResult<JsonResult>(run.stdout) };
 }
 
 describe('short copies and orphaned fences, with nothing to settle', () => {

@@ -10,11 +10,11 @@ import { readText } from '../../../src/engine/cluster/metadata.js';
 import { nodeDisk } from '../../../src/disk/node-disk.js';
 import { runToEnd } from '../../../src/format/scan/walk.js';
 import { sealAtSteps } from '../../../src/operations/settle/seal-at.js';
-import { bareEnvironment, bin, malachi, parseAnswer } from '../../helpers/cli/cli.js';
+import { bareEnvironment, bin, malachi, parseResult } from '../../helpers/cli/cli.js';
 import { clusterRoot, metadataPath } from '../../helpers/clusters/cluster.js';
 import { CrashError, FaultyDisk } from '../../helpers/disk/faulty-disk.js';
 import { nodesOf } from '../../helpers/cli/plan.js';
-import { schemaFaults } from '../../helpers/cli/schema.js';
+import { schemaViolations } from '../../helpers/cli/schema.js';
 import { tempCopy } from '../../helpers/disk/temp.js';
 import { readTree } from '../../helpers/disk/tree.js';
 
@@ -93,7 +93,7 @@ test('finishes a truncated but unfenced copy although it no longer has an overru
   const dry = malachi(command(cluster).filter((word) => word !== '--apply'));
   const applied = malachi(command(cluster));
   for (const { stdout } of [dry, applied]) {
-    const { results } = parseAnswer<{ results: { segment: string; replica: string }[] }>(stdout);
+    const { results } = parseResult<{ results: { segment: string; replica: string }[] }>(stdout);
     expect(results[0]).toMatchObject({ segment: 'events-r0-s0', replica: 'malachi@n2' });
   }
   expect(readTree(cluster)).toEqual(settledCluster());
@@ -106,7 +106,7 @@ test.each([[[]], [['--records']]])('plans an interrupted settle from inventories
   const inventory = `${cluster}-inventory.json`;
   const { stdout } = malachi(['inventory', ...how, ...nodes]);
   writeFileSync(inventory, stdout);
-  expect(schemaFaults(stdout)).toEqual([]);
+  expect(schemaViolations(stdout)).toEqual([]);
   const plan = `${cluster}-plan.json`;
   const inputs = ['--metadata', metadataPath, '--inventory', inventory];
   writeFileSync(plan, malachi(['plan-overrun', '--json', ...inputs]).stdout);

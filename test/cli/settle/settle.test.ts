@@ -5,7 +5,7 @@ import { join } from 'node:path';
 import { describe, expect, onTestFinished, test } from 'vitest';
 import { lockLogRoot } from '../../../src/disk/lock.js';
 import { nodeDisk } from '../../../src/disk/node-disk.js';
-import { malachi, parseAnswer } from '../../helpers/cli/cli.js';
+import { malachi, parseResult } from '../../helpers/cli/cli.js';
 import { clusterRoot, expectedCluster, metadataPath } from '../../helpers/clusters/cluster.js';
 import { nodesOf } from '../../helpers/cli/plan.js';
 import { tempCopy, tempDirectory } from '../../helpers/disk/temp.js';
@@ -39,7 +39,7 @@ function settle(...args: string[]) {
   const { status, stdout, stderr } = malachi(['settle', '--json', ...args], {
     cwd: tempDirectory(),
   });
-  const answer = stdout === '' ? null : parseAnswer<SettleJson>(stdout);
+  const answer = stdout === '' ? null : parseResult<SettleJson>(stdout);
   return { status, stderr, answer };
 }
 

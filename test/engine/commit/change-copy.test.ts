@@ -15,7 +15,7 @@ import {
 import { sealAtSteps } from '../../../src/operations/settle/seal-at.js';
 import { frameOf, makeCopy, type MadeCopy } from '../../helpers/clusters/copies.js';
 import { tempDirectory } from '../../helpers/disk/temp.js';
-import { MEND_SCENARIOS, makeBroken, planNow } from '../../helpers/operations/mending.js';
+import { REPAIR_SCENARIOS, makeBroken, planNow } from '../../helpers/operations/mending.js';
 import { SCENARIOS } from '../../helpers/operations/settling.js';
 
 /** A disk that calls `meanwhile` once the removed data is durable in the quarantine. */
@@ -35,7 +35,7 @@ interface Writer {
 const quarantineOf = ({ root }: MadeCopy): string => join(root, 'quarantine');
 const OPTIONS = { apply: true, assumeUnused: false };
 const trimmed = SCENARIOS['trimmed over three files'];
-const broken = MEND_SCENARIOS['a file missing, the last one torn'];
+const broken = REPAIR_SCENARIOS['a file missing, the last one torn'];
 if (!trimmed || !broken) throw new Error('the scenarios have other names');
 
 const WRITERS: Record<string, Writer> = {

@@ -11,15 +11,15 @@ import { goldenCases } from '../../helpers/clusters/golden.js';
 import {
   NODE_RUNS,
   expectNoneLost,
-  orRefused,
+  nullIfRefused,
   runNode,
-  wholeRecords,
+  readableRecords,
 } from '../../helpers/clusters/node-run.js';
 import { withoutProcesses } from '../../helpers/disk/quiet-disk.js';
 import { goldenCopy, recoverCopy, type CopyInRoot } from '../../helpers/operations/recovering.js';
 import { reindexCopy } from '../../helpers/operations/reindexing.js';
 import { SCENARIOS, settle } from '../../helpers/operations/settling.js';
-import { sameAgain } from '../../helpers/disk/same-again.js';
+import { resettableFixture } from '../../helpers/disk/resettable-fixture.js';
 import { tempDirectory } from '../../helpers/disk/temp.js';
 
 /*
@@ -42,7 +42,7 @@ function undoAll(disk: Disk, { root }: CopyInRoot): void {
     .map((entry) => ({ entry, manifest: readManifest(nodeDisk, entry) }));
   for (const { entry, manifest } of found.sort(latestFirst)) {
     const options = { apply: true, assumeUnused: false };
-    orRefused(() => restoreEntry(withoutProcesses(disk), entry, manifest, options));
+    nullIfRefused(() => restoreEntry(withoutProcesses(disk), entry, manifest, options));
   }
 }
 
@@ -55,12 +55,12 @@ function expectNoRecordLost<T extends CopyInRoot>({ prepare, run }: Work<T>): vo
     work: (disk, copy) => void run(disk, copy),
     looks: NODE_RUNS.length,
     check: (copy, where, look) => {
-      const before = wholeRecords(copy.directory).length;
+      const before = readableRecords(copy.directory).length;
       runNode(copy.directory, NODE_RUNS[look] ?? {});
-      const records = wholeRecords(copy.directory);
+      const records = readableRecords(copy.directory);
       if (records.length > before) appended++;
       for (const [step, goOn] of [run, undoAll, run].entries()) {
-        orRefused(() => goOn(nodeDisk, copy));
+        nullIfRefused(() => goOn(nodeDisk, copy));
         expectNoneLost(records, copy, `${where}, then step ${step + 1}`);
       }
     },
@@ -105,7 +105,7 @@ describe.each(['trimmed over three files', 'fenced, with a blank and a torn tail
     });
 
     test('loses no records during restore', () => {
-      const prepare = sameAgain(() => {
+      const prepare = resettableFixture(() => {
         const copy = scenario(name)();
         expect(settle(nodeDisk, copy).error).toBeNull();
         return copy;

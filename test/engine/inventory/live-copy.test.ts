@@ -5,7 +5,7 @@ import type { Disk } from '../../../src/disk/disk.js';
 import { nodeDisk } from '../../../src/disk/node-disk.js';
 import type { InventoriedCopy } from '../../../src/engine/inventory/inventory-copies.js';
 import { framesOf, logName, writeLog } from '../../helpers/clusters/log-files.js';
-import { recordAlone } from '../../helpers/clusters/recorded.js';
+import { inventoryOneCopy } from '../../helpers/clusters/inventory-copy.js';
 import { tempDirectory } from '../../helpers/disk/temp.js';
 
 const HELD = 5;
@@ -33,7 +33,7 @@ function recordWhileWritten(preallocated: number, begun: number, ended: number):
       return nodeDisk.read(fd, target, position);
     },
   };
-  return recordAlone(path, disk);
+  return inventoryOneCopy(path, disk);
 }
 
 test.each([0, 4096])(

@@ -9,7 +9,7 @@ import { openInventories } from '../../../src/engine/inventory/open-inventories.
 import { readEntries } from '../../../src/engine/inventory/inventory-entry.js';
 import { EntryTexts } from '../../../src/engine/inventory/entry-texts.js';
 import { malachi } from '../../helpers/cli/cli.js';
-import { writeRecords } from '../../helpers/clusters/inventories.js';
+import { writeRecordInventory } from '../../helpers/clusters/inventories.js';
 import { framesOf, writeLog } from '../../helpers/clusters/log-files.js';
 import { tempDirectory } from '../../helpers/disk/temp.js';
 
@@ -21,7 +21,7 @@ async function inventories() {
   for (const node of ['a', 'b']) writeLog(join(directory, node, SEGMENT), 0, framesOf(0, 9));
   const path = (node: string): string => join(directory, `${node}.json`);
   const write = (node: string, rule?: { rangeRecords: number; rangeBytes: number }) =>
-    writeRecords(path(node), [[node, join(directory, node)]], rule);
+    writeRecordInventory(path(node), [[node, join(directory, node)]], rule);
   return { directory, write, a: await write('a'), b: await write('b') };
 }
 
@@ -70,7 +70,7 @@ test('finds every copy regardless of lookup order', async () => {
   const directory = tempDirectory();
   const lengths = Array.from({ length: 60 }, (_, n) => n + 1);
   for (const n of lengths) writeLog(join(directory, 'a', `events-r0-s${n}`), 0, framesOf(0, n));
-  const path = await writeRecords(join(directory, 'a.json'), [['a', join(directory, 'a')]]);
+  const path = await writeRecordInventory(join(directory, 'a.json'), [['a', join(directory, 'a')]]);
   const [node] = openInventories(nodeDisk, [path]).nodes;
   const texts = new EntryTexts();
   const lengthOf = (n: number) => {

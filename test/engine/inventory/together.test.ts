@@ -5,10 +5,10 @@ import { nodeDisk } from '../../../src/disk/node-disk.js';
 import { runToEnd } from '../../../src/format/scan/walk.js';
 import { inventoryCopiesSteps } from '../../../src/engine/inventory/inventory-copies.js';
 import { DEFAULT_RANGE_RULE } from '../../../src/policy/model/digested-range.js';
-import { malachi, parseAnswer } from '../../helpers/cli/cli.js';
+import { malachi, parseResult } from '../../helpers/cli/cli.js';
 import { makeDamagedCluster } from '../../helpers/clusters/damaged-cluster.js';
 import { framesOf, writeLog } from '../../helpers/clusters/log-files.js';
-import { recordAlone } from '../../helpers/clusters/recorded.js';
+import { inventoryOneCopy } from '../../helpers/clusters/inventory-copy.js';
 import { tempDirectory } from '../../helpers/disk/temp.js';
 import { randomFrom } from '../../helpers/records/random.js';
 
@@ -26,7 +26,7 @@ test('records the same data whether copies are read together or separately', () 
     cpSync(path, same, { recursive: true });
     const together = { paths: [...paths, same], rule: DEFAULT_RANGE_RULE };
     const copies = runToEnd(inventoryCopiesSteps(nodeDisk, together));
-    expect(copies, `seed ${seed}`).toEqual(together.paths.map((one) => recordAlone(one)));
+    expect(copies, `seed ${seed}`).toEqual(together.paths.map((one) => inventoryOneCopy(one)));
   }
 });
 
@@ -42,7 +42,7 @@ test('a multi-node inventory matches the single-node inventories, in order', () 
   }
   const inventory = (...given: string[]) => {
     const args = given.flatMap((node) => ['--node', node]);
-    return parseAnswer<{ nodes: unknown[] }>(malachi(['inventory', '--records', ...args]).stdout)
+    return parseResult<{ nodes: unknown[] }>(malachi(['inventory', '--records', ...args]).stdout)
       .nodes;
   };
   expect(inventory(...nodes)).toEqual(nodes.flatMap((node) => inventory(node)));

@@ -10,7 +10,7 @@ import { findExtentSteps } from '../../../src/engine/reading/find-extent.js';
 import { inspect } from '../../../src/operations/inspect/inspect.js';
 import { recoverStream } from '../../../src/operations/recover/recover.js';
 import { readAnswer } from '../../../src/engine/runtime/stream.js';
-import { malachi, parseAnswer } from '../../helpers/cli/cli.js';
+import { malachi, parseResult } from '../../helpers/cli/cli.js';
 import {
   makeCopy,
   rotAt,
@@ -20,7 +20,7 @@ import {
   type FileSpec,
 } from '../../helpers/clusters/copies.js';
 import { framesOf, logName, writeLog } from '../../helpers/clusters/log-files.js';
-import { schemaFaults } from '../../helpers/cli/schema.js';
+import { schemaViolations } from '../../helpers/cli/schema.js';
 import { SidecarBuilder } from '../../../src/format/sidecar/sidecar.js';
 import { createKernel } from '../../../src/format/kernel/create-kernel.js';
 import { memorySource } from '../../../src/format/scan/byte-source.js';
@@ -63,8 +63,8 @@ describe('dump reports gaps between the files that it prints', () => {
       stderr: expect.stringContaining('missing: Offsets 5 to 9 are missing between') as string,
     });
     const json = malachi(['dump', directory, '--json']);
-    expect(schemaFaults(json.stdout)).toEqual([]);
-    expect(parseAnswer(json.stdout)).toMatchObject({
+    expect(schemaViolations(json.stdout)).toEqual([]);
+    expect(parseResult(json.stdout)).toMatchObject({
       gaps: [{ ...gap, first: 5, last: 9, before: join(directory, logName(10)) }],
       summary: { records: 10, gaps: 1 },
     });
@@ -102,7 +102,7 @@ describe('recover reports gaps before the last file', () => {
     const { status, stdout } = malachi(['recover', directory]);
     expect(status).toBe(1);
     expect(stdout.replaceAll(/\n */g, ' ')).toContain('Offsets 5 to 9 are missing between');
-    expect(schemaFaults(malachi(['recover', directory, '--json']).stdout)).toEqual([]);
+    expect(schemaViolations(malachi(['recover', directory, '--json']).stdout)).toEqual([]);
   });
 });
 
@@ -113,7 +113,7 @@ test('inventory reports gaps on stderr and still measures the copy', () => {
     status: 0,
     stderr: expect.stringContaining('missing: Offsets 5 to 9 are missing between') as string,
   });
-  const { nodes } = parseAnswer<{ nodes: object[] }>(stdout);
+  const { nodes } = parseResult<{ nodes: object[] }>(stdout);
   expect(nodes).toMatchObject([{ copies: [{ log: { gaps: [{ ...gap, first: 5, last: 9 }] } }] }]);
 });
 
@@ -166,6 +166,6 @@ test('no command reports a gap for offsets that a corrupt batch may contain', ()
   const out = join(tempDirectory(), 'salvaged.log');
   for (const command of [['inspect'], ['recover'], ['dump'], ['salvage', '--out', out]]) {
     const { stdout } = malachi([...command, directory, '--json']);
-    expect(parseAnswer(stdout), command[0]).toMatchObject({ gaps: [] });
+    expect(parseResult(stdout), command[0]).toMatchObject({ gaps: [] });
   }
 });

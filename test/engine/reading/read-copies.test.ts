@@ -13,7 +13,7 @@ import type { CopyHolding } from '../../../src/policy/model/copy-holding.js';
 import { damagedFile } from '../../helpers/records/arbitraries.js';
 import { makeDamagedCluster, SEGMENT } from '../../helpers/clusters/damaged-cluster.js';
 import { goldenCases } from '../../helpers/clusters/golden.js';
-import { md5, readPlainCopy, recordDigest } from '../../helpers/records/independent.js';
+import { md5, readPlainCopy, recordDigest } from '../../helpers/records/reference-reader.js';
 import { frameAt, framesOf, logName, writeLog } from '../../helpers/clusters/log-files.js';
 import { randomFrom } from '../../helpers/records/random.js';
 import { tempDirectory } from '../../helpers/disk/temp.js';

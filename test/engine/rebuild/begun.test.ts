@@ -5,10 +5,15 @@ import { nodeDisk } from '../../../src/disk/node-disk.js';
 import { resumeInterruptedRepair } from '../../../src/engine/commit/interrupted-change.js';
 import { frameOf, frames, type MadeCopy } from '../../helpers/clusters/copies.js';
 import { CrashError, FaultyDisk } from '../../helpers/disk/faulty-disk.js';
-import { MEND_SCENARIOS, logsOf, makeBroken, mend } from '../../helpers/operations/mending.js';
+import {
+  REPAIR_SCENARIOS,
+  logsOf,
+  makeBroken,
+  repairScenarioCopy,
+} from '../../helpers/operations/mending.js';
 import { tempDirectory } from '../../helpers/disk/temp.js';
 
-const scenario = MEND_SCENARIOS['a file missing, the last one torn'];
+const scenario = REPAIR_SCENARIOS['a file missing, the last one torn'];
 if (!scenario) throw new Error('the scenario is gone');
 const { end } = scenario;
 
@@ -20,7 +25,9 @@ function halfRepaired(): MadeCopy & { readonly entry: string; readonly quarantin
     ({ name, path }) => name === 'rename' && path.endsWith('.log.malachi-new'),
     1,
   );
-  expect(() => mend(disk, copy, scenario as NonNullable<typeof scenario>)).toThrow(CrashError);
+  expect(() => repairScenarioCopy(disk, copy, scenario as NonNullable<typeof scenario>)).toThrow(
+    CrashError,
+  );
   const quarantine = join(copy.root, 'quarantine');
   return { ...copy, quarantine, entry: join(quarantine, readdirSync(quarantine)[0] ?? '') };
 }
@@ -36,7 +43,7 @@ test.each<[string, string | null]>([
   const copy = halfRepaired();
   expect(look(copy)).toMatchObject({ outcome: 'finished', entry: copy.entry });
   const kept = quarantine === null ? null : join(copy.root, quarantine);
-  const { begun, entry } = mend(nodeDisk, copy, scenario, kept);
+  const { begun, entry } = repairScenarioCopy(nodeDisk, copy, scenario, kept);
   expect([begun?.outcome, entry]).toEqual(['finished', null]);
   expect(Buffer.concat([...logsOf(copy).values()]).equals(frames(0, end))).toBe(true);
 });

@@ -5,10 +5,18 @@ import { nodeDisk } from '../../../src/disk/node-disk.js';
 import { frames, type MadeCopy } from '../../helpers/clusters/copies.js';
 import { forEachCrash } from '../../helpers/disk/crashes.js';
 import { FaultyDisk } from '../../helpers/disk/faulty-disk.js';
-import { MEND_SCENARIOS, logsOf, makeBroken, mend } from '../../helpers/operations/mending.js';
+import {
+  REPAIR_SCENARIOS,
+  logsOf,
+  makeBroken,
+  repairScenarioCopy,
+} from '../../helpers/operations/mending.js';
 import { expectReadable, restoreAll } from '../../helpers/operations/settling.js';
-import { SeenBefore } from '../../helpers/disk/seen-before.js';
-import { expectNoNewLies, givenCopy } from '../../helpers/records/sidecar-lies.js';
+import { DiskStateCounter } from '../../helpers/disk/state-counter.js';
+import {
+  expectConsistentSidecars,
+  captureBaseline,
+} from '../../helpers/records/sidecar-consistency.js';
 import { readTree } from '../../helpers/disk/tree.js';
 import { tempDirectory } from '../../helpers/disk/temp.js';
 
@@ -19,13 +27,13 @@ function restorable({ root, logRoot, segment }: MadeCopy, files: Map<string, str
   return hasEntry || directory === undefined ? files : new Map(files).set(segment, directory);
 }
 
-describe.each(Object.entries(MEND_SCENARIOS))('%s', (_, scenario) => {
+describe.each(Object.entries(REPAIR_SCENARIOS))('%s', (_, scenario) => {
   const prepare = (): MadeCopy => makeBroken(tempDirectory(), scenario);
   const filesOf = ({ logRoot }: MadeCopy): Map<string, string> => readTree(logRoot);
   /** Snapshots of all files and of the log files, before and after the repair. */
   const states = () => {
     const [broken, mended] = [prepare(), prepare()];
-    const { entry } = mend(nodeDisk, mended, scenario);
+    const { entry } = repairScenarioCopy(nodeDisk, mended, scenario);
     return {
       mended,
       entry,
@@ -48,36 +56,36 @@ describe.each(Object.entries(MEND_SCENARIOS))('%s', (_, scenario) => {
   test('a second run changes nothing', () => {
     const { after } = states();
     const copy = prepare();
-    mend(nodeDisk, copy, scenario);
+    repairScenarioCopy(nodeDisk, copy, scenario);
     const writes = new FaultyDisk();
-    expect(mend(writes, copy, scenario).entry).toBe(null);
+    expect(repairScenarioCopy(writes, copy, scenario).entry).toBe(null);
     expect(filesOf(copy)).toEqual(after);
   });
 
   test('restores the original copy byte for byte', () => {
     const { before } = states();
     const copy = prepare();
-    mend(nodeDisk, copy, scenario);
+    repairScenarioCopy(nodeDisk, copy, scenario);
     restoreAll(nodeDisk, copy);
     expect(filesOf(copy)).toEqual(before);
   });
 
   test('replaces each log file atomically and finishes on a rerun after any crash', () => {
     const { before, after, old, fresh } = states();
-    const given = [givenCopy(prepare().directory)];
+    const given = [captureBaseline(prepare().directory)];
     const looks = forEachCrash<MadeCopy>({
       prepare,
       root: ({ root }) => root,
-      work: (disk, copy) => mend(disk, copy, scenario),
+      work: (disk, copy) => repairScenarioCopy(disk, copy, scenario),
       check: (copy, where) => {
         for (const [name, bytes] of logsOf(copy)) {
           const known = [old.get(name), fresh.get(name)].some((one) => one?.equals(bytes));
           expect(known, `${name}, ${where}`).toBe(true);
         }
-        expectNoNewLies(copy.directory, given, where);
+        expectConsistentSidecars(copy.directory, given, where);
         const original = restorable(copy, before);
-        mend(nodeDisk, copy, scenario);
-        expectNoNewLies(copy.directory, given, `after one more run: ${where}`);
+        repairScenarioCopy(nodeDisk, copy, scenario);
+        expectConsistentSidecars(copy.directory, given, `after one more run: ${where}`);
         expect(filesOf(copy), where).toEqual(after);
         restoreAll(nodeDisk, copy);
         expect(filesOf(copy), where).toEqual(original);
@@ -92,7 +100,7 @@ describe.each(Object.entries(MEND_SCENARIOS))('%s', (_, scenario) => {
       prepare,
       losses: ['process killed', 'unsynced lost'],
       root: ({ root }) => root,
-      work: (disk, copy) => mend(disk, copy, scenario),
+      work: (disk, copy) => repairScenarioCopy(disk, copy, scenario),
       check: (copy, where) => {
         restoreAll(nodeDisk, copy);
         const left = filesOf(copy);
@@ -108,20 +116,20 @@ describe.each(Object.entries(MEND_SCENARIOS))('%s', (_, scenario) => {
   test.each(['EIO', 'ENOSPC'])('finishes on a rerun after %s at any operation', (code) => {
     const { before, after } = states();
     const whole = new FaultyDisk();
-    mend(whole, prepare(), scenario);
-    const seen = new SeenBefore();
+    repairScenarioCopy(whole, prepare(), scenario);
+    const seen = new DiskStateCounter();
     for (let nth = 1; nth <= whole.changes; nth++) {
       const copy = prepare();
       const disk = new FaultyDisk().injectAtChange({ kind: 'fail', code }, nth);
       try {
-        mend(disk, copy, scenario);
+        repairScenarioCopy(disk, copy, scenario);
       } catch (error) {
         expect(error).toMatchObject({ code });
       }
       expect(disk.openDescriptors).toBe(0);
       if (seen.count(copy.root) > 0) continue;
       const original = restorable(copy, before);
-      mend(nodeDisk, copy, scenario);
+      repairScenarioCopy(nodeDisk, copy, scenario);
       expect(filesOf(copy), `failed change ${nth}`).toEqual(after);
       restoreAll(nodeDisk, copy);
       expect(filesOf(copy), `failed change ${nth}`).toEqual(original);
@@ -137,7 +145,7 @@ describe.each(Object.entries(MEND_SCENARIOS))('%s', (_, scenario) => {
         { kind: 'fail', code: 'ENOSPC' },
         (call) => call.name === 'write' && call.path.includes(place),
       );
-      expect(() => mend(disk, copy, scenario)).toThrow(
+      expect(() => repairScenarioCopy(disk, copy, scenario)).toThrow(
         expect.objectContaining({ code: 'ENOSPC' }) as Error,
       );
       expect(filesOf(copy), place).toEqual(before);
@@ -151,7 +159,7 @@ test('preserves a pre-existing empty directory wherever restore is killed', () =
     prepare: () => {
       const copy = makeBroken(tempDirectory(), scenario);
       mkdirSync(copy.directory);
-      mend(nodeDisk, copy, scenario);
+      repairScenarioCopy(nodeDisk, copy, scenario);
       return copy;
     },
     root: ({ root }) => root,

@@ -5,7 +5,12 @@ import { nodeDisk } from '../../../src/disk/node-disk.js';
 import { Log } from '../../../src/store/log/log.js';
 import { frames, type MadeCopy } from '../../helpers/clusters/copies.js';
 import { forEachCrash } from '../../helpers/disk/crashes.js';
-import { MEND_SCENARIOS, logsOf, makeBroken, mend } from '../../helpers/operations/mending.js';
+import {
+  REPAIR_SCENARIOS,
+  logsOf,
+  makeBroken,
+  repairScenarioCopy,
+} from '../../helpers/operations/mending.js';
 import { tempDirectory } from '../../helpers/disk/temp.js';
 
 /** Simulates a node that starts after a killed run, backfills missing records and stops. */
@@ -25,7 +30,7 @@ function runNode({ directory }: MadeCopy, end: number, more: number): void {
   log.close();
 }
 
-describe.each(Object.entries(MEND_SCENARIOS))('%s', (_, scenario) => {
+describe.each(Object.entries(REPAIR_SCENARIOS))('%s', (_, scenario) => {
   test.each([1, 100])(
     'finishes on a rerun after any crash and a backfill of up to %i records',
     (more) => {
@@ -34,14 +39,14 @@ describe.each(Object.entries(MEND_SCENARIOS))('%s', (_, scenario) => {
         prepare: () => makeBroken(tempDirectory(), scenario),
         root: ({ root }) => root,
         losses: ['process killed', 'unsynced lost'],
-        work: (disk, copy) => mend(disk, copy, scenario),
+        work: (disk, copy) => repairScenarioCopy(disk, copy, scenario),
         check: (copy, where) => {
           runNode(copy, scenario.end, more);
-          const { begun } = mend(nodeDisk, copy, scenario);
+          const { begun } = repairScenarioCopy(nodeDisk, copy, scenario);
           if (begun) begunBefore++;
           const logs = Buffer.concat([...logsOf(copy).values()]);
           expect(logs.equals(frames(0, scenario.end)), where).toBe(true);
-          expect(mend(nodeDisk, copy, scenario).entry).toBe(null);
+          expect(repairScenarioCopy(nodeDisk, copy, scenario).entry).toBe(null);
         },
       });
       expect(begunBefore).toBeGreaterThan(0);

@@ -5,13 +5,13 @@ import { rebuildCopies, type RebuildOutcome } from '../../../src/engine/rebuild/
 import type { CopyRepairPlan, RepairFilePart } from '../../../src/policy/model/repair-plan.js';
 import { frames, rotAt, type MadeCopy } from '../../helpers/clusters/copies.js';
 import {
-  MEND_SCENARIOS,
+  REPAIR_SCENARIOS,
   donorOf,
   logsOf,
   makeBroken,
-  mend,
+  repairScenarioCopy,
   planNow,
-  type MendScenario,
+  type RepairScenario,
 } from '../../helpers/operations/mending.js';
 import { FaultyDisk } from '../../helpers/disk/faulty-disk.js';
 import { withoutProcesses } from '../../helpers/disk/quiet-disk.js';
@@ -25,7 +25,7 @@ function twoCopies(): { copies: MadeCopy[]; plans: CopyRepairPlan[] } {
   const scenarios = [
     { base: 0, records: 4, tail: rotAt(4) },
     { base: 0, records: 2, tail: Buffer.concat([rotAt(2).subarray(0, -50), frames(4, 6)]) },
-  ].map((file): MendScenario => ({ spec: { end: 6, files: [file] }, end: 6, bases: [0] }));
+  ].map((file): RepairScenario => ({ spec: { end: 6, files: [file] }, end: 6, bases: [0] }));
   const copies = scenarios.map((scenario) => makeBroken(tempDirectory(), scenario));
   const [first, second] = copies.map(({ directory }) => join(directory, LOG));
   const position = frames(0, 4).length;
@@ -38,7 +38,7 @@ function twoCopies(): { copies: MadeCopy[]; plans: CopyRepairPlan[] } {
     range(second, tailAt, frames(4, 6).length, 4n, 2),
   ];
   const plans = copies.map((copy, at) => {
-    const plan = planNow(copy, scenarios[at] as MendScenario);
+    const plan = planNow(copy, scenarios[at] as RepairScenario);
     return { ...plan, files: plan.files.map((file) => ({ ...file, pieces })) };
   });
   return { copies, plans };
@@ -115,14 +115,14 @@ test('changes no copy if interrupted while preparing files', async () => {
 });
 
 test('replaces an old file that cannot be read', () => {
-  const scenario = MEND_SCENARIOS['rot in the only file'] as MendScenario;
+  const scenario = REPAIR_SCENARIOS['rot in the only file'] as RepairScenario;
   const copy = makeBroken(tempDirectory(), scenario);
   const disk = new FaultyDisk().inject(
     { kind: 'fail', code: 'EIO' },
     ({ name, path }) => name === 'read' && path === join(copy.directory, LOG),
   );
   const readable = makeBroken(tempDirectory(), scenario);
-  mend(nodeDisk, readable, scenario);
-  mend(disk, copy, scenario);
+  repairScenarioCopy(nodeDisk, readable, scenario);
+  repairScenarioCopy(disk, copy, scenario);
   expect(readTree(copy.logRoot)).toEqual(readTree(readable.logRoot));
 });

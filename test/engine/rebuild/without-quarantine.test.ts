@@ -9,23 +9,30 @@ import { forEachCrash } from '../../helpers/disk/crashes.js';
 import { CrashError, FaultyDisk } from '../../helpers/disk/faulty-disk.js';
 import { tempDirectory } from '../../helpers/disk/temp.js';
 import { readTree } from '../../helpers/disk/tree.js';
-import { MEND_SCENARIOS, logsOf, makeBroken, mend } from '../../helpers/operations/mending.js';
+import {
+  REPAIR_SCENARIOS,
+  logsOf,
+  makeBroken,
+  repairScenarioCopy,
+} from '../../helpers/operations/mending.js';
 import { restoreAll } from '../../helpers/operations/settling.js';
 
-test.each(Object.entries(MEND_SCENARIOS))(
+test.each(Object.entries(REPAIR_SCENARIOS))(
   'a killed repair resumes to the same files: %s',
   (_, scenario) => {
     const prepare = (): MadeCopy => makeBroken(tempDirectory(), scenario);
     const undisturbed = prepare();
-    mend(nodeDisk, undisturbed, scenario, null);
+    repairScenarioCopy(nodeDisk, undisturbed, scenario, null);
     forEachCrash({
       prepare,
       // The simulated power loss rewrites files, which changes their modification times.
       losses: ['process killed'],
       root: ({ root }) => root,
-      work: (disk, copy) => mend(disk, copy, scenario, null),
+      work: (disk, copy) => repairScenarioCopy(disk, copy, scenario, null),
       check: (copy, where) => {
-        expect(mend(nodeDisk, copy, scenario, null).begun?.outcome, where).not.toBe('dropped');
+        expect(repairScenarioCopy(nodeDisk, copy, scenario, null).begun?.outcome, where).not.toBe(
+          'dropped',
+        );
         expect(readTree(copy.logRoot), where).toEqual(readTree(undisturbed.logRoot));
       },
     });
@@ -40,7 +47,7 @@ function killedBeforeRename(): MadeCopy {
     { kind: 'crash', when: 'before' },
     ({ name, path }) => name === 'rename' && path.endsWith('.log.malachi-new'),
   );
-  expect(() => mend(disk, copy, SHORT, null)).toThrow(CrashError);
+  expect(() => repairScenarioCopy(disk, copy, SHORT, null)).toThrow(CrashError);
   return copy;
 }
 
@@ -75,7 +82,7 @@ test.each<[string, string, (path: string) => void]>([
 test('a rerun with a quarantine backs up the logs that it replaces', () => {
   const copy = killedBeforeRename();
   const logs = logsOf(copy);
-  mend(nodeDisk, copy, SHORT);
+  repairScenarioCopy(nodeDisk, copy, SHORT);
   expect(logsOf(copy)).not.toEqual(logs);
   restoreAll(nodeDisk, copy);
   expect(logsOf(copy)).toEqual(logs);

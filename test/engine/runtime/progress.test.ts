@@ -20,7 +20,7 @@ import { takeInventory } from '../../../src/engine/inventory/take-inventory.js';
 import { clusterInputs, clusterRoot } from '../../helpers/clusters/cluster.js';
 import { goldenRoot } from '../../helpers/clusters/golden.js';
 import { framesOf, writeLog } from '../../helpers/clusters/log-files.js';
-import { listener } from '../../helpers/operations/progress.js';
+import { progressRecorder } from '../../helpers/operations/progress.js';
 import { tempDirectory } from '../../helpers/disk/temp.js';
 
 const damagedLog = join(goldenRoot, 'rot-middle-frame', '00000000000000000000.log');
@@ -71,7 +71,7 @@ describe('progress reaches the announced total', () => {
   ])('%s counts bytes', async (_, path, work) => {
     const files = path.endsWith('.log') ? [path] : logFiles(path);
     const bytes = files.reduce((sum, file) => sum + statSync(file).size, 0);
-    const { progress, heard } = listener();
+    const { progress, heard } = progressRecorder();
     await work(path, progress);
     expect(bytes).toBeGreaterThan(0);
     expect(heard).toMatchObject([{ total: bytes, unit: 'bytes', done: bytes, ended: true }]);
@@ -93,7 +93,7 @@ describe('progress reaches the announced total', () => {
     ['dump --reverse', dumping(true)],
     ['salvage', salvaging],
   ])('%s advances within a file, including during a search', async (_, work) => {
-    const { progress, heard } = listener();
+    const { progress, heard } = progressRecorder();
     await work(largeFile(), progress);
     const [one] = heard;
     expect(one?.total).toBeGreaterThan(8 * MIB);
@@ -102,7 +102,7 @@ describe('progress reaches the announced total', () => {
   });
 
   test('reindex advances within a file', async () => {
-    const { progress, heard } = listener();
+    const { progress, heard } = progressRecorder();
     await reindexing(largeFile(), progress);
     // Reindex stops at the corruption.
     const [one] = heard;
@@ -114,7 +114,7 @@ describe('progress reaches the announced total', () => {
     ['with a limit', { limit: 2 }],
     ['from an offset', { fromOffset: 100n }],
   ])('a dump %s reports an unknown total', (_, some) => {
-    const { progress, heard } = listener();
+    const { progress, heard } = progressRecorder();
     const { files } = resolveCopy(nodeDisk, largeFile(), {});
     const options = { fromOffset: 0n, limit: Infinity, reverse: false, progress, ...some };
     for (const step of dumpSteps(nodeDisk, files, options)) void step;
@@ -143,7 +143,7 @@ describe('progress reaches the announced total', () => {
   });
 
   test('dump ends its progress if the reader stops or a file cannot be opened', () => {
-    const { progress, heard } = listener();
+    const { progress, heard } = progressRecorder();
     const { files } = resolveCopy(nodeDisk, damagedLog, {});
     const options = { fromOffset: 0n, limit: Infinity, reverse: false, progress };
     const steps = dumpSteps(nodeDisk, files, options);
@@ -159,7 +159,7 @@ describe('progress reaches the announced total', () => {
       ['.sealed', '.idx'].some((suffix) => existsSync(path.replace(/\.log$/, suffix)));
     const due = logFiles(goldenRoot).filter(isDue);
     const bytes = due.reduce((sum, path) => sum + statSync(path).size, 0);
-    const { progress, heard } = listener();
+    const { progress, heard } = progressRecorder();
     await reindexing(goldenRoot, progress);
     expect(due.length).toBeLessThan(logFiles(goldenRoot).length);
     expect(heard).toMatchObject([{ total: bytes, unit: 'bytes', done: bytes, ended: true }]);
@@ -169,7 +169,7 @@ describe('progress reaches the announced total', () => {
     ['inventory', (progress) => takeInventory(nodeDisk, nodes, {}, progress)],
     ['plan-overrun', (progress) => planFromInputs(nodeDisk, inputs, progress)],
   ])('%s counts copies as they are listed', async (_, work) => {
-    const { progress, heard } = listener();
+    const { progress, heard } = progressRecorder();
     await work(progress);
     const inventories = await takeInventory(nodeDisk, nodes, {});
     expect(heard).toMatchObject(
@@ -180,7 +180,7 @@ describe('progress reaches the announced total', () => {
   });
 
   test('compare uses the same progress line for listing', async () => {
-    const { progress, heard } = listener();
+    const { progress, heard } = progressRecorder();
     await compare(nodeDisk, nodes, null, { progress }, inProcessRunner(nodeDisk, progress));
     expect(heard.map(({ unit, ended }) => [unit, ended])).toEqual([
       ...nodes.map(() => ['copies', true]),
@@ -205,7 +205,7 @@ test('ignores positions that move backwards or past the end', () => {
 });
 
 test('ends progress when the operation fails', async () => {
-  const { progress, heard } = listener();
+  const { progress, heard } = progressRecorder();
   const failing = (): never => {
     throw new Error('failed');
   };

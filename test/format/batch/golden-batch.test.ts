@@ -13,8 +13,8 @@ import { measureCopy } from '../../../src/engine/inventory/take-inventory.js';
 import { Log } from '../../../src/store/log/log.js';
 import { segmentFiles } from '../../../src/store/segment-files.js';
 import { SegmentReader } from '../../../src/store/segment-reader.js';
-import { parseLossless, runHere } from '../../helpers/cli/following.js';
-import { schemaFaults } from '../../helpers/cli/schema.js';
+import { parseLossless, runInProcess } from '../../helpers/cli/in-process.js';
+import { schemaViolations } from '../../helpers/cli/schema.js';
 import { fixtures } from '../../helpers/clusters/golden.js';
 import { tempDirectory } from '../../helpers/disk/temp.js';
 import { readTree } from '../../helpers/disk/tree.js';
@@ -52,8 +52,8 @@ describe.each(readdirSync(golden))('%s', (name) => {
   const { beyond, unreadable_batches: unreadable = [] } = expected;
 
   test("matches the server's classification and size probe", async () => {
-    const { stdout } = await runHere(['inspect', '--json', '--release', '0.28', directory]);
-    expect(schemaFaults(stdout)).toEqual([]);
+    const { stdout } = await runInProcess(['inspect', '--json', '--release', '0.28', directory]);
+    expect(schemaViolations(stdout)).toEqual([]);
     const [file] = parseLossless<{ files: Expected[] }>(stdout).files;
     expect(file).toMatchObject({
       ...some(SAME),
@@ -76,7 +76,7 @@ describe.each(readdirSync(golden))('%s', (name) => {
     'is readable by dump, salvage and SegmentReader',
     async () => {
       const isDamaged = isDamage(String(expected['classification']));
-      const dump = await runHere(['dump', '--format', 'ndjson', directory]);
+      const dump = await runInProcess(['dump', '--format', 'ndjson', directory]);
       expect([dump.exitCode, BigInt(dump.stdout.split('\n').length - 1)]).toEqual([
         Number(isDamaged),
         expected['records'],
@@ -87,7 +87,7 @@ describe.each(readdirSync(golden))('%s', (name) => {
       reader.close();
 
       const out = join(tempDirectory(), 'piece.log');
-      await runHere(['salvage', directory, '--out', out]);
+      await runInProcess(['salvage', directory, '--out', out]);
       const { records } = runToEnd(sumFrames(findBatches(memorySource(readFileSync(out)), 0), 0n));
       // The corrupt base offset is inferred from the adjacent batches.
       const placed = name === 'rot-base-offset' ? 1n : 0n;
@@ -113,7 +113,7 @@ test('infers the recovery rules from the log directory and reports the alternati
   });
   const cluster = join(tempDirectory(), 'cluster.json');
   writeFileSync(cluster, '{"release": "0.22"}');
-  const { stdout } = await runHere(['recover', root, '--cluster', cluster]);
+  const { stdout } = await runInProcess(['recover', root, '--cluster', cluster]);
   expect(stdout).toContain('before 0.26. Versions since 0.26 classify the\n  file as torn');
 });
 

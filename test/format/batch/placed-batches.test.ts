@@ -4,7 +4,7 @@ import { expect, test } from 'vitest';
 import { packBatches } from '../../../src/format/batch/pack.js';
 import { placedBatches } from '../../../src/format/batch/placed-batches.js';
 import { memorySource } from '../../../src/format/scan/byte-source.js';
-import { runHere } from '../../helpers/cli/following.js';
+import { runInProcess } from '../../helpers/cli/in-process.js';
 import { frames } from '../../helpers/clusters/copies.js';
 import { fixtures } from '../../helpers/clusters/golden.js';
 import { frameAt, logName } from '../../helpers/clusters/log-files.js';
@@ -54,8 +54,8 @@ test('preserves a manifest that is the only evidence of truncation', async () =>
   cpSync(join(fixtures, 'golden-batch/sealed-with-manifest'), copy, { recursive: true });
   truncateSync(join(copy, logName(0)), 234);
   truncateSync(join(copy, logName(0, '.idx')), 16);
-  expect((await runHere(['reindex', copy, '--apply'])).exitCode).toBe(1);
-  expect((await runHere(['inspect', copy])).stdout).toContain(
+  expect((await runInProcess(['reindex', copy, '--apply'])).exitCode).toBe(1);
+  expect((await runInProcess(['inspect', copy])).stdout).toContain(
     'missing at the end of the file: offsets 3 to 7',
   );
 });

@@ -8,7 +8,7 @@ import { memorySource } from '../../../src/format/scan/byte-source.js';
 import { runToEnd, walkSteps } from '../../../src/format/scan/walk.js';
 import { FileContent } from '../../../src/format/sidecar/file-manifest.js';
 import { fixtures } from '../../helpers/clusters/golden.js';
-import { manifestOf } from '../../helpers/records/sidecar-lies.js';
+import { manifestOf } from '../../helpers/records/sidecar-consistency.js';
 
 /** Builds a manifest with a scan window that is smaller than some frames. */
 function buildManifest(bytes: Uint8Array): Uint8Array {

@@ -1,7 +1,7 @@
 import { spawnSync, type SpawnSyncReturns } from 'node:child_process';
 import { fileURLToPath } from 'node:url';
 import { parse } from 'lossless-json';
-import { Standby, type Ran } from './standby.js';
+import { Standby, type CliResult } from './standby.js';
 import { requireOwnServer } from './own-server.js';
 
 export const bin = fileURLToPath(new URL('../../../bin/malachi.js', import.meta.url));
@@ -20,18 +20,18 @@ let standby: Standby | null = null;
  * Runs the built CLI in a bare environment. Calls in one test file share a child process to avoid
  * the startup cost, unless they set `options.environment`.
  */
-export function malachi(args: readonly string[], options: CliOptions = {}): Ran {
+export function malachi(args: readonly string[], options: CliOptions = {}): CliResult {
   requireOwnServer(args);
-  if (options.environment) return malachiAlone(args, options);
+  if (options.environment) return malachiInNewProcess(args, options);
   standby ??= new Standby(bareEnvironment);
   return standby.run(args, options.cwd ?? process.cwd());
 }
 
 /** Runs the built CLI in a new process. */
-export function malachiAlone(
+export function malachiInNewProcess(
   args: readonly string[],
   options: CliOptions = {},
-): SpawnSyncReturns<string> & Ran {
+): SpawnSyncReturns<string> & CliResult {
   requireOwnServer(args);
   const ran = spawnSync(process.execPath, [bin, ...args], {
     encoding: 'utf8',
@@ -43,7 +43,7 @@ export function malachiAlone(
 }
 
 /** Parses JSON losslessly: integers outside the safe range become bigints. */
-export function parseAnswer<T>(json: string): T {
+export function parseResult<T>(json: string): T {
   return parse(json, null, (digits) => {
     const value = Number(digits);
     return Number.isInteger(value) && !Number.isSafeInteger(value) ? BigInt(digits) : value;

@@ -1,4 +1,4 @@
-import { malachi, parseAnswer } from './cli.js';
+import { malachi, parseResult } from './cli.js';
 
 interface Offsets {
   first: bigint | number;
@@ -47,5 +47,5 @@ export function diagnose(cwd: string, options: readonly string[] = threeNodes): 
   const args = ['diagnose', '--json', ...options, '--metadata', 'metadata.json'];
   const { stdout, stderr } = malachi(args, { cwd });
   if (stdout === '') throw new Error(stderr);
-  return parseAnswer<Diagnosis>(stdout);
+  return parseResult<Diagnosis>(stdout);
 }

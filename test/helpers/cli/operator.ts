@@ -2,33 +2,33 @@ import { cpSync, readFileSync, writeFileSync } from 'node:fs';
 import { basename, join } from 'node:path';
 import { expect } from 'vitest';
 import { DEFAULT_RANGE_RULE } from '../../../src/policy/model/digested-range.js';
-import { writeMetadata, type AilingCluster } from '../clusters/ailing-cluster.js';
-import { writeRecords } from '../clusters/inventories.js';
+import { writeMetadata, type FaultyCluster } from '../clusters/faulty-cluster.js';
+import { writeRecordInventory } from '../clusters/inventories.js';
 import type { Random } from '../records/random.js';
 import type { Diagnosis } from './diagnosing.js';
-import { follow, parseLossless } from './following.js';
+import { follow, parseLossless } from './in-process.js';
 
 const MAX_ROUNDS = 3;
 
 /** Whether all log directories are local (`here`) or each is on a separate host (`apart`). */
-export type Place = 'here' | 'apart';
+export type Topology = 'here' | 'apart';
 type Step = Diagnosis['steps'][number];
 
 /** Simulates an operator who runs the steps verbatim and picks among choices at random. */
 export class Operator {
-  readonly answers: Diagnosis[] = [];
+  readonly diagnoses: Diagnosis[] = [];
   /** Segments for which one node's records were chosen. */
   readonly decided = new Set<string>();
-  readonly #cluster: AilingCluster;
+  readonly #cluster: FaultyCluster;
   readonly #random: Random;
   readonly #fills: string[][] = [];
   readonly #tried = new Set<string>();
   #transcript = '';
-  #place: Place = 'here';
+  #place: Topology = 'here';
   /** The refreshed metadata differs, and the steps say to start over in that case. */
   #restart = false;
 
-  constructor(cluster: AilingCluster, random: Random) {
+  constructor(cluster: FaultyCluster, random: Random) {
     this.#cluster = cluster;
     this.#random = random;
   }
@@ -43,7 +43,7 @@ export class Operator {
     return this.#fills.some((words) => words.includes(segment) || !words.includes('--segment'));
   }
 
-  async begin(place: Place): Promise<Diagnosis> {
+  async begin(place: Topology): Promise<Diagnosis> {
     const { directory, roots } = this.#cluster;
     this.#place = place;
     this.#restart = false;
@@ -52,7 +52,9 @@ export class Operator {
       const inventories: string[] = [];
       const rule = { ...DEFAULT_RANGE_RULE, ...(this.#random(2) === 0 && { rangeRecords: 8 }) };
       for (const [node, root] of roots) {
-        inventories.push(await writeRecords(join(directory, `${node}.json`), [[node, root]], rule));
+        inventories.push(
+          await writeRecordInventory(join(directory, `${node}.json`), [[node, root]], rule),
+        );
       }
       writeFileSync(file, JSON.stringify({ inventories, metadata: ['metadata.json'] }));
     }
@@ -69,12 +71,12 @@ export class Operator {
         );
         return this.untilStart(await this.#diagnose(step.commands.join()), round + 1);
       }
-      await this.take(step);
+      await this.runStep(step);
       if (this.#restart) return this.untilStart(await this.begin(this.#place));
     }
   }
 
-  async take({
+  async runStep({
     kind,
     cause,
     segments,
@@ -136,7 +138,7 @@ export class Operator {
     expect(stdout, stderr).not.toBe('');
     const diagnosis = parseLossless<Diagnosis>(stdout);
     this.#transcript += `$ ${line}\n${needsIn(diagnosis).join('\n')}\n`;
-    this.answers.push(diagnosis);
+    this.diagnoses.push(diagnosis);
     return diagnosis;
   }
 }

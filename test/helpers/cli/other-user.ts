@@ -9,7 +9,7 @@ import { bin } from './cli.js';
 export const NOBODY = process.getuid?.() === 0 ? { uid: 65534, gid: 65534 } : {};
 
 /** Copies the built CLI to a world-readable temporary directory. The checkout may be private. */
-export function binForAll(): string {
+export function worldReadableBin(): string {
   const place = tempDirectory(tmpdir());
   for (const path of ['bin', 'dist/bundle', 'package.json'])
     cpSync(join(bin, '../..', path), join(place, path), { recursive: true });

@@ -4,7 +4,7 @@
  * @throws Error if a URL is not a loopback address with a port.
  */
 export function requireOwnServer(args: readonly string[]): void {
-  if (!asksNode(args)) return;
+  if (!contactsNode(args)) return;
   const urls = args.filter((word) => word.includes('://'));
   const others = urls.filter(
     (url) => !/^(--url=)?https?:\/\/([^/]*@)?(127\.0\.0\.1|localhost):\d+/.test(url),
@@ -13,6 +13,6 @@ export function requireOwnServer(args: readonly string[]): void {
 }
 
 /** Whether the command may contact a node. */
-export function asksNode([name]: readonly string[]): boolean {
+export function contactsNode([name]: readonly string[]): boolean {
   return name === 'metadata';
 }

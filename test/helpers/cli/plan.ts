@@ -1,6 +1,6 @@
 import { join } from 'node:path';
 import { expect } from 'vitest';
-import { malachi, parseAnswer } from './cli.js';
+import { malachi, parseResult } from './cli.js';
 import { expectedCluster, metadataPath } from '../clusters/cluster.js';
 
 interface SkippedCopy {
@@ -9,7 +9,7 @@ interface SkippedCopy {
   reason: string;
 }
 
-export interface PlanAnswerJson {
+export interface PlanResultJson {
   schema: string;
   actions: Record<string, unknown>[];
   next_after: string | null;
@@ -35,7 +35,7 @@ export function nodesOf(cluster: string): string[] {
 /** Runs `plan-overrun --json`. */
 export function plan(...args: string[]) {
   const { status, stdout, stderr } = malachi(['plan-overrun', '--json', ...args]);
-  return { status, stderr, stdout, answer: parseAnswer<PlanAnswerJson>(stdout) };
+  return { status, stderr, stdout, answer: parseResult<PlanResultJson>(stdout) };
 }
 
 /** Asserts that a complete plan for the golden cluster matches the Malachi server's plan. */

@@ -18,7 +18,7 @@ const MACHINE_NOTE = /^Process \d+ .*\n/gm;
  *
  * @param directory an empty scratch directory.
  */
-export function withPresentOutput(text: string, directory: string): string {
+export function withCurrentOutput(text: string, directory: string): string {
   const programs = join(directory, 'programs');
   const workplace = join(directory, 'workplace');
   mkdirSync(programs);

@@ -17,12 +17,12 @@ export function schemaPath(command: string): string {
  *
  * @param text the complete output of a `--json` run.
  */
-export function schemaFaults(text: string): string[] {
+export function schemaViolations(text: string): string[] {
   const result = parse(text, undefined, readNumber) as { schema?: unknown };
   const name = typeof result.schema === 'string' ? result.schema : '';
   const [, command = '', version = ''] = /^malachi\.([a-z-]+)\/([12])$/.exec(name) ?? [];
   const file = version === '1' ? command : `${command}-${version}`;
-  if (existsSync(schemaPath(file))) return faultsBy(file, result);
+  if (existsSync(schemaPath(file))) return validateDocument(file, result);
   return [`schema: expected that of a command, found ${JSON.stringify(name)}`];
 }
 
@@ -37,7 +37,7 @@ function compile(command: string): ValidateFunction {
 }
 
 /** Validates a parsed document against the named schema, like `schemaFaults`. */
-export function faultsBy(command: string, document: unknown): string[] {
+export function validateDocument(command: string, document: unknown): string[] {
   const validate = validators.get(command) ?? compile(command);
   if (validate(document)) return [];
   return (validate.errors ?? []).map(

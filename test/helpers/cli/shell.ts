@@ -1,9 +1,9 @@
 import { spawnSync, type SpawnSyncReturns } from 'node:child_process';
 import { bareEnvironment, bin, malachi } from './cli.js';
-import type { Ran } from './standby.js';
+import type { CliResult } from './standby.js';
 
 /** Extracts the suggested commands from the output, where each has its own line. */
-export function proposedLines(text: string): string[] {
+export function suggestedCommands(text: string): string[] {
   return [...text.matchAll(/^ +(?:Next: |To undo: )?((?:malachi|mv) .*)$/gm)].map(
     ([, line = '']) => line,
   );
@@ -24,7 +24,7 @@ export function inShell(line: string, cwd: string): SpawnSyncReturns<string> {
  * Lets bash parse a command line, then runs malachi with the resulting arguments. Redirections and
  * pipes do not apply to malachi's output. Other programs run directly in bash.
  */
-export function asTyped(line: string, cwd: string): Ran {
+export function runCommandLine(line: string, cwd: string): CliResult {
   const script = `malachi() { printf '%s\\0' "$@" >&3; }\n${line}\n`;
   const { status, output } = spawnSync('bash', ['--norc', '-c', script], {
     cwd,

@@ -39,7 +39,7 @@ export class SmallCluster {
       this.write(node, 0, recordsOf(0, 10));
       this.write(node, 1, recordsOf(10, 20));
     }
-    this.record();
+    this.writeMetadata();
   }
 
   log(node: string, segment: number, base = segment * 10): string {
@@ -59,7 +59,7 @@ export class SmallCluster {
    * Writes the metadata.
    * @param sealed overrides for the sealed segment, or `null` to omit that segment.
    */
-  record(sealed: object | null = {}): void {
+  writeMetadata(sealed: object | null = {}): void {
     const replicas = { primary: 'malachi@n1', replica_set: NODES.map((node) => `malachi@${node}`) };
     const first = {
       seq: 0,
@@ -87,7 +87,7 @@ export class SmallCluster {
 
   /** Takes an inventory of each node and returns the matching --inventory options. */
   inventories(): string[] {
-    this.type(
+    this.run(
       NODES.map(
         (node) => `malachi inventory --records --node malachi@${node}=${node} --out ${node}.json`,
       ),
@@ -97,13 +97,13 @@ export class SmallCluster {
 
   /** Runs a command on the cluster and returns its output with whitespace collapsed. */
   text(command: string, options: readonly string[] = threeNodes): string {
-    return this.type([
+    return this.run([
       ['malachi', command, ...options, '--metadata metadata.json'].join(' '),
     ]).replaceAll(/\s+/g, ' ');
   }
 
   /** Runs commands and returns their output. Fails the test if malachi exits 2 or higher. */
-  type(lines: readonly string[] = [], cwd = this.cwd): string {
+  run(lines: readonly string[] = [], cwd = this.cwd): string {
     return lines
       .map((line) => {
         const [program = '', ...words] = line.split(' ');

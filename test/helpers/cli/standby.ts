@@ -6,7 +6,7 @@ import { fileURLToPath } from 'node:url';
 
 const program = fileURLToPath(new URL('standby.cjs', import.meta.url));
 
-export interface Ran {
+export interface CliResult {
   readonly status: number;
   readonly stdout: string;
   readonly stderr: string;
@@ -32,7 +32,7 @@ export class Standby {
     rmSync(place, { recursive: true });
   }
 
-  run(args: readonly string[], cwd: string): Ran {
+  run(args: readonly string[], cwd: string): CliResult {
     writeSync(this.#requests, `${JSON.stringify({ args, cwd })}\n`);
     const chunks: Buffer[] = [];
     const buffer = Buffer.allocUnsafe(1 << 16);
@@ -41,6 +41,6 @@ export class Standby {
       if (bytes === 0) throw new Error(`malachi ${args.join(' ')}: ended without a response`);
       chunks.push(Buffer.from(buffer.subarray(0, bytes)));
     } while (chunks.at(-1)?.at(-1) !== 10);
-    return JSON.parse(Buffer.concat(chunks).toString()) as Ran;
+    return JSON.parse(Buffer.concat(chunks).toString()) as CliResult;
   }
 }

@@ -2,7 +2,7 @@ import { mkdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { encodeFrame } from '../../../src/format/frame/frame.js';
 import { fileStem } from '../../../src/format/layout/names.js';
-import { manifestOf } from '../records/sidecar-lies.js';
+import { manifestOf } from '../records/sidecar-consistency.js';
 import type { CopyToSeal } from '../../../src/operations/settle/plan-copy.js';
 
 /** One log file of a synthetic copy. */

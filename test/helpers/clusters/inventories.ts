@@ -6,7 +6,7 @@ import { DEFAULT_RANGE_RULE, type RangeRule } from '../../../src/policy/model/di
 import { InventoryPage } from '../../../src/output/pages/inventory.js';
 
 /** Writes the output of `malachi inventory --records` for [node, log directory] pairs. */
-export async function writeRecords(
+export async function writeRecordInventory(
   path: string,
   roots: Iterable<readonly [string, string]>,
   rule: RangeRule = DEFAULT_RANGE_RULE,

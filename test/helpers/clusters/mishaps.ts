@@ -9,7 +9,7 @@ import {
   writeFileSync,
 } from 'node:fs';
 import { join } from 'node:path';
-import { writeMetadata, type AilingCluster, type AilingSegment } from './ailing-cluster.js';
+import { writeMetadata, type FaultyCluster, type FaultySegment } from './faulty-cluster.js';
 import { frameOf, frames, tornAt } from './copies.js';
 import { encodeIndex, framesOf, logName, writeLog } from './log-files.js';
 
@@ -17,7 +17,7 @@ export const [START, ROLL, END] = [100, 106, 112];
 export const MISHAP_SEGMENT = 'orders-r0-s0';
 
 /** Writes three intact replicas of one segment, with two files each. */
-export function soundCluster(directory: string, state: AilingSegment['state']): AilingCluster {
+export function healthyCluster(directory: string, state: FaultySegment['state']): FaultyCluster {
   const roots = new Map([1, 2, 3].map((n) => [`malachi@n${n}`, join(directory, `n${n}`, 'data')]));
   for (const root of roots.values()) {
     const copy = join(root, MISHAP_SEGMENT);

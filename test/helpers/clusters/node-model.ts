@@ -2,8 +2,8 @@ import { cpSync, existsSync, readFileSync, readdirSync, rmSync } from 'node:fs';
 import { join, basename } from 'node:path';
 import { parseLogName } from '../../../src/format/layout/names.js';
 import type { Random } from '../records/random.js';
-import type { AilingCluster, AilingSegment } from './ailing-cluster.js';
-import { runNode, wholeRecords } from './node-run.js';
+import type { FaultyCluster, FaultySegment } from './faulty-cluster.js';
+import { runNode, readableRecords } from './node-run.js';
 
 /*
  * A model of Malachi replication. The first replica is the primary, regardless of start order or
@@ -59,8 +59,8 @@ export function runActive(
  */
 export function runNodes(
   random: Random,
-  { roots, segments }: AilingCluster,
-): Map<AilingSegment, ModelEnd> {
+  { roots, segments }: FaultyCluster,
+): Map<FaultySegment, ModelEnd> {
   const nodes = [...roots.keys()];
   const late = nodes[random(nodes.length + 1)] ?? null;
   return new Map(
@@ -104,7 +104,7 @@ function openCopy(node: string, directory: string, start: bigint): ModelCopy {
     // A node ignores the index of a file that is not sealed.
     const stem = join(directory, basename(name, '.log'));
     if (!existsSync(`${stem}.sealed`)) rmSync(`${stem}.idx`, { force: true });
-    const frames = wholeRecords(directory, [name]);
+    const frames = readableRecords(directory, [name]);
     records.push(...frames);
     const tail = readFileSync(join(directory, name)).subarray(Buffer.concat(frames).length);
     if (tail.some((byte) => byte !== 0)) return { node, records, takesWrites: false };

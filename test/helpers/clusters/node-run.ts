@@ -29,7 +29,7 @@ export function runNode(directory: string, run: NodeRun): void {
   const { preallocBytes = 0, rolls = false, appends = true } = run;
   const segmentBytes = rolls ? 1 : 1 << 20;
   const options = { kernel: smallKernel, preallocBytes, segmentBytes };
-  const log = orRefused(() => Log.open(directory, options))?.log;
+  const log = nullIfRefused(() => Log.open(directory, options))?.log;
   if (!log) return;
   for (const part of appends ? ['first', 'second'] : [])
     log.append(newRecord(`${part} of run ${++runs}`));
@@ -37,7 +37,7 @@ export function runNode(directory: string, run: NodeRun): void {
 }
 
 /** Returns `null` if the operation is refused (exit code 4). Rethrows other errors. */
-export function orRefused<T>(use: () => T): T | null {
+export function nullIfRefused<T>(use: () => T): T | null {
   try {
     return use();
   } catch (error) {
@@ -49,7 +49,7 @@ export function orRefused<T>(use: () => T): T | null {
 const HEADER_BYTES = 10;
 
 /** The frames that a node reads in a copy. */
-export function wholeRecords(directory: string, names = readdirSync(directory)): Buffer[] {
+export function readableRecords(directory: string, names = readdirSync(directory)): Buffer[] {
   const records: Buffer[] = [];
   for (const name of names) {
     const baseOffset = parseLogName(name);

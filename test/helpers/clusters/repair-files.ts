@@ -44,7 +44,7 @@ export function rotIn(from: number, offset: number): (bytes: Buffer) => Buffer {
 }
 
 /** Changes a record's timestamp and recomputes its checksum. */
-export function otherIn(from: number, offset: number): (bytes: Buffer) => Buffer {
+export function divergeAt(from: number, offset: number): (bytes: Buffer) => Buffer {
   return (bytes) => {
     const at = frames(from, offset).length;
     const frame = bytes.subarray(at, at + frames(offset, offset + 1).length);

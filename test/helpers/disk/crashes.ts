@@ -2,7 +2,7 @@ import type { Disk } from '../../../src/disk/disk.js';
 import { StorageError } from '../../../src/errors.js';
 import type { PowerLoss, Tree } from './durable-image.js';
 import { CrashError, FaultyDisk, type CrashMoment, type DiskCall } from './faulty-disk.js';
-import { SeenBefore } from './seen-before.js';
+import { DiskStateCounter } from './state-counter.js';
 
 /** Loss models: which unsynced changes survive a crash. */
 const LOSSES = {
@@ -50,7 +50,7 @@ type DeduplicatedScenario<T> = Omit<CrashScenario<T>, 'check'> & {
  * @returns the number of crash points covered, multiplied by the number of loss models.
  */
 export function forEachCrash<T>(asked: CrashScenario<T>): number {
-  const seen = new SeenBefore();
+  const seen = new DiskStateCounter();
   const check = (state: T, where: string): void => {
     const look = seen.count(asked.root(state), state);
     if (look < (asked.looks ?? 1)) asked.check(state, where, look);

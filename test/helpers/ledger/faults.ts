@@ -2,9 +2,9 @@ import { mkdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import {
   writeMetadata,
-  type AilingCluster,
-  type AilingSegment,
-} from '../clusters/ailing-cluster.js';
+  type FaultyCluster,
+  type FaultySegment,
+} from '../clusters/faulty-cluster.js';
 import { logName } from '../clusters/log-files.js';
 import { randomFrom, type Random } from '../records/random.js';
 import { LONG_AGO, NOW, concat, logPaths, overwrite, records } from './frames.js';
@@ -42,11 +42,11 @@ export function misdirectWrite(
 /** Adds up to one fault to each segment, and saves metadata that may be stale. */
 export function addFaults(
   random: Random,
-  cluster: AilingCluster,
-): { cluster: AilingCluster; faults: string[] } {
+  cluster: FaultyCluster,
+): { cluster: FaultyCluster; faults: string[] } {
   const faults: string[] = [];
   const current = [...cluster.segments];
-  const saved: AilingSegment[] = [];
+  const saved: FaultySegment[] = [];
   const copyOf = (node: string, name: string): string => join(cluster.roots.get(node) ?? '', name);
   for (const [range, segment] of cluster.segments.entries()) {
     const { name, start, truth, state, replicaSet } = segment;
@@ -92,7 +92,7 @@ export function addFaults(
   return { cluster: { ...cluster, segments: current, mayBeStale: true }, faults };
 }
 
-function successorOf({ start, truth, replicaSet }: AilingSegment, range: number): AilingSegment {
+function successorOf({ start, truth, replicaSet }: FaultySegment, range: number): FaultySegment {
   const end = start + BigInt(truth.length);
   return {
     name: `orders-r${range}-s1`,

@@ -1,16 +1,16 @@
 import { cpSync, readFileSync, readdirSync } from 'node:fs';
 import { basename, join } from 'node:path';
-import type { AilingCluster, AilingSegment } from '../clusters/ailing-cluster.js';
+import type { FaultyCluster, FaultySegment } from '../clusters/faulty-cluster.js';
 import { tempCopy } from '../disk/temp.js';
 import { plainRecords } from '../records/plain-records.js';
 import { isPlaceholder, logPaths } from './frames.js';
 
 /** Compares replicas with the records that were produced. Construct it before any repair. */
 export class Ledger {
-  readonly #cluster: AilingCluster;
+  readonly #cluster: FaultyCluster;
   readonly #original: ReadonlySet<string>;
 
-  constructor(cluster: AilingCluster) {
+  constructor(cluster: FaultyCluster) {
     this.#cluster = cluster;
     this.#original = new Set(this.#readable().map(({ key }) => key));
   }
@@ -51,7 +51,7 @@ export class Ledger {
 
 /** Returns the offsets of produced records that are intact at their original byte position. */
 export function offsetsInPlace(
-  { start, truth }: Pick<AilingSegment, 'start' | 'truth'>,
+  { start, truth }: Pick<FaultySegment, 'start' | 'truth'>,
   paths: readonly string[],
 ): Set<bigint> {
   const offsets = new Set<bigint>();

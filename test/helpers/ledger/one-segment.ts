@@ -1,7 +1,7 @@
 import { mkdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { expect } from 'vitest';
-import { runHere } from '../cli/following.js';
+import { runInProcess } from '../cli/in-process.js';
 import { logName } from '../clusters/log-files.js';
 import { NODES, activeJson, jsonText, sealedJson, topicJson } from '../clusters/snapshots.js';
 import { tempDirectory } from '../disk/temp.js';
@@ -41,7 +41,7 @@ export function setUp(copies: (Buffer | Record<number, Buffer>)[], segments = [A
   );
   if (segments.length > 0) args.push('--metadata', put('metadata.json', jsonText(topic)));
   const run = async (...words: string[]) => {
-    const { exitCode, stdout } = await runHere([...words, ...args, '--json']);
+    const { exitCode, stdout } = await runInProcess([...words, ...args, '--json']);
     return { exitCode, ...(JSON.parse(stdout || '{}') as { steps?: { kind: string }[] }) };
   };
   const paths = (segment = 't-r0-s0') =>

@@ -2,11 +2,11 @@ import { spawn } from 'node:child_process';
 import { onTestFinished } from 'vitest';
 import { bareEnvironment, bin } from '../cli/cli.js';
 import { requireOwnServer } from '../cli/own-server.js';
-import type { Ran } from '../cli/standby.js';
+import type { CliResult } from '../cli/standby.js';
 
 /** A CLI process that runs asynchronously, so that a server in the test can respond to it. */
 export interface Running {
-  readonly ended: Promise<Ran>;
+  readonly ended: Promise<CliResult>;
   stop(signal: NodeJS.Signals): void;
 }
 
@@ -24,7 +24,7 @@ export function start(args: readonly string[], { cwd, input = '' }: BesideOption
     child[name].setEncoding('utf8').on('data', (text: string) => (reported[name] += text));
   }
   child.stdin.end(input);
-  const ended = new Promise<Ran>((resolve) => {
+  const ended = new Promise<CliResult>((resolve) => {
     child.once('close', (status) => resolve({ status: status ?? -1, ...reported }));
   });
   return { ended, stop: (signal) => void child.kill(signal) };
@@ -34,7 +34,7 @@ export function start(args: readonly string[], { cwd, input = '' }: BesideOption
 export type Reply = readonly [told: string, typed: string];
 
 /** Runs a script with `malachi` available, answers its prompts and returns its output. */
-export async function scriptBeside(
+export async function runScriptAsync(
   script: string,
   cwd: string,
   replies: readonly Reply[] = [],
@@ -59,6 +59,6 @@ export async function scriptBeside(
   return { status: status ?? -1, text: text.replaceAll('\r', '') };
 }
 
-export function malachiBeside(args: readonly string[], options: BesideOptions): Promise<Ran> {
+export function malachiAsync(args: readonly string[], options: BesideOptions): Promise<CliResult> {
   return start(args, options).ended;
 }

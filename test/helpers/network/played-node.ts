@@ -19,7 +19,7 @@ export type Interference = (
 ) => boolean;
 
 /** A mock of a running node's HTTP endpoints. Listens only on 127.0.0.1. */
-export class PlayedNode {
+export class FakeNode {
   /** The `/topic` responses by topic name, as JSON or raw text. */
   readonly topics = new Map<string, Json | string>();
   /** Every request, such as `GET /topic?name=events`, in order. */
@@ -158,9 +158,9 @@ export function send(answer: ServerResponse, status: number, body: Json | string
 }
 
 /** Starts a mock node that serves these topics until the test ends. */
-export async function playNode(topics: readonly Json[] = []): Promise<PlayedNode> {
+export async function startFakeNode(topics: readonly Json[] = []): Promise<FakeNode> {
   const server = createServer();
-  const node = new PlayedNode(server);
+  const node = new FakeNode(server);
   for (const topic of topics) node.topics.set(String(topic['name']), topic);
   await new Promise<void>((resolve) => server.listen(0, '127.0.0.1', resolve));
   onTestFinished(() => {

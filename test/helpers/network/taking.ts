@@ -1,13 +1,13 @@
 import type { Credentials } from '../../../src/operations/metadata/access.js';
 import type { MetadataRequest } from '../../../src/operations/metadata/fetch-metadata.js';
 import { nodeNetwork } from '../../../src/network/node-network.js';
-import { PASSWORD, USER, type PlayedNode } from './played-node.js';
+import { PASSWORD, USER, type FakeNode } from './played-node.js';
 
 export const login: Credentials = { kind: 'login', user: USER, password: PASSWORD };
 
 /** Builds a request for all topics of a mock node. Delays are recorded instead of awaited. */
 export function requestOf(
-  node: PlayedNode,
+  node: FakeNode,
   changes: Partial<MetadataRequest> = {},
 ): MetadataRequest & { readonly waits: number[] } {
   const waits: number[] = [];

@@ -4,8 +4,8 @@ import { diagnose, type Diagnosis } from '../../../src/operations/diagnose/diagn
 import type { DiagnoseRequest } from '../../../src/operations/diagnose/survey.js';
 import { inProcessRunner } from '../../../src/engine/runtime/jobs.js';
 import { DEFAULT_RANGE_RULE, type RangeRule } from '../../../src/policy/model/digested-range.js';
-import type { AilingCluster, AilingSegment } from '../clusters/ailing-cluster.js';
-import { writeRecords } from '../clusters/inventories.js';
+import type { FaultyCluster, FaultySegment } from '../clusters/faulty-cluster.js';
+import { writeRecordInventory } from '../clusters/inventories.js';
 import { expect } from 'vitest';
 import type { StepKind } from '../../../src/policy/runbook/step.js';
 import { truncatesCorruption } from '../../../src/policy/findings/segments/truncated-corruption.js';
@@ -14,7 +14,7 @@ import type {
   CopyDiagnosis,
   SegmentDiagnosis,
 } from '../../../src/policy/assess/diagnose-segment.js';
-import { MISHAPS, MISHAP_SEGMENT, soundCluster, type MishapName } from '../clusters/mishaps.js';
+import { MISHAPS, MISHAP_SEGMENT, healthyCluster, type MishapName } from '../clusters/mishaps.js';
 import { withoutProcesses } from '../disk/quiet-disk.js';
 import { tempDirectory } from '../disk/temp.js';
 
@@ -87,10 +87,10 @@ export function expectSameBothWays(
 }
 
 /** A segment state, followed by the faults to inject and the nodes that they affect. */
-export type Story = readonly [AilingSegment['state'], ...(readonly [MishapName, string])[]];
+export type FaultScenario = readonly [FaultySegment['state'], ...(readonly [MishapName, string])[]];
 
-export function clusterAfter([state, ...events]: Story): AilingCluster {
-  const cluster = soundCluster(tempDirectory(), state);
+export function clusterAfter([state, ...events]: FaultScenario): FaultyCluster {
+  const cluster = healthyCluster(tempDirectory(), state);
   for (const [mishap, nodes] of events)
     for (const node of nodes.split(' '))
       MISHAPS[mishap](join(cluster.directory, node, 'data', MISHAP_SEGMENT));
@@ -98,11 +98,11 @@ export function clusterAfter([state, ...events]: Story): AilingCluster {
 }
 
 export async function diagnoseBothWays(
-  { directory, roots }: AilingCluster,
+  { directory, roots }: FaultyCluster,
   options: Partial<DiagnoseRequest> = {},
   rule: Partial<RangeRule> = {},
 ): Promise<[Diagnosis, Diagnosis]> {
-  const inventory = await writeRecords(join(directory, 'all.json'), roots, {
+  const inventory = await writeRecordInventory(join(directory, 'all.json'), roots, {
     ...DEFAULT_RANGE_RULE,
     ...rule,
   });

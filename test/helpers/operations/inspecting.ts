@@ -2,10 +2,10 @@ import { join } from 'node:path';
 import type { Inspection } from '../../../src/operations/inspect/inspect.js';
 import { InspectionPage } from '../../../src/output/pages/inspect.js';
 import type { Style } from '../../../src/output/style.js';
-import { malachi, parseAnswer } from '../cli/cli.js';
+import { malachi, parseResult } from '../cli/cli.js';
 import { goldenRoot } from '../clusters/golden.js';
 
-export interface InspectAnswer {
+export interface InspectOutput {
   schema: string;
   files: (Record<string, unknown> & { path: string; segment: string })[];
   errors: { path: string; code: string; message: string }[];
@@ -24,7 +24,7 @@ export function renderInspection({ files, ...end }: Inspection, style: Style): s
 export const golden = (name: string): string => join(goldenRoot, name);
 
 /** Runs `inspect --json`. */
-export function inspectJson(...args: string[]): { status: number | null; answer: InspectAnswer } {
+export function inspectJson(...args: string[]): { status: number | null; answer: InspectOutput } {
   const { status, stdout } = malachi(['inspect', '--json', ...args]);
-  return { status, answer: parseAnswer<InspectAnswer>(stdout) };
+  return { status, answer: parseResult<InspectOutput>(stdout) };
 }

@@ -1,7 +1,7 @@
 import { join } from 'node:path';
 import { expect } from 'vitest';
-import { malachi, parseAnswer } from '../cli/cli.js';
-import { schemaFaults } from '../cli/schema.js';
+import { malachi, parseResult } from '../cli/cli.js';
+import { schemaViolations } from '../cli/schema.js';
 import { frames } from '../clusters/copies.js';
 import { SEGMENT, writeActive, writeCopy, type LogSpec } from '../clusters/repair-files.js';
 import { tempDirectory } from '../disk/temp.js';
@@ -37,8 +37,8 @@ export function activeCluster(...copies: (readonly LogSpec[])[]) {
     const all = ['repair', '--json', ...nodes, '--metadata', metadata, ...kept, ...args];
     const { status, stdout, stderr } = malachi(all);
     if (stdout === '') throw new Error(stderr);
-    expect(schemaFaults(stdout)).toEqual([]);
-    const answer = parseAnswer<Answer>(stdout);
+    expect(schemaViolations(stdout)).toEqual([]);
+    const answer = parseResult<Answer>(stdout);
     const [segment] = answer.segments;
     return { status, segment, outcomes: segment?.copies.map(({ outcome }) => outcome) };
   };

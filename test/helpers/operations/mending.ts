@@ -29,7 +29,7 @@ import {
 import { withoutProcesses } from '../disk/quiet-disk.js';
 
 /** The initial state of a copy and its expected files after repair. */
-export interface MendScenario {
+export interface RepairScenario {
   /** `null` for a copy that is missing. */
   readonly spec: CopySpec | null;
   readonly end: number;
@@ -39,7 +39,7 @@ export interface MendScenario {
   readonly active?: boolean;
 }
 
-export const MEND_SCENARIOS: Record<string, MendScenario> = {
+export const REPAIR_SCENARIOS: Record<string, RepairScenario> = {
   'rot in the only file': {
     spec: {
       end: 6,
@@ -98,7 +98,7 @@ export const MEND_SCENARIOS: Record<string, MendScenario> = {
 };
 
 /** Creates the scenario's copy and a donor that contains every record. */
-export function makeBroken(root: string, { spec, end }: MendScenario): MadeCopy {
+export function makeBroken(root: string, { spec, end }: RepairScenario): MadeCopy {
   const donor = donorOf(root);
   mkdirSync(dirname(donor), { recursive: true });
   writeFileSync(donor, frames(0, end));
@@ -111,18 +111,18 @@ export function donorOf(root: string): string {
   return join(root, 'donor', SEGMENT, `${fileStem(0n)}.log`);
 }
 
-export interface MendRun {
+export interface RepairRunOptions {
   readonly begun: InterruptedChange | null;
   readonly entry: string | null;
 }
 
 /** Repairs one copy as `malachi repair --apply` does, resuming any interrupted repair first. */
-export function mend(
+export function repairScenarioCopy(
   disk: Disk,
   copy: MadeCopy,
-  scenario: MendScenario,
+  scenario: RepairScenario,
   quarantine: string | null = join(copy.root, 'quarantine'),
-): MendRun {
+): RepairRunOptions {
   const quiet = withoutProcesses(disk);
   const place = { directory: copy.directory, logRoot: copy.logRoot, segment: copy.segment };
   const begun = resumeInterruptedRepair(quiet, place, {
@@ -135,7 +135,7 @@ export function mend(
 }
 
 /** Plans a repair for the current state of the copy. */
-export function planNow(copy: MadeCopy, scenario: MendScenario): CopyRepairPlan {
+export function planNow(copy: MadeCopy, scenario: RepairScenario): CopyRepairPlan {
   const { directory, logRoot, segment, root } = copy;
   const { bases, end, active = false } = scenario;
   const files = bases.map((base, at): RepairFilePlan => {

@@ -1,7 +1,7 @@
 import type { Progress, ProgressUnit } from '../../../src/engine/runtime/progress.js';
 
 /** The progress reported by one task. */
-export interface HeardWork {
+export interface RecordedTask {
   total: number | null;
   readonly unit: ProgressUnit;
   /** Total progress, followed by the number of advances and the largest advance. */
@@ -12,10 +12,13 @@ export interface HeardWork {
 }
 
 /** Records progress. A negative advance or an advance outside a task is an error. */
-export function listener(): { readonly progress: Progress; readonly heard: HeardWork[] } {
-  const heard: HeardWork[] = [];
-  const open: HeardWork[] = [];
-  const current = (): HeardWork => {
+export function progressRecorder(): {
+  readonly progress: Progress;
+  readonly heard: RecordedTask[];
+} {
+  const heard: RecordedTask[] = [];
+  const open: RecordedTask[] = [];
+  const current = (): RecordedTask => {
     const last = open.at(-1);
     if (!last) throw new Error('progress outside of any work');
     return last;

@@ -14,7 +14,7 @@ import type { DamagedCluster } from '../clusters/damaged-cluster.js';
 import { naiveFrames } from '../records/naive-resync.js';
 
 /** Assesses the only segment of a cluster. */
-export function judgeCluster(
+export function assessCluster(
   cluster: DamagedCluster,
   seal: Seal | null,
   prefer: string | null = null,
@@ -46,7 +46,7 @@ export function judgeCluster(
 }
 
 /** Applies repair plans naively, reading all source bytes before changing any copy. */
-export function carryOut(mends: readonly CopyRepairPlan[]): void {
+export function applyPlans(mends: readonly CopyRepairPlan[]): void {
   const files = mends.flatMap(({ directory, files }) =>
     files.map(({ name, pieces }) => {
       const bytes = pieces.map((piece) =>
@@ -79,7 +79,7 @@ export function storedBytes(directory: string): Buffer {
  * Reference parser that returns a file's intact frames. Offsets are positional in the valid prefix
  * and come from the frames themselves after it.
  */
-export function wholeFrames(path: string): { offset: bigint; bytes: Buffer; chain: boolean }[] {
+export function intactFrames(path: string): { offset: bigint; bytes: Buffer; chain: boolean }[] {
   const file = readFileSync(path);
   const name = basename(path);
   const base = /^\d{20}\.log$/.test(name) ? BigInt(name.slice(0, 20)) : null;

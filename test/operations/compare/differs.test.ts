@@ -4,7 +4,7 @@ import { nodeDisk } from '../../../src/disk/node-disk.js';
 import { compare } from '../../helpers/operations/comparing.js';
 import { inProcessRunner } from '../../../src/engine/runtime/jobs.js';
 import { makeDamagedCluster, SEGMENT } from '../../helpers/clusters/damaged-cluster.js';
-import { differencesOf } from '../../helpers/records/held.js';
+import { differencesOf } from '../../helpers/records/reference-compare.js';
 import { frameAt, framesOf, writeLog } from '../../helpers/clusters/log-files.js';
 import { randomFrom } from '../../helpers/records/random.js';
 import { tempDirectory } from '../../helpers/disk/temp.js';

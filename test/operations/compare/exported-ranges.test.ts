@@ -5,10 +5,10 @@ import { nodeDisk } from '../../../src/disk/node-disk.js';
 import { compare } from '../../helpers/operations/comparing.js';
 import { inProcessRunner } from '../../../src/engine/runtime/jobs.js';
 import { makeDamagedCluster, SEGMENT } from '../../helpers/clusters/damaged-cluster.js';
-import { heldIn } from '../../helpers/records/held.js';
-import { writeRecords } from '../../helpers/clusters/inventories.js';
+import { readFramesByOffset } from '../../helpers/records/reference-compare.js';
+import { writeRecordInventory } from '../../helpers/clusters/inventories.js';
 import { randomFrom } from '../../helpers/records/random.js';
-import { judgeCluster } from '../../helpers/operations/repairing.js';
+import { assessCluster } from '../../helpers/operations/repairing.js';
 import { sealedJson, snapshotOf, topicJson } from '../../helpers/clusters/snapshots.js';
 import { tempDirectory } from '../../helpers/disk/temp.js';
 
@@ -24,7 +24,7 @@ test('exported ranges let a single host repair as much as access to all log dire
     const byteSize = BigInt(Buffer.concat(truth).length);
     const seal = { startOffset: start, endOffset: start + BigInt(truth.length), byteSize };
     const rule = { rangeRecords: 1 + (seed % 9), rangeBytes: 100 * (1 + (seed % 5)) };
-    const inventories = [await writeRecords(join(directory, 'all.json'), roots, rule)];
+    const inventories = [await writeRecordInventory(join(directory, 'all.json'), roots, rule)];
     const facts = { start_offset: start, length: truth.length, byte_size: byteSize };
     const replicas = { replica_set: [...roots.keys()] };
     const snapshot = snapshotOf(topicJson('orders', [sealedJson(4, { ...facts, ...replicas })]));
@@ -35,12 +35,12 @@ test('exported ranges let a single host repair as much as access to all log dire
       { inventories },
       inProcessRunner(nodeDisk),
     );
-    const together = judgeCluster(cluster, seal);
+    const together = assessCluster(cluster, seal);
     for (const { replica, judgement } of together.copies) {
       if (replica === null) throw new Error('a copy of no node');
       const pieces = result.pieces.filter((piece) => piece.for === replica);
       const donors = pieces.map(({ from, firstOffset, lastOffset, records }, n) => {
-        const held = heldIn(join(roots.get(from) ?? '', SEGMENT));
+        const held = readFramesByOffset(join(roots.get(from) ?? '', SEGMENT));
         const frames = Array.from({ length: records }, (_, at) => {
           const [frame] = held?.get(firstOffset + BigInt(at)) ?? [];
           expect(frame, `seed ${seed}: ${from} has ${firstOffset + BigInt(at)}`).toBeDefined();
@@ -53,7 +53,7 @@ test('exported ranges let a single host repair as much as access to all log dire
         return path;
       });
       const own = new Map([[replica, roots.get(replica) ?? '']]);
-      const alone = judgeCluster({ ...cluster, roots: own, donors }, seal).copies[0]?.judgement;
+      const alone = assessCluster({ ...cluster, roots: own, donors }, seal).copies[0]?.judgement;
       if (!COMPLETE_OUTCOMES.includes(judgement?.outcome ?? '')) continue;
       expect(COMPLETE_OUTCOMES, `seed ${seed}, ${replica}`).toContain(alone?.outcome);
       if (judgement?.outcome === 'mended' && pieces.length > 0) repaired++;

@@ -9,7 +9,7 @@ import {
   SEGMENT,
   type DamagedCluster,
 } from '../../helpers/clusters/damaged-cluster.js';
-import { writeRecords } from '../../helpers/clusters/inventories.js';
+import { writeRecordInventory } from '../../helpers/clusters/inventories.js';
 import { randomFrom } from '../../helpers/records/random.js';
 import { activeJson, sealedJson, snapshotOf, topicJson } from '../../helpers/clusters/snapshots.js';
 import { tempDirectory } from '../../helpers/disk/temp.js';
@@ -48,7 +48,7 @@ test('assesses random corruption identically from inventories, log directories a
     const rule = { rangeRecords: 1 + (seed % 7), rangeBytes: 100 * (1 + (seed % 5)) };
     const inventories = await Promise.all(
       nodes.map(({ node, root }) =>
-        writeRecords(join(directory, `${node}.json`), [[node, root]], rule),
+        writeRecordInventory(join(directory, `${node}.json`), [[node, root]], rule),
       ),
     );
     const fromRoots = await compare(nodeDisk, nodes, snapshot, {}, runner);

@@ -1,8 +1,8 @@
 import { mkdirSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
-import { parseLossless, runHere } from '../../helpers/cli/following.js';
-import { makeAilingCluster } from '../../helpers/clusters/ailing-cluster.js';
+import { parseLossless, runInProcess } from '../../helpers/cli/in-process.js';
+import { makeFaultyCluster } from '../../helpers/clusters/faulty-cluster.js';
 import { randomFrom } from '../../helpers/records/random.js';
 import { tempDirectory } from '../../helpers/disk/temp.js';
 
@@ -44,10 +44,10 @@ test('agrees with compare, plan-overrun, settle and repair about every copy', as
   for (let seed = FIRST; seed < FIRST + CLUSTERS; seed++) {
     const own = join(directory, `${seed}`);
     mkdirSync(own);
-    makeAilingCluster(randomFrom(seed), own);
+    makeFaultyCluster(randomFrom(seed), own);
     const runJson = async <T>(command: string, ...options: string[]): Promise<T> => {
       const file = join(own, 'cluster.json');
-      const { stdout } = await runHere([command, '--json', '--cluster', file, ...options]);
+      const { stdout } = await runInProcess([command, '--json', '--cluster', file, ...options]);
       return parseLossless<T>(stdout);
     };
     const { segments } = await runJson<{

@@ -1,20 +1,20 @@
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
-import { runHere } from '../../helpers/cli/following.js';
+import { runInProcess } from '../../helpers/cli/in-process.js';
 import { Operator, needsIn } from '../../helpers/cli/operator.js';
 import {
   writeMetadata,
-  type AilingCluster,
-  type AilingSegment,
-} from '../../helpers/clusters/ailing-cluster.js';
-import { MISHAPS, MISHAP_SEGMENT, soundCluster } from '../../helpers/clusters/mishaps.js';
+  type FaultyCluster,
+  type FaultySegment,
+} from '../../helpers/clusters/faulty-cluster.js';
+import { MISHAPS, MISHAP_SEGMENT, healthyCluster } from '../../helpers/clusters/mishaps.js';
 import { tempDirectory } from '../../helpers/disk/temp.js';
 
-async function takeInventory({ directory }: AilingCluster, node: string, ...options: string[]) {
+async function takeInventory({ directory }: FaultyCluster, node: string, ...options: string[]) {
   const path = join(directory, `${node}.json`);
   const root = `malachi@${node}=${join(directory, node, 'data')}`;
-  await runHere([
+  await runInProcess([
     'inventory',
     '--records',
     '--range-records',
@@ -29,7 +29,7 @@ async function takeInventory({ directory }: AilingCluster, node: string, ...opti
 }
 
 test('computes per-record digests only for the ranges selected by --exact', async () => {
-  const cluster = soundCluster(tempDirectory(), 'active');
+  const cluster = healthyCluster(tempDirectory(), 'active');
   const path = await takeInventory(
     cluster,
     'n1',
@@ -42,7 +42,7 @@ test('computes per-record digests only for the ranges selected by --exact', asyn
   expect(JSON.parse(readFileSync(path, 'utf8'))).toMatchObject({
     nodes: [{ copies: [{ log: { ranges } }] }],
   });
-  const { exitCode, stderr } = await runHere([
+  const { exitCode, stderr } = await runInProcess([
     'compare',
     '--inventory',
     path,
@@ -53,24 +53,24 @@ test('computes per-record digests only for the ranges selected by --exact', asyn
 });
 
 async function needsPerRound(
-  cluster: AilingCluster,
-  change: Partial<AilingSegment>,
+  cluster: FaultyCluster,
+  change: Partial<FaultySegment>,
 ): Promise<string[]> {
   writeMetadata({ ...cluster, segments: cluster.segments.map((one) => ({ ...one, ...change })) });
   const operator = new Operator(cluster, () => 1);
   await operator.untilStart(await operator.begin('apart'));
-  return operator.answers.map((result) => needsIn(result).join());
+  return operator.diagnoses.map((result) => needsIn(result).join());
 }
 
 test('detects a divergent stray copy before any node starts', async () => {
-  const cluster = soundCluster(tempDirectory(), 'active');
+  const cluster = healthyCluster(tempDirectory(), 'active');
   MISHAPS['another, shorter history'](join(cluster.directory, 'n3/data', MISHAP_SEGMENT));
   const needs = await needsPerRound(cluster, { replicaSet: ['malachi@n1', 'malachi@n2'] });
   expect(needs.map((text) => text.includes('decide'))).toEqual([false, true, false]);
 });
 
 test('terminates when the sealed size is wrong and digests cannot show it', async () => {
-  const cluster = soundCluster(tempDirectory(), 'sealed');
+  const cluster = healthyCluster(tempDirectory(), 'sealed');
   MISHAPS['more records'](join(cluster.directory, 'n1/data', MISHAP_SEGMENT));
   MISHAPS['a short copy'](join(cluster.directory, 'n2/data', MISHAP_SEGMENT));
   const needs = await needsPerRound(cluster, {

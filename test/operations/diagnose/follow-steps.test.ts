@@ -1,15 +1,15 @@
 import { rmSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, test, onTestFinished } from 'vitest';
-import { Operator, needsIn, type Place } from '../../helpers/cli/operator.js';
+import { Operator, needsIn, type Topology } from '../../helpers/cli/operator.js';
 import {
-  heldRecords,
-  makeAilingCluster,
-  takeCopiesAway,
-  splitHistories,
-  type AilingCluster,
-} from '../../helpers/clusters/ailing-cluster.js';
-import { parseLossless, runHere } from '../../helpers/cli/following.js';
+  survivingRecords,
+  makeFaultyCluster,
+  unassignReplicas,
+  divergeReplicas,
+  type FaultyCluster,
+} from '../../helpers/clusters/faulty-cluster.js';
+import { parseLossless, runInProcess } from '../../helpers/cli/in-process.js';
 import { readTree } from '../../helpers/disk/tree.js';
 import { runActive, runNodes } from '../../helpers/clusters/node-model.js';
 import { addFaults, faultStream } from '../../helpers/ledger/faults.js';
@@ -43,14 +43,14 @@ function hasStrayToKeep(answers: readonly Diagnosis[], name: string): boolean {
  */
 async function followToTheEnd(
   seed: number,
-  place: Place,
+  place: Topology,
   isReassigned = false,
   hasFaults = false,
 ): Promise<void> {
   const random = randomFrom(seed);
-  const base = makeAilingCluster(random, tempDirectory());
-  if (isReassigned) takeCopiesAway(random, base);
-  splitHistories(random, base);
+  const base = makeFaultyCluster(random, tempDirectory());
+  if (isReassigned) unassignReplicas(random, base);
+  divergeReplicas(random, base);
   const { cluster, faults } = hasFaults
     ? addFaults(faultStream(seed), base)
     : { cluster: base, faults: [] };
@@ -59,15 +59,15 @@ async function followToTheEnd(
 }
 
 async function checkInvariants(
-  cluster: AilingCluster,
+  cluster: FaultyCluster,
   random: Random,
-  place: Place,
+  place: Topology,
 ): Promise<void> {
   const { directory, roots } = cluster;
   const ledger = new Ledger(cluster);
   const repair = ['repair', '--cluster', join(directory, 'cluster.json'), '--json'];
   const preview = parseLossless<{ segments?: (Unverified & { segment: string })[] }>(
-    (await runHere(repair)).stdout || '{}',
+    (await runInProcess(repair)).stdout || '{}',
   );
   const inPlace = new Map(
     cluster.segments.map((segment) => {
@@ -78,7 +78,7 @@ async function checkInvariants(
     }),
   );
   const before = new Map(
-    cluster.segments.map((segment) => [segment, heldRecords(cluster, segment, 'roots')]),
+    cluster.segments.map((segment) => [segment, survivingRecords(cluster, segment, 'roots')]),
   );
   // Backups and exported ranges are written under the working directory.
   const home = process.cwd();
@@ -91,7 +91,9 @@ async function checkInvariants(
     invented,
     `never produced: ${invented.slice(0, 5).join()}\n${operator.transcript}`,
   ).toEqual([]);
-  const losses = operator.answers.flatMap(({ steps }) => steps.flatMap(({ loses = [] }) => loses));
+  const losses = operator.diagnoses.flatMap(({ steps }) =>
+    steps.flatMap(({ loses = [] }) => loses),
+  );
   const ends = runNodes(random, cluster);
   const last = await operator.begin(place);
   const { transcript, decided } = operator;
@@ -107,7 +109,7 @@ async function checkInvariants(
         `copies of ${name} differ\n${transcript}`,
       ).toBe(true);
     expect(read.slice(read.length - acknowledged.length)).toEqual(acknowledged);
-    const kept = heldRecords(cluster, segment, 'kept');
+    const kept = survivingRecords(cluster, segment, 'kept');
     for (const { offset, frame } of before.get(segment) ?? []) {
       if (read[Number(offset - start)]?.equals(frame) === true) continue;
       const isRecoverable = segment.rival === undefined && inPlace.get(segment)?.has(offset);
@@ -124,7 +126,7 @@ async function checkInvariants(
         // backed up instead.
         (place === 'apart' &&
           segment.rival !== undefined &&
-          hasStrayToKeep(operator.answers, name)) ||
+          hasStrayToKeep(operator.diagnoses, name)) ||
         [...losses, ...last.filled].some(
           (loss) => loss.segment === name && loss.first <= offset && offset <= loss.last,
         );
@@ -144,7 +146,7 @@ async function checkInvariants(
   const files = () => [...roots.values()].map((root) => readTree(root));
   const repaired = files();
   await operator.untilStart(last);
-  await runHere([...repair, '--apply', '--yes']);
+  await runInProcess([...repair, '--apply', '--yes']);
   expect(files(), `a second run changed files\n${transcript}`).toEqual(repaired);
   rmSync(cluster.directory, { recursive: true });
 }
@@ -193,7 +195,7 @@ test.each([
   expect(reads.map((records) => records.join(''))).toEqual(expected);
 });
 
-test.each<[string, number, Place]>([
+test.each<[string, number, Topology]>([
   ['records after corruption', 2016, 'apart'],
   ['the only copy, without its first record', 9100011, 'apart'],
   ['a divergent copy', 204, 'here'],
@@ -205,7 +207,7 @@ test.each<[string, number, Place]>([
   },
 );
 
-test.each<[string, number, Place]>([
+test.each<[string, number, Topology]>([
   ['identical corruption on all nodes after a file with a bad index', 1133, 'apart'],
   ['an embedded frame on the first node that has the offset of a real record', 10138, 'here'],
   ['the same embedded frame, on separate hosts', 10138, 'apart'],
@@ -222,12 +224,12 @@ test.each<[string, number, Place]>([
 });
 
 test('completes a second round despite files left over from the first', async () => {
-  const cluster = makeAilingCluster(randomFrom(3015), tempDirectory());
+  const cluster = makeFaultyCluster(randomFrom(3015), tempDirectory());
   const operator = new Operator(cluster, randomFrom(1));
   const { steps } = await operator.begin('apart');
   expect(steps.map(({ kind }) => kind)).toContain('salvage');
   for (const step of steps)
-    if (step.kind === 'salvage' || step.kind === 'copy') await operator.take(step);
+    if (step.kind === 'salvage' || step.kind === 'copy') await operator.runStep(step);
   await operator.untilStart(await operator.begin('apart'));
   runNodes(randomFrom(1), cluster);
   expect((await operator.begin('apart')).summary.is_healthy).toBe(true);

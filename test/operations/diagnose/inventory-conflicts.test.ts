@@ -1,8 +1,8 @@
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
-import { parseLossless, runHere } from '../../helpers/cli/following.js';
-import { writeRecords } from '../../helpers/clusters/inventories.js';
+import { parseLossless, runInProcess } from '../../helpers/cli/in-process.js';
+import { writeRecordInventory } from '../../helpers/clusters/inventories.js';
 import { framesOf, writeLog } from '../../helpers/clusters/log-files.js';
 import { jsonText, sealedJson, topicJson } from '../../helpers/clusters/snapshots.js';
 import { tempDirectory } from '../../helpers/disk/temp.js';
@@ -33,10 +33,16 @@ async function diagnoseShort(short: Buffer): Promise<string[][]> {
   const seal = { length: 12, byte_size: complete.length, replica_set: [...roots.keys()] };
   const metadata = join(directory, 'metadata.json');
   writeFileSync(metadata, jsonText(topicJson('orders', [sealedJson(0, seal)])));
-  const inventory = await writeRecords(join(directory, 'all.json'), roots, RULE);
+  const inventory = await writeRecordInventory(join(directory, 'all.json'), roots, RULE);
   const given = [...roots].flatMap(([node, root]) => ['--node', `${node}=${root}`]);
   const results = [given, ['--inventory', inventory]].map(async (inputs) => {
-    const { stdout } = await runHere(['diagnose', '--json', '--metadata', metadata, ...inputs]);
+    const { stdout } = await runInProcess([
+      'diagnose',
+      '--json',
+      '--metadata',
+      metadata,
+      ...inputs,
+    ]);
     const { segments } = parseLossless<Diagnosis>(stdout);
     return segments.flatMap(({ copies }) => copies.map(({ node, need }) => `${node} ${need}`));
   });

@@ -9,16 +9,16 @@ import { DEFAULT_RANGE_RULE } from '../../../src/policy/model/digested-range.js'
 import { remarksOf } from '../../../src/output/diagnosis/remarks.js';
 import { kindsOf, expectSameBothWays, isKnown } from '../../helpers/operations/both-ways.js';
 import {
-  makeAilingCluster,
-  splitHistories,
-  takeCopiesAway,
+  makeFaultyCluster,
+  divergeReplicas,
+  unassignReplicas,
   writeMetadata,
-  type AilingCluster,
-  type AilingSegment,
-} from '../../helpers/clusters/ailing-cluster.js';
+  type FaultyCluster,
+  type FaultySegment,
+} from '../../helpers/clusters/faulty-cluster.js';
 import { writeBatches } from '../../helpers/clusters/batch-copy.js';
 import { frames } from '../../helpers/clusters/copies.js';
-import { writeRecords } from '../../helpers/clusters/inventories.js';
+import { writeRecordInventory } from '../../helpers/clusters/inventories.js';
 import { writeLog } from '../../helpers/clusters/log-files.js';
 import { withoutProcesses } from '../../helpers/disk/quiet-disk.js';
 import { tempDirectory } from '../../helpers/disk/temp.js';
@@ -39,7 +39,7 @@ const SEEDS = [
   ...Array.from({ length: CLUSTERS }, (_, n) => FIRST + n),
 ];
 
-function rewriteAsBatches(random: Random, cluster: AilingCluster): void {
+function rewriteAsBatches(random: Random, cluster: FaultyCluster): void {
   const segments = cluster.segments.map((segment) => {
     const truth = segment.truth.map((_, offset) => frames(offset, offset + 1));
     for (const root of cluster.roots.values()) {
@@ -66,18 +66,18 @@ function misstateSizes(path: string, bytes: number): void {
  */
 async function diagnoseBothWays(seed: number): Promise<[Diagnosis, Diagnosis]> {
   const random = randomFrom(seed);
-  const cluster = makeAilingCluster(random, tempDirectory());
+  const cluster = makeFaultyCluster(random, tempDirectory());
   const isBatches = seed % 4 === 0;
-  if (random(4) === 0) takeCopiesAway(random, cluster);
+  if (random(4) === 0) unassignReplicas(random, cluster);
   if (isBatches) rewriteAsBatches(random, cluster);
-  else splitHistories(random, cluster);
+  else divergeReplicas(random, cluster);
   const { directory } = cluster;
   if (seed % 9 === 0) misstateSizes(join(directory, 'metadata.json'), seed % 2 === 0 ? 1 : 5000);
   const roots = [...cluster.roots];
   const metadata = random(6) === 0 ? [] : [join(directory, 'metadata.json')];
   const localRoots = random(4) === 0 ? 1 : 0;
   const rule = { ...DEFAULT_RANGE_RULE, rangeRecords: itemAt([1, 1, 4, 4096], random(4)) };
-  const inventory = await writeRecords(
+  const inventory = await writeRecordInventory(
     join(directory, 'inventory.json'),
     roots.slice(localRoots),
     rule,
@@ -138,14 +138,14 @@ test.each(['repair', 'backfill'])(
   async (need) => {
     const directory = tempDirectory();
     const roots = new Map(['n1', 'n2'].map((node) => [node, join(directory, node)]));
-    const segments = Array.from({ length: 21 }, (_, n): AilingSegment => {
+    const segments = Array.from({ length: 21 }, (_, n): FaultySegment => {
       const name = `orders-r${n}-s0`;
       writeLog(join(directory, 'n1', name), 0, frames(0, 1));
       return { name, start: 0n, truth: [frames(0, 1)], state: 'sealed', replicaSet: ['n1', 'n2'] };
     });
     mkdirSync(join(directory, 'n2'));
     writeMetadata({ directory, roots, segments });
-    const inventories = [await writeRecords(join(directory, 'inventory.json'), roots)];
+    const inventories = [await writeRecordInventory(join(directory, 'inventory.json'), roots)];
     const backfill = need === 'backfill';
     const request = { metadata: [join(directory, 'metadata.json')], ignoreFormat: false, backfill };
     const nodes = [...roots].map(([node, root]) => ({ node, root }));

@@ -1,7 +1,7 @@
 import { packBatches } from '../../../src/format/batch/pack.js';
 import { headlineOf } from '../../../src/output/diagnosis/headline.js';
 import { lossSentences, remarksOf } from '../../../src/output/diagnosis/remarks.js';
-import { runHere } from '../../helpers/cli/following.js';
+import { runInProcess } from '../../helpers/cli/in-process.js';
 import { frames, rotAt } from '../../helpers/clusters/copies.js';
 import { snapshotTree, writeLog, framesOf } from '../../helpers/clusters/log-files.js';
 import {
@@ -9,13 +9,13 @@ import {
   clusterAfter,
   diagnoseBothWays,
   expectSameBothWays,
-  type Story,
+  type FaultScenario,
 } from '../../helpers/operations/both-ways.js';
 import { join } from 'node:path';
 import { expect, onTestFinished, test } from 'vitest';
 import { itemAt } from '../../../src/basics/lists.js';
-import { Operator, type Place } from '../../helpers/cli/operator.js';
-import { heldRecords, writeMetadata } from '../../helpers/clusters/ailing-cluster.js';
+import { Operator, type Topology } from '../../helpers/cli/operator.js';
+import { survivingRecords, writeMetadata } from '../../helpers/clusters/faulty-cluster.js';
 import {
   END,
   ROLL,
@@ -35,12 +35,12 @@ const EXACT = { exact: [{ segment: MISHAP_SEGMENT, first: 100n, last: 107n }] };
 const STATES = ['sealed', 'active'] as const;
 
 /** Follows all steps. Returns the placeholder offsets, or `null` if a conflict was resolved. */
-async function follow(story: Story, place: Place): Promise<unknown> {
+async function follow(story: FaultScenario, place: Topology): Promise<unknown> {
   const cluster = clusterAfter(story);
   const segment = itemAt(cluster.segments, 0);
   // A misplaced frame is dropped in favor of the record that its copy has at that offset.
   const end = story.join().includes('history') ? ROLL : END;
-  const records = heldRecords(cluster, segment, 'roots').filter(({ offset }) => offset < end);
+  const records = survivingRecords(cluster, segment, 'roots').filter(({ offset }) => offset < end);
   const home = process.cwd();
   process.chdir(cluster.directory);
   onTestFinished(() => process.chdir(home));
@@ -52,15 +52,16 @@ async function follow(story: Story, place: Place): Promise<unknown> {
   const hasDecided = operator.decided.size > 0;
   const survivors =
     hasDecided || operator.transcript.includes('outside this segment')
-      ? heldRecords(cluster, segment, 'kept')
+      ? survivingRecords(cluster, segment, 'kept')
       : [];
-  expect([...heldRecords(cluster, segment, 'roots'), ...survivors], operator.transcript).toEqual(
-    expect.arrayContaining(records),
-  );
+  expect(
+    [...survivingRecords(cluster, segment, 'roots'), ...survivors],
+    operator.transcript,
+  ).toEqual(expect.arrayContaining(records));
   return hasDecided ? null : filled;
 }
 
-async function expectSameOutcome(story: Story): Promise<void> {
+async function expectSameOutcome(story: FaultScenario): Promise<void> {
   const cluster = clusterAfter(story);
   expectSameBothWays(...(await diagnoseBothWays(cluster, {}, EXACT)), 'by single records');
   const [byRoots, byInventory] = await diagnoseBothWays(cluster);
@@ -80,9 +81,9 @@ async function expectSameOutcome(story: Story): Promise<void> {
   if (byRoots.steps.some(({ kind }) => kind === 'look' || kind === 'retake')) {
     expect([byRoots.summary.isHealthy, byInventory.summary.isHealthy]).toEqual([false, false]);
     const intact = () =>
-      heldRecords(cluster, itemAt(cluster.segments, 0), 'roots').map(({ frame }) => frame);
+      survivingRecords(cluster, itemAt(cluster.segments, 0), 'roots').map(({ frame }) => frame);
     const before = intact();
-    await runHere([
+    await runInProcess([
       'repair',
       '--cluster',
       join(cluster.directory, 'cluster.json'),
@@ -98,14 +99,14 @@ async function expectSameOutcome(story: Story): Promise<void> {
   expect(await follow(story, 'apart')).toEqual(await follow(story, 'here'));
 }
 
-function randomStory(seed: number): Story {
+function randomStory(seed: number): FaultScenario {
   const random = randomFrom(seed);
   const anyOf = <T>(list: readonly T[]): T => itemAt(list, random(list.length));
   const event = () => [anyOf(NAMES), anyOf(['n1', 'n2', 'n3', 'n1 n2', ALL])] as const;
   return [anyOf(STATES), ...Array.from({ length: 2 + random(2) }, event)];
 }
 
-const STORIES: Story[] = [
+const STORIES: FaultScenario[] = [
   ['active', ['a sealed last file cut short', 'n1'], ['a file named one too high', ALL]],
   ['sealed', ['another history', 'n3'], ['rot in the last file', 'n1 n2']],
   ['active', ['a sealed last file cut short', 'n1 n2'], ['a file named far too high', ALL]],
@@ -117,7 +118,7 @@ const STORIES: Story[] = [
     ['blank room in the last file', 'n1 n2'],
   ],
   ...NAMES.flatMap((name) =>
-    STATES.flatMap((state) => ['n1', ALL].map((nodes): Story => [state, [name, nodes]])),
+    STATES.flatMap((state) => ['n1', ALL].map((nodes): FaultScenario => [state, [name, nodes]])),
   ),
   ...Array.from({ length: CLUSTERS }, (_, n) => randomStory(FIRST + n)),
 ];
@@ -213,7 +214,7 @@ test('keeps the batches of a file with an implausible base offset', async () => 
       Buffer.concat([...packBatches([frames(ROLL, END)])]),
     );
   }
-  const { stdout } = await runHere([
+  const { stdout } = await runInProcess([
     'repair',
     '--cluster',
     join(directory, 'cluster.json'),
@@ -239,7 +240,7 @@ test('inserts no placeholder for a record that a misnamed file may contain', asy
     ['a lost first file', ALL],
     ['a file not named by an offset', 'n1'],
   ]);
-  const { stdout } = await runHere([
+  const { stdout } = await runInProcess([
     'repair',
     '--cluster',
     join(directory, 'cluster.json'),
@@ -253,7 +254,7 @@ test.each(STATES)('never merges divergent replicas through exported ranges: %s',
   const cluster = clusterAfter([state, ['another, shorter history', 'n1']]);
   const files = snapshotTree(join(cluster.directory, 'n1/data'));
   const operator = new Operator(cluster, () => 1);
-  for (const step of (await operator.begin('apart')).steps) await operator.take(step);
+  for (const step of (await operator.begin('apart')).steps) await operator.runStep(step);
   expect(operator.transcript).toContain('conflict');
   expect(snapshotTree(join(cluster.directory, 'n1/data'))).toEqual(files);
 });
@@ -264,7 +265,7 @@ test('repairs a duplicate last frame in one round on separate hosts', async () =
     randomFrom(1),
   );
   await operator.untilStart(await operator.begin('apart'));
-  expect(operator.answers.map(({ summary }) => summary.is_healthy)).toEqual([false, true]);
+  expect(operator.diagnoses.map(({ summary }) => summary.is_healthy)).toEqual([false, true]);
 });
 
 test('reports ranges that inventories of running nodes can only verify with --exact', async () => {
@@ -277,12 +278,8 @@ test('reports ranges that inventories of running nodes can only verify with --ex
   expect(coarse.steps.flatMap(({ commands }) => commands.flat())).toContain('--exact');
   expect(headlineOf(coarse).tone).toBe('unknown');
   expect(remarksOf(coarse).join()).toContain('--exact orders-r0-s0:100-107');
-  const { stdout } = await runHere([
-    'compare',
-    '--inventory',
-    join(cluster.directory, 'all.json'),
-    '--json',
-  ]);
+  const inventory = join(cluster.directory, 'all.json');
+  const { stdout } = await runInProcess(['compare', '--inventory', inventory, '--json']);
   expect(JSON.parse(stdout)).toMatchObject({
     not_known: [{ what: 'same_records', first: 100, last: 107 }],
   });

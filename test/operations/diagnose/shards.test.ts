@@ -1,15 +1,15 @@
 import { mkdirSync, readdirSync, renameSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
-import { runHere } from '../../helpers/cli/following.js';
-import { Operator, type Place } from '../../helpers/cli/operator.js';
-import { MISHAP_SEGMENT, soundCluster } from '../../helpers/clusters/mishaps.js';
+import { runInProcess } from '../../helpers/cli/in-process.js';
+import { Operator, type Topology } from '../../helpers/cli/operator.js';
+import { MISHAP_SEGMENT, healthyCluster } from '../../helpers/clusters/mishaps.js';
 import { tempDirectory } from '../../helpers/disk/temp.js';
 import { randomFrom } from '../../helpers/records/random.js';
 
 /** Stores the segment in the second of two shards, then deletes `losses` on n1. */
 function shardedCluster(losses: readonly string[]) {
-  const cluster = soundCluster(tempDirectory(), 'active');
+  const cluster = healthyCluster(tempDirectory(), 'active');
   for (const root of cluster.roots.values()) {
     for (const shard of ['shard_0', 'shard_1']) mkdirSync(join(root, shard));
     renameSync(join(root, MISHAP_SEGMENT), join(root, 'shard_1', MISHAP_SEGMENT));
@@ -26,7 +26,7 @@ function shardedCluster(losses: readonly string[]) {
 const COPY = `shard_1/${MISHAP_SEGMENT}`;
 
 test.each(
-  [[COPY], ['shard_1'], ['shard_0', 'shard_1']].flatMap((losses): [string[], Place][] => [
+  [[COPY], ['shard_1'], ['shard_0', 'shard_1']].flatMap((losses): [string[], Topology][] => [
     [losses, 'here'],
     [losses, 'apart'],
   ]),
@@ -54,15 +54,15 @@ test('requires --shard instead of guessing, and restore undoes the repair', asyn
     join(directory, 'n2/data'),
     '--apply',
   ];
-  expect(await runHere(repair)).toMatchObject({
+  expect(await runInProcess(repair)).toMatchObject({
     exitCode: 4,
     stdout: expect.stringContaining('--shard') as string,
   });
   expect(copies()).toEqual([]);
-  await runHere([...repair, '--shard', '1']);
+  await runInProcess([...repair, '--shard', '1']);
   expect(copies()).toEqual([COPY]);
   const quarantine = join(directory, 'quarantine');
-  await runHere([
+  await runInProcess([
     'restore',
     ...readdirSync(quarantine).map((name) => join(quarantine, name)),
     '--apply',

@@ -6,9 +6,9 @@ import { nodeDisk } from '../../../src/disk/node-disk.js';
 import { fileStem } from '../../../src/format/layout/names.js';
 import { inspect } from '../../../src/operations/inspect/inspect.js';
 import { renderInspection } from '../../helpers/operations/inspecting.js';
-import { malachi, parseAnswer } from '../../helpers/cli/cli.js';
+import { malachi, parseResult } from '../../helpers/cli/cli.js';
 import { makeCopy, rotAt, SEGMENT, tornAt, type FileSpec } from '../../helpers/clusters/copies.js';
-import { schemaFaults } from '../../helpers/cli/schema.js';
+import { schemaViolations } from '../../helpers/cli/schema.js';
 import { tempDirectory } from '../../helpers/disk/temp.js';
 
 const name = (base: number): string => `${fileStem(BigInt(base))}.log`;
@@ -27,8 +27,8 @@ test('reports a gap between 5-record files at offsets 0 and 10, in JSON and text
   const { logRoot, path } = copyOf(...apart);
   const { status, stdout } = malachi(['inspect', '--json', logRoot]);
   expect(status).toBe(1);
-  expect(schemaFaults(stdout)).toEqual([]);
-  expect(parseAnswer(stdout)).toMatchObject({
+  expect(schemaViolations(stdout)).toEqual([]);
+  expect(parseResult(stdout)).toMatchObject({
     gaps: [
       { segment: SEGMENT, kind: 'missing', first: 5, last: 9, after: path(0), before: path(10) },
     ],

@@ -2,7 +2,7 @@ import { expect, test } from 'vitest';
 import { parse } from 'lossless-json';
 import { fetchMetadata } from '../../../src/operations/metadata/fetch-metadata.js';
 import { activeJson, sealedJson, topicJson } from '../../helpers/clusters/snapshots.js';
-import { playNode, type PlayedNode } from '../../helpers/network/played-node.js';
+import { startFakeNode, type FakeNode } from '../../helpers/network/played-node.js';
 import { requestOf } from '../../helpers/network/taking.js';
 
 /** Sealed segments of three records each, followed by the active segment. */
@@ -14,8 +14,8 @@ function growing(sealed: number) {
 }
 
 /** A mock node that serves topics only through the console API, two segments per page. */
-async function startConsoleNode(): Promise<PlayedNode> {
-  const node = await playNode([growing(4)]);
+async function startConsoleNode(): Promise<FakeNode> {
+  const node = await startFakeNode([growing(4)]);
   node.hasDashboard = false;
   node.pageSize = 2;
   return node;
@@ -26,7 +26,7 @@ interface FetchedTopic {
 }
 
 /** Fetches the first topic of a node. */
-async function fetchFirstTopic(node: PlayedNode): Promise<FetchedTopic> {
+async function fetchFirstTopic(node: FakeNode): Promise<FetchedTopic> {
   const { topics, errors } = await fetchMetadata(requestOf(node));
   expect(errors).toEqual([]);
   return parse(topics[0]?.text ?? '', null, Number) as FetchedTopic;

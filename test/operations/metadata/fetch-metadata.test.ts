@@ -7,7 +7,7 @@ import {
   type FetchedMetadata,
 } from '../../../src/operations/metadata/fetch-metadata.js';
 import { activeJson, sealedJson, topicJson } from '../../helpers/clusters/snapshots.js';
-import { playNode, type PlayedNode, type Release } from '../../helpers/network/played-node.js';
+import { startFakeNode, type FakeNode, type Release } from '../../helpers/network/played-node.js';
 import { requestOf } from '../../helpers/network/taking.js';
 
 const bills = topicJson('bills', [sealedJson(0), activeJson(1, { start_offset: 3 })]);
@@ -23,7 +23,7 @@ const ALL = ['bills-r0-s0 sealed', 'bills-r0-s1 active', 'events-r0-s0 active'];
 
 /** Rejects the first requests for a path. */
 function refuseFirst(
-  node: PlayedNode,
+  node: FakeNode,
   start: string,
   times: number,
   refusal: [number, string, Record<string, unknown>?],
@@ -38,7 +38,7 @@ function refuseFirst(
 
 describe.each<Release>(['new', 'old'])('a node whose release is %s', (release) => {
   test('fetches every topic with one login, then logs out', async () => {
-    const node = await playNode([bills, events]);
+    const node = await startFakeNode([bills, events]);
     node.release = release;
     const taken = await fetchMetadata(requestOf(node));
     expect([segmentsIn(taken), taken.errors]).toEqual([ALL, []]);
@@ -48,7 +48,7 @@ describe.each<Release>(['new', 'old'])('a node whose release is %s', (release) =
   });
 
   test('never retries a rejected login', async () => {
-    const node = await playNode([bills]);
+    const node = await startFakeNode([bills]);
     node.release = release;
     const access = { kind: 'login', user: 'kit', password: 'Tangerine-wrong' } as const;
     const error: unknown = await fetchMetadata(requestOf(node, { access })).catch(
@@ -60,7 +60,7 @@ describe.each<Release>(['new', 'old'])('a node whose release is %s', (release) =
   });
 
   test('renews a token once after expiry or a node restart', async () => {
-    const node = await playNode([bills, events]);
+    const node = await startFakeNode([bills, events]);
     node.release = release;
     let isGone = false;
     node.interfere = (path) => {
@@ -83,7 +83,7 @@ describe.each<Release>(['new', 'old'])('a node whose release is %s', (release) =
   });
 
   test('reports a missing login and an invalid token', async () => {
-    const node = await playNode([bills]);
+    const node = await startFakeNode([bills]);
     node.release = release;
     const none = fetchMetadata(requestOf(node, { access: { kind: 'none' } }));
     await expect(none).rejects.toMatchObject({ code: 'ELOGIN', exitCode: 2 });
@@ -97,7 +97,7 @@ describe.each<Release>(['new', 'old'])('a node whose release is %s', (release) =
 });
 
 test('works without authentication or with a supplied token', async () => {
-  const node = await playNode([bills, events]);
+  const node = await startFakeNode([bills, events]);
   node.tokens.add('given');
   const token = { kind: 'token', token: 'given' } as const;
   expect(segmentsIn(await fetchMetadata(requestOf(node, { access: token })))).toEqual(ALL);
@@ -109,7 +109,7 @@ test('works without authentication or with a supplied token', async () => {
 });
 
 test('reports the required role to a user who lacks it', async () => {
-  const node = await playNode([bills]);
+  const node = await startFakeNode([bills]);
   node.role = 'produce';
   const asked = fetchMetadata(requestOf(node));
   await expect(asked).rejects.toThrow(
@@ -123,7 +123,7 @@ test.each<[string, [number, string, Record<string, unknown>?], number[]]>([
   ['503', [503, 'http.unavailable'], [500, 1000]],
 ])('%s: retries after a suitable delay', async (_, refusal, waited) => {
   for (const path of ['/login', '/metrics', '/topic?name=bills']) {
-    const node = await playNode([bills, events]);
+    const node = await startFakeNode([bills, events]);
     refuseFirst(node, path, 2, refusal);
     const request = requestOf(node);
     expect(segmentsIn(await fetchMetadata(request))).toEqual(ALL);
@@ -132,7 +132,7 @@ test.each<[string, [number, string, Record<string, unknown>?], number[]]>([
 });
 
 test('fetches nothing from a node that is not ready', async () => {
-  const node = await playNode([bills]);
+  const node = await startFakeNode([bills]);
   node.isReady = false;
   const asked = fetchMetadata(requestOf(node));
   await expect(asked).rejects.toMatchObject({ exitCode: 3 });
@@ -142,7 +142,7 @@ test('fetches nothing from a node that is not ready', async () => {
 
 test('retries a dropped, truncated or timed-out response', async () => {
   for (const corrupt of ['lose', 'cut', 'silence']) {
-    const node = await playNode([bills, events]);
+    const node = await startFakeNode([bills, events]);
     let isCorrupted = false;
     node.interfere = (path, answer) => {
       if (isCorrupted || !path.includes('bills')) return false;
@@ -156,7 +156,7 @@ test('retries a dropped, truncated or timed-out response', async () => {
 });
 
 test('handles topics that are created and deleted during the fetch', async () => {
-  const node = await playNode([bills, events]);
+  const node = await startFakeNode([bills, events]);
   node.interfere = (path) => {
     if (path.includes('bills')) {
       node.topics.delete('bills');
@@ -169,7 +169,7 @@ test('handles topics that are created and deleted during the fetch', async () =>
 });
 
 test('reports an unreadable topic and fetches the others', async () => {
-  const node = await playNode([bills, events]);
+  const node = await startFakeNode([bills, events]);
   refuseFirst(node, '/topic?name=bills', Infinity, [404, 'http.not_found']);
   const { topics, errors } = await fetchMetadata(requestOf(node));
   expect(topics.map(({ name }) => name)).toEqual(['events']);
@@ -184,7 +184,7 @@ test('reports an unreadable topic and fetches the others', async () => {
 });
 
 test('fetches only the requested topics and reports unknown names', async () => {
-  const node = await playNode([bills, events]);
+  const node = await startFakeNode([bills, events]);
   const { topics } = await fetchMetadata(requestOf(node, { topics: ['events', 'events'] }));
   expect(topics.map(({ name }) => name)).toEqual(['events']);
   const wrong = fetchMetadata(requestOf(node, { topics: ['event'] }));
@@ -193,7 +193,7 @@ test('fetches only the requested topics and reports unknown names', async () => 
 
 test('preserves 64-bit integers through both APIs', async () => {
   const byte_size = 18_446_744_073_709_551_615n;
-  const node = await playNode([topicJson('big', [sealedJson(0, { byte_size })])]);
+  const node = await startFakeNode([topicJson('big', [sealedJson(0, { byte_size })])]);
   for (const hasDashboard of [true, false]) {
     node.hasDashboard = hasDashboard;
     const { topics } = await fetchMetadata(requestOf(node));
@@ -203,7 +203,7 @@ test('preserves 64-bit integers through both APIs', async () => {
 
 test('replaces the process ID of a standalone node with the given node name', async () => {
   const lone = { primary: '#PID<0.807.0>', replica_set: ['#PID<0.807.0>'] };
-  const node = await playNode([topicJson('bills', [sealedJson(0, lone)])]);
+  const node = await startFakeNode([topicJson('bills', [sealedJson(0, lone)])]);
   const [as] = (await fetchMetadata(requestOf(node))).topics;
   expect(as?.processNames).toEqual(['#PID<0.807.0>']);
   const [named] = (await fetchMetadata(requestOf(node, { nodeName: 'malachi@n1' }))).topics;
@@ -212,7 +212,7 @@ test('replaces the process ID of a standalone node with the given node name', as
 });
 
 test('reports a server that is not a dashboard and sends the password only once', async () => {
-  const node = await playNode();
+  const node = await startFakeNode();
   node.interfere = (_, answer) => {
     answer.end('<html>Welcome</html>');
     return true;
@@ -223,7 +223,7 @@ test('reports a server that is not a dashboard and sends the password only once'
 });
 
 test('fails without a partial result whenever the node stops responding', async () => {
-  const node = await playNode([bills, events]);
+  const node = await startFakeNode([bills, events]);
   const whole = requestOf(node);
   await fetchMetadata(whole);
   // Exclude the logout, which does not affect the result.

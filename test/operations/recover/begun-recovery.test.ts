@@ -5,7 +5,7 @@ import { nodeDisk } from '../../../src/disk/node-disk.js';
 import type { RecoveredFileReport } from '../../../src/operations/recover/recover-file.js';
 import { frames, makeCopy, tornAt, type MadeCopy } from '../../helpers/clusters/copies.js';
 import { CrashError, FaultyDisk } from '../../helpers/disk/faulty-disk.js';
-import { runNode, wholeRecords } from '../../helpers/clusters/node-run.js';
+import { runNode, readableRecords } from '../../helpers/clusters/node-run.js';
 import { recoverCopy } from '../../helpers/operations/recovering.js';
 import { readTree } from '../../helpers/disk/tree.js';
 import { tempDirectory } from '../../helpers/disk/temp.js';
@@ -64,7 +64,7 @@ test('preserves records that the node appended after discarding the tail', () =>
   const copy = tornCopy();
   killAtTruncation(copy, 1);
   runNode(copy.directory, {});
-  const records = wholeRecords(copy.directory);
+  const records = readableRecords(copy.directory);
   const written = readFileSync(join(copy.directory, log));
   expect(records).toHaveLength(5);
   expect(resume(copy, 0)).toMatchObject({ outcome: 'none', begun: { outcome: 'dropped' } });

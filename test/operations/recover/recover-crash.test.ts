@@ -12,7 +12,11 @@ import {
   type CopyInRoot,
 } from '../../helpers/operations/recovering.js';
 import { plainRecords } from '../../helpers/records/plain-records.js';
-import { expectNoNewLies, givenCopy, manifestOf } from '../../helpers/records/sidecar-lies.js';
+import {
+  expectConsistentSidecars,
+  captureBaseline,
+  manifestOf,
+} from '../../helpers/records/sidecar-consistency.js';
 import { readTree } from '../../helpers/disk/tree.js';
 import { tempDirectory } from '../../helpers/disk/temp.js';
 
@@ -55,16 +59,16 @@ describe.each(SCENARIOS)(
       recoverCopy(nodeDisk, recovered, options);
       const after = filesOf(recovered);
       const before = filesOf(prepare());
-      const given = [givenCopy(prepare().directory)];
+      const given = [captureBaseline(prepare().directory)];
       const crashes = forEachCrash<CopyInRoot>({
         prepare,
         root: ({ root }) => root,
         work: (disk, copy) => recoverCopy(disk, copy, options),
         check: (copy, where) => {
           expectRecords(copy, where);
-          expectNoNewLies(copy.directory, given, where);
+          expectConsistentSidecars(copy.directory, given, where);
           recoverCopy(nodeDisk, copy, options);
-          expectNoNewLies(copy.directory, given, `after one more run: ${where}`);
+          expectConsistentSidecars(copy.directory, given, `after one more run: ${where}`);
           expect(filesOf(copy), where).toEqual(after);
           restoreAll(nodeDisk, copy);
           expect(filesOf(copy), where).toEqual(before);

@@ -1,7 +1,7 @@
 import { mkdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
-import { parseLossless, runHere } from '../../helpers/cli/following.js';
+import { parseLossless, runInProcess } from '../../helpers/cli/in-process.js';
 import { fixtures } from '../../helpers/clusters/golden.js';
 import { tempDirectory } from '../../helpers/disk/temp.js';
 
@@ -23,10 +23,12 @@ async function look(bytes: Buffer) {
   mkdirSync(directory);
   const path = join(directory, '00000000000000000180.log');
   writeFileSync(path, bytes);
-  const { files } = parseLossless<Inspected>((await runHere(['inspect', '--json', path])).stdout);
+  const { files } = parseLossless<Inspected>(
+    (await runInProcess(['inspect', '--json', path])).stdout,
+  );
   const recover = async () => {
     const apply = ['recover', '--json', directory, '--apply', '--no-quarantine', '--yes'];
-    const { exitCode, stdout } = await runHere(apply);
+    const { exitCode, stdout } = await runInProcess(apply);
     return { exitCode, file: parseLossless<Recovered>(stdout).files[0] };
   };
   return { file: files[0], recover, stored: () => readFileSync(path) };

@@ -6,7 +6,10 @@ import { forEachCrash } from '../../helpers/disk/crashes.js';
 import { goldenCases } from '../../helpers/clusters/golden.js';
 import { goldenCopy, type CopyInRoot } from '../../helpers/operations/recovering.js';
 import { reindexCopy } from '../../helpers/operations/reindexing.js';
-import { expectNoNewLies, givenCopy } from '../../helpers/records/sidecar-lies.js';
+import {
+  expectConsistentSidecars,
+  captureBaseline,
+} from '../../helpers/records/sidecar-consistency.js';
 import { readTree } from '../../helpers/disk/tree.js';
 import { tempDirectory } from '../../helpers/disk/temp.js';
 
@@ -91,17 +94,17 @@ describe('a crash at any step of a rebuild', () => {
         return copy;
       };
       const old = sidecarOf(prepare());
-      const given = [givenCopy(prepare().directory)];
+      const given = [captureBaseline(prepare().directory)];
       const crashes = forEachCrash<CopyInRoot>({
         prepare,
         root: ({ root }) => root,
         work: (disk, copy) => reindexCopy(disk, copy, 1),
         check: (copy, where) => {
           expect([old, golden.expected.rebuilt_index_hex], where).toContain(sidecarOf(copy));
-          expectNoNewLies(copy.directory, given, where);
+          expectConsistentSidecars(copy.directory, given, where);
           reindexCopy(nodeDisk, copy, 1);
           expect(sidecarOf(copy), where).toBe(golden.expected.rebuilt_index_hex);
-          expectNoNewLies(copy.directory, [], `after one more run: ${where}`);
+          expectConsistentSidecars(copy.directory, [], `after one more run: ${where}`);
           const names = readdirSync(copy.directory).filter((name) => !name.endsWith('.manifest'));
           expect(names, where).toHaveLength(3);
         },

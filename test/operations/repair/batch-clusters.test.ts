@@ -7,7 +7,7 @@ import { listCopyFiles } from '../../../src/engine/copies/copy-files.js';
 import { supportsBatches } from '../../../src/engine/copies/root-release.js';
 import { segmentFiles } from '../../../src/store/segment-files.js';
 import { SegmentReader } from '../../../src/store/segment-reader.js';
-import { runHere } from '../../helpers/cli/following.js';
+import { runInProcess } from '../../helpers/cli/in-process.js';
 import { writeBatches } from '../../helpers/clusters/batch-copy.js';
 import { SEGMENT, writeActive, writeSealed } from '../../helpers/clusters/repair-files.js';
 import { NODES } from '../../helpers/clusters/snapshots.js';
@@ -67,7 +67,7 @@ test.each(CASES)('recovers every intact batch, with %s: cluster %i', async (vari
   ];
   const nodes = NODES.flatMap((node) => ['--node', `${node}=${join(place, node)}`]);
   const run = async (...words: string[]) => {
-    const { exitCode, stdout, stderr } = await runHere(words);
+    const { exitCode, stdout, stderr } = await runInProcess(words);
     return { exitCode, stdout, what: `seed ${seed}, ${words[0]}: ${stdout}${stderr}` };
   };
   await checkSeed(`batch-${seed}${faults.length > 0 ? '-faults' : ''}`, place, faults, async () => {

@@ -1,7 +1,7 @@
 import { existsSync, readdirSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, it } from 'vitest';
-import { malachi, parseAnswer } from '../../helpers/cli/cli.js';
+import { malachi, parseResult } from '../../helpers/cli/cli.js';
 import { makeDamagedCluster, type DamagedCluster } from '../../helpers/clusters/damaged-cluster.js';
 import { plainRecords } from '../../helpers/records/plain-records.js';
 import { isUnverified, offsetsInPlace, type Unverified } from '../../helpers/ledger/ledger.js';
@@ -147,7 +147,7 @@ function tally(counts: Map<string, number>, key: string): void {
 function repair(args: readonly string[]): { status: number | null; segments: Segment[] } {
   const { status, stdout, stderr } = malachi(['repair', ...args, '--json']);
   if (stdout === '') throw new Error(stderr);
-  return { status, segments: parseAnswer<{ segments: Segment[] }>(stdout).segments };
+  return { status, segments: parseResult<{ segments: Segment[] }>(stdout).segments };
 }
 
 it(

@@ -2,10 +2,10 @@ import { createHash } from 'node:crypto';
 import { cpSync, existsSync, readFileSync, readdirSync, statSync } from 'node:fs';
 import { join } from 'node:path';
 import { describe, expect, test } from 'vitest';
-import { malachi, parseAnswer } from '../../helpers/cli/cli.js';
+import { malachi, parseResult } from '../../helpers/cli/cli.js';
 import { fixtures } from '../../helpers/clusters/golden.js';
 import { tempDirectory } from '../../helpers/disk/temp.js';
-import { schemaFaults } from '../../helpers/cli/schema.js';
+import { schemaViolations } from '../../helpers/cli/schema.js';
 
 /*
  * States in which stopped nodes can leave an active segment, and the repaired states that the
@@ -35,8 +35,8 @@ function repairIn(place: string, ...options: string[]) {
   const args = ['repair', ...nodes, '--metadata', metadata, ...kept, '--json', ...options];
   const { status, stdout, stderr } = malachi(args);
   if (stdout === '') throw new Error(stderr);
-  expect(schemaFaults(stdout)).toEqual([]);
-  return { status, answer: parseAnswer<Answer>(stdout) };
+  expect(schemaViolations(stdout)).toEqual([]);
+  return { status, answer: parseResult<Answer>(stdout) };
 }
 
 /** Lists the files of a log directory with their sizes and digests. */

@@ -11,7 +11,7 @@ import {
 import { join } from 'node:path';
 import { describe, expect, test } from 'vitest';
 import { frames } from '../../helpers/clusters/copies.js';
-import { otherIn, rotIn } from '../../helpers/clusters/repair-files.js';
+import { divergeAt, rotIn } from '../../helpers/clusters/repair-files.js';
 import { contentState } from '../../helpers/disk/tree-state.js';
 import { FIRST, activeCluster, blank, torn } from '../../helpers/operations/levelling.js';
 import { storedBytes } from '../../helpers/operations/repairing.js';
@@ -26,7 +26,7 @@ const whole = frames(0, 9);
 describe('resyncing an active segment', () => {
   test('compares copies at every offset, not only at their ends', () => {
     const { place, run } = activeCluster(
-      [{ from: 0, to: 9, damage: otherIn(0, 4) }],
+      [{ from: 0, to: 9, damage: divergeAt(0, 4) }],
       [{ from: 0, to: 9 }],
       [{ from: 0, to: 9 }],
     );
@@ -37,7 +37,7 @@ describe('resyncing an active segment', () => {
   });
 
   test('reports a conflict for divergent records after corruption, regardless of majority', () => {
-    const damage = (bytes: Buffer): Buffer => rotIn(0, 2)(otherIn(0, 7)(bytes));
+    const damage = (bytes: Buffer): Buffer => rotIn(0, 2)(divergeAt(0, 7)(bytes));
     const { run } = activeCluster(
       [{ from: 0, to: 9, damage }],
       [{ from: 0, to: 9 }],

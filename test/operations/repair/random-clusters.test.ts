@@ -10,8 +10,8 @@ import { plainRecords } from '../../helpers/records/plain-records.js';
 import { randomFrom } from '../../helpers/records/random.js';
 import {
   allFiles,
-  carryOut,
-  judgeCluster,
+  applyPlans,
+  assessCluster,
   storedBytes,
 } from '../../helpers/operations/repairing.js';
 import { tempDirectory } from '../../helpers/disk/temp.js';
@@ -82,7 +82,7 @@ describe.each(VARIANTS)('random clusters of a sealed segment, with $title', (var
       const whole = Buffer.concat(truth);
       const seal = { startOffset: start, endOffset, byteSize: BigInt(whole.length) };
       const versions = versionsByOffset(cluster);
-      const answer = judgeCluster(cluster, seal);
+      const answer = assessCluster(cluster, seal);
       const isExcused = excusedOffsets(cluster, answer);
       const isSpared = (offset: bigint, frame: Buffer): boolean =>
         versions.get(offset)?.has(frame.toString('hex')) === true;
@@ -109,11 +109,11 @@ describe.each(VARIANTS)('random clusters of a sealed segment, with $title', (var
         'conflicts in a single history',
       ).toEqual([]);
       const repairPlans = repairPlansOf(answer);
-      carryOut(repairPlans);
+      applyPlans(repairPlans);
       for (const { directory } of repairPlans) {
         expect(storedBytes(directory).equals(whole), `seed ${seed}, ${directory}`).toBe(true);
       }
-      const second = judgeCluster(cluster, seal);
+      const second = assessCluster(cluster, seal);
       expect(repairPlansOf(second), `seed ${seed}, again`).toEqual([]);
     });
     expect([...seen.keys()]).toEqual(expect.arrayContaining(['incomplete', 'mended', 'whole']));
@@ -129,7 +129,7 @@ describe.each(VARIANTS)('random clusters of an active segment, with $title', (va
         [...roots].map(([node, root]) => [node, ownFrames(join(root, segment))]),
       );
       const versions = versionsByOffset(cluster);
-      const answer = judgeCluster(cluster, null);
+      const answer = assessCluster(cluster, null);
       const isExcused = excusedOffsets(cluster, answer);
       expect(
         answer.conflicts.map(({ offset }) => offset),
@@ -166,14 +166,14 @@ describe.each(VARIANTS)('random clusters of an active segment, with $title', (va
         }
       }
       const repairPlans = repairPlansOf(answer);
-      carryOut(repairPlans);
+      applyPlans(repairPlans);
       for (const { directory, startOffset, endOffset } of repairPlans) {
         const wanted = truth.slice(Number(startOffset - start), Number(endOffset - start));
         const what = `seed ${seed}, ${directory}`;
         const isTrue = storedBytes(directory).equals(Buffer.concat(wanted));
         expect(isTrue, what).toBe(true);
       }
-      expect(repairPlansOf(judgeCluster(cluster, null)), `seed ${seed}, again`).toEqual([]);
+      expect(repairPlansOf(assessCluster(cluster, null)), `seed ${seed}, again`).toEqual([]);
     });
     expect([...seen.keys()]).toEqual(expect.arrayContaining(['incomplete', 'mended', 'whole']));
   });

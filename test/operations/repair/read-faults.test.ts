@@ -5,7 +5,7 @@ import { nodeDisk } from '../../../src/disk/node-disk.js';
 import { encodeFrame } from '../../../src/format/frame/frame.js';
 import { fileStem } from '../../../src/format/layout/names.js';
 import { FaultyDisk } from '../../helpers/disk/faulty-disk.js';
-import { judgeCluster } from '../../helpers/operations/repairing.js';
+import { assessCluster } from '../../helpers/operations/repairing.js';
 import { tempDirectory } from '../../helpers/disk/temp.js';
 
 const SEGMENT = 'orders-r0-s4';
@@ -58,7 +58,7 @@ describe('an unreadable block', () => {
           position < (block + 1) * BLOCK &&
           position + bytes > block * BLOCK,
       );
-      const { missing, copies, problems } = judgeCluster(made, seal, null, disk);
+      const { missing, copies, problems } = assessCluster(made, seal, null, disk);
       const lost = recordsIn(block);
       expect(missing.map(({ first, last }) => [first, last])).toEqual([
         [BigInt(lost[0] ?? -1), BigInt(lost.at(-1) ?? -1)],
@@ -75,7 +75,7 @@ describe('an unreadable block', () => {
       ({ name, path, position, bytes }) =>
         name === 'read' && path.includes('/n1/') && position <= BLOCK && position + bytes > BLOCK,
     );
-    const { copies, missing } = judgeCluster(made, seal, null, disk);
+    const { copies, missing } = assessCluster(made, seal, null, disk);
     expect(missing).toEqual([]);
     expect(copies.map(({ judgement }) => judgement?.outcome)).toEqual(['mended', 'whole']);
     const lost = recordsIn(1);
@@ -97,7 +97,7 @@ describe('a donor', () => {
     const [linked, symbolic] = [join(made.directory, 'a.log'), join(made.directory, 'b.log')];
     linkSync(path, linked);
     symlinkSync(path, symbolic);
-    const { copies } = judgeCluster({ ...made, donors: [linked, symbolic] }, seal);
+    const { copies } = assessCluster({ ...made, donors: [linked, symbolic] }, seal);
     expect(copies[0]?.judgement?.outcome).toBe('whole');
     expect(statSync(linked).ino).toBe(statSync(path).ino);
   });
@@ -111,7 +111,7 @@ describe('a donor', () => {
     // The manifest is deliberately wrong: only the data matters.
     writeFileSync(join(entry, 'manifest.json'), '{"schema":"malachi.quarantine/1","segment":"x"}');
     writeFileSync(join(entry, `${fileStem(7n)}.log.123-456`), Buffer.concat(frames.slice(0, 2)));
-    const { copies } = judgeCluster({ ...made, donors: [entry] }, seal, null, nodeDisk);
+    const { copies } = assessCluster({ ...made, donors: [entry] }, seal, null, nodeDisk);
     expect(copies[0]?.judgement?.outcome).toBe('mended');
     expect(copies[0]?.judgement?.taken).toEqual([
       { from: entry, first: 0n, last: 1n, records: 2n },

@@ -19,7 +19,10 @@ import {
   writeSealed,
 } from '../../helpers/clusters/repair-files.js';
 import { storedBytes } from '../../helpers/operations/repairing.js';
-import { expectNoNewLies, givenCopy } from '../../helpers/records/sidecar-lies.js';
+import {
+  expectConsistentSidecars,
+  captureBaseline,
+} from '../../helpers/records/sidecar-consistency.js';
 import { tempDirectory } from '../../helpers/disk/temp.js';
 
 function run(
@@ -137,7 +140,7 @@ it.each<[string, string | null]>([
   { timeout: 120_000 },
   async (_, next) => {
     const original = overlappingFiles();
-    const given = ['n1', 'n2'].map((node) => givenCopy(join(original, node, SEGMENT)));
+    const given = ['n1', 'n2'].map((node) => captureBaseline(join(original, node, SEGMENT)));
     const place = tempDirectory();
     const reset = (): void => {
       rmSync(place, { recursive: true, force: true });
@@ -155,7 +158,7 @@ it.each<[string, string | null]>([
         await expect(run(disk, place, true, first)).rejects.toThrow(CrashError);
         for (const root of ['n1', 'n2'].map((node) => join(place, node))) {
           for (const name of readdirSync(root)) if (name.includes('lock')) rmSync(join(root, name));
-          expectNoNewLies(join(root, SEGMENT), given, where);
+          expectConsistentSidecars(join(root, SEGMENT), given, where);
         }
         if (next === 'restore') {
           const entries = existsSync(join(place, 'kept')) ? [join(place, 'kept')] : [];
@@ -167,7 +170,7 @@ it.each<[string, string | null]>([
         for (const node of ['n1', 'n2']) {
           const stored = storedBytes(join(place, node, SEGMENT));
           expect(stored.equals(frames(0, 9)), `${node}, ${where}`).toBe(true);
-          expectNoNewLies(join(place, node, SEGMENT), [], `mended, ${where}`);
+          expectConsistentSidecars(join(place, node, SEGMENT), [], `mended, ${where}`);
           const names = readdirSync(join(place, node, SEGMENT));
           expect(names.filter((name) => /malachi-|ING$/.test(name))).toEqual([]);
         }

@@ -4,14 +4,14 @@ import { describe, expect, it } from 'vitest';
 import { frames } from '../../helpers/clusters/copies.js';
 import {
   SEGMENT,
-  otherIn,
+  divergeAt,
   rotIn,
   writeCopy,
   type LogSpec,
 } from '../../helpers/clusters/repair-files.js';
 import { FaultyDisk } from '../../helpers/disk/faulty-disk.js';
 import { tempDirectory } from '../../helpers/disk/temp.js';
-import { carryOut, judgeCluster, storedBytes } from '../../helpers/operations/repairing.js';
+import { applyPlans, assessCluster, storedBytes } from '../../helpers/operations/repairing.js';
 
 /*
  * Repair must never write a record at the wrong offset, overwrite another version of it, or
@@ -42,15 +42,15 @@ function clusterOf(copies: readonly Partial<LogSpec>[], donor?: Buffer) {
   return { segment: SEGMENT, start: BigInt(START), truth: [], roots, donors };
 }
 
-const outcomes = ({ copies }: ReturnType<typeof judgeCluster>) =>
+const outcomes = ({ copies }: ReturnType<typeof assessCluster>) =>
   copies.map(({ judgement, problem }) => judgement?.outcome ?? problem?.code);
 
 /** Applies the assessment and returns the resulting contents of each copy. */
 function applyAndRead(
   cluster: ReturnType<typeof clusterOf>,
-  assessment: ReturnType<typeof judgeCluster>,
+  assessment: ReturnType<typeof assessCluster>,
 ) {
-  carryOut(assessment.copies.flatMap(({ judgement }) => judgement?.mend ?? []));
+  applyPlans(assessment.copies.flatMap(({ judgement }) => judgement?.mend ?? []));
   return [...cluster.roots.values()].map((root) => storedBytes(join(root, SEGMENT)));
 }
 
@@ -60,10 +60,10 @@ describe('records whose position does not match their offset', () => {
 
   it('are not mistaken for other records', () => {
     const cluster = clusterOf([rot(131), rot(131), { damage: without131 }]);
-    const assessment = judgeCluster(cluster, seal);
+    const assessment = assessCluster(cluster, seal);
     expect(outcomes(assessment)).toEqual(['incomplete', 'incomplete', 'incomplete']);
     expect(assessment.missing).toMatchObject([{ first: 131n, last: 131n }]);
-    expect(outcomes(judgeCluster(cluster, null))).toEqual([
+    expect(outcomes(assessCluster(cluster, null))).toEqual([
       'incomplete',
       'incomplete',
       'incomplete',
@@ -72,30 +72,30 @@ describe('records whose position does not match their offset', () => {
 
   it('are repositioned if the missing record is available', () => {
     const cluster = clusterOf([{}, { damage: without131 }]);
-    const assessment = judgeCluster(cluster, seal);
+    const assessment = assessCluster(cluster, seal);
     expect(outcomes(assessment)).toEqual(['whole', 'mended']);
     expect(applyAndRead(cluster, assessment)).toEqual([truth, truth]);
   });
 
   it('never overwrite intact records if they come from another segment', () => {
     const cluster = clusterOf([{ damage: () => frames(20, 45) }, rot(START), rot(START)]);
-    const assessment = judgeCluster(cluster, seal);
+    const assessment = assessCluster(cluster, seal);
     expect(outcomes(assessment)).toEqual(['incomplete', 'incomplete', 'incomplete']);
     expect(assessment.missing).toMatchObject([{ first: 120n, last: 120n }]);
   });
 
   it('are kept as duplicates unless the metadata or another copy shows an excess', () => {
     const twice = () => Buffer.concat([frames(START, 132), frames(131, END)]);
-    expect(outcomes(judgeCluster(clusterOf([{ damage: twice }]), null))).toEqual(['incomplete']);
+    expect(outcomes(assessCluster(clusterOf([{ damage: twice }]), null))).toEqual(['incomplete']);
     const sealed = clusterOf([{ damage: twice }]);
-    expect(applyAndRead(sealed, judgeCluster(sealed, seal))).toEqual([truth]);
+    expect(applyAndRead(sealed, assessCluster(sealed, seal))).toEqual([truth]);
     const active = clusterOf([{ damage: twice }, {}]);
-    expect(applyAndRead(active, judgeCluster(active, null))).toEqual([truth, truth]);
+    expect(applyAndRead(active, assessCluster(active, null))).toEqual([truth, truth]);
   });
 
   it('are not added to an active segment if they come from another segment', () => {
     const cluster = clusterOf([{}, { damage: () => frames(20, 60) }]);
-    const assessment = judgeCluster(cluster, null);
+    const assessment = assessCluster(cluster, null);
     expect(assessment.missing).toEqual([]);
     expect(assessment.copies[1]?.judgement?.reason).toContain('the repair removes 40 records');
     expect(applyAndRead(cluster, assessment)).toEqual([truth, Buffer.alloc(0)]);
@@ -103,33 +103,33 @@ describe('records whose position does not match their offset', () => {
 });
 
 describe('another version of a record', () => {
-  const other = otherIn(START, 140);
+  const other = divergeAt(START, 140);
   const rotted = rotIn(START, 130);
 
   it('is a conflict if more nodes have it intact, even after corruption', () => {
     const cluster = clusterOf([{ damage: other }, rot(130), rot(131)]);
-    const assessment = judgeCluster(cluster, seal);
+    const assessment = assessCluster(cluster, seal);
     expect(outcomes(assessment)).toEqual(['conflict', 'conflict', 'conflict']);
     expect(assessment.conflicts).toMatchObject([
       { offset: 140n, versions: [{ in: ['malachi@n1'] }, { in: ['malachi@n2', 'malachi@n3'] }] },
     ]);
-    const preferred = judgeCluster(cluster, seal, 'malachi@n2');
+    const preferred = assessCluster(cluster, seal, 'malachi@n2');
     expect(outcomes(preferred)).toEqual(['mended', 'mended', 'mended']);
     expect(applyAndRead(cluster, preferred)).toEqual([truth, truth, truth]);
   });
 
   it('is a conflict in a tie, and is replaced if a majority has a readable version', () => {
     const two = clusterOf([{ damage: other }, rot(130)]);
-    expect(outcomes(judgeCluster(two, seal))).toEqual(['conflict', 'conflict']);
-    const preferred = judgeCluster(two, seal, 'malachi@n2');
+    expect(outcomes(assessCluster(two, seal))).toEqual(['conflict', 'conflict']);
+    const preferred = assessCluster(two, seal, 'malachi@n2');
     expect(applyAndRead(two, preferred)).toEqual([truth, truth]);
     const three = clusterOf([{}, { damage: (bytes) => rotted(other(bytes)) }, {}]);
-    expect(applyAndRead(three, judgeCluster(three, seal))).toEqual([truth, truth, truth]);
+    expect(applyAndRead(three, assessCluster(three, seal))).toEqual([truth, truth, truth]);
   });
 
   it('never overrides the nodes if only a donor has it', () => {
     const cluster = clusterOf([rot(START), rot(START)], other(Buffer.from(truth)));
-    const assessment = judgeCluster(cluster, seal);
+    const assessment = assessCluster(cluster, seal);
     expect(outcomes(assessment)).toEqual(['conflict', 'conflict']);
     expect(assessment.conflicts).toMatchObject([{ offset: 140n }]);
   });
@@ -143,15 +143,15 @@ describe('a corrupt last record of an active segment', () => {
       { damage: (bytes) => bytes.subarray(0, -5) },
       { to: 140 },
     ]);
-    const assessment = judgeCluster(cluster, null);
+    const assessment = assessCluster(cluster, null);
     const reasons = assessment.copies.map(({ judgement }) => judgement?.reason);
     expect(reasons[0]).toContain('--prefer malachi@n2');
     expect(reasons[2]).toContain('--prefer malachi@n2');
     // Trailing zeros are not corruption.
     const blank = (bytes: Buffer) => Buffer.concat([rotIn(START, 144)(bytes), Buffer.alloc(4096)]);
-    const allocated = judgeCluster(clusterOf([{ damage: blank }, {}]), null, 'malachi@n2');
+    const allocated = assessCluster(clusterOf([{ damage: blank }, {}]), null, 'malachi@n2');
     expect(allocated.copies[0]?.judgement).toMatchObject({ outcome: 'mended', reason: null });
-    const preferred = judgeCluster(cluster, null, 'malachi@n2');
+    const preferred = assessCluster(cluster, null, 'malachi@n2');
     expect(preferred.copies.map(({ judgement }) => judgement?.reason)).toEqual([
       null,
       null,
@@ -171,7 +171,7 @@ describe('an unreadable copy', () => {
       ({ name, path }) => name === 'open' && path.startsWith(unreadable),
     );
     const reconstructing = { healBits: true, splice: true };
-    const assessment = judgeCluster(cluster, seal, null, disk, reconstructing);
+    const assessment = assessCluster(cluster, seal, null, disk, reconstructing);
     expect(outcomes(assessment)).toEqual(['incomplete', 'EACCES', 'incomplete']);
     expect(assessment.copies[0]?.judgement?.reason).toContain('an unreadable copy');
     expect(assessment.healed).toEqual([]);
@@ -179,7 +179,7 @@ describe('an unreadable copy', () => {
     const nothing = new FaultyDisk().inject({ kind: 'fail', code: 'EACCES' }, ({ path }) =>
       path.startsWith(cluster.roots.get('malachi@n2') ?? ''),
     );
-    const without = judgeCluster(cluster, seal, null, nothing, reconstructing);
+    const without = assessCluster(cluster, seal, null, nothing, reconstructing);
     expect(outcomes(without)).toEqual(['incomplete', 'EACCES', 'incomplete']);
     expect(readFileSync(join(unreadable, `${'120'.padStart(20, '0')}.log`))).toEqual(truth);
   });

@@ -7,7 +7,7 @@ import { RefusedError } from '../../../src/errors.js';
 import { frames } from '../../helpers/clusters/copies.js';
 import { SEGMENT, rotIn, writeCopy } from '../../helpers/clusters/repair-files.js';
 import { tempDirectory } from '../../helpers/disk/temp.js';
-import { judgeCluster } from '../../helpers/operations/repairing.js';
+import { assessCluster } from '../../helpers/operations/repairing.js';
 
 it('plans nothing for a segment while one of its copies is written to', () => {
   const directory = tempDirectory();
@@ -24,7 +24,7 @@ it('plans nothing for a segment while one of its copies is written to', () => {
   };
   const roots = new Map(Object.entries({ n1, n2 }));
   const cluster = { directory, segment: SEGMENT, start: 0n, truth: [], roots, donors: [] };
-  const assess = (): unknown => judgeCluster(cluster, null, null, disk);
+  const assess = (): unknown => assessCluster(cluster, null, null, disk);
   expect(assess).toThrow(RefusedError);
   expect(assess).not.toThrow();
 });

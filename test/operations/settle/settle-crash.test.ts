@@ -10,9 +10,12 @@ import {
   restoreAll,
   settle,
 } from '../../helpers/operations/settling.js';
-import { expectNoNewLies, givenCopy } from '../../helpers/records/sidecar-lies.js';
+import {
+  expectConsistentSidecars,
+  captureBaseline,
+} from '../../helpers/records/sidecar-consistency.js';
 import { readTree } from '../../helpers/disk/tree.js';
-import { sameAgain } from '../../helpers/disk/same-again.js';
+import { resettableFixture } from '../../helpers/disk/resettable-fixture.js';
 import { tempDirectory } from '../../helpers/disk/temp.js';
 
 describe.each(Object.entries(SCENARIOS))('%s', (_, { spec, outcome, kept }) => {
@@ -24,7 +27,7 @@ describe.each(Object.entries(SCENARIOS))('%s', (_, { spec, outcome, kept }) => {
     return readTree(copy.logRoot);
   };
 
-  const made = () => [givenCopy(prepare().directory)];
+  const made = () => [captureBaseline(prepare().directory)];
 
   test('leaves a readable log and finishes on a rerun after any crash during settle', () => {
     const [before, after] = [untouched(), settled()];
@@ -35,9 +38,9 @@ describe.each(Object.entries(SCENARIOS))('%s', (_, { spec, outcome, kept }) => {
       work: (disk, copy) => settle(disk, copy),
       check: (copy, where) => {
         expectReadable(copy, kept, where);
-        expectNoNewLies(copy.directory, given, where);
+        expectConsistentSidecars(copy.directory, given, where);
         expect(settle(nodeDisk, copy).error, where).toBeNull();
-        expectNoNewLies(copy.directory, given, `after one more run: ${where}`);
+        expectConsistentSidecars(copy.directory, given, `after one more run: ${where}`);
         expect(readTree(copy.logRoot), where).toEqual(after);
         restoreAll(nodeDisk, copy);
         expect(readTree(copy.logRoot), where).toEqual(before);
@@ -75,7 +78,7 @@ describe.each(Object.entries(SCENARIOS))('%s', (_, { spec, outcome, kept }) => {
     const [before, after] = [untouched(), settled()];
     const given = made();
     const crashes = forEachCrash<MadeCopy>({
-      prepare: sameAgain(() => {
+      prepare: resettableFixture(() => {
         const copy = prepare();
         settle(nodeDisk, copy);
         return copy;
@@ -84,14 +87,14 @@ describe.each(Object.entries(SCENARIOS))('%s', (_, { spec, outcome, kept }) => {
       work: restoreAll,
       check: (copy, where) => {
         expectReadable(copy, kept, where);
-        expectNoNewLies(copy.directory, given, where);
+        expectConsistentSidecars(copy.directory, given, where);
         const isHalfway = existsSync(join(copy.directory, 'RESTORING'));
         if (isHalfway) expect(settle(nodeDisk, copy).error?.code, where).toBe('EUNFINISHED');
         restoreAll(nodeDisk, copy);
         expect(readTree(copy.logRoot), where).toEqual(before);
         settle(nodeDisk, copy);
         expect(readTree(copy.logRoot), where).toEqual(after);
-        expectNoNewLies(copy.directory, given, `settled again: ${where}`);
+        expectConsistentSidecars(copy.directory, given, `settled again: ${where}`);
       },
     });
     expect(crashes).toBeGreaterThan(20);

@@ -12,10 +12,13 @@ import {
   restoreAll,
   settle,
 } from '../../helpers/operations/settling.js';
-import { expectNoNewLies, givenCopy } from '../../helpers/records/sidecar-lies.js';
-import { SeenBefore } from '../../helpers/disk/seen-before.js';
+import {
+  expectConsistentSidecars,
+  captureBaseline,
+} from '../../helpers/records/sidecar-consistency.js';
+import { DiskStateCounter } from '../../helpers/disk/state-counter.js';
 import { readTree } from '../../helpers/disk/tree.js';
-import { sameAgain } from '../../helpers/disk/same-again.js';
+import { resettableFixture } from '../../helpers/disk/resettable-fixture.js';
 import { tempDirectory } from '../../helpers/disk/temp.js';
 
 /**
@@ -30,7 +33,7 @@ function forEachFailure(
   check: (where: string, failed: DiskCall, copy: MadeCopy) => void,
   checkRecovery: (copy: MadeCopy, where: string, isInQuarantine: boolean) => void,
 ): number {
-  const met = new SeenBefore();
+  const met = new DiskStateCounter();
   for (let nth = 1; ; nth++) {
     const copy = prepare();
     let seen = 0;
@@ -68,7 +71,7 @@ describe.each(Object.entries(SCENARIOS))('%s', (_, { spec, kept }) => {
 
   test.each(FAULTS)('loses nothing after %s at any operation of settle', (code, isMeant) => {
     const [before, after] = [untouched(), readTree(settledCopy().logRoot)];
-    const given = [givenCopy(prepare().directory)];
+    const given = [captureBaseline(prepare().directory)];
     let result: ReturnType<typeof settle> | null = null;
     const failures = forEachFailure(
       code,
@@ -87,7 +90,7 @@ describe.each(Object.entries(SCENARIOS))('%s', (_, { spec, kept }) => {
         expect(settle(nodeDisk, copy).error, where).toBeNull();
         // A manifest is removed before its file changes. A missing manifest is not corruption.
         expect(readTree(copy.logRoot), where).toEqual(after);
-        expectNoNewLies(copy.directory, given, where);
+        expectConsistentSidecars(copy.directory, given, where);
         restoreAll(nodeDisk, copy);
         expect(readTree(copy.logRoot), where).toEqual(before);
       },
@@ -101,7 +104,7 @@ describe.each(Object.entries(SCENARIOS))('%s', (_, { spec, kept }) => {
     const failures = forEachFailure(
       code,
       isMeant,
-      sameAgain(settledCopy),
+      resettableFixture(settledCopy),
       (disk, copy) => {
         error = null;
         try {
@@ -141,7 +144,7 @@ test('detects insufficient quarantine space before changing anything', () => {
   const before = readTree(copy.logRoot);
   const disk = new FaultyDisk();
   const full = new Proxy(disk, {
-    get: (target, key: keyof Disk) =>
+    get: (target, key: keyof Disk & keyof FaultyDisk) =>
       key === 'freeBytes' ? () => 1000 : (Reflect.get(target, key).bind(target) as unknown),
   });
   expect(settle(full, copy)).toMatchObject({ outcome: 'failed', error: { code: 'ENOSPC' } });

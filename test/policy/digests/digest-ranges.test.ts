@@ -7,7 +7,7 @@ import { nodeDisk } from '../../../src/disk/node-disk.js';
 import { StorageError } from '../../../src/errors.js';
 import { DEFAULT_RANGE_RULE, type RangeRule } from '../../../src/policy/model/digested-range.js';
 import { frameAt, writeLog } from '../../helpers/clusters/log-files.js';
-import { recordAlone } from '../../helpers/clusters/recorded.js';
+import { inventoryOneCopy } from '../../helpers/clusters/inventory-copy.js';
 import { tempDirectory } from '../../helpers/disk/temp.js';
 
 /** An in-memory reference implementation of the range rule. */
@@ -37,7 +37,7 @@ function expectedRanges(frames: readonly Buffer[], start: number, rule: RangeRul
 }
 
 function rangesOf(directory: string, rule: RangeRule) {
-  return recordAlone(directory, nodeDisk, rule).log.ranges;
+  return inventoryOneCopy(directory, nodeDisk, rule).log.ranges;
 }
 
 test('splits ranges by offset and size, regardless of file boundaries', () => {
@@ -97,7 +97,7 @@ function recorded(read: (position: number, bytes: number) => void) {
     },
   };
   const bytes = sizes.reduce((sum, log) => sum + statSync(log).size, 0);
-  return { bytes, ...recordAlone(path, disk) };
+  return { bytes, ...inventoryOneCopy(path, disk) };
 }
 
 test('reads an intact copy only once', () => {

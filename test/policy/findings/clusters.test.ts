@@ -64,7 +64,7 @@ const COPY_SCENARIOS: Record<Exclude<CopyState, 'good'>, Scenario> = {
       cluster.write('n1', 0, recordsOf(0, 9));
       cluster.write('n2', 0, recordsOf(0, 8));
       cluster.write('n3', 0, recordsOf(0, 8));
-      cluster.record({ primary: 'malachi@n2', replica_set: ['malachi@n2', 'malachi@n3'] });
+      cluster.writeMetadata({ primary: 'malachi@n2', replica_set: ['malachi@n2', 'malachi@n3'] });
     },
   },
   bad_index: beside(0, logName(0, '.idx'), 'cut'),
@@ -105,7 +105,7 @@ const SEGMENT_SCENARIOS: Record<
   },
   unowned: {
     segment: 0,
-    damage: (cluster) => cluster.record({ length: 8, byte_size: 8 * RECORD_BYTES }),
+    damage: (cluster) => cluster.writeMetadata({ length: 8, byte_size: 8 * RECORD_BYTES }),
     words: 'The metadata assigns offsets 8 to 9',
   },
   lost: {
@@ -126,7 +126,7 @@ const SEGMENT_SCENARIOS: Record<
   reusedName: {
     segment: 0,
     damage: (cluster) => {
-      cluster.record({ opened_at: 1_790_000_000_000 });
+      cluster.writeMetadata({ opened_at: 1_790_000_000_000 });
       for (const node of NODES) cluster.write(node, 0, recordsOf(0, node === 'n3' ? 12 : 0));
     },
     beside: 'conflict',

@@ -13,7 +13,7 @@ import {
 import { displayName } from '../../../src/policy/findings/finding.js';
 import { findExplanation } from '../../../src/output/explanations/index.js';
 import { malachi } from '../../helpers/cli/cli.js';
-import { schemaFaults } from '../../helpers/cli/schema.js';
+import { schemaViolations } from '../../helpers/cli/schema.js';
 import { logName } from '../../helpers/clusters/log-files.js';
 import { tempDirectory } from '../../helpers/disk/temp.js';
 
@@ -103,7 +103,7 @@ test.each(FILE_FINDING_KEYS)('reports only %s, and the suggested fix clears it',
   const word = displayName(kind).replaceAll(' ', '_');
   const runJson = (line: string): unknown => {
     const answer = run(`${line} --json`).stdout;
-    expect(schemaFaults(answer)).toEqual([]);
+    expect(schemaViolations(answer)).toEqual([]);
     return JSON.parse(answer);
   };
   expect(runJson('inspect c/a')).toMatchObject({ summary: { [word]: 1 } });

@@ -4,7 +4,7 @@ import { STARTS, makeRecords, writeCopy } from './damaged-cluster.js';
 import type { Random } from '../records/random.js';
 
 /** A generated segment and the records originally written to it. */
-export interface AilingSegment {
+export interface FaultySegment {
   readonly name: string;
   readonly start: bigint;
   /** The expected frames, excluding any overrun. */
@@ -25,24 +25,24 @@ export interface AilingSegment {
   predecessorOn?: string;
 }
 
-export interface AilingCluster {
+export interface FaultyCluster {
   readonly directory: string;
   /** Log directories by node. */
   readonly roots: ReadonlyMap<string, string>;
-  readonly segments: readonly AilingSegment[];
+  readonly segments: readonly FaultySegment[];
   /** The saved metadata may be older than `segments`. */
   readonly mayBeStale?: boolean;
 }
 
 /** Writes a cluster with random corruption, its metadata and a `--cluster` file. */
-export function makeAilingCluster(random: Random, directory: string): AilingCluster {
+export function makeFaultyCluster(random: Random, directory: string): FaultyCluster {
   const roots = new Map<string, string>();
   for (let n = 1; n <= 2 + random(2); n++) {
     const root = join(directory, `n${n}`, 'data');
     mkdirSync(root, { recursive: true });
     roots.set(`malachi@n${n}`, root);
   }
-  const segments = Array.from({ length: 1 + random(4) }, (_, n): AilingSegment => {
+  const segments = Array.from({ length: 1 + random(4) }, (_, n): FaultySegment => {
     const start = STARTS[random(STARTS.length)] ?? 0n;
     const written = makeRecords(random, start, 1 + random(30));
     const state = random(3) === 0 ? 'active' : 'sealed';
@@ -67,7 +67,7 @@ export function makeAilingCluster(random: Random, directory: string): AilingClus
 }
 
 /** Removes random replicas and segments from the metadata, leaving their files on disk. */
-export function takeCopiesAway(random: Random, cluster: AilingCluster): void {
+export function unassignReplicas(random: Random, cluster: FaultyCluster): void {
   for (const [at, segment] of cluster.segments.entries()) {
     const { replicaSet } = segment;
     // Keep the first segment: an empty cluster is never reported as healthy.
@@ -77,7 +77,7 @@ export function takeCopiesAway(random: Random, cluster: AilingCluster): void {
   writeMetadata(cluster);
 }
 
-export function writeMetadata({ directory, segments }: AilingCluster): void {
+export function writeMetadata({ directory, segments }: FaultyCluster): void {
   const byRange = new Map<number, string[]>();
   segments.forEach(({ state, start, truth, replicaSet, range, seq = 0, openedAt }, index) => {
     if (replicaSet.length === 0) return;
@@ -104,9 +104,9 @@ export function writeMetadata({ directory, segments }: AilingCluster): void {
 }
 
 /** Lists the original and divergent records that are intact in the log directories or backups. */
-export function heldRecords(
-  { directory, roots }: AilingCluster,
-  { name, start, truth, rival = [] }: AilingSegment,
+export function survivingRecords(
+  { directory, roots }: FaultyCluster,
+  { name, start, truth, rival = [] }: FaultySegment,
   where: 'roots' | 'kept',
 ): { offset: bigint; frame: Buffer }[] {
   // Backups are in the working directory or next to the node's log directory.
@@ -132,7 +132,7 @@ function filesIn(directory: string): Buffer[] {
 }
 
 /** Makes the primary of some active segments diverge, as if it had started out of sync. */
-export function splitHistories(random: Random, { roots, segments }: AilingCluster): void {
+export function divergeReplicas(random: Random, { roots, segments }: FaultyCluster): void {
   for (const segment of segments) {
     const { name, state, start, truth, replicaSet } = segment;
     const root = roots.get(replicaSet[0] ?? '');

@@ -8,7 +8,7 @@ import {
 import { DEFAULT_RANGE_RULE, type RangeRule } from '../../../src/policy/model/digested-range.js';
 
 /** Takes a record inventory of a single copy. */
-export function recordAlone(
+export function inventoryOneCopy(
   path: string,
   disk: Disk = nodeDisk,
   rule: RangeRule = DEFAULT_RANGE_RULE,

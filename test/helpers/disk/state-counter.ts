@@ -7,7 +7,7 @@ const TIME = /\d{4}-?\d\d-?\d\dT[\d:.]+Z/g;
  * Counts identical disk states so that fault tests can skip duplicates: many fault points leave the
  * same files. Owners and permissions are not compared.
  */
-export class SeenBefore {
+export class DiskStateCounter {
   readonly #times = new Map<string, number>();
 
   /**

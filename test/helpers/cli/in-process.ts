@@ -7,16 +7,16 @@ import { nodeDisk } from '../../../src/disk/node-disk.js';
 import { MalachiError } from '../../../src/errors.js';
 import { Output } from '../../../src/output/output.js';
 import { withoutProcesses } from '../disk/quiet-disk.js';
-import { asksNode, requireOwnServer } from './own-server.js';
+import { contactsNode, requireOwnServer } from './own-server.js';
 
-export interface Ran {
+export interface CommandResult {
   readonly exitCode: number;
   readonly stdout: string;
   readonly stderr: string;
 }
 
 /** Runs the CLI in the test process, which is much faster than spawning it. */
-export async function runHere(argv: readonly string[]): Promise<Ran> {
+export async function runInProcess(argv: readonly string[]): Promise<CommandResult> {
   const out = new Collected();
   const err = new Collected();
   const output = new Output(
@@ -42,11 +42,11 @@ export async function runHere(argv: readonly string[]): Promise<Ran> {
  * Runs malachi commands in this process and other commands in a shell. Skips `malachi metadata`:
  * the existing file stands in for the node's response.
  */
-export async function follow(line: string, cwd: string): Promise<Ran> {
+export async function follow(line: string, cwd: string): Promise<CommandResult> {
   // Commands in these tests need no shell quoting or expansion.
   const [program = '', ...words] = line.split(' ');
   if (program === 'malachi') {
-    return asksNode(words) ? { exitCode: 0, stdout: '', stderr: '' } : runHere(words);
+    return contactsNode(words) ? { exitCode: 0, stdout: '', stderr: '' } : runInProcess(words);
   }
   const stdout = execFileSync('sh', ['-c', line], { cwd, encoding: 'utf8' });
   return { exitCode: 0, stdout, stderr: '' };

@@ -3,7 +3,7 @@ import { join } from 'node:path';
 import { findFramesAfterCorruption } from '../../../src/format/scan/frames-after-corruption.js';
 import { memorySource } from '../../../src/format/scan/byte-source.js';
 import { createPlainKernel } from '../../../src/format/kernel/plain-kernel.js';
-import { readPlainCopy } from './independent.js';
+import { readPlainCopy } from './reference-reader.js';
 
 /*
  * A reference implementation of replica comparison. Loads entire files and compares them frame by
@@ -11,9 +11,9 @@ import { readPlainCopy } from './independent.js';
  */
 
 /** Hex-encoded frames by offset. */
-export type Held = ReadonlyMap<bigint, ReadonlySet<string>>;
+export type FramesByOffset = ReadonlyMap<bigint, ReadonlySet<string>>;
 
-export function heldIn(directory: string): Held | null {
+export function readFramesByOffset(directory: string): FramesByOffset | null {
   const files = existsSync(directory) ? readPlainCopy(directory) : null;
   if (!files) return null;
   const chain = new Map<bigint, Set<string>>();
@@ -42,20 +42,23 @@ function add(held: Map<bigint, Set<string>>, offset: bigint, frame: Buffer): voi
   held.set(offset, frames.add(frame.toString('hex')));
 }
 
-export interface Differing {
+export interface DifferingRange {
   first: bigint;
   last: bigint;
   nodes: string[];
 }
 
-export function differencesOf(roots: ReadonlyMap<string, string>, segment: string): Differing[] {
-  const copies = [...roots].flatMap(([node, root]): [string, Held][] => {
-    const held = heldIn(join(root, segment));
+export function differencesOf(
+  roots: ReadonlyMap<string, string>,
+  segment: string,
+): DifferingRange[] {
+  const copies = [...roots].flatMap(([node, root]): [string, FramesByOffset][] => {
+    const held = readFramesByOffset(join(root, segment));
     return held ? [[node, held]] : [];
   });
   const offsets = [...new Set(copies.flatMap(([, held]) => [...held.keys()]))];
   offsets.sort((a, b) => (a < b ? -1 : 1));
-  const runs: Differing[] = [];
+  const runs: DifferingRange[] = [];
   for (const offset of offsets) {
     const traits = copies.map(([, held]) => [...(held.get(offset) ?? [])].sort().join());
     const sizes = traits.map((trait) => traits.filter((other) => other === trait).length);

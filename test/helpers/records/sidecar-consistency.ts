@@ -83,9 +83,9 @@ function describeMismatch(kind: string, bytes: Buffer, log: string): string | nu
 }
 
 /** A baseline snapshot of a copy's files, by name. */
-export type GivenCopy = ReadonlyMap<string, Buffer>;
+export type CopyBaseline = ReadonlyMap<string, Buffer>;
 
-export function givenCopy(directory: string): GivenCopy {
+export function captureBaseline(directory: string): CopyBaseline {
   const names = existsSync(directory) ? readdirSync(directory) : [];
   return new Map(names.map((name) => [name, readFileSync(join(directory, name))]));
 }
@@ -94,13 +94,13 @@ export function givenCopy(directory: string): GivenCopy {
  * Asserts that sidecars and markers match the log files. A mismatch is allowed only if a baseline
  * in `given` has the same sidecar and log contents.
  */
-export function expectNoNewLies(
+export function expectConsistentSidecars(
   directory: string,
-  given: readonly GivenCopy[],
+  given: readonly CopyBaseline[],
   where: string,
 ): void {
-  const now = givenCopy(directory);
-  const isSame = (then: GivenCopy, name: string): boolean =>
+  const now = captureBaseline(directory);
+  const isSame = (then: CopyBaseline, name: string): boolean =>
     then.get(name)?.toString('hex') === now.get(name)?.toString('hex');
   const mismatches = [...findMismatches(directory)].filter(([name]) => {
     const isOfFile = /^\d{20}\./.test(name);
